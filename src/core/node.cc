@@ -190,6 +190,7 @@ void Node::HandleStreamClosed(TimePoint now, StreamId stream, StreamEnd end, Eff
                               std::string_view why) {
   impl_->Begin(now, &effects);
   if (end == StreamEnd::kJunk) impl_->turn_.Reject(wire::Reject::kMalformed);
+  if (end == StreamEnd::kNewer) impl_->turn_.Reject(wire::Reject::kVersion);
   if (end == StreamEnd::kSilent) impl_->turn_.Reject(wire::Reject::kSilent);
   if (end == StreamEnd::kWrongKey) impl_->turn_.Reject(wire::Reject::kWrongKey);
   impl_->HandleStreamClosed(stream, end, why);
@@ -370,6 +371,7 @@ bool Node::Impl::Merge(const wire::Update& claim, const Source& source,
   detours_.OnChange(change);
   shown_.Changed(change, claim);
   if (!gossip_.TellChange(change, claim, source.sender, untold)) reconciler_.OnMass();
+  if (change.index != 0) gossip_.WantMore(claim.id);
   healer_.Consider(Duration::Seconds(1));
   reconciler_.OnChange();
   comparer_.OnChange(change);

@@ -61,6 +61,7 @@ void Node::Impl::Dispatch(const Source& source, size_t bytes) {
     case wire::PacketType::kPing:
       prober_.OnPing(source, packet, bytes);
       if (!source.known) return joining_.OnStranger(source.from);
+      gossip_.WantMore(packet.sender);
       if (packet.view.has_value()) CompareCells(packet.sender, *packet.view, false);
       if (packet.tombstones.has_value()) reconciler_.OnTombstoneCell(source, *packet.tombstones);
       guests_.OnDigests(source, packet);
@@ -148,7 +149,7 @@ void Node::Impl::HandleStreamMessage(StreamId stream, std::string_view body) {
   if (reject == wire::Reject::kCluster) {
     turn_.Reject(reject);
     if (role == StreamRole::kJoin && frame.type == wire::StreamType::kWrongCluster) {
-      return joining_.OnWrongCluster(stream, frame.cluster);
+      return joining_.OnWrongCluster(stream, frame);
     }
     if (role == StreamRole::kInbound && frame.type == wire::StreamType::kJoin) {
       door_.OnWrongCluster(stream);
@@ -163,7 +164,8 @@ void Node::Impl::HandleStreamMessage(StreamId stream, std::string_view body) {
     if (Dispatch(stream, role)) return;
     turn_.Reject(wire::Reject::kStreamProtocol);
   }
-  HandleStreamClosed(stream, StreamEnd::kBroken);
+  HandleStreamClosed(stream,
+                     reject == wire::Reject::kVersion ? StreamEnd::kNewer : StreamEnd::kBroken);
 }
 
 // False: such a message is not allowed on this stream now.

@@ -16,6 +16,7 @@ using wire::limits::kFrameHeaderBytes;
 
 // A hello: magic 3 | flags 1 | key ids, 4 each, 0 if there are fewer | public key 32.
 constexpr std::string_view kMagic = "MU1";
+constexpr std::string_view kLastMagic = "MU9";
 constexpr size_t kGreetingFlagsAt = kMagic.size();
 constexpr size_t kKeysAt = kGreetingFlagsAt + 1;
 constexpr size_t kPublicAt = kKeysAt + sizeof(KeyId) * KeyRing::kKeysMax;
@@ -120,7 +121,9 @@ StreamSealer::~StreamSealer() = default;
 StreamSealer::Result StreamSealer::ReadHello() {
   const std::string_view theirs = handshake_->theirs;
   const size_t seen = std::min(theirs.size(), kMagic.size());
-  if (theirs.substr(0, seen) != kMagic.substr(0, seen)) return Result::kJunk;
+  const std::string_view magic = theirs.substr(0, seen);
+  if (magic > kMagic && magic <= kLastMagic) return Result::kNewer;
+  if (magic != kMagic.substr(0, seen)) return Result::kJunk;
   if (theirs.size() < kHelloBytes) return Result::kNeedMore;
   their_key_ = KeyAt(theirs, 0);
   const std::string_view opener = handshake_->OpenersOf(side_);
@@ -247,7 +250,7 @@ void StreamSealer::Append(std::string_view bytes) {
 StreamSealer::Result StreamSealer::Next(std::string_view* body) {
   if (stage_ == Stage::kHello) {
     const Result result = ReadHello();
-    if (result == Result::kJunk || result == Result::kWrongKey) stage_ = Stage::kFailed;
+    if (result >= Result::kJunk) stage_ = Stage::kFailed;
     return result;
   }
   while (stage_ != Stage::kFailed) {

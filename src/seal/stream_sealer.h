@@ -46,9 +46,10 @@ class StreamSealer {
     kNeedMore,
     kAgreed,  // once, before all frames. Call TakeOutput().
     kFrame,
-    // These two are final.
+    // These are final.
     kJunk,
     kWrongKey,
+    kNewer,  // the hello of a later version of the protocol
   };
   void Append(std::string_view bytes);
   // kFrame: `*body` is the body of the next frame; valid until the next Append or Next.

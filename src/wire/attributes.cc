@@ -80,6 +80,10 @@ std::string_view VersionOf(const Attributes& attributes) {
   return agent.substr(0, agent.find(' '));
 }
 
+bool LacksMore(const Attributes& attributes) {
+  return attributes.more.empty() && attributes.agent.find(" +") != std::string::npos;
+}
+
 AttributesFault FindFault(const Attributes& attributes) {
   const std::string& name = attributes.name;
   if (name.empty() || name.size() > limits::kNameBytesMax) return AttributesFault::kNameLength;

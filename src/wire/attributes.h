@@ -11,11 +11,15 @@
 
 namespace muster::wire {
 
-// A hash of all attributes; never 0. Equal attributes have the same hash on every host.
+// A hash of all attributes but `more`; never 0. Equal attributes have the same hash on every host.
 uint32_t AttributesHash(const Attributes& attributes);
 
 // The version in `attributes.agent`. A later version can write more behind it, after a space.
 std::string_view VersionOf(const Attributes& attributes);
+
+// The member has `more`, but an agent of the first level has dropped it on the way. A member with
+// `more` writes a hash of it into `agent`, as in "0.9.0 +3fa1".
+bool LacksMore(const Attributes& attributes);
 
 enum class AttributesFault : uint8_t {
   kNone = 0,

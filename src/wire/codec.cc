@@ -79,20 +79,34 @@ void AppendEnvelope(uint32_t tag, const Message& message, size_t message_bytes,
   WriteLittleEndian(Checksum({first, covered}), first + covered);
 }
 
-template <typename Message>
-bool Parse(std::string_view body, Message* message) {
-  return message->ParseFromArray(body.data(), static_cast<int>(body.size()));
+std::string_view WithoutLargeUpdates(std::string_view body, std::string* kept);
+
+// Checks, parses and converts a body. An update beyond the limits costs only itself.
+template <typename Parsed, typename Message>
+Reject ReadBody(std::string_view body, Reject (*check)(std::string_view), std::string* scratch,
+                Parsed* parsed, Message* message) {
+  Reject reject = check(body);
+  const bool is_too_large = reject == Reject::kLimit;
+  if (is_too_large) {
+    body = WithoutLargeUpdates(body, scratch);
+    reject = check(body);
+  }
+  if (reject != Reject::kNone) return reject;
+  if (!parsed->ParseFromArray(body.data(), static_cast<int>(body.size())))
+    return Reject::kMalformed;
+  reject = FromProto(*parsed, message);
+  if (!is_too_large) return reject;
+  message->unread = Reject::kLimit;
+  return reject == Reject::kNone ? reject : Reject::kLimit;
 }
 
 // Parses and checks a frame's body. The caller has checked the envelope.
 Reject ReadStreamMessage(std::string_view body, StreamMessage* message) {
-  const Reject reject = CheckStreamShape(body);
-  if (reject != Reject::kNone) return reject;
   // Frames are rare and large, so their parsed form is freed at once.
   google::protobuf::Arena arena;
   auto* parsed = google::protobuf::Arena::CreateMessage<proto::StreamMessage>(&arena);
-  if (!Parse(body, parsed)) return Reject::kMalformed;
-  return FromProto(*parsed, message);
+  std::string scratch;
+  return ReadBody(body, CheckStreamShape, &scratch, parsed, message);
 }
 
 }  // namespace
@@ -125,6 +139,7 @@ size_t EncodeShortUpdate(Update update, std::string* out) {
 
 struct Codec::Scratch {
   proto::Packet packet;
+  std::string body;
 };
 
 Codec::Codec(std::string_view cluster)
@@ -156,12 +171,7 @@ Reject Codec::DecodePacket(std::string_view bytes, Packet* packet) {
   if (reject != Reject::kNone) return reject;
   if (TagOf(bytes) != tag_) return Reject::kCluster;
   if (!IsChecksumSound(bytes)) return Reject::kChecksum;
-  const std::string_view body = BodyOf(bytes);
-  reject = CheckPacketShape(body);
-  if (reject != Reject::kNone) return reject;
-  proto::Packet& message = scratch_->packet;
-  if (!Parse(body, &message)) return Reject::kMalformed;
-  return FromProto(message, packet);
+  return ReadBody(BodyOf(bytes), CheckPacketShape, &scratch_->body, &scratch_->packet, packet);
 }
 
 size_t Codec::EncodeFrame(const StreamMessage& message, std::string_view encoded_updates,
@@ -199,6 +209,7 @@ Reject Codec::DecodeFrame(std::string_view body, StreamMessage* message) {
     head.type = message->type;
     head.sender = message->sender;
     head.cluster = message->cluster;
+    head.version = message->version;
   }
   *message = std::move(head);
   return Reject::kCluster;
@@ -302,6 +313,26 @@ Reject Walk(const uint8_t* data, size_t size, const Shape& shape) {
 
 Reject WalkBody(std::string_view body, const Shape& shape) {
   return Walk(reinterpret_cast<const uint8_t*>(body.data()), body.size(), shape);
+}
+
+// The result is `body` itself, or lies in `*kept`.
+std::string_view WithoutLargeUpdates(std::string_view body, std::string* kept) {
+  CodedInputStream input(reinterpret_cast<const uint8_t*>(body.data()),
+                         static_cast<int>(body.size()));
+  kept->clear();
+  size_t copied = 0;  // all before it is in `*kept`, or left out
+  for (size_t begin = 0; begin < body.size();) {
+    const uint32_t tag = input.ReadTag();
+    if (!WireFormatLite::SkipField(&input, tag)) return body;
+    const auto end = static_cast<size_t>(input.CurrentPosition());
+    if (tag == kUpdateTag && WalkBody(body.substr(begin, end - begin), kPacket) == Reject::kLimit) {
+      *kept += body.substr(copied, begin - copied);
+      copied = end;
+    }
+    begin = end;
+  }
+  if (copied == 0) return body;
+  return *kept += body.substr(copied);
 }
 
 }  // namespace

@@ -17,8 +17,8 @@ constexpr uint32_t kReasonShift = 3;
 constexpr uint32_t kCounterShift = 7;
 constexpr uint32_t kStateMask = (1u << kReasonShift) - 1;
 constexpr uint32_t kReasonMask = (1u << (kCounterShift - kReasonShift)) - 1;
-constexpr auto kReasonLast = static_cast<uint32_t>(Reason::kNotBack);
-static_assert(kStateCount - 1 <= kStateMask && kReasonLast <= kReasonMask);
+static_assert(kStateCount - 1 <= kStateMask &&
+              static_cast<uint32_t>(Reason::kOther) == kReasonMask);
 static_assert(Incarnation::kCounterTop << kCounterShift <= UINT32_MAX);
 
 constexpr size_t kIpv4Bytes = 4;
@@ -32,6 +32,7 @@ void ToProto(const Attributes& from, proto::Attributes* to) {
   to->set_tolerance_ms(from.tolerance_ms);
   to->set_agent(from.agent);
   to->set_notes(from.notes);
+  if (!from.more.empty()) to->set_more(from.more);
   to->set_restart_grace_ms(from.restart_grace_ms);
   for (const auto& [key, value] : from.tags) {
     proto::Tag* tag = to->add_tags();
@@ -61,6 +62,7 @@ Reject FromProto(const proto::Attributes& from, const CommonAttributes& common, 
   to->agent = is_common ? common.agent : from.agent();
   to->notes = from.notes();  // with those of later versions, because the hash covers them
   to->restart_grace_ms = from.restart_grace_ms();
+  if (from.more().size() <= limits::kMoreBytesMax) to->more = from.more();
   to->tags.clear();
   for (const proto::Tag& tag : from.tags()) to->tags.emplace_back(tag.key(), tag.value());
   return FindFault(*to) == AttributesFault::kNone ? Reject::kNone : Reject::kName;
@@ -108,8 +110,7 @@ Reject ReadFieldsOfType(const proto::Packet& from, Packet* to) {
       to->answers = from.answers();
       to->vote = static_cast<Vote>(from.vote());
       to->answered_ms = from.answered_ms();
-      return Malformed(!to->target.is_whole() || from.vote() == 0 ||
-                       from.vote() > static_cast<uint32_t>(Vote::kLossy));
+      return Malformed(!to->target.is_whole() || from.vote() == 0);
     case PacketType::kPart:
       to->part = static_cast<uint8_t>(from.part());
       to->body = from.body();
@@ -206,6 +207,7 @@ void ToProto(const Update& from, proto::Update* to) {
                 static_cast<uint32_t>(from.reason) << kReasonShift |
                 static_cast<uint32_t>(from.incarnation.counter()) << kCounterShift);
   if (!from.attributes) to->set_attributes_hash(from.attributes_hash);
+  to->set_detail(from.detail);
   to->set_by(from.by);
   to->set_elapsed_ms(from.elapsed_ms);
   to->set_age_s(from.age_s);
@@ -224,7 +226,8 @@ Reject FromProto(const proto::Update& from, const CommonAttributes& common, Upda
   }
   to->incarnation = Incarnation::Of(from.epoch(), counter);
   to->state = static_cast<State>(state);
-  to->reason = reason > kReasonLast ? Reason::kNone : static_cast<Reason>(reason);
+  to->reason = static_cast<Reason>(reason);
+  to->detail = from.detail() > UINT16_MAX ? uint16_t{0} : static_cast<uint16_t>(from.detail());
   to->by = from.by();
   to->elapsed_ms = from.elapsed_ms();
   to->age_s = from.age_s();
@@ -292,8 +295,10 @@ void ToProto(const Packet& from, proto::Packet* to) {
 Reject FromProto(const proto::Packet& from, Packet* to) {
   Reset(to);
   if (from.type() == 0) return Reject::kMalformed;
-  // Of a type that only a later version knows, the updates are still news.
-  const bool is_known = from.type() <= static_cast<uint32_t>(PacketType::kPart);
+  // Of a type or vote that only a later version knows, the updates are still news.
+  const bool is_known = from.type() == static_cast<uint32_t>(PacketType::kVote)
+                            ? from.vote() <= static_cast<uint32_t>(Vote::kLossy)
+                            : from.type() <= static_cast<uint32_t>(PacketType::kPart);
   to->type = is_known ? static_cast<PacketType>(from.type()) : PacketType::kGossip;
   if (!is_known) to->unread = Reject::kMalformed;
   to->sender = {from.sender_hi(), from.sender_lo()};
@@ -321,6 +326,18 @@ namespace {
 
 bool HasCluster(StreamType type) {
   return type == StreamType::kJoin || type == StreamType::kWrongCluster;
+}
+
+bool CanRefuse(StreamType type) {
+  return type == StreamType::kJoinAnswer || type == StreamType::kWrongCluster;
+}
+
+// A stranger's text goes to logs and terminals.
+std::string Printable(const std::string& text, size_t bytes_max) {
+  std::string shown = text.substr(0, bytes_max);
+  std::replace_if(
+      shown.begin(), shown.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
+  return shown;
 }
 
 bool HasWanted(StreamType type) {
@@ -357,11 +374,11 @@ void WriteJoinAnswer(const StreamMessage& from, proto::StreamMessage* to) {
 
 Reject ReadJoinAnswer(const proto::StreamMessage& from, StreamMessage* to) {
   if (from.verdict() < static_cast<uint32_t>(JoinVerdict::kAccepted) ||
-      from.verdict() > static_cast<uint32_t>(JoinVerdict::kUnreachable) ||
       from.epoch_known() > Incarnation::kEpochMax) {
     return Reject::kMalformed;
   }
-  to->verdict = static_cast<JoinVerdict>(from.verdict());
+  const bool is_known = from.verdict() <= static_cast<uint32_t>(JoinVerdict::kUnreachable);
+  to->verdict = is_known ? static_cast<JoinVerdict>(from.verdict()) : JoinVerdict::kOther;
   to->epoch_known = from.epoch_known();
   to->tombstones = from.tombstones();
   if (!from.seen_as_ip().empty()) {
@@ -519,6 +536,10 @@ void ToProto(const StreamMessage& from, proto::StreamMessage* to) {
   }
   if (HasCluster(from.type)) to->set_cluster(from.cluster);
   if (from.type == StreamType::kJoinAnswer) WriteJoinAnswer(from, to);
+  if (CanRefuse(from.type)) {
+    to->set_version(from.version);
+    to->set_text(from.text);
+  }
   if (from.type == StreamType::kPing) {
     to->set_target_hi(from.target.hi);
     to->set_target_lo(from.target.lo);
@@ -571,6 +592,10 @@ Reject FromProto(const proto::StreamMessage& from, StreamMessage* to) {
   if (from.epoch() > Incarnation::kEpochMax) return Reject::kMalformed;
   to->epoch = from.epoch();
   to->boot = from.boot();
+  if (CanRefuse(to->type)) {
+    to->version = Printable(from.version(), limits::kAgentBytesMax);
+    to->text = Printable(from.text(), limits::kRefusalBytesMax);
+  }
   Reject reject =
       ReadViewCell(from.has_view_hash(), from.view_hash(), from.view_count(), &to->view);
   if (reject != Reject::kNone) return reject;

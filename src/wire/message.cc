@@ -98,6 +98,8 @@ const char* ReasonText(Reason reason) {
       return "replaced";
     case Reason::kNotBack:
       return "not back in time";
+    case Reason::kOther:
+      return "other";
     default:
       return "";
   }

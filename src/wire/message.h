@@ -52,6 +52,7 @@ enum class Reason : uint8_t {
   // 10 to 12 are 2 to 4, unconfirmed: the accuser heard no other member.
   kReplaced = 13,  // another host took over its name or address at the door
   kNotBack = 14,   // its planned absence is over, and nobody has heard that it is back
+  kOther = 15,     // of a later version; Update::detail says which
 };
 inline constexpr int kUnconfirmedShift = 8;
 constexpr bool IsUnconfirmed(Reason reason) {
@@ -87,6 +88,7 @@ struct Attributes {
   uint32_t notes = 0;  // bits of Note
   // The member is failed if its host refuses connections for this long. 0: as the tolerance.
   uint32_t restart_grace_ms = 0;
+  std::string more;  // attributes of later versions, passed on unread; not in the hash
 
   friend bool operator==(const Attributes&, const Attributes&) = default;
 };
@@ -109,6 +111,7 @@ struct Update {
   uint32_t attributes_hash = 0;  // AttributesHash(); 0 if the sender does not know it
   std::optional<Attributes> attributes;
   Reason reason = Reason::kNone;
+  uint16_t detail = 0;      // the reason of a later version, passed on unread
   uint32_t by = 0;          // first 32 bits of the accuser's host id; 0: nobody
   uint32_t elapsed_ms = 0;  // suspect: time since the silence began; 0: unknown
   uint32_t age_s = 0;       // failed, left: time since the verdict
@@ -252,6 +255,7 @@ enum class JoinVerdict : uint8_t {
   kCloned = 5,        // the joiner's host id runs elsewhere and answers
   kFull = 6,          // the cluster has reached --max-members
   kUnreachable = 7,   // nothing answers at the address that the joiner advertises
+  kOther = 255,       // of a later version; `text` explains it
 };
 
 // One message on a stream; only the fields of its type are meaningful.
@@ -268,6 +272,9 @@ struct StreamMessage {
   std::string other_name;    // the member that holds the name or address
   HostId other_id;
   Address other_address;
+  // In refusals (kJoinAnswer, kWrongCluster). Both can be empty.
+  std::string version;  // of the sender
+  std::string text;     // for the joiner's user
   std::optional<ViewCell> view;
   // kPing: the member that must answer; zero: any. A kAck answers with sender, epoch and boot.
   HostId target;

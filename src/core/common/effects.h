@@ -27,6 +27,7 @@ enum class StreamEnd : uint8_t {
   kJunk,         // not valid frames: a bad length, or an end within a frame
   kSilent,       // accepted, but closed by the host, because no message came
   kWrongKey,     // the two hosts have no key in common, or one of them has none
+  kNewer,        // the other side speaks a later version of the protocol
 };
 
 // The output buffer of one call. The host owns, clears and reuses it. The node appends to it in a

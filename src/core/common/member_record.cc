@@ -54,6 +54,7 @@ RecordHandle RecordPool::Intern(const HostId& id, const wire::Attributes& attrib
   auto* record = new MemberRecord;
   record->id = id;
   record->hash = hash;
+  record->level = wire::LevelOf(attributes);
   record->attributes = attributes;
   record->pool_ = this;
   record->next_ = first;

@@ -6,6 +6,7 @@
 
 #include "src/base/counted_ref.h"
 #include "src/base/lookup_map.h"
+#include "src/wire/level.h"
 #include "src/wire/message.h"
 
 namespace muster::core {
@@ -57,6 +58,7 @@ class RecordPool;
 struct MemberRecord {
   HostId id;
   uint32_t hash = 0;  // wire::AttributesHash; 0: the attributes are unknown, and empty
+  wire::Level level = wire::Level::kFirst;
   wire::Attributes attributes;
 
  private:

@@ -145,6 +145,7 @@ struct Fragment {
     f.Number(size);
     f.Number(index);
     f.Rest(bytes);
+    bytes = bytes.substr(0, SizeOf(size, index));  // a later version can add fields
     f.Check(sequence.is_set() && previous < sequence && size <= kContentBytesMax &&
             !bytes.empty() && bytes.size() == SizeOf(size, index));
   }

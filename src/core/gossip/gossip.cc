@@ -69,6 +69,11 @@ bool Gossip::Tell(uint32_t index, RumourClass rumour_class, bool is_full, const 
   } else {
     view_.AppendShort(id, &encoded_);
   }
+  const MemberView& member = view_.table()[index];
+  if (std::min(view_.table().level(), wire::LevelToRead(member.reason, member.attributes().notes)) >
+      wire::Level::kFirst) {
+    of_second_level_.insert(id);
+  }
   const bool is_behind = rumours_.size() > static_cast<size_t>(turn_.options.queue_high);
   rumours_.Put(id, rumour_class, encoded_,
                is_behind ? turn_.options.copies_when_busy : turn_.options.copies, source);
@@ -76,7 +81,14 @@ bool Gossip::Tell(uint32_t index, RumourClass rumour_class, bool is_full, const 
   return !is_behind;
 }
 
+void Gossip::DropUnreadable(const HostId& reader) {
+  if (of_second_level_.empty() || view_.LevelOf(reader) > wire::Level::kFirst) return;
+  for (const HostId& id : of_second_level_) rumours_.Drop(id);  // table exchanges bring them
+  of_second_level_.clear();
+}
+
 void Gossip::Fill(const HostId& to, size_t reserved) {
+  DropUnreadable(to);
   if (const size_t room = turn_.out.Room(); room > 0) {
     rumours_.Fill(room, wire::limits::kUpdatesPerPacketMax - reserved, to, &turn_.out.pieces());
   }
@@ -104,6 +116,7 @@ void Gossip::Push() {
       return;
     }
     pieces.clear();
+    DropUnreadable(peer->id());
     view_.AppendAccusation(peer->id(), &pieces);
     is_told |= rumours_.Fill(room - pieces.size(), wire::limits::kUpdatesPerPacketMax - 1,
                              peer->id(), &pieces) > 0;
@@ -132,6 +145,12 @@ void Gossip::WantRecord(const HostId& id, const Source& holder) {
   }
   if (pulls_.size() >= kPullsMax) return;
   pulls_.push_back({id, holder.sender, holder.from, turn_.now});
+}
+
+void Gossip::WantMore(const HostId& id) {
+  const MemberView* member = view_.Find(id);
+  if (member == nullptr || !member->is_up() || !wire::LacksMore(member->attributes())) return;
+  WantRecord(id, {.sender = id, .from = member->attributes().address, .known = true});
 }
 
 void Gossip::Flush() {
@@ -177,7 +196,7 @@ void Gossip::OnPull(const Source& source, const wire::Packet& pull) {
     const int64_t index = view_.table().IndexOf(id);
     if (index < 0 || view_.table()[static_cast<size_t>(index)].attributes().name.empty()) continue;
     encoded_.clear();
-    view_.AppendTold(static_cast<uint32_t>(index), true, &encoded_);
+    view_.AppendFor(view_.LevelOf(source.sender), static_cast<uint32_t>(index), true, &encoded_);
     if (pieces.size() + encoded_.size() > room) {
       if (!send()) return;
       pieces.clear();

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -31,7 +32,10 @@ class Gossip {
                   std::vector<RecordToSend>* untold);
   // Gossips the record of a live member. False as above.
   bool TellRecord(const RecordToSend& record, const HostId& source);
-  void Forget(const HostId& id) { rumours_.Drop(id); }
+  void Forget(const HostId& id) {
+    rumours_.Drop(id);
+    of_second_level_.erase(id);
+  }
   // Three peers in a row have the same table. Drops joins and refutations that were told at least
   // once.
   void DropTold() { rumours_.DropTold(); }
@@ -46,6 +50,8 @@ class Gossip {
   // ---- Records in and out ----
   // Requests a record from the sender of a claim, at the end of the call.
   void WantRecord(const HostId& id, const Source& holder);
+  // Requests the record from the member itself, if an older agent has dropped a part of it.
+  void WantMore(const HostId& id);
   void Flush();
   void OnPull(const Source& source, const wire::Packet& pull);
   // Whether this packet has records that we requested from its sender.
@@ -73,13 +79,16 @@ class Gossip {
     uint32_t sequence = 0;  // of the request; 0: not sent yet
   };
   bool Tell(uint32_t index, RumourClass rumour_class, bool is_full, const HostId& source);
+  // Rumours wait in encoded form, so an older member may have come since.
+  void DropUnreadable(const HostId& reader);
 
   Turn& turn_;
   const View& view_;
   RumourQueue rumours_;
   TokenBucket bytes_;
   std::vector<Pull> pulls_;
-  std::string encoded_;  // the rumour being queued
+  std::set<HostId> of_second_level_;  // subjects of rumours that older members cannot read
+  std::string encoded_;               // the rumour being queued
   TimePoint push_at_ = TimePoint::Never();
   TimePoint last_push_;
 };

@@ -155,6 +155,7 @@ void Doorkeeper::OnJoiner(StreamId stream, bool has_answered) {
 void Doorkeeper::Refuse(StreamId stream, wire::JoinVerdict verdict, const HostId& other) {
   wire::StreamMessage& answer = turn_.out.DraftFrame(wire::StreamType::kJoinAnswer);
   answer.verdict = verdict;
+  answer.version = wire::VersionOf(turn_.identity.attributes);
   answer.seen_as = streams_.Find(stream)->peer;
   if (const MemberView* member = view_.Find(other)) {
     answer.other_id = member->id();
@@ -178,7 +179,8 @@ void Doorkeeper::Admit(StreamId stream, const wire::Update& joiner) {
   answer.epoch_known = epoch_known;
   answer.seen_as = streams_.Find(stream)->peer;
   answer.view = table.view_cell();
-  view_.AppendTold(0, true, &pieces);
+  const wire::Level reader = wire::LevelOf(*joiner.attributes);
+  view_.AppendFor(reader, 0, true, &pieces);
   held = table.Find(joiner.id);
   if (held != nullptr && held->incarnation >= joiner.incarnation) {
     view_.AppendAccusation(joiner.id, &pieces, true);  // so that it can refute
@@ -191,16 +193,16 @@ void Doorkeeper::Admit(StreamId stream, const wire::Update& joiner) {
   for (size_t step = 0; step < n && peers < peers_max; ++step) {
     const size_t i = (start + step) % n;
     if (i == 0 || !table[i].is_up() || table[i].id() == joiner.id) continue;
-    view_.AppendTold(static_cast<uint32_t>(i), true, &pieces);
+    view_.AppendFor(reader, static_cast<uint32_t>(i), true, &pieces);
     ++peers;
   }
-  answer.tombstones = AppendTombstones(&pieces);
+  answer.tombstones = AppendTombstones(reader, &pieces);
   turn_.out.SendFrame(stream);
   turn_.bulk.Force(turn_.now, static_cast<int64_t>(pieces.size()));
 }
 
 // True: there are more.
-bool Doorkeeper::AppendTombstones(std::string* pieces) const {
+bool Doorkeeper::AppendTombstones(wire::Level reader, std::string* pieces) const {
   const MemberTable& table = view_.table();
   if (table.tombstone_count() == 0) return false;
   const Duration max_age = turn_.options.tombstone_for - turn_.options.tombstone_quiet;
@@ -208,13 +210,15 @@ bool Doorkeeper::AppendTombstones(std::string* pieces) const {
   for (uint32_t i = 1; i < table.size(); ++i) {
     if (!table[i].is_tombstone() || turn_.now - table[i].since() >= max_age) continue;
     if (told++ == kTombstonesInAnswer || pieces->size() > kAnswerBytes) return true;
-    view_.AppendTold(i, true, pieces);
+    view_.AppendFor(reader, i, true, pieces);
   }
   return false;
 }
 
 void Doorkeeper::OnWrongCluster(StreamId stream) {
-  turn_.out.DraftFrame(wire::StreamType::kWrongCluster).cluster = turn_.identity.cluster;
+  wire::StreamMessage& answer = turn_.out.DraftFrame(wire::StreamType::kWrongCluster);
+  answer.cluster = turn_.identity.cluster;
+  answer.version = wire::VersionOf(turn_.identity.attributes);
   turn_.out.SendFrame(stream);
 }
 

@@ -91,7 +91,7 @@ class Doorkeeper {
   void ProbeJoiner(const Door::Visitor& visitor);
   void Wait(const Door::Visitor& visitor);
   void Admit(StreamId stream, const wire::Update& joiner);
-  bool AppendTombstones(std::string* pieces) const;
+  bool AppendTombstones(wire::Level reader, std::string* pieces) const;
   void Refuse(StreamId stream, wire::JoinVerdict verdict, const HostId& other);
 
   Turn& turn_;

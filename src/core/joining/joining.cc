@@ -11,7 +11,15 @@ namespace {
 
 constexpr Duration kStrangerEvery = Duration::Seconds(1);
 
+// Ends each refusal. Agents before 0.3.0 do not say their version.
+std::string Versions(const Identity& self, const std::string& theirs = "") {
+  const std::string ours(wire::VersionOf(self.attributes));
+  if (theirs == ours) return " (both run muster " + ours + ")";
+  return " (this agent runs muster " + ours + (theirs.empty() ? "" : ", the peer " + theirs) + ")";
+}
+
 std::string RefusalText(const wire::StreamMessage& answer, const Identity& self) {
+  if (!answer.text.empty()) return answer.text;
   const wire::Attributes& own = self.attributes;
   const std::string other = "'" + answer.other_name + "' (id " + answer.other_id.ToHex() + ") at " +
                             answer.other_address.ToString();
@@ -34,6 +42,8 @@ std::string RefusalText(const wire::StreamMessage& answer, const Identity& self)
              answer.seen_as.IpToString() + " and nothing answers at " + own.address.ToString() +
              "; set --advertise " + answer.seen_as.IpToString() +
              ", or let UDP and TCP through to that port";
+    case wire::JoinVerdict::kOther:
+      return "refused for a reason that this version does not know; upgrade this agent";
     case wire::JoinVerdict::kRetry:
     case wire::JoinVerdict::kAccepted:
       break;
@@ -128,23 +138,38 @@ bool Joining::OnAnswer(StreamId stream, const wire::StreamMessage& answer) {
   }
   const bool is_busy = answer.verdict == wire::JoinVerdict::kRetry;
   if (is_busy) joiner_.RetrySoon(turn_.now);
-  const bool is_final = !is_busy && answer.verdict != wire::JoinVerdict::kUnreachable;
+  const bool is_final = !is_busy && answer.verdict != wire::JoinVerdict::kUnreachable &&
+                        answer.verdict != wire::JoinVerdict::kOther;
   const std::string who = streams_.Find(stream)->peer.ToString();
-  EndAttempt(stream, who + ": " + RefusalText(answer, turn_.identity), answer.other_id, is_final);
+  EndAttempt(
+      stream,
+      who + ": " + RefusalText(answer, turn_.identity) + Versions(turn_.identity, answer.version),
+      answer.other_id, is_final);
   return false;
 }
 
-void Joining::OnWrongCluster(StreamId stream, const std::string& cluster) {
-  EndAttempt(stream, streams_.Find(stream)->peer.ToString() + ": belongs to cluster '" + cluster +
-                         "', this agent to '" + turn_.identity.cluster + "'");
+void Joining::OnWrongCluster(StreamId stream, const wire::StreamMessage& answer) {
+  EndAttempt(stream, streams_.Find(stream)->peer.ToString() + ": belongs to cluster '" +
+                         answer.cluster + "', this agent to '" + turn_.identity.cluster + "'" +
+                         Versions(turn_.identity, answer.version));
 }
 
 void Joining::OnStreamEnded(StreamId stream, StreamEnd end, std::string_view why) {
-  static constexpr const char* kEnds[] = {
-      "closed without an answer", "connection refused", "unreachable",        "no answer in time",
-      "connection broken",        "answered with junk", "no message in time", "uses another key"};
+  static constexpr const char* kEnds[] = {"closed without an answer",
+                                          "connection refused",
+                                          "unreachable",
+                                          "no answer in time",
+                                          "connection broken",
+                                          "answered with junk",
+                                          "no message in time",
+                                          "uses another key",
+                                          "speaks a newer protocol; upgrade this agent"};
   if (why.empty()) why = kEnds[static_cast<size_t>(end)];
-  EndAttempt(stream, streams_.Find(stream)->peer.ToString() + ": " + std::string(why));
+  std::string error = streams_.Find(stream)->peer.ToString() + ": " + std::string(why);
+  const bool has_met_peer =
+      end != StreamEnd::kRefused && end != StreamEnd::kUnreachable && end != StreamEnd::kTimedOut;
+  if (has_met_peer) error += Versions(turn_.identity);
+  EndAttempt(stream, error);
 }
 
 // An empty `error` means success. `is_final`: trying again would not help.

@@ -44,7 +44,7 @@ class Joining {
   void OnStreamOpened(StreamId stream);
   // False: we were refused, and the attempt is over. Otherwise call Finish when the answer is read.
   bool OnAnswer(StreamId stream, const wire::StreamMessage& answer);
-  void OnWrongCluster(StreamId stream, const std::string& cluster);
+  void OnWrongCluster(StreamId stream, const wire::StreamMessage& answer);
   void OnStreamEnded(StreamId stream, StreamEnd end, std::string_view why = {});
   void Finish(StreamId stream) { EndAttempt(stream, ""); }
 

@@ -88,7 +88,8 @@ void Challenger::Ask(const Open& challenge) {
   const MemberView* member = view_.Find(challenge.claim.id);
   if (member == nullptr) return;
   turn_.out.Draft(wire::PacketType::kGossip);
-  wire::EncodeShortUpdate(challenge.claim, &turn_.out.pieces());
+  wire::EncodeShortUpdate(wire::ForLevel(challenge.claim, view_.table().level()),
+                          &turn_.out.pieces());
   turn_.out.Send(member->attributes().address);
 }
 

@@ -14,6 +14,7 @@
 #include "src/core/common/seeded_bug.h"
 #include "src/core/members/merge_rules.h"
 #include "src/core/members/rtt.h"
+#include "src/wire/attributes.h"
 
 namespace muster::core {
 namespace {
@@ -69,6 +70,7 @@ size_t MemberTable::tombstone_count() const {
 void MemberTable::Count(const MemberView& member, int sign) {
   const auto unit = static_cast<uint64_t>(static_cast<int64_t>(sign));
   counts_[static_cast<size_t>(member.state)] += unit;
+  if (member.level() == wire::Level::kFirst && !member.has_left()) of_first_level_ += unit;
   wire::ViewCell& cell = member.is_tombstone() ? tombstone_cell_ : view_cell_;
   cell.hash += CellHash(member) * unit;  // a wrapping sum: independent of order, undone by -1
   cell.count += static_cast<uint32_t>(unit);
@@ -93,6 +95,10 @@ MemberTable::Lesson MemberTable::Learn(const MemberView& held, const wire::Updat
   if (update.attributes.has_value()) {
     lesson.replaces = raised || !known || held.outdated ||
                       CompareAttributes(*update.attributes, held.attributes()) > 0;
+    // The same record, by way of an older agent.
+    if (update.attributes_hash == held.record->hash && wire::LacksMore(*update.attributes)) {
+      lesson.replaces = false;
+    }
     lesson.outdated = false;
     return lesson;
   }
@@ -266,6 +272,7 @@ void MemberTable::CopyFrom(const MemberTable& other) {
     std::swap(members_[0], members_[own]);
   }
   std::copy(std::begin(other.counts_), std::end(other.counts_), std::begin(counts_));
+  of_first_level_ = other.of_first_level_;
   view_cell_ = other.view_cell_;
   Changed(true);
 }

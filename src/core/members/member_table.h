@@ -34,6 +34,8 @@ struct MemberView {
   const wire::Attributes& attributes() const { return record->attributes; }
   // Hash of the attributes at this incarnation; 0 if they are not known.
   uint32_t attributes_hash() const { return outdated ? 0 : record->hash; }
+  wire::Level level() const { return record->level; }
+  bool has_left() const { return state >= wire::State::kLeft; }
   TimePoint since() const { return TimePoint::FromMicros(since_us); }
   // Users and load balancers see it as up.
   bool is_up() const { return wire::IsUp(state); }
@@ -112,6 +114,8 @@ class MemberTable {
   size_t count(wire::State state) const { return counts_[static_cast<size_t>(state)]; }
   size_t up_count() const { return count(wire::State::kAlive) + count(wire::State::kSuspect); }
   size_t tombstone_count() const;
+  // The lowest level of all members that have not left. A failed one can return at any moment.
+  wire::Level level() const { return of_first_level_ > 0 ? wire::Level::kFirst : wire::kOwnLevel; }
   // Rises with every change that users can see: states, attributes, members that come and go. Not
   // with a new incarnation alone.
   uint64_t version() const { return version_; }
@@ -183,6 +187,7 @@ class MemberTable {
   mutable size_t last_found_ = 0;  // what IndexOf found last; it may have moved or gone since
   LookupMap<HostId, TimePoint> back_at_;  // members that are away
   size_t counts_[wire::kStateCount] = {};
+  size_t of_first_level_ = 0;  // members that have not left
   uint64_t version_ = 0;
   uint64_t revision_ = 1;  // rises with every change of a state, a record or a position
   wire::ViewCell view_cell_;

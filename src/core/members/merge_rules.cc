@@ -31,7 +31,8 @@ int CompareAttributes(const wire::Attributes& a, const wire::Attributes& b) {
   if (const auto order = a.tolerance_ms <=> b.tolerance_ms; order != 0) return Sign(order);
   if (const auto order = a.notes <=> b.notes; order != 0) return Sign(order);
   if (const auto order = a.restart_grace_ms <=> b.restart_grace_ms; order != 0) return Sign(order);
-  return Sign(a.agent <=> b.agent);
+  if (const auto order = a.agent <=> b.agent; order != 0) return Sign(order);
+  return Sign(a.more <=> b.more);
 }
 
 bool IsLegalTransition(wire::State from, wire::State to) { return from < to; }

@@ -33,6 +33,11 @@ bool View::IsAt(const HostId& id, const Address& address) const {
          member->attributes().address == address;
 }
 
+wire::Level View::LevelOf(const HostId& id) const {
+  const MemberView* member = Find(id);
+  return member == nullptr ? wire::Level::kFirst : member->level();
+}
+
 Source View::OnStream(const HostId& sender, const Address& peer, bool is_answer) const {
   const MemberView* member = Find(sender);
   const Address address = member == nullptr ? Address() : member->attributes().address;
@@ -160,7 +165,7 @@ void View::NoteChange(const Change& change, const wire::Update& claim) {
   if (member.state == wire::State::kAlive) {
     verdicts_.Erase(id);
   } else if (has_moved) {
-    verdicts_[id] = {claim.by, claim.reason};
+    verdicts_[id] = {claim.by, claim.reason, claim.detail};
   }
   if (change.index == 0) return;
   EndLater(change);
@@ -208,6 +213,7 @@ wire::Update View::Told(uint32_t index, bool is_full) const {
   if (const Verdict* verdict = verdicts_.Find(claim.id)) {
     claim.by = verdict->by;
     claim.reason = verdict->reason;
+    claim.detail = verdict->detail;
   }
   if (table_[index].is_tombstone()) {
     const Duration age = turn_.now - table_[index].since();
@@ -226,21 +232,25 @@ wire::Update View::Told(uint32_t index, bool is_full) const {
   return claim;
 }
 
-void View::AppendTold(uint32_t index, bool is_full, std::string* pieces,
-                      const wire::CommonAttributes* common) const {
-  wire::EncodeUpdate(Told(index, is_full), pieces, common);
+void View::AppendFor(wire::Level reader, uint32_t index, bool is_full, std::string* pieces,
+                     const wire::CommonAttributes* common) const {
+  wire::EncodeUpdate(wire::ForLevel(Told(index, is_full), reader), pieces, common);
 }
 
 void View::AppendShort(const HostId& id, std::string* pieces) const {
   const int64_t index = table_.IndexOf(id);
-  if (index >= 0) wire::EncodeShortUpdate(Told(static_cast<uint32_t>(index), false), pieces);
+  if (index < 0) return;
+  wire::EncodeShortUpdate(wire::ForLevel(Told(static_cast<uint32_t>(index), false), table_.level()),
+                          pieces);
 }
 
 void View::AppendAccusation(const HostId& id, std::string* pieces, bool on_stream) const {
   const int64_t index = table_.IndexOf(id);
   if (index <= 0 || table_[static_cast<size_t>(index)].state == wire::State::kAlive) return;
-  if (on_stream) return AppendTold(static_cast<uint32_t>(index), false, pieces);
-  wire::EncodeShortUpdate(Told(static_cast<uint32_t>(index), false), pieces);
+  // The member may be back with an older version than we know of.
+  const wire::Update claim =
+      wire::ForLevel(Told(static_cast<uint32_t>(index), false), wire::Level::kFirst);
+  on_stream ? wire::EncodeUpdate(claim, pieces) : wire::EncodeShortUpdate(claim, pieces);
 }
 
 // ---- Facts beside claims ----
@@ -282,6 +292,7 @@ void View::Run() {
     end.reason = was_away ? wire::Reason::kNotBack : wire::Reason::kLeft;
     if (was_away) end.by = turn_.self_tag();
     end.away_ms = 0;
+    end.detail = 0;
     claims_.State(end);
   }
   while (tombstones_.PopDue(turn_.now, &id)) {

@@ -31,6 +31,8 @@ class View {
   size_t others_up() const { return table_.up_count() - (table_.self().is_up() ? 1 : 0); }
   // Whether the member is known and has that address.
   bool IsAt(const HostId& id, const Address& address) const;
+  // The lowest level, if the member is unknown.
+  wire::Level LevelOf(const HostId& id) const;
   // Where a stream message came from. `peer` has the member's IP, but not its port.
   Source OnStream(const HostId& sender, const Address& peer, bool is_answer) const;
   // A random member that is up; not this one, not `avoid`. Null if there is none.
@@ -62,8 +64,13 @@ class View {
   MemberView Entry(const wire::Update& claim) const;
   // What we know of a member, as we send it: with its accuser, its age, and how long it was silent.
   wire::Update Told(uint32_t index, bool is_full) const;
-  void AppendTold(uint32_t index, bool is_full, std::string* pieces,
-                  const wire::CommonAttributes* common = nullptr) const;
+  // Appends it, so that all members can read it.
+  void AppendTold(uint32_t index, bool is_full, std::string* pieces) const {
+    AppendFor(table_.level(), index, is_full, pieces);
+  }
+  // The same for one reader.
+  void AppendFor(wire::Level reader, uint32_t index, bool is_full, std::string* pieces,
+                 const wire::CommonAttributes* common = nullptr) const;
   // The short form, for packets only. Appends nothing if the member is unknown.
   void AppendShort(const HostId& id, std::string* pieces) const;
   // Appends what we know of a member that is not alive. Everything that we send to the member has
@@ -93,6 +100,7 @@ class View {
   struct Verdict {
     uint32_t by = 0;
     wire::Reason reason = wire::Reason::kNone;
+    uint16_t detail = 0;
   };
   bool AreTombstonesFull() const;
   void Forget(const HostId& id);

@@ -99,6 +99,7 @@ absl::Status Leaving::ForceLeave(const HostId& id, bool prune, bool evict) {
   claim.state = prune ? wire::State::kPruned : wire::State::kLeft;
   claim.by = turn_.self_tag();
   claim.reason = evict ? wire::Reason::kEvicted : wire::Reason::kForced;
+  claim.detail = 0;
   if (evict) claim.incarnation = claim.incarnation.Evicted();
   if (was_up) claim.age_s = 0;
   claims_.State(claim);

@@ -137,6 +137,7 @@ absl::Status Self::SetTags(wire::Tags tags) {
 }
 
 void Self::SetNotes(uint32_t notes) {
+  notes |= turn_.identity.attributes.notes & ~wire::kAllNotes;  // the host has set these
   if (notes == turn_.identity.attributes.notes || turn_.mode != Turn::Mode::kMember) return;
   wire::Attributes attributes = turn_.identity.attributes;
   attributes.notes = notes;

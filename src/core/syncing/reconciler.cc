@@ -207,11 +207,12 @@ void Reconciler::SendFrame(const SyncSession& session, wire::StreamMessage* fram
 void Reconciler::SendSummary(SyncSession& session) {
   wire::StreamMessage& frame = turn_.out.DraftFrame(wire::StreamType::kSyncSummary);
   std::string& pieces = turn_.out.pieces();
+  const wire::Level reader = view_.LevelOf(session.peer);
   session.step = Step::kSummary;
   size_t count = 0;
   for (uint32_t i = 0; i < view_.table().size(); ++i) {
     if (!session.ranges.Covers(turn_.now, view_.table()[i])) continue;
-    view_.AppendTold(i, false, &pieces);
+    view_.AppendFor(reader, i, false, &pieces);
     if (++count % wire::limits::kUpdatesPerFrameMax == 0 ||
         pieces.size() > wire::limits::kFrameBytesMax - kFrameReserve) {
       SendFrame(session, &frame, false);
@@ -277,6 +278,7 @@ void Reconciler::SendRecords(SyncSession& session) {
   const wire::Attributes& own = turn_.identity.attributes;
   wire::CommonAttributes common;
   if (session.reads_common) common = {own.address.port(), own.tolerance_ms, own.agent};
+  const wire::Level reader = view_.LevelOf(session.peer);
   size_t ids_sent = 0;
   size_t prints_sent = 0;
   const auto fill = [&] {
@@ -291,7 +293,8 @@ void Reconciler::SendRecords(SyncSession& session) {
     const int64_t index = table.IndexOf(record.id);
     if (index < 0) continue;
     const bool is_named = !table[static_cast<size_t>(index)].attributes().name.empty();
-    view_.AppendTold(static_cast<uint32_t>(index), record.full && is_named, &pieces, &common);
+    view_.AppendFor(reader, static_cast<uint32_t>(index), record.full && is_named, &pieces,
+                    &common);
     ++session.given;
     if (++count % wire::limits::kUpdatesPerFrameMax == 0 || pieces.size() > kUpdateBytes) {
       fill();

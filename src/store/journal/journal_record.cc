@@ -48,6 +48,7 @@ Record RecordOf(const UserEvent& event, const JournalClock& clock) {
   record.set_name(event.name);
   record.set_key(event.key);
   record.set_payload(event.payload);
+  record.set_unread(event.unread);
   return record;
 }
 
@@ -61,6 +62,7 @@ UserEventRef EventOf(const Record& record, const JournalClock& clock) {
   event->name = record.name();
   event->key = record.key();
   event->payload = record.payload();
+  event->unread = record.unread();
   return event;
 }
 

@@ -82,6 +82,7 @@ TEST_F(JoiningTest, AfterEachRoundWithoutAnAnswerItWaitsTwiceAsLong) {
 }
 
 TEST_F(JoiningTest, ARefusalStopsAnAgentOnItsWayIn) {
+  h_.turn.identity.attributes.agent = "0.3.0";
   joining_.SetSeeds({h_.AddressOf(kNodeSeed)}, {});
   EXPECT_FALSE(Try(JoinVerdict::kNameTaken));
   ASSERT_EQ(h_.Events(EventType::kStopRefused).size(), 1u);
@@ -89,7 +90,7 @@ TEST_F(JoiningTest, ARefusalStopsAnAgentOnItsWayIn) {
   EXPECT_EQ(h_.Events(EventType::kStopRefused)[0].detail,
             "10.0.0.1:7946: the name 'm0' is held by a live member 'm7' (id " + IdOf(7).ToHex() +
                 ") at 10.0.0.7:7946; this agent is 'm0' (id " + IdOf(0).ToHex() +
-                ") at 10.0.0.0:7946; choose another --name");
+                ") at 10.0.0.0:7946; choose another --name (this agent runs muster 0.3.0)");
 }
 
 TEST_F(JoiningTest, ARefusalDoesNotStopAnAgentThatHasCompany) {
@@ -147,9 +148,14 @@ TEST_F(JoiningTest, LostAddressesAreThoseThatNoMemberHas) {
 
 TEST_F(JoiningTest, AnAgentOfAnotherClusterIsNamed) {
   joining_.SetSeeds({h_.AddressOf(kNodeSeed)}, {});
-  joining_.OnWrongCluster(RunNext().at(0), "prod");
+  StreamMessage answer;
+  answer.cluster = "prod";
+  answer.version = h_.turn.identity.attributes.agent = "0.3.0";
+  joining_.OnWrongCluster(RunNext().at(0), answer);
   ASSERT_EQ(Tried().size(), 1u);
-  EXPECT_EQ(Tried()[0].detail, "10.0.0.1:7946: belongs to cluster 'prod', this agent to 'default'");
+  EXPECT_EQ(
+      Tried()[0].detail,
+      "10.0.0.1:7946: belongs to cluster 'prod', this agent to 'default' (both run muster 0.3.0)");
   EXPECT_TRUE(h_.Events(EventType::kStopRefused).empty());
 }
 
@@ -167,6 +173,23 @@ TEST_F(JoiningTest, CommandsThatCannotWorkAreRefused) {
   h_.turn.mode = Turn::Mode::kLeaving;
   EXPECT_EQ(error({h_.AddressOf(1)}), "this agent is leaving");
   EXPECT_TRUE(h_.Streamed(Effects::StreamVerb::kOpen).empty());
+}
+
+TEST_F(JoiningTest, ARefusalOfALaterVersionIsPrintedWithBothVersions) {
+  h_.turn.identity.attributes.agent = "0.3.0";
+  joining_.SetSeeds({h_.AddressOf(kNodeSeed)}, {});
+  StreamMessage answer;
+  answer.verdict = JoinVerdict::kOther;
+  answer.version = "9.0.0";
+  answer.text = "this zone is closed";
+  EXPECT_FALSE(joining_.OnAnswer(RunNext().at(0), answer));
+  EXPECT_EQ(joining_.last_error(),
+            "10.0.0.1:7946: this zone is closed (this agent runs muster 0.3.0, the peer 9.0.0)");
+  EXPECT_TRUE(h_.Events(EventType::kStopRefused).empty());
+  joining_.OnStreamEnded(RunNext().at(0), StreamEnd::kNewer);
+  EXPECT_EQ(
+      joining_.last_error(),
+      "10.0.0.1:7946: speaks a newer protocol; upgrade this agent (this agent runs muster 0.3.0)");
 }
 
 }  // namespace

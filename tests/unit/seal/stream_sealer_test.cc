@@ -208,5 +208,14 @@ TEST(StreamSealerTest, OtherProtocolsAreJunkAtOnce) {
   EXPECT_EQ(end.result, Result::kJunk);
 }
 
+TEST(StreamSealerTest, TheHelloOfALaterProtocolIsNoJunk) {
+  const Holder a({1});
+  Stream stream(a.credentials(), a.credentials());
+  stream.opener.Read("MU2");
+  EXPECT_EQ(stream.opener.result, Result::kNewer);
+  stream.accepter.Read("MUX");
+  EXPECT_EQ(stream.accepter.result, Result::kJunk);
+}
+
 }  // namespace
 }  // namespace muster::seal

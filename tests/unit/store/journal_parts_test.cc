@@ -88,5 +88,13 @@ TEST_F(JournalPartsTest, ManyGapsBecomeFew) {
   EXPECT_GT(gaps, JournalTrimmer::kGapsMax / 4);
 }
 
+TEST_F(JournalPartsTest, FieldsOfALaterVersionStayWithTheEvent) {
+  UserEvent event;
+  event.name = "deploy";
+  event.unread = "later";
+  const JournalClock clock;
+  EXPECT_EQ(DecodeEvent(Encode(event, clock), clock)->unread, "later");
+}
+
 }  // namespace
 }  // namespace muster::store

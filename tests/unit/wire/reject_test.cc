@@ -126,8 +126,6 @@ INSTANTIATE_TEST_SUITE_P(
                                  },
                                  Reject::kMalformed},
                       PacketCase{"no vote", PacketType::kVote, [](auto* p) { p->clear_vote(); },
-                                 Reject::kMalformed},
-                      PacketCase{"vote 5", PacketType::kVote, [](auto* p) { p->set_vote(5); },
                                  Reject::kMalformed}),
     [](const auto& entry) { return AsId(entry.param.what); });
 
@@ -281,8 +279,6 @@ INSTANTIATE_TEST_SUITE_P(Table, RejectedFrame,
                                         [](auto* m) { m->clear_cluster(); }, Reject::kMalformed},
                              StreamCase{"answer without a verdict", StreamType::kJoinAnswer,
                                         [](auto* m) { m->clear_verdict(); }, Reject::kMalformed},
-                             StreamCase{"answer with verdict 8", StreamType::kJoinAnswer,
-                                        [](auto* m) { m->set_verdict(8); }, Reject::kMalformed},
                              StreamCase{"answer with an epoch beyond 40 bits",
                                         StreamType::kJoinAnswer,
                                         [](auto* m) { m->set_epoch_known(kEpochTooHigh); },
@@ -383,9 +379,12 @@ TEST(LaterVersion, LosesOnlyWhatIsNew) {
   };
   FirstUpdate(&packet)->set_claim(static_cast<uint32_t>(State::kFailed) | 15 << 3);
   EXPECT_EQ(decode().updates[0].state, State::kFailed);
-  EXPECT_EQ(decode().updates[0].reason, Reason::kNone);
+  EXPECT_EQ(decode().updates[0].reason, Reason::kOther);
   FirstAttributes(&packet)->set_notes(1u << 20 | kNoUdp);
   EXPECT_EQ(decode().updates[0].attributes->notes, 1u << 20 | kNoUdp) << "the hash covers them";
+  packet.set_type(static_cast<uint32_t>(PacketType::kVote));
+  packet.set_vote(5);
+  EXPECT_EQ(decode().type, PacketType::kGossip);
   packet.set_type(100);
   EXPECT_EQ(decode().type, PacketType::kGossip);
   EXPECT_EQ(decode().updates.size(), 1u);
@@ -403,6 +402,32 @@ TEST(LaterVersion, LosesOnlyWhatIsNew) {
   ASSERT_EQ(codec.DecodeFrame(Envelope(kCluster, message.SerializeAsString()), &frame),
             Reject::kNone);
   EXPECT_EQ(frame.type, StreamType::kUnknown);
+}
+
+TEST(LaterVersion, ARecordBeyondALimitCostsOnlyItself) {
+  proto::Packet packet = ValidPacket(PacketType::kPing);
+  *packet.add_updates() = packet.updates(0);
+  *packet.add_updates() = packet.updates(0);
+  for (int i = 0; i < 40; ++i) packet.mutable_updates(1)->mutable_attributes()->add_tags();
+  Packet decoded;
+  ASSERT_EQ(Codec(kCluster).DecodePacket(Envelope(kCluster, packet.SerializeAsString()), &decoded),
+            Reject::kNone);
+  EXPECT_EQ(decoded.type, PacketType::kPing);
+  EXPECT_EQ(decoded.updates.size(), 2u);
+  EXPECT_EQ(decoded.unread, Reject::kLimit);
+}
+
+TEST(LaterVersion, ARefusalSpeaksInPlainText) {
+  proto::StreamMessage message = ValidMessage(StreamType::kJoinAnswer);
+  message.set_verdict(77);
+  message.set_version("9.0.0");
+  message.set_text("no\x1b[2J\xc2\x9b");
+  StreamMessage frame;
+  ASSERT_EQ(Codec(kCluster).DecodeFrame(Envelope(kCluster, message.SerializeAsString()), &frame),
+            Reject::kNone);
+  EXPECT_EQ(frame.verdict, JoinVerdict::kOther);
+  EXPECT_EQ(frame.version, "9.0.0");
+  EXPECT_EQ(frame.text, "no?[2J??");
 }
 
 TEST(RejectedEnvelope, HasItsReason) {

@@ -79,5 +79,29 @@ TEST(Sizes, IdleTraffic) {
   EXPECT_LE(11 * pair / 10, 250u);
 }
 
+TEST(Sizes, TheLargestRecordFitsASealedAnswer) {
+  Update update = testing::SampleFullUpdate();
+  update.incarnation = Incarnation::Of(Incarnation::kEpochMax, Incarnation::kCounterTop);
+  update.by = update.age_s = UINT32_MAX;
+  update.elapsed_ms = update.away_ms = 0;  // a state has only one of the three times
+  update.detail = UINT16_MAX;
+  Attributes& attributes = *update.attributes;
+  attributes.name.assign(limits::kNameBytesMax, 'n');
+  attributes.address = Address::V6({0x20, 1}, UINT16_MAX);
+  attributes.agent.assign(limits::kAgentBytesMax, 'a');
+  attributes.more.assign(limits::kMoreBytesMax, 'm');
+  attributes.tolerance_ms = attributes.notes = attributes.restart_grace_ms = UINT32_MAX;
+  attributes.tags.assign(limits::kTagsMax, {"k", "v"});
+  // Lengths from 128 on take two bytes.
+  for (size_t i = 0; i < 3; ++i) attributes.tags[i].second.assign(i == 0 ? 151 : 150, 'v');
+  Packet answer;
+  answer.sender = update.id;
+  answer.epoch = Incarnation::kEpochMax;
+  answer.sequence = answer.answers = UINT32_MAX;
+  answer.health = limits::kHealthMax;
+  constexpr size_t kSealBytes = 36;
+  EXPECT_LE(Bytes(answer) + Bytes(update) + kSealBytes, limits::kDatagramBytesMax);
+}
+
 }  // namespace
 }  // namespace muster::wire

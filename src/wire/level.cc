@@ -1,0 +1,31 @@
+#include "src/wire/level.h"
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+
+#include "src/wire/attributes.h"
+
+namespace muster::wire {
+
+Level LevelOf(const Attributes& attributes) {
+  static constexpr std::array<std::string_view, 2> kOfFirstLevel = {"0.1.0", "0.2.0"};
+  const bool is_first =
+      attributes.name.empty() || std::find(kOfFirstLevel.begin(), kOfFirstLevel.end(),
+                                           VersionOf(attributes)) != kOfFirstLevel.end();
+  return is_first ? Level::kFirst : kOwnLevel;
+}
+
+Level LevelToRead(Reason reason, uint32_t notes) {
+  return reason == Reason::kOther || (notes & ~kAllNotes) != 0 ? Level::kSecond : Level::kFirst;
+}
+
+Update ForLevel(Update update, Level level) {
+  if (level > Level::kFirst) return update;
+  if (update.reason == Reason::kOther) update.reason = Reason::kNone;
+  // Without the note, the record would have another hash, and its member would refute for ever.
+  if (update.attributes && (update.attributes->notes & ~kAllNotes) != 0) update.attributes.reset();
+  return update;
+}
+
+}  // namespace muster::wire

@@ -1,0 +1,91 @@
+// A node between members of older and later versions.
+
+#include <string>
+
+#include "gtest/gtest.h"
+#include "src/wire/level.h"
+#include "tests/unit/core/node_harness.h"
+
+namespace muster::core {
+namespace {
+
+class NodeVersionsTest : public testing::Test {
+ protected:
+  static constexpr uint64_t kLater = 1;
+  static constexpr uint64_t kPeer = 2;
+  static constexpr uint64_t kOld = 3;
+
+  NodeVersionsTest() { h_.Meet(3); }
+
+  static wire::Update Running(uint64_t n, const std::string& agent, const std::string& more = "") {
+    wire::Update update = Full(n, kFirst + 1, wire::State::kAlive);
+    update.attributes->agent = agent;
+    update.attributes->more = more;
+    return update;
+  }
+  // The later member, as the node tells it to `reader`.
+  wire::Update PulledBy(uint64_t reader) {
+    wire::Packet pull;
+    pull.type = wire::PacketType::kPull;
+    pull.wanted = {IdOf(kLater)};
+    h_.Receive(reader, pull);
+    return h_.Packets().at(0).updates.at(0);
+  }
+  wire::Level level() const { return h_.node().members().level(); }
+
+  NodeHarness h_;
+};
+
+TEST_F(NodeVersionsTest, MoreIsPassedOnAndOutlivesACopyWithoutIt) {
+  h_.Gossip(kLater, {Running(kLater, "9.0.0 +ab", "zone")});
+  const wire::Update full = PulledBy(kPeer);
+  EXPECT_EQ(full.attributes->more, "zone");
+  wire::Update stripped = Running(kLater, "9.0.0 +ab");
+  EXPECT_EQ(wire::AttributesHash(*stripped.attributes), full.attributes_hash);
+  stripped.incarnation = stripped.incarnation.Refuted();
+  h_.Gossip(kOld, {stripped});
+  EXPECT_EQ(PulledBy(kPeer).incarnation, stripped.incarnation);
+  EXPECT_EQ(PulledBy(kPeer).attributes->more, "zone");
+}
+
+TEST_F(NodeVersionsTest, TheMemberIsAskedForWhatAnOlderAgentDropped) {
+  h_.Gossip(kOld, {Running(kLater, "9.0.0 +ab")});
+  ASSERT_EQ(h_.Packets().size(), 1U);
+  EXPECT_EQ(h_.Packets()[0].type, wire::PacketType::kPull);
+  EXPECT_EQ(h_.effects().datagrams()[0].to, NodeHarness::AddressOf(kLater));
+  h_.Gossip(kLater, {Running(kLater, "9.0.0 +ab", "zone")});
+  EXPECT_EQ(PulledBy(kPeer).attributes->more, "zone");
+}
+
+TEST_F(NodeVersionsTest, TheLevelIsThatOfTheOldestMemberThatHasNotLeft) {
+  EXPECT_EQ(level(), wire::kOwnLevel);
+  wire::Update old = Running(kOld, "0.1.0");
+  for (const wire::State state :
+       {wire::State::kAlive, wire::State::kSuspect, wire::State::kFailed}) {
+    old.state = state;
+    h_.Gossip(kPeer, {old});
+    ASSERT_EQ(h_.StateOf(kOld), state);
+    EXPECT_EQ(level(), wire::Level::kFirst);
+  }
+  old.state = wire::State::kLeft;
+  h_.Gossip(kPeer, {old});
+  EXPECT_EQ(level(), wire::kOwnLevel);
+}
+
+TEST_F(NodeVersionsTest, EachReaderGetsWhatItCanRead) {
+  wire::Update later = Running(kLater, "9.0.0");
+  later.state = wire::State::kLeft;
+  later.reason = wire::Reason::kOther;
+  later.detail = 300;
+  later.attributes->notes = 4;
+  h_.Gossip(kPeer, {Running(kOld, "0.1.0"), later});
+  EXPECT_EQ(PulledBy(kPeer).reason, wire::Reason::kOther);
+  EXPECT_EQ(PulledBy(kPeer).detail, 300);
+  EXPECT_EQ(PulledBy(kPeer).attributes, later.attributes);
+  EXPECT_EQ(PulledBy(kOld).state, wire::State::kLeft);
+  EXPECT_EQ(PulledBy(kOld).reason, wire::Reason::kNone);
+  EXPECT_FALSE(PulledBy(kOld).attributes);
+}
+
+}  // namespace
+}  // namespace muster::core
