@@ -103,7 +103,7 @@ void AddView(const StatusView& status, Families* families) {
 
 void AddServices(const Backend& backend, Families* families) {
   constexpr ServiceStatus kAll[] = {ServiceStatus::kUp, ServiceStatus::kDraining,
-                                    ServiceStatus::kDown};
+                                    ServiceStatus::kDown, ServiceStatus::kUnknown};
   uint64_t counts[std::size(kAll)] = {};
   uint64_t own_counts[std::size(kAll)] = {};
   for (const SharedServices& set : backend.services()->all()) {

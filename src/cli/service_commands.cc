@@ -15,6 +15,7 @@ const CommandText kServicesText = {
   up         it answers its check
   draining   it answers, but will stop soon: send it no new clients
   down       its check fails, it has ended, or its host is gone; it is listed for ten minutes
+  unknown    its host runs a later version, and says what this agent cannot read
 
 -o name prints each name once. -o address prints those that are up, unless you use --status.
 

@@ -19,7 +19,7 @@ using Services = api::ServicesAnswer;
 using Rows = std::vector<const Service*>;
 
 // Problems first.
-constexpr const char* kStatuses[] = {"down", "draining", "up"};
+constexpr const char* kStatuses[] = {"down", "unknown", "draining", "up"};
 
 std::string ServicesPathOf(const Context& context, const ServicesOptions& options) {
   // Nobody wants to connect to a program that is down.
@@ -58,7 +58,7 @@ Paint PaintOfService(const std::string& status) {
 std::string Summary(const Rows& rows) {
   std::string text = std::to_string(rows.size()) + (rows.size() == 1 ? " service" : " services");
   const char* separator = ": ";
-  for (const char* const status : {"up", "draining", "down"}) {
+  for (const char* const status : {"up", "draining", "down", "unknown"}) {
     const auto count = std::count_if(rows.begin(), rows.end(),
                                      [&](const Service* row) { return row->status == status; });
     if (count > 0) text += std::exchange(separator, ", ") + std::to_string(count) + " " + status;

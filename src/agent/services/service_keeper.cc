@@ -139,9 +139,9 @@ void ServiceKeeper::TakeSet(const UserEvent& event) {
   const bool is_own = event.sender == *member;
   std::optional<ServiceSet> services;
   if (is_own) services = DecodeServices(event.payload, event.sent_at);
-  if (services) {
-    table_.Set(runtime::MonotonicNow(), *member, *std::move(services));
-  } else if (!std::exchange(has_told_of_refusal_, true)) {
+  if (services) return table_.Set(runtime::MonotonicNow(), *member, *std::move(services));
+  if (is_own) table_.SetUnknown(runtime::MonotonicNow(), *member);
+  if (!std::exchange(has_told_of_refusal_, true)) {
     LOG(WARNING) << runtime::LogLine()
                         .Add("event", "services.refused")
                         .Add("member", member->ToHex())

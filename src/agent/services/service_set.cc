@@ -23,9 +23,9 @@ struct Message {
     for (Service& service : services) {
       f.Text(service.name, wire::limits::kNameBytesMax);
       f.Number(service.port);
-      auto status = static_cast<uint8_t>(service.status);
+      auto status = static_cast<uint64_t>(service.status);
       f.Number(status);
-      f.Check(status <= static_cast<uint8_t>(api::ServiceStatus::kDown));
+      status = std::min(status, static_cast<uint64_t>(api::ServiceStatus::kUnknown));
       service.status = static_cast<api::ServiceStatus>(status);
       f.Text(service.reason, kReasonBytesMax);
       f.Since(service.since);
@@ -95,6 +95,9 @@ std::optional<ServiceSet> DecodeServices(std::string_view bytes, TimePoint sent_
         return !a.IsBefore(b);
       }) == all.end();
   if (!is_sorted || !std::all_of(all.begin(), all.end(), IsValid)) return std::nullopt;
+  for (Service& service : message.services) {
+    if (service.status == api::ServiceStatus::kUnknown) service.reason = kWhyUnknown;
+  }
   return std::move(message.services);
 }
 

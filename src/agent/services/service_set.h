@@ -22,6 +22,9 @@ using api::ServiceSet;
 // By ServiceStatus: for the log and for files.
 inline constexpr std::array<const char*, 3> kStatusNames = {"up", "draining", "down"};
 
+inline constexpr char kWhyUnknown[] =
+    "this agent cannot read what the member says; upgrade this agent";
+
 // Longer reasons are cut.
 inline constexpr size_t kReasonBytesMax = 100;
 

@@ -24,6 +24,16 @@ void ServiceTable::Set(TimePoint now, const HostId& member, ServiceSet services)
   Refresh(now, member, &host);
 }
 
+void ServiceTable::SetUnknown(TimePoint now, const HostId& member) {
+  Host& host = hosts_[member];
+  for (Service& service : host.published) {
+    service.status = ServiceStatus::kUnknown;
+    service.reason = kWhyUnknown;
+    service.since = now;
+  }
+  Refresh(now, member, &host);
+}
+
 void ServiceTable::Forget(const HostId& member) {
   const auto found = hosts_.find(member);
   if (found == hosts_.end()) return;

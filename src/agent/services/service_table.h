@@ -41,6 +41,8 @@ class ServiceTable {
   ServiceTable& operator=(const ServiceTable&) = delete;
 
   void Set(TimePoint now, const HostId& member, ServiceSet services);
+  // The member has a new set that cannot be read. So nothing is known of its old services.
+  void SetUnknown(TimePoint now, const HostId& member);
   // Drops the set of a member.
   void Forget(const HostId& member);
   // The state of a member may be different.

@@ -19,6 +19,7 @@ enum class ServiceStatus : uint8_t {
   kUp,
   kDraining,  // it still answers, but wants no new clients
   kDown,
+  kUnknown,  // its member runs a later version, and says what this agent cannot read
 };
 
 // A program that listens on a port of a member, as this agent knows it.

@@ -25,7 +25,7 @@ absl::Status ServiceFilter::ParseStatus(std::string_view text) {
     const std::optional<ServiceStatus> status = ParseServiceStatus(ToStd(word));
     if (!status) {
       return absl::InvalidArgumentError(
-          absl::StrCat("status '", word, "' is not one of up, draining, down"));
+          absl::StrCat("status '", word, "' is not one of up, draining, down, unknown"));
     }
     statuses_ |= Bit(*status);
   }
@@ -55,7 +55,9 @@ absl::StatusOr<ServiceFilter> ServiceFilter::Parse(const Backend& backend,
   return filter;
 }
 
-void ServiceFilter::LeaveOutDown() { statuses_ &= ~Bit(ServiceStatus::kDown); }
+void ServiceFilter::LeaveOutDown() {
+  statuses_ &= Bit(ServiceStatus::kUp) | Bit(ServiceStatus::kDraining);
+}
 
 bool ServiceFilter::MatchesName(const std::string& name, uint16_t port) const {
   return !name_ || name_->Matches(has_port_ ? absl::StrCat(name, ":", port) : name);
@@ -68,7 +70,7 @@ bool ServiceFilter::Matches(const ServiceInstance& service) const {
 
 namespace {
 
-constexpr std::array<const char*, 3> kStatusNames = {"up", "draining", "down"};
+constexpr std::array<const char*, 4> kStatusNames = {"up", "draining", "down", "unknown"};
 
 // Prometheus allows only these characters in the name of a label.
 std::string LabelName(std::string text) {
@@ -122,6 +124,8 @@ std::string ServicesWarning(const Backend& backend) {
 }
 
 std::string ServiceEventName(const ServiceChange& change) {
+  // Programs that follow only the three known types must stop using the service, too.
+  if (change.instance.status == ServiceStatus::kUnknown) return "service.down";
   return absl::StrCat("service.", ServiceStatusName(change.instance.status));
 }
 

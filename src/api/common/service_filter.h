@@ -27,7 +27,7 @@ class ServiceFilter {
   // kInvalidArgument names the parameter and the value. Other errors are those of FindMember.
   static absl::StatusOr<ServiceFilter> Parse(const Backend& backend, const RequestTarget& target);
 
-  // Selects no service that is down.
+  // Selects no service that is down, or may be.
   void LeaveOutDown();
   bool Matches(const ServiceInstance& service) const;
   bool has_name() const { return name_.has_value(); }
@@ -48,7 +48,7 @@ class ServiceFilter {
 
 // Services in words and in JSON.
 
-const char* ServiceStatusName(ServiceStatus status);  // up, draining, down
+const char* ServiceStatusName(ServiceStatus status);  // up, draining, down, unknown
 std::optional<ServiceStatus> ParseServiceStatus(std::string_view name);
 
 // The address of a program: that of its member, with this port. Unset if there is no such member.

@@ -154,15 +154,15 @@ export class Story {
   services(list) {
     const groups = new Map();
     for (const { service, status, reason, member } of list) {
-      const group = groups.get(service) ?? { up: 0, draining: 0, down: 0, lost: [] };
+      const group = groups.get(service) ?? { up: 0, draining: 0, down: 0, unknown: 0, lost: [] };
       groups.set(service, group);
       group[status] += 1;
       const state = this.members.get(member.id)?.changes.at(-1)?.to;
       if (status === 'down' && isUp(state)) group.lost.push({ ...member, reason });
     }
     return [...groups].sort(([, a], [, b]) => b.lost.length - a.lost.length)
-      .map(([service, { up, draining, down, lost }]) => [clip(service),
-        `${up} up, ${draining} draining, ${down} down`,
+      .map(([service, { up, draining, down, unknown, lost }]) => [clip(service),
+        `${up} up, ${draining} draining, ${down} down${unknown ? `, ${unknown} unknown` : ''}`,
         lost[0] ? `${name(lost)}: ${join(new Set(lost.map((each) => each.reason)))}` : '']);
   }
 

@@ -487,7 +487,7 @@ struct ServiceAnswer {
   std::string service;  // its name
   MemberReference member;
   std::string address;  // IP:PORT of the program
-  std::string status;   // up, draining, down
+  std::string status;   // up, draining, down, unknown
   std::string reason;   // why it is down
   std::string since;
   StringMap tags;

@@ -44,7 +44,7 @@ absl::Status TakeStatus(const ServiceRequest& request, Order* order) {
                                                    "yourself, also send \"check\": \"\""));
   }
   const std::optional<ServiceStatus> status = ParseServiceStatus(*request.status);
-  if (!status) {
+  if (!status || status == ServiceStatus::kUnknown) {
     return absl::InvalidArgumentError(
         absl::StrCat("status '", *request.status, "' is not one of up, draining, down"));
   }

@@ -24,7 +24,7 @@ export interface Service {
   member: { name: string; id: string; address: string | null };
   /** IP:PORT of the program. */
   address: string;
-  status: 'up' | 'draining' | 'down';
+  status: 'up' | 'draining' | 'down' | 'unknown';
   /** Why it is down. */
   reason: string;
   since: string;

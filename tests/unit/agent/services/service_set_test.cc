@@ -67,11 +67,9 @@ TEST(ServiceSetTest, JunkIsRefused) {
   name.name = "a b";
   Service tags = Web(80);
   tags.tags = {{"b", ""}, {"a", ""}};
-  Service status = Web(80);
-  status.status = static_cast<ServiceStatus>(3);
   for (const ServiceSet& bad :
        {ServiceSet{Web(81), Web(80)}, ServiceSet{Web(80), Web(80)}, ServiceSet{Web(0)},
-        ServiceSet{control}, ServiceSet{name}, ServiceSet{tags}, ServiceSet{status}}) {
+        ServiceSet{control}, ServiceSet{name}, ServiceSet{tags}}) {
     EXPECT_FALSE(DecodeServices(EncodeServices(bad, kNow), kNow)) << bad[0].name;
   }
 }
@@ -92,6 +90,15 @@ TEST(ServiceSetTest, MistakesAreNamed) {
     EXPECT_EQ(status.code(), absl::StatusCode::kInvalidArgument);
     EXPECT_NE(status.ToString().find(c.part), std::string::npos) << status;
   }
+}
+
+TEST(ServiceSetTest, AStatusOfALaterVersionCostsNoOtherService) {
+  ServiceSet set = {Web(80), Web(81)};
+  set[0].status = static_cast<ServiceStatus>(9);
+  const auto read = DecodeServices(EncodeServices(set, kNow), kNow);
+  ASSERT_TRUE(read);
+  EXPECT_EQ((*read)[0].status, ServiceStatus::kUnknown);
+  EXPECT_EQ((*read)[1], Web(81));
 }
 
 }  // namespace
