@@ -49,6 +49,12 @@ void Sender::SendKept(int host, const SimHost::Outgoing& outgoing) {
 }
 
 void Sender::SendDatagram(int host, const Address& to, uint64_t receiver, std::string_view bytes) {
+  const Release& release = hosts_[host].config().release;
+  if (!release.datagrams_for) return Transmit(host, to, receiver, bytes);
+  for (const std::string& each : release.datagrams_for(bytes)) Transmit(host, to, receiver, each);
+}
+
+void Sender::Transmit(int host, const Address& to, uint64_t receiver, std::string_view bytes) {
   SimHost& machine = hosts_[host];
   if (machine.sealer() != nullptr) bytes = machine.sealer()->Seal(to, receiver, bytes).bytes;
   ++machine.traffic.sent_datagrams;
@@ -72,12 +78,15 @@ void Sender::SendDatagram(int host, const Address& to, uint64_t receiver, std::s
 void Sender::HandleStream(int host, Effects::StreamVerb verb, core::StreamId stream,
                           const Address& to, Duration budget, std::string_view bytes) {
   Traffic& traffic = hosts_[host].traffic;
+  const Release& release = hosts_[host].config().release;
+  std::string frames;
   switch (verb) {
     case Effects::StreamVerb::kOpen:
       ++traffic.opened_streams;
       streams_.Open(timeline_.now(), host, stream, to, budget);
       break;
     case Effects::StreamVerb::kSend:
+      if (release.frames_for) bytes = frames = release.frames_for(bytes);
       ++traffic.sent_stream_messages;
       traffic.sent_stream_bytes += bytes.size();
       streams_.Send(timeline_.now(), host, stream, bytes);

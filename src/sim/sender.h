@@ -33,6 +33,7 @@ class Sender {
  private:
   void Keep(int host, const core::Effects& effects);
   void SendDatagram(int host, const Address& to, uint64_t receiver, std::string_view bytes);
+  void Transmit(int host, const Address& to, uint64_t receiver, std::string_view bytes);
   void HandleStream(int host, core::Effects::StreamVerb verb, core::StreamId stream,
                     const Address& to, Duration budget, std::string_view bytes);
 

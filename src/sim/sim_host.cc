@@ -32,7 +32,9 @@ core::Identity IdentityOf(const SimHost& host, uint64_t boot) {
   identity.attributes.address = host.advertised();
   identity.attributes.tags = host.config().tags;
   identity.attributes.boot = boot;
-  identity.attributes.agent = "sim";
+  identity.attributes.agent = host.config().release.agent;
+  identity.attributes.more = host.config().release.more;
+  identity.attributes.notes = host.config().release.notes;
   return identity;
 }
 

@@ -1,9 +1,11 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -34,6 +36,16 @@ struct Disk {
   std::string services;  // what its agent tells all members; empty: nothing
 };
 
+// The version of Muster that a host runs. With these fields, today's core plays another version.
+struct Release {
+  std::string agent = "sim";  // this and the next two as in wire::Attributes
+  std::string more;
+  uint32_t notes = 0;
+  // What it sends in place of a datagram, or of a frame. Unset: just that.
+  std::function<std::vector<std::string>(std::string_view)> datagrams_for;
+  std::function<std::string(std::string_view)> frames_for;
+};
+
 struct HostConfig {
   std::string name;
   Address address;    // the real source and destination of its packets
@@ -43,6 +55,7 @@ struct HostConfig {
   std::string cluster = "default";
   std::vector<Address> seeds;
   EventDisk::Limits event_limits;
+  Release release;
   uint8_t key = 0;         // hosts with the same number have the same key; 0: plain
   ProcessFactory factory;  // unset: core::Node, with the fields above
 };

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "tests/sim/tomorrow.h"
 
 namespace muster::sim {
 namespace {
@@ -66,7 +67,7 @@ bool Swarm::IsUntroubled() const {
     if (!cluster_->host(host).is_running()) return false;
     const core::MemberTable& members = cluster_->node(host).members();
     if (members.count(wire::State::kAlive) != static_cast<size_t>(hosts_)) return false;
-    if (members.self().attributes().notes != 0) return false;
+    if ((members.self().attributes().notes & wire::kAllNotes) != 0) return false;
   }
   return true;
 }
@@ -165,6 +166,7 @@ SwarmReport Swarm::Run() {
   for (int host = 0; host < hosts_; ++host) {
     cluster_->AddHost(absl::StrCat("n", host + 1));
     cluster_->config(host).seeds = {DefaultAddress(0), DefaultAddress(1)};
+    if (plan_.has_tomorrow && host % 3 == 1) cluster_->config(host).release = Tomorrow();
   }
   cluster_->journal().SetListener([this](const Recorded& recorded) { LogEvent(recorded); });
   for (int host = 0; host < hosts_; ++host) cluster_->Start(host);

@@ -50,6 +50,7 @@ struct SwarmPlan {
   std::vector<int> faults = {};  // numbers, in order of time
   bool sends_events = true;
   bool changes_services = true;
+  bool has_tomorrow = false;  // every third member runs a later version (tomorrow.h)
 };
 // The arguments for swarm_test that repeat this run: "--seed=17 --members=9 --faults=3,17".
 std::string PlanArguments(const SwarmPlan& plan);

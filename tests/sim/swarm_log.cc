@@ -22,6 +22,7 @@ std::string PlanArguments(const SwarmPlan& plan) {
   if (plan.members > 0) absl::StrAppend(&text, " --members=", plan.members);
   if (!plan.sends_events) text += " --no-events";
   if (!plan.changes_services) text += " --no-services";
+  if (plan.has_tomorrow) text += " --tomorrow";
   if (!plan.all_faults) absl::StrAppend(&text, " --faults=", absl::StrJoin(plan.faults, ","));
   return text;
 }

@@ -2,6 +2,7 @@
 //   --seed=N (repeatable), --seeds=A-B   which runs
 //   --members=N, --faults=A,B,C          use only these members or faults
 //   --no-events, --no-services           no member sends events, or has services
+//   --tomorrow                           every third member runs a later version
 //   --packets=A-B                        log every packet between these milliseconds
 //   --minimise                           look for the smallest part of a run that still fails
 
@@ -234,6 +235,8 @@ bool ReadArguments(int argc, char** argv) {
       Part().sends_events = false;
     } else if (argument == "--no-services") {
       Part().changes_services = false;
+    } else if (argument == "--tomorrow") {
+      Part().has_tomorrow = true;
     } else if (argument == "--minimise") {
       Minimising() = true;
     } else if (NumberAfter(argument, "--packets=", &number)) {
