@@ -29,6 +29,7 @@ Node::Impl::Impl(const Options& options, Identity identity, uint64_t seed, TimeP
       gossip_(&turn_, view_, pool->pieces()),
       streams_(&turn_),
       detours_(&turn_, view_, &streams_),
+      freshness_(&turn_, view_),
       hearing_(&turn_, view_),
       rounds_(&turn_, view_),
       relaying_(&turn_, view_, &hearing_),
@@ -58,6 +59,7 @@ void Node::Impl::Begin(TimePoint now, Effects* effects) {
   turn_.out.Begin(effects);
   shown_.Begin(now, effects);
   self_.BeginCall();
+  freshness_.BeginCall();
   const TimePoint last = std::exchange(turn_.now, now);
   if (now - last <= kLateHost) return;
   const TimePoint expected = std::max(NextDeadline(), last);
@@ -261,6 +263,12 @@ absl::Status Node::SetAway(TimePoint now, Duration length, Effects& effects) {
   return status;
 }
 
+void Node::RenewEpoch(TimePoint now, Effects& effects) {
+  impl_->Begin(now, &effects);
+  impl_->self_.RenewEpoch();
+  impl_->End();
+}
+
 absl::StatusOr<uint64_t> Node::Ping(TimePoint now, const HostId& id, Effects& effects,
                                     PingPath path) {
   impl_->Begin(now, &effects);
@@ -362,6 +370,7 @@ bool Node::Impl::Merge(const wire::Update& claim, const Source& source,
   if (change.evicted) Forget(change.evicted->id);
   if (!change.is_news()) return change.wants_attributes;
   change.attributes_changed |= is_full;
+  freshness_.OnChange(change);
   judge_.OnChange(change, claim);
   rounds_.OnChange(change);
   prober_.OnChange(change);

@@ -107,6 +107,8 @@ class Node {
   // Begins a planned absence: nobody reports this member as failed before its end. Zero ends it.
   // kInvalidArgument: longer than 24 h. kFailedPrecondition: we are leaving or on probation.
   absl::Status SetAway(TimePoint now, Duration length, Effects& effects);
+  // Goes on in a new epoch. For a host that may have returned to a snapshot of its memory.
+  void RenewEpoch(TimePoint now, Effects& effects);
   // Probes a member. A kPingDone event has the returned request id. kNotFound: unknown
   // member.
   absl::StatusOr<uint64_t> Ping(TimePoint now, const HostId& id, Effects& effects,

@@ -40,6 +40,8 @@ void Node::Impl::HandlePacket(const Address& from, std::string_view bytes, bool 
     return turn_.Reject(wire::Reject::kNotForUs);
   }
   Source source{packet.sender, from, view_.IsAt(packet.sender, from)};
+  if (!is_on_stream && !freshness_.OnDatagram(from, packet))
+    return AnswerStale(source, bytes.size());
   const bool is_from_member = hearing_.OnMessage(packet.sender);
   if (is_from_member) shown_.NoteHeard(packet.sender);
   if (source.known) {
@@ -53,6 +55,17 @@ void Node::Impl::HandlePacket(const Address& from, std::string_view bytes, bool 
   source.is_misled = self_.IsMisheld();
   Dispatch(source, bytes.size());
   if (packet.type != wire::PacketType::kPing) gossip_.Correct(source, packet.epoch, bytes.size());
+}
+
+// The datagram was recorded, or its sender has not heard of our run yet.
+void Node::Impl::AnswerStale(Source source, size_t bytes) {
+  wire::Packet& packet = in_.packet;
+  if (packet.type == wire::PacketType::kPull) return gossip_.OnPull(source, packet);
+  if (packet.type != wire::PacketType::kPing) return turn_.Reject(wire::Reject::kReplayed);
+  source.is_misled = true;
+  packet.ring = 0;
+  prober_.OnPing(source, packet, bytes);
+  if (!source.known) joining_.OnStranger(source.from);
 }
 
 void Node::Impl::Dispatch(const Source& source, size_t bytes) {

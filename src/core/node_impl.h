@@ -8,6 +8,7 @@
 #include "src/core/common/streams.h"
 #include "src/core/common/turn.h"
 #include "src/core/detours/detours.h"
+#include "src/core/freshness/freshness.h"
 #include "src/core/gossip/gossip.h"
 #include "src/core/guests/guests.h"
 #include "src/core/joining/doorkeeper.h"
@@ -79,6 +80,7 @@ class Node::Impl : private Claims, private ProbeResults {
 
   // ---- node_dispatch.cc ----
   void Dispatch(const Source& source, size_t bytes);
+  void AnswerStale(Source source, size_t bytes);
   bool Dispatch(StreamId stream, StreamRole role);
   void OnWelcome(StreamId stream);
   void CompareCells(const HostId& peer, const wire::ViewCell& theirs, bool is_answer);
@@ -102,6 +104,7 @@ class Node::Impl : private Claims, private ProbeResults {
   Gossip gossip_;
   Streams streams_;
   Detours detours_;
+  Freshness freshness_;
   Hearing hearing_;
   Rounds rounds_;
   Relaying relaying_;

@@ -137,7 +137,7 @@ absl::Status Driver::Impl::OpenSockets() {
 
 absl::Status Driver::Impl::Open() {
   MUSTER_RETURN_IF_ERROR(sealing.Start(config.credentials, config.identity, config.log_events));
-  config.options.reserved_bytes = static_cast<int>(sealing.reserved_bytes());
+  sealing.Configure(&config.options);
   MUSTER_RETURN_IF_ERROR(config.options.Validate());
   std::vector<PeerTarget> targets;
   for (const std::string& text : config.seeds) {
@@ -252,6 +252,12 @@ void Driver::Impl::Flush() {
 
 void Driver::Impl::CarryOut() {
   if (effects.empty()) return;
+  if (config.credentials.encryption != seal::Encryption::kOff) {
+    const TimePoint now = MonotonicNow();
+    if (sealing.NoteClocks(TimePoint::FromMicros(UnixMicrosNow()) - now))
+      node->RenewEpoch(now, effects);
+    sealing.set_level(node->members().level());
+  }
   for (const core::Effects::Datagram& datagram : effects.datagrams()) {
     sealing.Send(datagram, effects.bytes(datagram), &udp);
   }

@@ -31,8 +31,23 @@ absl::Status Sealing::Start(const seal::Credentials& credentials, const core::Id
   return absl::OkStatus();
 }
 
-size_t Sealing::reserved_bytes() const {
-  return credentials_.encryption == Encryption::kOff ? 0 : seal::DatagramSealer::kOverheadBytes;
+void Sealing::Configure(core::Options* options) const {
+  if (credentials_.encryption == Encryption::kOff) return;
+  options->reserved_bytes = seal::DatagramSealer::kOverheadBytes;
+  options->replays =
+      credentials_.encryption == Encryption::kOn ? core::Replays::kRefuse : core::Replays::kLabel;
+}
+
+bool Sealing::NoteClocks(Duration wall_lead) {
+  constexpr Duration kJump = Duration::Seconds(1);
+  const Duration step = wall_lead - wall_lead_.value_or(wall_lead);
+  wall_lead_ = wall_lead;
+  if (step < kJump && -step < kJump) return false;
+  uint64_t run = 0;
+  randombytes_buf(&run, sizeof run);
+  // The kernel's random numbers may have returned to the snapshot, too.
+  sealer_->BeginRun(run ^ static_cast<uint64_t>(wall_lead.micros()));
+  return true;
 }
 
 void Sealing::Send(const core::Effects::Datagram& datagram, std::string_view bytes,

@@ -15,6 +15,7 @@
 #include "src/runtime/udp_socket.h"
 #include "src/seal/datagram_sealer.h"
 #include "src/seal/key_ring.h"
+#include "src/wire/level.h"
 
 namespace muster::runtime {
 
@@ -26,9 +27,14 @@ class Sealing {
   // encryption without a key.
   absl::Status Start(const seal::Credentials& credentials, const core::Identity& identity,
                      bool logs);
-  // Bytes of each datagram that a seal needs.
-  size_t reserved_bytes() const;
+  // Sets what the node must know of the seal.
+  void Configure(core::Options* options) const;
   void set_epoch(uint64_t epoch) { sealer_->set_epoch(epoch); }
+
+  void set_level(wire::Level level) { sealer_->VaryNonces(level > wire::Level::kFirst); }
+  // Call it before datagrams are sent. `wall_lead`: the wall clock minus the monotonic one. True:
+  // it has jumped, as after a return to a snapshot, so the node needs a new epoch.
+  bool NoteClocks(Duration wall_lead);
 
   void Send(const core::Effects::Datagram& datagram, std::string_view bytes, UdpSocket* udp);
   // False: it is dropped, and `node` has counted it. Otherwise `*bytes` is what the node gets.
@@ -43,6 +49,7 @@ class Sealing {
  private:
   seal::Credentials credentials_;
   bool logs_ = false;
+  std::optional<Duration> wall_lead_;
   std::optional<seal::DatagramSealer> sealer_;
   Strangers strangers_;
 };

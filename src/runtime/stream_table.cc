@@ -446,6 +446,9 @@ void StreamTable::HandleBytes(Stream* stream, std::string_view bytes) {
       case Result::kJunk:
         End(stream, StreamEnd::kJunk);
         return;
+      case Result::kKeyGone:
+        End(stream, StreamEnd::kBroken);
+        return;
       case Result::kNewer:
         End(stream, StreamEnd::kNewer);
         return;

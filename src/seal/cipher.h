@@ -13,7 +13,7 @@ namespace muster::seal {
 class Cipher {
  public:
   static constexpr size_t kTagBytes = 16;
-  using Nonce = std::array<uint8_t, 24>;  // never used twice with one key
+  using Nonce = std::array<uint8_t, 24>;  // never used for two texts with one key
 
   virtual ~Cipher() = default;
   // Encrypts the first `size` bytes at `text`, and writes the tag behind them. The tag also covers

@@ -72,7 +72,8 @@ ClusterKey::ClusterKey(Secret secret)
     : secret_(std::move(secret)),
       packets_(Derive(secret_, "muster packets")),
       streams_(Derive(secret_, "muster streams")),
-      rows_(Derive(secret_, "muster datastore rows")) {
+      rows_(Derive(secret_, "muster datastore rows")),
+      nonces_(Derive(secret_, "muster nonces")) {
   uint8_t digest[crypto_generichash_BYTES];
   Derive(secret_, "muster key id", digest, sizeof digest);
   for (int i = 0; i < 4; ++i) id_ = id_ << 8 | digest[i];
@@ -83,6 +84,29 @@ std::optional<ClusterKey> ClusterKey::FromText(std::string_view text) {
   std::optional<Secret> secret = Secret::FromText(text);
   if (!secret) return std::nullopt;
   return ClusterKey(*std::move(secret));
+}
+
+void ClusterKey::AppendTo(std::string* text) const {
+  std::string line = ToText();
+  *text += line;
+  Wipe(&line);
+}
+
+bool ClusterKey::IsSameAs(const ClusterKey& other) const {
+  return sodium_memcmp(secret_.data(), other.secret_.data(), kKeyBytes) == 0;
+}
+
+std::string ClusterKey::Proof(std::string_view text) const {
+  uint8_t digest[crypto_generichash_BYTES_MIN];
+  Derive(secret_, std::string("muster proof ").append(text), digest, sizeof digest);
+  char hex[2 * sizeof digest + 1];
+  return sodium_bin2hex(hex, sizeof hex, digest, sizeof digest);
+}
+
+bool ClusterKey::IsProof(std::string_view proof, std::string_view text) const {
+  const std::string right = Proof(text);
+  return proof.size() == right.size() &&
+         sodium_memcmp(proof.data(), right.data(), right.size()) == 0;
 }
 
 ClusterKey ClusterKey::Make() {

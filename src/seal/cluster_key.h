@@ -45,11 +45,21 @@ class ClusterKey {
   static std::optional<ClusterKey> FromText(std::string_view text);
   static ClusterKey Make();  // a new random key
   std::string ToText() const { return secret_.ToText(); }
+  // Leaves no copy behind, if `*text` has reserved kLineBytes more.
+  void AppendTo(std::string* text) const;
+  static constexpr size_t kLineBytes = 45;
 
   KeyId id() const { return id_; }
   const Secret& packets() const { return packets_; }
   const Secret& streams() const { return streams_; }
   const Secret& rows() const { return rows_; }  // of a datastore
+  const Secret& nonces() const { return nonces_; }
+
+  bool IsSameAs(const ClusterKey& other) const;  // two keys can have the same id
+  // 32 hex digits that only holders of this key can compute. They reveal nothing of it.
+  std::string Proof(std::string_view text) const;
+  bool IsProof(std::string_view proof, std::string_view text) const;
+  ClusterKey Copy() const { return ClusterKey(Secret(secret_.view())); }
 
  private:
   explicit ClusterKey(Secret secret);
@@ -59,6 +69,7 @@ class ClusterKey {
   Secret packets_;
   Secret streams_;
   Secret rows_;
+  Secret nonces_;
 };
 
 }  // namespace muster::seal

@@ -1,5 +1,7 @@
 #include "src/seal/datagram_sealer.h"
 
+#include <sodium.h>
+
 #include <cstring>
 
 #include "src/base/check.h"
@@ -17,6 +19,7 @@ using wire::Reject;
 // Flags beside kFlagSealed.
 constexpr uint8_t kFlagAnyReceiver = 0x02;  // the sender does not know the receiver's id
 constexpr uint8_t kFlagCopy = 0x04;         // the same datagram was also sent plain
+constexpr uint8_t kFlagVaried = 0x08;       // the nonce depends on the text
 
 constexpr size_t kDatagramFlagsAt = 1;
 constexpr size_t kTagAt = 2;
@@ -111,6 +114,26 @@ std::string_view DatagramSealer::Extra(uint8_t flags, uint64_t receiver) {
   return extra_;
 }
 
+void DatagramSealer::BeginRun(uint64_t run) { stamp_.run = run & kRunMask; }
+
+void DatagramSealer::VaryNonces(bool varies) {
+  // An older agent has taken each varied nonce for a new run, and the true run for an ended one.
+  if (varies_ && !varies) BeginRun(stamp_.run + 1);
+  varies_ = varies;
+}
+
+uint64_t DatagramSealer::Variation(const ClusterKey& key, uint64_t counter, std::string_view body) {
+  hashed_.resize(kCounterBytes);
+  Put(counter, kCounterBytes, hashed_.data());
+  hashed_.append(extra_, 0, kHeaderBytes + kReceiverBytes);
+  hashed_ += body;
+  char hash[crypto_shorthash_siphash24_BYTES];
+  crypto_shorthash_siphash24(reinterpret_cast<uint8_t*>(hash),
+                             reinterpret_cast<const uint8_t*>(hashed_.data()), hashed_.size(),
+                             key.nonces().data());
+  return Get({hash, kRunBytes});
+}
+
 // ---- To the network ----
 
 DatagramSealer::Outgoing DatagramSealer::Seal(const Address& to, uint64_t receiver,
@@ -133,14 +156,16 @@ std::string_view DatagramSealer::SealOne(uint64_t receiver, uint8_t flags,
   const std::string_view body =
       datagram.substr(kHeaderBytes, datagram.size() - kHeaderBytes - kChecksumBytes);
   const ClusterKey& key = credentials_.keys->first();
-  flags |= kFlagSealed | (receiver == 0 ? kFlagAnyReceiver : 0);
+  flags |= kFlagSealed | (receiver == 0 ? kFlagAnyReceiver : 0) | (varies_ ? kFlagVaried : 0);
   ++stamp_.counter;
   sealed_.resize(kBodyAt + body.size() + Cipher::kTagBytes);
   char* const to = sealed_.data();
   const std::string_view extra = Extra(flags, receiver);
   extra.copy(to, kHeaderBytes);
   Put(key.id(), sizeof(KeyId), to + kKeyAt);
-  const Cipher::Nonce nonce = NonceOf(stamp_);
+  Stamp stamp = stamp_;
+  if (varies_) stamp.run ^= Variation(key, stamp.counter, body);
+  const Cipher::Nonce nonce = NonceOf(stamp);
   std::memcpy(to + kNonceAt, nonce.data(), nonce.size());
   body.copy(to + kBodyAt, body.size());
   cipher_.Seal(key.packets(), nonce, extra, to + kBodyAt, body.size());
@@ -162,7 +187,7 @@ DatagramSealer::Opened DatagramSealer::Open(const Address& from, std::string_vie
   const ClusterKey* key = is_off ? nullptr : credentials_.keys->Find(id);
   if (key == nullptr) return {{}, Reject::kWrongKey, id};
   const std::string_view nonce = bytes.substr(kNonceAt, sizeof(Cipher::Nonce));
-  const Stamp stamp = StampOf(nonce);
+  Stamp stamp = StampOf(nonce);
   if (!replays_.IsNew(stamp)) return {{}, Reject::kReplayed};  // costs no decryption
 
   const uint64_t receiver = (flags & kFlagAnyReceiver) != 0 ? 0 : stamp_.sender;
@@ -173,6 +198,10 @@ DatagramSealer::Opened DatagramSealer::Open(const Address& from, std::string_vie
   if (!cipher_.Open(key->packets(), NonceOf(stamp), extra, opened_.data() + kHeaderBytes,
                     body_bytes)) {
     return {{}, Reject::kChecksum};
+  }
+  if ((flags & kFlagVaried) != 0) {
+    stamp.run ^= Variation(*key, stamp.counter, {opened_.data() + kHeaderBytes, body_bytes});
+    if (!replays_.IsNew(stamp)) return {{}, Reject::kReplayed};
   }
   replays_.Add(stamp);
   if (Peer* peer = peers_.Find(from); peer != nullptr && peer->half == stamp.sender) {

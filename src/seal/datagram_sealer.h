@@ -45,6 +45,10 @@ class DatagramSealer {
 
   // The node has raised its start epoch.
   void set_epoch(uint64_t epoch) { stamp_.epoch = epoch; }
+  // The machine may have returned to a snapshot, and the counter with it. `run` is random.
+  void BeginRun(uint64_t run);
+  // Whether nonces also depend on the text. Only members of the second level understand that.
+  void VaryNonces(bool varies);
 
   // What to send for one datagram of the node. Valid until the next call.
   struct Outgoing {
@@ -74,6 +78,8 @@ class DatagramSealer {
   };
   uint64_t HalfAt(const Address& peer) const;
   std::string_view SealOne(uint64_t receiver, uint8_t flags, std::string_view datagram);
+  // What a nonce that varies has in its run, by xor.
+  uint64_t Variation(const ClusterKey& key, uint64_t counter, std::string_view body);
   Opened OpenPlain(const Address& from, std::string_view bytes);
   // By the clear header.
   bool IsOfOurCluster(std::string_view bytes) const;
@@ -83,11 +89,13 @@ class DatagramSealer {
   const Credentials credentials_;
   const Cipher& cipher_;
   Stamp stamp_;  // of the last datagram sent
+  bool varies_ = false;
   ReplayTable replays_;
   RecentMap<Address, Peer> peers_{kPeersMax};
   std::string extra_;  // header 6, receiver 8, name of the cluster
   std::string sealed_;
   std::string opened_;
+  std::string hashed_;
 };
 
 }  // namespace muster::seal

@@ -34,7 +34,11 @@ absl::StatusOr<KeyRing> KeyRing::FromText(std::string_view text) {
 
 std::string KeyRing::ToText() const {
   std::string text;
-  for (const ClusterKey& key : keys_) text += key.ToText() + "\n";
+  text.reserve(keys_.size() * ClusterKey::kLineBytes);
+  for (const ClusterKey& key : keys_) {
+    key.AppendTo(&text);
+    text += '\n';
+  }
   return text;
 }
 
@@ -42,6 +46,17 @@ const ClusterKey* KeyRing::Find(KeyId id) const {
   const auto found = std::find_if(keys_.begin(), keys_.end(),
                                   [id](const ClusterKey& key) { return key.id() == id; });
   return found == keys_.end() ? nullptr : &*found;
+}
+
+bool KeyRing::Has(const ClusterKey& key) const {
+  const ClusterKey* held = Find(key.id());
+  return held != nullptr && held->IsSameAs(key);
+}
+
+KeyRing KeyRing::Copy() const {
+  KeyRing copy;
+  for (const ClusterKey& key : keys_) copy.keys_.push_back(key.Copy());
+  return copy;
 }
 
 absl::Status KeyRing::Add(ClusterKey key) {

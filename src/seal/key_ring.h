@@ -27,6 +27,8 @@ class KeyRing {
   const ClusterKey& first() const { return keys_.front(); }
   // Null: this agent does not have it.
   const ClusterKey* Find(KeyId id) const;
+  bool Has(const ClusterKey& key) const;
+  KeyRing Copy() const;
 
   // Adds a key behind the others. kResourceExhausted: there are kKeysMax.
   absl::Status Add(ClusterKey key);

@@ -86,6 +86,9 @@ struct StreamSealer::Ciphers {
   // For the opening frames.
   uint8_t start[kStartBytes];
   uint8_t in_key[crypto_secretstream_xchacha20poly1305_KEYBYTES];
+  // The cluster key. Its id is not enough: a thief can make a key with a given id.
+  KeyId key;
+  char key_proof[32];
 
   ~Ciphers() { sodium_memzero(this, sizeof *this); }
 };
@@ -163,6 +166,8 @@ bool StreamSealer::MakeCiphers(const ClusterKey& key) {
   };
   static_assert(crypto_secretstream_xchacha20poly1305_KEYBYTES == kKeyBytes);
   ciphers_ = std::make_unique<Ciphers>();
+  ciphers_->key = key.id();
+  key.Proof(kProofLabel).copy(ciphers_->key_proof, sizeof ciphers_->key_proof);
   const bool is_opener = side_ == Side::kOpener;
   uint8_t out_key[kKeyBytes];
   derive(is_opener ? 'o' : 'a', out_key);
@@ -261,6 +266,10 @@ StreamSealer::Result StreamSealer::Next(std::string_view* body) {
       return Result::kNeedMore;
     }
     if (read == wire::FrameReader::Result::kBadLength || stage_ == Stage::kFinished) break;
+    if (IsKeyGone()) {
+      stage_ = Stage::kFailed;
+      return Result::kKeyGone;
+    }
     if (stage_ == Stage::kOpening) {
       if (!ReadOpening(frame)) break;
       stage_ = Stage::kFrames;
@@ -275,6 +284,13 @@ StreamSealer::Result StreamSealer::Next(std::string_view* body) {
   }
   stage_ = Stage::kFailed;
   return Result::kJunk;
+}
+
+bool StreamSealer::IsKeyGone() const {
+  if (!is_sealed()) return false;
+  const ClusterKey* key = credentials_.keys->Find(ciphers_->key);
+  return key == nullptr ||
+         !key->IsProof({ciphers_->key_proof, sizeof ciphers_->key_proof}, kProofLabel);
 }
 
 bool StreamSealer::ReadOpening(std::string_view body) {

@@ -49,7 +49,8 @@ class StreamSealer {
     // These are final.
     kJunk,
     kWrongKey,
-    kNewer,  // the hello of a later version of the protocol
+    kKeyGone,  // this agent has removed the key of the stream
+    kNewer,    // the hello of a later version of the protocol
   };
   void Append(std::string_view bytes);
   // kFrame: `*body` is the body of the next frame; valid until the next Append or Next.
@@ -75,6 +76,7 @@ class StreamSealer {
   bool ReadOpening(std::string_view body);
   bool ReadProof(std::string_view proof);
   bool OpenFrame(std::string_view frame, uint8_t* tag, std::string_view* body);
+  bool IsKeyGone() const;
   void SendOpening();
   void AppendFrame(std::string_view body, uint8_t tag, std::string_view start = {});
 

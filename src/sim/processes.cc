@@ -87,6 +87,9 @@ void Processes::Finish(int host) {
   for (const Sighting& sighting : outputs_.sightings()) parts_.journal.Add(host, sighting);
   const std::vector<core::EventReport>& reports = outputs_.effects().event_reports();
   if (!reports.empty()) parts_.reports.Add(host, machine.run(), reports);
+  for (const core::AskReport& report : outputs_.effects().ask_reports()) {
+    if (report.kind == core::AskReport::Kind::kQuestion) ++machine.questions;
+  }
   if (outputs_.exits()) exit = Exit::kLeft;
   outputs_.Clear();
   parts_.deadlines.NoteCall(host);

@@ -89,16 +89,19 @@ void SimHost::Boot(TimePoint now, uint64_t boot, uint64_t seed, core::RecordPool
     core::Options options = config_.options;
     if (keys != nullptr) {
       options.reserved_bytes = seal::DatagramSealer::kOverheadBytes;
+      options.replays = core::Replays::kRefuse;
       sealer_.emplace(
           seal::Credentials{keys, nullptr, seal::Encryption::kOn},
           seal::DatagramSealer::Identity{
               .cluster = config_.cluster, .id = disk_.id, .epoch = disk_.epoch, .run = Mix64(seed)},
           &StandInCipher());
+      sealer_->VaryNonces(true);
     }
     core::NodeStart start;
     start.guests = {
         core::events::MakeGuest(disk_.events.Begin(now, config_.event_limits), &events_),
-        core::events::MakeGuest(core::events::StartForServices(), &services_)};
+        core::events::MakeGuest(core::events::StartForServices(), &services_),
+        core::asking::MakeGuest(&asking_)};
     auto process = std::make_unique<CoreProcess>(options, IdentityOf(*this, boot), seed, now, pool,
                                                  start, config_.seeds, disk_.remembered);
     if (!disk_.services.empty()) process->BeginWith([this] { PublishServices(); });
@@ -125,6 +128,7 @@ void SimHost::End(TimePoint now, Exit exit) {
   node_ = nullptr;
   events_ = nullptr;
   services_ = nullptr;
+  asking_ = nullptr;
   sealer_.reset();
   process_.reset();
   state_ = ProcessState::kStopped;

@@ -12,6 +12,7 @@
 #include "src/base/address.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
+#include "src/core/asking/port.h"
 #include "src/core/common/effects.h"
 #include "src/core/common/member_record.h"
 #include "src/core/common/options.h"
@@ -125,6 +126,7 @@ class SimHost {
   const core::Node* node() const { return node_; }
   core::events::Port* events() { return events_; }  // of node()
   const core::events::Port* services() const { return services_; }
+  core::asking::Port* asking() { return asking_; }
   // Tells all members the services on its disk. Only within a command of node().
   void PublishServices();
   // Of a process that has a key; otherwise null.
@@ -169,6 +171,7 @@ class SimHost {
   }
 
   HostClock clock;
+  uint64_t questions = 0;  // that other members have put to it, in all runs
   Traffic traffic;
   HostFaultCounts faults;
 
@@ -180,6 +183,7 @@ class SimHost {
   core::Node* node_ = nullptr;  // the node of `process_`
   core::events::Port* events_ = nullptr;
   core::events::Port* services_ = nullptr;
+  core::asking::Port* asking_ = nullptr;
   std::optional<seal::DatagramSealer> sealer_;
   ProcessState state_ = ProcessState::kStopped;
   bool machine_is_up_ = true;

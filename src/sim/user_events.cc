@@ -18,6 +18,15 @@ core::events::SendResult UserEvents::Send(int host, core::events::Draft draft) {
   return result;
 }
 
+void UserEvents::Ask(int host, std::string_view question, bool is_secret) {
+  constexpr Duration kPatience = Duration::Seconds(1);
+  core::asking::Port& port = *parts_.hosts[host].asking();
+  parts_.processes.Command(host, [&] {
+    (is_secret ? port.AskInSecret(question, kPatience) : port.Ask(question, kPatience))
+        .IgnoreError();
+  });
+}
+
 void UserEvents::HandleWrite(const SimEvent& event) {
   const int host = event.host;
   const SimHost& machine = parts_.hosts[host];

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "src/core/common/event_report.h"
@@ -52,6 +53,8 @@ class UserEvents {
   explicit UserEvents(const Parts& parts) : parts_(parts) {}
 
   core::events::SendResult Send(int host, core::events::Draft draft);
+  // Asks all members, as `muster keys` does. They count it in SimHost::questions.
+  void Ask(int host, std::string_view question, bool is_secret);
   const core::events::Port& port(int host) const { return *parts_.hosts[host].events(); }
   // Gets each report of every node at once, before it is written.
   void SetListener(ReportQueue::Listener listener) {

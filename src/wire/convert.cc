@@ -248,6 +248,8 @@ void ToProto(const Packet& from, proto::Packet* to) {
   to->set_epoch(from.epoch);
   to->set_sequence(from.sequence);
   to->set_health(from.health);
+  to->set_for_run(from.for_run);
+  to->set_from_run(from.from_run);
   if (from.view) {
     to->set_view_hash(from.view->hash);
     to->set_view_count(from.view->count);
@@ -306,6 +308,8 @@ Reject FromProto(const proto::Packet& from, Packet* to) {
   if (from.health() > limits::kHealthMax) return Reject::kLimit;
   to->epoch = from.epoch();
   to->sequence = from.sequence();
+  to->for_run = from.for_run();
+  to->from_run = from.from_run();
   to->health = static_cast<uint8_t>(from.health());
   if (HasDigests(to->type)) {
     to->digests = {static_cast<uint32_t>(from.digests()),

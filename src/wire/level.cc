@@ -9,7 +9,7 @@
 namespace muster::wire {
 
 Level LevelOf(const Attributes& attributes) {
-  static constexpr std::array<std::string_view, 2> kOfFirstLevel = {"0.1.0", "0.2.0"};
+  static constexpr std::array<std::string_view, 3> kOfFirstLevel = {"0.1.0", "0.2.0", "0.3.0"};
   const bool is_first =
       attributes.name.empty() || std::find(kOfFirstLevel.begin(), kOfFirstLevel.end(),
                                            VersionOf(attributes)) != kOfFirstLevel.end();

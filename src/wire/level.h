@@ -10,8 +10,8 @@
 namespace muster::wire {
 
 enum class Level : uint8_t {
-  kFirst = 1,  // drops a packet with an unknown reason or note
-  kSecond = 2,
+  kFirst = 1,   // drops a packet with an unknown reason or note
+  kSecond = 2,  // says which run a sealed packet is for; opens nonces that vary
 };
 // The level of this version. Later versions count as this, too.
 inline constexpr Level kOwnLevel = Level::kSecond;

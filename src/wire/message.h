@@ -148,7 +148,7 @@ enum class Reject : uint8_t {
   kSilent,          // a connection without any message
   kImpostor,        // a stream message in the name of a host that did not open the stream
   kWrongKey,        // sealed with a key that this agent lacks, or plain though it must be sealed
-  kReplayed,        // a sealed datagram that was opened before
+  kReplayed,        // a sealed datagram that was opened before, or is for an earlier run
 };
 inline constexpr int kRejectCount = 20;
 
@@ -195,6 +195,9 @@ struct Packet {
   uint8_t health = 0;                  // local health of the sender, 0 (well) to 8
   std::optional<ViewCell> view;        // pings and acks: alive, suspect and leaving members
   std::optional<ViewCell> tombstones;  // one ping in 64: failed and left members
+  // In a sealed cluster: the runs of receiver and sender (core/freshness). 0: not said.
+  uint32_t for_run = 0;
+  uint32_t from_run = 0;
 
   // kPing: `target_prefix` is the first half of the id that must answer. Zero: any agent at the
   // address answers. Ring 0 is a probe outside the rings; relayed pings have ring kRingRelay.

@@ -28,6 +28,7 @@ void TryForged(DatagramSealer* sealer, std::string_view bytes, Encryption mode) 
 void TryGenuine(const Holder& holder, std::string_view body) {
   DatagramSealer from(holder.credentials(), {"default", {1, 1}, 1, 1}, &StrongCipher());
   DatagramSealer to(holder.credentials(), {"default", {2, 2}, 1, 1}, &StrongCipher());
+  from.VaryNonces(body.size() % 2 == 0);
   wire::Codec codec("default");
   std::string datagram;
   codec.EncodePacket(wire::Packet(), body, &datagram);

@@ -1,5 +1,6 @@
 // Clusters whose hosts have keys: wrong keys, and captured datagrams that come again.
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -57,6 +58,46 @@ class SealedTest : public ::testing::Test {
     }
     return versions;
   }
+  // All that users could see change: lists, events, values, services, and orders about keys.
+  std::vector<uint64_t> Everything() {
+    std::vector<uint64_t> all = Versions();
+    all.push_back(reports_);
+    for (int host = 0; host < kHosts; ++host) all.push_back(cluster_.host(host).questions);
+    return all;
+  }
+  void Talk() {
+    cluster_.events().SetListener([this](int, const core::EventReport&) { ++reports_; });
+    for (int host = 0; host < kHosts; ++host) {
+      for (const char* payload : {"first", "second", ""}) {
+        ASSERT_TRUE(cluster_.events().Send(host, {"deploy", "key", payload, true}).status.ok());
+        cluster_.services().Set(host, payload);
+        cluster_.events().Ask(host, "remove 1a2b3c4d", false);
+        cluster_.RunFor(Duration::Seconds(2));
+      }
+    }
+  }
+  void PassDays(int days) {
+    for (int day = 0; day < days; ++day) {
+      for (int host = 0; host < kHosts; ++host)
+        cluster_.faults().JumpClock(host, Duration::Seconds(24 * 3600));
+      cluster_.RunFor(Duration::Seconds(5));
+    }
+  }
+  // The attacker holds back all true datagrams, so that the recorded ones come first.
+  void RestartAndReplay(int host) {
+    cluster_.network().SetFilter([host](int, int to, Transports transport, std::string_view) {
+      return to == host && transport == kUdp;
+    });
+    cluster_.faults().StepWallClock(host, Duration::Seconds(host % 2 == 0 ? -9'000'000 : 3600));
+    cluster_.faults().Restart(host, {});
+    cluster_.RunFor(Duration::Seconds(60));
+    const std::vector<uint64_t> before = Everything();
+    ReplayTo(host);
+    cluster_.RunFor(Duration::Seconds(2));
+    EXPECT_EQ(Everything(), before) << "host " << host;
+    cluster_.network().SetFilter(nullptr);
+    cluster_.RunFor(Duration::Seconds(60));
+  }
   uint64_t Rejected(int host, wire::Reject reason) const {
     return cluster_.node(host).stats().rejected[static_cast<size_t>(reason)];
   }
@@ -72,6 +113,7 @@ class SealedTest : public ::testing::Test {
   };
   Cluster cluster_;
   std::vector<Captured> captured_;
+  uint64_t reports_ = 0;
 };
 
 TEST_F(SealedTest, AHostWithAnotherKeyStaysOutAndLearnsWhy) {
@@ -125,6 +167,52 @@ TEST_F(SealedTest, DatagramsThatComeAgainKeepNoDeadMemberAlive) {
       },
       cluster_.config(0).options.tolerance + Duration::Seconds(2));
   EXPECT_TRUE(is_known);
+}
+
+TEST_F(SealedTest, NothingThatWasRecordedWorksAfterRestartsAndAWeek) {
+  Capture();
+  StartAll();
+  Talk();
+  ASSERT_EQ(cluster_.host(0).questions, 3u * (kHosts - 1));
+  const std::vector<Captured> in_order = captured_;
+  Rng rng(1);
+  for (const int days : {0, 9}) {
+    PassDays(days);
+    captured_ = in_order;
+    for (int order = 0; order < 4; ++order) {
+      for (int host = 0; host < kHosts; ++host) RestartAndReplay(host);
+      order == 0 ? std::reverse(captured_.begin(), captured_.end()) : rng.Shuffle(&captured_);
+    }
+  }
+}
+
+TEST_F(SealedTest, ADatagramThatNeverArrivedIsWorthlessAfterADay) {
+  StartAll();
+  bool records = true;
+  cluster_.network().SetFilter([&](int from, int to, Transports transport, std::string_view sent) {
+    if (from != 1 || to != 0 || transport != kUdp) return false;
+    if (records) captured_.push_back({from, std::string(sent)});
+    return true;
+  });
+  cluster_.events().Ask(1, "use 1a2b3c4d", false);
+  cluster_.RunFor(Duration::Seconds(2));
+  records = false;
+  PassDays(1);
+  ReplayTo(0);
+  cluster_.RunFor(Duration::Seconds(1));
+  EXPECT_EQ(cluster_.host(2).questions, 1u);
+  EXPECT_EQ(cluster_.host(0).questions, 0u);
+}
+
+TEST_F(SealedTest, ASecretTravelsInNoDatagram) {
+  StartAll();
+  cluster_.RunFor(Duration::Seconds(5));
+  Capture();
+  const std::string secret(800, 's');
+  cluster_.events().Ask(0, secret, true);
+  cluster_.RunFor(Duration::Seconds(2));
+  for (int host = 1; host < kHosts; ++host) EXPECT_EQ(cluster_.host(host).questions, 1u);
+  for (const Captured& datagram : captured_) EXPECT_LT(datagram.bytes.size(), secret.size());
 }
 
 }  // namespace

@@ -8,13 +8,13 @@
 namespace muster::core::asking {
 
 absl::StatusOr<uint64_t> Asking::Ask(const std::vector<HostId>* some, std::string_view body,
-                                     Duration patience) {
+                                     Duration patience, bool is_secret) {
   MUSTER_CHECK(body.size() <= kBodyBytesMax);
   if (own_.is_full()) {
     return absl::ResourceExhaustedError(
         "this agent asks the other members too many things at once; try again in a few seconds");
   }
-  return own_.Ask(some, body, std::min(patience, kPatienceMax));
+  return own_.Ask(some, body, std::min(patience, kPatienceMax), is_secret);
 }
 
 void Asking::Answer(uint64_t question, std::string_view body) {

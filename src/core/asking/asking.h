@@ -29,11 +29,14 @@ class Asking : public Guest, public Port {
                                    Duration patience) override {
     return Ask(&members, body, patience);
   }
+  absl::StatusOr<uint64_t> AskInSecret(std::string_view body, Duration patience) override {
+    return Ask(nullptr, body, patience, true);
+  }
   void Answer(uint64_t question, std::string_view body) override;
 
   // ---- Guest ----
   void OnPacket(const Source& source, std::string_view body) override;
-  // This guest uses no streams: it ends them.
+  // A secret comes as a packet on a detour. So this guest has no streams of its own.
   void OnFrame(StreamId stream, const Source&, std::string_view) override {
     tools_.streams.Close(stream);
   }
@@ -46,7 +49,7 @@ class Asking : public Guest, public Port {
  private:
   // `some`: null asks all members.
   absl::StatusOr<uint64_t> Ask(const std::vector<HostId>* some, std::string_view body,
-                               Duration patience);
+                               Duration patience, bool is_secret = false);
 
   GuestTools tools_;
   GuestMailer mailer_;

@@ -31,6 +31,8 @@ class Port {
   // The same, but asks only these members.
   virtual absl::StatusOr<uint64_t> AskSome(const std::vector<HostId>& members,
                                            std::string_view body, Duration patience) = 0;
+  // As Ask, but the question travels only on streams. Their keys exist for one stream.
+  virtual absl::StatusOr<uint64_t> AskInSecret(std::string_view body, Duration patience) = 0;
   // Answers a question (kQuestion). This can be later, but the member that asks has its patience.
   virtual void Answer(uint64_t question, std::string_view body) = 0;
 };

@@ -55,7 +55,7 @@ void OthersQuestions::Run() {
 }
 
 uint64_t OwnQuestions::Ask(const std::vector<HostId>* some, std::string_view body,
-                           Duration patience) {
+                           Duration patience, bool is_secret) {
   Turn& turn = tools_.turn;
   Open open;
   open.id = turn.next_request++;
@@ -63,6 +63,7 @@ uint64_t OwnQuestions::Ask(const std::vector<HostId>* some, std::string_view bod
   Encode(turn.now, Question{open.number, body}, &open.message);
   open.until = turn.now + patience;
   open.is_for_all = some == nullptr;
+  open.is_secret = is_secret;
   AddMembers(&open);
   if (some != nullptr) {
     for (const HostId& id : *some) Add(id, &open);
@@ -88,11 +89,22 @@ void OwnQuestions::AddMembers(Open* open) {
 void OwnQuestions::OnAnswer(const Source& source, const Answer& answer) {
   for (Open& open : open_) {
     if (open.number != answer.number || !open.waiting.Clear(source.sender)) continue;
+    if (const auto way = open.streams.extract(source.sender)) tools_.streams.Close(way.mapped());
     tools_.turn.out.effects().Report(AskReport{.kind = AskReport::Kind::kAnswer,
                                                .number = open.id,
                                                .member = source.sender,
                                                .body = std::string(answer.body)});
   }
+}
+
+StreamId OwnQuestions::StreamTo(const MemberView& to, Open* open) {
+  if (open->streams.size() >= kStreamsMax && !open->streams.contains(to.id())) return 0;
+  StreamId& stream = open->streams[to.id()];
+  if (tools_.streams.Find(stream) == nullptr) {
+    stream = tools_.streams.Open(to.attributes().address, StreamRole::kDetour,
+                                 tools_.turn.options.stream_budget);
+  }
+  return stream;
 }
 
 void OwnQuestions::SendTo(const HostId& id, Duration hop_time, Open* open) {
@@ -104,7 +116,13 @@ void OwnQuestions::SendTo(const HostId& id, Duration hop_time, Open* open) {
     if (may_return) open->failed.push_back(id);
     return;
   }
-  tools_.turn.out.SendTo(to->attributes().address, tools_.part, open->message);
+  if (!open->is_secret) {
+    tools_.turn.out.SendTo(to->attributes().address, tools_.part, open->message);
+  } else if (const StreamId stream = StreamTo(*to, open); stream != 0) {
+    tools_.turn.out.SendOver(stream, tools_.part, open->message);
+  } else {
+    return open->waiting.Set(id, tools_.turn.now + kPause);
+  }
   // The patience ends before the shift gets too large.
   const int64_t factor = int64_t{1} << open->tries[id]++;
   open->waiting.Set(id, tools_.turn.now + std::min(hop_time * factor, kWaitMax));
@@ -113,6 +131,7 @@ void OwnQuestions::SendTo(const HostId& id, Duration hop_time, Open* open) {
 void OwnQuestions::End(size_t index) {
   Open ended = std::move(open_[index]);
   open_.erase(open_.begin() + static_cast<ptrdiff_t>(index));
+  for (const auto& [member, stream] : ended.streams) tools_.streams.Close(stream);
   AskReport report{.kind = AskReport::Kind::kEnd, .number = ended.id};
   report.missing = std::move(ended.failed);
   HostId id;

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -84,13 +85,15 @@ class OwnQuestions {
   // buffer of a socket.
   static constexpr size_t kBurst = 64;
   static constexpr Duration kPause = Duration::Millis(5);
+  static constexpr size_t kStreamsMax = 256;  // of one secret at a time; each takes a socket
   static constexpr Duration kWaitMax = Duration::Seconds(1);
 
   OwnQuestions(const GuestTools& tools, GuestMailer* mailer) : tools_(tools), mailer_(*mailer) {}
 
   bool is_full() const { return open_.size() == kOpenMax; }
   // `some`: the members to ask; null: all, also those that join meanwhile.
-  uint64_t Ask(const std::vector<HostId>* some, std::string_view body, Duration patience);
+  uint64_t Ask(const std::vector<HostId>* some, std::string_view body, Duration patience,
+               bool is_secret);
   void OnAnswer(const Source& source, const Answer& answer);
 
   TimePoint next() const;
@@ -108,11 +111,15 @@ class OwnQuestions {
     std::vector<HostId> failed;        // members that failed before they answered
     uint64_t revision = 0;             // of the member table when its members were taken
     bool is_for_all = true;
+    bool is_secret = false;
+    std::map<HostId, StreamId> streams;  // of a secret
   };
   void Add(const HostId& id, Open* open);
   // Adds the members that are new since the last call.
   void AddMembers(Open* open);
   void SendTo(const HostId& id, Duration hop_time, Open* open);
+  // 0: too many streams are open.
+  StreamId StreamTo(const MemberView& to, Open* open);
   void End(size_t index);
 
   GuestTools tools_;

@@ -17,6 +17,14 @@ namespace muster::core {
 //   wan    P 2 s     T 12 s    between sites
 enum class Profile : uint8_t { kLocal, kLan, kWan };
 
+// What a node does against datagrams that were recorded (../freshness/README.md). It is of use only
+// if the host seals them.
+enum class Replays : uint8_t {
+  kIgnore,
+  kLabel,   // says which run each packet is for
+  kRefuse,  // also believes only packets for its own run
+};
+
 // All settings of the protocol. `tolerance` and `period` come from the profile. Other times follow
 // from them or from round-trip times. In comments, P is `period`, T is `tolerance`, and n is the
 // number of members that are up, with this one.
@@ -84,6 +92,7 @@ struct Options {
   int members_max = 20'000;
   // Bytes of each datagram that the host needs to seal it. 0 to 200.
   int reserved_bytes = 0;
+  Replays replays = Replays::kIgnore;
   // If another member claims an epoch this far above the known one, it is not believed.
   uint64_t epoch_jump_max = 1024;
 

@@ -63,6 +63,7 @@ wire::StreamMessage& Outbox::DraftFrame(wire::StreamType type) {
 size_t Outbox::RoomBesidePacket() {
   Stamp();
   packet_.sequence = UINT32_MAX;  // the sequence that takes the most bytes
+  if (labels_ != nullptr) labels_->Label(nullptr, &packet_);
   const size_t overhead = codec_.OverheadBytes(packet_);
   return overhead < datagram_max_ ? datagram_max_ - overhead : 0;
 }
@@ -80,12 +81,10 @@ uint32_t Outbox::Send(const Address& to, bool is_probe) {
   packet_.sequence = sequence_;
   const StreamId detour = detour_ == nullptr || wire::IsProbe(packet_.type) ? 0 : detour_->To(to);
   if (detour != 0) {
-    wire::StreamMessage frame;
-    frame.type = wire::StreamType::kPacket;
-    codec_.EncodePacket(packet_, pieces_, &frame.body);
-    SendFrame(detour, &frame, "");
+    SendOver(detour);
     return sequence_;
   }
+  if (labels_ != nullptr) labels_->Label(&to, &packet_);
   const size_t size = codec_.EncodePacket(packet_, pieces_, &effects_->arena());
   MUSTER_CHECK(size <= datagram_max_);
   effects_->AddDatagram(to, size, is_probe ? sequence_ : 0, packet_.target_prefix);
@@ -102,6 +101,22 @@ uint32_t Outbox::SendTo(const Address& to, uint8_t part, std::string_view body) 
   packet.part = part;
   packet.body = body;
   return Send(to);
+}
+
+void Outbox::SendOver(StreamId stream, uint8_t part, std::string_view body) {
+  wire::Packet& packet = Draft(wire::PacketType::kPart);
+  packet.part = part;
+  packet.body = body;
+  Stamp();
+  SendOver(stream);
+}
+
+void Outbox::SendOver(StreamId stream) {
+  wire::StreamMessage frame;
+  frame.type = wire::StreamType::kPacket;
+  packet_.for_run = packet_.from_run = 0;
+  codec_.EncodePacket(packet_, pieces_, &frame.body);
+  SendFrame(stream, &frame, "");
 }
 
 StreamId Outbox::Open(const Address& to, Duration budget) {

@@ -23,6 +23,14 @@ class Detour {
   virtual StreamId To(const Address& to) = 0;
 };
 
+// Says which run of its receiver a packet is for.
+class RunLabels {
+ public:
+  virtual ~RunLabels() = default;
+  // Without an address, it sets the labels that take the most bytes.
+  virtual void Label(const Address* to, wire::Packet* packet) = 0;
+};
+
 // Everything that a node sends goes through here. It stamps, encodes, counts and digests packets
 // and frames, and appends them to the Effects of the current call.
 class Outbox {
@@ -46,6 +54,7 @@ class Outbox {
 
   // Datagrams go this way, except probes and their answers: those show when UDP works again.
   void set_detour(Detour* detour) { detour_ = detour; }
+  void set_labels(RunLabels* labels) { labels_ = labels; }
 
   // ---- Datagrams: draft one, then send it to one or more members ----
   wire::Packet& Draft(wire::PacketType type);
@@ -60,6 +69,9 @@ class Outbox {
 
   // Sends `body` to a guest of the receiver.
   uint32_t SendTo(const Address& to, uint8_t part, std::string_view body);
+
+  // The same over a stream of the role kDetour.
+  void SendOver(StreamId stream, uint8_t part, std::string_view body);
 
   // ---- Frames: the same ----
   wire::StreamMessage& DraftFrame(wire::StreamType type);
@@ -77,6 +89,7 @@ class Outbox {
 
  private:
   void Stamp();
+  void SendOver(StreamId stream);
   size_t RoomBesidePacket();
   bool SendFrame(StreamId stream, wire::StreamMessage* frame, std::string_view pieces);
 
@@ -92,6 +105,7 @@ class Outbox {
   Stats* stats_;
   Effects* effects_ = nullptr;
   Detour* detour_ = nullptr;
+  RunLabels* labels_ = nullptr;
   Digest digest_;
   wire::Packet packet_;
   wire::StreamMessage message_;

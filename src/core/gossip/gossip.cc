@@ -197,6 +197,7 @@ void Gossip::OnPull(const Source& source, const wire::Packet& pull) {
     if (index < 0 || view_.table()[static_cast<size_t>(index)].attributes().name.empty()) continue;
     encoded_.clear();
     view_.AppendFor(view_.LevelOf(source.sender), static_cast<uint32_t>(index), true, &encoded_);
+    if (encoded_.size() > room) continue;  // a table exchange brings it
     if (pieces.size() + encoded_.size() > room) {
       if (!send()) return;
       pieces.clear();

@@ -17,6 +17,7 @@ constexpr Duration kEpochForcedEvery = Duration::Millis(200);
 // cause.
 constexpr Duration kConflictProbeEvery = Duration::Seconds(1);
 constexpr Duration kConflictBudget = Duration::Seconds(3);
+constexpr Duration kRenewEvery = Duration::Seconds(24 * 3600);
 constexpr Duration kLongAgo = Duration::Seconds(3600);
 
 }  // namespace
@@ -31,7 +32,12 @@ Self::Self(Turn* turn, View* view, const LossHistory& losses, Gossip* gossip, St
       claims_(*claims),
       probation_(turn->options.probation_min, turn->options.probation_max),
       last_conflict_probe_(turn->now - kLongAgo),
-      last_epoch_forced_(turn->now - kLongAgo) {}
+      last_epoch_forced_(turn->now - kLongAgo) {
+  if (turn->options.replays == Replays::kIgnore) return;
+  // Members that start together do not renew together.
+  const auto share = static_cast<int64_t>(turn->identity.id.hi % 50'000);
+  renew_at_ = turn->now + kRenewEvery - kRenewEvery * share / 100'000;
+}
 
 void Self::BeginCall() {
   is_misheld_ = false;
@@ -126,6 +132,13 @@ void Self::RaiseEpochAbove(uint64_t known) {
   Raise(Incarnation::Of(known + 1, 0), true);
 }
 
+void Self::RenewEpoch() {
+  const uint64_t epoch = turn_.identity.epoch + 1;
+  // A new epoch would end a probation.
+  if (turn_.is_leaving() || probation_.on() || epoch >= Incarnation::kEpochMax) return;
+  Raise(Incarnation::Of(epoch, 0), false);
+}
+
 absl::Status Self::SetTags(wire::Tags tags) {
   if (turn_.is_leaving()) return absl::FailedPreconditionError("this agent is leaving");
   std::sort(tags.begin(), tags.end());
@@ -188,10 +201,14 @@ absl::Status Self::SetAway(Duration length) {
 
 TimePoint Self::next() const {
   if (turn_.is_leaving()) return TimePoint::Never();
-  return std::min(back_at_, probation_.EndsAt(losses_.well_since()));
+  return std::min({back_at_, renew_at_, probation_.EndsAt(losses_.well_since())});
 }
 
 void Self::Run() {
+  if (renew_at_ <= turn_.now) {
+    renew_at_ = turn_.now + kRenewEvery;
+    RenewEpoch();
+  }
   if (next() > turn_.now) return;
   if (turn_.mode == Turn::Mode::kAway) return SetAway(Duration::Zero()).IgnoreError();
   const uint64_t epoch = turn_.identity.epoch + 1;

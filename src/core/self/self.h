@@ -64,6 +64,8 @@ class Self {
   bool IsMisheld() const { return is_misheld_; }
   // A peer knows this epoch of us, so ours must be higher.
   void RaiseEpochAbove(uint64_t known);
+  // Makes all news worthless that we have sent so far (../freshness/README.md).
+  void RenewEpoch();
   absl::Status SetTags(wire::Tags tags);
   // Begins a planned absence of this length. It ends after that time, with a new run of the agent,
   // or with a length of zero.
@@ -98,6 +100,7 @@ class Self {
   Probation probation_;
   TimePoint back_at_ = TimePoint::Never();  // the end of our absence
   StreamId conflict_stream_ = 0;            // 0: none
+  TimePoint renew_at_ = TimePoint::Never();
   TimePoint last_conflict_probe_;
   TimePoint last_epoch_forced_;
   bool is_misheld_ = false;

@@ -215,5 +215,24 @@ TEST(RecentMapTest, TheOldestMakesRoom) {
   EXPECT_EQ(*map.Find(4), 1);
 }
 
+TEST(DatagramSealerTest, TwoCopiesOfASnapshotUseDifferentNonces) {
+  Agent a(1, {1});
+  Agent copy(1, {1});
+  Agent b(2, {1});
+  a.sealer.VaryNonces(true);
+  copy.sealer.VaryNonces(true);
+  std::string other = Datagram();
+  other[wire::kHeaderBytes + 3] ^= 1;
+  const std::string first = a.Seal(b, Datagram());
+  const std::string second = copy.Seal(b, other);
+  EXPECT_NE(first.substr(10, 24), second.substr(10, 24));
+  EXPECT_EQ(b.Open(a, first).datagram, Datagram());
+  EXPECT_EQ(b.Open(a, first).reject, Reject::kReplayed);
+  EXPECT_EQ(b.Open(a, second).reject, Reject::kReplayed) << "its counter is behind";
+  for (int i = 0; i < 5; ++i) b.Open(a, a.Seal(b, Datagram()));
+  copy.sealer.BeginRun(kRun + 9);
+  EXPECT_EQ(b.Open(a, copy.Seal(b, Datagram())).reject, Reject::kNone);
+}
+
 }  // namespace
 }  // namespace muster::seal

@@ -217,5 +217,17 @@ TEST(StreamSealerTest, TheHelloOfALaterProtocolIsNoJunk) {
   EXPECT_EQ(stream.accepter.result, Result::kJunk);
 }
 
+TEST(StreamSealerTest, AStreamEndsWithItsKey) {
+  const Holder thief({1});
+  Holder b({2, 1});
+  Stream stream(thief.credentials(), b.credentials());
+  stream.Run();
+  ASSERT_TRUE(b.keys.Remove(KeyNumber(1).id()).ok());
+  stream.opener.sealer.Write(Frame("add"));
+  stream.Run();
+  EXPECT_EQ(stream.accepter.result, Result::kKeyGone);
+  EXPECT_TRUE(stream.accepter.frames.empty());
+}
+
 }  // namespace
 }  // namespace muster::seal

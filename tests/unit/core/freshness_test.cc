@@ -1,0 +1,35 @@
+#include "src/core/freshness/freshness.h"
+
+#include "gtest/gtest.h"
+#include "tests/unit/core/part_harness.h"
+
+namespace muster::core {
+namespace {
+
+TEST(FreshnessTest, OnlyAnOlderMemberThatHasNotLeftNeedsNoLabel) {
+  Options options;
+  options.replays = Replays::kRefuse;
+  PartHarness h(options);
+  Freshness freshness(&h.turn, h.view);
+  h.Meet(1);
+  wire::Packet packet;
+  packet.sender = IdOf(1);
+  packet.epoch = 1;
+  const auto counts = [&](uint32_t for_run) {
+    packet.for_run = for_run;
+    return freshness.OnDatagram(h.AddressOf(1), packet);
+  };
+  EXPECT_TRUE(counts(RunOf(IdOf(0), 1)));
+  EXPECT_FALSE(counts(RunOf(IdOf(0), 2)));
+  EXPECT_FALSE(counts(0));
+  wire::Update older = Full(1, kFirst + 1, wire::State::kAlive);
+  older.attributes->agent = "0.1.0";
+  h.Merge(older);
+  EXPECT_TRUE(counts(0));
+  older.state = wire::State::kLeft;
+  h.Merge(older);
+  EXPECT_FALSE(counts(0));
+}
+
+}  // namespace
+}  // namespace muster::core
