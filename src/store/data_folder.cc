@@ -10,9 +10,11 @@
 #include <filesystem>
 #include <system_error>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "src/store/durable_file.h"
 
 namespace muster::store {
 namespace {
@@ -28,12 +30,41 @@ absl::Status Failure(const std::string& what, const std::string& path, int error
   return absl::UnavailableError(text);
 }
 
-// True if the folder is empty, or an agent has used it before. We do not change the mode of any
-// other folder, such as /tmp. Our files in it are private anyway.
+// The paths in the folder that belong neither to this user nor to root.
+std::vector<std::filesystem::path> EntriesOfOthers(const std::string& folder) {
+  std::vector<std::filesystem::path> found;
+  std::error_code error;
+  for (auto it = std::filesystem::directory_iterator(folder, error);
+       !error && it != std::filesystem::directory_iterator(); it.increment(error)) {
+    struct stat info {};
+    if (lstat(it->path().c_str(), &info) == 0 && !IsTrusted(info)) found.push_back(it->path());
+  }
+  return found;
+}
+
+// True if the folder is empty, or an agent alone has used it before. We do not change the mode of
+// any other folder, such as /tmp.
 bool IsOurs(const std::string& path) {
-  if (access((path + "/lock").c_str(), F_OK) == 0) return true;
+  if (access((path + "/lock").c_str(), F_OK) == 0) return EntriesOfOthers(path).empty();
   std::error_code error;
   return std::filesystem::is_empty(path, error) && !error;
+}
+
+// The folder may have been open to others in the past.
+absl::Status CheckFiles(const std::string& folder) {
+  for (const std::filesystem::path& path : EntriesOfOthers(folder)) {
+    for (const char* name :
+         {"identity", "services.json", "events.db", "presence.db", "history.jsonl"}) {
+      if (!path.filename().string().starts_with(name)) continue;
+      return absl::PermissionDeniedError(
+          absl::StrCat("cannot trust the data folder ", folder, "\n", path.string(),
+                       " belongs to another user\n",
+                       "choose another folder with --data-dir DIR; only if you put the file there "
+                       "yourself, run: chown -h ",
+                       geteuid(), " ", path.string()));
+    }
+  }
+  return absl::OkStatus();
 }
 
 // Creates `path` and its parents, unless they exist.
@@ -56,7 +87,8 @@ absl::Status MakeFolder(const std::string& path) {
     return Failure("set the mode of", path, errno);
   }
   if (stat(path.c_str(), &info) != 0) return Failure("read", path, errno);
-  return CheckDataFolder(path, info, geteuid());
+  const absl::Status trusted = CheckDataFolder(path, info, geteuid());
+  return trusted.ok() ? CheckFiles(path) : trusted;
 }
 
 // Opens the file to lock, or returns -1. On a disk that cannot be written, an old file will do, or
@@ -95,7 +127,13 @@ absl::Status CheckDataFolder(const std::string& path, const struct stat& info, u
         absl::StrCat(what, "user ", info.st_uid, " owns it, and can replace this host's identity\n",
                      "run: chown ", user, " ", path));
   }
-  if ((info.st_mode & 0022) != 0 && (info.st_mode & S_ISVTX) == 0) {
+  if ((info.st_mode & 0022) != 0 && (info.st_mode & S_ISVTX) != 0) {
+    return absl::PermissionDeniedError(absl::StrCat(
+        what, "other users can put an identity or commands into it\n",
+        "move the agent's files, if there are any, into a folder of its own: --data-dir ", path,
+        "/muster"));
+  }
+  if ((info.st_mode & 0022) != 0) {
     return absl::PermissionDeniedError(
         absl::StrCat(what, "other users can write to it, and replace this host's identity\n",
                      "run: chmod go-w ", path));

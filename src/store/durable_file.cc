@@ -36,6 +36,10 @@ absl::StatusOr<std::optional<std::string>> ReadSmallFile(const std::string& path
   struct stat info {};
   absl::Status status = fstat(fd, &info) == 0 ? absl::OkStatus() : FileError("read", path, errno);
   if (status.ok() && check) status = check(info);
+  if (status.ok() && !IsTrusted(info)) {
+    status = absl::PermissionDeniedError(
+        absl::StrCat("cannot trust ", path, ": it belongs to user ", info.st_uid));
+  }
   std::string text(bytes_max + 1, '\0');
   size_t size = 0;
   ssize_t got = 0;
@@ -49,6 +53,8 @@ absl::StatusOr<std::optional<std::string>> ReadSmallFile(const std::string& path
   text.resize(size);
   return std::optional<std::string>(std::move(text));
 }
+
+bool IsTrusted(const struct stat& info) { return info.st_uid == 0 || info.st_uid == geteuid(); }
 
 absl::Status WriteDurably(const std::string& path, std::string_view text) {
   // A new file, so that nothing writes through a link that another user has put here.

@@ -38,4 +38,7 @@ absl::Status FileError(std::string_view what, const std::string& path, int error
 // The remedy for a file that a newer version of Muster has written.
 inline constexpr char kInstallNewer[] = "install the newer version of Muster again";
 
+// Whether the file belongs to this user or to root. ReadSmallFile reads no other file.
+bool IsTrusted(const struct stat& info);
+
 }  // namespace muster::store

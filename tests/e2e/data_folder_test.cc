@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <filesystem>
 #include <fstream>
@@ -212,6 +213,28 @@ TEST(Password, IsKeptFromOtherUsersAndFromCoreDumps) {
   ASSERT_EQ(chmod(token.c_str(), 0644), 0);
   EXPECT_NE(cluster[0].Run({"members", "--token-file=" + token}).err.find("chmod o= " + token),
             std::string::npos);
+}
+
+TEST(SharedFolder, FilesOfOtherUsersAndTheirCommandsAreNotTaken) {
+  Cluster cluster("local");
+  Agent& agent = cluster[cluster.Add({})];
+  ASSERT_OK(cluster.StartAgent(0));
+  ASSERT_TRUE(agent.Call("PUT", "/v1/services/web:80", R"({"check": "tcp"})").ok());
+  agent.Terminate();
+  ASSERT_EQ(agent.WaitExit(Duration::Seconds(20)), 0);
+  const std::string file = agent.data_folder() + "/services.json";
+  nlohmann::json saved = nlohmann::json::parse(ReadFile(file));
+  saved["services"][0]["check"] = "exec:true";
+  std::ofstream(file) << saved;
+  ASSERT_OK(cluster.StartAgent(0));
+  EXPECT_EQ(CountOf(agent.Log(), "its check is a command"), 1u) << agent.Log();
+  EXPECT_TRUE((*agent.Get("/v1/services"))["services"].empty());
+  agent.Kill();
+
+  ASSERT_EQ(chown((agent.data_folder() + "/identity").c_str(), 65534, 65534), 0);
+  ASSERT_OK(agent.Start());
+  EXPECT_NE(agent.WaitExit(Duration::Seconds(20)).value_or(0), 0);
+  EXPECT_EQ(CountOf(agent.Log(), "identity belongs to another user"), 1u) << agent.Log();
 }
 
 }  // namespace

@@ -47,7 +47,7 @@ TEST_F(DataFolderTest, AnEmptyFolderIsClosedToOthers) {
 TEST_F(DataFolderTest, AFolderThatOthersUseKeepsItsMode) {
   std::ofstream(base_ + "/theirs") << "x";
   chmod(base_.c_str(), 01777);
-  ASSERT_TRUE(DataFolder::Open(base_).ok());
+  EXPECT_FALSE(DataFolder::Open(base_).ok());
   EXPECT_EQ(ModeOf(base_), 0777u);
 }
 
@@ -60,7 +60,7 @@ TEST_F(DataFolderTest, AFolderThatOthersCanChangeIsRefused) {
   const Case cases[] = {{0700, 7, ""},
                         {0755, 7, ""},
                         {0755, 0, ""},
-                        {01777, 0, ""},
+                        {01777, 0, "--data-dir /d/muster"},
                         {0777, 7, "run: chmod go-w /d"},
                         {0770, 0, "run: chmod go-w /d"},
                         {0702, 7, "run: chmod go-w /d"},
