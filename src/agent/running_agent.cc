@@ -20,6 +20,7 @@
 #include "src/agent/start/datastore_source.h"
 #include "src/agent/start/logging.h"
 #include "src/agent/start/service_manager.h"
+#include "src/api/common/exchange.h"
 #include "src/base/check.h"
 #include "src/base/exit_code.h"
 #include "src/base/status_macros.h"
@@ -394,7 +395,10 @@ void RunningAgent::HandleStopSignal(int signal) {
 
 void RunningAgent::EndAtOnce(ExitCode exit_code, const char* why) {
   LOG(INFO) << Line("stop", why);
-  if (server_ != nullptr) unlink(socket_path_.c_str());
+  if (server_ != nullptr) {
+    unlink(socket_path_.c_str());
+    unlink((socket_path_ + api::kReadOnlySuffix).c_str());
+  }
   FlushLog();
   std::_Exit(static_cast<int>(exit_code));
 }

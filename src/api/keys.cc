@@ -7,6 +7,7 @@
 #include "src/api/common/cluster_keys.h"
 #include "src/api/common/long_text.h"
 #include "src/api/common/shapes.h"
+#include "src/api/findings/doctor.h"
 #include "src/api/handlers.h"
 
 // Lists and changes the keys of the cluster. Answers and errors hold ids of keys, never keys.
@@ -16,11 +17,12 @@ namespace {
 
 using Action = ClusterKeys::Action;
 
-constexpr std::array<std::pair<std::string_view, Action>, 4> kActions = {
+constexpr std::array<std::pair<std::string_view, Action>, 5> kActions = {
     {{"add", Action::kAdd},
      {"use", Action::kUse},
      {"remove", Action::kRemove},
-     {"rotate", Action::kRotate}}};
+     {"rotate", Action::kRotate},
+     {"replace", Action::kReplace}}};
 
 // The answer, written one member at a time.
 class KeysList {
@@ -29,6 +31,7 @@ class KeysList {
            ClusterKeys::Result result)
       : context_(std::move(context)), exchange_(std::move(exchange)), result_(std::move(result)) {
     if (!result_.key.empty()) frame_.key = result_.key;
+    if (!result_.open.empty()) frame_.open = result_.open;
     if (is_rotation) frame_.gates = result_.gates;
   }
 
@@ -62,16 +65,18 @@ class KeysList {
 };
 
 void Run(const std::shared_ptr<Context>& context, const Call& call, ClusterKeys::Order order) {
-  const bool is_rotation = order.action == Action::kRotate;
+  const bool is_rotation = order.action == Action::kRotate || order.action == Action::kReplace;
   context->backend->cluster_keys()->Run(
       std::move(order), [weak = std::weak_ptr<Context>(context), exchange = call.exchange,
-                         is_rotation](const ClusterKeys::Result& result) {
+                         is_rotation](ClusterKeys::Result result) {
         const auto alive = weak.lock();
         if (alive == nullptr || alive->stopping) return;
         if (!result.status.ok()) {
           exchange->Answer(MakeError(result.status, result.hint));
           return;
         }
+        if (std::string older = WeakerMembers(*alive->backend); !older.empty())
+          result.open.push_back(std::move(older));
         const auto list = std::make_shared<KeysList>(weak, exchange, is_rotation, result);
         alive->slices.Add(exchange, [list] { return list->Step(); });
       });
@@ -93,6 +98,11 @@ void ChangeKeys(const std::shared_ptr<Context>& context, const Call& call) {
     call.exchange->Answer(MakeError("bad_request", "the body does not say how to change the keys",
                                     "send an action (add, use, remove or rotate), and the id of "
                                     "a key"));
+    return;
+  }
+  if (action->second == Action::kReplace && call.request().caller != Caller::kOwner) {
+    call.exchange->Answer(MakeError("forbidden", "only the agent's user may replace a leaked key",
+                                    "run this on the agent's host, with sudo"));
     return;
   }
   Run(context, call,

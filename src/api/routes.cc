@@ -164,6 +164,9 @@ std::optional<Reply> CheckUser(const Request& request, Right needed) {
   if (absl::StrContains(request.host, '.') && !IsTrustedHost(request.host)) {
     return ForeignHost(request);
   }
+  if (request.caller == Caller::kReader && !Includes(Right::kRead, needed)) {
+    return Lacks(needed, "this socket only reads", "run a muster command on the agent's host");
+  }
   if (request.caller == Caller::kOwner || Includes(Right::kUse, needed)) return std::nullopt;
   return Lacks(needed, "only the agent's user and root have it", "run this as the agent's user");
 }

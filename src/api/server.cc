@@ -40,6 +40,7 @@ struct Server::Impl {
   std::vector<std::string> urls;
   Address http_address;
   std::optional<UnixListener> unix_listener;
+  std::optional<UnixListener> read_listener;  // for tunnels of browsers; never handed over
   std::unique_ptr<Service> service;
   // After `service`, so that they are destroyed first: the service must outlive its exchanges.
   std::vector<std::unique_ptr<HttpServer>> listeners;
@@ -68,6 +69,12 @@ absl::Status Server::Impl::Start() {
     const char* const scheme = options.access.certificate != nullptr ? "https://" : "http://";
     urls.push_back(scheme + http_address.ToString());
   }
+  // The longer path may not fit. `muster page` then says so.
+  const std::string read_path = options.socket_path + kReadOnlySuffix;
+  if (auto reads = UnixListener::Open(read_path, options.socket_group); reads.ok()) {
+    read_listener.emplace(*std::move(reads));
+    options.info.read_socket = read_path;
+  }
   timer = new uv_timer_t;
   uv_timer_init(options.driver->loop(), timer);
   timer->data = this;
@@ -78,6 +85,7 @@ absl::Status Server::Impl::Start() {
   service->set_access(options.access);
   absl::Status served = Serve(unix_listener->ReleaseFd(), nullptr);
   if (tcp_fd >= 0 && served.ok()) served = Serve(tcp_fd, options.access.certificate);
+  if (read_listener && served.ok()) served = Serve(read_listener->ReleaseFd(), nullptr);
   if (!served.ok()) return served;
   options.driver->AddListener(
       [this, alive_flag = std::weak_ptr<bool>(alive)](TimePoint now, const core::Event& event) {
@@ -159,6 +167,7 @@ void Server::Close(std::function<void()> done) {
   impl_->on_closed = std::move(done);
   impl_->service->Stop();
   impl_->unix_listener->RemoveFile();
+  if (impl_->read_listener) impl_->read_listener->RemoveFile();
   for (const auto& listener : impl_->listeners) {
     listener->Close([impl = impl_.get()] { impl->CloseOne(); });
   }
@@ -172,7 +181,7 @@ void Server::Close(std::function<void()> done) {
 void Server::HandOver(std::function<void(const Sockets&)> done) {
   Sockets sockets;
   sockets.unix_socket = impl_->listeners[0]->StopAccepting();
-  if (impl_->listeners.size() > 1) sockets.http = impl_->listeners[1]->StopAccepting();
+  if (impl_->options.http.is_set()) sockets.http = impl_->listeners[1]->StopAccepting();
   impl_->service->After(kLastRequests, [this, sockets, done = std::move(done)] {
     impl_->unix_listener->KeepFile();
     Close([sockets, done] { done(sockets); });
@@ -182,7 +191,7 @@ void Server::HandOver(std::function<void(const Sockets&)> done) {
 void Server::SetAccess(const HttpAccess& access) {
   impl_->options.access = access;
   impl_->service->set_access(access);
-  if (impl_->listeners.size() > 1) impl_->listeners[1]->set_certificate(access.certificate);
+  if (impl_->options.http.is_set()) impl_->listeners[1]->set_certificate(access.certificate);
 }
 
 void Server::AnnounceStore(StoreEvent event, const std::string& detail) {

@@ -46,6 +46,7 @@ enum class Command {
   kKeysUse,
   kKeysRemove,
   kKeysRotate,
+  kKeysReplace,
   kPresenceList,
   kPresencePurge,
   kSim,

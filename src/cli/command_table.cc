@@ -163,6 +163,9 @@ const CommandText kPageText = {
 
 If the agent listens on TCP (--http), this prints the address of the page. Otherwise it prints an
 'ssh' command. Run that on the computer where your browser is.
+
+Through that tunnel, every user of that computer can read all that the agent knows. Nobody can
+change anything.
 )"};
 
 const CommandText kKeysListText = {"keys list", "", "show which keys each member has",
@@ -173,6 +176,7 @@ const CommandText kKeysListText = {"keys list", "", "show which keys each member
   SENDS WITH   the key that the member encrypts with
   KEYS         all keys that it accepts
 If a member does not answer, its status is shown.
+Lines with 'open:' say what the keys do not protect yet.
 )"};
 
 const CommandText kKeysAddText = {
@@ -183,7 +187,7 @@ const CommandText kKeysAddText = {
     R"(Members accept the key from now on, but do not send with it. For that, run 'muster keys use'.
 'muster keys rotate' does all steps for you.
 
-Do not use this after a key has leaked: the new key travels under the old one.
+Do not use this after a key has leaked: see 'muster keys replace'.
 )"};
 
 const CommandText kKeysUseText = {
@@ -217,13 +221,22 @@ and stops. Run it again, on any host, to go on.
 Failed members can come back with the old key. So the rotation does not begin while members are
 missing. Start them, or remove them with 'muster force-leave'.
 
-Do not use this after a key has leaked: the new key travels under the old one, so the thief gets it
-too. Then change the key files yourself, in three rounds over all hosts, and reload each agent
-(SIGHUP) after each change. Begin a round only when 'muster keys list' shows that all members are
-through the last one:
-  1. Add the new key as the second line.
-  2. Put it first.
-  3. Remove the old line.
+Do not use this after a key has leaked: the thief can be a member, and gets the new key too. Use
+'muster keys replace' then.
+)"};
+
+const CommandText kKeysReplaceText = {
+    "keys replace", "-", "shut out somebody who has the key",
+    R"(  muster keys replace - < new.key            on each of your hosts
+  muster keys replace - --force < new.key    at the end, if only strangers and dead hosts are left
+)",
+    R"(Make the key with 'muster keygen', and copy it to your hosts in a safe way, such as scp. It never
+travels between the agents.
+
+Each call names the members that still need the key, and exits with 3. The call on the last host
+switches all members to the new key, removes all other keys, says 'done', and exits with 0.
+
+An agent that restarts before the end needs the command again.
 )"};
 
 const CommandText kPresenceListText = {

@@ -30,6 +30,7 @@ extern const CommandText kKeysAddText;
 extern const CommandText kKeysUseText;
 extern const CommandText kKeysRemoveText;
 extern const CommandText kKeysRotateText;
+extern const CommandText kKeysReplaceText;
 extern const CommandText kPresenceListText;
 extern const CommandText kPresencePurgeText;
 extern const CommandText kSimText;

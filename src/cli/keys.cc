@@ -8,7 +8,7 @@
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/member_rows.h"
 
-// `muster keys list`, `add`, `use`, `remove` and `rotate`. They show ids of keys, never keys.
+// `muster keys list`, `add`, `use`, `remove`, `rotate` and `replace`. They never show a key.
 
 namespace muster::cli {
 namespace {
@@ -53,8 +53,12 @@ std::string RenderKeys(const api::KeysAnswer& answer, const Output& output) {
                    has_answered ? Paint::kNone : Paint::kWarning}});
   }
   if (!output.headers()) return table.Render(output);
+  std::string open;
+  for (const std::string& point : answer.open.value_or(std::vector<std::string>())) {
+    open += "open: " + TerminalSafe(point) + "\n";
+  }
   return table.Render(output) + std::to_string(answers) + " of " +
-         std::to_string(answer.members.size()) + " members answered\n";
+         std::to_string(answer.members.size()) + " members answered\n" + open;
 }
 
 // "web-7: its disk is full": the members that have not done what the request says. Those that never
@@ -95,6 +99,23 @@ ExitCode ChangeKeys(Context& context, api::KeysRequest request, const std::strin
   if (laggards.empty()) return ExitCode::kOk;
   return context.output.Fail({ExitCode::kError, "some members have not done it", laggards,
                               "mend them, and run the command again"});
+}
+
+std::string ReadKeyInput(Context& context) {
+  return std::string(Trim(context.process.ReadInput(kKeyBytesMax)));
+}
+
+std::string ReplacedText(const api::KeysAnswer& answer) {
+  std::string inside;
+  std::string outside;
+  for (const api::KeysMember& member : answer.members) {
+    std::string& names = member.error.empty() ? inside : outside;
+    names += (names.empty() ? "" : ", ") + TerminalSafe(member.name);
+  }
+  return "done: only the key " + TerminalSafe(answer.key.value_or("")) + " works on " + inside +
+         "\n" + (outside.empty() ? "" : "cut off: " + outside + "\n") +
+         "If one of your hosts is not in the first line, run this command there, with --force.\n"
+         "What the thief has sent stays: look at 'muster retained' and 'muster history'.\n";
 }
 
 // What holds after each gate.
@@ -144,11 +165,7 @@ std::optional<Failure> CheckKeysAdd(const KeysOptions& options) {
 ExitCode RunKeysAdd(Context& context, const KeysOptions& options) {
   api::KeysRequest request;
   request.action = "add";
-  if (options.key == "-") {
-    std::string key = context.process.ReadInput(kKeyBytesMax);
-    while (!key.empty() && (key.back() == '\n' || key.back() == '\r')) key.pop_back();
-    request.key = std::move(key);
-  }
+  if (options.key == "-") request.key = ReadKeyInput(context);
   return ChangeKeys(context, std::move(request), "all members have the key ");
 }
 
@@ -189,6 +206,32 @@ ExitCode RunKeysRotate(Context& context, const KeysOptions& options) {
   }
   return output.Fail({ExitCode::kError, "the rotation does not end", "members join all the time",
                       "run 'muster keys rotate' again"});
+}
+
+std::optional<Failure> CheckKeysReplace(const KeysOptions& options) {
+  std::optional<Failure> failure = CheckKeysAdd(options);
+  if (failure) failure->remedy = "muster keys replace - < FILE";
+  return failure;
+}
+
+ExitCode RunKeysReplace(Context& context, const KeysOptions& options) {
+  Output& output = context.output;
+  // The agent refuses it over TCP, but the key would have travelled by then.
+  if (!context.transport.url().starts_with("unix:")) {
+    return output.Fail({ExitCode::kUsage, "the new key must not travel to another host", "",
+                        "run this command on the agent's host, with its unix socket"});
+  }
+  const auto answer = Send(context, {"replace", ReadKeyInput(context), options.force});
+  if (!answer.ok()) return output.Fail(answer.failure());
+  const bool is_done = answer->gates.value_or(0) >= kGates;
+  PrintAnswer(output, answer->body, answer->key.value_or(""), [&] {
+    if (is_done) output.Data(ReplacedText(*answer));
+  });
+  if (is_done) return ExitCode::kOk;
+  return output.Fail(
+      {ExitCode::kNoMatch, "this agent has the new key, but the leaked key still works",
+       Laggards(*answer, false),
+       "run this command on these hosts; if none of them is yours and runs, add --force here"});
 }
 
 }  // namespace muster::cli

@@ -26,24 +26,29 @@ std::string WithHost(std::string url, const std::string& address) {
 ExitCode RunPage(Context& context) {
   const auto status = Ask<api::StatusAnswer>(context, "GET", "/v1/status");
   if (!status.ok()) return context.output.Fail(status.failure());
-  std::string socket, url;
+  Output& output = context.output;
+  std::string url;
   for (const std::string& each : status->api) {
-    if (each.starts_with(kSocket)) {
-      socket = each.substr(kSocket.size());
-    } else {
-      url = WithHost(each, status->address);
-    }
+    if (!each.starts_with(kSocket)) url = WithHost(each, status->address);
+  }
+  if (!url.empty()) output.DataLine(TerminalSafe(url));
+  if (!status->read_socket) {
+    if (!url.empty()) return ExitCode::kOk;
+    return output.Fail({ExitCode::kError, "this agent has no socket that only reads",
+                        "it runs an older version, or the path of its socket is too long",
+                        "start the agent with --http 127.0.0.1:7980"});
   }
   const std::string tunnel =
-      TerminalSafe("ssh -N -L 8080:" + socket + " " + context.process.Login());
+      TerminalSafe("ssh -N -L 8080:" + *status->read_socket + " " + context.process.Login());
   if (url.empty()) {
-    context.output.DataLine(tunnel);
-    context.output.Talk(std::string("Run this where your browser is, and open ") + kLocalPage);
+    output.DataLine(tunnel);
+    output.Talk(std::string("Run this where your browser is, and open ") + kLocalPage);
   } else {
-    context.output.DataLine(TerminalSafe(url));
-    context.output.Talk("If the browser is on another computer, run this there, and open " +
-                        std::string(kLocalPage) + "\n  " + tunnel);
+    output.Talk("If the browser is on another computer, run this there, and open " +
+                std::string(kLocalPage) + "\n  " + tunnel);
   }
+  output.Talk(
+      "Every user of that computer can then read members, tags and events, but change nothing.");
   return ExitCode::kOk;
 }
 

@@ -22,6 +22,8 @@ ExitCode RunOfGroup(Context& context, const CommandLine& line) {
       return RunKeysRemove(context, line.keys);
     case Command::kKeysRotate:
       return RunKeysRotate(context, line.keys);
+    case Command::kKeysReplace:
+      return RunKeysReplace(context, line.keys);
     case Command::kPresenceList:
       return RunPresenceList(context);
     case Command::kPresencePurge:
@@ -50,6 +52,7 @@ std::optional<Failure> CheckOptions(const CommandLine& line) {
   if (line.command == Command::kSend) return CheckSend(line.send);
   if (line.command == Command::kFeed) return CheckFeed(line.feed);
   if (line.command == Command::kKeysAdd) return CheckKeysAdd(line.keys);
+  if (line.command == Command::kKeysReplace) return CheckKeysReplace(line.keys);
   return std::nullopt;
 }
 
@@ -103,6 +106,7 @@ ExitCode RunCommand(Context& context, const CommandLine& line) {
     case Command::kKeysAdd:
     case Command::kKeysUse:
     case Command::kKeysRemove:
+    case Command::kKeysReplace:
     case Command::kKeysRotate:
     case Command::kPresenceList:
     case Command::kPresencePurge:

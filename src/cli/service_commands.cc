@@ -182,6 +182,9 @@ CommandDef FeedDef(FeedOptions* options) {
        {"--haproxy-socket", "PATH", "the 'stats socket' of a running HAProxy, to change it at once",
         &options->haproxy_socket},
        {"--allow-empty", "", "also write a list without instances", &options->allow_empty},
+       {"--allow-dots", "",
+        "for hosts: also write names with a dot; any member can then claim any name",
+        &options->allow_dots},
        {"--once", "", "write the file, run --exec, and stop; for the first start of a server",
         &options->once}}};
 }

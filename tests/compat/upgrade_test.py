@@ -29,8 +29,17 @@ class Upgrade(unittest.TestCase):
             self.cluster.expect_whole()  # the program shows what the other one has stored
             host.set_mark(mark)
             self.cluster.expect_whole()
+            if self.is_sealed and number == 2 and mark == "new":
+                self.rotate_among_both_versions(host)
             for each in self.cluster.hosts:
                 self.assertEqual(each.ask("POST", "/v1/reachability")["missing"], [])
+
+    def rotate_among_both_versions(self, host):
+        host.muster("keys", "rotate")
+        members = host.ask("GET", "/v1/members")["members"]
+        has_oldest = any(each["agent"] in ("0.1.0", "0.2.0") for each in members)
+        for answer in host.ask("GET", "/v1/keys"), host.ask("POST", "/v1/doctor"):
+            self.assertEqual("older members" in str(answer), has_oldest, answer)
 
     def test_1_upgrade_one_by_one(self):
         self.replace_all(self.new_program, "new", [self.cluster.restart, self.cluster.kill])

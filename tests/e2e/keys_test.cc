@@ -87,7 +87,7 @@ TEST_F(Keys, ARotationReplacesTheKeyAndNobodyIsLost) {
   }
 }
 
-// The way after a leak, as in src/agent/keys/README.md: the new key never travels under the old
+// The way by hand, as in src/agent/keys/LEAK.md: the new key never travels under the old
 // one.
 TEST_F(Keys, KeyFilesAndSignalsReplaceTheKeyInThreeRounds) {
   ASSERT_OK(cluster_.WatchAll());
@@ -146,6 +146,40 @@ TEST(PlainKeys, APlainClusterSaysThatItHasNoKeys) {
     EXPECT_EQ(refused.exit_code, 1) << command;
     EXPECT_NE(refused.err.find("muster keygen"), std::string::npos) << refused.err;
   }
+}
+
+TEST_F(Keys, AfterALeakTheThiefIsOutsideWithAllHisKeys) {
+  const auto replace = [this](size_t agent, const std::string& file, const std::string& flags) {
+    ProcessOptions options;
+    options.argv = {"/bin/sh", "-c",
+                    absl::StrCat(MusterBinary(), " keys replace - ", flags,
+                                 " --agent=", cluster_[agent].socket(), " < ", file)};
+    return RunCommand(options);
+  };
+  ASSERT_OK(cluster_.Watch(0));
+  EXPECT_EQ(replace(0, KeyFile(0), "").exit_code, 1) << "this is the leaked key";
+  ASSERT_EQ(cluster_[2].Run({"keys", "add"}).exit_code, 0);  // n3 is the thief
+  ASSERT_OK(WriteKeyFile(KeyFile(9)));
+  EXPECT_EQ(replace(0, KeyFile(9), "").exit_code, 3);
+  EXPECT_EQ(CountOf(cluster_[0].Run({"keys", "list"}).out, "open: the leaked key still works"), 1u);
+  const CommandResult waits = replace(1, KeyFile(9), "");
+  EXPECT_EQ(CountOf(waits.err, "\n  n3: it has not run this command\n"), 1u) << waits.err;
+  const CommandResult done = replace(1, KeyFile(9), "--force");
+  EXPECT_EQ(done.exit_code, 0) << done.err;
+  EXPECT_EQ(CountOf(done.out, "works on n2, n1\ncut off: n3\n"), 1u) << done.out;
+  for (size_t i = 0; i < 2; ++i) EXPECT_EQ(ReadFile(KeyFile(i)), ReadFile(KeyFile(9)));
+  EXPECT_TRUE(WaitUntil(kSoon, [this] { return cluster_[0].StatusOf("n3") == "failed"; }));
+  EXPECT_NE(cluster_[2].Run({"join", cluster_[0].ip()}).exit_code, 0);
+  EXPECT_EQ(cluster_.CountEvents("member.failed", "n2"), 0);
+}
+
+TEST_F(Keys, TheTunnelOfThePageOnlyReads) {
+  const std::string socket = cluster_[0].socket() + ".read-only";
+  ASSERT_EQ(cluster_[0].Run({"restart"}).exit_code, 0);
+  EXPECT_EQ(CountOf(cluster_[0].Run({"page"}).out, "8080:" + socket + " "), 1u);
+  EXPECT_EQ(RunMuster({"members"}, socket).exit_code, 0);
+  EXPECT_EQ(RunMuster({"send", "deploy"}, socket).exit_code, 6);
+  EXPECT_EQ(RunMuster({"leave"}, socket).exit_code, 6);
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "src/agent/common/config.h"
 
 #include <fcntl.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -91,6 +92,8 @@ void ForbidCoreDumps() {
   // (fs/coredump.c), and 1 byte is too little for a file.
   limit.rlim_cur = std::min<rlim_t>(1, limit.rlim_max);
   setrlimit(RLIMIT_CORE, &limit);
+  // This also keeps debuggers away, so it is the last resort.
+  if (limit.rlim_max == 0) prctl(PR_SET_DUMPABLE, 0);
 }
 
 }  // namespace muster::agent

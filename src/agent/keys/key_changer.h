@@ -16,6 +16,7 @@ namespace muster::agent {
 // The keys of this agent, for all members that may change them. It refuses
 //   - all changes, unless its encryption is `on`: only then was the request sealed
 //   - a second agent that changes keys at the same time: both together could cut members off
+//   - after a leak, all changes by members that lack the new key
 class KeyChanger {
  public:
   // How long an agent is the only one that may change keys, after each change.
@@ -32,16 +33,23 @@ class KeyChanger {
   seal::Encryption encryption() const { return encryption_; }
   KeyState state() const;
 
+  // The key that replaces a leaked one. Null: this run has seen no such replacement.
+  const seal::ClusterKey* replacement() const { return ring().Find(replacement_); }
+  // Until the replacement is the only key.
+  bool is_replacing() const { return is_replacing_ && replacement() != nullptr; }
+  // The user of this host gives it the key that replaces a leaked one.
+  void TakeReplacement(const seal::ClusterKey& key, KeyKeeper::Done done);
+
   // `from`: the member that wants it. `done` runs when the key file is on disk, or within the call.
   void Apply(const HostId& from, const KeyChange& change,
              std::function<void(const KeyState&)> done);
 
  private:
   // Empty: it may.
-  std::string WhyNot(const HostId& from) const;
+  std::string WhyNot(const HostId& from, const KeyChange& change) const;
   // Nothing is left to do.
   bool IsDone(const KeyChange& change) const;
-  void End(const KeyChange& change, const absl::Status& status,
+  void End(const HostId& from, const KeyChange& change, const absl::Status& status,
            const std::function<void(const KeyState&)>& done);
 
   KeyKeeper& keeper_;
@@ -51,6 +59,9 @@ class KeyChanger {
   TimePoint turn_ends_;
   seal::KeyId newest_ = 0;
   TimePoint newest_until_;
+  seal::KeyId replacement_ = 0;
+  bool is_replacing_ = false;
+  int taking_ = 0;  // replacements on their way to the disk
 };
 
 }  // namespace muster::agent

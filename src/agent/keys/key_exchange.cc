@@ -41,7 +41,13 @@ void KeyExchange::OnQuestion(uint64_t question, const HostId& from,
     node_.run([&] { node_.port->Answer(question, ToText(state)); }).IgnoreError();
   };
   if (change) {
-    own_.Apply(from, *change, answer);
+    own_.Apply(from, *change, [this, change, answer](KeyState state) {
+      const seal::ClusterKey* const key = own_.ring().Find(change->id);
+      if (change->is_after_leak() && key != nullptr) {
+        state.proof = key->Proof(change->AnswerText(node_.self, state.error.empty()));
+      }
+      answer(state);
+    });
     return;
   }
   KeyState state = own_.state();
@@ -54,10 +60,11 @@ void KeyExchange::Ask(const KeyChange& change, Duration patience,
   // Apply takes the key out of the change.
   const auto text = std::make_shared<std::string>(ToText(change));
   own_.Apply(node_.self, change,
-             [this, text, patience, done = std::move(done)](const KeyState& own) mutable {
+             [this, text, patience, has_key = change.key != nullptr,
+              done = std::move(done)](const KeyState& own) mutable {
                Round round{{absl::OkStatus(), {{node_.self, own}}, {}}, std::move(done)};
                if (own.error.empty()) {
-                 AskOthers(*text, patience, std::move(round));
+                 AskOthers(*text, has_key, patience, std::move(round));
                } else {
                  round.answers.status = absl::FailedPreconditionError(
                      absl::StrCat("this agent cannot change its keys: ", own.error));
@@ -67,9 +74,11 @@ void KeyExchange::Ask(const KeyChange& change, Duration patience,
              });
 }
 
-void KeyExchange::AskOthers(const std::string& text, Duration patience, Round round) {
+void KeyExchange::AskOthers(const std::string& text, bool has_key, Duration patience, Round round) {
   absl::StatusOr<uint64_t> number = absl::UnavailableError("the agent is stopping");
-  const absl::Status ran = node_.run([&] { number = node_.port->Ask(text, patience); });
+  const absl::Status ran = node_.run([&] {
+    number = has_key ? node_.port->AskInSecret(text, patience) : node_.port->Ask(text, patience);
+  });
   if (ran.ok() && number.ok()) {
     rounds_.Insert(*number, std::move(round));
     return;

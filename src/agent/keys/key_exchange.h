@@ -57,7 +57,7 @@ class KeyExchange {
     Answers answers;
     std::function<void(const Answers&)> done;
   };
-  void AskOthers(const std::string& text, Duration patience, Round round);
+  void AskOthers(const std::string& text, bool has_key, Duration patience, Round round);
   void OnQuestion(uint64_t question, const HostId& from, const std::optional<KeyChange>& change);
   void OnAnswer(uint64_t number, const HostId& from, const std::optional<KeyState>& state);
   void OnEnd(uint64_t number, const std::vector<HostId>& missing);

@@ -6,20 +6,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "src/base/check.h"
 
 namespace muster::agent {
-namespace {
-
-seal::KeyRing CopyOf(const seal::KeyRing& ring) {
-  std::string text = ring.ToText();
-  absl::StatusOr<seal::KeyRing> copy = seal::KeyRing::FromText(text);
-  seal::Wipe(&text);
-  MUSTER_CHECK(copy.ok());
-  return *std::move(copy);
-}
-
-}  // namespace
 
 KeyKeeper::KeyKeeper(uv_loop_t* loop, KeyFile file, seal::KeyRing ring)
     : file_(std::move(file)), ring_(std::move(ring)), pool_(loop) {}
@@ -40,7 +28,7 @@ void KeyKeeper::Begin() {
   const Request request = std::move(requests_.front());
   requests_.pop_front();
   const bool is_change = request.change != nullptr;
-  auto next = std::make_shared<absl::StatusOr<seal::KeyRing>>(CopyOf(ring_));
+  auto next = std::make_shared<absl::StatusOr<seal::KeyRing>>(ring_.Copy());
   if (is_change) {
     const absl::Status changed = request.change(&**next);
     if (!changed.ok()) *next = changed;

@@ -12,14 +12,20 @@
 
 // A change is "list", "add KEY", "use ID" or "remove ID". An answer has a line with the encryption,
 // the newest key and all keys, and then the error: "on 00000000 5e6f7a8b 1a2b3c4d\n".
+// After a leak, a change is "prove", "switch" or "keep", then "ID NONCE PROOF". The line of its
+// answer ends with "=PROOF".
 
 namespace muster::agent {
 namespace {
 
 using Kind = KeyChange::Kind;
 
-constexpr std::array<std::pair<Kind, std::string_view>, 3> kWords = {
-    {{Kind::kAdd, "add"}, {Kind::kUse, "use"}, {Kind::kRemove, "remove"}}};
+constexpr std::array<std::pair<Kind, std::string_view>, 6> kWords = {{{Kind::kAdd, "add"},
+                                                                      {Kind::kUse, "use"},
+                                                                      {Kind::kRemove, "remove"},
+                                                                      {Kind::kProve, "prove"},
+                                                                      {Kind::kSwitch, "switch"},
+                                                                      {Kind::kKeep, "keep"}}};
 constexpr std::array<seal::Encryption, 3> kModes = {
     seal::Encryption::kOff, seal::Encryption::kAccept, seal::Encryption::kOn};
 
@@ -37,6 +43,21 @@ KeyChange KeyChange::Add(seal::ClusterKey key) {
   return {Kind::kAdd, id, std::make_shared<seal::ClusterKey>(std::move(key))};
 }
 
+KeyChange KeyChange::AfterLeak(Kind kind, const seal::ClusterKey& key) {
+  KeyChange change{kind, key.id()};
+  change.nonce = seal::ClusterKey::Make().Proof("");  // 128 random bits
+  change.proof = key.Proof(change.SignedText());
+  return change;
+}
+
+std::string KeyChange::SignedText() const {
+  return absl::StrCat("order ", static_cast<int>(kind), " ", nonce);
+}
+
+std::string KeyChange::AnswerText(const HostId& member, bool is_done) const {
+  return absl::StrCat(is_done ? "done " : "refused ", member.ToHex(), " ", SignedText());
+}
+
 std::optional<seal::KeyId> ParseKeyId(std::string_view text) {
   seal::KeyId id = 0;
   if (text.size() != 8 || !absl::SimpleHexAtoi(ToAbsl(text), &id)) return std::nullopt;
@@ -48,8 +69,15 @@ std::optional<seal::KeyId> ParseKeyId(std::string_view text) {
 std::string ToText(const KeyChange& change) {
   for (const auto& [kind, word] : kWords) {
     if (kind != change.kind) continue;
-    return absl::StrCat(ToAbsl(word), " ",
-                        change.key ? change.key->ToText() : seal::KeyIdText(change.id));
+    std::string text = absl::StrCat(ToAbsl(word), " ");
+    if (change.key) {
+      text.reserve(text.size() + seal::ClusterKey::kLineBytes);
+      change.key->AppendTo(&text);
+      return text;
+    }
+    text += seal::KeyIdText(change.id);
+    if (change.is_after_leak()) absl::StrAppend(&text, " ", change.nonce, " ", change.proof);
+    return text;
   }
   return "list";
 }
@@ -64,9 +92,16 @@ std::optional<KeyChange> ParseKeyChange(std::string_view text) {
       if (!key) return std::nullopt;
       return KeyChange::Add(*std::move(key));
     }
-    const std::optional<seal::KeyId> id = ParseKeyId(text);
+    KeyChange change{kind};
+    const std::optional<seal::KeyId> id =
+        ParseKeyId(change.is_after_leak() ? TakeWord(&text) : text);
     if (!id) return std::nullopt;
-    return KeyChange{kind, *id};
+    change.id = *id;
+    if (change.is_after_leak()) {
+      change.nonce = TakeWord(&text);
+      change.proof = TakeWord(&text);
+    }
+    return change;
   }
   return std::nullopt;
 }
@@ -75,6 +110,7 @@ std::string ToText(const KeyState& state) {
   std::string text =
       absl::StrCat(EncryptionName(state.encryption), " ", seal::KeyIdText(state.newest));
   for (const seal::KeyId id : state.keys) absl::StrAppend(&text, " ", seal::KeyIdText(id));
+  if (!state.proof.empty()) absl::StrAppend(&text, "=", state.proof);
   return absl::StrCat(text, "\n", state.error.substr(0, kKeyErrorBytesMax));
 }
 
@@ -84,6 +120,10 @@ std::optional<KeyState> ParseKeyState(std::string_view text) {
   std::string_view line = text.substr(0, end);
   KeyState state;
   state.error = text.substr(end + 1, kKeyErrorBytesMax);
+  if (const size_t mark = line.find('='); mark != std::string_view::npos) {
+    state.proof = line.substr(mark + 1);
+    line = line.substr(0, mark);
+  }
   const std::string_view mode = TakeWord(&line);
   const auto* const found = std::find_if(kModes.begin(), kModes.end(), [mode](seal::Encryption m) {
     return EncryptionName(m) == mode;

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "src/base/ids.h"
 #include "src/seal/cluster_key.h"
 #include "src/seal/key_ring.h"
 
@@ -22,12 +23,23 @@ struct KeyChange {
     kAdd,     // has `key` too
     kUse,     // sends with the key `id`
     kRemove,  // forgets the key `id`
+    // The steps after a leak. Only a holder of the key `id` can order them.
+    kProve,   // shows that it has the key
+    kSwitch,  // sends with it
+    kKeep,    // forgets all other keys
   };
   Kind kind = Kind::kList;
   seal::KeyId id = 0;
   std::shared_ptr<seal::ClusterKey> key = nullptr;  // kAdd
+  std::string nonce = {};  // after a leak: makes the proofs in the answers new
+  std::string proof = {};  // after a leak: of SignedText()
 
   static KeyChange Add(seal::ClusterKey key);
+  static KeyChange AfterLeak(Kind kind, const seal::ClusterKey& key);
+  bool is_after_leak() const { return kind >= Kind::kProve; }
+  std::string SignedText() const;
+  // What a member signs in its answer, if it has the key.
+  std::string AnswerText(const HostId& member, bool is_done) const;
 };
 
 // An agent's keys after a change.
@@ -36,6 +48,7 @@ struct KeyState {
   std::vector<seal::KeyId> keys;  // it sends with the first one
   seal::KeyId newest = 0;         // the one that it was given lately; 0: none
   std::string error;              // why the change failed; empty: it is done
+  std::string proof = {};         // after a leak: of KeyChange::AnswerText()
 };
 
 // Longer errors are cut, so that an answer fits a datagram.

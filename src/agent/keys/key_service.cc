@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -31,13 +32,6 @@ std::vector<MemberKeys> KeysOf(const KeyExchange::Answers& answers) {
   return members;
 }
 
-KeyChange AddAgain(const seal::ClusterKey& key) {
-  std::string text = key.ToText();
-  KeyChange change = KeyChange::Add(*seal::ClusterKey::FromText(text));
-  seal::Wipe(&text);
-  return change;
-}
-
 }  // namespace
 
 void KeyService::Attach(KeyExchange::Node node, Members members) {
@@ -50,6 +44,7 @@ void KeyService::Run(Order order, Done done) {
     exchange_.Post([refusal = std::move(refusal), done = std::move(done)] { done(refusal); });
     return;
   }
+  if (order.action == Action::kReplace) return Replace(std::move(order), done);
   exchange_.Ask(KeyChange(), kListFor,
                 [this, order = std::move(order), done = std::move(done)](const Answers& answers) {
                   Begin(order, answers, done);
@@ -70,8 +65,10 @@ api::ClusterKeys::Result KeyService::Check(const Order& order) const {
                    "start all agents with --encryption on");
   }
   // The text can be a key, so no error quotes it.
-  if (order.action == Action::kAdd) {
-    if (order.key.empty() || seal::ClusterKey::FromText(order.key)) return {};
+  if (order.action == Action::kAdd || order.action == Action::kReplace) {
+    if ((order.key.empty() && order.action == Action::kAdd) ||
+        seal::ClusterKey::FromText(order.key))
+      return {};
     return Refusal(absl::InvalidArgumentError("this is not a key"), "'muster keygen' prints one");
   }
   if (ParseKeyId(order.key) || (order.action == Action::kRotate && order.key.empty())) return {};
@@ -132,6 +129,7 @@ void KeyService::Begin(const Order& order, const Answers& answers, const Done& d
     return;
   }
   switch (order.action) {
+    case Action::kReplace:
     case Action::kList:
       done(ResultOf(answers, 0));
       break;
@@ -171,7 +169,7 @@ void KeyService::Rotate(const Order& order, seal::KeyId to, const Answers& answe
   const RotationStep step = NextStep(KeysOf(answers), to);
   switch (step.kind) {
     case RotationStep::Kind::kAdd:
-      TakeStep(order, to, step, AddAgain(*key), done);
+      TakeStep(order, to, step, KeyChange::Add(key->Copy()), done);
       break;
     case RotationStep::Kind::kUse:
       TakeStep(order, to, step, {KeyChange::Kind::kUse, step.key}, done);
@@ -206,6 +204,61 @@ void KeyService::TakeStep(const Order& order, seal::KeyId to, const RotationStep
   });
 }
 
+// ---- After a leak ----
+
+void KeyService::Replace(Order order, const Done& done) {
+  const seal::ClusterKey key = *seal::ClusterKey::FromText(order.key);
+  seal::Wipe(&order.key);
+  const seal::ClusterKey& first = own_.ring().first();
+  if (first.IsSameAs(key) && own_.replacement() != &first && !order.is_forced) {
+    exchange_.Post([done] {
+      done(Refusal(absl::FailedPreconditionError("this agent already sends with this key"),
+                   "make a new key with 'muster keygen'; if this is the new one, add --force"));
+    });
+    return;
+  }
+  own_.TakeReplacement(key, [this, is_forced = order.is_forced, done](const absl::Status& taken) {
+    taken.ok() ? PassGate(0, is_forced, done) : done(Refusal(taken));
+  });
+}
+
+void KeyService::PassGate(int passed, bool is_forced, const Done& done) {
+  constexpr KeyChange::Kind kSteps[kGates] = {KeyChange::Kind::kProve, KeyChange::Kind::kSwitch,
+                                              KeyChange::Kind::kKeep};
+  if (own_.replacement() == nullptr) {
+    return done(
+        Refusal(absl::AbortedError("the key file was changed meanwhile"), "run the command again"));
+  }
+  const auto key = std::make_shared<seal::ClusterKey>(own_.replacement()->Copy());
+  const KeyChange change = KeyChange::AfterLeak(kSteps[passed], *key);
+  exchange_.Ask(change, passed == 0 ? kListFor : kChangeFor, [=, this](Answers answers) {
+    if (!answers.status.ok()) return done(Refusal(answers.status));
+    // The thief can answer in any member's name.
+    for (size_t i = 1; i < answers.states.size(); ++i) {
+      auto& [id, state] = answers.states[i];
+      if (key->IsProof(state.proof, change.AnswerText(id, state.error.empty()))) {
+        holders_.insert({key->id(), id});
+      } else if (state.error.empty()) {
+        state.error = "it cannot prove that it has the new key";
+      }
+    }
+    Result result = ResultOf(answers, key->id());
+    // --force leaves out only members that do not have the key. One that has both keys would
+    // connect the thief with the cluster.
+    bool is_passed = true;
+    for (Member& member : result.members) {
+      if (member.error.empty()) continue;
+      const bool is_holder = holders_.contains({key->id(), member.id});
+      if (is_holder)
+        member.error +=
+            " (it has both keys, so --force does not skip it; 'muster force-leave' does)";
+      if (is_holder || !is_forced) is_passed = false;
+    }
+    result.gates = passed + (is_passed ? 1 : 0);
+    is_passed&& result.gates < kGates ? PassGate(result.gates, is_forced, done) : done(result);
+  });
+}
+
 // ---- Results ----
 
 api::ClusterKeys::Result KeyService::ResultOf(const Answers& answers, seal::KeyId key) const {
@@ -221,7 +274,27 @@ api::ClusterKeys::Result KeyService::ResultOf(const Answers& answers, seal::KeyI
   std::sort(missing.begin(), missing.end());
   missing.erase(std::unique(missing.begin(), missing.end()), missing.end());
   for (const HostId& id : missing) result.members.push_back({id, {}, "", "it does not answer"});
+  result.open = OpenPoints(answers);
   return result;
+}
+
+std::vector<std::string> KeyService::OpenPoints(const Answers& answers) const {
+  std::vector<std::string> open;
+  if (own_.is_replacing()) {
+    const std::vector<HostId> without = MembersWithout(KeysOf(answers), own_.replacement()->id());
+    open.push_back(absl::StrCat("the leaked key still works; run 'muster keys replace - < FILE' ",
+                                without.empty() ? "again" : "on " + Names(without)));
+  }
+  std::vector<HostId> with_several;
+  std::vector<HostId> plain;
+  for (const auto& [id, state] : answers.states) {
+    if (state.keys.size() > 1) with_several.push_back(id);
+    if (state.encryption != seal::Encryption::kOn) plain.push_back(id);
+  }
+  if (!with_several.empty())
+    open.push_back("more than one key is accepted by " + Names(with_several));
+  if (!plain.empty()) open.push_back("plain traffic is accepted by " + Names(plain));
+  return open;
 }
 
 std::string KeyService::Names(const std::vector<HostId>& members) const {

@@ -3,7 +3,9 @@
 #include <uv.h>
 
 #include <functional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "src/agent/keys/key_changer.h"
@@ -71,12 +73,18 @@ class KeyService : public api::ClusterKeys {
   void TakeStep(const Order& order, seal::KeyId to, const RotationStep& step,
                 const KeyChange& change, const Done& done);
 
+  void Replace(Order order, const Done& done);
+  // Goes on until all gates are passed, or a member lags.
+  void PassGate(int passed, bool is_forced, const Done& done);
+
+  std::vector<std::string> OpenPoints(const Answers& answers) const;
   Result ResultOf(const Answers& answers, seal::KeyId key) const;
   std::string Names(const std::vector<HostId>& members) const;
 
   KeyChanger own_;
   KeyExchange exchange_;
   Members members_;
+  std::set<std::pair<seal::KeyId, HostId>> holders_;  // have proved that they have a replacement
 };
 
 // Connects the service to the node of the driver. `port` is that of the node's guest.

@@ -3,6 +3,7 @@
 #include <glog/logging.h>
 
 #include <cstddef>
+#include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -99,10 +100,12 @@ absl::Status OwnKeys::CheckInstall(const seal::ClusterKey& first) const {
 
 void OwnKeys::Install(const std::vector<std::string>& keys, Installed done) {
   ForbidCoreDumps();
-  const auto install = [this, keys](seal::KeyRing* ring) -> absl::Status {
+  // No text of a key waits in memory.
+  const auto given = std::make_shared<std::vector<std::optional<seal::ClusterKey>>>();
+  for (const std::string& text : keys) given->push_back(seal::ClusterKey::FromText(text));
+  const auto install = [this, given](seal::KeyRing* ring) -> absl::Status {
     seal::KeyRing installed;
-    for (const std::string& text : keys) {
-      std::optional<seal::ClusterKey> key = seal::ClusterKey::FromText(text);
+    for (std::optional<seal::ClusterKey>& key : *given) {
       if (!key) {
         return absl::InvalidArgumentError(
             "a key is not valid; send each line of a key file, as 'muster keygen' prints it");

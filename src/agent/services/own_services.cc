@@ -95,6 +95,10 @@ void OwnServices::Restore(const SavedServices::Entry& entry, bool is_same_run) {
   if (is_program && !is_same_run) return;
   if (owner == static_cast<size_t>(Owner::kConfig) && !is_configured) return;
   if (is_configured && known->second.order.check != entry.check) return;
+  if (!is_configured && entry.check.starts_with("exec:")) {
+    return LogDropped(TextOf(order),
+                      "its check is a command, and the config file does not have it");
+  }
   if (valid.ok() && !is_configured) valid = MakeRoom();
   if (!valid.ok()) {
     if (!entry.json.empty()) unread_.push_back(entry.json);

@@ -1,5 +1,6 @@
 #include "src/agent/start/preparation.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -43,13 +44,23 @@ bool HoldsText(const std::string& path, const std::string& text) {
   return absl::StrContains(all, text);
 }
 
+// The group of the socket may list hosts. That must not give it a secret.
+std::string WarnOfReaders(const std::string& path, const Settings& settings) {
+  std::string warning = WarnOfOpenSecret(path);
+  struct stat info {};
+  if (!warning.empty() || stat(path.c_str(), &info) != 0) return warning;
+  if (info.st_gid != settings.group_id || (info.st_mode & S_IRGRP) == 0) return "";
+  return absl::StrCat("the group ", settings.socket_group, " can read the secret in ", path,
+                      "; let the agent's user own the file, then run: chmod 600 ", path);
+}
+
 // The datastore's URL can hold a password. Then a warning if others can read the file with it.
 std::string WarnOfOpenUrl(const Config& config, const Settings& settings) {
-  if (!settings.datastore_file.empty()) return WarnOfOpenSecret(settings.datastore_file);
+  if (!settings.datastore_file.empty()) return WarnOfReaders(settings.datastore_file, settings);
   const std::string file = FromUserFolder(config.config_file);
   const bool is_there =
       settings.datastore.has_secret() && !file.empty() && HoldsText(file, config.datastore);
-  return is_there ? WarnOfOpenSecret(file) : "";
+  return is_there ? WarnOfReaders(file, settings) : "";
 }
 
 }  // namespace

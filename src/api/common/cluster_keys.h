@@ -19,12 +19,12 @@ class ClusterKeys {
  public:
   virtual ~ClusterKeys() = default;
 
-  enum class Action : uint8_t { kList, kAdd, kUse, kRemove, kRotate };
+  enum class Action : uint8_t { kList, kAdd, kUse, kRemove, kRotate, kReplace };
   // What a user wants.
   struct Order {
     Action action = Action::kList;
     // kAdd: the text of a key; empty: a new key is made. kUse, kRemove: the id of a key. kRotate:
-    // the id that the last answer named; empty: the agent decides.
+    // the id that the last answer named; empty: the agent decides. kReplace: the text of a key.
     std::string key;
     bool is_forced = false;  // also if members are missing
   };
@@ -40,8 +40,9 @@ class ClusterKeys {
     absl::Status status;  // an error: nothing was changed
     std::string hint;     // what to do about it
     std::string key;      // the id of the key that was added, used or removed
-    int gates = 0;        // kRotate: how many of the three gates are passed
+    int gates = 0;        // kRotate, kReplace: how many of the three gates are passed
     std::vector<Member> members;
+    std::vector<std::string> open = {};  // what keeps the cluster from having just one key
   };
   static constexpr int kGates = 3;
 

@@ -17,7 +17,10 @@ enum class Caller : uint8_t {
   kOtherUser,  // unix socket: another user with access to it
   kLoopback,   // TCP, from this host
   kRemote,     // TCP, from another host
+  kReader,     // the unix socket that only reads
 };
+// That socket has the path of the other one, and this.
+inline constexpr char kReadOnlySuffix[] = ".read-only";
 
 // One complete request. Header fields that were not sent are empty.
 struct Request {

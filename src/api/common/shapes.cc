@@ -178,6 +178,7 @@ StatusAnswer StatusShape(const Backend& backend, const RunFacts& facts, TimePoin
   answer.started = FormatTime(backend.ToUnixMicros(facts.info.started));
   answer.address = TextOf(status.address);
   answer.api = facts.urls;
+  if (!facts.info.read_socket.empty()) answer.read_socket = facts.info.read_socket;
   answer.profile = facts.info.profile;
   answer.tolerance_ms = status.tolerance.millis();
   answer.members = MembersByStatus(status);

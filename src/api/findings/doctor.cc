@@ -223,7 +223,9 @@ CheckAnswer CheckEncryption(const Patient& subject) {
     return Wrong(absl::StrCat(Count(state.plain_members, "member"), " do not encrypt"),
                  "'muster keys list' names them; give them the key file, and restart them");
   }
-  return Ok(state.mode == "off" ? "no member encrypts" : absl::StrCat("all members encrypt"));
+  if (state.mode == "off") return Ok("no member encrypts");
+  const std::string weaker = WeakerMembers(subject.backend);
+  return Ok(absl::StrCat("all members encrypt", weaker.empty() ? "" : "; note: ", weaker));
 }
 
 CheckAnswer CheckCertificate(const Patient& subject) {
@@ -241,6 +243,21 @@ CheckAnswer CheckCertificate(const Patient& subject) {
 }
 
 }  // namespace
+
+std::string WeakerMembers(const Backend& backend) {
+  std::vector<std::string> names;
+  for (size_t i = 0; i < backend.size(); ++i) {
+    const Member member = backend.member(i);
+    const bool is_older = member.record && member.record->level == wire::Level::kFirst;
+    if (is_older && !member.is_self && member.state < wire::State::kLeft)
+      names.push_back(backend.DisplayName(i));
+  }
+  if (names.empty()) return "";
+  return absl::StrCat(
+      "because of older members (", List(std::move(names)),
+      "), recorded traffic can work again after a restart, an old key opens a rotation that was "
+      "begun there, and a snapshot can repeat nonces; upgrade them");
+}
 
 DoctorAnswer Diagnose(const Backend& backend, const Checkup& checkup) {
   const Patient subject{backend, checkup, backend.status()};

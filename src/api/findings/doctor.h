@@ -1,5 +1,7 @@
 #pragma once
 
+#include <string>
+
 #include "src/api/common/backend.h"
 #include "src/api/findings/inquiries.h"
 #include "src/api/schema/schema.h"
@@ -8,5 +10,8 @@ namespace muster::api {
 
 // Says what is wrong with this host, and what to do about it.
 DoctorAnswer Diagnose(const Backend& backend, const Inquiries::Checkup& checkup);
+
+// What a key cannot protect because of older members, and the remedy. Empty: there are none.
+std::string WeakerMembers(const Backend& backend);
 
 }  // namespace muster::api

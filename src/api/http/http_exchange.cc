@@ -149,6 +149,7 @@ Caller HttpExchange::FindCaller() const {
     const bool is_here = address.is_loopback() || address.WithPort(0) == OwnAddress(fd_);
     return is_here ? Caller::kLoopback : Caller::kRemote;
   }
+  if (runtime::UnixPathOf(fd_).ends_with(kReadOnlySuffix)) return Caller::kReader;
   const bool known = getsockopt(fd_, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0;
   return known && (peer.uid == 0 || peer.uid == geteuid()) ? Caller::kOwner : Caller::kOtherUser;
 }

@@ -228,7 +228,8 @@ struct StatusAnswer {
   std::string version;  // of the program
   std::string started;
   TextOrNull address;
-  std::vector<std::string> api;  // where clients connect
+  std::vector<std::string> api;    // where clients connect
+  IfSet<std::string> read_socket;  // the path of a socket with only the right `read`
   std::string profile;
   int64_t tolerance_ms = 0;
   CountMap members;  // by status
@@ -247,7 +248,8 @@ struct StatusAnswer {
   StoreAnswer store;
   MUSTER_JSON_FIELDS(name, id, cluster, version, started, address, api, profile, tolerance_ms,
                      members, view, agreement, health, isolated, probation, ready, notes, warning,
-                     join, rejected, loop_lag_ms, traffic, encryption, data_folder, store)
+                     join, rejected, loop_lag_ms, traffic, encryption, data_folder, store,
+                     read_socket)
 
   // At this moment, all peers have this agent's member list, and the agent is not joining.
   bool agrees() const {
@@ -369,12 +371,13 @@ struct KeysAnswer {
   IfSet<std::string> key;  // the id of the key that was added, used or removed
   IfSet<int64_t> gates;    // of a rotation: how many of its three gates are passed
   std::vector<KeysMember> members;
-  MUSTER_JSON_FIELDS(key, gates, members)
+  IfSet<std::vector<std::string>> open;  // what the keys do not protect yet, for people
+  MUSTER_JSON_FIELDS(key, gates, members, open)
 };
 
 struct KeysRequest {
-  std::string action;      // add, use, remove, rotate
-  IfSet<std::string> key;  // add: a key, or none for a new one; otherwise the id of a key
+  std::string action;      // add, use, remove, rotate, replace
+  IfSet<std::string> key;  // add: a key, or none for a new one; replace: a key; else an id
   IfSet<bool> force;       // also if members are missing
   MUSTER_JSON_FIELDS(action, key, force)
 };

@@ -160,6 +160,7 @@ struct FeedOptions {
   std::string haproxy_socket = {};
   bool allow_empty = false;
   bool once = false;
+  bool allow_dots = false;
 };
 std::optional<Failure> CheckFeed(const FeedOptions& options);
 ExitCode RunFeed(Context& context, const FeedOptions& options);
@@ -176,6 +177,8 @@ ExitCode RunKeysAdd(Context& context, const KeysOptions& options);
 ExitCode RunKeysUse(Context& context, const KeysOptions& options);
 ExitCode RunKeysRemove(Context& context, const KeysOptions& options);
 ExitCode RunKeysRotate(Context& context, const KeysOptions& options);
+std::optional<Failure> CheckKeysReplace(const KeysOptions& options);
+ExitCode RunKeysReplace(Context& context, const KeysOptions& options);
 
 struct CompletionOptions {
   std::string shell = {};               // bash, zsh, fish

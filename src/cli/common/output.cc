@@ -42,6 +42,9 @@ Output::Output(OutputOptions options, Terminal terminal, Writer writer)
 }
 
 void Output::Data(std::string_view text) {
+  // Also in a pipe, which often ends on a terminal.
+  std::string json;
+  if (format() == Format::kJson || format() == Format::kJsonl) text = json = TerminalSafeJson(text);
   if (data_written_) data_written_ = writer_(Stream::kData, text);
 }
 

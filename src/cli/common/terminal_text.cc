@@ -106,6 +106,30 @@ std::string TerminalSafe(std::string_view text) {
   return safe;
 }
 
+std::string TerminalSafeJson(std::string_view json) {
+  std::string safe;
+  const auto escape = [&safe](uint32_t unit) {
+    char escaped[16];
+    std::snprintf(escaped, sizeof escaped, "\\u%04x", unit);
+    safe += escaped;
+  };
+  while (!json.empty()) {
+    const CodePoint c = DecodeUtf8(json);
+    if (c.length == 0) {
+      escape(0xfffd);
+    } else if ((c.value < 0x7f || c.value >= 0xa0) && !IsMisleading(c.value)) {
+      safe += json.substr(0, c.length);
+    } else if (c.value <= 0xffff) {
+      escape(c.value);
+    } else {
+      escape(0xd800 + ((c.value - 0x10000) >> 10));
+      escape(0xdc00 + (c.value & 0x3ff));
+    }
+    json.remove_prefix(std::max<size_t>(c.length, 1));
+  }
+  return safe;
+}
+
 size_t WidthOf(std::string_view text) {
   size_t width = 0;
   while (!text.empty()) width += TakeGlyph(&text).width;

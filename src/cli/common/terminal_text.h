@@ -13,6 +13,9 @@ namespace muster::cli {
 // change the text direction become \u{...}. All other text stays unchanged.
 std::string TerminalSafe(std::string_view text);
 
+// The same for JSON: such characters become \uNNNN, so the value stays the same.
+std::string TerminalSafeJson(std::string_view json);
+
 // How many columns `text` takes on a terminal. Escape sequences for colours take none, and wide
 // characters take two.
 size_t WidthOf(std::string_view text);

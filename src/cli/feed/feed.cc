@@ -57,6 +57,10 @@ class Feed {
   // Whether instances are missing only because their members have not returned yet.
   bool IsAnybodyMissing(const api::ServicesAnswer& answer);
   Result<std::string> Render(const std::vector<Instance>& up);
+  void WarnOnce(const std::string& warning) {
+    if (std::exchange(warning_, warning) == warning || warning.empty()) return;
+    context_.output.Talk("warning: " + TerminalSafe(warning));
+  }
   Failure NobodyIsUp() const {
     return {ExitCode::kNoMatch, "no instance of '" + options_.service + "' is up", "",
             "see 'muster services'; --allow-empty accepts an empty list"};
@@ -68,7 +72,7 @@ class Feed {
   ServiceReader reader_;
   Delivery delivery_;
   LastingProblem problem_;
-  std::string tag_warning_;
+  std::string warning_;
   size_t delivered_ = 0;  // instances in the last list
   bool is_in_doubt_ = false;
   TimePoint settled_at_;  // some time after the last doubt
@@ -145,14 +149,19 @@ std::optional<Failure> Feed::Deliver(const api::ServicesAnswer& answer) {
 Result<std::string> Feed::Render(const std::vector<Instance>& up) {
   if (template_) {
     FeedTemplate::Rendering rendering = template_->Render(up);
-    if (rendering.warning != tag_warning_) {
-      tag_warning_ = rendering.warning;
-      if (!tag_warning_.empty()) context_.output.Talk("warning: " + TerminalSafe(tag_warning_));
-    }
+    WarnOnce(rendering.warning);
     return std::move(rendering.text);
   }
   if (options_.kind == "nginx") return NginxServers(up);
-  if (options_.kind == "hosts") return HostsLines(up);
+  if (options_.kind == "hosts") {
+    std::set<std::string> left_out;
+    std::string text = HostsLines(up, options_.allow_dots ? nullptr : &left_out);
+    WarnOnce(left_out.empty() ? ""
+                              : "names such as '" + *left_out.begin() +
+                                    "' are left out, because they could be those of other hosts; "
+                                    "--allow-dots writes them");
+    return text;
+  }
   if (options_.kind == "haproxy") {
     return HaproxyBackend(options_.service, up, !options_.haproxy_socket.empty());
   }

@@ -66,11 +66,15 @@ std::string HaproxyBackend(const std::string& service, const std::vector<Instanc
   return text;
 }
 
-std::string HostsLines(const std::vector<Instance>& instances) {
+std::string HostsLines(const std::vector<Instance>& instances, std::set<std::string>* left_out) {
   std::map<Address, std::vector<std::string>> hosts;
   for (const Instance& each : instances) {
-    std::vector<std::string>& names = hosts[each.address.WithPort(0)];
     for (const std::string& name : {each.member, each.service}) {
+      if (left_out != nullptr && (name.find('.') != std::string::npos || name == "localhost")) {
+        left_out->insert(name);
+        continue;
+      }
+      std::vector<std::string>& names = hosts[each.address.WithPort(0)];
       if (std::find(names.begin(), names.end(), name) == names.end()) names.push_back(name);
     }
   }

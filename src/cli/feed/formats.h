@@ -1,5 +1,6 @@
 #pragma once
 
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -37,7 +38,9 @@ std::string NginxServers(const std::vector<Instance>& instances);
 std::string HaproxyBackend(const std::string& service, const std::vector<Instance>& instances,
                            bool has_slots);
 
-// "IP MEMBER SERVICE..." for each address.
-std::string HostsLines(const std::vector<Instance>& instances);
+// "IP MEMBER SERVICE..." for each address. Names with a dot go to `left_out`, unless it is null: a
+// member must not take the name of a host on the internet.
+std::string HostsLines(const std::vector<Instance>& instances,
+                       std::set<std::string>* left_out = nullptr);
 
 }  // namespace muster::cli

@@ -78,6 +78,7 @@ class Agents {
 
   std::set<int> failed;  // the others know it
   std::set<int> silent;  // nobody knows why
+  int thief = -1;        // may lose contact
 
  private:
   struct Agent;
@@ -85,6 +86,10 @@ class Agents {
   struct Port : core::asking::Port {
     Port(Agents* all_in, int self_in) : all(*all_in), self(self_in) {}
     absl::StatusOr<uint64_t> Ask(std::string_view body, Duration) override {
+      EXPECT_FALSE(body.starts_with("add")) << "a key must not travel in a datagram";
+      return all.Ask(self, body);
+    }
+    absl::StatusOr<uint64_t> AskInSecret(std::string_view body, Duration) override {
       return all.Ask(self, body);
     }
     absl::StatusOr<uint64_t> AskSome(const std::vector<HostId>&, std::string_view,
@@ -134,7 +139,7 @@ class Agents {
     std::vector<const seal::KeyRing*> up;
     for (size_t i = 0; i < agents_.size(); ++i) {
       const int index = static_cast<int>(i);
-      if (failed.contains(index) || silent.contains(index)) continue;
+      if (failed.contains(index) || silent.contains(index) || index == thief) continue;
       up.push_back(&agents_[i]->keeper->ring());
     }
     for (const seal::KeyRing* from : up) {
@@ -295,6 +300,27 @@ TEST(KeyServiceTest, KeysTravelOnlyIfAllTrafficIsSealed) {
   EXPECT_EQ(agents.Run(0, {Action::kAdd, ""}).status.code(), absl::StatusCode::kFailedPrecondition);
   Agents plain(2, seal::Encryption::kOff);
   EXPECT_EQ(plain.Run(0, {}).status.code(), absl::StatusCode::kFailedPrecondition);
+}
+
+TEST(KeyServiceTest, AReplacementLeavesTheThiefOutsideWhateverHeDoes) {
+  Agents agents(4);
+  agents.thief = 3;
+  for (int i = 0; i < 7; ++i) ASSERT_TRUE(agents.Run(3, {Action::kAdd, ""}).status.ok());
+  const seal::ClusterKey key = seal::ClusterKey::Make();
+  EXPECT_EQ(agents.Run(0, {Action::kReplace, key.ToText()}).gates, 0);
+  EXPECT_EQ(agents.Run(0, {}).open.at(0),
+            "the leaked key still works; run 'muster keys replace - < FILE' on n2, n3, n4");
+  agents.Pass(KeyChanger::kTurn);
+  agents.Run(3, {Action::kRemove, seal::KeyIdText(key.id()), true});
+  EXPECT_EQ(agents.KeysOf(0).back(), key.id());
+  agents.Run(3, {Action::kReplace, seal::ClusterKey::Make().ToText(), true});
+  for (const int i : {1, 2}) EXPECT_EQ(agents.Run(i, {Action::kReplace, key.ToText()}).gates, 0);
+  agents.silent = {1};
+  EXPECT_EQ(agents.Run(2, {Action::kReplace, key.ToText(), true}).gates, 0) << "n2 has both keys";
+  agents.silent = {};
+  EXPECT_EQ(agents.Run(2, {Action::kReplace, key.ToText(), true}).gates, 3);
+  for (const int i : {0, 1, 2}) EXPECT_EQ(agents.KeysOf(i), std::vector<seal::KeyId>{key.id()});
+  EXPECT_NE(agents.KeysOf(3).back(), key.id());
 }
 
 }  // namespace

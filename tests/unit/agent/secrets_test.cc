@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 #include <stdlib.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -59,6 +60,19 @@ TEST_F(SecretsTest, ACrashLeavesNoCoreDump) {
   ASSERT_TRUE(WIFSIGNALED(status)) << status;
   EXPECT_FALSE(WCOREDUMP(status));
   EXPECT_TRUE(std::filesystem::is_empty(folder_));
+}
+
+TEST_F(SecretsTest, WithAHardLimitOfZeroTheProcessCannotBeDumped) {
+  const pid_t child = fork();
+  if (child == 0) {
+    const rlimit none{};
+    setrlimit(RLIMIT_CORE, &none);
+    ForbidCoreDumps();
+    _exit(prctl(PR_GET_DUMPABLE));
+  }
+  int status = 0;
+  ASSERT_EQ(waitpid(child, &status, 0), child);
+  EXPECT_EQ(status, 0);
 }
 
 }  // namespace

@@ -193,5 +193,12 @@ TEST(TargetFileTest, KeepsModeAndLink) {
   std::filesystem::remove_all(folder);
 }
 
+TEST(HostsLinesTest, AMemberCannotTakeTheNameOfAForeignHost) {
+  std::set<std::string> left_out;
+  EXPECT_TRUE(HostsLines({At("10.0.0.2:80", "mirror.example.org")}, &left_out)
+                  .ends_with("\n10.0.0.2 web\n"));
+  EXPECT_EQ(left_out, std::set<std::string>{"mirror.example.org"});
+}
+
 }  // namespace
 }  // namespace muster::cli

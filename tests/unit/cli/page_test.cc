@@ -10,6 +10,7 @@ class PageTest : public CommandTest {
   void Answer(std::vector<std::string> urls) {
     api::StatusAnswer status;
     status.address = "10.0.1.11:7946";
+    status.read_socket = "/run/a.sock.read-only";
     status.api = std::move(urls);
     agent_.On("GET /v1/status", api::DumpJson(api::ToJson(std::move(status))));
     EXPECT_EQ(Run(RunPage), ExitCode::kOk);
@@ -18,14 +19,18 @@ class PageTest : public CommandTest {
 
 TEST_F(PageTest, ASocketIsReachedThroughSsh) {
   Answer({"unix:/var/lib/muster/agent.sock"});
-  EXPECT_EQ(out_, "ssh -N -L 8080:/var/lib/muster/agent.sock ann@10.0.1.11\n");
-  EXPECT_EQ(err_, "Run this where your browser is, and open http://localhost:8080/\n");
+  EXPECT_EQ(out_, "ssh -N -L 8080:/run/a.sock.read-only ann@10.0.1.11\n");
+  EXPECT_EQ(
+      err_,
+      "Run this where your browser is, and open http://localhost:8080/\n"
+      "Every user of that computer can then read members, tags and events, but change nothing.\n");
 }
 
 TEST_F(PageTest, TcpHasAnAddress) {
   Answer({"unix:/run/a.sock", "http://127.0.0.1:8500"});
   EXPECT_EQ(out_, "http://127.0.0.1:8500/\n");
-  EXPECT_NE(err_.find("  ssh -N -L 8080:/run/a.sock ann@10.0.1.11\n"), std::string::npos) << err_;
+  EXPECT_NE(err_.find("  ssh -N -L 8080:/run/a.sock.read-only ann@10.0.1.11\n"), std::string::npos)
+      << err_;
 }
 
 TEST_F(PageTest, AllAddressesAreNone) {

@@ -204,5 +204,17 @@ TEST(Table, AlignsByWhatIsSeen) {
             "Z\xc3\xbc            z\n");
 }
 
+TEST(TerminalJsonTest, JsonKeepsItsValueAndCannotSteerATerminal) {
+  std::string written;
+  OutputOptions options;
+  options.format = Format::kJson;
+  Output output(options, {}, [&written](Stream, std::string_view text) {
+    written += text;
+    return true;
+  });
+  output.DataLine("\"\xc2\x9b \x7f \xe2\x80\x8b \xf3\xa0\x80\x81 \xc3\xa4\"");
+  EXPECT_EQ(written, "\"\\u009b \\u007f \\u200b \\udb40\\udc01 \xc3\xa4\"\n");
+}
+
 }  // namespace
 }  // namespace muster::cli
