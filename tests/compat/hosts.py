@@ -14,6 +14,10 @@ DEADLINE = 30  # seconds; for a busy machine
 WEB_SERVER = os.path.join(os.path.dirname(os.path.abspath(__file__)),
                           "../e2e/harness/web_server.py")
 
+# Runs a script in a network of its own. Nothing outlives the script there, even if it is killed.
+OWN_NETWORK = ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc",
+               "sh", "-c", 'ip link set lo up && exec "$0" "$@"']
+
 
 def wait_for(find_fault):
     """Waits until the function finds none."""

@@ -1,5 +1,6 @@
 """Finds the released programs, or builds them from the repository's history."""
 
+import contextlib
 import os
 import shutil
 import subprocess
@@ -36,13 +37,13 @@ def folder():
     return CACHE
 
 
-def build(source):
-    """Builds Muster in this folder, and returns the program."""
-    subprocess.run(["bazel", "build", "--noshow_progress", "--ui_event_filters=-info", "//:muster"],
-                   cwd=source, check=True)
+def build(source, target="src/cli:muster"):
+    """Builds a program in this folder, and returns its path."""
+    subprocess.run(["bazel", "build", "--noshow_progress", "--ui_event_filters=-info",
+                    f"//{target}"], cwd=source, check=True)
     run = subprocess.run(["bazel", "info", "bazel-bin"], cwd=source, check=True, text=True,
                          stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
-    return os.path.join(run.stdout.strip(), "src/cli/muster")
+    return os.path.join(run.stdout.strip(), target.replace(":", "/"))
 
 
 def build_release(commit):
@@ -55,14 +56,21 @@ def build_release(commit):
             "commit: run 'git fetch --unshallow', or let MUSTER_RELEASES name a folder with the "
             f"program {commit}/muster")
     print(f"building the release {commit}, which takes about 10 minutes", flush=True)
+    with unpacked(commit) as source:
+        program = build(source)
+        os.makedirs(f"{CACHE}/{commit}", exist_ok=True)
+        shutil.copy(program, f"{CACHE}/{commit}/muster.new")
+        os.replace(f"{CACHE}/{commit}/muster.new", f"{CACHE}/{commit}/muster")
+
+
+@contextlib.contextmanager
+def unpacked(commit):
+    """A folder with the sources of this commit. It is removed with all that was built there."""
     with tempfile.TemporaryDirectory(prefix="muster-release-") as source:
         files = subprocess.run(["git", "archive", commit], cwd=TOP, check=True,
                                stdout=subprocess.PIPE).stdout
         subprocess.run(["tar", "-x"], cwd=source, input=files, check=True)
         try:
-            program = build(source)
-            os.makedirs(f"{CACHE}/{commit}", exist_ok=True)
-            shutil.copy(program, f"{CACHE}/{commit}/muster.new")
-            os.replace(f"{CACHE}/{commit}/muster.new", f"{CACHE}/{commit}/muster")
+            yield source
         finally:
             subprocess.run(["bazel", "clean", "--expunge"], cwd=source, stderr=subprocess.DEVNULL)
