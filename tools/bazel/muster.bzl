@@ -29,7 +29,7 @@ _FLAGS = [
 
 # These tests spend their time in what they test, and are compiled in two thirds of the time.
 _NOT_OPTIMISED = ["-O0", "-U_FORTIFY_SOURCE"]
-_NOT_OPTIMISED_IN = ["e2e", "fuzz", "scenario", "store", "testing", "unit"]
+_NOT_OPTIMISED_IN = ["compat", "e2e", "fuzz", "scenario", "store", "testing", "unit"]
 
 def _copts(copts):
     folders = native.package_name().split("/")

@@ -1,0 +1,56 @@
+#include <filesystem>
+#include <fstream>
+#include <vector>
+
+#include "absl/strings/escaping.h"
+#include "gtest/gtest.h"
+#include "tests/compat/formats/samples.h"
+
+namespace muster::compat {
+namespace {
+
+struct Line {
+  std::string record, verb, name, value;
+};
+
+// The lines of all records that begin with this verb.
+std::vector<Line> Recorded(std::string_view verb) {
+  std::vector<Line> lines;
+  for (const auto& folder : std::filesystem::directory_iterator("tests/compat")) {
+    std::ifstream file(folder.path() / "formats.txt");
+    Line line;
+    line.record = folder.path();
+    while (file >> line.verb >> line.name >> line.value) {
+      if (line.verb == verb) lines.push_back(line);
+    }
+  }
+  EXPECT_FALSE(lines.empty());
+  return lines;
+}
+
+TEST(Records, ResultsAreTheSame) {
+  Results results = AllResults();
+  for (const Line& line : Recorded("computes")) {
+    EXPECT_EQ(results[line.name], line.value) << line.record << ": " << line.name;
+  }
+}
+
+TEST(Records, MessagesAreWrittenAlike) {
+  Messages messages = AllMessages();
+  for (const Line& line : Recorded("sends")) {
+    EXPECT_EQ(absl::BytesToHexString(messages[line.name].bytes), line.value)
+        << line.record << ": " << line.name;
+  }
+}
+
+TEST(Records, MessagesAreReadWhole) {
+  const Messages messages = AllMessages();
+  for (const Line& line : Recorded("sends")) {
+    ASSERT_TRUE(messages.contains(line.name)) << line.record << ": " << line.name;
+    const std::string again = messages.at(line.name).rewrite(absl::HexStringToBytes(line.value));
+    EXPECT_EQ(absl::BytesToHexString(again), line.value) << line.record << ": " << line.name;
+  }
+}
+
+}  // namespace
+}  // namespace muster::compat

@@ -1,0 +1,275 @@
+// What members send each other.
+
+#include "src/core/events/messages.h"
+
+#include <sodium.h>
+
+#include <cstring>
+
+#include "absl/strings/str_cat.h"
+#include "src/agent/inquiries/inquiry_messages.h"
+#include "src/agent/keys/key_messages.h"
+#include "src/agent/services/service_set.h"
+#include "src/core/asking/asking.h"
+#include "src/core/guests/fields.h"
+#include "src/seal/datagram_sealer.h"
+#include "src/seal/stream_sealer.h"
+#include "src/wire/codec.h"
+#include "tests/compat/formats/samples.h"
+
+namespace muster::compat {
+namespace {
+
+constexpr TimePoint kThen = TimePoint::FromMicros(60'000'000);
+constexpr TimePoint kNow = TimePoint::FromMicros(90'000'000);
+
+// `read` returns an optional value.
+template <typename Value, typename Write, typename Read>
+Message Sample(const Value& value, Write write, Read read) {
+  const auto rewrite = [=](std::string_view bytes) {
+    const auto understood = read(bytes);
+    return understood ? write(*understood) : std::string();
+  };
+  return {write(value), rewrite};
+}
+
+// ---- Seals ----
+
+// A host whose random bytes all equal its number, so that its streams are the same in each run.
+struct Host {
+  explicit Host(char number)
+      : key(seal::HostKey::FromSeed(seal::Secret(std::string(seal::kKeyBytes, number)))) {
+    static char filling;
+    static randombytes_implementation fixed = randombytes_sysrandom_implementation;
+    filling = number;
+    fixed.buf = [](void* bytes, size_t size) { std::memset(bytes, filling, size); };
+    randombytes_set_implementation(&fixed);
+    keys.Add(*seal::ClusterKey::FromText(kKeyText)).IgnoreError();
+  }
+  seal::DatagramSealer Datagrams(const HostId& id) const {
+    return {{&keys, &key, seal::Encryption::kOn},
+            {std::string(kCluster), id, 3, 4},
+            &seal::StrongCipher()};
+  }
+  seal::StreamSealer Stream(seal::StreamSealer::Side side, seal::Encryption mode) const {
+    return {side, {&keys, &key, mode}};
+  }
+
+  seal::HostKey key;
+  seal::KeyRing keys;
+};
+
+Message SealedDatagram(const std::string& plain) {
+  const Address peer = Address::V4(0x0a000002, 7946);
+  const auto write = [=](const std::string& bytes) {
+    return std::string(Host(1).Datagrams(Id(1)).Seal(peer, Id(2).hi, bytes).bytes);
+  };
+  const auto read = [=](std::string_view bytes) {
+    const std::string opened(Host(2).Datagrams(Id(2)).Open(peer, bytes).datagram);
+    return opened.empty() ? std::nullopt : std::optional(opened);
+  };
+  return Sample(plain, write, read);
+}
+
+// All that the opener of a stream sends: its hello, its proof, and one frame.
+Message WholeStream(const std::string& frame, seal::Encryption mode) {
+  using Sealer = seal::StreamSealer;
+  const auto write = [=](const std::string& bytes) {
+    const std::string hello = Host(2).Stream(Sealer::Side::kAccepter, mode).TakeOutput();
+    const Host host(1);
+    Sealer opener = host.Stream(Sealer::Side::kOpener, mode);
+    opener.Write(bytes);
+    opener.Append(hello);
+    std::string_view body;
+    opener.Next(&body);
+    opener.Finish();
+    return opener.TakeOutput();
+  };
+  const auto read = [=](std::string_view bytes) -> std::optional<std::string> {
+    const Host host(2);
+    Sealer accepter = host.Stream(Sealer::Side::kAccepter, mode);
+    accepter.Append(bytes);
+    std::string_view body;
+    if (accepter.Next(&body) != Sealer::Result::kAgreed) return std::nullopt;
+    if (accepter.Next(&body) != Sealer::Result::kFrame) return std::nullopt;
+    return frame.substr(0, 4).append(body);
+  };
+  return Sample(frame, write, read);
+}
+
+// ---- Datagrams and frames. They have all fields; the codec takes those of the type. ----
+
+wire::Packet FullPacket(int type) {
+  wire::Packet packet;
+  packet.type = static_cast<wire::PacketType>(type);
+  packet.sender = Id(1), packet.epoch = 3, packet.sequence = 4, packet.health = 5;
+  packet.view = {6, 7}, packet.tombstones = {8, 9}, packet.digests = {10, 11};
+  packet.target = Id(2), packet.target_prefix = Id(2).hi, packet.ring = 2;
+  packet.target_address = Address::V4(0x0a000002, 7946);
+  packet.answers = 12, packet.pace_ms = 13, packet.wanted = {Id(3), Id(4)};
+  packet.vote = wire::Vote::kLossy, packet.answered_ms = 14;
+  packet.part = 1, packet.body = "body";
+  return packet;
+}
+
+wire::StreamMessage FullFrame(int type) {
+  wire::StreamMessage frame;
+  frame.type = static_cast<wire::StreamType>(type);
+  frame.sender = Id(1), frame.epoch = 3, frame.boot = 5, frame.view = {6, 7};
+  frame.cluster = kCluster, frame.target = Id(2), frame.wanted = {Id(3), Id(4)};
+  frame.verdict = wire::JoinVerdict::kNameTaken, frame.epoch_known = 8;
+  frame.seen_as = Address::V4(0x0a000002, 40'000);
+  frame.other_name = "n5", frame.other_id = Id(5);
+  frame.other_address = Address::V4(0x0a000005, 7946);
+  frame.tombstones = frame.reads_common = true, frame.last = type % 2 == 0;
+  frame.common = {7946, 4000, "0.1.0"};
+  frame.salt = 9, frame.range_bits = 1, frame.ranges = {10}, frame.range_sizes = {2};
+  frame.hashes = {11, 12}, frame.incarnations = {Incarnation::Of(13, 14), Incarnation::Of(15, 16)};
+  if (frame.type == wire::StreamType::kSyncSplit)
+    frame.hashes.resize(wire::limits::kLeavesPerRange);
+  frame.part = 1, frame.body = "body";
+  frame.updates = {Member(1)};
+  return frame;
+}
+
+Message Datagram(const wire::Packet& sample) {
+  const auto write = [](const wire::Packet& packet) {
+    std::string bytes;
+    wire::Codec(kCluster).EncodePacket(packet, "", &bytes);
+    return bytes;
+  };
+  const auto read = [](std::string_view bytes) {
+    wire::Packet packet;
+    const wire::Reject reject = wire::Codec(kCluster).DecodePacket(bytes, &packet);
+    return reject == wire::Reject::kNone ? std::optional(packet) : std::nullopt;
+  };
+  return Sample(sample, write, read);
+}
+
+Message Frame(const wire::StreamMessage& sample) {
+  const auto write = [](const wire::StreamMessage& frame) {
+    std::string bytes;
+    wire::Codec(kCluster).EncodeFrame(frame, "", &bytes);
+    return bytes;
+  };
+  const auto read = [](std::string_view bytes) {
+    wire::StreamMessage frame;
+    const wire::Reject reject = wire::Codec(kCluster).DecodeFrame(bytes.substr(4), &frame);
+    return reject == wire::Reject::kNone ? std::optional(frame) : std::nullopt;
+  };
+  return Sample(sample, write, read);
+}
+
+void AddWire(Messages& messages) {
+  for (int type = 1; type < wire::kPacketTypes; ++type) {
+    const std::string name = absl::StrCat("datagram/", type);
+    messages[name] = Datagram(FullPacket(type));
+    messages[name + "/sealed"] = SealedDatagram(messages[name].bytes);
+  }
+  for (int type = 1; type <= static_cast<int>(wire::StreamType::kPacket); ++type) {
+    const std::string name = absl::StrCat("frame/", type);
+    messages[name] = Frame(FullFrame(type));
+    messages[name + "/sealed"] = WholeStream(messages[name].bytes, seal::Encryption::kOn);
+  }
+  messages["plain_stream"] = WholeStream(messages["frame/1"].bytes, seal::Encryption::kOff);
+
+  wire::Packet gossip = FullPacket(static_cast<int>(wire::PacketType::kGossip));
+  gossip.updates = {Member(1), Member(2)};
+  for (uint32_t reason = 0; reason <= static_cast<uint32_t>(wire::Reason::kNotBack); ++reason) {
+    wire::Update& update = gossip.updates.emplace_back(Member(3 + reason));
+    update.attributes.reset();
+    if (reason % 2 == 1) update.id = update.id.Half();
+    update.state = static_cast<wire::State>(reason % 7);
+    update.reason = static_cast<wire::Reason>(reason);
+    update.by = 1, update.elapsed_ms = 2, update.age_s = 3, update.away_ms = 4;
+  }
+  messages["datagram/updates"] = Datagram(gossip);
+}
+
+// ---- What travels inside them ----
+
+template <typename Body>
+Message OfGuest(const Body& sample) {
+  const auto write = [](const Body& body) {
+    std::string bytes;
+    core::Encode(kNow, body, &bytes);
+    return bytes;
+  };
+  const auto read = [](std::string_view bytes) {
+    Body body;
+    return core::Decode(kNow, bytes, &body) ? std::optional(body) : std::nullopt;
+  };
+  return Sample(sample, write, read);
+}
+
+// The content of an event, in the form that OfGuest takes.
+struct Content : UserEvent {
+  static constexpr uint8_t kKind = 0;
+  template <typename Fields>
+  void Visit(Fields& fields) {
+    core::events::VisitContent(fields, *this);
+  }
+};
+
+void AddGuests(Messages& messages) {
+  namespace events = core::events;
+  messages["events/fragment"] =
+      OfGuest(events::Fragment{Id(1), {3, 1}, {2, 9}, kThen, 5, {6, 7}, true, 4, 0, "body"});
+  messages["events/have"] = OfGuest(events::Have{Id(1), {3, 4}, 5, {6, 7}});
+  messages["events/answer"] = OfGuest(events::Answer{5, false, {6, 7}});
+  messages["events/marks"] = OfGuest(events::MarkList{5, {{Id(1), true, {3, 4}, kThen}}});
+  messages["events/ask"] = OfGuest(events::Ask{5, {6, 7}});
+  messages["events/pull"] = OfGuest(events::Pull{Id(1), true, {3, 4}, 5, 6, kThen});
+  messages["events/none"] = OfGuest(events::None{Id(1), {3, 4}, kThen});
+  Content content;
+  content.version = 5, content.name = "config", content.key = "dark", content.payload = "on";
+  messages["events/content"] = OfGuest(content);
+  messages["asking/question"] = OfGuest(core::asking::Question{5, "body"});
+  messages["asking/answer"] = OfGuest(core::asking::Answer{5, "body"});
+}
+
+void AddAgent(Messages& messages) {
+  const auto text = [](const auto& value) { return agent::ToText(value); };
+  using Change = agent::KeyChange;
+  messages["keys/list"] = Sample(Change(), text, agent::ParseKeyChange);
+  messages["keys/add"] =
+      Sample(Change::Add(*seal::ClusterKey::FromText(kKeyText)), text, agent::ParseKeyChange);
+  messages["keys/use"] = Sample(Change{Change::Kind::kUse, 5}, text, agent::ParseKeyChange);
+  messages["keys/remove"] = Sample(Change{Change::Kind::kRemove, 5}, text, agent::ParseKeyChange);
+  messages["keys/state"] = Sample(agent::KeyState{seal::Encryption::kOn, {5, 6}, 6, "disk full"},
+                                  text, agent::ParseKeyState);
+  messages["reach/question"] = Sample(agent::Inquiry(), text, agent::ParseInquiry);
+  messages["reach/answer"] =
+      Sample(agent::ReachAnswer{true, false, 5}, text, agent::ParseReachAnswer);
+  messages["why/question"] =
+      Sample(agent::Inquiry{agent::Inquiry::Kind::kEvidence, Id(1)}, text, agent::ParseInquiry);
+
+  core::Evidence evidence;
+  evidence.subject = Id(1), evidence.is_accuser = true, evidence.pings = 5, evidence.streams = 6;
+  evidence.end = core::Evidence::End::kFailed, evidence.tcp = core::Evidence::Tcp::kRefused;
+  evidence.began = kThen, evidence.last_try = evidence.ended = kThen + Duration::Seconds(4);
+  evidence.votes = {1, 2, 3, 4}, evidence.relays = {{Id(2), true}}, evidence.reached_by = {Id(3)};
+  messages["why/answer"] = Sample(
+      std::vector{evidence}, [](const auto& all) { return agent::EvidenceText(all, Id(1), kNow); },
+      [](std::string_view bytes) { return agent::ParseEvidence(bytes, Id(1), kNow); });
+
+  const agent::ServiceSet services = {
+      {"api", 9000, api::ServiceStatus::kUp, "", kThen, {{"v", "2"}}},
+      {"db", 5432, api::ServiceStatus::kDraining, "", kThen, {}},
+      {"web", 8080, api::ServiceStatus::kDown, "exit code 1", kThen, {}}};
+  messages["services"] = Sample(
+      services, [](const auto& set) { return agent::EncodeServices(set, kNow); },
+      [](std::string_view bytes) { return agent::DecodeServices(bytes, kNow); });
+}
+
+}  // namespace
+
+Messages AllMessages() {
+  Messages messages;
+  AddWire(messages);
+  AddGuests(messages);
+  AddAgent(messages);
+  return messages;
+}
+
+}  // namespace muster::compat

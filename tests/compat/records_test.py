@@ -1,0 +1,42 @@
+"""This program offers, answers and opens all that each recorded version did."""
+
+import unittest
+from pathlib import Path
+
+import facts
+import names
+import steps
+
+HERE = Path(__file__).resolve().parent
+
+
+class Record(unittest.TestCase):
+    record: Path
+    program: str
+
+    def expect_all_of(self, name: str, found: facts.Facts) -> None:
+        recorded = facts.read(self.record / name)
+        self.assertTrue(any(recorded.values()), f"{name} is empty")
+        if lost := facts.lost(recorded, found):
+            commit = (self.record / "commit").read_text()[:7]
+            self.fail("\n".join([f"{commit} had these facts, and this version lacks them:", *lost]))
+
+    def test_names(self) -> None:
+        self.expect_all_of("names.txt",
+                           names.of_program(self.program) | names.of_client(HERE.parents[1]))
+
+    def test_answers(self) -> None:
+        with steps.player_for(self.record, self.program) as player:
+            self.expect_all_of("answers.txt", player.play("answers.steps"))
+
+    def test_data_folders(self) -> None:
+        self.expect_all_of("stored.txt", steps.stored(self.record, self.program))
+
+
+def all_tests(_releases: dict[str, str], program: str) -> unittest.TestSuite:
+    suite = unittest.TestSuite()
+    for record in sorted(HERE.glob("[0-9]*")):
+        case = type(f"version_{record.name}", (Record,), {"record": record, "program": program})
+        suite.addTests(unittest.defaultTestLoader.loadTestsFromTestCase(case))
+    assert suite.countTestCases(), f"{HERE} has no record"
+    return suite
