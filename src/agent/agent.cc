@@ -31,8 +31,7 @@ void PrepareProcess() {
   mallopt(M_ARENA_MAX, 1);
   // Large blocks go back to the system one by one. Many at once would hold the loop.
   mallopt(M_MMAP_THRESHOLD, 64 * 1024);
-  // libuv's pool: one thread each for user events, the SQLite datastore and DNS. A disk that hangs
-  // can hold up the first two.
+  // libuv's pool: it only waits for the disk. Names are looked up elsewhere.
   setenv("UV_THREADPOOL_SIZE", "3", 0);
   // If a client disconnects, only the write fails.
   std::signal(SIGPIPE, SIG_IGN);

@@ -72,7 +72,7 @@ void PresenceKeeper::OnTimer(uv_timer_t* timer) {
 
 void PresenceKeeper::RunDue() {
   // An agent that is leaving only removes its own record.
-  if (closing_ || stopped_ || options_.driver->node().leaving()) return;
+  if (closing_ || stopped_ || options_.driver->node().own_state().is_leaving) return;
   const TimePoint now = options_.driver->now();
   if (plan_.IsLookDue(now)) Look();
   if (plan_.IsRefreshDue(now)) Refresh();
@@ -89,7 +89,11 @@ void PresenceKeeper::OnEvent(const core::Event& event) {
     return;
   }
   const TimePoint now = options_.driver->now();
-  if (event.type == core::EventType::kSelfIsolated && event.value == 1) plan_.Lonely(now);
+  const bool is_cut_off = event.type == core::EventType::kSelfIsolated && event.value == 1;
+  const core::Node& node = options_.driver->node();
+  const bool is_last = event.type == core::EventType::kMemberFailed &&
+                       !node.own_state().is_isolated && node.members().up_count() == 1;
+  if (is_cut_off || is_last) plan_.Lonely(now);
   if (plan_.is_first_refresh()) {
     if (options_.driver->join_state() != core::JoinState::kJoining) plan_.Settled(now);
   } else if (options_.driver->node().members().self().incarnation != written_) {

@@ -20,7 +20,6 @@
 #include "src/agent/start/datastore_source.h"
 #include "src/agent/start/logging.h"
 #include "src/agent/start/service_manager.h"
-#include "src/api/common/exchange.h"
 #include "src/base/check.h"
 #include "src/base/exit_code.h"
 #include "src/base/status_macros.h"
@@ -110,12 +109,19 @@ absl::Status RunningAgent::TakeIdentity() {
   return identity_->saved.ok() ? admitted : absl::OkStatus();
 }
 
-absl::Status RunningAgent::StartDriver() {
+runtime::Driver::Config RunningAgent::ConfigureDriver() {
+  const std::vector<Address>& former_peers = identity_->record.peers;
+  std::vector<Address> peers = SeedAddresses(settings_.seeds);
+  peers.insert(peers.end(), former_peers.begin(), former_peers.end());
+  address_ = std::make_unique<AddressKeeper>(settings_.address_rule, std::move(peers));
+  settings_.advertise = address_->ChooseFirst(settings_.advertise);
+  FormerMembers former = ReadFormerMembers(settings_.data_dir, former_peers);
   runtime::Driver::Config config;
   config.bind = settings_.bind;
   config.taken_over = {handover_.udp, handover_.tcp};
   config.seeds = settings_.seeds;
-  config.remembered = identity_->record.peers;
+  config.remembered = std::move(former.other_peers);
+  config.start.former = std::move(former.members);
   config.options = settings_.options;
   config.identity.id = identity_->record.id();
   config.identity.epoch = identity_->record.epoch;
@@ -127,6 +133,11 @@ absl::Status RunningAgent::StartDriver() {
   config.identity.attributes.agent = kVersion;
   config.seed = RandomBits();
   config.credentials = keys_.Provide(identity_->record.key.get());
+  return config;
+}
+
+absl::Status RunningAgent::StartDriver() {
+  runtime::Driver::Config config = ConfigureDriver();
   events_ = std::make_unique<EventKeeper>(
       EventKeeper::Options{&loop_, settings_.data_dir, settings_.event_limits,
                            identity_->record.id(), identity_->record.epoch, &folder_watch_});
@@ -140,6 +151,9 @@ absl::Status RunningAgent::StartDriver() {
       &loop_, settings_.data_dir, identity_->record.id(), settings_.advertise, &folder_watch_,
       [this](const api::ServiceChange& change) {
         if (server_ != nullptr) server_->AnnounceService(change);
+      },
+      [this] {
+        if (server_ != nullptr) server_->NoteServicesChanged();
       }});
   core::events::Port* port = nullptr;
   core::asking::Port* asking = nullptr;
@@ -171,8 +185,11 @@ absl::Status RunningAgent::StartDriver() {
       });
   keeper_ = std::make_unique<IdentityKeeper>(&loop_, &identity_->file, identity_->record,
                                              identity_->saved, &folder_watch_);
+  members_ =
+      std::make_unique<MemberFile>(settings_.data_dir, *driver_, keeper_.get(), &folder_watch_);
   report_ = std::make_unique<SelfReport>(driver_.get());
   driver_->AddListener([this](TimePoint, const core::Event& event) { OnEvent(event); });
+  address_->Start(driver_.get());
   return absl::OkStatus();
 }
 
@@ -206,6 +223,8 @@ absl::Status RunningAgent::StartServer() {
   options.info.profile = core::ProfileName(settings_.profile);
   options.info.started = started_;
   options.info.min_members = static_cast<size_t>(settings_.min_members);
+  options.info.stops_if_isolated = settings_.exit_if_isolated;
+  options.address_fault = &address_->fault();
   options.encryption = &keys_;
   options.cluster_keys = &questions_->keys();
   options.inquiries = &questions_->inquiries();
@@ -217,7 +236,7 @@ absl::Status RunningAgent::StartServer() {
   // If the previous program used the spare socket, clients wait there.
   const std::string& spare = settings_.spare_socket_path;
   const bool is_at_spare = !spare.empty() && runtime::UnixPathOf(handover_.api) == spare;
-  socket_path_ = options.socket_path = is_at_spare ? spare : settings_.socket_path;
+  options.socket_path = is_at_spare ? spare : settings_.socket_path;
   options.socket_group = settings_.socket_group;
   options.http = settings_.http.address;
   options.access = http_access_.access();
@@ -226,18 +245,18 @@ absl::Status RunningAgent::StartServer() {
     return ChangeTags(set, remove, keeper_.get(), driver_.get());
   };
   options.on_restart = [this](const api::ProgramTried& tried) {
-    restarter_.Begin({&identity_->folder, keeper_.get(), driver_.get(), server_.get(),
-                      handlers_.get(), events_.get(), history_.get(), services_.get(),
-                      [this](const Handover& sockets) { RunOn(sockets); }},
+    restarter_.Begin({&identity_->folder, keeper_.get(), members_.get(), driver_.get(),
+                      server_.get(), handlers_.get(), events_.get(), history_.get(),
+                      services_.get(), [this](const Handover& sockets) { RunOn(sockets); }},
                      tried);
   };
   options.taken_over = {handover_.api, handover_.http};
   absl::StatusOr<std::unique_ptr<api::Server>> server = api::Server::Start(options);
   if (!server.ok() && !identity_->saved.ok() && !spare.empty()) {
     // A read-only folder takes no socket, but `muster status` must be able to say so.
-    socket_path_ = options.socket_path = spare;
+    options.socket_path = spare;
     options.taken_over = {};
-    MakeFoldersOf(socket_path_);
+    MakeFoldersOf(spare);
     server = api::Server::Start(std::move(options));
   }
   if (!server.ok()) return server.status();
@@ -260,6 +279,8 @@ void RunningAgent::OnEvent(const core::Event& event) {
   if (presence_ != nullptr) presence_->OnEvent(event);
   services_->OnEvent(event);
   report_->OnEvent(event);
+  members_->OnEvent(event);
+  address_->OnEvent(event);
   switch (event.type) {
     case core::EventType::kEpochRaised:
       keeper_->RaiseEpoch(event.value);
@@ -267,7 +288,7 @@ void RunningAgent::OnEvent(const core::Event& event) {
     case core::EventType::kLeaveDone:
       end_.is_goodbye = driver_->node().members().self().state != wire::State::kAway;
       // If the API asked for the leave, the server first answers, then calls on_left.
-      if (leaving_ || restarter_.is_handing_over()) Stop(ExitCode::kOk);
+      if (end_.is_leaving || restarter_.is_handing_over()) Stop(ExitCode::kOk);
       break;
     case core::EventType::kStopEvicted:
       end_.is_goodbye = true;
@@ -276,37 +297,18 @@ void RunningAgent::OnEvent(const core::Event& event) {
       break;
     case core::EventType::kStopConflict:
     case core::EventType::kStopRefused:
-      StopWithMessage(event, ExitCode::kError);
+      // The same here: each new start would be refused again.
+      StopWithMessage(event, HasServiceManager() ? ExitCode::kNotPermitted : ExitCode::kError);
       break;
-    case core::EventType::kSelfIsolated:
-      if (event.value == 1 && settings_.exit_if_isolated) {
-        StopWithMessage(event, ExitCode::kUnreachable);
-      }
+    case core::EventType::kIsolationLasts:
+      if (settings_.exit_if_isolated) StopWithMessage(event, ExitCode::kUnreachable);
       break;
     case core::EventType::kJoinTried:
       if (event.value == 1) signals_.Release();
       break;
-    case core::EventType::kMemberJoined:
-    case core::EventType::kMemberFailed:
-    case core::EventType::kMemberLeft:
-    case core::EventType::kMemberReturned:
-    case core::EventType::kMemberUpdated:
-    case core::EventType::kMemberRestarted:
-      Remember();
-      break;
     default:
       break;
   }
-}
-
-// The members known for longest come first: they are the most likely to be there after a restart.
-void RunningAgent::Remember() {
-  std::vector<Address> peers;
-  const core::MemberTable& members = driver_->node().members();
-  for (size_t i = 1; i < members.size() && peers.size() < store::IdentityRecord::kPeersMax; ++i) {
-    if (members[i].is_up()) peers.push_back(members[i].attributes().address);
-  }
-  keeper_->SetPeers(std::move(peers));
 }
 
 void RunningAgent::HandleSignal(int signal) {
@@ -357,7 +359,7 @@ void RunningAgent::RunOn(const Handover& sockets) {
   server_.reset();
   services_->AwaitHolders();
   // The new server would not know of a leave that began at the old one.
-  leaving_ = leaving_ || driver_->node().leaving();
+  end_.is_leaving = end_.is_leaving || driver_->node().own_state().is_leaving;
   const absl::Status served = StartServer();
   if (end_.has_begun) {
     CloseServer();
@@ -383,8 +385,8 @@ void RunningAgent::StopWithMessage(const core::Event& event, ExitCode exit_code)
 void RunningAgent::HandleStopSignal(int signal) {
   constexpr const char* kWithoutLeaving = "at once, without leaving";
   if (signal == SIGQUIT) EndAtOnce(ExitCode::kOk, kWithoutLeaving);
-  if (leaving_ || end_.has_begun) EndAtOnce(ExitCode::kInterrupted, kWithoutLeaving);
-  leaving_ = true;
+  if (end_.is_leaving || end_.has_begun) EndAtOnce(ExitCode::kInterrupted, kWithoutLeaving);
+  end_.is_leaving = true;
   NotifyServiceManager("STOPPING=1");
   LOG(INFO) << "event=leaving signal=" << signal;
   // This fails if the agent is already leaving. It then stops at the end of that leave.
@@ -395,10 +397,7 @@ void RunningAgent::HandleStopSignal(int signal) {
 
 void RunningAgent::EndAtOnce(ExitCode exit_code, const char* why) {
   LOG(INFO) << Line("stop", why);
-  if (server_ != nullptr) {
-    unlink(socket_path_.c_str());
-    unlink((socket_path_ + api::kReadOnlySuffix).c_str());
-  }
+  if (server_ != nullptr) server_->UnlinkSockets();
   FlushLog();
   std::_Exit(static_cast<int>(exit_code));
 }
@@ -407,7 +406,7 @@ void RunningAgent::Stop(ExitCode exit_code) {
   if (end_.has_begun) return;
   end_.has_begun = true;
   end_.exit_code = exit_code;
-  if (!leaving_) NotifyServiceManager("STOPPING=1");
+  if (!end_.is_leaving) NotifyServiceManager("STOPPING=1");
   join_limit_.Close();
   http_access_.Close();
   restarter_.Cancel();
@@ -456,6 +455,7 @@ void RunningAgent::CloseDriver() {
 }
 
 void RunningAgent::CloseQuestions() {
+  if (address_ != nullptr) address_->Close();
   if (questions_ == nullptr) {
     CloseEvents();
     return;
@@ -472,8 +472,16 @@ void RunningAgent::CloseEvents() {
   events_->Close([this](bool is_clean) {
     history_->Close([this, is_clean](bool clean) {
       end_.is_stuck = end_.is_stuck || !is_clean || !clean;
-      CloseKeeper();
+      CloseMembers();
     });
+  });
+}
+
+void RunningAgent::CloseMembers() {
+  if (members_ == nullptr || end_.is_stuck) return CloseKeeper();
+  members_->Close([this](bool clean) {
+    end_.is_stuck = !clean;
+    CloseKeeper();
   });
 }
 
@@ -484,7 +492,7 @@ void RunningAgent::CloseKeeper() {
     if (end_.is_stuck) EndAtOnce(end_.exit_code, "a disk does not answer");
     signals_.Close();
   };
-  if (keeper_ == nullptr) {
+  if (keeper_ == nullptr || end_.is_stuck) {
     last();
     return;
   }
@@ -501,7 +509,7 @@ absl::Status StopReason(const core::Event& event) {
   } else if (event.type == core::EventType::kStopRefused) {
     what = "the cluster refused this agent";
     remedy = "remove members that will not come back, or raise --max-members on the other agents";
-  } else if (event.type == core::EventType::kSelfIsolated) {
+  } else if (event.type == core::EventType::kIsolationLasts) {
     what = "this agent is isolated, so it stops (--on-isolation exit)";
     fact = "no other member answers";
     remedy = "check the network of this host, then start the agent again";

@@ -18,6 +18,8 @@
 #include "src/agent/join_limit.h"
 #include "src/agent/keys/own_keys.h"
 #include "src/agent/own_identity.h"
+#include "src/agent/place/address_keeper.h"
+#include "src/agent/place/member_file.h"
 #include "src/agent/presence_keeper.h"
 #include "src/agent/restart/handover.h"
 #include "src/agent/restart/restarter.h"
@@ -36,8 +38,8 @@ namespace muster::agent {
 
 // Connects the parts of one agent: data folder, identity, driver, datastore, API, handlers,
 // signals. Start() starts them in this order. Stop() closes them in reverse order: handlers, API,
-// services, datastore, driver, last save of user events, history and identity, lock of the data
-// folder. Only for this folder.
+// services, datastore, driver, last save of user events, history, members and identity, lock of the
+// data folder. Only for this folder.
 class RunningAgent {
  public:
   // `handover`: from the previous program of this process, if the agent has restarted itself.
@@ -56,6 +58,7 @@ class RunningAgent {
 
  private:
   absl::Status TakeIdentity();
+  runtime::Driver::Config ConfigureDriver();
   absl::Status StartDriver();
   absl::Status StartPresence();
   absl::Status StartServer();
@@ -63,7 +66,6 @@ class RunningAgent {
 
   void OnEvent(const core::Event& event);
   void StopWithMessage(const core::Event& event, ExitCode exit_code);
-  void Remember();
   void HandleSignal(int signal);
   void HandleStopSignal(int signal);
   void Reload();
@@ -80,6 +82,7 @@ class RunningAgent {
   void CloseDriver();
   void CloseQuestions();
   void CloseEvents();
+  void CloseMembers();
   void CloseKeeper();
 
   const Config& config_;
@@ -87,11 +90,12 @@ class RunningAgent {
   uv_loop_t loop_;
   std::optional<OwnIdentity> identity_;
   OwnKeys keys_;
-  std::string socket_path_;
   TimePoint started_;
   FolderWatch folder_watch_;
   HttpAccessKeeper http_access_;
   std::unique_ptr<IdentityKeeper> keeper_;
+  std::unique_ptr<MemberFile> members_;
+  std::unique_ptr<AddressKeeper> address_;
   std::unique_ptr<EventKeeper> events_;
   std::unique_ptr<HistoryKeeper> history_;
   std::unique_ptr<MemberQuestions> questions_;
@@ -108,8 +112,8 @@ class RunningAgent {
   Handover handover_;  // descriptors to take over
   Restarter restarter_;
 
-  bool leaving_ = false;  // because of a signal
   struct End {
+    bool is_leaving = false;  // because of a signal
     bool has_begun = false;
     ExitCode exit_code = ExitCode::kOk;
     std::string reason;       // for the history

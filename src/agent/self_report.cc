@@ -34,8 +34,10 @@ void SelfReport::TellListening(const Settings& settings, const std::vector<std::
   Announce(absl::StrCat("muster ", kVersion, " listening: ", facts),
            absl::StrCat("event=listening version=", kVersion, " ", facts));
   if (driver_.join_state() == core::JoinState::kAlone) {
-    constexpr const char* kAlone = "no --join: waiting for other members";
-    Announce(kAlone, runtime::LogLine().Add("event", "alone").Add("detail", kAlone).text());
+    const char* const text = settings.seeds.empty()
+                                 ? "no --join: waiting for other members"
+                                 : "--join names this agent: waiting for other members";
+    Announce(text, runtime::LogLine().Add("event", "alone").Add("detail", text).text());
   }
 }
 
@@ -47,7 +49,7 @@ void SelfReport::OnEvent(const core::Event& event) {
 // Waits until users see the members that this agent has found.
 void SelfReport::TellJoined() {
   const core::Node& node = driver_.node();
-  if (driver_.join_state() != core::JoinState::kJoined || node.is_arriving()) return;
+  if (driver_.join_state() != core::JoinState::kJoined || node.showing().is_arriving) return;
   const size_t up = node.shown_count(wire::State::kAlive) + node.shown_count(wire::State::kSuspect);
   if (up < 2) return;  // only this agent
   has_told_joined_ = true;

@@ -7,13 +7,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/api/common/backend.h"
-#include "src/api/common/lookup.h"
 #include "src/api/handlers.h"
 #include "src/api/schema/schema.h"
 #include "src/base/strings.h"
 #include "src/runtime/peer_target.h"
 
-// Requests that change something: join, leave, force-leave, tags, planned absences.
+// Requests that change something: join, leave, tags, planned absences.
 
 namespace muster::api {
 namespace {
@@ -183,34 +182,6 @@ void FinishLeave(const std::shared_ptr<Context>& context) {
   if (leave.ours) {
     TellHost(context, context->backend->now() + context->limits.leave_answer_for);
   }
-}
-
-void DoForceLeave(const std::shared_ptr<Context>& context, const Call& call) {
-  bool prune = false;
-  bool evict = false;
-  absl::Status flags = ParseFlag(call.target, "prune", &prune);
-  if (flags.ok()) flags = ParseFlag(call.target, "evict", &evict);
-  if (!flags.ok()) {
-    call.exchange->Answer(MakeError(flags));
-    return;
-  }
-  Backend& backend = *context->backend;
-  const absl::StatusOr<size_t> index = FindMember(backend, call.subject);
-  if (!index.ok()) {
-    call.exchange->Answer(MemberError(index.status()));
-    return;
-  }
-  const Member member = backend.member(*index);
-  const HostId id = member.id;
-  MemberReference shown = Refer(backend.DisplayName(*index), id, member.address);
-  if (const absl::Status done = backend.ForceLeave(id, prune, evict); !done.ok()) {
-    const bool is_self = id == backend.self();
-    call.exchange->Answer(MakeError(
-        done, is_self ? "for this agent, use 'muster leave'"
-                      : "stop its agent first, or use --evict (evict=1) to force it out"));
-    return;
-  }
-  call.exchange->Answer(MakeReply(ToJson(ForceLeaveAnswer{{std::move(shown), "left", {}}, prune})));
 }
 
 void DoSetTags(const std::shared_ptr<Context>& context, const Call& call) {

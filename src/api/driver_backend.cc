@@ -22,7 +22,7 @@ StatusView DriverBackend::status() const {
   for (size_t i = 0; i < status.counts.size(); ++i) {
     status.counts[i] = node.shown_count(static_cast<wire::State>(i));
   }
-  status.held = node.held_changes();
+  status.held = node.showing().held_changes;
   status.digest = members.view_cell().hash;
   if (parts_.encryption != nullptr) status.encryption = parts_.encryption->state();
   if (parts_.folder != nullptr) status.folder = *parts_.folder;
@@ -41,13 +41,18 @@ StatusView DriverBackend::status() const {
         {index < 0 ? peer.id.ToHex() : DisplayName(index), ToUnixMicros(peer.since)});
   }
   status.health = members.self().health;
-  status.isolated = node.isolated();
-  status.probation = node.on_probation();
+  status.isolated = node.own_state().is_isolated;
+  status.is_address_gone = has_address_fault();
+  status.doubt = doubt();
+  status.has_no_sign = node.awaited().has_no_sign;
+  status.was_member = driver_->was_member();
+  status.joins_only_itself = driver_->joins_only_itself();
+  status.probation = node.own_state().is_on_probation;
   status.away = members.self().state == wire::State::kAway;
-  status.leaving = node.leaving();
+  status.leaving = node.own_state().is_leaving;
   status.notes = node.identity().attributes.notes;
   // The agent is not ready until users see the members that it found.
-  status.join = node.is_arriving() ? core::JoinState::kJoining : driver_->join_state();
+  status.join = node.showing().is_arriving ? core::JoinState::kJoining : driver_->join_state();
   status.last_join_error = driver_->last_join_error();
   status.rejected = node.stats().rejected;
 
@@ -62,20 +67,6 @@ StatusView DriverBackend::status() const {
   status.tcp_bytes_out = traffic.tcp_bytes_out;
   status.tcp_bytes_in = traffic.tcp_bytes_in;
   return status;
-}
-
-std::string DriverBackend::warning() const {
-  const core::Node& node = driver_->node();
-  const char* const kSmaller = "this may be the smaller side of a split network";
-  if (node.isolated()) {
-    std::string text =
-        "cut off: this agent hears no other member, so it cannot know which of them are alive";
-    if (node.members().size() > 2) text += std::string("; ") + kSmaller;
-    return text;
-  }
-  return node.has_lost_most()
-             ? std::string("more than half of the members failed at once: ") + kSmaller
-             : "";
 }
 
 absl::Status DriverBackend::Leave() {

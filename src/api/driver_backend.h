@@ -30,6 +30,7 @@ class DriverBackend : public Backend {
     const HttpAccess* access = nullptr;       // null: there is no API over TCP
     std::function<absl::Status(const wire::Tags& set, const std::vector<std::string>& remove)>
         change_tags;
+    const core::Doubt* address_fault = nullptr;  // null: it is unknown
   };
   explicit DriverBackend(const Parts& parts) : parts_(parts), driver_(parts.driver) {}
 
@@ -38,7 +39,7 @@ class DriverBackend : public Backend {
   const std::string& cluster() const override { return driver_->node().identity().cluster; }
   HostId self() const override { return driver_->node().id(); }
   uint64_t epoch() const override { return driver_->node().identity().epoch; }
-  uint64_t version() const override { return driver_->node().shown_version(); }
+  uint64_t version() const override { return driver_->node().showing().version; }
   size_t size() const override { return driver_->node().members().size(); }
   core::MemberView view(size_t index) const override;
   std::string_view name(size_t index) const override {
@@ -52,7 +53,8 @@ class DriverBackend : public Backend {
     return driver_->node().members().BackAt(id);
   }
   StatusView status() const override;
-  std::string warning() const override;
+  std::string warning() const override { return doubt().ToText(); }
+  core::Awaited awaited() const override { return driver_->node().awaited(); }
   Presence* presence() const override { return parts_.presence; }
   UserEvents* user_events() const override { return parts_.user_events; }
   History* history() const override { return parts_.history; }
@@ -77,6 +79,13 @@ class DriverBackend : public Backend {
   }
 
  private:
+  bool has_address_fault() const {
+    return parts_.address_fault != nullptr && !parts_.address_fault->finding.empty();
+  }
+  core::Doubt doubt() const {
+    return has_address_fault() ? *parts_.address_fault : driver_->node().doubt();
+  }
+
   const Parts parts_;
   runtime::Driver* const driver_;
 };

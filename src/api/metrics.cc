@@ -127,7 +127,7 @@ void AddServices(const Backend& backend, Families* families) {
 void AddEvents(const EventCounts& events, Families* families) {
   families->Counter("muster_events_total", "Events since the start of the agent, by type.");
   for (auto i = static_cast<int>(core::EventType::kMemberJoined);
-       i <= static_cast<int>(core::EventType::kVerdictHeld); ++i) {
+       i <= static_cast<int>(core::EventType::kClusterMerged); ++i) {
     const auto type = static_cast<core::EventType>(i);
     if (!IsPublic(type)) continue;
     const auto count = events.find(type);

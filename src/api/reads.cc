@@ -96,6 +96,7 @@ void AnswerStatus(Context& context, const Call& call) {
   StatusAnswer status = StatusShape(*context.backend, context.facts, context.changed);
   Reply reply = MakeReply(ToJson(status));
   status.traffic = {};
+  status.fault.reset();
   status.loop_lag_ms = {};
   for (StrangerAnswer& stranger : status.encryption.strangers) {
     stranger.last.clear();

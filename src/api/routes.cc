@@ -25,7 +25,7 @@ constexpr Route kRoutes[] = {
      "lists the members"},
     {"GET", "/v1/members/{name}", Right::kRead, "wait index", ShowMember, "shows one member"},
     {"DELETE", "/v1/members/{name}", Right::kOperate, "prune evict", DoForceLeave,
-     "turns a failed member into one that has left"},
+     "marks the failed members with this name or pattern as left"},
     {"GET", "/v1/members/{name}/why", Right::kRead, "", ExplainMember,
      "says why a member failed, and who could not reach it"},
     {"POST", "/v1/members/{name}/ping", Right::kOperate, "", DoPing, "probes a member"},
@@ -168,7 +168,8 @@ std::optional<Reply> CheckUser(const Request& request, Right needed) {
     return Lacks(needed, "this socket only reads", "run a muster command on the agent's host");
   }
   if (request.caller == Caller::kOwner || Includes(Right::kUse, needed)) return std::nullopt;
-  return Lacks(needed, "only the agent's user and root have it", "run this as the agent's user");
+  return Lacks(needed, "only the agent's user and root have it",
+               "run this with sudo, or as the agent's user");
 }
 
 }  // namespace

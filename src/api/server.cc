@@ -27,7 +27,8 @@ struct Server::Impl {
       : options(std::move(options_in)),
         backend({options.driver, options.user_events, options.history, options.services,
                  options.cluster_keys, options.inquiries, options.presence, options.encryption,
-                 options.folder, options.handlers, &options.access, options.change_tags}) {}
+                 options.folder, options.handlers, &options.access, options.change_tags,
+                 options.address_fault}) {}
 
   absl::Status Start();
   absl::Status Serve(int listen_fd, std::shared_ptr<const Certificate> certificate);
@@ -207,6 +208,17 @@ void Server::AnnounceService(const ServiceChange& change) {
   if (impl_->closing) return;
   impl_->service->HandleServiceChange(change);
   impl_->Arm();
+}
+
+void Server::NoteServicesChanged() {
+  if (impl_->closing) return;
+  impl_->service->NoteServicesChanged();
+  impl_->Arm();
+}
+
+void Server::UnlinkSockets() {
+  unlink(impl_->options.socket_path.c_str());
+  unlink((impl_->options.socket_path + kReadOnlySuffix).c_str());
 }
 
 std::unique_ptr<EventReader> Server::ReadEvents(EventReader::Options options) {

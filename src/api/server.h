@@ -37,17 +37,18 @@ class Server {
     int http = -1;
   };
   struct Options {
-    // The first nine must outlive the server.
+    // What these point to must outlive the server.
     runtime::Driver* driver = nullptr;
     UserEvents* user_events = nullptr;
     History* history = nullptr;
     ServiceDirectory* services = nullptr;
     ClusterKeys* cluster_keys = nullptr;
     Inquiries* inquiries = nullptr;
-    Presence* presence = nullptr;             // null: no datastore
-    Encryption* encryption = nullptr;         // null: no keys
-    const DataFolderState* folder = nullptr;  // null: unknown
-    const HandlerStats* handlers = nullptr;   // null: none
+    Presence* presence = nullptr;                // null: no datastore
+    Encryption* encryption = nullptr;            // null: no keys
+    const DataFolderState* folder = nullptr;     // null: unknown
+    const HandlerStats* handlers = nullptr;      // null: none
+    const core::Doubt* address_fault = nullptr;  // null: unknown
     AgentInfo info;
     std::string socket_path;   // absolute; its folder must exist
     std::string socket_group;  // name or number; empty: only the agent's user has access
@@ -99,6 +100,12 @@ class Server {
   // when the directory has the change: a new service, another status, or new tags (`before` is then
   // the present status).
   void AnnounceService(const ServiceChange& change);
+
+  // Only wakes those clients.
+  void NoteServicesChanged();
+
+  // Removes the socket files, for a process that ends without Close().
+  void UnlinkSockets();
 
   // Reads the events of this agent, as the streams do. `wake` may read. Delete the reader before
   // Close() or HandOver().

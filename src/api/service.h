@@ -45,6 +45,7 @@ class Service {
   void HandleSelfEvent(const SelfEvent& event);
   // Also wakes blocking reads of services, from Run().
   void HandleServiceChange(const ServiceChange& change);
+  void NoteServicesChanged() { lists_changed_ = true; }
   // Reads the events as the streams do. `wake` runs from Run(), and may read. Delete the reader
   // before Stop().
   std::unique_ptr<EventReader> ReadEvents(EventReader::Options options);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -132,6 +133,9 @@ class Receipts {
       missing_.Add(DumpJson(ToJson(StatusOf(backend, sent_.missing[next_++]))));
       return false;
     }
+    if (std::vector<MemberStatus> absent = Absent(*context->backend); !absent.empty()) {
+      frame_.absent = std::move(absent);
+    }
     Reply reply;
     reply.body = missing_.PutInto(DumpJson(ToJson(frame_)) + "\n", KeyOf(&SendAnswer::missing));
     exchange_->Answer(std::move(reply));
@@ -139,6 +143,18 @@ class Receipts {
   }
 
  private:
+  // Members from which no receipt was expected.
+  std::vector<MemberStatus> Absent(const Backend& backend) const {
+    const std::set<HostId> missing(sent_.missing.begin(), sent_.missing.end());
+    std::vector<MemberStatus> absent;
+    for (size_t i = 0; i < backend.size(); ++i) {
+      const core::MemberView member = backend.view(i);
+      if (member.state != wire::State::kFailed || missing.contains(member.id())) continue;
+      absent.push_back(StatusOf(backend, member.id()));
+    }
+    return absent;
+  }
+
   std::weak_ptr<Context> context_;
   std::shared_ptr<Exchange> exchange_;
   UserEvents::Sent sent_;

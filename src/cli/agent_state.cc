@@ -12,6 +12,9 @@ std::string FormatEncryption(const api::EncryptionAnswer& encryption) {
   if (!encryption.key.empty()) text += ", key " + TerminalSafe(encryption.key);
   if (encryption.keys > 1) text += " and " + std::to_string(encryption.keys - 1) + " more";
   if (encryption.mode == "off") text += "; anybody on the network can control this agent";
+  if (encryption.mode == "accept" && encryption.plain_members == 0) {
+    text += "; hosts without the key are accepted until --encryption is on";
+  }
   if (encryption.plain_members > 0) {
     text += "; members that do not encrypt: " + std::to_string(encryption.plain_members);
   }

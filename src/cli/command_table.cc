@@ -115,15 +115,20 @@ leave. It uses the same flags as before, and reads the config file again.
 
 The new program first checks the settings. If it does not start, the old program runs on, and
 the exit code is 1. Programs that read events from this agent must connect again.
+
+The command waits up to 10 s for the agent to be back in its cluster, and warns if it is not. If
+the agent has ended, the exit code is 1.
 )"};
 
 const CommandText kForceLeaveText = {
-    "force-leave", "NAME", "mark a failed member as left",
+    "force-leave", "NAME", "mark failed members as left",
     R"(  muster force-leave web-9              mark it as left
   muster force-leave web-9 --prune      also remove it from the list
+  muster force-leave 'ci-*' --prune     all that match, and have failed or left
 )",
-    R"(If the member is alive, the command is refused without --evict (exit code 1). If the name is
-unknown, the exit code is 3.
+    R"(A name means the dead members that have it, and a pattern never means a live one. If only a
+live member has the name, the command is refused without --evict (exit code 1). If nothing
+matches, the exit code is 3.
 )"};
 
 const CommandText kWaitText = {"wait", "--for CONDITION", "wait until a condition holds",
@@ -230,8 +235,8 @@ const CommandText kKeysReplaceText = {
     R"(  muster keys replace - < new.key            on each of your hosts
   muster keys replace - --force < new.key    at the end, if only strangers and dead hosts are left
 )",
-    R"(Make the key with 'muster keygen', and copy it to your hosts in a safe way, such as scp. It never
-travels between the agents.
+    R"(Make the key with 'muster keygen', and copy it to your hosts in a safe way, such as scp.
+It never travels between the agents.
 
 Each call names the members that still need the key, and exits with 3. The call on the last host
 switches all members to the new key, removes all other keys, says 'done', and exits with 0.

@@ -1,11 +1,14 @@
 #include "src/cli/config_commands.h"
 
 #include <algorithm>
+#include <cerrno>
+#include <cstring>
 #include <string>
 #include <utility>
 #include <variant>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "src/agent/start/preparation.h"
 #include "src/agent/start/settings.h"
 #include "src/api/schema/json.h"
@@ -136,11 +139,38 @@ Json RenderJson(const std::vector<Setting>& settings, bool origin) {
   return all;
 }
 
+// Adds what the unit of the package sets, if the config file is that of its agent.
+agent::Config AsTheServiceSeesIt(agent::Config config) {
+  if (config.config_file != agent::kServiceConfigFile || !agent::HasPackagedAgent()) return config;
+  const std::vector<std::string> bases = agent::ServiceBases();
+  if (config.data_dir.empty()) config.data_dir = bases[0];
+  std::string& origin = config.origins["--socket"];
+  if (origin.empty() || origin.starts_with("file")) {
+    config.socket = bases[1] + "/agent.sock";
+    origin = "environment MUSTER_SOCKET of muster.service";
+  }
+  return config;
+}
+
+// Files are judged for the owner of the data folder, who need not be the user of this command.
+agent::Preparation PrepareForOwner(const agent::Config& config, const agent::HostFacts& host) {
+  const agent::ActingAsOwner owner(agent::CheckSettings(config, host).settings.data_dir);
+  agent::Preparation prepared = agent::Prepare(config, host);
+  const auto is_closed = [](const absl::Status& problem) {
+    return absl::StrContains(problem.message(), std::strerror(EACCES));
+  };
+  if (owner.has_failed() && std::erase_if(prepared.problems, is_closed) > 0) {
+    prepared.warnings.emplace_back(
+        "files that only the agent's user can read were not checked; run this with sudo");
+  }
+  return prepared;
+}
+
 }  // namespace
 
 ExitCode RunConfigCheck(Output& output, const agent::Config& config, const ConfigOptions& options,
                         const agent::HostFacts& host) {
-  const agent::Preparation prepared = agent::Prepare(config, host);
+  const agent::Preparation prepared = PrepareForOwner(AsTheServiceSeesIt(config), host);
   std::vector<Failure> problems = options.problems;
   for (const absl::Status& problem : prepared.problems) problems.push_back(FailureOf(problem));
   const ExitCode exit = problems.empty() ? ExitCode::kOk : ExitCode::kError;
@@ -165,9 +195,10 @@ ExitCode RunConfigCheck(Output& output, const agent::Config& config, const Confi
 
 ExitCode RunConfigShow(Output& output, const agent::Config& config, const ConfigOptions& options,
                        const agent::HostFacts& host) {
-  const absl::StatusOr<agent::Settings> resolved = agent::ResolveSettings(config, host);
+  const agent::Config seen = AsTheServiceSeesIt(config);
+  const absl::StatusOr<agent::Settings> resolved = agent::ResolveSettings(seen, host);
   if (!resolved.ok()) return output.Fail(FailureOf(resolved.status()));
-  agent::Config effective = agent::EffectiveConfig(config, *resolved);
+  agent::Config effective = agent::EffectiveConfig(seen, *resolved);
   const std::vector<Setting> settings = SettingsOf(&effective);
   if (IsJson(output)) {
     output.DataLine(api::DumpJson(RenderJson(settings, options.origin)));

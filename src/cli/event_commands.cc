@@ -18,7 +18,7 @@ const CommandText kEventsText = {
   member.leaving, member.left, member.returned, member.updated, member.restarted, member.reaped,
   service.up, service.draining, service.down, conflict, self.health, self.isolated,
   self.probation, self.started, self.stopped, self.paused, self.clock, agreement, store.failed,
-  store.recovered, store.replaced, history.lost, user, gap, reset
+  store.recovered, store.replaced, history.lost, cluster.merged, user, gap, reset
 The command runs until you interrupt it, or until --timeout. If the agent stops, the exit code is 5.
 
 User events are sent by 'muster send'. If some of them are lost for this agent, it gets a 'gap' with

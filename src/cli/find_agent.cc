@@ -16,6 +16,8 @@
 #include <utility>
 #include <vector>
 
+#include "src/agent/common/host_facts.h"
+#include "src/cli/common/last_end.h"
 #include "src/cli/common/terminal_text.h"
 
 namespace muster::cli {
@@ -117,6 +119,10 @@ Result<std::string> FindAgent(const AgentPlaces& places) {
   if (found.live.empty()) {
     const std::string own_closed = std::move(found.closed);
     found = Look(places.service_bases);
+    // The package keeps its data folder closed, and its socket elsewhere.
+    if (found.live.empty() && places.service_bases.size() > 1 && agent::HasPackagedAgent()) {
+      found = Look({places.service_bases.back()});
+    }
     if (!own_closed.empty()) found.closed = own_closed;
   }
   const std::vector<std::string>& live = found.live;
@@ -138,22 +144,21 @@ Result<std::string> FindAgent(const AgentPlaces& places) {
     if (folder == base) continue;
     services += (services.empty() ? ", nor in " : " or ") + folder;
   }
+  std::string end = DescribeLastEnd(base);
+  if (end.empty() && !places.service_bases.empty()) end = DescribeLastEnd(places.service_bases[0]);
+  if (!end.empty()) services += "; " + end;
   return Failure{ExitCode::kUnreachable, "no agent runs on this host",
                  "nothing listens on " + base + std::string(kSocketName) + " or " + base + "/*" +
                      std::string(kSocketName) + services,
-                 "start one with 'systemctl start muster' or 'muster agent', or choose one with "
-                 "--agent PATH"};
+                 "start one with '" + std::string(geteuid() == 0 ? "" : "sudo ") +
+                     "systemctl start muster' or 'muster agent', or choose one with "
+                     "--agent PATH"};
 }
 
 namespace {
 
 // The group of the agent in Muster's packages.
 constexpr char kUsualGroup[] = "muster";
-
-std::string NameOfUser(uid_t user) {
-  const passwd* const entry = getpwuid(user);
-  return entry != nullptr ? entry->pw_name : std::to_string(user);
-}
 
 std::string NameOfGroup(gid_t group) {
   const struct group* const entry = getgrgid(group);
@@ -188,21 +193,25 @@ Failure ClosedAgent(const std::string& path) {
   const bool is_socket = closed == path;
   const bool admits_group = (info.st_mode & (is_socket ? S_IWGRP : S_IXGRP)) != 0;
   const std::string group = admits_group ? NameOfGroup(info.st_gid) : kUsualGroup;
-  const std::string user = NameOfUser(geteuid());
+  const std::string user = agent::NameOfUser(geteuid());
   const std::string where =
       is_socket ? "the agent's socket " + closed : "an agent may run in " + closed + ", which";
   Failure failure{ExitCode::kNotPermitted, "not permitted; join the group " + group, "", ""};
   if (!admits_group) {
-    failure.fact = where + " is open to the user " + NameOfUser(info.st_uid) + " only";
+    failure.fact = where + " is open to the user " + agent::NameOfUser(info.st_uid) + " only";
     failure.remedy = "restart that agent with --socket-group " + group +
-                     ", or run this command as " + NameOfUser(info.st_uid);
+                     ", or run this command as " + agent::NameOfUser(info.st_uid);
   } else if (IsListed(geteuid(), info.st_gid)) {
     failure.what = "not permitted; log in again";
     failure.fact = where + " is open to the group " + group + "; you joined it after your login";
     failure.remedy = "newgrp " + group;
   } else {
     failure.fact = where + " is open to this group only";
-    failure.remedy = "sudo usermod -aG " + group + " " + user + ", then log in again";
+    // Elsewhere, adduser cannot add to a group.
+    const bool is_debian = access("/etc/adduser.conf", F_OK) == 0;
+    failure.remedy = (is_debian ? "sudo adduser " + user + " " + group
+                                : "sudo usermod -aG " + group + " " + user) +
+                     ", then log in again";
   }
   return failure;
 }

@@ -75,6 +75,10 @@ class Finder {
   void Return(const EventAnswer& event);
   void Leave(const EventAnswer& event);
   void EndFailure(const Trouble& trouble);
+  void EndTrouble(const EventAnswer& event);
+  // A member is gone on purpose. That is no trouble, but its return ends it.
+  void BeginAbsence(const EventAnswer& event, const std::string& what, const std::string& why);
+  void EndAbsence(const EventAnswer& event);
   void Joined(const EventAnswer& event);
   void Started(const EventAnswer& event);
   // The incident of this kind that began a moment ago, or a new one.
@@ -90,6 +94,7 @@ class Finder {
   std::vector<Incident> found_;
   std::vector<Group> groups_;                // of found_
   std::map<std::string, Trouble> troubles_;  // by id
+  std::map<std::string, Trouble> absences_;  // by id
   std::set<std::string> present_;            // ids of members that have joined, and not left
   std::map<std::string, size_t> open_;       // of this agent, by type
   std::optional<size_t> start_;              // the last "self.started" but the first
@@ -167,6 +172,7 @@ void Finder::Fail(const EventAnswer& event, const std::string& what) {
 }
 
 void Finder::Return(const EventAnswer& event) {
+  EndAbsence(event);
   const auto found = troubles_.find(event.member->id);
   if (found == troubles_.end()) return;
   const Trouble trouble = found->second;
@@ -190,14 +196,32 @@ void Finder::EndFailure(const Trouble& trouble) {
   if (was_missing && incident.missing.empty()) End(*trouble.failure, now_us_);
 }
 
+void Finder::EndTrouble(const EventAnswer& event) {
+  const auto trouble = troubles_.extract(event.member->id);
+  if (trouble && trouble.mapped().failure) EndFailure(trouble.mapped());
+}
+
+void Finder::BeginAbsence(const EventAnswer& event, const std::string& what,
+                          const std::string& why) {
+  EndTrouble(event);
+  EndAbsence(event);
+  const size_t index = Find(event.type + what + why, now_us_, what, why);
+  Incident& incident = found_[index];
+  // A member that has left need not come back.
+  incident.end = event.to == "away" ? Incident::End::kOpen : Incident::End::kNone;
+  AddOnce(event.member->name, &incident.members);
+  AddOnce(event.member->name, &incident.missing);
+  absences_[event.member->id] = {event.member->name, now_us_, index};
+}
+
+void Finder::EndAbsence(const EventAnswer& event) {
+  if (const auto absence = absences_.extract(event.member->id)) EndFailure(absence.mapped());
+}
+
 void Finder::Leave(const EventAnswer& event) {
   present_.erase(event.member->id);
-  const auto trouble = troubles_.find(event.member->id);
-  if (trouble != troubles_.end()) {
-    if (trouble->second.failure) EndFailure(trouble->second);
-    troubles_.erase(trouble);
-  }
-  Add(event, event.from == "failed" ? "was marked as left" : "left", ExplainIncident(event));
+  const char* const what = event.from == "failed" ? "was marked as left" : "left";
+  BeginAbsence(event, event.reason == "replaced" ? "was replaced" : what, ExplainIncident(event));
 }
 
 void Finder::Joined(const EventAnswer& event) {
@@ -214,6 +238,10 @@ void Finder::Started(const EventAnswer& event) {
     if (trouble.failure) found_[*trouble.failure].end = Incident::End::kUnknown;
   }
   for (const auto& [type, incident] : open_) found_[incident].end = Incident::End::kUnknown;
+  for (const auto& [id, absence] : std::exchange(absences_, {})) {
+    Incident::End& end = found_[*absence.failure].end;
+    if (end == Incident::End::kOpen) end = Incident::End::kUnknown;
+  }
   troubles_.clear();
   open_.clear();
   Incident incident;
@@ -232,7 +260,10 @@ void Finder::Started(const EventAnswer& event) {
 }
 
 void Finder::TakeMember(const EventAnswer& event, const std::string& type) {
-  if (type == "member.suspected") {
+  if (event.from == "away" && event.to != "away") EndAbsence(event);
+  if (type == "member.away") {
+    BeginAbsence(event, "was away", "a planned absence");
+  } else if (type == "member.suspected") {
     Trouble& trouble = TroubleOf(*event.member);
     if (!trouble.failure) trouble.failure = CutOff(event);
   } else if (type == "member.failed") {
@@ -252,6 +283,7 @@ void Finder::TakeMember(const EventAnswer& event, const std::string& type) {
   } else if (type == "member.updated") {
     Add(event, "changed", "its address, tags or notes");
   } else if (type == "member.reaped") {
+    EndTrouble(event);
     Add(event, "was removed from the list", "it had failed or left before");
   } else if (type == "conflict") {
     Add(event, "has a conflict", event.reason.value_or(""));
@@ -305,7 +337,8 @@ void Finder::TakeSelf(const EventAnswer& event, const std::string& type) {
     Incident& incident = found_[open_[type]];
     incident.begin_us = api::ParseTime(event.last_ran.value_or("")).value_or(now_us_);
     Toggle(event, false, "", "");
-  } else if (type == "self.clock" || type == "history.lost" || type == "store.replaced") {
+  } else if (type == "self.clock" || type == "history.lost" || type == "store.replaced" ||
+             type == "cluster.merged") {
     Find(type + event.id, now_us_, "", event.reason.value_or(event.detail.value_or("")));
   }
 }
@@ -336,7 +369,8 @@ std::vector<Incident> Finder::Finish() {
     if (incident.missing.size() == incident.members.size()) incident.missing.clear();
     if (incident.what != "failed" || incident.members.size() == 1) continue;
     incident.what = "failed together";
-    if (incident.members.size() * 2 > cluster_size_) {
+    const bool do_hosts_answer = incident.why.starts_with("its agent");
+    if (incident.members.size() * 2 > cluster_size_ && !do_hosts_answer) {
       incident.why += "; this agent was probably on the smaller side of a split network";
     }
   }

@@ -2,6 +2,7 @@
 #include <vector>
 
 #include "src/agent/common/config.h"
+#include "src/agent/common/host_facts.h"
 #include "src/agent/keys/key_settings.h"
 #include "src/api/schema/schema.h"
 #include "src/cli/common/commands.h"
@@ -46,7 +47,9 @@ Result<std::vector<std::string>> ReadKeys(const Context& context, const std::str
                    "this agent is at " + context.transport.url(),
                    "run this on the agent's host, with --agent unix:PATH"};
   }
-  const absl::StatusOr<seal::KeyRing> ring = agent::KeyFile(agent::FromUserFolder(file)).Read();
+  const std::string path = agent::FromUserFolder(file);
+  const agent::ActingAsOwner owner(path);  // with sudo, the file is still that of the user
+  const absl::StatusOr<seal::KeyRing> ring = agent::KeyFile(path).Read();
   if (!ring.ok()) {
     const std::string text(ring.status().message());  // "FACT; REMEDY"
     const size_t split = text.find("; ");

@@ -1,3 +1,6 @@
+#include <string>
+#include <vector>
+
 #include "src/api/schema/schema.h"
 #include "src/cli/common/commands.h"
 #include "src/cli/common/terminal_text.h"
@@ -13,8 +16,13 @@ ExitCode RunLeave(Context& context) {
   const auto answer = Ask<api::LeaveAnswer>(context, "POST", kLeavePath);
   if (!answer.ok()) return context.output.Fail(answer.failure());
   PrintAnswer(context.output, answer->body, "", [&] {
-    context.output.DataLine("left: " + std::to_string(answer->confirmed) + " of " +
-                            std::to_string(answer->asked) + " peers confirmed");
+    // Only a few members are asked, however many there are.
+    context.output.DataLine(answer->asked == 0
+                                ? "left: there was no other live member to tell"
+                                : "left: " + std::to_string(answer->confirmed) + " of " +
+                                      std::to_string(answer->asked) +
+                                      " peers that were asked confirmed it" +
+                                      (answer->confirmed > 0 ? ", and pass it on" : ""));
   });
   return ExitCode::kOk;
 }
@@ -25,9 +33,24 @@ ExitCode RunForceLeave(Context& context, const ForceLeaveOptions& options) {
   if (options.evict) path += options.prune ? "&evict=1" : "?evict=1";
   const Result<api::Response> response = Call(context, "DELETE", path);
   if (!response.ok()) return context.output.Fail(response.failure());
-  PrintAnswer(context.output, response->body, options.name, [&] {
-    context.output.DataLine(TerminalSafe(options.name) +
-                            (options.prune ? ": removed" : ": marked as left"));
+  const auto answer =
+      api::ReadAnswer<api::ForceLeaveAnswer>(response->body).value_or(api::ForceLeaveAnswer());
+  std::vector<api::MemberReference> members =
+      answer.others.value_or(std::vector<api::MemberReference>());
+  members.insert(members.begin(), answer);
+  Output& output = context.output;
+  if (output.format() == Format::kName) {
+    const bool is_pattern = options.name.find_first_of("*?[") != std::string::npos;
+    for (const auto& member : members)
+      output.DataLine(TerminalSafe(is_pattern ? member.name : options.name));
+    return ExitCode::kOk;
+  }
+  PrintAnswer(output, response->body, "", [&] {
+    const auto say = [&output](const api::MemberReference& member, const char* what) {
+      output.DataLine(TerminalSafe(member.name + ": " + what + " (id " + member.id + ")"));
+    };
+    for (const auto& member : members) say(member, options.prune ? "removed" : "marked as left");
+    if (answer.stays) say(*answer.stays, "the live member of this name stays");
   });
   return ExitCode::kOk;
 }

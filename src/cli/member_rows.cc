@@ -71,7 +71,7 @@ std::string Quoted(const std::string& value) {
 
 }  // namespace
 
-std::string SummaryOf(const std::vector<const Member*>& rows) {
+std::string SummaryOf(const std::vector<const Member*>& rows, int64_t not_back) {
   std::string text = std::to_string(rows.size()) + (rows.size() == 1 ? " member" : " members");
   const char* separator = ": ";
   bool has_self = false;
@@ -82,6 +82,7 @@ std::string SummaryOf(const std::vector<const Member*>& rows) {
     text += separator + std::to_string(count) + " " + status;
     separator = ", ";
   }
+  if (not_back > 0) text += "; " + std::to_string(not_back) + " not back yet";
   for (const Member* row : rows) has_self = has_self || row->self;
   return text + (has_self ? "     * this agent" : "");
 }
@@ -137,9 +138,8 @@ std::string FormatTimeOfDay(std::string_view time) {
   const time_t seconds = *time_us / 1'000'000;
   std::tm local{};
   localtime_r(&seconds, &local);
-  char text[16];
-  std::snprintf(text, sizeof text, "%02d:%02d", local.tm_hour, local.tm_min);
-  return text;
+  char text[32];
+  return {text, std::strftime(text, sizeof text, "%H:%M %Z", &local)};
 }
 
 std::string FormatTags(const api::StringMap& tags) {
@@ -207,8 +207,9 @@ std::string RenderRows(const std::vector<const Member*>& rows, int64_t now_us, b
 }
 
 std::string RenderMembers(const std::vector<const Member*>& rows, int64_t now_us, bool wide,
-                          const Output& output) {
-  return RenderRows(rows, now_us, wide, output) + (output.headers() ? SummaryOf(rows) + "\n" : "");
+                          const Output& output, int64_t not_back) {
+  return RenderRows(rows, now_us, wide, output) +
+         (output.headers() ? SummaryOf(rows, not_back) + "\n" : "");
 }
 
 }  // namespace muster::cli

@@ -32,7 +32,7 @@ std::string FormatRtt(const Member& member);
 std::string FormatMillis(double ms);
 // "-" if the agent that was asked does not know it.
 std::string FormatVersion(const Member& member);
-// "10:35", in the local time of this host; "?" if `time` is none.
+// "10:35 CET", in the local time of this host; "?" if `time` is none.
 std::string FormatTimeOfDay(std::string_view time);
 // "role=web,zone=a", escaped. Values that could be taken for several tags are quoted:
 // `note="a, b=c"`.
@@ -43,12 +43,12 @@ std::string FormatAgo(std::string_view time, int64_t now_us);
 std::string FormatUntil(std::string_view time, int64_t now_us);
 
 // "3 members: 2 alive, 1 failed     * this agent"
-std::string SummaryOf(const std::vector<const Member*>& rows);
+std::string SummaryOf(const std::vector<const Member*>& rows, int64_t not_back = 0);
 // The table of `muster members`, with a header unless --no-headers. `wide` adds columns.
 std::string RenderRows(const std::vector<const Member*>& rows, int64_t now_us, bool wide,
                        const Output& output);
 // The same, with the summary below it.
 std::string RenderMembers(const std::vector<const Member*>& rows, int64_t now_us, bool wide,
-                          const Output& output);
+                          const Output& output, int64_t not_back = 0);
 
 }  // namespace muster::cli

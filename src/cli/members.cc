@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <utility>
 
 #include "src/cli/common/answers.h"
@@ -18,9 +19,10 @@ std::string MembersPathOf(const MembersOptions& options) {
   return WithQuery(kMembersPath, parameters);
 }
 
-// Prints `rows`, the members in `body`.
-void PrintMembers(Context& context, const MembersOptions& options, const std::string& body,
-                  const std::vector<const Member*>& rows) {
+// `members` is what `body` holds.
+void PrintRows(Context& context, const MembersOptions& options, Order order,
+               const std::string& body, const Members& members) {
+  const std::vector<const Member*> rows = SortedRows(members, order);
   Output& output = context.output;
   switch (output.format()) {
     case Format::kJson:
@@ -35,14 +37,9 @@ void PrintMembers(Context& context, const MembersOptions& options, const std::st
     case Format::kTable:
     case Format::kWide:
       output.Data(RenderMembers(rows, context.clock.UnixMicros(), output.format() == Format::kWide,
-                                output));
+                                output, members.not_back.value_or(0)));
       return;
   }
-}
-
-void PrintRows(Context& context, const MembersOptions& options, Order order,
-               const std::string& body, const Members& members) {
-  PrintMembers(context, options, body, SortedRows(members, order));
 }
 
 // Prints the difference between `before`, which was printed last, and `now`, the members in `body`.
@@ -72,7 +69,7 @@ void PrintMembersChange(Context& context, const MembersOptions& options, Order o
 // What --watch shows on a terminal.
 WatchScreen MembersScreen(Context& context, const Members& members, Order order) {
   std::vector<const Member*> rows = SortedRows(members, order);
-  WatchScreen screen = {SummaryOf(rows), "member", rows.size()};
+  WatchScreen screen = {SummaryOf(rows, members.not_back.value_or(0)), "member", rows.size()};
   screen.table = [&context, rows = std::move(rows)](size_t shown) {
     return RenderRows({rows.begin(), rows.begin() + static_cast<ptrdiff_t>(shown)},
                       context.clock.UnixMicros(), context.output.format() == Format::kWide,
@@ -100,6 +97,16 @@ ExitCode WatchMembers(Context& context, const MembersOptions& options, Order ord
     before = *std::move(now);
   }
   return ExitCode::kError;
+}
+
+// The count is that of all rows. `muster wait` counts only the members that are up.
+void NoteWhoIsUp(Output& output, const Members& members) {
+  const auto up = std::count_if(
+      members.members.begin(), members.members.end(),
+      [](const Member& member) { return member.status == "alive" || member.status == "suspect"; });
+  if (up == std::ssize(members.members)) return;
+  output.Talk("note: only " + std::to_string(up) + " of them " + (up == 1 ? "is" : "are") +
+              " up; to count as 'muster wait' does, add --status alive,suspect");
 }
 
 ExitCode Verdict(Context& context, const MembersOptions& options, size_t rows) {
@@ -150,6 +157,7 @@ ExitCode RunMembers(Context& context, const MembersOptions& options) {
   } else {
     PrintRows(context, options, *order, members->body, *members);
   }
+  if ((options.count || options.expect) && options.status.empty()) NoteWhoIsUp(output, *members);
   return Verdict(context, options, rows);
 }
 

@@ -110,8 +110,8 @@ std::vector<OptionDef> MemberDefs(agent::Config* c) {
       {"--bind", "IP[:PORT]", "where to listen, UDP and TCP; default: 0.0.0.0:7946", &c->bind,
        file},
       {"--advertise", "IP[:PORT]",
-       "where other members reach this one; default: the --bind address, or the host's first "
-       "private address, or its first public one",
+       "where other members reach this one, or an interface such as eth0; default: the --bind "
+       "address, or the one that leads to the other members",
        &c->advertise, file},
       {"--join", "HOST[:PORT]",
        "a member to join through, by IP or DNS name; repeat it for more: one that answers is "
@@ -154,8 +154,12 @@ std::vector<OptionDef> ServingDefs(agent::Config* c) {
        "with fewer members that are alive, this host is not ready (/v1/health/ready); default: 1",
        &c->min_members, file},
       {"--on-isolation", "REACTION",
-       "if no other member answers: report (default), or exit with code 5, for a supervisor",
+       "if two or more others fall silent, and none answers: report (default), or exit with code 5 "
+       "after 2.5 tolerances, for a supervisor",
        &c->on_isolation, file},
+      {"--forget-after", "DURATION",
+       "how long failed and left members stay in the list, and are looked for; default: 24h",
+       &c->forget_after, file},
       {"--no-batch", "",
        "show every join and failure at once; default: wait some seconds, and show many as one "
        "change",

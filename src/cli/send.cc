@@ -31,6 +31,18 @@ std::string FormatReceipts(const api::SendAnswer& answer) {
   return text + " and " + std::to_string(missing.size() - kNamesMax) + " others";
 }
 
+// "; 2 failed members get it when they return: n4, n5".
+std::string FormatAbsent(const api::SendAnswer& answer) {
+  const size_t count = answer.absent ? answer.absent->size() : 0;
+  if (count == 0) return "";
+  std::string text = "; " + std::to_string(count) +
+                     (count == 1 ? " failed member gets it when it returns"
+                                 : " failed members get it when they return");
+  for (size_t i = 0; i < std::min(count, kNamesMax); ++i)
+    text += (i == 0 ? ": " : ", ") + (*answer.absent)[i].name;
+  return count > kNamesMax ? text + " ..." : text;
+}
+
 }  // namespace
 
 std::optional<Failure> CheckSend(const SendOptions& options) {
@@ -63,7 +75,7 @@ ExitCode RunSend(Context& context, const SendOptions& options) {
   PrintAnswer(context.output, answer->body, answer->id,
               [&] { context.output.DataLine(TerminalSafe(answer->id)); });
   if (!answer->enough) return ExitCode::kOk;
-  const std::string receipts = FormatReceipts(*answer);
+  const std::string receipts = FormatReceipts(*answer) + FormatAbsent(*answer);
   if (!*answer->enough) {
     return context.output.Fail({ExitCode::kTimedOut, receipts,
                                 "members that answer later still get the event",

@@ -130,8 +130,8 @@ const CommandText kFeedText = {
     R"(Runs until you interrupt it. The file has the instances that are up. It is replaced as a
 whole, and only if its content changes. The agent can restart meanwhile.
 
-If the list may be wrong, or if no instance is up, the file stays as it is, with a warning. The list
-may be wrong while the agent is cut off, or if most members have vanished at once.
+While the agent is cut off, or if most members have vanished at once, the file keeps the servers
+that still accept connections. If no server is left, the file stays as it is, with a warning.
 
 nginx: 'server' lines. Include them in your configuration:
   upstream web { include /etc/nginx/web.servers; }

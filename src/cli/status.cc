@@ -146,18 +146,30 @@ std::string Problems(const api::StatusAnswer& status, int64_t now_us) {
   const auto add = [&](const std::string& problem) {
     text += (text.empty() ? "" : "; ") + problem;
   };
-  if (status.isolated) add("isolated: no other member answers");
+  // Agents before 0.5.0 name no fault.
+  if (status.fault) {
+    add(status.fault->finding);
+  } else if (status.isolated) {
+    add("isolated: no other member answers");
+  }
   if (status.probation) {
     add("on probation: the others report this agent as failed, because it lost too many packets or "
         "failed repeatedly; it returns when its network has been good for a while");
   }
   if (!status.ready) add("not ready");
   for (const std::string& note : status.notes) add(ExplainStatus(note));
-  if (status.join.state == "joining") {
+  if (status.join.state == "joining" && !status.fault && !status.join.was_member) {
     add("still joining" + (status.join.last_error.empty() ? "" : ": " + status.join.last_error));
   }
   if (status.agreement.agreeing < status.agreement.peers) add(Agreement(status.agreement, now_us));
   return text;
+}
+
+std::string Standing(const api::StatusAnswer& status, int64_t now_us) {
+  if (!status.remark) return Agreement(status.agreement, now_us);
+  const std::string remark = TerminalSafe(*status.remark);
+  return status.members_up() <= 1 ? remark
+                                  : Agreement(status.agreement, now_us) + "; note: " + remark;
 }
 
 // These problems are mentioned, but do not fail the check.
@@ -190,13 +202,14 @@ ExitCode RunStatus(Context& context, const StatusOptions& options) {
     if (!options.check) {
       output.Data(RenderStatus(*status, now_us, output.format() == Format::kWide, output));
     } else if (problems.empty()) {
-      output.DataLine("ok: " + Agreement(status->agreement, now_us) + Notes(*status, now_us));
+      output.DataLine("ok: " + Standing(*status, now_us) + Notes(*status, now_us));
     }
   });
   if (!options.check || problems.empty()) return ExitCode::kOk;
   return output.Fail({ExitCode::kNoMatch, "the agent '" + status->name + "' has a problem",
                       problems + Notes(*status, now_us),
-                      "look at 'muster status' and 'muster reachability'"});
+                      status->fault ? status->fault->remedy
+                                    : "look at 'muster status' and 'muster reachability'"});
 }
 
 }  // namespace muster::cli

@@ -24,7 +24,7 @@ std::string DateAndTime(const std::string& time) {
   return time.size() < 19 ? "-" : time.substr(0, 10) + " " + time.substr(11, 8);
 }
 std::string TimeOfDay(const std::string& time) {
-  return time.size() < 19 ? "-" : time.substr(11, 8);
+  return time.size() < 19 ? "-" : time.substr(11, 8) + "Z";
 }
 
 // "14x no answer", of the probes without a relay.

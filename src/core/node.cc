@@ -44,8 +44,10 @@ Node::Impl::Impl(const Options& options, Identity identity, uint64_t seed, TimeP
       self_(&turn_, &view_, prober_.losses(), &gossip_, &streams_, this),
       leaving_(&turn_, view_, &gossip_, &streams_, this),
       joining_(&turn_, view_, &streams_),
-      healer_(&turn_, view_, &joining_, &prober_),
-      door_(&turn_, view_, &streams_, &hearing_, &prober_, this),
+      arrivals_{Healer(&turn_, view_, &joining_, &prober_),
+                Recall(&turn_, view_, &hearing_, &joining_, this, start.former),
+                Successors(&turn_, view_, this),
+                Doorkeeper(&turn_, view_, &streams_, &hearing_, &prober_, this)},
       guests_(&turn_, view_, &streams_) {
   MUSTER_CHECK(options.Validate().ok());
   MUSTER_CHECK(turn_.identity.id.is_whole());
@@ -81,7 +83,7 @@ void Node::Impl::NoteStall(Duration stall) {
 void Node::Impl::End() {
   self_.SetNotes(links_.notes());
   gossip_.Flush();
-  shown_.SetCutOff(hearing_.is_isolated(), hearing_.silent_since());
+  shown_.SetCutOff(hearing_.is_deaf(), hearing_.deaf_since());
   ShowDue();
   turn_.out.End();
   if (in_.frame.updates.capacity() > kKeptUpdates) in_.frame = wire::StreamMessage();
@@ -144,18 +146,37 @@ absl::StatusOr<uint64_t> Node::Impl::Ping(const HostId& id, PingPath path) {
   return turn_.next_request++;
 }
 
+absl::Status Node::Impl::ForceLeave(const HostId& id, bool prune, bool evict) {
+  arrivals_.recall.GiveUp(id);
+  const int64_t index = view_.table().IndexOf(id);
+  const MemberView* shown = index < 0 ? nullptr : shown_.at(static_cast<size_t>(index));
+  return leaving_.ForceLeave(id, prune, evict,
+                             shown != nullptr && shown->state == wire::State::kFailed);
+}
+
+Doubt Node::Impl::FindDoubt() const {
+  if (!hearing_.is_isolated()) return shown_.has_lost_most() ? shown_.DescribeLoss() : Doubt();
+  std::vector<std::string_view> missed;
+  for (const MemberView& member : absl::MakeConstSpan(view_.table().all()).subspan(1)) {
+    if (hearing_.IsMissed(member)) missed.push_back(member.attributes().name);
+  }
+  for (const wire::Update* member : arrivals_.recall.Awaited()) {
+    if (Recall::IsMissed(*member)) missed.push_back(member->attributes->name);
+  }
+  Doubt doubt = DescribeIsolation(missed, turn_.identity.attributes.address.port());
+  doubt.since = hearing_.isolated_since();
+  return doubt;
+}
+
 void Node::Impl::Check() const {
   const auto check = [](const auto&... parts) { (parts.Check(), ...); };
   check(view_, shown_, gossip_, streams_, hearing_, rounds_, relaying_, prober_, links_, comparer_,
-        sick_, judge_, voter_, challenger_, reconciler_, self_, leaving_, joining_, healer_, door_,
-        guests_);
+        sick_, judge_, voter_, challenger_, reconciler_, self_, leaving_, joining_,
+        arrivals_.healer, arrivals_.recall, arrivals_.door, guests_);
 }
 
 // ---- The facade ----
 
-Node::Node(const Options& options, Identity identity, uint64_t seed, TimePoint now,
-           RecordPool* pool)
-    : Node(options, std::move(identity), seed, now, pool, NodeStart()) {}
 Node::Node(const Options& options, Identity identity, uint64_t seed, TimePoint now,
            RecordPool* pool, const NodeStart& start)
     : impl_(std::make_unique<Impl>(options, std::move(identity), seed, now, pool, start)) {}
@@ -215,14 +236,14 @@ void Node::SetSeeds(TimePoint now, std::vector<Address> configured, std::vector<
                     Effects& effects) {
   impl_->Begin(now, &effects);
   impl_->joining_.SetSeeds(std::move(configured), std::move(remembered));
-  impl_->healer_.Consider(Duration());
+  impl_->arrivals_.healer.Consider(Duration());
   impl_->End();
 }
 
 void Node::SetHints(TimePoint now, std::vector<Address> addresses, Effects& effects) {
   impl_->Begin(now, &effects);
   impl_->joining_.SetHints(std::move(addresses));
-  impl_->healer_.Consider(Duration::Seconds(1));
+  impl_->arrivals_.healer.Consider(Duration::Seconds(1));
   impl_->End();
 }
 
@@ -244,7 +265,7 @@ absl::Status Node::Leave(TimePoint now, Effects& effects) {
 absl::Status Node::ForceLeave(TimePoint now, const HostId& id, bool prune, bool evict,
                               Effects& effects) {
   impl_->Begin(now, &effects);
-  absl::Status status = impl_->leaving_.ForceLeave(id, prune, evict);
+  absl::Status status = impl_->ForceLeave(id, prune, evict);
   impl_->End();
   return status;
 }
@@ -252,6 +273,14 @@ absl::Status Node::ForceLeave(TimePoint now, const HostId& id, bool prune, bool 
 absl::Status Node::SetTags(TimePoint now, wire::Tags tags, Effects& effects) {
   impl_->Begin(now, &effects);
   absl::Status status = impl_->self_.SetTags(std::move(tags));
+  impl_->End();
+  return status;
+}
+
+absl::Status Node::SetAddress(TimePoint now, const Address& address, Effects& effects) {
+  impl_->Begin(now, &effects);
+  absl::Status status = impl_->self_.SetAddress(address);
+  if (status.ok()) impl_->joining_.OnMove();
   impl_->End();
   return status;
 }
@@ -293,13 +322,21 @@ const Identity& Node::identity() const { return impl_->turn_.identity; }
 const HostId& Node::id() const { return impl_->turn_.identity.id; }
 const MemberView* Node::shown(size_t index) const { return impl_->shown_.at(index); }
 size_t Node::shown_count(wire::State state) const { return impl_->shown_.count(state); }
-uint64_t Node::shown_version() const { return impl_->shown_.version(); }
-size_t Node::held_changes() const { return impl_->shown_.held(); }
-bool Node::is_arriving() const { return impl_->shown_.is_arriving(); }
-bool Node::has_lost_most() const { return impl_->shown_.has_lost_most(); }
-bool Node::isolated() const { return impl_->hearing_.is_isolated(); }
-bool Node::leaving() const { return impl_->turn_.is_leaving(); }
-bool Node::on_probation() const { return impl_->self_.is_on_probation(); }
+Showing Node::showing() const {
+  return {impl_->shown_.version(), impl_->shown_.held(), impl_->shown_.is_arriving()};
+}
+Doubt Node::doubt() const { return impl_->FindDoubt(); }
+std::vector<wire::Update> Node::Memory(size_t max) const {
+  return impl_->arrivals_.recall.Memory(max);
+}
+bool Node::Knows(const HostId& id) const { return impl_->arrivals_.recall.Knows(id); }
+Awaited Node::awaited() const {
+  return {impl_->arrivals_.recall.Awaited(), impl_->arrivals_.recall.not_back(),
+          impl_->hearing_.awaits_first_sign()};
+}
+OwnState Node::own_state() const {
+  return {impl_->hearing_.is_isolated(), impl_->turn_.is_leaving(), impl_->self_.is_on_probation()};
+}
 JoinState Node::join_state() const { return impl_->joining_.state(); }
 const std::string& Node::last_join_error() const { return impl_->joining_.last_error(); }
 Agreement Node::agreement(TimePoint now) const { return impl_->comparer_.agreement(now); }
@@ -376,12 +413,14 @@ bool Node::Impl::Merge(const wire::Update& claim, const Source& source,
   prober_.OnChange(change);
   sick_.OnChange(change);
   hearing_.OnChange();
+  arrivals_.recall.OnChange(change);
+  arrivals_.successors.OnChange(change, claim);
   links_.OnChange(change);
   detours_.OnChange(change);
   shown_.Changed(change, claim);
   if (!gossip_.TellChange(change, claim, source.sender, untold)) reconciler_.OnMass();
   if (change.index != 0) gossip_.WantMore(claim.id);
-  healer_.Consider(Duration::Seconds(1));
+  arrivals_.healer.Consider(Duration::Seconds(1));
   reconciler_.OnChange();
   comparer_.OnChange(change);
   // The oldest tombstone was removed to make room.
@@ -399,6 +438,7 @@ void Node::Impl::Forget(const HostId& id) {
 
 void Node::Impl::Expired(const RecordHandle& record, wire::State state, Incarnation incarnation) {
   Forget(record->id);
+  hearing_.OnChange();
   if (state != wire::State::kPruned) shown_.Reaped(record, state, incarnation);
 }
 
@@ -415,8 +455,9 @@ void Node::Impl::Sampled(const HostId& id) { sick_.Review(id); }
 
 void Node::Impl::Ended(const Flight& flight, const ProbeAnswer& answer) {
   if (flight.kind == ProbeKind::kVote) return voter_.OnProbeEnded(flight, answer);
-  if (flight.kind == ProbeKind::kDoor) return door_.OnHolder(flight.request, answer);
-  if (flight.kind == ProbeKind::kJoiner) return door_.OnJoiner(flight.request, answer.answered);
+  if (flight.kind == ProbeKind::kDoor) return arrivals_.door.OnHolder(flight.request, answer);
+  if (flight.kind == ProbeKind::kJoiner)
+    return arrivals_.door.OnJoiner(flight.request, answer.answered);
   if (!answer.answered) judge_.OnSilence(flight);
 }
 

@@ -36,8 +36,35 @@ enum class PingPath : uint8_t {
   kStream,    // only over TCP
 };
 
+// The members of the last run that this run has not heard of yet.
+struct Awaited {
+  std::vector<const wire::Update*> members;
+  size_t not_back = 0;       // those of them that had not failed before
+  bool has_no_sign = false;  // members are missed, and no host has answered or refused in this run
+};
+
+// How far the view that users see has come.
+struct Showing {
+  uint64_t version = 0;  // rises with every change that users see
+  size_t held_changes = 0;
+  bool is_arriving = false;  // the node has joined, but users do not see the members it found yet
+};
+
+struct OwnState {
+  bool is_isolated = false;
+  bool is_leaving = false;
+  // Barred by the others as lossy or flapping. The node returns by itself when it is well.
+  bool is_on_probation = false;
+};
+
+// What a node gets at its start beside its identity. A guest that needs something of the last run
+// gets it from its maker.
+struct NodeStart {
+  std::vector<GuestMaker> guests;         // in the order of their numbers
+  std::vector<wire::Update> former = {};  // the members of the last run, each with its attributes
+};
+
 struct Evidence;
-struct NodeStart;
 
 // The whole protocol of one member: a pure state machine without input or output of its own.
 // README.md has the host contract. In short: use one thread; `now` never goes back; after every
@@ -46,9 +73,8 @@ struct NodeStart;
 class Node {
  public:
   // `pool` must outlive the node. `options` must be valid. `seed` decides all random choices.
-  Node(const Options& options, Identity identity, uint64_t seed, TimePoint now, RecordPool* pool);
   Node(const Options& options, Identity identity, uint64_t seed, TimePoint now, RecordPool* pool,
-       const NodeStart& start);
+       const NodeStart& start = {});
   ~Node();
   Node(const Node&) = delete;
   Node& operator=(const Node&) = delete;
@@ -80,10 +106,10 @@ class Node {
   void HandleDeadline(TimePoint now, Backlog backlog, Effects& effects);
 
   // ---- Commands: a failed status means a bad argument and no effect ----
-  // Sets the peers to join through: those that the user configured, and those remembered from the
-  // last run. The node tries them with back-off until one answers. Later it tries those that no
-  // member has, so that separated parts of a cluster find each other. Replaces the old seeds; new
-  // ones are tried at once. The node's own address is ignored.
+  // Sets the peers to join through: those that the user configured, and addresses from the
+  // last run that NodeStart::former lacks. The node tries all with back-off until one answers.
+  // Later it tries those that no member has, so that separated parts of a cluster find each other.
+  // Replaces the old seeds; new ones are tried at once. The node's own address is ignored.
   void SetSeeds(TimePoint now, std::vector<Address> configured, std::vector<Address> remembered,
                 Effects& effects);
   // Sets addresses from a datastore, most promising first. The node dials them in parallel until
@@ -104,6 +130,8 @@ class Node {
                           Effects& effects);
   // Replaces our tags. kInvalidArgument names the limit that is broken.
   absl::Status SetTags(TimePoint now, wire::Tags tags, Effects& effects);
+  // Tells the members that this host has another address now.
+  absl::Status SetAddress(TimePoint now, const Address& address, Effects& effects);
   // Begins a planned absence: nobody reports this member as failed before its end. Zero ends it.
   // kInvalidArgument: longer than 24 h. kFailedPrecondition: we are leaving or on probation.
   absl::Status SetAway(TimePoint now, Duration length, Effects& effects);
@@ -127,22 +155,20 @@ class Node {
   // The member at this index of members(), as users see it. Null: they do not see it.
   const MemberView* shown(size_t index) const;
   size_t shown_count(wire::State state) const;
-  // Rises with every change that users see.
-  uint64_t shown_version() const;
-  size_t held_changes() const;
-  // The node has joined, but users do not see the members that it found yet.
-  bool is_arriving() const;
+  Showing showing() const;
   const Stats& stats() const;
   // Why this member thought that others are silent: the last 64 silences, the oldest first.
   const std::vector<Evidence>& evidence() const;
   const Options& options() const;
   const Identity& identity() const;
   const HostId& id() const;
-  bool isolated() const;
-  bool has_lost_most() const;  // of the members, at once: the network may have split
-  bool leaving() const;
-  // Barred by the others as lossy or flapping. The node returns by itself when it is well.
-  bool on_probation() const;
+  OwnState own_state() const;
+  // It is isolated, or more than half of the members failed at once.
+  Doubt doubt() const;
+  Awaited awaited() const;
+  bool Knows(const HostId& id) const;  // as a member of this run or of the last one
+  // For NodeStart::former of the next run: at most `max` members.
+  std::vector<wire::Update> Memory(size_t max) const;
   JoinState join_state() const;
   const std::string& last_join_error() const;  // empty once joined
   Agreement agreement(TimePoint now) const;
@@ -163,11 +189,5 @@ class Node {
 inline constexpr uint8_t kUserEventsPart = 1;
 inline constexpr uint8_t kServicesPart = 2;
 inline constexpr uint8_t kAskingPart = 3;
-
-// What a node gets at its start beside its identity. A guest that needs something of the last run
-// gets it from its maker.
-struct NodeStart {
-  std::vector<GuestMaker> guests;  // in the order of their numbers
-};
 
 }  // namespace muster::core

@@ -162,10 +162,11 @@ void Node::Impl::HandleStreamMessage(StreamId stream, std::string_view body) {
   if (reject == wire::Reject::kCluster) {
     turn_.Reject(reject);
     if (role == StreamRole::kJoin && frame.type == wire::StreamType::kWrongCluster) {
+      arrivals_.recall.OnRefusal(found->peer);
       return joining_.OnWrongCluster(stream, frame);
     }
     if (role == StreamRole::kInbound && frame.type == wire::StreamType::kJoin) {
-      door_.OnWrongCluster(stream);
+      arrivals_.door.OnWrongCluster(stream);
     }
   } else if (reject != wire::Reject::kNone || is_our_own) {
     turn_.Reject(reject == wire::Reject::kNone ? wire::Reject::kState : reject);
@@ -184,10 +185,10 @@ void Node::Impl::HandleStreamMessage(StreamId stream, std::string_view body) {
 // False: such a message is not allowed on this stream now.
 bool Node::Impl::Dispatch(StreamId stream, StreamRole role) {
   wire::StreamMessage& frame = in_.frame;
-  const bool is_inbound = role == StreamRole::kInbound && !door_.IsWaiting(stream);
+  const bool is_inbound = role == StreamRole::kInbound && !arrivals_.door.IsWaiting(stream);
   switch (frame.type) {
     case wire::StreamType::kJoin:
-      return is_inbound && door_.OnJoin(stream, frame);
+      return is_inbound && OnJoin(stream);
     case wire::StreamType::kJoinAnswer:
       if (role != StreamRole::kJoin) return false;
       OnWelcome(stream);
@@ -221,11 +222,11 @@ bool Node::Impl::Dispatch(StreamId stream, StreamRole role) {
       reconciler_.OnMessage(stream, frame);
       return true;
     case wire::StreamType::kSyncRecords:
-      if (!reconciler_.IsExchanging(stream) || door_.IsWaiting(stream)) return false;
+      if (!reconciler_.IsExchanging(stream) || arrivals_.door.IsWaiting(stream)) return false;
       reconciler_.OnMessage(stream, frame);
       return true;
     case wire::StreamType::kLeave:
-      return is_inbound && door_.OnLeave(stream, &frame);
+      return is_inbound && arrivals_.door.OnLeave(stream, &frame);
     case wire::StreamType::kReceipt:
       if (role != StreamRole::kLeave) return false;
       leaving_.OnReceipt(stream);
@@ -249,11 +250,26 @@ bool Node::Impl::Dispatch(StreamId stream, StreamRole role) {
   return false;
 }
 
+// A joiner that only remembers our address must have had something to do with our cluster.
+bool Node::Impl::OnJoin(StreamId stream) {
+  const wire::StreamMessage& join = in_.frame;
+  if (join.target.is_zero() || arrivals_.recall.Knows(join.target) ||
+      arrivals_.recall.Knows(join.sender)) {
+    return arrivals_.door.OnJoin(stream, join, arrivals_.recall.EpochOf(join.sender));
+  }
+  arrivals_.door.OnWrongHost(stream);
+  return true;
+}
+
 // A peer answered our request to join.
 void Node::Impl::OnWelcome(StreamId stream) {
   wire::StreamMessage& answer = in_.frame;
   const bool is_first = !joining_.has_joined();
+  if (answer.verdict == wire::JoinVerdict::kOther)
+    arrivals_.recall.OnRefusal(streams_.Find(stream)->peer);
   if (!joining_.OnAnswer(stream, answer)) return;
+  if (!arrivals_.recall.Knows(answer.sender)) joining_.NoteMerge(stream, answer);
+  arrivals_.recall.OnWelcome(answer);
   if (is_first) shown_.NoteArrival();
   self_.RaiseEpochAbove(answer.epoch_known);
   // If there are no other members yet, do not queue this as news.
@@ -280,8 +296,11 @@ void Node::Impl::HandleStreamClosed(StreamId stream, StreamEnd end, std::string_
   if (found == nullptr) return;
   const StreamRole role = found->role;
   const uint8_t part = found->part;
-  if (role == StreamRole::kJoin) return joining_.OnStreamEnded(stream, end, why);
-  door_.OnStreamEnded(stream);
+  if (role == StreamRole::kJoin) {
+    if (end == StreamEnd::kRefused) arrivals_.recall.OnRefusal(found->peer);
+    return joining_.OnStreamEnded(stream, end, why);
+  }
+  arrivals_.door.OnStreamEnded(stream);
   streams_.Close(stream);
   if (part != 0) guests_.OnStreamEnded(part, stream, end);
   switch (role) {

@@ -14,6 +14,8 @@
 #include "src/core/joining/doorkeeper.h"
 #include "src/core/joining/healer.h"
 #include "src/core/joining/joining.h"
+#include "src/core/joining/recall.h"
+#include "src/core/joining/successors.h"
 #include "src/core/judging/judge.h"
 #include "src/core/judging/sick_list.h"
 #include "src/core/judging/voter.h"
@@ -53,6 +55,8 @@ class Node::Impl : private Claims, private ProbeResults {
 
   void AdoptTable(const MemberTable& table);
   absl::StatusOr<uint64_t> Ping(const HostId& id, PingPath path);
+  absl::Status ForceLeave(const HostId& id, bool prune, bool evict);
+  Doubt FindDoubt() const;
   TimePoint NextDeadline();
   void RunDeadlines(Backlog backlog);
   void Check() const;
@@ -82,6 +86,7 @@ class Node::Impl : private Claims, private ProbeResults {
   void Dispatch(const Source& source, size_t bytes);
   void AnswerStale(Source source, size_t bytes);
   bool Dispatch(StreamId stream, StreamRole role);
+  bool OnJoin(StreamId stream);
   void OnWelcome(StreamId stream);
   void CompareCells(const HostId& peer, const wire::ViewCell& theirs, bool is_answer);
 
@@ -90,7 +95,8 @@ class Node::Impl : private Claims, private ProbeResults {
   // The parts with deadlines, in the order in which they run.
   auto timed() {
     return std::tie(joining_, prober_, links_, relaying_, judge_, challenger_, view_, shown_,
-                    comparer_, healer_, self_, gossip_, leaving_, hearing_, guests_);
+                    comparer_, arrivals_.healer, arrivals_.recall, arrivals_.successors, self_,
+                    gossip_, leaving_, hearing_, guests_);
   }
 
   Turn turn_;
@@ -120,8 +126,12 @@ class Node::Impl : private Claims, private ProbeResults {
   Self self_;
   Leaving leaving_;
   Joining joining_;
-  Healer healer_;
-  Doorkeeper door_;
+  struct {
+    Healer healer;
+    Recall recall;
+    Successors successors;
+    Doorkeeper door;
+  } arrivals_;  // how other members come in, or come back
   Guests guests_;
 };
 

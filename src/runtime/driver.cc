@@ -81,8 +81,10 @@ struct Driver::Impl : StreamTable::Handler {
   Resolver resolver;
   std::unique_ptr<SeedBook> seeds;
   JoinWatch join_watch;
-  uv_timer_t lookup_retry;  // active while no seed has an address
+  uv_timer_t lookup_retry;  // active if a seed has a name
   uint64_t lookup_retry_ms = 0;
+  bool was_member = false;
+  std::function<void(const std::vector<Address>&)> before_dialling = [](const auto&) {};
   LagMeter lag;
   Requests requests;
   int64_t wall_offset_us = 0;  // from the monotonic clock to the wall clock
@@ -108,6 +110,8 @@ struct Driver::Impl : StreamTable::Handler {
 namespace {
 
 constexpr uint64_t kLookupRetryFirstMs = 500;
+// A larger cluster waits one second for each member, so that DNS gets one question a second.
+constexpr uint64_t kLookupEverySeconds = 30;
 
 }  // namespace
 
@@ -150,6 +154,7 @@ absl::Status Driver::Impl::Open() {
   seeds = std::make_unique<SeedBook>(&resolver, std::move(targets));
   Address& advertised = config.identity.attributes.address;
   if (advertised.port() == 0) advertised = advertised.WithPort(udp.bound().port());
+  was_member = !config.start.former.empty();
   node = std::make_unique<core::Node>(config.options, config.identity, config.seed, MonotonicNow(),
                                       &pool, std::exchange(config.start, {}));
   MUSTER_RETURN_IF_ERROR(udp.StartReading(
@@ -278,6 +283,9 @@ void Driver::Impl::CarryOut() {
   for (const core::Event& event : effects.events()) {
     if (event.type == core::EventType::kEpochRaised) sealing.set_epoch(event.value);
     events.push_back({now, event});
+    if (event.type == core::EventType::kSelfIsolated && node->own_state().is_isolated) {
+      events.back().event.detail = node->doubt().ToText();
+    }
   }
   if (!effects.event_reports().empty() && config.on_event_reports) {
     config.on_event_reports(effects.event_reports());
@@ -312,6 +320,7 @@ void Driver::Impl::Tell(TimePoint at, const core::Event& event) {
 }
 
 void Driver::Impl::SetSeeds() {
+  before_dialling(seeds->addresses());
   node->SetSeeds(MonotonicNow(), seeds->addresses(), config.remembered, effects);
   Flush();
 }
@@ -326,11 +335,13 @@ void Driver::Impl::NamesRefreshed(const std::vector<Address>& before) {
   if (known != before) SetSeeds();
   if (closing) return;
   join_watch.Check();
-  // If there are addresses to try, the node itself asks for names again.
-  if (!known.empty()) return;
   const auto ceiling_ms = static_cast<uint64_t>(config.options.join_retry_max.millis());
   lookup_retry_ms =
       lookup_retry_ms == 0 ? kLookupRetryFirstMs : std::min(2 * lookup_retry_ms, ceiling_ms);
+  // While it tries addresses in vain, the node itself asks for names again.
+  if (!known.empty()) {
+    lookup_retry_ms = 1000 * std::max<uint64_t>(kLookupEverySeconds, node->members().up_count());
+  }
   uv_timer_start(
       &lookup_retry, [](uv_timer_t* expired) { static_cast<Impl*>(expired->data)->RefreshNames(); },
       lookup_retry_ms, 0);
@@ -354,6 +365,9 @@ std::string Driver::Impl::JoinFailure() const {
   if (error.empty()) return "";
   std::vector<std::string> tried = seeds->texts();
   for (const Address& address : config.remembered) tried.push_back(address.ToString());
+  for (const wire::Update* member : node->awaited().members) {
+    tried.push_back(member->attributes->address.ToString());
+  }
   return FormatJoinFailure(tried, error);
 }
 
@@ -362,6 +376,7 @@ void Driver::Impl::JoinAddresses(const std::string& target, const std::vector<Ad
                                  const std::shared_ptr<JoinBatch>& batch) {
   std::string failure = error;
   if (failure.empty()) {
+    before_dialling(addresses);
     const absl::StatusOr<uint64_t> request = node->Join(MonotonicNow(), addresses, effects);
     if (request.ok()) {
       batch->Begin(addresses.size());
@@ -457,6 +472,23 @@ absl::Status Driver::SetTags(wire::Tags tags) {
   return status;
 }
 
+absl::Status Driver::SetAddress(const Address& address) {
+  if (!impl_->is_open()) return Closed();
+  const absl::Status status = impl_->node->SetAddress(MonotonicNow(), address, impl_->effects);
+  impl_->Flush();
+  return status;
+}
+
+void Driver::SetSource(const Address& source) {
+  if (!bound().is_unspecified()) return;
+  impl_->udp.set_source(source);
+  impl_->streams.set_source(source);
+}
+
+void Driver::BeforeDialling(std::function<void(const std::vector<Address>&)> hook) {
+  impl_->before_dialling = std::move(hook);
+}
+
 absl::Status Driver::SetAway(Duration length) {
   if (!impl_->is_open()) return Closed();
   const absl::Status status = impl_->node->SetAway(MonotonicNow(), length, impl_->effects);
@@ -475,6 +507,7 @@ absl::Status Driver::Ping(const HostId& id, PingResult on_result, core::PingPath
 
 void Driver::SetHints(std::vector<Address> addresses) {
   if (!impl_->is_open()) return;
+  impl_->before_dialling(addresses);
   impl_->node->SetHints(MonotonicNow(), std::move(addresses), impl_->effects);
   impl_->Flush();
 }
@@ -489,6 +522,13 @@ absl::Status Driver::Command(const std::function<void()>& command) {
 core::JoinState Driver::join_state() const { return impl_->join_state(); }
 
 std::string Driver::last_join_error() const { return impl_->last_join_error(); }
+
+bool Driver::joins_only_itself() const {
+  return impl_->seeds->error().empty() &&
+         impl_->seeds->addresses() == std::vector{node().identity().attributes.address};
+}
+
+bool Driver::was_member() const { return impl_->was_member; }
 
 const core::Node& Driver::node() const { return *impl_->node; }
 

@@ -55,11 +55,11 @@ class Driver {
     Address bind;
     // Left open by the previous program of this process. Used if they are bound to `bind`.
     Sockets taken_over;
-    std::vector<std::string> seeds;   // HOST[:PORT], IP or DNS name; resolved again for each try
-    std::vector<Address> remembered;  // peers of the last run
+    std::vector<std::string> seeds;   // HOST[:PORT], IP or DNS name; resolved again and again
+    std::vector<Address> remembered;  // peers of the last run that `start` lacks
     core::Options options;
     core::Identity identity;
-    core::NodeStart start;   // the node's guests
+    core::NodeStart start;   // the node's guests and former members
     uint64_t seed = 0;       // for the node's random choices
     bool log_events = true;  // one glog line per event
     // How this agent talks to others, and proves to be itself. The objects must outlive the driver.
@@ -85,7 +85,7 @@ class Driver {
   void AddListener(Listener listener);
 
   // ---- Commands: as in core::Node, but without `now` ----
-  // Resolves names first (on libuv's pool). `on_result` runs once for each address or failed name.
+  // Resolves names first. `on_result` runs once for each address or failed name.
   // It gets the target as given, its address (unset if the name did not resolve), and the error (""
   // if none). `on_done`, if given, runs once after the last result. Neither runs before Join has
   // returned.
@@ -96,6 +96,11 @@ class Driver {
   absl::Status Leave();
   absl::Status ForceLeave(const HostId& id, bool prune, bool evict);
   absl::Status SetTags(wire::Tags tags);
+  absl::Status SetAddress(const Address& address);
+  // Packets and connections leave from this IP of the host. Unset: the kernel chooses.
+  void SetSource(const Address& source);
+  // `hook` gets addresses that are new to the node, before it dials them. It may call the driver.
+  void BeforeDialling(std::function<void(const std::vector<Address>&)> hook);
   absl::Status SetAway(Duration length);
   // `tried`: the paths that were tried in vain, as in core::EventType::kPingDone.
   using PingResult = std::function<void(bool answered, Duration rtt, const std::string& tried)>;
@@ -112,6 +117,10 @@ class Driver {
   // error as the last one.
   core::JoinState join_state() const;
   std::string last_join_error() const;
+  // There are seeds, but only this agent itself.
+  bool joins_only_itself() const;
+  // The last run knew other members.
+  bool was_member() const;
   const core::Node& node() const;
   TimePoint now() const;                    // the monotonic clock, read now
   int64_t ToUnixMicros(TimePoint t) const;  // by the present wall clock

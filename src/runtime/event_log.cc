@@ -130,6 +130,7 @@ LogLevel EventLogLevel(const Event& event) {
   switch (event.type) {
     case EventType::kJoinTried:
     case EventType::kSeedsWanted:
+    case EventType::kIsolationLasts:
     case EventType::kPingDone:
       return LogLevel::kNone;
     case EventType::kVerdictHeld:
@@ -138,6 +139,7 @@ LogLevel EventLogLevel(const Event& event) {
       return event.value == 0 ? LogLevel::kWarning : LogLevel::kInfo;
     case EventType::kMemberFailed:
     case EventType::kConflict:
+    case EventType::kClusterMerged:
     case EventType::kStopConflict:
     case EventType::kStopRefused:
     case EventType::kStopEvicted:

@@ -2,7 +2,10 @@
 
 #include <uv.h>
 
+#include <cstdint>
 #include <functional>
+#include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -11,9 +14,9 @@
 
 namespace muster::runtime {
 
-// Turns targets into addresses. The system's resolver looks names up on libuv's pool. IP addresses
-// are returned inside the call, so an agent that gets only these starts no pool thread. Use one
-// thread.
+// Turns targets into addresses. The system's resolver looks names up on short-lived threads, which
+// wait for nothing else, and for which nothing waits. IP addresses are returned inside the call.
+// Use one thread.
 class Resolver {
  public:
   // All addresses of the target that a socket bound to `local` can reach, in the system's order. If
@@ -23,20 +26,25 @@ class Resolver {
   void Start(uv_loop_t* loop, const Address& local);
   // Never calls back after Close().
   void Resolve(const PeerTarget& target, Done done);
-  // `closed` runs when no look-up is under way: at once, or when the last one returns. A look-up
-  // that the pool has begun cannot be stopped.
+  // `closed` runs at once or in the next turn of the loop, whatever is being looked up.
   void Close(std::function<void()> closed);
 
  private:
-  struct Lookup;
-  static void OnLookup(uv_getaddrinfo_t* request, int status, addrinfo* list);
-  std::vector<Address> Usable(const addrinfo* list, uint16_t port) const;
+  struct Desk;
+  struct Lookup {
+    uint16_t port = 0;
+    Done done;
+  };
+  static void* Work(void* shared_desk);
+  void TakeAnswers();
 
   uv_loop_t* loop_ = nullptr;
   Address local_;
-  bool closing_ = false;
+  std::shared_ptr<Desk> desk_;  // null until the first name
+  uv_async_t answered_;         // open while there is a desk
+  std::map<uint64_t, Lookup> lookups_;
+  uint64_t next_number_ = 0;
   std::function<void()> closed_;
-  std::vector<Lookup*> lookups_;  // look-ups under way
 };
 
 }  // namespace muster::runtime

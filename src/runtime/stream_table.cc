@@ -1,5 +1,6 @@
 #include "src/runtime/stream_table.h"
 
+#include <netinet/tcp.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -61,6 +62,12 @@ struct StreamTable::Write {
 
 namespace {
 
+// Some tunnels drop large packets without a word. A path that takes our datagrams takes these.
+void LimitSegments(int fd) {
+  constexpr int kSegmentBytes = 1160;
+  setsockopt(fd, IPPROTO_TCP, TCP_MAXSEG, &kSegmentBytes, sizeof kSegmentBytes);
+}
+
 Address SourceOf(const Address& peer) {
   if (peer.is_v4()) return peer.WithPort(0);
   std::array<uint8_t, 16> network = peer.bytes();
@@ -119,6 +126,7 @@ absl::Status StreamTable::Listen(uv_loop_t* loop, const Address& bind, const Lim
     error = uv_listen(reinterpret_cast<uv_stream_t*>(&listener_), kBacklog, OnConnection);
   }
   if (error != 0) return BindError("TCP", bind, error);
+  LimitSegments(listener_fd());
   uv_check_start(&turn_end_, OnTurnEnd);
   return absl::OkStatus();
 }
@@ -192,8 +200,11 @@ void StreamTable::Open(StreamId id, const Address& to, Duration budget) {
 int StreamTable::Connect(Stream* stream) {
   if (!CanReach(bind_, stream->peer)) return UV_EADDRNOTAVAIL;
   const bool ipv6 = !stream->peer.is_v4();
-  const int fd = OpenClientSocket(bind_, ipv6);
+  int fd =
+      source_.is_set() && CanReach(source_, stream->peer) ? OpenClientSocket(source_, ipv6) : -1;
+  if (fd < 0) fd = OpenClientSocket(bind_, ipv6);
   if (fd < 0) return fd;
+  LimitSegments(fd);
   if (const int error = uv_tcp_open(&stream->handle, fd); error != 0) {
     close(fd);
     return error;

@@ -94,6 +94,9 @@ class StreamTable {
   absl::Status Listen(uv_loop_t* loop, const Address& bind, const Limits& limits, Handler* handler,
                       const seal::Credentials& credentials = {}, int taken_over = -1);
 
+  // Connections are made from this IP, if the kernel allows it. Unset: the kernel chooses.
+  void set_source(const Address& source) { source_ = source; }
+
   // The three stream actions of the core. They do not report failures: call TakeFailed().
   void Open(core::StreamId stream, const Address& to, Duration budget);
   void Send(core::StreamId stream, std::string_view bytes);
@@ -150,6 +153,7 @@ class StreamTable {
   Limits limits_;
   seal::Credentials credentials_;
   Address bind_;
+  Address source_;
   uv_tcp_t listener_;
   uv_check_t turn_end_;
   bool listening_ = false;

@@ -4,6 +4,7 @@
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
+#include <cstring>
 #include <memory>
 #include <string>
 #include <utility>
@@ -17,6 +18,29 @@ namespace {
 // Room for a burst: if 256 agents join at once through one seed, it gets a few hundred packets
 // within milliseconds. This is kernel memory, used only while packets wait.
 constexpr int kReceiveBufferBytes = 1 << 20;
+
+// False if the kernel has not taken the packet. `from` and `to` are of the socket's family.
+bool SendFrom(int fd, const sockaddr_storage& from, sockaddr_storage to, std::string_view bytes) {
+  alignas(cmsghdr) char control[CMSG_SPACE(sizeof(in6_pktinfo))] = {};
+  iovec data = {const_cast<char*>(bytes.data()), bytes.size()};
+  msghdr message = {&to, sizeof to, &data, 1, control, sizeof control, 0};
+  const auto attach = [&](int level, int type, const auto& info) {
+    cmsghdr* const header = CMSG_FIRSTHDR(&message);
+    header->cmsg_len = CMSG_LEN(sizeof info);
+    header->cmsg_level = level;
+    header->cmsg_type = type;
+    std::memcpy(control + CMSG_LEN(0), &info, sizeof info);
+    message.msg_controllen = CMSG_SPACE(sizeof info);
+  };
+  if (from.ss_family == AF_INET) {
+    attach(IPPROTO_IP, IP_PKTINFO,
+           in_pktinfo{0, reinterpret_cast<const sockaddr_in&>(from).sin_addr, {}});
+  } else {
+    attach(IPPROTO_IPV6, IPV6_PKTINFO,
+           in6_pktinfo{reinterpret_cast<const sockaddr_in6&>(from).sin6_addr, 0});
+  }
+  return sendmsg(fd, &message, 0) >= 0;
+}
 
 }  // namespace
 
@@ -90,7 +114,9 @@ void UdpSocket::Send(const Address& to, std::string_view bytes, uint32_t probe_s
   const auto* target = reinterpret_cast<const sockaddr*>(&remote);
   const uv_buf_t buffer =
       uv_buf_init(const_cast<char*>(bytes.data()), static_cast<unsigned>(bytes.size()));
-  const int sent = uv_udp_try_send(&handle_, &buffer, 1, target);
+  const bool is_sent = source_.is_set() && queued_ == 0 && CanReach(source_, to) &&
+                       SendFrom(fd_, ToSockaddr(source_, !bound_.is_v4()), remote, bytes);
+  const int sent = is_sent ? 0 : uv_udp_try_send(&handle_, &buffer, 1, target);
   if (sent >= 0) {
     ++counters_.packets_out;
     counters_.bytes_out += bytes.size();

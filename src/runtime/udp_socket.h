@@ -42,6 +42,8 @@ class UdpSocket {
   absl::Status Open(uv_loop_t* loop, const Address& bind, int taken_over = -1);
   absl::Status StartReading(OnPacket on_packet, OnLateSend on_late_send);
   void Send(const Address& to, std::string_view bytes, uint32_t probe_sequence);
+  // Packets leave from this IP, if the kernel allows it. Unset: the kernel chooses.
+  void set_source(const Address& source) { source_ = source; }
   // Whether a packet waits in the kernel.
   bool HasInput() const;
   // `closed` runs on the loop when the handle is closed; at once if Open was never called.
@@ -67,6 +69,7 @@ class UdpSocket {
   bool made_ = false;
   int fd_ = -1;
   Address bound_;
+  Address source_;
   Counters counters_;
   size_t queued_ = 0;
   OnPacket on_packet_;

@@ -54,13 +54,11 @@ bool SightOf(const core::Event& event, Sight* sight) {
 
 CoreProcess::CoreProcess(const core::Options& options, core::Identity identity, uint64_t seed,
                          TimePoint now, core::RecordPool* pool, const core::NodeStart& start,
-                         std::vector<Address> seeds, std::vector<Address> remembered)
-    : node_(options, std::move(identity), seed, now, pool, start),
-      seeds_(std::move(seeds)),
-      remembered_(std::move(remembered)) {}
+                         std::vector<Address> seeds)
+    : node_(options, std::move(identity), seed, now, pool, start), seeds_(std::move(seeds)) {}
 
 void CoreProcess::OnStart(TimePoint now, Outputs& out) {
-  node_.SetSeeds(now, std::move(seeds_), std::move(remembered_), out.effects());
+  node_.SetSeeds(now, std::move(seeds_), {}, out.effects());
   if (first_command_) node_.Command(now, first_command_, out.effects());
 }
 

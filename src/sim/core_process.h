@@ -22,8 +22,7 @@ class CoreProcess : public Process {
  public:
   // `pool` must outlive the process.
   CoreProcess(const core::Options& options, core::Identity identity, uint64_t seed, TimePoint now,
-              core::RecordPool* pool, const core::NodeStart& start, std::vector<Address> seeds,
-              std::vector<Address> remembered);
+              core::RecordPool* pool, const core::NodeStart& start, std::vector<Address> seeds);
 
   // Runs this command when the process starts.
   void BeginWith(std::function<void()> command) { first_command_ = std::move(command); }
@@ -60,7 +59,6 @@ class CoreProcess : public Process {
  private:
   core::Node node_;
   std::vector<Address> seeds_;
-  std::vector<Address> remembered_;
   std::function<void()> first_command_;
 };
 

@@ -25,6 +25,14 @@ void HostFaults::Restart(int host, const RestartOptions& options) {
   parts_.processes.Start(host);
 }
 
+void HostFaults::Move(int host, const Address& address) {
+  parts_.hosts.SetAddress(host, address);
+  core::Node& node = parts_.hosts.NodeAt(host);
+  parts_.processes.Call(host, [&](Process&, TimePoint now, Outputs& out) {
+    node.SetAddress(now, address, out.effects()).IgnoreError();
+  });
+}
+
 void HostFaults::Pause(int host) {
   SimHost& machine = parts_.hosts[host];
   MUSTER_CHECK(machine.is_running());

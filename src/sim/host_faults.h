@@ -69,6 +69,7 @@ class HostFaults {
   void Crash(int host);     // SIGKILL: the machine refuses connections
   void PowerOff(int host);  // the whole machine: nothing answers
   void Restart(int host, const RestartOptions& options);  // also ends a running process
+  void Move(int host, const Address& address);            // the running host gets another address
   void Pause(int host);                                   // SIGSTOP
   void Resume(int host);  // SIGCONT: reads all waiting input, then runs timers
   // Stops the process's input and output, but not its timers, as if it were blocked before every

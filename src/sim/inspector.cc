@@ -31,7 +31,8 @@ void Inspector::ShowTable(int host) {
   for (const core::MemberView& member : members.all()) {
     entries_.push_back({member.id(), member.incarnation, member.state, member.attributes_hash()});
   }
-  checkers_.ObserveTable(timeline_.now(), host, machine.run(), entries_, machine.node()->leaving());
+  checkers_.ObserveTable(timeline_.now(), host, machine.run(), entries_,
+                         machine.node()->own_state().is_leaving);
   if (has_new_cell) {
     checkers_.ObserveCell(timeline_.now(), host, machine.disk().id, members.view_cell(), entries_);
   }

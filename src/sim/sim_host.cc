@@ -10,18 +10,8 @@
 namespace muster::sim {
 namespace {
 
-// The agent remembers the same number of peers.
-constexpr size_t kRememberedMax = 32;
-
-// Addresses of the members that are up in the view of `node`, without itself.
-std::vector<Address> PeersUpIn(const core::Node& node) {
-  std::vector<Address> up;
-  const core::MemberTable& members = node.members();
-  for (size_t i = 1; i < members.size() && up.size() < kRememberedMax; ++i) {
-    if (members[i].is_up()) up.push_back(members[i].attributes().address);
-  }
-  return up;
-}
+// The agent remembers all members. Thousands of simulated disks have no room for that.
+constexpr size_t kRememberedMax = 64;
 
 core::Identity IdentityOf(const SimHost& host, uint64_t boot) {
   core::Identity identity;
@@ -98,12 +88,13 @@ void SimHost::Boot(TimePoint now, uint64_t boot, uint64_t seed, core::RecordPool
       sealer_->VaryNonces(true);
     }
     core::NodeStart start;
+    start.former = disk_.members;
     start.guests = {
         core::events::MakeGuest(disk_.events.Begin(now, config_.event_limits), &events_),
         core::events::MakeGuest(core::events::StartForServices(), &services_),
         core::asking::MakeGuest(&asking_)};
     auto process = std::make_unique<CoreProcess>(options, IdentityOf(*this, boot), seed, now, pool,
-                                                 start, config_.seeds, disk_.remembered);
+                                                 start, config_.seeds);
     if (!disk_.services.empty()) process->BeginWith([this] { PublishServices(); });
     node_ = &process->node();
     process_ = std::move(process);
@@ -120,9 +111,7 @@ void SimHost::Boot(TimePoint now, uint64_t boot, uint64_t seed, core::RecordPool
 void SimHost::End(TimePoint now, Exit exit) {
   MUSTER_CHECK(state_ != ProcessState::kStopped);
   if (node_ != nullptr) {
-    std::vector<Address> up = PeersUpIn(*node_);
-    // If this process met nobody, the peers of an earlier one stay remembered.
-    if (!up.empty()) disk_.remembered = std::move(up);
+    disk_.members = node_->Memory(kRememberedMax);
     disk_.events.End(clock.ToLocal(now));
   }
   node_ = nullptr;

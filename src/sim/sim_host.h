@@ -31,8 +31,8 @@ namespace muster::sim {
 // What stays on a host when its process dies.
 struct Disk {
   HostId id;
-  uint64_t epoch = 0;               // the last epoch used
-  std::vector<Address> remembered;  // peers that were up
+  uint64_t epoch = 0;                 // the last epoch used
+  std::vector<wire::Update> members;  // of the last run
   EventDisk events;
   std::string services;  // what its agent tells all members; empty: nothing
 };
@@ -115,7 +115,7 @@ class SimHost {
   // own time. `keys`: the ring of config().key, null for 0.
   void Boot(TimePoint now, uint64_t boot, uint64_t seed, core::RecordPool* pool,
             const seal::KeyRing* keys = nullptr);
-  // Ends the process. The members that were up in its view become the disk's remembered peers.
+  // Ends the process. Its members stay on the disk.
   void End(TimePoint now, Exit exit);
   void PowerOff() { machine_is_up_ = false; }
   void Pause();

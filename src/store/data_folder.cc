@@ -53,8 +53,8 @@ bool IsOurs(const std::string& path) {
 // The folder may have been open to others in the past.
 absl::Status CheckFiles(const std::string& folder) {
   for (const std::filesystem::path& path : EntriesOfOthers(folder)) {
-    for (const char* name :
-         {"identity", "services.json", "events.db", "presence.db", "history.jsonl"}) {
+    for (const char* name : {"identity", "services.json", "events.db", "presence.db",
+                             "history.jsonl", "members.jsonl", "servers.jsonl"}) {
       if (!path.filename().string().starts_with(name)) continue;
       return absl::PermissionDeniedError(
           absl::StrCat("cannot trust the data folder ", folder, "\n", path.string(),

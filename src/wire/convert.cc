@@ -482,6 +482,8 @@ Reject ReadFieldsOfType(const proto::StreamMessage& from, StreamMessage* to) {
   Reject reject = Reject::kNone;
   switch (to->type) {
     case StreamType::kJoin:
+      to->target = {from.target_hi(), from.target_lo()};
+      [[fallthrough]];
     case StreamType::kWrongCluster:
       return ReadCluster(from.cluster(), to);
     case StreamType::kJoinAnswer:
@@ -544,7 +546,7 @@ void ToProto(const StreamMessage& from, proto::StreamMessage* to) {
     to->set_version(from.version);
     to->set_text(from.text);
   }
-  if (from.type == StreamType::kPing) {
+  if (from.type == StreamType::kPing || from.type == StreamType::kJoin) {
     to->set_target_hi(from.target.hi);
     to->set_target_lo(from.target.lo);
   }

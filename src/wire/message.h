@@ -50,7 +50,7 @@ enum class Reason : uint8_t {
   kForced = 8,           // force-leave
   kEvicted = 9,          // force-leave --evict
   // 10 to 12 are 2 to 4, unconfirmed: the accuser heard no other member.
-  kReplaced = 13,  // another host took over its name or address at the door
+  kReplaced = 13,  // another host took over its name or address
   kNotBack = 14,   // its planned absence is over, and nobody has heard that it is back
   kOther = 15,     // of a later version; Update::detail says which
 };
@@ -65,6 +65,10 @@ constexpr Reason Unconfirmed(Reason cause) {
 constexpr Reason CauseOf(Reason reason) {
   return IsUnconfirmed(reason) ? static_cast<Reason>(static_cast<int>(reason) - kUnconfirmedShift)
                                : reason;
+}
+// Of a failed member: the accuser may have been cut off itself.
+constexpr bool MayStillRun(Reason reason) {
+  return IsUnconfirmed(reason) && CauseOf(reason) != Reason::kProcessGone;
 }
 
 // What a member says of its own network. The values travel: never renumber.
@@ -280,6 +284,7 @@ struct StreamMessage {
   std::string text;     // for the joiner's user
   std::optional<ViewCell> view;
   // kPing: the member that must answer; zero: any. A kAck answers with sender, epoch and boot.
+  // kJoin: the member that the joiner remembers at this address; zero: any host may admit it.
   HostId target;
   // All kSync types. `tombstones`: about tombstones, not live members. `last`: the last frame of
   // its type.

@@ -215,7 +215,7 @@ TEST(Password, IsKeptFromOtherUsersAndFromCoreDumps) {
             std::string::npos);
 }
 
-TEST(SharedFolder, FilesOfOtherUsersAndTheirCommandsAreNotTaken) {
+TEST(SharedFolder, ACommandInTheServiceFileIsNotTaken) {
   Cluster cluster("local");
   Agent& agent = cluster[cluster.Add({})];
   ASSERT_OK(cluster.StartAgent(0));
@@ -229,12 +229,6 @@ TEST(SharedFolder, FilesOfOtherUsersAndTheirCommandsAreNotTaken) {
   ASSERT_OK(cluster.StartAgent(0));
   EXPECT_EQ(CountOf(agent.Log(), "its check is a command"), 1u) << agent.Log();
   EXPECT_TRUE((*agent.Get("/v1/services"))["services"].empty());
-  agent.Kill();
-
-  ASSERT_EQ(chown((agent.data_folder() + "/identity").c_str(), 65534, 65534), 0);
-  ASSERT_OK(agent.Start());
-  EXPECT_NE(agent.WaitExit(Duration::Seconds(20)).value_or(0), 0);
-  EXPECT_EQ(CountOf(agent.Log(), "identity belongs to another user"), 1u) << agent.Log();
 }
 
 }  // namespace

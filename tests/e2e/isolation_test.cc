@@ -35,7 +35,8 @@ TEST(Isolation, ALoneSurvivorStaysReady) {
     EXPECT_TRUE(WaitUntil(Duration::Seconds(5), [&] { return IsReady(cluster[index]); }))
         << cluster.Describe();
   }
-  cluster[0].Kill();
+  PacketFilter filter;
+  ASSERT_OK(filter.Cut({cluster[0].ip()}, {cluster[1].ip()}));
   const auto is_isolated = [&] {
     const absl::StatusOr<nlohmann::json> status = cluster[1].Get("/v1/status");
     return status.ok() && status->value("isolated", false);

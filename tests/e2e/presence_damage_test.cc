@@ -110,7 +110,7 @@ TEST(Damaged, SqliteFilesUnderRunningAgents) {
 // After each damage, one agent must read it.
 class RottingFile {
  public:
-  explicit RottingFile(Scene* scene) : scene_(scene), path_(FileOf(*scene)) {
+  explicit RottingFile(Scene* scene) : path_(FileOf(*scene)) {
     const std::string made = scene->cluster().folder().path() + "/sound.db";
     {
       PresenceRows rows("sqlite:" + made, scene->options().cluster);
@@ -167,7 +167,6 @@ class RottingFile {
 
  private:
   static constexpr size_t kRows = 30;
-  Scene* scene_;
   const std::string path_;
   std::string sound_;
   std::map<std::string, std::string> known_;  // by id: name and address

@@ -153,7 +153,7 @@ TEST_F(Feeds, KeepTheirListWhileTheAgentIsCutOff) {
     return cluster_[2].StatusOf("n1") == "failed" && cluster_[2].StatusOf("n2") == "failed";
   };
   ASSERT_TRUE(WaitUntil(kSoon, others_failed)) << cluster_.Describe();
-  EXPECT_EQ(Discovered(), "503");
+  EXPECT_TRUE(WaitUntil(kSoon, [&] { return Discovered() == "503"; })) << "no server accepts";
   EXPECT_TRUE(HoldsFor(Duration::Seconds(2), [&] { return ReadFile(Path("upstream")) == before; }))
       << ReadFile(Path("upstream"));
   EXPECT_TRUE(Contains(feed->Messages(), "cut off")) << feed->Messages();
@@ -161,20 +161,20 @@ TEST_F(Feeds, KeepTheirListWhileTheAgentIsCutOff) {
   ASSERT_OK(filter.Clear());
   EXPECT_TRUE(WaitUntil(Duration::Seconds(20), [&] { return Discovered() == "12"; }))
       << Discovered() << cluster_.Describe();
-  EXPECT_EQ(ReadFile(Path("upstream")), before);
+  EXPECT_TRUE(WaitUntil(kSoon, [&] { return ReadFile(Path("upstream")) == before; }));
 }
 
-TEST_F(Feeds, KeepTheirListWhenMostMembersVanishAtOnce) {
+TEST_F(Feeds, KeepAListWhenMostMembersVanishAtOnce) {
   Start(5);
   const auto feed = Feed("nginx", "upstream");
   ASSERT_TRUE(WaitFile("upstream", "12")) << feed->Messages();
   for (const size_t index : {0, 1, 2}) cluster_[index].Kill();
   ASSERT_TRUE(cluster_.WaitAllSee({"n1", "n2", "n3"}, "failed", kSoon)) << cluster_.Describe();
-  EXPECT_EQ(Discovered(), "503");
+  EXPECT_TRUE(WaitUntil(kSoon, [&] { return Discovered() == "503"; })) << "no server accepts";
   EXPECT_TRUE(HoldsFor(Duration::Seconds(2), [&] {
-    return MembersIn(ReadFile(Path("upstream"))) == "12";
+    return !MembersIn(ReadFile(Path("upstream"))).empty();
   })) << ReadFile(Path("upstream"));
-  EXPECT_TRUE(Contains(feed->Messages(), "more than half")) << feed->Messages();
+  EXPECT_TRUE(Contains(feed->Messages(), "3 of 5 members failed at once")) << feed->Messages();
 }
 
 }  // namespace

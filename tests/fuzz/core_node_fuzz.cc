@@ -333,7 +333,8 @@ class Host {
     MUSTER_CHECK(node_.queue_depth() <= table.size());
     MUSTER_CHECK(table.self().id() == IdOf(0));
     const wire::State own = table.self().state;
-    MUSTER_CHECK(own == wire::State::kAlive || own == wire::State::kAway || node_.leaving());
+    MUSTER_CHECK(own == wire::State::kAlive || own == wire::State::kAway ||
+                 node_.own_state().is_leaving);
     for (const Effects::Datagram& datagram : effects_.datagrams()) {
       const std::string_view bytes = effects_.bytes(datagram);
       wire::Packet packet;

@@ -65,8 +65,8 @@ TEST_F(LargeClusters, AMemberThatHearsNobodyFailsNobody) {
   constexpr int kMinutes = 5;
   Start(kMembers);
   cluster_.network().SetHostLoss(kDeaf, 0, kPpm);
-  EXPECT_TRUE(
-      cluster_.RunUntil([this] { return cluster_.node(kDeaf).isolated(); }, Duration::Seconds(10)));
+  EXPECT_TRUE(cluster_.RunUntil([this] { return cluster_.node(kDeaf).own_state().is_isolated; },
+                                Duration::Seconds(10)));
   cluster_.RunFor(Duration::Seconds(60 * kMinutes));
   EXPECT_FALSE(IsAnybodyElseFailed(kDeaf));
   for (int host = 0; host < kMembers; ++host) {

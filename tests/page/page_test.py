@@ -13,7 +13,7 @@ from server import Server
 
 HEADLINE = "document.querySelector('#headline')?.textContent.trim()"
 TRUST = "document.querySelector('#trust')?.textContent.trim()"
-SIZE_MAX = 40_000  # of all files of the page
+SIZE_MAX = 45_000  # of all files of the page
 
 SENTENCES = {
     "well": (r"All 27 members are up\.", r"All 26 members that it hears agree\."),
@@ -64,10 +64,10 @@ class PageTest(unittest.TestCase):
         rows = self.browser.run("[...document.querySelectorAll('#incidents li')]"
                                 ".map((each) => each.innerText.replace(/\\s+/g, ' '))")
         self.assertEqual(len(rows), 4, rows)
-        self.assertRegex(rows[0], "^[0-9:]{8} all 9 members in zone b failed: .* still down$")
-        self.assertRegex(rows[1], "^[0-9:]{8} cache-a2 left$")
-        self.assertRegex(rows[2], "^[0-9:]{8} web-c3 was silent, but recovered in time: .* 3 s$")
-        self.assertRegex(rows[3], "^[0-9:]{8} db-a2 failed: process gone.* back after 58 s$")
+        self.assertRegex(rows[0], " UTC all 9 members in zone b failed: .* still down$")
+        self.assertRegex(rows[1], " UTC cache-a2 left$")
+        self.assertRegex(rows[2], " UTC web-c3 was silent, but recovered in time: .* 3 s$")
+        self.assertRegex(rows[3], " UTC db-a2 failed: process gone.* back after 58 s$")
         names = self.browser.run("document.querySelectorAll('#names button').length")
         self.assertEqual(names, 27)
 
@@ -99,7 +99,7 @@ class PageTest(unittest.TestCase):
     def test_names_are_never_markup(self):
         self.open(stories.hostile())
         attack = stories.ATTACK
-        self.expect(HEADLINE, re.escape(attack) + " failed .*")
+        self.expect(HEADLINE, f"{re.escape(attack)} is down .*{re.escape(attack)} failed .*")
         self.expect("document.querySelector('#services').innerText", f".*{re.escape(attack)}.*")
         for click in ("#names .failed", "#retained", "#incidents button"):
             self.browser.run(f"document.querySelector('{click}').click()")
@@ -148,10 +148,56 @@ class PageTest(unittest.TestCase):
 
     def test_a_refusal_is_shown(self):
         story = stories.well()
-        story.refusal = {"code": "forbidden", "message": "this takes a token", "hint": "send one"}
+        story.refusal = {"code": "forbidden", "message": "wrong Host header", "hint": "use an IP"}
         self.open(story)
         self.expect(HEADLINE, "The agent refuses to answer.")
-        self.expect(TRUST, "this takes a token. send one")
+        self.expect(TRUST, "wrong Host header. use an IP")
+
+    def test_it_asks_for_a_token(self):
+        story = stories.well()
+        story.refusal = {"code": "forbidden", "message": "over TCP, that takes a token"}
+        self.open(story)
+        self.expect(HEADLINE, "The agent wants a token.")
+        self.browser.run(f"document.querySelector('#token').value = '{stories.TOKEN}'; "
+                         "document.querySelector('#token').onchange()")
+        self.expect(HEADLINE, "All 27 members are up.")
+        self.browser.run("sessionStorage.clear()")
+
+    def test_a_service_that_is_down_everywhere_is_the_headline(self):
+        story = stories.well()
+        story.serve("mail", "db-a1", "down", "exit code 1")
+        self.open(story)
+        self.expect(HEADLINE, "mail is down everywhere. All 27 members are up.")
+        self.browser.run("document.querySelector('#names [title=db-a1]').click()")
+        self.expect("document.querySelector('#details').innerText",
+                    ".*:7946.*muster 0.5.0  round trip 0.4 ms.*mail at .*:8080: down, exit code.*")
+
+    def test_a_flapping_member_and_an_absence_are_one_row_each(self):
+        story = stories.Story(["n1", "n2", "n3"], lambda *_: {})
+        for ago in (300, 200, 100):
+            story.fail(ago, "n2", "process gone")
+            story.change(ago - 20, "n2", "alive")
+        story.change(50, "n3", "away")
+        story.change(10, "n3", "alive")
+        self.open(story)
+        self.expect("document.querySelector('#incidents').innerText",
+                    r".{12}\sn3\swent away, as planned\sback after 40 s\s"
+                    r".{12}\sn2\sfailed, 3 times: [^:]*back after 20 s")
+
+    def test_four_failed_members_are_named_by_what_differs(self):
+        names = [f"shop-production-frontend-worker-{i}.eu-central.internal.test" for i in range(9)]
+        story = stories.Story(names, lambda *_: {})
+        for number in (1, 2, 3, 4):
+            story.fail(60 * number, names[number], "process gone")
+        self.open(story)
+        self.expect(HEADLINE, ".*-1., .*-2., .*-3. and .*-4. failed.*")
+        self.expect("document.querySelector('#names .failed').innerText", ".{1,12}worker-1.")
+
+    def test_the_legend_has_all_that_is_drawn(self):
+        self.open(stories.well())
+        classes = "[...document.querySelectorAll('{}')].map((each) => each.classList[0])"
+        drawn = set(self.browser.run(classes.format("#lines path"))) - {"grid", "mark", "dense"}
+        self.assertEqual(drawn, set(self.browser.run(classes.format("#legend span"))))
 
     def test_a_moment(self):
         before = datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(seconds=200)

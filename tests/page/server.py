@@ -6,6 +6,8 @@ import os
 import re
 import threading
 
+import stories
+
 PAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../src/api/page")
 TYPES = {"html": "text/html", "css": "text/css", "js": "text/javascript"}
 
@@ -28,7 +30,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         path = self.path.split("?")[0]
         name = "page.html" if path == "/" else path.removeprefix("/page/")
         file = os.path.join(PAGE, name)
-        if path.startswith("/v1/") and self.server.story.refusal:
+        has_token = self.headers["Authorization"] == f"Bearer {stories.TOKEN}"
+        if path.startswith("/v1/") and self.server.story.refusal and not has_token:
             self.send(403, json.dumps({"error": self.server.story.refusal}).encode(),
                       "application/json")
             return

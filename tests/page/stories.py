@@ -3,6 +3,7 @@
 import datetime
 import time
 
+TOKEN = "opens-every-story"
 CAUSES = {
     "process gone": "its agent has ended: its host answers, but refuses connections",
     "process frozen": "its agent hangs: its host accepts connections, and nobody answers",
@@ -32,7 +33,7 @@ class Story:
                 "address": f"10.0.{number // 250}.{number % 250 + 1}:7946", "status": "alive",
                 "incarnation": "1.0", "since": iso(self.start - started),
                 "tags": tags(name, number), "rtt_ms": 0.4, "health": 0, "self": number == 0,
-                "notes": [], "reason": "", "unconfirmed": False}
+                "notes": [], "reason": "", "unconfirmed": False, "agent": "0.5.0"}
 
     def own(self, ago, kind, **fields):
         self.events.append({"time": iso(self.start - ago), "type": kind, **fields})
@@ -72,7 +73,7 @@ class Story:
             return {"events": self.retained}
         if path.endswith("/why"):
             return self.answer_why(path.split("/")[3])
-        return None
+        return next((each for each in self.members.values() if path.endswith(each["id"])), None)
 
     def answer_status(self):
         members = self.members.values()

@@ -25,6 +25,7 @@ bool FaultCommands::Run(const Arguments& arguments) {
           {"crash", &FaultCommands::Crash},
           {"poweroff", &FaultCommands::PowerOff},
           {"restart", &FaultCommands::Restart},
+          {"move", &FaultCommands::Move},
           {"pause", &FaultCommands::Pause},
           {"resume", &FaultCommands::Resume},
           {"lateness", &FaultCommands::Lateness},
@@ -71,6 +72,14 @@ void FaultCommands::Restart(const Arguments& arguments) {
     }
     if (options.lost_disk) world_.NoteLostDisk(host, world_.cluster().host(host).disk().id);
     world_.cluster().faults().Restart(host, options);
+  }
+}
+
+void FaultCommands::Move(const Arguments& arguments) {
+  const absl::StatusOr<Address> address = Address::Parse(arguments.word(1, "an address"));
+  if (!address.ok()) throw ScriptError{std::string(address.status().message())};
+  for (const int host : world_.HostsAt(arguments.word(0, "a host"))) {
+    world_.cluster().faults().Move(host, *address);
   }
 }
 

@@ -242,6 +242,7 @@ std::optional<std::string> ViewCommands::EventLine(const Event& event, bool with
   switch (event.type) {
     case EventType::kSelfHealth:
     case EventType::kAgreement:
+    case EventType::kIsolationLasts:
     case EventType::kEpochRaised:
     case EventType::kJoinTried:
     case EventType::kSeedsWanted:
@@ -345,8 +346,8 @@ void ViewCommands::Self(const Arguments& arguments) {
     const core::Node& node = world_.cluster().node(host);
     std::string line =
         "n" + std::to_string(host + 1) + " " + IncarnationText(node.members().self().incarnation);
-    if (node.isolated()) line += " isolated";
-    if (node.leaving()) line += " leaving";
+    if (node.own_state().is_isolated) line += " isolated";
+    if (node.own_state().is_leaving) line += " leaving";
     line += node.join_state() == core::JoinState::kJoined    ? " joined"
             : node.join_state() == core::JoinState::kJoining ? " joining"
                                                              : " alone";

@@ -52,6 +52,7 @@ class FaultCommands {
   void Crash(const Arguments& arguments);
   void PowerOff(const Arguments& arguments);
   void Restart(const Arguments& arguments);
+  void Move(const Arguments& arguments);
   void Pause(const Arguments& arguments);
   void Resume(const Arguments& arguments);
   void Lateness(const Arguments& arguments);

@@ -66,7 +66,7 @@ void World::AddHost(const Arguments& arguments) {
   if (const auto text = arguments.Find("advertise")) config.advertise = ParseAddress(*text);
   if (const auto text = arguments.Find("seeds")) {
     config.seeds.clear();
-    for (const int seed : HostsAt(*text)) {
+    for (const int seed : *text == "none" ? std::vector<int>() : HostsAt(*text)) {
       config.seeds.push_back(cluster().host(seed).config().address);
     }
   }

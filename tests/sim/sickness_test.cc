@@ -74,11 +74,11 @@ TEST_F(SicknessTest, AMemberThatLosesMostPacketsIsKeptOutUntilItIsWell) {
   const int failed = failed_;
   cluster_.RunFor(Duration::Seconds(120));
   EXPECT_EQ(failed_, failed) << "it stays out, and nobody else goes";
-  EXPECT_TRUE(cluster_.node(kSick).on_probation());
+  EXPECT_TRUE(cluster_.node(kSick).own_state().is_on_probation);
   cluster_.network().SetHostLoss(kSick, 0, 0);
   EXPECT_TRUE(cluster_.RunUntil([this] { return cluster_.views().Agreed(); }, Duration::Seconds(60),
                                 Duration::Millis(100)));
-  EXPECT_FALSE(cluster_.node(kSick).on_probation());
+  EXPECT_FALSE(cluster_.node(kSick).own_state().is_on_probation);
   EXPECT_EQ(cluster_.node(0).members().up_count(), static_cast<size_t>(kMembers));
 }
 
@@ -95,8 +95,9 @@ TEST_F(SicknessTest, TheSmallerSideOfASplitBarsNobody) {
   cluster_.RunFor(Duration::Seconds(20));
   EXPECT_TRUE(IsOutAt(0));
   cluster_.network().HealAll();
-  EXPECT_FALSE(cluster_.RunUntil([this] { return cluster_.node(kSick).on_probation(); },
-                                 Duration::Seconds(15), Duration::Millis(100)));
+  EXPECT_FALSE(
+      cluster_.RunUntil([this] { return cluster_.node(kSick).own_state().is_on_probation; },
+                        Duration::Seconds(15), Duration::Millis(100)));
   EXPECT_FALSE(IsOutAt(0));
 }
 

@@ -14,6 +14,7 @@ constexpr uint64_t kRunRng = 1;
 constexpr uint64_t kFaultRng = 1000;
 constexpr uint64_t kEventRng = 1'000'000;
 constexpr uint64_t kServicesRng = 2'000'000;
+constexpr int kPowerCutAt = 30;  // after the fault with this number
 
 ClusterConfig ConfigFor(uint64_t seed, bool local) {
   ClusterConfig config;
@@ -179,6 +180,7 @@ SwarmReport Swarm::Run() {
     SendEvents(number);
     ChangeServices(number);
     Inject(number);
+    if (number == kPowerCutAt) CutPower();
   }
   Mend();
   Calm();

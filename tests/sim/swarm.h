@@ -58,6 +58,7 @@ std::string PlanArguments(const SwarmPlan& plan);
 struct SwarmReport {
   std::vector<Violation> violations;
   uint64_t services_changed = 0;
+  uint64_t power_cuts = 0;
   uint64_t events_sent = 0;
   uint64_t events_recovered = 0;  // by members that had missed them
   bool stayed_calm = false;       // no member was suspected after the faults were over
@@ -77,8 +78,8 @@ struct SwarmReport {
 };
 
 // One run: 16 to 32 hosts with the local or lan profile, and a minute of random faults. Then all
-// faults end. All members must agree within CalmBound (Rule::kConvergence), and suspect no member
-// after that.
+// faults end. All members must agree within CalmBound (Rule::kConvergence), so all hosts that run
+// have met. They suspect no member after that.
 class Swarm {
  public:
   static constexpr Duration kChaos = Duration::Seconds(60);
@@ -120,6 +121,8 @@ class Swarm {
   void SendEvents(int number);
   // A random member has other services, now and then.
   void ChangeServices(int number);
+  // In every fourth run, half of the hosts lose power at once, and start without their seeds.
+  void CutPower();
   void Mend();
   void Calm();
   void Collect();

@@ -58,7 +58,8 @@ std::vector<int> Swarm::RandomHosts() {
 bool Swarm::InjectOnHost(Fault fault, int host) {
   Cluster& cluster = *cluster_;
   const SimHost& node = cluster.host(host);
-  if (!node.is_running() || node.is_blocked() || cluster.node(host).leaving()) return false;
+  if (!node.is_running() || node.is_blocked() || cluster.node(host).own_state().is_leaving)
+    return false;
   Log(absl::StrCat(FaultName(fault), " n", host + 1));
   switch (fault) {
     case Fault::kCrash:
@@ -118,6 +119,25 @@ void Swarm::EndProcessOf(Fault fault, int host) {
     options.lost_disk = lost_disk;
     cluster_->faults().Restart(host, options);
   });
+}
+
+void Swarm::CutPower() {
+  if (plan_.seed % 4 != 0) return;
+  Log("half of the hosts lose power");
+  ++report_.power_cuts;
+  for (int host = 0; host < hosts_; host += 2) {
+    const SimHost& machine = cluster_->host(host);
+    if (!machine.is_running() || machine.is_blocked()) continue;
+    // A host that has met nobody needs its seeds.
+    if (cluster_->node(host).members().size() < static_cast<size_t>(hosts_)) continue;
+    cluster_->faults().PowerOff(host);
+    Later(Duration::Millis(rng_.Between(100, 15'000)), [this, host] {
+      Log(absl::StrCat("restart n", host + 1, " without seeds"));
+      std::vector<Address> seeds = std::exchange(cluster_->config(host).seeds, {});
+      cluster_->faults().Restart(host, RestartOptions());
+      cluster_->config(host).seeds = std::move(seeds);  // it may lose its disk later
+    });
+  }
 }
 
 void Swarm::PauseFor(Fault fault, int host) {
@@ -253,8 +273,8 @@ void Swarm::Mend() {
   for (int host = 0; host < hosts_; ++host) {
     cluster_->faults().SetLateness(host, Duration::Zero());
     // A member that left, was refused or is leaving starts again.
-    const bool is_out =
-        cluster_->host(host).state() == ProcessState::kStopped || cluster_->node(host).leaving();
+    const bool is_out = cluster_->host(host).state() == ProcessState::kStopped ||
+                        cluster_->node(host).own_state().is_leaving;
     if (is_out) cluster_->faults().Restart(host, RestartOptions());
   }
 }

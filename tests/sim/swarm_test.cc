@@ -165,6 +165,7 @@ TEST(SwarmSweepTest, EveryFaultFired) {
         {"refutations", report.refutations},
         {"verdicts", report.verdicts},
         {"relayed", report.relayed},
+        {"power cuts", report.power_cuts},
         {"events sent", report.events_sent},
         {"events recovered", report.events_recovered},
         {"services changed", report.services_changed}};

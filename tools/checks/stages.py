@@ -39,6 +39,7 @@ CHECKED_TIMEOUTS = "--test_timeout=180,600,1800,3600"
 # Scripts with real agents. They mostly wait, each in a network or on addresses of its own. So those
 # that are wanted one after the other run side by side.
 SCRIPTS = {
+    "life": ("small clusters, and what happens to their hosts", "tests/life/run"),
     "examples": ("examples with real agents (Node, nginx)", "tools/examples/test"),
     "package": ("Debian package on clean hosts", "tools/debian/test"),
     "page": ("the page, in Chromium", "tests/page/run"),
@@ -135,7 +136,8 @@ class Suite:
             "build", "--config=files", *self.targets(["//src/..."])))
 
 
-STAGES = ("tidy", "unit", "e2e", *SCRIPTS, "checked")
+# `life` runs alone: its agents forgive only a second of silence.
+STAGES = ("tidy", "unit", "life", "e2e", *(name for name in SCRIPTS if name != "life"), "checked")
 ON_DEMAND = ("files",)
 
 

@@ -39,12 +39,13 @@ struct Config {
   std::string name;                 // --name
   std::string cluster = "default";  // --cluster
   std::string bind;                 // --bind IP[:PORT]
-  std::string advertise;            // --advertise IP[:PORT]
+  std::string advertise;            // --advertise IP[:PORT], or an interface
   std::vector<std::string> join;    // --join HOST[:PORT], repeated
   std::string join_timeout;         // --join-timeout DURATION; not given: keep trying
   std::string profile = "lan";      // --profile local|lan|wan
   std::string tolerance;            // --tolerance DURATION
   std::string restart_grace;        // --restart-grace DURATION
+  std::string forget_after;         // --forget-after DURATION; not given: 24h
   std::vector<std::string> tags;    // --tag k=v, repeated
   std::string data_dir;             // --data-dir DIR
   std::string datastore;            // --datastore URL; may hold a password

@@ -13,7 +13,7 @@ namespace muster::agent {
 // log has one line when the first file begins to fail, and one when all of them work again.
 class FolderWatch {
  public:
-  enum File : uint8_t { kIdentity, kEvents, kHistory, kServices, kFiles };
+  enum File : uint8_t { kIdentity, kEvents, kHistory, kServices, kMembers, kServers, kFiles };
 
   explicit FolderWatch(std::string path) { state_.path = std::move(path); }
   FolderWatch(const FolderWatch&) = delete;

@@ -1,6 +1,5 @@
 #include "src/agent/common/identity_keeper.h"
 
-#include <algorithm>
 #include <utility>
 
 namespace muster::agent {
@@ -24,18 +23,18 @@ IdentityKeeper::IdentityKeeper(uv_loop_t* loop, store::IdentityFile* file,
   if (save_status_.ok()) {
     saved_ = wanted_;
   } else {
-    Schedule();
+    uv_timer_start(&timer_, OnTimer, kSaveEveryMs, 0);
   }
 }
 
 void IdentityKeeper::SetPeers(std::vector<Address> peers) {
-  if (closing_ || peers.empty()) return;
+  if (closing_) return;
   if (peers.size() > store::IdentityRecord::kPeersMax) {
     peers.resize(store::IdentityRecord::kPeersMax);
   }
   if (peers == wanted_.peers) return;
   wanted_.peers = std::move(peers);
-  Schedule();
+  if (!saving_) BeginSave();
 }
 
 void IdentityKeeper::SetTags(const wire::Tags& configured, const wire::Tags& set) {
@@ -58,20 +57,6 @@ void IdentityKeeper::Save(std::function<void(const absl::Status&)> saved) {
   if (!saving_) BeginSave();
 }
 
-void IdentityKeeper::Schedule() {
-  auto* handle = reinterpret_cast<uv_handle_t*>(&timer_);
-  if (saving_ || uv_is_active(handle)) return;
-  const uint64_t now_ms = uv_now(timer_.loop);
-  const bool first = saved_.peers.empty();
-  uint64_t delay_ms = first ? kFirstSaveAfterMs : kSaveAfterMs;
-  if (!save_status_.ok()) {
-    delay_ms = kSaveEveryMs;
-  } else if (!first && last_save_ms_ != 0 && last_save_ms_ + kSaveEveryMs > now_ms + delay_ms) {
-    delay_ms = last_save_ms_ + kSaveEveryMs - now_ms;
-  }
-  uv_timer_start(&timer_, OnTimer, delay_ms, 0);
-}
-
 void IdentityKeeper::OnTimer(uv_timer_t* timer) {
   auto* self = static_cast<IdentityKeeper*>(timer->data);
   if (!self->saving_ && self->is_dirty()) self->BeginSave();
@@ -80,7 +65,6 @@ void IdentityKeeper::OnTimer(uv_timer_t* timer) {
 void IdentityKeeper::BeginSave() {
   uv_timer_stop(&timer_);
   saving_ = true;
-  last_save_ms_ = std::max<uint64_t>(uv_now(timer_.loop), 1);
   being_saved_ = wanted_;
   uv_ref(reinterpret_cast<uv_handle_t*>(&done_));
   uv_thread_options_t options{};
@@ -111,12 +95,12 @@ void IdentityKeeper::EndSave() {
   if (save_status_.ok()) saved_ = being_saved_;
   watch_.Note(FolderWatch::kIdentity, save_status_);
   const bool changed_meanwhile = is_dirty() && save_status_.ok();
-  if (changed_meanwhile && (closing_ || on_saved_)) {
+  if (changed_meanwhile) {
     BeginSave();
   } else if (closing_) {
     CloseHandles();
   } else {
-    if (is_dirty()) Schedule();
+    if (is_dirty()) uv_timer_start(&timer_, OnTimer, kSaveEveryMs, 0);
     if (on_saved_) std::exchange(on_saved_, nullptr)(save_status_);
   }
 }

@@ -14,18 +14,13 @@
 namespace muster::agent {
 
 // Saves changes of the identity file while the agent runs. The loop never waits for the disk: each
-// save has its own short-lived thread, so an idle agent has only one thread. Epochs and tags are
-// saved at once, peers at most every kSaveEveryMs. On a full or read-only disk, the agent runs on
-// with what it has in memory. The keeper logs that once, and tries again every kSaveEveryMs.
+// save has its own short-lived thread, so an idle agent has only one thread. Each change is saved
+// at once. On a full or read-only disk, the agent runs on with what it has in memory. The keeper
+// logs that once, and tries again every kSaveEveryMs.
 //
 // Use it only on the loop's thread. `file` must outlive it, and nothing else may use `file`.
 class IdentityKeeper {
  public:
-  // Changes come in bursts, for example when a cluster starts. The save waits for the end of the
-  // burst.
-  static constexpr uint64_t kSaveAfterMs = 1000;
-  // The first peers are saved sooner: without them, an agent that crashes cannot find its cluster.
-  static constexpr uint64_t kFirstSaveAfterMs = 20;
   static constexpr uint64_t kSaveEveryMs = 5000;
 
   // `saved`: whether `record` is on disk already.
@@ -34,7 +29,7 @@ class IdentityKeeper {
   IdentityKeeper(const IdentityKeeper&) = delete;
   IdentityKeeper& operator=(const IdentityKeeper&) = delete;
 
-  // The peers to contact after a restart. An empty list is ignored.
+  // The peers to contact after a restart.
   void SetPeers(std::vector<Address> peers);
   // The tags to have after a restart: `configured`, unless flags or config file then name others,
   // and over them those that users have set.
@@ -55,7 +50,6 @@ class IdentityKeeper {
   static void OnSaved(uv_async_t* async);
   static void OnClosed(uv_handle_t* handle);
   bool is_dirty() const { return !(wanted_ == saved_) || !save_status_.ok(); }
-  void Schedule();
   void BeginSave();
   void EndSave();
   void CloseHandles();
@@ -64,9 +58,8 @@ class IdentityKeeper {
   store::IdentityRecord wanted_;
   store::IdentityRecord saved_;  // empty: the version on disk is of an earlier run
   FolderWatch& watch_;
-  uv_timer_t timer_;  // active only while a change waits to be saved
+  uv_timer_t timer_;  // active only after an error
   uv_async_t done_;
-  uint64_t last_save_ms_ = 0;  // uv_now() when the last save began; 0: none
   bool saving_ = false;
   uv_thread_t thread_{};
   store::IdentityRecord being_saved_;  // only the thread uses this until it ends

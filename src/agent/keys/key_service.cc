@@ -243,7 +243,7 @@ void KeyService::PassGate(int passed, bool is_forced, const Done& done) {
       }
     }
     Result result = ResultOf(answers, key->id());
-    // --force leaves out only members that do not have the key. One that has both keys would
+    // Force leaves out only members that do not have the key. One that has both keys would
     // connect the thief with the cluster.
     bool is_passed = true;
     for (Member& member : result.members) {

@@ -42,10 +42,12 @@ void Restarter::Begin(Agent agent, const api::ProgramTried& tried) {
       return;
     }
     // The new program needs the epoch and the peers. Without them the others could miss it.
-    agent_.keeper->Save([this, version](const absl::Status& saved) {
-      Decide(saved.ok()
-                 ? version
-                 : absl::StatusOr<std::string>(absl::FailedPreconditionError(saved.message())));
+    agent_.members->Flush([this, version](bool) {
+      agent_.keeper->Save([this, version](const absl::Status& saved) {
+        Decide(saved.ok()
+                   ? version
+                   : absl::StatusOr<std::string>(absl::FailedPreconditionError(saved.message())));
+      });
     });
   });
 }

@@ -6,6 +6,7 @@
 #include "src/agent/events/event_keeper.h"
 #include "src/agent/handlers/handlers.h"
 #include "src/agent/history/history_keeper.h"
+#include "src/agent/place/member_file.h"
 #include "src/agent/restart/handover.h"
 #include "src/agent/restart/trial.h"
 #include "src/agent/services/service_keeper.h"
@@ -25,6 +26,7 @@ class Restarter {
   struct Agent {
     store::DataFolder* folder;
     IdentityKeeper* keeper;
+    MemberFile* members;
     runtime::Driver* driver;
     api::Server* server;
     Handlers* handlers;
@@ -44,7 +46,7 @@ class Restarter {
  private:
   enum class Step { kNone, kPreparing, kHandingOver };
 
-  bool is_ending() const { return cancelled_ || agent_.driver->node().leaving(); }
+  bool is_ending() const { return cancelled_ || agent_.driver->node().own_state().is_leaving; }
   void Decide(absl::StatusOr<std::string> version);
   void HandOver();
   void Replace(const api::Server::Sockets& sockets);

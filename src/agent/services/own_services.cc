@@ -119,6 +119,13 @@ void OwnServices::Restore(const SavedServices::Entry& entry, bool is_same_run) {
   own.since = runtime::MonotonicNow() - Duration::Micros(std::max<int64_t>(age_us, 0));
 }
 
+void OwnServices::MoveTo(const Address& address) {
+  options_.address = address;
+  for (auto& [key, own] : services_) {
+    if (own.check != nullptr) own.check->MoveTo(address.WithPort(key.second));
+  }
+}
+
 void OwnServices::AwaitHolders() {
   bool is_anybody_awaited = false;
   for (auto& [key, own] : services_) {

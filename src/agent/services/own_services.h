@@ -58,6 +58,8 @@ class OwnServices {
   absl::Status Remove(const std::string& name, uint16_t port);
   // The API has closed all connections. Their programs run on, and will connect again.
   void AwaitHolders();
+  // This host has another address now.
+  void MoveTo(const Address& address);
 
   ServiceSet set() const;
   SavedServices saved() const;

@@ -5,13 +5,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "src/agent/common/delayed_writer.h"
 #include "src/agent/common/folder_watch.h"
-#include "src/agent/common/pool_queue.h"
 #include "src/api/schema/json.h"
 
 namespace muster::agent {
@@ -38,17 +38,14 @@ struct SavedServices {
   MUSTER_JSON_FIELDS(saved_us, has_stopped, services)
 };
 
-// Keeps this file up to date. The loop never waits for the disk: libuv's thread pool writes, one
-// version at a time.
+// Reads this file, and keeps it up to date.
 class ServiceFile {
  public:
   // A save that is not urgent waits so long, because a service can change its status all the time.
-  // So does the next try after an error.
-  static constexpr uint64_t kPauseMs = 5000;
-  // So long Flush() waits for a disk that hangs.
-  static constexpr uint64_t kPatienceMs = 1000;
+  static constexpr uint64_t kPauseMs = DelayedWriter::kPauseMs;
 
-  ServiceFile(uv_loop_t* loop, const std::string& folder, FolderWatch* watch);
+  ServiceFile(uv_loop_t* loop, const std::string& folder, FolderWatch* watch)
+      : writer_(loop, folder + "/services.json", watch, FolderWatch::kServices) {}
   ServiceFile(const ServiceFile&) = delete;
   ServiceFile& operator=(const ServiceFile&) = delete;
 
@@ -57,24 +54,12 @@ class ServiceFile {
   absl::StatusOr<SavedServices> Read() const;
   // Writes `json` of each entry back, with the present values in it.
   void Save(const SavedServices& services, bool is_urgent);
-  // Writes what waits. `done` runs later, on the loop. clean == false: the disk hangs.
-  void Flush(std::function<void(bool clean)> done);
-  // Flushes, then closes. After clean == false, neither this nor the loop can be destroyed.
-  void Close(std::function<void(bool clean)> done);
+  // As in DelayedWriter.
+  void Flush(std::function<void(bool clean)> done) { writer_.Flush(std::move(done)); }
+  void Close(std::function<void(bool clean)> done) { writer_.Close(std::move(done)); }
 
  private:
-  void Write();
-  void EndWrite(const absl::Status& status);
-  void StartTimer(uint64_t delay_ms);
-
-  const std::string path_;
-  FolderWatch& watch_;
-  PoolQueue pool_;
-  uv_timer_t timer_;                    // for the next save, or for the patience of Flush()
-  std::optional<std::string> waiting_;  // the newest version, if it is not on disk
-  bool is_urgent_ = false;
-  bool is_writing_ = false;
-  std::function<void(bool clean)> flushed_;
+  DelayedWriter writer_;
 };
 
 }  // namespace muster::agent

@@ -6,7 +6,9 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "src/agent/services/server_file.h"
 #include "src/agent/services/service_set.h"
+#include "src/api/schema/schema.h"
 #include "src/base/strings.h"
 #include "src/core/node.h"
 #include "src/runtime/clock.h"
@@ -18,15 +20,22 @@ namespace muster::agent {
 ServiceKeeper::ServiceKeeper(Options options)
     : options_(std::move(options)),
       table_({[this](const HostId& member) { return StandingOf(member); },
-              [this](const api::ServiceChange& change) {
-                news_.push_back(change);
-                if (news_.size() == 1) posts_.Post([this] { Announce(); });
-              },
+              [this](const api::ServiceChange& change) { HandleChange(change); },
               [this](const HostId& member) { RemoveDead(member); }}),
       own_({options_.loop, options_.address,
             [this](bool is_urgent) { HandleOwnChange(is_urgent); }}),
       file_(options_.loop, options_.folder, options_.watch),
-      publisher_(options_.loop, options_.self, [this] { return own_.set(); }) {
+      publisher_(options_.loop, options_.self, [this] { return own_.set(); }),
+      kept_(options_.loop,
+            {[this](const api::ServiceInstance& server) { return IsMissing(server); },
+             [this] { return table_.all(); },
+             [this] {
+               SaveServers();
+               options_.wake_readers();
+             }}),
+      server_file_(options_.loop, options_.folder + kServerFileName, options_.watch,
+                   FolderWatch::kServers),
+      started_(runtime::MonotonicNow()) {
   posts_.Start(options_.loop);
   uv_timer_init(options_.loop, &timer_);
   timer_.data = this;
@@ -53,6 +62,46 @@ void ServiceKeeper::Start(runtime::Driver* driver, const std::vector<ServiceSett
   const int64_t host_began_us = runtime::UnixMicrosNow() - runtime::UptimeMicrosNow();
   const bool has_crashed = !saved->has_stopped && saved->saved_us > host_began_us;
   own_.Start(configured, *saved, is_restart || has_crashed);
+  if (!driver->was_member()) return;
+  for (const api::KeptServer& server : ReadServers(server_file_.path())) kept_.Lose(server, true);
+}
+
+// If no member answers after a restart, the servers of the last run are all that can be known.
+bool ServiceKeeper::is_complete() const {
+  if (driver_->join_state() == core::JoinState::kAlone || port_->has_caught_up()) return true;
+  const core::Node& node = driver_->node();
+  return driver_->was_member() && node.members().up_count() <= 1 &&
+         runtime::MonotonicNow() - started_ >= node.options().tolerance;
+}
+
+void ServiceKeeper::HandleChange(const api::ServiceChange& change) {
+  news_.push_back(change);
+  if (news_.size() == 1) posts_.Post([this] { Announce(); });
+  const api::ServiceInstance& service = change.instance;
+  if (service.member == options_.self) return;
+  SaveServers();
+  const core::MemberView* const member = driver_->node().member(service.member);
+  if (member == nullptr || service.reason != api::kMemberFailed) return kept_.Forget(service);
+  if (change.before != api::ServiceStatus::kUp) return;
+  api::KeptServer server{service, member->attributes().name, member->attributes().address};
+  server.instance.status = api::ServiceStatus::kUp;
+  kept_.Lose(server, false);
+}
+
+bool ServiceKeeper::IsMissing(const api::ServiceInstance& server) const {
+  const ServiceTable::Standing standing = StandingOf(server.member);
+  if (!standing.is_known) return driver_->node().Knows(server.member);
+  if (!wire::IsUp(standing.state)) return standing.state == wire::State::kFailed;
+  // Its services follow the member within moments.
+  return table_.of(server.member) == nullptr &&
+         runtime::MonotonicNow() - standing.since < KeptServers::kAskEvery;
+}
+
+void ServiceKeeper::SaveServers() {
+  if (is_closing_) return;
+  const core::MemberTable& members = driver_->node().members();
+  server_file_.Save([this, &members] { return RenderServers(*this, members); },
+                    server_file_.DelayFor(members.size()));
 }
 
 // An agent that joins a large cluster learns of thousands of services at once. Its loop must still
@@ -73,11 +122,13 @@ void ServiceKeeper::HandleOwnChange(bool is_urgent) {
   Plan();
   file_.Save(own_.saved(), is_urgent);
   // Members that see it leave know that its services are down.
-  if (!driver_->node().leaving()) publisher_.Publish();
+  if (!driver_->node().own_state().is_leaving) publisher_.Publish();
 }
 
 void ServiceKeeper::Flush(std::function<void()> flushed) {
-  file_.Flush([flushed = std::move(flushed)](bool) { flushed(); });
+  file_.Flush([this, flushed = std::move(flushed)](bool) {
+    server_file_.Flush([flushed](bool) { flushed(); });
+  });
 }
 
 void ServiceKeeper::Close(bool is_goodbye, std::function<void(bool clean)> closed) {
@@ -89,7 +140,10 @@ void ServiceKeeper::Close(bool is_goodbye, std::function<void(bool clean)> close
     publisher_.Close([this, closed] {
       posts_.Close([this, closed] {
         uv_close(reinterpret_cast<uv_handle_t*>(&timer_), nullptr);
-        file_.Close(closed);
+        kept_.Close([this, closed] {
+          file_.Close(
+              [this, closed](bool clean) { clean ? server_file_.Close(closed) : closed(false); });
+        });
       });
     });
   });
@@ -110,6 +164,17 @@ void ServiceKeeper::OnEvent(const core::Event& event) {
   if (is_closing_ || event.member.is_zero()) return;
   table_.Look(runtime::MonotonicNow(), event.member);
   Plan();
+  kept_.Look(event.member);
+  const bool may_have_moved = event.type == core::EventType::kMemberUpdated ||
+                              event.type == core::EventType::kMemberRestarted ||
+                              event.type == core::EventType::kMemberRefuted;
+  if (!may_have_moved) return;
+  if (event.member == options_.self) own_.MoveTo(event.record->attributes.address);
+  const api::SharedServices services = table_.of(event.member);
+  if (services == nullptr || services->empty()) return;
+  ++moves_;
+  SaveServers();
+  posts_.Post(options_.wake_readers);
 }
 
 void ServiceKeeper::OnReports(const std::vector<core::EventReport>& reports) {
@@ -157,7 +222,7 @@ void ServiceKeeper::TakeSet(const UserEvent& event) {
 // dead.
 void ServiceKeeper::RemoveDead(const HostId& member) {
   const core::Node& node = driver_->node();
-  if (node.isolated() || node.has_lost_most()) return;
+  if (!node.doubt().finding.empty()) return;
   for (const core::MemberView& other : node.members().all()) {
     if (other.is_up() && other.id() < options_.self) return;
   }

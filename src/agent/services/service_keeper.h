@@ -11,7 +11,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "src/agent/common/delayed_writer.h"
 #include "src/agent/common/folder_watch.h"
+#include "src/agent/services/kept_servers.h"
 #include "src/agent/services/own_services.h"
 #include "src/agent/services/service_file.h"
 #include "src/agent/services/service_settings.h"
@@ -41,6 +43,8 @@ class ServiceKeeper : public api::ServiceDirectory {
     FolderWatch* watch = nullptr;  // must outlive the keeper
     // A change of a service. Never runs within a call of the keeper or of the driver.
     std::function<void(const api::ServiceChange& change)> announce;
+    // The same for a change that is no event: of kept servers, or of an address.
+    std::function<void()> wake_readers = [] {};
   };
   explicit ServiceKeeper(Options options);
 
@@ -65,10 +69,9 @@ class ServiceKeeper : public api::ServiceDirectory {
   // ---- api::ServiceDirectory ----
   std::vector<api::SharedServices> all() const override { return table_.all(); }
   api::SharedServices of(const HostId& member) const override { return table_.of(member); }
-  uint64_t version() const override { return table_.version(); }
-  bool is_complete() const override {
-    return driver_->join_state() == core::JoinState::kAlone || port_->has_caught_up();
-  }
+  std::vector<api::KeptServer> kept() const override { return kept_.kept(); }
+  uint64_t version() const override { return table_.version() + kept_.version() + moves_; }
+  bool is_complete() const override;
   std::optional<Order> FindOrder(const std::string& name, uint16_t port) const override {
     return own_.FindOrder(name, port);
   }
@@ -83,7 +86,10 @@ class ServiceKeeper : public api::ServiceDirectory {
  private:
   static constexpr size_t kNewsAtOnce = 64;
 
+  void HandleChange(const api::ServiceChange& change);
   void Announce();
+  bool IsMissing(const api::ServiceInstance& server) const;
+  void SaveServers();
   ServiceTable::Standing StandingOf(const HostId& member) const;
   void HandleOwnChange(bool is_urgent);
   void TakeSet(const UserEvent& event);
@@ -100,6 +106,10 @@ class ServiceKeeper : public api::ServiceDirectory {
   OwnServices own_;
   ServiceFile file_;
   SetPublisher publisher_;
+  KeptServers kept_;
+  DelayedWriter server_file_;
+  TimePoint started_;
+  uint64_t moves_ = 0;  // changes of members with services, which may have a new address
   bool has_told_of_refusal_ = false;
   bool is_closing_ = false;
 };

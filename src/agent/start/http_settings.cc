@@ -1,10 +1,15 @@
 #include "src/agent/start/http_settings.h"
 
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "src/agent/common/config.h"
+#include "src/agent/common/host_facts.h"
 #include "src/agent/common/start_failure.h"
 #include "src/base/strings.h"
 #include "src/runtime/clock.h"
@@ -68,6 +73,13 @@ absl::StatusOr<std::string> ReadFileOf(const char* flag, const std::string& path
   if (!warning.empty()) return Explained(what, absl::InvalidArgumentError(warning), "");
   absl::StatusOr<std::string> text = ReadSmallFile(path, kTokenFileBytesMax);
   if (text.ok()) return text;
+  if (text.status().message() == std::strerror(EACCES)) {
+    const std::string user = NameOfUser(geteuid());
+    return UsageError(
+        what, absl::StrCat(text.status().message(), " for the agent's user, ", user),
+        absl::StrCat("keep it in a folder that this user may enter, and run: sudo chown ", user,
+                     " ", path));
+  }
   return UsageError(what, ToStd(text.status().message()), "check the path and its permissions");
 }
 

@@ -110,7 +110,9 @@ Config EffectiveConfig(const Config& config, const Settings& settings) {
   Config full = config;
   full.name = settings.name;
   full.bind = settings.bind.ToString();
-  full.advertise = settings.advertise.ToString();
+  if (!settings.address_rule || config.advertise.empty())
+    full.advertise = settings.advertise.ToString();
+  Default(&full.forget_after, "24h");
   Default(&full.tolerance, TextOf(settings.options.tolerance));
   Default(&full.restart_grace, full.tolerance);
   full.data_dir = settings.data_dir;

@@ -11,6 +11,8 @@
 
 namespace muster::agent {
 
+bool HasServiceManager() { return std::getenv("NOTIFY_SOCKET") != nullptr; }
+
 bool NotifyServiceManager(std::string_view state) {
   const char* name = std::getenv("NOTIFY_SOCKET");
   return name != nullptr && NotifySocket(name, state);

@@ -10,6 +10,9 @@ namespace muster::agent {
 // could not be sent.
 bool NotifyServiceManager(std::string_view state);
 
+// Whether $NOTIFY_SOCKET is set.
+bool HasServiceManager();
+
 // The same, to the given socket.
 bool NotifySocket(const std::string& socket_name, std::string_view state);
 

@@ -9,8 +9,9 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "src/agent/common/start_failure.h"
-#include "src/agent/start/address_choice.h"
+#include "src/agent/place/address_choice.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
 #include "src/base/version.h"
@@ -40,6 +41,36 @@ absl::StatusOr<Duration> ParseTime(const char* flag, const std::string& value) {
                     "write a number and a unit, for example 500ms, 4s, 2m or 1h");
 }
 
+// Leaves the address unset if it is that of --bind.
+absl::Status ResolveAdvertise(const Config& config, const HostFacts& host, Settings* settings) {
+  const std::string& given = config.advertise;
+  const bool has_bind = !config.bind.empty();
+  const uint16_t port = has_bind ? settings->bind.port() : kDefaultPort;
+  if (given.empty() && has_bind && !settings->bind.is_unspecified()) return absl::OkStatus();
+  if (given.empty() || std::count(host.interfaces.begin(), host.interfaces.end(), given) > 0) {
+    AddressRule rule{has_bind ? settings->bind.is_v4() : given.empty(), given};
+    const auto choice = ChooseAddress(host, rule, SeedAddresses(config.join));
+    if (!choice.ok()) return choice.status();
+    settings->advertise = choice->address.WithPort(port);
+    if (!has_bind) rule.is_ipv4_only = settings->advertise.is_v4();
+    // Sockets that are bound to one address cannot follow to another.
+    if (!has_bind || settings->bind.is_unspecified()) settings->address_rule = rule;
+    return absl::OkStatus();
+  }
+  const absl::StatusOr<Address> advertise = ParseAddress("--advertise", given, port);
+  if (!advertise.ok()) {
+    const std::string names = absl::StrJoin(host.interfaces, ", ");
+    return absl::InvalidArgumentError(absl::StrCat(
+        advertise.status().message(), names.empty() ? "" : "; or name an interface: ", names));
+  }
+  if (advertise->is_unspecified() || advertise->is_link_local()) {
+    return UsageError(Quoted("--advertise", given), "other hosts cannot reach this address",
+                      "use an address where other hosts can reach this one");
+  }
+  settings->advertise = *advertise;
+  return absl::OkStatus();
+}
+
 // A loopback address in --advertise is also the default for --bind. The address in --bind is the
 // default for --advertise, unless it means all interfaces.
 absl::Status ResolveAddresses(const Config& config, const HostFacts& host, Settings* settings) {
@@ -48,17 +79,7 @@ absl::Status ResolveAddresses(const Config& config, const HostFacts& host, Setti
     if (!bind.ok()) return bind.status();
     settings->bind = *bind;
   }
-  const uint16_t port = config.bind.empty() ? kDefaultPort : settings->bind.port();
-  if (!config.advertise.empty()) {
-    const absl::StatusOr<Address> advertise = ParseAddress("--advertise", config.advertise, port);
-    if (!advertise.ok()) return advertise.status();
-    if (advertise->is_unspecified() || advertise->is_link_local()) {
-      return UsageError(Quoted("--advertise", config.advertise),
-                        "other hosts cannot reach this address",
-                        "use an address where other hosts can reach this one");
-    }
-    settings->advertise = *advertise;
-  }
+  MUSTER_RETURN_IF_ERROR(ResolveAdvertise(config, host, settings));
   if (config.bind.empty()) {
     if (settings->advertise.is_loopback()) {
       settings->bind = settings->advertise;
@@ -68,18 +89,7 @@ absl::Status ResolveAddresses(const Config& config, const HostFacts& host, Setti
       settings->bind = Address::V4(0, kDefaultPort);
     }
   }
-  if (config.advertise.empty()) {
-    if (!settings->bind.is_unspecified()) {
-      settings->advertise = settings->bind;
-    } else {
-      const absl::StatusOr<AddressChoice> choice =
-          ChooseAddress(host.addresses, settings->bind.is_v4());
-      if (!choice.ok()) return choice.status();
-      settings->advertise = choice->address.WithPort(settings->bind.port());
-      settings->notes.push_back(
-          absl::StrCat("advertising ", settings->advertise.ToString(), " from ", choice->why));
-    }
-  }
+  if (!settings->advertise.is_set()) settings->advertise = settings->bind;
   if (settings->bind.is_v4() && !settings->advertise.is_v4()) {
     return UsageError(absl::StrCat("cannot advertise ", settings->advertise.ToString()),
                       absl::StrCat("--bind ", settings->bind.ToString(), " listens on IPv4 only"),
@@ -178,6 +188,23 @@ absl::Status ResolveTiming(const Config& config, Settings* settings) {
                        : UsageError(Quoted("--max-members", config.max_members),
                                     "it must be from 1 to 1000000", "choose a value in that range");
   }
+  return absl::OkStatus();
+}
+
+absl::Status ResolveForgetting(const Config& config, Settings* settings) {
+  if (config.forget_after.empty()) return absl::OkStatus();
+  const absl::StatusOr<Duration> time = ParseTime("--forget-after", config.forget_after);
+  if (!time.ok()) return time.status();
+  core::Options& options = settings->options;
+  // Earlier, old news could bring a member back.
+  const Duration least = options.recall_patience();
+  if (*time < least || *time > options.tombstone_for) {
+    return UsageError(Quoted("--forget-after", config.forget_after),
+                      absl::StrCat("it must be from ", least.seconds(), "s (15 tolerances) to 24h"),
+                      "choose a value in that range, the same on all hosts");
+  }
+  options.tombstone_for = *time;
+  options.tombstone_quiet = std::min(options.tombstone_quiet, *time / 4);
   return absl::OkStatus();
 }
 
@@ -358,6 +385,7 @@ CheckedSettings CheckSettings(const Config& config, const HostFacts& host) {
   check(ResolveNames(config, host, &settings));
   check(ResolveJoin(config, &settings));
   check(ResolveTiming(config, &settings));
+  check(ResolveForgetting(config, &settings));
   check(ResolveCompany(config, &settings));
   check(ResolveTags(config, &settings));
   // It would find the same problems again.
@@ -391,6 +419,15 @@ absl::StatusOr<Settings> ResolveTimes(const Config& config) {
   return settings;
 }
 
+std::vector<Address> SeedAddresses(const std::vector<std::string>& seeds) {
+  std::vector<Address> addresses;
+  for (const std::string& seed : seeds) {
+    const absl::StatusOr<runtime::PeerTarget> target = runtime::PeerTarget::Parse(seed);
+    if (target.ok() && !target->is_name()) addresses.push_back(target->address);
+  }
+  return addresses;
+}
+
 std::vector<std::string> FixedDifferences(const Settings& running, const Settings& wanted) {
   std::vector<std::string> names;
   const auto compare = [&names](const char* name, bool same) {
@@ -399,7 +436,9 @@ std::vector<std::string> FixedDifferences(const Settings& running, const Setting
   compare("name", running.name == wanted.name);
   compare("cluster", running.cluster == wanted.cluster);
   compare("bind", running.bind == wanted.bind);
-  compare("advertise", running.advertise == wanted.advertise);
+  compare("advertise", running.address_rule == wanted.address_rule &&
+                           (running.address_rule || running.advertise == wanted.advertise));
+  compare("forget-after", running.options.tombstone_for == wanted.options.tombstone_for);
   compare("join", running.seeds == wanted.seeds);
   compare("join-timeout", running.join_timeout == wanted.join_timeout);
   compare("profile", running.profile == wanted.profile);

@@ -11,6 +11,7 @@
 #include "src/agent/common/host_facts.h"
 #include "src/agent/handlers/handler_settings.h"
 #include "src/agent/keys/key_settings.h"
+#include "src/agent/place/address_choice.h"
 #include "src/agent/services/service_settings.h"
 #include "src/agent/start/http_settings.h"
 #include "src/base/address.h"
@@ -31,8 +32,9 @@ struct Settings {
   std::string cluster;
   Address bind;
   Address advertise;
-  std::vector<std::string> seeds;        // each a valid runtime::PeerTarget
-  std::optional<Duration> join_timeout;  // unset: keep trying
+  std::optional<AddressRule> address_rule;  // unset: the user has given the address
+  std::vector<std::string> seeds;           // each a valid runtime::PeerTarget
+  std::optional<Duration> join_timeout;     // unset: keep trying
   core::Profile profile = core::Profile::kLan;
   core::Options options;
   int min_members = 1;  // with fewer, this host is not ready
@@ -80,6 +82,9 @@ CheckedSettings CheckSettings(const Config& config, const HostFacts& host);
 // Sets only the values that do not depend on the host: seeds, join_timeout, profile, protocol
 // options and record_ttl. The errors are the same.
 absl::StatusOr<Settings> ResolveTimes(const Config& config);
+
+// The seeds that are no names.
+std::vector<Address> SeedAddresses(const std::vector<std::string>& seeds);
 
 // The options that differ and need a restart. Does not compare tags and log level: a running agent
 // takes them over.

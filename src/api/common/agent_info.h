@@ -16,8 +16,9 @@ struct AgentInfo {
   std::string version;  // of the software
   std::string profile;  // "local", "lan", "wan"
   TimePoint started;
-  size_t min_members = 1;        // with fewer, this host is not ready
-  std::string read_socket = {};  // the path of the socket that only reads; the server sets it
+  size_t min_members = 1;          // with fewer, this host is not ready
+  std::string read_socket = {};    // the path of the socket that only reads; the server sets it
+  bool stops_if_isolated = false;  // --on-isolation exit
 };
 
 // Whether the agent can write its data folder.

@@ -21,6 +21,7 @@ Member Backend::ToMember(const core::MemberView& view) const {
   member.is_self = member.id == self();
   member.notes = view.attributes().notes;
   member.reason = view.reason;
+  member.is_recalled = view.is_recalled() && wire::IsUnconfirmed(view.reason);
   if (view.state == wire::State::kAway) member.away_until_us = ToUnixMicros(back_at(view.id()));
   return member;
 }

@@ -44,6 +44,7 @@ struct Member {
   bool is_self = false;
   uint32_t notes = 0;                         // bits of wire::Note
   wire::Reason reason = wire::Reason::kNone;  // why it is not alive
+  bool is_recalled = false;                   // as in core::MemberView
 
   bool is_up() const { return state == wire::State::kAlive || state == wire::State::kSuspect; }
   bool is_live() const {
@@ -67,6 +68,11 @@ struct StatusView {
   std::vector<Differing> differing;  // now
   int health = 0;
   bool isolated = false;
+  bool is_address_gone = false;
+  core::Doubt doubt;
+  bool has_no_sign = false;  // as in core::Awaited
+  bool was_member = false;   // in its last run
+  bool joins_only_itself = false;
   bool probation = false;  // barred by other members as lossy or flapping
   bool away = false;       // a planned absence has begun
   bool leaving = false;
@@ -118,6 +124,7 @@ class Backend {
   virtual StatusView status() const = 0;
   // Why the list of members may be wrong; empty if nothing speaks against it.
   virtual std::string warning() const = 0;
+  virtual core::Awaited awaited() const = 0;
   virtual Presence* presence() const = 0;  // null: this agent has no datastore
   virtual UserEvents* user_events() const = 0;
   virtual History* history() const = 0;

@@ -57,6 +57,11 @@ absl::StatusOr<size_t> FindMember(const Backend& backend, std::string_view text)
   if (live.size() > 1) return Ambiguous(backend, text, live);
   if (live.size() == 1) return live[0];
   if (gone) return *gone;
+  for (const wire::Update* awaited : backend.awaited().members) {
+    if (awaited->attributes->name != text) continue;
+    return absl::NotFoundError(absl::StrCat(
+        "'", ToAbsl(text), "' was a member before this agent's restart, and is not back yet"));
+  }
   return absl::NotFoundError(absl::StrCat("no member named '", ToAbsl(text.substr(0, 200)), "'"));
 }
 

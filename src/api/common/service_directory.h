@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "src/base/address.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/wire/message.h"
@@ -49,6 +50,14 @@ struct ServiceChange {
   std::optional<ServiceStatus> before;
 };
 
+// A server that balancers should go on using, although its member is missing.
+struct KeptServer {
+  ServiceInstance instance;  // as it was when it was up
+  std::string member_name;
+  Address member_address;
+  bool has_accepted = false;  // a connection; false: it is being asked for the first time
+};
+
 // The API's interface to services. The agent implements it; tests use a fake. Use it only on the
 // loop's thread.
 class ServiceDirectory {
@@ -62,7 +71,9 @@ class ServiceDirectory {
   virtual std::vector<SharedServices> all() const = 0;
   // Null or empty if this member has none.
   virtual SharedServices of(const HostId& member) const = 0;
-  // Rises with each change of all(), also if a member failed.
+  // By member id.
+  virtual std::vector<KeptServer> kept() const = 0;
+  // Rises with each change of all() or kept(), also if a member failed.
   virtual uint64_t version() const = 0;
   // False for a moment after the start: the sets of other members are on their way.
   virtual bool is_complete() const = 0;

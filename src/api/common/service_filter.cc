@@ -108,13 +108,20 @@ ServiceAnswer ServiceShape(const Backend& backend, const ServiceInstance& servic
   return answer;
 }
 
-Json PrometheusShape(const Backend& backend, const ServiceInstance& service) {
-  Json labels = {{"__meta_muster_service", service.name},
-                 {"__meta_muster_member", ReferTo(backend, service.member).name}};
+ServiceAnswer ServiceShape(const Backend& backend, const KeptServer& server) {
+  ServiceAnswer answer = ServiceShape(backend, server.instance);
+  answer.member = Refer(server.member_name, server.instance.member, server.member_address);
+  answer.address = server.member_address.WithPort(server.instance.port).ToString();
+  answer.reason = server.has_accepted ? kServerAccepts : kServerIsAsked;
+  return answer;
+}
+
+Json PrometheusShape(const ServiceAnswer& service) {
+  Json labels = {{"__meta_muster_service", service.service},
+                 {"__meta_muster_member", service.member.name}};
   for (const auto& [key, value] : service.tags)
     labels["__meta_muster_tag_" + LabelName(key)] = value;
-  const std::string address = ServiceAddress(backend, service.member, service.port).ToString();
-  return {{"targets", Json::array({address})}, {"labels", std::move(labels)}};
+  return {{"targets", Json::array({service.address})}, {"labels", std::move(labels)}};
 }
 
 std::string ServicesWarning(const Backend& backend) {

@@ -54,8 +54,9 @@ std::optional<ServiceStatus> ParseServiceStatus(std::string_view name);
 // The address of a program: that of its member, with this port. Unset if there is no such member.
 Address ServiceAddress(const Backend& backend, const HostId& member, uint16_t port);
 ServiceAnswer ServiceShape(const Backend& backend, const ServiceInstance& service);
+ServiceAnswer ServiceShape(const Backend& backend, const KeptServer& server);
 // A group of targets for Prometheus (http_sd).
-Json PrometheusShape(const Backend& backend, const ServiceInstance& service);
+Json PrometheusShape(const ServiceAnswer& service);
 
 // Why the list may be wrong; empty if nothing speaks against it.
 std::string ServicesWarning(const Backend& backend);

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <utility>
 
+#include "src/api/common/standing.h"
 #include "src/wire/codec.h"
 
 namespace muster::api {
@@ -118,6 +119,8 @@ Json MembersShape(const Backend& backend) {
   MembersAnswer answer{backend.cluster(), backend.self().ToHex(), backend.version(), {}, {}, {}};
   if (std::string warning = backend.warning(); !warning.empty())
     answer.warning = std::move(warning);
+  if (const size_t count = backend.awaited().not_back; count > 0)
+    answer.not_back = static_cast<int64_t>(count);
   return ToJson(std::move(answer));
 }
 
@@ -192,6 +195,12 @@ StatusAnswer StatusShape(const Backend& backend, const RunFacts& facts, TimePoin
   answer.notes = wire::NoteNames(status.notes);
   answer.warning = backend.warning();
   answer.join = {JoinStateName(status.join), status.last_join_error};
+  if (status.was_member) answer.join.was_member = true;
+  if (std::optional<FaultAnswer> fault = FindFault(backend, status)) {
+    answer.fault = *std::move(fault);
+  } else if (std::string remark = RemarkOnOthers(backend, status); !remark.empty()) {
+    answer.remark = std::move(remark);
+  }
   answer.rejected = RejectedByReason(status);
   answer.loop_lag_ms = {Round3(status.loop_lag_p50_ms), Round3(status.loop_lag_p99_ms)};
   answer.traffic = {status.udp_packets_out, status.udp_packets_in, status.udp_bytes_out,
@@ -213,7 +222,9 @@ std::vector<std::string> ReasonsNotReady(const StatusView& status, const RunFact
     reasons.push_back(std::to_string(up) + " of " + std::to_string(facts.info.min_members) +
                       " members");
   }
-  if (status.join == core::JoinState::kJoining) reasons.push_back("joining");
+  if (status.join == core::JoinState::kJoining && !status.was_member) reasons.push_back("joining");
+  // Otherwise a host that has stopped because it was isolated would serve again after its restart.
+  if (facts.info.stops_if_isolated && status.has_no_sign) reasons.push_back("isolated");
   if (status.away) reasons.push_back("away");
   if (status.leaving) reasons.push_back("leaving");
   return reasons;
@@ -249,6 +260,7 @@ bool IsPublic(core::EventType type) {
     case core::EventType::kSelfHealth:
     case core::EventType::kSelfIsolated:
     case core::EventType::kSelfProbation:
+    case core::EventType::kClusterMerged:
     case core::EventType::kAgreement:
       return true;
     default:
@@ -274,6 +286,9 @@ Json EventShape(const Backend& backend, const core::Event& event, std::vector<st
       break;
     case core::EventType::kAgreement:
       answer.agreeing = event.value != 0;
+      break;
+    case core::EventType::kClusterMerged:
+      answer.detail = event.detail;
       break;
     case core::EventType::kConflict:
       answer.member = MemberOf(backend, event);

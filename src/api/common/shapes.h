@@ -32,7 +32,8 @@ Json MembersShape(const Backend& backend);
 // `changed`: the last change that users could see.
 StatusAnswer StatusShape(const Backend& backend, const RunFacts& facts, TimePoint changed);
 
-// Why the agent is not ready: "1 of 3 members", "joining", "away", "leaving". Empty if it is.
+// Why the agent is not ready: "1 of 3 members", "joining", "isolated", "away", "leaving". Empty if
+// it is.
 std::vector<std::string> ReasonsNotReady(const StatusView& status, const RunFacts& facts);
 // "isolated", "on probation": problems of an agent that is ready all the same. Otherwise the last
 // host of a cluster would lose its users.

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "src/api/access/certificate.h"
+#include "src/api/common/standing.h"
 #include "src/api/findings/handlers.h"
 #include "src/api/findings/inquiries.h"
 #include "src/store/presence_store.h"
@@ -68,21 +69,14 @@ std::string List(std::vector<std::string> names) {
 
 CheckAnswer CheckJoin(const Patient& subject) {
   const StatusView& status = subject.status;
-  if (status.isolated) {
-    return Wrong("this agent hears no other member",
-                 "check the network of this host, and port 7946 for UDP and TCP");
-  }
-  if (status.join == core::JoinState::kJoining) {
-    return Wrong(absl::StrCat("this agent has not joined",
-                              status.last_join_error.empty() ? "" : ": ", status.last_join_error),
-                 status.encryption.strangers.empty()
-                     ? "correct --join or --advertise, and start the agent again"
-                     : "see 'encryption' below: the keys differ");
-  }
+  if (const auto fault = FindFault(subject.backend, status))
+    return Wrong(fault->finding, fault->remedy);
+  const std::string remark = RemarkOnOthers(subject.backend, status);
   const size_t alive = status.counts[static_cast<size_t>(wire::State::kAlive)];
-  const size_t others = alive - std::min<size_t>(alive, 1);
-  return Ok(others == 0 ? "this agent is the only live member"
-                        : absl::StrCat("this agent sees ", Count(others, "other live member")));
+  const size_t others = status.away ? alive : alive - std::min<size_t>(alive, 1);
+  if (others == 0 && !remark.empty()) return Ok(remark);
+  return Ok(absl::StrCat("this agent sees ", Count(others, "other live member"),
+                         remark.empty() ? "" : "; note: ", remark));
 }
 
 CheckAnswer CheckClock(const Patient& subject) {
@@ -139,7 +133,9 @@ CheckAnswer CheckAddress(const Patient& subject) {
   if (!reached.empty()) {
     return Ok(absl::StrCat(Count(reached.size(), "member"), " reached this agent at ", text));
   }
-  const size_t answered = subject.Names([](const Peer& p) { return p.has_answered; }).size();
+  const size_t answered =
+      subject.Names([](const Peer& p) { return p.has_answered || p.gets_udp || p.gets_tcp; })
+          .size();
   if (is_own && answered == 0) return Ok(absl::StrCat(text, " belongs to this host"));
   std::vector<std::string> candidates;
   for (const Address& candidate : own) {
@@ -153,7 +149,8 @@ CheckAnswer CheckAddress(const Patient& subject) {
                                           absl::StrJoin(candidates, " or ")));
   }
   return Wrong(absl::StrCat("no member reaches this agent at ", text),
-               absl::StrCat("let UDP and TCP port ", address.port(), " through to this host"));
+               absl::StrCat("let UDP and TCP port ", address.port(),
+                            " through to this host, or set --bind=", text));
 }
 
 CheckAnswer CheckDescriptors(const Patient& subject) {
@@ -223,7 +220,11 @@ CheckAnswer CheckEncryption(const Patient& subject) {
     return Wrong(absl::StrCat(Count(state.plain_members, "member"), " do not encrypt"),
                  "'muster keys list' names them; give them the key file, and restart them");
   }
-  if (state.mode == "off") return Ok("no member encrypts");
+  if (state.mode == "off") return Ok("off; anybody on the network can control this agent");
+  if (state.mode == "accept") {
+    return Ok(
+        "all members encrypt; note: hosts without the key are accepted until --encryption is on");
+  }
   const std::string weaker = WeakerMembers(subject.backend);
   return Ok(absl::StrCat("all members encrypt", weaker.empty() ? "" : "; note: ", weaker));
 }

@@ -90,7 +90,19 @@ Cause OfLiveMember(const Member& member, const WhyAnswer& found) {
 
 Cause CauseOf(const Member& member, const WhyAnswer& found) {
   if (member.is_up()) return OfLiveMember(member, found);
+  if (member.state == wire::State::kAway) {
+    return {absl::StrCat(found.name, " is away on purpose, until ",
+                         FormatTime(member.away_until_us), "."),
+            ""};
+  }
   if (member.state != wire::State::kFailed) return OfLeave(member, found.name);
+  if (member.is_recalled) {
+    return {absl::StrCat(
+                found.name,
+                " was a member before the restart of the cluster, and has not answered since."),
+            absl::StrCat(OfFailure(member, found.name).advice,
+                         ". If it is gone for good: muster force-leave ", found.name)};
+  }
   Cause cause = OfFailure(member, found.name);
   if (wire::IsUnconfirmed(member.reason)) {
     absl::StrAppend(&cause.sentence, " No other member could confirm that, so the fault may be on ",

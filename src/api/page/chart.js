@@ -1,7 +1,7 @@
 // A life line for each member, by a tag. In a large cluster, members without trouble share one.
 
 import { $, fill, h } from './panel.js';
-import { clip, clock, collator, many } from './story.js';
+import { clip, clock, collator, many, shorten } from './story.js';
 
 const FEW = 80; // so many members all get a line with a name
 const NAMED = 14; // the height of a line with a name
@@ -34,7 +34,7 @@ function parts({ changes }, from, to) {
 }
 
 const hasTrouble = (member, from, to) => parts(member, from, to).some(([state]) =>
-  state === 'failed' || state === 'suspect');
+  state === 'failed' || state === 'suspect' || state === 'away');
 
 // From top to bottom: headings, members, and members that share a line.
 function layOut(view, key) {
@@ -75,11 +75,16 @@ function layOut(view, key) {
 
 function drawNames(rows, { open, show, draw }) {
   const named = rows.filter((row) => row.text);
-  fill($('names'), named.map(({ y, heading, text, state }) => [y, heading, text, state]), () =>
-    named.map(({ y, height, heading, text, state, member, value }) => {
+  const members = named.filter((row) => row.member);
+  const room = 2 * Math.floor(($('names').clientWidth - 12) / 13); // letters
+  shorten(members.map((row) => row.text), room).forEach((short, index) => {
+    members[index].short = short;
+  });
+  fill($('names'), named.map((row) => [row.y, row.heading, row.text, row.state, room]), () =>
+    named.map(({ y, height, heading, text, short = text, state, member, value }) => {
       const onclick = () => (member ? show(member) : draw(open.add(value)));
       const node = heading ? h('h2', {}, heading, h('small', {}, text))
-        : h('button', { type: 'button', className: state, title: text, onclick }, text);
+        : h('button', { type: 'button', className: state, title: text, onclick }, short);
       node.style.top = `${y}px`;
       node.style.height = `${height}px`;
       return node;
@@ -101,7 +106,7 @@ function drawAxis({ from, to }) {
 function drawLines(rows, height, grid, { story, from, to, mark }) {
   const svg = $('lines');
   const paths = { grid, alive: [], dense: [], left: [], suspect: [], failed: [], restart: [],
-    unknown: [], mark: [] };
+    away: [], unknown: [], mark: [] };
   const x = (t) => Math.round(Math.min(1, Math.max(0, (t - from) / (to - from))) * BOX * 10) / 10;
   const least = (3 * BOX) / Math.max(1, svg.clientWidth); // 3 pixels, so that it can be seen
   const box = (path, begin, end, y, tall) => {
@@ -113,8 +118,10 @@ function drawLines(rows, height, grid, { story, from, to, mark }) {
     for (const line of value === undefined ? [] : [4, 7, 10, 13]) box('alive', 0, BOX, y + line, 1);
     for (const [state, begin, end] of member ? parts(member, from, to) : []) {
       const isThick = state === 'failed' || state === 'suspect';
-      const path = isThick ? state : state !== 'alive' ? 'left' : tall === NAMED ? state : 'dense';
-      const size = isThick ? tall - (tall === NAMED ? 2 : 0) : path === 'alive' ? 3 : 1;
+      const thin = state !== 'alive' ? 'left' : tall === NAMED ? state : 'dense';
+      const path = isThick || state === 'away' ? state : thin;
+      const size = isThick ? tall - (tall === NAMED ? 2 : 0)
+        : Math.min(tall, { alive: 3, away: 7 }[path] ?? 1);
       box(path, x(begin), x(end), y + Math.floor((tall - size) / 2), size);
     }
     for (const each of member?.changes ?? []) {

@@ -3,7 +3,7 @@
 
 import { drawChart } from './chart.js';
 import { $, fill, h, showMember, showMembers, showRetained } from './panel.js';
-import { Story, clip, clock, headline, join, many } from './story.js';
+import { Story, clip, headline, join, many, utc } from './story.js';
 
 const SPANS = { '10m': ['10 minutes', 10], '1h': ['hour', 60], '6h': ['6 hours', 360],
   '1d': ['day', 1440], '7d': ['week', 10_080] };
@@ -27,7 +27,9 @@ const now = () => Math.max(Date.now() + skew, Date.parse(story?.last?.time ?? 0)
 const span = () => SPANS[$('span').value][1] * 60_000;
 
 async function get(path) {
-  const answer = await fetch(path, { signal: AbortSignal.timeout(LOST_MS * 2) });
+  const { token } = sessionStorage;
+  const headers = token ? { Authorization: `Bearer ${token}` } : {};
+  const answer = await fetch(path, { headers, signal: AbortSignal.timeout(LOST_MS * 2) });
   const offset = Date.parse(answer.headers.get('Date')) + 500 - Date.now();
   if (Math.abs(offset - skew) > 1500) skew = offset;
   const json = await answer.json();
@@ -111,7 +113,7 @@ function trust({ isIsolated, hasLostMost }) {
       : 'Compare it with the page of a member that is missing here. ');
   }
   if (still !== null) {
-    line.unshift({ b: `This was at ${clock(still, 0)} UTC. ` });
+    line.unshift({ b: `This was at ${utc(still, 0)}. ` });
   } else if (agreeing < peers) {
     const names = join(differing.slice(0, 3).map((each) => each.name));
     line.push({ b: `${peers - agreeing} of ${many(peers, 'member')}` },
@@ -129,7 +131,8 @@ function link(t) {
   return `?${at}`;
 }
 
-const tools = { get, now, link };
+const tools = { get, now, link, servicesOf: (id) =>
+  services.filter((each) => each.member.id === id) };
 
 const button = (text, onclick) => h('button', { type: 'button', onclick }, text);
 
@@ -149,7 +152,7 @@ function drawIncidents(all, t) {
   const none = `No failure in the last ${SPANS[$('span').value][0]}.`;
   if (!all.length) fill($('incidents'), none, () => [h('li', { className: 'none' }, none)]);
   else {
-    drawRows('incidents', all, (each) => [clock(each.t, t), each.who, each.what, each.outcome],
+    drawRows('incidents', all, (each) => [utc(each.t, t), each.who, each.what, each.outcome],
       ([time, who, what, outcome], { members, isOpen, t: at }) =>
         h('li', { className: isOpen ? 'open' : '' },
           h('a', { href: link(at + 1000), title: 'Show this moment' }, time),
@@ -161,12 +164,17 @@ function drawIncidents(all, t) {
 function draw() {
   const isLost = (still === null || !story) && Date.now() - heard > LOST_MS;
   $('picture').hidden = isLost || refusal || !story;
-  if (refusal) {
+  const wantsToken = /(takes a|know this) token$/.test(refusal?.message);
+  $('login').hidden = !wantsToken;
+  if (wantsToken) {
+    say({ tone: 'lost', lead: 'The agent wants a token.' }, sessionStorage.token
+      ? 'It does not know this one.' : 'Enter one from its file of --http-tokens.');
+  } else if (refusal) {
     say({ tone: 'lost', lead: 'The agent refuses to answer.' },
       `${refusal.message}. ${refusal.hint ?? ''}`);
   } else if (isLost) {
     say({ tone: 'lost', lead: `No answer from ${clip(status?.name ?? 'the agent')}`,
-      rest: `since ${clock(heard + skew, now())} UTC.` },
+      rest: `since ${utc(heard + skew, now())}.` },
     'This page shows nothing old. It goes on asking. Check that the agent runs, and that this ',
     'computer can reach it.');
   } else if (story) {
@@ -185,7 +193,7 @@ function drawPicture(t) {
   if (found.story !== story.sorted || t - found.t > 10_000) {
     found = { story: story.sorted, t, all: story.incidents(from, t), open: story.incidents(t, t) };
   }
-  say(headline(moment, found.open, clip(status.name), t), ...trust(moment));
+  say(headline(moment, found.open, clip(status.name), t, services), ...trust(moment));
   drawIncidents(found.all, t);
   drawRows('services', story.services(services), (row) => row, ([who, counts, lost]) =>
     h('li', { className: 'open' }, h('b', {}, who), h('span', {}, counts), h('em', {}, lost)));
@@ -206,6 +214,7 @@ $('span').append(...Object.entries(SPANS).map(([value, [text]]) => h('option', {
 $('span').onchange = choose;
 $('by').onchange = choose;
 $('find').oninput = draw;
+$('token').onchange = () => { sessionStorage.token = $('token').value.replace(/[^!-~]/g, ''); };
 $('retained').onclick = () => showRetained(tools);
 $('lines').onclick = (event) => {
   const [member] = under(event);

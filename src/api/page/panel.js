@@ -1,7 +1,7 @@
 // Builds elements, and what opens beside the page: the evidence about a member, the members of an
 // incident, and the retained events.
 
-import { clip, clock, duration, join, many } from './story.js';
+import { clip, duration, join, many, utc } from './story.js';
 
 let opened = 0; // a late answer must not replace a newer panel
 
@@ -32,7 +32,7 @@ function show(title, ...nodes) {
 const list = (items) => h('ul', {}, ...items.map((each) => h('li', {}, ...[each].flat())));
 
 function attempts(each, now) {
-  const answer = each.last_answer ? `last answer at ${clock(Date.parse(each.last_answer), now)}`
+  const answer = each.last_answer ? `last answer at ${utc(Date.parse(each.last_answer), now)}`
     : 'never had an answer';
   const paths = each.paths.map(({ path, via, result, probes }) =>
     `${path}${via ? ` through ${clip(via)}` : ''}, ${many(probes, 'probe')}: ${result}`);
@@ -53,17 +53,24 @@ function evidence({ cause, advice, evidence: tried, missing }, now) {
   return nodes;
 }
 
-export async function showMember(member, { get, now, link }) {
+export async function showMember(member, { get, now, link, servicesOf }) {
   const t = now();
   const why = h('div', {}, h('p', {}, 'Asking the other members ...'));
   const tags = Object.entries(member.tags).map(([key, value]) => `${key}=${value}`);
   const changes = member.changes.slice(-12).reverse().map((each, index, all) => [
-    h('a', { href: link(each.t) }, clock(each.t, t)),
+    h('a', { href: link(each.t) }, utc(each.t, t)),
     ` ${each.isRestart ? 'restarted' : each.to ?? 'removed'}`,
     index ? ` for ${duration(all[index - 1].t - each.t)}` : '',
     each.reason ? `: ${each.reason}` : '']);
   const facts = h('p', { className: 'facts' }, [member.address, ...tags].join('  '));
-  const mine = show(member.name, facts, why, h('h3', {}, 'What happened'), list(changes));
+  get(`v1/members/${member.id}`).then(({ agent, rtt_ms: rtt, status }) => {
+    facts.append(`\nmuster ${agent}`, rtt && status === 'alive' ? `  round trip ${rtt} ms` : '');
+  }, (error) => facts.append(`\n${error.message}`));
+  const services = servicesOf(member.id).map(({ service, address, status, reason }) =>
+    [h('b', {}, service), ` at ${address}: ${status}${reason ? `, ${reason}` : ''}`]);
+  const mine = show(member.name, facts, why,
+    ...services.length ? [h('h3', {}, 'Services'), list(services)] : [],
+    h('h3', {}, 'What happened'), list(changes));
   const nodes = await get(`v1/members/${member.id}/why`).then((answer) => evidence(answer, t),
     (error) => [h('p', {}, `No evidence: ${error.message}.`)]);
   if (mine === opened) why.replaceChildren(...nodes);
@@ -80,7 +87,7 @@ export async function showRetained({ get, now }) {
   const item = ({ name, key, payload, payload_base64: data, from, time }) => [
     h('b', {}, name), ` ${key ?? ''}`,
     h('pre', {}, payload ?? `${many(Math.floor(data.length * 0.75), 'byte')} of data`),
-    h('small', {}, `from ${clip(from.name)}, ${clock(Date.parse(time), now())}`)];
+    h('small', {}, `from ${clip(from.name)}, ${utc(Date.parse(time), now())}`)];
   const rows = await get('v1/retained').then(({ events }) => events.map(item),
     (error) => [error.message]);
   if (mine === opened) show('Retained events', list(rows.length ? rows : ['There are none.']));

@@ -1,7 +1,9 @@
 // What happened to the members, and the sentences that say it. All texts leave here as plain text.
 
 const TOGETHER_MS = 10_000; // failures that are closer than this are one incident
-const NAMES_MAX = 3; // more members than this are counted, not named
+const NAMES_MAX = 4; // more members than this are counted, not named
+const WORDS = { failed: 'failed', suspect: 'was silent, but recovered in time', left: 'left',
+  away: 'went away, as planned' };
 const CAUSES = {
   'process gone': ['Its process is gone.', 'Their processes are gone.'],
   'process frozen': ['Its process is frozen.', 'Their processes are frozen.'],
@@ -13,11 +15,29 @@ const numbers = new Intl.NumberFormat('en');
 const byName = (a, b) => collator.compare(a.name, b.name);
 const isUp = (state) => state === 'alive' || state === 'suspect';
 
-export const clip = (text, max = 40) => (text.length > max ? `${text.slice(0, max)}\u2026` : text);
+// Cuts the middle: names of hosts often differ only at one end.
+export const clip = (text, max = 40) =>
+  (text.length > max ? `${text.slice(0, max / 2)}\u2026${text.slice(-max / 2)}` : text);
 export const many = (count, noun) => `${numbers.format(count)} ${noun}${count === 1 ? '' : 's'}`;
 
+// Cuts long names where they are like their neighbours in the list: first the end, then the start.
+export function shorten(names, max) {
+  const words = names.map((each) => each.split(/(?<=[-_])|(?=\.)/));
+  return words.map((own, index) => {
+    const near = [words[index - 1], words[index + 1]].filter(Boolean);
+    const kept = [...own];
+    const isLong = () => kept.length > 1 && kept.join('').length > max - 2;
+    const isAlike = (at) => near.some((other) => other.at(at) === own.at(at));
+    if (names[index].length <= max) return names[index];
+    let [start, end] = [0, 0];
+    for (; kept.length > 2 && isAlike(-1 - end); end += 1) kept.pop();
+    for (; isLong() && isAlike(start); start += 1) kept.shift();
+    return `${start ? '\u2026' : ''}${clip(kept.join(''), max)}${end ? '\u2026' : ''}`;
+  });
+}
+
 export function join(names) {
-  const texts = [...names].map((each) => clip(each));
+  const texts = shorten([...names], 40);
   const last = texts.pop() ?? '';
   return texts.length ? `${texts.join(', ')} and ${last}` : last;
 }
@@ -30,6 +50,8 @@ export function clock(time, now) {
   const [date, text] = new Date(time).toISOString().slice(0, 19).split('T');
   return Math.abs(now - time) < 12 * 3_600_000 ? text : `${date} ${text}`;
 }
+
+export const utc = (time, now) => `${clock(time, now)} UTC`;
 
 export function duration(ms) {
   const seconds = Math.max(1, Math.round(ms / 1000));
@@ -47,6 +69,19 @@ function commonTag(members, all) {
     best = { size, text: `${clip(key)} ${clip(value)}`, isWhole: size === members.length };
   }
   return best;
+}
+
+// A member that falls alone again and again is one group.
+function mergeFlaps(groups) {
+  const merged = new Map();
+  for (const group of groups) {
+    const [{ member, kind }] = group;
+    const isFlap = (kind === 'failed' || kind === 'suspect') &&
+      group.every((fall) => fall.member === member);
+    const key = isFlap ? member : group;
+    merged.set(key, [...merged.get(key) ?? [], ...group]);
+  }
+  return [...merged.values()];
 }
 
 export class Story {
@@ -132,8 +167,9 @@ export class Story {
         const end = next?.t <= to ? next : null;
         const kind = change.isRestart ? 'restart' : change.to;
         const isSilence = kind === 'suspect' && end?.to === 'alive';
-        if ((!['failed', 'restart', 'left'].includes(kind) && !isSilence) || change.t > to) return;
-        const until = kind === 'failed' || isSilence ? end?.t ?? to : change.t;
+        const lasts = kind === 'failed' || kind === 'away' || isSilence;
+        if ((!lasts && kind !== 'restart' && kind !== 'left') || change.t > to) return;
+        const until = lasts ? end?.t ?? to : change.t;
         if (until >= from) falls.push({ ...change, member, end, kind });
       });
     }
@@ -146,7 +182,8 @@ export class Story {
     }
     const { alive, suspect, failed } = this.at(to);
     const all = [...alive, ...suspect, ...failed];
-    return [...groups.map((group) => this.#incident(group, all)), ...this.#ownIncidents(from, to)]
+    const rows = mergeFlaps(groups).map((group) => this.#incident(group, all));
+    return [...rows, ...this.#ownIncidents(from, to)]
       .sort((a, b) => b.isOpen - a.isOpen || b.t - a.t);
   }
 
@@ -173,20 +210,22 @@ export class Story {
       .sort(byName);
     const back = falls.filter((fall) => isUp(fall.end?.to));
     const common = members.length > NAMES_MAX ? commonTag(members, all) : null;
-    const { kind } = falls[0];
+    const { kind } = falls.find((fall) => fall.kind === 'failed') ?? falls[0];
+    const flaps = members.length === 1 && falls.length > 1;
     const isOpen = kind === 'failed' && falls.some((fall) => !fall.end);
     const place = common ? ` in ${common.text}` : '';
     const who = `${common?.isWhole ? 'all ' : ''}${name(members)}${place}`;
-    const incident = { t: falls[0].t, members, reasons, common, who, isOpen };
+    const incident = { t: falls.at(flaps ? -1 : 0).t, members, reasons, common, who, isOpen };
     if (kind === 'restart') {
       return { ...incident, what: 'restarted, after an upgrade or a crash', outcome: '' };
     }
     const cause = reasons.length ? `: ${reasons.join(', ')}` : '';
-    if (kind === 'left') return { ...incident, what: `left${cause}`, outcome: '' };
-    const what = kind === 'failed' ? 'failed' : 'was silent, but recovered in time';
-    incident.what = `${what}${cause}${by.length ? `. Noticed by ${name(by)}` : ''}`;
-    incident.outcome = isOpen ? 'still down' : 'removed';
-    if (back.length) incident.outcome = `${back.length} of ${falls.length} are back`;
+    const isPlanned = kind === 'left' || kind === 'away';
+    const times = falls.filter((fall) => fall.kind === kind).length;
+    const what = `${WORDS[kind]}${flaps && times > 1 ? `, ${times} times` : ''}${cause}`;
+    incident.what = `${what}${by.length && !isPlanned ? `. Noticed by ${name(by)}` : ''}`;
+    incident.outcome = isOpen ? 'still down' : isPlanned ? '' : 'removed';
+    if (back.length && !flaps) incident.outcome = `${back.length} of ${falls.length} are back`;
     if (back.length === falls.length) {
       const longest = Math.max(...back.map((fall) => fall.end.t - fall.t));
       incident.outcome = `back after ${duration(longest)}`;
@@ -211,7 +250,7 @@ export class Story {
 
 // `lead` says what is wrong, `rest` says more, and `aside` what is well. `open` are the incidents
 // that go on at this moment, and `agent` is the agent's own name.
-export function headline({ failed, suspect, away, up, ...moment }, open, agent, now) {
+function aboutMembers({ failed, suspect, away, up, ...moment }, open, agent, now) {
   const say = (tone, lead, rest = '', aside = '') => ({ tone, lead, rest, aside });
   const others = (count) => `${many(count, 'other')} ${count === 1 ? 'is' : 'are'} up.`;
   if (moment.isBlind) return say('doubt', `${agent} did not run`, 'then, so it saw nothing.');
@@ -232,7 +271,7 @@ export function headline({ failed, suspect, away, up, ...moment }, open, agent, 
       return say('bad', `${who} failed`, `${when}. ${cause || ''}`, others(up));
     }
     const place = worst.common ? `, all in ${worst.common.text}` : '';
-    return say('bad', `${many(failed.length, 'member')} failed.`,
+    return say('bad', `${name([...failed].sort(byName))} failed.`,
       count > 1 ? `${count} of them fell together ${when}${place}.` : '', others(up));
   }
   if (suspect.length) {
@@ -243,4 +282,16 @@ export function headline({ failed, suspect, away, up, ...moment }, open, agent, 
   return up === 1 ? say('good', `${agent} is up`, 'and is the only member.')
     : say('good', `All ${many(up, 'member')}`, 'are up.',
       away.length ? `${name(away)} ${away.length === 1 ? 'is' : 'are'} away.` : '');
+}
+
+// The same, but services that are down everywhere come first. One that was stopped does not count.
+export function headline(moment, open, agent, now, services) {
+  const members = aboutMembers(moment, open, agent, now);
+  const namesOf = (holds) => new Set(services.filter(holds).map((each) => each.service));
+  const served = namesOf((each) => each.status !== 'down');
+  const down = namesOf((each) => !served.has(each.service) && each.reason !== 'exit code 0');
+  if (!down.size || members.tone === 'doubt') return members;
+  const who = down.size > NAMES_MAX ? many(down.size, 'service') : join(down);
+  return { tone: 'bad', lead: `${who} ${down.size === 1 ? 'is' : 'are'} down everywhere.`,
+    rest: `${members.lead} ${members.rest}`.trim(), aside: members.aside };
 }

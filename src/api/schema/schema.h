@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "src/api/schema/json.h"
+#include "src/base/time.h"
 
 // The events of this agent, in streams and in the history.
 
@@ -91,13 +92,17 @@ struct MembersAnswer {
   uint64_t version = 0;
   std::vector<MemberAnswer> members;
   IfSet<std::string> next_cursor;
-  IfSet<std::string> warning;  // why the list may be wrong
-  MUSTER_JSON_FIELDS(cluster, self, version, members, next_cursor, warning)
+  IfSet<std::string> warning;    // why the list may be wrong
+  IfSet<int64_t> not_back = {};  // members of this agent's last run that the list does not have yet
+  MUSTER_JSON_FIELDS(cluster, self, version, members, next_cursor, warning, not_back)
 };
 
+// It is about the first of the members that were meant.
 struct ForceLeaveAnswer : MemberStatus {
   bool pruned = false;
-  MUSTER_JSON_FIELDS_AFTER(MemberStatus, pruned)
+  IfSet<std::vector<MemberReference>> others = {};
+  IfSet<MemberReference> stays = {};  // a live member of the same name
+  MUSTER_JSON_FIELDS_AFTER(MemberStatus, pruned, others, stays)
 };
 
 struct PingAnswer {
@@ -182,7 +187,14 @@ struct AgreementStatus {
 struct JoinStatus {
   std::string state;  // joined, joining, alone
   TextOrNull last_error;
-  MUSTER_JSON_FIELDS(state, last_error)
+  IfSet<bool> was_member = {};  // then `joining` is no fault
+  MUSTER_JSON_FIELDS(state, last_error, was_member)
+};
+
+// Why this agent has no place in its cluster.
+struct FaultAnswer {
+  std::string finding, remedy;
+  MUSTER_JSON_FIELDS(finding, remedy)
 };
 
 struct LoopLag {
@@ -239,6 +251,8 @@ struct StatusAnswer {
   bool isolated = false, probation = false, ready = false;
   std::vector<std::string> notes;  // as in MemberAnswer, of this agent
   TextOrNull warning;              // why the list of members may be wrong
+  IfSet<FaultAnswer> fault;
+  IfSet<std::string> remark;  // on the other members, if this agent has no fault
   JoinStatus join;
   CountMap rejected;  // by reason
   LoopLag loop_lag_ms;
@@ -249,8 +263,15 @@ struct StatusAnswer {
   MUSTER_JSON_FIELDS(name, id, cluster, version, started, address, api, profile, tolerance_ms,
                      members, view, agreement, health, isolated, probation, ready, notes, warning,
                      join, rejected, loop_lag_ms, traffic, encryption, data_folder, store,
-                     read_socket)
+                     read_socket, fault, remark)
 
+  int64_t members_up() const {
+    int64_t up = 0;
+    for (const auto& [status, count] : members) {
+      if (status == "alive" || status == "suspect") up = Duration::SaturatingAdd(up, count);
+    }
+    return up;
+  }
   // At this moment, all peers have this agent's member list, and the agent is not joining.
   bool agrees() const {
     return agreement.agreeing >= agreement.peers && agreement.differing.empty() &&
@@ -343,7 +364,8 @@ struct SendAnswer {
   IfSet<bool> enough;
   IfSet<int64_t> received, expected;
   IfSet<std::vector<MemberStatus>> missing;
-  MUSTER_JSON_FIELDS(id, enough, received, expected, missing)
+  IfSet<std::vector<MemberStatus>> absent = {};  // failed: they get it when they return
+  MUSTER_JSON_FIELDS(id, enough, received, expected, missing, absent)
 };
 
 struct RetainedAnswer {
@@ -485,6 +507,9 @@ inline constexpr char kMemberAway[] = "the member is away";
 inline constexpr char kMemberLeft[] = "the member left";
 // Why a service is down that was taken from the list.
 inline constexpr char kServiceRemoved[] = "it was removed";
+// Why a server is kept.
+inline constexpr char kServerAccepts[] = "it accepts connections";
+inline constexpr char kServerIsAsked[] = "it is being asked";
 
 struct ServiceAnswer {
   std::string service;  // its name
@@ -502,7 +527,10 @@ struct ServicesAnswer {
   uint64_t version = 0;
   std::vector<ServiceAnswer> services;
   IfSet<std::string> warning;  // why the list may be wrong
-  MUSTER_JSON_FIELDS(version, services, warning)
+  // Further servers for balancers, whose members are missing. If it is there, a balancer can use
+  // the answer in spite of a warning.
+  IfSet<std::vector<ServiceAnswer>> kept = {};
+  MUSTER_JSON_FIELDS(version, services, warning, kept)
 };
 
 // The body of PUT /v1/services/{name}:{port}. What is missing keeps its value, or its default.

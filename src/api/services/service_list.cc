@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "src/api/common/long_text.h"
 #include "src/api/common/service_filter.h"
@@ -55,12 +56,29 @@ class ServiceList {
   Digest digest_;
 };
 
+std::vector<ServiceAnswer> KeptServersOf(const Backend& backend, const ServiceFilter& filter) {
+  std::vector<ServiceAnswer> kept;
+  for (const KeptServer& server : backend.services()->kept()) {
+    if (filter.Matches(server.instance)) kept.push_back(ServiceShape(backend, server));
+  }
+  return kept;
+}
+
+// After an error, Prometheus keeps the targets that it has.
+Reply KeepTargets(const std::string& warning) {
+  return MakeError("unavailable", warning, "GET /v1/services shows the list all the same");
+}
+
 void AnswerList(Context& context, const Call& call,
                 const std::shared_ptr<const ServiceFilter>& filter) {
   ServicesAnswer frame;
   frame.version = ServicesVersion(*context.backend);
   if (std::string warning = ServicesWarning(*context.backend); !warning.empty()) {
     frame.warning = std::move(warning);
+  }
+  if (context.backend->services()->is_complete()) {
+    std::vector<ServiceAnswer> kept = KeptServersOf(*context.backend, *filter);
+    if (frame.warning || !kept.empty()) frame.kept = std::move(kept);
   }
   const auto shape = [](const Backend& backend, const ServiceInstance& service) {
     return ToJson(ServiceShape(backend, service));
@@ -97,26 +115,26 @@ void ListServices(const std::shared_ptr<Context>& context, const Call& call) {
 }
 
 void ListPrometheusTargets(const std::shared_ptr<Context>& context, const Call& call) {
-  // After an error, Prometheus keeps the targets that it has.
-  if (const std::string warning = ServicesWarning(*context->backend); !warning.empty()) {
-    call.exchange->Answer(
-        MakeError("unavailable", warning, "GET /v1/services shows the list all the same"));
-    return;
-  }
+  const std::string warning = ServicesWarning(*context->backend);
+  if (!context->backend->services()->is_complete())
+    return call.exchange->Answer(KeepTargets(warning));
   const auto filter = ParseFilter(*context, call);
   if (filter == nullptr) return;
   filter->LeaveOutDown();
   const auto shape = [](const Backend& backend, const ServiceInstance& service) {
-    return PrometheusShape(backend, service);
+    return PrometheusShape(ServiceShape(backend, service));
   };
-  const auto list = std::make_shared<ServiceList>(*context->backend, filter, shape,
-                                                  [call](ItemList* items, const Digest&) {
-                                                    Reply reply;
-                                                    reply.body = absl::Cord("[");
-                                                    reply.body.Append(items->Take());
-                                                    reply.body.Append("]\n");
-                                                    call.exchange->Answer(std::move(reply));
-                                                  });
+  const auto answer = [call, warning, kept = KeptServersOf(*context->backend, *filter)](
+                          ItemList* items, const Digest&) {
+    for (const ServiceAnswer& server : kept) items->Add(DumpJson(PrometheusShape(server)));
+    Reply reply;
+    reply.body = items->Take();
+    if (reply.body.empty() && !warning.empty()) return call.exchange->Answer(KeepTargets(warning));
+    reply.body.Prepend("[");
+    reply.body.Append("]\n");
+    call.exchange->Answer(std::move(reply));
+  };
+  const auto list = std::make_shared<ServiceList>(*context->backend, filter, shape, answer);
   context->slices.Add(call.exchange, [list] { return list->Step(); });
 }
 

@@ -5,6 +5,7 @@
 
 #include "src/base/strings.h"
 #include "src/cli/common/answers.h"
+#include "src/cli/common/last_end.h"
 #include "src/cli/common/terminal_text.h"
 
 namespace muster::cli {
@@ -35,6 +36,11 @@ Failure FailureOfStatus(const absl::Status& status, const std::string& url, Dura
     case absl::StatusCode::kNotFound:
       failure.exit = ExitCode::kUnreachable;
       failure.what = "cannot reach the agent at " + url;
+      if (url.starts_with("unix:/")) {
+        const size_t begin = url.find('/');
+        const std::string end = DescribeLastEnd(url.substr(begin, url.rfind('/') - begin));
+        if (!end.empty()) failure.fact += "; " + end;
+      }
       failure.remedy = "start it with 'muster agent', or choose another agent with --agent";
       break;
     case absl::StatusCode::kUnauthenticated:

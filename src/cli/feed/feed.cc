@@ -13,13 +13,6 @@
 namespace muster::cli {
 namespace {
 
-// After a broken network, members return one after the other.
-constexpr Duration kReturnFor = Duration::Seconds(5);
-// Members that vanish together fail one after the other, and the agent warns only when most have.
-constexpr Duration kOneLoss = Duration::Seconds(15);
-constexpr Duration kAnyLoss = Duration::Seconds(600);
-constexpr Duration kLookAgain = Duration::Millis(500);
-
 const std::vector<std::string> kKinds = {"nginx", "haproxy", "prometheus", "hosts"};
 
 bool IsTemplate(const std::string& kind) { return kind.find_first_of("/.") != std::string::npos; }
@@ -53,9 +46,7 @@ class Feed {
   // Reads the next list and passes it on.
   std::optional<Failure> Read(Duration longest);
   std::optional<Failure> Deliver(const api::ServicesAnswer& answer);
-  void Restore();
-  // Whether instances are missing only because their members have not returned yet.
-  bool IsAnybodyMissing(const api::ServicesAnswer& answer);
+  void WarnOfKept(const api::ServicesAnswer& answer);
   Result<std::string> Render(const std::vector<Instance>& up);
   void WarnOnce(const std::string& warning) {
     if (std::exchange(warning_, warning) == warning || warning.empty()) return;
@@ -73,9 +64,7 @@ class Feed {
   Delivery delivery_;
   LastingProblem problem_;
   std::string warning_;
-  size_t delivered_ = 0;  // instances in the last list
-  bool is_in_doubt_ = false;
-  TimePoint settled_at_;  // some time after the last doubt
+  ptrdiff_t kept_ = 0;  // servers in the last list that only count because they accept connections
 };
 
 ExitCode Feed::Run() {
@@ -104,32 +93,20 @@ ExitCode Feed::Run() {
 }
 
 std::optional<Failure> Feed::Read(Duration longest) {
-  const bool may_grow = context_.clock.Now() < settled_at_;
-  const auto answer = reader_.Next(may_grow ? std::min(longest, kLookAgain) : longest);
-  const bool was_in_doubt = std::exchange(is_in_doubt_, reader_.is_doubtful());
-  if (answer.ok()) {
-    if (was_in_doubt) settled_at_ = context_.clock.Now() + kReturnFor;
-    if (!IsAnybodyMissing(*answer)) return Deliver(*answer);
-    return Failure{ExitCode::kError, "some instances are not back yet", "", ""};
-  }
-  if (is_in_doubt_ && !was_in_doubt) Restore();
-  return answer.failure();
+  const auto answer = reader_.Next(longest);
+  if (!answer.ok()) return answer.failure();
+  WarnOfKept(*answer);
+  return Deliver(*answer);
 }
 
-bool Feed::IsAnybodyMissing(const api::ServicesAnswer& answer) {
-  const size_t count = ReadInstances(answer).size();
-  if (context_.clock.Now() >= settled_at_ || count >= delivered_) return false;
-  const auto all = reader_.BeforeLosses(kAnyLoss);
-  return all.ok() && ReadInstances(*all).size() > count;
-}
-
-// Takes back what the last moments have removed. An agent that has just started knows less than the
-// last list, so that stays.
-void Feed::Restore() {
-  const auto before = reader_.BeforeLosses(kOneLoss);
-  if (before.ok() && delivered_ > 0 && ReadInstances(*before).size() > delivered_) {
-    (void)Deliver(*before);
-  }
+void Feed::WarnOfKept(const api::ServicesAnswer& answer) {
+  const ptrdiff_t kept = std::count_if(
+      answer.services.begin(), answer.services.end(),
+      [](const api::ServiceAnswer& server) { return server.reason == api::kServerAccepts; });
+  if (std::exchange(kept_, kept) == kept || kept == 0) return;
+  context_.output.Talk(
+      "warning: members are missing, but " + std::to_string(kept) + " of their servers " +
+      (kept == 1 ? "accepts connections and stays" : "accept connections and stay"));
 }
 
 std::optional<Failure> Feed::Deliver(const api::ServicesAnswer& answer) {
@@ -141,7 +118,6 @@ std::optional<Failure> Feed::Deliver(const api::ServicesAnswer& answer) {
   if (up.empty() && !options_.allow_empty) return NobodyIsUp();
   Result<std::string> text = Render(up);
   if (!text.ok()) return text.failure();
-  delivered_ = instances.size();
   delivery_.Take(*std::move(text), std::move(instances));
   return std::nullopt;
 }

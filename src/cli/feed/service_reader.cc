@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 namespace muster::cli {
 namespace {
@@ -21,10 +22,8 @@ std::string TagQuery(const FeedOptions& options) {
 ServiceReader::ServiceReader(Context& context, const FeedOptions& options,
                              const std::string& status)
     : context_(context),
-      all_("/v1/services?name=" + api::Client::EscapePath(options.service)),
-      path_(all_ + "&status=" + api::Client::EscapePath(status) + TagQuery(options)) {
-  all_ += TagQuery(options);
-}
+      path_("/v1/services?name=" + api::Client::EscapePath(options.service) +
+            "&status=" + api::Client::EscapePath(status) + TagQuery(options)) {}
 
 Result<api::ServicesAnswer> ServiceReader::Next(Duration longest) {
   if (!poll_) {
@@ -40,19 +39,15 @@ Result<api::ServicesAnswer> ServiceReader::Next(Duration longest) {
   }
   poll_->Seen(answer->version);
   is_doubtful_ = answer->warning.has_value();
-  if (is_doubtful_) {
-    return Failure{ExitCode::kError, "the list of services may be wrong", *answer->warning, ""};
+  std::vector<api::ServiceAnswer>& services = answer->services;
+  if (answer->kept) {
+    services.insert(services.end(), answer->kept->begin(), answer->kept->end());
+    // In the agent's order, so that a file does not change.
+    std::stable_sort(services.begin(), services.end(),
+                     [](const auto& a, const auto& b) { return a.member.id < b.member.id; });
   }
-  return static_cast<api::ServicesAnswer&&>(*std::move(answer));
-}
-
-Result<api::ServicesAnswer> ServiceReader::BeforeLosses(Duration age) {
-  auto answer = Ask<api::ServicesAnswer>(context_, "GET", all_);
-  if (!answer.ok()) return answer.failure();
-  const int64_t earliest = context_.clock.UnixMicros() - age.micros();
-  for (api::ServiceAnswer& service : answer->services) {
-    const bool is_lost = service.status == "down" && service.reason == api::kMemberFailed;
-    if (is_lost && api::ParseTime(service.since).value_or(0) > earliest) service.status = "up";
+  if (is_doubtful_ && (!answer->kept || services.empty())) {
+    return Failure{ExitCode::kError, "the list of services may be wrong", *answer->warning, ""};
   }
   return static_cast<api::ServicesAnswer&&>(*std::move(answer));
 }

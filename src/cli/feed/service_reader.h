@@ -16,16 +16,13 @@ class ServiceReader {
   // `status`: such as "up,draining".
   ServiceReader(Context& context, const FeedOptions& options, const std::string& status);
 
-  // The instances now. From the second call on, waits up to `longest` for a change. Fails if there
-  // is no answer, or if the agent warns that its list may be wrong. Then call it again.
+  // The instances now, with those that the agent keeps. From the second call on, waits up to
+  // `longest` for a change. Fails if there is no answer, or if the agent has a doubt that no server
+  // could settle. Then call it again.
   Result<api::ServicesAnswer> Next(Duration longest);
-  bool is_doubtful() const { return is_doubtful_; }  // the agent warned
-  // What is up, and what was until its member failed, at most so long ago.
-  Result<api::ServicesAnswer> BeforeLosses(Duration age);
 
  private:
   Context& context_;
-  std::string all_;  // the same, whatever the status
   std::string path_;
   std::optional<LongPoll> poll_;
   bool has_failed_ = false;

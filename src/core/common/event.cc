@@ -75,6 +75,10 @@ const char* EventTypeName(EventType type) {
       return "internal.verdict_held";
     case EventType::kMemberAway:
       return "member.away";
+    case EventType::kIsolationLasts:
+      return "internal.isolation_lasts";
+    case EventType::kClusterMerged:
+      return "cluster.merged";
   }
   return "internal.unknown";
 }

@@ -47,7 +47,9 @@ enum class EventType : uint8_t {
   // `member` has failed, but users do not see it yet. They see it later, together with other
   // failures, or never if it is undone.
   kVerdictHeld,
-  kMemberAway,  // seen by users: a planned absence has begun
+  kMemberAway,      // seen by users: a planned absence has begun
+  kIsolationLasts,  // for 2.5 tolerances, and `value` members fell silent: two or more
+  kClusterMerged,   // seen by users: our join has united two groups; `detail` has their sizes
 };
 
 struct Event {
@@ -59,7 +61,7 @@ struct Event {
   Incarnation incarnation;
   uint32_t by = 0;  // first 32 bits of the accuser's id; 0: nobody
   wire::Reason reason = wire::Reason::kNone;
-  uint64_t version = 0;  // Node::shown_version() after the change
+  uint64_t version = 0;  // Showing::version after the change
   uint64_t batch = 0;    // users see changes with the same number as one; 0: no change
   uint64_t value = 0;
   uint64_t asked = 0;

@@ -100,6 +100,8 @@ struct Options {
   Duration relay_patience() const {
     return std::clamp(period / 2, Duration::Millis(200), Duration::Millis(500));
   }
+  // How long a node waits after its start for the members of its last run.
+  Duration recall_patience() const { return tolerance * 15; }
   // More members than this in one exchange of tables are an attack.
   size_t subjects_max() const { return 2 * static_cast<size_t>(members_max + tombstones_max); }
 

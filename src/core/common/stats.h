@@ -3,6 +3,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "src/base/ids.h"
@@ -54,6 +55,15 @@ struct Agreement {
   size_t peers = 0;
   size_t agreeing = 0;
   std::vector<Differing> differing;
+};
+
+// Why the list that users see may be wrong. Both texts are empty if nothing speaks against it.
+struct Doubt {
+  std::string finding;
+  std::string remedy;
+  TimePoint since;  // when the silence began, if this member is cut off
+
+  std::string ToText() const { return finding.empty() ? "" : finding + "; " + remedy; }
 };
 
 enum class JoinState : uint8_t {

@@ -27,7 +27,8 @@ size_t PeersInAnswer(Duration debt) {
 
 }  // namespace
 
-bool Doorkeeper::OnJoin(StreamId stream, const wire::StreamMessage& message) {
+bool Doorkeeper::OnJoin(StreamId stream, const wire::StreamMessage& message,
+                        uint64_t recalled_epoch) {
   if (message.updates.size() != 1 || message.updates[0].id != message.sender ||
       !wire::CanJoin(message.updates[0].state) || !message.updates[0].attributes.has_value()) {
     return false;
@@ -63,6 +64,7 @@ bool Doorkeeper::OnJoin(StreamId stream, const wire::StreamMessage& message) {
   Door::Visitor visitor;
   visitor.stream = stream;
   visitor.joiner = joiner;
+  visitor.recalled_epoch = recalled_epoch;
   FindHolder(joiner, false, &visitor) ? ProbeHolder(visitor) : ProbeJoiner(visitor);
   return true;
 }
@@ -120,16 +122,10 @@ void Doorkeeper::OnHolder(StreamId stream, const ProbeAnswer& answer) {
   const int64_t index = view_.table().IndexOf(visitor.holder);
   if (visitor.holder != visitor.joiner.id && index > 0 &&
       !view_.table()[static_cast<size_t>(index)].is_tombstone()) {
-    wire::Update replaced = view_.table().ToUpdate(static_cast<uint32_t>(index), false);
-    replaced.state = wire::State::kLeft;
-    replaced.reason = wire::Reason::kReplaced;
-    replaced.by = turn_.self_tag();
-    claims_.State(replaced);
+    claims_.State(view_.Replaced(static_cast<uint32_t>(index)));
   }
   // Other members may have the joiner's name or address. Its id was checked first and is cleared.
-  Door::Visitor next;
-  next.stream = stream;
-  next.joiner = visitor.joiner;
+  Door::Visitor next = visitor;
   FindHolder(visitor.joiner, true, &next) ? ProbeHolder(next) : ProbeJoiner(next);
 }
 
@@ -149,7 +145,7 @@ void Doorkeeper::OnJoiner(StreamId stream, bool has_answered) {
   if (!door_.Take(stream, &visitor)) return;
   streams_.SetBusy(stream, false);
   if (!has_answered) return Refuse(stream, wire::JoinVerdict::kUnreachable, HostId());
-  Admit(stream, visitor.joiner);
+  Admit(stream, visitor.joiner, visitor.recalled_epoch);
 }
 
 void Doorkeeper::Refuse(StreamId stream, wire::JoinVerdict verdict, const HostId& other) {
@@ -165,10 +161,11 @@ void Doorkeeper::Refuse(StreamId stream, wire::JoinVerdict verdict, const HostId
   turn_.out.SendFrame(stream);
 }
 
-void Doorkeeper::Admit(StreamId stream, const wire::Update& joiner) {
+void Doorkeeper::Admit(StreamId stream, const wire::Update& joiner, uint64_t recalled_epoch) {
   const MemberTable& table = view_.table();
   const MemberView* held = table.Find(joiner.id);
-  const uint64_t epoch_known = held == nullptr ? 0 : held->incarnation.epoch();
+  const uint64_t epoch_known =
+      held == nullptr ? recalled_epoch : std::max<uint64_t>(held->incarnation.epoch(), 1);
   claims_.Hear(
       joiner,
       {.sender = joiner.id, .from = joiner.attributes->address, .known = true, .answered = true});
@@ -219,6 +216,16 @@ void Doorkeeper::OnWrongCluster(StreamId stream) {
   wire::StreamMessage& answer = turn_.out.DraftFrame(wire::StreamType::kWrongCluster);
   answer.cluster = turn_.identity.cluster;
   answer.version = wire::VersionOf(turn_.identity.attributes);
+  turn_.out.SendFrame(stream);
+}
+
+void Doorkeeper::OnWrongHost(StreamId stream) {
+  wire::StreamMessage& answer = turn_.out.DraftFrame(wire::StreamType::kJoinAnswer);
+  answer.verdict = wire::JoinVerdict::kOther;
+  answer.version = wire::VersionOf(turn_.identity.attributes);
+  answer.text =
+      "another host has this address now; if it belongs to the cluster, run: muster join " +
+      turn_.identity.attributes.address.ToString();
   turn_.out.SendFrame(stream);
 }
 

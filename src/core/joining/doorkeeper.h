@@ -30,6 +30,7 @@ class Door {
     wire::Update joiner;  // its own full record
     HostId holder;
     wire::JoinVerdict refusal = wire::JoinVerdict::kNameTaken;  // if the holder answers
+    uint64_t recalled_epoch = 0;
   };
   enum class Decision : uint8_t { kRefuse, kReplace };
 
@@ -68,11 +69,14 @@ class Doorkeeper {
   Doorkeeper(const Doorkeeper&) = delete;
   Doorkeeper& operator=(const Doorkeeper&) = delete;
 
-  // False: the message is not a valid join, or not a valid leave.
-  bool OnJoin(StreamId stream, const wire::StreamMessage& message);
+  // False: the message is not a valid join, or not a valid leave. `recalled_epoch`: that of the
+  // joiner in our last run; 0: none.
+  bool OnJoin(StreamId stream, const wire::StreamMessage& message, uint64_t recalled_epoch = 0);
   bool OnLeave(StreamId stream, wire::StreamMessage* message);
   // Tells our cluster's name to a joiner of another cluster.
   void OnWrongCluster(StreamId stream);
+  // Refuses a joiner that only remembers our address from another host.
+  void OnWrongHost(StreamId stream);
   // The member that conflicts with the joiner on this stream was probed.
   void OnHolder(StreamId joiner, const ProbeAnswer& answer);
   // The joiner was probed at the address that it advertises.
@@ -90,7 +94,7 @@ class Doorkeeper {
   void ProbeHolder(const Door::Visitor& visitor);
   void ProbeJoiner(const Door::Visitor& visitor);
   void Wait(const Door::Visitor& visitor);
-  void Admit(StreamId stream, const wire::Update& joiner);
+  void Admit(StreamId stream, const wire::Update& joiner, uint64_t recalled_epoch);
   bool AppendTombstones(wire::Level reader, std::string* pieces) const;
   void Refuse(StreamId stream, wire::JoinVerdict verdict, const HostId& other);
 

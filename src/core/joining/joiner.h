@@ -24,12 +24,14 @@ class Joiner {
     Address address;
     uint64_t request = 0;  // the id of a user's command; 0: our own attempt
     bool hint = false;     // from a datastore
+    HostId target = {};    // the member that is expected there; zero: any host will do
   };
 
   Joiner(const Address& self, Duration retry_max) : self_(self), retry_max_(retry_max) {}
 
   // Replaces the seeds. If one of them is new, a round is due now. Our own address is ignored.
   void SetSeeds(TimePoint now, std::vector<Address> configured, std::vector<Address> remembered);
+  void set_self(const Address& self) { self_ = self; }
   bool has_seeds() const { return !configured_.empty() || !remembered_.empty(); }
   bool has_configured() const { return !configured_.empty(); }
   const std::vector<Address>& configured() const { return configured_; }

@@ -10,12 +10,17 @@ namespace muster::core {
 namespace {
 
 constexpr Duration kStrangerEvery = Duration::Seconds(1);
+// After a move, so many members are dialled so often, until one has taken the new address.
+constexpr size_t kRejoinThrough = 3;
+constexpr Duration kRejoinEvery = Duration::Seconds(1);
 
-// Ends each refusal. Agents before 0.3.0 do not say their version.
-std::string Versions(const Identity& self, const std::string& theirs = "") {
+// Names the versions in a refusal, before its remedy. Agents before 0.3.0 do not say theirs.
+std::string WithVersions(std::string text, const Identity& self, const std::string& theirs = "") {
   const std::string ours(wire::VersionOf(self.attributes));
-  if (theirs == ours) return " (both run muster " + ours + ")";
-  return " (this agent runs muster " + ours + (theirs.empty() ? "" : ", the peer " + theirs) + ")";
+  const std::string versions = theirs == ours ? "both run muster " + ours
+                                              : "this agent runs muster " + ours +
+                                                    (theirs.empty() ? "" : ", the peer " + theirs);
+  return text.insert(std::min(text.rfind("; "), text.size()), " (" + versions + ")");
 }
 
 std::string RefusalText(const wire::StreamMessage& answer, const Identity& self) {
@@ -54,7 +59,13 @@ std::string RefusalText(const wire::StreamMessage& answer, const Identity& self)
 }  // namespace
 
 void Joining::SetSeeds(std::vector<Address> configured, std::vector<Address> remembered) {
+  for (const auto& [address, id] : former_) remembered.push_back(address);
   joiner_.SetSeeds(turn_.now, std::move(configured), std::move(remembered));
+}
+
+HostId Joining::RememberedAt(const Address& address) const {
+  const auto found = former_.find(address);
+  return found == former_.end() ? HostId() : found->second;
 }
 
 void Joining::SetHints(std::vector<Address> addresses) {
@@ -90,7 +101,37 @@ absl::StatusOr<uint64_t> Joining::Join(absl::Span<const Address> addresses) {
 }
 
 void Joining::Try(const Address& address, uint64_t request) {
-  Start({.address = address, .request = request}, turn_.options.stream_budget);
+  const std::vector<Address>& hints = hints_.addresses();
+  const bool is_wanted = request != 0 || joiner_.IsConfigured(address) ||
+                         std::find(hints.begin(), hints.end(), address) != hints.end();
+  const HostId target = is_wanted ? HostId() : RememberedAt(address);
+  Start({.address = address, .request = request, .target = target}, turn_.options.stream_budget);
+}
+
+void Joining::OnMove() {
+  joiner_.set_self(turn_.identity.attributes.address);
+  // A member is never stopped by a refusal.
+  if (view_.others_up() > 0) joiner_.Joined();
+  rejoin_at_ = turn_.now;
+}
+
+void Joining::Rejoin() {
+  std::vector<const MemberView*> members;
+  for (const MemberView& member : view_.table().all()) {
+    const bool may_answer = view_.others_up() > 0 ? member.is_up() : !member.has_left();
+    if (may_answer && !member.is_nameless() && member.id() != turn_.identity.id) {
+      members.push_back(&member);
+    }
+  }
+  if (turn_.is_leaving()) members.clear();
+  rejoin_at_ = members.empty() ? TimePoint::Never() : turn_.now + kRejoinEvery;
+  turn_.rng.Shuffle(&members);
+  members.resize(std::min(members.size(), kRejoinThrough));
+  for (const MemberView* member : members) {
+    const Address& address = member->attributes().address;
+    if (joiner_.IsTrying(address)) continue;
+    Start({.address = address, .target = member->id()}, turn_.options.stream_budget);
+  }
 }
 
 void Joining::OnStranger(const Address& address) {
@@ -107,6 +148,7 @@ void Joining::Start(Joiner::Attempt attempt, Duration budget) {
 }
 
 void Joining::Run() {
+  if (rejoin_at_ <= turn_.now) Rejoin();
   if (joiner_.next_round() <= turn_.now) {
     const std::vector<Address> round = joiner_.StartRound(turn_.now, turn_.rng);
     if (!turn_.is_leaving()) {
@@ -125,7 +167,9 @@ void Joining::Run() {
 
 void Joining::OnStreamOpened(StreamId stream) {
   if (turn_.is_leaving()) return EndAttempt(stream, "this agent is leaving");
-  turn_.out.DraftFrame(wire::StreamType::kJoin).cluster = turn_.identity.cluster;
+  wire::StreamMessage& join = turn_.out.DraftFrame(wire::StreamType::kJoin);
+  join.cluster = turn_.identity.cluster;
+  join.target = joiner_.Find(stream)->target;
   view_.AppendTold(0, true, &turn_.out.pieces());
   turn_.out.SendFrame(stream);
 }
@@ -134,6 +178,10 @@ bool Joining::OnAnswer(StreamId stream, const wire::StreamMessage& answer) {
   if (answer.verdict == wire::JoinVerdict::kAccepted) {
     joiner_.Joined();
     hints_.Stop();
+    const bool is_held_down =
+        std::any_of(answer.updates.begin(), answer.updates.end(),
+                    [this](const wire::Update& claim) { return claim.id == turn_.identity.id; });
+    if (!is_held_down) rejoin_at_ = TimePoint::Never();
     return true;
   }
   const bool is_busy = answer.verdict == wire::JoinVerdict::kRetry;
@@ -141,17 +189,33 @@ bool Joining::OnAnswer(StreamId stream, const wire::StreamMessage& answer) {
   const bool is_final = !is_busy && answer.verdict != wire::JoinVerdict::kUnreachable &&
                         answer.verdict != wire::JoinVerdict::kOther;
   const std::string who = streams_.Find(stream)->peer.ToString();
-  EndAttempt(
-      stream,
-      who + ": " + RefusalText(answer, turn_.identity) + Versions(turn_.identity, answer.version),
-      answer.other_id, is_final);
+  EndAttempt(stream,
+             who + ": " +
+                 WithVersions(RefusalText(answer, turn_.identity), turn_.identity, answer.version),
+             answer.other_id, is_final);
   return false;
 }
 
+void Joining::NoteMerge(StreamId stream, const wire::StreamMessage& answer) {
+  const size_t ours = view_.table().up_count();
+  // The peer counts us already.
+  if (answer.epoch_known != 0 || ours < 2 || !answer.view || answer.view->count < 3) return;
+  for (const wire::Update& member : answer.updates) {
+    if (view_.Find(member.id) != nullptr) return;
+  }
+  Event& event = turn_.out.effects().AddEvent(EventType::kClusterMerged);
+  event.address = streams_.Find(stream)->peer;
+  event.detail =
+      absl::StrCat("the ", ours, " members here and the ", answer.view->count - 1, " members at ",
+                   event.address.ToString(), " are now one cluster, because both are called '",
+                   turn_.identity.cluster, "'");
+}
+
 void Joining::OnWrongCluster(StreamId stream, const wire::StreamMessage& answer) {
-  EndAttempt(stream, streams_.Find(stream)->peer.ToString() + ": belongs to cluster '" +
-                         answer.cluster + "', this agent to '" + turn_.identity.cluster + "'" +
-                         Versions(turn_.identity, answer.version));
+  EndAttempt(stream,
+             WithVersions(streams_.Find(stream)->peer.ToString() + ": belongs to cluster '" +
+                              answer.cluster + "', this agent to '" + turn_.identity.cluster + "'",
+                          turn_.identity, answer.version));
 }
 
 void Joining::OnStreamEnded(StreamId stream, StreamEnd end, std::string_view why) {
@@ -168,7 +232,7 @@ void Joining::OnStreamEnded(StreamId stream, StreamEnd end, std::string_view why
   std::string error = streams_.Find(stream)->peer.ToString() + ": " + std::string(why);
   const bool has_met_peer =
       end != StreamEnd::kRefused && end != StreamEnd::kUnreachable && end != StreamEnd::kTimedOut;
-  if (has_met_peer) error += Versions(turn_.identity);
+  if (has_met_peer) error = WithVersions(error, turn_.identity);
   EndAttempt(stream, error);
 }
 
@@ -205,8 +269,9 @@ JoinState Joining::state() const {
 
 std::vector<Address> Joining::LostAddresses() const {
   std::vector<Address> lost = joiner_.configured();
-  for (const auto* more : {&joiner_.remembered(), &hints_.addresses()}) {
-    lost.insert(lost.end(), more->begin(), more->end());
+  lost.insert(lost.end(), hints_.addresses().begin(), hints_.addresses().end());
+  if (turn_.now < remembers_until_) {
+    lost.insert(lost.end(), joiner_.remembered().begin(), joiner_.remembered().end());
   }
   std::sort(lost.begin(), lost.end());
   lost.erase(std::unique(lost.begin(), lost.end()), lost.end());

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,10 +27,15 @@ class Joining {
       : turn_(*turn),
         view_(view),
         streams_(*streams),
-        joiner_(turn->identity.attributes.address, turn->options.join_retry_max) {}
+        joiner_(turn->identity.attributes.address, turn->options.join_retry_max),
+        remembers_until_(turn->now + turn->options.recall_patience()) {}
   Joining(const Joining&) = delete;
   Joining& operator=(const Joining&) = delete;
 
+  // A member of the last run. From the next SetSeeds on, it is dialled by its id.
+  void Remember(const HostId& id, const Address& address) { former_.emplace(address, id); }
+  // Zero: no such member had this address.
+  HostId RememberedAt(const Address& address) const;
   void SetSeeds(std::vector<Address> configured, std::vector<Address> remembered);
   void SetHints(std::vector<Address> addresses);
   absl::StatusOr<uint64_t> Join(absl::Span<const Address> addresses);
@@ -38,12 +44,16 @@ class Joining {
   // An unknown member pings us. It must know us from an earlier run. If we know nobody, we join
   // through it.
   void OnStranger(const Address& address);
+  // Our address is new. Members believe that only if we join again.
+  void OnMove();
   // We have joined without an attempt (Node::AdoptTable).
   void SetJoined() { joiner_.Joined(); }
 
   void OnStreamOpened(StreamId stream);
   // False: we were refused, and the attempt is over. Otherwise call Finish when the answer is read.
   bool OnAnswer(StreamId stream, const wire::StreamMessage& answer);
+  // Tells users if the answer shows a group of members that is new to ours.
+  void NoteMerge(StreamId stream, const wire::StreamMessage& answer);
   void OnWrongCluster(StreamId stream, const wire::StreamMessage& answer);
   void OnStreamEnded(StreamId stream, StreamEnd end, std::string_view why = {});
   void Finish(StreamId stream) { EndAttempt(stream, ""); }
@@ -55,12 +65,15 @@ class Joining {
   // Known addresses that no member has and that are not being tried.
   std::vector<Address> LostAddresses() const;
 
-  TimePoint next() const { return std::min(joiner_.next_round(), hints_.next_wave()); }
+  TimePoint next() const {
+    return std::min({joiner_.next_round(), hints_.next_wave(), rejoin_at_});
+  }
   void Run();
   void Check() const;
 
  private:
   void Start(Joiner::Attempt attempt, Duration budget);
+  void Rejoin();
   void EndAttempt(StreamId stream, const std::string& error, const HostId& holder = HostId(),
                   bool is_final = false);
 
@@ -69,6 +82,9 @@ class Joining {
   Streams& streams_;
   Joiner joiner_;
   Hints hints_;
+  std::map<Address, HostId> former_;
+  const TimePoint remembers_until_;  // later, the healer pings former members as failed ones
+  TimePoint rejoin_at_ = TimePoint::Never();
   TimePoint next_stranger_;  // anybody can send such a ping, so we seldom believe it
 };
 

@@ -70,6 +70,7 @@ size_t MemberTable::tombstone_count() const {
 void MemberTable::Count(const MemberView& member, int sign) {
   const auto unit = static_cast<uint64_t>(static_cast<int64_t>(sign));
   counts_[static_cast<size_t>(member.state)] += unit;
+  if (member.is_nameless()) nameless_[static_cast<size_t>(member.state)] += unit;
   if (member.level() == wire::Level::kFirst && !member.has_left()) of_first_level_ += unit;
   wire::ViewCell& cell = member.is_tombstone() ? tombstone_cell_ : view_cell_;
   cell.hash += CellHash(member) * unit;  // a wrapping sum: independent of order, undone by -1

@@ -35,6 +35,10 @@ struct MemberView {
   // Hash of the attributes at this incarnation; 0 if they are not known.
   uint32_t attributes_hash() const { return outdated ? 0 : record->hash; }
   wire::Level level() const { return record->level; }
+  // A tombstone whose record has not arrived.
+  bool is_nameless() const { return record->hash == 0; }
+  // The record is from a list on disk: nobody has heard the member since a restart.
+  bool is_recalled() const { return !is_nameless() && attributes().boot == 0; }
   bool has_left() const { return state >= wire::State::kLeft; }
   TimePoint since() const { return TimePoint::FromMicros(since_us); }
   // Users and load balancers see it as up.
@@ -112,6 +116,7 @@ class MemberTable {
   TimePoint BackAt(const HostId& id) const;
 
   size_t count(wire::State state) const { return counts_[static_cast<size_t>(state)]; }
+  size_t nameless(wire::State state) const { return nameless_[static_cast<size_t>(state)]; }
   size_t up_count() const { return count(wire::State::kAlive) + count(wire::State::kSuspect); }
   size_t tombstone_count() const;
   // The lowest level of all members that have not left. A failed one can return at any moment.
@@ -187,6 +192,7 @@ class MemberTable {
   mutable size_t last_found_ = 0;  // what IndexOf found last; it may have moved or gone since
   LookupMap<HostId, TimePoint> back_at_;  // members that are away
   size_t counts_[wire::kStateCount] = {};
+  size_t nameless_[wire::kStateCount] = {};
   size_t of_first_level_ = 0;  // members that have not left
   uint64_t version_ = 0;
   uint64_t revision_ = 1;  // rises with every change of a state, a record or a position

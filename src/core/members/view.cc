@@ -201,6 +201,14 @@ wire::Update View::Own(Incarnation incarnation, wire::State state) const {
   return claim;
 }
 
+wire::Update View::Replaced(uint32_t index) const {
+  wire::Update claim = table_.ToUpdate(index, false);
+  claim.state = wire::State::kLeft;
+  claim.reason = wire::Reason::kReplaced;
+  claim.by = turn_.self_tag();
+  return claim;
+}
+
 MemberView View::Entry(const wire::Update& claim) const {
   MemberView entry;
   entry.record = pool_->Intern(claim.id, *claim.attributes);

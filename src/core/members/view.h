@@ -60,6 +60,8 @@ class View {
   // ---- Claims out ----
   // A claim about this member, with that incarnation and state.
   wire::Update Own(Incarnation incarnation, wire::State state) const;
+  // The claim that another host has taken this member's name or address.
+  wire::Update Replaced(uint32_t index) const;
   // An entry for a member that the table does not have (yet). The claim must have attributes.
   MemberView Entry(const wire::Update& claim) const;
   // What we know of a member, as we send it: with its accuser, its age, and how long it was silent.

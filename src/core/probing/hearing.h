@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <vector>
 
+#include "src/base/address.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/core/common/turn.h"
@@ -31,10 +32,13 @@ class LastAnswers {
 };
 
 // When this node last heard other members. This tells whether the node is cut off or its peers are
-// silent.
+// silent (README.md, "Cut off").
 class Hearing {
  public:
-  Hearing(Turn* turn, const View& view) : turn_(*turn), view_(view), last_heard_(turn->now) {}
+  static constexpr Duration kLonelyAfter = Duration::Seconds(60);
+
+  Hearing(Turn* turn, const View& view)
+      : turn_(*turn), view_(view), messages_{turn->now}, signs_{turn->now} {}
   Hearing(const Hearing&) = delete;
   Hearing& operator=(const Hearing&) = delete;
 
@@ -43,53 +47,78 @@ class Hearing {
   // A peer admitted us, or sent its table.
   void OnWelcome();
   // The host stood still for that long and could hear nobody.
-  void OnStall(Duration stall) { last_heard_ += stall; }
+  void OnStall(Duration stall);
   // The table has changed.
   void OnChange();
+  // Whether members of the last run are missed that the table does not have.
+  void SetAwaiting(bool is_awaiting);
+  // We asked a member for an answer.
+  void NoteProbe();
+  // The host of a member refused a connection. So its agent does not run.
+  void NoteRefusal(const HostId& id, const Address& address);
 
   // A member answered a probe of ours, or a ping that we relayed.
   void NoteAnswer(const HostId& id) { last_answers_.Note(turn_.now, id); }
   // Zero if unknown.
   TimePoint LastAnswerOf(const HostId& id) const { return last_answers_.Of(id); }
 
-  TimePoint last_heard() const { return last_heard_; }
+  TimePoint last_heard() const { return messages_.last; }
   // Whether at most one other member is up, or nobody was heard for long. Then there is nobody to
   // ask, and the fault may as well be ours.
   bool IsLonely() const { return view_.others_up() <= 1 || HasBeenLonelyFor(kLonelyAfter); }
-  bool HasBeenLonelyFor(Duration span) const { return turn_.now - last_heard_ >= span; }
-  static constexpr Duration kLonelyAfter = Duration::Seconds(60);
-  // This node is cut off: there are other members, but none is heard.
+  bool HasBeenLonelyFor(Duration span) const { return turn_.now - last_heard() >= span; }
+  // Whether this other member might answer if our network worked.
+  bool IsMissed(const MemberView& member) const;
+  // Members are missed, and there was no sign of life for a tolerance.
   bool is_isolated() const { return is_isolated_; }
-  // Nobody was heard since then, and no host has refused a connection.
-  TimePoint silent_since() const { return std::max(last_heard_, refused_at_); }
-  // The host of a member refused a connection. So our network works.
-  void NoteRefusal();
+  TimePoint isolated_since() const { return Begin(signs_); }
+  // Members are missed, and there was no sign of life in this run.
+  bool awaits_first_sign() const { return misses_others_ && !has_had_sign_; }
+  // Members are up, and no message came for a tolerance.
+  bool is_deaf() const { return is_deaf_; }
+  TimePoint deaf_since() const { return Begin(messages_); }
+
   // When to ask other members, because nobody was heard for a while.
   TimePoint ask_at() const;
-  void NoteAsked() { ++questions_; }
-  bool was_asked() const { return questions_ > 0; }
+  // False for the first question of a silence.
+  bool TakeQuestion();
+  // When to call the host again that refused last.
+  TimePoint call_at() const;
+  MemberView TakeCall();
 
   TimePoint next() const;
   void Run();
   void Check() const;
 
  private:
-  bool HasCompanyToMiss() const;
-  bool IsWaiting() const { return !is_isolated_ && HasCompanyToMiss(); }
-  // About one ping comes in each period, so a silence of one period is often chance.
-  Duration IsolatedAfter() const {
-    const Duration period = turn_.options.period;
-    return std::clamp(turn_.options.tolerance / 2, period + period / 2, period * 2);
-  }
+  struct Silence {
+    TimePoint last;                        // when something was heard
+    TimePoint asked = TimePoint::Never();  // the first probe since
+  };
+  TimePoint Begin(const Silence& silence) const;
+  bool MissesOthers() const;
+  TimePoint deaf_at() const;
+  TimePoint isolated_at() const;
+  TimePoint lasting_at() const;
+  void EndWhatIsOver();
 
   Turn& turn_;
   const View& view_;
   LastAnswers last_answers_;
-  TimePoint last_heard_;  // the last verified message of another member
-  TimePoint refused_at_;
+  Silence messages_;
+  Silence signs_;                // messages and refusals
+  std::vector<HostId> refused_;  // since the last message
+  HostId last_refuser_;
+  Address last_refusers_address_;
+  TimePoint called_at_;
   TimePoint look_again_;  // input waited when the silence was long enough
+  size_t silenced_ = 0;   // others that were up at the last message
   int questions_ = 0;     // asked in this silence
-  bool had_company_ = false;
+  bool has_others_up_ = false;
+  bool is_awaiting_ = false;
+  bool misses_others_ = false;
+  bool has_had_sign_ = false;
+  bool is_deaf_ = false;
   bool is_isolated_ = false;
 };
 

@@ -68,6 +68,7 @@ Flight* Prober::Start(const MemberView& target, const Order& order) {
   flight.needs_stream = order.needs_stream;
   if (!flight.address.is_set()) return nullptr;
   ++turn_.stats.probes;
+  if (target.is_up() && !IsForDoor(order.kind)) hearing_.NoteProbe();
   return flights_.Add(std::move(flight));
 }
 
@@ -116,10 +117,12 @@ void Prober::SendPing(Flight& flight) {
 
 // Nobody was heard for a while. If some member answers on any path, this node is not cut off.
 void Prober::AskWhetherCutOff() {
+  if (hearing_.call_at() <= turn_.now) {
+    Probe(hearing_.TakeCall(), {.kind = ProbeKind::kOwnPath, .paths = Paths::kAllAtOnce});
+  }
   if (turn_.now < hearing_.ask_at()) return;
   // A short silence is often chance, so the first question is a single ping.
-  const bool is_last = hearing_.was_asked();
-  hearing_.NoteAsked();
+  const bool is_last = hearing_.TakeQuestion();
   for (const MemberView* member : view_.Draw(is_last ? kAskedAtLast : 1, HostId())) {
     Probe(*member,
           {.kind = ProbeKind::kOwnPath, .paths = is_last ? Paths::kAllAtOnce : Paths::kDirect});
@@ -276,6 +279,7 @@ void Prober::AnswerDirectly(Flight& flight) {
 
 // The answer came by a relay or to a repeated ping. So the first ping or its ack was lost.
 void Prober::AnswerOtherwise(Flight& flight, AnswerPath path) {
+  if (flight.needs_stream) return;
   ++turn_.stats.probes_relayed;
   if (flight.done) {
     losses_.Late(flight.target);
@@ -562,7 +566,7 @@ const Flight* Prober::OnStreamEnded(StreamId stream, StreamEnd end) {
   if (end != StreamEnd::kRefused) return nullptr;
   // The host refused the connection. So our path works, and the agent is not running.
   flight->stream_refused = true;
-  hearing_.NoteRefusal();
+  hearing_.NoteRefusal(flight->target, flight->address);
   ++answers_heard_;
   // No other path leads to an agent that does not run. Do not wait for them if time matters.
   const MemberView* member = view_.Find(flight->target);

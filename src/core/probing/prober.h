@@ -81,7 +81,9 @@ class Prober {
   // After a stall of the host, probes under way prove nothing.
   void OnStall();
 
-  TimePoint next() const { return std::min({rounds_.next(), flights_.next(), hearing_.ask_at()}); }
+  TimePoint next() const {
+    return std::min({rounds_.next(), flights_.next(), hearing_.ask_at(), hearing_.call_at()});
+  }
   // Sends probes that are due, and goes on with those under way.
   void Run();
   void Check() const;

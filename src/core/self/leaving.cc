@@ -54,7 +54,7 @@ void Leaving::TellNextPeer() {
 
 void Leaving::OnStreamOpened(StreamId stream) {
   turn_.out.DraftFrame(wire::StreamType::kLeave);
-  view_.AppendTold(0, false, &turn_.out.pieces());
+  view_.AppendTold(0, true, &turn_.out.pieces());
   turn_.out.SendFrame(stream);
 }
 
@@ -79,7 +79,7 @@ void Leaving::Finish() {
   event.asked = asked_;
 }
 
-absl::Status Leaving::ForceLeave(const HostId& id, bool prune, bool evict) {
+absl::Status Leaving::ForceLeave(const HostId& id, bool prune, bool evict, bool looks_failed) {
   if (id == turn_.identity.id) {
     return absl::FailedPreconditionError("that is this agent itself; use leave");
   }
@@ -89,7 +89,7 @@ absl::Status Leaving::ForceLeave(const HostId& id, bool prune, bool evict) {
   if (member.state == wire::State::kPruned) {
     return absl::NotFoundError(absl::StrCat("no member with id ", id.ToHex()));
   }
-  if (member.is_up() && !evict) {
+  if (member.is_up() && !evict && !looks_failed) {
     return absl::FailedPreconditionError(
         absl::StrCat("member '", member.attributes().name, "' is ", wire::StateName(member.state)));
   }
@@ -103,7 +103,7 @@ absl::Status Leaving::ForceLeave(const HostId& id, bool prune, bool evict) {
   if (evict) claim.incarnation = claim.incarnation.Evicted();
   if (was_up) claim.age_s = 0;
   claims_.State(claim);
-  if (was_up && address.is_set()) {
+  if (was_up && evict && address.is_set()) {
     // Tell the evicted agent now, before the others stop talking to it.
     turn_.out.Draft(wire::PacketType::kGossip);
     view_.AppendShort(id, &turn_.out.pieces());

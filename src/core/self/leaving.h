@@ -23,7 +23,8 @@ class Leaving {
   Leaving& operator=(const Leaving&) = delete;
 
   absl::Status Leave();
-  absl::Status ForceLeave(const HostId& id, bool prune, bool evict);
+  // `looks_failed`: users see the member as failed, whatever the table says.
+  absl::Status ForceLeave(const HostId& id, bool prune, bool evict, bool looks_failed = false);
 
   void OnStreamOpened(StreamId stream);
   // A peer has confirmed that we left.

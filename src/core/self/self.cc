@@ -149,6 +149,13 @@ absl::Status Self::SetTags(wire::Tags tags) {
   return ChangeAttributes(std::move(attributes));
 }
 
+absl::Status Self::SetAddress(const Address& address) {
+  if (turn_.is_leaving()) return absl::FailedPreconditionError("this agent is leaving");
+  wire::Attributes attributes = turn_.identity.attributes;
+  attributes.address = address;
+  return ChangeAttributes(std::move(attributes));
+}
+
 void Self::SetNotes(uint32_t notes) {
   notes |= turn_.identity.attributes.notes & ~wire::kAllNotes;  // the host has set these
   if (notes == turn_.identity.attributes.notes || turn_.mode != Turn::Mode::kMember) return;

@@ -67,6 +67,7 @@ class Self {
   // Makes all news worthless that we have sent so far (../freshness/README.md).
   void RenewEpoch();
   absl::Status SetTags(wire::Tags tags);
+  absl::Status SetAddress(const Address& address);
   // Begins a planned absence of this length. It ends after that time, with a new run of the agent,
   // or with a length of zero.
   absl::Status SetAway(Duration length);

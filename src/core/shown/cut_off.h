@@ -51,22 +51,26 @@ class CutOff {
 // this node may be on the smaller side.
 class MassLoss {
  public:
+  explicit MassLoss(Duration tolerance) : apart_(std::max(Duration::Seconds(10), tolerance * 2)) {}
+
   // Users see a member change from one state to another.
   void Note(TimePoint now, wire::State from, wire::State to) {
+    if (from == to) return;
     if (from == wire::State::kFailed) lost_ -= std::min<size_t>(lost_, 1);
     if (to != wire::State::kFailed) return;
-    if (now - last_ > kApart) lost_ = 0;
+    if (now - last_ > apart_) lost_ = 0;
+    if (lost_++ == 0) first_ = now;
     last_ = now;
-    ++lost_;
   }
-  // `up`: members that are up now, with this one.
-  bool IsMost(size_t up) const { return lost_ > up; }
+  // The members that failed together last, and are still failed.
+  size_t lost() const { return lost_; }
+  // Whether a failure at that time is one of them.
+  bool Includes(TimePoint failed_at) const { return failed_at + apart_ > first_; }
 
  private:
-  // Failures further apart than this do not belong together.
-  static constexpr Duration kApart = Duration::Seconds(10);
-
+  const Duration apart_;  // failures further apart than this do not belong together
   size_t lost_ = 0;
+  TimePoint first_;
   TimePoint last_;
 };
 

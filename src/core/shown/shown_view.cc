@@ -1,15 +1,19 @@
 #include "src/core/shown/shown_view.h"
 
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "src/base/check.h"
 
 namespace muster::core {
 namespace {
 
 constexpr wire::Reason kCutOffReason = wire::Unconfirmed(wire::Reason::kHostUnreachable);
+// A member of the last run that is stated as failed is news for this long.
+constexpr uint32_t kRecalledNewsSeconds = 5;
 
 EventType TypeOf(bool is_new, bool is_new_run, wire::State from, wire::State to) {
   using wire::State;
@@ -48,11 +52,14 @@ void ShownView::Begin(TimePoint now, Effects* effects) {
 void ShownView::Changed(const Change& change, const wire::Update& claim) {
   has_news_ = true;
   const MemberView& member = table_[change.index];
-  const bool is_new = change.kind == Change::Kind::kAdded;
+  if (member.is_nameless()) return;
+  const bool is_new =
+      change.kind == Change::Kind::kAdded || (change.before.record && change.before.is_nameless());
   const bool has_moved = is_new || change.from != change.to;
   if (!has_moved && !change.attributes_changed) return;
   const bool was_up = !is_new && wire::IsUp(change.from);
   if (member.is_up() && (!was_up || change.attributes_changed)) names_.Arrived(now_, member.id());
+  if (member.is_up() && !was_up && cut_off_.is_ending()) cut_off_.NoteHeard(member.id());
   const bool is_pruned = change.from == wire::State::kPruned && change.to == wire::State::kPruned;
   Batcher::Held news;
   news.id = member.id();
@@ -64,7 +71,13 @@ void ShownView::Changed(const Change& change, const wire::Update& claim) {
   news.versions = is_pruned ? 0 : 1;
   if (!is_new) news.shown = std::make_unique<MemberView>(has_moved ? change.before : member);
   if (Batcher::Held* held = batcher_.Find(news.id)) return ChangedFurther(held, news, has_moved);
-  if (is_new && member.is_tombstone()) return;  // users never saw this member alive
+  if (is_new && member.is_tombstone()) {
+    // Users never saw this member alive, except before a restart.
+    const bool is_news = wire::IsUnconfirmed(claim.reason) && claim.age_s < kRecalledNewsSeconds;
+    if (!member.is_recalled() || !is_news) return;
+    news.shown = std::make_unique<MemberView>();
+    return Show(news);
+  }
   const bool may_hold = may_hold_ && change.index != 0;
   if (may_hold && has_moved && Batcher::KindOf(news.shown.get(), news.state, &news.kind)) {
     batcher_.Hold(now_, std::move(news));
@@ -182,6 +195,7 @@ void ShownView::TellOfCutOff(const MemberView& member, wire::State before) {
   event.to = now;
   event.incarnation = member.incarnation;
   event.reason = now > before ? kCutOffReason : wire::Reason::kNone;
+  losses_.Note(now_, before, now);
   Stamp(&event);
 }
 
@@ -206,6 +220,8 @@ void ShownView::Run() {
 }
 
 void ShownView::Reaped(const RecordHandle& record, wire::State state, Incarnation incarnation) {
+  if (record->hash == 0) return;
+  losses_.Note(now_, state, wire::State::kPruned);
   Event& event = effects_->AddEvent(EventType::kMemberReaped);
   event.member = record->id;
   event.record = record;
@@ -254,6 +270,7 @@ const MemberView* ShownView::at(size_t index) const {
 
 const MemberView* ShownView::Unveiled(size_t index) const {
   const MemberView& member = table_[index];
+  if (member.is_nameless()) return nullptr;
   if (batcher_.empty()) return &member;
   const Batcher::Held* held = batcher_.Find(member.id());
   if (held == nullptr) return &member;
@@ -269,7 +286,48 @@ size_t ShownView::count(wire::State state) const {
     }
     return count;
   }
-  return static_cast<size_t>(static_cast<int64_t>(table_.count(state)) + batcher_.Surplus(state));
+  const size_t named = table_.count(state) - table_.nameless(state);
+  return static_cast<size_t>(static_cast<int64_t>(named) + batcher_.Surplus(state));
+}
+
+// ---- Doubts ----
+
+Doubt ShownView::DescribeLoss() const {
+  const size_t lost = losses_.lost();
+  size_t refusing = 0;
+  for (const MemberView& member : table_.all()) {
+    const bool is_lost = member.state == wire::State::kFailed && losses_.Includes(member.since());
+    if (is_lost && wire::CauseOf(member.reason) == wire::Reason::kProcessGone) ++refusing;
+  }
+  refusing = std::min(refusing, lost);
+  const size_t silent = lost - refusing;
+  Doubt doubt;
+  doubt.finding = absl::StrCat(lost, " of ", lost + up_count(), " members failed at once (");
+  if (refusing > 0) {
+    absl::StrAppend(&doubt.finding, refusing, refusing == 1 ? " refuses" : " refuse",
+                    " connections", silent > 0 ? ", " : ")");
+  }
+  if (silent > 0) absl::StrAppend(&doubt.finding, silent, silent == 1 ? " is" : " are", " silent)");
+  doubt.remedy = absl::StrCat(
+      silent > 0 ? "this may be the smaller side of a split network" : "start their agents",
+      ". If they are gone for good: muster force-leave '*'");
+  return doubt;
+}
+
+Doubt DescribeIsolation(const std::vector<std::string_view>& missed, uint16_t port) {
+  Doubt doubt;
+  if (missed.size() == 1) {
+    const std::string name(missed[0]);
+    doubt.finding =
+        name + " does not answer, and nobody else can tell which of the two hosts is cut off";
+    doubt.remedy = "look at both. If it is gone for good: muster force-leave " + name;
+  } else {
+    doubt.finding = absl::StrCat("cut off: none of the ", missed.size(), " other members answers");
+    doubt.remedy =
+        absl::StrCat("check this host's network and port ", port,
+                     " (UDP and TCP). If they are gone for good: muster force-leave '*'");
+  }
+  return doubt;
 }
 
 void ShownView::Check() const {

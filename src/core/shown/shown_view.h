@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/core/common/effects.h"
+#include "src/core/common/stats.h"
 #include "src/core/members/member_table.h"
 #include "src/core/shown/batcher.h"
 #include "src/core/shown/cut_off.h"
@@ -22,7 +25,11 @@ class ShownView {
  public:
   // `table` must outlive the view. If not `may_hold`, each change is shown at once.
   ShownView(const MemberTable& table, Duration period, Duration tolerance, bool may_hold)
-      : table_(table), batcher_(period), cut_off_(tolerance), may_hold_(may_hold) {}
+      : table_(table),
+        batcher_(period),
+        cut_off_(tolerance),
+        losses_(tolerance),
+        may_hold_(may_hold) {}
   ShownView(const ShownView&) = delete;
   ShownView& operator=(const ShownView&) = delete;
 
@@ -64,7 +71,9 @@ class ShownView {
     return table_.version() - batcher_.versions_behind() + cut_off_versions_;
   }
   // More than half of the members failed at once, and most of them are still failed.
-  bool has_lost_most() const { return losses_.IsMost(table_.up_count()); }
+  bool has_lost_most() const { return losses_.lost() > 1 && losses_.lost() > up_count(); }
+  // The same in words.
+  Doubt DescribeLoss() const;
   // Changes that are held back.
   size_t held() const { return batcher_.size(); }
   // The node has joined, but the members that it found are not shown yet.
@@ -85,6 +94,7 @@ class ShownView {
   void ChangedFurther(Batcher::Held* held, const Batcher::Held& now, bool has_moved);
   void Show(const Batcher::Held& change);
   void TellOfVerdict(const Batcher::Held& change);
+  size_t up_count() const { return count(wire::State::kAlive) + count(wire::State::kSuspect); }
   void Stamp(Event* event);
   const MemberView* Unveiled(size_t index) const;
   // Tells users of each member that they see in another state than `before`.
@@ -106,5 +116,8 @@ class ShownView {
   bool has_news_ = false;
   bool is_arriving_ = false;
 };
+
+// What to tell the users of a node that hears none of the members with these names.
+Doubt DescribeIsolation(const std::vector<std::string_view>& missed, uint16_t port);
 
 }  // namespace muster::core

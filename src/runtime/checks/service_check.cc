@@ -112,6 +112,8 @@ ServiceCheck::ServiceCheck(uv_loop_t* loop, CheckTarget target, Address where, D
 
 ServiceCheck::~ServiceCheck() = default;
 
+void ServiceCheck::MoveTo(const Address& where) { impl_->where = where; }
+
 void ServiceCheck::Close(std::function<void()> done) {
   impl_->closed = std::move(done);
   uv_timer_stop(&impl_->timer);

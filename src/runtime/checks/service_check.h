@@ -38,6 +38,8 @@ class ServiceCheck {
   ServiceCheck(const ServiceCheck&) = delete;
   ServiceCheck& operator=(const ServiceCheck&) = delete;
 
+  // For the next checks.
+  void MoveTo(const Address& where);
   // Ends the check that is under way; no result comes any more. `done` runs later, on the loop.
   // Then this object may be destroyed, also within `done`.
   void Close(std::function<void()> done);

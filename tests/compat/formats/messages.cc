@@ -59,10 +59,13 @@ struct Host {
   seal::KeyRing keys;
 };
 
-Message SealedDatagram(const std::string& plain) {
+Message SealedDatagram(const std::string& plain, bool varies_nonces = false) {
   const Address peer = Address::V4(0x0a000002, 7946);
   const auto write = [=](const std::string& bytes) {
-    return std::string(Host(1).Datagrams(Id(1)).Seal(peer, Id(2).hi, bytes).bytes);
+    const Host host(1);
+    seal::DatagramSealer sealer = host.Datagrams(Id(1));
+    sealer.VaryNonces(varies_nonces);
+    return std::string(sealer.Seal(peer, Id(2).hi, bytes).bytes);
   };
   const auto read = [=](std::string_view bytes) {
     const std::string opened(Host(2).Datagrams(Id(2)).Open(peer, bytes).datagram);
@@ -128,6 +131,7 @@ wire::StreamMessage FullFrame(int type) {
   if (frame.type == wire::StreamType::kSyncSplit)
     frame.hashes.resize(wire::limits::kLeavesPerRange);
   frame.part = 1, frame.body = "body";
+  if (frame.type == wire::StreamType::kJoin) frame.target = HostId();  // has a sample of its own
   frame.updates = {Member(1)};
   return frame;
 }
@@ -228,6 +232,24 @@ void AddGuests(Messages& messages) {
   messages["asking/answer"] = OfGuest(core::asking::Answer{5, "body"});
 }
 
+// What version 2 of the formats has added.
+void AddSecond(Messages& messages) {
+  wire::Packet ping = FullPacket(static_cast<int>(wire::PacketType::kPing));
+  ping.for_run = 15, ping.from_run = 16;
+  ping.updates = {Member(1)};
+  wire::Update& update = ping.updates[0];
+  update.state = wire::State::kFailed, update.reason = wire::Reason::kOther, update.detail = 17;
+  if (update.attributes) update.attributes->more = "more";
+  messages["second/ping"] = Datagram(ping);
+  wire::StreamMessage join = FullFrame(static_cast<int>(wire::StreamType::kJoin));
+  join.target = Id(2);
+  messages["second/join"] = Frame(join);
+  wire::StreamMessage refusal = FullFrame(static_cast<int>(wire::StreamType::kJoinAnswer));
+  refusal.verdict = wire::JoinVerdict::kOther, refusal.version = "0.5.0", refusal.text = "why";
+  messages["second/refusal"] = Frame(refusal);
+  messages["second/varied_nonce"] = SealedDatagram(Datagram(ping).bytes, true);
+}
+
 void AddAgent(Messages& messages) {
   const auto text = [](const auto& value) { return agent::ToText(value); };
   using Change = agent::KeyChange;
@@ -269,6 +291,7 @@ Messages AllMessages() {
   AddWire(messages);
   AddGuests(messages);
   AddAgent(messages);
+  AddSecond(messages);
   return messages;
 }
 

@@ -5,6 +5,7 @@
 #include "src/api/services/rendezvous.h"
 #include "src/core/events/mark_table.h"
 #include "src/core/events/retained.h"
+#include "src/core/freshness/freshness.h"
 #include "src/core/members/member_table.h"
 #include "src/core/probing/rings.h"
 #include "src/core/syncing/sync.h"
@@ -117,6 +118,7 @@ Results AllResults() {
     results[absl::StrCat("attributes_hash/", number)] =
         absl::StrCat(Member(number).attributes_hash);
   }
+  results["run"] = absl::StrCat(core::RunOf(Id(1), 5));
   AddTable(results);
   AddOwners(results);
   AddMarks(results);

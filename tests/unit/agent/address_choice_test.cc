@@ -1,4 +1,4 @@
-#include "src/agent/start/address_choice.h"
+#include "src/agent/place/address_choice.h"
 
 #include <gtest/gtest.h>
 
@@ -9,64 +9,57 @@
 namespace muster::agent {
 namespace {
 
-std::vector<InterfaceAddress> List(std::vector<std::pair<const char*, const char*>> entries) {
-  std::vector<InterfaceAddress> list;
+// Each IPv4 address leads to its /24. `default_route` leads to all others.
+HostFacts HostWith(std::vector<std::pair<const char*, const char*>> entries,
+                   const char* default_route = "") {
+  HostFacts host;
   for (const auto& [interface, ip] : entries) {
-    list.push_back({interface, Address::Parse(ip)->WithPort(0)});
+    host.addresses.push_back({interface, Address::Parse(ip)->WithPort(0)});
   }
-  return list;
+  host.source_towards = [all = host.addresses, default_route](const Address& peer) {
+    for (const InterfaceAddress& own : all) {
+      if (own.address.is_v4() && peer.is_v4() && own.address.v4() >> 8 == peer.v4() >> 8)
+        return own.address;
+    }
+    return Address::Parse(default_route).value_or(Address()).WithPort(0);
+  };
+  return host;
 }
 
 TEST(AddressChoiceTest, Rules) {
-  struct Row {
-    const char* what;
-    std::vector<InterfaceAddress> addresses;
-    bool ipv4_only;
+  const struct {
+    AddressRule rule;
+    const char* default_route;
+    const char* peer;
     const char* chosen;
+  } rows[] = {
+      {{}, "198.51.100.7", "10.0.0.9", "10.0.0.5 eth1: it leads to 10.0.0.9"},
+      {{}, "198.51.100.7", "10.9.9.9", "198.51.100.7 eth0: it leads to 10.9.9.9"},
+      {{}, "198.51.100.7", "127.0.0.2", "198.51.100.7 eth0: it has the default route"},
+      {{}, "198.51.100.7", "172.26.64.1", "198.51.100.7 eth0: it has the default route"},
+      {{}, "169.254.7.7", "10.9.9.9", "172.26.64.1 nomad: the first address of this host"},
+      {{false, "eth1"}, "198.51.100.7", "10.9.9.9", "10.0.0.5 eth1: its first address"},
+      {{false, "wg0"}, "", "10.0.0.9", "fd00::2 wg0: its first address"},
   };
-  const Row rows[] = {
-      {"private before public",
-       List({{"lo", "127.0.0.1"}, {"eth0", "203.0.113.9"}, {"eth1", "192.168.1.4"}}), true,
-       "192.168.1.4"},
-      {"the first of several private", List({{"eth0", "10.1.1.1"}, {"eth1", "172.17.0.1"}}), true,
-       "10.1.1.1"},
-      {"no network for containers",
-       List(
-           {{"docker0", "172.17.0.1"}, {"br-0123456789ab", "172.18.0.1"}, {"eth0", "203.0.113.9"}}),
-       true, "203.0.113.9"},
-      {"a bridge with a name of its own", List({{"br-lan", "10.0.0.5"}, {"eth0", "203.0.113.9"}}),
-       true, "10.0.0.5"},
-      {"public where there is no private",
-       List({{"lo", "127.0.0.1"}, {"eth0", "203.0.113.9"}, {"eth1", "203.0.113.10"}}), true,
-       "203.0.113.9"},
-      {"link-local never", List({{"eth0", "169.254.7.7"}, {"eth1", "203.0.113.9"}}), true,
-       "203.0.113.9"},
-      {"no IPv6 for an IPv4 socket", List({{"eth0", "fd00::1"}, {"eth0", "203.0.113.9"}}), true,
-       "203.0.113.9"},
-      {"IPv6 for one that serves both", List({{"eth0", "fe80::1"}, {"eth0", "fd00::1"}}), false,
-       "fd00::1"},
-  };
-  for (const Row& row : rows) {
-    SCOPED_TRACE(row.what);
-    const absl::StatusOr<AddressChoice> choice = ChooseAddress(row.addresses, row.ipv4_only);
+  for (const auto& row : rows) {
+    const HostFacts host = HostWith({{"lo", "127.0.0.1"},
+                                     {"eth2", "169.254.7.7"},
+                                     {"eth1", "fd00::1"},
+                                     {"nomad", "172.26.64.1"},
+                                     {"eth0", "198.51.100.7"},
+                                     {"eth1", "10.0.0.5"},
+                                     {"wg0", "fd00::2"}},
+                                    row.default_route);
+    const auto choice = ChooseAddress(host, row.rule, {*Address::Parse(row.peer)});
     ASSERT_TRUE(choice.ok()) << choice.status();
-    EXPECT_EQ(choice->address.IpToString(), row.chosen);
+    EXPECT_EQ(choice->address.IpToString() + " " + choice->why, row.chosen);
   }
-}
-
-TEST(AddressChoiceTest, SaysWhatItPassedOver) {
-  const absl::StatusOr<AddressChoice> choice = ChooseAddress(
-      List({{"lo", "127.0.0.1"}, {"eth0", "10.0.0.5"}, {"docker0", "172.17.0.1"}}), true);
-  ASSERT_TRUE(choice.ok());
-  EXPECT_EQ(choice->why,
-            "eth0; not chosen: 127.0.0.1 (lo, loopback), "
-            "172.17.0.1 (docker0, only for this host's containers)");
 }
 
 TEST(AddressChoiceTest, NothingUsableListsTheCandidates) {
   const absl::Status status =
-      ChooseAddress(List({{"lo", "127.0.0.1"}, {"eth0", "169.254.7.7"}, {"eth1", "2001:db8::1"}}),
-                    true)
+      ChooseAddress(
+          HostWith({{"lo", "127.0.0.1"}, {"eth0", "169.254.7.7"}, {"eth1", "2001:db8::1"}}), {}, {})
           .status();
   EXPECT_EQ(status.code(), absl::StatusCode::kFailedPrecondition);
   const std::string text(status.message());
@@ -74,7 +67,7 @@ TEST(AddressChoiceTest, NothingUsableListsTheCandidates) {
                            "2001:db8::1 (eth1, IPv6, but --bind is IPv4)", "--advertise"}) {
     EXPECT_NE(text.find(part), std::string::npos) << text;
   }
-  EXPECT_NE(std::string(ChooseAddress({}, true).status().message()).find("no address at all"),
+  EXPECT_NE(std::string(ChooseAddress({}, {}, {}).status().message()).find("no address at all"),
             std::string::npos);
 }
 

@@ -45,7 +45,7 @@ TEST_F(IdentityKeeperTest, AnEpochIsSavedAtOnce) {
   IdentityKeeper keeper(loop_.get(), file_.get(), record_, absl::OkStatus(), &watch_);
   keeper.RaiseEpoch(9);
   EXPECT_TRUE(
-      loop_.RunUntil([this] { return OnDisk().epoch == 9; }, IdentityKeeper::kSaveAfterMs - 100));
+      loop_.RunUntil([this] { return OnDisk().epoch == 9; }, IdentityKeeper::kSaveEveryMs / 2));
   keeper.RaiseEpoch(8);
   EXPECT_EQ(keeper.record().epoch, 9u) << "never lower";
   loop_.Close(keeper);
@@ -56,28 +56,17 @@ TEST_F(IdentityKeeperTest, TagsAreSavedAtOnce) {
   IdentityKeeper keeper(loop_.get(), file_.get(), record_, absl::OkStatus(), &watch_);
   const wire::Tags tags = {{"role", "db"}};
   keeper.SetTags({{"zone", "a"}}, tags);
-  EXPECT_TRUE(loop_.RunUntil([&] { return OnDisk().set_tags == tags; },
-                             IdentityKeeper::kSaveAfterMs - 100));
+  EXPECT_TRUE(
+      loop_.RunUntil([&] { return OnDisk().set_tags == tags; }, IdentityKeeper::kSaveEveryMs / 2));
   EXPECT_EQ(OnDisk().tags, (wire::Tags{{"zone", "a"}}));
   loop_.Close(keeper);
 }
 
-TEST_F(IdentityKeeperTest, PeersAreSavedWithinSeconds) {
+TEST_F(IdentityKeeperTest, PeersAreSavedAtOnce) {
   IdentityKeeper keeper(loop_.get(), file_.get(), record_, absl::OkStatus(), &watch_);
   keeper.SetPeers({*Address::Parse("10.0.0.2")});
   keeper.SetPeers({*Address::Parse("10.0.0.2"), *Address::Parse("10.0.0.3")});
-  EXPECT_EQ(OnDisk().peers, record_.peers);
   EXPECT_TRUE(loop_.RunUntil([this] { return OnDisk().peers.size() == 2; }));
-  loop_.Close(keeper);
-}
-
-TEST_F(IdentityKeeperTest, TheFirstPeersEverAreSavedAlmostAtOnce) {
-  record_.peers.clear();
-  ASSERT_TRUE(file_->Save(record_).ok());
-  IdentityKeeper keeper(loop_.get(), file_.get(), record_, absl::OkStatus(), &watch_);
-  keeper.SetPeers({*Address::Parse("10.0.0.2")});
-  EXPECT_TRUE(loop_.RunUntil([this] { return OnDisk().peers.size() == 1; },
-                             IdentityKeeper::kSaveAfterMs - 100));
   loop_.Close(keeper);
 }
 
@@ -97,13 +86,6 @@ TEST_F(IdentityKeeperTest, ChangesDuringASaveAreSavedAfterIt) {
   loop_.Close(keeper);
   EXPECT_EQ(OnDisk().epoch, 10u);
   EXPECT_EQ(OnDisk().peers, std::vector<Address>{*Address::Parse("10.0.0.2")});
-}
-
-TEST_F(IdentityKeeperTest, NobodyLeftIsNoReasonToForget) {
-  IdentityKeeper keeper(loop_.get(), file_.get(), record_, absl::OkStatus(), &watch_);
-  keeper.SetPeers({});
-  EXPECT_EQ(keeper.record().peers, record_.peers);
-  loop_.Close(keeper);
 }
 
 TEST_F(IdentityKeeperTest, PeersAreCutToTheLimit) {

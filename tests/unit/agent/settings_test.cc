@@ -365,5 +365,28 @@ TEST(SettingsTest, DifferencesThatNeedARestart) {
                                       "no-batch", "handler"}));
 }
 
+TEST(SettingsTest, AnInterfaceCanBeAdvertised) {
+  HostFacts host = Host();
+  host.interfaces = {"lo", "eth0"};
+  Config config;
+  config.advertise = "eth0";
+  EXPECT_EQ(Resolved(config, host).advertise.ToString(), "10.0.0.5:7946");
+  EXPECT_EQ(Resolved(config, host).address_rule, (AddressRule{true, "eth0"}));
+  config.advertise = "eth7";
+  const std::string error(ResolveSettings(config, host).status().message());
+  EXPECT_TRUE(error.ends_with("or name an interface: lo, eth0")) << error;
+}
+
+TEST(SettingsTest, MembersCanBeForgottenSooner) {
+  Config config;
+  config.forget_after = "10m";
+  EXPECT_EQ(Resolved(config).options.tombstone_for, Duration::Seconds(600));
+  EXPECT_TRUE(Resolved(config).options.Validate().ok());
+  for (const char* bad : {"59s", "25h", "soon"}) {
+    config.forget_after = bad;
+    EXPECT_TRUE(absl::IsInvalidArgument(ResolveSettings(config, Host()).status())) << bad;
+  }
+}
+
 }  // namespace
 }  // namespace muster::agent

@@ -55,7 +55,7 @@ TEST(StopReasonTest, NamesTheFactAndTheRemedy) {
   EXPECT_EQ(StopReason(event).message(),
             "the cluster refused this agent\nthe name 'n1' is held; this agent is 'n1'\n"
             "choose another --name");
-  event.type = core::EventType::kSelfIsolated;
+  event.type = core::EventType::kIsolationLasts;
   event.detail = "";
   EXPECT_EQ(StopReason(event).message(),
             "this agent is isolated, so it stops (--on-isolation exit)\n"

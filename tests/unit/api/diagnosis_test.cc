@@ -69,7 +69,9 @@ TEST_F(DiagnosisTest, ALoneMemberHasNobodyToTestWith) {
 
 TEST_F(DiagnosisTest, Cluster) {
   backend_.status_view.isolated = true;
-  ExpectWrong("cluster", "hears no other member", "network");
+  backend_.status_view.doubt = {"nobody answers", "check the network",
+                                backend_.now() - Duration::Seconds(4)};
+  ExpectWrong("cluster", "nobody answers; silent for 4s", "network");
   backend_.status_view.isolated = false;
   backend_.status_view.join = core::JoinState::kJoining;
   backend_.status_view.last_join_error = "10.0.0.9:7946 does not answer";
@@ -130,7 +132,7 @@ TEST_F(DiagnosisTest, Versions) {
 
 TEST_F(DiagnosisTest, Encryption) {
   EncryptionState& state = backend_.status_view.encryption;
-  EXPECT_EQ(Of("encryption").finding, "no member encrypts");
+  EXPECT_EQ(Of("encryption").finding, "off; anybody on the network can control this agent");
   state.mode = "accept";
   state.plain_members = 2;
   ExpectWrong("encryption", "2 members do not encrypt", "muster keys list");

@@ -38,6 +38,7 @@ class FakeServices : public ServiceDirectory {
     return std::make_shared<const ServiceSet>(std::move(set));
   }
   uint64_t version() const override { return version_now; }
+  std::vector<KeptServer> kept() const override { return kept_now; }
   bool is_complete() const override { return is_complete_now; }
   std::optional<Order> FindOrder(const std::string& name, uint16_t port) const override {
     for (const auto& [order, holder] : orders) {
@@ -84,6 +85,7 @@ class FakeServices : public ServiceDirectory {
   std::vector<std::pair<Order, Holder>> orders;  // of this host
   uint64_t version_now = 0;
   bool is_complete_now = true;
+  std::vector<KeptServer> kept_now;
   absl::Status refusal;  // of the next orders
 
  private:

@@ -162,6 +162,7 @@ class FakeBackend : public Backend {
     attributes.address = from.address;
     attributes.tags = from.tags;
     attributes.agent = from.agent;
+    attributes.boot = 1;
     core::MemberView view;
     view.record = records.Intern(from.id, attributes);
     view.incarnation = from.incarnation;
@@ -194,6 +195,7 @@ class FakeBackend : public Backend {
   }
 
   std::string warning() const override { return warning_text; }
+  core::Awaited awaited() const override { return not_back; }
   Presence* presence() const override { return datastore; }
   UserEvents* user_events() const override { return &events; }
   History* history() const override { return &past; }
@@ -256,6 +258,7 @@ class FakeBackend : public Backend {
   std::deque<FakeMember> members;  // references stay valid
   StatusView status_view;          // its counts come from the members
   std::string warning_text;
+  core::Awaited not_back;
   Presence* datastore = nullptr;
   mutable FakeUserEvents events;
   mutable FakeHistory past{&events.later};

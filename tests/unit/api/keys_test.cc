@@ -33,7 +33,10 @@ TEST_F(KeysRequests, TheListHasAMemberWithoutAnswer) {
   result.members.push_back({backend.members[0].id, {"5e6f7a8b", "1a2b3c4d"}, "on", ""});
   result.members.push_back({backend.members[1].id, {}, "", "it does not answer"});
   Answer(result);
-  EXPECT_EQ(DumpJson(list->body()),
+  Json body = list->body();
+  EXPECT_NE(DumpJson(body["open"]).find("because of older members (n2)"), std::string::npos);
+  body.erase("open");
+  EXPECT_EQ(DumpJson(body),
             R"({"members":[{"name":"n1","id":"00000001000000000000000000000001",)"
             R"("address":"10.0.0.1:7946","status":"alive","sends_with":"5e6f7a8b",)"
             R"("keys":["5e6f7a8b","1a2b3c4d"],"encryption":"on","error":null},)"

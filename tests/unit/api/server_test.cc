@@ -231,7 +231,7 @@ TEST_F(ServerTest, TcpReadsAreFreeAndWritesForbidden) {
   EXPECT_EQ(Call(1, "GET", "/v1/members").status, 200);
   EXPECT_EQ(Call(1, "POST", "/v1/leave").status, 403);
   EXPECT_EQ(Call(1, "POST", "/v1/reachability").status, 403);
-  EXPECT_FALSE(first_->node().leaving());
+  EXPECT_FALSE(first_->node().own_state().is_leaving);
 }
 
 TEST_F(ServerTest, CommandsReachTheNode) {

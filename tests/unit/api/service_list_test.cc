@@ -79,8 +79,8 @@ TEST_F(ServiceLists, SelectorsAreThoseOfMembers) {
   EXPECT_EQ(Listed("?tag=role=b"), "");
   EXPECT_EQ(Listed("?member=n2&name=web"), "web@n2");
   EXPECT_EQ(Listed("?status=dead&wait=9s&index=1"),
-            "status 'dead' is not one of up, draining, down");
-  EXPECT_EQ(Listed("?status="), "status '' is not one of up, draining, down");
+            "status 'dead' is not one of up, draining, down, unknown");
+  EXPECT_EQ(Listed("?status="), "status '' is not one of up, draining, down, unknown");
   EXPECT_EQ(Listed("?member=n9"), "no member named 'n9'");
   EXPECT_NE(Listed("?name=[").find("name: bad pattern '['"), std::string::npos);
   EXPECT_NE(Listed("?tag=a=(").find("tag: bad pattern '('"), std::string::npos);
@@ -144,11 +144,16 @@ TEST_F(ServiceLists, PrometheusGetsWhatStillAnswers) {
 }
 
 // After an error, Prometheus keeps the targets that it has.
-TEST_F(ServiceLists, PrometheusGetsNoListThatMayBeWrong) {
+TEST_F(ServiceLists, ADoubtNeverEmptiesTheListOfPrometheus) {
   backend.warning_text = "more than half of the members failed at once";
-  const auto call = Get("/v1/sd/prometheus?service=web");
+  const auto call = Get("/v1/sd/prometheus?service=mail");
   EXPECT_EQ(call->status(), 503);
   EXPECT_EQ(call->message(), backend.warning_text);
+  backend.directory.kept_now = {
+      {{"mail", 25, ServiceStatus::kUp, "", {}, {}}, "n9", *Address::Parse("10.0.0.9"), true}};
+  EXPECT_EQ(Get("/v1/sd/prometheus?service=mail")->body()[0]["targets"][0], "10.0.0.9:25");
+  EXPECT_EQ(Get("/v1/services?name=mail")->body()["kept"][0]["reason"], kServerAccepts);
+  EXPECT_EQ(Get("/v1/services?name=web")->body()["kept"], Json::array());
   backend.warning_text = "";
   backend.directory.is_complete_now = false;
   EXPECT_EQ(Get("/v1/sd/prometheus?service=web")->status(), 503);

@@ -70,12 +70,14 @@ TEST_F(UserEventRequests, ReceiptsNameWhoIsMissing) {
   EXPECT_EQ(draft().patience, Duration::Seconds(2));
   backend.members[2].state = wire::State::kSuspect;
   Accept(3, {backend.members[2].id, HostId{9, 9}});
-  EXPECT_EQ(DumpJson(sent->body()),
-            R"({"id":"00000001000000000000000000000001:3-118","enough":false,"received":1,)"
-            R"("expected":3,"missing":[{"name":"n3","id":"00000003000000000000000000000003",)"
-            R"("address":"10.0.0.3:7946","status":"suspect"},)"
-            R"({"name":"","id":"00000000000000090000000000000009","address":null,)"
-            R"("status":"unknown"}]})");
+  EXPECT_EQ(
+      DumpJson(sent->body()),
+      R"({"id":"00000001000000000000000000000001:3-118","enough":false,"received":1,)"
+      R"("expected":3,"missing":[{"name":"n3","id":"00000003000000000000000000000003",)"
+      R"("address":"10.0.0.3:7946","status":"suspect"},)"
+      R"({"name":"","id":"00000000000000090000000000000009","address":null,)"
+      R"("status":"unknown"}],"absent":[{"name":"n4","id":"00000004000000000000000000000004",)"
+      R"("address":"10.0.0.4:7946","status":"failed"}]})");
 }
 
 TEST_F(UserEventRequests, WaitIsANumberOrAShare) {

@@ -111,28 +111,21 @@ TEST_F(FeedTest, KeepsTheLastListWhileTheAgentIsAwayOrCutOff) {
   EXPECT_EQ(CountOf("this agent hears no other"), 1u) << err_;
   EXPECT_EQ(CountOf("may be wrong; the last list stays in use"), 1u) << err_;
   EXPECT_EQ(CountOf("cannot reach the agent at unix:/run/fake.sock; the last"), 1u) << err_;
-  EXPECT_EQ(CountOf("some instances are not back yet; the last"), 1u) << err_;
-  EXPECT_EQ(CountOf("solved: some instances are not back yet"), 1u) << err_;
+  EXPECT_EQ(CountOf("no instance of 'web' is up; the last"), 1u) << err_;
+  EXPECT_EQ(CountOf("solved: no instance of 'web' is up"), 1u) << err_;
   EXPECT_EQ(agent_.requests()[13], "GET /v1/services?name=web&status=up")
       << "a new agent counts anew";
 }
 
-// Members that vanish together fail one after the other. The agent warns when most have.
-TEST_F(FeedTest, TakesBackWhatWasLostJustBeforeTheWarning) {
-  const std::string lost = InstanceAt("10.0.0.1:80", "down");
-  const auto since = [&lost](int64_t unix_us) {
-    std::string text = lost;
-    text.replace(text.find("\"reason\":\"\""), 11, "\"reason\":\"the member failed\"");
-    return text.replace(text.find("\"since\":\"") + 9, 0, api::FormatTime(unix_us));
+TEST_F(FeedTest, UsesTheServersThatTheAgentKeepsInSpiteOfAWarning) {
+  const auto keeping = [](std::string answer, const std::string& kept) {
+    return answer.insert(answer.size() - 1, R"(,"kept":[)" + kept + "]");
   };
-  const int64_t now = clock_.UnixMicros() + 30'000'000;  // after the first list
-  Say(ServicesJson(7, {InstanceAt("10.0.0.1:80"), InstanceAt("10.0.0.2:80")}));
-  Say(ServicesJson(8, {InstanceAt("10.0.0.2:80")}));
-  Say(ServicesJson(9, {}, "more than half of the members failed"));
-  Say(ServicesJson(9, {since(now), InstanceAt("10.0.0.2:80"), since(now - 60'000'000)}));
-  Say(ServicesJson(9, {}, "more than half of the members failed"));
+  feed_.allow_empty = true;
+  Say(keeping(ServicesJson(8, {InstanceAt("10.0.0.1:80")}, "cut off"), InstanceAt("10.0.0.2:80")));
+  Say(keeping(ServicesJson(9, {}, "cut off"), ""));
   EXPECT_EQ(Feed(), ExitCode::kTimedOut);
-  EXPECT_EQ(Servers(), (Strings{"10.0.0.1:80;", "10.0.0.2:80;"}));
+  EXPECT_EQ(Servers(), (Strings{"10.0.0.1:80;", "10.0.0.2:80;"})) << "a doubt never empties it";
 }
 
 TEST_F(FeedTest, CanWriteAnEmptyList) {

@@ -150,8 +150,9 @@ TEST_F(FindAgentTest, AClosedSocketNamesItsGroup) {
                                             : "6 error: not permitted; log in again"))
       << found;
   EXPECT_NE(found.find("the agent's socket " + path + " is open to "), std::string::npos) << found;
-  EXPECT_NE(found.find((is_outsider ? "sudo usermod -aG " : "newgrp ") + name), std::string::npos)
-      << found;
+  const char* const join =
+      access("/etc/adduser.conf", F_OK) == 0 ? "sudo adduser nobody " : "sudo usermod -aG ";
+  EXPECT_NE(found.find((is_outsider ? join : "newgrp ") + name), std::string::npos) << found;
   EXPECT_EQ(FailAsOrdinaryUser(path), found) << "the same with --agent";
 }
 

@@ -208,7 +208,7 @@ TEST(TerminalJsonTest, JsonKeepsItsValueAndCannotSteerATerminal) {
   std::string written;
   OutputOptions options;
   options.format = Format::kJson;
-  Output output(options, {}, [&written](Stream, std::string_view text) {
+  Output output(options, {}, [&written](Output::Stream, std::string_view text) {
     written += text;
     return true;
   });

@@ -37,21 +37,20 @@ TEST(CutOffTest, WhenItEndsMembersReturnAsTheyAreHeardAndTheRestAfterATolerance)
   EXPECT_EQ(cut_off.Shown(kOther, State::kAlive), State::kAlive);
 }
 
-TEST(MassLossTest, MoreThanHalfMustFailAtOnce) {
-  MassLoss losses;
+TEST(MassLossTest, CountsThoseThatAreStillFailed) {
+  MassLoss losses(Duration::Seconds(4));
   losses.Note(AtSecond(100), State::kAlive, State::kFailed);
   losses.Note(AtSecond(101), State::kSuspect, State::kFailed);
-  EXPECT_FALSE(losses.IsMost(2));
-  EXPECT_TRUE(losses.IsMost(1));
+  EXPECT_EQ(losses.lost(), 2u);
   losses.Note(AtSecond(105), State::kFailed, State::kAlive);
-  EXPECT_FALSE(losses.IsMost(1));
+  EXPECT_EQ(losses.lost(), 1u);
 }
 
 TEST(MassLossTest, FailuresFarApartDoNotAddUp) {
-  MassLoss losses;
+  MassLoss losses(Duration::Seconds(4));
   for (int64_t i = 0; i < 9; ++i)
     losses.Note(AtSecond(100 + 20 * i), State::kAlive, State::kFailed);
-  EXPECT_FALSE(losses.IsMost(1));
+  EXPECT_EQ(losses.lost(), 1u);
 }
 
 }  // namespace

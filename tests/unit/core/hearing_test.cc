@@ -46,10 +46,11 @@ TEST(HearingTest, AMemberIsLonelyWithOneOtherAtMostOrAfterAMinuteOfSilence) {
   EXPECT_FALSE(h.hearing.IsLonely());
 }
 
-TEST(HearingTest, UsersAreToldOnceWhenNobodyIsHeardForHalfATolerance) {
+TEST(HearingTest, UsersAreToldOnceWhenAProbeHasNoAnswerForATolerance) {
   HearingHarness h;
   h.Meet(3);
-  const Duration span = h.turn.options.tolerance / 2;
+  h.hearing.NoteProbe();
+  const Duration span = h.turn.options.tolerance;
   EXPECT_EQ(h.hearing.next(), h.turn.now + span);
   h.Pass(span - kMicro);
   h.hearing.Run();
@@ -94,10 +95,15 @@ TEST(HearingTest, AMemberThatNeverHadCompanyIsNotIsolated) {
   EXPECT_GT(h.hearing.next(), h.turn.now);
 }
 
-TEST(HearingTest, FailedMembersAreMissedToo) {
+TEST(HearingTest, FailedMembersAreMissedIfNobodyHasConfirmedIt) {
   HearingHarness h;
   h.Meet(1);
-  h.Merge(Short(1, kFirst, State::kFailed));
+  wire::Update verdict = Short(1, kFirst, State::kFailed);
+  h.Merge(verdict);
+  EXPECT_TRUE(h.hearing.next().is_never());
+  verdict.incarnation = verdict.incarnation.Refuted();
+  verdict.reason = wire::Unconfirmed(wire::Reason::kHostUnreachable);
+  h.Merge(verdict);
   h.Isolate();
 }
 

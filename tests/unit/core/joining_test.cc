@@ -90,7 +90,7 @@ TEST_F(JoiningTest, ARefusalStopsAnAgentOnItsWayIn) {
   EXPECT_EQ(h_.Events(EventType::kStopRefused)[0].detail,
             "10.0.0.1:7946: the name 'm0' is held by a live member 'm7' (id " + IdOf(7).ToHex() +
                 ") at 10.0.0.7:7946; this agent is 'm0' (id " + IdOf(0).ToHex() +
-                ") at 10.0.0.0:7946; choose another --name (this agent runs muster 0.3.0)");
+                ") at 10.0.0.0:7946 (this agent runs muster 0.3.0); choose another --name");
 }
 
 TEST_F(JoiningTest, ARefusalDoesNotStopAnAgentThatHasCompany) {
@@ -189,7 +189,7 @@ TEST_F(JoiningTest, ARefusalOfALaterVersionIsPrintedWithBothVersions) {
   joining_.OnStreamEnded(RunNext().at(0), StreamEnd::kNewer);
   EXPECT_EQ(
       joining_.last_error(),
-      "10.0.0.1:7946: speaks a newer protocol; upgrade this agent (this agent runs muster 0.3.0)");
+      "10.0.0.1:7946: speaks a newer protocol (this agent runs muster 0.3.0); upgrade this agent");
 }
 
 }  // namespace

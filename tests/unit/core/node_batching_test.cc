@@ -51,7 +51,7 @@ class NodeBatchingTest : public testing::Test {
   void Meet(uint64_t last) {
     h_.Meet(last);
     for (uint64_t n = 1; n <= std::min<uint64_t>(last, 3); ++n) PingWithOurCell(n);
-    ASSERT_EQ(h_.node().held_changes(), 0u);
+    ASSERT_EQ(h_.node().showing().held_changes, 0u);
   }
   void PingWithOurCell(uint64_t sender) {
     h_.SkipTo(h_.now() + Duration::Millis(1));
@@ -84,9 +84,9 @@ TEST_F(NodeBatchingTest, ASingleCrashIsShownAtOnce) {
   h_.Gossip(1, {Failed(2)});
   EXPECT_EQ(h_.Count(EventType::kMemberFailed), 1);
   EXPECT_EQ(h_.Count(EventType::kVerdictHeld), 0);
-  EXPECT_EQ(h_.node().shown_version(), h_.node().members().version());
+  EXPECT_EQ(h_.node().showing().version, h_.node().members().version());
   EXPECT_EQ(Shown(2), State::kFailed);
-  EXPECT_EQ(h_.node().held_changes(), 0u);
+  EXPECT_EQ(h_.node().showing().held_changes, 0u);
 }
 
 TEST_F(NodeBatchingTest, ASuspicionThatHasTimeLeftDelaysNothing) {
@@ -101,7 +101,7 @@ TEST_F(NodeBatchingTest, ASuspicionThatHasTimeLeftDelaysNothing) {
 TEST_F(NodeBatchingTest, CrashesTogetherAreOneBatch) {
   Meet(9);
   Suspect({2, 3, 4});
-  const uint64_t version = h_.node().shown_version();
+  const uint64_t version = h_.node().showing().version;
   h_.Gossip(1, {Failed(2)});
   EXPECT_EQ(h_.Count(EventType::kMemberFailed), 0);
   EXPECT_EQ(h_.Count(EventType::kVerdictHeld), 1);
@@ -109,7 +109,7 @@ TEST_F(NodeBatchingTest, CrashesTogetherAreOneBatch) {
   EXPECT_EQ(Shown(2), State::kSuspect) << "users do not";
   EXPECT_EQ(h_.node().shown_count(State::kSuspect), 3u);
   EXPECT_EQ(h_.node().shown_count(State::kFailed), 0u);
-  EXPECT_EQ(h_.node().shown_version(), version);
+  EXPECT_EQ(h_.node().showing().version, version);
   h_.SkipTo(h_.now() + Duration::Millis(300));
   h_.Gossip(1, {Failed(3)});
   EXPECT_EQ(h_.Count(EventType::kMemberFailed), 0);
@@ -122,10 +122,10 @@ TEST_F(NodeBatchingTest, CrashesTogetherAreOneBatch) {
     EXPECT_EQ(event.from, State::kSuspect);
     EXPECT_EQ(event.to, State::kFailed);
     EXPECT_EQ(event.by, 1u);
-    EXPECT_EQ(event.version, h_.node().shown_version());
+    EXPECT_EQ(event.version, h_.node().showing().version);
   }
-  EXPECT_GT(h_.node().shown_version(), version);
-  EXPECT_EQ(h_.node().shown_version(), h_.node().members().version());
+  EXPECT_GT(h_.node().showing().version, version);
+  EXPECT_EQ(h_.node().showing().version, h_.node().members().version());
   EXPECT_EQ(h_.node().shown_count(State::kFailed), 3u);
   EXPECT_EQ(Shown(2), State::kFailed);
 }
@@ -165,7 +165,7 @@ TEST_F(NodeBatchingTest, WhatIsUndoneWhileHeldIsNeverShown) {
   EXPECT_EQ(h_.Count(EventType::kVerdictHeld), 1);
   h_.Gossip(2, {Short(2, kFirst + 1, State::kSuspect)});
   EXPECT_EQ(h_.Count(EventType::kMemberReturned), 0);
-  EXPECT_EQ(h_.node().held_changes(), 0u);
+  EXPECT_EQ(h_.node().showing().held_changes, 0u);
   h_.Gossip(2, {Short(2, kFirst + 2, State::kAlive)});
   EXPECT_EQ(h_.Count(EventType::kMemberRefuted), 1) << "it was shown as suspect";
   EXPECT_EQ(h_.Count(EventType::kMemberFailed), 0);
@@ -192,12 +192,12 @@ TEST_F(NodeBatchingTest, ASingleJoinIsShownAtOnce) {
 
 TEST_F(NodeBatchingTest, BulkJoinsWaitForThreePeersWithOurView) {
   h_.Meet(1);
-  const uint64_t version = h_.node().shown_version();
+  const uint64_t version = h_.node().showing().version;
   ArriveInBulk(2, 20);
   EXPECT_EQ(h_.Count(EventType::kMemberJoined), 0);
   EXPECT_EQ(h_.node().members().up_count(), 21u);
   EXPECT_EQ(h_.node().shown_count(State::kAlive), 2u);
-  EXPECT_EQ(h_.node().shown_version(), version);
+  EXPECT_EQ(h_.node().showing().version, version);
   EXPECT_EQ(Shown(20), std::nullopt);
   PingWithOurCell(2);
   PingWithOurCell(3);
@@ -212,7 +212,7 @@ TEST_F(NodeBatchingTest, BulkJoinsWaitForThreePeersWithOurView) {
   EXPECT_EQ(batches.size(), 20u);
   EXPECT_EQ(std::set<uint64_t>(batches.begin(), batches.end()).size(), 1u);
   EXPECT_EQ(h_.node().shown_count(State::kAlive), 22u);
-  EXPECT_GT(h_.node().shown_version(), version);
+  EXPECT_GT(h_.node().showing().version, version);
 }
 
 // One push tells ten members: no need to wait for a look every 0.1 s.
@@ -342,7 +342,7 @@ TEST_F(NodeBatchingTest, ALeaverShowsAllThatItHolds) {
   ArriveInBulk(2, 20);
   Effects effects;
   ASSERT_TRUE(h_.node().Leave(h_.now(), effects).ok());
-  EXPECT_EQ(h_.node().held_changes(), 0u);
+  EXPECT_EQ(h_.node().showing().held_changes, 0u);
   EXPECT_EQ(std::count_if(effects.events().begin(), effects.events().end(),
                           [](const Event& e) { return e.type == EventType::kMemberJoined; }),
             19);
@@ -356,7 +356,7 @@ TEST_F(NodeBatchingTest, ForceLeaveOfAHeldFailureIsShown) {
   ASSERT_TRUE(h_.node().ForceLeave(h_.now(), IdOf(2), false, false, effects).ok());
   ASSERT_FALSE(effects.events().empty());
   EXPECT_EQ(effects.events()[0].type, EventType::kMemberLeft);
-  EXPECT_EQ(h_.node().held_changes(), 0u);
+  EXPECT_EQ(h_.node().showing().held_changes, 0u);
 }
 
 // For any input, the events must add up to the shown list, and each change must raise the version.
@@ -383,10 +383,10 @@ class Fold {
       states_[event.member] = event.to;
     }
     if (std::exchange(changed_, false)) {
-      EXPECT_GT(h.node().shown_version(), version_);
+      EXPECT_GT(h.node().showing().version, version_);
     }
-    EXPECT_GE(h.node().shown_version(), version);
-    version_ = h.node().shown_version();
+    EXPECT_GE(h.node().showing().version, version);
+    version_ = h.node().showing().version;
     Compare(h);
   }
 
@@ -446,13 +446,13 @@ TEST(NodeBatchingFoldTest, EventsMakeUpWhatIsShown) {
         claims.push_back(claim);
       }
       if (h.Introduce(1 + rng.Below(12), claims, [&] { fold.Take(h); })) fold.Take(h);
-      most_held = std::max(most_held, h.node().held_changes());
+      most_held = std::max(most_held, h.node().showing().held_changes);
       h.Run(Duration::Millis(static_cast<int64_t>(rng.Below(400))), [&] { fold.Take(h); });
       if (testing::Test::HasFailure()) return;
     }
     // Nothing is held for ever.
     h.Run(Duration::Seconds(6), [&] { fold.Take(h); });
-    EXPECT_EQ(h.node().held_changes(), 0u);
+    EXPECT_EQ(h.node().showing().held_changes, 0u);
   }
   EXPECT_GE(most_held, 5u) << "nothing was tested";
 }

@@ -148,7 +148,7 @@ TEST(NodeSicknessTest, AHealthyBarredMemberReturnsAtOnceInANewEpoch) {
   h.Meet(4);
   h.Run(Duration::Seconds(31), [&] { h.AnswerPings(); });
   h.Gossip(1, {BarOfUs()});
-  EXPECT_FALSE(h.node().on_probation());
+  EXPECT_FALSE(h.node().own_state().is_on_probation);
   EXPECT_EQ(h.node().members().self().incarnation, Incarnation::Of(2, 0));
   EXPECT_EQ(h.Count(EventType::kEpochRaised), 1);
 }
@@ -158,13 +158,13 @@ TEST(NodeSicknessTest, ABarredMemberStaysAwayUntilItsProbesAreAnswered) {
   h.Meet(4);
   h.Run(Duration::Seconds(20));  // nobody answers
   h.Gossip(1, {BarOfUs()});
-  EXPECT_TRUE(h.node().on_probation());
+  EXPECT_TRUE(h.node().own_state().is_on_probation);
   EXPECT_EQ(h.Count(EventType::kSelfProbation), 1);
   EXPECT_EQ(h.Count(EventType::kRefutedSelf), 0);
   h.Run(Duration::Seconds(25), [&] { h.AnswerPings(); });
-  EXPECT_TRUE(h.node().on_probation());
+  EXPECT_TRUE(h.node().own_state().is_on_probation);
   h.Run(Duration::Seconds(30), [&] { h.AnswerPings(); });
-  EXPECT_FALSE(h.node().on_probation());
+  EXPECT_FALSE(h.node().own_state().is_on_probation);
   EXPECT_EQ(h.node().members().self().incarnation, Incarnation::Of(2, 0));
 }
 
@@ -173,7 +173,7 @@ TEST(NodeSicknessTest, OnProbationAMemberAccusesNobodyAndItsVoteIsVoid) {
   h.Meet(4);
   h.Run(Duration::Seconds(20));
   h.Gossip(1, {BarOfUs()});
-  ASSERT_TRUE(h.node().on_probation());
+  ASSERT_TRUE(h.node().own_state().is_on_probation);
   const uint64_t before = h.node().stats().suspicions;
   const TimePoint end = h.now() + Duration::Seconds(20);
   while (h.now() < end) {
@@ -194,7 +194,7 @@ TEST(NodeSicknessTest, AMemberThatLeavesOnProbationHasLeftEverywhere) {
   h.Meet(4);
   h.Run(Duration::Seconds(20));
   h.Gossip(1, {BarOfUs()});
-  ASSERT_TRUE(h.node().on_probation());
+  ASSERT_TRUE(h.node().own_state().is_on_probation);
   Effects effects;
   ASSERT_TRUE(h.node().Leave(h.now(), effects).ok());
   EXPECT_TRUE(h.node().members().self().incarnation.is_barred());

@@ -37,8 +37,9 @@ class ProberTest : public ::testing::Test {
   ProberTest() {
     h_.Meet(8);
     for (uint64_t n = 1; n <= 8; ++n) AnswerOneOf(n);
-    while (!h_.hearing.ask_at().is_never()) h_.hearing.NoteAsked();
-    Pass(Duration::Seconds(3));  // nobody waits for late answers any more
+    h_.Pass(h_.turn.options.tolerance * 2);
+    h_.hearing.TakeQuestion();
+    Pass(Duration());  // nobody waits for late answers any more
   }
   void Pass(Duration span) {
     h_.Pass(span);

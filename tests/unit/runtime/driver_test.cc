@@ -407,12 +407,13 @@ TEST_F(DriverTest, AWrongKeyIsNamedOnBothSides) {
     Stop(joiner);
     return error;
   };
-  EXPECT_EQ(error_of(3, theirs, sealed), sealed.address() + ": uses the key " + our_key +
-                                             ", this agent has " + their_key +
-                                             "; copy the key file of a member");
+  EXPECT_EQ(error_of(3, theirs, sealed),
+            sealed.address() + ": uses the key " + our_key + ", this agent has " + their_key +
+                " (this agent runs muster test); copy the key file of a member");
   EXPECT_EQ(error_of(4, none, sealed),
             sealed.address() +
-                ": the cluster is sealed, and this agent has no key; start it with --key-file");
+                ": the cluster is sealed, and this agent has no key (this agent runs muster test); "
+                "start it with --key-file");
   EXPECT_EQ(error_of(5, theirs, plain).find(plain.address() + ": is not sealed"), 0u);
   const std::vector<Stranger>& strangers = sealed.driver->strangers();
   ASSERT_TRUE(loop_.RunUntil([&] { return strangers.size() == 2; }));

@@ -16,7 +16,7 @@ using core::EventType;
 class CoreProcessTest : public ::testing::Test {
  protected:
   static constexpr TimePoint kNow = TimePoint::FromMicros(5'000'000);
-  CoreProcessTest() : process_(Options(), Identity(), 1, kNow, &pool_, core::NodeStart(), {}, {}) {}
+  CoreProcessTest() : process_(Options(), Identity(), 1, kNow, &pool_, core::NodeStart(), {}) {}
   static core::Options Options() { return core::Options::For(core::Profile::kLan); }
   static core::Identity Identity() {
     core::Identity identity;

@@ -12,6 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/agent/services/service_set.h"
+#include "src/api/common/service_filter.h"
 #include "src/core/node.h"
 #include "src/runtime/clock.h"
 #include "tests/unit/runtime/loop.h"
@@ -45,8 +46,8 @@ struct TestHost {
   }
   static std::string TextOf(const api::ServiceInstance& service) {
     return absl::StrCat(service.name, ":", service.port, " ",
-                        kStatusNames[static_cast<size_t>(service.status)],
-                        service.reason.empty() ? "" : ": ", service.reason);
+                        api::ServiceStatusName(service.status), service.reason.empty() ? "" : ": ",
+                        service.reason);
   }
   absl::Status Put(const std::string& name, uint16_t port, ServiceKeeper::Holder holder = 0) {
     ServiceKeeper::Order order;
@@ -191,11 +192,12 @@ TEST_F(ServiceKeeperTest, NobodySpeaksForAnotherMember) {
   const TimePoint now = runtime::MonotonicNow();
   const Service fake = {"fake", 1, ServiceStatus::kUp, "", now, {}};
   ReportToSecond(second_.id, first_.id, EncodeServices({fake}, now));
-  ReportToSecond(first_.id, first_.id, "junk");
   ReportToSecond(second_.id, first_.id, "");  // "it is dead"
   EXPECT_EQ(second_.All(), Texts{"web:80 up"});
   ReportToSecond(first_.id, first_.id, EncodeServices({fake}, now));
   EXPECT_EQ(second_.All(), Texts{"fake:1 up"});
+  ReportToSecond(first_.id, first_.id, "junk");
+  EXPECT_EQ(second_.keeper->of(first_.id)->at(0).status, ServiceStatus::kUnknown);
 }
 
 }  // namespace

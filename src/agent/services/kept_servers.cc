@@ -1,0 +1,137 @@
+#include "src/agent/services/kept_servers.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "src/agent/services/service_table.h"
+#include "src/runtime/clock.h"
+
+namespace muster::agent {
+
+KeptServers::KeptServers(uv_loop_t* loop, Hooks hooks) : hooks_(std::move(hooks)) {
+  uv_timer_init(loop, &timer_);
+  timer_.data = this;
+}
+
+// It stays listed until the review, which sees all that were lost together.
+void KeptServers::Lose(const api::KeptServer& server, bool is_former) {
+  const TimePoint now = runtime::MonotonicNow();
+  // After most restarts, the members answer at once, and no server has to be asked.
+  const TimePoint ask_at = is_former ? now + kAnswerWithin : now;
+  lost_[KeyOf(server.instance)] = {server, now, ask_at, is_former};
+  ReviewIn(Duration());
+}
+
+void KeptServers::Forget(const api::ServiceInstance& server) { lost_.erase(KeyOf(server)); }
+
+void KeptServers::Look(const HostId& member) {
+  const auto first = lost_.lower_bound({member, "", 0});
+  if (first != lost_.end() && first->second.server.instance.member == member) ReviewIn(Duration());
+}
+
+std::vector<api::KeptServer> KeptServers::kept() const {
+  std::vector<api::KeptServer> kept;
+  for (const auto& [key, lost] : lost_) {
+    if (lost.is_listed) kept.push_back(lost.server);
+  }
+  return kept;
+}
+
+void KeptServers::ReviewIn(Duration delay) {
+  if (closed_) return;
+  uv_timer_start(
+      &timer_, [](uv_timer_t* timer) { static_cast<KeptServers*>(timer->data)->Review(); },
+      static_cast<uint64_t>(delay.millis_ceil()), 0);
+}
+
+// Those that have lost at least as many servers as are up.
+std::set<std::string> KeptServers::DoubtfulServices() const {
+  std::map<std::string, int64_t> surplus;
+  for (const auto& [key, lost] : lost_) ++surplus[lost.server.instance.name];
+  for (const api::SharedServices& services : hooks_.all()) {
+    for (const api::ServiceInstance& service : *services) {
+      const auto found = surplus.find(service.name);
+      if (found != surplus.end() && service.status == api::ServiceStatus::kUp) --found->second;
+    }
+  }
+  std::set<std::string> doubtful;
+  for (const auto& [name, count] : surplus) {
+    if (count >= 0) doubtful.insert(name);
+  }
+  return doubtful;
+}
+
+void KeptServers::Review() {
+  const uint64_t before = version_;
+  const TimePoint now = runtime::MonotonicNow();
+  if (asking_ == 0) TakeAnswers();
+  std::erase_if(lost_, [&](const auto& entry) {
+    const Lost& lost = entry.second;
+    const bool is_over = !hooks_.is_missing(lost.server.instance) ||
+                         (!lost.is_listed && now - lost.listed_at > ServiceTable::kDownFor);
+    if (is_over && lost.is_listed) ++version_;
+    return is_over;
+  });
+  const std::set<std::string> doubtful = DoubtfulServices();
+  Duration pause = kAskEvery;
+  for (auto& [key, lost] : lost_) {
+    const api::KeptServer& server = lost.server;
+    if (!lost.is_former && !server.has_accepted && !doubtful.contains(server.instance.name)) {
+      if (std::exchange(lost.is_listed, false)) ++version_;
+    } else if (lost.ask_at > now) {
+      pause = std::min(pause, lost.ask_at - now);
+    } else if (asking_ == 0) {
+      unasked_[key] = server.member_address.WithPort(server.instance.port);
+    }
+  }
+  if (!lost_.empty()) ReviewIn(pause);
+  while (!unasked_.empty() && probes_.size() < kAskedAtOnce) {
+    ++asking_;
+    AskNext(probes_.emplace_back(std::make_unique<runtime::PortProbe>()).get());
+  }
+  if (version_ != before) hooks_.changed();
+}
+
+void KeptServers::AskNext(runtime::PortProbe* probe) {
+  if (unasked_.empty()) {
+    if (--asking_ == 0) closed_ ? CloseTimer() : ReviewIn(Duration());
+    return;
+  }
+  const auto next = unasked_.extract(unasked_.begin());
+  probe->Start(timer_.loop, next.mapped(), "", kAnswerWithin,
+               [this, probe, key = next.key()](const std::string& problem) {
+                 answers_[key] = problem.empty();
+                 AskNext(probe);
+               });
+}
+
+void KeptServers::TakeAnswers() {
+  probes_.clear();
+  const TimePoint now = runtime::MonotonicNow();
+  for (const auto& [key, has_accepted] : std::exchange(answers_, {})) {
+    const auto found = lost_.find(key);
+    if (found == lost_.end()) continue;
+    Lost& lost = found->second;
+    if (lost.is_listed != has_accepted || lost.server.has_accepted != has_accepted) ++version_;
+    lost.is_listed = lost.server.has_accepted = has_accepted;
+    if (has_accepted) lost.listed_at = now;
+    lost.ask_at = now + kAskEvery;
+  }
+}
+
+void KeptServers::Close(std::function<void()> closed) {
+  closed_ = std::move(closed);
+  uv_timer_stop(&timer_);
+  unasked_.clear();
+  if (asking_ == 0) return CloseTimer();
+  for (const auto& probe : probes_) probe->Stop();
+}
+
+void KeptServers::CloseTimer() {
+  uv_close(reinterpret_cast<uv_handle_t*>(&timer_), [](uv_handle_t* handle) {
+    const std::function<void()> closed = static_cast<KeptServers*>(handle->data)->closed_;
+    closed();
+  });
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,88 @@
+#pragma once
+
+#include <uv.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "src/api/common/service_directory.h"
+#include "src/base/address.h"
+#include "src/base/ids.h"
+#include "src/base/time.h"
+#include "src/runtime/checks/port_probe.h"
+
+namespace muster::agent {
+
+// Servers whose members are missing. If that may be a fault of Muster's own network, it asks the
+// servers themselves, and keeps those that accept a connection (DOUBT.md).
+class KeptServers {
+ public:
+  static constexpr size_t kAskedAtOnce = 64;
+  static constexpr Duration kAnswerWithin = Duration::Seconds(1);
+  static constexpr Duration kAskEvery = Duration::Seconds(5);
+
+  struct Hooks {
+    // False if the lists of members and services tell what has become of the server.
+    std::function<bool(const api::ServiceInstance&)> is_missing;
+    // All services of the cluster.
+    std::function<std::vector<api::SharedServices>()> all;
+    // kept() has changed by itself.
+    std::function<void()> changed;
+  };
+  KeptServers(uv_loop_t* loop, Hooks hooks);
+  KeptServers(const KeptServers&) = delete;
+  KeptServers& operator=(const KeptServers&) = delete;
+
+  // The server was up until its member failed. `is_former`: or until this agent stopped.
+  void Lose(const api::KeptServer& server, bool is_former);
+  // Its member speaks for it again.
+  void Forget(const api::ServiceInstance& server);
+  // The state of this member may be different.
+  void Look(const HostId& member);
+
+  std::vector<api::KeptServer> kept() const;
+  uint64_t version() const { return version_; }
+
+  // `closed` runs later, on the loop.
+  void Close(std::function<void()> closed);
+
+ private:
+  using Key = std::tuple<HostId, std::string, uint16_t>;
+  struct Lost {
+    api::KeptServer server;
+    TimePoint listed_at;  // last
+    TimePoint ask_at;
+    bool is_former = false;
+    bool is_listed = true;
+  };
+  static Key KeyOf(const api::ServiceInstance& server) {
+    return {server.member, server.name, server.port};
+  }
+
+  void ReviewIn(Duration delay);
+  void Review();
+  std::set<std::string> DoubtfulServices() const;
+  void AskNext(runtime::PortProbe* probe);
+  void TakeAnswers();
+  void CloseTimer();
+
+  Hooks hooks_;
+  uv_timer_t timer_{};
+  std::map<Key, Lost> lost_;
+  // One round of questions. Its answers count together, so that readers get one change.
+  std::vector<std::unique_ptr<runtime::PortProbe>> probes_;
+  size_t asking_ = 0;
+  std::map<Key, Address> unasked_;
+  std::map<Key, bool> answers_;
+  uint64_t version_ = 0;
+  std::function<void()> closed_;
+};
+
+}  // namespace muster::agent

@@ -1,0 +1,82 @@
+#include "src/api/common/standing.h"
+
+#include <cstddef>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "src/base/time.h"
+
+namespace muster::api {
+namespace {
+
+FaultAnswer JoinFault(const StatusView& status) {
+  const std::string& error = status.last_join_error;
+  const auto says = [&error](const char* words) { return absl::StrContains(error, words); };
+  // Some errors end with a remedy of their own.
+  const size_t split = error.rfind("; ");
+  FaultAnswer fault;
+  fault.finding =
+      absl::StrCat("this agent has not joined", error.empty() ? "" : ": ", error.substr(0, split));
+  if (split != std::string::npos) {
+    fault.remedy = error.substr(split + 2);
+  } else if (says("connection refused")) {
+    fault.remedy = "start the agent on that host, or correct --join";
+  } else if (says("belongs to cluster")) {
+    fault.remedy = "correct --cluster or --join, and start this agent again";
+  } else if (says(": name ")) {
+    fault.remedy = "check the DNS of this host, or correct the name in --join";
+  } else {
+    fault.remedy = "check that the host in --join runs, and that UDP and TCP reach its port";
+  }
+  return fault;
+}
+
+// Empty unless exactly one member is failed.
+std::string OneFailure(const Backend& backend, const StatusView& status) {
+  if (status.counts[static_cast<size_t>(wire::State::kFailed)] != 1) return "";
+  for (size_t i = 0; i < backend.size(); ++i) {
+    const core::MemberView member = backend.view(i);
+    if (member.state != wire::State::kFailed) continue;
+    const bool refuses = wire::CauseOf(member.reason) == wire::Reason::kProcessGone;
+    return absl::StrCat("; ", backend.DisplayName(i), " failed: ",
+                        refuses ? "its host refuses connections; start its agent"
+                                : wire::ReasonText(member.reason));
+  }
+  return "";
+}
+
+}  // namespace
+
+std::optional<FaultAnswer> FindFault(const Backend& backend, const StatusView& status) {
+  FaultAnswer fault{status.doubt.finding, status.doubt.remedy};
+  if (status.is_address_gone) return fault;
+  if (status.isolated) {
+    const Duration silence = Duration::Seconds((backend.now() - status.doubt.since).seconds());
+    absl::StrAppend(
+        &fault.finding, "; silent for ",
+        silence.seconds() < 60 ? absl::StrCat(silence.seconds(), "s") : FormatDuration(silence));
+    if (!status.last_join_error.empty())
+      absl::StrAppend(&fault.finding, " (", status.last_join_error, ")");
+    return fault;
+  }
+  if (status.join == core::JoinState::kJoining && !status.was_member) return JoinFault(status);
+  return std::nullopt;
+}
+
+std::string RemarkOnOthers(const Backend& backend, const StatusView& status) {
+  if (!status.doubt.finding.empty()) return status.doubt.finding;
+  if (const size_t not_back = backend.awaited().not_back; not_back > 0) {
+    return absl::StrCat(not_back, not_back == 1 ? " member is" : " members are", " not back yet");
+  }
+  const size_t up = status.counts[static_cast<size_t>(wire::State::kAlive)] +
+                    status.counts[static_cast<size_t>(wire::State::kSuspect)];
+  if (up > 1 || status.away) return "";
+  if (status.joins_only_itself && backend.size() == 1) {
+    return "the first host: --join names only this agent (normal if all hosts share one config)";
+  }
+  const std::string& error = status.last_join_error;
+  return absl::StrCat("this agent is the only live member", OneFailure(backend, status),
+                      error.empty() ? "" : "; ", error);
+}
+
+}  // namespace muster::api

@@ -1,0 +1,75 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <vector>
+
+#include "src/base/address.h"
+#include "src/base/ids.h"
+#include "src/base/time.h"
+#include "src/core/common/ports.h"
+#include "src/core/common/turn.h"
+#include "src/core/joining/joining.h"
+#include "src/core/members/view.h"
+#include "src/core/probing/hearing.h"
+#include "src/wire/message.h"
+
+namespace muster::core {
+
+// The members of the last run that the table does not have yet (FORMER.md, "After a restart"). It
+// waits for them, and then states them as failed.
+class Recall {
+ public:
+  // `former`: what Memory() returned in the last run.
+  Recall(Turn* turn, const View& view, Hearing* hearing, Joining* joining, Claims* claims,
+         const std::vector<wire::Update>& former);
+  Recall(const Recall&) = delete;
+  Recall& operator=(const Recall&) = delete;
+
+  // What the next run should know, of at most `max` members.
+  std::vector<wire::Update> Memory(size_t max) const;
+  // Those that will be stated as failed.
+  std::vector<const wire::Update*> Awaited() const;
+  // Those of them that had not failed before.
+  size_t not_back() const { return not_back_; }
+  // Whether an awaited member might answer if our network worked.
+  static bool IsMissed(const wire::Update& member);
+  // 0: the member is not remembered.
+  uint64_t EpochOf(const HostId& id) const;
+  // Whether it is a member, in this run or in the last one.
+  bool Knows(const HostId& id) const { return view_.Find(id) != nullptr || former_.contains(id); }
+
+  void OnChange(const Change& change);
+  // A peer has admitted us. Call it before the claims of the answer are merged.
+  void OnWelcome(const wire::StreamMessage& answer);
+  // A host answers at this address, but no agent of our cluster does.
+  void OnRefusal(const Address& address);
+  // Ends the wait for one member, if it is awaited.
+  void GiveUp(const HostId& id);
+
+  TimePoint next() const { return turn_.is_leaving() ? TimePoint::Never() : look_at_; }
+  void Run();
+  void Check() const;
+
+ private:
+  void Count(const wire::Update& member, int sign);
+  void ForgetAll();
+  uint32_t AgeOf(const wire::Update& member) const;
+  void State(const wire::Update& member, wire::State state, wire::Reason reason);
+  void StateReplaced();
+  bool IsSpeaker() const;
+
+  Turn& turn_;
+  const View& view_;
+  Hearing& hearing_;
+  Joining& joining_;
+  Claims& claims_;
+  const TimePoint started_;
+  std::map<HostId, wire::Update> former_;  // `reason` is the one to state
+  size_t not_back_ = 0;
+  size_t missed_ = 0;
+  TimePoint look_at_ = TimePoint::Never();
+};
+
+}  // namespace muster::core

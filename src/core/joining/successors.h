@@ -1,0 +1,32 @@
+#pragma once
+
+#include "src/base/time.h"
+#include "src/core/common/ports.h"
+#include "src/core/common/turn.h"
+#include "src/core/members/view.h"
+#include "src/wire/message.h"
+
+namespace muster::core {
+
+// A name and an address belong to the host that took them last. This part states a failed member
+// that had them as left (FORMER.md, "Replaced hosts").
+class Successors {
+ public:
+  Successors(Turn* turn, const View& view, Claims* claims)
+      : turn_(*turn), view_(view), claims_(*claims) {}
+  Successors(const Successors&) = delete;
+  Successors& operator=(const Successors&) = delete;
+
+  void OnChange(const Change& change, const wire::Update& claim);
+
+  TimePoint next() const { return look_at_; }
+  void Run();
+
+ private:
+  Turn& turn_;
+  const View& view_;
+  Claims& claims_;
+  TimePoint look_at_ = TimePoint::Never();
+};
+
+}  // namespace muster::core

@@ -1,0 +1,79 @@
+#include "src/runtime/host_addresses.h"
+
+#include <ifaddrs.h>
+#include <linux/rtnetlink.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <utility>
+
+#include "src/runtime/sockaddr.h"
+
+namespace muster::runtime {
+namespace {
+
+// A router can change thousands of routes at once. The loop has other work, too.
+constexpr int kKernelMessagesAtOnce = 256;
+
+}  // namespace
+
+bool HostHas(const Address& address) {
+  ifaddrs* list = nullptr;
+  if (getifaddrs(&list) != 0) return true;  // no false alarm
+  bool has = false;
+  for (const ifaddrs* entry = list; entry != nullptr && !has; entry = entry->ifa_next) {
+    has = entry->ifa_addr != nullptr &&
+          FromSockaddr(entry->ifa_addr).WithPort(0) == address.WithPort(0);
+  }
+  freeifaddrs(list);
+  return has;
+}
+
+Address SourceTowards(const Address& peer) {
+  sockaddr_storage storage = ToSockaddr(peer.WithPort(kDefaultPort), !peer.is_v4());
+  auto* const address = reinterpret_cast<sockaddr*>(&storage);
+  socklen_t size = sizeof storage;
+  const int fd = socket(storage.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  if (fd < 0) return {};
+  const bool has_route = connect(fd, address, size) == 0 && getsockname(fd, address, &size) == 0;
+  close(fd);
+  return has_route ? FromSockaddr(address).WithPort(0) : Address();
+}
+
+absl::Status AddressWatch::Start(uv_loop_t* loop, std::function<void()> changed) {
+  const int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_ROUTE);
+  sockaddr_nl groups{};
+  groups.nl_family = AF_NETLINK;
+  groups.nl_groups =
+      RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR | RTMGRP_IPV4_ROUTE | RTMGRP_IPV6_ROUTE;
+  if (fd < 0 || bind(fd, reinterpret_cast<const sockaddr*>(&groups), sizeof groups) != 0) {
+    absl::Status failure = absl::UnavailableError(uv_strerror(-errno));
+    if (fd >= 0) close(fd);
+    return failure;
+  }
+  // What a message says does not matter, so a lost one is no error.
+  const int on = 1;
+  setsockopt(fd, SOL_NETLINK, NETLINK_NO_ENOBUFS, &on, sizeof on);
+  fd_ = fd;
+  changed_ = std::move(changed);
+  uv_poll_init(loop, &poll_, fd);
+  poll_.data = this;
+  uv_poll_start(&poll_, UV_READABLE, [](uv_poll_t* poll, int, int) {
+    auto* const self = static_cast<AddressWatch*>(poll->data);
+    char first_byte = 0;
+    for (int i = 0; i < kKernelMessagesAtOnce; ++i) {
+      if (recv(self->fd_, &first_byte, 1, 0) < 0) break;
+    }
+    self->changed_();
+  });
+  return absl::OkStatus();
+}
+
+void AddressWatch::Close() {
+  if (fd_ < 0) return;
+  uv_close(reinterpret_cast<uv_handle_t*>(&poll_), nullptr);
+  close(std::exchange(fd_, -1));
+}
+
+}  // namespace muster::runtime

@@ -1,0 +1,163 @@
+"""Names, addresses and paths that change, and hosts that have to find each other again."""
+
+import os
+import subprocess
+
+import releases
+from rack import TOP
+from rack import meet
+from rack import save
+from rack import sh
+from rack import stays
+from rack import until
+
+# While the file $HANG exists, nothing reaches the disk.
+HANGING_DISK = """
+#include <stdlib.h>
+#include <unistd.h>
+int fsync(int fd) { while (access(getenv("HANG"), F_OK) == 0) usleep(50000); return 0; }
+int fdatasync(int fd) { return fsync(fd); }
+"""
+
+
+def add_interface(host, name, address):
+    host.sh(f"ip link add {name} up type veth peer name z{name}; ip link set z{name} up\n"
+            f"ip address add {address} dev {name}")
+
+
+def test_the_name_of_a_seed_is_looked_up_again(rack):
+    seed, app, successor = rack.add(), rack.add(), rack.add()
+    seed.flags, app.flags, successor.flags = [], ["--join=moving.test"], []
+    sh(f"echo {seed.ip} moving.test >> {TOP}/hosts")
+    for host in rack.hosts:
+        host.start()
+    meet([seed, app])
+    seed.kill()
+    with open(f"{TOP}/hosts", "r+", encoding="ascii") as names:
+        names.seek(names.read().index(f"{seed.ip} moving.test"))
+        names.write(successor.ip)
+    meet([app, successor], seconds=60)
+
+
+def test_a_look_up_does_not_wait_for_a_disk(rack):
+    [seed], host = rack.start(1), rack.add()
+    host.flags = []
+    library, mark = f"{rack.folder}/disk.so", f"{rack.folder}/hang"
+    subprocess.run(["gcc", "-shared", "-fPIC", "-xc", "-o", library, "-"], input=HANGING_DISK,
+                   text=True, check=True)
+    host.start(f"LD_PRELOAD={library}", f"HANG={mark}", "UV_THREADPOOL_SIZE=1")
+    sh(f"touch {mark}; echo {seed.ip} seed.test >> {TOP}/hosts")
+    host.offer_web()
+    until(lambda: os.path.exists(f"{host.data}/services.json.new"))
+    host.says("join seed.test", 0, "joined")
+    assert not os.path.exists(f"{host.data}/services.json"), "the disk did not hang"
+
+
+def test_a_look_up_does_not_delay_a_stop(rack):
+    host = rack.add()
+    host.flags = ["--join=silent.test"]
+    host.drop("udp dport 53")
+    host.start("RES_OPTIONS=timeout:30 attempts:5")
+    assert host.get("/v1/status")["join"] == {"state": "joining", "last_error": None}
+    host.stop()
+
+
+def test_the_address_is_the_one_that_leads_to_the_others(rack):
+    first, second = rack.add(), rack.add()
+    for number, host in enumerate(rack.hosts):
+        add_interface(host, "nomad", "172.26.64.1/20")
+        add_interface(host, "public", f"198.51.100.{7 + number}/24")
+        host.sh("ip route add default via 198.51.100.1")
+    first.start()
+    assert first.members() == ["n1 198.51.100.7"]
+    second.start()
+    meet(rack.hosts)
+
+
+def test_a_restart_of_the_network_does_not_leave_it_on_a_bridge(rack):
+    _, host = rack.start(2)
+    add_interface(host, "nomad", "172.26.64.1/20")
+    host.sh(f"ip address del {host.ip}/24 dev eth0")
+    host.says("status --check", 3, "advertises 10.22.0.2, but no longer has it")
+    host.sh(f"ip address add {host.ip}/24 dev eth0")
+    meet(rack.hosts)
+    host.says("status --check", 0)
+
+
+def test_an_interface_is_followed_and_a_given_address_is_not(rack):
+    first, follower = rack.start(2, "--advertise=eth0")
+    follower.move("10.22.0.22")
+    meet([first, follower])
+    fixed = rack.start(1, "--advertise=10.22.0.3")[-1]
+    fixed.move("10.22.0.33")
+    for line, code in (("status --check", 3), ("doctor", 3), ("members", 0)):
+        fixed.says(line, code, "advertises 10.22.0.3, but no longer has it", "change --advertise")
+    assert "event=address.gone" in fixed.log()
+
+
+def test_packets_leave_from_the_advertised_address(rack):
+    [first], host = rack.start(1), rack.add("--advertise=10.22.0.22")
+    first.drop(f"ip saddr {host.ip}")
+    host.ip = "10.22.0.22"
+    host.sh(f"ip address add {host.ip}/24 dev eth0")
+    host.start()
+    meet(rack.hosts)
+    host.says("doctor", 0)
+
+
+def test_a_tunnel_that_drops_large_packets(rack):
+    rack.start(4, f"--tag=note={'x' * 480}")
+    host = rack.add()
+    for each in rack.hosts:
+        each.sh("ip link set eth0 gso_max_segs 1")  # as on a wire
+    host.drop("ip length > 1400")
+    host.start()
+    meet(rack.hosts)
+
+
+def test_two_halves_that_were_off_in_turn_meet(rack):
+    n1, n2, n3, n4 = rack.start(4)
+    for host in (n3, n4, n1, n2):
+        host.stop()
+        host.flags = []
+    for host in (n3, n4):
+        host.start()
+    meet([n3, n4])
+    for host in (n3, n4):
+        host.stop()
+        host.start()
+    for host in (n1, n2):
+        host.start()
+    meet(rack.hosts)
+
+
+def test_a_host_that_nobody_told_to_join_stays_out(rack):
+    first, second = rack.start(2)
+    save(rack.hosts)
+    for host in rack.hosts:
+        host.kill()
+    second.flags = []
+    second.reinstall()
+    first.start()
+    until(lambda: "another host has this address" in first.muster("status"))
+    stays(second.members, ["n2 10.22.0.2"])
+
+
+def test_a_move_and_an_outage_beside_the_first_release(rack):
+    old, moved, gone = rack.add(), rack.add(), rack.add()
+    old.program = releases.programs(os.environ["RELEASES"])[releases.COMMITS[0]]
+    for host in rack.hosts:
+        host.start()
+    meet(rack.hosts)
+    moved.move("10.22.0.22")
+    meet(rack.hosts)
+    save([moved, gone])
+    for host in rack.hosts:
+        host.power_off()
+        host.flags = []
+    for host in (old, moved):
+        host.power_on()
+    until(lambda: old.members("failed"), ["n3 10.22.0.3"])
+    gone.program = old.program
+    gone.power_on()
+    meet(rack.hosts)
