@@ -353,6 +353,7 @@ TEST_F(HistoryKeeperTest, LossIsAPartOfTheHistory) {
   bool is_flushed = false;
   keeper_->Flush([&] { is_flushed = true; });
   ASSERT_TRUE(loop_.RunUntil([&] { return is_flushed; }));
+  ASSERT_TRUE(loop_.RunUntil([&] { return told_.size() > 2; }));  // a flush waits only a moment
   // It tells of a loss in parts if a batch ends in between.
   std::string losses;
   for (size_t i = 2; i < told_.size(); ++i) {

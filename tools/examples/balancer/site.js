@@ -23,6 +23,7 @@ export class Site {
   #backends = new Map(); // by number, from 1
 
   static async start() {
+    await promisify(execFile)(START, ['unpack']); // a download may take longer than a start
     const site = new Site();
     site.cluster = await Cluster.start(HOSTS);
     const numbers = Array.from({ length: Site.BACKENDS }, (_, index) => index + 1);

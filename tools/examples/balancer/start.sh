@@ -4,11 +4,21 @@
 #
 #   start.sh nginx|haproxy FOLDER ADDRESS [alone]
 #   start.sh nginx /tmp/nginx 127.0.0.1:8080
+#   start.sh unpack      only downloads the programs
 #
 # With 'alone', it keeps its first list. The programs are unpacked to ~/.cache/muster-balancer, so
 # no service starts. The variables MUSTER_PROGRAM and MUSTER_AGENT choose another program and agent.
 set -euo pipefail
 here=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")" && pwd)
+
+unpack() {
+  "$here/../unpack" muster-balancer nginx haproxy \
+    liblua5.3-0 libopentracing-c-wrapper0 libopentracing1 libpcre2-8-0
+}
+if [[ $* == unpack ]]; then
+  unpack
+  exit
+fi
 
 if (($# < 3)) || [[ $1 != nginx && $1 != haproxy ]]; then
   printf 'usage: start.sh nginx|haproxy FOLDER ADDRESS [alone]\n' >&2
@@ -16,8 +26,7 @@ if (($# < 3)) || [[ $1 != nginx && $1 != haproxy ]]; then
 fi
 kind=$1 folder=$2 address=$3
 
-root=$("$here/../unpack" muster-balancer nginx haproxy \
-  liblua5.3-0 libopentracing-c-wrapper0 libopentracing1 libpcre2-8-0)
+root=$(unpack)
 libraries=("$root"/usr/lib/*-linux-gnu)
 
 mkdir -p "$folder"
