@@ -21,7 +21,7 @@ class AwayTest : public CommandTest {
 TEST_F(AwayTest, SaysUntilWhen) {
   EXPECT_EQ(Away({.length = "5m"}), ExitCode::kOk);
   EXPECT_EQ(agent_.requests().back(), R"(PUT /v1/self/away {"duration":"5m"})");
-  EXPECT_EQ(out_, "away until 12:05\n");
+  EXPECT_EQ(out_, "away until 12:05 UTC\n");
   EXPECT_EQ(Away({.end = true}), ExitCode::kOk);
   EXPECT_EQ(agent_.requests().back(), R"(PUT /v1/self/away {"duration":"0s"})");
   EXPECT_EQ(out_, "not away\n");

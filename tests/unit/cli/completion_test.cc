@@ -42,7 +42,7 @@ Printed PrintCompletion(const CompletionOptions& options) {
 TEST(CompletionTest, CommandsAndGroups) {
   EXPECT_EQ(Words({"memb"}), (Strings{"members", "member"}));
   EXPECT_EQ(Words({"ke"}), (Strings{"keys", "keygen"}));
-  EXPECT_EQ(Words({"keys", "r"}), (Strings{"remove", "rotate"}));
+  EXPECT_EQ(Words({"keys", "r"}), (Strings{"remove", "rotate", "replace"}));
   EXPECT_EQ(Words({"help", "keyg"}), Strings{"keygen"});
   EXPECT_EQ(Words({"-o", "json", "-q", "keyg"}), Strings{"keygen"}) << "after global flags";
   EXPECT_EQ(Words({"unknown", ""}), Strings{});

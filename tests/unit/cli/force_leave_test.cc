@@ -14,14 +14,14 @@ class ForceLeaveTest : public CommandTest {
 };
 
 TEST_F(ForceLeaveTest, FlagsTravelInTheQuery) {
-  const std::string body = R"({"name":"web-9","status":"left"})";
+  const std::string body = R"({"name":"web-9","id":"9f","status":"left"})";
   agent_.On("DELETE /v1/members/web-9", body);
   EXPECT_EQ(ForceLeave(false, false), ExitCode::kOk);
   EXPECT_EQ(agent_.requests().back(), "DELETE /v1/members/web-9");
-  EXPECT_EQ(out_, "web-9: marked as left\n");
+  EXPECT_EQ(out_, "web-9: marked as left (id 9f)\n");
   EXPECT_EQ(ForceLeave(true, false), ExitCode::kOk);
   EXPECT_EQ(agent_.requests().back(), "DELETE /v1/members/web-9?prune=1");
-  EXPECT_EQ(out_, "web-9: removed\n");
+  EXPECT_EQ(out_, "web-9: removed (id 9f)\n");
   EXPECT_EQ(ForceLeave(false, true), ExitCode::kOk);
   EXPECT_EQ(agent_.requests().back(), "DELETE /v1/members/web-9?evict=1");
   EXPECT_EQ(ForceLeave(true, true), ExitCode::kOk);

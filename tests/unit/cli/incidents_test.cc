@@ -223,7 +223,7 @@ TEST_F(Incidents, AMemberJoinsOnceUntilItLeaves) {
   for (const int second : {0, 100, 200}) At(second, "member.joined", "a");
   At(300, "member.left", "a").reason = "left by itself";
   At(400, "member.joined", "a");
-  EXPECT_EQ(Found(), "0: a joined\n300: a left (on purpose)\n400: a joined\n");
+  EXPECT_EQ(Found(), "0: a joined\n300+100: a left (on purpose)\n400: a joined\n");
 }
 
 TEST_F(Incidents, WhatHampersTheAgent) {

@@ -10,7 +10,7 @@ TEST_F(LeaveTest, SaysHowManyConfirmed) {
   const std::string body = R"({"asked":3,"confirmed":2})";
   agent_.On("POST /v1/leave", body);
   EXPECT_EQ(Run(RunLeave), ExitCode::kOk);
-  EXPECT_EQ(out_, "left: 2 of 3 peers confirmed\n");
+  EXPECT_EQ(out_, "left: 2 of 3 peers that were asked confirmed it, and pass it on\n");
   for (const Format format : {Format::kJson, Format::kJsonl}) {
     options_.format = format;
     EXPECT_EQ(Run(RunLeave), ExitCode::kOk);

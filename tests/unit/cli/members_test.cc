@@ -163,6 +163,8 @@ TEST_F(MembersTest, ExpectComparesRows) {
   EXPECT_EQ(Members({.expect = 3}), ExitCode::kOk);
   EXPECT_EQ(Members({.expect = 4}), ExitCode::kNoMatch);
   EXPECT_EQ(err_,
+            "note: only 2 of them are up; to count as 'muster wait' does, add --status "
+            "alive,suspect\n"
             "error: expected 4 members, found 3\n"
             "  try: muster wait --for 'count>=4' --timeout 30s\n");
   agent_.On("GET /v1/members?name=x", MembersJson(17, {}));

@@ -39,7 +39,7 @@ TEST_F(WhyTest, BeginsWithTheCause) {
             "\n"
             "TRIED BY  SILENT SINCE  LAST ANSWER  OUTCOME  UDP            TCP         "
             "THROUGH OTHERS                         OTHERS SAY\n"
-            "web-1     11:59:53      -            failed   14x no answer  4x refused  "
+            "web-1     11:59:53Z     -            failed   14x no answer  4x refused  "
             "no answer: web-3; relay silent: web-4  2 got no answer, 1 reached it (web-5)\n"
             "Earlier silences: use -o wide\n"
             "No evidence from web-7 (failed), which reported it: it does not answer, or has "
@@ -49,7 +49,7 @@ TEST_F(WhyTest, BeginsWithTheCause) {
 TEST_F(WhyTest, WideShowsEarlierSilences) {
   options_.format = Format::kWide;
   EXPECT_EQ(Ask(), ExitCode::kOk);
-  EXPECT_NE(out_.find("web-9     10:00:00      -            refuted  not tried"), std::string::npos)
+  EXPECT_NE(out_.find("web-9     10:00:00Z     -            refuted  not tried"), std::string::npos)
       << out_;
 }
 

@@ -49,9 +49,8 @@ class ProberTest : public ::testing::Test {
   // To the next deadline of the prober.
   void Step() { Pass(h_.prober.next() - h_.turn.now); }
   void RunUntilEnded() {
-    while (!h_.prober.next().is_never() && h_.prober.next() < h_.turn.now + Duration::Seconds(2)) {
-      Step();
-    }
+    const TimePoint end = h_.turn.now + Duration::Seconds(30);  // a refusal is checked for ever
+    while (h_.prober.next() < std::min(end, h_.turn.now + Duration::Seconds(2))) Step();
   }
 
   // Returns the sequence of the ping.
@@ -320,7 +319,9 @@ TEST_F(ProberTest, SilentRelaysMakeUsDoubtOurselves) {
     ASSERT_EQ(requests.size(), 3u);
     for (size_t i = 0; i < nacks; ++i) Nack(requests[i]);
     AnswerOneOf(8);
-    RunUntilEnded();
+    const size_t ended = h_.ended.size();
+    for (int step = 0; step < 10 && h_.ended.size() == ended; ++step) Step();
+    ASSERT_EQ(h_.ended.size(), ended + 1);
     EXPECT_EQ(h_.turn.health.score(), health) << nacks << " nacks";
   }
 }

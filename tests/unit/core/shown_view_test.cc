@@ -167,10 +167,12 @@ TEST(ShownViewTest, ANodeThatLeavesHoldsNothingBack) {
 
 TEST(ShownViewTest, AMemberThatWasDeadWhenWeLearntOfItIsNoNews) {
   ShownHarness h;
-  h.Merge(Short(30, kFirst, State::kFailed));
+  h.Merge(Full(30, kFirst, State::kFailed));
+  h.Merge(Short(31, kFirst, State::kFailed));
   h.End();
   EXPECT_TRUE(h.effects.events().empty());
   EXPECT_EQ(h.Seen(30), State::kFailed);
+  EXPECT_EQ(h.shown.count(State::kFailed), 1u) << "a member without a name is not shown";
 }
 
 TEST(ShownViewTest, MembersThatShareANameAreReportedASecondAfterTheyMet) {

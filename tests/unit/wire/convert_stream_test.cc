@@ -49,6 +49,7 @@ TEST(ConvertStream, OnlyTheFieldsOfATypeTravel) {
     const StreamMessage everything = WithEverything(type);
     StreamMessage expected = SampleStreamMessage(type);
     expected.view = everything.view;
+    if (type == StreamType::kJoin) expected.target = everything.target;
     expected.updates = everything.updates;
     proto::StreamMessage message;
     ToProto(everything, &message);
