@@ -87,7 +87,7 @@ class QuietMember final : public sim::Process {
     if (core_ == nullptr) {
       core_ = std::make_unique<sim::CoreProcess>(
           population_->options, population_->IdentityOf(host_, id_), seed_, now, &population_->pool,
-          core::NodeStart(), std::vector<Address>(), std::vector<Address>());
+          core::NodeStart(), std::vector<Address>());
       core_->node().AdoptTable(now, population_->table, out.effects());
     }
     return *core_;

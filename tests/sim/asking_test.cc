@@ -34,7 +34,7 @@ class Answerer : public CoreProcess {
  public:
   Answerer(const ProcessStart& start, core::RecordPool* pool, Notes* notes)
       : CoreProcess(core::Options(), IdentityOf(start), start.seed, start.now, pool,
-                    {{core::asking::MakeGuest(&notes->port)}}, *start.seeds, {}),
+                    {{core::asking::MakeGuest(&notes->port)}}, *start.seeds),
         notes_(*notes) {}
 
   void OnDatagram(TimePoint now, const Address& from, std::string_view bytes,
