@@ -5,6 +5,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "src/base/time.h"
+#include "src/wire/codec.h"
 
 namespace muster::api {
 namespace {
