@@ -17,7 +17,7 @@ TEST(FreshnessTest, OnlyAnOlderMemberThatHasNotLeftNeedsNoLabel) {
   packet.epoch = 1;
   const auto counts = [&](uint32_t for_run) {
     packet.for_run = for_run;
-    return freshness.OnDatagram(h.AddressOf(1), packet);
+    return freshness.OnDatagram(PartHarness::AddressOf(1), packet);
   };
   EXPECT_TRUE(counts(RunOf(IdOf(0), 1)));
   EXPECT_FALSE(counts(RunOf(IdOf(0), 2)));
