@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -126,6 +127,41 @@ TEST_F(EventsTest, WhatTheHistoryNoLongerHoldsIsOneGapForEachSender) {
   EXPECT_EQ(seen[0], "before");
   EXPECT_EQ(seen[1], "gap 1-2 1-21");
   EXPECT_EQ(seen[2], "20");
+}
+
+// The sender loses its disk, and no other member has one of its events. Host 3 is away meanwhile.
+class LostEventTest : public EventsTest {
+ protected:
+  void Lose(const Lines& payloads) {
+    Start(4);
+    cluster_.network().SetFilter([](int, int, Transports, std::string_view bytes) {
+      return bytes.find("never arrives") != bytes.npos;
+    });
+    for (const std::string& payload : payloads) {
+      if (payload == "never arrives") cluster_.faults().Crash(3);
+      ASSERT_TRUE(Send(0, payload).status.ok());
+      cluster_.RunFor(Duration::Seconds(1));
+    }
+    cluster_.config(0).seeds = {DefaultAddress(1)};
+    cluster_.faults().Restart(0, {.lost_disk = true, .no_seeds = false, .address = Address()});
+    cluster_.RunFor(kAfterPatience);
+    cluster_.faults().Restart(3, {});
+  }
+
+  static constexpr Duration kAfterPatience = Duration::Seconds(620);
+};
+
+TEST_F(LostEventTest, AMemberThatReturnsDoesNotWaitForWhatTheOthersGaveUp) {
+  Lose({"before", "never arrives", "after"});
+  cluster_.RunFor(Duration::Seconds(5));
+  for (const int host : {1, 3}) EXPECT_EQ(Seen(host), (Lines{"before", "gap 1-2 1-2", "after"}));
+}
+
+// The others could be newcomers that never wanted the event. So the member waits itself.
+TEST_F(LostEventTest, AMemberThatReturnsGetsWhatFollowsALostFirstEvent) {
+  Lose({"never arrives", "after"});
+  cluster_.RunFor(kAfterPatience);
+  for (const int host : {1, 3}) EXPECT_EQ(Seen(host), (Lines{"gap 1-1 1-1", "after"}));
 }
 
 // One member is offered 10,000 events a second for 10 s. It accepts what fits its share of the

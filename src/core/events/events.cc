@@ -35,7 +35,7 @@ Events::Events(const GuestTools& tools, const Start& start)
       outgoing_(&turn_, history_),
       receipts_(tools),
       spreader_(&turn_, tools.view, &mailer_, &roster_, &receipts_),
-      supplier_(&turn_, &mailer_, &spreader_, {history_, retained_, outgoing_}),
+      supplier_(&turn_, &mailer_, &spreader_, {history_, retained_, outgoing_, marks_}),
       pulls_(&turn_, tools.view, &mailer_, &roster_, {marks_, history_}, begins_),
       checks_(tools, &mailer_, &roster_, marks_) {
   const TimePoint oldest = turn_.now - kMemory;

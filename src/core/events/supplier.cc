@@ -34,13 +34,30 @@ UserEventRef Supplier::FindNext(const Pull& pull, None* none) const {
 void Supplier::OnPull(const Source& source, const Pull& pull) {
   None none{.subject = pull.subject};
   const UserEventRef event = FindNext(pull, &none);
-  if (event == nullptr) return mailer_.Send(source.from, none);
+  if (event == nullptr) {
+    if (!pull.is_value && !none.lost.is_set()) ShowWayOn(source, pull, &none);
+    return mailer_.Send(source.from, none);
+  }
   // An own event that has not left may still be lost in a crash. The asker tries again.
   if (event->sender == turn_.identity.id && stores_.outgoing.Holds(event->sequence)) return;
   if (!budget_.Take(turn_.now, static_cast<int64_t>(event->bytes()))) return;
   if (Mailer::IsLarge(*event)) return spreader_.Give(event, source.sender);
   if (pull.is_value) return mailer_.SendEvent(source.from, event, {});
   SendRun(source, pull, event);
+}
+
+void Supplier::ShowWayOn(const Source& source, const Pull& pull, None* none) {
+  const UserEventRef later = stores_.history.After(pull.subject, pull.after);
+  if (later == nullptr || later->sequence > stores_.marks.LatestOf(pull.subject)) return;
+  if (stores_.history.After(pull.subject, Sequence()) != later) {
+    // We have events from before the hole, so we have waited for it, and given up.
+    none->lost = later->previous;
+    none->since = later->sent_at;
+  } else if (budget_.Take(turn_.now, static_cast<int64_t>(later->bytes()))) {
+    // We may never have wanted it. With the later event, the asker can decide by itself.
+    if (Mailer::IsLarge(*later)) return spreader_.Give(later, source.sender);
+    mailer_.SendEvent(source.from, later, {});
+  }
 }
 
 void Supplier::SendRun(const Source& source, const Pull& pull, UserEventRef event) {

@@ -7,6 +7,7 @@
 #include "src/core/common/turn.h"
 #include "src/core/events/history.h"
 #include "src/core/events/mailer.h"
+#include "src/core/events/mark_table.h"
 #include "src/core/events/messages.h"
 #include "src/core/events/outgoing.h"
 #include "src/core/events/retained.h"
@@ -26,6 +27,7 @@ class Supplier {
     const History& history;
     const Retained& retained;
     const Outgoing& outgoing;
+    const MarkTable& marks;
   };
   Supplier(Turn* turn, Mailer* mailer, Spreader* spreader, const Stores& stores);
 
@@ -34,6 +36,8 @@ class Supplier {
  private:
   // The next event that the asker wants. If there is none, `*none` says why.
   UserEventRef FindNext(const Pull& pull, None* none) const;
+  // We lack the next event. If we have gone on without it, the asker must be able to do so, too.
+  void ShowWayOn(const Source& source, const Pull& pull, None* none);
   void SendRun(const Source& source, const Pull& pull, UserEventRef event);
 
   Turn& turn_;
