@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/str_replace.h"
 #include "src/agent/common/config.h"
 #include "src/agent/common/host_facts.h"
 #include "src/agent/common/start_failure.h"
@@ -74,6 +75,9 @@ ExitCode CheckAndRun(const Config& config) {
       !logging.ok()) {
     PrintFailure(logging);
     return ExitCode::kError;
+  }
+  for (const absl::Status& broken : prepared.broken_programs) {
+    prepared.warnings.push_back(absl::StrReplaceAll(broken.message(), {{"\n", "; "}}));
   }
   for (const std::string& warning : prepared.warnings) {
     LOG(WARNING) << runtime::LogLine().Add("event", "start.warning").Add("detail", warning).text();

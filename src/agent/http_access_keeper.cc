@@ -30,21 +30,21 @@ void HttpAccessKeeper::Close() {
   if (std::exchange(is_started_, false)) uv_close(reinterpret_cast<uv_handle_t*>(&timer_), nullptr);
 }
 
-bool HttpAccessKeeper::Reload() {
-  if (settings_.tokens_file.empty() && settings_.certificate_file.empty()) return false;
+absl::Status HttpAccessKeeper::Reload() {
+  if (settings_.tokens_file.empty() && settings_.certificate_file.empty()) return absl::OkStatus();
   absl::StatusOr<api::HttpAccess> fresh = ReadHttpAccess(settings_);
   if (!fresh.ok()) {
     const std::string detail =
         absl::StrCat("the old tokens and certificate stay valid: ",
                      absl::StrReplaceAll(fresh.status().message(), {{"\n", "; "}}));
     LOG(ERROR) << runtime::LogLine().Add("event", "reload.failed").Add("detail", detail).text();
-    return false;
+    return fresh.status();
   }
   access_ = *std::move(fresh);
   LOG(INFO) << "event=reload taken=http-tokens,tls-cert";
   Warn();
   if (is_started_) uv_timer_again(&timer_);
-  return true;
+  return absl::OkStatus();
 }
 
 void HttpAccessKeeper::Warn() const {

@@ -2,6 +2,7 @@
 
 #include <uv.h>
 
+#include "absl/status/status.h"
 #include "src/agent/start/http_settings.h"
 #include "src/api/access/tokens.h"
 #include "src/base/time.h"
@@ -23,9 +24,9 @@ class HttpAccessKeeper {
   // Also if it was not started. This object must outlive the loop.
   void Close();
 
-  // Reads the files again. False: there are none, or they are wrong. Then the log says so, and the
-  // old access stays.
-  bool Reload();
+  // Reads the files again, if there are any. If they are wrong, the log says so, and the old access
+  // stays.
+  absl::Status Reload();
   const api::HttpAccess& access() const { return access_; }
 
  private:

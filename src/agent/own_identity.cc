@@ -3,6 +3,7 @@
 #include <glog/logging.h>
 #include <sys/random.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -26,7 +27,7 @@ constexpr uint64_t kUnsavedEpochs = 512;
 }  // namespace
 
 absl::StatusOr<OwnIdentity> OpenIdentity(const std::string& folder, const std::string& cluster,
-                                         const wire::Tags& tags, int lock) {
+                                         const std::optional<wire::Tags>& tags, int lock) {
   absl::StatusOr<store::DataFolder> locked = store::DataFolder::Open(folder, lock);
   if (!locked.ok()) return locked.status();
   store::IdentityFile file(folder);
@@ -55,7 +56,7 @@ absl::StatusOr<OwnIdentity> OpenIdentity(const std::string& folder, const std::s
     record.peers.clear();
   }
   record.cluster = cluster;
-  if (!tags.empty()) record.tags = tags;
+  if (tags) record.tags = *tags;
   if (!Fits(AllTags(record))) {
     LOG(WARNING) << runtime::LogLine()
                         .Add("event", "tags.dropped")
@@ -119,16 +120,22 @@ absl::Status ConfigureTags(const wire::Tags& tags, IdentityKeeper* keeper,
 }
 
 absl::Status ChangeTags(const wire::Tags& set, const std::vector<std::string>& remove,
-                        IdentityKeeper* keeper, runtime::Driver* driver) {
+                        const wire::Tags& named, IdentityKeeper* keeper, runtime::Driver* driver) {
   const wire::Tags& before = keeper->record().set_tags;
   std::map<std::string, std::string> tags(before.begin(), before.end());
+  wire::Tags configured = keeper->record().tags;
   for (const std::string& key : remove) {
-    if (tags.erase(key) > 0) continue;
+    const auto has_key = [&key](const auto& tag) { return tag.first == key; };
+    const bool is_named = std::any_of(named.begin(), named.end(), has_key);
+    const bool was_left_over = !is_named && std::erase_if(configured, has_key) > 0;
+    if (tags.erase(key) > 0 || was_left_over) continue;
     return absl::NotFoundError(
-        absl::StrCat("tag '", key, "' was not set with 'muster tags set' or over the API"));
+        is_named
+            ? absl::StrCat("tag '", key, "' comes from a flag or the config file; remove it there")
+            : absl::StrCat("this member has no tag '", key, "'; 'muster members' shows its tags"));
   }
   for (const auto& [key, value] : set) tags[key] = value;
-  return Use(keeper->record().tags, {tags.begin(), tags.end()}, keeper, driver);
+  return Use(configured, {tags.begin(), tags.end()}, keeper, driver);
 }
 
 }  // namespace muster::agent

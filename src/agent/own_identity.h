@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -24,11 +25,11 @@ struct OwnIdentity {
 
 // Opens the data folder, and counts this start. With an old identity this also works on a full or
 // read-only disk. If the last run was in another cluster, the host keeps its id, but forgets the
-// peers. `tags` are those that flags or config file name. If there are none, those of the last run
+// peers. `tags` are those that flags or config file name. If it is unset, those of the last run
 // stay. Errors have three lines. `lock` is the lock's descriptor if the previous program of this
 // process left it open, else -1.
 absl::StatusOr<OwnIdentity> OpenIdentity(const std::string& folder, const std::string& cluster,
-                                         const wire::Tags& tags = {}, int lock = -1);
+                                         const std::optional<wire::Tags>& tags = {}, int lock = -1);
 
 // From the system's random source. Aborts if there is none.
 uint64_t RandomBits();
@@ -44,8 +45,9 @@ bool Fits(const wire::Tags& tags);
 
 // New tags from the config file.
 absl::Status ConfigureTags(const wire::Tags& tags, IdentityKeeper* keeper, runtime::Driver* driver);
-// As in api::Backend::ChangeTags.
+// As in api::Backend::ChangeTags. `named`: the tags that flags or config file name now. They cannot
+// be removed.
 absl::Status ChangeTags(const wire::Tags& set, const std::vector<std::string>& remove,
-                        IdentityKeeper* keeper, runtime::Driver* driver);
+                        const wire::Tags& named, IdentityKeeper* keeper, runtime::Driver* driver);
 
 }  // namespace muster::agent

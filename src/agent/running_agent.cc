@@ -14,12 +14,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "src/agent/common/start_failure.h"
 #include "src/agent/keys/sealed_store.h"
 #include "src/agent/own_identity.h"
 #include "src/agent/start/datastore_source.h"
 #include "src/agent/start/logging.h"
 #include "src/agent/start/service_manager.h"
+#include "src/api/schema/schema.h"
 #include "src/base/check.h"
 #include "src/base/exit_code.h"
 #include "src/base/status_macros.h"
@@ -91,16 +93,17 @@ absl::Status RunningAgent::Start() {
   report_->TellListening(settings_, server_->urls());
   for (const std::string& note : settings_.notes) LOG(INFO) << Line("note", note);
   keys_.WarnIfOff();
-  NotifyServiceManager("READY=1");
+  report_->TellReady();
   return absl::OkStatus();
 }
 
 absl::Status RunningAgent::TakeIdentity() {
+  std::optional<wire::Tags> tags;
+  if (!settings_.keeps_last_tags) tags = settings_.tags;
   absl::StatusOr<OwnIdentity> opened =
-      OpenIdentity(settings_.data_dir, settings_.cluster, settings_.tags, handover_.lock);
+      OpenIdentity(settings_.data_dir, settings_.cluster, tags, handover_.lock);
   if (!opened.ok()) return opened.status();
   identity_.emplace(*std::move(opened));
-  settings_.tags = identity_->record.tags;
   if (!settings_.group_id || !settings_.socket_path.starts_with(settings_.data_dir + "/")) {
     return absl::OkStatus();
   }
@@ -242,8 +245,9 @@ absl::Status RunningAgent::StartServer() {
   options.access = http_access_.access();
   options.on_left = [this] { Stop(ExitCode::kOk); };
   options.change_tags = [this](const auto& set, const auto& remove) {
-    return ChangeTags(set, remove, keeper_.get(), driver_.get());
+    return ChangeTags(set, remove, settings_.tags, keeper_.get(), driver_.get());
   };
+  options.on_reload = [this](api::Reloaded done) { Reload(std::move(done)); };
   options.on_restart = [this](const api::ProgramTried& tried) {
     restarter_.Begin({&identity_->folder, keeper_.get(), members_.get(), driver_.get(),
                       server_.get(), handlers_.get(), events_.get(), history_.get(),
@@ -292,6 +296,7 @@ void RunningAgent::OnEvent(const core::Event& event) {
       break;
     case core::EventType::kStopEvicted:
       end_.is_goodbye = true;
+      if (server_ != nullptr) server_->TellHolders(api::kHostIsEvicted);
       // With another code, systemd starts it again. See tools/debian/muster.service.
       StopWithMessage(event, ExitCode::kNotPermitted);
       break;
@@ -300,7 +305,11 @@ void RunningAgent::OnEvent(const core::Event& event) {
       // The same here: each new start would be refused again.
       StopWithMessage(event, HasServiceManager() ? ExitCode::kNotPermitted : ExitCode::kError);
       break;
+    case core::EventType::kSelfIsolated:
+      if (server_ != nullptr && event.value == 0) server_->TellHolders("");
+      break;
     case core::EventType::kIsolationLasts:
+      if (server_ != nullptr) server_->TellHolders(api::kHostIsIsolated);
       if (settings_.exit_if_isolated) StopWithMessage(event, ExitCode::kUnreachable);
       break;
     case core::EventType::kJoinTried:
@@ -313,45 +322,49 @@ void RunningAgent::OnEvent(const core::Event& event) {
 
 void RunningAgent::HandleSignal(int signal) {
   if (signal == SIGHUP) {
-    Reload();
+    Reload([](const auto&) {});
   } else {
     HandleStopSignal(signal);
   }
 }
 
-void RunningAgent::Reload() {
+void RunningAgent::Reload(api::Reloaded done) {
   ReopenLog(settings_.log_file);
-  keys_.Reload();
-  if (http_access_.Reload() && server_ != nullptr) server_->SetAccess(http_access_.access());
-  if (!config_.reload) {
-    LOG(INFO) << Line("reload", "no tags and log level were read: there is no --config file");
-    return;
-  }
-  const absl::StatusOr<Config> fresh = config_.reload();
-  if (fresh.ok()) {
-    ApplyReloaded(*fresh);
-  } else {
-    LOG(ERROR) << Line("reload.failed", ToStd(fresh.status().message()));
-  }
+  const absl::Status access = http_access_.Reload();
+  if (access.ok() && server_ != nullptr) server_->SetAccess(http_access_.access());
+  const absl::StatusOr<std::vector<std::string>> fixed = ReloadConfig();
+  if (!fixed.ok()) LOG(ERROR) << Line("reload.failed", ToStd(fixed.status().message()));
+  keys_.Reload([access, fixed, done = std::move(done)](const absl::Status& keys) {
+    for (const absl::Status& status : {keys, access, fixed.status()}) {
+      if (status.ok()) continue;
+      return done(absl::FailedPreconditionError(absl::StrCat(
+          absl::StrReplaceAll(status.message(), {{"\n", "; "}}), "; the old values stay in use")));
+    }
+    done(fixed);
+  });
 }
 
-void RunningAgent::ApplyReloaded(const Config& config) {
-  absl::StatusOr<Settings> wanted = ResolveSettings(config, ReadHostFacts());
-  absl::Status status = wanted.status();
-  if (status.ok() && wanted->tags.empty()) wanted->tags = settings_.tags;  // it names none
-  if (status.ok() && wanted->tags != settings_.tags) {
-    status = ConfigureTags(wanted->tags, keeper_.get(), driver_.get());
+absl::StatusOr<std::vector<std::string>> RunningAgent::ReloadConfig() {
+  if (!config_.reload) {
+    LOG(INFO) << Line("reload", "no tags and log level were read: there is no --config file");
+    return std::vector<std::string>();
   }
-  if (!status.ok()) {
-    LOG(ERROR) << Line("reload.failed", ToStd(status.message()));
-    return;
+  const absl::StatusOr<Config> fresh = config_.reload();
+  MUSTER_RETURN_IF_ERROR(fresh.status());
+  const absl::StatusOr<Settings> wanted = ResolveSettings(*fresh, ReadHostFacts());
+  MUSTER_RETURN_IF_ERROR(wanted.status());
+  if (!wanted->keeps_last_tags && wanted->tags != keeper_->record().tags) {
+    MUSTER_RETURN_IF_ERROR(ConfigureTags(wanted->tags, keeper_.get(), driver_.get()));
   }
+  for (const std::string& warning : fresh->warnings)
+    LOG(WARNING) << Line("reload.warning", warning);
   settings_.tags = wanted->tags;
   settings_.log_level = wanted->log_level;
-  const std::vector<std::string> fixed = FixedDifferences(settings_, *wanted);
+  std::vector<std::string> fixed = FixedDifferences(settings_, *wanted);
   LOG(INFO) << "event=reload taken=tags,log-level needs_restart="
             << (fixed.empty() ? "none" : absl::StrJoin(fixed, ","));
   SetLogLevel(wanted->log_level);
+  return fixed;
 }
 
 void RunningAgent::RunOn(const Handover& sockets) {
@@ -387,7 +400,7 @@ void RunningAgent::HandleStopSignal(int signal) {
   if (signal == SIGQUIT) EndAtOnce(ExitCode::kOk, kWithoutLeaving);
   if (end_.is_leaving || end_.has_begun) EndAtOnce(ExitCode::kInterrupted, kWithoutLeaving);
   end_.is_leaving = true;
-  NotifyServiceManager("STOPPING=1");
+  report_->TellStopping();
   LOG(INFO) << "event=leaving signal=" << signal;
   // This fails if the agent is already leaving. It then stops at the end of that leave.
   if (const absl::Status left = driver_->Leave(); !left.ok()) {
@@ -406,7 +419,7 @@ void RunningAgent::Stop(ExitCode exit_code) {
   if (end_.has_begun) return;
   end_.has_begun = true;
   end_.exit_code = exit_code;
-  if (!end_.is_leaving) NotifyServiceManager("STOPPING=1");
+  if (!end_.is_leaving && report_ != nullptr) report_->TellStopping();
   join_limit_.Close();
   http_access_.Close();
   restarter_.Cancel();
@@ -491,6 +504,7 @@ void RunningAgent::CloseKeeper() {
     // Everything else is done, so do not wait for the disk.
     if (end_.is_stuck) EndAtOnce(end_.exit_code, "a disk does not answer");
     signals_.Close();
+    if (report_ != nullptr) report_->Close();
   };
   if (keeper_ == nullptr || end_.is_stuck) {
     last();

@@ -68,8 +68,9 @@ class RunningAgent {
   void StopWithMessage(const core::Event& event, ExitCode exit_code);
   void HandleSignal(int signal);
   void HandleStopSignal(int signal);
-  void Reload();
-  void ApplyReloaded(const Config& config);
+  void Reload(api::Reloaded done);
+  // Returns the settings that have changed, but need a restart.
+  absl::StatusOr<std::vector<std::string>> ReloadConfig();
   [[noreturn]] void EndAtOnce(ExitCode exit_code, const char* why);
 
   // The program was not replaced: opens the API again, on these sockets.

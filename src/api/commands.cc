@@ -195,10 +195,7 @@ void DoSetTags(const std::shared_ptr<Context>& context, const Call& call) {
     done = backend.ChangeTags(request->tags.value_or(StringMap()),
                               request->remove.value_or(std::vector<std::string>()));
   }
-  if (!done.ok()) {
-    const char* hint = absl::IsNotFound(done) ? "change tags from flags and config file there" : "";
-    return call.exchange->Answer(MakeError(done, hint));
-  }
+  if (!done.ok()) return call.exchange->Answer(MakeError(done));
   const Member self = backend.member(static_cast<size_t>(backend.IndexOf(backend.self())));
   call.exchange->Answer(MakeReply(ToJson(TagsAnswer{*self.tags})));
 }
@@ -226,6 +223,16 @@ void DoSetAway(const std::shared_ptr<Context>& context, const Call& call) {
   AwayAnswer answer;
   if (!back_at.is_never()) answer.away_until = FormatTime(backend.ToUnixMicros(back_at));
   call.exchange->Answer(MakeReply(ToJson(std::move(answer))));
+}
+
+void DoReload(const std::shared_ptr<Context>& context, const Call& call) {
+  if (!context->on_reload) {
+    return call.exchange->Answer(MakeError("unavailable", "this agent has no files to read"));
+  }
+  context->on_reload([exchange = call.exchange](const auto& needs_restart) {
+    exchange->Answer(needs_restart.ok() ? MakeReply(ToJson(ReloadAnswer{*needs_restart}))
+                                        : MakeError(needs_restart.status()));
+  });
 }
 
 void DoRestart(const std::shared_ptr<Context>& context, const Call& call) {

@@ -36,6 +36,7 @@ void DoSetTags(const std::shared_ptr<Context>& context, const Call& call);
 void DoSetAway(const std::shared_ptr<Context>& context, const Call& call);
 // Answers the clients that wait for the leave. Calls on_left when they have their answers.
 void FinishLeave(const std::shared_ptr<Context>& context);
+void DoReload(const std::shared_ptr<Context>& context, const Call& call);
 void DoRestart(const std::shared_ptr<Context>& context, const Call& call);
 
 // probes.cc

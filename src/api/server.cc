@@ -83,6 +83,7 @@ absl::Status Server::Impl::Start() {
   service = std::make_unique<Service>(&backend, RunFacts{options.info, urls}, options.limits,
                                       options.on_left, [this] { Arm(); });
   service->set_on_restart(options.on_restart);
+  service->set_on_reload(options.on_reload);
   service->set_access(options.access);
   absl::Status served = Serve(unix_listener->ReleaseFd(), nullptr);
   if (tcp_fd >= 0 && served.ok()) served = Serve(tcp_fd, options.access.certificate);
@@ -202,6 +203,10 @@ void Server::AnnounceStore(StoreEvent event, const std::string& detail) {
 
 void Server::AnnounceSelf(const SelfEvent& event) {
   if (!impl_->closing) impl_->service->HandleSelfEvent(event);
+}
+
+void Server::TellHolders(const std::string& notice) {
+  if (!impl_->closing) impl_->service->TellHolders(notice);
 }
 
 void Server::AnnounceService(const ServiceChange& change) {

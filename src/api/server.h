@@ -64,6 +64,7 @@ class Server {
         change_tags;
     // For POST /v1/restart. After a version, call HandOver at once.
     RestartProgram on_restart;
+    ReloadFiles on_reload;
     // Left open by the previous program of this process. Used if they have the right address. The
     // server closes the others, also if it does not start.
     Sockets taken_over;
@@ -103,6 +104,10 @@ class Server {
 
   // Only wakes those clients.
   void NoteServicesChanged();
+
+  // For programs that hold a service, and end with their host: a HostNotice. Empty: all is well
+  // again.
+  void TellHolders(const std::string& notice);
 
   // Removes the socket files, for a process that ends without Close().
   void UnlinkSockets();

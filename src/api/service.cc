@@ -70,6 +70,8 @@ void Service::set_on_restart(RestartProgram on_restart) {
   context_->on_restart = std::move(on_restart);
 }
 
+void Service::set_on_reload(ReloadFiles on_reload) { context_->on_reload = std::move(on_reload); }
+
 void Service::set_access(HttpAccess access) { context_->access = std::move(access); }
 
 void Service::HandleRequest(std::shared_ptr<Exchange> exchange) {
@@ -132,6 +134,10 @@ void Service::HandleStoreEvent(StoreEvent event, const std::string& detail) {
 }
 
 void Service::HandleSelfEvent(const SelfEvent& event) { PublishSelfEvent(context_, event); }
+
+void Service::TellHolders(const std::string& notice) {
+  context_->holds.SetNotice(notice.empty() ? "" : DumpJson(ToJson(HostNotice{notice})) + "\n");
+}
 
 void Service::HandleServiceChange(const ServiceChange& change) {
   lists_changed_ = true;

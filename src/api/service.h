@@ -33,6 +33,8 @@ class Service {
   ~Service();
   // For POST /v1/restart.
   void set_on_restart(RestartProgram on_restart);
+  // For POST /v1/reload.
+  void set_on_reload(ReloadFiles on_reload);
   // For requests over TCP. Can change at any time.
   void set_access(HttpAccess access);
 
@@ -43,6 +45,8 @@ class Service {
   // Sends an event of the datastore to the streams. Does not change the deadline.
   void HandleStoreEvent(StoreEvent event, const std::string& detail);
   void HandleSelfEvent(const SelfEvent& event);
+  // As Server::TellHolders.
+  void TellHolders(const std::string& notice);
   // Also wakes blocking reads of services, from Run().
   void HandleServiceChange(const ServiceChange& change);
   void NoteServicesChanged() { lists_changed_ = true; }

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "src/api/common/event_source.h"
 #include "src/api/common/long_text.h"
 #include "src/api/common/lookup.h"
 #include "src/api/common/service_filter.h"
@@ -125,6 +126,11 @@ EventFrame FrameOf(const Context& context) {
 // `since_us`: older events on disk are left out.
 void OpenStream(const std::shared_ptr<Context>& context, const Call& call, EventFilter filter,
                 const std::optional<Sequence>& after, int64_t since_us) {
+  if (const std::string& id = call.request().last_event_id;
+      !id.empty() && IsEventSource(call.request()) && !ParsePlace(*context, id).ok()) {
+    return call.exchange->Answer(ResetOfEventSource(DumpJson(
+        ResetShape(FrameOf(*context), "the last id comes from another agent or data folder"))));
+  }
   const absl::StatusOr<Beginning> beginning = FindBeginning(*context, call, after);
   if (!beginning.ok()) {
     call.exchange->Answer(MakeError(beginning.status()));

@@ -5,6 +5,7 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <variant>
 
@@ -292,9 +293,17 @@ std::vector<Failure> Parser::ApplyFile() {
   }
   if (line_.agent.config_file.empty()) return {};
   const std::string path = sources_.from_user_folder(line_.agent.config_file);
-  Result<ConfigFile> file = ReadConfigFile(path);
+  std::set<std::string> settings;
+  for (const Bound& bound : bound_) {
+    if (Applies(bound) && bound.def->layers == Layers::kEnvironmentAndFile) {
+      settings.insert(bound.def->key());
+    }
+  }
+  Result<ConfigFile> file = ReadConfigFile(path, settings);
   if (!file.ok()) return {file.failure()};
+  line_.agent.warnings = file->warnings;
   for (const ConfigItem& item : file->items) {
+    if (item.key == "tag") line_.agent.has_tags_in_file = true;
     std::optional<Failure> failure = ApplyItem(item, path);
     if (failure) file->problems.emplace(item.line, *std::move(failure));
   }

@@ -26,6 +26,7 @@ enum class Command {
   kTagsSet,
   kTagsRemove,
   kPing,
+  kReload,
   kRestart,
   kForceLeave,
   kWait,

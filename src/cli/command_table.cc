@@ -105,6 +105,15 @@ const CommandText kLeaveText = {"leave", "", "make the agent leave the cluster a
                                 R"(Prints how many peers confirmed that the agent leaves.
 )"};
 
+const CommandText kReloadText = {
+    "reload", "", "let the agent read its files again",
+    R"(  muster reload
+)",
+    R"(The agent reads its keys, tokens and certificate, and the tags and log level of its config
+file. SIGHUP does the same, but this command waits until it is done. If a file is wrong, its old
+values stay in use, and the exit code is 1. A warning names settings that need 'muster restart'.
+)"};
+
 const CommandText kRestartText = {
     "restart", "", "replace the running agent by the installed program",
     R"(  muster restart

@@ -18,6 +18,7 @@ extern const CommandText kMemberText;
 extern const CommandText kStatusText;
 extern const CommandText kJoinText;
 extern const CommandText kLeaveText;
+extern const CommandText kReloadText;
 extern const CommandText kRestartText;
 extern const CommandText kForceLeaveText;
 extern const CommandText kWaitText;

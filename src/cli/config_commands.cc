@@ -85,6 +85,10 @@ Setting SettingOf(const agent::ServiceConfig& service, const agent::Config& conf
                    {"check", service.check},
                    {"every", service.every},
                    {"tags", service.tags}};
+  if (!service.failures.empty()) {
+    setting.toml += "\nfailures = " + ToToml(service.failures);
+    setting.value["failures"] = service.failures;
+  }
   return setting;
 }
 
@@ -156,6 +160,8 @@ agent::Config AsTheServiceSeesIt(agent::Config config) {
 agent::Preparation PrepareForOwner(const agent::Config& config, const agent::HostFacts& host) {
   const agent::ActingAsOwner owner(agent::CheckSettings(config, host).settings.data_dir);
   agent::Preparation prepared = agent::Prepare(config, host);
+  prepared.problems.insert(prepared.problems.end(), prepared.broken_programs.begin(),
+                           prepared.broken_programs.end());
   const auto is_closed = [](const absl::Status& problem) {
     return absl::StrContains(problem.message(), std::strerror(EACCES));
   };

@@ -1,9 +1,7 @@
 #include "src/cli/config_file.h"
 
 #include <algorithm>
-#include <cerrno>
 #include <cstdio>
-#include <cstring>
 #include <filesystem>
 #include <map>
 #include <optional>
@@ -16,33 +14,15 @@
 #include "src/base/address.h"
 #include "src/cli/command_table.h"
 #include "src/cli/common/terminal_text.h"
+#include "src/cli/common/user_file.h"
 #include "src/cli/toml.h"
+#include "src/cli/toml_errors.h"
 
 namespace muster::cli {
 namespace {
 
 // Far more than settings need. A wrong file must not fill the memory.
 constexpr size_t kFileBytesMax = 1 << 20;
-
-Result<std::string> ReadAll(const std::string& path) {
-  std::FILE* const file = std::fopen(path.c_str(), "rbe");
-  const auto failed = [&](const char* what) {
-    return Failure{ExitCode::kUsage, "cannot read the config file " + path, what,
-                   "check --config (or MUSTER_CONFIG) and the file's permissions"};
-  };
-  if (file == nullptr) return failed(std::strerror(errno));
-  std::string text;
-  char buffer[4096];
-  size_t got = 0;
-  while (text.size() <= kFileBytesMax && (got = std::fread(buffer, 1, sizeof buffer, file)) > 0) {
-    text.append(buffer, got);
-  }
-  const int error = std::ferror(file) != 0 ? errno : 0;
-  std::fclose(file);
-  if (error != 0) return failed(std::strerror(error));
-  if (text.size() > kFileBytesMax) return failed("it is larger than 1 MiB");
-  return text;
-}
 
 // A value as the text that a flag would have; nullopt for lists, tables and dates.
 std::optional<std::string> TextOf(const toml::node& node) {
@@ -86,16 +66,27 @@ std::string LineOf(const toml::source_region& source, const std::string& path) {
   return "line " + std::to_string(source.begin.line) + " of " + path;
 }
 
+// What an error needs to know of its file.
+struct Origin {
+  const std::string& path;
+  const std::set<std::string>& settings;  // the keys for its top
+};
+
+// In TOML, a table ends only where the next one begins.
+constexpr char kMoveUp[] = "move a setting of the agent to the top of the file, above all tables";
+
 // Collects the tags of `tag` and [tags].
 class TagReader {
  public:
-  TagReader(const std::string& path, ConfigFile* file) : path_(path), file_(file) {}
+  TagReader(const Origin& origin, ConfigFile* file) : origin_(origin), file_(file) {}
 
   static bool Reads(std::string_view key) { return key == "tag" || key == "tags"; }
   void Read(const toml::key& key, const toml::node& node) {
     if (item_.line == 0) item_.line = LineNumber(key.source());
     if (const toml::table* const table = node.as_table()) {
-      for (const auto& [name, value] : *table) ReadEntry(name, value);
+      for (const auto& [name, value] : *table) {
+        ReadEntry(name, value, !table->is_inline() && origin_.settings.contains(std::string(name)));
+      }
     } else if (const toml::array* const list = node.as_array()) {
       for (const toml::node& text : *list) ReadText(text);
     } else {
@@ -112,11 +103,11 @@ class TagReader {
     return static_cast<int>(source.begin.line);
   }
   void Report(int line, const std::string& what, const std::string& remedy) {
-    const std::string where = "line " + std::to_string(line) + " of " + path_;
+    const std::string where = "line " + std::to_string(line) + " of " + origin_.path;
     file_->problems.emplace(line, Failure{ExitCode::kUsage, what, where, remedy});
   }
   // role = "web"
-  void ReadEntry(const toml::key& key, const toml::node& value) {
+  void ReadEntry(const toml::key& key, const toml::node& value, bool is_like_setting) {
     const std::string name(key.str());
     const int line = LineNumber(key.source());
     // TOML would turn 1.10 into 1.1.
@@ -124,11 +115,15 @@ class TagReader {
         value.is_floating_point() ? std::nullopt : TextOf(value);
     if (!text) {
       Report(line, "bad value for the tag '" + name + "'",
-             "put it in quotes: " + name + " = \"...\"");
+             is_like_setting ? kMoveUp : "put it in quotes: " + name + " = \"...\"");
     } else if (name.find('=') != std::string::npos) {
       Report(line, "bad name for a tag: '" + name + "'", "use a name without '='");
     } else {
       Add(name, *text, line);
+      if (!is_like_setting) return;
+      file_->warnings.push_back("'" + name + "' in " + LineOf(key.source(), origin_.path) +
+                                " stands below [tags], so it is a tag; " + kMoveUp +
+                                ". If it is meant as a tag, write the tags as tags = { ... }");
     }
   }
   // "role=web"
@@ -153,7 +148,7 @@ class TagReader {
            "keep one of them; the other is in line " + std::to_string(low));
   }
 
-  const std::string& path_;
+  const Origin& origin_;
   ConfigFile* const file_;
   ConfigItem item_{"tag", {}, true, 0};
   std::map<std::string, int> lines_;  // by tag
@@ -169,10 +164,10 @@ struct Slot {
 
 // `kind`: such as "handler", of a [[handler]].
 std::optional<Failure> FillSlots(const toml::table& table, const std::vector<Slot>& slots,
-                                 const std::string& kind, const std::string& path) {
+                                 const std::string& kind, const Origin& origin) {
   for (const auto& [key, node] : table) {
     const std::string name(key.str());
-    const std::string where = LineOf(key.source(), path);
+    const std::string where = LineOf(key.source(), origin.path);
     std::string known;
     const Slot* found = nullptr;
     for (const Slot& slot : slots) {
@@ -181,11 +176,11 @@ std::optional<Failure> FillSlots(const toml::table& table, const std::vector<Slo
     }
     if (found == nullptr) {
       return Failure{ExitCode::kUsage, "unknown key '" + name + "' in a [[" + kind + "]]", where,
-                     "use " + known};
+                     origin.settings.contains(name) ? kMoveUp : "use " + known};
     }
     const toml::table* const inner = !found->table.empty() ? node.as_table() : nullptr;
     if (inner != nullptr) {
-      std::optional<Failure> failure = FillSlots(*inner, found->table, kind, path);
+      std::optional<Failure> failure = FillSlots(*inner, found->table, kind, origin);
       if (failure) return failure;
       continue;
     }
@@ -225,29 +220,29 @@ std::vector<Slot> SlotsOf(agent::HandlerConfig* handler) {
 }
 
 std::vector<Slot> SlotsOf(agent::ServiceConfig* service) {
-  return {{.key = "name", .text = &service->name},
-          {.key = "port", .text = &service->port},
-          {.key = "check", .text = &service->check},
-          {.key = "every", .text = &service->every},
-          {.key = "tags", .list = &service->tags}};
+  return {
+      {.key = "name", .text = &service->name},         {.key = "port", .text = &service->port},
+      {.key = "check", .text = &service->check},       {.key = "every", .text = &service->every},
+      {.key = "failures", .text = &service->failures}, {.key = "tags", .list = &service->tags}};
 }
 
 // Reads all tables of a kind, such as [[handler]].
 template <typename T>
-void ReadTables(const std::string& kind, const toml::node& node, const std::string& path,
+void ReadTables(const std::string& kind, const toml::node& node, const Origin& origin,
                 std::vector<T>* all, ConfigFile* file) {
   const auto report = [file](const toml::node& at, Failure failure) {
     file->problems.emplace(static_cast<int>(at.source().begin.line), std::move(failure));
   };
   const toml::array* const list = node.as_array();
   if (list == nullptr || !list->is_array_of_tables()) {
-    report(node, {ExitCode::kUsage, "'" + kind + "' is not a table", LineOf(node.source(), path),
-                  "begin each " + kind + " with the line [[" + kind + "]]"});
+    report(node,
+           {ExitCode::kUsage, "'" + kind + "' is not a table", LineOf(node.source(), origin.path),
+            "begin each " + kind + " with the line [[" + kind + "]]"});
     return;
   }
   for (const toml::node& element : *list) {
     std::optional<Failure> failure =
-        FillSlots(*element.as_table(), SlotsOf(&all->emplace_back()), kind, path);
+        FillSlots(*element.as_table(), SlotsOf(&all->emplace_back()), kind, origin);
     if (failure) report(element, *std::move(failure));
   }
 }
@@ -261,19 +256,20 @@ bool IsBesideAnother(const agent::Config& config) {
 
 }  // namespace
 
-Result<ConfigFile> ReadConfigFile(const std::string& path) {
-  const Result<std::string> text = ReadAll(path);
+Result<ConfigFile> ReadConfigFile(const std::string& path, const std::set<std::string>& settings) {
+  const Result<std::string> text =
+      ReadUserFile({"config file", path, kFileBytesMax, ExitCode::kUsage,
+                    "check --config (or MUSTER_CONFIG) and the file's permissions"});
   if (!text.ok()) return text.failure();
   const toml::parse_result parsed = toml::parse(std::string_view(*text), std::string_view(path));
   if (!parsed) {
     const toml::parse_error& error = parsed.error();
-    return Failure{ExitCode::kUsage, "this file is not valid TOML: " + path,
-                   "line " + std::to_string(error.source().begin.line) + ": " +
-                       std::string(error.description()),
-                   "put texts in double quotes, for example name = \"web-1\""};
+    return ExplainTomlError(path, *text, {error.source().begin.line, error.description()},
+                            "name = \"web-1\"");
   }
   ConfigFile file;
-  TagReader tags(path, &file);
+  const Origin origin{path, settings};
+  TagReader tags(origin, &file);
   for (const auto& [key, node] : parsed.table()) {
     const int line = static_cast<int>(key.source().begin.line);
     if (TagReader::Reads(key.str())) {
@@ -281,11 +277,11 @@ Result<ConfigFile> ReadConfigFile(const std::string& path) {
       continue;
     }
     if (key.str() == "handler") {
-      ReadTables("handler", node, path, &file.handlers, &file);
+      ReadTables("handler", node, origin, &file.handlers, &file);
       continue;
     }
     if (key.str() == "service") {
-      ReadTables("service", node, path, &file.services, &file);
+      ReadTables("service", node, origin, &file.services, &file);
       continue;
     }
     if (node.is_table() || node.is_array_of_tables()) {
@@ -345,8 +341,9 @@ const CommandText kConfigCheckText = {
     R"(Prints every problem that 'muster agent --config FILE' would have, with its line. The exit
 code is then 1. The agent's flags and environment variables count, too.
 
-The check also reads the files that are named there: keys, tokens and certificates. So run it as the
-agent's user.
+The check also reads the files that are named there: keys, tokens and certificates. It refuses
+programs of handlers and checks that are missing or cannot run; the agent only warns of these. So
+run it as the agent's user, or as root.
 )"};
 
 const CommandText kConfigShowText = {

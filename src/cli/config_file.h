@@ -1,6 +1,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -22,12 +23,15 @@ struct ConfigFile {
   std::vector<agent::HandlerConfig> handlers;
   std::vector<agent::ServiceConfig> services;
   std::multimap<int, Failure> problems;  // by line
+  std::vector<std::string> warnings;
 };
 
 // Reads a TOML file. A value is a text, a number, a boolean, or a list of these. The tags of `tag`
 // and of the table [tags] become one item, a list of "key=value" texts. All errors are kUsage; they
-// name the line. The result is an error if the file cannot be read or is not TOML.
-Result<ConfigFile> ReadConfigFile(const std::string& path);
+// name the line. The result is an error if the file cannot be read or is not TOML. `settings`: the
+// keys that belong at the top of the file.
+Result<ConfigFile> ReadConfigFile(const std::string& path,
+                                  const std::set<std::string>& settings = {});
 
 // The config file of an agent that was started without --config: "/etc/muster/muster.toml" if the
 // file exists and the agent's data folder is "/var/lib/muster". Empty for all other agents.

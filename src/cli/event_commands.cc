@@ -29,6 +29,9 @@ has confirmed, also while it is away. Printing confirms an event. With --exec, t
 Any other exit code ends 'events' with exit code 1; the event comes again at the next start. So each
 event comes at least once. With a cursor, 'events' connects again if the agent restarts. A cursor is
 removed when events have been waiting for its reader for a week.
+
+With --exec, one command runs at a time. After 30 s, a warning says which event it holds up. If
+'events' ends, the command ends, too, with all that it has started.
 )"};
 
 const CommandText kHistoryText = {
@@ -67,6 +70,9 @@ receive it with 'muster events --type user'.
 
 NAME has 1 to 64 letters, digits, and -._:/ and PAYLOAD has at most 64 KiB.
 
+Standard input is sent byte for byte, also the line end that 'echo' adds. With --text it is read as
+a text file: without a byte order mark, with LF for CRLF, and without the last line end.
+
 --wait asks the members that are up now, this one included. It prints how many have the event, and
 which do not. If there are too few after --timeout (default: 5s), the exit code is 4. They still get
 the event when they answer again.
@@ -100,7 +106,10 @@ CommandDef EventsDef(EventsOptions* options) {
            {"--exec", "COMMAND",
             "instead of printing: run this shell command for each event, with the event as JSON on "
             "its standard input",
-            &options->exec}}};
+            &options->exec},
+           {"--exec-timeout", "DURATION",
+            "kill a command that takes longer, and treat it as failed; default: no limit",
+            SpanSetter(&options->exec_timeout)}}};
 }
 
 CommandDef HistoryDef(HistoryOptions* options) {
@@ -124,7 +133,8 @@ CommandDef SendDef(SendOptions* send) {
        {"--retain", "", "with --key: all members keep the latest event of this key", &send->retain},
        {"--wait", "MEMBERS",
         "wait until so many members have the event: all, a number, or a share such as 90%",
-        &send->wait}}};
+        &send->wait},
+       {"--text", "", "read standard input as a text file, not as bytes", &send->is_text}}};
 }
 
 CommandDef RetainedDef(RetainedOptions* retained) {

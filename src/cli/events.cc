@@ -119,12 +119,21 @@ void EventReader::Print(const api::EventAnswer& event, std::string_view line) {
 }
 
 bool EventReader::RunCommand(const api::EventAnswer& event, std::string_view line) {
-  const int exit_code =
-      *context_.process.RunShell(options_.exec, std::string(line) + "\n", Duration::Max());
+  const Duration limit = options_.exec_timeout.value_or(Duration::Max());
+  ShellCommand command{options_.exec, std::string(line) + "\n", limit};
+  command.on_slow = [&] {
+    output_.Talk("warning: the command for the event " + TerminalSafe(event.id) +
+                 " still runs after " + FormatSpan(command.slow) +
+                 ", and all later events wait: " + TerminalSafe(options_.exec) +
+                 (options_.exec_timeout ? "" : "; --exec-timeout sets a limit"));
+  };
+  const std::optional<int> exit_code = context_.process.RunShell(command);
   if (exit_code == 0) return true;
   failure_ = Failure{ExitCode::kError,
-                     "the command failed for the event " + event.id + " with exit code " +
-                         std::to_string(exit_code),
+                     exit_code ? "the command failed for the event " + event.id +
+                                     " with exit code " + std::to_string(*exit_code)
+                               : "the command for the event " + event.id + " did not end within " +
+                                     FormatSpan(limit) + " and was killed",
                      EventLine(event, line),
                      options_.cursor.empty()
                          ? "use --cursor, so that the event comes again at the next start"
@@ -142,6 +151,12 @@ bool EventReader::Confirm(const std::string& id) {
 }
 
 }  // namespace
+
+std::optional<Failure> CheckEvents(const EventsOptions& options) {
+  if (!options.exec_timeout || !options.exec.empty()) return std::nullopt;
+  return Failure{ExitCode::kUsage, "--exec-timeout needs --exec", "it limits each run of a command",
+                 "--timeout limits the time of 'muster events' itself"};
+}
 
 ExitCode RunEvents(Context& context, const EventsOptions& options) {
   EventReader reader(context, options);

@@ -1,11 +1,14 @@
 #include <algorithm>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "src/api/schema/schema.h"
+#include "src/base/user_text.h"
 #include "src/cli/common/commands.h"
 #include "src/cli/common/terminal_text.h"
+#include "src/cli/common/user_file.h"
 #include "src/cli/member_rows.h"
 
 // `muster keys list`, `add`, `use`, `remove`, `rotate` and `replace`. They never show a key.
@@ -19,8 +22,8 @@ constexpr Duration kRotationTimeout = Duration::Seconds(30);
 constexpr int64_t kGates = 3;
 // Members that join meanwhile can take a rotation back by a gate. More steps are a mistake.
 constexpr int kStepsMax = 20;
-// A key file is longer only if it has comments.
-constexpr size_t kKeyBytesMax = 1024;
+// Room for a key, and for comments.
+constexpr size_t kKeyBytesMax = 16'384;
 
 using Keys = Answer<api::KeysAnswer>;
 
@@ -101,8 +104,12 @@ ExitCode ChangeKeys(Context& context, api::KeysRequest request, const std::strin
                               "mend them, and run the command again"});
 }
 
-std::string ReadKeyInput(Context& context) {
-  return std::string(Trim(context.process.ReadInput(kKeyBytesMax)));
+Result<std::string> ReadKeyInput(Context& context) {
+  const std::string bytes = context.process.ReadInput(kKeyBytesMax);
+  const absl::StatusOr<std::string_view> text = UserText(bytes);
+  if (!text.ok()) return FailureOfText(ExitCode::kUsage, "cannot read the key", text.status(), "");
+  // The agent says what else is wrong with it.
+  return std::string(OnlyValue(*text).value_or(Trim(*text)));
 }
 
 std::string ReplacedText(const api::KeysAnswer& answer) {
@@ -165,7 +172,11 @@ std::optional<Failure> CheckKeysAdd(const KeysOptions& options) {
 ExitCode RunKeysAdd(Context& context, const KeysOptions& options) {
   api::KeysRequest request;
   request.action = "add";
-  if (options.key == "-") request.key = ReadKeyInput(context);
+  if (options.key == "-") {
+    Result<std::string> key = ReadKeyInput(context);
+    if (!key.ok()) return context.output.Fail(key.failure());
+    request.key = *std::move(key);
+  }
   return ChangeKeys(context, std::move(request), "all members have the key ");
 }
 
@@ -221,7 +232,9 @@ ExitCode RunKeysReplace(Context& context, const KeysOptions& options) {
     return output.Fail({ExitCode::kUsage, "the new key must not travel to another host", "",
                         "run this command on the agent's host, with its unix socket"});
   }
-  const auto answer = Send(context, {"replace", ReadKeyInput(context), options.force});
+  const Result<std::string> key = ReadKeyInput(context);
+  if (!key.ok()) return output.Fail(key.failure());
+  const auto answer = Send(context, {"replace", *key, options.force});
   if (!answer.ok()) return output.Fail(answer.failure());
   const bool is_done = answer->gates.value_or(0) >= kGates;
   PrintAnswer(output, answer->body, answer->key.value_or(""), [&] {

@@ -22,6 +22,7 @@
 #include "src/cli/help.h"
 #include "src/cli/keygen.h"
 #include "src/cli/process_context.h"
+#include "src/cli/run/process_one.h"
 #include "src/cli/run/supervisor.h"
 #include "src/cli/run_command.h"
 #include "src/cli/sim.h"
@@ -140,6 +141,7 @@ int Main(std::vector<std::string> args) {
     return WriteAll(Output::Stream::kData, *text) ? 0 : static_cast<int>(ExitCode::kError);
   }
   CommandLine& line = std::get<CommandLine>(parsed);
+  LeaveProcessOne();
   if (line.command == Command::kAgent) return static_cast<int>(agent::Run(line.agent));
   return static_cast<int>(RunCommandLine(line));
 }

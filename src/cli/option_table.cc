@@ -357,6 +357,7 @@ std::vector<CommandDef> CommandDefs(CommandLine* line) {
       TagsSetDef(&line->tags),
       TagsRemoveDef(&line->tags),
       PingDef(&line->ping),
+      {Command::kReload, &kReloadText, {}},
       {Command::kRestart, &kRestartText, {}},
       {Command::kForceLeave,
        &kForceLeaveText,

@@ -3,31 +3,22 @@
 #include <poll.h>
 #include <pwd.h>
 #include <sys/ioctl.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <chrono>
 #include <csignal>
-#include <cstdio>
 #include <cstdlib>
-#include <cstring>
 #include <sstream>
 
-#include "src/agent/handlers/memory_file.h"
-#include "src/cli/common/terminal_text.h"
+#include "src/base/user_text.h"
+#include "src/cli/common/user_file.h"
+#include "src/cli/run/shell_command.h"
 
 namespace muster::cli {
 namespace {
 
 constexpr size_t kTokenBytesMax = 4096;
-// What a shell returns if it cannot start a command.
-constexpr int kNoShell = 126;
-
-// With --kill-after, timeout(1) ends also commands that ignore SIGTERM.
-constexpr char kTimeoutVariable[] = "/usr/bin/timeout";
-constexpr int kTimedOut = 124;
 
 extern "C" void HandleInterrupt(int) { _exit(static_cast<int>(ExitCode::kInterrupted)); }
 
@@ -59,32 +50,8 @@ std::string SystemProcess::ReadInput(size_t max) {
   return input;
 }
 
-std::optional<int> SystemProcess::RunShell(const std::string& command, std::string_view input,
-                                           Duration limit) {
-  const bool is_limited = limit < Duration::Max();
-  const std::string seconds = std::to_string(static_cast<double>(limit.millis_ceil()) / 1000);
-  const int file = agent::OpenMemoryFile(input);
-  const pid_t child = file >= 0 ? fork() : -1;
-  if (child == 0) {
-    dup2(file, STDIN_FILENO);
-    // What the command leaves running must not hold our connection.
-    close_range(STDERR_FILENO + 1, ~0U, 0);
-    if (is_limited) {
-      // When this process ends, timeout(1) ends the command, and all that it has started.
-      prctl(PR_SET_PDEATHSIG, SIGTERM);
-      execl(kTimeoutVariable, kTimeoutVariable, "--kill-after=1", seconds.c_str(), "/bin/sh", "-c",
-            command.c_str(), nullptr);
-    }
-    execl("/bin/sh", "sh", "-c", command.c_str(), nullptr);
-    _exit(kNoShell);
-  }
-  if (file >= 0) close(file);
-  if (child < 0) return kNoShell;
-  int status = 0;
-  while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
-  }
-  if (is_limited && WIFEXITED(status) && WEXITSTATUS(status) == kTimedOut) return std::nullopt;
-  return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
+std::optional<int> SystemProcess::RunShell(const ShellCommand& command) {
+  return RunShellCommand(command);
 }
 
 std::string SystemProcess::Login() {
@@ -141,24 +108,18 @@ void ExitOnInterrupt() {
 }
 
 Result<std::string> ReadToken(const std::string& path) {
-  const auto failed = [&](const char* fact) {
-    return Failure{ExitCode::kError, "cannot read the token file " + path, fact,
-                   "check --token-file (or MUSTER_TOKEN_FILE) and the file's permissions"};
-  };
-  std::FILE* const file = std::fopen(path.c_str(), "rbe");
-  if (file == nullptr) return failed(std::strerror(errno));
-  char buffer[kTokenBytesMax + 1];
-  const size_t got = std::fread(buffer, 1, sizeof buffer, file);
-  const int error = std::ferror(file) != 0 ? errno : 0;
-  std::fclose(file);
-  if (error != 0) return failed(std::strerror(error));
-  if (got > kTokenBytesMax) return failed("it is larger than 4096 bytes");
-  std::string token(Trim(std::string_view(buffer, got)));
-  if (token.empty()) return failed("it is empty");
-  if (token.find_first_of(" \t\r\n") != token.npos) {
-    return failed("it must hold one token and nothing else");
+  const Result<std::string> bytes =
+      ReadUserFile({"token file", path, kTokenBytesMax, ExitCode::kError,
+                    "check --token-file (or MUSTER_TOKEN_FILE) and the file's permissions"});
+  if (!bytes.ok()) return bytes.failure();
+  const absl::StatusOr<std::string_view> token = OnlyValue(*bytes);
+  const std::string what = "cannot read the token file " + path;
+  constexpr char kRemedy[] = "write only the token into this file";
+  if (!token.ok()) return FailureOfText(ExitCode::kError, what, token.status(), kRemedy);
+  if (token->find_first_of(" \t") != token->npos) {
+    return Failure{ExitCode::kError, what, "it must hold one token and nothing else", kRemedy};
   }
-  return token;
+  return std::string(*token);
 }
 
 }  // namespace muster::cli

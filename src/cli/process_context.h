@@ -42,8 +42,7 @@ class ClientTransport : public Transport {
 class SystemProcess : public Process {
  public:
   std::string ReadInput(size_t max) override;
-  std::optional<int> RunShell(const std::string& command, std::string_view input,
-                              Duration limit) override;
+  std::optional<int> RunShell(const ShellCommand& command) override;
   std::string Login() override;
 };
 
@@ -61,7 +60,7 @@ void ShowProgress(std::string_view line);
 // not buffered.
 void ExitOnInterrupt();
 
-// The token in this file, without white space around it. kError if there is none.
+// The token in this file, without blanks and comments. kError if there is none.
 Result<std::string> ReadToken(const std::string& path);
 
 }  // namespace muster::cli

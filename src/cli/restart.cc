@@ -58,6 +58,18 @@ Result<Answer<api::RestartAnswer>> RestartAgent(Context& context) {
   return ReplaceProgram(context, *before, false);
 }
 
+ExitCode RunReload(Context& context) {
+  const auto answer = Ask<api::ReloadAnswer>(context, "POST", "/v1/reload");
+  if (!answer.ok()) return context.output.Fail(answer.failure());
+  PrintAnswer(context.output, answer->body, "",
+              [&] { context.output.DataLine("the agent has read its files again"); });
+  for (const std::string& setting : answer->needs_restart) {
+    context.output.Talk("warning: the change of '" + TerminalSafe(setting) +
+                        "' needs 'muster restart'");
+  }
+  return ExitCode::kOk;
+}
+
 ExitCode RunRestart(Context& context) {
   const auto before = Ask<api::StatusAnswer>(context, "GET", kStatusPath);
   if (!before.ok()) return context.output.Fail(before.failure());

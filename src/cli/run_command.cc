@@ -49,6 +49,7 @@ std::optional<Failure> CheckOptions(const CommandLine& line) {
   if (line.command == Command::kPing) return CheckPing(line.ping);
   if (line.command == Command::kWait) return CheckWait(line.wait);
   if (line.command == Command::kServices) return CheckServices(line.services);
+  if (line.command == Command::kEvents) return CheckEvents(line.events);
   if (line.command == Command::kSend) return CheckSend(line.send);
   if (line.command == Command::kFeed) return CheckFeed(line.feed);
   if (line.command == Command::kKeysAdd) return CheckKeysAdd(line.keys);
@@ -72,6 +73,8 @@ ExitCode RunCommand(Context& context, const CommandLine& line) {
       return RunAway(context, line.away);
     case Command::kPing:
       return RunPing(context, line.ping);
+    case Command::kReload:
+      return RunReload(context);
     case Command::kRestart:
       return RunRestart(context);
     case Command::kForceLeave:
@@ -100,31 +103,9 @@ ExitCode RunCommand(Context& context, const CommandLine& line) {
       return RunFeed(context, line.feed);
     case Command::kPage:
       return RunPage(context);
-    case Command::kTagsSet:
-    case Command::kTagsRemove:
-    case Command::kKeysList:
-    case Command::kKeysAdd:
-    case Command::kKeysUse:
-    case Command::kKeysRemove:
-    case Command::kKeysReplace:
-    case Command::kKeysRotate:
-    case Command::kPresenceList:
-    case Command::kPresencePurge:
+    default:
       return RunOfGroup(context, line);
-    case Command::kAgent:
-    case Command::kRun:
-    case Command::kSim:
-    case Command::kExplain:
-    case Command::kKeygen:
-    case Command::kConfigCheck:
-    case Command::kConfigShow:
-    case Command::kCompletion:
-    case Command::kMan:
-    case Command::kVersion:
-      break;
   }
-  MUSTER_CHECK(false);
-  return ExitCode::kError;
 }
 
 }  // namespace muster::cli

@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/toml.h"
+#include "src/cli/toml_errors.h"
 
 namespace muster::cli {
 namespace {
@@ -354,10 +355,8 @@ Result<ScenarioFile> ScenarioReader::Read(std::string_view text) {
   const toml::parse_result parsed = toml::parse(text, std::string_view(path_));
   if (!parsed) {
     const toml::parse_error& error = parsed.error();
-    return Failure{ExitCode::kUsage, "this file is not valid TOML: " + path_,
-                   "line " + std::to_string(error.source().begin.line) + ": " +
-                       std::string(error.description()),
-                   "put texts in double quotes, for example at = \"10s\""};
+    return ExplainTomlError(path_, text, {error.source().begin.line, error.description()},
+                            "at = \"10s\"");
   }
   for (const auto& [key, node] : parsed.table()) {
     if (!ReadSetting(key.str(), node)) return *failure_;

@@ -25,11 +25,12 @@ agent's flags and config file until you remove them with 'muster tags rm'. Print
 )"};
 
 const CommandText kTagsRemoveText = {
-    "tags rm", "KEY...", "remove tags that were set with 'muster tags set'",
+    "tags rm", "KEY...", "remove tags of this member",
     R"(  muster tags rm role zone
 )",
-    R"(If flags or config file of the agent name the same tag, it has their value again. Their other
-tags cannot be removed here. Prints the tags that are left.
+    R"(Removes tags of 'muster tags set', and tags that an earlier run of the agent has left. A
+tag that a flag or the config file sets has that value again; remove it there.
+Prints the tags that are left.
 )"};
 
 const CommandText kPingText = {

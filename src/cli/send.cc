@@ -1,10 +1,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_replace.h"
 #include "src/api/schema/schema.h"
+#include "src/base/strings.h"
 #include "src/base/user_event.h"
+#include "src/base/user_text.h"
 #include "src/cli/common/commands.h"
 #include "src/cli/common/terminal_text.h"
+#include "src/cli/common/user_file.h"
 #include "src/cli/event_text.h"
 
 namespace muster::cli {
@@ -43,6 +47,29 @@ std::string FormatAbsent(const api::SendAnswer& answer) {
   return count > kNamesMax ? text + " ..." : text;
 }
 
+Result<std::string> ReadPayload(Context& context, const SendOptions& options) {
+  if (options.payload != "-") return options.payload;
+  // One byte too many is enough for the agent to refuse it. A text shrinks at most to a half.
+  const size_t bytes_max = UserEvent::kPayloadBytesMax + 1;
+  std::string bytes = context.process.ReadInput(options.is_text ? 2 * bytes_max + 8 : bytes_max);
+  const absl::StatusOr<std::string_view> text = UserText(bytes);
+  if (!options.is_text) {
+    if (!text.ok() && (bytes.starts_with("\xff\xfe") || bytes.starts_with("\xfe\xff"))) {
+      context.output.Talk("warning: the payload looks like UTF-16, and is sent as it is");
+    } else if (text.ok() && text->size() != bytes.size()) {
+      context.output.Talk("warning: the payload begins with a byte order mark; --text removes it");
+    }
+    return bytes;
+  }
+  if (!text.ok()) {
+    return FailureOfText(ExitCode::kUsage, "cannot read the payload as text", text.status(), "");
+  }
+  std::string plain = absl::StrReplaceAll(ToAbsl(*text), {{"\r\n", "\n"}});
+  if (plain.ends_with('\n')) plain.pop_back();
+  plain.resize(std::min(plain.size(), bytes_max));
+  return plain;
+}
+
 }  // namespace
 
 std::optional<Failure> CheckSend(const SendOptions& options) {
@@ -55,10 +82,9 @@ std::optional<Failure> CheckSend(const SendOptions& options) {
 ExitCode RunSend(Context& context, const SendOptions& options) {
   api::SendRequest request;
   request.name = options.name;
-  // One byte too many is enough for the agent to refuse it.
-  SetPayload(options.payload == "-" ? context.process.ReadInput(UserEvent::kPayloadBytesMax + 1)
-                                    : options.payload,
-             &request);
+  Result<std::string> payload = ReadPayload(context, options);
+  if (!payload.ok()) return context.output.Fail(payload.failure());
+  SetPayload(*std::move(payload), &request);
   if (!options.key.empty()) request.key = options.key;
   if (options.retain) request.retain = true;
   Duration longest = context.timeout;

@@ -44,10 +44,12 @@ const CommandText kRunText = {
     "run", "--service NAME:PORT -- COMMAND...", "run a program, and let all members find it",
     R"(  muster run --service web:8080 -- ./server --port 8080
   muster run --service web:8080 --check http:/health --drain 5s -- ./server
+  muster run --service web:80 --stop-signal QUIT -- nginx -g 'daemon off;'
   muster run --service db:5432 --check 'exec:pg_isready -q' --tag role=primary -- ./start-db
 )",
     R"(The program becomes a service of this host when its first check succeeds. Then every member
-shows it in 'muster services'. It is 'down' as soon as it ends, or when a check fails.
+shows it in 'muster services'. It is 'down' as soon as it ends or its port is closed, and after 3
+other failed checks in a row. The program must stay in the foreground.
 
 Checks:
   tcp            it accepts a connection (default)
@@ -57,16 +59,20 @@ tcp and http connect to the address of this host that its agent advertises. So t
 listen there, or on 0.0.0.0.
 
 Signals:
-  SIGTERM, SIGINT   the service is 'draining'; after --drain, the program gets the signal. A second
-                    signal is passed on at once
-  SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGWINCH   are passed on at once
+  SIGTERM, SIGINT   the service is 'draining'; after --drain, the program gets the signal, or its
+                    --stop-signal. A second signal is passed on at once
+  SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGWINCH   are passed on at once, except the --stop-signal
 Ctrl-C stops the program at once, because the terminal sends SIGINT to it, too.
 If 'muster run' itself is killed, the program gets SIGTERM. In a systemd unit, set KillMode=mixed:
-otherwise the program gets SIGTERM before the service is draining.
+otherwise the program gets SIGTERM before the service is draining. Socket activation, Type=notify
+and WatchdogSec= work as they do without 'muster run'.
 
 The exit code is that of the program, or 128 + N after signal N. If the program cannot start, it is
 127 or 126. If the agent refuses the service, the program gets SIGTERM, and the exit code is 1.
 If no agent runs, the program runs all the same. 'muster run' says so, and registers it later.
+
+With --on-isolation exit, the program is stopped when two or more members have been silent for 2.5
+tolerances and no other answers (exit code 5), or when this host is evicted (exit code 6).
 )"};
 
 }  // namespace
@@ -111,6 +117,14 @@ CommandDef RunDef(RunOptions* run) {
             &run->service, Layers::kNone, true},
            {"--check", "CHECK", "tcp (default), http:/PATH or exec:COMMAND", &run->check},
            {"--every", "DURATION", "time between two checks; default: 2s", SpanSetter(&run->every)},
+           {"--failures", "N",
+            "time-outs or bad answers in a row until the service is down; default: 3",
+            CountSetter(&run->failures)},
+           {"--stop-signal", "SIGNAL",
+            "the signal that ends the program in order, such as QUIT for nginx", &run->stop_signal},
+           {"--on-isolation", "ACTION",
+            "report (default) or exit: stop the program if this host is isolated or evicted",
+            &run->on_isolation},
            {"--drain", "DURATION",
             "time between 'draining' and the signal that ends the program; default: 1s",
             SpanSetter(&run->drain)},
@@ -128,7 +142,14 @@ const CommandText kFeedText = {
   muster feed ./web.template --service web --to /etc/app/web.conf
 )",
     R"(Runs until you interrupt it. The file has the instances that are up. It is replaced as a
-whole, and only if its content changes. The agent can restart meanwhile.
+whole, and only if its content changes. If somebody removes or changes it, it is back within 5 s. Of
+a file that 'feed' did not write, a copy stays beside it: .NAME.before-feed
+
+--check runs before a new file takes the place of the old one. The new file is in $NEW_FILE:
+  --check 'haproxy -c -f /etc/haproxy/haproxy.cfg -f "$NEW_FILE"'
+
+Each change is written at once. But an instance that goes down three times in a minute stays out,
+until it has been up for 30 s. If all instances flap, all stay in.
 
 While the agent is cut off, or if most members have vanished at once, the file keeps the servers
 that still accept connections. If no server is left, the file stays as it is, with a warning.
@@ -141,7 +162,8 @@ until the reload. For other parameters, use a template.
 haproxy: a whole 'backend' with the name of the service. Give HAProxy this file after your own, with
 a second '-f'. The backend has the settings of your last 'defaults' section, such as 'balance'.
 With --haproxy-socket, a running HAProxy gets each change at once, without a reload. Instances that
-drain finish their requests. The socket needs 'level admin'. When HAProxy starts, it reads the file.
+drain finish their requests. The socket needs 'level admin'. A server that you set to 'maint' or
+'drain' stays so, until you set it to 'ready'. When HAProxy starts, it reads the file.
 The file then has spare servers. If they are all in use, --exec runs, and should reload HAProxy.
 Without --to, write the backend yourself:
   backend web
@@ -150,7 +172,8 @@ Without --to, write the backend yourself:
 prometheus: targets for 'file_sd_configs', with labels. 'http_sd_configs' needs no file. It asks an
 agent: http://AGENT/v1/sd/prometheus?service=web
 
-hosts: lines with IP, member and service, as in /etc/hosts. dnsmasq reads them with --addn-hosts.
+hosts: lines with IP, member and service, in a marked block. All other lines of the file stay, so it
+can be /etc/hosts. dnsmasq follows such a file if its folder is named in --hostsdir.
 
 A template is any other text file. KIND is its path, with a '/' or a '.' in it. The part between
 {{each}} and {{end}} is repeated for each instance. {{each ,}} puts a comma between them.
@@ -179,6 +202,9 @@ CommandDef FeedDef(FeedOptions* options) {
         "run this shell command after each change, and at the start; after a failure, it runs "
         "again; after 30 s, it is killed",
         &options->exec},
+       {"--check", "COMMAND",
+        "use a new file only if this shell command succeeds; the file is in $NEW_FILE",
+        &options->check},
        {"--haproxy-socket", "PATH", "the 'stats socket' of a running HAProxy, to change it at once",
         &options->haproxy_socket},
        {"--allow-empty", "", "also write a list without instances", &options->allow_empty},

@@ -9,6 +9,7 @@
 
 #include "src/api/schema/json.h"
 #include "src/cli/common/terminal_text.h"
+#include "src/cli/common/user_file.h"
 #include "src/cli/scenario_file.h"
 #include "src/sim/run/run.h"
 #include "src/sim/run/run_page.h"
@@ -40,13 +41,12 @@ Failure Bad(const char* flag, const std::string& value, const std::string& fact,
 Result<ScenarioFile> ReadScenario(const SimOptions& options) {
   if (options.scenario.empty()) return ScenarioFile{};
   const std::string path = agent::FromUserFolder(options.scenario);
-  std::ifstream file(path, std::ios::binary);
-  std::stringstream text;
-  if (!file || !(text << file.rdbuf())) {
-    return Failure{ExitCode::kUsage, "cannot read the scenario " + path, "",
-                   "check --scenario and the file's permissions"};
-  }
-  return ParseScenario(text.str(), path, options.members, options.duration);
+  constexpr size_t kScenarioBytesMax = size_t{64} << 20;
+  const Result<std::string> text =
+      ReadUserFile({"scenario", path, kScenarioBytesMax, ExitCode::kUsage,
+                    "check --scenario and the file's permissions"});
+  if (!text.ok()) return text.failure();
+  return ParseScenario(*text, path, options.members, options.duration);
 }
 
 Result<core::Options> OptionsOf(const SimOptions& options, const ScenarioFile& file,

@@ -6,6 +6,8 @@
 
 #define TOML_EXCEPTIONS 0
 #define TOML_HEADER_ONLY 1
+// TOML 1.1: inline tables over several lines, and a comma before their end.
+#define TOML_ENABLE_UNRELEASED_FEATURES 1
 // Without its assertions, toml++ reports each wrong date as an error. With them, some end the
 // process, such as "2026-11-20T" and a control character.
 #define TOML_ASSERT(condition) static_assert(true)

@@ -25,6 +25,7 @@ void ProgramRun::Start(uv_loop_t* loop, const std::vector<std::string>& run, int
   result_ = Result();
   output_bytes_ = 0;
   is_late_ = false;
+  remind_ = nullptr;
   timeout_ = timeout;
   process_.data = timer_.data = this;
   handles_ = 2;
@@ -59,12 +60,20 @@ int ProgramRun::Spawn(uv_loop_t* loop, const std::vector<std::string>& run, int 
   options.exit_cb = [](uv_process_t* process, int64_t exit_status, int signal) {
     Self(process->data)->HandleExit(exit_status, signal);
   };
+  // It fails only for lack of descriptors. The time limit holds all the same.
+  lifeline_.Open(SIGKILL);
   // Without a pipe or an input, this fails as well.
   if (const int spawned = uv_spawn(loop, &process_, &options); error == 0) error = spawned;
+  if (error == 0) lifeline_.Tie(-process_.pid);
   for (const int fd : {pipe[1], input}) {
     if (fd >= 0) close(fd);
   }
   return error;
+}
+
+void ProgramRun::RemindAfter(Duration after, std::function<void()> remind) {
+  remind_ms_ = uv_now(timer_.loop) + static_cast<uint64_t>(after.millis_ceil());
+  remind_ = std::move(remind);
 }
 
 void ProgramRun::Kill() {
@@ -75,9 +84,10 @@ void ProgramRun::Kill() {
 
 void ProgramRun::Tick() {
   ReadOutput();
-  if (uv_now(timer_.loop) < end_ms_) return;
-  is_late_ = true;
-  Kill();
+  const uint64_t now_ms = uv_now(timer_.loop);
+  is_late_ = now_ms >= end_ms_;
+  if (is_late_) return Kill();
+  if (remind_ && now_ms >= remind_ms_) std::exchange(remind_, nullptr)();
 }
 
 void ProgramRun::ReadOutput() {
@@ -104,6 +114,7 @@ void ProgramRun::HandleExit(int64_t exit_status, int signal) {
 
 void ProgramRun::Finish(std::string problem) {
   result_.problem = std::move(problem);
+  lifeline_.Release();
   if (output_fd_ >= 0) close(std::exchange(output_fd_, -1));
   const auto closed = [](uv_handle_t* handle) {
     ProgramRun* const self = Self(handle->data);

@@ -8,10 +8,12 @@
 #include <vector>
 
 #include "src/base/time.h"
+#include "src/runtime/lifeline.h"
 
 namespace muster::runtime {
 
-// One run of a program: without a shell, in a process group of its own.
+// One run of a program: without a shell, in a process group of its own. The group is killed if
+// this process ends first.
 //
 // The output is read in small portions, ten times a second. So a program that floods it has to
 // wait, and the loop does not.
@@ -36,6 +38,8 @@ class ProgramRun {
   // when the next run can start.
   void Start(uv_loop_t* loop, const std::vector<std::string>& run, int input, Duration timeout,
              Done done);
+  // `remind` runs once if the present run takes longer than `after`.
+  void RemindAfter(Duration after, std::function<void()> remind);
   bool is_running() const { return handles_ > 0; }
   // Kills the group, if the program still runs.
   void Kill();
@@ -49,10 +53,13 @@ class ProgramRun {
 
   uv_process_t process_;
   uv_timer_t timer_;
+  Lifeline lifeline_;
   int handles_ = 0;  // open ones
   int output_fd_ = -1;
   Duration timeout_;
   uint64_t end_ms_ = 0;  // by the loop's clock
+  uint64_t remind_ms_ = 0;
+  std::function<void()> remind_;
   bool is_late_ = false;
   size_t output_bytes_ = 0;
   Result result_;

@@ -70,6 +70,10 @@ absl::Status UdpSocket::Open(uv_loop_t* loop, const Address& bind, int taken_ove
 
 void UdpSocket::Configure() {
   uv_fileno(reinterpret_cast<uv_handle_t*>(&handle_), &fd_);
+  // uv_udp_open turns it on (libuv issue 4551). Then any user could bind the port, and get our
+  // packets.
+  const int off = 0;
+  setsockopt(fd_, SOL_SOCKET, SO_REUSEADDR, &off, sizeof off);
   // Exceed the system's limit if permitted; otherwise take what the system gives.
   if (setsockopt(fd_, SOL_SOCKET, SO_RCVBUFFORCE, &kReceiveBufferBytes,
                  sizeof kReceiveBufferBytes) != 0) {

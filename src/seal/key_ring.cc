@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "src/base/user_text.h"
 
 namespace muster::seal {
 namespace {
@@ -17,15 +18,14 @@ absl::Status Unknown(KeyId id) {
 
 absl::StatusOr<KeyRing> KeyRing::FromText(std::string_view text) {
   KeyRing ring;
-  for (int line_number = 1; !text.empty(); ++line_number) {
-    std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(text.size(), line.size() + 1));
-    while (!line.empty() && (line.back() == ' ' || line.back() == '\r')) line.remove_suffix(1);
-    if (line.empty() || line.front() == '#') continue;
-    std::optional<ClusterKey> key = ClusterKey::FromText(line.substr(0, line.find(' ')));
+  const absl::StatusOr<std::string_view> plain = UserText(text);
+  if (!plain.ok()) return plain.status();
+  for (const UserLine& line : ContentLines(*plain)) {
+    const std::string_view word = line.text.substr(0, line.text.find_first_of(" \t"));
+    std::optional<ClusterKey> key = ClusterKey::FromText(word);
     if (!key) {
       return absl::InvalidArgumentError(
-          absl::StrCat("line ", line_number, " is no key; 'muster keygen' prints one"));
+          absl::StrCat("line ", line.number, " is no key; 'muster keygen' prints one"));
     }
     if (const absl::Status added = ring.Add(*std::move(key)); !added.ok()) return added;
   }

@@ -268,6 +268,12 @@ absl::Status PostgresqlConnectError(std::string_view text) {
   if (last != std::string_view::npos) text.remove_prefix(last);
   const size_t location = text.find("\nLOCATION:");
   if (location != std::string_view::npos) text = text.substr(0, location);
+  if (Contains(text, "unsupported startup parameter")) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(OneLine(text),
+                     "; PgBouncer takes no such parameter: remove it from the URL, "
+                     "and set it on the server with ALTER ROLE ... SET"));
+  }
   const size_t state = FindSqlState(text);
   if (state == std::string_view::npos) {
     const char* const remedy =

@@ -83,7 +83,10 @@ absl::Status RedisConnection::Greet() {
   if (!url_.user.empty()) auth.push_back(url_.user);
   auth.push_back(url_.password);
   if (!url_.user.empty() || !url_.password.empty()) {
-    const absl::StatusOr<RedisReply> reply = Ask(auth);
+    absl::StatusOr<RedisReply> reply = Ask(auth);
+    if (url_.may_be_user && reply.ok() && (*reply)->type == REDIS_REPLY_ERROR) {
+      reply = Ask({"AUTH", url_.password, ""});
+    }
     if (!reply.ok()) return reply.status();
     if ((*reply)->type == REDIS_REPLY_ERROR) {
       Disconnect();
@@ -212,8 +215,12 @@ std::string Printable(std::string_view reply, std::string_view secret) {
 
 absl::Status RedisError(std::string_view reply, std::string_view secret) {
   const Meaning* const meaning = MeaningOf(reply);
+  const char* const remedy =
+      meaning != nullptr && meaning->sign == "MOVED"
+          ? "; this is a Redis Cluster: write the node that its answer names into the datastore URL"
+          : "";
   return absl::Status(meaning == nullptr ? absl::StatusCode::kFailedPrecondition : meaning->code,
-                      absl::StrCat("the server answered: ", Printable(reply, secret)));
+                      absl::StrCat("the server answered: ", Printable(reply, secret), remedy));
 }
 
 absl::Status RedisAuthError(std::string_view reply) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <optional>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "src/base/status_macros.h"
@@ -27,6 +28,8 @@ absl::Status ParseUserInfo(std::string_view text, RedisUrl* url) {
   }
   url->user = *user;
   url->password = *password;
+  url->may_be_user = colon == std::string_view::npos && !text.empty();
+  if (url->may_be_user) std::swap(url->user, url->password);
   return absl::OkStatus();
 }
 
@@ -75,7 +78,8 @@ std::string RedisUrl::Shown() const {
   std::string shown = "redis://";
   if (!user.empty() || !password.empty()) {
     shown += PercentEncode(user);
-    if (!password.empty()) shown += absl::StrCat(":", ToAbsl(kHiddenSecret));
+    if (!may_be_user) shown += ":";
+    if (!password.empty()) shown += kHiddenSecret;
     shown += "@";
   }
   const bool is_ipv6 = host.find(':') != std::string::npos;

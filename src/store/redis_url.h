@@ -15,6 +15,9 @@ struct RedisUrl {
   uint16_t port = 6379;
   std::string user;      // percent-decoded; empty: none
   std::string password;  // percent-decoded; empty: none
+  // "redis://WORD@host". redis-cli takes the word for the password, other clients for the user. It
+  // stands in `password`, and both readings are tried.
+  bool may_be_user = false;
   int database = 0;
 
   // Parses "redis://[user[:password]@]host[:port][/db]". Errors are those of BackEnd::parse.

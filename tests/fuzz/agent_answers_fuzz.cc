@@ -55,7 +55,7 @@ class FixedClock : public Clock {
 class NoProcess : public Process {
  public:
   std::string ReadInput(size_t) override { return ""; }
-  std::optional<int> RunShell(const std::string&, std::string_view, Duration) override { return 0; }
+  std::optional<int> RunShell(const ShellCommand&) override { return 0; }
   std::string Login() override { return "me@host"; }
 };
 

@@ -67,6 +67,9 @@ TEST(PostgresqlErrorTest, TextsWithoutAStateAreJudgedByTheirWords) {
             StatusCode::kFailedPrecondition);
   EXPECT_EQ(PostgresqlConnectError("Connection refused\n\tIs the server running?").message(),
             "Connection refused Is the server running?");
+  EXPECT_TRUE(absl::StrContains(
+      PostgresqlConnectError("FATAL:  unsupported startup parameter: options\n").message(),
+      "; PgBouncer takes no such parameter"));
   EXPECT_EQ(PostgresqlConnectError("").code(), StatusCode::kUnavailable);
   const absl::Status no_tls = PostgresqlConnectError(
       "connection to server at \"h\", port 5432 failed: server does not support SSL, but SSL was "

@@ -28,6 +28,7 @@ struct ServiceConfig {
   std::string check = "tcp";
   std::string every = "2s";
   std::vector<std::string> tags = {};  // each K=V
+  std::string failures = {};
 
   friend bool operator==(const ServiceConfig&, const ServiceConfig&) = default;
 };
@@ -73,6 +74,11 @@ struct Config {
   // Only in the config file, so that nobody can set them through the API.
   std::vector<HandlerConfig> handlers;
   std::vector<ServiceConfig> services;
+
+  // The config file has `tag` or [tags], maybe without any tag.
+  bool has_tags_in_file = false;
+  // What looks like a mistake in the config file.
+  std::vector<std::string> warnings;
 
   // Where each given value comes from, by flag: "flag", "environment MUSTER_NAME" or "file F, line
   // 3". Flags that have their default are missing.

@@ -14,6 +14,8 @@
 namespace muster::agent {
 namespace {
 
+constexpr Duration kSlow = Duration::Seconds(30);
+
 runtime::LogLine Line(const char* event, const HandlerSettings& handler) {
   runtime::LogLine line;
   line.Add("event", event).Add("run", handler.config.run[0]);
@@ -83,6 +85,12 @@ bool Handlers::StartNext(Handler& handler) {
         [this, &handler, place = event->place](const runtime::ProgramRun::Result& result) {
           HandleEnd(handler, place, result);
         });
+    handler.process.RemindAfter(kSlow, [&handler, place = event->place] {
+      LOG(WARNING) << Line("handler.slow", handler.settings)
+                          .Add("id", place.ToString())
+                          .Add("detail", "it still runs after 30 s; its next events wait")
+                          .text();
+    });
     return true;
   }
   handler.is_too_slow = false;

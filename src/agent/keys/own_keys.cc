@@ -36,8 +36,8 @@ const seal::Credentials& OwnKeys::Provide(const seal::HostKey* host) {
   return credentials_;
 }
 
-void OwnKeys::Reload() {
-  keeper_.Reload([this](const absl::Status& read) {
+void OwnKeys::Reload(std::function<void(const absl::Status&)> done) {
+  keeper_.Reload([this, done = std::move(done)](const absl::Status& read) {
     const seal::KeyRing& ring = keeper_.ring();
     error_ = std::string(read.message());
     runtime::LogLine line;
@@ -53,6 +53,7 @@ void OwnKeys::Reload() {
         line.Add("needs_restart", "encryption");
       LOG(INFO) << line.text();
     }
+    done(read);
   });
 }
 

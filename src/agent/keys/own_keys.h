@@ -2,6 +2,7 @@
 
 #include <uv.h>
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -38,7 +39,7 @@ class OwnKeys final : public api::Encryption {
   const RowKeys* rows() const { return &rows_; }
 
   // Reads the key file again, and logs the result.
-  void Reload();
+  void Reload(std::function<void(const absl::Status&)> done);
 
   // ---- api::Encryption, for the API ----
   api::EncryptionState state() const override;

@@ -312,9 +312,11 @@ void OwnServices::Changed(bool is_urgent) {
 void OwnServices::BeginCheck(const Key& key, Own* own) {
   EndCheck(own);
   if (own->order.check.empty()) return;
+  runtime::CheckTarget target = *runtime::ParseCheck(own->order.check);
+  target.failures = own->order.failures.value_or(target.failures);
   own->check = std::make_unique<runtime::ServiceCheck>(
-      options_.loop, *runtime::ParseCheck(own->order.check), options_.address.WithPort(key.second),
-      own->order.every, [this, key](const std::string& problem) { HandleResult(key, problem); });
+      options_.loop, std::move(target), options_.address.WithPort(key.second), own->order.every,
+      [this, key](const std::string& problem) { HandleResult(key, problem); });
 }
 
 void OwnServices::EndCheck(Own* own) {

@@ -38,6 +38,15 @@ absl::StatusOr<Order> ReadOrder(const ServiceConfig& config) {
     return absl::InvalidArgumentError(
         absl::StrCat("every '", config.every, "' is not a duration; write for example 2s"));
   }
+  if (!config.failures.empty()) {
+    int& failures = order.failures.emplace();
+    if (!absl::SimpleAtoi(config.failures, &failures) || failures < 1 ||
+        failures > runtime::CheckTarget::kFailuresMax) {
+      return absl::InvalidArgumentError(absl::StrCat("failures '", config.failures,
+                                                     "' is not a number from 1 to ",
+                                                     runtime::CheckTarget::kFailuresMax));
+    }
+  }
   for (const std::string& tag : config.tags) {
     const size_t equals = std::min(tag.find('='), tag.size());
     order.tags.emplace_back(tag.substr(0, equals), tag.substr(std::min(equals + 1, tag.size())));

@@ -2,13 +2,13 @@
 
 #include <cstddef>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "src/agent/common/config.h"
 #include "src/agent/common/start_failure.h"
 #include "src/base/strings.h"
+#include "src/base/user_text.h"
 #include "src/store/presence_factory.h"
 
 namespace muster::agent {
@@ -28,9 +28,9 @@ absl::StatusOr<store::DatastoreUrl> ReadDatastoreFile(const std::string& path) {
   if (!read.ok()) {
     return UsageError(what, ToStd(read.status().message()), "write only the URL into this file");
   }
-  std::string text = *std::move(read);
-  absl::StripAsciiWhitespace(&text);
-  absl::StatusOr<store::DatastoreUrl> url = store::ParseDatastoreUrl(text, FromUserFolder);
+  const absl::StatusOr<std::string_view> text = OnlyValue(*read);
+  if (!text.ok()) return Explained(what, text.status(), "write one URL");
+  absl::StatusOr<store::DatastoreUrl> url = store::ParseDatastoreUrl(*text, FromUserFolder);
   if (!url.ok()) return Explained(what, url.status(), "write one URL");
   return url;
 }

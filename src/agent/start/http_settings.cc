@@ -12,6 +12,7 @@
 #include "src/agent/common/host_facts.h"
 #include "src/agent/common/start_failure.h"
 #include "src/base/strings.h"
+#include "src/base/user_text.h"
 #include "src/runtime/clock.h"
 
 namespace muster::agent {
@@ -72,7 +73,11 @@ absl::StatusOr<std::string> ReadFileOf(const char* flag, const std::string& path
   const std::string warning = is_secret ? WarnOfOpenSecret(path) : "";
   if (!warning.empty()) return Explained(what, absl::InvalidArgumentError(warning), "");
   absl::StatusOr<std::string> text = ReadSmallFile(path, kTokenFileBytesMax);
-  if (text.ok()) return text;
+  if (text.ok()) {
+    const absl::StatusOr<std::string_view> plain = UserText(*text);
+    if (!plain.ok()) return Explained(what, plain.status(), "");
+    return std::string(*plain);
+  }
   if (text.status().message() == std::strerror(EACCES)) {
     const std::string user = NameOfUser(geteuid());
     return UsageError(

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <fstream>
 #include <iterator>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -13,10 +14,12 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "src/agent/common/config.h"
+#include "src/agent/common/start_failure.h"
 #include "src/agent/start/datastore_source.h"
 #include "src/agent/start/http_settings.h"
 #include "src/base/strings.h"
 #include "src/base/time.h"
+#include "src/runtime/program_check.h"
 #include "src/store/back_end.h"
 
 namespace muster::agent {
@@ -63,11 +66,40 @@ std::string WarnOfOpenUrl(const Config& config, const Settings& settings) {
   return is_there ? WarnOfReaders(file, settings) : "";
 }
 
+std::vector<absl::Status> FindBrokenPrograms(const Config& config) {
+  std::vector<absl::Status> broken;
+  const auto check = [&broken](const char* table, size_t index, const std::string& path) {
+    if (!path.starts_with('/')) return;
+    if (const std::optional<runtime::ProgramFault> fault = runtime::FindProgramFault(path)) {
+      broken.push_back(UsageError(
+          absl::StrCat("the program of [[", table, "]] number ", index + 1, " cannot run"),
+          fault->fact, fault->remedy));
+    }
+  };
+  for (size_t i = 0; i < config.handlers.size(); ++i) {
+    if (!config.handlers[i].run.empty()) check("handler", i, config.handlers[i].run[0]);
+  }
+  constexpr std::string_view kExec = "exec:";
+  for (size_t i = 0; i < config.services.size(); ++i) {
+    const std::string& text = config.services[i].check;
+    if (!text.starts_with(kExec)) continue;
+    const std::string word = text.substr(0, text.find_first_of(" \t\n;|&<>")).substr(kExec.size());
+    // What the shell makes of other words, only the shell knows.
+    if (word.find_first_of("$`*?[~\\'\"") == word.npos) check("service", i, word);
+  }
+  return broken;
+}
+
 }  // namespace
 
 Preparation Prepare(const Config& config, const HostFacts& host) {
   CheckedSettings checked = CheckSettings(config, host);
-  Preparation prepared{std::move(checked.settings), {}, {}, std::move(checked.problems), {}};
+  Preparation prepared{std::move(checked.settings),
+                       {},
+                       {},
+                       std::move(checked.problems),
+                       FindBrokenPrograms(config),
+                       config.warnings};
   const auto take = [&prepared](auto result, auto* value) {
     if (result.ok()) {
       *value = *std::move(result);
@@ -82,7 +114,9 @@ Preparation Prepare(const Config& config, const HostFacts& host) {
   take(ReadHttpAccess(settings.http), &prepared.access);
   for (absl::Status& problem : prepared.problems) problem = Located(problem, config);
   if (!prepared.problems.empty()) return prepared;
-  prepared.warnings = HttpAccessWarnings(settings.http, prepared.access);
+  for (std::string& warning : HttpAccessWarnings(settings.http, prepared.access)) {
+    prepared.warnings.push_back(std::move(warning));
+  }
   const std::string open_url = WarnOfOpenUrl(config, settings);
   if (!open_url.empty()) prepared.warnings.push_back(open_url);
   return prepared;

@@ -20,6 +20,9 @@ struct Preparation {
   // What stops the agent. Each problem has three lines, see ../common/start_failure.h.
   // kInvalidArgument: a value is wrong. If there are any, the other fields are not whole.
   std::vector<absl::Status> problems;
+  // Programs of the config file that cannot run. The agent starts all the same, because they may
+  // be installed later. Three lines each.
+  std::vector<absl::Status> broken_programs;
   // What a user should know, although the agent starts.
   std::vector<std::string> warnings;
 };

@@ -237,6 +237,7 @@ absl::Status ResolveTags(const Config& config, Settings* settings) {
     bytes += tag.size() - 1;
     settings->tags.emplace_back(tag.substr(0, equals), tag.substr(equals + 1));
   }
+  settings->keeps_last_tags = config.tags.empty() && !config.has_tags_in_file;
   wire::Tags& tags = settings->tags;
   std::sort(tags.begin(), tags.end());
   const auto same = std::adjacent_find(

@@ -39,7 +39,8 @@ struct Settings {
   core::Options options;
   int min_members = 1;  // with fewer, this host is not ready
   bool exit_if_isolated = false;
-  wire::Tags tags;  // sorted
+  wire::Tags tags;               // sorted
+  bool keeps_last_tags = false;  // neither flags nor config file speak of tags
   std::string data_dir;
   store::DatastoreUrl datastore;  // can hold a password; unset if datastore_file is given
   std::string datastore_file;     // read before each connection; can be empty

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "src/base/strings.h"
+#include "src/base/user_text.h"
 
 namespace muster::api {
 namespace {
@@ -25,12 +26,14 @@ bool IsTokenCharacter(char c) { return c > ' ' && c < 0x7f; }
 
 absl::StatusOr<Tokens> Tokens::Parse(std::string_view text) {
   Tokens tokens;
-  size_t line = 0;
-  for (const absl::string_view row : absl::StrSplit(ToAbsl(text), '\n')) {
-    ++line;
-    const std::vector<absl::string_view> words =
-        absl::StrSplit(row, absl::ByAnyChar(" \t\r"), absl::SkipEmpty());
-    if (words.empty() || words[0].front() == '#') continue;
+  const absl::StatusOr<std::string_view> plain = UserText(text);
+  if (!plain.ok()) return plain.status();
+  for (const UserLine& row : ContentLines(*plain)) {
+    const auto line = static_cast<size_t>(row.number);
+    std::vector<absl::string_view> words =
+        absl::StrSplit(ToAbsl(row.text), absl::ByAnyChar(" \t"), absl::SkipEmpty());
+    // The token itself can begin with '#'.
+    if (words.size() > 2 && words[2].front() == '#') words.resize(2);
     const std::optional<Right> right = ParseRight(ToStd(words[0]));
     if (!right) {
       return BadLine(line, "does not begin with a right", "begin it with read, use or operate");

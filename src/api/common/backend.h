@@ -141,8 +141,9 @@ class Backend {
                     std::function<void()> on_done) = 0;
   virtual absl::Status Leave() = 0;  // ends with a kLeaveDone event, and any absence
   virtual absl::Status ForceLeave(const HostId& id, bool prune, bool evict) = 0;
-  // Sets tags of this member, and removes tags that were set so. They stay across restarts, and
-  // override those from flags and config file. kNotFound: a tag in `remove` was not set so.
+  // Sets tags of this member, and removes those that no flag or file sets. They stay across
+  // restarts, and override those from flags and config file. kNotFound: a tag in `remove` was not
+  // set so.
   virtual absl::Status ChangeTags(const wire::Tags& set,
                                   const std::vector<std::string>& remove) = 0;
   virtual absl::Status SetAway(Duration length) = 0;
@@ -156,5 +157,10 @@ using ProgramTried = std::function<void(const absl::StatusOr<std::string>& versi
 // Tries the installed program. `tried` runs once, on the loop. After a version, the agent stops to
 // accept clients before the loop goes on.
 using RestartProgram = std::function<void(ProgramTried tried)>;
+
+// Reads the agent's files again, as after SIGHUP. `done` gets the first error, or the settings that
+// have changed and need a restart.
+using Reloaded = std::function<void(const absl::StatusOr<std::vector<std::string>>& needs_restart)>;
+using ReloadFiles = std::function<void(Reloaded done)>;
 
 }  // namespace muster::api

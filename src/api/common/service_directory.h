@@ -87,6 +87,7 @@ class ServiceDirectory {
     // caller says how it is.
     std::string check;
     Duration every = Duration::Seconds(2);
+    std::optional<int> failures;  // of checks in a row, until it is down; unset: the default
     ServiceStatus status = ServiceStatus::kUp;  // without a check
     std::string reason;                         // of kDown
   };

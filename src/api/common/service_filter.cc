@@ -119,8 +119,18 @@ ServiceAnswer ServiceShape(const Backend& backend, const KeptServer& server) {
 Json PrometheusShape(const ServiceAnswer& service) {
   Json labels = {{"__meta_muster_service", service.service},
                  {"__meta_muster_member", service.member.name}};
-  for (const auto& [key, value] : service.tags)
-    labels["__meta_muster_tag_" + LabelName(key)] = value;
+  // Of tags that differ only in their marks, the last has the plain name.
+  std::vector<std::pair<std::string, std::string>> displaced;
+  for (const auto& [key, value] : service.tags) {
+    const std::string name = "__meta_muster_tag_" + LabelName(key);
+    if (labels.contains(name)) displaced.emplace_back(name, labels[name]);
+    labels[name] = value;
+  }
+  for (const auto& [name, value] : displaced) {
+    int number = 2;
+    while (labels.contains(absl::StrCat(name, "_", number))) ++number;
+    labels[absl::StrCat(name, "_", number)] = value;
+  }
   return {{"targets", Json::array({service.address})}, {"labels", std::move(labels)}};
 }
 

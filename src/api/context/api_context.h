@@ -69,6 +69,7 @@ struct Context {
   bool stopping = false;
   std::function<void()> on_left;
   RestartProgram on_restart;
+  ReloadFiles on_reload;
 };
 
 // One request whose route is known.

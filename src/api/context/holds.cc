@@ -10,8 +10,11 @@ namespace muster::api {
 
 class Holds::Stream : public ByteSource {
  public:
-  Stream(Holds* owner, std::string answer, std::function<void()> wake)
-      : owner_(owner), text_(std::move(answer)), wake_(std::move(wake)) {
+  Stream(Holds* owner, std::string answer, bool wants_notices, std::function<void()> wake)
+      : owner_(owner),
+        wants_notices_(wants_notices),
+        text_(std::move(answer)),
+        wake_(std::move(wake)) {
     owner_->streams_.push_back(this);
   }
   ~Stream() override { std::erase(owner_->streams_, this); }
@@ -24,17 +27,30 @@ class Holds::Stream : public ByteSource {
     text_.Append("\n");
     wake_();
   }
+  void Tell(const std::string& notice) {
+    if (!wants_notices_ || notice.empty()) return;
+    text_.Append(notice);
+    wake_();
+  }
 
  private:
   Holds* owner_;
+  const bool wants_notices_;
   absl::Cord text_;
   std::function<void()> wake_;
 };
 
 Holds::~Holds() { MUSTER_CHECK(streams_.empty()); }
 
-std::unique_ptr<ByteSource> Holds::Open(std::string answer, std::function<void()> wake) {
-  return std::make_unique<Stream>(this, std::move(answer), std::move(wake));
+std::unique_ptr<ByteSource> Holds::Open(std::string answer, bool wants_notices,
+                                        std::function<void()> wake) {
+  if (wants_notices) answer += notice_;
+  return std::make_unique<Stream>(this, std::move(answer), wants_notices, std::move(wake));
+}
+
+void Holds::SetNotice(std::string line) {
+  notice_ = std::move(line);
+  for (Stream* stream : streams_) stream->Tell(notice_);
 }
 
 void Holds::Beat() {

@@ -27,7 +27,10 @@ class Holds {
   bool is_full() const { return streams_.size() >= limits_->holds_max; }
   ServiceDirectory::Holder NewHolder() { return ++last_holder_; }
   // A stream that begins with `answer`. `wake`: there is more to read.
-  std::unique_ptr<ByteSource> Open(std::string answer, std::function<void()> wake);
+  std::unique_ptr<ByteSource> Open(std::string answer, bool wants_notices,
+                                   std::function<void()> wake);
+  // A line for the streams that want notices, also for later ones. Empty: it holds no longer.
+  void SetNotice(std::string line);
   // Sends a heartbeat on every idle stream: a blank line.
   void Beat();
 
@@ -36,6 +39,7 @@ class Holds {
 
   const Limits* limits_;
   ServiceDirectory::Holder last_holder_ = 0;
+  std::string notice_;
   std::vector<Stream*> streams_;  // owned by their readers
 };
 

@@ -83,8 +83,8 @@ void AnswerRead(const Call& call, uint64_t version, Reply reply) {
     const std::string& known = call.request().if_none_match;
     if (!reply.etag.empty() &&
         (known == "*" || known.find(reply.etag.substr(2)) != std::string::npos)) {
+      // The server sends no body with it, but names its length (RFC 9110, 8.6).
       reply.status = 304;
-      reply.body.Clear();
     }
   }
   call.exchange->Answer(std::move(reply));

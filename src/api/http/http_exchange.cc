@@ -9,6 +9,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "src/api/common/event_source.h"
 #include "src/api/common/long_text.h"
 #include "src/api/context/api_context.h"
 #include "src/base/address.h"
@@ -268,6 +269,7 @@ void HttpExchange::OnDone(std::function<void()> done) {
 
 MHD_Result HttpExchange::Send() {
   if (source_ != nullptr) return SendStream();
+  reply_ = FitToEventSource(request_, *std::move(reply_));
   auto* body = new absl::Cord(std::move(reply_->body));
   MHD_Response* response = MHD_create_response_from_callback(
       body->size(), std::clamp<size_t>(body->size(), 1, kBodyBlockBytes),

@@ -1,6 +1,9 @@
 #include "src/api/schema/json.h"
 
+#include <algorithm>
+
 #include "absl/status/status.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "src/base/strings.h"
@@ -36,11 +39,18 @@ std::string FormatTime(int64_t unix_us) {
 }
 
 std::optional<int64_t> ParseTime(std::string_view text) {
-  constexpr std::string_view kLongest = "2026-01-31T12:00:00.123456789Z";
+  constexpr std::string_view kLongest = "2026-01-31T12:00:00.123456789+01:00";
+  constexpr size_t kDateBytes = 10;
+  // absl::ParseTime also accepts "infinite-past", and blanks around a time.
+  if (text.size() > kLongest.size() || text.size() <= kDateBytes ||
+      !absl::ascii_isdigit(text.front()) || absl::ascii_isspace(text.back())) {
+    return std::nullopt;
+  }
+  std::string upper = absl::AsciiStrToUpper(ToAbsl(text));
+  if (upper[kDateBytes] == ' ') upper[kDateBytes] = 'T';  // as `date --rfc-3339` writes it
+  std::replace(upper.begin(), upper.end(), ',', '.');     // as `date -Ins` does
   absl::Time time;
-  // absl::ParseTime also accepts "infinite-past". The check for the Z refuses it.
-  if (text.size() > kLongest.size() || !text.ends_with('Z')) return std::nullopt;
-  if (!absl::ParseTime("%E4Y-%m-%dT%H:%M:%E*SZ", ToAbsl(text), &time, nullptr)) return std::nullopt;
+  if (!absl::ParseTime("%E4Y-%m-%dT%H:%M:%E*S%Ez", upper, &time, nullptr)) return std::nullopt;
   return absl::ToUnixMicros(time);
 }
 

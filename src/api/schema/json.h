@@ -46,7 +46,7 @@ absl::StatusOr<Json> ParseJson(std::string_view text);
 // Compact JSON. Invalid UTF-8 becomes U+FFFD, so one bad tag cannot spoil a whole answer.
 std::string DumpJson(const Json& value);
 
-// Times look like "2026-01-31T12:00:00.250Z". ParseTime also accepts them without the fraction.
+// Times look like "2026-01-31T12:00:00.250Z". ParseTime accepts all of RFC 3339, also "+01:00".
 std::string FormatTime(int64_t unix_us);
 std::optional<int64_t> ParseTime(std::string_view text);
 

@@ -319,6 +319,11 @@ struct LeaveAnswer {
   MUSTER_JSON_FIELDS(asked, confirmed)
 };
 
+struct ReloadAnswer {
+  std::vector<std::string> needs_restart;  // settings that have changed, but are not in use yet
+  MUSTER_JSON_FIELDS(needs_restart)
+};
+
 struct RestartAnswer {
   std::string version;  // of the new program
   int64_t process = 0;
@@ -522,6 +527,14 @@ struct ServiceAnswer {
   std::string json;  // the JSON that was read
   MUSTER_JSON_FIELDS(service, member, address, status, reason, since, tags)
 };
+
+// A later line in the stream that holds a service, with notices=1.
+struct HostNotice {
+  std::string notice;  // one of the two below
+  MUSTER_JSON_FIELDS(notice)
+};
+inline constexpr char kHostIsIsolated[] = "isolated";
+inline constexpr char kHostIsEvicted[] = "evicted";
 
 struct ServicesAnswer {
   uint64_t version = 0;

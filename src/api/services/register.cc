@@ -116,7 +116,7 @@ Reply ReplyWith(std::string body) {
 // The service lives until the client goes. A server that stops says nothing about its clients: they
 // connect again to the next one.
 void Hold(const std::shared_ptr<Context>& context, const Call& call, const Order& order,
-          ServiceDirectory::Holder holder) {
+          ServiceDirectory::Holder holder, bool wants_notices) {
   const std::weak_ptr<Context> weak = context;
   call.exchange->OnDone([weak, name = order.name, port = order.port, holder] {
     const auto alive = weak.lock();
@@ -130,8 +130,8 @@ void Hold(const std::shared_ptr<Context>& context, const Call& call, const Order
     if (const auto open = exchange.lock()) open->Wake();
   };
   std::string answer = AnswerFor(*context->backend, order);
-  call.exchange->AnswerStream("application/jsonl",
-                              context->holds.Open(std::move(answer), std::move(wake)));
+  call.exchange->AnswerStream(
+      "application/jsonl", context->holds.Open(std::move(answer), wants_notices, std::move(wake)));
 }
 
 }  // namespace
@@ -140,8 +140,10 @@ void PutService(const std::shared_ptr<Context>& context, const Call& call) {
   ServiceDirectory& directory = *context->backend->services();
   bool holds = false;
   bool updates = false;
+  bool wants_notices = false;
   absl::Status flags = ParseFlag(call.target, "hold", &holds);
   if (flags.ok()) flags = ParseFlag(call.target, "update", &updates);
+  if (flags.ok()) flags = ParseFlag(call.target, "notices", &wants_notices);
   const absl::StatusOr<Order> order = flags.ok() ? ParseOrder(directory, call, holds) : flags;
   if (!order.ok()) {
     call.exchange->Answer(MakeError(order.status()));
@@ -164,7 +166,7 @@ void PutService(const std::shared_ptr<Context>& context, const Call& call) {
   if (const absl::Status done = directory.Put(*order, holder); !done.ok()) {
     call.exchange->Answer(MakeError(done));
   } else if (holds) {
-    Hold(context, call, *order, holder);
+    Hold(context, call, *order, holder, wants_notices);
   } else {
     call.exchange->Answer(ReplyWith(AnswerFor(*context->backend, *order)));
   }

@@ -43,17 +43,27 @@ class Clock {
   virtual void Pause(Duration d) = 0;
 };
 
+// A command for /bin/sh.
+struct ShellCommand {
+  std::string text;
+  std::string input = {};  // its standard input
+  // Then it is killed, with all that it has started.
+  Duration limit = Duration::Max();
+  api::StringMap variables = {};  // more than those of this process
+  // Runs once, if the command takes longer than `slow`.
+  std::function<void()> on_slow = nullptr;
+  Duration slow = Duration::Seconds(30);
+};
+
 // The process that runs the command: its input, and programs that it starts.
 class Process {
  public:
   virtual ~Process() = default;
   // Reads standard input to its end, but at most `max` bytes.
   virtual std::string ReadInput(size_t max) = 0;
-  // Runs a command in a shell, with `input` as its standard input. Returns its exit code, or 128 +
-  // n after signal n. After `limit`, kills it with all that it has started: then there is no exit
-  // code.
-  virtual std::optional<int> RunShell(const std::string& command, std::string_view input,
-                                      Duration limit) = 0;
+  // Returns the exit code, or 128 + n after signal n. Unset: it was killed at its limit. If this
+  // process ends first, the command ends, too.
+  virtual std::optional<int> RunShell(const ShellCommand& command) = 0;
   // USER@HOST, with which ssh reaches this user and host from elsewhere.
   virtual std::string Login() = 0;
 };

@@ -71,6 +71,7 @@ struct PingOptions {
 std::optional<Failure> CheckPing(const PingOptions& options);
 ExitCode RunPing(Context& context, const PingOptions& options);
 
+ExitCode RunReload(Context& context);
 ExitCode RunRestart(Context& context);
 
 struct ForceLeaveOptions {
@@ -115,6 +116,9 @@ struct RunOptions {
   std::optional<Duration> drain = {};     // between "draining" and the signal
   std::vector<std::string> tags = {};     // K=V
   std::vector<std::string> command = {};  // the words after "--"
+  std::optional<int64_t> failures = {};   // of checks in a row, until it is down
+  std::string stop_signal = {};           // such as QUIT; empty: the one that we got
+  std::string on_isolation = {};          // report or exit
 };
 
 ExitCode RunReachability(Context& context);
@@ -126,7 +130,9 @@ struct EventsOptions {
   bool from_start = false;
   std::string cursor = {};
   std::string exec = {};  // a command for the shell
+  std::optional<Duration> exec_timeout = {};
 };
+std::optional<Failure> CheckEvents(const EventsOptions& options);
 ExitCode RunEvents(Context& context, const EventsOptions& options);
 
 struct HistoryOptions {
@@ -142,6 +148,7 @@ struct SendOptions {
   std::string key = {};
   bool retain = false;
   std::string wait = {};  // all, 3, 90%
+  bool is_text = false;   // of standard input
 };
 std::optional<Failure> CheckSend(const SendOptions& options);
 ExitCode RunSend(Context& context, const SendOptions& options);
@@ -161,6 +168,7 @@ struct FeedOptions {
   bool allow_empty = false;
   bool once = false;
   bool allow_dots = false;
+  std::string check = {};  // a command for the shell
 };
 std::optional<Failure> CheckFeed(const FeedOptions& options);
 ExitCode RunFeed(Context& context, const FeedOptions& options);

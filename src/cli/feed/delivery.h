@@ -7,6 +7,7 @@
 #include "src/base/time.h"
 #include "src/cli/common/command_context.h"
 #include "src/cli/common/commands.h"
+#include "src/cli/feed/fed_file.h"
 #include "src/cli/feed/formats.h"
 #include "src/cli/feed/haproxy.h"
 #include "src/cli/feed/reload_command.h"
@@ -17,7 +18,7 @@ namespace muster::cli {
 // tried again.
 class Delivery {
  public:
-  Delivery(Context& context, const FeedOptions& options);
+  Delivery(Context& context, const FeedOptions& options, FedFile::IsOwn is_own);
 
   // `text` is for the file, `instances` for HAProxy.
   void Take(std::string text, std::vector<Instance> instances);
@@ -35,7 +36,9 @@ class Delivery {
   bool has_list_ = false;
   std::string text_;
   std::vector<Instance> instances_;
-  bool is_written_ = false;  // the file has this text
+  bool is_new_ = false;  // the text has not been delivered
+  TimePoint next_look_;  // at the file
+  FedFile file_;
   std::optional<HaproxySocket> haproxy_;
   ReloadCommand command_;
   LastingProblem haproxy_problem_, file_problem_;

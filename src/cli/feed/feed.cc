@@ -1,14 +1,17 @@
 #include <algorithm>
+#include <filesystem>
+#include <system_error>
 #include <utility>
 
 #include "src/cli/common/commands.h"
 #include "src/cli/common/terminal_text.h"
+#include "src/cli/common/user_file.h"
 #include "src/cli/feed/delivery.h"
 #include "src/cli/feed/feed_template.h"
+#include "src/cli/feed/flap_filter.h"
 #include "src/cli/feed/formats.h"
 #include "src/cli/feed/reload_command.h"
 #include "src/cli/feed/service_reader.h"
-#include "src/cli/feed/target_file.h"
 
 namespace muster::cli {
 namespace {
@@ -18,11 +21,11 @@ const std::vector<std::string> kKinds = {"nginx", "haproxy", "prometheus", "host
 bool IsTemplate(const std::string& kind) { return kind.find_first_of("/.") != std::string::npos; }
 
 Result<FeedTemplate> ReadTemplate(const std::string& path) {
-  const std::optional<std::string> text = ReadText(path);
-  if (!text) {
-    return Failure{ExitCode::kUsage, "cannot read the template " + path, "",
-                   "check its name, or use one of nginx, haproxy, prometheus, hosts"};
-  }
+  constexpr size_t kTemplateBytesMax = size_t{64} << 20;
+  const Result<std::string> text =
+      ReadUserFile({"template", path, kTemplateBytesMax, ExitCode::kUsage,
+                    "check its name, or use one of nginx, haproxy, prometheus, hosts"});
+  if (!text.ok()) return text.failure();
   return FeedTemplate::Parse(path, *text);
 }
 
@@ -33,7 +36,7 @@ class Feed {
         options_(options),
         template_(std::move(own)),
         reader_(context, options, WantsDraining() ? "up,draining" : "up"),
-        delivery_(context, options),
+        delivery_(context, options, [this](std::string_view content) { return IsOwn(content); }),
         problem_(context.output, "the last list stays in use") {}
 
   ExitCode Run();
@@ -43,6 +46,13 @@ class Feed {
   bool WantsDraining() const {
     return options_.kind == "prometheus" || !options_.haproxy_socket.empty();
   }
+  bool IsOwn(std::string_view content) const {
+    if (template_) return template_->CouldHaveMade(content);
+    if (options_.kind != "prometheus") return HasHeadOfFeed(content);
+    return content == "[]\n" || (content.starts_with(R"([{"targets":[")") &&
+                                 content.find(R"("labels":{"__meta_muster_)") != content.npos);
+  }
+  std::vector<Instance> WithoutFlapping(std::vector<Instance> up);
   // Reads the next list and passes it on.
   std::optional<Failure> Read(Duration longest);
   std::optional<Failure> Deliver(const api::ServicesAnswer& answer);
@@ -61,6 +71,7 @@ class Feed {
   const FeedOptions& options_;
   const std::optional<FeedTemplate> template_;
   ServiceReader reader_;
+  FlapFilter flaps_;
   Delivery delivery_;
   LastingProblem problem_;
   std::string warning_;
@@ -76,7 +87,11 @@ ExitCode Feed::Run() {
       return context_.output.Fail(
           {ExitCode::kTimedOut, "stopped after " + FormatSpan(limit), "", ""});
     }
-    const std::optional<Failure> failure = Read(std::min(left, delivery_.patience()));
+    // If that time has passed, the agent gave no list.
+    const TimePoint now = context_.clock.Now();
+    const Duration until_steady = flaps_.next() > now ? flaps_.next() - now : Duration::Max();
+    const std::optional<Failure> failure =
+        Read(std::min({left, delivery_.patience(), until_steady}));
     if (failure) {
       const bool is_final = failure->exit == ExitCode::kUsage ||
                             failure->exit == ExitCode::kNotPermitted ||
@@ -115,11 +130,24 @@ std::optional<Failure> Feed::Deliver(const api::ServicesAnswer& answer) {
   if (options_.kind != "prometheus") {
     std::erase_if(up, [](const Instance& each) { return each.is_draining; });
   }
+  // Prometheus and the socket of HAProxy take a change without a reload.
+  if (!WantsDraining()) instances = up = WithoutFlapping(std::move(up));
   if (up.empty() && !options_.allow_empty) return NobodyIsUp();
   Result<std::string> text = Render(up);
   if (!text.ok()) return text.failure();
   delivery_.Take(*std::move(text), std::move(instances));
   return std::nullopt;
+}
+
+std::vector<Instance> Feed::WithoutFlapping(std::vector<Instance> up) {
+  FlapFilter::Choice choice = flaps_.Choose(context_.clock.Now(), std::move(up));
+  for (const Instance& each : choice.began_to_flap) {
+    context_.output.Talk("warning: " + each.service + " at " + each.address.ToString() +
+                         " comes and goes; while another instance is steady, it is left out until "
+                         "it has been up for " +
+                         FormatSpan(FlapFilter::kSteadyAfter));
+  }
+  return std::move(choice.listed);
 }
 
 Result<std::string> Feed::Render(const std::vector<Instance>& up) {
@@ -159,6 +187,10 @@ std::optional<Failure> CheckFeed(const FeedOptions& options) {
   const std::string& kind = options.kind;
   if (IsTemplate(kind)) {
     if (const auto own = ReadTemplate(kind); !own.ok()) return own.failure();
+    if (std::error_code error; std::filesystem::equivalent(kind, options.to, error)) {
+      return Failure{ExitCode::kUsage, "--to names the template itself: " + options.to,
+                     "the list would overwrite it", "write the list to another file"};
+    }
   } else if (std::find(kKinds.begin(), kKinds.end(), kind) == kKinds.end()) {
     return Failure{ExitCode::kUsage, "unknown kind of file: '" + kind + "'",
                    DidYouMean(kind, kKinds),
@@ -176,6 +208,10 @@ std::optional<Failure> CheckFeed(const FeedOptions& options) {
   if (options.to.empty() && (options.haproxy_socket.empty() || options.once)) {
     return Failure{ExitCode::kUsage, "--to is missing", "it names the file to write",
                    "--to FILE, or --to - for standard output"};
+  }
+  if (!options.check.empty() && (options.to.empty() || options.to == "-")) {
+    return Failure{ExitCode::kUsage, "--check needs a file", "it runs before that file is replaced",
+                   "--to FILE"};
   }
   return std::nullopt;
 }

@@ -23,6 +23,9 @@ constexpr Field kFields[] = {
     {"service", [](const Instance& instance) { return instance.service; }},
 };
 
+// An IPv6 address has brackets.
+bool IsOfValue(char c) { return c == '[' || c == ']' || IsPlain({&c, 1}); }
+
 }  // namespace
 
 class FeedTemplate::Parser {
@@ -42,6 +45,11 @@ class FeedTemplate::Parser {
     AddText(text_.size());
     if (last().is_repeated) {
       return Wrong(each_at_, "'{{each}}' has no '{{end}}'", "write '{{end}}' after the part");
+    }
+    if (result_.sections_.size() == 1) {
+      return Failure{ExitCode::kUsage, "the template " + path_ + " lists no instance",
+                     Trim(text_).empty() ? "it is empty" : "it has no '{{each}}'",
+                     "write '{{each}}', the part for an instance, and '{{end}}'"};
     }
     return std::move(result_);
   }
@@ -71,7 +79,7 @@ class FeedTemplate::Parser {
     }
     // A line with nothing else leaves no empty line.
     const size_t line = text_.substr(0, begin).find_last_not_of(" \t") + 1;  // npos + 1 is 0
-    const size_t rest = text_.find_first_not_of(" \t", end);
+    const size_t rest = text_.find_first_not_of(" \t\r", end);
     const bool is_alone =
         (line == 0 || text_[line - 1] == '\n') && (rest == text_.npos || text_[rest] == '\n');
     AddText(is_alone ? line : begin);
@@ -130,6 +138,43 @@ FeedTemplate::Rendering FeedTemplate::Render(const std::vector<Instance>& instan
     }
   }
   return rendering;
+}
+
+bool FeedTemplate::CouldHaveMade(std::string_view text) const {
+  std::set<size_t> places = {0};  // where the next section can begin
+  for (const Section& section : sections_) {
+    if (!section.is_repeated) {
+      places = After(section.pieces, text, std::move(places));
+      continue;
+    }
+    const std::vector<Piece> separator = {{section.separator}};
+    std::set<size_t> ends = After(section.pieces, text, places);
+    while (true) {
+      std::erase_if(ends, [&places](size_t end) { return !places.insert(end).second; });
+      if (ends.empty()) break;
+      ends = After(section.pieces, text, After(separator, text, std::move(ends)));
+    }
+  }
+  return places.contains(text.size());
+}
+
+std::set<size_t> FeedTemplate::After(const std::vector<Piece>& pieces, std::string_view text,
+                                     std::set<size_t> places) {
+  for (const Piece& piece : pieces) {
+    const bool is_value = piece.field != nullptr || !piece.tag.empty();
+    std::set<size_t> next;
+    for (const size_t at : places) {
+      if (piece.field == nullptr && text.substr(at).starts_with(piece.text)) {
+        next.insert(at + piece.text.size());
+      }
+      if (!piece.tag.empty()) next.insert(at);
+      for (size_t end = at; is_value && end < text.size() && IsOfValue(text[end]);) {
+        next.insert(++end);
+      }
+    }
+    places = std::move(next);
+  }
+  return places;
 }
 
 std::string FeedTemplate::Write(const Piece& piece, const Instance& instance,

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstddef>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,6 +26,8 @@ class FeedTemplate {
     std::string warning;  // which tag was not used, and why
   };
   Rendering Render(const std::vector<Instance>& instances) const;
+  // Whether Render() gives this text for some instances.
+  bool CouldHaveMade(std::string_view text) const;
 
  private:
   // A text, a field of the instance, or one of its tags.
@@ -39,6 +43,9 @@ class FeedTemplate {
   };
   class Parser;
 
+  // Where in the text these pieces can end, if they begin at one of the places.
+  static std::set<size_t> After(const std::vector<Piece>& pieces, std::string_view text,
+                                std::set<size_t> places);
   static std::string Write(const Piece& piece, const Instance& instance, std::string* warning);
 
   std::vector<Section> sections_{Section()};

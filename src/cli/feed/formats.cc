@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "src/cli/common/terminal_text.h"
 
 namespace muster::cli {
 
@@ -85,6 +86,36 @@ std::string HostsLines(const std::vector<Instance>& instances, std::set<std::str
     text += "\n";
   }
   return text;
+}
+
+bool HasHeadOfFeed(std::string_view file) { return file.starts_with(kHead); }
+
+std::string MarkOfBlock(const char* word, const std::string& service) {
+  return "# " + std::string(word) + " muster feed " + service;
+}
+
+std::optional<std::string> WithHostsBlock(std::string_view file, const std::string& service,
+                                          std::string_view lines) {
+  if (HasHeadOfFeed(file)) return std::string(lines);
+  lines.remove_prefix(sizeof kHead - 1);
+  const std::string first = MarkOfBlock("BEGIN", service);
+  const std::string last = MarkOfBlock("END", service);
+  const std::string block = first + "\n" + std::string(lines) + last + "\n";
+  std::vector<size_t> begins;
+  std::vector<size_t> ends;
+  for (size_t at = 0; at < file.size();) {
+    const size_t next = std::min(file.find('\n', at), file.size() - 1) + 1;
+    const std::string_view line = Trim(file.substr(at, next - at));
+    if (line == first) begins.push_back(at);
+    if (line == last) ends.push_back(next);
+    at = next;
+  }
+  std::string text(file);
+  if (begins.empty() && ends.empty()) {
+    return text + (file.empty() || file.ends_with('\n') ? "" : "\n") + block;
+  }
+  if (begins.size() != 1 || ends.size() != 1 || ends[0] <= begins[0]) return std::nullopt;
+  return text.replace(begins[0], ends[0] - begins[0], block);
 }
 
 }  // namespace muster::cli

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -42,5 +43,15 @@ std::string HaproxyBackend(const std::string& service, const std::vector<Instanc
 // member must not take the name of a host on the internet.
 std::string HostsLines(const std::vector<Instance>& instances,
                        std::set<std::string>* left_out = nullptr);
+
+// Whether one of the functions above has made this file.
+bool HasHeadOfFeed(std::string_view file);
+
+// A hosts file with the result of HostsLines() in the block of this service. Other lines stay. A
+// file with the head of feed has no other lines. Unset: a mark of the block is missing or double.
+std::optional<std::string> WithHostsBlock(std::string_view file, const std::string& service,
+                                          std::string_view lines);
+// The first or the last line of that block, without its end.
+std::string MarkOfBlock(const char* word, const std::string& service);
 
 }  // namespace muster::cli

@@ -21,8 +21,8 @@ namespace {
 using State = HaproxyServer::State;
 
 // Bits of srv_admin_state in HAProxy's manual, "Server State File". A server with `disabled` in the
-// configuration keeps 0x04 when it is ready.
-constexpr int kAnyMaintenance = 0x01 | 0x02 | 0x20 | 0x40;
+// configuration keeps 0x04 when it is ready, and one whose host name was changed keeps 0x40.
+constexpr int kAnyMaintenance = 0x01 | 0x02 | 0x20;
 constexpr int kAnyDrain = 0x08 | 0x10;
 
 int Number(const std::string& text) {
@@ -69,6 +69,38 @@ std::vector<HaproxyServer> ReadSlots(const std::string& backend, const std::stri
   return slots;
 }
 
+std::vector<HaproxyServer> OperatorHolds::Mark(std::vector<HaproxyServer>* slots,
+                                               const std::vector<Instance>& instances) {
+  std::map<Address, bool> drains;
+  for (const Instance& each : instances) drains[each.address] = each.is_draining;
+  const std::map<std::string, HaproxyServer> before = std::exchange(known_, {});
+  std::vector<HaproxyServer> fresh;
+  for (HaproxyServer& slot : *slots) {
+    const auto instance = drains.find(slot.address);
+    const bool should_drain = instance != drains.end() && instance->second;
+    if (slot.state != State::kReady && !slot.is_free() && slot.name != unfinished_) {
+      const auto old = before.find(slot.name);
+      if (old != before.end() && old->second.address == slot.address &&
+          old->second.state == slot.state) {
+        slot.is_held = old->second.is_held;
+      } else {
+        // An earlier feed can have left a slot whose instance is gone.
+        slot.is_held =
+            instance == drains.end() ? has_looked_ : !should_drain || slot.state != State::kDrain;
+        if (slot.is_held) fresh.push_back(slot);
+      }
+    }
+    if (slot.is_held) {
+      known_[slot.name] = slot;
+    } else if (should_drain) {
+      known_[slot.name] = {slot.name, slot.address, State::kDrain};
+    }
+  }
+  has_looked_ = true;
+  unfinished_.clear();
+  return fresh;
+}
+
 HaproxyPlan PlanSlots(const std::string& backend, const std::vector<HaproxyServer>& slots,
                       const std::vector<Instance>& instances) {
   HaproxyPlan plan;
@@ -84,6 +116,10 @@ HaproxyPlan PlanSlots(const std::string& backend, const std::vector<HaproxyServe
   std::vector<const HaproxyServer*> unused;
   for (const HaproxyServer& slot : slots) {
     const auto it = missing.find(slot.address);
+    if (slot.is_held) {
+      if (it != missing.end()) missing.erase(it);
+      continue;
+    }
     if (it == missing.end()) {
       unused.push_back(&slot);
       continue;
@@ -108,7 +144,11 @@ HaproxyPlan PlanSlots(const std::string& backend, const std::vector<HaproxyServe
     set(slot, "addr " + address.IpToString() + " port " + std::to_string(address.port()));
     set_state(slot, State::kReady);
   }
-  for (; filled < unused.size(); ++filled) set_state(*unused[filled], State::kMaintenance);
+  for (; filled < unused.size(); ++filled) {
+    const HaproxyServer& slot = *unused[filled];
+    set_state(slot, State::kMaintenance);
+    if (!slot.is_free()) set(slot, "addr 0.0.0.0 port " + std::to_string(slot.address.port()));
+  }
   return plan;
 }
 
@@ -120,7 +160,22 @@ constexpr timeval kPatience = {.tv_sec = 5, .tv_usec = 0};
 // "set server ... state" says nothing if it worked. "set server ... addr" says what has changed.
 bool IsDone(std::string_view answer) {
   return answer.empty() || answer.find("changed from") != answer.npos ||
-         answer.find("no need to change") != answer.npos;
+         answer.find("no need to change") != answer.npos ||
+         answer.find("nothing changed") != answer.npos;  // since HAProxy 3.0
+}
+
+// Of "set server BACKEND/SLOT ...".
+std::string SlotOf(const std::string& command) {
+  const size_t begin = command.find('/') + 1;
+  return command.substr(begin, command.find(' ', begin) - begin);
+}
+
+std::string RemedyFor(std::string_view refusal, const std::string& backend) {
+  if (refusal.find("ermission") != refusal.npos) {
+    return "check that its 'stats socket' has 'level admin'";
+  }
+  return "give its servers an address, not a host name: 'server-template " + backend +
+         " 1-20 0.0.0.0:80 disabled'";
 }
 
 }  // namespace
@@ -158,10 +213,10 @@ Result<std::string> HaproxySocket::Ask(const std::string& command) const {
 }
 
 std::optional<Failure> HaproxySocket::Update(const std::string& backend,
-                                             const std::vector<Instance>& instances) const {
+                                             const std::vector<Instance>& instances) {
   const Result<std::string> state = Ask("show servers state " + backend);
   if (!state.ok()) return state.failure();
-  const std::vector<HaproxyServer> slots = ReadSlots(backend, *state);
+  std::vector<HaproxyServer> slots = ReadSlots(backend, *state);
   if (slots.empty()) {
     // An answer with a table begins with the version of its format.
     const bool is_table = state->starts_with("1\n");
@@ -171,14 +226,19 @@ std::optional<Failure> HaproxySocket::Update(const std::string& backend,
         "give it a backend '" + backend + "' with 'server-template " + backend +
             " 1-20 0.0.0.0:80 disabled'"};
   }
+  for (const HaproxyServer& slot : holds_.Mark(&slots, instances)) {
+    const std::string name = TerminalSafe(backend + "/" + slot.name);
+    output_->Talk(name + " (" + slot.address.ToString() + ") was set to '" + WordOf(slot.state) +
+                  "' in HAProxy, and stays so until: set server " + name + " state ready");
+  }
   const HaproxyPlan plan = PlanSlots(backend, slots, instances);
   for (const std::string& command : plan.commands) {
     const Result<std::string> answer = Ask(command);
+    if (answer.ok() && IsDone(Trim(*answer))) continue;
+    holds_.Disown(SlotOf(command));
     if (!answer.ok()) return answer.failure();
-    if (!IsDone(Trim(*answer))) {
-      return Failure{ExitCode::kError, "HAProxy refused '" + command + "'",
-                     std::string(Trim(*answer)), "check that its 'stats socket' has 'level admin'"};
-    }
+    return Failure{ExitCode::kError, "HAProxy refused '" + command + "'",
+                   std::string(Trim(*answer)), RemedyFor(*answer, backend)};
   }
   if (plan.homeless == 0) return std::nullopt;
   return Failure{ExitCode::kError,

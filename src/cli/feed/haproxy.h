@@ -1,12 +1,15 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "src/cli/common/failure.h"
+#include "src/cli/common/output.h"
 #include "src/cli/feed/formats.h"
 
 namespace muster::cli {
@@ -17,12 +20,31 @@ struct HaproxyServer {
   std::string name;
   Address address;  // unset: 0.0.0.0
   State state = State::kMaintenance;
+  bool is_held = false;  // an operator has set this state
+
+  bool is_free() const { return !address.is_set() || address.is_unspecified(); }
 };
 
 // Reads the answer to "show servers state BACKEND". Only servers with the name of the backend and a
 // number are slots; all others belong to the user. Empty if there is none, or the answer is an
 // error.
 std::vector<HaproxyServer> ReadSlots(const std::string& backend, const std::string& answer);
+
+// Finds the slots that an operator has set to maintenance or drain. The feed takes the address from
+// each slot that it puts into maintenance itself. So the difference outlives the feed.
+class OperatorHolds {
+ public:
+  // Sets `is_held`. Call it for each answer of HAProxy. Returns the holds that are new.
+  std::vector<HaproxyServer> Mark(std::vector<HaproxyServer>* slots,
+                                  const std::vector<Instance>& instances);
+  // A command for this slot has failed. So its state is the feed's work, half done.
+  void Disown(const std::string& slot) { unfinished_ = slot; }
+
+ private:
+  std::map<std::string, HaproxyServer> known_;  // slots that have an address, but are not ready
+  std::string unfinished_;
+  bool has_looked_ = false;
+};
 
 // The commands that bring the slots in step with the instances.
 struct HaproxyPlan {
@@ -35,18 +57,19 @@ HaproxyPlan PlanSlots(const std::string& backend, const std::vector<HaproxyServe
 // A running HAProxy, through the unix socket of its runtime API ("stats socket").
 class HaproxySocket {
  public:
-  explicit HaproxySocket(std::string path) : path_(std::move(path)) {}
+  HaproxySocket(std::string path, Output* output) : path_(std::move(path)), output_(output) {}
 
   // Sends one command. Returns HAProxy's answer.
   Result<std::string> Ask(const std::string& command) const;
 
   // Brings the servers of `backend` in step with the instances. It compares them with what HAProxy
   // has now, so it also works after a restart of HAProxy. Fails if some instance has no server.
-  std::optional<Failure> Update(const std::string& backend,
-                                const std::vector<Instance>& instances) const;
+  std::optional<Failure> Update(const std::string& backend, const std::vector<Instance>& instances);
 
  private:
   std::string path_;
+  Output* output_;
+  OperatorHolds holds_;
 };
 
 }  // namespace muster::cli

@@ -8,6 +8,11 @@
 
 namespace muster::cli {
 
+std::string DescribeEnd(const std::optional<int>& exit_code) {
+  return exit_code ? "failed with exit code " + std::to_string(*exit_code)
+                   : "did not end within " + FormatSpan(kCommandLimit) + " and was killed";
+}
+
 void LastingProblem::Found(const Failure& failure) {
   if (failure.what == what_) return;
   what_ = failure.what;
@@ -23,8 +28,6 @@ void LastingProblem::Over() {
 
 namespace {
 
-// As for the handlers of the agent. The feed stands still meanwhile.
-constexpr Duration kLimit = Duration::Seconds(30);
 constexpr Duration kShortestPause = Duration::Millis(200);
 constexpr Duration kPauseAfterFailure = Duration::Seconds(1);  // doubles each time
 constexpr Duration kLongestPause = Duration::Seconds(60);
@@ -43,14 +46,11 @@ void ReloadCommand::Want() {
 
 bool ReloadCommand::Run() {
   if (patience() > Duration::Zero()) return !is_wanted_;
-  const std::optional<int> exit_code = context_.process.RunShell(command_, "", kLimit);
+  const std::optional<int> exit_code = context_.process.RunShell({command_, "", kCommandLimit});
   last_run_ = context_.clock.Now();
   is_wanted_ = exit_code != 0;
   if (is_wanted_) {
-    const std::string what =
-        exit_code ? "the command failed with exit code " + std::to_string(*exit_code)
-                  : "the command did not end within " + FormatSpan(kLimit) + " and was killed";
-    problem_.Found({ExitCode::kError, what, command_, ""});
+    problem_.Found({ExitCode::kError, "the command " + DescribeEnd(exit_code), command_, ""});
     pause_ = std::clamp(pause_ * 2, kPauseAfterFailure, kLongestPause);
   } else {
     problem_.Over();

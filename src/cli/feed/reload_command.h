@@ -1,6 +1,8 @@
 #pragma once
 
+#include <optional>
 #include <string>
+#include <utility>
 
 #include "src/base/time.h"
 #include "src/cli/common/command_context.h"
@@ -8,6 +10,12 @@
 #include "src/cli/common/output.h"
 
 namespace muster::cli {
+
+// For --exec and --check, as for the handlers of the agent. The feed stands still meanwhile.
+inline constexpr Duration kCommandLimit = Duration::Seconds(30);
+
+// "failed with exit code 3". Without an exit code, the command has reached its limit.
+std::string DescribeEnd(const std::optional<int>& exit_code);
 
 // Warns of a problem once, however often it is found, and says when it is over.
 class LastingProblem {

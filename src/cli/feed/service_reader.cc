@@ -30,6 +30,8 @@ Result<api::ServicesAnswer> ServiceReader::Next(Duration longest) {
     if (has_failed_) context_.clock.Pause(std::min(longest, kReconnectPause));
     poll_.emplace(context_, path_, Duration::Max());
   }
+  // The agent counts whole milliseconds. Its answer must not come before this time is over.
+  longest = Duration::Millis(longest.millis_ceil());
   poll_->set_longest_wait(is_doubtful_ ? std::min(longest, kDoubtPause) : longest);
   auto answer = Read<api::ServicesAnswer>(context_, path_, poll_->Next());
   has_failed_ = !answer.ok();

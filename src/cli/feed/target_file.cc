@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
@@ -17,14 +18,17 @@ namespace muster::cli {
 namespace {
 
 constexpr mode_t kNewFileMode = 0644;  // servers often read it as another user
+constexpr mode_t kCopyMode = 0600;
+// The last one is used again. The first one, which is the user's original, always stays.
+constexpr int kCopiesMax = 9;
 
-bool WriteAndSync(int fd, std::string_view text) {
+bool WriteFully(int fd, std::string_view text) {
   while (!text.empty()) {
     const ssize_t written = write(fd, text.data(), text.size());
     if (written < 0 && errno != EINTR) return false;
     if (written > 0) text.remove_prefix(static_cast<size_t>(written));
   }
-  return fsync(fd) == 0;
+  return true;
 }
 
 // Where the file is, or will be: a symbolic link stays one, even if its target is not there yet.
@@ -34,57 +38,138 @@ std::filesystem::path TargetOf(std::filesystem::path path) {
   for (int i = 0; i < kLinksMax && std::filesystem::is_symlink(path, error); ++i) {
     path = path.parent_path() / std::filesystem::read_symlink(path, error);
   }
-  return path;
+  return std::filesystem::absolute(path, error);
 }
 
-Failure CannotWrite(const std::string& path, const std::string& remedy) {
-  return {ExitCode::kError, "cannot write " + path, std::strerror(errno), remedy};
+// Programs that read all files of a folder skip hidden ones.
+std::string HiddenBeside(const std::filesystem::path& target, const std::string& suffix) {
+  return target.parent_path() / ("." + target.filename().string() + suffix);
+}
+
+Failure CannotWrite(const std::string& path, int error, const std::string& remedy) {
+  return {ExitCode::kError, "cannot write " + path, std::strerror(error), remedy};
+}
+
+bool IsForbidden(int error) { return error == EACCES || error == EPERM || error == EROFS; }
+
+// Makes a new file at `*path`. If its folder forbids that, changes `*path` to a temporary file.
+// Returns 0, or the system's error number.
+int MakeFile(std::string* path, mode_t mode, std::string_view text) {
+  unlink(path->c_str());  // of a feed that was killed
+  int fd = open(path->c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+  const int error = errno;
+  if (fd < 0 && IsForbidden(error)) {
+    std::error_code none;
+    const std::string name = "muster" + std::filesystem::path(*path).filename().string();
+    *path = std::filesystem::temp_directory_path(none) / (name + "-XXXXXX");
+    if (!none) fd = mkostemp(path->data(), O_CLOEXEC);
+  }
+  if (fd < 0) return error;
+  const absl::Cleanup close_it = [fd] { close(fd); };
+  if (WriteFully(fd, text) && fsync(fd) == 0) return 0;
+  const int cause = errno;
+  unlink(path->c_str());
+  return cause;
+}
+
+// Lets the new file look like the old one, and puts it in its place. False: see errno.
+bool Rename(const std::string& spare, const std::filesystem::path& target, const struct stat* old) {
+  if (old != nullptr) {
+    const int fd = open(spare.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0) return false;
+    const absl::Cleanup close_it = [fd] { close(fd); };
+    if (fchown(fd, old->st_uid, old->st_gid) != 0 || fchmod(fd, old->st_mode & 07777) != 0 ||
+        fsync(fd) != 0) {
+      return false;
+    }
+  }
+  if (rename(spare.c_str(), target.c_str()) != 0) return false;
+  // Now the new name is on disk, too. Some file systems cannot sync a folder.
+  const int folder = open(target.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (folder >= 0) {
+    fsync(folder);
+    close(folder);
+  }
+  return true;
+}
+
+// The file is never empty, and a full disk is noticed before the first byte changes.
+std::optional<Failure> Overwrite(const std::string& path, std::string_view text) {
+  const int fd = open(path.c_str(), O_WRONLY | O_CLOEXEC);
+  if (fd < 0) {
+    return CannotWrite(path, errno,
+                       errno == EROFS ? "mount it so that it can be written"
+                                      : "run this command as root, or as the file's owner");
+  }
+  const absl::Cleanup close_it = [fd] { close(fd); };
+  const auto size = static_cast<off_t>(text.size());
+  const bool is_full =
+      fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, size) != 0 && (errno == ENOSPC || errno == EDQUOT);
+  if (!is_full && WriteFully(fd, text) && ftruncate(fd, size) == 0 && fsync(fd) == 0) {
+    return std::nullopt;
+  }
+  return CannotWrite(path, errno, "check the disk of this file");
 }
 
 }  // namespace
 
-std::optional<std::string> ReadText(const std::string& path) {
-  std::error_code error;
-  std::ifstream file(path, std::ios::binary);
-  if (!file || std::filesystem::is_directory(path, error)) return std::nullopt;
-  std::ostringstream text;
-  text << file.rdbuf();
-  return text.str();
-}
-
-Result<bool> UpdateFile(const std::string& path, std::string_view text) {
+Result<std::optional<std::string>> ReadTarget(const std::string& path) {
+  struct stat info {};
+  if (stat(path.c_str(), &info) != 0) return std::optional<std::string>();
   // A new file would take the place of a device such as /dev/null, for all programs of this host.
-  struct stat old {};
-  const bool exists = stat(path.c_str(), &old) == 0;
-  if (exists && !S_ISREG(old.st_mode)) {
+  if (!S_ISREG(info.st_mode)) {
     return Failure{ExitCode::kError, "cannot write " + path, "it is not a regular file",
                    "choose another name; '-' is standard output"};
   }
+  std::ifstream file(path, std::ios::binary);
+  if (!file) return CannotWrite(path, errno, "run this command as root, or as the file's owner");
+  std::ostringstream text;
+  text << file.rdbuf();
+  return std::optional<std::string>(text.str());
+}
+
+std::optional<Failure> ReplaceFile(const std::string& path, const Replacement& replacement) {
+  struct stat old {};
+  const bool exists = stat(path.c_str(), &old) == 0;
   const std::filesystem::path target = TargetOf(path);
-  if (ReadText(target) == text) return false;
+  const std::string beside = HiddenBeside(target, replacement.writer + ".new");
+  std::string spare = beside;
+  const int error = MakeFile(&spare, exists ? old.st_mode & 0666 : kNewFileMode, replacement.text);
+  const absl::Cleanup remove_it = [&] {
+    if (error == 0) unlink(spare.c_str());
+  };
+  const bool is_beside = error == 0 && spare == beside;
+  const bool can_do_without = exists && IsForbidden(error) && !replacement.check;
+  if (error != 0 ? !can_do_without : !exists && !is_beside) {
+    return CannotWrite(path, error != 0 ? error : EACCES,
+                       "check that " + target.parent_path().string() + " exists and is writable");
+  }
+  if (replacement.check) {
+    if (std::optional<Failure> failure = replacement.check(spare)) return failure;
+  }
+  if (is_beside) {
+    if (Rename(spare, target, exists ? &old : nullptr)) return std::nullopt;
+    // EBUSY: the file is a mount point. EINVAL: its owner has no id in our user namespace.
+    const bool must_stay =
+        IsForbidden(errno) || errno == EBUSY || errno == EXDEV || errno == EINVAL;
+    if (!exists || !must_stay) return CannotWrite(path, errno, "check the disk of this file");
+  }
+  return Overwrite(path, replacement.text);
+}
 
-  const std::string folder = target.has_parent_path() ? target.parent_path() : ".";
-  // Programs that read all files of a folder skip hidden ones.
-  const std::string spare = folder + "/." + target.filename().string() + ".new";
-  unlink(spare.c_str());  // of a feed that was killed
-  const int fd = open(spare.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, kNewFileMode);
-  if (fd < 0) return CannotWrite(path, "check that " + folder + " exists and is writable");
-  const absl::Cleanup close_it = [fd] { close(fd); };
-  absl::Cleanup remove_it = [&spare] { unlink(spare.c_str()); };
-
-  if (exists && (fchown(fd, old.st_uid, old.st_gid) != 0 || fchmod(fd, old.st_mode & 07777) != 0)) {
-    return CannotWrite(path, "run this command as root, or as the file's owner");
+Result<std::string> KeepCopy(const std::string& path, std::string_view text) {
+  std::string copy;
+  for (int number = 1; number <= kCopiesMax; ++number) {
+    copy = HiddenBeside(TargetOf(path),
+                        ".before-feed" + (number == 1 ? "" : "-" + std::to_string(number)));
+    const Result<std::optional<std::string>> known = ReadTarget(copy);
+    if (known.ok() && *known == text) return copy;
+    if (known.ok() && !known->has_value()) break;
   }
-  if (!WriteAndSync(fd, text) || rename(spare.c_str(), target.c_str()) != 0) {
-    return CannotWrite(path, "");
-  }
-  std::move(remove_it).Cancel();
-  // Now the new name is on disk, too. Some file systems cannot sync a folder.
-  if (const int parent = open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); parent >= 0) {
-    fsync(parent);
-    close(parent);
-  }
-  return true;
+  const int error = MakeFile(&copy, kCopyMode, text);
+  if (error == 0) return copy;
+  return Failure{ExitCode::kError, "cannot keep a copy of " + path, std::strerror(error),
+                 "make its folder writable, or empty the file if you do not need its content"};
 }
 
 }  // namespace muster::cli

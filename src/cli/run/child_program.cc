@@ -1,26 +1,23 @@
 #include "src/cli/run/child_program.h"
 
 #include <fcntl.h>
-#include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdlib>
 #include <cstring>
 #include <utility>
 
 #include "src/base/strings.h"
+#include "src/cli/run/process_one.h"
 
 namespace muster::cli {
 namespace {
 
-// Runs in the new process. Only system calls are safe here.
-[[noreturn]] void Become(char* const* arguments, pid_t parent, const sigset_t& blocked,
-                         int report) {
-  prctl(PR_SET_PDEATHSIG, SIGTERM);
-  // The parent can have ended before that call. Then nobody would tell us.
-  if (getppid() != parent) _exit(128 + SIGTERM);
+// Runs in the new process.
+[[noreturn]] void Become(char* const* arguments, const sigset_t& blocked, int report) {
   // The handler of libuv writes into a pipe that still belongs to the parent's loop, too.
   signal(SIGCHLD, SIG_DFL);
   sigprocmask(SIG_SETMASK, &blocked, nullptr);
@@ -59,8 +56,9 @@ int ChildProgram::Start(uv_loop_t* loop, const std::vector<std::string>& command
   return error;
 }
 
-// libuv could start it, but without PR_SET_PDEATHSIG.
+// libuv could start it, but the program must learn its own id before it begins.
 int ChildProgram::Spawn(const std::vector<std::string>& command, const sigset_t& blocked) {
+  if (const int error = lifeline_.Open(stop_signal_); error != 0) return error;
   // The program closes its end when it begins, or writes the error into it.
   int report[2];
   if (pipe2(report, O_CLOEXEC) != 0) return errno;
@@ -70,7 +68,12 @@ int ChildProgram::Spawn(const std::vector<std::string>& command, const sigset_t&
   sigfillset(&all);
   pthread_sigmask(SIG_SETMASK, &all, &before);
   process_ = fork();
-  if (process_ == 0) Become(arguments.data(), parent, blocked, report[1]);
+  if (process_ == 0) {
+    lifeline_.Tie(getpid());
+    TakeOverFromParent(parent);
+    if (!notify_socket_.empty()) setenv("NOTIFY_SOCKET", notify_socket_.c_str(), 1);
+    Become(arguments.data(), blocked, report[1]);
+  }
   int error = process_ < 0 ? errno : 0;
   pthread_sigmask(SIG_SETMASK, &before, nullptr);
   close(report[1]);
@@ -88,6 +91,7 @@ void ChildProgram::HandleChange() {
   int status = 0;
   if (waitpid(process_, &status, WNOHANG) != process_) return;
   is_running_ = false;
+  lifeline_.Release();
   uv_close(reinterpret_cast<uv_handle_t*>(&change_), nullptr);
   const auto ended = std::exchange(ended_, nullptr);
   ended(EndOf(status));
@@ -129,7 +133,9 @@ void SignalInbox::Read() {
   signalfd_siginfo info;
   while (fd_ >= 0 && read(fd_, &info, sizeof info) == sizeof info) {
     const int number = static_cast<int>(info.ssi_signo);
-    on_signal_({number, info.ssi_code == SI_KERNEL && (number == SIGINT || number == SIGQUIT)});
+    const bool is_from_kernel = info.ssi_code == SI_KERNEL;
+    on_signal_({number, is_from_kernel && (number == SIGINT || number == SIGQUIT),
+                is_from_kernel && number == SIGWINCH});
   }
 }
 

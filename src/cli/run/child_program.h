@@ -6,13 +6,16 @@
 
 #include <functional>
 #include <string>
+#include <utility>
 #include <vector>
+
+#include "src/runtime/lifeline.h"
 
 namespace muster::cli {
 
 // The program that `muster run` runs. It has the standard streams of this process, and stays in its
 // process group, so that a terminal treats both as one. If this process ends, even by SIGKILL, the
-// program gets SIGTERM.
+// program gets SIGTERM, or its stop signal.
 class ChildProgram {
  public:
   struct End {
@@ -20,7 +23,7 @@ class ChildProgram {
     std::string reason;  // "exit code 3", "signal 9 (SIGKILL)"
   };
 
-  ChildProgram() = default;
+  explicit ChildProgram(int stop_signal = SIGTERM) : stop_signal_(stop_signal) {}
   ChildProgram(const ChildProgram&) = delete;
   ChildProgram& operator=(const ChildProgram&) = delete;
 
@@ -30,6 +33,10 @@ class ChildProgram {
   int Start(uv_loop_t* loop, const std::vector<std::string>& command, const sigset_t& blocked,
             std::function<void(const End& end)> ended);
 
+  // Before Start(): the program's $NOTIFY_SOCKET.
+  void set_notify_socket(std::string name) { notify_socket_ = std::move(name); }
+
+  pid_t id() const { return process_; }
   bool has_started() const { return process_ != 0; }
   bool is_running() const { return is_running_; }
   // Whether a key such as Ctrl-C on the terminal reaches the program, too.
@@ -41,6 +48,9 @@ class ChildProgram {
   int Spawn(const std::vector<std::string>& command, const sigset_t& blocked);
   void HandleChange();
 
+  const int stop_signal_;
+  runtime::Lifeline lifeline_;
+  std::string notify_socket_;
   pid_t process_ = 0;
   bool is_running_ = false;
   uv_signal_t change_{};  // SIGCHLD
@@ -54,6 +64,7 @@ class SignalInbox {
     int number = 0;
     // A key such as Ctrl-C. The terminal sends it to all programs in the foreground.
     bool is_key = false;
+    bool is_resize = false;  // SIGWINCH from the terminal
   };
 
   SignalInbox() = default;

@@ -54,7 +54,8 @@ std::vector<Address> ReadListeners(std::string_view table, uint16_t port) {
 
 std::vector<Address> ListenersOn(uint16_t port) {
   std::vector<Address> all;
-  for (const char* const path : {"/proc/net/tcp", "/proc/net/tcp6"}) {
+  // With ProcSubset=pid, there is no /proc/net.
+  for (const char* const path : {"/proc/self/net/tcp", "/proc/self/net/tcp6"}) {
     std::ifstream file(path);
     const std::string table{std::istreambuf_iterator<char>(file), {}};
     for (const Address& each : ReadListeners(table, port)) all.push_back(each);
@@ -82,6 +83,10 @@ void Health::Watch(const Address& host) {
   began_ms_ = uv_now(loop_);
   check_ = new runtime::ServiceCheck(loop_, plan_->check, where, plan_->every,
                                      [this](const std::string& problem) { Take(problem); });
+}
+
+void Health::Hurry() {
+  if (check_ != nullptr) check_->Hurry();
 }
 
 void Health::StopCheck() {

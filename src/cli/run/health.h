@@ -40,6 +40,9 @@ class Health {
   // same as before, nothing changes.
   void Watch(const Address& host);
   bool is_well() const { return is_well_; }  // at the last check
+  bool has_answered() const { return has_answered_; }
+  // The next checks come sooner.
+  void Hurry();
   // For good.
   void Close();
 

@@ -2,9 +2,13 @@
 
 #include <algorithm>
 #include <charconv>
+#include <csignal>
+#include <cstring>
+#include <optional>
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/ascii.h"
 #include "src/agent/services/service_set.h"
 #include "src/base/strings.h"
 #include "src/cli/common/tag_words.h"
@@ -25,6 +29,37 @@ uint16_t PortOf(const std::string& service) {
   uint16_t port = 0;
   const auto [last, error] = std::from_chars(service.data() + colon + 1, end, port);
   return error == std::errc() && last == end ? port : 0;
+}
+
+// "QUIT", "SIGQUIT" or "3". 0: there is no such signal, or a program cannot end by it in order.
+int SignalNamed(const std::string& text) {
+  const std::string upper = absl::AsciiStrToUpper(text);
+  for (const int number : {SIGTERM, SIGINT, SIGQUIT, SIGHUP, SIGUSR1, SIGUSR2, SIGWINCH, SIGKILL}) {
+    const std::string name = sigabbrev_np(number);
+    if (upper == name || upper == "SIG" + name || upper == std::to_string(number)) return number;
+  }
+  return 0;
+}
+
+// How the program is taken down.
+std::optional<Failure> ReadEnds(const RunOptions& options, Plan* plan) {
+  const int64_t failures = options.failures.value_or(runtime::CheckTarget::kFailures);
+  if (failures < 1 || failures > runtime::CheckTarget::kFailuresMax) {
+    return Failure{ExitCode::kUsage, "bad value for --failures: " + std::to_string(failures), "",
+                   "use a number from 1 to " + std::to_string(runtime::CheckTarget::kFailuresMax)};
+  }
+  plan->check.failures = static_cast<int>(failures);
+  plan->stop_signal = SignalNamed(options.stop_signal);
+  if (!options.stop_signal.empty() && plan->stop_signal == 0) {
+    return Failure{ExitCode::kUsage, "bad value for --stop-signal: '" + options.stop_signal + "'",
+                   "", "use TERM, INT, QUIT, HUP, USR1, USR2, WINCH or KILL"};
+  }
+  plan->ends_with_host = options.on_isolation == "exit";
+  if (!plan->ends_with_host && !options.on_isolation.empty() && options.on_isolation != "report") {
+    return Failure{ExitCode::kUsage, "bad value for --on-isolation: '" + options.on_isolation + "'",
+                   "", "use report or exit"};
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -59,6 +94,7 @@ Result<Plan> ReadPlan(const RunOptions& options) {
                    "use 100ms or more"};
   }
   plan.drain = options.drain.value_or(kDrain);
+  if (std::optional<Failure> failure = ReadEnds(options, &plan)) return *std::move(failure);
   plan.command = options.command;
   return plan;
 }

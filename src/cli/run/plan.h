@@ -21,6 +21,8 @@ struct Plan {
   runtime::CheckTarget check;
   Duration every;
   Duration drain;
+  int stop_signal = 0;          // for the program; 0: the signal that we got
+  bool ends_with_host = false;  // if that is isolated or evicted
   std::vector<std::string> command;
 
   // When the user is told that something does not work. Short troubles are normal: an agent

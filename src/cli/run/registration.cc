@@ -98,13 +98,19 @@ void Registration::Hold() {
   request.tags = plan_->tags;
   hold_ = client_->Send(
       {.method = "PUT",
-       .path = path_ + "?hold=1",
+       .path = path_ + (plan_->ends_with_host ? "?hold=1&notices=1" : "?hold=1"),
        .body = BodyOf(std::move(request)),
-       .on_line = [this](std::string_view) { HandleHeld(); },
+       .on_line = [this](std::string_view line) { HandleLine(line); },
        .done = [this](const absl::StatusOr<api::Response>& response) { HandleLoss(response); }});
 }
 
 // The agent answers with one line, and keeps the connection open.
+void Registration::HandleLine(std::string_view line) {
+  if (!is_held_) return HandleHeld();
+  const auto host = api::ReadAnswer<api::HostNotice>(line);
+  if (host && step_ != Step::kEnded) hooks_.noticed(host->notice);
+}
+
 void Registration::HandleHeld() {
   if (is_held_ || step_ == Step::kEnded) return;
   is_held_ = was_held_ = true;

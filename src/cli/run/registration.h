@@ -6,6 +6,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "absl/status/statusor.h"
 #include "src/api/client/client.h"
@@ -36,6 +37,8 @@ class Registration {
     // The agent refuses, and trying again does not help. Only if it was there from the beginning,
     // and has never taken the service.
     std::function<void(const Failure& failure)> refused;
+    // An api::HostNotice, if the plan wants them.
+    std::function<void(const std::string& notice)> noticed;
   };
 
   // `plan` and `output` must outlive this object.
@@ -64,6 +67,7 @@ class Registration {
   void Seek();
   void TakeStatus(const absl::StatusOr<api::Response>& response);
   void Hold();
+  void HandleLine(std::string_view line);
   void HandleHeld();
   void HandleLoss(const absl::StatusOr<api::Response>& response);
   void Tell();

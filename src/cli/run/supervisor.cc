@@ -1,5 +1,7 @@
 #include "src/cli/run/supervisor.h"
 
+#include <fcntl.h>
+#include <unistd.h>
 #include <uv.h>
 
 #include <cerrno>
@@ -7,9 +9,11 @@
 #include <cstring>
 #include <utility>
 
+#include "src/api/schema/schema.h"
 #include "src/base/check.h"
 #include "src/cli/run/health.h"
 #include "src/cli/run/plan.h"
+#include "src/runtime/program_check.h"
 
 namespace muster::cli {
 namespace {
@@ -26,9 +30,12 @@ Supervisor::Supervisor(uv_loop_t* loop, Plan plan, Output* output, Connect conne
     : loop_(loop),
       plan_(std::move(plan)),
       output_(output),
+      notifications_(loop, runtime::NotifySocket::NameOfManager()),
+      program_(StopSignal(SIGTERM)),
       registration_(loop, &plan_, output, std::move(connect),
                     {[this](const Result<Address>& host) { HandleTry(host); },
-                     [this](const Failure& failure) { HandleRefusal(failure); }}),
+                     [this](const Failure& failure) { HandleRefusal(failure); },
+                     [this](const std::string& notice) { HandleNotice(notice); }}),
       health_(loop, &plan_, output, [this](const std::string& problem) { HandleHealth(problem); }) {
 }
 
@@ -53,29 +60,62 @@ void Supervisor::HandleTry(const Result<Address>& host) {
 }
 
 void Supervisor::Launch(const Result<Address>& host) {
+  const std::vector<Address> others = ListenersOn(plan_.port);
+  was_port_free_ = others.empty();
   // Otherwise the checks would find the other program, and take it for ours.
-  if (host.ok() && AnyTakes(ListenersOn(plan_.port), host->WithPort(plan_.port))) {
+  if (host.ok() && AnyTakes(others, host->WithPort(plan_.port)) &&
+      !AnyHasPort(sockets_, plan_.port)) {
     return Fail({ExitCode::kError, "cannot start " + plan_.service,
                  "another program listens on port " + std::to_string(plan_.port) + " already",
                  "stop it first, or choose another port"},
                 kError);
   }
+  program_.set_notify_socket(notifications_.Open());
   const int error = program_.Start(loop_, plan_.command, signals_.blocked_before(),
                                    [this](const ChildProgram::End& end) { HandleEnd(end); });
-  if (error == 0) return;
-  Fail({ExitCode::kError, "cannot start '" + plan_.command[0] + "'", std::strerror(error),
-        "check the command after '--'"},
-       error == ENOENT ? kNotFound : kNotRunnable);
+  notifications_.Trust(program_.id());
+  // Commands of checks must not get them.
+  for (const int fd : sockets_) fcntl(fd, F_SETFD, FD_CLOEXEC);
+  if (error != 0) Fail(FailureOfStart(error), error == ENOENT ? kNotFound : kNotRunnable);
+}
+
+Failure Supervisor::FailureOfStart(int error) const {
+  const std::string& path = plan_.command[0];
+  Failure failure{ExitCode::kError, "cannot start '" + path + "'", std::strerror(error),
+                  "check the command after '--'"};
+  if (path.find('/') == path.npos || access(path.c_str(), F_OK) != 0) return failure;
+  if (const std::optional<runtime::ProgramFault> fault = runtime::FindProgramFault(path)) {
+    failure.fact = fault->fact;
+    failure.remedy = fault->remedy;
+  }
+  return failure;
 }
 
 // A program that nobody can find is of no use, and its user should learn of it at once.
 void Supervisor::HandleRefusal(const Failure& failure) {
   if (!program_.is_running()) return Fail(failure, static_cast<int>(failure.exit));
   output_->Fail(failure);
-  output_->Talk("the program gets SIGTERM, because the agent refuses " + plan_.service);
-  is_refused_ = is_stopping_ = true;
+  output_->Talk("the program gets SIG" + std::string(sigabbrev_np(StopSignal(SIGTERM))) +
+                ", because the agent refuses " + plan_.service);
+  own_exit_ = ExitCode::kError;
+  is_stopping_ = true;
   health_.Close();
-  program_.Signal(SIGTERM);
+  program_.Signal(StopSignal(SIGTERM));
+}
+
+void Supervisor::HandleNotice(const std::string& notice) {
+  if (is_stopping_) return;
+  if (notice == api::kHostIsIsolated) {
+    own_exit_ = output_->Fail({ExitCode::kUnreachable, "this host is isolated, so the program ends",
+                               "no other member answers (--on-isolation exit)",
+                               "check the network of this host, then start the program again"});
+  } else if (notice == api::kHostIsEvicted) {
+    own_exit_ =
+        output_->Fail({ExitCode::kNotPermitted, "this host was evicted, so the program ends",
+                       "somebody has run 'muster force-leave --evict' for it",
+                       "start the agent again to rejoin, then the program"});
+  }
+  if (own_exit_) Drain(StopSignal(SIGTERM));
 }
 
 void Supervisor::HandleHealth(const std::string& problem) {
@@ -90,10 +130,15 @@ void Supervisor::HandleSignal(const SignalInbox::Signal& signal) {
     return Fail({ExitCode::kInterrupted, "interrupted", "", ""}, 128 + signal.number);
   }
   const bool has_it_already = signal.is_key && program_.SharesTerminal();
-  const bool stops = signal.number == SIGTERM || signal.number == SIGINT;
-  if (stops && !is_stopping_) return Drain(has_it_already ? 0 : signal.number);
+  const bool asks_to_stop = signal.number == SIGTERM || signal.number == SIGINT;
+  // A terminal sends SIGWINCH for each new size of its window.
+  const bool stops = asks_to_stop || (signal.number == plan_.stop_signal && !signal.is_resize);
+  if (stops && !is_stopping_) return Drain(has_it_already ? 0 : StopSignal(signal.number));
   if (stops) uv_timer_stop(&drain_);
-  if (!has_it_already) program_.Signal(signal.number);
+  if (has_it_already || (signal.is_resize && program_.SharesTerminal())) return;
+  program_.Signal(signal.number);
+  // For many programs, one of the other signals means a stop, too.
+  health_.Hurry();
 }
 
 // Tells the cluster that the program will stop, and then the program. `signal` is 0 if it knows.
@@ -114,7 +159,20 @@ void Supervisor::Drain(int signal) {
 }
 
 void Supervisor::HandleEnd(const ChildProgram::End& end) {
-  exit_code_ = is_refused_ ? kError : end.exit_code;
+  exit_code_ = own_exit_ ? static_cast<int>(*own_exit_) : end.exit_code;
+  constexpr char kStayInFront[] =
+      "start it in the foreground, for example nginx with -g 'daemon off;'";
+  if (end.exit_code == 0 && !is_stopping_) {
+    if (was_port_free_ && !ListenersOn(plan_.port).empty()) {
+      exit_code_ = static_cast<int>(output_->Fail(
+          {ExitCode::kError, "the program of " + plan_.service + " went to the background",
+           "it still listens on its port, but it is no service of the cluster",
+           std::string("stop it, and ") + kStayInFront}));
+    } else if (!health_.has_answered()) {
+      output_->Talk("warning: the program ended before " + plan_.service +
+                    " was up; if it went to the background, " + kStayInFront);
+    }
+  }
   Close(end.reason);
 }
 
@@ -128,6 +186,7 @@ void Supervisor::Close(const std::string& reason) {
   health_.Close();
   registration_.End(reason);
   signals_.Close();
+  notifications_.Close();
   uv_close(reinterpret_cast<uv_handle_t*>(&drain_), nullptr);
 }
 

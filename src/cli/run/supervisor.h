@@ -2,7 +2,9 @@
 
 #include <uv.h>
 
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "src/base/address.h"
 #include "src/base/exit_code.h"
@@ -13,6 +15,7 @@
 #include "src/cli/run/health.h"
 #include "src/cli/run/plan.h"
 #include "src/cli/run/registration.h"
+#include "src/cli/run/systemd.h"
 
 namespace muster::cli {
 
@@ -27,17 +30,22 @@ class Supervisor {
   // Asks the agent for the address of this host, and starts the program. The loop has no handles
   // any more when all is over. Destroy this object after that.
   void Start();
-  // The one of the program; 1 if the agent refused the service; 126 or 127 if the program could not
+  // The one of the program; 1 if the agent refused the service, or the program went to the
+  // background; 5 or 6 if its host was isolated or evicted; 126 or 127 if the program could not
   // start, as in a shell. Valid when the loop has no handles any more.
   int exit_code() const { return exit_code_; }
 
  private:
   void HandleTry(const Result<Address>& host);
   void HandleRefusal(const Failure& failure);
+  void HandleNotice(const std::string& notice);
   void HandleHealth(const std::string& problem);
   void HandleSignal(const SignalInbox::Signal& signal);
   void HandleEnd(const ChildProgram::End& end);
   void Launch(const Result<Address>& host);
+  Failure FailureOfStart(int error) const;
+  // `asked`: the signal that would end the program without --stop-signal.
+  int StopSignal(int asked) const { return plan_.stop_signal != 0 ? plan_.stop_signal : asked; }
   void Drain(int signal);
   void Fail(const Failure& failure, int exit_code);
   void Close(const std::string& reason);
@@ -45,14 +53,17 @@ class Supervisor {
   uv_loop_t* loop_;
   const Plan plan_;
   Output* output_;
+  const std::vector<int> sockets_ = ActivatedSockets();
+  NotifyRelay notifications_;
   SignalInbox signals_;
   ChildProgram program_;
   Registration registration_;
   Health health_;
   uv_timer_t drain_{};
-  int drain_signal_ = 0;      // for the program, when the time is over
-  bool is_stopping_ = false;  // it got a signal to stop, or will get it
-  bool is_refused_ = false;
+  int drain_signal_ = 0;              // for the program, when the time is over
+  bool is_stopping_ = false;          // it got a signal to stop, or will get it
+  bool was_port_free_ = false;        // before the program started
+  std::optional<ExitCode> own_exit_;  // we end the program, for this reason
   int exit_code_ = 0;
 };
 

@@ -13,6 +13,7 @@ namespace {
 
 // "HTTP/1.1 200" is enough of an answer.
 constexpr size_t kStatusBytes = 12;
+constexpr size_t kInterimBytesMax = 65'536;
 
 PortProbe* Self(void* data) { return static_cast<PortProbe*>(data); }
 
@@ -26,6 +27,11 @@ bool IsConnectedToItself(const uv_tcp_t& socket) {
   uv_tcp_getpeername(&socket, reinterpret_cast<sockaddr*>(&other), &other_size);
   return FromSockaddr(reinterpret_cast<sockaddr*>(&own)) ==
          FromSockaddr(reinterpret_cast<sockaddr*>(&other));
+}
+
+bool IsInterim(std::string_view answer) {
+  return answer.size() >= kStatusBytes && answer.starts_with("HTTP/1.") &&
+         answer.substr(8, 2) == " 1" && answer.substr(9, 3) != "101";
 }
 
 // The problem that the beginning of an answer shows.
@@ -93,6 +99,15 @@ void PortProbe::Read(ssize_t size) {
   if (size == UV_EOF) return Finish("it closed the connection without an answer");
   if (size < 0) return Finish(uv_strerror(static_cast<int>(size)));
   answer_.append(buffer_, static_cast<size_t>(size));
+  // Answers such as "103 Early Hints" come before the real one (RFC 9110, 15.2).
+  while (IsInterim(answer_)) {
+    const size_t end = answer_.find("\r\n\r\n");
+    if (end == answer_.npos) {
+      if (answer_.size() > kInterimBytesMax) Finish("the answer is not HTTP");
+      return;
+    }
+    answer_.erase(0, end + 4);
+  }
   if (answer_.size() >= kStatusBytes) Finish(ProblemOf(answer_));
 }
 

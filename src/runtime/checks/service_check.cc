@@ -25,6 +25,8 @@ constexpr Duration kTimeoutMax = Duration::Seconds(10);
 // The first pause after a failure. Each further one is twice as long, up to `every`. So a program
 // that has just started is found soon.
 constexpr Duration kRetryAfter = Duration::Millis(100);
+// The longest pause after a failure that does not count yet.
+constexpr Duration kConfirmAfter = Duration::Seconds(1);
 
 // Blanks and control characters would break the request.
 bool IsPath(std::string_view text) {
@@ -51,26 +53,25 @@ struct ServiceCheck::Impl {
   Address where;
   Duration every;
   Done done;
-  uv_timer_t timer = {};  // for the next check
-  Duration retry_after = kRetryAfter;
+  uv_timer_t timer = {};         // for the next check
+  Duration pause = kRetryAfter;  // after the next result
+  bool is_well = false;
+  int failures = 0;  // in a row, that have not counted yet
   bool is_checking = false;
   PortProbe probe;
   ProgramRun program;
   std::function<void()> closed;  // set: no result comes any more
 
-  void Schedule(Duration pause) {
+  void Schedule(Duration delay) {
     uv_timer_start(
         &timer, [](uv_timer_t* self) { static_cast<Impl*>(self->data)->Begin(); },
-        static_cast<uint64_t>(pause.millis_ceil()), 0);
+        static_cast<uint64_t>(delay.millis_ceil()), 0);
   }
   void Begin() {
     is_checking = true;
     const Duration timeout = std::clamp(every, kTimeoutMin, kTimeoutMax);
     if (target.kind == CheckTarget::Kind::kExec) {
-      // If this process is killed, timeout(1) still ends a command that hangs.
-      const std::string later = std::to_string(timeout.seconds() + 2);
-      program.Start(timer.loop,
-                    {"/usr/bin/timeout", "-s", "KILL", later, "/bin/sh", "-c", target.text},
+      program.Start(timer.loop, {"/bin/sh", "-c", target.text},
                     open("/dev/null", O_RDONLY | O_CLOEXEC), timeout,
                     [this](const ProgramRun::Result& result) { End(result.problem); });
     } else {
@@ -81,13 +82,18 @@ struct ServiceCheck::Impl {
   void End(const std::string& problem) {
     is_checking = false;
     if (closed) return CloseTimer();
-    if (problem.empty()) {
-      retry_after = kRetryAfter;
-      Schedule(every);
-    } else {
-      Schedule(std::min(retry_after, every));
-      retry_after = retry_after * 2;
+    if (is_well && !problem.empty()) {
+      // A closed port leaves no doubt.
+      if (problem != uv_strerror(UV_ECONNREFUSED) && ++failures < target.failures) {
+        return Schedule(std::min(every, kConfirmAfter));
+      }
+      pause = kRetryAfter;
     }
+    if (!is_well && problem.empty()) pause = every;
+    is_well = problem.empty();
+    failures = 0;
+    Schedule(std::min(pause, every));
+    pause = std::min(pause * 2, every);
     done(problem);
   }
   void CloseTimer() {
@@ -111,6 +117,11 @@ ServiceCheck::ServiceCheck(uv_loop_t* loop, CheckTarget target, Address where, D
 }
 
 ServiceCheck::~ServiceCheck() = default;
+
+void ServiceCheck::Hurry() {
+  impl_->pause = kRetryAfter;
+  if (!impl_->is_checking && !impl_->closed) impl_->Schedule(std::min(kRetryAfter, impl_->every));
+}
 
 void ServiceCheck::MoveTo(const Address& where) { impl_->where = where; }
 

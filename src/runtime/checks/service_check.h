@@ -19,6 +19,11 @@ struct CheckTarget {
   enum class Kind : uint8_t { kTcp, kHttp, kExec };
   Kind kind = Kind::kTcp;
   std::string text;  // kHttp: the path; kExec: the command, for the shell
+  // So many time-outs or bad answers in a row take down a service that was well.
+  int failures = kFailures;
+
+  static constexpr int kFailures = 3;
+  static constexpr int kFailuresMax = 100;
 };
 
 // Reads "tcp", "http:/PATH" and "exec:COMMAND". kInvalidArgument: another text; the error names it,
@@ -31,13 +36,15 @@ class ServiceCheck {
   // `problem`: why the service is down, such as "connection refused". Empty: it is well.
   using Done = std::function<void(const std::string& problem)>;
 
-  // `where`: the IP and port of the service. `done` runs for each result, never within the
-  // constructor. It may call Close().
+  // `where`: the IP and port of the service. `done` runs for each result that counts, never
+  // within the constructor. It may call Close().
   ServiceCheck(uv_loop_t* loop, CheckTarget target, Address where, Duration every, Done done);
   ~ServiceCheck();  // only when closed
   ServiceCheck(const ServiceCheck&) = delete;
   ServiceCheck& operator=(const ServiceCheck&) = delete;
 
+  // The service may be about to change: the next checks come sooner.
+  void Hurry();
   // For the next checks.
   void MoveTo(const Address& where);
   // Ends the check that is under way; no result comes any more. `done` runs later, on the loop.

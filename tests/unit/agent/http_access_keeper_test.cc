@@ -43,7 +43,7 @@ TEST_F(HttpAccessKeeperTest, WarnsUntilTheCertificateIsReplaced) {
   EXPECT_TRUE(loop_.RunUntil([&] { return log_.Count(warning) >= 3; }));
 
   Write(90);
-  EXPECT_TRUE(keeper.Reload());
+  EXPECT_TRUE(keeper.Reload().ok());
   const api::Validity& validity = keeper.access().certificate->validity();
   EXPECT_EQ(validity.Fault(validity.begins), "");
   const int before = log_.Count(warning);
@@ -58,7 +58,7 @@ TEST_F(HttpAccessKeeperTest, AWrongFileChangesNothing) {
   HttpAccessKeeper& keeper = keeper_.emplace(settings_, Read());
   const auto before = keeper.access().certificate;
   ASSERT_EQ(std::remove(settings_.key_file.c_str()), 0);
-  EXPECT_FALSE(keeper.Reload());
+  EXPECT_FALSE(keeper.Reload().ok());
   EXPECT_EQ(keeper.access().certificate, before);
   EXPECT_EQ(log_.Count("the old tokens and certificate stay valid"), 1);
   keeper.Close();
@@ -67,7 +67,7 @@ TEST_F(HttpAccessKeeperTest, AWrongFileChangesNothing) {
 TEST_F(HttpAccessKeeperTest, WithoutFilesThereIsNothingToRead) {
   HttpAccessKeeper& keeper = keeper_.emplace(HttpSettings(), api::HttpAccess());
   keeper.Start(loop_.get());
-  EXPECT_FALSE(keeper.Reload());
+  EXPECT_TRUE(keeper.Reload().ok());
   EXPECT_TRUE(log_.lines.empty());
 }
 

@@ -82,7 +82,7 @@ TEST_F(OwnIdentityTest, AnotherClusterHasOtherPeers) {
 }
 
 TEST_F(OwnIdentityTest, TheLastTagsStayUntilOthersAreNamed) {
-  const auto start = [this](const wire::Tags& tags) {
+  const auto start = [this](const std::optional<wire::Tags>& tags) {
     const absl::StatusOr<OwnIdentity> identity = OpenIdentity(folder_, "blue", tags);
     return identity.ok() ? identity->record.tags : wire::Tags{{"no", "identity"}};
   };
@@ -93,6 +93,7 @@ TEST_F(OwnIdentityTest, TheLastTagsStayUntilOthersAreNamed) {
   const wire::Tags db = {{"role", "db"}};
   EXPECT_EQ(start(db), db) << "all of them are replaced";
   EXPECT_EQ(start({}), db);
+  EXPECT_EQ(start(wire::Tags()), wire::Tags()) << "an empty [tags]";
 }
 
 TEST_F(OwnIdentityTest, TagsThatUsersSetAreDroppedIfTheyLeaveTheLimits) {

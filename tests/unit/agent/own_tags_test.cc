@@ -47,9 +47,10 @@ class OwnTagsTest : public testing::Test {
   }
   wire::Tags Shown() const { return driver_->node().members().self().attributes().tags; }
   absl::Status Change(const wire::Tags& set, const std::vector<std::string>& remove) {
-    return ChangeTags(set, remove, keeper_.get(), driver_.get());
+    return ChangeTags(set, remove, named_, keeper_.get(), driver_.get());
   }
 
+  wire::Tags named_ = {{"role", "web"}, {"zone", "a"}};
   FolderWatch watch_{"the folder"};
   runtime::Loop loop_;
   std::unique_ptr<store::IdentityFile> file_;
@@ -73,6 +74,15 @@ TEST_F(OwnTagsTest, AChangeThatIsRefusedChangesNothing) {
   EXPECT_EQ(Change({{"x", std::string(600, 'y')}}, {}).code(), absl::StatusCode::kInvalidArgument);
   EXPECT_EQ(Shown(), before);
   EXPECT_TRUE(keeper_->record().set_tags.empty());
+}
+
+TEST_F(OwnTagsTest, ATagOfAnEarlierRunCanBeRemoved) {
+  named_ = {};
+  ASSERT_TRUE(Change({{"role", "db"}}, {}).ok());
+  ASSERT_TRUE(Change({}, {"role"}).ok());
+  EXPECT_EQ(Shown(), (wire::Tags{{"zone", "a"}}));
+  EXPECT_EQ(AllTags(keeper_->record()), Shown());
+  EXPECT_EQ(Change({}, {"role"}).code(), absl::StatusCode::kNotFound);
 }
 
 }  // namespace

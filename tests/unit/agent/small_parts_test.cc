@@ -62,50 +62,6 @@ TEST(StopReasonTest, NamesTheFactAndTheRemedy) {
             "no other member answers\ncheck the network of this host, then start the agent again");
 }
 
-// A datagram socket in the place of systemd.
-class Manager {
- public:
-  explicit Manager(const std::string& name) {
-    fd_ = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0);
-    sockaddr_un address{};
-    address.sun_family = AF_UNIX;
-    std::memcpy(address.sun_path, name.data(), name.size());
-    if (name[0] == '@') address.sun_path[0] = '\0';
-    const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + name.size());
-    EXPECT_EQ(bind(fd_, reinterpret_cast<const sockaddr*>(&address), size), 0);
-  }
-  ~Manager() { close(fd_); }
-  std::string Received() const {
-    char text[100];
-    const ssize_t size = recv(fd_, text, sizeof text, 0);
-    return size < 0 ? "nothing" : std::string(text, static_cast<size_t>(size));
-  }
-
- private:
-  int fd_;
-};
-
-TEST(ServiceManagerTest, IsToldByPathAndByAbstractName) {
-  char folder[] = "/tmp/muster-notify-XXXXXX";
-  ASSERT_NE(mkdtemp(folder), nullptr);
-  for (const std::string& name :
-       {std::string(folder) + "/s", "@muster-test-" + std::to_string(getpid())}) {
-    const Manager manager(name);
-    EXPECT_TRUE(NotifySocket(name, "READY=1"));
-    EXPECT_EQ(manager.Received(), "READY=1");
-  }
-  std::filesystem::remove_all(folder);
-}
-
-TEST(ServiceManagerTest, ANonsensicalOrDeadSocketIsNoTrouble) {
-  for (const std::string& name : {std::string(), std::string("x"), std::string("relative"),
-                                  "/" + std::string(200, 'l'), std::string("/nowhere/at/all")}) {
-    EXPECT_FALSE(NotifySocket(name, "READY=1")) << name;
-  }
-  unsetenv("NOTIFY_SOCKET");
-  EXPECT_FALSE(NotifyServiceManager("READY=1"));
-}
-
 TEST(ServiceManagerTest, KnowsTheJournal) {
   struct stat own = {};
   ASSERT_EQ(fstat(STDERR_FILENO, &own), 0);

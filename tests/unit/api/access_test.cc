@@ -43,7 +43,7 @@ TEST(TokenFile, ErrorsNameTheLineNeverTheToken) {
            {"hunter2-hunter2-hunter2", "line 2 does not begin with a right"},
            {"write hunter2-hunter2-hunter2", "line 2 does not begin with a right"},
            {"read", "line 2 does not have exactly one token"},
-           {"read hunter2-hunter2-hunter2 # x", "line 2 does not have exactly one token"},
+           {"read hunter2-hunter2-hunter2 x", "line 2 does not have exactly one token"},
            {"\nread hunter2", "line 3 has a token with fewer than 16"},
            {"read hunter2-hunter2-hunt\xc3\xa9r", "line 2 has a token that HTTP cannot carry"},
            {"use good-good-good-good", "line 2 has the same token as line 1"}}) {

@@ -47,6 +47,7 @@ const std::map<std::string, Right> kNeeded = {
     {"PUT /v1/self/away", Right::kOperate},
     {"POST /v1/join", Right::kOperate},
     {"POST /v1/leave", Right::kOperate},
+    {"POST /v1/reload", Right::kOperate},
     {"POST /v1/restart", Right::kOperate},
     {"POST /v1/reachability", Right::kOperate},
     {"POST /v1/doctor", Right::kUse},
@@ -90,6 +91,7 @@ TEST(Permissions, EachRouteAnswersExactlyTheCallersWithItsRight) {
     for (const auto& [request, right] : callers) {
       ServiceHarness harness;
       harness.service.set_access(AccessWith(FreeReads::kHost));
+      harness.service.set_on_reload([](const Reloaded&) {});
       harness.service.set_on_restart([](const ProgramTried&) {});
       harness.backend.AddMember("n2");
       const auto exchange = std::make_shared<FakeExchange>("", "");

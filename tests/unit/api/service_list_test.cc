@@ -143,6 +143,15 @@ TEST_F(ServiceLists, PrometheusGetsWhatStillAnswers) {
   EXPECT_EQ(Get("/v1/sd/prometheus")->body().size(), 2u);
 }
 
+TEST(PrometheusLabels, TagsThatDifferOnlyInAMarkKeepTheirValues) {
+  ServiceAnswer service;
+  service.tags = {{"data-center", "a"}, {"data.center", "b"}, {"data_center_2", "c"}};
+  const Json labels = PrometheusShape(service)["labels"];
+  EXPECT_EQ(labels["__meta_muster_tag_data_center"], "b");
+  EXPECT_EQ(labels["__meta_muster_tag_data_center_2"], "c");
+  EXPECT_EQ(labels["__meta_muster_tag_data_center_3"], "a");
+}
+
 // After an error, Prometheus keeps the targets that it has.
 TEST_F(ServiceLists, ADoubtNeverEmptiesTheListOfPrometheus) {
   backend.warning_text = "more than half of the members failed at once";

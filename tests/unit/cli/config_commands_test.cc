@@ -10,6 +10,7 @@
 
 #include "src/api/schema/json.h"
 #include "src/cli/command_line.h"
+#include "src/seal/cluster_key.h"
 
 namespace muster::cli {
 namespace {
@@ -69,6 +70,87 @@ TEST_F(ConfigCommandsTest, AGoodFileIsOneLine) {
   EXPECT_EQ(out_, "{\"valid\":true,\"problems\":[],\"warnings\":[]}\n");
   EXPECT_EQ(Run({"config", "check"}), ExitCode::kOk);
   EXPECT_EQ(out_, "the settings are valid\n");
+}
+
+TEST_F(ConfigCommandsTest, AFileCanBeSavedAndBrokenIntoLinesAsPeopleDo) {
+  const std::string file =
+      Write("c.toml",
+            "\xef\xbb\xbf[[handler]]\r\nrun = [\"/bin/true\"]\r\n"
+            "match = {\r\n  type = \"user\", # all\r\n  name = \"a\",\r\n}\r\n");
+  EXPECT_EQ(Run({"config", "check", file}), ExitCode::kOk) << err_;
+}
+
+TEST_F(ConfigCommandsTest, ASyntaxErrorGetsTheRemedyThatFits) {
+  for (const auto& [text, remedy] : std::vector<std::pair<std::string, std::string>>{
+           {"name = web\n", "put texts in double quotes"},
+           {"tolerance = 2s\n", "put texts in double quotes"},
+           {"join = [a, b]\n", "put texts in double quotes"},
+           {"```toml\nname = \"a\"\n```\n", "remove this line"},
+           {"name = \"a\" # M\xfcller\n", "save the file as UTF-8"},
+           {std::string("\xff\xfen\0", 4), "save it as UTF-8"},
+           {"name = \"a\"\ncluster: prod\n", "this looks like YAML"},
+           {"{\"name\": \"a\"}", "this looks like JSON"},
+           {"name = \u201ca\u201d\n", "replace the curly quotes"},
+           {"name\u00a0= \"a\"\n", "type this line again"},
+           {"; note\n", "begin a comment with '#'"},
+           {"--name a\n", "write a flag without its dashes"},
+           {"name \"a\"\n", "write KEY = VALUE"},
+           {"name = \"a\"\nname = \"b\"\n", "keep only one"},
+           {"name = \"a\n", "end the text with a quote"},
+           {"name = \"a\\d\"\n", "write each backslash twice"},
+           {"[tags\n", "write the name of a table"},
+           {"join = [\"a\" \"b\"]\n", "put commas between the values"},
+           {"tags = { a = \"1\" b = \"2\" }\n", "put commas between the entries"}}) {
+    EXPECT_EQ(Run({"config", "check", Write("c.toml", text)}), ExitCode::kError) << text;
+    EXPECT_NE(err_.find("try: " + remedy), std::string::npos) << text << err_;
+  }
+}
+
+TEST_F(ConfigCommandsTest, ASettingBelowATableIsNoticed) {
+  const auto check = [this](const std::string& text) {
+    return Run({"config", "check", Write("c.toml", text)});
+  };
+  EXPECT_EQ(check("[tags]\nrole = \"web\"\ncluster = \"prod\"\n"), ExitCode::kOk);
+  EXPECT_TRUE(err_.starts_with("warning: 'cluster' in line 3 of ")) << err_;
+  EXPECT_EQ(check("tags = { cluster = \"prod\" }\n"), ExitCode::kOk);
+  EXPECT_EQ(err_, "");
+  for (const std::string table : {"[tags]\n", "[[handler]]\nrun = [\"/bin/true\"]\n"}) {
+    EXPECT_EQ(check(table + "join = [\"a\"]\n"), ExitCode::kError);
+    EXPECT_NE(err_.find("try: move a setting of the agent to the top"), std::string::npos) << err_;
+  }
+}
+
+TEST_F(ConfigCommandsTest, ProgramsThatCannotRunAreRefused) {
+  const std::string script = Write("script", "#!/bin/sh\r\n", 0700);
+  const std::string service = "[[service]]\nname = \"a\"\nport = 1\nfailures = 1\ncheck = ";
+  const std::string file = Write(
+      "c.toml", "[[handler]]\nrun = [\"/no/such\"]\n" + service + "\"exec:" + script + " -q\"\n");
+  EXPECT_EQ(Run({"config", "check", file}), ExitCode::kError);
+  EXPECT_NE(err_.find("[[handler]] number 1 cannot run\n  there is no program"), std::string::npos)
+      << err_;
+  EXPECT_NE(err_.find(script + " has Windows line ends"), std::string::npos) << err_;
+  EXPECT_EQ(Run({"config", "check", Write("c.toml", service + "\"exec:/opt/$V/check\"\n")}),
+            ExitCode::kOk)
+      << err_;
+}
+
+TEST_F(ConfigCommandsTest, KeysTokensAndUrlsTakeBlanksAndComments) {
+  const auto saved = [](const std::string& line) {
+    return "\xef\xbb\xbf# of this host\r\n\r\n  " + line + "\t# new\r\n";
+  };
+  const std::string key = seal::ClusterKey::Make().ToText();
+  for (const auto& [flag, line] : std::vector<std::pair<std::string, std::string>>{
+           {"--key-file", key.substr(0, key.find_first_of(" \n"))},
+           {"--http-tokens", "read #" + std::string(40, 't')},
+           {"--datastore-file", "redis://:secret@10.0.0.9"}}) {
+    const std::vector<std::string> args = {"config", "check", "--http=127.0.0.1:80", flag,
+                                           folder_ + "/f"};
+    Write("f", saved(line));
+    EXPECT_EQ(Run(args), ExitCode::kOk) << err_;
+    Write("f", std::string("\xff\xfe#\0", 4));
+    EXPECT_EQ(Run(args), ExitCode::kError);
+    EXPECT_NE(err_.find("it is saved as UTF-16"), std::string::npos) << err_;
+  }
 }
 
 TEST_F(ConfigCommandsTest, EachProblemIsPrintedWithItsLine) {

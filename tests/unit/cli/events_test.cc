@@ -229,6 +229,22 @@ TEST_F(UserEventsTest, ACommandGetsEachEventAndConfirmsItBySuccess) {
   EXPECT_NE(err_.find("3-4 with exit code 3"), std::string::npos) << err_;
 }
 
+TEST_F(UserEventsTest, ACommandThatHangsIsNamedAndKilledAtItsLimit) {
+  agent_.On("STREAM /v1/events", User("3-2", "a") + User("3-3", "b"));
+  process_.exit_codes = {std::nullopt};
+  process_.on_run = [](const ShellCommand& command) { command.on_slow(); };
+  EXPECT_EQ(Events(EventsOptions{
+                .cursor = "web", .exec = "./drop", .exec_timeout = Duration::Seconds(40)}),
+            ExitCode::kError);
+  EXPECT_EQ(process_.last_limit, Duration::Seconds(40));
+  EXPECT_TRUE(Confirmed().empty());
+  EXPECT_TRUE(err_.starts_with(
+      "warning: the command for the event 3-2 still runs after 30s, and all later events wait: "
+      "./drop\n"
+      "error: the command for the event 3-2 did not end within 40s and was killed\n"))
+      << err_;
+}
+
 TEST_F(UserEventsTest, ARefusedCursorEndsTheCommand) {
   agent_.On("STREAM /v1/events", User("3-2", "a") + User("3-3", "b"));
   agent_.On("PUT /v1/cursors/web",

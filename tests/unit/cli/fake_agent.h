@@ -77,10 +77,10 @@ class FakeAgent : public Transport {
 class FakeProcess : public Process {
  public:
   std::string ReadInput(size_t max) override { return input.substr(0, max); }
-  std::optional<int> RunShell(const std::string& command, std::string_view text,
-                              Duration limit) override {
-    runs.push_back(command + " < " + std::string(text));
-    last_limit = limit;
+  std::optional<int> RunShell(const ShellCommand& command) override {
+    runs.push_back(command.text + " < " + command.input);
+    last_limit = command.limit;
+    if (on_run) on_run(command);
     return runs.size() <= exit_codes.size() ? exit_codes[runs.size() - 1] : 0;
   }
 
@@ -89,6 +89,7 @@ class FakeProcess : public Process {
   std::string input;
   std::vector<std::optional<int>> exit_codes;  // unset: it hangs until its limit
   Duration last_limit;
+  std::function<void(const ShellCommand&)> on_run;
   std::vector<std::string> runs;
 };
 

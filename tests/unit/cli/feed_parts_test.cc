@@ -5,8 +5,10 @@
 #include <array>
 #include <filesystem>
 #include <fstream>
+#include <utility>
 
 #include "src/cli/feed/feed_template.h"
+#include "src/cli/feed/flap_filter.h"
 #include "src/cli/feed/formats.h"
 #include "src/cli/feed/haproxy.h"
 #include "src/cli/feed/target_file.h"
@@ -86,7 +88,23 @@ TEST(FeedTemplateTest, RepeatsAPartForEachInstance) {
   EXPECT_EQ(Rendered("{{each}}{{member}}@{{service}} {{end}}\n{{each}}\n{{port}}\n{{end}}"),
             "n1@web n2~1a2b@web \n80\n81\n");
   EXPECT_EQ(Rendered("a\n{{each}}\nb\n{{end}}\nc", {}), "a\nc");
-  EXPECT_EQ(Rendered(""), "");
+  EXPECT_EQ(Rendered("{{each}}\r\n{{port}}\r\n{{end}}\r\n"), "80\r\n81\r\n");
+}
+
+TEST(FeedTemplateTest, ATemplateWithoutAPartIsRefused) {
+  EXPECT_TRUE(
+      Rendered(" \n").starts_with("error: the template t lists no instance\n  it is empty"));
+  EXPECT_NE(Rendered("server 10.0.0.1;\n").find("it has no '{{each}}'"), std::string::npos);
+}
+
+TEST(FeedTemplateTest, KnowsItsOwnResults) {
+  const auto own = FeedTemplate::Parse(
+      "t", "a [{{each ,}}{{ip}}:{{port}} {{address}} w={{tag.w|a b}}{{end}}]\n");
+  ASSERT_TRUE(own.ok());
+  EXPECT_TRUE(own->CouldHaveMade(own->Render({}).text));
+  EXPECT_TRUE(own->CouldHaveMade(own->Render(kTwo).text));
+  EXPECT_FALSE(own->CouldHaveMade(own->Render(kTwo).text + "# mine\n"));
+  EXPECT_FALSE(own->CouldHaveMade("a [mine]\n"));
 }
 
 TEST(FeedTemplateTest, ATagCannotChangeTheMeaningOfTheFile) {
@@ -126,13 +144,13 @@ HaproxyServer Slot(const std::string& name, const std::string& address, State st
 TEST(HaproxySlotsTest, ReadsWhatHaproxySays) {
   const std::string table =
       "1\n# be_id srv_name srv_addr srv_admin_state srv_port\n"
-      "3 web1 10.0.0.1 4 80\n3 web2 ::1 8 81\n3 web3 10.0.0.3 33 80\n3 sorry 10.0.0.9 0 80\n"
+      "3 web1 10.0.0.1 68 80\n3 web2 ::1 8 81\n3 web3 10.0.0.3 33 80\n3 sorry 10.0.0.9 0 80\n"
       "3 website 10.0.0.9 0 80\n\n";
   const std::vector<HaproxyServer> slots = ReadSlots("web", table);
   ASSERT_EQ(slots.size(), 3u);
   EXPECT_EQ(slots[0].address.ToString(), "10.0.0.1:80");
   EXPECT_EQ(slots[1].address.ToString(), "[::1]:81");
-  EXPECT_EQ(slots[0].state, State::kReady) << "it was disabled in the configuration";
+  EXPECT_EQ(slots[0].state, State::kReady) << "it was disabled in the configuration, and renamed";
   EXPECT_EQ(slots[1].state, State::kDrain);
   EXPECT_EQ(slots[2].state, State::kMaintenance);
   EXPECT_TRUE(ReadSlots("web", "Can't find backend.\n\n").empty());
@@ -146,7 +164,8 @@ TEST(HaproxySlotsTest, NewInstancesComeBeforeOldOnesGo) {
       {At("10.0.0.2:80", "n2", true), At("10.0.0.4:80")});
   EXPECT_EQ(plan.commands,
             (Strings{"set server web/web2 state drain", "set server web/web3 addr 10.0.0.4 port 80",
-                     "set server web/web3 state ready", "set server web/web1 state maint"}));
+                     "set server web/web3 state ready", "set server web/web1 state maint",
+                     "set server web/web1 addr 0.0.0.0 port 80"}));
   EXPECT_EQ(plan.homeless, 0u);
 }
 
@@ -159,7 +178,121 @@ TEST(HaproxySlotsTest, TakesTheServerOfAnOldInstanceIfNoOtherIsFree) {
       PlanSlots("web", one, {At("10.0.0.1:80"), At("10.0.0.2:80", "n2", true)}).commands.empty());
 }
 
+// One slot, as a feed sees it again and again.
+class OperatorHoldsTest : public testing::Test {
+ protected:
+  Strings Look(State state, const std::vector<Instance>& instances) {
+    std::vector<HaproxyServer> slots = {Slot("web1", "10.0.0.1:80", state)};
+    holds_.Mark(&slots, instances);
+    return PlanSlots("web", slots, instances).commands;
+  }
+  const std::vector<Instance> up_ = {At("10.0.0.1:80")};
+  const std::vector<Instance> draining_ = {At("10.0.0.1:80", "n1", true)};
+  const Strings ready_ = {"set server web/web1 state ready"};
+  OperatorHolds holds_;
+};
+
+TEST_F(OperatorHoldsTest, WhatAnOperatorSetsOutlivesARestartOfTheInstance) {
+  for (const State state : {State::kMaintenance, State::kDrain}) {
+    EXPECT_EQ(Look(state, up_), Strings());
+    EXPECT_EQ(Look(state, draining_), Strings());
+    EXPECT_EQ(Look(state, {At("10.0.0.2:80")}), Strings()) << "no other instance gets the slot";
+    EXPECT_EQ(Look(state, up_), Strings());
+    EXPECT_EQ(Look(State::kReady, up_), Strings());
+  }
+}
+
+TEST_F(OperatorHoldsTest, TheFeedUndoesOnlyItsOwnWork) {
+  EXPECT_EQ(Look(State::kMaintenance, {}), Strings{"set server web/web1 addr 0.0.0.0 port 80"})
+      << "an earlier feed has left it";
+  EXPECT_EQ(Look(State::kReady, draining_), Strings{"set server web/web1 state drain"});
+  EXPECT_EQ(Look(State::kDrain, up_), ready_);
+  holds_.Disown("web1");
+  EXPECT_EQ(Look(State::kMaintenance, up_), ready_);
+  Look(State::kReady, draining_);
+  EXPECT_EQ(Look(State::kMaintenance, up_), Strings()) << "the operator went further";
+}
+
+// ---- Flapping ----
+
+// Counts the changes of the list, a look each second.
+class FlapFilterTest : public testing::Test {
+ protected:
+  void Pass(int seconds, const std::vector<Instance>& up) {
+    for (int i = 0; i < seconds; ++i, now_ = now_ + Duration::Seconds(1)) {
+      const size_t size = filter_.Choose(now_, up).listed.size();
+      changes_ += std::exchange(listed_, size) != size;
+    }
+  }
+  void Flap(int times, const std::vector<Instance>& few, const std::vector<Instance>& all) {
+    for (int i = 0; i < times; ++i) {
+      Pass(1, all);
+      Pass(1, few);
+    }
+  }
+  FlapFilter filter_;
+  TimePoint now_;
+  size_t listed_ = 0;
+  int changes_ = 0;
+};
+
+TEST_F(FlapFilterTest, AnInstanceThatFlapsStaysOutUntilItIsSteady) {
+  Flap(1, {kTwo[0]}, kTwo);
+  EXPECT_EQ(listed_, 1u) << "the first change counts at once";
+  Flap(300, {kTwo[0]}, kTwo);
+  EXPECT_EQ(changes_, 6);
+  Pass(30, kTwo);
+  EXPECT_EQ(listed_, 1u);
+  EXPECT_EQ(filter_.next(), now_);
+  Pass(1, kTwo);
+  EXPECT_EQ(listed_, 2u);
+}
+
+TEST_F(FlapFilterTest, IfAllFlapAllStayUntilTheyAreGone) {
+  Flap(300, {}, kTwo);
+  EXPECT_EQ(changes_, 5);
+  EXPECT_EQ(listed_, 2u);
+  Pass(10, {});
+  EXPECT_EQ(listed_, 0u);
+}
+
+TEST_F(FlapFilterTest, RestartsNowAndThenAreNoFlapping) {
+  for (int i = 0; i < 10; ++i) {
+    Pass(1, kTwo);
+    EXPECT_EQ(listed_, 2u);
+    Pass(29, kTwo);
+    Pass(2, {kTwo[0]});
+  }
+}
+
 // ---- The file ----
+
+TEST(HostsBlockTest, OtherLinesStay) {
+  const std::string lines = HostsLines({At("10.0.0.1:80")});
+  const std::string block = "# BEGIN muster feed web\n10.0.0.1 n1 web\n# END muster feed web\n";
+  const std::string other = "# BEGIN muster feed web2\n10.0.0.7 n7\n# END muster feed web2\n";
+  EXPECT_EQ(WithHostsBlock("", "web", lines), block);
+  EXPECT_EQ(WithHostsBlock(other + "::1 localhost", "web", lines),
+            other + "::1 localhost\n" + block);
+  EXPECT_EQ(WithHostsBlock("a\r\n# BEGIN muster feed web\r\nold\r\n# END muster feed web\r\nb\r\n",
+                           "web", lines),
+            "a\r\n" + block + "b\r\n");
+  EXPECT_EQ(WithHostsBlock(HostsLines(kTwo), "web", lines), lines) << "it is wholly the feed's";
+  for (const std::string& damaged :
+       {block + block, std::string("# BEGIN muster feed web\nmine\n"),
+        std::string("# END muster feed web\n# BEGIN muster feed web\n")}) {
+    EXPECT_EQ(WithHostsBlock(damaged, "web", lines), std::nullopt);
+  }
+}
+
+TEST(TargetFileTest, ACopyNeverReplacesTheFirstOne) {
+  char path[] = "/tmp/muster-file-XXXXXX";
+  const std::string folder = mkdtemp(path);
+  for (int i = 0; i < 20; ++i) ASSERT_TRUE(KeepCopy(folder + "/a", std::to_string(i)).ok());
+  EXPECT_EQ(*KeepCopy(folder + "/a", "0"), folder + "/.a.before-feed");
+  EXPECT_EQ(*ReadTarget(folder + "/.a.before-feed-9"), "19");
+  std::filesystem::remove_all(folder);
+}
 
 TEST(TargetFileTest, KeepsModeAndLink) {
   char path[] = "/tmp/muster-file-XXXXXX";
@@ -168,24 +301,21 @@ TEST(TargetFileTest, KeepsModeAndLink) {
   ASSERT_EQ(chmod((folder + "/real").c_str(), 0640), 0);
   std::filesystem::create_symlink("real", folder + "/link");
 
-  const Result<bool> changed = UpdateFile(folder + "/link", "new");
-  ASSERT_TRUE(changed.ok()) << FormatFailure(changed.failure());
-  EXPECT_TRUE(*changed);
-  EXPECT_FALSE(*UpdateFile(folder + "/link", "new"));
+  EXPECT_FALSE(ReplaceFile(folder + "/link", {"new"}));
   EXPECT_TRUE(std::filesystem::is_symlink(folder + "/link"));
-  EXPECT_EQ(ReadText(folder + "/real"), "new");
+  EXPECT_EQ(*ReadTarget(folder + "/real"), "new");
   struct stat info {};
   ASSERT_EQ(stat((folder + "/real").c_str(), &info), 0);
   EXPECT_EQ(info.st_mode & 07777, 0640u);
 
   std::filesystem::create_symlink("later", folder + "/early");
-  EXPECT_TRUE(*UpdateFile(folder + "/early", "new"));
+  EXPECT_FALSE(ReplaceFile(folder + "/early", {"new"}));
   EXPECT_TRUE(std::filesystem::is_symlink(folder + "/early"));
-  EXPECT_EQ(ReadText(folder + "/later"), "new");
+  EXPECT_EQ(*ReadTarget(folder + "/later"), "new");
 
   ASSERT_EQ(mkfifo((folder + "/pipe").c_str(), 0600), 0);
   for (const std::string& other : {folder, folder + "/pipe", std::string("/dev/null")}) {
-    const Result<bool> refused = UpdateFile(other, "new");
+    const auto refused = ReadTarget(other);
     ASSERT_FALSE(refused.ok()) << other;
     EXPECT_EQ(refused.failure().fact, "it is not a regular file");
   }

@@ -78,8 +78,10 @@ TEST_F(FeedTest, FollowsTheService) {
   EXPECT_EQ(Feed(), ExitCode::kTimedOut);
   EXPECT_EQ(Servers(), Strings{"10.0.0.2:80;"});
   const std::string path = "GET /v1/services?name=web&status=up&tag=zone%3Da%7Cb";
-  EXPECT_EQ(agent_.requests(),
-            (Strings{path, path + "&wait=30000ms&index=7", path + "&wait=10000ms&index=8"}));
+  ASSERT_EQ(agent_.requests().size(), 9u) << "it looks at its file every 5 s";
+  EXPECT_EQ(agent_.requests()[0], path);
+  EXPECT_EQ(agent_.requests()[1], path + "&wait=5000ms&index=7");
+  EXPECT_EQ(agent_.requests()[8], path + "&wait=5000ms&index=8");
   EXPECT_EQ(process_.runs, (Strings{"reload < ", "reload < "}));
   EXPECT_EQ(err_, feed_.to + ": 2 instances are up\n" + feed_.to +
                       ": 1 instance is up\nerror: stopped after 40s\n");
@@ -152,10 +154,15 @@ TEST_F(FeedTest, RunsTheCommandAgainUntilItWorks) {
   process_.exit_codes = {3, 3, 3, 3};
   EXPECT_EQ(Feed(), ExitCode::kTimedOut);
   EXPECT_EQ(process_.runs.size(), 5u);
-  // Pauses of 1, 2, 4 and 8 seconds, and then none is due.
+  // Pauses of 1, 2, 4 and 8 seconds. The looks at the file, every 5 s, divide the last two.
   const Strings& requests = agent_.requests();
-  ASSERT_EQ(requests.size(), 6u);
-  for (const auto& [number, wait] : {std::pair(1, "1000ms"), {2, "2000ms"}, {4, "8000ms"}}) {
+  ASSERT_EQ(requests.size(), 12u);
+  for (const auto& [number, wait] : {std::pair(1, "1000ms"),
+                                     {2, "2000ms"},
+                                     {3, "2000ms"},
+                                     {4, "2000ms"},
+                                     {5, "3000ms"},
+                                     {6, "5000ms"}}) {
     EXPECT_NE(requests[number].find(std::string("wait=") + wait), std::string::npos) << number;
   }
   EXPECT_EQ(CountOf("the command failed with exit code 3"), 2u) << "once, and that it is over";
@@ -255,6 +262,77 @@ TEST_F(FeedTest, WrongOptionsAreFoundWithoutAnAgent) {
   EXPECT_TRUE(has(error({.kind = "nginx", .haproxy_socket = "s"}), "is only for haproxy"));
   EXPECT_TRUE(has(error({.kind = "haproxy", .service = "w*", .to = "-"}), "one service"));
   EXPECT_EQ(error({.kind = "haproxy", .haproxy_socket = "s"}), "");
+}
+
+TEST_F(FeedTest, ATemplateCanBeSavedByAnyEditorButNotAsUtf16) {
+  Say(ServicesJson(7, {InstanceAt("10.0.0.1:80")}));
+  feed_.kind = folder_ + "/t";
+  feed_.once = true;
+  Write("t", "\xef\xbb\xbfup\r\n{{each}}\r\n{{ip}}\r\n{{end}}\r\n");
+  EXPECT_EQ(Feed(), ExitCode::kOk);
+  Write("t", std::string("\xff\xfe{\0{\0", 6));
+  EXPECT_EQ(Feed(), ExitCode::kUsage);
+  EXPECT_EQ(CountOf("it is saved as UTF-16"), 1u) << err_;
+  EXPECT_EQ(File(), "up\r\n10.0.0.1\r\n");
+}
+
+TEST_F(FeedTest, OnlyAFileOfOthersIsCopied) {
+  Write("web", "mine\n");
+  Say(ServicesJson(7, {InstanceAt("10.0.0.1:80")}));
+  Say(ServicesJson(8, {InstanceAt("10.0.0.2:80")}));
+  feed_.once = true;
+  EXPECT_EQ(Feed(), ExitCode::kOk);
+  EXPECT_EQ(CountOf("a copy is in " + folder_ + "/.web.before-feed\n"), 1u) << err_;
+  EXPECT_EQ(Feed(), ExitCode::kOk);
+  EXPECT_EQ(Servers(), Strings{"10.0.0.2:80;"});
+  EXPECT_EQ(std::distance(std::filesystem::directory_iterator(folder_), {}), 2);
+  feed_.to = folder_ + "/.web.before-feed";
+  EXPECT_EQ(File(), "mine\n");
+}
+
+TEST_F(FeedTest, AFileThatVanishesOrChangesComesBack) {
+  Say(ServicesJson(7, {InstanceAt("10.0.0.1:80")}));
+  feed_.exec = "reload";
+  process_.on_run = [this](const ShellCommand&) {
+    if (process_.runs.size() == 1) std::filesystem::remove(feed_.to);
+    if (process_.runs.size() == 2) Write("web", "mine\n");
+  };
+  EXPECT_EQ(Feed(), ExitCode::kTimedOut);
+  EXPECT_EQ(Servers(), Strings{"10.0.0.1:80;"});
+  EXPECT_EQ(process_.runs.size(), 3u);
+  for (const char* const part : {"somebody had removed", "somebody had changed", "a copy is in"}) {
+    EXPECT_EQ(CountOf(part), 1u) << err_;
+  }
+}
+
+TEST_F(FeedTest, AFileThatItsCheckRefusesIsNotUsed) {
+  Say(ServicesJson(7, {InstanceAt("10.0.0.1:80")}));
+  Say(ServicesJson(8, {InstanceAt("10.0.0.2:80")}));
+  feed_.check = "check";
+  feed_.once = true;
+  process_.exit_codes = {0, 3};
+  process_.on_run = [](const ShellCommand& command) {
+    EXPECT_EQ(std::filesystem::file_size(command.variables.at(0).second), command.input.size());
+  };
+  EXPECT_EQ(Feed(), ExitCode::kOk);
+  feed_.exec = "reload";
+  EXPECT_EQ(Feed(), ExitCode::kError);
+  EXPECT_EQ(CountOf("the check of the new file failed with exit code 3"), 1u) << err_;
+  EXPECT_EQ(Servers(), Strings{"10.0.0.1:80;"});
+  EXPECT_EQ(process_.runs.size(), 2u) << "no reload";
+  EXPECT_EQ(std::distance(std::filesystem::directory_iterator(folder_), {}), 1);
+}
+
+TEST_F(FeedTest, AnInstanceThatFlapsComesBackWhenItIsSteady) {
+  for (int version = 1; version <= 41; ++version) {
+    Strings up = {InstanceAt("10.0.0.1:80"), InstanceAt("10.0.0.2:80")};
+    up.resize(1 + version % 2);
+    agent_.On("GET /v1/services", Reply{.body = ServicesJson(version, up), .waits = version == 41});
+  }
+  EXPECT_EQ(Feed(), ExitCode::kTimedOut);
+  EXPECT_EQ(CountOf("web at 10.0.0.2:80 comes and goes"), 1u) << err_;
+  EXPECT_EQ(CountOf(feed_.to + ": "), 7u) << err_;
+  EXPECT_EQ(Servers().size(), 2u);
 }
 
 // ---- HAProxy ----

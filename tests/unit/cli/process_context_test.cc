@@ -21,9 +21,11 @@ constexpr Duration kLong = Duration::Seconds(60);
 TEST(SystemProcessTest, ACommandGetsItsInputAndReturnsItsExitCode) {
   SystemProcess process;
   for (const Duration limit : {kLong, Duration::Max()}) {
-    EXPECT_EQ(process.RunShell("test \"$(cat)\" = hello", "hello", limit), 0);
-    EXPECT_EQ(process.RunShell("exit 3", "", limit), 3);
-    EXPECT_EQ(process.RunShell("kill -9 $$", "", limit), 128 + 9);
+    EXPECT_EQ(process.RunShell({"test \"$(cat)\" = hello", "hello", limit}), 0);
+    EXPECT_EQ(process.RunShell({"test $A = b", "", limit, {{"A", "b"}}}), 0);
+    EXPECT_EQ(process.RunShell({"exit 124", "", limit}), 124);
+    EXPECT_EQ(process.RunShell({"exit 3", "", limit}), 3);
+    EXPECT_EQ(process.RunShell({"kill -9 $$", "", limit}), 128 + 9);
   }
 }
 
@@ -36,14 +38,29 @@ TEST(SystemProcessTest, ACommandThatHangsIsKilledWithAllThatItHasStarted) {
   ASSERT_GE(reader, 0);
 
   SystemProcess process;
-  const std::string command = "exec 3>" + pipe + "; echo >&3; sleep 1000 & wait";
-  EXPECT_EQ(process.RunShell(command, "", Duration::Millis(500)), std::nullopt);
+  const std::string command = "trap '' TERM; exec 3>" + pipe + "; echo >&3; sleep 1000 & wait";
+  EXPECT_EQ(process.RunShell({command, "", Duration::Millis(500)}), std::nullopt);
   char line = 0;
   EXPECT_EQ(read(reader, &line, 1), 1) << "the command has begun";
   pollfd end = {reader, 0, 0};
   EXPECT_EQ(poll(&end, 1, static_cast<int>(kLong.millis())), 1) << "a process still has the pipe";
   EXPECT_NE(end.revents & POLLHUP, 0);
   close(reader);
+  std::filesystem::remove_all(folder);
+}
+
+TEST(SystemProcessTest, ASlowCommandIsReportedOnceAndRunsOn) {
+  char folder[] = "/tmp/muster-process-XXXXXX";
+  const std::string mark = std::string(mkdtemp(folder)) + "/mark";
+  int reports = 0;
+  ShellCommand command{"until test -e " + mark + "; do sleep 0.1; done; sleep 0.2; exit 7"};
+  command.slow = Duration::Millis(1);
+  command.on_slow = [&] {
+    ++reports;
+    std::filesystem::create_directory(mark);
+  };
+  EXPECT_EQ(SystemProcess().RunShell(command), 7);
+  EXPECT_EQ(reports, 1);
   std::filesystem::remove_all(folder);
 }
 

@@ -47,6 +47,19 @@ TEST_F(SendTest, OtherBytesThanTextAreSentAsBase64) {
             R"(POST /v1/user-events {"name":"a","payload_base64":"/wA="})");
 }
 
+TEST_F(SendTest, OnlyTextLosesWhatAnEditorHasAdded) {
+  agent_.On("POST /v1/user-events", kSent);
+  process_.input = "\xef\xbb\xbf# a\r\nb\r\n";
+  Send({.name = "a", .payload = "-"});
+  EXPECT_TRUE(agent_.requests().back().ends_with("\xbf# a\\r\\nb\\r\\n\"}"));
+  EXPECT_EQ(err_, "warning: the payload begins with a byte order mark; --text removes it\n");
+  Send({.name = "a", .payload = "-", .is_text = true});
+  EXPECT_TRUE(agent_.requests().back().ends_with(R"("payload":"# a\nb"})"));
+  process_.input = std::string("\xff\xfe#\0", 4);
+  EXPECT_EQ(Send({.name = "a", .payload = "-", .is_text = true}), ExitCode::kUsage);
+  EXPECT_EQ(agent_.requests().size(), 2u);
+}
+
 TEST_F(SendTest, EndlessInputIsCutAndRefused) {
   agent_.On(
       "POST /v1/user-events",

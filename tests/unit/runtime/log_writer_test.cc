@@ -10,8 +10,10 @@
 #include <thread>
 #include <vector>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 
 namespace muster::runtime {
 namespace {
@@ -61,14 +63,27 @@ void FillAndRead(const Pipe& pipe) {
   LogWriter& writer = NewWriter(pipe.writer());
   for (size_t i = 0; i < kLines; ++i) writer.Write(absl::StrCat("line ", i, "\n"));
   EXPECT_TRUE(writer.is_writing());
-  const std::string text = pipe.ReadUntil("written in time\"\n");
-  const std::vector<std::string> lines = absl::StrSplit(text, '\n');
-  const size_t kept = lines.size() - 2;  // without the last line and the empty text after it
-  EXPECT_GT(text.size(), LogWriter::kWaitingBytesMax);
-  EXPECT_LT(text.size(), 3 * LogWriter::kWaitingBytesMax);
-  for (size_t i = 0; i < kept; ++i) ASSERT_EQ(lines[i], absl::StrCat("line ", i));
-  EXPECT_EQ(lines[kept], absl::StrCat("event=log.dropped lines=", kLines - kept,
-                                      " detail=\"they could not be written in time\""));
+  // If the thread starts late, it takes its first lines after some were dropped: two gaps.
+  size_t next = 0;
+  size_t bytes = 0;
+  while (next < kLines) {
+    const std::string text = pipe.ReadUntil("written in time\"\n");
+    ASSERT_FALSE(text.empty());
+    bytes += text.size();
+    for (absl::string_view line : absl::StrSplit(text, '\n', absl::SkipEmpty())) {
+      size_t count = 1;
+      if (absl::ConsumePrefix(&line, "event=log.dropped lines=")) {
+        ASSERT_TRUE(absl::ConsumeSuffix(&line, " detail=\"they could not be written in time\""));
+        ASSERT_TRUE(absl::SimpleAtoi(line, &count));
+      } else {
+        ASSERT_EQ(line, absl::StrCat("line ", next));
+      }
+      next += count;
+    }
+  }
+  EXPECT_EQ(next, kLines);
+  EXPECT_GT(bytes, LogWriter::kWaitingBytesMax);
+  EXPECT_LT(bytes, 3 * LogWriter::kWaitingBytesMax);
   writer.Write("again\n");
   EXPECT_EQ(pipe.ReadUntil("again\n"), "again\n");
   WaitForEnd(writer);

@@ -82,7 +82,8 @@ TEST(DatastoreUrl, Redis) {
   EXPECT_EQ(url.password, "hunter2:x");
   EXPECT_EQ(url.database, 0);
   EXPECT_EQ(url.Shown(), "redis://:***@host:6379/0");
-  EXPECT_EQ(ParsedRedis("redis://user@host").Shown(), "redis://user@host:6379/0");
+  EXPECT_EQ(ParsedRedis("redis://hunter2@host").Shown(), "redis://***@host:6379/0");
+  EXPECT_EQ(ParsedRedis("redis://user:@host").Shown(), "redis://user:@host:6379/0");
 }
 
 TEST(DatastoreUrl, RedisOverIpv6) {

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "absl/strings/match.h"
 #include "src/store/redis_connection.h"
 
 namespace muster::store {
@@ -84,6 +85,11 @@ TEST(RedisErrorTest, TextsAreShortPrintableAndWithoutTheSecret) {
   EXPECT_NE(status.message().find("***"), std::string::npos) << status;
   EXPECT_LT(status.message().size(), 250u);
   for (const char c : status.message()) EXPECT_TRUE(c >= 0x20 && c < 0x7f);
+}
+
+TEST(RedisErrorTest, TheWrongNodeOfAClusterHasARemedy) {
+  EXPECT_TRUE(absl::EndsWith(RedisError("MOVED 5718 10.0.0.2:6379", "").message(),
+                             "write the node that its answer names into the datastore URL"));
 }
 
 }  // namespace

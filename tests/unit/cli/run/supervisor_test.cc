@@ -173,6 +173,21 @@ TEST_F(SupervisorTest, DrainsBeforeTheProgramGetsTheSignal) {
   EXPECT_EQ(Finish(), 7);
 }
 
+TEST_F(SupervisorTest, TheStopSignalComesAfterTheDrain) {
+  options_.stop_signal = "quit";
+  for (const int signal : {SIGTERM, SIGQUIT}) {
+    std::filesystem::remove(folder_ + "/up");
+    agent_->log.clear();
+    agent_->Open();
+    Start("trap 'exit 7' QUIT; touch up; while :; do sleep 0.02; done");
+    ASSERT_TRUE(UntilLog(1));
+    kill(getpid(), signal);
+    ASSERT_TRUE(UntilLog(4));
+    EXPECT_EQ(agent_->log, (Strings{kUp, kDraining, Down("exit code 7"), "gone"}));
+    EXPECT_EQ(Finish(), 7);
+  }
+}
+
 TEST_F(SupervisorTest, ASecondSignalDoesNotWait) {
   options_.drain = Duration::Seconds(3600);
   agent_->Open();

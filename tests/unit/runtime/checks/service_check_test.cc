@@ -120,6 +120,10 @@ TEST_F(ServiceCheckTest, HttpWantsAGoodStatus) {
   for (const auto& [answer, problem] : std::vector<std::pair<std::string, std::string>>{
            {"HTTP/1.1 200 OK\r\n\r\n", ""},
            {"HTTP/1.0 302 Found\r\n\r\n", ""},
+           {"HTTP/1.1 103 Early Hints\r\nLink: " + std::string(999, 'x') +
+                "\r\n\r\nHTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\n\r\n",
+            ""},
+           {"HTTP/1.1 103 Early Hints\r\n\r\nHTTP/1.1 500 No\r\n\r\n", "HTTP status 500"},
            {"HTTP/1.1 404 Not Found\r\n\r\n", "HTTP status 404"},
            {"HTTP/1.1 503 Service Unavailable\r\n\r\n", "HTTP status 503"},
            {"220 mail.example.com ESMTP\r\n", "the answer is not HTTP"}}) {
@@ -148,6 +152,31 @@ TEST_F(ServiceCheckTest, ACommandSaysItByItsExitCode) {
   std::ofstream(folder + "/well") << "x";
   EXPECT_TRUE(loop_.RunUntil([&] { return results_.back().empty(); })) << results_.back();
   std::filesystem::remove_all(folder);
+}
+
+TEST_F(ServiceCheckTest, OnlyThreeBadAnswersInARowCount) {
+  char path[] = "/tmp/muster-check-XXXXXX";
+  const std::string folder = mkdtemp(path);
+  // Each run takes the next exit code.
+  std::ofstream(folder + "/codes") << "0\n1\n2\n0\n3\n4\n5\n6\n0\n";
+  Start("exec:cd " + folder + "; read code < codes; sed -i 1d codes; exit ${code:-0}", Address());
+  EXPECT_TRUE(loop_.RunUntil([&] { return results_.size() >= 5; }));
+  results_.resize(5);
+  EXPECT_EQ(results_, (std::vector<std::string>{"", "", "exit code 5", "exit code 6", ""}));
+  std::filesystem::remove_all(folder);
+}
+
+TEST_F(ServiceCheckTest, AClosedPortCountsAtOnceAndAHurriedCheckFindsIt) {
+  CheckTarget target;
+  target.failures = CheckTarget::kFailuresMax;
+  auto listener = std::make_unique<Listener>(&loop_, "");
+  check_ = std::make_unique<ServiceCheck>(
+      loop_.get(), target, listener->address, Duration::Seconds(3600),
+      [this](const std::string& problem) { results_.push_back(problem); });
+  EXPECT_EQ(Next(), "");
+  listener.reset();
+  check_->Hurry();
+  EXPECT_EQ(Next(), "connection refused");
 }
 
 TEST_F(ServiceCheckTest, ACommandThatHangsIsKilled) {

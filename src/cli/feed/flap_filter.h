@@ -1,0 +1,55 @@
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "src/base/address.h"
+#include "src/base/time.h"
+#include "src/cli/feed/formats.h"
+
+namespace muster::cli {
+
+// Keeps instances that come and go from changing the list each time.
+class FlapFilter {
+ public:
+  // An instance flaps if it goes down so often within this time.
+  static constexpr size_t kFalls = 3;
+  static constexpr Duration kFallsWithin = Duration::Seconds(60);
+  // It flaps no longer when it has been up for this time.
+  static constexpr Duration kSteadyAfter = Duration::Seconds(30);
+  // If all flap, one that has been down for this time is dropped all the same.
+  static constexpr Duration kGoneAfter = Duration::Seconds(10);
+
+  struct Choice {
+    std::vector<Instance> listed;
+    std::vector<Instance> began_to_flap;
+  };
+  // `up`: the instances that are up now. Those that flap are left out. If no other is left, all
+  // that flap are listed, also while they are down for a moment.
+  Choice Choose(TimePoint now, std::vector<Instance> up);
+
+  // When the choice can change although the instances do not.
+  TimePoint next() const { return next_; }
+
+ private:
+  struct Record {
+    Instance instance;
+    bool is_up = false;
+    bool flaps = false;
+    TimePoint since;  // it is up, or down
+    std::deque<TimePoint> falls;
+  };
+  using Key = std::pair<std::string, Address>;
+  static Key KeyOf(const Instance& instance) { return {instance.service, instance.address}; }
+  // True if it begins to flap.
+  static bool Note(TimePoint now, bool is_up, Record* record);
+
+  std::map<Key, Record> records_;
+  TimePoint next_ = TimePoint::Never();
+};
+
+}  // namespace muster::cli

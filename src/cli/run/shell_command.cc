@@ -1,0 +1,150 @@
+#include "src/cli/run/shell_command.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cstdlib>
+#include <ctime>
+
+#include "src/agent/handlers/memory_file.h"
+#include "src/runtime/clock.h"
+#include "src/runtime/lifeline.h"
+
+namespace muster::cli {
+namespace {
+
+// What a shell returns if it cannot start a command.
+constexpr int kNoShell = 126;
+// Between the signal that asks a command to end, and SIGKILL.
+constexpr Duration kTimeToEnd = Duration::Seconds(1);
+constexpr timespec kLookEvery = {.tv_sec = 0, .tv_nsec = 50'000'000};
+
+// The end of the command, and the signals that would end this process.
+sigset_t AwaitedSignals() {
+  sigset_t signals;
+  sigemptyset(&signals);
+  sigaddset(&signals, SIGCHLD);
+  for (const int number : {SIGTERM, SIGINT, SIGHUP, SIGQUIT}) {
+    struct sigaction action {};
+    sigaction(number, nullptr, &action);
+    if (action.sa_handler != SIG_IGN) sigaddset(&signals, number);
+  }
+  return signals;
+}
+
+// Lends our terminal to a command that asks for it, as sudo and ssh do for a password.
+class TerminalLoan {
+ public:
+  TerminalLoan() = default;
+  TerminalLoan(const TerminalLoan&) = delete;
+  TerminalLoan& operator=(const TerminalLoan&) = delete;
+  ~TerminalLoan() {
+    if (terminal_ < 0) return;
+    if (is_lent_) {
+      // Otherwise the kernel would stop us, because we are in the background now.
+      const auto before = signal(SIGTTOU, SIG_IGN);
+      tcsetpgrp(terminal_, getpgrp());
+      signal(SIGTTOU, before);
+    }
+    close(terminal_);
+  }
+
+  // False: it is not ours to lend.
+  bool LendTo(pid_t group) {
+    if (terminal_ < 0) terminal_ = open("/dev/tty", O_RDWR | O_CLOEXEC);
+    is_lent_ = is_lent_ || (tcgetpgrp(terminal_) == getpgrp() && tcsetpgrp(terminal_, group) == 0);
+    return is_lent_;
+  }
+
+ private:
+  int terminal_ = -1;
+  bool is_lent_ = false;
+};
+
+[[noreturn]] void BecomeShell(const ShellCommand& command, int input, const sigset_t& blocked,
+                              const runtime::Lifeline& lifeline) {
+  setpgid(0, 0);
+  lifeline.Tie(-getpid());
+  dup2(input, STDIN_FILENO);
+  // What the command leaves running must not hold our connection.
+  close_range(STDERR_FILENO + 1, ~0U, 0);
+  for (const auto& [name, value] : command.variables) setenv(name.c_str(), value.c_str(), 1);
+  // If our parent ignores these, the command would get errors from the terminal, and no loan.
+  signal(SIGTTIN, SIG_DFL);
+  signal(SIGTTOU, SIG_DFL);
+  sigprocmask(SIG_SETMASK, &blocked, nullptr);
+  execl("/bin/sh", "sh", "-c", command.text.c_str(), nullptr);
+  _exit(kNoShell);
+}
+
+struct ShellEnd {
+  std::optional<int> exit_code;
+  int signal = 0;  // that was meant for this process
+};
+
+ShellEnd AwaitShell(const ShellCommand& command, pid_t shell, const sigset_t& awaited) {
+  const TimePoint start = runtime::MonotonicNow();
+  TimePoint slow_at = command.on_slow ? start + command.slow : TimePoint::Never();
+  TimePoint kill_at = TimePoint::Never();
+  const auto ask_to_end = [&](int number) {
+    kill(-shell, number);
+    kill(-shell, SIGCONT);
+    if (kill_at.is_never()) kill_at = runtime::MonotonicNow() + kTimeToEnd;
+  };
+  TerminalLoan terminal;
+  ShellEnd end;
+  int status = 0;
+  for (pid_t changed = 0; changed == 0 || (changed == shell && WIFSTOPPED(status));) {
+    if (changed == shell && WSTOPSIG(status) != SIGSTOP && terminal.LendTo(shell)) {
+      kill(-shell, SIGCONT);
+    }
+    const int number = sigtimedwait(&awaited, nullptr, &kLookEvery);
+    if (number > 0 && number != SIGCHLD) ask_to_end(end.signal = number);
+    changed = waitpid(shell, &status, WNOHANG | WUNTRACED);
+    if (changed != 0) continue;
+    const TimePoint now = runtime::MonotonicNow();
+    if (now >= kill_at) kill(-shell, SIGKILL);
+    if (kill_at.is_never() && now - start >= command.limit) ask_to_end(SIGTERM);
+    if (kill_at.is_never() && now >= slow_at) {
+      slow_at = TimePoint::Never();
+      command.on_slow();
+    }
+  }
+  if (kill_at.is_never()) {
+    end.exit_code = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
+    return end;
+  }
+  // The shell ends at once. What it has started gets the rest of the time.
+  while (kill(-shell, 0) == 0 && runtime::MonotonicNow() < kill_at) {
+    const int number = sigtimedwait(&awaited, nullptr, &kLookEvery);
+    if (number > 0 && number != SIGCHLD) end.signal = number;
+  }
+  kill(-shell, SIGKILL);
+  return end;
+}
+
+}  // namespace
+
+std::optional<int> RunShellCommand(const ShellCommand& command) {
+  runtime::Lifeline lifeline;
+  if (lifeline.Open(SIGKILL) != 0) return kNoShell;
+  const int input = agent::OpenMemoryFile(command.input);
+  if (input < 0) return kNoShell;
+  signal(SIGCHLD, SIG_DFL);  // if our parent ignores it, we would get no exit code
+  const sigset_t awaited = AwaitedSignals();
+  sigset_t before;
+  pthread_sigmask(SIG_BLOCK, &awaited, &before);
+  const pid_t shell = fork();
+  if (shell == 0) BecomeShell(command, input, before, lifeline);
+  close(input);
+  if (shell > 0) setpgid(shell, shell);  // both do it, because either can be first
+  const ShellEnd end = shell > 0 ? AwaitShell(command, shell, awaited) : ShellEnd{kNoShell};
+  lifeline.Release();
+  pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  if (end.signal != 0) raise(end.signal);
+  return end.exit_code;
+}
+
+}  // namespace muster::cli

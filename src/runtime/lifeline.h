@@ -1,0 +1,31 @@
+#pragma once
+
+#include <sys/types.h>
+
+namespace muster::runtime {
+
+// Lets the kernel send a signal to a child when this process ends, even by SIGKILL. Unlike
+// PR_SET_PDEATHSIG, it reaches a whole process group, and a child that has changed its user.
+//
+// It is a pipe with O_ASYNC, of which only this process has the ends. When the first end closes,
+// the kernel signals the owner of the other one (fcntl(2), F_SETOWN and F_SETSIG).
+class Lifeline {
+ public:
+  Lifeline() = default;
+  ~Lifeline() { Release(); }
+  Lifeline(const Lifeline&) = delete;
+  Lifeline& operator=(const Lifeline&) = delete;
+
+  // Call it before the child is made. Returns 0, or the system's error number.
+  int Open(int signal);
+  // `target`: a process, or a process group as a negative number. The child can call this itself,
+  // between fork and exec.
+  void Tie(pid_t target) const;
+  // No signal is sent any more.
+  void Release();
+
+ private:
+  int ends_[2] = {-1, -1};
+};
+
+}  // namespace muster::runtime

@@ -1,0 +1,253 @@
+"""Programs and files around an agent, in cases that need root or a real agent."""
+
+import os
+import signal
+import socket
+import subprocess
+import sys
+
+import hosts
+from rack import read
+from rack import sh
+from rack import until
+
+AS_NOBODY = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"]
+PYTHON = "/usr/bin/python3" if os.path.exists("/usr/bin/python3") else sys.executable
+WEB = [PYTHON, "-m", "http.server", "8080"]
+
+
+def write(path, text, mode=0o644):
+    with open(path, "w", encoding="utf-8") as file:
+        file.write(text)
+    os.chmod(path, mode)
+    return path
+
+
+def run(host, flags, *program, before=()):
+    return host.spawn(*before, *host.command(f"run --service web:8080 {flags} --"), *program)
+
+
+def web_is_up(host):
+    host.says("services web --status up --expect 1", 0)
+
+
+def runs(pid):
+    return read(f"/proc/{pid}/stat").rpartition(") ")[2][:1] not in ("", "Z")
+
+
+def children(pid):
+    return read(f"/proc/{pid}/task/{pid}/children").split()
+
+
+def ask(host, path, headers):
+    connection = hosts.Connection(host.socket)
+    connection.request("GET", path, headers=headers)
+    return connection.getresponse()
+
+
+def test_commands_end_with_a_parent_that_is_killed(rack):
+    script = write(f"{rack.folder}/hang", '#!/bin/sh\nsleep 999 &\necho $! >>"$1"\nwait\n', 0o755)
+    marks = f"{rack.folder}/pids"
+    config = write(f"{rack.folder}/c.toml", f"""
+        [[handler]]
+        match = {{ type = "user" }}
+        run = ["{script}", "{marks}"]
+        [[handler]]
+        run = ["/no/such/program"]
+        [[service]]
+        name = "db"
+        port = 1
+        check = "exec:{script} {marks}"
+        every = "10s"
+        """)
+    host, = rack.start(1, f"--config={config}")
+    until(lambda: "[[handler]] number 2 cannot run" in host.log())
+    host.says("send job", 0)
+    events = f"events --type user --from-start --exec '{script} {marks}'"
+    feed = f"feed nginx --service web --allow-empty --to - --exec '{script} {marks}'"
+    killed, stopped, fed = (host.spawn(*host.command(line)) for line in (events, events, feed))
+    until(lambda: len(read(marks).split()) >= 5)
+    stopped.terminate()
+    assert stopped.wait(30) == -signal.SIGTERM
+    for parent in killed, fed, host.agent:
+        parent.kill()
+    until(lambda: [pid for pid in read(marks).split() if runs(pid)], [], 5)
+
+
+def test_a_command_can_ask_on_the_terminal(rack):
+    host, = rack.start(1)
+    host.says("send job", 0)
+    ask_user = f"read word </dev/tty; echo $word >{rack.folder}/word"
+    keyboard, terminal = os.openpty()
+    command = host.command(f"events --type user --from-start --exec '{ask_user}'")
+    rack.processes.append(subprocess.Popen(["setsid", "--ctty", *command], stdin=terminal))
+    os.write(keyboard, b"secret\n")
+    until(lambda: read(f"{rack.folder}/word"), "secret\n")
+    until(lambda: os.tcgetpgrp(keyboard), rack.processes[-1].pid)
+    os.close(keyboard)
+    os.close(terminal)
+
+
+def test_a_program_that_changes_its_user_ends_with_muster_run(rack):
+    host, = rack.start(1)
+    runner = run(host, "", *AS_NOBODY, *WEB)
+    web_is_up(host)
+    program, = children(runner.pid)
+    runner.kill()
+    until(lambda: runs(program), False)
+
+
+def test_a_program_in_the_background_is_named(rack):
+    host, = rack.start(1)
+    daemon = ("import os, socket, time; own = socket.create_server(('', 8080))\n"
+              "if os.fork() == 0: time.sleep(20)")
+    assert run(host, "-q", PYTHON, "-c", daemon).wait(30) == 1
+    assert "went to the background" in host.log()
+    hidden = ["unshare", "--mount", "sh", "-c",
+              'mount -t proc -o subset=pid proc /proc && exec "$0" "$@"']
+    assert run(host, "", "true", before=hidden).wait(30) == 1
+    assert "another program listens on port 8080" in host.log(), "also without /proc/net"
+
+
+def test_process_one_collects_orphans_and_passes_on_signals(rack):
+    host = rack.add()
+    container = ["unshare", "--pid", "--fork", "--kill-child"]
+    marks = f"{rack.folder}/orphans"
+    orphan = f"(sleep 0.1; echo >>{marks}) &"
+    config = write(f"{rack.folder}/c.toml", f"""
+        [[service]]
+        name = "db"
+        port = 1
+        check = "exec:{orphan}"
+        every = "100ms"
+        """)
+    host.flags.append(f"--config={config}")
+    host.start(*container)
+    runner = run(host, f"--every 100ms --check 'exec:{orphan}'", *WEB, before=container)
+    web_is_up(host)
+    host.says("restart", 0)
+    until(lambda: len(read(marks)) >= 40)
+    for outer, code in (runner, 128 + signal.SIGTERM), (host.agent, 0):
+        first, = children(outer.pid)
+        until(lambda: len(children(first)) < 5, seconds=5)
+        os.kill(int(first), signal.SIGTERM)
+        assert outer.wait(30) == code
+
+
+def test_a_program_gets_the_sockets_and_the_ear_of_systemd(rack):
+    host, = rack.start(1)
+    activate = ("import os, socket, sys; own = socket.create_server(('', 8080))\n"
+                "os.set_inheritable(own.fileno(), True); me = str(os.getpid())\n"
+                "os.environ.update(LISTEN_FDS='1', LISTEN_PID=me, WATCHDOG_PID=me)\n"
+                "os.execv(sys.argv[1], sys.argv[1:])")
+    program = ("import os, socket, time; me, env = str(os.getpid()), os.environ\n"
+               "assert env['LISTEN_PID'] == env['WATCHDOG_PID'] == me\n"
+               "tell = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)\n"
+               "tell.connect('\\0' + env['NOTIFY_SOCKET'][1:])\n"
+               "socket.send_fds(tell, [f'MAINPID={me}\\nREADY=1'.encode()], [3]); time.sleep(60)")
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
+        manager.bind(f"{rack.folder}/notify")
+        manager.setsockopt(socket.SOL_SOCKET, socket.SO_PASSCRED, 1)
+        manager.settimeout(30)
+        runner = run(host, "", *AS_NOBODY, PYTHON, "-c", program,
+                     before=["env", f"NOTIFY_SOCKET={rack.folder}/notify", PYTHON, "-c", activate])
+        text, parts, _, _ = manager.recvmsg(100, 100)
+    parts = {kind: int.from_bytes(data[:4], sys.byteorder) for _, kind, data in parts}
+    assert (text, parts[socket.SCM_CREDENTIALS]) == (b"READY=1", runner.pid)
+    with socket.socket(fileno=parts[socket.SCM_RIGHTS]) as stored:
+        assert stored.getsockname()[1] == 8080
+    web_is_up(host)
+
+
+def test_a_program_ends_when_its_host_is_isolated_or_evicted(rack):
+    first, evicted, isolated = rack.start(3)
+    runners = [run(host, "--on-isolation exit --drain 100ms", *WEB) for host in rack.hosts]
+    for host in rack.hosts:
+        host.says("services web --status up --expect 3", 0)
+    isolated.drop("iif eth0")
+    assert runners[2].wait(30) == 5
+    assert run(isolated, "--on-isolation exit", *WEB).wait(30) == 5, "it is still isolated"
+    assert isolated.agent.poll() is None
+    first.says("force-leave n2 --evict", 0)
+    assert runners[1].wait(30) == 6
+    assert "this host was evicted" in evicted.log()
+    assert runners[0].poll() is None
+
+
+def test_a_restart_does_not_open_the_port_to_others(rack):
+    host, = rack.start(1)
+    host.says("restart", 0)
+    share = ("from socket import *; own = socket(AF_INET, SOCK_DGRAM)\n"
+             "own.setsockopt(SOL_SOCKET, SO_REUSEADDR, 1); own.bind(('', 7946))")
+    assert host.spawn(*AS_NOBODY, PYTHON, "-c", share).wait(30) == 1
+    assert "Address already in use" in host.log()
+
+
+def test_feed_writes_files_that_it_cannot_replace(rack):
+    host, = rack.start(1)
+    host.get("/v1/services/web:8080", "PUT", "{}")
+    folder = rack.folder
+    feed = " ".join(host.command("feed nginx --service web --once --check 'true'"))
+    for name in "outside", "mounted", "of-group":
+        write(f"{folder}/{name}", "a line of the user\n" * 20, 0o664)
+    sh(f"""chgrp 2345 {folder}/of-group; mkdir -m 777 {folder}/tmp
+           chmod 755 {host.data}; chmod 666 {host.socket}
+           unshare -m sh -ec 'mount --bind {folder}/outside {folder}/mounted
+                              {feed} -q --to {folder}/mounted'
+           TMPDIR={folder}/tmp setpriv --reuid=65534 --regid=65534 --groups=2345 \\
+               {feed} -q --to {folder}/of-group""")
+    for name in "outside", "of-group":
+        assert read(f"{folder}/{name}").splitlines()[1:] == [f"server {host.ip}:8080;"]
+    copy, = os.listdir(f"{folder}/tmp")
+    assert read(f"{folder}/tmp/{copy}") == "a line of the user\n" * 20
+
+
+def test_reload_waits_and_an_empty_table_removes_tags(rack):
+    config = write(f"{rack.folder}/c.toml", '[tags]\nrole = "web"\nzone = "a"\n')
+    host, = rack.start(1, f"--config={config}")
+    host.says("tags rm role", 3, "comes from a flag or the config file")
+    write(config, "max-members = 9\n")
+    host.says("reload", 0, "needs 'muster restart'")
+    host.says("tags rm role", 0, "zone=a")
+    write(config, "[tags\n")
+    host.says("reload", 1, "not valid TOML", "the old values stay")
+    write(config, "[tags]\n")
+    host.says("reload", 0)
+    assert host.get("/v1/members/n1")["tags"] == {}
+
+
+def test_answers_keep_browsers_and_caches_going(rack):
+    host, = rack.start(1)
+    whole = ask(host, "/v1/services", {})
+    same = ask(host, "/v1/services", {"If-None-Match": whole.getheader("ETag")})
+    assert (same.status, same.getheader("Content-Length")) == (304, str(len(whole.read())))
+    with socket.socket(socket.AF_UNIX) as raw:
+        raw.connect(host.socket)
+        raw.sendall(b"GET /v1/services HTTP/1.0\r\nIf-None-Match: *\r\n\r\n")
+        assert raw.makefile("rb").read().endswith(b"\r\n\r\n"), "a 304 has no body"
+
+    browser = {"Accept": "text/event-stream"}
+    unknown = {"Last-Event-ID": "999-1"}
+    assert ask(host, "/v1/events", unknown).status == 404
+    assert b"\nid:\nevent: reset\n" in ask(host, "/v1/events", browser | unknown).read()
+    streams = []
+    while (stream := ask(host, "/v1/events", {})).status == 200 and len(streams) < 2000:
+        streams.append(stream)
+    refused = ask(host, "/v1/events", browser)
+    assert (stream.status, refused.status) == (429, 200)
+    assert refused.read().startswith(b"retry: 1000\nevent: unavailable\ndata: {")
+
+
+def test_a_lone_word_in_a_redis_url_is_a_secret(rack):
+    host = rack.add()
+    server = f"{rack.folder}/redis-server"
+    os.symlink("/usr/bin/redis-check-rdb", server)
+    host.spawn(server, "--dir", rack.folder, "--save", "", "--requirepass", "hunter2",
+               "--user", "nobody7", "on", "nopass", "~*", "+@all")
+    until(lambda: "Ready to accept" in host.log())
+    for word, code in ("hunter2", 0), ("nobody7", 0), ("wrong99", 1):
+        host.flags[1:] = [f"--datastore=redis://{word}@127.0.0.1"]
+        host.start()
+        said = host.says("presence list", code) + host.says("status", 0, "redis://***@127.0.0.1")
+        assert word not in said + host.log()
+        host.stop()

@@ -1,0 +1,157 @@
+// The parts that deal with other programs: their start, their end, and systemd.
+
+#include <gtest/gtest.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cstddef>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <optional>
+#include <string>
+
+#include "src/runtime/lifeline.h"
+#include "src/runtime/notify_socket.h"
+#include "src/runtime/program_check.h"
+#include "src/runtime/program_run.h"
+#include "tests/unit/runtime/loop.h"
+
+namespace muster::runtime {
+namespace {
+
+// The signal that ends a child, if its holder ends with or without releasing it.
+int FateOfChild(bool releases) {
+  const pid_t child = fork();
+  while (child == 0) pause();
+  const pid_t holder = fork();
+  if (holder == 0) {
+    Lifeline lifeline;
+    lifeline.Open(SIGUSR1);
+    lifeline.Tie(child);
+    if (releases) lifeline.Release();
+    raise(SIGKILL);
+  }
+  waitpid(holder, nullptr, 0);
+  kill(child, SIGTERM);
+  int status = 0;
+  waitpid(child, &status, 0);
+  return WTERMSIG(status);
+}
+
+TEST(LifelineTest, SignalsOnlyWhileItIsTied) {
+  EXPECT_EQ(FateOfChild(false), SIGUSR1);
+  EXPECT_EQ(FateOfChild(true), SIGTERM);
+}
+
+TEST(ProgramRunTest, RemindsOnceOfASlowProgram) {
+  Loop loop;
+  ProgramRun run;
+  int reminders = 0;
+  bool has_ended = false;
+  run.Start(loop.get(), {"/bin/sleep", "1000"}, dup(STDERR_FILENO), Duration::Seconds(1000),
+            [&](const ProgramRun::Result&) { has_ended = true; });
+  run.RemindAfter(Duration::Millis(1), [&] { ++reminders; });
+  EXPECT_TRUE(loop.RunUntil([&] { return reminders > 0; }));
+  run.Kill();
+  EXPECT_TRUE(loop.RunUntil([&] { return has_ended; }));
+  EXPECT_EQ(reminders, 1);
+}
+
+TEST(ProgramCheckTest, SaysWhyAProgramCannotRun) {
+  char name[] = "/tmp/muster-program-XXXXXX";
+  const std::string folder = mkdtemp(name);
+  const std::string path = folder + "/p";
+  const auto fault = [&](const std::string& text, mode_t mode = 0755) {
+    std::ofstream(path) << text;
+    chmod(path.c_str(), mode);
+    const std::optional<ProgramFault> found = FindProgramFault(path);
+    return found ? found->fact.substr(path.size()) : "none";
+  };
+  EXPECT_EQ(fault("#! /bin/sh -e\ntrue\n"), "none");
+  EXPECT_EQ(fault("true\n"), "none");
+  EXPECT_EQ(fault("#!/bin/sh\n", 0644), " is not executable");
+  EXPECT_EQ(fault("#!/usr/bin/env sh\r\n"), " has Windows line ends");
+  EXPECT_EQ(fault("\xef\xbb\xbf#!/bin/sh\n"), " has a byte order mark before its '#!'");
+  EXPECT_EQ(fault("\xff\xfe#"), " is saved as UTF-16 or UTF-32");
+  EXPECT_EQ(fault("#!/no/perl -w\n"), " needs /no/perl, which cannot be run here");
+  EXPECT_FALSE(FindProgramFault("/bin/sh"));
+  EXPECT_EQ(FindProgramFault(folder)->fact, folder + " is not a file");
+  EXPECT_EQ(FindProgramFault("/no/such")->fact, "there is no program /no/such");
+  EXPECT_TRUE(FindProgramFault("/bin/echo hello")->remedy.ends_with(R"(["/bin/echo", "..."])"));
+  std::filesystem::remove_all(folder);
+}
+
+// A datagram socket in the place of systemd.
+class ServiceManager {
+ public:
+  explicit ServiceManager(const std::string& name)
+      : fd_(socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0)) {
+    sockaddr_un address{};
+    address.sun_family = AF_UNIX;
+    std::memcpy(address.sun_path, name.data(), name.size());
+    if (name[0] == '@') address.sun_path[0] = '\0';
+    const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + name.size());
+    EXPECT_EQ(bind(fd_, reinterpret_cast<const sockaddr*>(&address), size), 0);
+  }
+  ~ServiceManager() { close(fd_); }
+  std::string Received() const {
+    char text[100];
+    const ssize_t size = recv(fd_, text, sizeof text, 0);
+    return size < 0 ? "nothing" : std::string(text, static_cast<size_t>(size));
+  }
+
+ private:
+  int fd_;
+};
+
+TEST(NotifySocketTest, TellsByPathAndByAbstractName) {
+  char folder[] = "/tmp/muster-notify-XXXXXX";
+  ASSERT_NE(mkdtemp(folder), nullptr);
+  Loop loop;
+  for (const std::string& name :
+       {std::string(folder) + "/s", "@muster-test" + std::string(folder)}) {
+    const ServiceManager manager(name);
+    NotifySocket(loop.get(), name).Send("READY=1");
+    EXPECT_EQ(manager.Received(), "READY=1");
+  }
+  std::filesystem::remove_all(folder);
+}
+
+TEST(NotifySocketTest, NothingWaitsForANonsensicalOrDeadSocket) {
+  Loop loop;
+  for (const std::string& name : {std::string(), std::string("relative"),
+                                  "/" + std::string(200, 'l'), std::string("/nowhere/at/all")}) {
+    NotifySocket socket(loop.get(), name);
+    const int handles = static_cast<int>(loop.get()->active_handles);
+    socket.Send("READY=1");
+    EXPECT_EQ(static_cast<int>(loop.get()->active_handles), handles) << name;
+  }
+}
+
+TEST(NotifySocketTest, AMessageWaitsWhileTheQueueIsFull) {
+  char folder[] = "/tmp/muster-notify-XXXXXX";
+  const std::string name = std::string(mkdtemp(folder)) + "/s";
+  const ServiceManager manager(name);
+  Loop loop;
+  NotifySocket socket(loop.get(), name);
+  const unsigned idle = loop.get()->active_handles;
+  for (int i = 0; i < 100'000 && loop.get()->active_handles == idle; ++i) socket.Send("STATUS=x");
+  ASSERT_GT(loop.get()->active_handles, idle) << "the queue is not full";
+  socket.Send("READY=1");
+  bool is_ready = false;
+  EXPECT_TRUE(loop.RunUntil([&] {
+    for (std::string text; (text = manager.Received()) != "nothing";) is_ready = text == "READY=1";
+    return is_ready;
+  }));
+  uv_run(loop.get(), UV_RUN_NOWAIT);
+  std::filesystem::remove_all(folder);
+}
+
+}  // namespace
+}  // namespace muster::runtime
