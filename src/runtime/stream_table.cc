@@ -112,29 +112,12 @@ absl::Status StreamTable::Listen(uv_loop_t* loop, const Address& bind, const Lim
   handler_ = handler;
   credentials_ = credentials;
   silent_ = SilentStreams(limits.silent_max);
-  uv_tcp_init(loop, &listener_);
-  uv_check_init(loop, &turn_end_);
-  listener_.data = turn_end_.data = this;
-  listening_ = true;
-  handles_ += 2;
-  const sockaddr_storage local = ToSockaddr(bind, !bind.is_v4());
-  int error = taken_over >= 0
-                  ? uv_tcp_open(&listener_, taken_over)
-                  : uv_tcp_bind(&listener_, reinterpret_cast<const sockaddr*>(&local), 0);
-  // libuv reports a busy port only in uv_listen.
-  if (error == 0) {
-    error = uv_listen(reinterpret_cast<uv_stream_t*>(&listener_), kBacklog, OnConnection);
-  }
-  if (error != 0) return BindError("TCP", bind, error);
-  LimitSegments(listener_fd());
-  uv_check_start(&turn_end_, OnTurnEnd);
+  const absl::Status opened = listener_.Open(
+      loop, bind, taken_over, [this](int fd, const Address& peer) { Accept(fd, peer); });
+  if (!opened.ok()) return opened;
+  ++handles_;
+  LimitSegments(listener_.fd());
   return absl::OkStatus();
-}
-
-int StreamTable::listener_fd() const {
-  uv_os_fd_t fd = -1;
-  uv_fileno(reinterpret_cast<const uv_handle_t*>(&listener_), &fd);
-  return fd;
 }
 
 StreamTable::Stream* StreamTable::Find(StreamId id) {
@@ -154,31 +137,14 @@ StreamTable::Stream* StreamTable::Make(StreamId id, Duration budget) {
   return stream;
 }
 
-// libuv takes no further connection until this one is accepted. So each turn of the loop accepts
-// one, and reads all sockets before the next: a flood delays neither probes nor first messages.
-void StreamTable::OnConnection(uv_stream_t* listener, int status) {
-  static_cast<StreamTable*>(listener->data)->accept_waits_ = status == 0;
-}
-
-void StreamTable::OnTurnEnd(uv_check_t* turn_end) {
-  static_cast<StreamTable*>(turn_end->data)->Accept();
-}
-
-void StreamTable::Accept() {
-  if (!accept_waits_ || inbound_ - silent_.size() >= limits_.inbound_max) return;
-  accept_waits_ = false;
+void StreamTable::Accept(int fd, const Address& peer) {
   Stream* stream = Make(next_inbound_id_, limits_.inbound_budget);
   next_inbound_id_ += 2;
-  sockaddr_storage peer{};
-  int size = sizeof peer;
-  if (uv_accept(reinterpret_cast<uv_stream_t*>(&listener_), stream->stream()) != 0 ||
-      uv_tcp_getpeername(&stream->handle, reinterpret_cast<sockaddr*>(&peer), &size) != 0 ||
-      uv_read_start(stream->stream(), OnAllocate, OnRead) != 0) {
-    Drop(stream);  // the peer closed it before we accepted it
-    return;
-  }
+  const bool is_open = uv_tcp_open(&stream->handle, fd) == 0;
+  if (!is_open) close(fd);
+  if (!is_open || uv_read_start(stream->stream(), OnAllocate, OnRead) != 0) return Drop(stream);
   uv_tcp_nodelay(&stream->handle, 1);
-  stream->peer = FromSockaddr(reinterpret_cast<const sockaddr*>(&peer));
+  stream->peer = peer;
   stream->phase = Stream::Phase::kOpen;
   stream->connected = true;
   stream->is_silent = true;
@@ -287,15 +253,15 @@ void StreamTable::OnStreamClosed(uv_handle_t* handle) {
   self->HandleClosed();
 }
 
-void StreamTable::OnListenerClosed(uv_handle_t* handle) {
-  static_cast<StreamTable*>(handle->data)->HandleClosed();
+void StreamTable::LimitAccepting() {
+  listener_.SetPaused(inbound_ - silent_.size() >= limits_.inbound_max);
 }
 
 void StreamTable::HandleClosed() {
   --handles_;
   if (streams_.empty()) read_buffer_.reset();
   if (!closing_) {
-    Accept();
+    LimitAccepting();
   } else if (handles_ == 0) {
     const std::function<void()> closed = std::move(closed_);
     closed();
@@ -310,11 +276,7 @@ void StreamTable::Close(std::function<void()> closed) {
   }
   closed_ = std::move(closed);
   while (!streams_.empty()) Drop(streams_.begin()->second);
-  if (listening_) {
-    uv_close(reinterpret_cast<uv_handle_t*>(&listener_), OnListenerClosed);
-    uv_close(reinterpret_cast<uv_handle_t*>(&turn_end_), OnListenerClosed);
-  }
-  listening_ = false;
+  if (listener_.fd() >= 0) listener_.Close([this] { HandleClosed(); });
 }
 
 using core::StreamEnd;
@@ -449,6 +411,7 @@ void StreamTable::HandleBytes(Stream* stream, std::string_view bytes) {
         if (stream->is_silent) {
           stream->is_silent = false;
           silent_.Remove(stream->id, stream->peer);
+          LimitAccepting();
           handler_->OnStreamOpened(stream->id, stream->peer, stream->sealer.opener());
           if (stream->phase != Stream::Phase::kOpen) return;
         }

@@ -17,6 +17,7 @@
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/core/common/effects.h"
+#include "src/runtime/tcp_listener.h"
 #include "src/seal/cluster_key.h"
 #include "src/seal/key_ring.h"
 
@@ -69,7 +70,6 @@ class StreamTable {
   // Time for a stream that the host closed to send its last bytes and to see the other side close.
   // Its budget may end earlier.
   static constexpr Duration kLinger = Duration::Seconds(2);
-  static constexpr int kBacklog = 511;
   static constexpr size_t kReadBytes = 16 * 1024;
 
   // Called only from the loop, and never inside a method of StreamTable except HandleDeadlines.
@@ -111,7 +111,7 @@ class StreamTable {
   void Close(std::function<void()> closed);
 
   const Counters& counters() const { return counters_; }
-  int listener_fd() const;
+  int listener_fd() const { return listener_.fd(); }
   size_t size() const { return streams_.size(); }
   size_t inbound() const { return inbound_; }
   size_t queued_bytes() const { return queued_bytes_; }
@@ -119,20 +119,19 @@ class StreamTable {
  private:
   struct Stream;
   struct Write;
-  static void OnConnection(uv_stream_t* listener, int status);
-  static void OnTurnEnd(uv_check_t* turn_end);
   static void OnConnected(uv_connect_t* request, int status);
   static void OnAllocate(uv_handle_t* handle, size_t suggested, uv_buf_t* buffer);
   static void OnRead(uv_stream_t* handle, ssize_t size, const uv_buf_t* buffer);
   static void OnWritten(uv_write_t* request, int status);
   static void OnShutdown(uv_shutdown_t* request, int status);
   static void OnStreamClosed(uv_handle_t* handle);
-  static void OnListenerClosed(uv_handle_t* handle);
 
   Stream* Find(core::StreamId id);
   Stream* Make(core::StreamId id, Duration budget);
   int Connect(Stream* stream);
-  void Accept();
+  void Accept(int fd, const Address& peer);
+  // Call it when the number of accepted streams that have spoken changes.
+  void LimitAccepting();
   void HandleBytes(Stream* stream, std::string_view bytes);
   void HandleEndOfInput(Stream* stream, ssize_t error);
   // Sends what the sealer has ready. False if the stream is broken.
@@ -154,10 +153,7 @@ class StreamTable {
   seal::Credentials credentials_;
   Address bind_;
   Address source_;
-  uv_tcp_t listener_;
-  uv_check_t turn_end_;
-  bool listening_ = false;
-  bool accept_waits_ = false;  // libuv has a connection that we have not accepted
+  TcpListener listener_;
   bool closing_ = false;
   std::function<void()> closed_;
   int handles_ = 0;

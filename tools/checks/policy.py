@@ -88,6 +88,7 @@ TESTED_BY = {
     "src/core/node.cc": "tests/scenario/scenario_test.cc",
     "src/runtime/driver.cc": "tests/unit/runtime/driver_test.cc",
     "src/runtime/program_run.cc": "tests/unit/agent/handlers_test.cc",
+    "src/runtime/tcp_listener.cc": "tests/unit/runtime/stream_table_test.cc",
     "src/runtime/sealing.cc": "tests/unit/runtime/driver_test.cc",
     "src/sim/host_faults.cc": "tests/unit/sim/host_faults_test.cc",
     "src/sim/delivery.cc": "tests/unit/sim/host_faults_test.cc",

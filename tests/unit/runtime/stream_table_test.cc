@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 #include <netinet/in.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -340,6 +341,21 @@ TEST_F(StreamTableTest, SilentConnectionsMakeRoom) {
   server_.HandleDeadlines(MonotonicNow() + kBudget);
   EXPECT_EQ(at_server_.ended[Inbound(50)], StreamEnd::kSilent);
   for (const int fd : silent) close(fd);
+}
+
+TEST_F(StreamTableTest, WithoutAFreeDescriptorAConnectionWaitsAndTheLoopGoesOn) {
+  Start();
+  const int client = ConnectToServer();
+  rlimit limit{};
+  ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &limit), 0);
+  const rlimit none = {0, limit.rlim_max};
+  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &none), 0);
+  uv_run(loop_.get(), UV_RUN_NOWAIT);
+  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &limit), 0);
+  char hello = 0;
+  EXPECT_TRUE(
+      loop_.RunUntil([&] { return recv(client, &hello, 1, MSG_DONTWAIT | MSG_PEEK) == 1; }));
+  close(client);
 }
 
 TEST_F(StreamTableTest, QueuesAreBounded) {

@@ -1,0 +1,96 @@
+#include "src/runtime/tcp_listener.h"
+
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdint>
+#include <utility>
+
+#include "src/runtime/sockaddr.h"
+
+namespace muster::runtime {
+namespace {
+
+constexpr int kBacklog = 511;
+constexpr uint64_t kAcceptAgainMs = 100;
+
+// A descriptor, or the negative error number.
+int ListenAt(const Address& address) {
+  const bool ipv6 = !address.is_v4();
+  const int fd = socket(ipv6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  if (fd < 0) return -errno;
+  const int on = 1;
+  const int off = 0;
+  setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+  if (ipv6) setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
+  const sockaddr_storage local = ToSockaddr(address, ipv6);
+  const socklen_t size = ipv6 ? sizeof(sockaddr_in6) : sizeof(sockaddr_in);
+  if (bind(fd, reinterpret_cast<const sockaddr*>(&local), size) == 0 && listen(fd, kBacklog) == 0) {
+    return fd;
+  }
+  const int error = errno;
+  close(fd);
+  return -error;
+}
+
+}  // namespace
+
+absl::Status TcpListener::Open(uv_loop_t* loop, const Address& address, int taken_over,
+                               OnConnection on_connection) {
+  const int fd = taken_over >= 0 ? taken_over : ListenAt(address);
+  if (fd < 0) return BindError("TCP", address, fd);
+  if (const int error = uv_poll_init(loop, &poll_, fd); error != 0) {
+    close(fd);
+    return BindError("TCP", address, error);
+  }
+  fd_ = fd;
+  on_connection_ = std::move(on_connection);
+  uv_timer_init(loop, &rest_);
+  poll_.data = rest_.data = this;
+  Watch();
+  return absl::OkStatus();
+}
+
+void TcpListener::SetPaused(bool is_paused) {
+  if (std::exchange(is_paused_, is_paused) != is_paused && fd_ >= 0) Watch();
+}
+
+void TcpListener::Watch() {
+  if (is_paused_) {
+    uv_poll_stop(&poll_);
+    return;
+  }
+  uv_poll_start(&poll_, UV_READABLE, [](uv_poll_t* poll, int, int) {
+    static_cast<TcpListener*>(poll->data)->AcceptOne();
+  });
+}
+
+void TcpListener::AcceptOne() {
+  sockaddr_storage peer{};
+  socklen_t size = sizeof peer;
+  auto* const address = reinterpret_cast<sockaddr*>(&peer);
+  const int fd = accept4(fd_, address, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
+  if (fd >= 0) return on_connection_(fd, FromSockaddr(address));
+  if (errno != EMFILE && errno != ENFILE && errno != ENOMEM && errno != ENOBUFS) return;
+  uv_poll_stop(&poll_);
+  uv_timer_start(
+      &rest_, [](uv_timer_t* timer) { static_cast<TcpListener*>(timer->data)->Watch(); },
+      kAcceptAgainMs, 0);
+}
+
+void TcpListener::Close(std::function<void()> closed) {
+  if (fd_ < 0) return closed();
+  closed_ = std::move(closed);
+  uv_close(reinterpret_cast<uv_handle_t*>(&poll_), [](uv_handle_t* poll) {
+    uv_close(reinterpret_cast<uv_handle_t*>(&static_cast<TcpListener*>(poll->data)->rest_),
+             [](uv_handle_t* timer) {
+               std::exchange(static_cast<TcpListener*>(timer->data)->closed_, nullptr)();
+             });
+  });
+  uv_timer_stop(&rest_);
+  close(std::exchange(fd_, -1));
+}
+
+}  // namespace muster::runtime

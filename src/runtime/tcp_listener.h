@@ -1,0 +1,48 @@
+#pragma once
+
+#include <uv.h>
+
+#include <functional>
+
+#include "absl/status/status.h"
+#include "src/base/address.h"
+
+namespace muster::runtime {
+
+// Accepts one connection in each turn of the loop. So a flood delays neither probes nor first
+// messages.
+//
+// It does not use uv_listen. Without a free descriptor, libuv 1.44 gives up a spare one. If another
+// thread takes that, it calls accept() for ever.
+class TcpListener {
+ public:
+  // `fd` is non-blocking, and belongs to the callee.
+  using OnConnection = std::function<void(int fd, const Address& peer)>;
+
+  TcpListener() = default;
+  TcpListener(const TcpListener&) = delete;
+  TcpListener& operator=(const TcpListener&) = delete;
+
+  // `taken_over`, if not -1, already listens at `address`. Call Close() also after a failure.
+  absl::Status Open(uv_loop_t* loop, const Address& address, int taken_over,
+                    OnConnection on_connection);
+  // While it is paused, connections wait in the backlog.
+  void SetPaused(bool is_paused);
+  // `closed` runs on the loop; at once if it never listened.
+  void Close(std::function<void()> closed);
+
+  int fd() const { return fd_; }
+
+ private:
+  void Watch();
+  void AcceptOne();
+
+  int fd_ = -1;
+  bool is_paused_ = false;
+  uv_poll_t poll_{};
+  uv_timer_t rest_{};  // runs while descriptors or memory are missing
+  OnConnection on_connection_;
+  std::function<void()> closed_;
+};
+
+}  // namespace muster::runtime
