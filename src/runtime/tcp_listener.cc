@@ -47,8 +47,8 @@ absl::Status TcpListener::Open(uv_loop_t* loop, const Address& address, int take
   }
   fd_ = fd;
   on_connection_ = std::move(on_connection);
-  uv_timer_init(loop, &rest_);
-  poll_.data = rest_.data = this;
+  uv_timer_init(loop, &later_);
+  poll_.data = later_.data = this;
   Watch();
   return absl::OkStatus();
 }
@@ -63,11 +63,15 @@ void TcpListener::Watch() {
     return;
   }
   uv_poll_start(&poll_, UV_READABLE, [](uv_poll_t* poll, int, int) {
-    static_cast<TcpListener*>(poll->data)->AcceptOne();
+    // After all reads of this turn, for they can pause us.
+    uv_timer_start(
+        &static_cast<TcpListener*>(poll->data)->later_,
+        [](uv_timer_t* timer) { static_cast<TcpListener*>(timer->data)->AcceptOne(); }, 0, 0);
   });
 }
 
 void TcpListener::AcceptOne() {
+  if (is_paused_) return;
   sockaddr_storage peer{};
   socklen_t size = sizeof peer;
   auto* const address = reinterpret_cast<sockaddr*>(&peer);
@@ -76,7 +80,7 @@ void TcpListener::AcceptOne() {
   if (errno != EMFILE && errno != ENFILE && errno != ENOMEM && errno != ENOBUFS) return;
   uv_poll_stop(&poll_);
   uv_timer_start(
-      &rest_, [](uv_timer_t* timer) { static_cast<TcpListener*>(timer->data)->Watch(); },
+      &later_, [](uv_timer_t* timer) { static_cast<TcpListener*>(timer->data)->Watch(); },
       kAcceptAgainMs, 0);
 }
 
@@ -84,12 +88,12 @@ void TcpListener::Close(std::function<void()> closed) {
   if (fd_ < 0) return closed();
   closed_ = std::move(closed);
   uv_close(reinterpret_cast<uv_handle_t*>(&poll_), [](uv_handle_t* poll) {
-    uv_close(reinterpret_cast<uv_handle_t*>(&static_cast<TcpListener*>(poll->data)->rest_),
+    uv_close(reinterpret_cast<uv_handle_t*>(&static_cast<TcpListener*>(poll->data)->later_),
              [](uv_handle_t* timer) {
                std::exchange(static_cast<TcpListener*>(timer->data)->closed_, nullptr)();
              });
   });
-  uv_timer_stop(&rest_);
+  uv_timer_stop(&later_);
   close(std::exchange(fd_, -1));
 }
 

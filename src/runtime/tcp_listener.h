@@ -40,7 +40,7 @@ class TcpListener {
   int fd_ = -1;
   bool is_paused_ = false;
   uv_poll_t poll_{};
-  uv_timer_t rest_{};  // runs while descriptors or memory are missing
+  uv_timer_t later_{};  // for the next accept, or the end of a rest without descriptors
   OnConnection on_connection_;
   std::function<void()> closed_;
 };
