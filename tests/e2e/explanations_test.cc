@@ -4,6 +4,7 @@
 #include <sys/mount.h>
 #include <sys/resource.h>
 
+#include <algorithm>
 #include <fstream>
 #include <nlohmann/json.hpp>
 #include <string>
@@ -72,6 +73,17 @@ TEST_F(Why, AKilledAgentAndThenTheLossOfItsAccuser) {
   EXPECT_GE(later["evidence"].size(), 2u) << "the witnesses still have theirs";
   EXPECT_NE(cluster_[witness].Run({"why", "n5"}).out.find("No evidence from " + accuser),
             std::string::npos);
+}
+
+TEST_F(Why, TheVerdictsSurviveARestart) {
+  cluster_[4].Kill();
+  ASSERT_TRUE(cluster_.WaitAllSee({"n5"}, "failed", kSoon)) << cluster_.Describe();
+  const Json verdict = Ask(0, "n5")["verdicts"][0];
+  ASSERT_EQ(verdict["type"], "member.failed");
+  ASSERT_EQ(cluster_[0].Run({"restart"}).exit_code, 0);
+  ASSERT_TRUE(cluster_.WaitAllSee({"n5"}, "failed", kSoon)) << cluster_.Describe();
+  const Json later = Ask(0, "n5")["verdicts"];
+  EXPECT_EQ(std::count(later.begin(), later.end(), verdict), 1) << later.dump(1);
 }
 
 TEST_F(Why, AFrozenAgent) {

@@ -66,7 +66,15 @@ absl::StatusOr<EventFilter> EventFilter::Create(std::vector<std::string> types,
   return filter;
 }
 
+EventFilter EventFilter::About(const HostId& member, std::vector<std::string> types) {
+  EventFilter filter;
+  filter.types_ = std::move(types);
+  filter.member_ = member;
+  return filter;
+}
+
 bool EventFilter::Matches(const StreamEvent& event) const {
+  if (member_ && *member_ != event.member) return false;
   if (!types_.empty() && std::find(types_.begin(), types_.end(), event.type) == types_.end()) {
     return false;
   }

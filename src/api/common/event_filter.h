@@ -35,6 +35,8 @@ class EventFilter {
   // `types`: none means all. `name` is a glob for the name of the user event, the service or the
   // member; empty means all events. kInvalidArgument names the wrong value.
   static absl::StatusOr<EventFilter> Create(std::vector<std::string> types, std::string_view name);
+  // Events of these types about one member, whatever its name was.
+  static EventFilter About(const HostId& member, std::vector<std::string> types);
 
   // A `gap` has no name: the lost events could have had any.
   bool Matches(const StreamEvent& event) const;
@@ -46,6 +48,7 @@ class EventFilter {
  private:
   std::vector<std::string> types_;
   std::shared_ptr<const Pattern> name_;  // null: all
+  std::optional<HostId> member_;
 };
 
 // The id with which the JSON of an event begins. Much faster than to read the whole event.

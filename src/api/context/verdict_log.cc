@@ -4,27 +4,9 @@
 #include <cstddef>
 
 namespace muster::api {
-namespace {
-
-bool IsVerdict(core::EventType type) {
-  switch (type) {
-    case core::EventType::kMemberSuspected:
-    case core::EventType::kMemberRefuted:
-    case core::EventType::kMemberFailed:
-    case core::EventType::kMemberLeaving:
-    case core::EventType::kMemberLeft:
-    case core::EventType::kMemberReturned:
-    case core::EventType::kMemberRestarted:
-      return true;
-    default:
-      return false;
-  }
-}
-
-}  // namespace
 
 void VerdictLog::Note(TimePoint at, const core::Event& event) {
-  if (!IsVerdict(event.type)) return;
+  if (std::ranges::count(kTypes, event.type) == 0) return;
   if (all_.size() == kMax) all_.pop_front();
   all_.push_back({event.member, at, event.type, event.by, event.reason});
 }

@@ -16,10 +16,16 @@
 namespace muster::api {
 
 // The last changes of members between up and gone, for `muster why`. Joins are left out, because a
-// large cluster that starts would replace all the rest.
+// large cluster that starts would replace all the rest. It holds those of this run, so that they
+// need no disk; earlier ones are in the history.
 class VerdictLog {
  public:
   static constexpr size_t kMax = 1024;
+  static constexpr core::EventType kTypes[] = {
+      core::EventType::kMemberSuspected, core::EventType::kMemberRefuted,
+      core::EventType::kMemberFailed,    core::EventType::kMemberLeaving,
+      core::EventType::kMemberLeft,      core::EventType::kMemberReturned,
+      core::EventType::kMemberRestarted};
 
   struct Verdict {
     HostId member;

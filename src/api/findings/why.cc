@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "src/api/common/event_history.h"
 #include "src/api/common/lookup.h"
 #include "src/api/common/shapes.h"
 #include "src/api/findings/handlers.h"
@@ -157,8 +159,45 @@ namespace {
 
 constexpr size_t kVerdictsMax = 10;
 constexpr size_t kEvidenceMax = 50;
+constexpr Duration kDiskPatience = Duration::Seconds(1);
 
 using Testimony = Inquiries::Testimony;
+using PastEvents = absl::StatusOr<std::vector<StreamEvent>>;
+
+// Reads the verdicts of earlier runs. `done` runs once, also if the disk hangs.
+void ReadEarlierVerdicts(Context& context, const HostId& id, History::Done done) {
+  const Backend& backend = *context.backend;
+  std::vector<std::string> types;
+  for (const core::EventType type : VerdictLog::kTypes) {
+    types.emplace_back(core::EventTypeName(type));
+  }
+  const auto once = [pending = std::make_shared<History::Done>(std::move(done))](PastEvents past) {
+    if (const History::Done first = std::exchange(*pending, nullptr)) first(std::move(past));
+  };
+  context.timers.Set(backend.now() + kDiskPatience,
+                     [once] { once(absl::UnavailableError("the disk does not answer")); });
+  // Times on disk are cut to milliseconds.
+  backend.history()->Read({.until_us = backend.ToUnixMicros(context.facts.info.started) - 1000,
+                           .filter = EventFilter::About(id, std::move(types)),
+                           .max = kVerdictsMax,
+                           .wants_last = true},
+                          once);
+}
+
+void AddEarlierVerdicts(const PastEvents& past, WhyAnswer* answer) {
+  if (!past.ok()) {
+    answer->history_error = std::string(past.status().message());
+    return;
+  }
+  for (auto it = past->rbegin(); it != past->rend() && answer->verdicts.size() < kVerdictsMax;
+       ++it) {
+    const std::optional<EventAnswer> event = ReadAnswer<EventAnswer>(it->data);
+    if (!event) continue;
+    answer->verdicts.push_back({event->time, event->type,
+                                event->by.value_or(std::vector<std::string>()),
+                                event->reason.value_or(""), event->unconfirmed.value_or(false)});
+  }
+}
 
 std::string NameOf(const Backend& backend, const HostId& id) {
   const int64_t index = backend.IndexOf(id);
@@ -213,7 +252,8 @@ std::vector<MemberStatus> MissingAccusers(const Backend& backend,
   return members;
 }
 
-Reply Explain(Context& context, const HostId& id, const Inquiries::Testimonies& found) {
+Reply Explain(Context& context, const HostId& id, const PastEvents& past,
+              const Inquiries::Testimonies& found) {
   const Backend& backend = *context.backend;
   const int64_t index = backend.IndexOf(id);
   if (index < 0)
@@ -231,6 +271,7 @@ Reply Explain(Context& context, const HostId& id, const Inquiries::Testimonies& 
          context.accusers.NamesOf(verdict.by), wire::ReasonText(verdict.reason),
          wire::IsUnconfirmed(verdict.reason)});
   }
+  AddEarlierVerdicts(past, &answer);
   std::vector<Testimony> all = found.all;
   std::stable_sort(all.begin(), all.end(), [](const Testimony& a, const Testimony& b) {
     return a.evidence.began > b.evidence.began;
@@ -255,14 +296,18 @@ void ExplainMember(const std::shared_ptr<Context>& context, const Call& call) {
     return;
   }
   const HostId id = context->backend->view(*index).id();
-  context->backend->inquiries()->CollectEvidence(
-      id, [weak = std::weak_ptr<Context>(context), exchange = call.exchange,
-           id](const Inquiries::Testimonies& found) {
-        const auto alive = weak.lock();
-        if (alive == nullptr || alive->stopping) return;
-        exchange->Answer(found.status.ok() ? Explain(*alive, id, found)
-                                           : MakeError(found.status, "try again in a few seconds"));
-      });
+  const std::weak_ptr<Context> weak = context;
+  ReadEarlierVerdicts(*context, id, [weak, exchange = call.exchange, id](PastEvents past) {
+    const auto asking = weak.lock();
+    if (asking == nullptr || asking->stopping) return;
+    asking->backend->inquiries()->CollectEvidence(id, [weak, exchange, id, past = std::move(past)](
+                                                          const Inquiries::Testimonies& found) {
+      const auto alive = weak.lock();
+      if (alive == nullptr || alive->stopping) return;
+      exchange->Answer(found.status.ok() ? Explain(*alive, id, past, found)
+                                         : MakeError(found.status, "try again in a few seconds"));
+    });
+  });
 }
 
 }  // namespace muster::api

@@ -486,8 +486,9 @@ struct WhyAnswer : MemberStatus {
   std::vector<VerdictAnswer> verdicts;   // the newest first
   std::vector<EvidenceAnswer> evidence;  // the newest first
   std::vector<MemberStatus> missing;     // accusers whose evidence is lost
+  IfSet<std::string> history_error;      // why verdicts from before this run are not known
   MUSTER_JSON_FIELDS_AFTER(MemberStatus, since, reason, unconfirmed, cause, advice, verdicts,
-                           evidence, missing)
+                           evidence, missing, history_error)
 };
 
 struct CheckAnswer {

@@ -88,6 +88,53 @@ TEST_F(WhyRequests, SaysTheCauseTheVerdictsAndTheEvidence) {
   EXPECT_TRUE(why["missing"].empty());
 }
 
+TEST_F(WhyRequests, KnowsTheVerdictsOfEarlierRunsAndThoseOfThisOneOnce) {
+  Tell(core::EventType::kMemberFailed, 3, Reason::kProcessFrozen);
+  Settle();
+  StreamEvent before = backend.past.events.back();
+  before.time_us = 500'000;
+  StreamEvent of_another = before;
+  of_another.member = IdOf(2);
+  backend.past.events = {before, of_another};
+  ServiceHarness next_run;
+  next_run.backend.members = backend.members;
+  next_run.backend.past.events = backend.past.events;
+  core::Event returned;
+  returned.type = core::EventType::kMemberReturned;
+  returned.member = IdOf(4);
+  next_run.Emit(returned);
+  next_run.Settle();
+  const ExchangePtr sent = next_run.Get("/v1/members/n4/why");
+  const auto done = next_run.backend.inquiry.questions.back().second;
+  done({});
+  const Json why = sent->body();
+  ASSERT_EQ(why["verdicts"].size(), 2u) << why;
+  EXPECT_EQ(why["verdicts"][0]["type"], "member.returned");
+  EXPECT_EQ(DumpJson(why["verdicts"][1]),
+            R"({"time":"1970-01-01T00:00:05.000Z","type":"member.failed","by":["n3"],)"
+            R"("reason":"process frozen","unconfirmed":false})");
+  EXPECT_FALSE(why.contains("history_error"));
+}
+
+TEST_F(WhyRequests, AnswersWithoutTheDiskAndSaysSo) {
+  Tell(core::EventType::kMemberFailed, 2, Reason::kProcessGone);
+  Settle();
+  const auto sent = std::make_shared<FakeExchange>("GET", "/v1/members/n4/why");
+  service.HandleRequest(sent);
+  service.Run(backend.time);
+  backend.time += Duration::Seconds(1);
+  service.Run(backend.time);
+  backend.events.Run();  // the disk answers too late
+  ASSERT_EQ(backend.inquiry.questions.size(), 1u);
+  const auto done = backend.inquiry.questions.back().second;
+  done({});
+  EXPECT_EQ(sent->body()["history_error"], "the disk does not answer");
+  EXPECT_EQ(sent->body()["verdicts"].size(), 1u);
+
+  backend.past.read_status = absl::DataLossError("cannot read history.jsonl");
+  EXPECT_EQ(Ask({})["history_error"], "cannot read history.jsonl");
+}
+
 TEST_F(WhyRequests, NamesAnAccuserThatHasNoEvidence) {
   Tell(core::EventType::kMemberFailed, 3, Reason::kProcessGone);
   const Json why = Ask({absl::OkStatus(), {Seen(2, false)}});
