@@ -19,9 +19,23 @@
 
 namespace muster::core {
 
-// From silence to a verdict: suspects a member that no path reaches, asks its other observers, and
-// says `failed`. The accuser waits for one tolerance T of silence, a witness a little longer, all
-// others 2 T. Each of them takes its own last look first.
+// From silence to a verdict. P is the probe period, T the tolerance.
+//
+// 1. Accuse(): a probe of a member failed on every path. This node becomes the *accuser*: it opens
+//    a suspicion. The silence begins when all paths have been tried, or when the probe ends if no
+//    relay spoke.
+// 2. Poll(): it asks the member's other observers for votes, because its own link may be the fault.
+// 3. Announce(): when a third of the observers agree, or all of at least three votes, it announces
+//    the member as `suspect`. The suspect hears it too, and so can refute it.
+// 4. ProbeAgain(): the accuser probes on, because only an unbroken silence counts. Any answer
+//    restarts the silence. It ends the suspicion if that was not announced yet; otherwise only a
+//    refutation does.
+// 5. StartLastLook(): after T of silence it takes a *last look* on all paths, so that no verdict
+//    rests on old probes. Pronounce() says `failed`, if the evidence gate and the votes allow it.
+//    If not, it looks again soon.
+//
+// The accuser can fail, too. So a *witness*, an observer that voted for the verdict, acts a little
+// later. All others wait 2 T. Each of them takes its own last look first.
 class Judge {
  public:
   Judge(Turn* turn, View* view, const Hearing& hearing, Rounds* rounds, Prober* prober,
