@@ -5,7 +5,7 @@
 
 #include "bench/baselines/model.h"
 #include "src/sim/cluster.h"
-#include "src/sim/member_process.h"
+#include "src/sim/world/member_process.h"
 
 namespace muster::baselines {
 

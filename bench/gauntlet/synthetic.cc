@@ -6,7 +6,7 @@
 
 #include "src/core/members/member_table.h"
 #include "src/sim/cluster.h"
-#include "src/sim/core_process.h"
+#include "src/sim/world/core_process.h"
 #include "src/wire/codec.h"
 #include "src/wire/limits.h"
 

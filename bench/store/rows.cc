@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/base/check.h"
-#include "src/store/back_end.h"
 #include "src/store/presence_factory.h"
+#include "src/store/presence_store.h"
 
 namespace muster::bench::stores {
 

@@ -9,8 +9,8 @@
 #include "absl/status/statusor.h"
 #include "src/agent/common/identity_keeper.h"
 #include "src/runtime/driver.h"
-#include "src/store/data_folder.h"
-#include "src/store/identity_file.h"
+#include "src/store/disk/data_folder.h"
+#include "src/store/disk/identity_file.h"
 #include "src/wire/message.h"
 
 namespace muster::agent {

@@ -8,8 +8,8 @@
 #include "src/base/check.h"
 #include "src/base/strings.h"
 #include "src/base/version.h"
-#include "src/runtime/clock.h"
 #include "src/runtime/event_log.h"
+#include "src/runtime/loop/clock.h"
 
 namespace muster::agent {
 namespace {

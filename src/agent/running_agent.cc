@@ -27,8 +27,8 @@
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
 #include "src/base/version.h"
-#include "src/runtime/clock.h"
 #include "src/runtime/event_log.h"
+#include "src/runtime/loop/clock.h"
 #include "src/runtime/sockaddr.h"
 #include "src/store/presence_factory.h"
 

@@ -7,7 +7,7 @@
 #include "src/agent/start/settings.h"
 #include "src/core/common/event.h"
 #include "src/runtime/driver.h"
-#include "src/runtime/notify_socket.h"
+#include "src/runtime/programs/notify_socket.h"
 
 namespace muster::agent {
 

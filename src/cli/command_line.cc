@@ -1,4 +1,4 @@
-// Only this file includes CLI11. It gives CLI11 the options of option_table.cc, adds values from
+// Only this file includes CLI11. It gives CLI11 the options of all commands, adds values from
 // the environment and the config file, and turns CLI11's errors into Failures.
 
 #include "src/cli/command_line.h"
@@ -13,17 +13,12 @@
 #include "src/base/strings.h"
 #include "src/base/version.h"
 #include "src/cli/common/terminal_text.h"
-#include "src/cli/config_file.h"
 #include "src/cli/help.h"
-#include "src/cli/option_table.h"
+#include "src/cli/settings/agent_options.h"
+#include "src/cli/settings/config_file.h"
 
 namespace muster::cli {
 namespace {
-
-bool ReadsConfigFile(Command command) {
-  return command == Command::kAgent || command == Command::kExplain ||
-         command == Command::kConfigCheck || command == Command::kConfigShow;
-}
 
 class Parser {
  public:
@@ -52,7 +47,7 @@ class Parser {
   std::vector<std::string> Arguments() const;
   std::optional<Failure> EmptyValue() const;
   std::optional<Failure> Unknown() const;
-  std::optional<Failure> TakeProgram();
+  std::optional<Failure> TakeProgram(std::vector<std::string>* program) const;
   Failure FailureOf(const CLI::Error& error) const;
   void NoteFlags();
   void ApplyEnvironment();
@@ -60,18 +55,19 @@ class Parser {
   std::optional<Failure> ApplyItem(const ConfigItem& item, const std::string& path);
 
   const Sources& sources_;
-  CommandLine line_;
+  GlobalOptions global_;
   const std::vector<OptionDef> globals_;
   const std::vector<CommandDef> commands_;
   CLI::App app_;
   std::vector<CLI::App*> apps_;  // in the order of commands_
   std::vector<Bound> bound_;
+  SettingsOptions* settings_ = nullptr;  // of the selected command, if it has them
 };
 
 Parser::Parser(const Sources& sources)
     : sources_(sources),
-      globals_(GlobalDefs(&line_.global)),
-      commands_(CommandDefs(&line_)),
+      globals_(GlobalDefs(&global_)),
+      commands_(CommandDefs()),
       app_("", "muster") {
   app_.require_subcommand(1);
   app_.set_help_flag("-h,--help");
@@ -142,7 +138,7 @@ std::string Parser::SelectedGroup() const {
 
 std::string Parser::HelpCommand() const {
   const CommandDef* const command = Selected();
-  const std::string named = command == nullptr ? SelectedGroup() : command->text->name;
+  const std::string named = command == nullptr ? SelectedGroup() : command->text.name;
   return named.empty() ? "muster --help" : "muster " + named + " --help";
 }
 
@@ -184,7 +180,7 @@ Failure Parser::UnknownCommand(const std::string& word) const {
   std::vector<std::string> names;
   for (const CommandDef& command : commands_) {
     if (group.empty() && !command.group().empty()) names.push_back(command.group());
-    if (command.group() == group) names.push_back(command.text->name);
+    if (command.group() == group) names.push_back(command.text.name);
   }
   const bool lists = word == "ps" || word == "ls" || word == "list" || word == "nodes";
   return {ExitCode::kUsage, "unknown command '" + typed + "'", DidYouMean(typed, names),
@@ -224,14 +220,14 @@ Failure Parser::FailureOf(const CLI::Error& error) const {
 }
 
 // The command of `muster run`, exactly as it was typed. CLI11 would make a list of "[a,b]".
-std::optional<Failure> Parser::TakeProgram() {
+std::optional<Failure> Parser::TakeProgram(std::vector<std::string>* program) const {
   const auto dashes = std::find(sources_.args.begin(), sources_.args.end(), "--");
   if (dashes == sources_.args.end()) {
     return Failure{ExitCode::kUsage, "there is no '--' before the command",
                    "it separates the flags of the command from those of muster",
                    "muster run --service web:8080 -- ./server"};
   }
-  line_.run.command.assign(dashes + 1, sources_.args.end());
+  program->assign(dashes + 1, sources_.args.end());
   return std::nullopt;
 }
 
@@ -240,7 +236,7 @@ void Parser::NoteFlags() {
   for (const Bound& bound : bound_) {
     if (Applies(bound) && bound.def->layers == Layers::kEnvironmentAndFile &&
         bound.option->count() > 0) {
-      line_.agent.origins[bound.def->flag()] = "flag";
+      settings_->agent.origins[bound.def->flag()] = "flag";
     }
   }
 }
@@ -254,7 +250,8 @@ void Parser::ApplyEnvironment() {
     bound.option->add_result(bound.def->is_list() ? SplitAtCommas(*value)
                                                   : std::vector<std::string>{*value});
     bound.option->run_callback();
-    line_.agent.origins[bound.def->flag()] = "environment " + bound.def->env();
+    if (settings_ == nullptr) continue;
+    settings_->agent.origins[bound.def->flag()] = "environment " + bound.def->env();
   }
 }
 
@@ -277,7 +274,8 @@ std::optional<Failure> Parser::ApplyItem(const ConfigItem& item, const std::stri
     if (bound.option->count() > 0 || item.values.empty()) return std::nullopt;
     bound.option->add_result(item.values);
     bound.option->run_callback();
-    line_.agent.origins[bound.def->flag()] = "file " + path + ", line " + std::to_string(item.line);
+    settings_->agent.origins[bound.def->flag()] =
+        "file " + path + ", line " + std::to_string(item.line);
     return std::nullopt;
   }
   const std::string hint = DidYouMean(item.key, keys);
@@ -287,12 +285,12 @@ std::optional<Failure> Parser::ApplyItem(const ConfigItem& item, const std::stri
 
 // Returns the problems of the config file, in its order.
 std::vector<Failure> Parser::ApplyFile() {
-  if (!line_.config.file.empty()) line_.agent.config_file = line_.config.file;
-  if (line_.agent.config_file.empty() && sources_.default_config_file) {
-    line_.agent.config_file = sources_.default_config_file(line_.agent);
+  if (!settings_->file.empty()) settings_->agent.config_file = settings_->file;
+  if (settings_->agent.config_file.empty() && sources_.default_config_file) {
+    settings_->agent.config_file = sources_.default_config_file(settings_->agent);
   }
-  if (line_.agent.config_file.empty()) return {};
-  const std::string path = sources_.from_user_folder(line_.agent.config_file);
+  if (settings_->agent.config_file.empty()) return {};
+  const std::string path = sources_.from_user_folder(settings_->agent.config_file);
   std::set<std::string> settings;
   for (const Bound& bound : bound_) {
     if (Applies(bound) && bound.def->layers == Layers::kEnvironmentAndFile) {
@@ -301,14 +299,14 @@ std::vector<Failure> Parser::ApplyFile() {
   }
   Result<ConfigFile> file = ReadConfigFile(path, settings);
   if (!file.ok()) return {file.failure()};
-  line_.agent.warnings = file->warnings;
+  settings_->agent.warnings = file->warnings;
   for (const ConfigItem& item : file->items) {
-    if (item.key == "tag") line_.agent.has_tags_in_file = true;
+    if (item.key == "tag") settings_->agent.has_tags_in_file = true;
     std::optional<Failure> failure = ApplyItem(item, path);
     if (failure) file->problems.emplace(item.line, *std::move(failure));
   }
-  line_.agent.handlers = file->handlers;
-  line_.agent.services = file->services;
+  settings_->agent.handlers = file->handlers;
+  settings_->agent.services = file->services;
   std::vector<Failure> problems;
   for (auto& [line, failure] : file->problems) problems.push_back(std::move(failure));
   return problems;
@@ -329,16 +327,16 @@ Parsed Parser::Parse() {
   if (std::optional<Failure> failure = EmptyValue()) return *failure;
   try {
     app_.parse(Arguments());
-    line_.command = Selected()->command;
-    if (line_.command == Command::kRun) {
-      if (std::optional<Failure> failure = TakeProgram()) return *failure;
+    if (Selected()->program != nullptr) {
+      if (std::optional<Failure> failure = TakeProgram(Selected()->program)) return *failure;
     }
+    settings_ = Selected()->ValuesAs<SettingsOptions>();
     NoteFlags();
     ApplyEnvironment();
-    if (ReadsConfigFile(line_.command)) {
-      line_.config.problems = ApplyFile();
-      const bool is_check = line_.command == Command::kConfigCheck;
-      if (!is_check && !line_.config.problems.empty()) return line_.config.problems[0];
+    if (settings_ != nullptr) {
+      std::vector<Failure> problems = ApplyFile();
+      if (!settings_->problems && !problems.empty()) return problems[0];
+      settings_->problems = std::move(problems);
     }
   } catch (const CLI::CallForHelp&) {
     if (const CommandDef* const command = Selected()) return CommandHelp(*command, globals_);
@@ -349,24 +347,35 @@ Parsed Parser::Parse() {
   } catch (const CLI::Error& error) {
     return FailureOf(error);
   }
-  return std::move(line_);
+  return CommandLine{*Selected(), global_};
 }
 
 }  // namespace
 
 Parsed ParseCommandLine(const Sources& sources) {
   Parsed parsed = Parser(sources).Parse();
-  auto* const line = std::get_if<CommandLine>(&parsed);
-  if (line != nullptr && line->command == Command::kAgent && !line->agent.config_file.empty()) {
-    line->agent.reload = [sources]() -> absl::StatusOr<agent::Config> {
-      Parsed again = ParseCommandLine(sources);
-      if (auto* const fresh = std::get_if<CommandLine>(&again)) return std::move(fresh->agent);
+  const auto* const line = std::get_if<CommandLine>(&parsed);
+  auto* const settings = line != nullptr ? line->command.ValuesAs<SettingsOptions>() : nullptr;
+  if (settings != nullptr && !settings->agent.config_file.empty()) {
+    settings->agent.reload = [sources]() -> absl::StatusOr<agent::Config> {
+      const Parsed again = ParseCommandLine(sources);
+      if (const auto* const fresh = std::get_if<CommandLine>(&again)) {
+        return std::move(fresh->command.ValuesAs<SettingsOptions>()->agent);
+      }
       const Failure* const failure = std::get_if<Failure>(&again);
       return absl::InvalidArgumentError(
           ToAbsl(failure != nullptr ? failure->what + ": " + failure->fact : "not a command line"));
     };
   }
   return parsed;
+}
+
+std::optional<Failure> CheckOptions(const CommandLine& line) {
+  if (line.global.output.addresses && !line.command.has_addresses) {
+    return Failure{ExitCode::kUsage, "this command cannot print addresses",
+                   "'-o address' is only for 'muster services' and 'muster owner'", "-o wide"};
+  }
+  return line.command.check ? line.command.check() : std::nullopt;
 }
 
 }  // namespace muster::cli

@@ -8,57 +8,11 @@
 
 #include "src/agent/common/config.h"
 #include "src/base/time.h"
-#include "src/cli/common/commands.h"
+#include "src/cli/common/command.h"
 #include "src/cli/common/failure.h"
 #include "src/cli/common/output.h"
-#include "src/cli/sim.h"
 
 namespace muster::cli {
-
-enum class Command {
-  kAgent,
-  kMembers,
-  kMember,
-  kStatus,
-  kJoin,
-  kLeave,
-  kAway,
-  kTagsSet,
-  kTagsRemove,
-  kPing,
-  kReload,
-  kRestart,
-  kForceLeave,
-  kWait,
-  kServices,
-  kOwner,
-  kRun,
-  kReachability,
-  kWhy,
-  kDoctor,
-  kEvents,
-  kHistory,
-  kSend,
-  kRetained,
-  kFeed,
-  kPage,
-  kKeysList,
-  kKeysAdd,
-  kKeysUse,
-  kKeysRemove,
-  kKeysRotate,
-  kKeysReplace,
-  kPresenceList,
-  kPresencePurge,
-  kSim,
-  kExplain,
-  kKeygen,
-  kConfigCheck,
-  kConfigShow,
-  kCompletion,
-  kMan,
-  kVersion
-};
 
 // Flags of every command. They can stand before or after its name.
 struct GlobalOptions {
@@ -69,36 +23,19 @@ struct GlobalOptions {
   bool timeout_given = false;
 };
 
-// The parsed command line. Only the options of `command` are set.
+// They write into the argument, which must outlive them.
+std::vector<OptionDef> GlobalDefs(GlobalOptions* global);
+// All commands, in the order of the help.
+std::vector<CommandDef> CommandDefs();
+
+// The parsed command line. The command holds the values of its options.
 struct CommandLine {
-  Command command = Command::kStatus;
+  CommandDef command;
   GlobalOptions global;
-  agent::Config agent;
-  MembersOptions members;
-  MemberOptions member;
-  StatusOptions status;
-  JoinOptions join;
-  AwayOptions away;
-  TagsOptions tags;
-  PingOptions ping;
-  ForceLeaveOptions force_leave;
-  WaitOptions wait;
-  ServicesOptions services;
-  OwnerOptions owner;
-  RunOptions run;
-  EventsOptions events;
-  HistoryOptions history;
-  SendOptions send;
-  RetainedOptions retained;
-  FeedOptions feed;
-  KeysOptions keys;
-  PresencePurgeOptions presence_purge;
-  SimOptions sim;
-  ExplainOptions explain;  // `explain` also uses `agent`
-  ConfigOptions config;    // so do `config check` and `config show`
-  CompletionOptions completion;
-  ManOptions man;
 };
+
+// Finds wrong options without an agent.
+std::optional<Failure> CheckOptions(const CommandLine& line);
 
 // Where settings come from. Arguments override the environment; both override the --config file.
 struct Sources {

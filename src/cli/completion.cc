@@ -7,7 +7,6 @@
 
 #include "src/cli/command_line.h"
 #include "src/cli/common/terminal_text.h"
-#include "src/cli/option_table.h"
 
 namespace muster::cli {
 namespace {
@@ -70,7 +69,7 @@ constexpr std::pair<std::string_view, const char*> kScripts[] = {
 class Completer {
  public:
   explicit Completer(const MemberNames& names)
-      : names_(names), globals_(GlobalDefs(&line_.global)), commands_(CommandDefs(&line_)) {}
+      : names_(names), globals_(GlobalDefs(&unused_)), commands_(CommandDefs()) {}
 
   std::vector<Suggestion> Complete(const std::vector<std::string>& words);
 
@@ -84,7 +83,7 @@ class Completer {
   void AddArguments();
 
   const MemberNames& names_;
-  CommandLine line_;  // the tables need a place for values
+  GlobalOptions unused_;
   const std::vector<OptionDef> globals_;
   const std::vector<CommandDef> commands_;
 
@@ -108,9 +107,8 @@ void Completer::Pass(const std::string& word) {
     if (flag != nullptr && !flag->value.empty()) flag_ = flag;
   } else if (command_ == nullptr && !(named_.empty() && word == "help")) {
     named_ += (named_.empty() ? "" : " ") + word;
-    const auto it = std::find_if(commands_.begin(), commands_.end(), [this](const CommandDef& def) {
-      return def.text->name == named_;
-    });
+    const auto it = std::find_if(commands_.begin(), commands_.end(),
+                                 [this](const CommandDef& def) { return def.text.name == named_; });
     if (it != commands_.end()) command_ = &*it;
   }
 }
@@ -147,7 +145,7 @@ void Completer::AddFlags() {
 void Completer::AddCommands() {
   for (const CommandDef& def : commands_) {
     if (def.group() == named_) {
-      Add(def.word(), def.text->summary);
+      Add(def.word(), def.text.summary);
     } else if (named_.empty() && (found_.empty() || found_.back().word != def.group())) {
       Add(def.group(), "has commands of its own");
     }
@@ -172,7 +170,7 @@ void Completer::AddArguments() {
   for (const OptionDef& def : command_->options) {
     if (def.is_positional()) AddValues(def.flags, "");
   }
-  if (command_->command == Command::kMan) {
+  if (named_ == "man") {
     named_.clear();
     AddCommands();
   }
@@ -236,6 +234,27 @@ ExitCode RunCompletion(Output& output, const CompletionOptions& options, const M
   }
   output.Data(lines);
   return ExitCode::kOk;
+}
+
+const CommandText kCompletionText = {"completion", "SHELL",
+                                     "print the completion for bash, zsh or fish",
+                                     R"(  muster completion bash > /etc/bash_completion.d/muster
+  source <(muster completion bash)                  for this shell; zsh does the same
+  muster completion fish > ~/.config/fish/completions/muster.fish
+)",
+                                     R"(The Debian package installs it for all three shells.
+
+With '--' and the words of a command line, it prints what the last word can become.
+)"};
+
+CommandDef CompletionCommand() {
+  const auto values = std::make_shared<CompletionOptions>();
+  return {kCompletionText,
+          values,
+          {Required("SHELL", &values->shell), {"WORD", "", "", &values->words}},
+          [](Outside& outside, const CompletionOptions& options) {
+            return RunCompletion(outside.output, options, outside.member_names);
+          }};
 }
 
 }  // namespace muster::cli

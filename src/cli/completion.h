@@ -1,23 +1,26 @@
 #pragma once
 
-#include <functional>
 #include <string>
 #include <vector>
 
 #include "src/base/exit_code.h"
-#include "src/cli/common/commands.h"
+#include "src/cli/common/command.h"
 #include "src/cli/common/output.h"
 
 namespace muster::cli {
+
+CommandDef CompletionCommand();
+
+struct CompletionOptions {
+  std::string shell = {};               // bash, zsh, fish
+  std::vector<std::string> words = {};  // the command line so far; empty: print the script
+};
 
 // What a word of the command line can become.
 struct Suggestion {
   std::string word;
   std::string description;  // can be empty
 };
-
-// The names of the cluster's members; empty if no agent answers. Only called if they are needed.
-using MemberNames = std::function<std::vector<std::string>()>;
 
 // What the last of `words` can become. The words are a command line without the program's name. If
 // there is no suggestion, the shell completes file names.

@@ -9,11 +9,27 @@
 #include "src/agent/common/config.h"
 #include "src/base/version.h"
 #include "src/cli/command_line.h"
-#include "src/cli/command_table.h"
 #include "src/cli/common/terminal_text.h"
 
 namespace muster::cli {
 namespace {
+
+const CommandText kProgramText = {
+    "muster", "", "shows which hosts of a cluster are alive, which failed, and which left",
+    R"(  muster agent --join 10.0.0.7          run an agent, and join through any member
+  muster members                        list the members
+  muster members --status failed        list only the members that failed
+  muster wait --for 'count>=3'          wait until three members are alive
+  muster history --since 1h             explain what happened in the last hour
+  muster events -o jsonl                print changes as they happen, as JSON
+  muster send cache.drop user:7         send an event to all members
+  muster run --service web:80 -- ./web  run a program, and let all members find it
+  muster sim --members 500 --loss 5%    simulate a cluster of this size and packet loss
+)",
+    R"(Exit codes:
+  0 ok; 1 error; 2 wrong usage; 3 unknown name, or a check failed; 4 timed out;
+  5 cannot reach the agent; 6 not permitted; 130 interrupted
+)"};
 
 constexpr size_t kColumn = 34;  // where descriptions begin
 constexpr size_t kWidth = 100;
@@ -78,7 +94,7 @@ std::string ProgramHelp(const std::vector<CommandDef>& commands,
                      "\n\nUsage: muster COMMAND [flags]\n\n"
                      "Commands (for details: 'muster COMMAND --help'):\n";
   for (const CommandDef& command : commands) {
-    text += Line(command.text->name, command.text->summary);
+    text += Line(command.text.name, command.text.summary);
   }
   return text + GlobalLines(globals) + Details(kProgramText);
 }
@@ -89,8 +105,8 @@ std::string GroupHelp(const std::string& group, const std::vector<CommandDef>& c
   std::string lines;
   for (const CommandDef& command : commands) {
     if (command.group() != group) continue;
-    examples += command.text->examples;
-    lines += Line(command.text->name, command.text->summary);
+    examples += command.text.examples;
+    lines += Line(command.text.name, command.text.summary);
   }
   return "Examples:\n" + examples + "\nUsage: muster " + group + " COMMAND [flags]\n\n" +
          "Commands (for details: 'muster " + group + " COMMAND --help'):\n" + lines +
@@ -98,7 +114,7 @@ std::string GroupHelp(const std::string& group, const std::vector<CommandDef>& c
 }
 
 std::string CommandHelp(const CommandDef& command, const std::vector<OptionDef>& globals) {
-  const CommandText& text = *command.text;
+  const CommandText& text = command.text;
   const std::string name = std::string("muster ") + text.name;
   const std::string arguments = *text.arguments == '\0' ? "" : std::string(" ") + text.arguments;
   return std::string("Examples:\n") + text.examples + "\n" + name + ": " + text.summary +
@@ -182,7 +198,7 @@ Failure CannotWrite(const std::string& path, int error) {
 }  // namespace
 
 std::string ManPage(const CommandDef& command, const std::vector<OptionDef>& globals) {
-  const CommandText& text = *command.text;
+  const CommandText& text = command.text;
   const std::string arguments = *text.arguments == '\0' ? "" : std::string(text.arguments) + " ";
   return Head(text.name, text.summary) + ".SH SYNOPSIS\n\\fB" +
          Escaped(std::string("muster ") + text.name) + "\\fR " + Escaped(arguments) + "[flags]\n" +
@@ -195,8 +211,8 @@ std::string ProgramManPage(const std::vector<CommandDef>& commands,
                            const std::vector<OptionDef>& globals) {
   std::string list;
   for (const CommandDef& command : commands) {
-    list += ".TP\n.BR " + Escaped(PageName(command.text->name)) + " (1)\n" +
-            Escaped(command.text->summary) + "\n";
+    list += ".TP\n.BR " + Escaped(PageName(command.text.name)) + " (1)\n" +
+            Escaped(command.text.summary) + "\n";
   }
   return Head("", kProgramText.summary) + ".SH SYNOPSIS\n\\fBmuster\\fR COMMAND [flags]\n" +
          Section("EXAMPLES", kProgramText.examples) + ".SH COMMANDS\n" + list +
@@ -204,9 +220,9 @@ std::string ProgramManPage(const std::vector<CommandDef>& commands,
 }
 
 ExitCode RunMan(Output& output, const ManOptions& options) {
-  CommandLine line;  // the tables need a place for values
-  const std::vector<OptionDef> globals = GlobalDefs(&line.global);
-  const std::vector<CommandDef> commands = CommandDefs(&line);
+  GlobalOptions unused;
+  const std::vector<OptionDef> globals = GlobalDefs(&unused);
+  const std::vector<CommandDef> commands = CommandDefs();
   std::string wanted;
   for (const std::string& word : options.command) wanted += (wanted.empty() ? "" : " ") + word;
   if (!options.folder.empty()) {
@@ -221,7 +237,7 @@ ExitCode RunMan(Output& output, const ManOptions& options) {
     };
     ExitCode exit = write("", ProgramManPage(commands, globals));
     for (const CommandDef& command : commands) {
-      if (exit == ExitCode::kOk) exit = write(command.text->name, ManPage(command, globals));
+      if (exit == ExitCode::kOk) exit = write(command.text.name, ManPage(command, globals));
     }
     return exit;
   }
@@ -231,13 +247,31 @@ ExitCode RunMan(Output& output, const ManOptions& options) {
   }
   std::vector<std::string> names;
   for (const CommandDef& command : commands) {
-    names.emplace_back(command.text->name);
+    names.emplace_back(command.text.name);
     if (names.back() != wanted) continue;
     output.Data(ManPage(command, globals));
     return ExitCode::kOk;
   }
   return output.Fail({ExitCode::kUsage, "unknown command '" + wanted + "'",
                       DidYouMean(wanted, names), "muster --help lists all commands"});
+}
+
+const CommandText kManText = {
+    "man", "[COMMAND]", "print the manual page of a command",
+    R"(  muster man members | man -l -
+  muster man --to /usr/local/share/man/man1    write the pages of all commands
+)",
+    R"(The Debian package installs all pages: 'man muster', 'man muster-members'.
+)"};
+
+CommandDef ManCommand() {
+  const auto values = std::make_shared<ManOptions>();
+  return {
+      kManText,
+      values,
+      {{"COMMAND", "", "", &values->command},
+       {"--to", "DIR", "write the pages of all commands into this folder", &values->folder}},
+      [](Outside& outside, const ManOptions& options) { return RunMan(outside.output, options); }};
 }
 
 }  // namespace muster::cli

@@ -4,9 +4,8 @@
 #include <vector>
 
 #include "src/base/exit_code.h"
-#include "src/cli/common/commands.h"
+#include "src/cli/common/command.h"
 #include "src/cli/common/output.h"
-#include "src/cli/option_table.h"
 
 namespace muster::cli {
 
@@ -25,6 +24,12 @@ std::string ManPage(const CommandDef& command, const std::vector<OptionDef>& glo
 std::string ProgramManPage(const std::vector<CommandDef>& commands,
                            const std::vector<OptionDef>& globals);
 
+CommandDef ManCommand();
+
+struct ManOptions {
+  std::vector<std::string> command = {};  // "keys list" is two words; empty: the program
+  std::string folder = {};                // --to DIR: write all pages
+};
 // Prints the page of a command, or writes the pages of all commands into a folder.
 ExitCode RunMan(Output& output, const ManOptions& options);
 

@@ -8,30 +8,22 @@
 
 #include "src/agent/agent.h"
 #include "src/agent/common/config.h"
-#include "src/agent/common/host_facts.h"
 #include "src/api/client/client.h"
 #include "src/base/strings.h"
-#include "src/base/version.h"
+#include "src/cli/ask/commands.h"
 #include "src/cli/command_line.h"
 #include "src/cli/common/command_context.h"
 #include "src/cli/common/terminal_text.h"
-#include "src/cli/completion.h"
-#include "src/cli/config_commands.h"
-#include "src/cli/config_file.h"
 #include "src/cli/find_agent.h"
-#include "src/cli/help.h"
-#include "src/cli/keygen.h"
 #include "src/cli/process_context.h"
 #include "src/cli/run/process_one.h"
-#include "src/cli/run/supervisor.h"
-#include "src/cli/run_command.h"
-#include "src/cli/sim.h"
+#include "src/cli/settings/config_file.h"
 
 namespace muster::cli {
 namespace {
 
 // A client for the agent that the global flags choose.
-Result<api::Client> Connect(const GlobalOptions& global, Output* output) {
+Result<api::Client> ClientFor(const GlobalOptions& global, Output* output) {
   const Result<std::string> url =
       FindAgent({global.agent, agent::DefaultDataBase(), agent::SpareSocketBase(),
                  agent::FromUserFolder, agent::ServiceBases()});
@@ -54,20 +46,19 @@ Result<api::Client> Connect(const GlobalOptions& global, Output* output) {
 }
 
 ExitCode RunClient(const CommandLine& line, Output& output) {
-  Result<api::Client> client = Connect(line.global, &output);
+  Result<api::Client> client = ClientFor(line.global, &output);
   if (!client.ok()) return output.Fail(client.failure());
   ClientTransport transport(*std::move(client));
   SystemClock clock;
   SystemProcess process;
   Context context{
       transport, output, clock, process, line.global.timeout, line.global.timeout_given};
-  return RunCommand(context, line);
+  return line.command.ask(context);
 }
 
 // The names of all members, for completion.
 std::vector<std::string> ReadMemberNames() {
-  CommandLine line;
-  line.command = Command::kMembers;
+  CommandLine line{MembersCommand(), {}};
   line.global.output.format = Format::kName;
   line.global.timeout = Duration::Millis(500);
   line.global.agent = GetEnv("MUSTER_AGENT").value_or("");
@@ -84,48 +75,14 @@ std::vector<std::string> ReadMemberNames() {
   return names;
 }
 
-void PrintVersion(Output& output) {
-  PrintAnswer(output, std::string("{\"version\":\"") + kVersion + "\"}", kVersion,
-              [&output] { output.DataLine(std::string("muster ") + kVersion); });
-}
-
-// The commands that need no agent. Nothing if `line` has another one.
-std::optional<ExitCode> RunAlone(const CommandLine& line, Output& output) {
-  const bool shows = StderrIsTerminal() && !line.global.output.quiet;
-  switch (line.command) {
-    case Command::kKeygen:
-      return RunKeygen(output);
-    case Command::kSim:
-      return RunSim(output, line.sim, shows ? ProgressLine(ShowProgress) : nullptr);
-    case Command::kExplain:
-      return RunExplain(output, line.agent, line.explain);
-    case Command::kConfigCheck:
-      return RunConfigCheck(output, line.agent, line.config, agent::ReadHostFacts());
-    case Command::kConfigShow:
-      return RunConfigShow(output, line.agent, line.config, agent::ReadHostFacts());
-    case Command::kCompletion:
-      return RunCompletion(output, line.completion, ReadMemberNames);
-    case Command::kMan:
-      return RunMan(output, line.man);
-    case Command::kVersion:
-      PrintVersion(output);
-      return ExitCode::kOk;
-    default:
-      return std::nullopt;
-  }
-}
-
-// Runs a command that is not `agent`.
 ExitCode RunCommandLine(const CommandLine& line) {
   Output output(line.global.output, DescribeTerminal(), WriteAll);
   if (const std::optional<Failure> failure = CheckOptions(line)) return output.Fail(*failure);
-  // Its program must begin with the signals as they are.
-  if (line.command == Command::kRun) {
-    return RunProgram(output, line.run, [&] { return Connect(line.global, &output); });
-  }
-  ExitOnInterrupt();
-  const std::optional<ExitCode> alone = RunAlone(line, output);
-  const ExitCode exit = alone ? *alone : RunClient(line, output);
+  if (!line.command.keeps_signals) ExitOnInterrupt();
+  const bool shows = StderrIsTerminal() && !line.global.output.quiet;
+  Outside outside{output, [&] { return ClientFor(line.global, &output); }, ReadMemberNames,
+                  shows ? ProgressLine(ShowProgress) : nullptr, agent::Run};
+  const ExitCode exit = line.command.run ? line.command.run(outside) : RunClient(line, output);
   if (output.data_written()) return exit;
   return output.Fail({ExitCode::kError, "cannot write to standard output", "", ""});
 }
@@ -140,10 +97,8 @@ int Main(std::vector<std::string> args) {
   if (const auto* text = std::get_if<std::string>(&parsed)) {
     return WriteAll(Output::Stream::kData, *text) ? 0 : static_cast<int>(ExitCode::kError);
   }
-  CommandLine& line = std::get<CommandLine>(parsed);
   LeaveProcessOne();
-  if (line.command == Command::kAgent) return static_cast<int>(agent::Run(line.agent));
-  return static_cast<int>(RunCommandLine(line));
+  return static_cast<int>(RunCommandLine(std::get<CommandLine>(parsed)));
 }
 
 }  // namespace

@@ -1,11 +1,145 @@
 #include "src/runtime/seed_book.h"
 
+#include <netdb.h>
+#include <pthread.h>
+
 #include <algorithm>
+#include <deque>
+#include <memory>
+#include <mutex>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "src/runtime/sockaddr.h"
 
 namespace muster::runtime {
+namespace {
+
+constexpr size_t kLookupThreadsMax = 16;
+
+struct NameQuestion {
+  uint64_t number = 0;
+  std::string name;
+  std::vector<Address> addresses = {};
+  int error = 0;  // of getaddrinfo
+};
+
+void LookUp(NameQuestion* question) {
+  addrinfo hints{};
+  hints.ai_family = AF_UNSPEC;
+  hints.ai_socktype = SOCK_DGRAM;
+  addrinfo* list = nullptr;
+  question->error = getaddrinfo(question->name.c_str(), nullptr, &hints, &list);
+  if (question->error != 0) return;
+  for (const addrinfo* entry = list; entry != nullptr; entry = entry->ai_next) {
+    question->addresses.push_back(FromSockaddr(entry->ai_addr));
+  }
+  freeaddrinfo(list);
+}
+
+}  // namespace
+
+// What the loop shares with the threads. They can outlive the resolver.
+struct Resolver::Desk {
+  std::mutex lock;
+  std::deque<NameQuestion> questions;
+  std::vector<NameQuestion> answers;
+  size_t threads = 0;
+  uv_async_t* answered = nullptr;  // null: closed
+};
+
+void Resolver::Start(uv_loop_t* loop, const Address& local) {
+  loop_ = loop;
+  local_ = local;
+}
+
+void Resolver::Resolve(const PeerTarget& target, Done done) {
+  if (!target.is_name()) {
+    if (CanReach(local_, target.address)) {
+      done({target.address}, "");
+    } else {
+      done({}, absl::StrCat("this agent is bound to ", local_.IpToString(),
+                            " and cannot reach the other IP version"));
+    }
+    return;
+  }
+  if (desk_ == nullptr) {
+    desk_ = std::make_shared<Desk>();
+    desk_->answered = &answered_;
+    uv_async_init(loop_, &answered_,
+                  [](uv_async_t* async) { static_cast<Resolver*>(async->data)->TakeAnswers(); });
+    answered_.data = this;
+  }
+  std::unique_lock held(desk_->lock);
+  if (desk_->threads < kLookupThreadsMax) {
+    auto* const shared = new std::shared_ptr<Desk>(desk_);
+    pthread_t thread{};
+    if (const int error = pthread_create(&thread, nullptr, Work, shared); error != 0) {
+      delete shared;
+      held.unlock();
+      return done({}, absl::StrCat("cannot look up the name: ", uv_strerror(-error)));
+    }
+    pthread_detach(thread);
+    ++desk_->threads;
+  }
+  lookups_[next_number_] = {target.port, std::move(done)};
+  desk_->questions.push_back({next_number_++, target.host});
+}
+
+void* Resolver::Work(void* shared_desk) {
+  const std::unique_ptr<std::shared_ptr<Desk>> shared(
+      static_cast<std::shared_ptr<Desk>*>(shared_desk));
+  Desk& desk = **shared;
+  std::unique_lock held(desk.lock);
+  while (desk.answered != nullptr && !desk.questions.empty()) {
+    NameQuestion question = std::move(desk.questions.front());
+    desk.questions.pop_front();
+    held.unlock();
+    LookUp(&question);
+    held.lock();
+    desk.answers.push_back(std::move(question));
+    if (desk.answered != nullptr) uv_async_send(desk.answered);
+  }
+  --desk.threads;
+  return nullptr;
+}
+
+void Resolver::TakeAnswers() {
+  std::unique_lock held(desk_->lock);
+  const std::vector<NameQuestion> answers = std::exchange(desk_->answers, {});
+  held.unlock();
+  for (const NameQuestion& answer : answers) {
+    const auto lookup = lookups_.extract(answer.number);
+    if (!lookup) return;  // a callback has closed the resolver
+    std::vector<Address> usable;
+    for (const Address& ip : answer.addresses) {
+      const Address address = ip.WithPort(lookup.mapped().port);
+      const bool is_new = std::find(usable.begin(), usable.end(), address) == usable.end();
+      if (is_new && CanReach(local_, address)) usable.push_back(address);
+    }
+    std::string error;
+    if (answer.error != 0) {
+      error = absl::StrCat("name does not resolve: ", gai_strerror(answer.error));
+    } else if (usable.empty()) {
+      error = absl::StrCat("name has no address that an agent bound to ", local_.IpToString(),
+                           " can reach");
+    }
+    lookup.mapped().done(std::move(usable), error);
+  }
+}
+
+void Resolver::Close(std::function<void()> closed) {
+  if (desk_ == nullptr) return closed();
+  lookups_.clear();
+  const std::shared_ptr<Desk> desk = std::move(desk_);
+  const std::lock_guard held(desk->lock);
+  desk->answered = nullptr;
+  closed_ = std::move(closed);
+  uv_close(reinterpret_cast<uv_handle_t*>(&answered_), [](uv_handle_t* handle) {
+    std::exchange(static_cast<Resolver*>(handle->data)->closed_, nullptr)();
+  });
+}
+
 namespace {
 
 void AddOnce(const Address& address, std::vector<Address>* list) {

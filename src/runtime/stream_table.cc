@@ -14,7 +14,7 @@
 
 #include "src/base/address.h"
 #include "src/core/common/effects.h"
-#include "src/runtime/clock.h"
+#include "src/runtime/loop/clock.h"
 #include "src/runtime/sockaddr.h"
 #include "src/seal/stream_sealer.h"
 

@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "src/base/time.h"
-#include "src/sim/host_table.h"
-#include "src/sim/timeline.h"
+#include "src/sim/world/host_table.h"
+#include "src/sim/world/timeline.h"
 
 namespace muster::sim {
 

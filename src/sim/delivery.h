@@ -8,12 +8,12 @@
 #include "src/core/common/effects.h"
 #include "src/sim/checkers.h"
 #include "src/sim/deadlines.h"
-#include "src/sim/host_inbox.h"
-#include "src/sim/host_table.h"
 #include "src/sim/inspector.h"
 #include "src/sim/processes.h"
-#include "src/sim/sim_stream_table.h"
-#include "src/sim/timeline.h"
+#include "src/sim/world/host_inbox.h"
+#include "src/sim/world/host_table.h"
+#include "src/sim/world/sim_stream_table.h"
+#include "src/sim/world/timeline.h"
 
 namespace muster::sim {
 

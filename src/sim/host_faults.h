@@ -8,13 +8,13 @@
 #include "src/base/time.h"
 #include "src/sim/deadlines.h"
 #include "src/sim/delivery.h"
-#include "src/sim/host_clock.h"
-#include "src/sim/host_table.h"
 #include "src/sim/inspector.h"
 #include "src/sim/processes.h"
 #include "src/sim/sender.h"
-#include "src/sim/sim_host.h"
-#include "src/sim/timeline.h"
+#include "src/sim/world/host_clock.h"
+#include "src/sim/world/host_table.h"
+#include "src/sim/world/sim_host.h"
+#include "src/sim/world/timeline.h"
 
 namespace muster::sim {
 

@@ -8,10 +8,10 @@
 #include "src/core/common/event.h"
 #include "src/sim/checkers.h"
 #include "src/sim/deadlines.h"
-#include "src/sim/host_table.h"
-#include "src/sim/network.h"
 #include "src/sim/silence_log.h"
-#include "src/sim/timeline.h"
+#include "src/sim/world/host_table.h"
+#include "src/sim/world/network.h"
+#include "src/sim/world/timeline.h"
 #include "src/wire/message.h"
 
 namespace muster::sim {

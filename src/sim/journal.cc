@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "src/sim/core_process.h"
+#include "src/sim/world/core_process.h"
 #include "src/wire/message.h"
 
 namespace muster::sim {

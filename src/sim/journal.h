@@ -6,9 +6,9 @@
 
 #include "src/base/time.h"
 #include "src/core/common/event.h"
-#include "src/sim/host_table.h"
-#include "src/sim/member_process.h"
-#include "src/sim/timeline.h"
+#include "src/sim/world/host_table.h"
+#include "src/sim/world/member_process.h"
+#include "src/sim/world/timeline.h"
 
 namespace muster::sim {
 

@@ -9,13 +9,13 @@
 #include "src/core/common/event.h"
 #include "src/core/common/member_record.h"
 #include "src/sim/deadlines.h"
-#include "src/sim/event_disk.h"
-#include "src/sim/host_table.h"
 #include "src/sim/inspector.h"
 #include "src/sim/journal.h"
-#include "src/sim/member_process.h"
 #include "src/sim/sender.h"
-#include "src/sim/timeline.h"
+#include "src/sim/world/event_disk.h"
+#include "src/sim/world/host_table.h"
+#include "src/sim/world/member_process.h"
+#include "src/sim/world/timeline.h"
 
 namespace muster::sim {
 

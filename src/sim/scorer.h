@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "src/base/time.h"
-#include "src/sim/member_process.h"
+#include "src/sim/world/member_process.h"
 
 namespace muster::sim {
 

@@ -6,10 +6,10 @@
 #include "src/base/time.h"
 #include "src/core/common/effects.h"
 #include "src/sim/checkers.h"
-#include "src/sim/host_table.h"
-#include "src/sim/network.h"
-#include "src/sim/sim_stream_table.h"
-#include "src/sim/timeline.h"
+#include "src/sim/world/host_table.h"
+#include "src/sim/world/network.h"
+#include "src/sim/world/sim_stream_table.h"
+#include "src/sim/world/timeline.h"
 
 namespace muster::sim {
 

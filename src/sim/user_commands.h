@@ -6,8 +6,8 @@
 #include "src/base/address.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
-#include "src/sim/host_table.h"
 #include "src/sim/processes.h"
+#include "src/sim/world/host_table.h"
 #include "src/wire/message.h"
 
 namespace muster::sim {

@@ -7,10 +7,10 @@
 #include "src/core/common/event_report.h"
 #include "src/core/events/port.h"
 #include "src/sim/checkers.h"
-#include "src/sim/event_disk.h"
-#include "src/sim/host_table.h"
 #include "src/sim/processes.h"
-#include "src/sim/timeline.h"
+#include "src/sim/world/event_disk.h"
+#include "src/sim/world/host_table.h"
+#include "src/sim/world/timeline.h"
 
 namespace muster::sim {
 

@@ -4,8 +4,8 @@
 
 #include "src/base/ids.h"
 #include "src/core/members/member_table.h"
-#include "src/sim/host_table.h"
-#include "src/sim/member_process.h"
+#include "src/sim/world/host_table.h"
+#include "src/sim/world/member_process.h"
 
 namespace muster::sim {
 

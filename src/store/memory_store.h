@@ -10,7 +10,6 @@
 #include "absl/status/status.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
-#include "src/store/back_end.h"
 #include "src/store/presence_store.h"
 
 namespace muster::store {

@@ -13,7 +13,6 @@
 #include "absl/strings/str_cat.h"
 #include "src/base/status_macros.h"
 #include "src/store/postgresql_connection.h"
-#include "src/store/postgresql_url.h"
 #include "src/store/server_store.h"
 
 namespace muster::store {

@@ -9,9 +9,7 @@
 #include "absl/status/statusor.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
-#include "src/store/back_end.h"
 #include "src/store/postgresql_connection.h"
-#include "src/store/presence_record.h"
 #include "src/store/presence_store.h"
 
 namespace muster::store {

@@ -5,7 +5,6 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "src/store/back_end.h"
 #include "src/store/presence_store.h"
 
 namespace muster::store {

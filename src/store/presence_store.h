@@ -5,16 +5,54 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "src/base/address.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
-#include "src/store/presence_record.h"
 
 namespace muster::store {
+
+// An agent writes this record to the datastore. Other agents find the cluster through it, and so
+// does the same agent after a restart. The record is only a hint: readers dial the address and
+// trust only the host that answers.
+struct PresenceRecord {
+  std::string cluster;
+  HostId id;
+  std::string name;
+  Address address;  // as advertised
+  Incarnation incarnation;
+  std::vector<std::pair<std::string, std::string>> tags;
+  std::string agent;  // version of the writer
+  // The writer's wall clock, in microseconds since the Unix epoch. Only for display: the store's
+  // own clock decides which rows are live (PresenceRow).
+  int64_t created_us = 0;    // first write since the agent started
+  int64_t refreshed_us = 0;  // this write
+  int64_t expires_us = 0;    // refreshed_us + TTL
+  // Keyed checksum of SealedText(), by the agent: this folder has no keys. Empty: none.
+  std::string seal;
+
+  friend bool operator==(const PresenceRecord&, const PresenceRecord&) = default;
+};
+
+// Every valid record fits. Longer input is rejected before it is parsed.
+inline constexpr size_t kPresenceBytesMax = 4096;
+
+// The format is proto/presence.proto, with a version and a checksum.
+std::string EncodePresence(const PresenceRecord& record);
+
+// The bytes that the seal covers: all fields but `seal`.
+std::string SealedText(const PresenceRecord& record);
+
+// Returns kDataLoss with the reason if the record is damaged, has another version or has an invalid
+// field. Ignores unknown fields of the same version.
+absl::StatusOr<PresenceRecord> DecodePresence(std::string_view bytes);
 
 // A live row. The store measures both durations with its own clock.
 struct PresenceRow {
@@ -130,5 +168,44 @@ struct PresenceStatus {
 
 // "off", "starting", "ok", "failing".
 const char* PresenceStateName(PresenceStatus::State state);
+
+// A valid value of --datastore, from ParseDatastoreUrl (presence_factory.h).
+struct DatastoreUrl {
+  std::string kind = "none";   // BackEnd::kind
+  std::string text = "none";   // only for the back end; may contain secrets
+  std::string shown = "none";  // for logs and API answers; "***" replaces each secret
+
+  bool is_none() const { return kind == "none"; }
+  bool has_secret() const { return shown.find("***") != std::string::npos; }
+
+  friend bool operator==(const DatastoreUrl&, const DatastoreUrl&) = default;
+};
+
+// Returns the current URL, including secrets. Stores call it before each new connection, so a new
+// password in a file works without a restart. Must be safe on any thread; may block on the disk.
+// Null means that the URL never changes.
+using UrlSource = std::function<absl::StatusOr<DatastoreUrl>()>;
+
+// Makes a path absolute. A relative path starts at the user's current folder.
+using PathResolver = std::function<std::string(const std::string& path)>;
+
+// Describes one kind of datastore. Each back end defines it in its own file, and
+// presence_factory.cc lists them all. README.md says how to add a back end.
+struct BackEnd {
+  std::string_view kind;  // one word, as `muster status` shows it
+  std::string_view form;  // URL syntax, such as "redis://[user[:password]@]host[:port][/db]"
+  bool may_hold_blanks;   // whether the URL may contain spaces
+
+  // Whether `text` is a URL for this back end. The URL may still be invalid.
+  bool (*claims)(std::string_view text);
+  // Parses a URL that `claims` has accepted. The URL is not empty, has at most 4,096 bytes and no
+  // control characters. Create errors with InvalidUrl (url_text.h), and never quote the URL: if it
+  // is malformed, any part of it may belong to the password. `resolve` is for file paths.
+  absl::StatusOr<DatastoreUrl> (*parse)(std::string_view text, const PathResolver& resolve);
+  // Creates the store for a URL from `parse`. Must not open or dial anything yet, so that an agent
+  // starts even if its datastore is down. `fresh` may be null. All its URLs are for this back end.
+  std::unique_ptr<PresenceStore> (*open)(const DatastoreUrl& url, UrlSource fresh,
+                                         PresenceOptions options);
+};
 
 }  // namespace muster::store

@@ -14,7 +14,7 @@
 #include "src/base/check.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
-#include "src/store/presence_record.h"
+#include "src/store/presence_store.h"
 #include "src/store/redis_connection.h"
 #include "src/store/server_store.h"
 

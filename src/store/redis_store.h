@@ -9,11 +9,8 @@
 #include "absl/status/status.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
-#include "src/store/back_end.h"
-#include "src/store/presence_record.h"
 #include "src/store/presence_store.h"
 #include "src/store/redis_connection.h"
-#include "src/store/redis_url.h"
 
 namespace muster::store {
 

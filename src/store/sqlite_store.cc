@@ -16,10 +16,10 @@
 #include "src/base/check.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
+#include "src/store/disk/sqlite_files.h"
+#include "src/store/disk/sqlite_schema.h"
 #include "src/store/operation_queue.h"
-#include "src/store/sqlite_files.h"
 #include "src/store/sqlite_rows.h"
-#include "src/store/sqlite_schema.h"
 #include "src/store/url_text.h"
 
 namespace muster::store {

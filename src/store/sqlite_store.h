@@ -12,10 +12,9 @@
 #include "absl/status/statusor.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
-#include "src/store/back_end.h"
+#include "src/store/disk/sqlite_connection.h"
 #include "src/store/presence_store.h"
-#include "src/store/row_watch.h"
-#include "src/store/sqlite_connection.h"
+#include "src/store/sqlite_rows.h"
 
 namespace muster::store {
 

@@ -8,7 +8,6 @@
 
 #include "absl/status/status.h"
 #include "src/base/time.h"
-#include "src/store/presence_record.h"
 #include "src/store/presence_store.h"
 #include "tests/store/contract/session.h"
 

@@ -10,7 +10,7 @@
 #include "absl/strings/string_view.h"
 #include "src/api/client/client.h"
 #include "src/base/status_macros.h"
-#include "src/store/identity_file.h"
+#include "src/store/disk/identity_file.h"
 #include "tests/e2e/harness/waiting.h"
 
 namespace muster::e2e {

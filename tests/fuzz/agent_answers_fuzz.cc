@@ -9,8 +9,8 @@
 
 #include "src/api/schema/schema.h"
 #include "src/base/check.h"
+#include "src/cli/ask/commands.h"
 #include "src/cli/common/command_context.h"
-#include "src/cli/common/commands.h"
 #include "src/cli/common/output.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/showable.h"

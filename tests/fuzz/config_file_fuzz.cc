@@ -10,7 +10,7 @@
 
 #include "src/base/check.h"
 #include "src/cli/command_line.h"
-#include "src/cli/config_file.h"
+#include "src/cli/settings/config_file.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/showable.h"
 

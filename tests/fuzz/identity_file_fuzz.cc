@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "src/base/check.h"
-#include "src/store/identity_file.h"
+#include "src/store/disk/identity_file.h"
 #include "tests/fuzz/fuzz_target.h"
 
 namespace muster::store {

@@ -15,7 +15,7 @@
 #include "proto/presence.pb.h"
 #include "src/agent/services/service_set.h"
 #include "src/store/journal/journal_record.h"
-#include "src/store/presence_record.h"
+#include "src/store/presence_store.h"
 #include "src/wire/codec.h"
 #include "tests/unit/store/sample_records.h"
 #include "tests/unit/wire/sample_messages.h"

@@ -25,7 +25,7 @@
 #include "src/base/rng.h"
 #include "src/seal/cluster_key.h"
 #include "src/seal/host_key.h"
-#include "src/store/identity_file.h"
+#include "src/store/disk/identity_file.h"
 #include "tests/e2e/harness/waiting.h"
 
 namespace muster::store {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "src/base/time.h"
-#include "src/sim/network.h"
+#include "src/sim/world/network.h"
 #include "tests/scenario/scenario_world.h"
 
 namespace muster::scenario {

@@ -10,7 +10,7 @@
 #include "src/core/asking/port.h"
 #include "src/core/node.h"
 #include "src/sim/cluster.h"
-#include "src/sim/core_process.h"
+#include "src/sim/world/core_process.h"
 
 namespace muster::sim {
 namespace {

@@ -9,8 +9,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "src/store/back_end.h"
 #include "src/store/presence_factory.h"
+#include "src/store/presence_store.h"
 #include "tests/e2e/harness/child_process.h"
 #include "tests/store/postgresql_fixture.h"
 

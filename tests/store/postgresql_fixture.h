@@ -9,7 +9,6 @@
 
 #include "absl/status/status.h"
 #include "src/base/time.h"
-#include "src/store/back_end.h"
 #include "src/store/presence_store.h"
 #include "tests/store/contract/session.h"
 #include "tests/store/servers/postgresql_server.h"

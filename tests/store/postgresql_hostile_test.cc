@@ -15,7 +15,6 @@
 #include "src/base/time.h"
 #include "src/store/postgresql_connection.h"
 #include "src/store/presence_factory.h"
-#include "src/store/presence_record.h"
 #include "src/store/presence_store.h"
 #include "tests/store/contract/session.h"
 #include "tests/store/servers/impostor.h"

@@ -14,7 +14,6 @@
 #include "absl/strings/match.h"
 #include "src/store/bytes_received.h"
 #include "src/store/postgresql_connection.h"
-#include "src/store/postgresql_url.h"
 
 namespace muster::store {
 namespace {

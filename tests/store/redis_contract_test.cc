@@ -8,8 +8,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "src/base/strings.h"
+#include "src/store/redis_connection.h"
 #include "src/store/redis_store.h"
-#include "src/store/redis_url.h"
 #include "tests/store/contract/contract.h"
 #include "tests/store/servers/redis_server.h"
 

@@ -11,7 +11,6 @@
 #include "src/base/strings.h"
 #include "src/store/redis_connection.h"
 #include "src/store/redis_store.h"
-#include "src/store/redis_url.h"
 #include "tests/store/contract/session.h"
 #include "tests/store/servers/impostor.h"
 

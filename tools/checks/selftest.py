@@ -130,7 +130,7 @@ WORDS = [
     ("clock", 4, {"src/core/a.cc": "auto a = std::chrono::seconds(1);\nb = absl::Now();\n"
                   "c = time(nullptr);\nd = ::clock_gettime(CLOCK_REALTIME, &t);\n"}),
     ("clock", 0, {"src/core/a.cc": "// time(nullptr)\nx.time();\ne->time(3);\nF(\"absl::Now\");\n",
-                  "src/runtime/clock.cc": "time(nullptr);\n"}),
+                  "src/runtime/loop/clock.cc": "time(nullptr);\n"}),
     ("random", 5, {"src/sim/a.cc": "rand();\nstd::random_device d;\nabsl::BitGen g;\n"
                    "std::mt19937_64 m;\nstd::uniform_int_distribution<int> u;\n"}),
     ("random", 0, {"src/sim/a.cc": "rng.random(3);\nint operand(int x);\n"}),
@@ -151,7 +151,7 @@ WORDS = [
     ("locks", 3, {"src/agent/a.cc": "std::mutex m;\nstd::unique_lock l(m);\nabsl::Mutex n;\n"}),
     ("monotonic-clock", 2, {"src/runtime/loop.cc": "uv_hrtime();\n",
                             "src/agent/a.cc": "clock_gettime(CLOCK_MONOTONIC, &t);\n"}),
-    ("monotonic-clock", 0, {"src/runtime/clock.cc": "uv_hrtime();\n"}),
+    ("monotonic-clock", 0, {"src/runtime/loop/clock.cc": "uv_hrtime();\n"}),
     ("using-namespace", 2, {"src/cli/a.cc": "using namespace std;\n",
                             "tests/unit/a_test.cc": "using namespace testing;\n"}),
     ("endl", 1, {"bench/a.cc": "out << std::endl;\n"}),

@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_split.h"
 #include "src/base/status_macros.h"
-#include "src/store/durable_file.h"
+#include "src/store/disk/durable_file.h"
 
 namespace muster::agent {
 namespace {

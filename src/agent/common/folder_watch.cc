@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "src/runtime/clock.h"
 #include "src/runtime/event_log.h"
+#include "src/runtime/loop/clock.h"
 
 namespace muster::agent {
 

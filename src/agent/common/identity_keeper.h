@@ -8,7 +8,7 @@
 #include "absl/status/status.h"
 #include "src/agent/common/folder_watch.h"
 #include "src/base/address.h"
-#include "src/store/identity_file.h"
+#include "src/store/disk/identity_file.h"
 #include "src/wire/message.h"
 
 namespace muster::agent {

@@ -9,8 +9,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "src/core/node.h"
-#include "src/runtime/clock.h"
 #include "src/runtime/event_log.h"
+#include "src/runtime/loop/clock.h"
 
 namespace muster::agent {
 namespace {

@@ -21,7 +21,7 @@
 #include "src/base/user_event.h"
 #include "src/core/common/event_report.h"
 #include "src/core/events/port.h"
-#include "src/runtime/post_queue.h"
+#include "src/runtime/loop/post_queue.h"
 #include "src/store/journal/journal.h"
 #include "src/store/journal/journal_entry.h"
 

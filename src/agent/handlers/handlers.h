@@ -14,7 +14,7 @@
 #include "src/api/events/event_hub.h"
 #include "src/base/ids.h"
 #include "src/base/user_event.h"
-#include "src/runtime/program_run.h"
+#include "src/runtime/programs/program_run.h"
 #include "src/wire/message.h"
 
 namespace muster::agent {

@@ -14,7 +14,7 @@
 
 #include "src/api/common/event_filter.h"
 #include "src/api/schema/json.h"
-#include "src/store/durable_file.h"
+#include "src/store/disk/durable_file.h"
 
 namespace muster::agent {
 namespace {

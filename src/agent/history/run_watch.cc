@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "src/base/time.h"
-#include "src/runtime/clock.h"
+#include "src/runtime/loop/clock.h"
 
 namespace muster::agent {
 

@@ -11,7 +11,7 @@
 
 #include "src/agent/common/host_facts.h"
 #include "src/core/node.h"
-#include "src/runtime/clock.h"
+#include "src/runtime/loop/clock.h"
 
 namespace muster::agent {
 namespace {

@@ -16,7 +16,7 @@
 #include "src/base/time.h"
 #include "src/core/asking/port.h"
 #include "src/core/common/event_report.h"
-#include "src/runtime/post_queue.h"
+#include "src/runtime/loop/post_queue.h"
 
 namespace muster::agent {
 

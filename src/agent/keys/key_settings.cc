@@ -11,7 +11,7 @@
 #include "absl/strings/str_format.h"
 #include "src/agent/common/start_failure.h"
 #include "src/base/status_macros.h"
-#include "src/store/durable_file.h"
+#include "src/store/disk/durable_file.h"
 
 namespace muster::agent {
 

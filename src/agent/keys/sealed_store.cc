@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "src/base/check.h"
-#include "src/store/presence_record.h"
+#include "src/store/presence_store.h"
 
 namespace muster::agent {
 namespace {

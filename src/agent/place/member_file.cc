@@ -8,8 +8,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "src/api/schema/json.h"
-#include "src/runtime/clock.h"
 #include "src/runtime/event_log.h"
+#include "src/runtime/loop/clock.h"
 #include "src/wire/attributes.h"
 #include "src/wire/codec.h"
 

@@ -13,7 +13,7 @@
 #include "src/api/common/backend.h"
 #include "src/api/server.h"
 #include "src/runtime/driver.h"
-#include "src/store/data_folder.h"
+#include "src/store/disk/data_folder.h"
 
 namespace muster::agent {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "src/agent/services/service_table.h"
-#include "src/runtime/clock.h"
+#include "src/runtime/loop/clock.h"
 
 namespace muster::agent {
 

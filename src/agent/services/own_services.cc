@@ -11,8 +11,8 @@
 #include "src/base/check.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
-#include "src/runtime/clock.h"
 #include "src/runtime/event_log.h"
+#include "src/runtime/loop/clock.h"
 
 namespace muster::agent {
 namespace {

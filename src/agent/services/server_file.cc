@@ -8,8 +8,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/api/schema/schema.h"
-#include "src/runtime/clock.h"
 #include "src/runtime/event_log.h"
+#include "src/runtime/loop/clock.h"
 #include "src/wire/attributes.h"
 
 namespace muster::agent {

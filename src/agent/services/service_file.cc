@@ -5,7 +5,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "src/store/durable_file.h"
+#include "src/store/disk/durable_file.h"
 
 namespace muster::agent {
 namespace {

@@ -11,8 +11,8 @@
 #include "src/api/schema/schema.h"
 #include "src/base/strings.h"
 #include "src/core/node.h"
-#include "src/runtime/clock.h"
 #include "src/runtime/event_log.h"
+#include "src/runtime/loop/clock.h"
 #include "src/wire/message.h"
 
 namespace muster::agent {

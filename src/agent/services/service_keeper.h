@@ -27,7 +27,7 @@
 #include "src/core/events/port.h"
 #include "src/core/guests/guest_maker.h"
 #include "src/runtime/driver.h"
-#include "src/runtime/post_queue.h"
+#include "src/runtime/loop/post_queue.h"
 
 namespace muster::agent {
 

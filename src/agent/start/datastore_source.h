@@ -4,7 +4,7 @@
 
 #include "absl/status/statusor.h"
 #include "src/agent/start/settings.h"
-#include "src/store/back_end.h"
+#include "src/store/presence_store.h"
 
 namespace muster::agent {
 

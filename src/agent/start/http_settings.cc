@@ -13,7 +13,7 @@
 #include "src/agent/common/start_failure.h"
 #include "src/base/strings.h"
 #include "src/base/user_text.h"
-#include "src/runtime/clock.h"
+#include "src/runtime/loop/clock.h"
 
 namespace muster::agent {
 namespace {

@@ -17,9 +17,9 @@
 #include "src/agent/start/service_manager.h"
 #include "src/base/check.h"
 #include "src/base/strings.h"
-#include "src/runtime/clock.h"
 #include "src/runtime/event_log.h"
 #include "src/runtime/log_writer.h"
+#include "src/runtime/loop/clock.h"
 
 namespace muster::agent {
 namespace {

@@ -19,8 +19,8 @@
 #include "src/agent/start/http_settings.h"
 #include "src/base/strings.h"
 #include "src/base/time.h"
-#include "src/runtime/program_check.h"
-#include "src/store/back_end.h"
+#include "src/runtime/programs/program_check.h"
+#include "src/store/presence_store.h"
 
 namespace muster::agent {
 namespace {

@@ -17,8 +17,8 @@
 #include "src/base/address.h"
 #include "src/base/time.h"
 #include "src/core/common/options.h"
-#include "src/store/back_end.h"
 #include "src/store/journal/journal_entry.h"
+#include "src/store/presence_store.h"
 #include "src/wire/message.h"
 
 namespace muster::agent {

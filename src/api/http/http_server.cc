@@ -12,7 +12,7 @@
 #include "absl/status/status.h"
 #include "src/api/context/api_context.h"
 #include "src/base/check.h"
-#include "src/runtime/clock.h"
+#include "src/runtime/loop/clock.h"
 #include "src/runtime/sockaddr.h"
 
 namespace muster::api {

@@ -6,8 +6,8 @@
 
 #include "src/base/time.h"
 #include "src/cli/common/command_context.h"
-#include "src/cli/common/commands.h"
 #include "src/cli/feed/fed_file.h"
+#include "src/cli/feed/feed.h"
 #include "src/cli/feed/formats.h"
 #include "src/cli/feed/haproxy.h"
 #include "src/cli/feed/reload_command.h"

@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include "src/cli/common/command_context.h"
-#include "src/cli/common/commands.h"
 #include "src/cli/common/failure.h"
+#include "src/cli/feed/feed.h"
 
 namespace muster::cli {
 

@@ -1,9 +1,10 @@
+#include "src/cli/feed/feed.h"
+
 #include <algorithm>
 #include <filesystem>
 #include <system_error>
 #include <utility>
 
-#include "src/cli/common/commands.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/common/user_file.h"
 #include "src/cli/feed/delivery.h"
@@ -225,6 +226,89 @@ ExitCode RunFeed(Context& context, const FeedOptions& options) {
     own = *std::move(parsed);
   }
   return Feed(context, options, std::move(own)).Run();
+}
+
+const CommandText kFeedText = {
+    "feed", "KIND --service NAME --to FILE", "keep a load balancer's file in step with a service",
+    R"(  muster feed nginx --service web --to /etc/nginx/web.servers --exec 'nginx -s reload'
+  muster feed haproxy --service web --to web.cfg --haproxy-socket /run/haproxy/admin.sock
+  muster feed prometheus --service web --to /etc/prometheus/web.json
+  muster feed hosts --service web --to - --once
+  muster feed ./web.template --service web --to /etc/app/web.conf
+)",
+    R"(Runs until you interrupt it. The file has the instances that are up. It is replaced as a
+whole, and only if its content changes. If somebody removes or changes it, it is back within 5 s. Of
+a file that 'feed' did not write, a copy stays beside it: .NAME.before-feed
+
+--check runs before a new file takes the place of the old one. The new file is in $NEW_FILE:
+  --check 'haproxy -c -f /etc/haproxy/haproxy.cfg -f "$NEW_FILE"'
+
+Each change is written at once. But an instance that goes down three times in a minute stays out,
+until it has been up for 30 s. If all instances flap, all stay in.
+
+While the agent is cut off, or if most members have vanished at once, the file keeps the servers
+that still accept connections. If no server is left, the file stays as it is, with a warning.
+
+nginx: 'server' lines. Include them in your configuration:
+  upstream web { include /etc/nginx/web.servers; }
+nginx itself stops using a server that fails (max_fails=1 fail_timeout=10s). Keep that: it helps
+until the reload. For other parameters, use a template.
+
+haproxy: a whole 'backend' with the name of the service. Give HAProxy this file after your own, with
+a second '-f'. The backend has the settings of your last 'defaults' section, such as 'balance'.
+With --haproxy-socket, a running HAProxy gets each change at once, without a reload. Instances that
+drain finish their requests. The socket needs 'level admin'. A server that you set to 'maint' or
+'drain' stays so, until you set it to 'ready'. When HAProxy starts, it reads the file.
+The file then has spare servers. If they are all in use, --exec runs, and should reload HAProxy.
+Without --to, write the backend yourself:
+  backend web
+    server-template web 1-20 0.0.0.0:80 disabled
+
+prometheus: targets for 'file_sd_configs', with labels. 'http_sd_configs' needs no file. It asks an
+agent: http://AGENT/v1/sd/prometheus?service=web
+
+hosts: lines with IP, member and service, in a marked block. All other lines of the file stay, so it
+can be /etc/hosts. dnsmasq follows such a file if its folder is named in --hostsdir.
+
+A template is any other text file. KIND is its path, with a '/' or a '.' in it. The part between
+{{each}} and {{end}} is repeated for each instance. {{each ,}} puts a comma between them.
+  {{each}}
+  server {{address}} weight={{tag.weight|1}};   # {{member}}
+  {{end}}
+The fields are {{address}} (IP:PORT), {{ip}}, {{port}}, {{member}}, {{service}} and {{tag.KEY}}, a
+tag of the service. The text after '|' is used if there is no such tag. It is also used if the tag
+has a character other than letters, digits and -._~:/@+,=%
+)"};
+
+CommandDef FeedCommand() {
+  const auto values = std::make_shared<FeedOptions>();
+  return {
+      kFeedText,
+      values,
+      {Required("KIND", &values->kind),
+       {"--service", "NAME", "the service; except for haproxy, also a glob such as 'web-*'",
+        &values->service, Layers::kNone, true},
+       {"--to", "FILE", "the file to write; '-' is standard output", &values->to},
+       {"--tag", "K=REGEX",
+        "only instances whose tag K matches REGEX completely; if you repeat it, all must match",
+        &values->tags},
+       {"--exec", "COMMAND",
+        "run this shell command after each change, and at the start; after a failure, it runs "
+        "again; after 30 s, it is killed",
+        &values->exec},
+       {"--check", "COMMAND",
+        "use a new file only if this shell command succeeds; the file is in $NEW_FILE",
+        &values->check},
+       {"--haproxy-socket", "PATH", "the 'stats socket' of a running HAProxy, to change it at once",
+        &values->haproxy_socket},
+       {"--allow-empty", "", "also write a list without instances", &values->allow_empty},
+       {"--allow-dots", "",
+        "for hosts: also write names with a dot; any member can then claim any name",
+        &values->allow_dots},
+       {"--once", "", "write the file, run --exec, and stop; for the first start of a server",
+        &values->once}},
+      RunFeed,
+      CheckFeed};
 }
 
 }  // namespace muster::cli

@@ -5,8 +5,8 @@
 
 #include "src/api/schema/schema.h"
 #include "src/cli/common/command_context.h"
-#include "src/cli/common/commands.h"
 #include "src/cli/common/long_poll.h"
+#include "src/cli/feed/feed.h"
 
 namespace muster::cli {
 

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "src/runtime/lifeline.h"
+#include "src/runtime/programs/lifeline.h"
 
 namespace muster::cli {
 

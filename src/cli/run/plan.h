@@ -1,16 +1,28 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "src/api/schema/json.h"
 #include "src/base/time.h"
-#include "src/cli/common/commands.h"
 #include "src/cli/common/failure.h"
 #include "src/runtime/checks/service_check.h"
 
 namespace muster::cli {
+
+struct RunOptions {
+  std::string service = {};               // NAME:PORT
+  std::string check = {};                 // empty: tcp
+  std::optional<Duration> every = {};     // between two checks
+  std::optional<Duration> drain = {};     // between "draining" and the signal
+  std::vector<std::string> tags = {};     // K=V
+  std::vector<std::string> command = {};  // the words after "--"
+  std::optional<int64_t> failures = {};   // of checks in a row, until it is down
+  std::string stop_signal = {};           // such as QUIT; empty: the one that we got
+  std::string on_isolation = {};          // report or exit
+};
 
 // What `muster run` is to do.
 struct Plan {

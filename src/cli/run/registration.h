@@ -12,14 +12,12 @@
 #include "src/api/client/client.h"
 #include "src/api/client/client_async.h"
 #include "src/base/address.h"
+#include "src/cli/common/command.h"
 #include "src/cli/common/failure.h"
 #include "src/cli/common/output.h"
 #include "src/cli/run/plan.h"
 
 namespace muster::cli {
-
-// Finds the agent.
-using Connect = std::function<Result<api::Client>()>;
 
 // Keeps the service registered at the agent. The agent drops it when this connection ends. If the
 // agent is away, this connects again, for ever.

@@ -9,8 +9,8 @@
 #include <ctime>
 
 #include "src/agent/handlers/memory_file.h"
-#include "src/runtime/clock.h"
-#include "src/runtime/lifeline.h"
+#include "src/runtime/loop/clock.h"
+#include "src/runtime/programs/lifeline.h"
 
 namespace muster::cli {
 namespace {

@@ -13,7 +13,7 @@
 #include "src/base/check.h"
 #include "src/cli/run/health.h"
 #include "src/cli/run/plan.h"
-#include "src/runtime/program_check.h"
+#include "src/runtime/programs/program_check.h"
 
 namespace muster::cli {
 namespace {
@@ -200,6 +200,71 @@ ExitCode RunProgram(Output& output, const RunOptions& options, const Connect& co
   uv_run(&loop, UV_RUN_DEFAULT);
   MUSTER_CHECK(uv_loop_close(&loop) == 0);
   return static_cast<ExitCode>(supervisor.exit_code());
+}
+
+const CommandText kRunText = {
+    "run", "--service NAME:PORT -- COMMAND...", "run a program, and let all members find it",
+    R"(  muster run --service web:8080 -- ./server --port 8080
+  muster run --service web:8080 --check http:/health --drain 5s -- ./server
+  muster run --service web:80 --stop-signal QUIT -- nginx -g 'daemon off;'
+  muster run --service db:5432 --check 'exec:pg_isready -q' --tag role=primary -- ./start-db
+)",
+    R"(The program becomes a service of this host when its first check succeeds. Then every member
+shows it in 'muster services'. It is 'down' as soon as it ends or its port is closed, and after 3
+other failed checks in a row. The program must stay in the foreground.
+
+Checks:
+  tcp            it accepts a connection (default)
+  http:/PATH     it answers with a status from 200 to 399
+  exec:COMMAND   this shell command ends with exit code 0
+tcp and http connect to the address of this host that its agent advertises. So the program must
+listen there, or on 0.0.0.0.
+
+Signals:
+  SIGTERM, SIGINT   the service is 'draining'; after --drain, the program gets the signal, or its
+                    --stop-signal. A second signal is passed on at once
+  SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGWINCH   are passed on at once, except the --stop-signal
+Ctrl-C stops the program at once, because the terminal sends SIGINT to it, too.
+If 'muster run' itself is killed, the program gets SIGTERM. In a systemd unit, set KillMode=mixed:
+otherwise the program gets SIGTERM before the service is draining. Socket activation, Type=notify
+and WatchdogSec= work as they do without 'muster run'.
+
+The exit code is that of the program, or 128 + N after signal N. If the program cannot start, it is
+127 or 126. If the agent refuses the service, the program gets SIGTERM, and the exit code is 1.
+If no agent runs, the program runs all the same. 'muster run' says so, and registers it later.
+
+With --on-isolation exit, the program is stopped when two or more members have been silent for 2.5
+tolerances and no other answers (exit code 5), or when this host is evicted (exit code 6).
+)"};
+
+CommandDef RunProgramCommand() {
+  const auto values = std::make_shared<RunOptions>();
+  CommandDef command = {
+      kRunText,
+      values,
+      {Required("COMMAND", &values->command),
+       {"--service", "NAME:PORT", "name of the service, and the port where the program listens",
+        &values->service, Layers::kNone, true},
+       {"--check", "CHECK", "tcp (default), http:/PATH or exec:COMMAND", &values->check},
+       {"--every", "DURATION", "time between two checks; default: 2s", SpanSetter(&values->every)},
+       {"--failures", "N",
+        "time-outs or bad answers in a row until the service is down; default: 3",
+        CountSetter(&values->failures)},
+       {"--stop-signal", "SIGNAL",
+        "the signal that ends the program in order, such as QUIT for nginx", &values->stop_signal},
+       {"--on-isolation", "REACTION",
+        "report (default) or exit: stop the program if this host is isolated or evicted",
+        &values->on_isolation},
+       {"--drain", "DURATION",
+        "time between 'draining' and the signal that ends the program; default: 1s",
+        SpanSetter(&values->drain)},
+       {"--tag", "K=V", "a tag of the service; repeat it for more", &values->tags}},
+      [](Outside& outside, const RunOptions& options) {
+        return RunProgram(outside.output, options, outside.connect);
+      }};
+  command.program = &values->command;
+  command.keeps_signals = true;
+  return command;
 }
 
 }  // namespace muster::cli

@@ -8,7 +8,7 @@
 
 #include "src/base/address.h"
 #include "src/base/exit_code.h"
-#include "src/cli/common/commands.h"
+#include "src/cli/common/command.h"
 #include "src/cli/common/failure.h"
 #include "src/cli/common/output.h"
 #include "src/cli/run/child_program.h"
@@ -70,5 +70,7 @@ class Supervisor {
 // `muster run`. Returns when the program has ended. The exit code is usually that of the program,
 // so it can be any number up to 255.
 ExitCode RunProgram(Output& output, const RunOptions& options, const Connect& connect);
+
+CommandDef RunProgramCommand();
 
 }  // namespace muster::cli

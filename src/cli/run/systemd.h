@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "src/runtime/notify_socket.h"
+#include "src/runtime/programs/notify_socket.h"
 
 // What systemd offers to the main process of a unit. That is `muster run`, but the program wants
 // it.

@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/base/strings.h"
 #include "src/runtime/checks/port_probe.h"
-#include "src/runtime/program_run.h"
+#include "src/runtime/programs/program_run.h"
 
 namespace muster::runtime {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "src/base/time.h"
 #include "src/core/common/options.h"
-#include "src/sim/network.h"
+#include "src/sim/world/network.h"
 
 namespace muster::sim {
 

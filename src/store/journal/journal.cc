@@ -10,14 +10,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/base/status_macros.h"
-#include "src/store/durable_file.h"
+#include "src/store/disk/durable_file.h"
+#include "src/store/disk/sqlite_connection.h"
+#include "src/store/disk/sqlite_files.h"
+#include "src/store/disk/sqlite_schema.h"
 #include "src/store/journal/journal_entry.h"
 #include "src/store/journal/journal_record.h"
 #include "src/store/journal/journal_tables.h"
 #include "src/store/journal/journal_trimmer.h"
-#include "src/store/sqlite_connection.h"
-#include "src/store/sqlite_files.h"
-#include "src/store/sqlite_schema.h"
 
 namespace muster::store {
 namespace {

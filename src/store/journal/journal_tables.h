@@ -7,10 +7,10 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "src/store/disk/sqlite_connection.h"
+#include "src/store/disk/sqlite_schema.h"
 #include "src/store/journal/journal_entry.h"
 #include "src/store/journal/journal_record.h"
-#include "src/store/sqlite_connection.h"
-#include "src/store/sqlite_schema.h"
 
 namespace muster::store {
 

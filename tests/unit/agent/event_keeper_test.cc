@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "src/agent/events/event_sender.h"
-#include "src/runtime/clock.h"
+#include "src/runtime/loop/clock.h"
 #include "tests/unit/runtime/loop.h"
 
 namespace muster::agent {

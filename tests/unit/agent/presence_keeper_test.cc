@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "src/runtime/clock.h"
+#include "src/runtime/loop/clock.h"
 #include "src/store/memory_store.h"
 #include "tests/unit/runtime/loop.h"
 

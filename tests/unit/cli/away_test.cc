@@ -1,6 +1,6 @@
 #include <stdlib.h>
 
-#include "src/cli/common/commands.h"
+#include "src/cli/ask/commands.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {

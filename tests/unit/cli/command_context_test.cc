@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "src/cli/command_line.h"
-#include "src/cli/run_command.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {
@@ -100,29 +99,21 @@ TEST(MemberPath, IsEscaped) {
 class RunTest : public CommandTest {};
 
 TEST_F(RunTest, EveryCommandAsksForItsOwn) {
-  const std::vector<std::pair<Command, std::string>> requests = {
-      {Command::kMembers, "GET /v1/members"},
-      {Command::kMember, "GET /v1/members/n1"},
-      {Command::kStatus, "GET /v1/status"},
-      {Command::kJoin, R"(POST /v1/join {"addresses":["10.0.0.7"]})"},
-      {Command::kLeave, "POST /v1/leave"},
-      {Command::kForceLeave, "DELETE /v1/members/n2"},
-      {Command::kWait, "GET /v1/status"},
-      {Command::kReachability, "POST /v1/reachability?timeout=10000ms"},
-      {Command::kEvents, "STREAM /v1/events"}};
-  for (const auto& [command, request] : requests) {
-    CommandLine line;
-    line.command = command;
-    line.member.name = "n1";
-    line.force_leave.name = "n2";
-    line.join.addresses = {"10.0.0.7"};
-    line.wait.condition = "agree";
+  const std::vector<std::pair<std::vector<std::string>, std::string>> requests = {
+      {{"members"}, "GET /v1/members"},
+      {{"member", "n1"}, "GET /v1/members/n1"},
+      {{"status"}, "GET /v1/status"},
+      {{"join", "10.0.0.7"}, R"(POST /v1/join {"addresses":["10.0.0.7"]})"},
+      {{"leave"}, "POST /v1/leave"},
+      {{"force-leave", "n2"}, "DELETE /v1/members/n2"},
+      {{"wait", "--for=agree"}, "GET /v1/status"},
+      {{"reachability"}, "POST /v1/reachability?timeout=10000ms"},
+      {{"events"}, "STREAM /v1/events"}};
+  for (const auto& [words, request] : requests) {
     const std::string key = request.substr(0, request.find_first_of("?{"));
     agent_.On(key.ends_with(' ') ? key.substr(0, key.size() - 1) : key,
               Reply{.status = 403, .body = ErrorJson("forbidden", "no", "")});
-    EXPECT_EQ(Run([&](Context& context) { return RunCommand(context, line); }),
-              ExitCode::kNotPermitted)
-        << request;
+    EXPECT_EQ(Run(Typed(words).command.ask), ExitCode::kNotPermitted) << request;
     EXPECT_EQ(agent_.requests().back(), request);
   }
 }

@@ -8,11 +8,12 @@
 #include <map>
 
 #include "src/base/version.h"
-#include "src/cli/command_table.h"
-#include "src/cli/config_file.h"
+#include "src/cli/ask/commands.h"
+#include "src/cli/feed/feed.h"
 #include "src/cli/help.h"
-#include "src/cli/option_table.h"
-#include "src/cli/self_commands.h"
+#include "src/cli/run/plan.h"
+#include "src/cli/settings/config_file.h"
+#include "src/cli/settings/sim.h"
 
 namespace muster::cli {
 namespace {
@@ -23,6 +24,15 @@ using Strings = std::vector<std::string>;
 struct Mistake {
   Strings args;
   std::string what, fact, remedy;
+};
+
+struct GoodLine : CommandLine {
+  template <typename Values>
+  Values As() const {
+    const Values* const values = command.ValuesAs<Values>();
+    EXPECT_NE(values, nullptr) << command.text.name;
+    return values != nullptr ? *values : Values();
+  }
 };
 
 class CommandLineTest : public testing::Test {
@@ -43,13 +53,13 @@ class CommandLineTest : public testing::Test {
                              },
                              [this](const std::string& path) { return folder_ + "/" + path; }});
   }
-  CommandLine Good(const std::vector<std::string>& args) const {
+  GoodLine Good(const std::vector<std::string>& args) const {
     Parsed parsed = Parse(args);
     if (const auto* failure = std::get_if<Failure>(&parsed)) {
       ADD_FAILURE() << FormatFailure(*failure);
     }
     auto* const line = std::get_if<CommandLine>(&parsed);
-    return line != nullptr ? std::move(*line) : CommandLine();
+    return {line != nullptr ? std::move(*line) : CommandLine{StatusCommand(), {}}};
   }
   Failure Bad(const std::vector<std::string>& args) const {
     const Parsed parsed = Parse(args);
@@ -78,12 +88,13 @@ class CommandLineTest : public testing::Test {
 };
 
 TEST_F(CommandLineTest, TheProgramToRunIsTakenAsItWasTyped) {
-  const CommandLine line = Good({"run", "--service", "web:8080", "--drain", "5s", "-q", "--",
-                                 "node", "-q", "", "[a,b]", "--", "--help", "status"});
-  EXPECT_EQ(line.command, Command::kRun);
-  EXPECT_EQ(line.run.service, "web:8080");
-  EXPECT_EQ(line.run.drain, Duration::Seconds(5));
-  EXPECT_EQ(line.run.command, (Strings{"node", "-q", "", "[a,b]", "--", "--help", "status"}));
+  const GoodLine line = Good({"run", "--service", "web:8080", "--drain", "5s", "-q", "--", "node",
+                              "-q", "", "[a,b]", "--", "--help", "status"});
+  EXPECT_STREQ(line.command.text.name, "run");
+  EXPECT_EQ(line.As<RunOptions>().service, "web:8080");
+  EXPECT_EQ(line.As<RunOptions>().drain, Duration::Seconds(5));
+  EXPECT_EQ(line.As<RunOptions>().command,
+            (Strings{"node", "-q", "", "[a,b]", "--", "--help", "status"}));
   ExpectMistake({{"run", "--service", "web:8080", "./server"}, "no '--'", "", "-- ./server"});
   ExpectMistake({{"run", "--service", "web:8080", "--"}, "COMMAND", "", "muster run --help"});
   ExpectMistake({{"run", "--", "./server"}, "--service", "", "muster run --help"});
@@ -97,8 +108,8 @@ TEST_F(CommandLineTest, GlobalFlagsMeanTheSameBeforeAndAfterTheCommand) {
   Strings after = {"members"};
   after.insert(after.end(), flags.begin(), flags.end());
   for (const Strings& args : {before, after}) {
-    const CommandLine line = Good(args);
-    EXPECT_EQ(line.command, Command::kMembers);
+    const GoodLine line = Good(args);
+    EXPECT_STREQ(line.command.text.name, "members");
     EXPECT_EQ(line.global.agent, "unix:/a");
     EXPECT_EQ(line.global.token_file, "/t");
     EXPECT_EQ(line.global.output.format, Format::kJson);
@@ -109,59 +120,61 @@ TEST_F(CommandLineTest, GlobalFlagsMeanTheSameBeforeAndAfterTheCommand) {
     EXPECT_EQ(line.global.timeout, Duration::Millis(250));
     EXPECT_TRUE(line.global.timeout_given);
   }
-  const CommandLine plain = Good({"members"});
+  const GoodLine plain = Good({"members"});
   EXPECT_EQ(plain.global.timeout, Duration::Seconds(10));
   EXPECT_FALSE(plain.global.timeout_given);
   EXPECT_EQ(plain.global.output.format, Format::kTable);
 }
 
 TEST_F(CommandLineTest, EveryCommandTakesItsArguments) {
-  const CommandLine members =
+  const GoodLine members =
       Good({"members", "web-*", "--status=alive,failed", "--tag", "a=b", "--tag=c=d,e", "--sort",
             "rtt", "--count", "--expect=0", "-w", "--wait-agree", "1m"});
-  EXPECT_EQ(members.members.glob, "web-*");
-  EXPECT_EQ(members.members.status, "alive,failed");
-  EXPECT_EQ(members.members.tags, (Strings{"a=b", "c=d,e"}));
-  EXPECT_EQ(members.members.sort, "rtt");
-  EXPECT_TRUE(members.members.count);
-  EXPECT_EQ(members.members.expect, 0);
-  EXPECT_TRUE(members.members.watch);
-  EXPECT_EQ(members.members.wait_agree, Duration::Seconds(60));
+  EXPECT_EQ(members.As<MembersOptions>().glob, "web-*");
+  EXPECT_EQ(members.As<MembersOptions>().status, "alive,failed");
+  EXPECT_EQ(members.As<MembersOptions>().tags, (Strings{"a=b", "c=d,e"}));
+  EXPECT_EQ(members.As<MembersOptions>().sort, "rtt");
+  EXPECT_TRUE(members.As<MembersOptions>().count);
+  EXPECT_EQ(members.As<MembersOptions>().expect, 0);
+  EXPECT_TRUE(members.As<MembersOptions>().watch);
+  EXPECT_EQ(members.As<MembersOptions>().wait_agree, Duration::Seconds(60));
 
-  EXPECT_EQ(Good({"member", "status"}).member.name, "status") << "a name, not a command";
-  EXPECT_EQ(Good({"member", "status"}).command, Command::kMember);
-  EXPECT_EQ(Good({"member", "--", "-odd-"}).member.name, "-odd-");
-  EXPECT_TRUE(Good({"status", "--check"}).status.check);
-  EXPECT_EQ(Good({"join", "a", "[::1]:7946", "b:1"}).join.addresses,
+  EXPECT_EQ(Good({"member", "status"}).As<MemberOptions>().name, "status")
+      << "a name, not a command";
+  EXPECT_STREQ(Good({"member", "status"}).command.text.name, "member");
+  EXPECT_EQ(Good({"member", "--", "-odd-"}).As<MemberOptions>().name, "-odd-");
+  EXPECT_TRUE(Good({"status", "--check"}).As<StatusOptions>().check);
+  EXPECT_EQ(Good({"join", "a", "[::1]:7946", "b:1"}).As<JoinOptions>().addresses,
             (Strings{"a", "[::1]:7946", "b:1"}));
-  EXPECT_EQ(Good({"leave"}).command, Command::kLeave);
-  EXPECT_EQ(Good({"restart"}).command, Command::kRestart);
-  const CommandLine force = Good({"force-leave", "n1", "--prune", "--evict"});
-  EXPECT_EQ(force.force_leave.name, "n1");
-  EXPECT_TRUE(force.force_leave.prune && force.force_leave.evict);
-  EXPECT_EQ(Good({"wait", "--for", "count>=3"}).wait.condition, "count>=3");
-  EXPECT_EQ(Good({"reachability"}).command, Command::kReachability);
+  EXPECT_STREQ(Good({"leave"}).command.text.name, "leave");
+  EXPECT_STREQ(Good({"restart"}).command.text.name, "restart");
+  const GoodLine force = Good({"force-leave", "n1", "--prune", "--evict"});
+  EXPECT_EQ(force.As<ForceLeaveOptions>().name, "n1");
+  EXPECT_TRUE(force.As<ForceLeaveOptions>().prune && force.As<ForceLeaveOptions>().evict);
+  EXPECT_EQ(Good({"wait", "--for", "count>=3"}).As<WaitOptions>().condition, "count>=3");
+  EXPECT_STREQ(Good({"reachability"}).command.text.name, "reachability");
   const EventsOptions events = Good({"events", "--type", "a", "--type=b,c", "--name=x*",
                                      "--from-start", "--cursor=web", "--exec", "./run it"})
-                                   .events;
+                                   .As<EventsOptions>();
   EXPECT_EQ(events.types, (Strings{"a", "b,c"}));
   EXPECT_EQ(events.name, "x*");
   EXPECT_TRUE(events.from_start);
   EXPECT_EQ(events.cursor, "web");
   EXPECT_EQ(events.exec, "./run it");
   const SendOptions send =
-      Good({"send", "a", "-", "--key=k", "--retain", "--wait", "90%", "--timeout=2s"}).send;
+      Good({"send", "a", "-", "--key=k", "--retain", "--wait", "90%", "--timeout=2s"})
+          .As<SendOptions>();
   EXPECT_EQ(send.name, "a");
   EXPECT_EQ(send.payload, "-");
   EXPECT_EQ(send.key, "k");
   EXPECT_TRUE(send.retain);
   EXPECT_EQ(send.wait, "90%");
-  EXPECT_EQ(Good({"retained", "cfg*"}).retained.glob, "cfg*");
-  EXPECT_EQ(Good({"page"}).command, Command::kPage);
+  EXPECT_EQ(Good({"retained", "cfg*"}).As<RetainedOptions>().glob, "cfg*");
+  EXPECT_STREQ(Good({"page"}).command.text.name, "page");
   const FeedOptions feed =
       Good({"feed", "haproxy", "--service=web", "--to=f", "--tag=a=b", "--tag", "c=d", "--exec",
             "./run it", "--haproxy-socket=s", "--allow-empty", "--once"})
-          .feed;
+          .As<FeedOptions>();
   EXPECT_EQ(feed.kind, "haproxy");
   EXPECT_EQ(feed.service, "web");
   EXPECT_EQ(feed.to, "f");
@@ -198,6 +211,7 @@ TEST_F(CommandLineTest, EveryFlagOfTheAgentReachesItsField) {
                                      "--log-level=debug",
                                      "--log-format=json",
                                      "--log-file=/l"})
+                                   .As<SettingsOptions>()
                                    .agent;
   EXPECT_EQ(config.name, "n");
   EXPECT_EQ(config.cluster, "c");
@@ -236,7 +250,7 @@ timeout = "5s"
 type = ["member.failed", "member.left"]
 tags = { role = "web|db" }
 )");
-  const agent::Config config = Good({"agent", "--config=muster.toml"}).agent;
+  const agent::Config config = Good({"agent", "--config=muster.toml"}).As<SettingsOptions>().agent;
   EXPECT_EQ(config.name, "n1");
   ASSERT_EQ(config.handlers.size(), 2u);
   EXPECT_EQ(
@@ -258,7 +272,7 @@ check = "exec:pg_isready"
 every = "10s"
 tags = { role = "main" }
 )");
-  const agent::Config config = Good({"agent", "--config=muster.toml"}).agent;
+  const agent::Config config = Good({"agent", "--config=muster.toml"}).As<SettingsOptions>().agent;
   ASSERT_EQ(config.services.size(), 2u);
   EXPECT_EQ(config.services[0], (agent::ServiceConfig{"web", "8080", "tcp", "2s", {}}));
   EXPECT_EQ(config.services[1],
@@ -306,7 +320,7 @@ TEST_F(CommandLineTest, FlagsOverrideTheEnvironmentAndTheFile) {
     if (c.env) {
       env_ = {{"MUSTER_CLUSTER", "env"}, {"MUSTER_JOIN", "e1,e2"}, {"MUSTER_MAX_MEMBERS", "8"}};
     }
-    const agent::Config config = Good(args).agent;
+    const agent::Config config = Good(args).As<SettingsOptions>().agent;
     EXPECT_EQ(config.cluster, c.cluster) << c.flag << c.env << c.file;
     EXPECT_EQ(config.join, c.join) << c.flag << c.env << c.file;
     EXPECT_EQ(config.max_members, c.max_members) << c.flag << c.env << c.file;
@@ -324,12 +338,13 @@ TEST_F(CommandLineTest, SwitchesInEnvironmentAndFile) {
     env_.clear();
     if (!c.env.empty()) env_ = {{"MUSTER_NO_BATCH", c.env}};
     Write(c.file.empty() ? "" : "no-batch = " + c.file + "\n");
-    EXPECT_EQ(Good({"agent", "--config=muster.toml"}).agent.no_batch, c.is_on)
+    EXPECT_EQ(Good({"agent", "--config=muster.toml"}).As<SettingsOptions>().agent.no_batch, c.is_on)
         << c.env << " " << c.file;
   }
   Write("");
   env_ = {{"MUSTER_NO_BATCH", "0"}};
-  EXPECT_TRUE(Good({"agent", "--config=muster.toml", "--no-batch"}).agent.no_batch);
+  EXPECT_TRUE(
+      Good({"agent", "--config=muster.toml", "--no-batch"}).As<SettingsOptions>().agent.no_batch);
 }
 
 TEST_F(CommandLineTest, EnvironmentOfTheGlobalFlags) {
@@ -345,8 +360,8 @@ TEST_F(CommandLineTest, EnvironmentOfTheGlobalFlags) {
 TEST_F(CommandLineTest, ConfigFileByEnvironment) {
   Write("name = \"n1\"\n");
   env_ = {{"MUSTER_CONFIG", "muster.toml"}};
-  EXPECT_EQ(Good({"agent"}).agent.name, "n1");
-  EXPECT_EQ(Good({"members"}).command, Command::kMembers) << "only the agent reads it";
+  EXPECT_EQ(Good({"agent"}).As<SettingsOptions>().agent.name, "n1");
+  EXPECT_STREQ(Good({"members"}).command.text.name, "members") << "only the agent reads it";
 }
 
 TEST_F(CommandLineTest, ConfigFileValues) {
@@ -354,7 +369,7 @@ TEST_F(CommandLineTest, ConfigFileValues) {
       "# comment\nmax-members = 9\nhttp = \"127.0.0.1:1\"\njoin = \"one\"\n\n[tag]\nrole = "
       "\"web\"\n"
       "rank = 3\n");
-  const agent::Config config = Good({"agent", "--config=muster.toml"}).agent;
+  const agent::Config config = Good({"agent", "--config=muster.toml"}).As<SettingsOptions>().agent;
   EXPECT_EQ(config.max_members, "9");
   EXPECT_EQ(config.join, Strings{"one"});
   EXPECT_EQ(config.tags, (Strings{"rank=3", "role=web"}));
@@ -368,11 +383,12 @@ port = 8080
 spare = true
 "a.b" = "c=d"
 )");
-  const agent::Config config = Good({"agent", "--config=muster.toml"}).agent;
+  const agent::Config config = Good({"agent", "--config=muster.toml"}).As<SettingsOptions>().agent;
   EXPECT_EQ(config.tags,
             (Strings{"role=web", "empty=", "a.b=c=d", "port=8080", "spare=true", "zone=a"}));
   EXPECT_EQ(config.origins.at("--tag"), "file " + folder_ + "/muster.toml, line 1");
-  EXPECT_EQ(Good({"agent", "--config=muster.toml", "--tag=x=y"}).agent.tags, Strings{"x=y"});
+  EXPECT_EQ(Good({"agent", "--config=muster.toml", "--tag=x=y"}).As<SettingsOptions>().agent.tags,
+            Strings{"x=y"});
 }
 
 TEST_F(CommandLineTest, MistakesInTagsAreNamedWithTheirLine) {
@@ -399,7 +415,7 @@ TEST_F(CommandLineTest, MistakesInTagsAreNamedWithTheirLine) {
 TEST_F(CommandLineTest, OriginsOfTheAgentsOptions) {
   Write("cluster = \"c\"\n\nprofile = \"wan\"\nname = \"file\"\n");
   env_ = {{"MUSTER_CONFIG", "muster.toml"}, {"MUSTER_PROFILE", "local"}, {"MUSTER_NAME", "env"}};
-  const auto origins = Good({"agent", "--name=flag"}).agent.origins;
+  const auto origins = Good({"agent", "--name=flag"}).As<SettingsOptions>().agent.origins;
   EXPECT_EQ(origins.at("--name"), "flag");
   EXPECT_EQ(origins.at("--profile"), "environment MUSTER_PROFILE");
   EXPECT_EQ(origins.at("--cluster"), "file " + folder_ + "/muster.toml, line 1");
@@ -410,19 +426,20 @@ TEST_F(CommandLineTest, ConfigCheckCollectsTheProblemsOfItsFile) {
   Write(
       "nmae = \"x\"\ncluster = \"c\"\nno-batch = 7\n[[handler]]\nexec = \"a\"\n[[handler]]\n"
       "match = 1\n");
-  const CommandLine line = Good({"config", "check", "muster.toml", "--name=n"});
-  EXPECT_EQ(line.command, Command::kConfigCheck);
-  EXPECT_EQ(line.agent.cluster, "c");
-  EXPECT_EQ(line.agent.name, "n");
+  const GoodLine line = Good({"config", "check", "muster.toml", "--name=n"});
+  EXPECT_STREQ(line.command.text.name, "config check");
+  EXPECT_EQ(line.As<SettingsOptions>().agent.cluster, "c");
+  EXPECT_EQ(line.As<SettingsOptions>().agent.name, "n");
   Strings problems;
-  for (const Failure& problem : line.config.problems) problems.push_back(problem.what);
+  const SettingsOptions values = line.As<SettingsOptions>();
+  for (const Failure& problem : *values.problems) problems.push_back(problem.what);
   EXPECT_EQ(problems, (Strings{"unknown key 'nmae' in the config file", "bad value for 'no-batch'",
                                "unknown key 'exec' in a [[handler]]",
                                "bad value for 'match' in a [[handler]]"}));
-  EXPECT_EQ(Good({"config", "check", "none.toml"}).config.problems.size(), 1u);
+  EXPECT_EQ(Good({"config", "check", "none.toml"}).As<SettingsOptions>().problems->size(), 1u);
   EXPECT_EQ(Bad({"config", "show", "--config=muster.toml"}).what, problems[0]);
   env_ = {{"MUSTER_CONFIG", "none.toml"}};
-  EXPECT_EQ(Good({"config", "check", "muster.toml"}).config.problems.size(), 4u)
+  EXPECT_EQ(Good({"config", "check", "muster.toml"}).As<SettingsOptions>().problems->size(), 4u)
       << "the argument comes before the environment";
 }
 
@@ -467,7 +484,7 @@ TEST_F(CommandLineTest, TheDefaultConfigFileIsForAgentsWithoutAnother) {
                             return std::string(config.data_dir.empty() ? "muster.toml" : "");
                           }});
     const auto* const line = std::get_if<CommandLine>(&parsed);
-    return line != nullptr ? line->agent : agent::Config();
+    return line != nullptr ? line->command.ValuesAs<SettingsOptions>()->agent : agent::Config();
   };
   const agent::Config config = parse({"agent"});
   EXPECT_EQ(config.name, "host");
@@ -487,7 +504,8 @@ TEST_F(CommandLineTest, ConfigFileThatIsNotThere) {
 
 TEST_F(CommandLineTest, ReloadReadsTheFileAgain) {
   Write("name = \"old\"\ncluster = \"c\"\n");
-  const agent::Config config = Good({"agent", "--config=muster.toml", "--cluster=flag"}).agent;
+  const agent::Config config =
+      Good({"agent", "--config=muster.toml", "--cluster=flag"}).As<SettingsOptions>().agent;
   EXPECT_EQ(config.name, "old");
   ASSERT_TRUE(config.reload);
   Write("name = \"new\"\ncluster = \"d\"\n");
@@ -581,13 +599,13 @@ TEST_F(CommandLineTest, ErrorsInAGroup) {
 }
 
 TEST_F(CommandLineTest, TheLastOfARepeatedFlagCounts) {
-  EXPECT_EQ(Good({"agent", "--name=a", "--name=b"}).agent.name, "b");
+  EXPECT_EQ(Good({"agent", "--name=a", "--name=b"}).As<SettingsOptions>().agent.name, "b");
   EXPECT_EQ(Good({"-o", "json", "members", "-o", "wide"}).global.output.format, Format::kWide);
 }
 
 TEST_F(CommandLineTest, Version) {
   EXPECT_EQ(Text({"--version"}), std::string("muster ") + kVersion + "\n");
-  EXPECT_EQ(Good({"version"}).command, Command::kVersion);
+  EXPECT_STREQ(Good({"version"}).command.text.name, "version");
 }
 
 TEST_F(CommandLineTest, OnlyNearMissesAreSuggested) {
@@ -599,11 +617,10 @@ TEST_F(CommandLineTest, OnlyNearMissesAreSuggested) {
 }
 
 TEST_F(CommandLineTest, HelpHasExamplesFirstAndEveryFlag) {
-  CommandLine line;
   GlobalOptions global;
   const std::vector<OptionDef> globals = GlobalDefs(&global);
-  for (const CommandDef& command : CommandDefs(&line)) {
-    const std::string name = command.text->name;
+  for (const CommandDef& command : CommandDefs()) {
+    const std::string name = command.text.name;
     Strings words;
     if (!command.group().empty()) words.push_back(command.group());
     words.push_back(command.word());
@@ -635,13 +652,13 @@ TEST_F(CommandLineTest, HelpHasExamplesFirstAndEveryFlag) {
 }
 
 TEST_F(CommandLineTest, ACommandInAGroup) {
-  const CommandLine list = Good({"presence", "-o", "json", "list"});
-  EXPECT_EQ(list.command, Command::kPresenceList);
+  const GoodLine list = Good({"presence", "-o", "json", "list"});
+  EXPECT_STREQ(list.command.text.name, "presence list");
   EXPECT_EQ(list.global.output.format, Format::kJson);
   for (const char* name : {"web-9", "list", "members"}) {
-    const CommandLine purge = Good({"--timeout=2s", "presence", "purge", name, "-q"});
-    EXPECT_EQ(purge.command, Command::kPresencePurge);
-    EXPECT_EQ(purge.presence_purge.name, name);
+    const GoodLine purge = Good({"--timeout=2s", "presence", "purge", name, "-q"});
+    EXPECT_STREQ(purge.command.text.name, "presence purge");
+    EXPECT_EQ(purge.As<PresencePurgeOptions>().name, name);
     EXPECT_TRUE(purge.global.output.quiet);
     EXPECT_EQ(purge.global.timeout, Duration::Seconds(2));
   }
@@ -668,49 +685,48 @@ TEST_F(CommandLineTest, HelpOfTheProgramListsTheCommands) {
   const std::string help = Text({"--help"});
   EXPECT_EQ(help, Text({"help"}));
   EXPECT_TRUE(help.starts_with("Examples:\n"));
-  CommandLine line;
-  for (const CommandDef& command : CommandDefs(&line)) {
-    EXPECT_NE(help.find(std::string("\n  ") + command.text->name + " "), std::string::npos);
-    EXPECT_NE(help.find(command.text->summary), std::string::npos);
+  for (const CommandDef& command : CommandDefs()) {
+    EXPECT_NE(help.find(std::string("\n  ") + command.text.name + " "), std::string::npos);
+    EXPECT_NE(help.find(command.text.summary), std::string::npos);
   }
   EXPECT_NE(help.find("130 interrupted"), std::string::npos);
 }
 
 TEST_F(CommandLineTest, SimTakesItsFlags) {
-  const CommandLine line =
+  const GoodLine line =
       Good({"sim",      "--members",   "500", "--loss",     "5%", "--slow", "3", "--crash",
             "2",        "--tolerance", "4s",  "--duration", "5m", "--seed", "1", "--latency=1ms",
             "--report", "out.html",    "-o",  "json"});
-  EXPECT_EQ(line.command, Command::kSim);
-  EXPECT_EQ(line.sim.members, 500);
-  EXPECT_EQ(line.sim.loss, "5%");
-  EXPECT_EQ(line.sim.slow, 3);
-  EXPECT_EQ(line.sim.crash, 2);
-  EXPECT_EQ(line.sim.tolerance, "4s");
-  EXPECT_EQ(line.sim.duration, Duration::Seconds(300));
-  EXPECT_EQ(line.sim.latency, Duration::Millis(1));
-  EXPECT_EQ(line.sim.seed, 1);
-  EXPECT_EQ(line.sim.report, "out.html");
+  EXPECT_STREQ(line.command.text.name, "sim");
+  EXPECT_EQ(line.As<SimOptions>().members, 500);
+  EXPECT_EQ(line.As<SimOptions>().loss, "5%");
+  EXPECT_EQ(line.As<SimOptions>().slow, 3);
+  EXPECT_EQ(line.As<SimOptions>().crash, 2);
+  EXPECT_EQ(line.As<SimOptions>().tolerance, "4s");
+  EXPECT_EQ(line.As<SimOptions>().duration, Duration::Seconds(300));
+  EXPECT_EQ(line.As<SimOptions>().latency, Duration::Millis(1));
+  EXPECT_EQ(line.As<SimOptions>().seed, 1);
+  EXPECT_EQ(line.As<SimOptions>().report, "out.html");
   ExpectMistake(
       {{"sim", "--members", "many"}, "'many' is not a whole number", "", "muster sim --help"});
   ExpectMistake({{"sim", "--duration", "5"}, "'5' is not a duration", "", "muster sim --help"});
   // A simulation must be reproducible, so it ignores the environment and the config file.
   env_ = {{"MUSTER_TOLERANCE", "9s"}, {"MUSTER_PROFILE", "wan"}};
-  EXPECT_EQ(Good({"sim"}).sim.tolerance, "");
-  EXPECT_EQ(Good({"sim"}).sim.profile, "");
+  EXPECT_EQ(Good({"sim"}).As<SimOptions>().tolerance, "");
+  EXPECT_EQ(Good({"sim"}).As<SimOptions>().profile, "");
   ExpectMistake({{"sim", "--config", "muster.toml"}, "unknown flag '--config'", "", ""});
 }
 
 TEST_F(CommandLineTest, ExplainTakesTheSettingsOfAnAgentFromAllTheirSources) {
   Write("tolerance = \"3s\"\nprofile = \"wan\"\nmax-members = 50\njoin = [\"10.0.0.8\"]\n");
   env_ = {{"MUSTER_CONFIG", "muster.toml"}, {"MUSTER_PROFILE", "local"}};
-  CommandLine line = Good({"explain", "--members", "40", "--tolerance", "2s"});
-  EXPECT_EQ(line.command, Command::kExplain);
-  EXPECT_EQ(line.explain.members, 40);
-  EXPECT_EQ(line.agent.tolerance, "2s");
-  EXPECT_EQ(line.agent.profile, "local");
-  EXPECT_EQ(line.agent.max_members, "50");
-  EXPECT_EQ(line.agent.join, Strings{"10.0.0.8"});
+  const GoodLine line = Good({"explain", "--members", "40", "--tolerance", "2s"});
+  EXPECT_STREQ(line.command.text.name, "explain");
+  EXPECT_EQ(line.As<SettingsOptions>().explain.members, 40);
+  EXPECT_EQ(line.As<SettingsOptions>().agent.tolerance, "2s");
+  EXPECT_EQ(line.As<SettingsOptions>().agent.profile, "local");
+  EXPECT_EQ(line.As<SettingsOptions>().agent.max_members, "50");
+  EXPECT_EQ(line.As<SettingsOptions>().agent.join, Strings{"10.0.0.8"});
   Write("tolerence = \"3s\"\n");
   ExpectMistake({{"explain"}, "unknown key 'tolerence'", "'tolerance'", ""});
 }
@@ -725,16 +741,14 @@ TEST_F(CommandLineTest, HelpOfSimAndExplainBeginsWithExamples) {
 }
 
 TEST_F(CommandLineTest, CommandsAboutThisMember) {
-  EXPECT_EQ(Good({"away", "--for", "5m"}).away.length, "5m");
-  EXPECT_TRUE(Good({"away", "--end"}).away.end);
-  const CommandLine set = Good({"tags", "set", "role=db", "zone=a"});
-  EXPECT_EQ(set.command, Command::kTagsSet);
-  EXPECT_EQ(set.tags.words, (Strings{"role=db", "zone=a"}));
-  EXPECT_EQ(Good({"tags", "rm", "role"}).command, Command::kTagsRemove);
+  EXPECT_EQ(Good({"away", "--for", "5m"}).As<AwayOptions>().length, "5m");
+  EXPECT_TRUE(Good({"away", "--end"}).As<AwayOptions>().end);
+  const GoodLine set = Good({"tags", "set", "role=db", "zone=a"});
+  EXPECT_STREQ(set.command.text.name, "tags set");
+  EXPECT_EQ(set.As<TagsOptions>().words, (Strings{"role=db", "zone=a"}));
+  EXPECT_STREQ(Good({"tags", "rm", "role"}).command.text.name, "tags rm");
   ExpectMistake({{"tags", "set"}, "TAG", "", "muster tags set --help"});
-  EXPECT_EQ(Good({"ping", "web-2", "--count=5"}).ping.count, 5);
-  PingOptions ping;
-  EXPECT_EQ(PingDef(&ping).options.size(), 2u);
+  EXPECT_EQ(Good({"ping", "web-2", "--count=5"}).As<PingOptions>().count, 5);
 }
 
 // Whether the file exists depends on the machine, so this only looks at agents without it.

@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "src/cli/command_line.h"
-#include "src/cli/option_table.h"
 
 namespace muster::cli {
 namespace {
@@ -50,19 +49,19 @@ TEST(CompletionTest, CommandsAndGroups) {
 }
 
 TEST(CompletionTest, EveryCommandAndFlagIsSuggested) {
-  CommandLine line;
-  const std::vector<OptionDef> globals = GlobalDefs(&line.global);
-  for (const CommandDef& command : CommandDefs(&line)) {
+  GlobalOptions global;
+  const std::vector<OptionDef> globals = GlobalDefs(&global);
+  for (const CommandDef& command : CommandDefs()) {
     Strings words;
     if (!command.group().empty()) words.push_back(command.group());
     words.push_back(command.word());
-    EXPECT_TRUE(Has(Words(words), command.word())) << command.text->name;
+    EXPECT_TRUE(Has(Words(words), command.word())) << command.text.name;
     words.push_back("--");
     const Strings flags = Words(words);
     for (const std::vector<OptionDef>& defs : {command.options, globals}) {
       for (const OptionDef& def : defs) {
         EXPECT_EQ(Has(flags, def.flag()), !def.is_positional())
-            << command.text->name << " " << def.flag();
+            << command.text.name << " " << def.flag();
       }
     }
   }
@@ -70,7 +69,7 @@ TEST(CompletionTest, EveryCommandAndFlagIsSuggested) {
 
 // The words are in completion.cc, the help text is in the table of options.
 TEST(CompletionTest, SuggestedValuesStandInTheHelpText) {
-  CommandLine line;
+  GlobalOptions global;
   size_t values = 0;
   const auto check = [&values](const std::vector<OptionDef>& defs, const std::string& command) {
     for (const OptionDef& def : defs) {
@@ -81,9 +80,9 @@ TEST(CompletionTest, SuggestedValuesStandInTheHelpText) {
       }
     }
   };
-  check(GlobalDefs(&line.global), "status");
-  for (const CommandDef& command : CommandDefs(&line)) {
-    if (command.group().empty()) check(command.options, command.text->name);
+  check(GlobalDefs(&global), "status");
+  for (const CommandDef& command : CommandDefs()) {
+    if (command.group().empty()) check(command.options, command.text.name);
   }
   EXPECT_GT(values, 30u);
 }

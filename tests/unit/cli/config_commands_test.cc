@@ -1,4 +1,4 @@
-#include "src/cli/config_commands.h"
+#include "src/cli/settings/config_commands.h"
 
 #include <gtest/gtest.h>
 #include <stdlib.h>
@@ -52,8 +52,8 @@ class ConfigCommandsTest : public testing::Test {
       (stream == Output::Stream::kData ? out_ : err_) += text;
       return true;
     });
-    const auto run = line.command == Command::kConfigCheck ? RunConfigCheck : RunConfigShow;
-    return run(output, line.agent, line.config, Host(folder_ + "/data"));
+    const auto run = args[1] == "check" ? RunConfigCheck : RunConfigShow;
+    return run(output, *line.command.ValuesAs<SettingsOptions>(), Host(folder_ + "/data"));
   }
 
   std::string folder_;

@@ -1,5 +1,5 @@
-#include "src/cli/common/commands.h"
-#include "src/cli/event_text.h"
+#include "src/cli/ask/commands.h"
+#include "src/cli/show/event_text.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {

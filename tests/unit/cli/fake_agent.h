@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "src/api/client/client.h"
 #include "src/base/time.h"
+#include "src/cli/command_line.h"
 #include "src/cli/common/command_context.h"
 #include "src/cli/common/output.h"
 
@@ -74,6 +75,13 @@ class FakeAgent : public Transport {
 };
 
 // Commands return the prepared exit codes, then 0.
+// A command line that must be free of mistakes.
+inline CommandLine Typed(const std::vector<std::string>& words) {
+  return std::get<CommandLine>(
+      ParseCommandLine({words, [](const std::string&) { return std::nullopt; },
+                        [](const std::string& path) { return path; }}));
+}
+
 class FakeProcess : public Process {
  public:
   std::string ReadInput(size_t max) override { return input.substr(0, max); }

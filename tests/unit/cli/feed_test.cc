@@ -1,10 +1,11 @@
+#include "src/cli/feed/feed.h"
+
 #include <stdlib.h>
 
 #include <filesystem>
 #include <fstream>
 #include <sstream>
 
-#include "src/cli/common/commands.h"
 #include "tests/unit/cli/fake_agent.h"
 #include "tests/unit/cli/fake_haproxy.h"
 

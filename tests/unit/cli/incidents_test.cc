@@ -1,4 +1,4 @@
-#include "src/cli/incidents.h"
+#include "src/cli/show/incidents.h"
 
 #include <gtest/gtest.h>
 

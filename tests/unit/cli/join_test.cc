@@ -6,8 +6,8 @@
 #include <fstream>
 #include <string>
 
-#include "src/cli/common/commands.h"
-#include "src/cli/keygen.h"
+#include "src/cli/ask/commands.h"
+#include "src/cli/command_line.h"
 #include "src/seal/cluster_key.h"
 #include "tests/unit/cli/fake_agent.h"
 
@@ -111,12 +111,6 @@ TEST_F(JoinWithKeyTest, AnOpenFileIsRefusedBeforeAnythingIsSent) {
   EXPECT_EQ(JoinWithKey(), ExitCode::kUsage);
   EXPECT_TRUE(agent_.requests().empty());
   EXPECT_NE(err_.find("chmod 600 " + path_), std::string::npos) << err_;
-}
-
-TEST_F(JoinTest, KeygenPrintsAKey) {
-  EXPECT_EQ(Run([](Context& context) { return RunKeygen(context.output); }), ExitCode::kOk);
-  ASSERT_FALSE(out_.empty());
-  EXPECT_TRUE(seal::ClusterKey::FromText(out_.substr(0, out_.size() - 1)).has_value());
 }
 
 }  // namespace

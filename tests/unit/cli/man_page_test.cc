@@ -5,6 +5,7 @@
 #include <fstream>
 #include <iterator>
 
+#include "src/cli/ask/commands.h"
 #include "src/cli/command_line.h"
 #include "src/cli/help.h"
 
@@ -37,24 +38,24 @@ std::string Shown(const std::string& text) {
 }
 
 TEST(ManPageTest, EveryPageHasItsCommandAndFlags) {
-  CommandLine line;
-  const std::vector<OptionDef> globals = GlobalDefs(&line.global);
+  GlobalOptions global;
+  const std::vector<OptionDef> globals = GlobalDefs(&global);
   const std::string program = Shown(PrintMan({}).data);
-  for (const CommandDef& command : CommandDefs(&line)) {
+  for (const CommandDef& command : CommandDefs()) {
     std::vector<std::string> words;
     if (!command.group().empty()) words.push_back(command.group());
     words.push_back(command.word());
     const PrintedPage page = PrintMan({words});
     EXPECT_EQ(page.exit, ExitCode::kOk) << page.talk;
     const std::string shown = Shown(page.data);
-    EXPECT_NE(shown.find(std::string("\\fBmuster ") + command.text->name + "\\fR"),
+    EXPECT_NE(shown.find(std::string("\\fBmuster ") + command.text.name + "\\fR"),
               std::string::npos)
         << shown;
-    EXPECT_NE(program.find(command.text->summary), std::string::npos) << command.text->name;
+    EXPECT_NE(program.find(command.text.summary), std::string::npos) << command.text.name;
     for (const std::vector<OptionDef>& defs : {command.options, globals}) {
       for (const OptionDef& def : defs) {
         if (def.is_positional()) continue;
-        EXPECT_NE(shown.find(def.help), std::string::npos) << command.text->name << def.flag();
+        EXPECT_NE(shown.find(def.help), std::string::npos) << command.text.name << def.flag();
       }
     }
   }
@@ -63,7 +64,7 @@ TEST(ManPageTest, EveryPageHasItsCommandAndFlags) {
 TEST(ManPageTest, TextCannotBecomeARequest) {
   const CommandText text = {"odd", "", "a-b", "  .. 'x' \\ y\n",
                             "'odd' begins.\n.so /etc/passwd\n"};
-  const std::string page = ManPage({Command::kStatus, &text, {}}, {});
+  const std::string page = ManPage({text, RunDoctor}, {});
   EXPECT_NE(page.find("\n  .. 'x' \\e y\n"), std::string::npos) << page;
   EXPECT_NE(page.find("\n\\&'odd' begins.\n\\&.so /etc/passwd\n"), std::string::npos) << page;
   EXPECT_NE(page.find("muster\\-odd \\- a\\-b\n"), std::string::npos) << page;
@@ -73,7 +74,6 @@ TEST(ManPageTest, AllPagesAreWritten) {
   char path[] = "/tmp/muster-man-XXXXXX";
   const std::string folder = mkdtemp(path);
   EXPECT_EQ(PrintMan({{}, folder}).exit, ExitCode::kOk);
-  CommandLine line;
   size_t files = 0;
   for (const auto& entry : std::filesystem::directory_iterator(folder)) {
     std::ifstream file(entry.path());
@@ -81,7 +81,7 @@ TEST(ManPageTest, AllPagesAreWritten) {
     EXPECT_TRUE(all.starts_with(".TH ")) << entry.path();
     ++files;
   }
-  EXPECT_EQ(files, CommandDefs(&line).size() + 1);
+  EXPECT_EQ(files, CommandDefs().size() + 1);
   EXPECT_TRUE(std::filesystem::exists(folder + "/muster-keys-list.1"));
   std::filesystem::remove_all(folder);
   const PrintedPage gone = PrintMan({{}, folder});

@@ -1,4 +1,4 @@
-#include "src/cli/common/commands.h"
+#include "src/cli/ask/commands.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {

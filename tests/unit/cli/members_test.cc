@@ -3,12 +3,12 @@
 #include <utility>
 #include <vector>
 
+#include "src/cli/ask/commands.h"
 #include "src/cli/common/answers.h"
-#include "src/cli/common/commands.h"
+#include "src/cli/common/long_poll.h"
 #include "src/cli/common/terminal_text.h"
-#include "src/cli/member_rows.h"
-#include "src/cli/wait_for_agreement.h"
-#include "src/cli/watch_screen.h"
+#include "src/cli/show/member_rows.h"
+#include "src/cli/show/watch_screen.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {

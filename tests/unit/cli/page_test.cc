@@ -1,5 +1,5 @@
 #include "src/api/schema/schema.h"
-#include "src/cli/common/commands.h"
+#include "src/cli/ask/commands.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {

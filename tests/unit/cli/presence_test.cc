@@ -1,8 +1,8 @@
 #include <string>
 #include <vector>
 
-#include "src/cli/agent_state.h"
-#include "src/cli/common/commands.h"
+#include "src/cli/ask/commands.h"
+#include "src/cli/show/agent_state.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {

@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "src/cli/command_line.h"
-#include "src/cli/option_table.h"
 
 namespace muster::cli {
 namespace {
@@ -55,24 +54,24 @@ std::string FlagOf(const std::string& code) {
 }
 
 TEST(ReferenceTest, ThePageOfTheCommandsHasEachCommandAndNoOtherFlag) {
-  CommandLine line;
-  const std::vector<CommandDef> commands = CommandDefs(&line);
+  GlobalOptions global;
+  const std::vector<CommandDef> commands = CommandDefs();
   // The text above the table explains these.
   std::set<std::string> missing;
-  for (const CommandDef& command : commands) missing.insert(command.text->name);
+  for (const CommandDef& command : commands) missing.insert(command.text.name);
   for (const char* const name : {"agent", "sim", "explain"}) EXPECT_EQ(missing.erase(name), 1u);
 
   for (const auto& [names, text] : ReadTable("## Commands")) {
     std::set<std::string> flags;
-    for (const OptionDef& def : GlobalDefs(&line.global)) flags.insert(def.flag());
+    for (const OptionDef& def : GlobalDefs(&global)) flags.insert(def.flag());
     for (const std::string& code : CodeIn(names)) {
       const CommandDef* found = nullptr;
       for (const CommandDef& command : commands) {
-        const std::string name = command.text->name;
+        const std::string name = command.text.name;
         if (code == name || code.starts_with(name + " ")) found = &command;
       }
       ASSERT_NE(found, nullptr) << "there is no command '" << code << "'";
-      missing.erase(found->text->name);
+      missing.erase(found->text.name);
       for (const OptionDef& def : found->options) flags.insert(def.flag());
     }
     for (const std::string& code : CodeIn(names + text)) {

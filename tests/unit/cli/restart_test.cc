@@ -1,8 +1,6 @@
-#include "src/cli/restart.h"
-
 #include <string>
 
-#include "src/cli/common/commands.h"
+#include "src/cli/ask/commands.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {

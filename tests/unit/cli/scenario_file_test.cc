@@ -1,4 +1,4 @@
-#include "src/cli/scenario_file.h"
+#include "src/cli/settings/scenario_file.h"
 
 #include <string>
 

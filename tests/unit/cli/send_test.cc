@@ -1,6 +1,6 @@
 #include "src/base/user_event.h"
-#include "src/cli/common/commands.h"
-#include "src/cli/event_text.h"
+#include "src/cli/ask/commands.h"
+#include "src/cli/show/event_text.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {

@@ -1,8 +1,8 @@
 #include <string>
 #include <vector>
 
-#include "src/cli/common/commands.h"
-#include "src/cli/run_command.h"
+#include "src/cli/ask/commands.h"
+#include "src/cli/command_line.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {
@@ -118,13 +118,8 @@ TEST_F(ServicesTest, WatchOnATerminalIsAScreen) {
 }
 
 TEST_F(ServicesTest, OtherCommandsHaveNoAddresses) {
-  CommandLine line;
-  line.global.output.addresses = true;
-  line.command = Command::kMembers;
-  ASSERT_TRUE(CheckOptions(line).has_value());
-  EXPECT_EQ(CheckOptions(line)->exit, ExitCode::kUsage);
-  line.command = Command::kServices;
-  EXPECT_FALSE(CheckOptions(line).has_value());
+  EXPECT_EQ(CheckOptions(Typed({"members", "-o", "address"})).value().exit, ExitCode::kUsage);
+  EXPECT_FALSE(CheckOptions(Typed({"services", "-o", "address"})));
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-#include "src/cli/sim.h"
+#include "src/cli/settings/sim.h"
 
 #include <cstdlib>
 #include <filesystem>

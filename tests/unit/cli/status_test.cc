@@ -1,7 +1,7 @@
 #include <string>
 #include <utility>
 
-#include "src/cli/common/commands.h"
+#include "src/cli/ask/commands.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {

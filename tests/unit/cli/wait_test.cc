@@ -1,9 +1,9 @@
 #include <utility>
 #include <vector>
 
-#include "src/cli/common/commands.h"
+#include "src/cli/ask/commands.h"
+#include "src/cli/command_line.h"
 #include "src/cli/common/long_poll.h"
-#include "src/cli/run_command.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {
@@ -54,25 +54,15 @@ TEST_F(WaitTest, ConditionsOnTheMembersOfNow) {
 }
 
 TEST_F(WaitTest, WrongOptionsAreReportedWithoutAnAgent) {
-  CommandLine line;
-  line.command = Command::kWait;
-  line.wait.condition = "count>>3";
-  ASSERT_TRUE(CheckOptions(line).has_value());
-  EXPECT_EQ(CheckOptions(line)->exit, ExitCode::kUsage);
-  EXPECT_NE(CheckOptions(line)->what.find("count>>3"), std::string::npos);
-  line.wait.condition = "count>3";
-  EXPECT_FALSE(CheckOptions(line).has_value());
-  line.command = Command::kMembers;
-  line.members.sort = "colour";
-  ASSERT_TRUE(CheckOptions(line).has_value());
-  EXPECT_EQ(CheckOptions(line)->exit, ExitCode::kUsage);
-  line.members.sort = "";
-  EXPECT_FALSE(CheckOptions(line).has_value());
-  line.members.watch = true;
-  line.members.expect = 3;
-  EXPECT_TRUE(CheckOptions(line).has_value());
-  line.command = Command::kStatus;
-  EXPECT_FALSE(CheckOptions(line).has_value());
+  const std::optional<Failure> wrong = CheckOptions(Typed({"wait", "--for=count>>3"}));
+  ASSERT_TRUE(wrong.has_value());
+  EXPECT_EQ(wrong->exit, ExitCode::kUsage);
+  EXPECT_NE(wrong->what.find("count>>3"), std::string::npos);
+  EXPECT_FALSE(CheckOptions(Typed({"wait", "--for=count>3"})));
+  EXPECT_EQ(CheckOptions(Typed({"members", "--sort=colour"})).value().exit, ExitCode::kUsage);
+  EXPECT_FALSE(CheckOptions(Typed({"members"})));
+  EXPECT_TRUE(CheckOptions(Typed({"members", "--watch", "--expect=3"})));
+  EXPECT_FALSE(CheckOptions(Typed({"status"})));
 }
 
 TEST_F(WaitTest, WhatIsNoConditionIsAUsageError) {

@@ -1,11 +1,11 @@
-#include "src/runtime/drain_timer.h"
+#include "src/runtime/loop/drain_timer.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 #include <vector>
 
-#include "src/runtime/clock.h"
+#include "src/runtime/loop/clock.h"
 #include "src/runtime/udp_socket.h"
 #include "tests/unit/runtime/loop.h"
 

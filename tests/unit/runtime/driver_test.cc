@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "src/runtime/clock.h"
+#include "src/runtime/loop/clock.h"
 #include "src/runtime/sockaddr.h"
 #include "src/runtime/udp_socket.h"
 #include "src/seal/key_ring.h"

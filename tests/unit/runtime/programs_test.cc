@@ -16,10 +16,10 @@
 #include <optional>
 #include <string>
 
-#include "src/runtime/lifeline.h"
-#include "src/runtime/notify_socket.h"
-#include "src/runtime/program_check.h"
-#include "src/runtime/program_run.h"
+#include "src/runtime/programs/lifeline.h"
+#include "src/runtime/programs/notify_socket.h"
+#include "src/runtime/programs/program_check.h"
+#include "src/runtime/programs/program_run.h"
 #include "tests/unit/runtime/loop.h"
 
 namespace muster::runtime {

@@ -8,12 +8,11 @@
 #include <utility>
 #include <vector>
 
-#include "src/runtime/clock.h"
-#include "src/runtime/drain_timer.h"
 #include "src/runtime/event_log.h"
-#include "src/runtime/post_queue.h"
+#include "src/runtime/loop/clock.h"
+#include "src/runtime/loop/drain_timer.h"
+#include "src/runtime/loop/post_queue.h"
 #include "src/runtime/requests.h"
-#include "src/runtime/resolver.h"
 #include "src/runtime/seed_book.h"
 #include "src/runtime/strangers.h"
 #include "tests/unit/runtime/loop.h"

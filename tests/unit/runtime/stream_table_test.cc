@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "src/runtime/clock.h"
+#include "src/runtime/loop/clock.h"
 #include "src/runtime/sockaddr.h"
 #include "src/runtime/udp_socket.h"
 #include "src/seal/stream_sealer.h"

@@ -1,4 +1,4 @@
-#include "src/sim/core_process.h"
+#include "src/sim/world/core_process.h"
 
 #include <string>
 

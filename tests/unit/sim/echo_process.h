@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "src/sim/cluster.h"
-#include "src/sim/member_process.h"
+#include "src/sim/world/member_process.h"
 
 namespace muster::sim {
 

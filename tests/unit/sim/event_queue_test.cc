@@ -6,7 +6,7 @@
 #include "gtest/gtest.h"
 #include "src/base/rng.h"
 #include "src/base/time.h"
-#include "src/sim/timeline.h"
+#include "src/sim/world/timeline.h"
 
 namespace muster::sim {
 namespace {

@@ -1,4 +1,4 @@
-#include "src/sim/host_clock.h"
+#include "src/sim/world/host_clock.h"
 
 #include "gtest/gtest.h"
 #include "src/base/time.h"

@@ -1,5 +1,5 @@
 #include "gtest/gtest.h"
-#include "src/sim/host_clock.h"
+#include "src/sim/world/host_clock.h"
 
 namespace muster::sim {
 namespace {

@@ -1,4 +1,4 @@
-#include "src/sim/host_table.h"
+#include "src/sim/world/host_table.h"
 
 #include "gtest/gtest.h"
 #include "src/base/rng.h"

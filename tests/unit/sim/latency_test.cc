@@ -4,7 +4,7 @@
 #include "gtest/gtest.h"
 #include "src/base/rng.h"
 #include "src/base/time.h"
-#include "src/sim/network.h"
+#include "src/sim/world/network.h"
 
 namespace muster::sim {
 namespace {

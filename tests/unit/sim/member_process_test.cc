@@ -1,6 +1,6 @@
 // A protocol other than the core's, in the same simulated network.
 
-#include "src/sim/member_process.h"
+#include "src/sim/world/member_process.h"
 
 #include <algorithm>
 #include <memory>

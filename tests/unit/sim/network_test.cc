@@ -1,4 +1,4 @@
-#include "src/sim/network.h"
+#include "src/sim/world/network.h"
 
 #include <bit>
 #include <string>

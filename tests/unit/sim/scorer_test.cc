@@ -4,7 +4,7 @@
 
 #include "gtest/gtest.h"
 #include "src/base/time.h"
-#include "src/sim/member_process.h"
+#include "src/sim/world/member_process.h"
 
 namespace muster::sim {
 namespace {

@@ -1,4 +1,4 @@
-#include "src/sim/sim_host.h"
+#include "src/sim/world/sim_host.h"
 
 #include <deque>
 #include <string>
@@ -7,7 +7,7 @@
 #include "gtest/gtest.h"
 #include "src/base/time.h"
 #include "src/core/common/member_record.h"
-#include "src/sim/host_inbox.h"
+#include "src/sim/world/host_inbox.h"
 #include "tests/testing/forge.h"
 
 namespace muster::sim {

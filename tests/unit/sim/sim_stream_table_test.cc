@@ -1,4 +1,4 @@
-#include "src/sim/sim_stream_table.h"
+#include "src/sim/world/sim_stream_table.h"
 
 #include <string>
 #include <utility>

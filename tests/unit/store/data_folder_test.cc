@@ -1,4 +1,4 @@
-#include "src/store/data_folder.h"
+#include "src/store/disk/data_folder.h"
 
 #include <gtest/gtest.h>
 #include <sys/stat.h>

@@ -3,10 +3,10 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "src/store/back_end.h"
-#include "src/store/postgresql_url.h"
+#include "src/store/postgresql_connection.h"
 #include "src/store/presence_factory.h"
-#include "src/store/redis_url.h"
+#include "src/store/presence_store.h"
+#include "src/store/redis_connection.h"
 
 namespace muster::store {
 namespace {

@@ -1,4 +1,4 @@
-#include "src/store/identity_file.h"
+#include "src/store/disk/identity_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -17,7 +17,7 @@
 #include <string>
 
 #include "absl/strings/match.h"
-#include "src/store/durable_file.h"
+#include "src/store/disk/durable_file.h"
 
 namespace muster::store {
 namespace {

@@ -15,9 +15,9 @@
 
 #include "absl/strings/match.h"
 #include "src/base/rng.h"
+#include "src/store/disk/sqlite_connection.h"
 #include "src/store/journal/journal_record.h"
 #include "src/store/journal/journal_tables.h"
-#include "src/store/sqlite_connection.h"
 #include "tests/unit/store/journal_place.h"
 
 namespace muster::store {

@@ -13,7 +13,6 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "src/base/time.h"
-#include "src/store/back_end.h"
 #include "src/store/memory_store.h"
 #include "src/store/presence_store.h"
 #include "src/store/url_text.h"

@@ -1,5 +1,3 @@
-#include "src/store/presence_record.h"
-
 #include <gtest/gtest.h>
 #include <xxhash.h>
 

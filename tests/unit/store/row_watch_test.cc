@@ -1,8 +1,8 @@
-#include "src/store/row_watch.h"
-
 #include <gtest/gtest.h>
 
 #include <string>
+
+#include "src/store/sqlite_rows.h"
 
 namespace muster::store {
 namespace {

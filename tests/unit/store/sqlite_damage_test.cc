@@ -11,7 +11,7 @@
 
 #include "absl/strings/match.h"
 #include "src/base/rng.h"
-#include "src/store/sqlite_files.h"
+#include "src/store/disk/sqlite_files.h"
 #include "src/store/sqlite_store.h"
 #include "tests/unit/store/sqlite_place.h"
 

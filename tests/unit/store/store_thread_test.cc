@@ -1,5 +1,3 @@
-#include "src/store/store_thread.h"
-
 #include <gtest/gtest.h>
 #include <poll.h>
 #include <sys/resource.h>
@@ -10,6 +8,7 @@
 #include <cstdint>
 #include <string>
 
+#include "src/store/server_store.h"
 #include "tests/unit/store/test_loop.h"
 
 namespace muster::store {

@@ -14,7 +14,7 @@
 #include "src/agent/services/service_set.h"
 #include "src/api/common/service_filter.h"
 #include "src/core/node.h"
-#include "src/runtime/clock.h"
+#include "src/runtime/loop/clock.h"
 #include "tests/unit/runtime/loop.h"
 
 namespace muster::agent {

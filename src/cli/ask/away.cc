@@ -1,0 +1,64 @@
+
+#include "src/api/schema/schema.h"
+#include "src/cli/ask/commands.h"
+#include "src/cli/show/member_rows.h"
+
+namespace muster::cli {
+namespace {
+
+constexpr char kAwayPath[] = "/v1/self/away";
+
+}  // namespace
+
+std::optional<Failure> CheckAway(const AwayOptions& options) {
+  Failure failure{ExitCode::kUsage, "", "", "muster away --for 5m"};
+  Duration length;
+  if (options.length.empty() && !options.end) {
+    failure.what = "--for or --end is missing";
+  } else if (!options.length.empty() && options.end) {
+    failure.what = "--for and --end exclude each other";
+  } else if (!options.end && !ParseDuration(options.length, &length)) {
+    failure.what = "bad value for --for: '" + options.length + "' is not a duration";
+  } else {
+    return std::nullopt;
+  }
+  return failure;
+}
+
+ExitCode RunAway(Context& context, const AwayOptions& options) {
+  const std::string body =
+      api::DumpJson(api::ToJson(api::AwayRequest{options.end ? "0s" : options.length}));
+  const auto answer = Ask<api::AwayAnswer>(context, "PUT", kAwayPath, body);
+  if (!answer.ok()) return context.output.Fail(answer.failure());
+  PrintAnswer(context.output, answer->body, "", [&] {
+    context.output.DataLine(answer->away_until.empty()
+                                ? "not away"
+                                : "away until " + FormatTimeOfDay(answer->away_until));
+  });
+  return ExitCode::kOk;
+}
+
+const CommandText kAwayText = {
+    "away", "--for DURATION", "announce a planned absence, such as a reboot",
+    R"(  muster away --for 5m && reboot
+  muster away --end                 it does not happen after all
+)",
+    R"(The other members show this one as 'away until 10:35', and none reports a failure. If it is
+not back by then, it is 'failed'. The absence ends at once when the agent starts again.
+
+The agent runs on until you stop it. While it is away, it is not ready (/v1/health/ready), so that
+load balancers send it no new work. SIGTERM does not make it leave; 'muster leave' does.
+An absence lasts at most 24 hours.
+)"};
+
+CommandDef AwayCommand() {
+  const auto values = std::make_shared<AwayOptions>();
+  return {kAwayText,
+          values,
+          {{"--for", "DURATION", "how long, for example 5m; at most 24h", &values->length},
+           {"--end", "", "end the absence now", &values->end}},
+          RunAway,
+          CheckAway};
+}
+
+}  // namespace muster::cli

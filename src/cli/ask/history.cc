@@ -1,0 +1,156 @@
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "src/api/schema/schema.h"
+#include "src/cli/ask/commands.h"
+#include "src/cli/common/terminal_text.h"
+#include "src/cli/show/incidents.h"
+#include "src/cli/show/member_rows.h"
+
+namespace muster::cli {
+namespace {
+
+// "web-1, web-2, web-3 and 9 others".
+std::string Names(const std::vector<std::string>& names, bool all) {
+  constexpr size_t kShown = 5;
+  const size_t shown = all || names.size() <= kShown + 1 ? names.size() : kShown;
+  std::string text;
+  for (size_t i = 0; i < shown; ++i) text += (i == 0 ? "" : ", ") + TerminalSafe(names[i]);
+  if (shown == names.size()) return text;
+  return text + " and " + std::to_string(names.size() - shown) + " others";
+}
+
+std::string Lasted(const Incident& incident, int64_t now_us) {
+  switch (incident.end) {
+    case Incident::End::kNone:
+      return "-";
+    case Incident::End::kKnown:
+      return FormatAge(Duration::Micros(incident.end_us - incident.begin_us + 500'000));
+    case Incident::End::kUnknown:
+      return "unknown";
+    case Incident::End::kOpen:
+      break;
+  }
+  return FormatAge(Duration::Micros(now_us - incident.begin_us)) + " so far";
+}
+
+// "web-1, web-2 failed together; not back: web-2. The host is down, or cut off from the network".
+std::string Sentence(const Incident& incident, bool all) {
+  std::string text = Names(incident.members, all);
+  if (!incident.what.empty()) text += (text.empty() ? "" : " ") + incident.what;
+  if (!incident.missing.empty()) text += "; not back: " + Names(incident.missing, all);
+  if (!incident.why.empty()) text += (text.empty() ? "" : ": ") + TerminalSafe(incident.why);
+  return text;
+}
+
+std::string RenderHistory(const std::vector<Incident>& incidents, int64_t now_us,
+                          const Output& output) {
+  const bool is_wide = output.format() == Format::kWide;
+  Table table;
+  if (output.headers() && !incidents.empty()) {
+    table.AddRow({{"TIME", Paint::kBold},
+                  {"LASTED", Paint::kBold},
+                  {"NOTICED BY", Paint::kBold},
+                  {"WHAT HAPPENED", Paint::kBold}});
+  }
+  for (const Incident& incident : incidents) {
+    const std::string time = api::FormatTime(incident.begin_us);
+    const bool is_open = incident.end == Incident::End::kOpen;
+    table.AddRow({{time.substr(0, time.find('.')) + "Z"},
+                  {Lasted(incident, now_us), is_open ? Paint::kBad : Paint::kNone},
+                  {incident.by.empty() ? "-" : Names(incident.by, is_wide)},
+                  {Sentence(incident, is_wide)}});
+  }
+  return table.Render(output);
+}
+
+std::string Path(const HistoryOptions& options) {
+  std::string path = "/v1/history";
+  char separator = '?';
+  for (const auto& [key, value] :
+       {std::pair("name", options.name), std::pair("since", options.since),
+        std::pair("until", options.until)}) {
+    if (value.empty()) continue;
+    path += separator + std::string(key) + "=" + api::Client::EscapePath(value);
+    separator = '&';
+  }
+  return path;
+}
+
+}  // namespace
+
+ExitCode RunHistory(Context& context, const HistoryOptions& options) {
+  Output& output = context.output;
+  const auto events = Ask<std::vector<api::EventAnswer>>(context, "GET", Path(options));
+  if (!events.ok()) return output.Fail(events.failure());
+  if (events->empty() && !options.name.empty()) {
+    // The name may be wrong.
+    const auto member = Call(context, "GET", MemberPath(options.name));
+    if (!member.ok()) return output.Fail(member.failure());
+  }
+  if (output.format() == Format::kJson) {
+    output.DataLine(events->body);
+    return ExitCode::kOk;
+  }
+  if (output.format() == Format::kJsonl) {
+    const auto list = api::ParseJson(events->body);  // Ask has read it before
+    for (const api::Json& event : *list) output.DataLine(api::DumpJson(event));
+    return ExitCode::kOk;
+  }
+  if (output.format() == Format::kName) {
+    std::vector<std::string> names;
+    for (const api::EventAnswer& event : *events) {
+      if (event.member) names.push_back(event.member->name);
+    }
+    std::sort(names.begin(), names.end(), NaturalLess);
+    names.erase(std::unique(names.begin(), names.end()), names.end());
+    for (const std::string& name : names) output.DataLine(TerminalSafe(name));
+    return ExitCode::kOk;
+  }
+  const auto status = Ask<api::StatusAnswer>(context, "GET", "/v1/status");
+  if (!status.ok()) return output.Fail(status.failure());
+  size_t size = 0;
+  for (const auto& [state, count] : status->members) size += static_cast<size_t>(count);
+  const std::vector<Incident> incidents = FindIncidents(*events, size);
+  output.Data(RenderHistory(incidents, context.clock.UnixMicros(), output));
+  if (incidents.empty()) output.Talk("nothing happened in this time");
+  return ExitCode::kOk;
+}
+
+const CommandText kHistoryText = {
+    "history", "[NAME]", "say what happened: what failed, when, why, and who noticed",
+    R"(  muster history                            the last week
+  muster history --since 1h
+  muster history db-2                       only what happened to this member and its services
+  muster history web                        only what happened to this service
+  muster history --since 2026-12-22T18:00:00Z --until 2026-12-22T19:00:00Z -o json
+)",
+    R"(Each line is one incident. Members or programs that failed together share a line.
+  TIME         the first sign of it, in UTC
+  LASTED       until all of them were back
+  NOTICED BY   the member whose report decided it
+
+The agent keeps the history on disk for a week, at most 10,000 changes. It tells what this agent
+saw. Other members can have seen something else, for example on the other side of a split network.
+While the agent did not run, it saw nothing; the history says when that was.
+
+If a member fails, all its services are down, too. They have no line of their own.
+
+With -o json and -o jsonl you get each single change. 'muster events --since 1h' prints them, too,
+and goes on live.
+)"};
+
+CommandDef HistoryCommand() {
+  const auto values = std::make_shared<HistoryOptions>();
+  return {kHistoryText,
+          values,
+          {{"NAME", "", "", &values->name},
+           {"--since", "TIME", "only what happened since then: 1h, or 2026-12-22T18:00:00Z",
+            &values->since},
+           {"--until", "TIME", "only what happened until then", &values->until}},
+          RunHistory};
+}
+
+}  // namespace muster::cli

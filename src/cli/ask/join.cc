@@ -1,0 +1,119 @@
+#include <string>
+#include <vector>
+
+#include "src/agent/common/config.h"
+#include "src/agent/common/host_facts.h"
+#include "src/agent/keys/key_settings.h"
+#include "src/api/schema/schema.h"
+#include "src/cli/ask/commands.h"
+#include "src/cli/common/terminal_text.h"
+
+namespace muster::cli {
+namespace {
+
+constexpr char kJoinPath[] = "/v1/join";
+
+void PrintJoined(Output& output, const std::string& body, const api::JoinAnswer& answer) {
+  switch (output.format()) {
+    case Format::kJson:
+      output.DataLine(body);
+      return;
+    case Format::kJsonl:
+      for (const api::JoinResult& result : answer.results) output.DataLine(result.json);
+      return;
+    case Format::kName:
+      for (const api::JoinResult& result : answer.results) {
+        if (result.ok) output.DataLine(TerminalSafe(result.address));
+      }
+      return;
+    case Format::kTable:
+    case Format::kWide:
+      break;
+  }
+  Table table;
+  for (const api::JoinResult& result : answer.results) {
+    table.AddRow({{TerminalSafe(result.address)},
+                  {result.ok ? "joined" : "failed", result.ok ? Paint::kGood : Paint::kBad},
+                  {TerminalSafe(result.error)}});
+  }
+  output.Data(table.Render(output));
+}
+
+// The keys in the file, each as the agent wants it.
+Result<std::vector<std::string>> ReadKeys(const Context& context, const std::string& file) {
+  if (!context.transport.url().starts_with("unix:")) {
+    return Failure{ExitCode::kUsage, "--key-file works only over the agent's unix socket",
+                   "this agent is at " + context.transport.url(),
+                   "run this on the agent's host, with --agent unix:PATH"};
+  }
+  const std::string path = agent::FromUserFolder(file);
+  const agent::ActingAsOwner owner(path);  // with sudo, the file is still that of the user
+  const absl::StatusOr<seal::KeyRing> ring = agent::KeyFile(path).Read();
+  if (!ring.ok()) {
+    const std::string text(ring.status().message());  // "FACT; REMEDY"
+    const size_t split = text.find("; ");
+    return Failure{ExitCode::kUsage, "cannot use the key file", text.substr(0, split),
+                   split == std::string::npos ? "" : text.substr(split + 2)};
+  }
+  std::vector<std::string> keys;
+  for (const seal::ClusterKey& key : ring->keys()) keys.push_back(key.ToText());
+  return keys;
+}
+
+}  // namespace
+
+ExitCode RunJoin(Context& context, const JoinOptions& options) {
+  api::JoinRequest request{options.addresses, {}};
+  const std::string without_keys = api::DumpJson(api::ToJson(request));
+  if (!options.key_file.empty()) {
+    Result<std::vector<std::string>> keys = ReadKeys(context, options.key_file);
+    if (!keys.ok()) return context.output.Fail(keys.failure());
+    request.keys = *std::move(keys);
+  }
+  auto answer =
+      Ask<api::JoinAnswer>(context, "POST", kJoinPath, api::DumpJson(api::ToJson(request)));
+  if (answer.ok() && answer->needs_restart.value_or(false)) {
+    context.output.Talk("the agent has the key now; restarting it, because it began without one");
+    const auto restarted = RestartAgent(context);
+    if (!restarted.ok()) return context.output.Fail(restarted.failure());
+    answer = Ask<api::JoinAnswer>(context, "POST", kJoinPath, without_keys);
+  }
+  if (!answer.ok()) return context.output.Fail(answer.failure());
+  PrintJoined(context.output, answer->body, *answer);
+  if (answer->joined > 0) return ExitCode::kOk;
+  Failure failure{
+      ExitCode::kError,
+      "could not join; addresses tried: " + std::to_string(answer->results.size()),
+      answer->results.empty() ? "" : answer->results[0].error,
+      "check that an agent with the same --cluster runs there, and that UDP and TCP reach it"};
+  // Some errors end with a remedy of their own.
+  if (const size_t split = failure.fact.rfind("; "); split != std::string::npos) {
+    failure.remedy = failure.fact.substr(split + 2);
+    failure.fact.resize(split);
+  }
+  return context.output.Fail(failure);
+}
+
+const CommandText kJoinText = {
+    "join", "ADDR...", "join through these peers, while the agent is running",
+    R"(  muster join 10.0.0.7
+  muster join 10.0.0.7:7946 db-1.example.net
+  muster join 10.0.0.7 --key-file cluster.key        first give the key of that cluster to the agent
+)",
+    R"(Prints one line for each address. If none of them works, the exit code is 1.
+
+With --key-file, the agent saves the key in its own key file. If it began without a key, it restarts
+itself. Only the agent's user can do that, on the agent's host.
+)"};
+
+CommandDef JoinCommand() {
+  const auto values = std::make_shared<JoinOptions>();
+  return {kJoinText,
+          values,
+          {Required("ADDR", &values->addresses),
+           {"--key-file", "FILE", "the key of that cluster; the agent saves it, and then joins",
+            &values->key_file}},
+          RunJoin};
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,364 @@
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "src/api/schema/schema.h"
+#include "src/base/user_text.h"
+#include "src/cli/ask/commands.h"
+#include "src/cli/common/terminal_text.h"
+#include "src/cli/common/user_file.h"
+#include "src/cli/show/member_rows.h"
+
+// `muster keys list`, `add`, `use`, `remove`, `rotate` and `replace`. They never show a key.
+
+namespace muster::cli {
+namespace {
+
+constexpr char kKeysPath[] = "/v1/keys";
+// Members that do not answer take the agent some seconds.
+constexpr Duration kRotationTimeout = Duration::Seconds(30);
+constexpr int64_t kGates = 3;
+// Members that join meanwhile can take a rotation back by a gate. More steps are a mistake.
+constexpr int kStepsMax = 20;
+// Room for a key, and for comments.
+constexpr size_t kKeyBytesMax = 16'384;
+
+using Keys = Answer<api::KeysAnswer>;
+
+Result<Keys> Send(Context& context, api::KeysRequest request) {
+  return Read<api::KeysAnswer>(
+      context, kKeysPath,
+      Call(context, "POST", kKeysPath, api::DumpJson(api::ToJson(std::move(request))),
+           context.timeout_given ? context.timeout : kRotationTimeout));
+}
+
+std::string JoinKeys(const std::vector<std::string>& keys) {
+  std::string text;
+  for (const std::string& key : keys) text += (text.empty() ? "" : " ") + key;
+  return text;
+}
+
+std::string RenderKeys(const api::KeysAnswer& answer, const Output& output) {
+  Table table;
+  if (output.headers()) {
+    table.AddRow({{"MEMBER", Paint::kBold}, {"SENDS WITH", Paint::kBold}, {"KEYS", Paint::kBold}});
+  }
+  size_t answers = 0;
+  for (const api::KeysMember& member : answer.members) {
+    const bool has_answered = !member.keys.empty();
+    answers += has_answered;
+    table.AddRow({{TerminalSafe(member.name.empty() ? member.id : member.name)},
+                  {has_answered ? TerminalSafe(member.sends_with) : "-"},
+                  {has_answered ? TerminalSafe(JoinKeys(member.keys))
+                                : "no answer (" + TerminalSafe(member.status) + ")",
+                   has_answered ? Paint::kNone : Paint::kWarning}});
+  }
+  if (!output.headers()) return table.Render(output);
+  std::string open;
+  for (const std::string& point : answer.open.value_or(std::vector<std::string>())) {
+    open += "open: " + TerminalSafe(point) + "\n";
+  }
+  return table.Render(output) + std::to_string(answers) + " of " +
+         std::to_string(answer.members.size()) + " members answered\n" + open;
+}
+
+// "web-7: its disk is full": the members that have not done what the request says. Those that never
+// answer are left out if the user does not count on them.
+std::string Laggards(const api::KeysAnswer& answer, bool is_forced) {
+  std::string text;
+  for (const api::KeysMember& member : answer.members) {
+    if (member.error.empty() || (is_forced && member.keys.empty())) continue;
+    text += (text.empty() ? "" : "; ") + member.name + ": " + member.error;
+  }
+  return text;
+}
+
+std::string CutOff(const api::KeysAnswer& answer) {
+  std::string names;
+  for (const api::KeysMember& member : answer.members) {
+    if (member.keys.empty()) names += (names.empty() ? "" : ", ") + member.name;
+  }
+  return names;
+}
+
+void WarnOfCutOff(Output& output, const api::KeysAnswer& answer) {
+  const std::string names = CutOff(answer);
+  if (names.empty()) return;
+  output.Talk("cut off until they get the key file of another member: " + TerminalSafe(names));
+}
+
+ExitCode ChangeKeys(Context& context, api::KeysRequest request, const std::string& done) {
+  const bool is_forced = request.force.value_or(false);
+  const auto answer = Send(context, std::move(request));
+  if (!answer.ok()) return context.output.Fail(answer.failure());
+  const std::string key = answer->key.value_or("");
+  const std::string laggards = Laggards(*answer, is_forced);
+  PrintAnswer(context.output, answer->body, key, [&] {
+    if (laggards.empty()) context.output.DataLine(done + TerminalSafe(key));
+  });
+  if (is_forced) WarnOfCutOff(context.output, *answer);
+  if (laggards.empty()) return ExitCode::kOk;
+  return context.output.Fail({ExitCode::kError, "some members have not done it", laggards,
+                              "mend them, and run the command again"});
+}
+
+Result<std::string> ReadKeyInput(Context& context) {
+  const std::string bytes = context.process.ReadInput(kKeyBytesMax);
+  const absl::StatusOr<std::string_view> text = UserText(bytes);
+  if (!text.ok()) return FailureOfText(ExitCode::kUsage, "cannot read the key", text.status(), "");
+  // The agent says what else is wrong with it.
+  return std::string(OnlyValue(*text).value_or(Trim(*text)));
+}
+
+std::string ReplacedText(const api::KeysAnswer& answer) {
+  std::string inside;
+  std::string outside;
+  for (const api::KeysMember& member : answer.members) {
+    std::string& names = member.error.empty() ? inside : outside;
+    names += (names.empty() ? "" : ", ") + TerminalSafe(member.name);
+  }
+  return "done: only the key " + TerminalSafe(answer.key.value_or("")) + " works on " + inside +
+         "\n" + (outside.empty() ? "" : "cut off: " + outside + "\n") +
+         "If one of your hosts is not in the first line, run this command there, with --force.\n"
+         "What the thief has sent stays: look at 'muster retained' and 'muster history'.\n";
+}
+
+// What holds after each gate.
+std::string GateText(int64_t gate, const std::string& key) {
+  const std::string number = std::to_string(gate) + " of " + std::to_string(kGates) + ": ";
+  if (gate == 1) return number + "all members have the key " + key;
+  if (gate == 2) return number + "all members send with the key " + key;
+  return number + "no member needs another key; the old ones are removed";
+}
+
+}  // namespace
+
+ExitCode RunKeysList(Context& context) {
+  Output& output = context.output;
+  auto answer = Ask<api::KeysAnswer>(context, "GET", kKeysPath);
+  if (!answer.ok()) return output.Fail(answer.failure());
+  std::stable_sort(answer->members.begin(), answer->members.end(),
+                   [](const auto& a, const auto& b) { return a.name < b.name; });
+  switch (output.format()) {
+    case Format::kJson:
+      output.DataLine(answer->body);
+      break;
+    case Format::kJsonl:
+      for (const api::KeysMember& member : answer->members) output.DataLine(member.json);
+      break;
+    case Format::kName:
+      for (const api::KeysMember& member : answer->members) {
+        output.DataLine(TerminalSafe(member.name));
+      }
+      break;
+    case Format::kTable:
+    case Format::kWide:
+      output.Data(RenderKeys(*answer, output));
+      break;
+  }
+  return ExitCode::kOk;
+}
+
+std::optional<Failure> CheckKeysAdd(const KeysOptions& options) {
+  if (options.key.empty() || options.key == "-") return std::nullopt;
+  // Other users of the host see arguments. This one can be a key, so the error does not quote it.
+  return Failure{ExitCode::kUsage, "a key must not be an argument",
+                 "every user of this host can see the arguments of a program",
+                 "muster keys add - < FILE"};
+}
+
+ExitCode RunKeysAdd(Context& context, const KeysOptions& options) {
+  api::KeysRequest request;
+  request.action = "add";
+  if (options.key == "-") {
+    Result<std::string> key = ReadKeyInput(context);
+    if (!key.ok()) return context.output.Fail(key.failure());
+    request.key = *std::move(key);
+  }
+  return ChangeKeys(context, std::move(request), "all members have the key ");
+}
+
+ExitCode RunKeysUse(Context& context, const KeysOptions& options) {
+  return ChangeKeys(context, {"use", options.key, options.force}, "all members send with the key ");
+}
+
+ExitCode RunKeysRemove(Context& context, const KeysOptions& options) {
+  return ChangeKeys(context, {"remove", options.key, options.force}, "no member has the key ");
+}
+
+ExitCode RunKeysRotate(Context& context, const KeysOptions& options) {
+  Output& output = context.output;
+  api::KeysRequest request;
+  request.action = "rotate";
+  if (options.force) request.force = true;
+  const bool is_for_people = output.format() == Format::kTable || output.format() == Format::kWide;
+  int64_t passed = 0;
+  for (int step = 0; step < kStepsMax; ++step) {
+    const auto answer = Send(context, request);
+    if (!answer.ok()) return output.Fail(answer.failure());
+    const std::string key = answer->key.value_or("");
+    request.key = key;
+    if (step == 0 && options.force) WarnOfCutOff(output, *answer);
+    for (; passed < answer->gates.value_or(0); ++passed) {
+      const std::string text = GateText(passed + 1, TerminalSafe(key));
+      is_for_people ? output.DataLine(text) : output.Talk(text);
+    }
+    if (answer->gates.value_or(0) >= kGates) {
+      PrintAnswer(output, answer->body, key, [] {});
+      return ExitCode::kOk;
+    }
+    if (const std::string laggards = Laggards(*answer, options.force); !laggards.empty()) {
+      return output.Fail({ExitCode::kError,
+                          "the rotation waits for members; all of them still understand each other",
+                          laggards, "mend them, and run 'muster keys rotate' again"});
+    }
+  }
+  return output.Fail({ExitCode::kError, "the rotation does not end", "members join all the time",
+                      "run 'muster keys rotate' again"});
+}
+
+std::optional<Failure> CheckKeysReplace(const KeysOptions& options) {
+  std::optional<Failure> failure = CheckKeysAdd(options);
+  if (failure) failure->remedy = "muster keys replace - < FILE";
+  return failure;
+}
+
+ExitCode RunKeysReplace(Context& context, const KeysOptions& options) {
+  Output& output = context.output;
+  // The agent refuses it over TCP, but the key would have travelled by then.
+  if (!context.transport.url().starts_with("unix:")) {
+    return output.Fail({ExitCode::kUsage, "the new key must not travel to another host", "",
+                        "run this command on the agent's host, with its unix socket"});
+  }
+  const Result<std::string> key = ReadKeyInput(context);
+  if (!key.ok()) return output.Fail(key.failure());
+  const auto answer = Send(context, {"replace", *key, options.force});
+  if (!answer.ok()) return output.Fail(answer.failure());
+  const bool is_done = answer->gates.value_or(0) >= kGates;
+  PrintAnswer(output, answer->body, answer->key.value_or(""), [&] {
+    if (is_done) output.Data(ReplacedText(*answer));
+  });
+  if (is_done) return ExitCode::kOk;
+  return output.Fail(
+      {ExitCode::kNoMatch, "this agent has the new key, but the leaked key still works",
+       Laggards(*answer, false),
+       "run this command on these hosts; if none of them is yours and runs, add --force here"});
+}
+
+namespace {
+
+OptionDef ForceOption(KeysOptions& values) {
+  return {"--force", "", "also if members are missing; they are cut off", &values.force};
+}
+
+}  // namespace
+
+const CommandText kKeysListText = {"keys list", "", "show which keys each member has",
+                                   R"(  muster keys list
+  muster keys list -o json
+)",
+                                   R"(It shows the ids of keys, never the keys.
+  SENDS WITH   the key that the member encrypts with
+  KEYS         all keys that it accepts
+If a member does not answer, its status is shown.
+Lines with 'open:' say what the keys do not protect yet.
+)"};
+
+CommandDef KeysListCommand() { return {kKeysListText, RunKeysList}; }
+
+const CommandText kKeysAddText = {
+    "keys add", "[-]", "give another key to all members",
+    R"(  muster keys add                   make a new key, and print its id
+  muster keys add - < new-key       add the key in this file, as 'muster keygen' prints it
+)",
+    R"(Members accept the key from now on, but do not send with it. For that, run 'muster keys use'.
+'muster keys rotate' does all steps for you.
+
+Do not use this after a key has leaked: see 'muster keys replace'.
+)"};
+
+CommandDef KeysAddCommand() {
+  const auto values = std::make_shared<KeysOptions>();
+  return {kKeysAddText, values, {{"KEY", "", "", &values->key}}, RunKeysAdd, CheckKeysAdd};
+}
+
+const CommandText kKeysUseText = {
+    "keys use", "KEY-ID", "make all members send with this key",
+    R"(  muster keys use 5e6f7a8b
+)",
+    R"(This is refused if a member lacks the key, or if members are missing.
+With --force, missing members are cut off until they get the key file of another member.
+)"};
+
+CommandDef KeysUseCommand() {
+  const auto values = std::make_shared<KeysOptions>();
+  return {
+      kKeysUseText, values, {Required("KEY-ID", &values->key), ForceOption(*values)}, RunKeysUse};
+}
+
+const CommandText kKeysRemoveText = {
+    "keys remove", "KEY-ID", "remove a key from all members",
+    R"(  muster keys remove 1a2b3c4d
+)",
+    R"(This is refused if a member sends with the key, or if members are missing.
+With --force, missing members are cut off until they get the key file of another member.
+)"};
+
+CommandDef KeysRemoveCommand() {
+  const auto values = std::make_shared<KeysOptions>();
+  return {kKeysRemoveText,
+          values,
+          {Required("KEY-ID", &values->key), ForceOption(*values)},
+          RunKeysRemove};
+}
+
+const CommandText kKeysRotateText = {"keys rotate", "",
+                                     "replace the key of the cluster by a new one",
+                                     R"(  muster keys rotate
+  muster keys rotate --force    also if members are missing; they are cut off
+)",
+                                     R"(A rotation makes a new key, and passes three gates:
+  1. All members have the new key.
+  2. All members send with it.
+  3. No member needs the old key, so it is removed.
+At each moment all members understand each other. If a member cannot follow, the command names it
+and stops. Run it again, on any host, to go on.
+
+Failed members can come back with the old key. So the rotation does not begin while members are
+missing. Start them, or remove them with 'muster force-leave'.
+
+Do not use this after a key has leaked: the thief can be a member, and gets the new key too. Use
+'muster keys replace' then.
+)"};
+
+CommandDef KeysRotateCommand() {
+  const auto values = std::make_shared<KeysOptions>();
+  return {kKeysRotateText, values, {ForceOption(*values)}, RunKeysRotate};
+}
+
+const CommandText kKeysReplaceText = {
+    "keys replace", "-", "shut out somebody who has the key",
+    R"(  muster keys replace - < new.key            on each of your hosts
+  muster keys replace - --force < new.key    at the end, if only strangers and dead hosts are left
+)",
+    R"(Make the key with 'muster keygen', and copy it to your hosts in a safe way, such as scp.
+It never travels between the agents.
+
+Each call names the members that still need the key, and exits with 3. The call on the last host
+switches all members to the new key, removes all other keys, says 'done', and exits with 0.
+
+An agent that restarts before the end needs the command again.
+)"};
+
+CommandDef KeysReplaceCommand() {
+  const auto values = std::make_shared<KeysOptions>();
+  return {kKeysReplaceText,
+          values,
+          {Required("KEY", &values->key), ForceOption(*values)},
+          RunKeysReplace,
+          CheckKeysReplace};
+}
+
+}  // namespace muster::cli

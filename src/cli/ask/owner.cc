@@ -1,0 +1,114 @@
+#include <string>
+
+#include "src/api/schema/schema.h"
+#include "src/cli/ask/commands.h"
+#include "src/cli/common/long_poll.h"
+#include "src/cli/common/terminal_text.h"
+
+namespace muster::cli {
+namespace {
+
+using Owner = Answer<api::OwnerAnswer>;
+
+std::string OwnerPathOf(const OwnerOptions& options) {
+  api::StringMap parameters = {{"service", options.service}};
+  for (const std::string& tag : options.tags) parameters.emplace_back("tag", tag);
+  return WithQuery("/v1/owner/" + api::Client::EscapePath(options.key), parameters);
+}
+
+// How sure the answer is.
+std::string Certainty(const api::OwnerAnswer& owner) {
+  return std::to_string(owner.agreeing) + " of " + std::to_string(owner.peers) +
+         " peers agree; the " + std::to_string(owner.candidates) +
+         (owner.candidates == 1 ? " candidate has" : " candidates have") + " not changed for " +
+         FormatAge(Duration::Millis(owner.settled_ms));
+}
+
+bool IsSettled(const api::OwnerAnswer& owner, Duration settled) {
+  return owner.agreeing >= owner.peers && Duration::Millis(owner.settled_ms) >= settled;
+}
+
+Result<Owner> AskUntilSettled(Context& context, const std::string& path, Duration settled) {
+  // The status is only read to pause between two questions, until the list of members changes.
+  constexpr Duration kPause = Duration::Millis(250);
+  // Without --timeout, there must be time for the wait itself.
+  const Duration limit = context.timeout + (context.timeout_given ? Duration::Zero() : settled);
+  LongPoll pause(context, kStatusPath, limit, kPause);
+  std::string fact;
+  while (true) {
+    const auto status = Read<api::StatusAnswer>(context, kStatusPath, pause.Next());
+    if (!status.ok()) {
+      if (status.failure().exit != ExitCode::kTimedOut || fact.empty()) return status.failure();
+      return Failure{ExitCode::kTimedOut,
+                     "the candidates have not settled within " + FormatSpan(limit), fact,
+                     "use a longer --timeout, or look at 'muster status'"};
+    }
+    pause.Seen(status->view.version);
+    Result<Owner> owner = Ask<api::OwnerAnswer>(context, "GET", path);
+    if (!owner.ok() || IsSettled(*owner, settled)) return owner;
+    fact = Certainty(*owner);
+  }
+}
+
+}  // namespace
+
+ExitCode RunOwner(Context& context, const OwnerOptions& options) {
+  Output& output = context.output;
+  const std::string path = OwnerPathOf(options);
+  const Result<Owner> owner = options.settled ? AskUntilSettled(context, path, *options.settled)
+                                              : Ask<api::OwnerAnswer>(context, "GET", path);
+  if (!owner.ok()) return output.Fail(owner.failure());
+  if (!owner->member) {
+    return output.Fail(
+        {ExitCode::kNoMatch, "nobody can own '" + options.key + "'",
+         options.service.empty() ? "no member fits" : "no service '" + options.service + "' is up",
+         options.service.empty() ? "see 'muster members'" : "see 'muster services'"});
+  }
+  if (output.addresses()) {
+    output.DataLine(TerminalSafe(owner->address.empty() ? owner->member->address : owner->address));
+    return ExitCode::kOk;
+  }
+  PrintAnswer(output, owner->body, owner->member->name, [&] {
+    output.DataLine(TerminalSafe(owner->member->name));
+    output.Talk(Certainty(*owner));
+  });
+  return ExitCode::kOk;
+}
+
+const CommandText kOwnerText = {
+    "owner", "KEY", "name the one member that owns a key",
+    R"shell(  muster owner nightly-backup
+  [ "$(muster owner nightly-backup --settled 5s)" = "$(hostname)" ] && ./backup
+  muster owner user:7 --service cache -o address    the one 'cache' for this user
+  muster owner compaction --tag role=db
+)shell",
+    R"(Every member gives the same answer, as soon as all have the same list. Each member owns about
+as many keys as any other. If a member leaves or fails, only its own keys get new owners.
+
+This is a hint, not a lock. For some seconds after a change, two members can both believe that they
+own a key. So use it to spread work, and only where it does no harm if something is done twice.
+
+The command also says how many peers agree, and how long the list has been the same. With --settled
+it waits for that (exit code 4 at --timeout). If there is no owner, the exit code is 3.
+)"};
+
+CommandDef OwnerCommand() {
+  const auto values = std::make_shared<OwnerOptions>();
+  CommandDef command = {
+      kOwnerText,
+      values,
+      {Required("KEY", &values->key),
+       {"--service", "NAME", "choose among the members where this service is up", &values->service},
+       {"--tag", "K=REGEX",
+        "choose only members, or services, whose tag K matches REGEX completely; if you repeat "
+        "it, all must match",
+        &values->tags},
+       {"--settled", "DURATION",
+        "wait until all peers agree, and nothing has changed for this time",
+        SpanSetter(&values->settled)}},
+      RunOwner};
+  command.has_addresses = true;
+  return command;
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,77 @@
+#include <algorithm>
+
+#include "src/api/schema/schema.h"
+#include "src/cli/ask/commands.h"
+#include "src/cli/common/terminal_text.h"
+#include "src/cli/show/member_rows.h"
+
+namespace muster::cli {
+namespace {
+
+constexpr int64_t kCountMax = 1000;
+
+// "web-2 answered in 0.4ms", then the paths without an answer, one a line.
+std::string RenderPing(const std::string& name, const api::PingAnswer& answer) {
+  std::string text = TerminalSafe(name);
+  text += answer.answered ? " answered in " + FormatMillis(answer.rtt_ms.value_or(0))
+                          : std::string(" does not answer");
+  for (const std::string& path : answer.tried) text += "\n  " + TerminalSafe(path);
+  return text;
+}
+
+}  // namespace
+
+std::optional<Failure> CheckPing(const PingOptions& options) {
+  const int64_t count = options.count.value_or(1);
+  if (count >= 1 && count <= kCountMax) return std::nullopt;
+  return Failure{ExitCode::kUsage, "bad value for --count: '" + std::to_string(count) + "'", "",
+                 "use a number from 1 to " + std::to_string(kCountMax)};
+}
+
+ExitCode RunPing(Context& context, const PingOptions& options) {
+  const std::string path = MemberPath(options.name) + "/ping";
+  const int64_t count = options.count.value_or(1);
+  int64_t answered = 0;
+  double least = 0;
+  double most = 0;
+  for (int64_t i = 0; i < count; ++i) {
+    const auto answer = Ask<api::PingAnswer>(context, "POST", path);
+    if (!answer.ok()) return context.output.Fail(answer.failure());
+    PrintAnswer(context.output, answer->body, answer->answered ? options.name : "",
+                [&] { context.output.DataLine(RenderPing(options.name, *answer)); });
+    if (!answer->answered) continue;
+    const double rtt = answer->rtt_ms.value_or(0);
+    least = answered++ == 0 ? rtt : std::min(least, rtt);
+    most = std::max(most, rtt);
+  }
+  if (count > 1) {
+    std::string summary = std::to_string(answered) + " of " + std::to_string(count) + " answered";
+    if (answered > 0) summary += ", in " + FormatMillis(least) + " to " + FormatMillis(most);
+    context.output.Talk(summary);
+  }
+  return answered == count ? ExitCode::kOk : ExitCode::kNoMatch;
+}
+
+const CommandText kPingText = {
+    "ping", "NAME", "probe a member now, and print the round trip",
+    R"(  muster ping web-2
+  muster ping web-2 --count 5
+)",
+    R"(If the member does not answer over UDP at once, the agent asks other members to probe it, and
+connects over TCP. The command prints which of these paths brought no answer.
+
+If a probe gets no answer at all, the exit code is 3.
+)"};
+
+CommandDef PingCommand() {
+  const auto values = std::make_shared<PingOptions>();
+  return {kPingText,
+          values,
+          {Required("NAME", &values->name),
+           {"--count", "N", "number of probes, one after the other; default: 1",
+            CountSetter(&values->count)}},
+          RunPing,
+          CheckPing};
+}
+
+}  // namespace muster::cli

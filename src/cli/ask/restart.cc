@@ -1,0 +1,111 @@
+#include "src/api/schema/schema.h"
+#include "src/cli/ask/commands.h"
+#include "src/cli/common/last_end.h"
+#include "src/cli/common/terminal_text.h"
+
+namespace muster::cli {
+namespace {
+
+constexpr char kRestartPath[] = "/v1/restart";
+constexpr Duration kBackWithin = Duration::Seconds(10);
+constexpr Duration kLookForReturnEvery = Duration::Millis(50);
+
+// The status of the new program. The first request waits at the socket until that answers it.
+Result<Answer<api::StatusAnswer>> StatusAfter(Context& context, const api::StatusAnswer& before) {
+  auto after = Ask<api::StatusAnswer>(context, "GET", kStatusPath);
+  if (!after.ok() && after.failure().exit == ExitCode::kError) {
+    // It may be stopping. Its reason is on disk in a moment.
+    context.clock.Pause(kLookForReturnEvery);
+    after = Ask<api::StatusAnswer>(context, "GET", kStatusPath);
+  }
+  if (after.ok() || after.failure().exit != ExitCode::kUnreachable) return after;
+  context.clock.Pause(kLookForReturnEvery * 4);
+  const bool is_here = context.transport.url().starts_with("unix:");
+  const std::string end = is_here ? DescribeLastEnd(before.data_folder.path) : "";
+  return Failure{ExitCode::kError, "the agent has ended after its restart",
+                 end.empty() ? "its log says why" : end, "remove the cause, then start it again"};
+}
+
+Result<Answer<api::RestartAnswer>> ReplaceProgram(Context& context, const api::StatusAnswer& before,
+                                                  bool awaits_cluster) {
+  auto answer = Ask<api::RestartAnswer>(context, "POST", kRestartPath);
+  if (!answer.ok()) return answer.failure();
+  const TimePoint deadline = context.clock.Now() + kBackWithin;
+  for (;; context.clock.Pause(kLookForReturnEvery)) {
+    const auto after = StatusAfter(context, before);
+    if (!after.ok()) return after.failure();
+    if (after->started == before.started) {
+      return Failure{ExitCode::kError, "the agent could not start the new program",
+                     "the old program runs on", "the agent's log has the reason"};
+    }
+    if (!awaits_cluster || after->join.state == "joined") return answer;
+    if (context.clock.Now() < deadline) continue;
+    const std::string& error = after->join.last_error;
+    context.output.Talk(
+        "warning: the agent runs, but is not back in its cluster after " + FormatSpan(kBackWithin) +
+        (error.empty() ? "" : ": " + TerminalSafe(error)) + "; see 'muster doctor'");
+    return answer;
+  }
+}
+
+}  // namespace
+
+Result<Answer<api::RestartAnswer>> RestartAgent(Context& context) {
+  const auto before = Ask<api::StatusAnswer>(context, "GET", kStatusPath);
+  if (!before.ok()) return before.failure();
+  return ReplaceProgram(context, *before, false);
+}
+
+ExitCode RunReload(Context& context) {
+  const auto answer = Ask<api::ReloadAnswer>(context, "POST", "/v1/reload");
+  if (!answer.ok()) return context.output.Fail(answer.failure());
+  PrintAnswer(context.output, answer->body, "",
+              [&] { context.output.DataLine("the agent has read its files again"); });
+  for (const std::string& setting : answer->needs_restart) {
+    context.output.Talk("warning: the change of '" + TerminalSafe(setting) +
+                        "' needs 'muster restart'");
+  }
+  return ExitCode::kOk;
+}
+
+ExitCode RunRestart(Context& context) {
+  const auto before = Ask<api::StatusAnswer>(context, "GET", kStatusPath);
+  if (!before.ok()) return context.output.Fail(before.failure());
+  const auto answer = ReplaceProgram(context, *before, before->members_up() > 1);
+  if (!answer.ok()) return context.output.Fail(answer.failure());
+  PrintAnswer(context.output, answer->body, "", [&] {
+    context.output.DataLine("restarted: muster " + TerminalSafe(answer->version) + ", process " +
+                            std::to_string(answer->process));
+  });
+  return ExitCode::kOk;
+}
+
+const CommandText kReloadText = {
+    "reload", "", "let the agent read its files again",
+    R"(  muster reload
+)",
+    R"(The agent reads its keys, tokens and certificate, and the tags and log level of its config
+file. SIGHUP does the same, but this command waits until it is done. If a file is wrong, its old
+values stay in use, and the exit code is 1. A warning names settings that need 'muster restart'.
+)"};
+
+CommandDef ReloadCommand() { return {kReloadText, RunReload}; }
+
+const CommandText kRestartText = {
+    "restart", "", "replace the running agent by the installed program",
+    R"(  muster restart
+  muster restart && muster wait --for agree    on one host after the other, after an upgrade
+)",
+    R"(The agent keeps its process id, its identity and its open ports, so no other member sees it
+leave. It uses the same flags as before, and reads the config file again.
+
+The new program first checks the settings. If it does not start, the old program runs on, and
+the exit code is 1. Programs that read events from this agent must connect again.
+
+The command waits up to 10 s for the agent to be back in its cluster, and warns if it is not. If
+the agent has ended, the exit code is 1.
+)"};
+
+CommandDef RestartCommand() { return {kRestartText, RunRestart}; }
+
+}  // namespace muster::cli

@@ -1,0 +1,154 @@
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_replace.h"
+#include "src/api/schema/schema.h"
+#include "src/base/strings.h"
+#include "src/base/user_event.h"
+#include "src/base/user_text.h"
+#include "src/cli/ask/commands.h"
+#include "src/cli/common/terminal_text.h"
+#include "src/cli/common/user_file.h"
+#include "src/cli/show/event_text.h"
+
+namespace muster::cli {
+namespace {
+
+constexpr char kSendPath[] = "/v1/user-events";
+// How long members have for their receipts, without --timeout.
+constexpr Duration kReceiptsFor = Duration::Seconds(5);
+// An error lists at most this many members by name.
+constexpr size_t kNamesMax = 20;
+
+// "received by 31 of 32; not by: web-7 (suspect)".
+std::string FormatReceipts(const api::SendAnswer& answer) {
+  std::string text = "received by " + std::to_string(answer.received.value_or(0)) + " of " +
+                     std::to_string(answer.expected.value_or(0));
+  const std::vector<api::MemberStatus> missing =
+      answer.missing.value_or(std::vector<api::MemberStatus>());
+  for (size_t i = 0; i < std::min(missing.size(), kNamesMax); ++i) {
+    const api::MemberStatus& member = missing[i];
+    text += (i == 0 ? "; not by: " : ", ") + (member.name.empty() ? member.id : member.name) +
+            " (" + member.status + ")";
+  }
+  if (missing.size() <= kNamesMax) return text;
+  return text + " and " + std::to_string(missing.size() - kNamesMax) + " others";
+}
+
+// "; 2 failed members get it when they return: n4, n5".
+std::string FormatAbsent(const api::SendAnswer& answer) {
+  const size_t count = answer.absent ? answer.absent->size() : 0;
+  if (count == 0) return "";
+  std::string text = "; " + std::to_string(count) +
+                     (count == 1 ? " failed member gets it when it returns"
+                                 : " failed members get it when they return");
+  for (size_t i = 0; i < std::min(count, kNamesMax); ++i)
+    text += (i == 0 ? ": " : ", ") + (*answer.absent)[i].name;
+  return count > kNamesMax ? text + " ..." : text;
+}
+
+Result<std::string> ReadPayload(Context& context, const SendOptions& options) {
+  if (options.payload != "-") return options.payload;
+  // One byte too many is enough for the agent to refuse it. A text shrinks at most to a half.
+  const size_t bytes_max = UserEvent::kPayloadBytesMax + 1;
+  std::string bytes = context.process.ReadInput(options.is_text ? 2 * bytes_max + 8 : bytes_max);
+  const absl::StatusOr<std::string_view> text = UserText(bytes);
+  if (!options.is_text) {
+    if (!text.ok() && (bytes.starts_with("\xff\xfe") || bytes.starts_with("\xfe\xff"))) {
+      context.output.Talk("warning: the payload looks like UTF-16, and is sent as it is");
+    } else if (text.ok() && text->size() != bytes.size()) {
+      context.output.Talk("warning: the payload begins with a byte order mark; --text removes it");
+    }
+    return bytes;
+  }
+  if (!text.ok()) {
+    return FailureOfText(ExitCode::kUsage, "cannot read the payload as text", text.status(), "");
+  }
+  std::string plain = absl::StrReplaceAll(ToAbsl(*text), {{"\r\n", "\n"}});
+  if (plain.ends_with('\n')) plain.pop_back();
+  plain.resize(std::min(plain.size(), bytes_max));
+  return plain;
+}
+
+}  // namespace
+
+std::optional<Failure> CheckSend(const SendOptions& options) {
+  if (IsEventName(options.name)) return std::nullopt;
+  return Failure{ExitCode::kUsage, "bad event name '" + options.name + "'",
+                 "it must have 1 to 64 letters, digits, and -._:/",
+                 "muster send cache.drop '{\"id\": 7}'"};
+}
+
+ExitCode RunSend(Context& context, const SendOptions& options) {
+  api::SendRequest request;
+  request.name = options.name;
+  Result<std::string> payload = ReadPayload(context, options);
+  if (!payload.ok()) return context.output.Fail(payload.failure());
+  SetPayload(*std::move(payload), &request);
+  if (!options.key.empty()) request.key = options.key;
+  if (options.retain) request.retain = true;
+  Duration longest = context.timeout;
+  if (!options.wait.empty()) {
+    const Duration patience = context.timeout_given ? context.timeout : kReceiptsFor;
+    request.wait = options.wait;
+    request.timeout = std::to_string(patience.millis_ceil()) + "ms";
+    longest = patience + Duration::Seconds(5);  // the agent answers at the end of `patience`
+  }
+  const auto answer = Read<api::SendAnswer>(
+      context, kSendPath,
+      Call(context, "POST", kSendPath, api::DumpJson(api::ToJson(std::move(request))), longest));
+  if (!answer.ok()) return context.output.Fail(answer.failure());
+  PrintAnswer(context.output, answer->body, answer->id,
+              [&] { context.output.DataLine(TerminalSafe(answer->id)); });
+  if (!answer->enough) return ExitCode::kOk;
+  const std::string receipts = FormatReceipts(*answer) + FormatAbsent(*answer);
+  if (!*answer->enough) {
+    return context.output.Fail({ExitCode::kTimedOut, receipts,
+                                "members that answer later still get the event",
+                                "use a longer --timeout, or look at 'muster reachability'"});
+  }
+  context.output.Talk(TerminalSafe(receipts));
+  return ExitCode::kOk;
+}
+
+const CommandText kSendText = {
+    "send", "NAME [PAYLOAD|-]", "send an event to all members",
+    R"(  muster send cache.drop user:7
+  muster send deploy '{"version": "1.4"}' --wait all --timeout 5s
+  muster send logo - < logo.png                       the payload comes from standard input
+  muster send config on --key dark-mode --retain      all members keep it; newcomers get it
+  muster send config --key dark-mode --retain         an empty payload removes it
+)",
+    R"(Prints the id of the event, which is the same at every member. Programs on the other hosts
+receive it with 'muster events --type user'.
+
+NAME has 1 to 64 letters, digits, and -._:/ and PAYLOAD has at most 64 KiB.
+
+Standard input is sent byte for byte, also the line end that 'echo' adds. With --text it is read as
+a text file: without a byte order mark, with LF for CRLF, and without the last line end.
+
+--wait asks the members that are up now, this one included. It prints how many have the event, and
+which do not. If there are too few after --timeout (default: 5s), the exit code is 4. They still get
+the event when they answer again.
+)"};
+
+CommandDef SendCommand() {
+  const auto values = std::make_shared<SendOptions>();
+  return {kSendText,
+          values,
+          {Required("NAME", &values->name),
+           {"PAYLOAD", "", "", &values->payload},
+           {"--key", "KEY",
+            "replace an earlier event with this name and key, where it has not been read yet",
+            &values->key},
+           {"--retain", "", "with --key: all members keep the latest event of this key",
+            &values->retain},
+           {"--wait", "MEMBERS",
+            "wait until so many members have the event: all, a number, or a share such as 90%",
+            &values->wait},
+           {"--text", "", "read standard input as a text file, not as bytes", &values->is_text}},
+          RunSend,
+          CheckSend};
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,285 @@
+#include <algorithm>
+#include <charconv>
+#include <functional>
+
+#include "src/api/schema/schema.h"
+#include "src/cli/ask/commands.h"
+#include "src/cli/common/answers.h"
+#include "src/cli/common/long_poll.h"
+#include "src/cli/common/terminal_text.h"
+
+namespace muster::cli {
+namespace {
+
+struct Condition {
+  enum class Kind { kCount, kService, kMember, kAgree };
+  Kind kind = Kind::kAgree;
+  std::string comparison;  // kCount, kService: >=, <=, ==, =, >, <
+  int64_t count = 0;
+  std::string status;  // kMember: alive, failed, left
+  std::string name;    // kMember: name or host id; kService: its name
+};
+
+std::optional<Condition> ReadCount(const std::string& text) {
+  Condition condition;
+  condition.kind = Condition::Kind::kCount;
+  for (const char* comparison : {">=", "<=", "==", ">", "<", "="}) {
+    if (!text.starts_with(comparison)) continue;
+    condition.comparison = comparison;
+    const std::string_view number =
+        Trim(std::string_view(text).substr(condition.comparison.size()));
+    const auto [end, error] =
+        std::from_chars(number.data(), number.data() + number.size(), condition.count);
+    if (error != std::errc() || end != number.data() + number.size()) return std::nullopt;
+    return condition.count >= 0 ? std::optional(condition) : std::nullopt;
+  }
+  return std::nullopt;
+}
+
+// Reads "web>=2".
+std::optional<Condition> ReadService(const std::string& text) {
+  const size_t end = std::min(text.find_first_of("<>="), text.size());
+  std::optional<Condition> condition = ReadCount(text.substr(end));
+  if (!condition) return std::nullopt;
+  condition->kind = Condition::Kind::kService;
+  condition->name = Trim(text.substr(0, end));
+  return condition->name.empty() ? std::nullopt : condition;
+}
+
+std::optional<Condition> ReadCondition(const std::string& text) {
+  constexpr std::string_view kService = "service=";
+  if (text == "agree") return Condition();
+  if (text.starts_with(kService)) return ReadService(text.substr(kService.size()));
+  if (text.starts_with("count")) return ReadCount(std::string(Trim(text.substr(5))));
+  const size_t equals = text.find('=');
+  if (equals == std::string::npos || equals + 1 == text.size()) return std::nullopt;
+  Condition condition;
+  condition.kind = Condition::Kind::kMember;
+  condition.status = text.substr(0, equals);
+  condition.name = text.substr(equals + 1);
+  for (const char* status : {"alive", "failed", "left"}) {
+    if (condition.status == status) return condition;
+  }
+  return std::nullopt;
+}
+
+bool Holds(const std::string& comparison, int64_t count, int64_t wanted) {
+  if (comparison == ">=") return count >= wanted;
+  if (comparison == "<=") return count <= wanted;
+  if (comparison == ">") return count > wanted;
+  if (comparison == "<") return count < wanted;
+  return count == wanted;
+}
+
+// A member, or a service on a member.
+struct Item {
+  std::string name;  // of the member
+  std::string json;
+};
+
+// The condition, checked against one answer.
+struct WaitState {
+  bool met = false;
+  std::string fact;                // the present state, for the user
+  std::vector<Item> about;         // what the condition is about
+  std::optional<Failure> failure;  // set if it is useless to wait longer
+};
+
+WaitState FindCount(const Condition& condition, const Members& members) {
+  WaitState finding;
+  for (const Member& member : members.members) {
+    if (member.status == "alive" || member.status == "suspect") {
+      finding.about.push_back({member.name, member.json});
+    }
+  }
+  const auto count = static_cast<int64_t>(finding.about.size());
+  finding.met = Holds(condition.comparison, count, condition.count);
+  finding.fact =
+      std::to_string(count) + (count == 1 ? " member is" : " members are") + " alive or suspect";
+  return finding;
+}
+
+// `services`: those with the name, and with the status up.
+WaitState FindService(const Condition& condition, const api::ServicesAnswer& services) {
+  WaitState finding;
+  for (const api::ServiceAnswer& service : services.services) {
+    finding.about.push_back({service.member.name, service.json});
+  }
+  const auto count = static_cast<int64_t>(finding.about.size());
+  finding.met = Holds(condition.comparison, count, condition.count);
+  finding.fact =
+      "'" + condition.name + "' is up " + std::to_string(count) + (count == 1 ? " time" : " times");
+  return finding;
+}
+
+bool IsPresent(const Member& member) {
+  return member.status == "alive" || member.status == "suspect" || member.status == "away" ||
+         member.status == "leaving";
+}
+
+// If two live members have the same name, the agent shows them as NAME~ID (the start of the id).
+bool IsCalled(const Member& member, const std::string& name) {
+  return member.name == name || member.id == name ||
+         member.name.substr(0, member.name.find('~')) == name;
+}
+
+// A condition cannot say which of two members with the same name is meant.
+Failure Conflict(const std::string& name, const Member& a, const Member& b) {
+  return {ExitCode::kError, "two members are named '" + name + "'",
+          "their ids are " + a.id + " and " + b.id, "use the id instead of the name"};
+}
+
+// The list can also hold former members with the same name. A present member wins over them; of
+// several former members, the latest counts.
+WaitState FindMember(const Condition& condition, const Members& members) {
+  WaitState finding;
+  const Member* found = nullptr;
+  for (const Member& member : members.members) {
+    if (!IsCalled(member, condition.name)) continue;
+    if (found != nullptr && IsPresent(*found) && IsPresent(member)) {
+      finding.failure = Conflict(condition.name, *found, member);
+      return finding;
+    }
+    const bool later = found == nullptr || IsPresent(member) ||
+                       (!IsPresent(*found) && member.since > found->since);
+    if (later) found = &member;
+  }
+  if (found != nullptr) {
+    finding.met = found->status == condition.status;
+    finding.fact = "'" + condition.name + "' is " + found->status;
+    finding.about.push_back({found->name, found->json});
+    return finding;
+  }
+  finding.fact = "no member is named '" + condition.name + "'";
+  if (condition.status != "alive") {
+    // An unknown member can still join, but it cannot fail or leave.
+    finding.failure = {ExitCode::kNoMatch, finding.fact, "", "see 'muster members' for the names"};
+  }
+  return finding;
+}
+
+void PrintWait(Context& context, const std::string& body, const WaitState& finding,
+               Duration elapsed) {
+  Output& output = context.output;
+  switch (output.format()) {
+    case Format::kJson:
+      output.DataLine(body);
+      break;
+    case Format::kJsonl:
+      for (const Item& item : finding.about) output.DataLine(item.json);
+      break;
+    case Format::kName:
+      for (const Item& item : finding.about) output.DataLine(TerminalSafe(item.name));
+      break;
+    case Format::kTable:
+    case Format::kWide:
+      output.Talk(TerminalSafe(finding.fact) + ", after " + FormatDuration(elapsed));
+      break;
+  }
+}
+
+// Asks for `path` at each change, until `find` says that the condition holds.
+template <typename T>
+ExitCode WaitFor(Context& context, const WaitOptions& options, const std::string& path,
+                 const std::function<WaitState(const T& answer)>& find) {
+  LongPoll poll(context, path, context.timeout);
+  std::string fact;
+  while (true) {
+    const auto answer = Read<T>(context, path, poll.Next());
+    if (!answer.ok()) {
+      if (answer.failure().exit != ExitCode::kTimedOut || fact.empty()) {
+        return context.output.Fail(answer.failure());
+      }
+      return context.output.Fail(
+          {ExitCode::kTimedOut,
+           "'" + options.condition + "' did not happen within " + FormatSpan(context.timeout), fact,
+           "use a longer --timeout, or look at 'muster " +
+               std::string(path.starts_with(kServicesPath) ? "services'" : "members'")});
+    }
+    const WaitState finding = find(*answer);
+    if (finding.failure) return context.output.Fail(*finding.failure);
+    if (finding.met) {
+      PrintWait(context, answer->body, finding, poll.elapsed());
+      return ExitCode::kOk;
+    }
+    fact = finding.fact;
+    poll.Seen(answer->version);
+  }
+}
+
+ExitCode WaitForView(Context& context) {
+  const TimePoint start = context.clock.Now();
+  const auto status = WaitForAgreement(context, context.timeout);
+  if (!status.ok()) return context.output.Fail(status.failure());
+  PrintAnswer(context.output, status->body, status->name, [&] {
+    context.output.Talk(std::to_string(status->agreement.agreeing) + " of " +
+                        std::to_string(status->agreement.peers) + " peers agree, after " +
+                        FormatDuration(context.clock.Now() - start));
+  });
+  return ExitCode::kOk;
+}
+
+}  // namespace
+
+std::optional<Failure> CheckWait(const WaitOptions& options) {
+  if (ReadCondition(options.condition)) return std::nullopt;
+  return Failure{ExitCode::kUsage, "bad value for --for: '" + options.condition + "'",
+                 "the conditions are count>=N (also <=, ==, >, <), service=NAME>=N, alive=NAME, "
+                 "failed=NAME, left=NAME, agree",
+                 "muster wait --for 'count>=3', with the quotes, because a shell reads > itself"};
+}
+
+ExitCode RunWait(Context& context, const WaitOptions& options) {
+  if (const std::optional<Failure> failure = CheckWait(options)) {
+    return context.output.Fail(*failure);
+  }
+  const Condition condition = ReadCondition(options.condition).value_or(Condition());
+  switch (condition.kind) {
+    case Condition::Kind::kAgree:
+      return WaitForView(context);
+    case Condition::Kind::kService:
+      return WaitFor<api::ServicesAnswer>(
+          context, options, WithQuery(kServicesPath, {{"name", condition.name}, {"status", "up"}}),
+          [&](const api::ServicesAnswer& services) { return FindService(condition, services); });
+    case Condition::Kind::kCount:
+    case Condition::Kind::kMember:
+      break;
+  }
+  const bool counts = condition.kind == Condition::Kind::kCount;
+  return WaitFor<Members>(context, options, kMembersPath, [&](const Members& members) {
+    return counts ? FindCount(condition, members) : FindMember(condition, members);
+  });
+}
+
+const CommandText kWaitText = {"wait", "--for CONDITION", "wait until a condition holds",
+                               R"(  muster wait --for 'count>=3' --timeout 30s
+  muster wait --for alive=web-1
+  muster wait --for 'service=web>=2'
+  muster wait --for failed=web-1 --timeout 1m
+  muster wait --for agree
+)",
+                               R"(Conditions:
+  count>=N          at least N members are alive or suspect; you can also use ==, <=, > and <
+  service=NAME>=N   the service is up at least N times; you can also use ==, <=, > and <
+  alive=NAME        the member is alive; 'suspect' is not enough; the member can still be unknown
+  failed=NAME       the member failed; if the name is unknown, the exit code is 3
+  left=NAME         the member left; if the name is unknown, the exit code is 3
+  agree             all peers that the agent hears from have the same list of members
+Write a condition with > or < in quotes. Otherwise the shell takes the rest for the name of a file.
+NAME can be a host id. If the condition does not hold within --timeout (10s), the exit code is 4.
+
+The result is printed on standard error. With -o json, the agent's answer is printed on standard
+output.
+)"};
+
+CommandDef WaitCommand() {
+  const auto values = std::make_shared<WaitOptions>();
+  return {kWaitText,
+          values,
+          {{"--for", "CONDITION", "the condition to wait for, see below", &values->condition,
+            Layers::kNone, true}},
+          RunWait,
+          CheckWait};
+}
+
+}  // namespace muster::cli

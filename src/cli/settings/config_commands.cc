@@ -1,0 +1,265 @@
+#include "src/cli/settings/config_commands.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "src/agent/start/preparation.h"
+#include "src/agent/start/settings.h"
+#include "src/api/schema/json.h"
+#include "src/cli/common/terminal_text.h"
+#include "src/cli/settings/config_file.h"
+
+namespace muster::cli {
+namespace {
+
+using api::Json;
+
+// A longer line is not aligned with the others.
+constexpr size_t kOriginColumnMax = 48;
+
+bool IsJson(const Output& output) {
+  return output.format() == Format::kJson || output.format() == Format::kJsonl;
+}
+
+// One option, one [[handler]] or one [[service]].
+struct Setting {
+  std::string key;
+  Json value;
+  std::string toml;    // one line; for a table, more lines follow
+  std::string origin;  // "default", or as in agent::Config::origins
+};
+
+Setting SettingOf(const OptionDef& def, const agent::Config& config) {
+  const auto origin = config.origins.find(def.flag());
+  Setting setting{def.key(), {}, {}, origin == config.origins.end() ? "default" : origin->second};
+  std::string value;
+  if (auto* const flag = std::get_if<bool*>(&def.target)) {
+    setting.value = **flag;
+    value = **flag ? "true" : "false";
+  } else if (auto* const list = std::get_if<std::vector<std::string>*>(&def.target)) {
+    setting.value = **list;
+    if (!(*list)->empty()) value = ToToml(**list);
+  } else if (auto* const text = std::get_if<std::string*>(&def.target)) {
+    setting.value = **text;
+    if (!(*text)->empty()) value = ToToml(**text);
+  }
+  if (!value.empty()) setting.toml = setting.key + " = " + value;
+  return setting;
+}
+
+Setting SettingOf(const agent::HandlerConfig& handler, const agent::Config& config) {
+  Setting setting{"handler", Json::object(), "[[handler]]",
+                  "file " + agent::FromUserFolder(config.config_file)};
+  std::string match;
+  const auto add = [&match](const char* key, const std::string& value) {
+    match += (match.empty() ? "" : ", ") + std::string(key) + " = " + value;
+  };
+  if (!handler.types.empty()) add("type", ToToml(handler.types));
+  if (!handler.name.empty()) add("name", ToToml(handler.name));
+  if (!handler.tags.empty()) add("tags", ToToml(handler.tags));
+  if (!match.empty()) setting.toml += "\nmatch = { " + match + " }";
+  setting.toml += "\nrun = " + ToToml(handler.run) + "\ntimeout = " + ToToml(handler.timeout);
+  setting.value = {{"type", handler.types},
+                   {"name", handler.name},
+                   {"tags", handler.tags},
+                   {"run", handler.run},
+                   {"timeout", handler.timeout}};
+  return setting;
+}
+
+Setting SettingOf(const agent::ServiceConfig& service, const agent::Config& config) {
+  Setting setting{"service", Json::object(), "[[service]]",
+                  "file " + agent::FromUserFolder(config.config_file)};
+  setting.toml += "\nname = " + ToToml(service.name) + "\nport = " + ToToml(service.port) +
+                  "\ncheck = " + ToToml(service.check) + "\nevery = " + ToToml(service.every);
+  if (!service.tags.empty()) setting.toml += "\ntags = " + ToToml(service.tags);
+  setting.value = {{"name", service.name},
+                   {"port", service.port},
+                   {"check", service.check},
+                   {"every", service.every},
+                   {"tags", service.tags}};
+  if (!service.failures.empty()) {
+    setting.toml += "\nfailures = " + ToToml(service.failures);
+    setting.value["failures"] = service.failures;
+  }
+  return setting;
+}
+
+// Those that are set. An option that is off has no text that a config file could hold.
+std::vector<Setting> SettingsOf(agent::Config* config) {
+  std::vector<Setting> settings;
+  for (const OptionDef& def : AgentDefs(config)) {
+    if (def.layers != Layers::kEnvironmentAndFile) continue;
+    Setting setting = SettingOf(def, *config);
+    if (!setting.toml.empty()) settings.push_back(std::move(setting));
+  }
+  for (const agent::HandlerConfig& handler : config->handlers) {
+    settings.push_back(SettingOf(handler, *config));
+  }
+  for (const agent::ServiceConfig& service : config->services) {
+    settings.push_back(SettingOf(service, *config));
+  }
+  return settings;
+}
+
+std::string RenderToml(const std::vector<Setting>& settings, bool origin) {
+  size_t column = 0;
+  for (const Setting& setting : settings) {
+    const size_t width = setting.toml.find('\n') == std::string::npos ? setting.toml.size() : 0;
+    if (width <= kOriginColumnMax) column = std::max(column, width);
+  }
+  std::string text;
+  for (const Setting& setting : settings) {
+    const size_t end = std::min(setting.toml.find('\n'), setting.toml.size());
+    if (end < setting.toml.size()) text += '\n';
+    text += setting.toml.substr(0, end);
+    if (origin) {
+      text.append(column - std::min(column, end) + 2, ' ');
+      text += "# " + TerminalSafe(setting.origin);
+    }
+    text += setting.toml.substr(end) + '\n';
+  }
+  return text;
+}
+
+Json RenderJson(const std::vector<Setting>& settings, bool origin) {
+  Json all = Json::object();
+  for (const Setting& setting : settings) {
+    const Json value =
+        origin ? Json{{"value", setting.value}, {"origin", setting.origin}} : setting.value;
+    if (setting.toml.starts_with("[[")) {
+      all[setting.key].push_back(value);
+    } else {
+      all[setting.key] = value;
+    }
+  }
+  return all;
+}
+
+// Adds what the unit of the package sets, if the config file is that of its agent.
+agent::Config AsTheServiceSeesIt(agent::Config config) {
+  if (config.config_file != agent::kServiceConfigFile || !agent::HasPackagedAgent()) return config;
+  const std::vector<std::string> bases = agent::ServiceBases();
+  if (config.data_dir.empty()) config.data_dir = bases[0];
+  std::string& origin = config.origins["--socket"];
+  if (origin.empty() || origin.starts_with("file")) {
+    config.socket = bases[1] + "/agent.sock";
+    origin = "environment MUSTER_SOCKET of muster.service";
+  }
+  return config;
+}
+
+// Files are judged for the owner of the data folder, who need not be the user of this command.
+agent::Preparation PrepareForOwner(const agent::Config& config, const agent::HostFacts& host) {
+  const agent::ActingAsOwner owner(agent::CheckSettings(config, host).settings.data_dir);
+  agent::Preparation prepared = agent::Prepare(config, host);
+  prepared.problems.insert(prepared.problems.end(), prepared.broken_programs.begin(),
+                           prepared.broken_programs.end());
+  const auto is_closed = [](const absl::Status& problem) {
+    return absl::StrContains(problem.message(), std::strerror(EACCES));
+  };
+  if (owner.has_failed() && std::erase_if(prepared.problems, is_closed) > 0) {
+    prepared.warnings.emplace_back(
+        "files that only the agent's user can read were not checked; run this with sudo");
+  }
+  return prepared;
+}
+
+}  // namespace
+
+ExitCode RunConfigCheck(Output& output, const SettingsOptions& options,
+                        const agent::HostFacts& host) {
+  const agent::Config& config = options.agent;
+  const agent::Preparation prepared = PrepareForOwner(AsTheServiceSeesIt(config), host);
+  std::vector<Failure> problems = options.problems.value_or(std::vector<Failure>());
+  for (const absl::Status& problem : prepared.problems) problems.push_back(FailureOf(problem));
+  const ExitCode exit = problems.empty() ? ExitCode::kOk : ExitCode::kError;
+  if (IsJson(output)) {
+    Json list = Json::array();
+    for (const Failure& problem : problems) {
+      list.push_back({{"message", problem.what}, {"fact", problem.fact}, {"hint", problem.remedy}});
+    }
+    output.DataLine(api::DumpJson(
+        {{"valid", problems.empty()}, {"problems", list}, {"warnings", prepared.warnings}}));
+    return exit;
+  }
+  for (const Failure& problem : problems) output.Fail(problem);
+  for (const std::string& warning : prepared.warnings) {
+    output.Talk("warning: " + TerminalSafe(warning));
+  }
+  if (!problems.empty()) return exit;
+  const std::string& file = config.config_file;
+  output.DataLine(file.empty() ? "the settings are valid" : TerminalSafe(file) + " is valid");
+  return exit;
+}
+
+ExitCode RunConfigShow(Output& output, const SettingsOptions& options,
+                       const agent::HostFacts& host) {
+  const agent::Config seen = AsTheServiceSeesIt(options.agent);
+  const absl::StatusOr<agent::Settings> resolved = agent::ResolveSettings(seen, host);
+  if (!resolved.ok()) return output.Fail(FailureOf(resolved.status()));
+  agent::Config effective = agent::EffectiveConfig(seen, *resolved);
+  const std::vector<Setting> settings = SettingsOf(&effective);
+  if (IsJson(output)) {
+    output.DataLine(api::DumpJson(RenderJson(settings, options.origin)));
+  } else if (output.format() == Format::kName) {
+    for (const Setting& setting : settings) output.DataLine(setting.key);
+  } else {
+    output.Data(RenderToml(settings, options.origin));
+  }
+  return ExitCode::kOk;
+}
+
+const CommandText kConfigCheckText = {
+    "config check", "[FILE]", "check a config file, without starting an agent",
+    R"(  muster config check /etc/muster/muster.toml
+  muster config check new.toml && mv new.toml /etc/muster/muster.toml
+)",
+    R"(Prints every problem that 'muster agent --config FILE' would have, with its line. The exit
+code is then 1. The agent's flags and environment variables count, too.
+
+The check also reads the files that are named there: keys, tokens and certificates. It refuses
+programs of handlers and checks that are missing or cannot run; the agent only warns of these. So
+run it as the agent's user, or as root.
+)"};
+
+CommandDef ConfigCheckCommand() {
+  const auto values = std::make_shared<SettingsOptions>();
+  CommandDef command = {kConfigCheckText, values,
+                        AgentDefs(&values->agent, {{"FILE", "", "", &values->file}}),
+                        [](Outside& outside, const SettingsOptions& options) {
+                          return RunConfigCheck(outside.output, options, agent::ReadHostFacts());
+                        }};
+  values->problems.emplace();
+  return command;
+}
+
+const CommandText kConfigShowText = {
+    "config show", "", "print the settings that an agent would have",
+    R"(  muster config show --config /etc/muster/muster.toml
+  muster config show --origin
+  muster config show --tolerance 2s -o json
+)",
+    R"(Takes the flags of 'muster agent', also from the environment and from --config. The output is
+a config file with all defaults filled in. Options that are off are left out. Passwords are hidden.
+
+With --origin, each line ends with 'flag', 'environment NAME', 'file FILE, line N' or 'default'.
+)"};
+
+CommandDef ConfigShowCommand() {
+  const auto values = std::make_shared<SettingsOptions>();
+  return {kConfigShowText, values,
+          AgentDefs(&values->agent,
+                    {{"--origin", "", "show where each value comes from", &values->origin}}),
+          [](Outside& outside, const SettingsOptions& options) {
+            return RunConfigShow(outside.output, options, agent::ReadHostFacts());
+          }};
+}
+
+}  // namespace muster::cli

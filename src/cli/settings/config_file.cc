@@ -1,0 +1,335 @@
+#include "src/cli/settings/config_file.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <filesystem>
+#include <map>
+#include <optional>
+#include <sstream>
+#include <string_view>
+#include <system_error>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "src/base/address.h"
+#include "src/cli/common/terminal_text.h"
+#include "src/cli/common/user_file.h"
+#include "src/cli/settings/toml.h"
+#include "src/cli/settings/toml_errors.h"
+
+namespace muster::cli {
+namespace {
+
+// Far more than settings need. A wrong file must not fill the memory.
+constexpr size_t kFileBytesMax = 1 << 20;
+
+// A value as the text that a flag would have; nullopt for lists, tables and dates.
+std::optional<std::string> TextOf(const toml::node& node) {
+  if (const auto* text = node.as_string()) return text->get();
+  if (const auto* number = node.as_integer()) return std::to_string(number->get());
+  if (const auto* flag = node.as_boolean()) return flag->get() ? "true" : "false";
+  if (const auto* number = node.as_floating_point()) {
+    char text[32];
+    std::snprintf(text, sizeof text, "%.15g", number->get());
+    return text;
+  }
+  return std::nullopt;
+}
+
+// False if no flag can take the value.
+bool Fill(const toml::node& node, ConfigItem* item) {
+  if (const toml::array* list = node.as_array()) {
+    item->is_list = true;
+    for (const toml::node& element : *list) {
+      std::optional<std::string> text = TextOf(element);
+      if (!text) return false;
+      item->values.push_back(*std::move(text));
+    }
+    return true;
+  }
+  if (const toml::table* table = node.as_table()) {
+    item->is_list = true;
+    for (const auto& [key, value] : *table) {
+      const std::optional<std::string> text = TextOf(value);
+      if (!text) return false;
+      item->values.push_back(std::string(key.str()) + "=" + *text);
+    }
+    return true;
+  }
+  std::optional<std::string> text = TextOf(node);
+  if (text) item->values.push_back(*std::move(text));
+  return text.has_value();
+}
+
+std::string LineOf(const toml::source_region& source, const std::string& path) {
+  return "line " + std::to_string(source.begin.line) + " of " + path;
+}
+
+// What an error needs to know of its file.
+struct Origin {
+  const std::string& path;
+  const std::set<std::string>& settings;  // the keys for its top
+};
+
+// In TOML, a table ends only where the next one begins.
+constexpr char kMoveUp[] = "move a setting of the agent to the top of the file, above all tables";
+
+// Collects the tags of `tag` and [tags].
+class TagReader {
+ public:
+  TagReader(const Origin& origin, ConfigFile* file) : origin_(origin), file_(file) {}
+
+  static bool Reads(std::string_view key) { return key == "tag" || key == "tags"; }
+  void Read(const toml::key& key, const toml::node& node) {
+    if (item_.line == 0) item_.line = LineNumber(key.source());
+    if (const toml::table* const table = node.as_table()) {
+      for (const auto& [name, value] : *table) {
+        ReadEntry(name, value, !table->is_inline() && origin_.settings.contains(std::string(name)));
+      }
+    } else if (const toml::array* const list = node.as_array()) {
+      for (const toml::node& text : *list) ReadText(text);
+    } else {
+      ReadText(node);
+    }
+  }
+  // Adds them to the file as one item.
+  void Finish() {
+    if (item_.line != 0) file_->items.push_back(std::move(item_));
+  }
+
+ private:
+  static int LineNumber(const toml::source_region& source) {
+    return static_cast<int>(source.begin.line);
+  }
+  void Report(int line, const std::string& what, const std::string& remedy) {
+    const std::string where = "line " + std::to_string(line) + " of " + origin_.path;
+    file_->problems.emplace(line, Failure{ExitCode::kUsage, what, where, remedy});
+  }
+  // role = "web"
+  void ReadEntry(const toml::key& key, const toml::node& value, bool is_like_setting) {
+    const std::string name(key.str());
+    const int line = LineNumber(key.source());
+    // TOML would turn 1.10 into 1.1.
+    const std::optional<std::string> text =
+        value.is_floating_point() ? std::nullopt : TextOf(value);
+    if (!text) {
+      Report(line, "bad value for the tag '" + name + "'",
+             is_like_setting ? kMoveUp : "put it in quotes: " + name + " = \"...\"");
+    } else if (name.find('=') != std::string::npos) {
+      Report(line, "bad name for a tag: '" + name + "'", "use a name without '='");
+    } else {
+      Add(name, *text, line);
+      if (!is_like_setting) return;
+      file_->warnings.push_back("'" + name + "' in " + LineOf(key.source(), origin_.path) +
+                                " stands below [tags], so it is a tag; " + kMoveUp +
+                                ". If it is meant as a tag, write the tags as tags = { ... }");
+    }
+  }
+  // "role=web"
+  void ReadText(const toml::node& node) {
+    const int line = LineNumber(node.source());
+    const auto* const text = node.as_string();
+    const size_t equals = text == nullptr ? std::string::npos : text->get().find('=');
+    if (equals == std::string::npos || equals == 0) {
+      Report(line, "bad value for 'tag'", "tag = [\"role=web\"], or role = \"web\" below [tags]");
+    } else {
+      Add(text->get().substr(0, equals), text->get().substr(equals + 1), line);
+    }
+  }
+  void Add(const std::string& name, const std::string& value, int line) {
+    const auto [first, is_new] = lines_.emplace(name, line);
+    if (is_new) {
+      item_.values.push_back(name + "=" + value);
+      return;
+    }
+    const auto [low, high] = std::minmax(first->second, line);
+    Report(high, "the tag '" + name + "' is given twice",
+           "keep one of them; the other is in line " + std::to_string(low));
+  }
+
+  const Origin& origin_;
+  ConfigFile* const file_;
+  ConfigItem item_{"tag", {}, true, 0};
+  std::map<std::string, int> lines_;  // by tag
+};
+
+// A key in a table of the file, and where its value goes: one of the others is set.
+struct Slot {
+  const char* key;
+  std::vector<std::string>* list = nullptr;
+  std::string* text = nullptr;
+  std::vector<Slot> table = {};
+};
+
+// `kind`: such as "handler", of a [[handler]].
+std::optional<Failure> FillSlots(const toml::table& table, const std::vector<Slot>& slots,
+                                 const std::string& kind, const Origin& origin) {
+  for (const auto& [key, node] : table) {
+    const std::string name(key.str());
+    const std::string where = LineOf(key.source(), origin.path);
+    std::string known;
+    const Slot* found = nullptr;
+    for (const Slot& slot : slots) {
+      known += (known.empty() ? "" : ", ") + std::string(slot.key);
+      if (slot.key == name) found = &slot;
+    }
+    if (found == nullptr) {
+      return Failure{ExitCode::kUsage, "unknown key '" + name + "' in a [[" + kind + "]]", where,
+                     origin.settings.contains(name) ? kMoveUp : "use " + known};
+    }
+    const toml::table* const inner = !found->table.empty() ? node.as_table() : nullptr;
+    if (inner != nullptr) {
+      std::optional<Failure> failure = FillSlots(*inner, found->table, kind, origin);
+      if (failure) return failure;
+      continue;
+    }
+    ConfigItem item;
+    const bool fits =
+        found->table.empty() && Fill(node, &item) && (found->list != nullptr || !item.is_list);
+    if (!fits) {
+      const char* const example = found->list != nullptr   ? " = [\"...\"]"
+                                  : found->text != nullptr ? " = \"...\""
+                                                           : " = { ... }";
+      return Failure{ExitCode::kUsage, "bad value for '" + name + "' in a [[" + kind + "]]", where,
+                     "write " + name + example};
+    }
+    if (found->list != nullptr) {
+      *found->list = std::move(item.values);
+    } else {
+      *found->text = std::move(item.values[0]);
+    }
+  }
+  return std::nullopt;
+}
+
+// Without flags, each character that could disturb a terminal is escaped.
+std::string FormatNode(const toml::node& node) {
+  std::ostringstream text;
+  text << toml::toml_formatter(node, toml::format_flags::none);
+  return text.str();
+}
+
+std::vector<Slot> SlotsOf(agent::HandlerConfig* handler) {
+  return {{.key = "match",
+           .table = {{.key = "type", .list = &handler->types},
+                     {.key = "name", .text = &handler->name},
+                     {.key = "tags", .list = &handler->tags}}},
+          {.key = "run", .list = &handler->run},
+          {.key = "timeout", .text = &handler->timeout}};
+}
+
+std::vector<Slot> SlotsOf(agent::ServiceConfig* service) {
+  return {
+      {.key = "name", .text = &service->name},         {.key = "port", .text = &service->port},
+      {.key = "check", .text = &service->check},       {.key = "every", .text = &service->every},
+      {.key = "failures", .text = &service->failures}, {.key = "tags", .list = &service->tags}};
+}
+
+// Reads all tables of a kind, such as [[handler]].
+template <typename T>
+void ReadTables(const std::string& kind, const toml::node& node, const Origin& origin,
+                std::vector<T>* all, ConfigFile* file) {
+  const auto report = [file](const toml::node& at, Failure failure) {
+    file->problems.emplace(static_cast<int>(at.source().begin.line), std::move(failure));
+  };
+  const toml::array* const list = node.as_array();
+  if (list == nullptr || !list->is_array_of_tables()) {
+    report(node,
+           {ExitCode::kUsage, "'" + kind + "' is not a table", LineOf(node.source(), origin.path),
+            "begin each " + kind + " with the line [[" + kind + "]]"});
+    return;
+  }
+  for (const toml::node& element : *list) {
+    std::optional<Failure> failure =
+        FillSlots(*element.as_table(), SlotsOf(&all->emplace_back()), kind, origin);
+    if (failure) report(element, *std::move(failure));
+  }
+}
+
+// An agent with a loopback address runs beside the host's own one, in a data folder of its own.
+bool IsBesideAnother(const agent::Config& config) {
+  const std::string& text = config.advertise.empty() ? config.bind : config.advertise;
+  const absl::StatusOr<Address> address = Address::Parse(text);
+  return address.ok() && address->is_loopback();
+}
+
+}  // namespace
+
+Result<ConfigFile> ReadConfigFile(const std::string& path, const std::set<std::string>& settings) {
+  const Result<std::string> text =
+      ReadUserFile({"config file", path, kFileBytesMax, ExitCode::kUsage,
+                    "check --config (or MUSTER_CONFIG) and the file's permissions"});
+  if (!text.ok()) return text.failure();
+  const toml::parse_result parsed = toml::parse(std::string_view(*text), std::string_view(path));
+  if (!parsed) {
+    const toml::parse_error& error = parsed.error();
+    return ExplainTomlError(path, *text, {error.source().begin.line, error.description()},
+                            "name = \"web-1\"");
+  }
+  ConfigFile file;
+  const Origin origin{path, settings};
+  TagReader tags(origin, &file);
+  for (const auto& [key, node] : parsed.table()) {
+    const int line = static_cast<int>(key.source().begin.line);
+    if (TagReader::Reads(key.str())) {
+      tags.Read(key, node);
+      continue;
+    }
+    if (key.str() == "handler") {
+      ReadTables("handler", node, origin, &file.handlers, &file);
+      continue;
+    }
+    if (key.str() == "service") {
+      ReadTables("service", node, origin, &file.services, &file);
+      continue;
+    }
+    if (node.is_table() || node.is_array_of_tables()) {
+      const std::string hint = DidYouMean(key.str(), {"tags", "handler", "service"});
+      file.problems.emplace(
+          line, Failure{ExitCode::kUsage,
+                        "unknown table '" + std::string(key.str()) + "' in the config file",
+                        LineOf(key.source(), path) + (hint.empty() ? "" : "; ") + hint,
+                        "use [tags], [[handler]] or [[service]]"});
+      continue;
+    }
+    ConfigItem item{std::string(key.str()), {}, false, line};
+    if (Fill(node, &item)) {
+      file.items.push_back(std::move(item));
+      continue;
+    }
+    file.problems.emplace(
+        line, Failure{ExitCode::kUsage, "bad value for '" + item.key + "' in " + path,
+                      "line " + std::to_string(line) + " holds a date or a nested value",
+                      item.key + " = \"...\""});
+  }
+  tags.Finish();
+  // In the order of the file, so that the first error is reported first.
+  std::stable_sort(file.items.begin(), file.items.end(),
+                   [](const ConfigItem& a, const ConfigItem& b) { return a.line < b.line; });
+  return file;
+}
+
+std::string DefaultConfigFile(const agent::Config& config) {
+  const std::string folder =
+      config.data_dir.empty() ? agent::DefaultDataBase() : agent::FromUserFolder(config.data_dir);
+  std::error_code error;
+  // If the file cannot be seen, the agent must say so.
+  const bool is_there = std::filesystem::exists(agent::kServiceConfigFile, error) || error;
+  const bool is_service = folder == agent::ServiceBases()[0] && !IsBesideAnother(config);
+  return is_there && is_service ? agent::kServiceConfigFile : "";
+}
+
+std::string ToToml(const std::string& value) {
+  const bool is_number = !value.empty() && value.size() < 19 &&
+                         value.find_first_not_of("0123456789") == std::string::npos &&
+                         (value[0] != '0' || value.size() == 1);
+  return is_number ? value : FormatNode(toml::value<std::string>(value));
+}
+
+std::string ToToml(const std::vector<std::string>& values) {
+  toml::array list;
+  for (const std::string& value : values) list.push_back(value);
+  return FormatNode(list);
+}
+
+}  // namespace muster::cli

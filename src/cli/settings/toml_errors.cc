@@ -1,0 +1,80 @@
+#include "src/cli/settings/toml_errors.h"
+
+#include <algorithm>
+#include <initializer_list>
+
+#include "src/base/strings.h"
+#include "src/cli/common/terminal_text.h"
+
+namespace muster::cli {
+namespace {
+
+bool HasAny(std::string_view text, std::initializer_list<std::string_view> parts) {
+  return std::any_of(parts.begin(), parts.end(), [text](std::string_view part) {
+    return text.find(part) != std::string::npos;
+  });
+}
+
+std::string_view LineAt(std::string_view text, size_t number) {
+  for (; number > 1 && !text.empty(); --number) {
+    text.remove_prefix(std::min(text.find('\n'), text.size() - 1) + 1);
+  }
+  return Trim(text.substr(0, text.find('\n')));
+}
+
+// For mistakes of the editor, and files that are not meant as TOML. Empty: none of these.
+std::string RemedyOfForm(std::string_view text, std::string_view line, const std::string& example) {
+  if (!IsUtf8(text)) return "save the file as UTF-8; it has another encoding, such as Latin-1";
+  if (text.find('\n') == std::string::npos && text.find('\r') != std::string::npos) {
+    return "save the file with LF or CRLF line ends";
+  }
+  if (line.starts_with("```") || line.starts_with("~~~")) {
+    return "remove this line; it is the fence of a Markdown block";
+  }
+  if (line.starts_with(';') || line.starts_with("//")) return "begin a comment with '#'";
+  if (line.starts_with('{')) return "this looks like JSON; write TOML, for example " + example;
+  const size_t sign = line.find_first_of(":=\"'[");
+  if (line == "---" || line.starts_with("- ") || (sign != std::string::npos && line[sign] == ':')) {
+    return "this looks like YAML; write TOML, for example " + example;
+  }
+  if (line.starts_with("--")) return "write a flag without its dashes, for example " + example;
+  if (HasAny(line, {"\u201c", "\u201d", "\u201e", "\u2018", "\u2019", "\u00ab"})) {
+    return "replace the curly quotes by straight ones: \"";
+  }
+  if (HasAny(line, {"\u00a0", "\u202f", "\u200b", "\ufeff"})) {
+    return "type this line again; it has an invisible character, such as a no-break space";
+  }
+  return "";
+}
+
+std::string RemedyOfSyntax(std::string_view says, const std::string& example) {
+  if (HasAny(says, {"redefine", "cannot insert"})) return "keep only one of the two";
+  if (HasAny(says, {"escape sequence", "unicode scalar"})) {
+    return "write each backslash twice, or put the text in single quotes";
+  }
+  if (HasAny(says, {"after CR", "after \\r"})) return "save the file with LF or CRLF line ends";
+  if (HasAny(says, {"parsing string", "parsing literal string"})) {
+    return "end the text with a quote on the same line";
+  }
+  if (HasAny(says, {"table header"})) return "write the name of a table as [NAME], or as [[NAME]]";
+  if (HasAny(says, {"parsing array"}) && HasAny(says, {"comma", "end-of-file"})) {
+    return "put commas between the values of a list, and end it with ']'";
+  }
+  if (HasAny(says, {"parsing inline table"})) {
+    return "put commas between the entries of a table, and end it with '}'";
+  }
+  if (HasAny(says, {"expected '='"})) return "write KEY = VALUE, for example " + example;
+  return "put texts in double quotes, for example " + example;
+}
+
+}  // namespace
+
+Failure ExplainTomlError(const std::string& path, std::string_view text, const TomlError& error,
+                         const std::string& example) {
+  std::string remedy = RemedyOfForm(text, LineAt(text, error.line), example);
+  if (remedy.empty()) remedy = RemedyOfSyntax(error.description, example);
+  return {ExitCode::kUsage, "this file is not valid TOML: " + path,
+          "line " + std::to_string(error.line) + ": " + std::string(error.description), remedy};
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,390 @@
+#include "src/cli/show/incidents.h"
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "src/api/schema/schema.h"
+
+namespace muster::cli {
+namespace {
+
+using api::EventAnswer;
+
+// Changes within this time can belong together.
+constexpr int64_t kTogetherUs = 5'000'000;
+// After its start, an agent finds the other members within this time.
+constexpr int64_t kArrivalUs = 30'000'000;
+
+std::string ExplainIncident(const EventAnswer& event) {
+  const std::string reason = event.reason.value_or("");
+  static const std::map<std::string, std::string> kMeanings = {
+      {"process gone", "its agent is gone: the host answers, but refuses connections"},
+      {"process frozen", "its agent is frozen: the host accepts connections, but nobody answers"},
+      {"host unreachable", "the host is down, or cut off from the network"},
+      {"lossy", "its network lost 40 % of the packets or more"},
+      {"flapping", "it failed again soon after its return"},
+      {"no answer", "it did not answer"},
+      {"left by itself", "on purpose"},
+      {"forced to leave", "somebody used 'muster force-leave'"},
+      {"evicted", "somebody used 'muster force-leave --evict'"},
+      {"replaced", "another host took over its name or address"},
+  };
+  const auto found = kMeanings.find(reason);
+  return found == kMeanings.end() ? reason : found->second;
+}
+
+void AddOnce(const std::string& text, std::vector<std::string>* list) {
+  if (std::find(list->begin(), list->end(), text) == list->end()) list->push_back(text);
+}
+
+class Finder {
+ public:
+  explicit Finder(size_t cluster_size) : cluster_size_(cluster_size) {}
+
+  void Take(const EventAnswer& event);
+  std::vector<Incident> Finish();
+
+ private:
+  // A member that does not answer now, or a program that is not up.
+  struct Trouble {
+    std::string name;
+    int64_t begin_us = 0;
+    std::optional<size_t> failure;  // an incident; unset: it is only suspect, or drains
+    bool is_draining = false;
+  };
+  // Why an incident continues.
+  struct Group {
+    std::string kind;
+    int64_t last_us = 0;
+  };
+
+  // Begins now, unless the member is in trouble already.
+  Trouble& TroubleOf(const api::EventMember& member) {
+    return troubles_.try_emplace(member.id, Trouble{member.name, now_us_, {}}).first->second;
+  }
+  void TakeMember(const EventAnswer& event, const std::string& type);
+  void TakeService(EventAnswer event);
+  void TakeSelf(const EventAnswer& event, const std::string& type);
+  void Fail(const EventAnswer& event, const std::string& what);
+  // The incident, if this agent only shows the change because it hears nobody.
+  std::optional<size_t> CutOff(const EventAnswer& event) const;
+  void Return(const EventAnswer& event);
+  void Leave(const EventAnswer& event);
+  void EndFailure(const Trouble& trouble);
+  void EndTrouble(const EventAnswer& event);
+  // A member is gone on purpose. That is no trouble, but its return ends it.
+  void BeginAbsence(const EventAnswer& event, const std::string& what, const std::string& why);
+  void EndAbsence(const EventAnswer& event);
+  void Joined(const EventAnswer& event);
+  void Started(const EventAnswer& event);
+  // The incident of this kind that began a moment ago, or a new one.
+  size_t Find(const std::string& kind, int64_t begin_us, const std::string& what,
+              const std::string& why);
+  void Add(const EventAnswer& event, const std::string& what, const std::string& why);
+  // An incident of this agent that begins or ends.
+  void Toggle(const EventAnswer& event, bool begins, const std::string& what,
+              const std::string& why);
+  void End(size_t incident, int64_t now_us);
+
+  const size_t cluster_size_;
+  std::vector<Incident> found_;
+  std::vector<Group> groups_;                // of found_
+  std::map<std::string, Trouble> troubles_;  // by id
+  std::map<std::string, Trouble> absences_;  // by id
+  std::set<std::string> present_;            // ids of members that have joined, and not left
+  std::map<std::string, size_t> open_;       // of this agent, by type
+  std::optional<size_t> start_;              // the last "self.started" but the first
+  std::optional<std::string> stop_reason_;   // why this agent stopped
+  int64_t now_us_ = 0;
+};
+
+size_t Finder::Find(const std::string& kind, int64_t begin_us, const std::string& what,
+                    const std::string& why) {
+  for (size_t i = found_.size(); i-- > 0;) {
+    if (groups_[i].kind != kind || now_us_ - groups_[i].last_us > kTogetherUs) continue;
+    groups_[i].last_us = now_us_;
+    found_[i].begin_us = std::min(found_[i].begin_us, begin_us);
+    return i;
+  }
+  Incident incident;
+  incident.begin_us = begin_us;
+  incident.what = what;
+  incident.why = why;
+  found_.push_back(std::move(incident));
+  groups_.push_back({kind, now_us_});
+  return found_.size() - 1;
+}
+
+void Finder::Add(const EventAnswer& event, const std::string& what, const std::string& why) {
+  Incident& incident = found_[Find(event.type + why, now_us_, what, why)];
+  AddOnce(event.member->name, &incident.members);
+}
+
+void Finder::End(size_t incident, int64_t now_us) {
+  found_[incident].end = Incident::End::kKnown;
+  found_[incident].end_us = std::max(found_[incident].end_us, now_us);
+}
+
+void Finder::Toggle(const EventAnswer& event, bool begins, const std::string& what,
+                    const std::string& why) {
+  const auto found = open_.find(event.type);
+  if (begins == (found != open_.end())) return;
+  if (!begins) {
+    End(found->second, now_us_);
+    open_.erase(found);
+    return;
+  }
+  Incident incident;
+  incident.begin_us = now_us_;
+  incident.end = Incident::End::kOpen;
+  if (event.member) incident.members.push_back(event.member->name + " (this agent)");
+  incident.what = what;
+  incident.why = why;
+  open_[event.type] = found_.size();
+  found_.push_back(std::move(incident));
+  groups_.push_back({event.type, now_us_});
+}
+
+std::optional<size_t> Finder::CutOff(const EventAnswer& event) const {
+  const auto cut_off = open_.find("self.isolated");
+  if (cut_off == open_.end() || !event.unconfirmed.value_or(false)) return std::nullopt;
+  return cut_off->second;
+}
+
+void Finder::Fail(const EventAnswer& event, const std::string& what) {
+  Trouble& trouble = TroubleOf(*event.member);
+  if (trouble.failure) return;
+  trouble.failure = CutOff(event);
+  if (trouble.failure) return;
+  const std::string why = ExplainIncident(event);
+  trouble.failure = Find(what + why, trouble.begin_us, what, why);
+  Incident& incident = found_[*trouble.failure];
+  incident.end = Incident::End::kOpen;
+  AddOnce(event.member->name, &incident.members);
+  AddOnce(event.member->name, &incident.missing);
+  for (const std::string& name : event.by.value_or(std::vector<std::string>())) {
+    AddOnce(name, &incident.by);
+  }
+}
+
+void Finder::Return(const EventAnswer& event) {
+  EndAbsence(event);
+  const auto found = troubles_.find(event.member->id);
+  if (found == troubles_.end()) return;
+  const Trouble trouble = found->second;
+  troubles_.erase(found);
+  if (!trouble.failure) {
+    const size_t index =
+        trouble.is_draining
+            ? Find("drained", trouble.begin_us, "wanted no new clients", "it was draining")
+            : Find("silent", trouble.begin_us, "did not answer, but came back in time",
+                   "not reported as failed");
+    AddOnce(event.member->name, &found_[index].members);
+    End(index, now_us_);
+    return;
+  }
+  EndFailure(trouble);
+}
+
+void Finder::EndFailure(const Trouble& trouble) {
+  Incident& incident = found_[*trouble.failure];
+  const bool was_missing = std::erase(incident.missing, trouble.name) > 0;
+  if (was_missing && incident.missing.empty()) End(*trouble.failure, now_us_);
+}
+
+void Finder::EndTrouble(const EventAnswer& event) {
+  const auto trouble = troubles_.extract(event.member->id);
+  if (trouble && trouble.mapped().failure) EndFailure(trouble.mapped());
+}
+
+void Finder::BeginAbsence(const EventAnswer& event, const std::string& what,
+                          const std::string& why) {
+  EndTrouble(event);
+  EndAbsence(event);
+  const size_t index = Find(event.type + what + why, now_us_, what, why);
+  Incident& incident = found_[index];
+  // A member that has left need not come back.
+  incident.end = event.to == "away" ? Incident::End::kOpen : Incident::End::kNone;
+  AddOnce(event.member->name, &incident.members);
+  AddOnce(event.member->name, &incident.missing);
+  absences_[event.member->id] = {event.member->name, now_us_, index};
+}
+
+void Finder::EndAbsence(const EventAnswer& event) {
+  if (const auto absence = absences_.extract(event.member->id)) EndFailure(absence.mapped());
+}
+
+void Finder::Leave(const EventAnswer& event) {
+  present_.erase(event.member->id);
+  const char* const what = event.from == "failed" ? "was marked as left" : "left";
+  BeginAbsence(event, event.reason == "replaced" ? "was replaced" : what, ExplainIncident(event));
+}
+
+void Finder::Joined(const EventAnswer& event) {
+  Return(event);
+  // After a restart, this agent meets all members again.
+  if (!present_.insert(event.member->id).second) return;
+  if (start_ && now_us_ - found_[*start_].end_us < kArrivalUs) return;  // it found them
+  Add(event, "joined", "");
+}
+
+void Finder::Started(const EventAnswer& event) {
+  // Nobody watched the members meanwhile.
+  for (const auto& [id, trouble] : troubles_) {
+    if (trouble.failure) found_[*trouble.failure].end = Incident::End::kUnknown;
+  }
+  for (const auto& [type, incident] : open_) found_[incident].end = Incident::End::kUnknown;
+  for (const auto& [id, absence] : std::exchange(absences_, {})) {
+    Incident::End& end = found_[*absence.failure].end;
+    if (end == Incident::End::kOpen) end = Incident::End::kUnknown;
+  }
+  troubles_.clear();
+  open_.clear();
+  Incident incident;
+  const std::string reason = event.reason.value_or("");
+  const std::optional<int64_t> last_ran = api::ParseTime(event.last_ran.value_or(""));
+  incident.begin_us = last_ran.value_or(now_us_);
+  incident.end_us = now_us_;
+  incident.end = last_ran ? Incident::End::kKnown : Incident::End::kNone;
+  incident.members.push_back(event.member ? event.member->name + " (this agent)" : "this agent");
+  incident.what = !last_ran ? "started" : reason == "muster restart" ? "restarted" : "did not run";
+  incident.why = stop_reason_ ? *stop_reason_ : reason;
+  stop_reason_.reset();
+  if (last_ran) start_ = found_.size();
+  found_.push_back(std::move(incident));
+  groups_.push_back({event.type, now_us_});
+}
+
+void Finder::TakeMember(const EventAnswer& event, const std::string& type) {
+  if (event.from == "away" && event.to != "away") EndAbsence(event);
+  if (type == "member.away") {
+    BeginAbsence(event, "was away", "a planned absence");
+  } else if (type == "member.suspected") {
+    Trouble& trouble = TroubleOf(*event.member);
+    if (!trouble.failure) trouble.failure = CutOff(event);
+  } else if (type == "member.failed") {
+    Fail(event, "failed");
+  } else if (type == "member.refuted" || type == "member.returned") {
+    Return(event);
+  } else if (type == "member.joined") {
+    Joined(event);
+  } else if (type == "member.restarted") {
+    troubles_.erase(event.member->id);
+    // Each is news of its own, also in an upgrade of all hosts.
+    const size_t index = Find(type + event.id, now_us_, "restarted",
+                              "its agent was replaced or started again; not reported as failed");
+    AddOnce(event.member->name, &found_[index].members);
+  } else if (type == "member.left") {
+    Leave(event);
+  } else if (type == "member.updated") {
+    Add(event, "changed", "its address, tags or notes");
+  } else if (type == "member.reaped") {
+    EndTrouble(event);
+    Add(event, "was removed from the list", "it had failed or left before");
+  } else if (type == "conflict") {
+    Add(event, "has a conflict", event.reason.value_or(""));
+  }
+}
+
+// Treats a program as a member of its own, such as "web:8080 on n1".
+void Finder::TakeService(EventAnswer event) {
+  const std::string& address = event.service->address;
+  const std::string port = address.substr(std::min(address.rfind(':'), address.size()));
+  const std::string program = event.service->name + port + " on ";
+  const bool is_member_in_trouble = troubles_.contains(event.member->id);
+  event.member->id.insert(0, program);
+  event.member->name.insert(0, program);
+  const std::string reason = event.reason.value_or("");
+  if (event.type == "service.up") {
+    Return(event);
+  } else if (event.type == "service.draining") {
+    TroubleOf(*event.member).is_draining = true;
+  } else if ((reason == api::kMemberFailed && is_member_in_trouble) || reason == api::kMemberAway ||
+             reason == api::kMemberLeft) {
+    troubles_.erase(event.member->id);  // the member has an incident
+  } else if (event.from == "draining" || reason == api::kServiceRemoved ||
+             reason == "exit code 0") {
+    troubles_.erase(event.member->id);
+    Add(event, "stopped", reason);
+  } else {
+    Fail(event, "went down");
+  }
+}
+
+void Finder::TakeSelf(const EventAnswer& event, const std::string& type) {
+  if (type == "self.isolated") {
+    Toggle(event, event.isolated.value_or(false), "was cut off",
+           "it heard no other member, so it showed all of them as failed");
+  } else if (type == "self.probation") {
+    Toggle(event, event.probation.value_or(false), "was kept out by the others",
+           "they had seen it fail again and again, or lose many packets");
+  } else if (type == "agreement") {
+    Toggle(event, !event.agreeing.value_or(true), "Some members had another list of members", "");
+  } else if (type == "store.failed" || type == "store.recovered") {
+    EventAnswer store = event;
+    store.type = "store";
+    Toggle(store, type == "store.failed", "The datastore failed", event.detail.value_or(""));
+  } else if (type == "self.started") {
+    Started(event);
+  } else if (type == "self.stopped") {
+    stop_reason_ = event.reason.value_or("");
+  } else if (type == "self.paused") {
+    Toggle(event, true, "stood still", event.reason.value_or(""));
+    Incident& incident = found_[open_[type]];
+    incident.begin_us = api::ParseTime(event.last_ran.value_or("")).value_or(now_us_);
+    Toggle(event, false, "", "");
+  } else if (type == "self.clock" || type == "history.lost" || type == "store.replaced" ||
+             type == "cluster.merged") {
+    Find(type + event.id, now_us_, "", event.reason.value_or(event.detail.value_or("")));
+  }
+}
+
+void Finder::Take(const EventAnswer& event) {
+  now_us_ = api::ParseTime(event.time).value_or(now_us_);
+  if (event.type.starts_with("member.") || event.type == "conflict") {
+    if (event.member) TakeMember(event, event.type);
+  } else if (event.type.starts_with("service.")) {
+    if (event.member && event.service) TakeService(event);
+  } else {
+    TakeSelf(event, event.type);
+  }
+}
+
+std::vector<Incident> Finder::Finish() {
+  for (const auto& [id, trouble] : troubles_) {
+    if (trouble.failure) continue;
+    // This is how it is at this moment.
+    now_us_ = trouble.begin_us;
+    Incident& incident =
+        found_[trouble.is_draining ? Find("draining", now_us_, "wants no new clients", "it drains")
+                                   : Find("suspect", now_us_, "does not answer", "")];
+    AddOnce(trouble.name, &incident.members);
+    incident.end = Incident::End::kOpen;
+  }
+  for (Incident& incident : found_) {
+    if (incident.missing.size() == incident.members.size()) incident.missing.clear();
+    if (incident.what != "failed" || incident.members.size() == 1) continue;
+    incident.what = "failed together";
+    const bool do_hosts_answer = incident.why.starts_with("its agent");
+    if (incident.members.size() * 2 > cluster_size_ && !do_hosts_answer) {
+      incident.why += "; this agent was probably on the smaller side of a split network";
+    }
+  }
+  std::stable_sort(found_.begin(), found_.end(),
+                   [](const Incident& a, const Incident& b) { return a.begin_us < b.begin_us; });
+  return std::move(found_);
+}
+
+}  // namespace
+
+std::vector<Incident> FindIncidents(const std::vector<EventAnswer>& events, size_t cluster_size) {
+  Finder finder(cluster_size);
+  for (const EventAnswer& event : events) finder.Take(event);
+  return finder.Finish();
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,131 @@
+#include "src/runtime/programs/program_run.h"
+
+#include <signal.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "src/base/strings.h"
+
+namespace muster::runtime {
+namespace {
+
+// The end of the output, for the log.
+constexpr size_t kKeptBytesMax = 500;
+
+ProgramRun* Self(void* data) { return static_cast<ProgramRun*>(data); }
+
+}  // namespace
+
+void ProgramRun::Start(uv_loop_t* loop, const std::vector<std::string>& run, int input,
+                       Duration timeout, Done done) {
+  done_ = std::move(done);
+  result_ = Result();
+  output_bytes_ = 0;
+  is_late_ = false;
+  remind_ = nullptr;
+  timeout_ = timeout;
+  process_.data = timer_.data = this;
+  handles_ = 2;
+  uv_timer_init(loop, &timer_);
+  if (const int error = Spawn(loop, run, input); error != 0) {
+    Finish(absl::StrCat("it did not start: ", uv_strerror(error)));
+    return;
+  }
+  end_ms_ = uv_now(loop) + static_cast<uint64_t>(timeout.millis_ceil());
+  uv_timer_start(
+      &timer_, [](uv_timer_t* timer) { Self(timer->data)->Tick(); }, kPauseMs, kPauseMs);
+}
+
+int ProgramRun::Spawn(uv_loop_t* loop, const std::vector<std::string>& run, int input) {
+  // Both standard streams go to one pipe.
+  int pipe[2] = {-1, -1};
+  int error = uv_pipe(pipe, UV_NONBLOCK_PIPE, 0);
+  output_fd_ = pipe[0];
+  uv_stdio_container_t streams[3] = {};
+  const int descriptors[3] = {input, pipe[1], pipe[1]};
+  for (int stream = 0; stream < 3; ++stream) {
+    streams[stream].flags = UV_INHERIT_FD;
+    streams[stream].data.fd = descriptors[stream];
+  }
+  std::vector<char*> arguments = PointersTo(run);
+  uv_process_options_t options{};
+  options.file = run[0].c_str();
+  options.args = arguments.data();
+  options.flags = UV_PROCESS_DETACHED;  // it leads a group
+  options.stdio_count = 3;
+  options.stdio = streams;
+  options.exit_cb = [](uv_process_t* process, int64_t exit_status, int signal) {
+    Self(process->data)->HandleExit(exit_status, signal);
+  };
+  // It fails only for lack of descriptors. The time limit holds all the same.
+  lifeline_.Open(SIGKILL);
+  // Without a pipe or an input, this fails as well.
+  if (const int spawned = uv_spawn(loop, &process_, &options); error == 0) error = spawned;
+  if (error == 0) lifeline_.Tie(-process_.pid);
+  for (const int fd : {pipe[1], input}) {
+    if (fd >= 0) close(fd);
+  }
+  return error;
+}
+
+void ProgramRun::RemindAfter(Duration after, std::function<void()> remind) {
+  remind_ms_ = uv_now(timer_.loop) + static_cast<uint64_t>(after.millis_ceil());
+  remind_ = std::move(remind);
+}
+
+void ProgramRun::Kill() {
+  if (is_running() && uv_is_active(reinterpret_cast<uv_handle_t*>(&process_)) != 0) {
+    kill(-process_.pid, SIGKILL);
+  }
+}
+
+void ProgramRun::Tick() {
+  ReadOutput();
+  const uint64_t now_ms = uv_now(timer_.loop);
+  is_late_ = now_ms >= end_ms_;
+  if (is_late_) return Kill();
+  if (remind_ && now_ms >= remind_ms_) std::exchange(remind_, nullptr)();
+}
+
+void ProgramRun::ReadOutput() {
+  char buffer[64 * 1024];  // the size of a pipe
+  const ssize_t size = read(output_fd_, buffer, sizeof buffer);
+  if (size <= 0) return;
+  output_bytes_ += static_cast<size_t>(size);
+  result_.is_flood = output_bytes_ > kOutputBytesMax;
+  std::string& kept = result_.output;
+  kept.append(buffer, static_cast<size_t>(size));
+  kept.erase(0, kept.size() - std::min(kept.size(), kKeptBytesMax));
+}
+
+void ProgramRun::HandleExit(int64_t exit_status, int signal) {
+  ReadOutput();
+  if (is_late_) {
+    Finish(absl::StrCat("it did not end within ", FormatDuration(timeout_), " and was killed"));
+  } else if (signal != 0) {
+    Finish(absl::StrCat("signal ", signal));
+  } else {
+    Finish(exit_status == 0 ? "" : absl::StrCat("exit code ", exit_status));
+  }
+}
+
+void ProgramRun::Finish(std::string problem) {
+  result_.problem = std::move(problem);
+  lifeline_.Release();
+  if (output_fd_ >= 0) close(std::exchange(output_fd_, -1));
+  const auto closed = [](uv_handle_t* handle) {
+    ProgramRun* const self = Self(handle->data);
+    if (--self->handles_ > 0) return;
+    // `done` can start the next run.
+    const Done done = std::exchange(self->done_, nullptr);
+    const Result result = std::move(self->result_);
+    done(result);
+  };
+  uv_close(reinterpret_cast<uv_handle_t*>(&process_), closed);
+  uv_close(reinterpret_cast<uv_handle_t*>(&timer_), closed);
+}
+
+}  // namespace muster::runtime

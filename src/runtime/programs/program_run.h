@@ -1,0 +1,69 @@
+#pragma once
+
+#include <uv.h>
+
+#include <cstddef>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "src/base/time.h"
+#include "src/runtime/programs/lifeline.h"
+
+namespace muster::runtime {
+
+// One run of a program: without a shell, in a process group of its own. The group is killed if
+// this process ends first.
+//
+// The output is read in small portions, ten times a second. So a program that floods it has to
+// wait, and the loop does not.
+class ProgramRun {
+ public:
+  static constexpr uint64_t kPauseMs = 100;
+  static constexpr size_t kOutputBytesMax = 1024 * 1024;
+
+  struct Result {
+    std::string problem;    // such as "exit code 3"; empty: exit code 0
+    std::string output;     // its end
+    bool is_flood = false;  // more than kOutputBytesMax
+  };
+  using Done = std::function<void(const Result& result)>;
+
+  ProgramRun() = default;
+  ProgramRun(const ProgramRun&) = delete;
+  ProgramRun& operator=(const ProgramRun&) = delete;
+
+  // `run`: the program and its arguments. `input` is an open file. It becomes the standard input,
+  // and is closed here. After `timeout`, kills the whole group. `done` runs later, on the loop,
+  // when the next run can start.
+  void Start(uv_loop_t* loop, const std::vector<std::string>& run, int input, Duration timeout,
+             Done done);
+  // `remind` runs once if the present run takes longer than `after`.
+  void RemindAfter(Duration after, std::function<void()> remind);
+  bool is_running() const { return handles_ > 0; }
+  // Kills the group, if the program still runs.
+  void Kill();
+
+ private:
+  int Spawn(uv_loop_t* loop, const std::vector<std::string>& run, int input);
+  void Tick();
+  void ReadOutput();
+  void HandleExit(int64_t exit_status, int signal);
+  void Finish(std::string problem);
+
+  uv_process_t process_;
+  uv_timer_t timer_;
+  Lifeline lifeline_;
+  int handles_ = 0;  // open ones
+  int output_fd_ = -1;
+  Duration timeout_;
+  uint64_t end_ms_ = 0;  // by the loop's clock
+  uint64_t remind_ms_ = 0;
+  std::function<void()> remind_;
+  bool is_late_ = false;
+  size_t output_bytes_ = 0;
+  Result result_;
+  Done done_;
+};
+
+}  // namespace muster::runtime

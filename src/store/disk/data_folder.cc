@@ -1,0 +1,201 @@
+#include "src/store/disk/data_folder.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "src/store/disk/durable_file.h"
+
+namespace muster::store {
+namespace {
+
+constexpr mode_t kFolderMode = 0700;
+constexpr mode_t kParentMode = 0755;
+
+absl::Status Failure(const std::string& what, const std::string& path, int error) {
+  const std::string text =
+      absl::StrCat("cannot ", what, " the data folder ", path, "\n", std::strerror(error), "\n",
+                   "choose a folder that this user may write with --data-dir DIR");
+  if (error == EACCES || error == EPERM || error == EROFS) return absl::PermissionDeniedError(text);
+  return absl::UnavailableError(text);
+}
+
+// The paths in the folder that belong neither to this user nor to root.
+std::vector<std::filesystem::path> EntriesOfOthers(const std::string& folder) {
+  std::vector<std::filesystem::path> found;
+  std::error_code error;
+  for (auto it = std::filesystem::directory_iterator(folder, error);
+       !error && it != std::filesystem::directory_iterator(); it.increment(error)) {
+    struct stat info {};
+    if (lstat(it->path().c_str(), &info) == 0 && !IsTrusted(info)) found.push_back(it->path());
+  }
+  return found;
+}
+
+// True if the folder is empty, or an agent alone has used it before. We do not change the mode of
+// any other folder, such as /tmp.
+bool IsOurs(const std::string& path) {
+  if (access((path + "/lock").c_str(), F_OK) == 0) return EntriesOfOthers(path).empty();
+  std::error_code error;
+  return std::filesystem::is_empty(path, error) && !error;
+}
+
+// The folder may have been open to others in the past.
+absl::Status CheckFiles(const std::string& folder) {
+  for (const std::filesystem::path& path : EntriesOfOthers(folder)) {
+    for (const char* name : {"identity", "services.json", "events.db", "presence.db",
+                             "history.jsonl", "members.jsonl", "servers.jsonl"}) {
+      if (!path.filename().string().starts_with(name)) continue;
+      return absl::PermissionDeniedError(
+          absl::StrCat("cannot trust the data folder ", folder, "\n", path.string(),
+                       " belongs to another user\n",
+                       "choose another folder with --data-dir DIR; only if you put the file there "
+                       "yourself, run: chown -h ",
+                       geteuid(), " ", path.string()));
+    }
+  }
+  return absl::OkStatus();
+}
+
+// Creates `path` and its parents, unless they exist.
+absl::Status MakeFolder(const std::string& path) {
+  for (size_t slash = path.find('/', 1); slash != std::string::npos;
+       slash = path.find('/', slash + 1)) {
+    const std::string parent = path.substr(0, slash);
+    if (mkdir(parent.c_str(), kParentMode) != 0 && errno != EEXIST) {
+      return Failure("create", path, errno);
+    }
+  }
+  if (mkdir(path.c_str(), kFolderMode) != 0 && errno != EEXIST) {
+    return Failure("create", path, errno);
+  }
+  struct stat info {};
+  if (stat(path.c_str(), &info) != 0) return Failure("read", path, errno);
+  if (!S_ISDIR(info.st_mode)) return Failure("use", path, ENOTDIR);
+  if ((info.st_mode & 0777) != kFolderMode && IsOurs(path) &&
+      chmod(path.c_str(), kFolderMode) != 0 && errno != EROFS) {
+    return Failure("set the mode of", path, errno);
+  }
+  if (stat(path.c_str(), &info) != 0) return Failure("read", path, errno);
+  const absl::Status trusted = CheckDataFolder(path, info, geteuid());
+  return trusted.ok() ? CheckFiles(path) : trusted;
+}
+
+// Opens the file to lock, or returns -1. On a disk that cannot be written, an old file will do, or
+// the folder itself.
+int OpenLock(const std::string& folder) {
+  const std::string path = folder + "/lock";
+  constexpr int kFlags = O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK;
+  int fd = open(path.c_str(), O_RDWR | O_CREAT | kFlags, 0600);
+  if (fd < 0) fd = open(path.c_str(), O_RDONLY | kFlags);
+  if (fd < 0 && errno == ENOENT) fd = open(folder.c_str(), O_RDONLY | O_DIRECTORY | kFlags);
+  return fd;
+}
+
+// Whether the descriptor belongs to the file that is now at `path`.
+bool IsFile(int fd, const std::string& path) {
+  struct stat open_file {};
+  struct stat file {};
+  return fstat(fd, &open_file) == 0 && lstat(path.c_str(), &file) == 0 &&
+         open_file.st_dev == file.st_dev && open_file.st_ino == file.st_ino;
+}
+
+std::string Holder(int fd) {
+  char text[32] = "";
+  const ssize_t size = pread(fd, text, sizeof text - 1, 0);
+  int pid = 0;
+  if (size <= 0 || !absl::SimpleAtoi(text, &pid)) return "another process";
+  return absl::StrCat("process ", pid);
+}
+
+}  // namespace
+
+absl::Status CheckDataFolder(const std::string& path, const struct stat& info, uid_t user) {
+  const std::string what = absl::StrCat("cannot trust the data folder ", path, "\n");
+  if (info.st_uid != user && info.st_uid != 0) {
+    return absl::PermissionDeniedError(
+        absl::StrCat(what, "user ", info.st_uid, " owns it, and can replace this host's identity\n",
+                     "run: chown ", user, " ", path));
+  }
+  if ((info.st_mode & 0022) != 0 && (info.st_mode & S_ISVTX) != 0) {
+    return absl::PermissionDeniedError(absl::StrCat(
+        what, "other users can put an identity or commands into it\n",
+        "move the agent's files, if there are any, into a folder of its own: --data-dir ", path,
+        "/muster"));
+  }
+  if ((info.st_mode & 0022) != 0) {
+    return absl::PermissionDeniedError(
+        absl::StrCat(what, "other users can write to it, and replace this host's identity\n",
+                     "run: chmod go-w ", path));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<DataFolder> DataFolder::Open(const std::string& path, int taken_over) {
+  if (path.empty() || path.front() != '/') {
+    return absl::InvalidArgumentError(
+        absl::StrCat("data folder '", path, "' is not an absolute path"));
+  }
+  if (const absl::Status made = MakeFolder(path); !made.ok()) return made;
+  // The lock of another folder is of no use.
+  if (taken_over >= 0 && !IsFile(taken_over, path + "/lock")) close(std::exchange(taken_over, -1));
+  const int fd = taken_over >= 0 ? taken_over : OpenLock(path);
+  if (fd < 0 && errno == ELOOP) {
+    return absl::FailedPreconditionError(absl::StrCat("cannot lock the data folder ", path, "\n",
+                                                      path, "/lock is a symbolic link\n",
+                                                      "remove this link: no agent created it"));
+  }
+  if (fd < 0) return Failure("lock", path, errno);
+  DataFolder folder(path, fd);
+  if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
+    const int error = errno;
+    if (error != EWOULDBLOCK) return Failure("lock", path, error);
+    return absl::AlreadyExistsError(
+        absl::StrCat("the data folder ", path, " is in use\n", Holder(fd),
+                     " holds it; two agents cannot share an identity\n",
+                     "stop that agent, or give this one its own folder with --data-dir DIR"));
+  }
+  // This fails on a disk that is full or read-only. The pid is only for error texts.
+  const std::string pid = absl::StrCat(getpid(), "\n");
+  static_cast<void>(ftruncate(fd, 0) == 0 && pwrite(fd, pid.data(), pid.size(), 0) > 0);
+  return folder;
+}
+
+DataFolder::DataFolder(std::string path, int lock_fd) : path_(std::move(path)), lock_fd_(lock_fd) {}
+
+DataFolder::DataFolder(DataFolder&& other) noexcept
+    : path_(std::move(other.path_)), lock_fd_(std::exchange(other.lock_fd_, -1)) {}
+
+DataFolder& DataFolder::operator=(DataFolder&& other) noexcept {
+  std::swap(path_, other.path_);
+  std::swap(lock_fd_, other.lock_fd_);
+  return *this;
+}
+
+DataFolder::~DataFolder() {
+  if (lock_fd_ >= 0) close(lock_fd_);
+}
+
+absl::Status DataFolder::AdmitGroup(uint32_t group_id) const {
+  constexpr mode_t kMode = 0710;
+  struct stat info {};
+  const bool is_done =
+      stat(path_.c_str(), &info) == 0 && info.st_gid == group_id && (info.st_mode & 0777) == kMode;
+  if (is_done || (chown(path_.c_str(), static_cast<uid_t>(-1), group_id) == 0 &&
+                  chmod(path_.c_str(), kMode) == 0)) {
+    return absl::OkStatus();
+  }
+  return Failure("set the group of", path_, errno);
+}
+
+}  // namespace muster::store
