@@ -17,17 +17,13 @@ HttpAccessKeeper::HttpAccessKeeper(HttpSettings settings, api::HttpAccess access
 
 void HttpAccessKeeper::Start(uv_loop_t* loop, Duration period) {
   if (access_.certificate == nullptr) return;
-  is_started_ = true;
-  uv_timer_init(loop, &timer_);
-  timer_.data = this;
-  const auto period_ms = static_cast<uint64_t>(period.millis_ceil());
-  uv_timer_start(
-      &timer_, [](uv_timer_t* timer) { static_cast<HttpAccessKeeper*>(timer->data)->Warn(); },
-      period_ms, period_ms);
+  period_ = period;
+  timer_.emplace(loop);
+  WarnEachPeriod();
 }
 
-void HttpAccessKeeper::Close() {
-  if (std::exchange(is_started_, false)) uv_close(reinterpret_cast<uv_handle_t*>(&timer_), nullptr);
+void HttpAccessKeeper::WarnEachPeriod() {
+  if (timer_) timer_->Repeat(static_cast<uint64_t>(period_.millis_ceil()), [this] { Warn(); });
 }
 
 absl::Status HttpAccessKeeper::Reload() {
@@ -43,7 +39,7 @@ absl::Status HttpAccessKeeper::Reload() {
   access_ = *std::move(fresh);
   LOG(INFO) << "event=reload taken=http-tokens,tls-cert";
   Warn();
-  if (is_started_) uv_timer_again(&timer_);
+  WarnEachPeriod();
   return absl::OkStatus();
 }
 

@@ -2,10 +2,13 @@
 
 #include <uv.h>
 
+#include <optional>
+
 #include "absl/status/status.h"
 #include "src/agent/start/http_settings.h"
 #include "src/api/access/tokens.h"
 #include "src/base/time.h"
+#include "src/runtime/loop/timer.h"
 
 namespace muster::agent {
 
@@ -21,8 +24,8 @@ class HttpAccessKeeper {
 
   // Warns again after each period, as long as the certificate expires soon or has expired.
   void Start(uv_loop_t* loop, Duration period = kDay);
-  // Also if it was not started. This object must outlive the loop.
-  void Close();
+  // Also if it was not started.
+  void Close() { timer_.reset(); }
 
   // Reads the files again, if there are any. If they are wrong, the log says so, and the old access
   // stays.
@@ -31,11 +34,12 @@ class HttpAccessKeeper {
 
  private:
   void Warn() const;
+  void WarnEachPeriod();
 
   const HttpSettings settings_;
   api::HttpAccess access_;
-  bool is_started_ = false;
-  uv_timer_t timer_{};
+  Duration period_;
+  std::optional<runtime::Timer> timer_;
 };
 
 }  // namespace muster::agent

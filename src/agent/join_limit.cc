@@ -9,27 +9,16 @@ namespace muster::agent {
 
 void JoinLimit::Start(runtime::Driver* driver, Duration limit,
                       std::function<void(const absl::Status& error)> expired) {
-  driver_ = driver;
-  limit_ = limit;
-  expired_ = std::move(expired);
-  uv_timer_init(driver->loop(), &timer_);
-  timer_.data = this;
-  uv_timer_start(&timer_, OnTimer, static_cast<uint64_t>(limit.millis_ceil()), 0);
-}
-
-void JoinLimit::OnTimer(uv_timer_t* timer) {
-  auto* self = static_cast<JoinLimit*>(timer->data);
-  if (self->driver_->join_state() == core::JoinState::kJoined) return;
-  const std::string error = self->driver_->last_join_error();
-  self->expired_(absl::DeadlineExceededError(absl::StrCat(
-      "could not join within ", self->limit_.millis_ceil() / 1000.0, "s\n",
-      error.empty() ? "no peer has answered" : error,
-      "\ncheck that a --join peer runs with the same --cluster, and that UDP and TCP reach it")));
-}
-
-void JoinLimit::Close() {
-  if (std::exchange(driver_, nullptr) == nullptr) return;
-  uv_close(reinterpret_cast<uv_handle_t*>(&timer_), nullptr);
+  timer_.emplace(driver->loop());
+  timer_->Start(static_cast<uint64_t>(limit.millis_ceil()), [driver, limit,
+                                                             expired = std::move(expired)] {
+    if (driver->join_state() == core::JoinState::kJoined) return;
+    const std::string error = driver->last_join_error();
+    expired(absl::DeadlineExceededError(absl::StrCat(
+        "could not join within ", limit.millis_ceil() / 1000.0, "s\n",
+        error.empty() ? "no peer has answered" : error,
+        "\ncheck that a --join peer runs with the same --cluster, and that UDP and TCP reach it")));
+  });
 }
 
 }  // namespace muster::agent

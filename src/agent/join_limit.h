@@ -1,12 +1,12 @@
 #pragma once
 
-#include <uv.h>
-
 #include <functional>
+#include <optional>
 
 #include "absl/status/status.h"
 #include "src/base/time.h"
 #include "src/runtime/driver.h"
+#include "src/runtime/loop/timer.h"
 
 namespace muster::agent {
 
@@ -18,15 +18,10 @@ class JoinLimit {
   void Start(runtime::Driver* driver, Duration limit,
              std::function<void(const absl::Status& error)> expired);
   // Also if it was not started.
-  void Close();
+  void Close() { timer_.reset(); }
 
  private:
-  static void OnTimer(uv_timer_t* timer);
-
-  runtime::Driver* driver_ = nullptr;
-  Duration limit_;
-  std::function<void(const absl::Status& error)> expired_;
-  uv_timer_t timer_;
+  std::optional<runtime::Timer> timer_;
 };
 
 }  // namespace muster::agent

@@ -25,19 +25,17 @@ bool HasLeft(wire::State state) {
 }  // namespace
 
 PresenceKeeper::PresenceKeeper(Options options)
-    : options_(std::move(options)), plan_(options_.driver->now(), options_.ttl, options_.seed) {
+    : options_(std::move(options)),
+      plan_(options_.driver->now(), options_.ttl, options_.seed),
+      timer_(options_.driver->loop()),
+      close_timer_(options_.driver->loop()) {
   status_.kind = options_.kind;
   status_.url = options_.url;
   status_.since = options_.driver->now();
-  uv_loop_t* const loop = options_.driver->loop();
-  for (uv_timer_t* timer : {&timer_, &close_timer_}) {
-    uv_timer_init(loop, timer);
-    timer->data = this;
-  }
   if (!options_.open) return;
   status_.state = store::PresenceStatus::State::kStarting;
   store::PresenceOptions wanted;
-  wanted.loop = loop;
+  wanted.loop = options_.driver->loop();
   wanted.cluster = options_.driver->node().identity().cluster;
   wanted.wall_us = runtime::UnixMicrosNow;
   wanted.monotonic = runtime::MonotonicNow;
@@ -49,9 +47,7 @@ PresenceKeeper::PresenceKeeper(Options options)
   Arm();
 }
 
-PresenceKeeper::~PresenceKeeper() {
-  MUSTER_CHECK(parts_open_ == 0 && (store_ == nullptr || store_closed_));
-}
+PresenceKeeper::~PresenceKeeper() { MUSTER_CHECK(store_ == nullptr || store_closed_); }
 
 // ---- The timetable ----
 
@@ -59,15 +55,11 @@ void PresenceKeeper::Arm() {
   if (closing_ || stopped_ || store_ == nullptr) return;
   const TimePoint next = plan_.next();
   if (next.is_never()) {
-    uv_timer_stop(&timer_);
+    timer_.Stop();
     return;
   }
   const Duration wait = std::max(next - options_.driver->now(), Duration::Zero());
-  uv_timer_start(&timer_, OnTimer, static_cast<uint64_t>(wait.millis_ceil()), 0);
-}
-
-void PresenceKeeper::OnTimer(uv_timer_t* timer) {
-  static_cast<PresenceKeeper*>(timer->data)->RunDue();
+  timer_.Start(static_cast<uint64_t>(wait.millis_ceil()), [this] { RunDue(); });
 }
 
 void PresenceKeeper::RunDue() {
@@ -85,7 +77,7 @@ void PresenceKeeper::OnEvent(const core::Event& event) {
       event.type == core::EventType::kStopEvicted) {
     // Another agent may own this identity now. Its record has the same key, so leave it alone.
     stopped_ = true;
-    uv_timer_stop(&timer_);
+    timer_.Stop();
     return;
   }
   const TimePoint now = options_.driver->now();
@@ -320,50 +312,27 @@ void PresenceKeeper::Close(bool goodbye, std::function<void(bool clean)> closed)
   MUSTER_CHECK(!closing_);
   closing_ = true;
   closed_ = std::move(closed);
-  uv_timer_stop(&timer_);
+  timer_.Stop();
   if (store_ == nullptr || !goodbye) return CloseStore();
   // A hanging store must not delay the stop. Other agents remove the record of a host that left.
-  uv_timer_start(&close_timer_, OnCloseTimer, kCloseMs, 0);
+  close_timer_.Start(kCloseMs, [this] { CloseStore(); });
   store_->Erase(options_.driver->node().id(),
                 options_.driver->node().members().self().incarnation.Evicted(),
-                [this](const absl::StatusOr<bool>&) {
-                  if (parts_open_ == 0) CloseStore();
-                });
+                [this](const absl::StatusOr<bool>&) { CloseStore(); });
 }
 
 void PresenceKeeper::CloseStore() {
-  parts_open_ = 3;
-  uv_timer_start(&close_timer_, OnCloseTimer, kCloseMs, 0);
-  uv_close(reinterpret_cast<uv_handle_t*>(&timer_),
-           [](uv_handle_t* handle) { static_cast<PresenceKeeper*>(handle->data)->PartClosed(); });
-  if (store_ == nullptr) {
-    uv_timer_start(&close_timer_, OnCloseTimer, 0, 0);
-    return;
-  }
-  store_->Close([this] {
+  if (std::exchange(is_store_closing_, true)) return;
+  const auto tell = [this](bool clean) {
+    if (const auto closed = std::exchange(closed_, nullptr)) closed(clean);
+  };
+  const auto end = [this, tell] {
     store_closed_ = true;
-    uv_timer_start(&close_timer_, OnCloseTimer, 0, 0);
-  });
-}
-
-void PresenceKeeper::OnCloseTimer(uv_timer_t* timer) {
-  auto* self = static_cast<PresenceKeeper*>(timer->data);
-  if (self->parts_open_ == 0) return self->CloseStore();
-  if (self->store_ != nullptr && !self->store_closed_) {
-    // The handles stay open, so the loop cannot end. The owner must end the process.
-    const std::function<void(bool)> closed = std::move(self->closed_);
-    if (closed) closed(false);
-    return;
-  }
-  self->PartClosed();
-  uv_close(reinterpret_cast<uv_handle_t*>(timer),
-           [](uv_handle_t* handle) { static_cast<PresenceKeeper*>(handle->data)->PartClosed(); });
-}
-
-void PresenceKeeper::PartClosed() {
-  if (--parts_open_ > 0) return;
-  const std::function<void(bool)> closed = std::move(closed_);
-  if (closed) closed(true);
+    close_timer_.Close([tell] { tell(true); });
+  };
+  if (store_ == nullptr) return end();
+  close_timer_.Start(kCloseMs, [tell] { tell(false); });
+  store_->Close(end);
 }
 
 }  // namespace muster::agent

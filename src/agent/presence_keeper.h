@@ -1,7 +1,5 @@
 #pragma once
 
-#include <uv.h>
-
 #include <array>
 #include <cstdint>
 #include <functional>
@@ -16,6 +14,7 @@
 #include "src/base/time.h"
 #include "src/core/common/event.h"
 #include "src/runtime/driver.h"
+#include "src/runtime/loop/timer.h"
 #include "src/store/presence_store.h"
 
 namespace muster::agent {
@@ -59,7 +58,6 @@ class PresenceKeeper : public api::Presence {
   void Forget(const HostId& id) override;
 
  private:
-  static void OnTimer(uv_timer_t* timer);
   void RunDue();
   void Arm();
   void Look();
@@ -79,14 +77,12 @@ class PresenceKeeper : public api::Presence {
   PresencePlan::Known Count() const;
 
   void CloseStore();
-  static void OnCloseTimer(uv_timer_t* timer);
-  void PartClosed();
 
   Options options_;
   std::unique_ptr<store::PresenceStore> store_;  // null: none
   PresencePlan plan_;
-  uv_timer_t timer_;        // the next operation
-  uv_timer_t close_timer_;  // limits the time of a stop
+  runtime::Timer timer_;        // the next operation
+  runtime::Timer close_timer_;  // limits the time of a stop
   // Mutable because status() returns a reference and updates two fields first.
   mutable store::PresenceStatus status_;
   std::array<absl::Status, kParts> outcomes_;  // the last result of each kind of operation
@@ -97,8 +93,8 @@ class PresenceKeeper : public api::Presence {
   bool has_hints_ = false;
   bool stopped_ = false;  // the agent was refused or evicted: no more reads or writes
   bool closing_ = false;
+  bool is_store_closing_ = false;
   bool store_closed_ = false;
-  int parts_open_ = 0;
   std::function<void(bool clean)> closed_;
 };
 

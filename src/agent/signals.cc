@@ -38,16 +38,14 @@ absl::Status Signals::Start(uv_loop_t* loop, uint64_t hold_ms, OnSignal on_signa
         absl::StrCat("cannot watch for signals\n", std::strerror(errno),
                      "\nallow this agent more descriptors, for example with `ulimit -n`"));
   }
-  uv_timer_init(loop, &hold_);
-  poll_.data = hold_.data = this;
-  uv_timer_start(
-      &hold_, [](uv_timer_t* timer) { static_cast<Signals*>(timer->data)->Release(); }, hold_ms, 0);
+  poll_.data = this;
+  hold_.emplace(loop).Start(hold_ms, [this] { Release(); });
   return absl::OkStatus();
 }
 
 void Signals::Release() {
   if (fd_ < 0) return;
-  uv_timer_stop(&hold_);
+  hold_.reset();
   uv_poll_start(&poll_, UV_READABLE,
                 [](uv_poll_t* poll, int, int) { static_cast<Signals*>(poll->data)->Read(); });
 }
@@ -62,7 +60,7 @@ void Signals::Read() {
 void Signals::Close() {
   if (fd_ < 0) return;
   uv_close(reinterpret_cast<uv_handle_t*>(&poll_), nullptr);
-  uv_close(reinterpret_cast<uv_handle_t*>(&hold_), nullptr);
+  hold_.reset();
   close(std::exchange(fd_, -1));
 }
 

@@ -4,8 +4,10 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 
 #include "absl/status/status.h"
+#include "src/runtime/loop/timer.h"
 
 namespace muster::agent {
 
@@ -37,7 +39,7 @@ class Signals {
   OnSignal on_signal_;
   int fd_ = -1;
   uv_poll_t poll_;
-  uv_timer_t hold_;
+  std::optional<runtime::Timer> hold_;
 };
 
 }  // namespace muster::agent

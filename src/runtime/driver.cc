@@ -20,6 +20,7 @@
 #include "src/runtime/loop/clock.h"
 #include "src/runtime/loop/drain_timer.h"
 #include "src/runtime/loop/post_queue.h"
+#include "src/runtime/loop/timer.h"
 #include "src/runtime/peer_target.h"
 #include "src/runtime/requests.h"
 #include "src/runtime/sealing.h"
@@ -79,8 +80,8 @@ struct Driver::Impl : StreamTable::Handler {
   PostQueue posts;
   Resolver resolver;
   std::unique_ptr<SeedBook> seeds;
-  JoinWatch join_watch;
-  uv_timer_t lookup_retry;  // active if a seed has a name
+  JoinWatch join_watch{loop, [this] { return JoinFailure(); }};
+  Timer lookup_retry{loop};  // active if a seed has a name
   uint64_t lookup_retry_ms = 0;
   bool was_member = false;
   std::function<void(const std::vector<Address>&)> before_dialling = [](const auto&) {};
@@ -120,9 +121,6 @@ Driver::Impl::Impl(uv_loop_t* uv_loop, Config settings)
       loop, [this] { return udp.HasInput(); },
       [this](TimePoint scheduled, bool drained) { OnDue(scheduled, drained); });
   posts.Start(loop);
-  join_watch.Start(loop, [this] { return JoinFailure(); });
-  uv_timer_init(loop, &lookup_retry);
-  lookup_retry.data = this;
 }
 
 absl::Status Driver::Impl::OpenSockets() {
@@ -173,15 +171,14 @@ void Driver::Impl::Close(std::function<void()> done) {
   on_closed = std::move(done);
   events.clear();
   const std::function<void()> part_closed = [this] { PartClosed(); };
-  parts_open = 7;
+  parts_open = 5;
   udp.Close(part_closed);
   streams.Close(part_closed);
   resolver.Close(part_closed);
   timer.Close(part_closed);
   posts.Close(part_closed);
-  join_watch.Close(part_closed);
-  uv_close(reinterpret_cast<uv_handle_t*>(&lookup_retry),
-           [](uv_handle_t* handle) { static_cast<Impl*>(handle->data)->PartClosed(); });
+  join_watch.Close();
+  lookup_retry.Close();
 }
 
 void Driver::Impl::PartClosed() {
@@ -341,9 +338,7 @@ void Driver::Impl::NamesRefreshed(const std::vector<Address>& before) {
   if (!known.empty()) {
     lookup_retry_ms = 1000 * std::max<uint64_t>(kLookupEverySeconds, node->members().up_count());
   }
-  uv_timer_start(
-      &lookup_retry, [](uv_timer_t* expired) { static_cast<Impl*>(expired->data)->RefreshNames(); },
-      lookup_retry_ms, 0);
+  lookup_retry.Start(lookup_retry_ms, [this] { RefreshNames(); });
 }
 
 core::JoinState Driver::Impl::join_state() const {

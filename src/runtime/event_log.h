@@ -11,6 +11,7 @@
 
 #include "src/base/address.h"
 #include "src/core/common/event.h"
+#include "src/runtime/loop/timer.h"
 
 namespace muster::runtime {
 
@@ -59,16 +60,15 @@ class JoinWatch {
   static constexpr uint64_t kEveryMs = 10'000;
 
   // `failure` returns the line to log. Empty: not joining, or nothing has failed yet.
-  void Start(uv_loop_t* loop, std::function<std::string()> failure);
+  JoinWatch(uv_loop_t* loop, std::function<std::string()> failure)
+      : timer_(loop), failure_(std::move(failure)) {}
   // Call it when a join round starts or a name did not resolve.
   void Check();
-  void Close(std::function<void()> closed);
+  void Close() { timer_.Close(); }
 
  private:
-  static void OnTimer(uv_timer_t* timer);
-  uv_timer_t timer_;
+  Timer timer_;
   std::function<std::string()> failure_;
-  std::function<void()> closed_;
 };
 
 }  // namespace muster::runtime

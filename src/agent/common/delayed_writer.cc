@@ -27,45 +27,38 @@ absl::Status ReplaceFile(const std::string& path, const std::string& text) {
 
 DelayedWriter::DelayedWriter(uv_loop_t* loop, std::string path, FolderWatch* watch,
                              FolderWatch::File file)
-    : path_(std::move(path)), watch_(*watch), file_(file), pool_(loop) {
-  uv_timer_init(loop, &timer_);
-  timer_.data = this;
-}
+    : path_(std::move(path)), watch_(*watch), file_(file), pool_(loop), timer_(loop) {}
 
 void DelayedWriter::Save(Snapshot snapshot, uint64_t within_ms) {
   waiting_ = std::move(snapshot);
-  due_ms_ = std::min(due_ms_, uv_now(timer_.loop) + within_ms);
+  due_ms_ = std::min(due_ms_, timer_.now_ms() + within_ms);
   Plan();
 }
 
 uint64_t DelayedWriter::DelayFor(size_t members) const {
-  const uint64_t now_ms = uv_now(timer_.loop);
+  const uint64_t now_ms = timer_.now_ms();
   const uint64_t pause_ms = kPauseMs * std::max<size_t>(1, members / kMembersPerPause);
   return std::max(now_ms + kBurstMs, written_ms_ + pause_ms) - now_ms;
 }
 
 void DelayedWriter::Plan() {
   if (!waiting_ || is_writing_ || flushed_) return;
-  const uint64_t now_ms = uv_now(timer_.loop);
+  const uint64_t now_ms = timer_.now_ms();
   due_ms_ <= now_ms ? Write() : StartTimer(due_ms_ - now_ms);
 }
 
 void DelayedWriter::StartTimer(uint64_t delay_ms) {
-  uv_timer_start(
-      &timer_,
-      [](uv_timer_t* timer) {
-        auto* const self = static_cast<DelayedWriter*>(timer->data);
-        const auto flushed = std::exchange(self->flushed_, nullptr);
-        if (flushed && self->waiting_) self->StartTimer(kPauseMs);  // the agent may go on
-        flushed ? flushed(!self->is_writing_) : self->Plan();
-      },
-      delay_ms, 0);
+  timer_.Start(delay_ms, [this] {
+    const auto flushed = std::exchange(flushed_, nullptr);
+    if (flushed && waiting_) StartTimer(kPauseMs);  // the agent may go on
+    flushed ? flushed(!is_writing_) : Plan();
+  });
 }
 
 void DelayedWriter::Write() {
   is_writing_ = true;
   due_ms_ = UINT64_MAX;
-  written_ms_ = uv_now(timer_.loop);
+  written_ms_ = timer_.now_ms();
   const Snapshot snapshot = std::exchange(waiting_, nullptr);
   const auto status = std::make_shared<absl::Status>();
   pool_.Push([path = path_, render = snapshot(), status] { *status = ReplaceFile(path, render()); },
@@ -78,7 +71,7 @@ void DelayedWriter::Write() {
 void DelayedWriter::EndWrite(const absl::Status& status) {
   is_writing_ = false;
   watch_.Note(file_, status);
-  if (!status.ok()) due_ms_ = uv_now(timer_.loop) + kPauseMs;
+  if (!status.ok()) due_ms_ = timer_.now_ms() + kPauseMs;
   if (!flushed_) return Plan();
   if (waiting_ && status.ok()) return Write();
   StartTimer(0);
@@ -93,10 +86,7 @@ void DelayedWriter::Flush(std::function<void(bool clean)> done) {
 void DelayedWriter::Close(std::function<void(bool clean)> done) {
   Flush([this, done = std::move(done)](bool clean) {
     if (!clean) return done(false);
-    flushed_ = done;
-    uv_close(reinterpret_cast<uv_handle_t*>(&timer_), [](uv_handle_t* handle) {
-      std::exchange(static_cast<DelayedWriter*>(handle->data)->flushed_, nullptr)(true);
-    });
+    timer_.Close([done] { done(true); });
   });
 }
 

@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "src/agent/common/folder_watch.h"
 #include "src/agent/common/pool_queue.h"
+#include "src/runtime/loop/timer.h"
 
 namespace muster::agent {
 
@@ -53,8 +54,8 @@ class DelayedWriter {
   FolderWatch& watch_;
   const FolderWatch::File file_;
   PoolQueue pool_;
-  uv_timer_t timer_{};  // for the next save, or for the patience of Flush()
-  Snapshot waiting_;    // the newest version, if it is not on disk
+  runtime::Timer timer_;  // for the next save, or for the patience of Flush()
+  Snapshot waiting_;      // the newest version, if it is not on disk
   uint64_t due_ms_ = UINT64_MAX;
   uint64_t written_ms_ = 0;
   bool is_writing_ = false;

@@ -11,19 +11,20 @@ constexpr size_t kStackBytes = 256 * 1024;
 
 IdentityKeeper::IdentityKeeper(uv_loop_t* loop, store::IdentityFile* file,
                                store::IdentityRecord record, absl::Status saved, FolderWatch* watch)
-    : file_(file), wanted_(std::move(record)), watch_(*watch), save_status_(std::move(saved)) {
-  uv_timer_init(loop, &timer_);
-  timer_.data = this;
+    : file_(file),
+      wanted_(std::move(record)),
+      watch_(*watch),
+      timer_(loop),
+      save_status_(std::move(saved)) {
   uv_async_init(loop, &done_, OnSaved);
   done_.data = this;
   // This handle alone must not keep the loop running.
   uv_unref(reinterpret_cast<uv_handle_t*>(&done_));
-  handles_ = 2;
   watch_.Note(FolderWatch::kIdentity, save_status_);
   if (save_status_.ok()) {
     saved_ = wanted_;
   } else {
-    uv_timer_start(&timer_, OnTimer, kSaveEveryMs, 0);
+    RetryLater();
   }
 }
 
@@ -57,13 +58,14 @@ void IdentityKeeper::Save(std::function<void(const absl::Status&)> saved) {
   if (!saving_) BeginSave();
 }
 
-void IdentityKeeper::OnTimer(uv_timer_t* timer) {
-  auto* self = static_cast<IdentityKeeper*>(timer->data);
-  if (!self->saving_ && self->is_dirty()) self->BeginSave();
+void IdentityKeeper::RetryLater() {
+  timer_.Start(kSaveEveryMs, [this] {
+    if (!saving_ && is_dirty()) BeginSave();
+  });
 }
 
 void IdentityKeeper::BeginSave() {
-  uv_timer_stop(&timer_);
+  timer_.Stop();
   saving_ = true;
   being_saved_ = wanted_;
   uv_ref(reinterpret_cast<uv_handle_t*>(&done_));
@@ -100,7 +102,7 @@ void IdentityKeeper::EndSave() {
   } else if (closing_) {
     CloseHandles();
   } else {
-    if (is_dirty()) uv_timer_start(&timer_, OnTimer, kSaveEveryMs, 0);
+    if (is_dirty()) RetryLater();
     if (on_saved_) std::exchange(on_saved_, nullptr)(save_status_);
   }
 }
@@ -117,13 +119,12 @@ void IdentityKeeper::Close(std::function<void()> closed) {
 }
 
 void IdentityKeeper::CloseHandles() {
-  uv_close(reinterpret_cast<uv_handle_t*>(&timer_), OnClosed);
+  timer_.Close();
   uv_close(reinterpret_cast<uv_handle_t*>(&done_), OnClosed);
 }
 
 void IdentityKeeper::OnClosed(uv_handle_t* handle) {
   auto* self = static_cast<IdentityKeeper*>(handle->data);
-  if (--self->handles_ > 0) return;
   const std::function<void()> closed = std::move(self->closed_);
   closed();
 }

@@ -8,6 +8,7 @@
 #include "absl/status/status.h"
 #include "src/agent/common/folder_watch.h"
 #include "src/base/address.h"
+#include "src/runtime/loop/timer.h"
 #include "src/store/disk/identity_file.h"
 #include "src/wire/message.h"
 
@@ -45,20 +46,20 @@ class IdentityKeeper {
   void Close(std::function<void()> closed);
 
  private:
-  static void OnTimer(uv_timer_t* timer);
   static void RunSave(void* self);
   static void OnSaved(uv_async_t* async);
   static void OnClosed(uv_handle_t* handle);
   bool is_dirty() const { return !(wanted_ == saved_) || !save_status_.ok(); }
   void BeginSave();
   void EndSave();
+  void RetryLater();
   void CloseHandles();
 
   store::IdentityFile* file_;
   store::IdentityRecord wanted_;
   store::IdentityRecord saved_;  // empty: the version on disk is of an earlier run
   FolderWatch& watch_;
-  uv_timer_t timer_;  // active only after an error
+  runtime::Timer timer_;  // active only after an error
   uv_async_t done_;
   bool saving_ = false;
   uv_thread_t thread_{};
@@ -67,7 +68,6 @@ class IdentityKeeper {
   std::function<void(const absl::Status&)> on_saved_;
   std::function<void()> closed_;
   bool closing_ = false;
-  int handles_ = 0;
 };
 
 }  // namespace muster::agent

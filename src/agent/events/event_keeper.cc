@@ -31,12 +31,9 @@ EventKeeper::EventKeeper(const Options& options)
       watch_(*options.watch),
       journal_(options.folder, options.limits),
       pool_(options.loop),
+      timer_(options.loop, runtime::Timer::kBackground),
       backlog_(options.limits),
       sender_(&posts_) {
-  uv_timer_init(options.loop, &timer_);
-  timer_.data = this;
-  // This handle alone must not keep the loop running.
-  uv_unref(reinterpret_cast<uv_handle_t*>(&timer_));
   posts_.Start(options.loop);
   start_.events_max = options.limits.events_max;
   start_.bytes_max = options.limits.bytes_max;
@@ -113,10 +110,8 @@ void EventKeeper::WriteRest() {
   }
   pool_.Push([this] { journal_.Close(); },
              [this] {
-               uv_close(reinterpret_cast<uv_handle_t*>(&timer_), [](uv_handle_t* handle) {
-                 auto* self = static_cast<EventKeeper*>(handle->data);
-                 self->posts_.Close([self] { self->Closed(true); });
-               });
+               timer_.Close();
+               posts_.Close([this] { Closed(true); });
              });
 }
 
@@ -177,7 +172,7 @@ void EventKeeper::AddEntry(JournalEntry entry, TimePoint time) {
 
 void EventKeeper::Plan() {
   if (backlog_.is_writing() || is_closing_) return;
-  const uint64_t now_ms = uv_now(timer_.loop);
+  const uint64_t now_ms = timer_.now_ms();
   uint64_t delay_ms = kPauseWithoutReadersMs;
   if (is_failing_) {
     delay_ms = kRetryMs;
@@ -193,15 +188,11 @@ void EventKeeper::Plan() {
     return;
   }
   // What came first decides when the batch begins.
-  auto* const handle = reinterpret_cast<uv_handle_t*>(&timer_);
-  if (uv_is_active(handle) && uv_timer_get_due_in(&timer_) <= delay_ms) return;
-  StartTimer(delay_ms);
+  if (delay_ms < timer_.due_in_ms()) StartTimer(delay_ms);
 }
 
 void EventKeeper::StartTimer(uint64_t delay_ms) {
-  uv_timer_start(
-      &timer_, [](uv_timer_t* timer) { static_cast<EventKeeper*>(timer->data)->OnTimer(); },
-      delay_ms, 0);
+  timer_.Start(delay_ms, [this] { OnTimer(); });
 }
 
 void EventKeeper::OnTimer() {
@@ -223,7 +214,7 @@ void EventKeeper::OnTimer() {
 }
 
 void EventKeeper::BeginWrite() {
-  last_write_ms_ = uv_now(timer_.loop);
+  last_write_ms_ = timer_.now_ms();
   is_urgent_ = false;
   if (!is_closing_) StartTimer(kPatienceMs);
   const store::JournalBatch& batch = backlog_.BeginWrite();
@@ -242,7 +233,7 @@ void EventKeeper::EndWrite(const absl::Status& status) {
     WriteRest();
     return;
   }
-  uv_timer_stop(&timer_);
+  timer_.Stop();
   if (status.ok()) {
     ShowUntil(backlog_.writing_until());
     backlog_.EndWrite(true);

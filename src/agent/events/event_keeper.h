@@ -22,6 +22,7 @@
 #include "src/core/common/event_report.h"
 #include "src/core/events/port.h"
 #include "src/runtime/loop/post_queue.h"
+#include "src/runtime/loop/timer.h"
 #include "src/store/journal/journal.h"
 #include "src/store/journal/journal_entry.h"
 
@@ -118,7 +119,7 @@ class EventKeeper : public api::UserEvents {
   store::Journal journal_;  // only the pool uses it
   PoolQueue pool_;
   runtime::PostQueue posts_;
-  uv_timer_t timer_;  // for the next batch, or for the patience with the present one
+  runtime::Timer timer_;  // for the next batch, or for the patience with the present one
   EventBacklog backlog_;
   bool is_urgent_ = false;   // somebody waits for the next batch
   bool is_failing_ = false;  // the last batch was not written

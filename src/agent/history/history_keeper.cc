@@ -16,14 +16,9 @@ HistoryKeeper::HistoryKeeper(const Options& options)
       file_(options.folder),
       last_run_(file_.ReadEnd()),
       pool_(options.loop),
-      run_watch_(Clocks::Now()) {
-  for (uv_timer_t* timer : {&tick_, &limit_}) {
-    uv_timer_init(options.loop, timer);
-    timer->data = this;
-  }
-  // This handle alone must not keep the loop running.
-  uv_unref(reinterpret_cast<uv_handle_t*>(&tick_));
-}
+      tick_(options.loop, runtime::Timer::kBackground),
+      limit_(options.loop),
+      run_watch_(Clocks::Now()) {}
 
 void HistoryKeeper::Start(bool is_restart, std::function<void(const api::SelfEvent&)> tell) {
   tell_ = std::move(tell);
@@ -33,10 +28,7 @@ void HistoryKeeper::Start(bool is_restart, std::function<void(const api::SelfEve
              [this, damaged] {
                if (damaged->ok() && **damaged > 0) TellOfLoss(**damaged, "the file was damaged");
              });
-  constexpr auto kEvery = static_cast<uint64_t>(RunWatch::kLookEveryMs);
-  uv_timer_start(
-      &tick_, [](uv_timer_t* timer) { static_cast<HistoryKeeper*>(timer->data)->Tick(); }, kEvery,
-      kEvery);
+  tick_.Repeat(RunWatch::kLookEveryMs, [this] { Tick(); });
 }
 
 absl::StatusOr<size_t> HistoryKeeper::Tidy() {
@@ -48,7 +40,7 @@ absl::StatusOr<size_t> HistoryKeeper::Tidy() {
 
 void HistoryKeeper::Tick() {
   for (const api::SelfEvent& event : run_watch_.Look(Clocks::Now())) tell_(event);
-  const uint64_t now_ms = uv_now(tick_.loop);
+  const uint64_t now_ms = tick_.now_ms();
   if (is_writing_ || now_ms < touched_ms_ + kTouchEveryMs) return;
   Write();
 }
@@ -71,7 +63,7 @@ void HistoryKeeper::Add(const api::StreamEvent& event) {
 
 void HistoryKeeper::Write() {
   is_writing_ = true;
-  touched_ms_ = uv_now(tick_.loop);
+  touched_ms_ = tick_.now_ms();
   writing_ = std::exchange(waiting_, {});
   const auto status = std::make_shared<absl::Status>();
   pool_.Push(
@@ -119,18 +111,10 @@ void HistoryKeeper::Flush(std::function<void()> flushed) {
 }
 
 void HistoryKeeper::Close(std::function<void(bool clean)> closed) {
-  uv_timer_stop(&tick_);
+  tick_.Close();
   Drain(kCloseMs, [this, closed = std::move(closed)](bool clean) {
-    if (!clean) {
-      closed(false);
-      return;
-    }
-    drained_ = closed;
-    uv_close(reinterpret_cast<uv_handle_t*>(&tick_), nullptr);
-    uv_close(reinterpret_cast<uv_handle_t*>(&limit_), [](uv_handle_t* handle) {
-      const auto last = std::move(static_cast<HistoryKeeper*>(handle->data)->drained_);
-      last(true);
-    });
+    if (!clean) return closed(false);
+    limit_.Close([closed] { closed(true); });
   });
 }
 
@@ -139,10 +123,7 @@ void HistoryKeeper::Drain(uint64_t limit_ms, std::function<void(bool clean)> don
   const auto end = [drained](bool clean) {
     if (const auto once = std::exchange(*drained, nullptr)) once(clean);
   };
-  drained_ = end;
-  uv_timer_start(
-      &limit_, [](uv_timer_t* timer) { static_cast<HistoryKeeper*>(timer->data)->drained_(false); },
-      limit_ms, 0);
+  limit_.Start(limit_ms, [end] { end(false); });
   if (!is_writing_) Write();
   // The pool works in order. The first piece ends after the present batch, which then begins the
   // last one.

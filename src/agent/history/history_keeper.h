@@ -13,6 +13,7 @@
 #include "src/agent/history/history_file.h"
 #include "src/agent/history/run_watch.h"
 #include "src/api/common/event_history.h"
+#include "src/runtime/loop/timer.h"
 
 namespace muster::agent {
 
@@ -63,9 +64,8 @@ class HistoryKeeper : public api::History {
   HistoryFile file_;  // only the pool uses it, after the constructor
   const HistoryFile::End last_run_;
   PoolQueue pool_;
-  uv_timer_t tick_;
-  uv_timer_t limit_;                         // of Drain()
-  std::function<void(bool clean)> drained_;  // when the timer fires
+  runtime::Timer tick_;
+  runtime::Timer limit_;  // of Drain()
   RunWatch run_watch_;
   std::function<void(const api::SelfEvent&)> tell_;
   std::string waiting_;  // lines that are not on disk yet

@@ -47,8 +47,7 @@ Address AddressKeeper::ChooseFirst(const Address& configured) {
 void AddressKeeper::Start(runtime::Driver* driver) {
   if (driver->node().identity().attributes.address.is_loopback()) return;
   driver_ = driver;
-  uv_timer_init(driver->loop(), &timer_);
-  timer_.data = this;
+  timer_.emplace(driver->loop());
   const absl::Status watching = watch_.Start(driver->loop(), [this] { LookSoon(); });
   if (!watching.ok()) {
     LOG(WARNING) << AddressLine(
@@ -76,11 +75,9 @@ void AddressKeeper::OnEvent(const core::Event& event) {
 }
 
 void AddressKeeper::LookSoon() {
-  if (uv_is_active(reinterpret_cast<uv_handle_t*>(&timer_)) != 0) return;
+  if (timer_->is_active()) return;
   const Duration wait = std::min(kAddressSettles, driver_->node().options().tolerance / 4);
-  uv_timer_start(
-      &timer_, [](uv_timer_t* timer) { static_cast<AddressKeeper*>(timer->data)->Look(); },
-      static_cast<uint64_t>(wait.millis()), 0);
+  timer_->Start(static_cast<uint64_t>(wait.millis()), [this] { Look(); });
 }
 
 void AddressKeeper::Look() {
@@ -129,7 +126,7 @@ void AddressKeeper::NoteWhetherGone(bool is_gone) {
 void AddressKeeper::Close() {
   if (std::exchange(driver_, nullptr) == nullptr) return;
   watch_.Close();
-  uv_close(reinterpret_cast<uv_handle_t*>(&timer_), nullptr);
+  timer_->Close();
 }
 
 }  // namespace muster::agent

@@ -1,7 +1,5 @@
 #pragma once
 
-#include <uv.h>
-
 #include <optional>
 #include <vector>
 
@@ -11,6 +9,7 @@
 #include "src/core/common/stats.h"
 #include "src/runtime/driver.h"
 #include "src/runtime/host_addresses.h"
+#include "src/runtime/loop/timer.h"
 
 namespace muster::agent {
 
@@ -45,7 +44,7 @@ class AddressKeeper {
   std::vector<Address> peers_;
   runtime::Driver* driver_ = nullptr;  // null: nothing is watched
   runtime::AddressWatch watch_;
-  uv_timer_t timer_{};
+  std::optional<runtime::Timer> timer_;
   Address home_;  // with which the first member was met; unset until then
   bool leads_to_peer_ = false;
   bool has_had_address_ = false;  // behind a NAT, the host never has it

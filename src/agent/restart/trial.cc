@@ -74,9 +74,6 @@ void Trial::Start(uv_loop_t* loop, const Program& program, Done done) {
   options.stdio = streams;
   options.exit_cb = OnExit;
   process_.data = this;
-  limit_.data = this;
-  handles_ = 2;
-  uv_timer_init(loop, &limit_);
   // If there is no pipe, this fails as well.
   if (const int spawned = uv_spawn(loop, &process_, &options); error == 0) error = spawned;
   if (pipe[1] >= 0) close(pipe[1]);
@@ -85,12 +82,7 @@ void Trial::Start(uv_loop_t* loop, const Program& program, Done done) {
         absl::StrCat("cannot start ", path_, ": ", uv_strerror(error))));
     return;
   }
-  uv_timer_start(
-      &limit_,
-      [](uv_timer_t* timer) {
-        uv_process_kill(&static_cast<Trial*>(timer->data)->process_, SIGKILL);
-      },
-      kLimitMs, 0);
+  limit_.emplace(loop).Start(kLimitMs, [this] { uv_process_kill(&process_, SIGKILL); });
 }
 
 void Trial::Cancel() {
@@ -119,7 +111,7 @@ void Trial::OnExit(uv_process_t* process, int64_t exit_status, int signal) {
   }
   std::string ended = absl::StrCat("exit code ", exit_status);
   if (signal != 0) ended = absl::StrCat("ended by signal ", signal);
-  if (!uv_is_active(reinterpret_cast<uv_handle_t*>(&self->limit_))) {
+  if (self->limit_ && !self->limit_->is_active()) {
     ended = absl::StrCat("it did not end within ", kLimitMs / 1000, " s");
   }
   const std::string words = OneLine(output);
@@ -132,12 +124,11 @@ void Trial::Finish(absl::StatusOr<std::string> result) {
   result_ = std::move(result);
   if (output_fd_ >= 0) close(std::exchange(output_fd_, -1));
   uv_close(reinterpret_cast<uv_handle_t*>(&process_), OnClosed);
-  uv_close(reinterpret_cast<uv_handle_t*>(&limit_), OnClosed);
+  limit_.reset();
 }
 
 void Trial::OnClosed(uv_handle_t* handle) {
   auto* const self = static_cast<Trial*>(handle->data);
-  if (--self->handles_ > 0) return;
   if (const Done done = std::exchange(self->done_, nullptr)) done(self->result_);
 }
 

@@ -4,10 +4,12 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
 #include "src/agent/restart/handover.h"
+#include "src/runtime/loop/timer.h"
 
 namespace muster::agent {
 
@@ -43,8 +45,7 @@ class Trial {
   void Finish(absl::StatusOr<std::string> result);
 
   uv_process_t process_;
-  uv_timer_t limit_;
-  int handles_ = 0;  // open ones
+  std::optional<runtime::Timer> limit_;
   int output_fd_ = -1;
   std::string path_;
   std::string taken_;

@@ -8,10 +8,8 @@
 
 namespace muster::agent {
 
-KeptServers::KeptServers(uv_loop_t* loop, Hooks hooks) : hooks_(std::move(hooks)) {
-  uv_timer_init(loop, &timer_);
-  timer_.data = this;
-}
+KeptServers::KeptServers(uv_loop_t* loop, Hooks hooks)
+    : loop_(loop), hooks_(std::move(hooks)), timer_(loop) {}
 
 // It stays listed until the review, which sees all that were lost together.
 void KeptServers::Lose(const api::KeptServer& server, bool is_former) {
@@ -39,9 +37,7 @@ std::vector<api::KeptServer> KeptServers::kept() const {
 
 void KeptServers::ReviewIn(Duration delay) {
   if (closed_) return;
-  uv_timer_start(
-      &timer_, [](uv_timer_t* timer) { static_cast<KeptServers*>(timer->data)->Review(); },
-      static_cast<uint64_t>(delay.millis_ceil()), 0);
+  timer_.Start(static_cast<uint64_t>(delay.millis_ceil()), [this] { Review(); });
 }
 
 // Those that have lost at least as many servers as are up.
@@ -94,11 +90,11 @@ void KeptServers::Review() {
 
 void KeptServers::AskNext(runtime::PortProbe* probe) {
   if (unasked_.empty()) {
-    if (--asking_ == 0) closed_ ? CloseTimer() : ReviewIn(Duration());
+    if (--asking_ == 0) closed_ ? timer_.Close(closed_) : ReviewIn(Duration());
     return;
   }
   const auto next = unasked_.extract(unasked_.begin());
-  probe->Start(timer_.loop, next.mapped(), "", kAnswerWithin,
+  probe->Start(loop_, next.mapped(), "", kAnswerWithin,
                [this, probe, key = next.key()](const std::string& problem) {
                  answers_[key] = problem.empty();
                  AskNext(probe);
@@ -121,17 +117,10 @@ void KeptServers::TakeAnswers() {
 
 void KeptServers::Close(std::function<void()> closed) {
   closed_ = std::move(closed);
-  uv_timer_stop(&timer_);
+  timer_.Stop();
   unasked_.clear();
-  if (asking_ == 0) return CloseTimer();
+  if (asking_ == 0) return timer_.Close(closed_);
   for (const auto& probe : probes_) probe->Stop();
-}
-
-void KeptServers::CloseTimer() {
-  uv_close(reinterpret_cast<uv_handle_t*>(&timer_), [](uv_handle_t* handle) {
-    const std::function<void()> closed = static_cast<KeptServers*>(handle->data)->closed_;
-    closed();
-  });
 }
 
 }  // namespace muster::agent

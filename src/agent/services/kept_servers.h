@@ -17,6 +17,7 @@
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/runtime/checks/port_probe.h"
+#include "src/runtime/loop/timer.h"
 
 namespace muster::agent {
 
@@ -71,10 +72,10 @@ class KeptServers {
   std::set<std::string> DoubtfulServices() const;
   void AskNext(runtime::PortProbe* probe);
   void TakeAnswers();
-  void CloseTimer();
 
+  uv_loop_t* const loop_;
   Hooks hooks_;
-  uv_timer_t timer_{};
+  runtime::Timer timer_;
   std::map<Key, Lost> lost_;
   // One round of questions. Its answers count together, so that readers get one change.
   std::vector<std::unique_ptr<runtime::PortProbe>> probes_;

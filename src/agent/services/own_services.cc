@@ -52,10 +52,8 @@ void LogDropped(const std::string& service, std::string_view why) {
 
 }  // namespace
 
-OwnServices::OwnServices(Options options) : options_(std::move(options)) {
-  uv_timer_init(options_.loop, &come_back_);
-  come_back_.data = this;
-}
+OwnServices::OwnServices(Options options)
+    : options_(std::move(options)), come_back_(options_.loop) {}
 
 OwnServices::~OwnServices() { MUSTER_CHECK(ending_checks_ == 0); }
 
@@ -133,16 +131,11 @@ void OwnServices::AwaitHolders() {
     is_anybody_awaited = is_anybody_awaited || own.is_awaited;
   }
   if (!is_anybody_awaited) return;
-  uv_timer_start(
-      &come_back_,
-      [](uv_timer_t* timer) { static_cast<OwnServices*>(timer->data)->SeekPrograms(); },
-      kSeekAfterMs, 0);
+  come_back_.Start(kSeekAfterMs, [this] { SeekPrograms(); });
 }
 
 void OwnServices::SeekPrograms() {
-  uv_timer_start(
-      &come_back_, [](uv_timer_t* timer) { static_cast<OwnServices*>(timer->data)->EndPatience(); },
-      kComeBackMs - kSeekAfterMs, 0);
+  come_back_.Start(kComeBackMs - kSeekAfterMs, [this] { EndPatience(); });
   for (auto& [key, own] : services_) {
     if (!own.is_awaited || own.check != nullptr) continue;
     own.check = std::make_unique<runtime::ServiceCheck>(
@@ -325,7 +318,7 @@ void OwnServices::EndCheck(Own* own) {
   ++ending_checks_;
   check->Close([this, check] {
     delete check;
-    if (--ending_checks_ == 0 && closed_) CloseTimer();
+    if (--ending_checks_ == 0 && closed_) come_back_.Close(std::exchange(closed_, nullptr));
   });
 }
 
@@ -357,16 +350,9 @@ void OwnServices::SetStatus(Own* own, ServiceStatus status, std::string reason) 
 
 void OwnServices::Close(std::function<void()> closed) {
   closed_ = std::move(closed);
-  uv_timer_stop(&come_back_);  // it would start checks
+  come_back_.Stop();  // it would start checks
   for (auto& [key, own] : services_) EndCheck(&own);
-  if (ending_checks_ == 0) CloseTimer();
-}
-
-void OwnServices::CloseTimer() {
-  uv_close(reinterpret_cast<uv_handle_t*>(&come_back_), [](uv_handle_t* handle) {
-    const auto closed = std::exchange(static_cast<OwnServices*>(handle->data)->closed_, nullptr);
-    closed();
-  });
+  if (ending_checks_ == 0) come_back_.Close(std::exchange(closed_, nullptr));
 }
 
 }  // namespace muster::agent

@@ -20,6 +20,7 @@
 #include "src/base/address.h"
 #include "src/base/time.h"
 #include "src/runtime/checks/service_check.h"
+#include "src/runtime/loop/timer.h"
 
 namespace muster::agent {
 
@@ -99,12 +100,11 @@ class OwnServices {
   void EndPatience();
   void EndProgram(Own* own);
   void Changed(bool is_urgent);
-  void CloseTimer();
 
   Options options_;
   absl::btree_map<Key, Own> services_;
   std::vector<std::string> unread_;  // as in SavedServices
-  uv_timer_t come_back_;
+  runtime::Timer come_back_;
   size_t ending_checks_ = 0;
   std::function<void()> closed_;
 };

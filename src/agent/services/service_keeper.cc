@@ -19,6 +19,7 @@ namespace muster::agent {
 
 ServiceKeeper::ServiceKeeper(Options options)
     : options_(std::move(options)),
+      timer_(options_.loop),
       table_({[this](const HostId& member) { return StandingOf(member); },
               [this](const api::ServiceChange& change) { HandleChange(change); },
               [this](const HostId& member) { RemoveDead(member); }}),
@@ -37,8 +38,6 @@ ServiceKeeper::ServiceKeeper(Options options)
                    FolderWatch::kServers),
       started_(runtime::MonotonicNow()) {
   posts_.Start(options_.loop);
-  uv_timer_init(options_.loop, &timer_);
-  timer_.data = this;
 }
 
 core::GuestMaker ServiceKeeper::MakeGuest() {
@@ -137,13 +136,12 @@ void ServiceKeeper::Close(bool is_goodbye, std::function<void(bool clean)> close
   last.has_stopped = is_goodbye;
   if (!last.services.empty()) file_.Save(last, false);
   own_.Close([this, closed = std::move(closed)] {
-    publisher_.Close([this, closed] {
-      posts_.Close([this, closed] {
-        uv_close(reinterpret_cast<uv_handle_t*>(&timer_), nullptr);
-        kept_.Close([this, closed] {
-          file_.Close(
-              [this, closed](bool clean) { clean ? server_file_.Close(closed) : closed(false); });
-        });
+    publisher_.Close();
+    posts_.Close([this, closed] {
+      timer_.Close();
+      kept_.Close([this, closed] {
+        file_.Close(
+            [this, closed](bool clean) { clean ? server_file_.Close(closed) : closed(false); });
       });
     });
   });
@@ -232,18 +230,14 @@ void ServiceKeeper::RemoveDead(const HostId& member) {
 void ServiceKeeper::Plan() {
   const TimePoint next = table_.next();
   if (next.is_never()) {
-    uv_timer_stop(&timer_);
+    timer_.Stop();
     return;
   }
   const Duration delay = std::max(next - runtime::MonotonicNow(), Duration());
-  uv_timer_start(
-      &timer_,
-      [](uv_timer_t* timer) {
-        auto* const self = static_cast<ServiceKeeper*>(timer->data);
-        self->table_.Run(runtime::MonotonicNow());
-        self->Plan();
-      },
-      static_cast<uint64_t>(delay.millis_ceil()), 0);
+  timer_.Start(static_cast<uint64_t>(delay.millis_ceil()), [this] {
+    table_.Run(runtime::MonotonicNow());
+    Plan();
+  });
 }
 
 }  // namespace muster::agent

@@ -28,6 +28,7 @@
 #include "src/core/guests/guest_maker.h"
 #include "src/runtime/driver.h"
 #include "src/runtime/loop/post_queue.h"
+#include "src/runtime/loop/timer.h"
 
 namespace muster::agent {
 
@@ -101,7 +102,7 @@ class ServiceKeeper : public api::ServiceDirectory {
   core::events::Port* port_ = nullptr;
   runtime::PostQueue posts_;
   std::deque<api::ServiceChange> news_;  // not announced yet
-  uv_timer_t timer_;                     // for the table; not active while there are no services
+  runtime::Timer timer_;                 // for the table; not active while there are no services
   ServiceTable table_;
   OwnServices own_;
   ServiceFile file_;

@@ -11,14 +11,11 @@
 namespace muster::agent {
 
 SetPublisher::SetPublisher(uv_loop_t* loop, const HostId& self, std::function<ServiceSet()> set)
-    : self_(self), set_(std::move(set)) {
-  uv_timer_init(loop, &timer_);
-  timer_.data = this;
-}
+    : self_(self), set_(std::move(set)), timer_(loop) {}
 
 void SetPublisher::Publish() {
   is_wanted_ = true;
-  if (uv_is_active(reinterpret_cast<uv_handle_t*>(&timer_)) == 0) SendSet();
+  if (!timer_.is_active()) SendSet();
 }
 
 void SetPublisher::Correct(const UserEvent& held) {
@@ -64,13 +61,9 @@ void SetPublisher::Remove(const HostId& member) {
 }
 
 void SetPublisher::Wait(uint64_t delay_ms) {
-  uv_timer_start(
-      &timer_,
-      [](uv_timer_t* timer) {
-        auto* const self = static_cast<SetPublisher*>(timer->data);
-        if (self->is_wanted_) self->SendSet();
-      },
-      delay_ms, 0);
+  timer_.Start(delay_ms, [this] {
+    if (is_wanted_) SendSet();
+  });
 }
 
 void SetPublisher::Report(const absl::Status& status) {
@@ -87,14 +80,6 @@ void SetPublisher::Report(const absl::Status& status) {
                         .Add("error", problem_)
                         .text();
   }
-}
-
-void SetPublisher::Close(std::function<void()> closed) {
-  closed_ = std::move(closed);
-  uv_close(reinterpret_cast<uv_handle_t*>(&timer_), [](uv_handle_t* handle) {
-    const auto last = std::exchange(static_cast<SetPublisher*>(handle->data)->closed_, nullptr);
-    last();
-  });
 }
 
 }  // namespace muster::agent

@@ -11,6 +11,7 @@
 #include "src/base/ids.h"
 #include "src/base/user_event.h"
 #include "src/core/events/port.h"
+#include "src/runtime/loop/timer.h"
 
 namespace muster::agent {
 
@@ -40,7 +41,7 @@ class SetPublisher {
   // Removes the set of another member.
   void Remove(const HostId& member);
 
-  void Close(std::function<void()> closed);
+  void Close() { timer_.Close(); }
 
  private:
   void SendSet();
@@ -51,12 +52,11 @@ class SetPublisher {
   const HostId self_;
   const std::function<ServiceSet()> set_;
   Node node_;
-  uv_timer_t timer_;        // active: no set may leave now
+  runtime::Timer timer_;    // active: no set may leave now
   bool is_wanted_ = false;  // the set leaves when the timer fires
   ServiceSet sent_;         // the last set that has left
   std::string payload_;     // its bytes; empty: other members hold another set, or none
   std::string problem_;     // that the log has
-  std::function<void()> closed_;
 };
 
 }  // namespace muster::agent

@@ -43,11 +43,7 @@ Registration::Registration(uv_loop_t* loop, const Plan* plan, Output* output, Co
       hooks_(std::move(hooks)) {}
 
 void Registration::Start() {
-  uv_timer_init(loop_, &retry_);
-  uv_timer_init(loop_, &patience_);
-  retry_.data = patience_.data = this;
-  uv_timer_start(
-      &retry_, [](uv_timer_t* timer) { static_cast<Registration*>(timer->data)->Seek(); }, 0, 0);
+  retry_.Start(0, [this] { Seek(); });
 }
 
 void Registration::Seek() {
@@ -86,7 +82,7 @@ void Registration::TakeStatus(const absl::StatusOr<api::Response>& response) {
   if (wanted_) {
     Hold();
   } else {
-    uv_timer_stop(&patience_);
+    patience_.Stop();
   }
 }
 
@@ -115,7 +111,7 @@ void Registration::HandleHeld() {
   if (is_held_ || step_ == Step::kEnded) return;
   is_held_ = was_held_ = true;
   can_refuse_ = false;
-  uv_timer_stop(&patience_);
+  patience_.Stop();
   if (std::exchange(has_warned_, false)) output_->Talk(plan_->service + " is registered");
   output_->Detail("the agent at " + url_ + " has registered " + plan_->service);
   // The status can have changed on the way. Before this answer, a change would have registered the
@@ -173,7 +169,7 @@ void Registration::Miss(const Failure& failure, bool is_refusal) {
   step_ = Step::kSeeking;
   problem_ = failure.what;
   if (is_refusal && can_refuse_) {
-    uv_timer_stop(&patience_);
+    patience_.Stop();
     return hooks_.refused(failure);
   }
   const bool is_away =
@@ -184,33 +180,22 @@ void Registration::Miss(const Failure& failure, bool is_refusal) {
 }
 
 void Registration::Retry() {
-  uv_timer_start(
-      &retry_,
-      [](uv_timer_t* timer) {
-        auto* const self = static_cast<Registration*>(timer->data);
-        self->step_ == Step::kHolding ? self->Tell() : self->Seek();
-      },
-      kRetryMs, 0);
+  retry_.Start(kRetryMs, [this] { step_ == Step::kHolding ? Tell() : Seek(); });
 }
 
 void Registration::StartPatience() {
-  if (has_warned_ || uv_is_active(reinterpret_cast<uv_handle_t*>(&patience_)) != 0) return;
-  uv_timer_start(
-      &patience_,
-      [](uv_timer_t* timer) {
-        auto* const self = static_cast<Registration*>(timer->data);
-        self->has_warned_ = true;
-        self->output_->Talk(
-            "warning: " + self->plan_->service + " is not registered yet: " +
-            (self->problem_.empty() ? "the agent does not answer" : TerminalSafe(self->problem_)));
-      },
-      static_cast<uint64_t>(plan_->warn_without_agent_after.millis()), 0);
+  if (has_warned_ || patience_.is_active()) return;
+  patience_.Start(static_cast<uint64_t>(plan_->warn_without_agent_after.millis()), [this] {
+    has_warned_ = true;
+    output_->Talk("warning: " + plan_->service + " is not registered yet: " +
+                  (problem_.empty() ? "the agent does not answer" : TerminalSafe(problem_)));
+  });
 }
 
 void Registration::End(const std::string& reason) {
   step_ = Step::kEnded;
-  uv_timer_stop(&retry_);
-  uv_timer_stop(&patience_);
+  retry_.Stop();
+  patience_.Stop();
   if (!is_held_) return Close();
   client_->Cancel(update_);
   client_->Send({.method = "PUT",
@@ -222,8 +207,8 @@ void Registration::End(const std::string& reason) {
 
 void Registration::Close() {
   if (client_) client_->Close();
-  uv_close(reinterpret_cast<uv_handle_t*>(&retry_), nullptr);
-  uv_close(reinterpret_cast<uv_handle_t*>(&patience_), nullptr);
+  retry_.Close();
+  patience_.Close();
 }
 
 }  // namespace muster::cli

@@ -16,6 +16,7 @@
 #include "src/cli/common/failure.h"
 #include "src/cli/common/output.h"
 #include "src/cli/run/plan.h"
+#include "src/runtime/loop/timer.h"
 
 namespace muster::cli {
 
@@ -96,8 +97,8 @@ class Registration {
   uint64_t update_ = 0;  // the request that changes the status; 0: there is none
   std::string problem_;  // the last one
   bool has_warned_ = false;
-  uv_timer_t retry_{};
-  uv_timer_t patience_{};  // runs while the agent should have the service, but has not
+  runtime::Timer retry_{loop_};
+  runtime::Timer patience_{loop_};  // runs while the agent should have the service, but has not
 };
 
 }  // namespace muster::cli

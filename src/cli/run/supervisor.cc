@@ -40,8 +40,6 @@ Supervisor::Supervisor(uv_loop_t* loop, Plan plan, Output* output, Connect conne
 }
 
 void Supervisor::Start() {
-  uv_timer_init(loop_, &drain_);
-  drain_.data = this;
   registration_.Start();
   const int error =
       signals_.Start(loop_, [this](const SignalInbox::Signal& signal) { HandleSignal(signal); });
@@ -134,7 +132,7 @@ void Supervisor::HandleSignal(const SignalInbox::Signal& signal) {
   // A terminal sends SIGWINCH for each new size of its window.
   const bool stops = asks_to_stop || (signal.number == plan_.stop_signal && !signal.is_resize);
   if (stops && !is_stopping_) return Drain(has_it_already ? 0 : StopSignal(signal.number));
-  if (stops) uv_timer_stop(&drain_);
+  if (stops) drain_.Stop();
   if (has_it_already || (signal.is_resize && program_.SharesTerminal())) return;
   program_.Signal(signal.number);
   // For many programs, one of the other signals means a stop, too.
@@ -149,13 +147,8 @@ void Supervisor::Drain(int signal) {
   const bool is_in_use = registration_.was_held() && health_.is_well();
   if (!is_in_use) return program_.Signal(signal);
   drain_signal_ = signal;
-  uv_timer_start(
-      &drain_,
-      [](uv_timer_t* timer) {
-        auto* const self = static_cast<Supervisor*>(timer->data);
-        self->program_.Signal(self->drain_signal_);
-      },
-      static_cast<uint64_t>(plan_.drain.millis_ceil()), 0);
+  drain_.Start(static_cast<uint64_t>(plan_.drain.millis_ceil()),
+               [this] { program_.Signal(drain_signal_); });
 }
 
 void Supervisor::HandleEnd(const ChildProgram::End& end) {
@@ -187,7 +180,7 @@ void Supervisor::Close(const std::string& reason) {
   registration_.End(reason);
   signals_.Close();
   notifications_.Close();
-  uv_close(reinterpret_cast<uv_handle_t*>(&drain_), nullptr);
+  drain_.Close();
 }
 
 ExitCode RunProgram(Output& output, const RunOptions& options, const Connect& connect) {

@@ -16,6 +16,7 @@
 #include "src/cli/run/plan.h"
 #include "src/cli/run/registration.h"
 #include "src/cli/run/systemd.h"
+#include "src/runtime/loop/timer.h"
 
 namespace muster::cli {
 
@@ -59,7 +60,7 @@ class Supervisor {
   ChildProgram program_;
   Registration registration_;
   Health health_;
-  uv_timer_t drain_{};
+  runtime::Timer drain_{loop_};
   int drain_signal_ = 0;              // for the program, when the time is over
   bool is_stopping_ = false;          // it got a signal to stop, or will get it
   bool was_port_free_ = false;        // before the program started

@@ -206,10 +206,9 @@ TEST_F(NamesTest, ASeedBookWithoutNamesRefreshesAtOnce) {
 
 TEST(JoinWatchTest, SleepsUntilSomethingFailsAndStopsWhenItNoLongerDoes) {
   Loop loop;
-  JoinWatch watch;
   int asked = 0;
   std::string line;
-  watch.Start(loop.get(), [&] {
+  JoinWatch watch(loop.get(), [&] {
     ++asked;
     return line;
   });
@@ -222,7 +221,7 @@ TEST(JoinWatchTest, SleepsUntilSomethingFailsAndStopsWhenItNoLongerDoes) {
   EXPECT_NE(uv_loop_alive(loop.get()), 0) << "the timer of the next line runs";
   watch.Check();
   EXPECT_EQ(asked, 2) << "not before its time";
-  loop.Close(watch);
+  watch.Close();
 }
 
 }  // namespace

@@ -52,7 +52,7 @@ class SetPublisherTest : public testing::Test {
                          return absl::OkStatus();
                        }});
   }
-  ~SetPublisherTest() override { loop_.Close(publisher_); }
+  ~SetPublisherTest() override { publisher_.Close(); }
 
   void Have(uint16_t port) {
     set_ = {{"web", port, api::ServiceStatus::kUp, "", TimePoint(), {}}};
