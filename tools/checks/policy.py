@@ -103,15 +103,6 @@ TESTED_BY = {
     "src/store/server_store.cc": "tests/store/redis_fault_test.cc",
 }
 
-
-@dataclasses.dataclass(frozen=True)
-class Layer:
-    """What a folder below src/ may include and depend on."""
-    folders: tuple          # own folders besides itself
-    libraries: frozenset    # names in //tools/third_party
-    headers: re.Pattern     # <...> headers, and those of libraries given in quotes
-
-
 _PURE_STD = """
     algorithm array bit bitset cctype cerrno charconv cinttypes climits cmath compare concepts
     cstdarg cstddef cstdint cstdio cstdlib cstring deque functional initializer_list iterator limits
@@ -154,39 +145,31 @@ _LIBRARY_HEADERS = {
 }
 
 
-def _layer(folders, libraries, std, *more):
-    """A layer; `more` are patterns of headers, the folder's share of abseil among them."""
-    libraries = frozenset(libraries.split())
-    allowed = std + list(more) + [_LIBRARY_HEADERS[name] for name in sorted(libraries - {"absl"})]
-    return Layer(tuple("src/" + name if name != "proto" else name for name in folders.split()),
-                 libraries, re.compile("(?:%s)$" % "|".join(allowed)))
+def _headers(libraries, std, *more):
+    """`more` are patterns of headers, the folder's share of abseil among them."""
+    allowed = std + list(more) + [_LIBRARY_HEADERS[name] for name in libraries.split()]
+    return re.compile("(?:%s)$" % "|".join(allowed))
 
 
-# The table of layers. The longest name that a path begins with is its layer.
-LAYERS = {
-    "src/base": _layer("", "absl xxhash", _PURE_STD, _ABSL_BASE, r"arpa/inet\.h"),
-    "src/wire": _layer("base proto", "absl protobuf_lite xxhash", _PURE_STD, _ABSL_CORE),
-    "src/seal": _layer("base wire", "absl sodium", _PURE_STD, _ABSL_CORE),
-    "src/core": _layer("base wire", "absl", _PURE_STD, _ABSL_CORE),
-    "src/sim": _layer("base wire seal core", "absl", _PURE_STD, _ABSL_CORE),
-    "src/store": _layer("base proto seal", "absl protobuf_lite uv sqlite hiredis pq xxhash",
-                        _EDGE_STD, _ABSL_EDGE, _POSIX),
-    "src/runtime": _layer("base wire seal core", "absl uv glog sodium", _EDGE_STD, _ABSL_EDGE,
-                          _POSIX),
-    # wire: the core's views are made of its plain structs.
-    "src/api": _layer("base wire core runtime store api/schema",
-                      "absl uv glog microhttpd gnutls json prometheus re2 sodium", _EDGE_STD,
-                      _ABSL_EDGE, _POSIX),
-    "src/api/client": _layer("base", "absl curl uv", _EDGE_STD, _ABSL_EDGE, _POSIX),
-    "src/api/schema": _layer("base", "absl json", _PURE_STD, _ABSL_BASE),
-    "src/agent": _layer("base wire seal core store runtime api api/schema",
-                        "absl uv glog cli11 tomlplusplus json sodium", _EDGE_STD, _ABSL_EDGE,
-                        _POSIX),
-    "src/cli": _layer("base seal api/client api/schema sim agent cli/run",
-                      "absl cli11 tomlplusplus", _EDGE_STD, _ABSL_EDGE, _POSIX),
+_EDGE = (_EDGE_STD, _ABSL_EDGE, _POSIX)
+
+# The headers of others that each layer may include. The longest name that a path begins with is its
+# layer. Which layers may use each other stands in BUILD.bazel at the top.
+HEADERS = {
+    "src/base": _headers("xxhash", _PURE_STD, _ABSL_BASE, r"arpa/inet\.h"),
+    "src/wire": _headers("protobuf_lite xxhash", _PURE_STD, _ABSL_CORE),
+    "src/seal": _headers("sodium", _PURE_STD, _ABSL_CORE),
+    "src/core": _headers("", _PURE_STD, _ABSL_CORE),
+    "src/sim": _headers("", _PURE_STD, _ABSL_CORE),
+    "src/store": _headers("protobuf_lite uv sqlite hiredis pq xxhash", *_EDGE),
+    "src/runtime": _headers("uv glog sodium", *_EDGE),
+    "src/api": _headers("uv glog microhttpd gnutls json prometheus re2 sodium", *_EDGE),
+    "src/api/client": _headers("curl uv", *_EDGE),
+    "src/api/schema": _headers("json", _PURE_STD, _ABSL_BASE),
+    "src/agent": _headers("uv glog cli11 tomlplusplus json sodium", *_EDGE),
+    "src/cli": _headers("cli11 tomlplusplus", *_EDGE),
     # It supervises a program, so it has an event loop.
-    "src/cli/run": _layer("base runtime agent api/client api/schema cli", "absl uv",
-                          _EDGE_STD, _ABSL_EDGE, _POSIX),
+    "src/cli/run": _headers("uv", *_EDGE),
 }
 
 # Words for unfinished work. Written so that this file does not contain them.

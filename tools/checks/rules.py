@@ -161,65 +161,34 @@ def promises(tree):
 
 # ---- layers ----
 
-NO_LAYER = "the folder has no entry in the table of layers (tools/checks/policy.py)"
+@rule("headers")
+def headers(tree):
+    """Sources include only the headers of the system and of libraries that their layer allows.
 
-
-def layer_of(path):
-    """The layer that a path belongs to: the longest name that it begins with, and its entry."""
-    found = [name for name in policy.LAYERS if re.match(re.escape(name) + r"(?:[/._]|$)", path)]
-    name = max(found, key=len, default=None)
-    return name, policy.LAYERS.get(name)
-
-
-def may_use(name, layer, path):
-    """Whether a file of that layer may reach a path of ours."""
-    owner = layer_of(path)[0] or path.split("/", 1)[0]
-    return owner == name or owner in layer.folders
-
-
-@rule("layers")
-def layers(tree):
-    """Folders below src/ are known layers and include only what the table allows."""
+    Bazel guards our own headers, but lets every file include all of /usr/include.
+    """
     for path, text in tree.sources("src/"):
-        name, layer = layer_of(path)
+        layer = max((name for name in policy.HEADERS if path.startswith(name + "/")),
+                    key=len, default=None)
         if layer is None:
-            yield Finding(path, 1, NO_LAYER)
+            yield Finding(path, 1, "the folder has no entry in HEADERS (tools/checks/policy.py)")
             continue
         for line, header in cpp.includes(text):
-            ours = header.startswith(("src/", "proto/", "tests/", "bench/", "tools/"))
             if header.startswith("proto/") and path.endswith(".h"):
                 yield Finding(path, line, f"{header}: generated classes stay out of headers")
-            elif ours and not may_use(name, layer, header):
-                yield Finding(path, line, f"{header}: {name} may not include it")
-            elif not ours and not layer.headers.match(header):
-                yield Finding(path, line, f"{header}: not a header that {name} may include")
+            elif not (header.startswith(("src/", "proto/")) or policy.HEADERS[layer].match(header)):
+                yield Finding(path, line, f"{header}: not a header that {layer} may include")
 
 
-@rule("dependencies")
-def dependencies(tree):
-    """BUILD files below src/ depend only on what the table allows; only tests see their inside."""
+@rule("visibility")
+def visibility(tree):
+    """No folder below src/ is open to all, so Bazel can guard the layers."""
     for path, text in tree.select("BUILD.bazel", under="src/"):
-        folder = os.path.dirname(path)
-        name, layer = layer_of(path)
-        if layer is None:
-            yield Finding(path, 1, NO_LAYER)
-            continue
         for match in re.finditer(r"\bvisibility = \[([^\]]*)\]", text):
             for label in re.findall(r'"([^"]*)"', match.group(1)):
                 if not re.match(r"//visibility:private$|//:|//src[/:]|//tests[/:]", label):
                     yield Finding(path, cpp.line_of(text, match.start()),
                                   f"visible to {label}: name the folders that may use it")
-        plain = re.sub(r"#[^\n]*|\bload\([^)]*\)|visibility = \[[^\]]*\]", cpp._blank, text)
-        for match in re.finditer(r'"(@?[\w]*//[^":]*)(?::([^"]*))?"', plain):
-            package, target = match.group(1)[2:], match.group(2)
-            label = f"{package}/{target or os.path.basename(package)}"
-            if package == "tools/third_party":
-                good = target in layer.libraries
-            else:
-                good = package == "visibility" or may_use(name, layer, label)
-            if not good:
-                yield Finding(path, cpp.line_of(plain, match.start()),
-                              f"{match.group(0)}: {folder} may not depend on it")
 
 
 # ---- completeness ----
@@ -233,13 +202,10 @@ def top_level(tree):
 
 @rule("folders")
 def folders(tree):
-    """Every source folder has its BUILD.bazel; it and the other rooms have a README.md."""
+    """Every source folder and the other rooms have a README.md."""
     found = {os.path.dirname(path) for path, _ in tree.sources("src/")}
     explained = found | {os.path.dirname(path) for path in tree.files
                          if re.match(r"(?:tests/[^/]+|proto|bench|tools)/[^/]+$", path)}
-    for folder in sorted(found):
-        if f"{folder}/BUILD.bazel" not in tree:
-            yield Finding(folder, 1, "no BUILD.bazel")
     for folder in sorted(explained):
         if not tree.text(f"{folder}/README.md").strip():
             yield Finding(folder, 1, "no README.md")

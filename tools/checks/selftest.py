@@ -32,17 +32,6 @@ def private_class(fields=0, methods=0, more="", head="class A"):
             + " private:\n" + "  int x_ = 0;\n" * fields + "};\n}  // namespace a\n")
 
 
-def library(deps):
-    """A BUILD file with one library; what sees it is not what it depends on."""
-    named = ", ".join(f'"{label}"' for label in deps)
-    return f"""muster_folder(
-    name = "x",
-    deps = [{named}],
-    visibility = ["//:users_of_core", "//src/api:__subpackages__"],
-)
-"""
-
-
 # (rule, findings expected, files)
 FORM = [
     ("file-size", 0, {"src/core/a.cc": "\n" * 700, "tests/unit/a.cc": "\n" * 800}),
@@ -170,33 +159,19 @@ WORDS = [
 ]
 
 LAYERS = [
-    ("layers", 0, {"src/core/a.cc": '#include <vector>\n#include "absl/status/status.h"\n'
-                   '#include "src/base/time.h"\n#include "src/wire/codec.h"\n'
-                   '#include "src/core/b.h"\n'}),
-    ("layers", 5, {"src/core/a.cc": '#include <chrono>\n#include <uv.h>\n'
-                   '#include "src/runtime/a.h"\n#include "absl/log/log.h"\n'
-                   '#include "proto/gossip.pb.h"\n'}),
-    ("layers", 1, {"src/wire/a.h": '#include "proto/gossip.pb.h"\n'}),
-    ("layers", 0, {"src/wire/a.cc": '#include "proto/gossip.pb.h"\n// #include <uv.h>\n'}),
-    ("layers", 2, {"src/sim/a.cc": '#include "src/runtime/a.h"\n#include <glog/logging.h>\n'}),
-    ("layers", 1, {"src/cli/a.cc": '#include "src/api/server.h"\n'
-                   '#include "src/api/client/client.h"\n'}),
-    ("layers", 1, {"src/api/client/client.cc": '#include <curl/curl.h>\n', "src/api/server.cc":
-                   '#include <curl/curl.h>\n#include "src/core/node.h"\n'}),
-    ("layers", 2, {"src/core/a.cc": '#include "b.h"\n', "src/novel/a.cc": "int x;\n"}),
-    ("layers", 1, {"src/core/a.cc": '#include "tests/testing/fake.h"\n'}),
-    ("dependencies", 0, {"src/core/BUILD.bazel": library(
-        [":b", "//src/base", "//src/wire:wire", "//tools/third_party:absl"])}),
-    ("dependencies", 4, {"src/core/BUILD.bazel": library(
-        ["//src/runtime", "//tools/third_party:uv", "//proto:gossip_cc_proto", "@system//:glog"])}),
-    ("dependencies", 1, {"src/sim/BUILD.bazel": library(["//src/runtime:runtime"])}),
-    ("dependencies", 0, {"src/api/client/BUILD.bazel": library(["//tools/third_party:curl"]),
-                         "src/api/BUILD.bazel": library(["//src/api/common", "//src/core"]),
-                         "src/cli/BUILD.bazel": library(["//src/api/client", "//src/agent"])}),
-    ("dependencies", 2, {"src/cli/BUILD.bazel": library(["//src/api", "//src/api/common"])}),
-    ("dependencies", 0, {"src/core/BUILD.bazel": library([]).replace("//src/api:", "//tests/x:")}),
-    ("dependencies", 1, {"src/core/BUILD.bazel": library([]).replace(
-        "//src/api:__subpackages__", "//visibility:public")}),
+    ("headers", 0, {"src/core/a.cc": '#include <vector>\n#include "absl/status/status.h"\n'
+                    '#include "src/base/time.h"\n#include "src/core/b.h"\n'}),
+    ("headers", 3, {"src/core/a.cc": '#include <chrono>\n#include <uv.h>\n'
+                    '#include "absl/log/log.h"\n'}),
+    ("headers", 1, {"src/wire/a.h": '#include "proto/gossip.pb.h"\n'}),
+    ("headers", 0, {"src/wire/a.cc": '#include "proto/gossip.pb.h"\n// #include <uv.h>\n'}),
+    ("headers", 1, {"src/sim/a.cc": '#include <glog/logging.h>\n'}),
+    ("headers", 1, {"src/api/client/client.cc": '#include <curl/curl.h>\n',
+                    "src/api/server.cc": '#include <curl/curl.h>\n'}),
+    ("headers", 2, {"src/core/a.cc": '#include "b.h"\n', "src/novel/a.cc": "int x;\n"}),
+    ("headers", 1, {"src/core/a.cc": '#include "tests/testing/fake.h"\n'}),
+    ("visibility", 0, {"src/core/BUILD.bazel": 'visibility = ["//src/api:__pkg__", "//tests/x"]'}),
+    ("visibility", 1, {"src/core/BUILD.bazel": 'visibility = ["//visibility:public"]'}),
 ]
 
 SCENARIO = 'muster_cc_test(\n    name = "s_test",\n    data = glob(["testdata/*.txt"]),\n)\n'
@@ -204,8 +179,8 @@ SCENARIO = 'muster_cc_test(\n    name = "s_test",\n    data = glob(["testdata/*.
 COMPLETENESS = [
     ("top-level", 0, {"src/a": "", "README.md": "", ".ci/run": ""}),
     ("top-level", 1, {"docs/a.md": ""}),
-    ("folders", 0, {"src/core/a.cc": "", "src/core/BUILD.bazel": "x", "src/core/README.md": "x"}),
-    ("folders", 2, {"src/core/a.cc": "", "src/core/README.md": " \n"}),
+    ("folders", 0, {"src/core/a.cc": "", "src/core/README.md": "x"}),
+    ("folders", 1, {"src/core/a.cc": "", "src/core/README.md": " \n"}),
     ("folders", 2, {"tests/unit/a_test.cc": "", "bench/README.md": "x\n", "bench/a.cc": "",
                     "src/api/README.md": "x\n" * 91}),
     ("tested", 0, {"src/core/a.cc": "", "tests/unit/b_test.cc": '#include "src/core/a.h"\n'}),
