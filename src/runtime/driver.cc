@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <cstdlib>
 #include <deque>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -22,8 +23,6 @@
 #include "src/runtime/loop/post_queue.h"
 #include "src/runtime/loop/timer.h"
 #include "src/runtime/peer_target.h"
-#include "src/runtime/requests.h"
-#include "src/runtime/sealing.h"
 #include "src/runtime/seed_book.h"
 #include "src/runtime/sockaddr.h"
 #include "src/runtime/stream_table.h"
@@ -31,13 +30,46 @@
 #include "src/seal/key_ring.h"
 
 namespace muster::runtime {
+namespace {
+
+constexpr uint64_t kLookupRetryFirstMs = 500;
+// A larger cluster waits one second for each member, so that DNS gets one question a second.
+constexpr uint64_t kLookupEverySeconds = 30;
+// With port 0 the system chooses a UDP port. If that port is busy on TCP, try again this often.
+constexpr int kFreePortTries = 16;
+constexpr int64_t kClockStepUs = 10'000;
+
+absl::Status Closed() { return absl::FailedPreconditionError("the agent is stopping"); }
+
+// One Join command, shared by all its attempts. Reports each result, and the end of the last
+// attempt.
+struct JoinBatch {
+  Driver::JoinResult on_result;
+  std::function<void()> on_done;
+  size_t open = 0;  // attempts
+
+  void Result(const std::string& target, const Address& address, const std::string& error) const {
+    if (on_result) on_result(target, address, error);
+  }
+  void End() {
+    if (--open == 0 && on_done) on_done();
+  }
+};
+
+// A command that the core answers later with events.
+struct Request {
+  size_t answers = 0;  // still to come
+  std::function<void(const core::Event&)> on_answer;
+};
+
+}  // namespace
 
 // The parts of a driver. Every input takes the same path: call the core, then Flush().
 struct Driver::Impl : StreamTable::Handler {
   Impl(uv_loop_t* uv_loop, Config settings);
 
   absl::Status Open();
-  void Close(std::function<void()> done);
+  absl::Status OpenSockets();
 
   // Inputs.
   void OnPacket(const Address& from, std::string_view bytes);
@@ -46,6 +78,16 @@ struct Driver::Impl : StreamTable::Handler {
   void OnStreamEnded(core::StreamId stream, core::StreamEnd end) override;
   void OnWrongKey(core::StreamId stream, const Address& peer, seal::KeyId theirs) override;
   void OnDue(TimePoint scheduled, bool drained);
+
+  // Calls a command of the node, with the time and the effects.
+  template <typename Method, typename... Arguments>
+  absl::Status Call(Method method, Arguments&&... arguments) {
+    if (closing) return Closed();
+    const absl::Status status =
+        (*node.*method)(MonotonicNow(), std::forward<Arguments>(arguments)..., effects);
+    Flush();
+    return status;
+  }
 
   // Carries out the `effects` of the core's last call, sets the timer, and calls the listeners.
   void Flush();
@@ -64,8 +106,6 @@ struct Driver::Impl : StreamTable::Handler {
   // One target of a Join. `error` is set if it did not resolve.
   void JoinAddresses(const std::string& target, const std::vector<Address>& addresses,
                      const std::string& error, const std::shared_ptr<JoinBatch>& batch);
-
-  bool is_open() const { return node != nullptr && !closing; }
 
   uv_loop_t* loop;
   Config config;
@@ -86,7 +126,8 @@ struct Driver::Impl : StreamTable::Handler {
   bool was_member = false;
   std::function<void(const std::vector<Address>&)> before_dialling = [](const auto&) {};
   LagMeter lag;
-  Requests requests;
+  // By the type of the event that answers, and its Event::request.
+  std::map<std::pair<core::EventType, uint64_t>, Request> requests;
   int64_t wall_offset_us = 0;  // from the monotonic clock to the wall clock
 
   std::deque<Listener> listeners;  // a deque, because a listener may add another one
@@ -99,21 +140,7 @@ struct Driver::Impl : StreamTable::Handler {
 
   bool closing = false;
   bool closed = false;
-  int parts_open = 0;
-  std::function<void()> on_closed;
-
- private:
-  absl::Status OpenSockets();
-  void PartClosed();
 };
-
-namespace {
-
-constexpr uint64_t kLookupRetryFirstMs = 500;
-// A larger cluster waits one second for each member, so that DNS gets one question a second.
-constexpr uint64_t kLookupEverySeconds = 30;
-
-}  // namespace
 
 Driver::Impl::Impl(uv_loop_t* uv_loop, Config settings)
     : loop(uv_loop), config(std::move(settings)) {
@@ -163,30 +190,6 @@ absl::Status Driver::Impl::Open() {
   SetSeeds();
   if (seeds->has_names()) RefreshNames();
   return absl::OkStatus();
-}
-
-void Driver::Impl::Close(std::function<void()> done) {
-  MUSTER_CHECK(!closing);
-  closing = true;
-  on_closed = std::move(done);
-  events.clear();
-  const std::function<void()> part_closed = [this] { PartClosed(); };
-  parts_open = 5;
-  udp.Close(part_closed);
-  streams.Close(part_closed);
-  resolver.Close(part_closed);
-  timer.Close(part_closed);
-  posts.Close(part_closed);
-  join_watch.Close();
-  lookup_retry.Close();
-}
-
-void Driver::Impl::PartClosed() {
-  if (--parts_open > 0) return;
-  closed = true;
-  // The callback may destroy this object.
-  const std::function<void()> done = std::move(on_closed);
-  if (done) done();
 }
 
 void Driver::Impl::OnPacket(const Address& from, std::string_view bytes) {
@@ -308,7 +311,10 @@ void Driver::Impl::Tell(TimePoint at, const core::Event& event) {
   if (config.log_events) LogEvent(event);
   for (size_t i = 0; i < listeners.size() && !closing; ++i) listeners[i](at, event);
   if (closing) return;
-  if (std::function<void()> answer = requests.Take(event)) posts.Post(std::move(answer));
+  if (const auto request = requests.find({event.type, event.request}); request != requests.end()) {
+    posts.Post([on_answer = request->second.on_answer, event] { on_answer(event); });
+    if (--request->second.answers == 0) requests.erase(request);
+  }
   if (event.type == core::EventType::kSeedsWanted) {
     join_watch.Check();
     if (seeds->has_names()) RefreshNames();
@@ -373,8 +379,13 @@ void Driver::Impl::JoinAddresses(const std::string& target, const std::vector<Ad
     before_dialling(addresses);
     const absl::StatusOr<uint64_t> request = node->Join(MonotonicNow(), addresses, effects);
     if (request.ok()) {
-      batch->Begin(addresses.size());
-      requests.AddJoin(*request, target, addresses.size(), batch);
+      const auto on_tried = [batch, target](const core::Event& tried) {
+        const std::string why = tried.detail.empty() ? "no answer" : tried.detail;
+        batch->Result(target, tried.address, tried.value != 0 ? "" : why);
+        batch->End();
+      };
+      batch->open += addresses.size();
+      requests[{core::EventType::kJoinTried, *request}] = {addresses.size(), on_tried};
       Flush();
       batch->End();
       return;
@@ -388,47 +399,49 @@ void Driver::Impl::JoinAddresses(const std::string& target, const std::vector<Ad
   });
 }
 
-namespace {
-
-// With port 0 the system chooses a UDP port. If that port is busy on TCP, try again this often.
-constexpr int kFreePortTries = 16;
-constexpr int64_t kClockStepUs = 10'000;
-
-absl::Status Closed() { return absl::FailedPreconditionError("the agent is stopping"); }
-
-}  // namespace
-
 Driver::Driver() = default;
 
 Driver::~Driver() { MUSTER_CHECK(impl_ == nullptr || impl_->closed); }
 
 absl::StatusOr<std::unique_ptr<Driver>> Driver::Start(uv_loop_t* loop, Config config) {
   auto impl = std::make_unique<Impl>(loop, std::move(config));
-  const bool any_port = impl->config.bind.port() == 0;
-  const int tries = any_port ? kFreePortTries : 1;
+  const int tries = impl->config.bind.port() == 0 ? kFreePortTries : 1;
   for (int i = 1;; ++i) {
     const absl::Status opened = impl->Open();
     if (opened.ok()) break;
-    // The handles close on the loop's next turn. Delete the object after the last one.
-    Impl* failed = impl.release();
-    failed->Close([failed] { delete failed; });
     if (opened.code() != absl::StatusCode::kAlreadyExists || i >= tries) return opened;
-    impl = std::make_unique<Impl>(loop, failed->config);
+    impl = std::make_unique<Impl>(loop, impl->config);
   }
   std::unique_ptr<Driver> driver(new Driver);
   driver->impl_ = std::move(impl);
   return driver;
 }
 
-void Driver::Close(std::function<void()> done) { impl_->Close(std::move(done)); }
+void Driver::Close(std::function<void()> done) {
+  MUSTER_CHECK(!impl_->closing);
+  impl_->closing = true;
+  impl_->events.clear();
+  impl_->udp.Close();
+  impl_->resolver.Close();
+  impl_->timer.Close();
+  impl_->posts.Close();
+  impl_->join_watch.Close();
+  impl_->lookup_retry.Close();
+  const auto closed = [this, done = std::move(done)] {
+    impl_->closed = true;
+    if (done) done();  // it may destroy this object
+  };
+  // Without streams, the table answers within the call. The timer answers later.
+  impl_->streams.Close([this, closed] { Timer(loop()).Close(closed); });
+}
 
 void Driver::AddListener(Listener listener) { impl_->listeners.push_back(std::move(listener)); }
 
 void Driver::Join(const std::vector<std::string>& targets, JoinResult on_result,
                   std::function<void()> on_done) {
-  if (!impl_->is_open()) return;
-  auto batch = std::make_shared<JoinBatch>(std::move(on_result), std::move(on_done));
-  batch->Begin(targets.size() + 1);
+  if (impl_->closing) return;
+  const auto batch = std::make_shared<JoinBatch>(
+      JoinBatch{std::move(on_result), std::move(on_done), targets.size() + 1});
   for (const std::string& text : targets) {
     const absl::StatusOr<PeerTarget> target = PeerTarget::Parse(text);
     if (!target.ok()) {
@@ -444,33 +457,18 @@ void Driver::Join(const std::vector<std::string>& targets, JoinResult on_result,
   impl_->posts.Post([batch] { batch->End(); });
 }
 
-absl::Status Driver::Leave() {
-  if (!impl_->is_open()) return Closed();
-  const absl::Status status = impl_->node->Leave(MonotonicNow(), impl_->effects);
-  impl_->Flush();
-  return status;
-}
+absl::Status Driver::Leave() { return impl_->Call(&core::Node::Leave); }
 
 absl::Status Driver::ForceLeave(const HostId& id, bool prune, bool evict) {
-  if (!impl_->is_open()) return Closed();
-  const absl::Status status =
-      impl_->node->ForceLeave(MonotonicNow(), id, prune, evict, impl_->effects);
-  impl_->Flush();
-  return status;
+  return impl_->Call(&core::Node::ForceLeave, id, prune, evict);
 }
 
 absl::Status Driver::SetTags(wire::Tags tags) {
-  if (!impl_->is_open()) return Closed();
-  const absl::Status status = impl_->node->SetTags(MonotonicNow(), std::move(tags), impl_->effects);
-  impl_->Flush();
-  return status;
+  return impl_->Call(&core::Node::SetTags, std::move(tags));
 }
 
 absl::Status Driver::SetAddress(const Address& address) {
-  if (!impl_->is_open()) return Closed();
-  const absl::Status status = impl_->node->SetAddress(MonotonicNow(), address, impl_->effects);
-  impl_->Flush();
-  return status;
+  return impl_->Call(&core::Node::SetAddress, address);
 }
 
 void Driver::SetSource(const Address& source) {
@@ -483,31 +481,29 @@ void Driver::BeforeDialling(std::function<void(const std::vector<Address>&)> hoo
   impl_->before_dialling = std::move(hook);
 }
 
-absl::Status Driver::SetAway(Duration length) {
-  if (!impl_->is_open()) return Closed();
-  const absl::Status status = impl_->node->SetAway(MonotonicNow(), length, impl_->effects);
-  impl_->Flush();
-  return status;
-}
+absl::Status Driver::SetAway(Duration length) { return impl_->Call(&core::Node::SetAway, length); }
 
 absl::Status Driver::Ping(const HostId& id, PingResult on_result, core::PingPath path) {
-  if (!impl_->is_open()) return Closed();
+  if (impl_->closing) return Closed();
   const absl::StatusOr<uint64_t> request =
       impl_->node->Ping(MonotonicNow(), id, impl_->effects, path);
-  if (request.ok()) impl_->requests.AddPing(*request, std::move(on_result));
+  const auto on_done = [on_result = std::move(on_result)](const core::Event& done) {
+    if (on_result) on_result(done.value != 0, done.elapsed, done.detail);
+  };
+  if (request.ok()) impl_->requests[{core::EventType::kPingDone, *request}] = {1, on_done};
   impl_->Flush();
   return request.status();
 }
 
 void Driver::SetHints(std::vector<Address> addresses) {
-  if (!impl_->is_open()) return;
+  if (impl_->closing) return;
   impl_->before_dialling(addresses);
   impl_->node->SetHints(MonotonicNow(), std::move(addresses), impl_->effects);
   impl_->Flush();
 }
 
 absl::Status Driver::Command(const std::function<void()>& command) {
-  if (!impl_->is_open()) return Closed();
+  if (impl_->closing) return Closed();
   impl_->node->Command(MonotonicNow(), command, impl_->effects);
   impl_->Flush();
   return absl::OkStatus();
@@ -541,16 +537,14 @@ int64_t Driver::ToUnixMicros(TimePoint t) const {
 Traffic Driver::traffic() const {
   const UdpSocket::Counters& udp = impl_->udp.counters();
   const StreamTable::Counters& tcp = impl_->streams.counters();
-  Traffic traffic;
-  traffic.udp_packets_out = udp.packets_out;
-  traffic.udp_packets_in = udp.packets_in;
-  traffic.udp_bytes_out = udp.bytes_out;
-  traffic.udp_bytes_in = udp.bytes_in;
-  traffic.tcp_bytes_out = tcp.bytes_out;
-  traffic.tcp_bytes_in = tcp.bytes_in;
-  traffic.udp_send_errors = udp.send_errors;
-  traffic.udp_send_dropped = udp.send_dropped;
-  return traffic;
+  return {.udp_packets_out = udp.packets_out,
+          .udp_packets_in = udp.packets_in,
+          .udp_bytes_out = udp.bytes_out,
+          .udp_bytes_in = udp.bytes_in,
+          .tcp_bytes_out = tcp.bytes_out,
+          .tcp_bytes_in = tcp.bytes_in,
+          .udp_send_errors = udp.send_errors,
+          .udp_send_dropped = udp.send_dropped};
 }
 
 LoopLag Driver::loop_lag() const { return {impl_->lag.QuantileMs(50), impl_->lag.QuantileMs(99)}; }

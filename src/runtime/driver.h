@@ -11,11 +11,10 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/types/span.h"
 #include "src/base/address.h"
 #include "src/base/time.h"
 #include "src/core/node.h"
-#include "src/runtime/strangers.h"
+#include "src/runtime/sealing.h"
 #include "src/seal/key_ring.h"
 
 namespace muster::runtime {

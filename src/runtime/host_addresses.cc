@@ -57,9 +57,10 @@ absl::Status AddressWatch::Start(uv_loop_t* loop, std::function<void()> changed)
   setsockopt(fd, SOL_NETLINK, NETLINK_NO_ENOBUFS, &on, sizeof on);
   fd_ = fd;
   changed_ = std::move(changed);
-  uv_poll_init(loop, &poll_, fd);
-  poll_.data = this;
-  uv_poll_start(&poll_, UV_READABLE, [](uv_poll_t* poll, int, int) {
+  if (const int error = poll_.Open(this, uv_poll_init, loop, fd); error != 0) {
+    return absl::UnavailableError(uv_strerror(error));
+  }
+  uv_poll_start(poll_.get(), UV_READABLE, [](uv_poll_t* poll, int, int) {
     auto* const self = static_cast<AddressWatch*>(poll->data);
     char first_byte = 0;
     for (int i = 0; i < kKernelMessagesAtOnce; ++i) {
@@ -71,9 +72,8 @@ absl::Status AddressWatch::Start(uv_loop_t* loop, std::function<void()> changed)
 }
 
 void AddressWatch::Close() {
-  if (fd_ < 0) return;
-  uv_close(reinterpret_cast<uv_handle_t*>(&poll_), nullptr);
-  close(std::exchange(fd_, -1));
+  poll_.Close();
+  if (fd_ >= 0) close(std::exchange(fd_, -1));
 }
 
 }  // namespace muster::runtime

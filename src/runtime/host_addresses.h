@@ -6,6 +6,7 @@
 
 #include "absl/status/status.h"
 #include "src/base/address.h"
+#include "src/runtime/loop/handle.h"
 
 // What the kernel knows of this host's addresses. Nothing here sends a packet.
 
@@ -20,13 +21,13 @@ Address SourceTowards(const Address& peer);
 // Tells when addresses or routes change.
 class AddressWatch {
  public:
+  ~AddressWatch() { Close(); }
   absl::Status Start(uv_loop_t* loop, std::function<void()> changed);
-  // The object must live until the next turn of the loop. Does nothing unless Start succeeded.
   void Close();
 
  private:
   int fd_ = -1;
-  uv_poll_t poll_{};
+  Handle<uv_poll_t> poll_;
   std::function<void()> changed_;
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "src/base/strings.h"
 
@@ -17,8 +18,7 @@ absl::Status Malformed(std::string_view text, std::string_view why) {
 }
 
 bool IsNameCharacter(char c) {
-  return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-' ||
-         c == '.' || c == '_';
+  return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '-' || c == '.' || c == '_';
 }
 
 // "10.0.0.300" or "10.0.0.1.2": the user meant an address. No DNS name has only digits and dots.

@@ -37,6 +37,10 @@ void LookUp(NameQuestion* question) {
   freeaddrinfo(list);
 }
 
+void AddOnce(const Address& address, std::vector<Address>* list) {
+  if (std::find(list->begin(), list->end(), address) == list->end()) list->push_back(address);
+}
+
 }  // namespace
 
 // What the loop shares with the threads. They can outlive the resolver.
@@ -65,10 +69,9 @@ void Resolver::Resolve(const PeerTarget& target, Done done) {
   }
   if (desk_ == nullptr) {
     desk_ = std::make_shared<Desk>();
-    desk_->answered = &answered_;
-    uv_async_init(loop_, &answered_,
-                  [](uv_async_t* async) { static_cast<Resolver*>(async->data)->TakeAnswers(); });
-    answered_.data = this;
+    answered_.Open(this, uv_async_init, loop_,
+                   [](uv_async_t* async) { static_cast<Resolver*>(async->data)->TakeAnswers(); });
+    desk_->answered = answered_.get();
   }
   std::unique_lock held(desk_->lock);
   if (desk_->threads < kLookupThreadsMax) {
@@ -113,9 +116,7 @@ void Resolver::TakeAnswers() {
     if (!lookup) return;  // a callback has closed the resolver
     std::vector<Address> usable;
     for (const Address& ip : answer.addresses) {
-      const Address address = ip.WithPort(lookup.mapped().port);
-      const bool is_new = std::find(usable.begin(), usable.end(), address) == usable.end();
-      if (is_new && CanReach(local_, address)) usable.push_back(address);
+      if (CanReach(local_, ip)) AddOnce(ip.WithPort(lookup.mapped().port), &usable);
     }
     std::string error;
     if (answer.error != 0) {
@@ -128,37 +129,20 @@ void Resolver::TakeAnswers() {
   }
 }
 
-void Resolver::Close(std::function<void()> closed) {
-  if (desk_ == nullptr) return closed();
+void Resolver::Close() {
+  if (desk_ == nullptr) return;
   lookups_.clear();
   const std::shared_ptr<Desk> desk = std::move(desk_);
   const std::lock_guard held(desk->lock);
   desk->answered = nullptr;
-  closed_ = std::move(closed);
-  uv_close(reinterpret_cast<uv_handle_t*>(&answered_), [](uv_handle_t* handle) {
-    std::exchange(static_cast<Resolver*>(handle->data)->closed_, nullptr)();
-  });
+  answered_.Close();
 }
-
-namespace {
-
-void AddOnce(const Address& address, std::vector<Address>* list) {
-  if (std::find(list->begin(), list->end(), address) == list->end()) list->push_back(address);
-}
-
-}  // namespace
 
 SeedBook::SeedBook(Resolver* resolver, std::vector<PeerTarget> targets) : resolver_(resolver) {
-  seeds_.reserve(targets.size());
   for (PeerTarget& target : targets) {
-    Seed seed;
-    if (target.is_name()) {
-      has_names_ = true;
-    } else {
-      seed.addresses.push_back(target.address);
-    }
-    seed.target = std::move(target);
-    seeds_.push_back(std::move(seed));
+    has_names_ = has_names_ || target.is_name();
+    Seed& seed = seeds_.emplace_back(Seed{std::move(target), {}});
+    if (!seed.target.is_name()) seed.addresses.push_back(seed.target.address);
   }
 }
 

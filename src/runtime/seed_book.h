@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "src/base/address.h"
+#include "src/runtime/loop/handle.h"
 #include "src/runtime/peer_target.h"
 
 namespace muster::runtime {
@@ -23,11 +24,12 @@ class Resolver {
   // there are none, `error` has the reason.
   using Done = std::function<void(std::vector<Address> addresses, const std::string& error)>;
 
+  ~Resolver() { Close(); }
   void Start(uv_loop_t* loop, const Address& local);
   // Never calls back after Close().
   void Resolve(const PeerTarget& target, Done done);
-  // `closed` runs at once or in the next turn of the loop, whatever is being looked up.
-  void Close(std::function<void()> closed);
+  // Does not wait for what is being looked up.
+  void Close();
 
  private:
   struct Desk;
@@ -40,11 +42,10 @@ class Resolver {
 
   uv_loop_t* loop_ = nullptr;
   Address local_;
-  std::shared_ptr<Desk> desk_;  // null until the first name
-  uv_async_t answered_;         // open while there is a desk
+  std::shared_ptr<Desk> desk_;   // null until the first name
+  Handle<uv_async_t> answered_;  // open while there is a desk
   std::map<uint64_t, Lookup> lookups_;
   uint64_t next_number_ = 0;
-  std::function<void()> closed_;
 };
 
 // The peers that the user configured, with the latest addresses of their names. Use one thread.

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "src/base/address.h"
+#include "src/base/status_macros.h"
 #include "src/core/common/effects.h"
 #include "src/runtime/loop/clock.h"
 #include "src/runtime/sockaddr.h"
@@ -112,10 +113,8 @@ absl::Status StreamTable::Listen(uv_loop_t* loop, const Address& bind, const Lim
   handler_ = handler;
   credentials_ = credentials;
   silent_ = SilentStreams(limits.silent_max);
-  const absl::Status opened = listener_.Open(
-      loop, bind, taken_over, [this](int fd, const Address& peer) { Accept(fd, peer); });
-  if (!opened.ok()) return opened;
-  ++handles_;
+  MUSTER_RETURN_IF_ERROR(listener_.Open(loop, bind, taken_over,
+                                        [this](int fd, const Address& peer) { Accept(fd, peer); }));
   LimitSegments(listener_.fd());
   return absl::OkStatus();
 }
@@ -250,37 +249,21 @@ void StreamTable::OnStreamClosed(uv_handle_t* handle) {
   const std::unique_ptr<Stream> stream(static_cast<Stream*>(handle->data));
   StreamTable* self = stream->table;
   if (stream->is_inbound()) --self->inbound_;
-  self->HandleClosed();
+  if (self->streams_.empty()) self->read_buffer_.reset();
+  self->LimitAccepting();
+  if (--self->handles_ == 0 && self->closed_) std::exchange(self->closed_, nullptr)();
 }
 
 void StreamTable::LimitAccepting() {
   listener_.SetPaused(inbound_ - silent_.size() >= limits_.inbound_max);
 }
 
-void StreamTable::HandleClosed() {
-  --handles_;
-  if (streams_.empty()) read_buffer_.reset();
-  if (!closing_) {
-    LimitAccepting();
-  } else if (handles_ == 0) {
-    const std::function<void()> closed = std::move(closed_);
-    closed();
-  }
-}
-
 void StreamTable::Close(std::function<void()> closed) {
-  closing_ = true;
-  if (handles_ == 0) {
-    closed();
-    return;
-  }
+  listener_.Close();
+  if (handles_ == 0) return closed();
   closed_ = std::move(closed);
   while (!streams_.empty()) Drop(streams_.begin()->second);
-  if (listener_.fd() >= 0) listener_.Close([this] { HandleClosed(); });
 }
-
-using core::StreamEnd;
-using core::StreamId;
 
 void StreamTable::Send(StreamId id, std::string_view bytes) {
   Stream* stream = Find(id);

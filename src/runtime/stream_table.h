@@ -107,7 +107,7 @@ class StreamTable {
   TimePoint next_deadline() const { return deadlines_.next(); }
   void HandleDeadlines(TimePoint now);
 
-  // `closed` runs on the loop when all handles are closed; at once if there are none.
+  // `closed` runs on the loop when all streams are closed; at once if there are none.
   void Close(std::function<void()> closed);
 
   const Counters& counters() const { return counters_; }
@@ -145,7 +145,6 @@ class StreamTable {
   // Calls Drop(), then the handler, unless the host had closed the stream.
   void End(Stream* stream, core::StreamEnd end);
   void Fail(Stream* stream, core::StreamEnd end);
-  void HandleClosed();
 
   uv_loop_t* loop_ = nullptr;
   Handler* handler_ = nullptr;
@@ -154,9 +153,8 @@ class StreamTable {
   Address bind_;
   Address source_;
   TcpListener listener_;
-  bool closing_ = false;
-  std::function<void()> closed_;
-  int handles_ = 0;
+  std::function<void()> closed_;  // set by Close()
+  int handles_ = 0;               // of streams, also those that are closing
   core::StreamId next_inbound_id_ = 2;
   size_t inbound_ = 0;  // handles of accepted streams, also those that are closing
   SilentStreams silent_{0};

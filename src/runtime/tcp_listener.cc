@@ -41,14 +41,13 @@ absl::Status TcpListener::Open(uv_loop_t* loop, const Address& address, int take
                                OnConnection on_connection) {
   const int fd = taken_over >= 0 ? taken_over : ListenAt(address);
   if (fd < 0) return BindError("TCP", address, fd);
-  if (const int error = uv_poll_init(loop, &poll_, fd); error != 0) {
+  if (const int error = poll_.Open(this, uv_poll_init, loop, fd); error != 0) {
     close(fd);
     return BindError("TCP", address, error);
   }
   fd_ = fd;
   on_connection_ = std::move(on_connection);
-  uv_timer_init(loop, &later_);
-  poll_.data = later_.data = this;
+  later_.emplace(loop);
   Watch();
   return absl::OkStatus();
 }
@@ -59,14 +58,13 @@ void TcpListener::SetPaused(bool is_paused) {
 
 void TcpListener::Watch() {
   if (is_paused_) {
-    uv_poll_stop(&poll_);
+    uv_poll_stop(poll_.get());
     return;
   }
-  uv_poll_start(&poll_, UV_READABLE, [](uv_poll_t* poll, int, int) {
+  uv_poll_start(poll_.get(), UV_READABLE, [](uv_poll_t* poll, int, int) {
+    auto* const self = static_cast<TcpListener*>(poll->data);
     // After all reads of this turn, for they can pause us.
-    uv_timer_start(
-        &static_cast<TcpListener*>(poll->data)->later_,
-        [](uv_timer_t* timer) { static_cast<TcpListener*>(timer->data)->AcceptOne(); }, 0, 0);
+    self->later_->Start(0, [self] { self->AcceptOne(); });
   });
 }
 
@@ -78,23 +76,14 @@ void TcpListener::AcceptOne() {
   const int fd = accept4(fd_, address, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
   if (fd >= 0) return on_connection_(fd, FromSockaddr(address));
   if (errno != EMFILE && errno != ENFILE && errno != ENOMEM && errno != ENOBUFS) return;
-  uv_poll_stop(&poll_);
-  uv_timer_start(
-      &later_, [](uv_timer_t* timer) { static_cast<TcpListener*>(timer->data)->Watch(); },
-      kAcceptAgainMs, 0);
+  uv_poll_stop(poll_.get());
+  later_->Start(kAcceptAgainMs, [this] { Watch(); });
 }
 
-void TcpListener::Close(std::function<void()> closed) {
-  if (fd_ < 0) return closed();
-  closed_ = std::move(closed);
-  uv_close(reinterpret_cast<uv_handle_t*>(&poll_), [](uv_handle_t* poll) {
-    uv_close(reinterpret_cast<uv_handle_t*>(&static_cast<TcpListener*>(poll->data)->later_),
-             [](uv_handle_t* timer) {
-               std::exchange(static_cast<TcpListener*>(timer->data)->closed_, nullptr)();
-             });
-  });
-  uv_timer_stop(&later_);
-  close(std::exchange(fd_, -1));
+void TcpListener::Close() {
+  later_.reset();
+  poll_.Close();
+  if (fd_ >= 0) close(std::exchange(fd_, -1));
 }
 
 }  // namespace muster::runtime

@@ -3,9 +3,12 @@
 #include <uv.h>
 
 #include <functional>
+#include <optional>
 
 #include "absl/status/status.h"
 #include "src/base/address.h"
+#include "src/runtime/loop/handle.h"
+#include "src/runtime/loop/timer.h"
 
 namespace muster::runtime {
 
@@ -19,17 +22,14 @@ class TcpListener {
   // `fd` is non-blocking, and belongs to the callee.
   using OnConnection = std::function<void(int fd, const Address& peer)>;
 
-  TcpListener() = default;
-  TcpListener(const TcpListener&) = delete;
-  TcpListener& operator=(const TcpListener&) = delete;
+  ~TcpListener() { Close(); }
 
-  // `taken_over`, if not -1, already listens at `address`. Call Close() also after a failure.
+  // `taken_over`, if not -1, already listens at `address`.
   absl::Status Open(uv_loop_t* loop, const Address& address, int taken_over,
                     OnConnection on_connection);
   // While it is paused, connections wait in the backlog.
   void SetPaused(bool is_paused);
-  // `closed` runs on the loop; at once if it never listened.
-  void Close(std::function<void()> closed);
+  void Close();
 
   int fd() const { return fd_; }
 
@@ -39,10 +39,9 @@ class TcpListener {
 
   int fd_ = -1;
   bool is_paused_ = false;
-  uv_poll_t poll_{};
-  uv_timer_t later_{};  // for the next accept, or the end of a rest without descriptors
+  Handle<uv_poll_t> poll_;
+  std::optional<Timer> later_;  // for the next accept, or the end of a rest without descriptors
   OnConnection on_connection_;
-  std::function<void()> closed_;
 };
 
 }  // namespace muster::runtime

@@ -46,30 +46,27 @@ bool SendFrom(int fd, const sockaddr_storage& from, sockaddr_storage to, std::st
 
 struct UdpSocket::QueuedSend {
   uv_udp_send_t request;
-  UdpSocket* socket;
   uint32_t probe_sequence;
   std::string bytes;
 };
 
 absl::Status UdpSocket::Open(uv_loop_t* loop, const Address& bind, int taken_over) {
-  uv_udp_init(loop, &handle_);
-  handle_.data = this;
-  made_ = true;
+  handle_.Open(this, uv_udp_init, loop);
   const sockaddr_storage local = ToSockaddr(bind, !bind.is_v4());
   const int error = taken_over >= 0
-                        ? uv_udp_open(&handle_, taken_over)
-                        : uv_udp_bind(&handle_, reinterpret_cast<const sockaddr*>(&local), 0);
+                        ? uv_udp_open(handle_.get(), taken_over)
+                        : uv_udp_bind(handle_.get(), reinterpret_cast<const sockaddr*>(&local), 0);
   if (error != 0) return BindError("UDP", bind, error);
   sockaddr_storage actual{};
   int size = sizeof actual;
-  uv_udp_getsockname(&handle_, reinterpret_cast<sockaddr*>(&actual), &size);
+  uv_udp_getsockname(handle_.get(), reinterpret_cast<sockaddr*>(&actual), &size);
   bound_ = bind.WithPort(FromSockaddr(reinterpret_cast<const sockaddr*>(&actual)).port());
   Configure();
   return absl::OkStatus();
 }
 
 void UdpSocket::Configure() {
-  uv_fileno(reinterpret_cast<uv_handle_t*>(&handle_), &fd_);
+  uv_fileno(handle_.base(), &fd_);
   // uv_udp_open turns it on (libuv issue 4551). Then any user could bind the port, and get our
   // packets.
   const int off = 0;
@@ -90,7 +87,7 @@ void UdpSocket::Configure() {
 absl::Status UdpSocket::StartReading(OnPacket on_packet, OnLateSend on_late_send) {
   on_packet_ = std::move(on_packet);
   on_late_send_ = std::move(on_late_send);
-  if (const int error = uv_udp_recv_start(&handle_, OnAllocate, OnReceive); error != 0) {
+  if (const int error = uv_udp_recv_start(handle_.get(), OnAllocate, OnReceive); error != 0) {
     return absl::UnavailableError(
         absl::StrCat("cannot read from UDP ", bound_.ToString(), "\n", uv_strerror(error)));
   }
@@ -120,7 +117,7 @@ void UdpSocket::Send(const Address& to, std::string_view bytes, uint32_t probe_s
       uv_buf_init(const_cast<char*>(bytes.data()), static_cast<unsigned>(bytes.size()));
   const bool is_sent = source_.is_set() && queued_ == 0 && CanReach(source_, to) &&
                        SendFrom(fd_, ToSockaddr(source_, !bound_.is_v4()), remote, bytes);
-  const int sent = is_sent ? 0 : uv_udp_try_send(&handle_, &buffer, 1, target);
+  const int sent = is_sent ? 0 : uv_udp_try_send(handle_.get(), &buffer, 1, target);
   if (sent >= 0) {
     ++counters_.packets_out;
     counters_.bytes_out += bytes.size();
@@ -137,13 +134,12 @@ void UdpSocket::Queue(const sockaddr* to, std::string_view bytes, uint32_t probe
     return;
   }
   auto send = std::make_unique<QueuedSend>();
-  send->socket = this;
   send->probe_sequence = probe_sequence;
   send->bytes = bytes;
   send->request.data = send.get();
   const uv_buf_t buffer =
       uv_buf_init(send->bytes.data(), static_cast<unsigned>(send->bytes.size()));
-  if (uv_udp_send(&send->request, &handle_, &buffer, 1, to, OnSent) != 0) {
+  if (uv_udp_send(&send->request, handle_.get(), &buffer, 1, to, OnSent) != 0) {
     ++counters_.send_errors;
     return;
   }
@@ -158,7 +154,8 @@ void UdpSocket::QueueForTest(const Address& to, std::string_view bytes, uint32_t
 
 void UdpSocket::OnSent(uv_udp_send_t* request, int status) {
   const std::unique_ptr<QueuedSend> send(static_cast<QueuedSend*>(request->data));
-  UdpSocket* self = send->socket;
+  auto* self = static_cast<UdpSocket*>(request->handle->data);
+  if (self == nullptr) return;  // closed
   --self->queued_;
   if (status != 0) {
     ++self->counters_.send_errors;
@@ -172,20 +169,6 @@ void UdpSocket::OnSent(uv_udp_send_t* request, int status) {
 bool UdpSocket::HasInput() const {
   int bytes = 0;
   return ioctl(fd_, FIONREAD, &bytes) == 0 && bytes > 0;
-}
-
-void UdpSocket::Close(std::function<void()> closed) {
-  if (!made_) {
-    closed();
-    return;
-  }
-  made_ = false;
-  on_late_send_ = nullptr;
-  closed_ = std::move(closed);
-  uv_close(reinterpret_cast<uv_handle_t*>(&handle_), [](uv_handle_t* handle) {
-    const std::function<void()> done = std::move(static_cast<UdpSocket*>(handle->data)->closed_);
-    done();
-  });
 }
 
 }  // namespace muster::runtime

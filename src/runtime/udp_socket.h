@@ -9,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "src/base/address.h"
+#include "src/runtime/loop/handle.h"
 
 namespace muster::runtime {
 
@@ -37,8 +38,7 @@ class UdpSocket {
   // A queued ping has just been sent.
   using OnLateSend = std::function<void(uint32_t probe_sequence)>;
 
-  // Port 0 takes any free port. `taken_over`, if not -1, is already bound to `bind`. Call Close()
-  // also after a failure.
+  // Port 0 takes any free port. `taken_over`, if not -1, is already bound to `bind`.
   absl::Status Open(uv_loop_t* loop, const Address& bind, int taken_over = -1);
   absl::Status StartReading(OnPacket on_packet, OnLateSend on_late_send);
   void Send(const Address& to, std::string_view bytes, uint32_t probe_sequence);
@@ -46,8 +46,8 @@ class UdpSocket {
   void set_source(const Address& source) { source_ = source; }
   // Whether a packet waits in the kernel.
   bool HasInput() const;
-  // `closed` runs on the loop when the handle is closed; at once if Open was never called.
-  void Close(std::function<void()> closed);
+  // Drops the packets that wait. Send nothing afterwards.
+  void Close() { handle_.Close(); }
 
   const Address& bound() const { return bound_; }
   int fd() const { return fd_; }
@@ -65,8 +65,7 @@ class UdpSocket {
   void Configure();
   void Queue(const sockaddr* to, std::string_view bytes, uint32_t probe_sequence);
 
-  uv_udp_t handle_;
-  bool made_ = false;
+  Handle<uv_udp_t> handle_;
   int fd_ = -1;
   Address bound_;
   Address source_;
@@ -74,7 +73,6 @@ class UdpSocket {
   size_t queued_ = 0;
   OnPacket on_packet_;
   OnLateSend on_late_send_;
-  std::function<void()> closed_;
   char buffer_[kReceiveBytes];
 };
 

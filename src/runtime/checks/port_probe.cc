@@ -47,25 +47,17 @@ std::string ProblemOf(std::string_view answer) {
 void PortProbe::Start(uv_loop_t* loop, const Address& where, const std::string& path,
                       Duration timeout, Done done) {
   done_ = std::move(done);
-  timeout_ = timeout;
-  is_ending_ = false;
   answer_.clear();
   request_.clear();
   if (!path.empty()) {
     request_ = absl::StrCat("GET ", path, " HTTP/1.1\r\nHost: ", where.ToString(),
                             "\r\nUser-Agent: muster\r\nAccept: */*\r\nConnection: close\r\n\r\n");
   }
-  socket_.data = limit_.data = connect_.data = this;
-  handles_ = 2;
+  socket_.data = connect_.data = this;
   uv_tcp_init(loop, &socket_);
-  uv_timer_init(loop, &limit_);
-  uv_timer_start(
-      &limit_,
-      [](uv_timer_t* timer) {
-        PortProbe* const self = Self(timer->data);
-        self->Finish(absl::StrCat("no answer within ", FormatDuration(self->timeout_)));
-      },
-      static_cast<uint64_t>(timeout.millis_ceil()), 0);
+  limit_.emplace(loop).Start(static_cast<uint64_t>(timeout.millis_ceil()), [this, timeout] {
+    Finish(absl::StrCat("no answer within ", FormatDuration(timeout)));
+  });
   const sockaddr_storage target = ToSockaddr(where, !where.is_v4());
   const int error = uv_tcp_connect(
       &connect_, &socket_, reinterpret_cast<const sockaddr*>(&target),
@@ -73,12 +65,8 @@ void PortProbe::Start(uv_loop_t* loop, const Address& where, const std::string& 
   if (error != 0) Finish(uv_strerror(error));
 }
 
-void PortProbe::Stop() {
-  if (handles_ > 0) Finish("it was stopped");
-}
-
 void PortProbe::HandleConnected(int error) {
-  if (is_ending_) return;
+  if (!limit_) return;
   if (error != 0) return Finish(uv_strerror(error));
   if (IsConnectedToItself(socket_)) return Finish(uv_strerror(UV_ECONNREFUSED));
   if (request_.empty()) return Finish("");
@@ -112,17 +100,15 @@ void PortProbe::Read(ssize_t size) {
 }
 
 void PortProbe::Finish(std::string problem) {
-  if (std::exchange(is_ending_, true)) return;
+  if (!limit_) return;
+  limit_.reset();
   problem_ = std::move(problem);
-  const auto closed = [](uv_handle_t* handle) {
+  uv_close(reinterpret_cast<uv_handle_t*>(&socket_), [](uv_handle_t* handle) {
     PortProbe* const self = Self(handle->data);
-    if (--self->handles_ > 0) return;
     // `done` can start the next try.
     const Done done = std::exchange(self->done_, nullptr);
     done(std::string(self->problem_));
-  };
-  uv_close(reinterpret_cast<uv_handle_t*>(&socket_), closed);
-  uv_close(reinterpret_cast<uv_handle_t*>(&limit_), closed);
+  });
 }
 
 }  // namespace muster::runtime

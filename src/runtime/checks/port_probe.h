@@ -3,10 +3,12 @@
 #include <uv.h>
 
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "src/base/address.h"
 #include "src/base/time.h"
+#include "src/runtime/loop/timer.h"
 
 namespace muster::runtime {
 
@@ -16,15 +18,11 @@ class PortProbe {
   // `problem` is empty if the service is well.
   using Done = std::function<void(const std::string& problem)>;
 
-  PortProbe() = default;
-  PortProbe(const PortProbe&) = delete;
-  PortProbe& operator=(const PortProbe&) = delete;
-
   // `path` can be empty. `done` runs later, on the loop, when the next try can start.
   void Start(uv_loop_t* loop, const Address& where, const std::string& path, Duration timeout,
              Done done);
   // Ends the try, if there is one. `done` then runs as well.
-  void Stop();
+  void Stop() { Finish("it was stopped"); }
 
  private:
   void HandleConnected(int error);
@@ -32,12 +30,9 @@ class PortProbe {
   void Finish(std::string problem);
 
   uv_tcp_t socket_;
-  uv_timer_t limit_;
+  std::optional<Timer> limit_;  // set until the try ends
   uv_connect_t connect_;
   uv_write_t write_;
-  int handles_ = 0;  // open ones
-  bool is_ending_ = false;
-  Duration timeout_;
   std::string request_;  // empty: it only connects
   char buffer_[256];     // more than a status line needs
   std::string answer_;

@@ -4,13 +4,10 @@
 
 #include <algorithm>
 #include <utility>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "src/base/strings.h"
-#include "src/runtime/checks/port_probe.h"
-#include "src/runtime/programs/program_run.h"
 
 namespace muster::runtime {
 namespace {
@@ -48,89 +45,61 @@ absl::StatusOr<CheckTarget> ParseCheck(std::string_view text) {
                                                  "; write tcp, http:/PATH or exec:COMMAND"));
 }
 
-struct ServiceCheck::Impl {
-  CheckTarget target;
-  Address where;
-  Duration every;
-  Done done;
-  uv_timer_t timer = {};         // for the next check
-  Duration pause = kRetryAfter;  // after the next result
-  bool is_well = false;
-  int failures = 0;  // in a row, that have not counted yet
-  bool is_checking = false;
-  PortProbe probe;
-  ProgramRun program;
-  std::function<void()> closed;  // set: no result comes any more
-
-  void Schedule(Duration delay) {
-    uv_timer_start(
-        &timer, [](uv_timer_t* self) { static_cast<Impl*>(self->data)->Begin(); },
-        static_cast<uint64_t>(delay.millis_ceil()), 0);
-  }
-  void Begin() {
-    is_checking = true;
-    const Duration timeout = std::clamp(every, kTimeoutMin, kTimeoutMax);
-    if (target.kind == CheckTarget::Kind::kExec) {
-      program.Start(timer.loop, {"/bin/sh", "-c", target.text},
-                    open("/dev/null", O_RDONLY | O_CLOEXEC), timeout,
-                    [this](const ProgramRun::Result& result) { End(result.problem); });
-    } else {
-      probe.Start(timer.loop, where, target.text, timeout,
-                  [this](const std::string& problem) { End(problem); });
-    }
-  }
-  void End(const std::string& problem) {
-    is_checking = false;
-    if (closed) return CloseTimer();
-    if (is_well && !problem.empty()) {
-      // A closed port leaves no doubt.
-      if (problem != uv_strerror(UV_ECONNREFUSED) && ++failures < target.failures) {
-        return Schedule(std::min(every, kConfirmAfter));
-      }
-      pause = kRetryAfter;
-    }
-    if (!is_well && problem.empty()) pause = every;
-    is_well = problem.empty();
-    failures = 0;
-    Schedule(std::min(pause, every));
-    pause = std::min(pause * 2, every);
-    done(problem);
-  }
-  void CloseTimer() {
-    uv_close(reinterpret_cast<uv_handle_t*>(&timer), [](uv_handle_t* handle) {
-      const auto last = std::move(static_cast<Impl*>(handle->data)->closed);
-      last();
-    });
-  }
-};
-
 ServiceCheck::ServiceCheck(uv_loop_t* loop, CheckTarget target, Address where, Duration every,
                            Done done)
-    : impl_(std::make_unique<Impl>()) {
-  impl_->target = std::move(target);
-  impl_->where = where;
-  impl_->every = every;
-  impl_->done = std::move(done);
-  uv_timer_init(loop, &impl_->timer);
-  impl_->timer.data = impl_.get();
-  impl_->Schedule(Duration::Zero());
+    : loop_(loop),
+      target_(std::move(target)),
+      where_(where),
+      every_(every),
+      done_(std::move(done)),
+      pause_(kRetryAfter) {
+  Schedule(Duration::Zero());
 }
 
-ServiceCheck::~ServiceCheck() = default;
+void ServiceCheck::Schedule(Duration delay) {
+  timer_.Start(static_cast<uint64_t>(std::min(delay, every_).millis_ceil()), [this] { Begin(); });
+}
+
+void ServiceCheck::Begin() {
+  is_checking_ = true;
+  const Duration timeout = std::clamp(every_, kTimeoutMin, kTimeoutMax);
+  if (target_.kind == CheckTarget::Kind::kExec) {
+    program_.Start(loop_, {"/bin/sh", "-c", target_.text}, open("/dev/null", O_RDONLY | O_CLOEXEC),
+                   timeout, [this](const ProgramRun::Result& result) { End(result.problem); });
+  } else {
+    probe_.Start(loop_, where_, target_.text, timeout,
+                 [this](const std::string& problem) { End(problem); });
+  }
+}
+
+void ServiceCheck::End(const std::string& problem) {
+  is_checking_ = false;
+  if (closed_) return timer_.Close(closed_);
+  if (is_well_ && !problem.empty()) {
+    // A closed port leaves no doubt.
+    if (problem != uv_strerror(UV_ECONNREFUSED) && ++failures_ < target_.failures) {
+      return Schedule(kConfirmAfter);
+    }
+    pause_ = kRetryAfter;
+  }
+  if (!is_well_ && problem.empty()) pause_ = every_;
+  is_well_ = problem.empty();
+  failures_ = 0;
+  Schedule(pause_);
+  pause_ = std::min(pause_ * 2, every_);
+  done_(problem);
+}
 
 void ServiceCheck::Hurry() {
-  impl_->pause = kRetryAfter;
-  if (!impl_->is_checking && !impl_->closed) impl_->Schedule(std::min(kRetryAfter, impl_->every));
+  pause_ = kRetryAfter;
+  if (!is_checking_) Schedule(kRetryAfter);
 }
 
-void ServiceCheck::MoveTo(const Address& where) { impl_->where = where; }
-
 void ServiceCheck::Close(std::function<void()> done) {
-  impl_->closed = std::move(done);
-  uv_timer_stop(&impl_->timer);
-  if (!impl_->is_checking) return impl_->CloseTimer();
-  impl_->probe.Stop();
-  impl_->program.Kill();
+  closed_ = std::move(done);
+  if (!is_checking_) return timer_.Close(closed_);
+  probe_.Stop();
+  program_.Kill();
 }
 
 }  // namespace muster::runtime

@@ -4,13 +4,15 @@
 
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <string>
 #include <string_view>
 
 #include "absl/status/statusor.h"
 #include "src/base/address.h"
 #include "src/base/time.h"
+#include "src/runtime/checks/port_probe.h"
+#include "src/runtime/loop/timer.h"
+#include "src/runtime/programs/program_run.h"
 
 namespace muster::runtime {
 
@@ -39,21 +41,33 @@ class ServiceCheck {
   // `where`: the IP and port of the service. `done` runs for each result that counts, never
   // within the constructor. It may call Close().
   ServiceCheck(uv_loop_t* loop, CheckTarget target, Address where, Duration every, Done done);
-  ~ServiceCheck();  // only when closed
-  ServiceCheck(const ServiceCheck&) = delete;
-  ServiceCheck& operator=(const ServiceCheck&) = delete;
 
   // The service may be about to change: the next checks come sooner.
   void Hurry();
   // For the next checks.
-  void MoveTo(const Address& where);
+  void MoveTo(const Address& where) { where_ = where; }
   // Ends the check that is under way; no result comes any more. `done` runs later, on the loop.
-  // Then this object may be destroyed, also within `done`.
+  // Only then may this object be destroyed, also within `done`.
   void Close(std::function<void()> done);
 
  private:
-  struct Impl;
-  std::unique_ptr<Impl> impl_;
+  void Schedule(Duration delay);
+  void Begin();
+  void End(const std::string& problem);
+
+  uv_loop_t* const loop_;
+  const CheckTarget target_;
+  Address where_;
+  const Duration every_;
+  const Done done_;
+  Timer timer_{loop_};  // for the next check
+  Duration pause_;      // after the next result
+  bool is_well_ = false;
+  int failures_ = 0;  // in a row, that have not counted yet
+  bool is_checking_ = false;
+  PortProbe probe_;
+  ProgramRun program_;
+  std::function<void()> closed_;  // set: no result comes any more
 };
 
 }  // namespace muster::runtime

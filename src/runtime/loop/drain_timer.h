@@ -9,6 +9,7 @@
 #include <functional>
 
 #include "src/base/time.h"
+#include "src/runtime/loop/handle.h"
 
 namespace muster::runtime {
 
@@ -32,28 +33,22 @@ class DrainTimer {
   // Replaces the deadline; Never() stops the timer. The same deadline again has no effect. A
   // deadline set during the extra turns counts after them.
   void SetDeadline(TimePoint deadline);
-  // `closed` runs on the loop, once, when all handles are closed.
-  void Close(std::function<void()> closed);
+  void Close();
 
  private:
   static void OnTimer(uv_timer_t* timer);
-  static void OnIdle(uv_idle_t* idle);
   static void OnCheck(uv_check_t* check);
-  static void OnClosed(uv_handle_t* handle);
   void Arm();
 
-  uv_timer_t timer_;
-  uv_idle_t idle_;    // active while draining, so that the poll phase returns at once
-  uv_check_t check_;  // active while draining; runs right after the poll phase
+  Handle<uv_timer_t> timer_;
+  Handle<uv_idle_t> idle_;    // active while draining, so that the poll phase returns at once
+  Handle<uv_check_t> check_;  // active while draining; runs right after the poll phase
   HasInput has_input_;
   OnDue on_due_;
-  std::function<void()> closed_;
   TimePoint deadline_ = TimePoint::Never();
   int64_t armed_ms_ = 0;
   bool draining_ = false;
-  bool closing_ = false;
   int turns_ = 0;
-  int handles_ = 0;
 };
 
 // How late the last kSamples timers ran. Adding a sample costs one store.

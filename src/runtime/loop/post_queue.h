@@ -5,22 +5,22 @@
 #include <functional>
 #include <vector>
 
+#include "src/runtime/loop/handle.h"
+
 namespace muster::runtime {
 
 // Runs calls in the loop's next turn, in order, and not inside the present call.
 class PostQueue {
  public:
-  void Start(uv_loop_t* loop);
+  void Start(uv_loop_t* loop) { idle_.Open(this, uv_idle_init, loop); }
   void Post(std::function<void()> call);
-  // Drops waiting calls. `closed` runs on the loop when the handle is closed.
-  void Close(std::function<void()> closed);
+  // Drops waiting calls, and later ones. `closed` runs later, on the loop.
+  void Close(std::function<void()> closed = nullptr);
 
  private:
   static void OnIdle(uv_idle_t* idle);
-  uv_idle_t idle_;  // active while calls wait, so that the loop does not block
-  bool closing_ = false;
+  Handle<uv_idle_t> idle_;  // active while calls wait, so that the loop does not block
   std::vector<std::function<void()>> calls_;
-  std::function<void()> closed_;
 };
 
 }  // namespace muster::runtime

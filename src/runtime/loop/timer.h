@@ -5,10 +5,13 @@
 #include <cstdint>
 #include <functional>
 
+#include "src/runtime/loop/handle.h"
+
 namespace muster::runtime {
 
 // Runs an action later, on the loop. It has a handle of libuv only while it is active, so an idle
-// timer needs no closing. An action may start, stop, close or destroy its timer.
+// timer needs no closing. An action may start, stop, close or destroy its timer. After the end of
+// an active timer, the loop must turn once more.
 class Timer {
  public:
   using Action = std::function<void()>;
@@ -18,10 +21,6 @@ class Timer {
   };
 
   explicit Timer(uv_loop_t* loop, Kind kind = kKeepsLoop) : loop_(loop), kind_(kind) {}
-  Timer(const Timer&) = delete;
-  Timer& operator=(const Timer&) = delete;
-  // After the end of an active timer, the loop must turn once more.
-  ~Timer() { Stop(); }
 
   // Both replace the action that waits.
   void Start(uint64_t delay_ms, Action action) { Set(delay_ms, 0, &action); }
@@ -37,14 +36,13 @@ class Timer {
   uint64_t now_ms() const { return uv_now(loop_); }
 
  private:
-  struct Handle;
   void Open();
   void Set(uint64_t delay_ms, uint64_t period_ms, Action* action);
-  void Release(Action released);
 
   uv_loop_t* const loop_;
   const Kind kind_;
-  Handle* handle_ = nullptr;  // libuv frees it, when it has closed it
+  Action action_;
+  Handle<uv_timer_t> handle_;
   bool is_closed_ = false;
 };
 

@@ -33,13 +33,7 @@ void NotifySocket::Send(std::string text, std::vector<int> files) {
 void NotifySocket::Flush() {
   while (!waiting_.empty() && TrySend(waiting_.front())) DropFirst();
   if (waiting_.empty()) return Close();
-  if (retry_ != nullptr) return;
-  retry_ = new uv_timer_t;
-  uv_timer_init(loop_, retry_);
-  retry_->data = this;
-  uv_timer_start(
-      retry_, [](uv_timer_t* timer) { static_cast<NotifySocket*>(timer->data)->Flush(); },
-      kNotifyAgainMs, kNotifyAgainMs);
+  if (!retry_.is_active()) retry_.Repeat(kNotifyAgainMs, [this] { Flush(); });
 }
 
 bool NotifySocket::TrySend(const Message& message) const {
@@ -76,9 +70,7 @@ void NotifySocket::DropFirst() {
 
 void NotifySocket::Close() {
   while (!waiting_.empty()) DropFirst();
-  if (retry_ == nullptr) return;
-  uv_close(reinterpret_cast<uv_handle_t*>(std::exchange(retry_, nullptr)),
-           [](uv_handle_t* timer) { delete reinterpret_cast<uv_timer_t*>(timer); });
+  retry_.Stop();
 }
 
 }  // namespace muster::runtime

@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "src/runtime/loop/timer.h"
+
 namespace muster::runtime {
 
 // Sends messages such as "READY=1" to systemd, as sd_notify(3) does, but never blocks. While the
@@ -15,10 +17,8 @@ class NotifySocket {
  public:
   // `name`: as in $NOTIFY_SOCKET, where a leading '@' means an abstract socket. Without a valid
   // name, all messages are dropped.
-  NotifySocket(uv_loop_t* loop, std::string name) : loop_(loop), name_(std::move(name)) {}
+  NotifySocket(uv_loop_t* loop, std::string name) : name_(std::move(name)), retry_(loop) {}
   ~NotifySocket() { Close(); }
-  NotifySocket(const NotifySocket&) = delete;
-  NotifySocket& operator=(const NotifySocket&) = delete;
 
   // $NOTIFY_SOCKET. Empty: no service manager listens.
   static std::string NameOfManager();
@@ -38,10 +38,9 @@ class NotifySocket {
   void Flush();
   void DropFirst();
 
-  uv_loop_t* loop_;
   const std::string name_;
   std::deque<Message> waiting_;
-  uv_timer_t* retry_ = nullptr;  // only while messages wait; deleted when it is closed
+  Timer retry_;  // active while messages wait
 };
 
 }  // namespace muster::runtime

@@ -27,16 +27,13 @@ void ProgramRun::Start(uv_loop_t* loop, const std::vector<std::string>& run, int
   is_late_ = false;
   remind_ = nullptr;
   timeout_ = timeout;
-  process_.data = timer_.data = this;
-  handles_ = 2;
-  uv_timer_init(loop, &timer_);
+  process_.data = this;
   if (const int error = Spawn(loop, run, input); error != 0) {
     Finish(absl::StrCat("it did not start: ", uv_strerror(error)));
     return;
   }
   end_ms_ = uv_now(loop) + static_cast<uint64_t>(timeout.millis_ceil());
-  uv_timer_start(
-      &timer_, [](uv_timer_t* timer) { Self(timer->data)->Tick(); }, kPauseMs, kPauseMs);
+  ticks_.emplace(loop).Repeat(kPauseMs, [this] { Tick(); });
 }
 
 int ProgramRun::Spawn(uv_loop_t* loop, const std::vector<std::string>& run, int input) {
@@ -72,7 +69,7 @@ int ProgramRun::Spawn(uv_loop_t* loop, const std::vector<std::string>& run, int 
 }
 
 void ProgramRun::RemindAfter(Duration after, std::function<void()> remind) {
-  remind_ms_ = uv_now(timer_.loop) + static_cast<uint64_t>(after.millis_ceil());
+  remind_ms_ = uv_now(process_.loop) + static_cast<uint64_t>(after.millis_ceil());
   remind_ = std::move(remind);
 }
 
@@ -84,7 +81,7 @@ void ProgramRun::Kill() {
 
 void ProgramRun::Tick() {
   ReadOutput();
-  const uint64_t now_ms = uv_now(timer_.loop);
+  const uint64_t now_ms = uv_now(process_.loop);
   is_late_ = now_ms >= end_ms_;
   if (is_late_) return Kill();
   if (remind_ && now_ms >= remind_ms_) std::exchange(remind_, nullptr)();
@@ -116,16 +113,14 @@ void ProgramRun::Finish(std::string problem) {
   result_.problem = std::move(problem);
   lifeline_.Release();
   if (output_fd_ >= 0) close(std::exchange(output_fd_, -1));
-  const auto closed = [](uv_handle_t* handle) {
+  ticks_.reset();
+  uv_close(reinterpret_cast<uv_handle_t*>(&process_), [](uv_handle_t* handle) {
     ProgramRun* const self = Self(handle->data);
-    if (--self->handles_ > 0) return;
     // `done` can start the next run.
     const Done done = std::exchange(self->done_, nullptr);
     const Result result = std::move(self->result_);
     done(result);
-  };
-  uv_close(reinterpret_cast<uv_handle_t*>(&process_), closed);
-  uv_close(reinterpret_cast<uv_handle_t*>(&timer_), closed);
+  });
 }
 
 }  // namespace muster::runtime

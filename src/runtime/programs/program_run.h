@@ -4,10 +4,12 @@
 
 #include <cstddef>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "src/base/time.h"
+#include "src/runtime/loop/timer.h"
 #include "src/runtime/programs/lifeline.h"
 
 namespace muster::runtime {
@@ -29,10 +31,6 @@ class ProgramRun {
   };
   using Done = std::function<void(const Result& result)>;
 
-  ProgramRun() = default;
-  ProgramRun(const ProgramRun&) = delete;
-  ProgramRun& operator=(const ProgramRun&) = delete;
-
   // `run`: the program and its arguments. `input` is an open file. It becomes the standard input,
   // and is closed here. After `timeout`, kills the whole group. `done` runs later, on the loop,
   // when the next run can start.
@@ -40,7 +38,7 @@ class ProgramRun {
              Done done);
   // `remind` runs once if the present run takes longer than `after`.
   void RemindAfter(Duration after, std::function<void()> remind);
-  bool is_running() const { return handles_ > 0; }
+  bool is_running() const { return done_ != nullptr; }
   // Kills the group, if the program still runs.
   void Kill();
 
@@ -52,9 +50,8 @@ class ProgramRun {
   void Finish(std::string problem);
 
   uv_process_t process_;
-  uv_timer_t timer_;
+  std::optional<Timer> ticks_;
   Lifeline lifeline_;
-  int handles_ = 0;  // open ones
   int output_fd_ = -1;
   Duration timeout_;
   uint64_t end_ms_ = 0;  // by the loop's clock

@@ -14,7 +14,6 @@ namespace {
 
 class DrainTimerTest : public testing::Test {
  protected:
-  void TearDown() override { loop_.Close(timer_); }
   // A timer that records each run.
   void Start(DrainTimer::HasInput has_input) {
     timer_.Start(loop_.get(), std::move(has_input), [this](TimePoint scheduled, bool drained) {
@@ -118,8 +117,6 @@ TEST_F(DrainTimerTest, PacketsThatWaitAreHandedInBeforeTheDeadlineRuns) {
   ASSERT_TRUE(Ran(1));
   EXPECT_EQ(received_when_due, kPackets);
   EXPECT_TRUE(drained_[0]);
-  loop_.Close(sender);
-  loop_.Close(receiver);
 }
 
 }  // namespace

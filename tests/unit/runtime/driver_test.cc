@@ -238,6 +238,10 @@ TEST_F(DriverTest, ASilentMemberFails) {
   const auto [first, second] = StartPair();
   const HostId id = second->id();
   Stop(*second);
+  std::string tried;
+  const auto keep = [&tried](bool, Duration, const std::string& paths) { tried = paths; };
+  ASSERT_TRUE(first->driver->Ping(id, keep).ok());
+  EXPECT_TRUE(loop_.RunUntil([&tried] { return tried.starts_with("udp: no answer"); })) << tried;
   EXPECT_TRUE(
       loop_.RunUntil([f = first, id] { return f->Holds(id, wire::State::kFailed); }, 20'000));
   EXPECT_TRUE(first->Saw(core::EventType::kMemberFailed, id));
@@ -353,7 +357,6 @@ TEST_F(DriverTest, JunkIsCountedAndNothingElse) {
   EXPECT_EQ(rejected[static_cast<size_t>(wire::Reject::kTooShort)], 1u);
   EXPECT_EQ(agent.driver->node().members().version(), version);
   EXPECT_EQ(answers, 0);
-  loop_.Close(sender);
 }
 
 constexpr seal::Encryption kModes[] = {seal::Encryption::kOff, seal::Encryption::kAccept,
@@ -449,7 +452,6 @@ TEST_F(DriverTest, DatagramsOfStrangersAreRememberedAndGetNoAnswer) {
   EXPECT_EQ(agent.driver->node().stats().rejected[static_cast<size_t>(wire::Reject::kWrongKey)],
             3u);
   EXPECT_EQ(answers, 0);
-  loop_.Close(sender);
   Stop(agent);
 }
 

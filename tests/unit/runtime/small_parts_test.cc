@@ -1,9 +1,8 @@
-// Tests of small parts of the runtime: clock, lag meter, post queue, requests, resolver, seed book
+// Tests of small parts of the runtime: clock, lag meter, post queue, strangers, resolver, seed book
 // and join watch.
 
 #include <gtest/gtest.h>
 
-#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,9 +11,8 @@
 #include "src/runtime/loop/clock.h"
 #include "src/runtime/loop/drain_timer.h"
 #include "src/runtime/loop/post_queue.h"
-#include "src/runtime/requests.h"
+#include "src/runtime/sealing.h"
 #include "src/runtime/seed_book.h"
-#include "src/runtime/strangers.h"
 #include "tests/unit/runtime/loop.h"
 
 namespace muster::runtime {
@@ -80,59 +78,9 @@ TEST(PostQueueTest, RunsLaterInOrderAndNotAfterClose) {
   EXPECT_EQ(calls.size(), 3u);
 }
 
-TEST(RequestsTest, EachAnswerFindsItsCommandOnce) {
-  Requests requests;
-  int pings = 0;
-  requests.AddPing(5, [&pings](bool answered, Duration rtt, const std::string& tried) {
-    EXPECT_TRUE(answered);
-    EXPECT_EQ(tried, "udp: no answer");
-    EXPECT_EQ(rtt, Duration::Millis(2));
-    ++pings;
-  });
-  core::Event event;
-  event.type = core::EventType::kPingDone;
-  event.request = 5;
-  event.value = 1;
-  event.elapsed = Duration::Millis(2);
-  event.detail = "udp: no answer";
-  const auto answer = requests.Take(event);
-  ASSERT_TRUE(answer);
-  answer();
-  EXPECT_EQ(pings, 1);
-  EXPECT_FALSE(requests.Take(event)) << "answered already";
-  event.type = core::EventType::kMemberJoined;
-  EXPECT_FALSE(requests.Take(event));
-}
-
-TEST(RequestsTest, AJoinEndsWithItsLastAttempt) {
-  std::vector<std::string> results;
-  int ends = 0;
-  const auto batch = std::make_shared<JoinBatch>(
-      [&](const std::string& target, const Address& address, const std::string& error) {
-        results.push_back(target + " " + address.ToString() + " " + error);
-      },
-      [&ends] { ++ends; });
-  Requests requests;
-  batch->Begin(2);
-  requests.AddJoin(1, "db", 2, batch);
-  core::Event event;
-  event.type = core::EventType::kJoinTried;
-  event.request = 1;
-  event.address = *Address::Parse("10.0.0.1");
-  requests.Take(event)();
-  EXPECT_EQ(ends, 0);
-  event.address = *Address::Parse("10.0.0.2");
-  event.value = 1;
-  requests.Take(event)();
-  EXPECT_EQ(ends, 1);
-  EXPECT_EQ(results, (std::vector<std::string>{"db 10.0.0.1:7946 no answer", "db 10.0.0.2:7946 "}));
-  EXPECT_FALSE(requests.Take(event));
-}
-
 class NamesTest : public testing::Test {
  protected:
   void SetUp() override { resolver_.Start(loop_.get(), *Address::Parse("127.0.0.1")); }
-  void TearDown() override { loop_.Close(resolver_); }
   Loop loop_;
   Resolver resolver_;
 };

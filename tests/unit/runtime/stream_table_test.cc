@@ -68,9 +68,7 @@ class StreamTableTest : public testing::Test {
     static const uint32_t kHost = 0x7f010000 + std::random_device()() % 0x10000;
     UdpSocket probe;
     EXPECT_TRUE(probe.Open(loop_.get(), Address::V4(kHost, 0)).ok());
-    const Address address = probe.bound();
-    loop_.Close(probe);
-    return address;
+    return probe.bound();
   }
   void Start(const StreamTable::Limits& server_limits = {},
              const StreamTable::Limits& client_limits = {}, const seal::Credentials& server = {},

@@ -29,10 +29,6 @@ class UdpSocketTest : public testing::Test {
                         nullptr)
                     .ok());
   }
-  void TearDown() override {
-    loop_.Close(left_);
-    loop_.Close(right_);
-  }
   bool Received(size_t count) {
     return loop_.RunUntil([this, count] { return received_.size() >= count; });
   }
@@ -109,12 +105,11 @@ TEST_F(UdpSocketTest, TheQueueIsBounded) {
 TEST_F(UdpSocketTest, ABusyPortIsRefused) {
   UdpSocket third;
   EXPECT_EQ(third.Open(loop_.get(), left_.bound()).code(), absl::StatusCode::kAlreadyExists);
-  loop_.Close(third);
 }
 
 TEST_F(UdpSocketTest, ClosingWhatWasNeverOpenedIsFine) {
   UdpSocket never;
-  loop_.Close(never);
+  never.Close();
 }
 
 }  // namespace

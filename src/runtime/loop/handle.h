@@ -1,0 +1,55 @@
+#pragma once
+
+#include <uv.h>
+
+#include <functional>
+#include <memory>
+#include <utility>
+
+namespace muster::runtime {
+
+// A handle of libuv that closes itself. libuv needs a handle until the end of the turn in which it
+// is closed. This one is on the heap, so its owner can be destroyed at any time.
+template <typename Raw>
+class Handle {
+ public:
+  Handle() = default;
+  Handle(const Handle&) = delete;
+  Handle& operator=(const Handle&) = delete;
+  // After the end of an open handle, the loop must turn once more.
+  ~Handle() { Close(); }
+
+  // Calls `init`, such as uv_timer_init, and returns its error. Callbacks find `owner` in the field
+  // `data`, which is null after Close.
+  template <typename Init, typename... Arguments>
+  int Open(void* owner, Init init, uv_loop_t* loop, Arguments... arguments) {
+    auto block = std::make_unique<Block>();
+    if (const int error = init(loop, block.get(), arguments...); error != 0) return error;
+    block->data = owner;
+    block_ = block.release();
+    return 0;
+  }
+  // Does nothing unless it is open. `closed` runs later, on the loop.
+  void Close(std::function<void()> closed = nullptr) {
+    if (block_ == nullptr) return;
+    block_->data = nullptr;
+    block_->closed = std::move(closed);
+    uv_close(base(), [](uv_handle_t* handle) {
+      const std::unique_ptr<Block> block(static_cast<Block*>(reinterpret_cast<Raw*>(handle)));
+      if (block->closed) block->closed();
+    });
+    block_ = nullptr;
+  }
+
+  bool is_open() const { return block_ != nullptr; }
+  Raw* get() const { return block_; }
+  uv_handle_t* base() const { return reinterpret_cast<uv_handle_t*>(get()); }
+
+ private:
+  struct Block : Raw {
+    std::function<void()> closed;
+  };
+  Block* block_ = nullptr;
+};
+
+}  // namespace muster::runtime
