@@ -24,7 +24,8 @@
 #include <vector>
 
 #include "src/api/client/client.h"
-#include "src/api/common/presence.h"
+#include "src/api/offer/driver_backend.h"
+#include "src/api/offer/parts.h"
 #include "src/api/server.h"
 #include "src/base/check.h"
 #include "src/base/hash.h"
@@ -141,12 +142,14 @@ class Agent {
     driver_ = *runtime::Driver::Start(&loop_, std::move(config));
     Fill();
     MUSTER_CHECK(mkdtemp(folder_) != nullptr);
+    backend_ =
+        std::make_unique<DriverBackend>(driver_.get(), Parts{&user_events_, &history_, &services_});
+    backend_->set_presence(&rows_);
+    driver_->AddListener([this](TimePoint now, const core::Event& event) {
+      backend_->events().Publish(now, event);
+    });
     Server::Options options;
-    options.user_events = &user_events_;
-    options.history = &history_;
-    options.services = &services_;
-    options.driver = driver_.get();
-    options.presence = &rows_;
+    options.backend = backend_.get();
     options.socket_path = std::string(folder_) + "/a.sock";
     server_ = *Server::Start(std::move(options));
   }
@@ -321,6 +324,7 @@ class Agent {
   FakeHistory history_{&user_events_.later};
   FakeServices services_;
   std::unique_ptr<runtime::Driver> driver_;
+  std::unique_ptr<DriverBackend> backend_;
   std::unique_ptr<Server> server_;
 };
 

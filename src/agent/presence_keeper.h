@@ -9,7 +9,7 @@
 
 #include "absl/status/status.h"
 #include "src/agent/presence_plan.h"
-#include "src/api/common/presence.h"
+#include "src/api/offer/parts.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/core/common/event.h"

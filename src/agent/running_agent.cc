@@ -21,7 +21,6 @@
 #include "src/agent/start/datastore_source.h"
 #include "src/agent/start/logging.h"
 #include "src/agent/start/service_manager.h"
-#include "src/api/schema/schema.h"
 #include "src/base/check.h"
 #include "src/base/exit_code.h"
 #include "src/base/status_macros.h"
@@ -67,6 +66,7 @@ RunningAgent::RunningAgent(const Config& config, Settings settings, StartKeys ke
 RunningAgent::~RunningAgent() {
   handlers_.reset();
   server_.reset();
+  backend_.reset();
   presence_.reset();
   driver_.reset();
   services_.reset();
@@ -77,17 +77,18 @@ RunningAgent::~RunningAgent() {
 }
 
 absl::Status RunningAgent::Start() {
-  started_ = runtime::MonotonicNow();
+  const TimePoint started = runtime::MonotonicNow();
   MUSTER_RETURN_IF_ERROR(TakeIdentity());
-  MUSTER_RETURN_IF_ERROR(StartDriver());
+  MUSTER_RETURN_IF_ERROR(StartDriver(started));
   MUSTER_RETURN_IF_ERROR(StartPresence());
   MUSTER_RETURN_IF_ERROR(StartServer());
   const bool rejoins = handover_.is_restart() && driver_->join_state() == core::JoinState::kJoining;
   MUSTER_RETURN_IF_ERROR(signals_.Start(&loop_, rejoins ? kRejoinMs : 0,
                                         [this](int signal) { HandleSignal(signal); }));
-  history_->Start(handover_.is_restart(), [this](const api::SelfEvent& event) {
-    if (server_ != nullptr) server_->AnnounceSelf(event);
-  });
+  end_.has_run = true;
+  handlers_->Start(&backend_->events());
+  history_->Start(handover_.is_restart(),
+                  [this](const api::SelfEvent& event) { backend_->events().Publish(event); });
   http_access_.Start(&loop_);
   StartJoinLimit();
   report_->TellListening(settings_, server_->urls());
@@ -139,7 +140,7 @@ runtime::Driver::Config RunningAgent::ConfigureDriver() {
   return config;
 }
 
-absl::Status RunningAgent::StartDriver() {
+absl::Status RunningAgent::StartDriver(TimePoint started) {
   runtime::Driver::Config config = ConfigureDriver();
   events_ = std::make_unique<EventKeeper>(
       EventKeeper::Options{&loop_, settings_.data_dir, settings_.event_limits,
@@ -152,12 +153,8 @@ absl::Status RunningAgent::StartDriver() {
       settings_.data_dir);
   services_ = std::make_unique<ServiceKeeper>(ServiceKeeper::Options{
       &loop_, settings_.data_dir, identity_->record.id(), settings_.advertise, &folder_watch_,
-      [this](const api::ServiceChange& change) {
-        if (server_ != nullptr) server_->AnnounceService(change);
-      },
-      [this] {
-        if (server_ != nullptr) server_->NoteServicesChanged();
-      }});
+      [this](const api::ServiceChange& change) { backend_->events().Publish(change); },
+      [this] { backend_->events().NoteServicesChanged(); }});
   core::events::Port* port = nullptr;
   core::asking::Port* asking = nullptr;
   config.start.guests = {core::events::MakeGuest(events_->TakeStart(), &port),
@@ -191,9 +188,37 @@ absl::Status RunningAgent::StartDriver() {
   members_ =
       std::make_unique<MemberFile>(settings_.data_dir, *driver_, keeper_.get(), &folder_watch_);
   report_ = std::make_unique<SelfReport>(driver_.get());
-  driver_->AddListener([this](TimePoint, const core::Event& event) { OnEvent(event); });
+  StartBackend(started);
   address_->Start(driver_.get());
   return absl::OkStatus();
+}
+
+void RunningAgent::StartBackend(TimePoint started) {
+  api::Parts parts;
+  parts.user_events = events_.get();
+  parts.history = history_.get();
+  parts.services = services_.get();
+  parts.cluster_keys = &questions_->keys();
+  parts.inquiries = &questions_->inquiries();
+  parts.encryption = &keys_;
+  parts.folder = &folder_watch_.state();
+  parts.handlers = &handlers_->stats();
+  parts.address_fault = &address_->fault();
+  parts.change_tags = [this](const auto& set, const auto& remove) {
+    return ChangeTags(set, remove, settings_.tags, keeper_.get(), driver_.get());
+  };
+  api::AgentInfo info;
+  info.version = kVersion;
+  info.profile = core::ProfileName(settings_.profile);
+  info.started = started;
+  info.min_members = static_cast<size_t>(settings_.min_members);
+  info.stops_if_isolated = settings_.exit_if_isolated;
+  backend_ = std::make_unique<api::DriverBackend>(driver_.get(), std::move(parts), std::move(info));
+  driver_->AddListener([this](TimePoint now, const core::Event& event) {
+    // First, so that readers hear of an event that stops the agent.
+    backend_->events().Publish(now, event);
+    OnEvent(event);
+  });
 }
 
 absl::Status RunningAgent::StartPresence() {
@@ -212,30 +237,16 @@ absl::Status RunningAgent::StartPresence() {
     };
   }
   options.on_event = [this](api::StoreEvent event, const std::string& detail) {
-    if (server_ != nullptr) server_->AnnounceStore(event, detail);
+    backend_->events().Publish(event, detail);
   };
   presence_ = std::make_unique<PresenceKeeper>(std::move(options));
+  backend_->set_presence(presence_.get());
   return absl::OkStatus();
 }
 
 absl::Status RunningAgent::StartServer() {
   api::Server::Options options;
-  options.driver = driver_.get();
-  options.presence = presence_.get();
-  options.info.version = kVersion;
-  options.info.profile = core::ProfileName(settings_.profile);
-  options.info.started = started_;
-  options.info.min_members = static_cast<size_t>(settings_.min_members);
-  options.info.stops_if_isolated = settings_.exit_if_isolated;
-  options.address_fault = &address_->fault();
-  options.encryption = &keys_;
-  options.cluster_keys = &questions_->keys();
-  options.inquiries = &questions_->inquiries();
-  options.folder = &folder_watch_.state();
-  options.user_events = events_.get();
-  options.history = history_.get();
-  options.services = services_.get();
-  options.handlers = &handlers_->stats();
+  options.backend = backend_.get();
   // If the previous program used the spare socket, clients wait there.
   const std::string& spare = settings_.spare_socket_path;
   const bool is_at_spare = !spare.empty() && runtime::UnixPathOf(handover_.api) == spare;
@@ -244,9 +255,6 @@ absl::Status RunningAgent::StartServer() {
   options.http = settings_.http.address;
   options.access = http_access_.access();
   options.on_left = [this] { Stop(ExitCode::kOk); };
-  options.change_tags = [this](const auto& set, const auto& remove) {
-    return ChangeTags(set, remove, settings_.tags, keeper_.get(), driver_.get());
-  };
   options.on_reload = [this](api::Reloaded done) { Reload(std::move(done)); };
   options.on_restart = [this](const api::ProgramTried& tried) {
     restarter_.Begin({&identity_->folder, keeper_.get(), members_.get(), driver_.get(),
@@ -265,8 +273,6 @@ absl::Status RunningAgent::StartServer() {
   }
   if (!server.ok()) return server.status();
   server_ = *std::move(server);
-  handlers_->Start(
-      [this](api::EventReader::Options reader) { return server_->ReadEvents(std::move(reader)); });
   return absl::OkStatus();
 }
 
@@ -296,7 +302,6 @@ void RunningAgent::OnEvent(const core::Event& event) {
       break;
     case core::EventType::kStopEvicted:
       end_.is_goodbye = true;
-      if (server_ != nullptr) server_->TellHolders(api::kHostIsEvicted);
       // With another code, systemd starts it again. See tools/debian/muster.service.
       StopWithMessage(event, ExitCode::kNotPermitted);
       break;
@@ -305,11 +310,7 @@ void RunningAgent::OnEvent(const core::Event& event) {
       // The same here: each new start would be refused again.
       StopWithMessage(event, HasServiceManager() ? ExitCode::kNotPermitted : ExitCode::kError);
       break;
-    case core::EventType::kSelfIsolated:
-      if (server_ != nullptr && event.value == 0) server_->TellHolders("");
-      break;
     case core::EventType::kIsolationLasts:
-      if (server_ != nullptr) server_->TellHolders(api::kHostIsIsolated);
       if (settings_.exit_if_isolated) StopWithMessage(event, ExitCode::kUnreachable);
       break;
     case core::EventType::kJoinTried:
@@ -374,6 +375,7 @@ void RunningAgent::RunOn(const Handover& sockets) {
   // The new server would not know of a leave that began at the old one.
   end_.is_leaving = end_.is_leaving || driver_->node().own_state().is_leaving;
   const absl::Status served = StartServer();
+  handlers_->Start(&backend_->events());
   if (end_.has_begun) {
     CloseServer();
   } else if (!served.ok()) {
@@ -428,13 +430,14 @@ void RunningAgent::Stop(ExitCode exit_code) {
 }
 
 void RunningAgent::CloseServer() {
-  if (server_ == nullptr) {
-    CloseServices();
-    return;
-  }
+  if (backend_ == nullptr) return CloseServices();
   if (end_.reason.empty()) end_.reason = end_.is_goodbye ? "it left the cluster" : "it was stopped";
-  server_->AnnounceSelf({"self.stopped", end_.reason, 0});
-  handlers_->Stop([this] { server_->Close([this] { CloseServices(); }); });
+  if (end_.has_run) backend_->events().Publish(api::SelfEvent{"self.stopped", end_.reason, 0});
+  backend_->events().Close();
+  handlers_->Stop([this] {
+    if (server_ == nullptr) return CloseServices();
+    server_->Close([this] { CloseServices(); });
+  });
 }
 
 void RunningAgent::CloseServices() {

@@ -28,6 +28,7 @@
 #include "src/agent/signals.h"
 #include "src/agent/start/settings.h"
 #include "src/api/access/tokens.h"
+#include "src/api/offer/driver_backend.h"
 #include "src/api/server.h"
 #include "src/base/exit_code.h"
 #include "src/base/time.h"
@@ -59,7 +60,8 @@ class RunningAgent {
  private:
   absl::Status TakeIdentity();
   runtime::Driver::Config ConfigureDriver();
-  absl::Status StartDriver();
+  absl::Status StartDriver(TimePoint started);
+  void StartBackend(TimePoint started);
   absl::Status StartPresence();
   absl::Status StartServer();
   void StartJoinLimit();
@@ -91,7 +93,6 @@ class RunningAgent {
   uv_loop_t loop_;
   std::optional<OwnIdentity> identity_;
   OwnKeys keys_;
-  TimePoint started_;
   FolderWatch folder_watch_;
   HttpAccessKeeper http_access_;
   std::unique_ptr<IdentityKeeper> keeper_;
@@ -105,6 +106,7 @@ class RunningAgent {
   std::unique_ptr<SelfReport> report_;
   std::unique_ptr<PresenceKeeper> presence_;
   std::unique_ptr<Handlers> handlers_;
+  std::unique_ptr<api::DriverBackend> backend_;
   std::unique_ptr<api::Server> server_;
 
   Signals signals_;
@@ -114,6 +116,7 @@ class RunningAgent {
   Restarter restarter_;
 
   struct End {
+    bool has_run = false;     // Start() has succeeded
     bool is_leaving = false;  // because of a signal
     bool has_begun = false;
     ExitCode exit_code = ExitCode::kOk;

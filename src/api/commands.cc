@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "src/api/common/backend.h"
 #include "src/api/handlers.h"
+#include "src/api/offer/backend.h"
 #include "src/api/schema/schema.h"
 #include "src/base/strings.h"
 #include "src/runtime/peer_target.h"
@@ -236,7 +236,7 @@ void DoReload(const std::shared_ptr<Context>& context, const Call& call) {
 }
 
 void DoRestart(const std::shared_ptr<Context>& context, const Call& call) {
-  context->on_restart([exchange = call.exchange, own = context->facts.info.version](
+  context->on_restart([exchange = call.exchange, own = context->backend->info().version](
                           const absl::StatusOr<std::string>& version) {
     if (!version.ok()) {
       exchange->Answer(MakeError(version.status(),

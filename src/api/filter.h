@@ -9,9 +9,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "src/api/common/backend.h"
-#include "src/api/common/pattern.h"
 #include "src/api/common/request_target.h"
+#include "src/api/offer/backend.h"
+#include "src/api/offer/pattern.h"
 #include "src/base/ids.h"
 
 namespace muster::api {

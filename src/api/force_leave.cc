@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "src/api/common/lookup.h"
-#include "src/api/common/pattern.h"
 #include "src/api/handlers.h"
+#include "src/api/offer/lookup.h"
+#include "src/api/offer/pattern.h"
 
 // DELETE /v1/members/{name}. A name or a pattern means dead members, if there are any.
 

@@ -6,9 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "src/api/common/presence.h"
 #include "src/api/context/api_context.h"
-#include "src/core/common/event.h"
+#include "src/api/offer/parts.h"
 
 // The handlers of the routes. Each answers its call exactly once, now or later.
 
@@ -62,14 +61,6 @@ absl::StatusOr<std::optional<int64_t>> ParseMoment(const Context& context,
 void StreamEvents(const std::shared_ptr<Context>& context, const Call& call);
 // Reads `type`, split at commas, and `name`.
 absl::StatusOr<EventFilter> ParseEventFilter(const RequestTarget& target);
-// These send one event to the streams and to the history: of the driver, of the datastore, or of
-// this agent.
-void PublishEvent(const std::shared_ptr<Context>& context, const core::Event& event);
-void PublishStoreEvent(const std::shared_ptr<Context>& context, StoreEvent event,
-                       const std::string& detail);
-void PublishSelfEvent(const std::shared_ptr<Context>& context, const SelfEvent& event);
-// Sends it only to the streams.
-void PublishServiceEvent(const std::shared_ptr<Context>& context, const ServiceChange& change);
 
 // user_events.cc
 void SendUserEvent(const std::shared_ptr<Context>& context, const Call& call);

@@ -4,9 +4,9 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "src/api/common/event_history.h"
 #include "src/api/common/long_text.h"
 #include "src/api/handlers.h"
+#include "src/api/offer/parts.h"
 #include "src/base/strings.h"
 
 // GET /v1/history

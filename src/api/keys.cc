@@ -4,11 +4,11 @@
 #include <string>
 #include <utility>
 
-#include "src/api/common/cluster_keys.h"
 #include "src/api/common/long_text.h"
-#include "src/api/common/shapes.h"
 #include "src/api/findings/doctor.h"
 #include "src/api/handlers.h"
+#include "src/api/offer/parts.h"
+#include "src/api/offer/shapes.h"
 
 // Lists and changes the keys of the cluster. Answers and errors hold ids of keys, never keys.
 

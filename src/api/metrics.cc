@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "src/api/common/service_directory.h"
-#include "src/api/common/service_filter.h"
-#include "src/api/common/shapes.h"
+#include "src/api/offer/event_shapes.h"
+#include "src/api/offer/service_directory.h"
+#include "src/api/offer/shapes.h"
 #include "src/wire/codec.h"
 
 namespace muster::api {
@@ -60,27 +60,27 @@ class Families {
 
 double Seconds(int64_t micros) { return static_cast<double>(micros) / 1e6; }
 
-void AddAgent(const Backend& backend, const RunFacts& facts, const StatusView& status,
+void AddAgent(const Backend& backend, const StatusView& status, const Validity& certificate,
               Families* families) {
   families->Gauge("muster_info", "Version, cluster and profile of this agent; always 1.")
-      .Add(1.0, {{"version", facts.info.version},
+      .Add(1.0, {{"version", backend.info().version},
                  {"cluster", backend.cluster()},
-                 {"profile", facts.info.profile}});
+                 {"profile", backend.info().profile}});
   families->Gauge("muster_start_time_seconds", "Unix time of the agent's start.")
-      .Add(Seconds(backend.ToUnixMicros(facts.info.started)));
+      .Add(Seconds(backend.ToUnixMicros(backend.info().started)));
   families->Gauge("muster_ready", "1 while the agent is ready.")
-      .Add(ReasonsNotReady(status, facts).empty());
+      .Add(ReasonsNotReady(backend, status).empty());
   families->Gauge("muster_isolated", "1 while the agent hears no other member.")
       .Add(status.isolated);
   families->Gauge("muster_health", "Health of this agent, from 0 (good) to 8 (bad).")
       .Add(static_cast<double>(status.health));
   families->Gauge("muster_data_folder_writable", "1 while the agent can write its data folder.")
       .Add(status.folder.error.empty());
-  if (status.certificate.expires != 0) {
+  if (certificate.expires != 0) {
     families
         ->Gauge("muster_certificate_expiry_seconds",
                 "Unix time when the TLS certificate of the API expires.")
-        .Add(static_cast<double>(status.certificate.expires));
+        .Add(static_cast<double>(certificate.expires));
   }
   families->Gauge("muster_loop_lag_seconds", "Recent delay of the event loop's timers.")
       .Add(status.loop_lag_p50_ms / 1000, {{"percentile", "50"}})
@@ -259,10 +259,11 @@ void AddHandlers(const HandlerStats& stats, Families* families) {
 
 }  // namespace
 
-std::string MetricsText(const Backend& backend, const RunFacts& facts, const EventCounts& events) {
+std::string MetricsText(const Backend& backend, const EventCounts& events,
+                        const Validity& certificate) {
   const StatusView status = backend.status();
   Families families;
-  AddAgent(backend, facts, status, &families);
+  AddAgent(backend, status, certificate, &families);
   AddView(status, &families);
   AddServices(backend, &families);
   AddEvents(events, &families);

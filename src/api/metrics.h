@@ -2,8 +2,9 @@
 
 #include <string>
 
-#include "src/api/common/agent_info.h"
-#include "src/api/common/backend.h"
+#include "src/api/access/certificate.h"
+#include "src/api/offer/backend.h"
+#include "src/api/offer/parts.h"
 
 namespace muster::api {
 
@@ -12,6 +13,7 @@ inline constexpr char kMetricsContentType[] = "text/plain; version=0.0.4; charse
 // All metrics of this agent, in the text format of Prometheus. Counters start at 0 in each run. No
 // label names a member, so the number of series does not grow with the cluster. Without a datastore
 // there are no `muster_store_*` metrics.
-std::string MetricsText(const Backend& backend, const RunFacts& facts, const EventCounts& events);
+std::string MetricsText(const Backend& backend, const EventCounts& events,
+                        const Validity& certificate);
 
 }  // namespace muster::api

@@ -1,5 +1,3 @@
-#include "src/api/common/presence.h"
-
 #include <algorithm>
 #include <iterator>
 #include <memory>
@@ -10,8 +8,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/api/common/long_text.h"
-#include "src/api/common/shapes.h"
 #include "src/api/handlers.h"
+#include "src/api/offer/parts.h"
+#include "src/api/offer/shapes.h"
 #include "src/base/strings.h"
 
 // Lists and removes rows of the datastore.

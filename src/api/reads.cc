@@ -4,11 +4,11 @@
 #include <vector>
 
 #include "src/api/common/long_text.h"
-#include "src/api/common/lookup.h"
 #include "src/api/context/reading.h"
 #include "src/api/filter.h"
 #include "src/api/handlers.h"
 #include "src/api/metrics.h"
+#include "src/api/offer/lookup.h"
 #include "src/base/hash.h"
 
 // Reads of the member table. Their ETags are weak: answers with the same ETag can differ in
@@ -93,7 +93,7 @@ void AnswerMember(Context& context, const Call& call) {
 }
 
 void AnswerStatus(Context& context, const Call& call) {
-  StatusAnswer status = StatusShape(*context.backend, context.facts, context.changed);
+  StatusAnswer status = StatusShape(*context.backend, context.addresses, context.changed);
   Reply reply = MakeReply(ToJson(status));
   status.traffic = {};
   status.fault.reset();
@@ -145,7 +145,7 @@ void ShowLive(const std::shared_ptr<Context>&, const Call& call) {
 
 void ShowReady(const std::shared_ptr<Context>& context, const Call& call) {
   const StatusView status = context->backend->status();
-  const std::vector<std::string> reasons = ReasonsNotReady(status, context->facts);
+  const std::vector<std::string> reasons = ReasonsNotReady(*context->backend, status);
   Reply reply = MakeReply(ToJson(ReadyAnswer{reasons.empty(), reasons, Warnings(status)}));
   reply.status = reasons.empty() ? 200 : 503;
   call.exchange->Answer(std::move(reply));
@@ -153,7 +153,7 @@ void ShowReady(const std::shared_ptr<Context>& context, const Call& call) {
 
 void ShowMetrics(const std::shared_ptr<Context>& context, const Call& call) {
   Reply reply;
-  reply.body = MetricsText(*context->backend, context->facts, context->event_counts);
+  reply.body = MetricsText(*context->backend, context->event_counts, context->certificate());
   reply.content_type = kMetricsContentType;
   call.exchange->Answer(std::move(reply));
 }

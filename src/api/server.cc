@@ -7,12 +7,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "src/api/driver_backend.h"
 #include "src/api/http/http_server.h"
 #include "src/api/http/listen.h"
 #include "src/api/service.h"
 #include "src/base/check.h"
-#include "src/runtime/driver.h"
 
 namespace muster::api {
 namespace {
@@ -23,21 +21,15 @@ constexpr Duration kLastRequests = Duration::Millis(50);
 }  // namespace
 
 struct Server::Impl {
-  explicit Impl(Options options_in)
-      : options(std::move(options_in)),
-        backend({options.driver, options.user_events, options.history, options.services,
-                 options.cluster_keys, options.inquiries, options.presence, options.encryption,
-                 options.folder, options.handlers, &options.access, options.change_tags,
-                 options.address_fault}) {}
+  explicit Impl(Options options_in) : options(std::move(options_in)), backend(*options.backend) {}
 
   absl::Status Start();
   absl::Status Serve(int listen_fd, std::shared_ptr<const Certificate> certificate);
-  void HandleEvent(TimePoint now, const core::Event& event);
   void Arm(int64_t at_least_ms = 0);
   void CloseOne();
 
   Options options;
-  DriverBackend backend;
+  DriverBackend& backend;
   std::vector<std::string> urls;
   Address http_address;
   std::optional<UnixListener> unix_listener;
@@ -49,8 +41,6 @@ struct Server::Impl {
   size_t open_parts = 0;
   bool closing = false;
   std::function<void()> on_closed;
-  // The driver never removes a listener. Ours does nothing once this flag is gone.
-  std::shared_ptr<bool> alive = std::make_shared<bool>(true);
 };
 
 absl::Status Server::Impl::Start() {
@@ -74,31 +64,26 @@ absl::Status Server::Impl::Start() {
   const std::string read_path = options.socket_path + kReadOnlySuffix;
   if (auto reads = UnixListener::Open(read_path, options.socket_group); reads.ok()) {
     read_listener.emplace(*std::move(reads));
-    options.info.read_socket = read_path;
   }
   timer = new uv_timer_t;
-  uv_timer_init(options.driver->loop(), timer);
+  uv_timer_init(backend.loop(), timer);
   timer->data = this;
   open_parts = 1;
-  service = std::make_unique<Service>(&backend, RunFacts{options.info, urls}, options.limits,
-                                      options.on_left, [this] { Arm(); });
+  service = std::make_unique<Service>(&backend, &backend.events(),
+                                      Addresses{urls, read_listener ? read_path : ""},
+                                      options.limits, options.on_left, [this] { Arm(); });
   service->set_on_restart(options.on_restart);
   service->set_on_reload(options.on_reload);
   service->set_access(options.access);
   absl::Status served = Serve(unix_listener->ReleaseFd(), nullptr);
   if (tcp_fd >= 0 && served.ok()) served = Serve(tcp_fd, options.access.certificate);
   if (read_listener && served.ok()) served = Serve(read_listener->ReleaseFd(), nullptr);
-  if (!served.ok()) return served;
-  options.driver->AddListener(
-      [this, alive_flag = std::weak_ptr<bool>(alive)](TimePoint now, const core::Event& event) {
-        if (!alive_flag.expired() && !closing) HandleEvent(now, event);
-      });
-  return absl::OkStatus();
+  return served;
 }
 
 absl::Status Server::Impl::Serve(int listen_fd, std::shared_ptr<const Certificate> certificate) {
   auto listener = HttpServer::Start(
-      options.driver->loop(), listen_fd, &options.limits,
+      backend.loop(), listen_fd, &options.limits,
       [this](std::shared_ptr<Exchange> exchange) {
         service->HandleRequest(std::move(exchange));
         Arm();
@@ -110,11 +95,6 @@ absl::Status Server::Impl::Serve(int listen_fd, std::shared_ptr<const Certificat
   return absl::OkStatus();
 }
 
-void Server::Impl::HandleEvent(TimePoint now, const core::Event& event) {
-  service->HandleEvent(now, event);
-  Arm();
-}
-
 void Server::Impl::Arm(int64_t at_least_ms) {
   if (closing) return;
   const TimePoint next = service->NextDeadline();
@@ -124,7 +104,7 @@ void Server::Impl::Arm(int64_t at_least_ms) {
   }
   const int64_t wait_ms = std::max(at_least_ms, (next - backend.now()).millis_ceil());
   // libuv counts from the start of the current turn, which can be some time ago.
-  uv_update_time(options.driver->loop());
+  uv_update_time(backend.loop());
   uv_timer_start(
       timer,
       [](uv_timer_t* handle) {
@@ -196,38 +176,9 @@ void Server::SetAccess(const HttpAccess& access) {
   if (impl_->options.http.is_set()) impl_->listeners[1]->set_certificate(access.certificate);
 }
 
-void Server::AnnounceStore(StoreEvent event, const std::string& detail) {
-  if (impl_->closing) return;
-  impl_->service->HandleStoreEvent(event, detail);
-}
-
-void Server::AnnounceSelf(const SelfEvent& event) {
-  if (!impl_->closing) impl_->service->HandleSelfEvent(event);
-}
-
-void Server::TellHolders(const std::string& notice) {
-  if (!impl_->closing) impl_->service->TellHolders(notice);
-}
-
-void Server::AnnounceService(const ServiceChange& change) {
-  if (impl_->closing) return;
-  impl_->service->HandleServiceChange(change);
-  impl_->Arm();
-}
-
-void Server::NoteServicesChanged() {
-  if (impl_->closing) return;
-  impl_->service->NoteServicesChanged();
-  impl_->Arm();
-}
-
 void Server::UnlinkSockets() {
   unlink(impl_->options.socket_path.c_str());
   unlink((impl_->options.socket_path + kReadOnlySuffix).c_str());
-}
-
-std::unique_ptr<EventReader> Server::ReadEvents(EventReader::Options options) {
-  return impl_->service->ReadEvents(std::move(options));
 }
 
 const std::vector<std::string>& Server::urls() const { return impl_->urls; }

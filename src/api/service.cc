@@ -10,6 +10,7 @@
 #include "src/api/context/api_context.h"
 #include "src/api/context/reading.h"
 #include "src/api/handlers.h"
+#include "src/api/offer/event_shapes.h"
 #include "src/api/routes.h"
 #include "src/base/strings.h"
 
@@ -56,15 +57,17 @@ const Route* FindRoute(const Request& request, Call* call, std::string* allow) {
 
 }  // namespace
 
-Service::Service(Backend* backend, RunFacts facts, const Limits& limits,
+Service::Service(Backend* backend, EventHub* hub, Addresses addresses, const Limits& limits,
                  std::function<void()> on_left, std::function<void()> on_earlier)
-    : context_(std::make_shared<Context>(backend, std::move(facts), limits)),
+    : context_(std::make_shared<Context>(backend, hub, std::move(addresses), limits)),
+      on_earlier_(on_earlier),
       version_(backend->version()) {
   context_->on_left = std::move(on_left);
   context_->timers.set_on_earlier(std::move(on_earlier));
+  hub->Watch(this);
 }
 
-Service::~Service() = default;
+Service::~Service() { context_->hub->Unwatch(this); }
 
 void Service::set_on_restart(RestartProgram on_restart) {
   context_->on_restart = std::move(on_restart);
@@ -112,7 +115,7 @@ void Service::HandleRequest(std::shared_ptr<Exchange> exchange) {
   });
 }
 
-void Service::HandleEvent(TimePoint now, const core::Event& event) {
+void Service::OnEvent(TimePoint now, const core::Event& event) {
   if (event.version > version_) {
     version_ = event.version;
     lists_changed_ = true;
@@ -122,34 +125,25 @@ void Service::HandleEvent(TimePoint now, const core::Event& event) {
     context_->leave.outcome = {event.asked, event.value};
     leave_done_ = true;
   }
+  if (event.type == core::EventType::kStopEvicted) TellHolders(kHostIsEvicted);
+  if (event.type == core::EventType::kIsolationLasts) TellHolders(kHostIsIsolated);
+  if (event.type == core::EventType::kSelfIsolated && event.value == 0) TellHolders("");
   context_->verdicts.Note(now, event);
-  if (!IsPublic(event.type)) return;
-  ++context_->event_counts[event.type];
-  context_->candidates.Note(now, event);
-  PublishEvent(context_, event);
+  if (IsPublic(event.type)) {
+    ++context_->event_counts[event.type];
+    context_->candidates.Note(now, event);
+  }
+  if (lists_changed_ || leave_done_) on_earlier_();
 }
 
-void Service::HandleStoreEvent(StoreEvent event, const std::string& detail) {
-  PublishStoreEvent(context_, event, detail);
+void Service::OnServices(const ServiceChange* change) {
+  if (change != nullptr) context_->candidates.Note(context_->backend->now(), *change);
+  lists_changed_ = true;
+  on_earlier_();
 }
-
-void Service::HandleSelfEvent(const SelfEvent& event) { PublishSelfEvent(context_, event); }
 
 void Service::TellHolders(const std::string& notice) {
   context_->holds.SetNotice(notice.empty() ? "" : DumpJson(ToJson(HostNotice{notice})) + "\n");
-}
-
-void Service::HandleServiceChange(const ServiceChange& change) {
-  lists_changed_ = true;
-  context_->candidates.Note(context_->backend->now(), change);
-  PublishServiceEvent(context_, change);
-}
-
-std::unique_ptr<EventReader> Service::ReadEvents(EventReader::Options options) {
-  options.wake = [this, wake = std::move(options.wake)] {
-    context_->timers.Set(context_->backend->now(), wake);
-  };
-  return std::make_unique<EventReader>(&context_->hub, std::move(options));
 }
 
 TimePoint Service::NextDeadline() const {
@@ -196,6 +190,7 @@ void Service::After(Duration delay, std::function<void()> action) {
 
 void Service::Stop() {
   context_->stopping = true;
+  context_->hub->Unwatch(this);
   context_->timers.set_on_earlier(nullptr);
   context_->streams.Close();
   context_->waiters.Clear();

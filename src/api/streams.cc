@@ -8,16 +8,15 @@
 #include "absl/strings/str_cat.h"
 #include "src/api/common/event_source.h"
 #include "src/api/common/long_text.h"
-#include "src/api/common/lookup.h"
-#include "src/api/common/service_filter.h"
-#include "src/api/common/shapes.h"
-#include "src/api/context/reading.h"
 #include "src/api/handlers.h"
+#include "src/api/offer/event_shapes.h"
+#include "src/api/offer/lookup.h"
+#include "src/api/offer/shapes.h"
 #include "src/api/routes.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
 
-// GET /v1/events, and how events get from the driver to the streams.
+// GET /v1/events
 
 namespace muster::api {
 namespace {
@@ -71,8 +70,8 @@ class Hello {
         text_(std::move(text)),
         stream_(std::move(stream)),
         // A client that reconnects after this event must not miss those between.
-        frame_{beginning.after.ToString(), context.backend->ToUnixMicros(context.backend->now())},
-        json_(HelloShape(MembersShape(*context.backend), frame_, beginning.has_new_cursor)),
+        id_(beginning.after.ToString()),
+        json_(HelloShape(*context.backend, beginning.after, beginning.has_new_cursor)),
         members_(*context.backend) {}
 
   // True when the event is complete and the client has the stream.
@@ -82,7 +81,7 @@ class Hello {
       items_.Add(DumpJson(MemberShape(next->member, next->shown)));
       return false;
     }
-    *text_ = WriteEvent(framing_, frame_.id, "hello", items_.PutInto(DumpJson(json_), "members"));
+    *text_ = WriteEvent(framing_, id_, "hello", items_.PutInto(DumpJson(json_), "members"));
     exchange_->AnswerStream(
         framing_ == Framing::kJsonLines ? "application/jsonl" : "text/event-stream",
         std::move(stream_));
@@ -94,42 +93,19 @@ class Hello {
   Framing framing_;
   std::shared_ptr<absl::Cord> text_;
   std::unique_ptr<ByteSource> stream_;
-  EventFrame frame_;
+  std::string id_;
   Json json_;
   MemberWalk members_;
   ItemList items_;
 };
-
-// Gives the event its place when all earlier events are published.
-void Publish(const std::shared_ptr<Context>& context, StreamEvent event, Json json) {
-  event.time_us = context->backend->ToUnixMicros(context->backend->now());
-  const auto member = json.find("member");
-  if (event.name.empty() && member != json.end()) event.name = (*member)["name"];
-  context->backend->user_events()->Publish([weak = std::weak_ptr<Context>(context),
-                                            event = std::move(event),
-                                            json = std::move(json)](const Sequence& place) mutable {
-    const auto alive = weak.lock();
-    if (alive == nullptr) return;
-    json["id"] = place.ToString();
-    event.place = place;
-    event.data = DumpJson(json);
-    alive->backend->history()->Add(event);
-    alive->hub.Publish(std::move(event));
-  });
-}
-
-// The time of an event that happens now, without its id.
-EventFrame FrameOf(const Context& context) {
-  return {"", context.backend->ToUnixMicros(context.backend->now())};
-}
 
 // `since_us`: older events on disk are left out.
 void OpenStream(const std::shared_ptr<Context>& context, const Call& call, EventFilter filter,
                 const std::optional<Sequence>& after, int64_t since_us) {
   if (const std::string& id = call.request().last_event_id;
       !id.empty() && IsEventSource(call.request()) && !ParsePlace(*context, id).ok()) {
-    return call.exchange->Answer(ResetOfEventSource(DumpJson(
-        ResetShape(FrameOf(*context), "the last id comes from another agent or data folder"))));
+    return call.exchange->Answer(ResetOfEventSource(
+        ResetText(*context->backend, "", "the last id comes from another agent or data folder")));
   }
   const absl::StatusOr<Beginning> beginning = FindBeginning(*context, call, after);
   if (!beginning.ok()) {
@@ -220,40 +196,6 @@ void StreamEvents(const std::shared_ptr<Context>& context, const Call& call) {
         OpenStream(alive, call, filter, events->empty() ? Sequence() : events->back().place,
                    since_us);
       });
-}
-
-void PublishEvent(const std::shared_ptr<Context>& context, const core::Event& event) {
-  StreamEvent shown;
-  shown.type = core::EventTypeName(event.type);
-  shown.member = event.member;
-  if (event.record) shown.name = event.record->attributes.name;
-  Publish(
-      context, std::move(shown),
-      EventShape(*context->backend, event, context->accusers.NamesOf(event.by), FrameOf(*context)));
-}
-
-void PublishStoreEvent(const std::shared_ptr<Context>& context, StoreEvent event,
-                       const std::string& detail) {
-  StreamEvent shown;
-  shown.type = StoreEventName(event);
-  Publish(context, std::move(shown),
-          StoreEventShape(*context->backend, event, detail, FrameOf(*context)));
-}
-
-void PublishSelfEvent(const std::shared_ptr<Context>& context, const SelfEvent& event) {
-  StreamEvent shown;
-  shown.type = event.type;
-  Publish(context, std::move(shown), SelfEventShape(*context->backend, event, FrameOf(*context)));
-}
-
-void PublishServiceEvent(const std::shared_ptr<Context>& context, const ServiceChange& change) {
-  const Backend& backend = *context->backend;
-  StreamEvent shown;
-  shown.type = ServiceEventName(change);
-  shown.member = change.instance.member;
-  shown.service = change.instance.name;
-  Publish(context, std::move(shown),
-          ServiceEventShape(backend, change, ServicesVersion(backend), FrameOf(*context)));
 }
 
 }  // namespace muster::api

@@ -1,5 +1,3 @@
-#include "src/api/common/user_events.h"
-
 #include <algorithm>
 #include <memory>
 #include <optional>
@@ -12,10 +10,11 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "src/api/common/long_text.h"
-#include "src/api/common/pattern.h"
-#include "src/api/common/shapes.h"
-#include "src/api/events/user_event_shapes.h"
 #include "src/api/handlers.h"
+#include "src/api/offer/event_shapes.h"
+#include "src/api/offer/parts.h"
+#include "src/api/offer/pattern.h"
+#include "src/api/offer/shapes.h"
 #include "src/base/strings.h"
 
 // Sends user events, lists the retained ones, and moves cursors.

@@ -4,9 +4,9 @@
 #include <string>
 #include <string_view>
 
-#include "src/api/common/pattern.h"
 #include "src/api/common/request_target.h"
 #include "src/api/filter.h"
+#include "src/api/offer/pattern.h"
 #include "src/api/schema/schema.h"
 #include "src/base/check.h"
 #include "tests/fuzz/fuzz_target.h"

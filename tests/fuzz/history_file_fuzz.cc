@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "src/agent/history/history_file.h"
-#include "src/api/common/event_filter.h"
+#include "src/api/offer/event_filter.h"
 #include "src/base/check.h"
 #include "tests/fuzz/fuzz_target.h"
 

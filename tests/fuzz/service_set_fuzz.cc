@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "src/agent/services/service_set.h"
-#include "src/api/common/service_directory.h"
+#include "src/api/offer/service_directory.h"
 #include "src/base/check.h"
 #include "tests/fuzz/fuzz_target.h"
 

@@ -38,7 +38,7 @@ TESTED_BY = {
     "src/agent/place/address_keeper.cc": "tests/life/places_test.py",
     "src/agent/services/kept_servers.cc": "tests/life/servers_test.py",
     "src/agent/services/server_file.cc": "tests/life/servers_test.py",
-    "src/api/common/standing.cc": "tests/life/life_test.py",
+    "src/api/offer/standing.cc": "tests/life/life_test.py",
     "src/cli/common/last_end.cc": "tests/life/remedies_test.py",
     "src/core/joining/recall.cc": "tests/sim/doubt_test.cc",
     "src/core/joining/successors.cc": "tests/scenario/scenario_test.cc",

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "src/api/common/agent_info.h"
+#include "src/api/offer/parts.h"
 
 namespace muster::agent {
 

@@ -15,7 +15,7 @@
 #include "src/agent/events/cursor_table.h"
 #include "src/agent/events/event_backlog.h"
 #include "src/agent/events/event_sender.h"
-#include "src/api/common/user_events.h"
+#include "src/api/offer/parts.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/base/user_event.h"

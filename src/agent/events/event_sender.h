@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "src/api/common/user_events.h"
+#include "src/api/offer/parts.h"
 #include "src/base/lookup_map.h"
 #include "src/base/user_event.h"
 #include "src/core/common/event_report.h"

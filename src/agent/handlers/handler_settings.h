@@ -7,8 +7,8 @@
 
 #include "absl/status/statusor.h"
 #include "src/agent/common/config.h"
-#include "src/api/common/event_filter.h"
-#include "src/api/common/pattern.h"
+#include "src/api/offer/event_filter.h"
+#include "src/api/offer/pattern.h"
 #include "src/base/time.h"
 #include "src/wire/message.h"
 

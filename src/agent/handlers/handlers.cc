@@ -26,7 +26,7 @@ runtime::LogLine Line(const char* event, const HandlerSettings& handler) {
 
 Handlers::Handlers(uv_loop_t* loop, std::vector<HandlerSettings> settings, api::UserEvents* events,
                    TagsOf tags_of)
-    : loop_(loop), events_(events), tags_of_(std::move(tags_of)) {
+    : loop_(loop), wake_(loop), events_(events), tags_of_(std::move(tags_of)) {
   for (HandlerSettings& each : settings) {
     auto handler = std::make_unique<Handler>();
     if (each.filter.wants_user_events()) handler->cursor = each.CursorName();
@@ -37,17 +37,17 @@ Handlers::Handlers(uv_loop_t* loop, std::vector<HandlerSettings> settings, api::
 
 Handlers::~Handlers() { MUSTER_CHECK(running_ == 0); }
 
-void Handlers::Start(const ReadEvents& read_events) {
+void Handlers::Start(api::EventHub* hub) {
   for (const auto& handler : handlers_) {
     api::EventReader::Options options;
     options.filter = handler->settings.filter;
-    options.wake = [this] { Continue(); };
+    options.wake = [this] { wake_.Start(0, [this] { Continue(); }); };
     if (!handler->cursor.empty()) {
       const store::JournalCursor* const cursor = events_->FindCursor(handler->cursor);
       options.after = cursor != nullptr ? cursor->after : events_->newest();
       Confirm(*handler, *options.after);
     }
-    handler->reader = read_events(std::move(options));
+    handler->reader = std::make_unique<api::EventReader>(hub, std::move(options));
   }
   Continue();
 }
@@ -61,6 +61,7 @@ void Handlers::Stop(std::function<void()> stopped) {
     handler->reader.reset();
     handler->process.Kill();
   }
+  wake_.Stop();
   stopped_ = std::move(stopped);
   if (running_ == 0) std::exchange(stopped_, nullptr)();
 }

@@ -9,11 +9,11 @@
 #include <vector>
 
 #include "src/agent/handlers/handler_settings.h"
-#include "src/api/common/agent_info.h"
-#include "src/api/common/user_events.h"
-#include "src/api/events/event_hub.h"
+#include "src/api/offer/event_hub.h"
+#include "src/api/offer/parts.h"
 #include "src/base/ids.h"
 #include "src/base/user_event.h"
+#include "src/runtime/loop/timer.h"
 #include "src/runtime/programs/program_run.h"
 #include "src/wire/message.h"
 
@@ -27,9 +27,6 @@ class Handlers {
 
   // The tags of a member. Null: it is unknown.
   using TagsOf = std::function<const wire::Tags*(const HostId& member)>;
-  // Begins to read events, as api::Server::ReadEvents does.
-  using ReadEvents =
-      std::function<std::unique_ptr<api::EventReader>(api::EventReader::Options options)>;
 
   // `loop` and `events` must outlive this object.
   Handlers(uv_loop_t* loop, std::vector<HandlerSettings> settings, api::UserEvents* events,
@@ -38,8 +35,9 @@ class Handlers {
   Handlers(const Handlers&) = delete;
   Handlers& operator=(const Handlers&) = delete;
 
-  // Goes on where the last run of the agent, or the last Stop(), has ended.
-  void Start(const ReadEvents& read_events);
+  // Goes on where the last run of the agent, or the last Stop(), has ended. `hub` must outlive
+  // the next Stop().
+  void Start(api::EventHub* hub);
   // Kills the programs that run: their events come again. `stopped` runs when no program is left,
   // maybe within the call.
   void Stop(std::function<void()> stopped);
@@ -68,6 +66,7 @@ class Handlers {
   void Confirm(const Handler& handler, const Sequence& place);
 
   uv_loop_t* loop_;
+  runtime::Timer wake_;  // a reader has an event
   api::UserEvents* events_;
   TagsOf tags_of_;
   std::vector<std::unique_ptr<Handler>> handlers_;

@@ -12,7 +12,7 @@
 #include <optional>
 #include <utility>
 
-#include "src/api/common/event_filter.h"
+#include "src/api/offer/event_filter.h"
 #include "src/api/schema/json.h"
 #include "src/store/disk/durable_file.h"
 

@@ -11,8 +11,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "src/api/common/event_filter.h"
-#include "src/api/common/event_history.h"
+#include "src/api/offer/event_filter.h"
+#include "src/api/offer/parts.h"
 #include "src/base/time.h"
 #include "src/base/user_event.h"
 

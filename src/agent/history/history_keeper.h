@@ -12,7 +12,7 @@
 #include "src/agent/common/pool_queue.h"
 #include "src/agent/history/history_file.h"
 #include "src/agent/history/run_watch.h"
-#include "src/api/common/event_history.h"
+#include "src/api/offer/parts.h"
 #include "src/runtime/loop/timer.h"
 
 namespace muster::agent {

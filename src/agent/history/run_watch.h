@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "src/agent/history/history_file.h"
-#include "src/api/common/event_history.h"
+#include "src/api/offer/parts.h"
 
 namespace muster::agent {
 

@@ -9,7 +9,7 @@
 #include "absl/status/status.h"
 #include "src/agent/inquiries/inquiry_messages.h"
 #include "src/agent/keys/key_service.h"
-#include "src/api/findings/inquiries.h"
+#include "src/api/offer/parts.h"
 #include "src/base/ids.h"
 #include "src/base/lookup_map.h"
 #include "src/base/time.h"

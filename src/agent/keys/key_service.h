@@ -12,7 +12,7 @@
 #include "src/agent/keys/key_exchange.h"
 #include "src/agent/keys/key_keeper.h"
 #include "src/agent/keys/rotation.h"
-#include "src/api/common/cluster_keys.h"
+#include "src/api/offer/parts.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/core/asking/port.h"

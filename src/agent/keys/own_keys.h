@@ -10,7 +10,7 @@
 #include "src/agent/keys/key_keeper.h"
 #include "src/agent/keys/key_settings.h"
 #include "src/agent/keys/sealed_store.h"
-#include "src/api/common/cluster_keys.h"
+#include "src/api/offer/parts.h"
 #include "src/runtime/driver.h"
 #include "src/seal/host_key.h"
 #include "src/seal/key_ring.h"

@@ -69,8 +69,9 @@ void Restarter::HandOver() {
     // Mostly their programs have ended meanwhile. The new program could not wait for them.
     agent_.handlers->Stop([this, sockets] {
       agent_.events->Flush([this, sockets] {
-        agent_.history->Flush(
-            [this, sockets] { agent_.services->Flush([this, sockets] { Replace(sockets); }); });
+        // The history is last, because events still arrive.
+        agent_.services->Flush(
+            [this, sockets] { agent_.history->Flush([this, sockets] { Replace(sockets); }); });
       });
     });
   });

@@ -10,7 +10,7 @@
 #include "src/agent/restart/handover.h"
 #include "src/agent/restart/trial.h"
 #include "src/agent/services/service_keeper.h"
-#include "src/api/common/backend.h"
+#include "src/api/offer/backend.h"
 #include "src/api/server.h"
 #include "src/runtime/driver.h"
 #include "src/store/disk/data_folder.h"

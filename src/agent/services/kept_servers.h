@@ -12,7 +12,7 @@
 #include <tuple>
 #include <vector>
 
-#include "src/api/common/service_directory.h"
+#include "src/api/offer/service_directory.h"
 #include "src/base/address.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"

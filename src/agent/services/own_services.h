@@ -16,7 +16,7 @@
 #include "src/agent/services/service_file.h"
 #include "src/agent/services/service_set.h"
 #include "src/agent/services/service_settings.h"
-#include "src/api/common/service_directory.h"
+#include "src/api/offer/service_directory.h"
 #include "src/base/address.h"
 #include "src/base/time.h"
 #include "src/runtime/checks/service_check.h"

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "src/agent/common/delayed_writer.h"
-#include "src/api/common/service_directory.h"
+#include "src/api/offer/service_directory.h"
 #include "src/core/members/member_table.h"
 
 // servers.jsonl in the data folder: the servers of other members that balancers use (DOUBT.md).

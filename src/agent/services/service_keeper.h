@@ -19,7 +19,7 @@
 #include "src/agent/services/service_settings.h"
 #include "src/agent/services/service_table.h"
 #include "src/agent/services/set_publisher.h"
-#include "src/api/common/service_directory.h"
+#include "src/api/offer/service_directory.h"
 #include "src/base/address.h"
 #include "src/base/ids.h"
 #include "src/core/common/event.h"

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
-#include "src/api/common/service_directory.h"
+#include "src/api/offer/service_directory.h"
 #include "src/base/time.h"
 #include "src/wire/message.h"
 

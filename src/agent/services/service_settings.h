@@ -4,7 +4,7 @@
 
 #include "absl/status/status.h"
 #include "src/agent/common/config.h"
-#include "src/api/common/service_directory.h"
+#include "src/api/offer/service_directory.h"
 #include "src/base/time.h"
 
 namespace muster::agent {

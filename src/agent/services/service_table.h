@@ -8,7 +8,7 @@
 
 #include "absl/container/btree_map.h"
 #include "src/agent/services/service_set.h"
-#include "src/api/common/service_directory.h"
+#include "src/api/offer/service_directory.h"
 #include "src/base/deadline_heap.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"

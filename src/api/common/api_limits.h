@@ -35,10 +35,6 @@ struct Limits {
   Duration slice = Duration::Millis(3);
   // Time for one request, without its time in the queue. A request that needs more gets 503.
   Duration work_max = Duration::Seconds(1);
-  // How far a stream may fall behind. A slower one gets a `reset` event and is closed. If it reads
-  // only user events, it continues from disk.
-  size_t backlog_events_max = 4096;
-  size_t backlog_bytes_max = 4 * 1024 * 1024;
   // Interval of heartbeats on silent streams, and of checks for disconnected clients.
   Duration heartbeat = Duration::Seconds(10);
   // A client that does not read its answer is disconnected after this time.

@@ -6,13 +6,10 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "src/api/common/backend.h"
-#include "src/api/common/pattern.h"
 #include "src/api/common/request_target.h"
-#include "src/api/common/service_directory.h"
-#include "src/api/common/shapes.h"
-#include "src/api/schema/schema.h"
-#include "src/base/address.h"
+#include "src/api/offer/backend.h"
+#include "src/api/offer/pattern.h"
+#include "src/api/offer/service_directory.h"
 #include "src/base/ids.h"
 
 namespace muster::api {
@@ -45,26 +42,5 @@ class ServiceFilter {
   TagFilter tags_;
   PatternBudget patterns_;
 };
-
-// Services in words and in JSON.
-
-const char* ServiceStatusName(ServiceStatus status);  // up, draining, down, unknown
-std::optional<ServiceStatus> ParseServiceStatus(std::string_view name);
-
-// The address of a program: that of its member, with this port. Unset if there is no such member.
-Address ServiceAddress(const Backend& backend, const HostId& member, uint16_t port);
-ServiceAnswer ServiceShape(const Backend& backend, const ServiceInstance& service);
-ServiceAnswer ServiceShape(const Backend& backend, const KeptServer& server);
-// A group of targets for Prometheus (http_sd).
-Json PrometheusShape(const ServiceAnswer& service);
-
-// Why the list may be wrong; empty if nothing speaks against it.
-std::string ServicesWarning(const Backend& backend);
-
-// Such as "service.up".
-std::string ServiceEventName(const ServiceChange& change);
-// `version`: of the services, with this change.
-Json ServiceEventShape(const Backend& backend, const ServiceChange& change, uint64_t version,
-                       const EventFrame& frame);
 
 }  // namespace muster::api

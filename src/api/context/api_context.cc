@@ -36,19 +36,17 @@ std::string_view CodeOf(const absl::Status& status) {
 
 }  // namespace
 
-Context::Context(Backend* backend_in, RunFacts facts_in, Limits limits_in)
+Context::Context(Backend* backend_in, EventHub* hub_in, Addresses addresses_in, Limits limits_in)
     : backend(backend_in),
-      facts(std::move(facts_in)),
+      hub(hub_in),
+      addresses(std::move(addresses_in)),
       limits(limits_in),
-      archive(backend_in),
-      hub(&limits, &archive),
-      streams(&limits, &hub),
+      streams(&limits, hub),
       holds(&limits),
-      accusers(backend_in),
-      candidates(facts.info.started),
+      candidates(backend->info().started),
       waiters(&timers, limits.waiters_max),
       slices(&limits, &timers, [this] { return backend->now(); }),
-      changed(facts.info.started) {}
+      changed(backend->info().started) {}
 
 Reply MakeReply(const Json& json) {
   Reply reply;

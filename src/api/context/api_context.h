@@ -12,20 +12,19 @@
 
 #include "absl/status/status.h"
 #include "src/api/access/tokens.h"
-#include "src/api/common/agent_info.h"
 #include "src/api/common/api_limits.h"
-#include "src/api/common/backend.h"
 #include "src/api/common/exchange.h"
 #include "src/api/common/request_target.h"
-#include "src/api/common/shapes.h"
 #include "src/api/context/candidate_log.h"
 #include "src/api/context/holds.h"
 #include "src/api/context/slices.h"
 #include "src/api/context/verdict_log.h"
 #include "src/api/context/waiters.h"
-#include "src/api/events/event_archive.h"
-#include "src/api/events/event_hub.h"
 #include "src/api/events/event_streams.h"
+#include "src/api/offer/backend.h"
+#include "src/api/offer/event_hub.h"
+#include "src/api/offer/parts.h"
+#include "src/api/offer/shapes.h"
 
 namespace muster::api {
 
@@ -45,22 +44,24 @@ struct LeaveProgress {
 // State that all request handlers share. Late results hold a weak pointer to it, so they notice
 // when the server is gone.
 struct Context {
-  Context(Backend* backend_in, RunFacts facts_in, Limits limits_in);
+  Context(Backend* backend_in, EventHub* hub_in, Addresses addresses_in, Limits limits_in);
+  // Of the API over TCP.
+  Validity certificate() const {
+    return access.certificate == nullptr ? Validity() : access.certificate->validity();
+  }
 
   Backend* backend;
-  RunFacts facts;
+  EventHub* hub;
+  Addresses addresses;
   Limits limits;
   HttpAccess access;
   Timers timers;
-  DiskArchive archive;
-  EventHub hub;
   EventStreams streams;
   Holds holds;
-  Accusers accusers;  // for the events of the hub
   VerdictLog verdicts;
   CandidateLog candidates;  // for the owners of keys
   Waiters waiters;
-  Slices slices;  // destroyed before the hub, because its jobs can own streams
+  Slices slices;  // destroyed before the streams, because its jobs can own some
   LeaveProgress leave;
   EventCounts event_counts;
   size_t checks_running = 0;

@@ -5,8 +5,8 @@
 #include <deque>
 #include <string>
 
-#include "src/api/common/service_directory.h"
 #include "src/api/common/service_filter.h"
+#include "src/api/offer/service_directory.h"
 #include "src/base/time.h"
 #include "src/core/common/event.h"
 #include "src/wire/message.h"

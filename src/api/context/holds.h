@@ -8,7 +8,7 @@
 
 #include "src/api/common/api_limits.h"
 #include "src/api/common/exchange.h"
-#include "src/api/common/service_directory.h"
+#include "src/api/offer/service_directory.h"
 
 namespace muster::api {
 

@@ -34,10 +34,6 @@ absl::StatusOr<std::optional<Wait>> ParseWait(const RequestTarget& target, Durat
 
 }  // namespace
 
-uint64_t ServicesVersion(const Backend& backend) {
-  return (backend.epoch() << 32) + backend.services()->version();
-}
-
 void Read(const std::shared_ptr<Context>& context, const Call& call, Subject subject,
           const Reader& answer) {
   const auto wait = ParseWait(call.target, context->limits.wait_max);

@@ -12,10 +12,6 @@
 
 namespace muster::api {
 
-// The version that clients see. It also rises with each restart of the agent, so that the `index`
-// of a client is never ahead of it.
-uint64_t ServicesVersion(const Backend& backend);
-
 using Reader = std::function<void(Context& context, const Call& call)>;
 // Answers now. With wait=30s&index=N it waits for a version above N, but at most 30 s.
 void Read(const std::shared_ptr<Context>& context, const Call& call, Subject subject,

@@ -10,7 +10,7 @@
 #include "absl/strings/cord.h"
 #include "src/api/common/api_limits.h"
 #include "src/api/common/exchange.h"
-#include "src/api/events/event_hub.h"
+#include "src/api/offer/event_hub.h"
 
 namespace muster::api {
 

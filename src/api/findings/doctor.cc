@@ -12,9 +12,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "src/api/access/certificate.h"
-#include "src/api/common/standing.h"
 #include "src/api/findings/handlers.h"
-#include "src/api/findings/inquiries.h"
+#include "src/api/offer/parts.h"
+#include "src/api/offer/standing.h"
 #include "src/store/presence_store.h"
 
 namespace muster::api {
@@ -35,6 +35,7 @@ struct Patient {
   const Backend& backend;
   const Checkup& checkup;
   StatusView status;
+  Validity certificate;
 
   std::string NameOf(const HostId& id) const {
     const int64_t index = backend.IndexOf(id);
@@ -230,7 +231,7 @@ CheckAnswer CheckEncryption(const Patient& subject) {
 }
 
 CheckAnswer CheckCertificate(const Patient& subject) {
-  const Validity& certificate = subject.status.certificate;
+  const Validity& certificate = subject.certificate;
   if (certificate.expires == 0) return Ok("none is used");
   const int64_t now = subject.backend.ToUnixMicros(subject.backend.now()) / 1'000'000;
   const std::string fault = certificate.Fault(now);
@@ -260,8 +261,8 @@ std::string WeakerMembers(const Backend& backend) {
       "begun there, and a snapshot can repeat nonces; upgrade them");
 }
 
-DoctorAnswer Diagnose(const Backend& backend, const Checkup& checkup) {
-  const Patient subject{backend, checkup, backend.status()};
+DoctorAnswer Diagnose(const Backend& backend, const Checkup& checkup, const Validity& certificate) {
+  const Patient subject{backend, checkup, backend.status(), certificate};
   const std::pair<const char*, CheckAnswer> checks[] = {
       {"cluster", CheckJoin(subject)},
       {"udp", CheckPath(subject, "UDP", &Peer::gets_udp, &Peer::reaches_udp)},
@@ -288,14 +289,16 @@ DoctorAnswer Diagnose(const Backend& backend, const Checkup& checkup) {
 // POST /v1/doctor: checks this host and its network.
 
 void ExamineHost(const std::shared_ptr<Context>& context, const Call& call) {
-  context->backend->inquiries()->Examine([weak = std::weak_ptr<Context>(context),
-                                          exchange =
-                                              call.exchange](const Inquiries::Checkup& checkup) {
-    const auto alive = weak.lock();
-    if (alive == nullptr || alive->stopping) return;
-    exchange->Answer(checkup.status.ok() ? MakeReply(ToJson(Diagnose(*alive->backend, checkup)))
-                                         : MakeError(checkup.status, "try again in a few seconds"));
-  });
+  context->backend->inquiries()->Examine(
+      [weak = std::weak_ptr<Context>(context),
+       exchange = call.exchange](const Inquiries::Checkup& checkup) {
+        const auto alive = weak.lock();
+        if (alive == nullptr || alive->stopping) return;
+        exchange->Answer(
+            checkup.status.ok()
+                ? MakeReply(ToJson(Diagnose(*alive->backend, checkup, alive->certificate())))
+                : MakeError(checkup.status, "try again in a few seconds"));
+      });
 }
 
 }  // namespace muster::api

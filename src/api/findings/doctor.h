@@ -2,14 +2,16 @@
 
 #include <string>
 
-#include "src/api/common/backend.h"
-#include "src/api/findings/inquiries.h"
+#include "src/api/access/certificate.h"
+#include "src/api/offer/backend.h"
+#include "src/api/offer/parts.h"
 #include "src/api/schema/schema.h"
 
 namespace muster::api {
 
 // Says what is wrong with this host, and what to do about it.
-DoctorAnswer Diagnose(const Backend& backend, const Inquiries::Checkup& checkup);
+DoctorAnswer Diagnose(const Backend& backend, const Inquiries::Checkup& checkup,
+                      const Validity& certificate);
 
 // What a key cannot protect because of older members, and the remedy. Empty: there are none.
 std::string WeakerMembers(const Backend& backend);

@@ -9,11 +9,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "src/api/common/event_history.h"
-#include "src/api/common/lookup.h"
-#include "src/api/common/shapes.h"
 #include "src/api/findings/handlers.h"
-#include "src/api/findings/inquiries.h"
+#include "src/api/offer/lookup.h"
+#include "src/api/offer/parts.h"
+#include "src/api/offer/shapes.h"
 #include "src/api/schema/schema.h"
 #include "src/wire/codec.h"
 
@@ -177,7 +176,7 @@ void ReadEarlierVerdicts(Context& context, const HostId& id, History::Done done)
   context.timers.Set(backend.now() + kDiskPatience,
                      [once] { once(absl::UnavailableError("the disk does not answer")); });
   // Times on disk are cut to milliseconds.
-  backend.history()->Read({.until_us = backend.ToUnixMicros(context.facts.info.started) - 1000,
+  backend.history()->Read({.until_us = backend.ToUnixMicros(backend.info().started) - 1000,
                            .filter = EventFilter::About(id, std::move(types)),
                            .max = kVerdictsMax,
                            .wants_last = true},
@@ -268,7 +267,7 @@ Reply Explain(Context& context, const HostId& id, const PastEvents& past,
   for (const VerdictLog::Verdict& verdict : verdicts) {
     answer.verdicts.push_back(
         {FormatTime(backend.ToUnixMicros(verdict.at)), core::EventTypeName(verdict.type),
-         context.accusers.NamesOf(verdict.by), wire::ReasonText(verdict.reason),
+         context.hub->accusers().NamesOf(verdict.by), wire::ReasonText(verdict.reason),
          wire::IsUnconfirmed(verdict.reason)});
   }
   AddEarlierVerdicts(past, &answer);

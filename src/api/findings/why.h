@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "src/api/common/backend.h"
+#include "src/api/offer/backend.h"
 #include "src/api/schema/schema.h"
 #include "src/core/common/evidence.h"
 

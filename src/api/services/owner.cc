@@ -5,9 +5,10 @@
 #include <string>
 #include <utility>
 
-#include "src/api/common/lookup.h"
 #include "src/api/common/service_filter.h"
 #include "src/api/context/candidate_log.h"
+#include "src/api/offer/lookup.h"
+#include "src/api/offer/shapes.h"
 #include "src/api/services/handlers.h"
 #include "src/api/services/rendezvous.h"
 #include "src/api/services/service_list.h"

@@ -10,6 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "src/api/common/service_filter.h"
+#include "src/api/offer/shapes.h"
 #include "src/api/services/handlers.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"

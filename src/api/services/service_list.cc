@@ -9,6 +9,7 @@
 #include "src/api/common/long_text.h"
 #include "src/api/common/service_filter.h"
 #include "src/api/context/reading.h"
+#include "src/api/offer/shapes.h"
 #include "src/api/services/handlers.h"
 #include "src/base/hash.h"
 

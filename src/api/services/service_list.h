@@ -3,8 +3,8 @@
 #include <cstddef>
 #include <vector>
 
-#include "src/api/common/backend.h"
-#include "src/api/common/service_directory.h"
+#include "src/api/offer/backend.h"
+#include "src/api/offer/service_directory.h"
 
 namespace muster::api {
 

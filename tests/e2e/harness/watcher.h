@@ -10,7 +10,7 @@
 
 namespace muster::e2e {
 
-// An event from an agent's stream; see EventShape in src/api/common/shapes.h.
+// An event from an agent's stream; see EventShape in src/api/offer/event_shapes.h.
 struct SeenEvent {
   int64_t arrived_us = 0;  // when the line arrived here; WallMicros()
   std::string type;        // "member.failed" ...

@@ -24,7 +24,7 @@ namespace {
 // Real programs on a real loop. Events come from a fake agent. Programs write into a folder.
 class HandlersTest : public testing::Test {
  protected:
-  explicit HandlersTest(const api::Limits& limits = {}) : agent_(limits) {
+  HandlersTest() {
     char path[] = "/tmp/muster-handlers-XXXXXX";
     folder_ = mkdtemp(path);
     agent_.backend.AddMember("n2").tags = {{"role", "web"}};
@@ -53,9 +53,7 @@ class HandlersTest : public testing::Test {
           const int64_t index = agent_.backend.IndexOf(id);
           return index < 0 ? nullptr : &agent_.backend.members[static_cast<size_t>(index)].tags;
         });
-    handlers_->Start([this](api::EventReader::Options options) {
-      return agent_.service.ReadEvents(std::move(options));
-    });
+    handlers_->Start(&agent_.hub);
   }
   void Stop() {
     if (handlers_ == nullptr) return;
@@ -230,12 +228,7 @@ TEST_F(HandlersTest, EventsThatADifferentHandlerMissedAreNotRepeated) {
 
 class SmallQueue : public HandlersTest {
  protected:
-  static api::Limits Limits() {
-    api::Limits limits;
-    limits.backlog_events_max = 2;
-    return limits;
-  }
-  SmallQueue() : HandlersTest(Limits()) {}
+  SmallQueue() { agent_.hub.set_backlog({.events_max = 2}); }
 };
 
 TEST_F(SmallQueue, LostEventsAreCountedAndReportedOnce) {

@@ -29,7 +29,7 @@ class DiagnosisTest : public testing::Test {
     checkup_.is_disk_known = true;
   }
   CheckAnswer Of(const std::string& name) {
-    const DoctorAnswer answer = Diagnose(backend_, checkup_);
+    const DoctorAnswer answer = Diagnose(backend_, checkup_, certificate_);
     bool is_ok = true;
     CheckAnswer found;
     for (const CheckAnswer& check : answer.checks) {
@@ -49,11 +49,12 @@ class DiagnosisTest : public testing::Test {
   }
 
   FakeBackend backend_;
+  Validity certificate_;
   Inquiries::Checkup checkup_;
 };
 
 TEST_F(DiagnosisTest, NothingIsWrong) {
-  const DoctorAnswer answer = Diagnose(backend_, checkup_);
+  const DoctorAnswer answer = Diagnose(backend_, checkup_, certificate_);
   EXPECT_TRUE(answer.ok);
   EXPECT_EQ(answer.checks.size(), 11u);
   for (const CheckAnswer& check : answer.checks) EXPECT_EQ(check.result, "ok") << check.finding;
@@ -64,7 +65,7 @@ TEST_F(DiagnosisTest, ALoneMemberHasNobodyToTestWith) {
   checkup_.peers.clear();
   for (const char* name : {"udp", "tcp", "clock"}) EXPECT_EQ(Of(name).result, "skipped") << name;
   EXPECT_EQ(Of("address").result, "ok");
-  EXPECT_TRUE(Diagnose(backend_, checkup_).ok);
+  EXPECT_TRUE(Diagnose(backend_, checkup_, certificate_).ok);
 }
 
 TEST_F(DiagnosisTest, Cluster) {
@@ -113,7 +114,7 @@ TEST_F(DiagnosisTest, DescriptorsAndDisk) {
 
 TEST_F(DiagnosisTest, Datastore) {
   FakePresence presence;
-  backend_.datastore = &presence;
+  backend_.set_presence(&presence);
   EXPECT_EQ(Of("datastore").finding, "redis ok");
   presence.state.state = store::PresenceStatus::State::kFailing;
   presence.state.error = "connection refused";
@@ -145,11 +146,11 @@ TEST_F(DiagnosisTest, Encryption) {
 TEST_F(DiagnosisTest, Certificate) {
   constexpr int64_t kDay = 86'400;
   const int64_t now = backend_.ToUnixMicros(backend_.now()) / 1'000'000;
-  backend_.status_view.certificate = {now - 60 * kDay, now + 30 * kDay};
+  certificate_ = {now - 60 * kDay, now + 30 * kDay};
   EXPECT_EQ(Of("certificate").finding, "the certificate of the API is valid for 30d");
-  backend_.status_view.certificate.expires = now + 3 * kDay;
+  certificate_.expires = now + 3 * kDay;
   ExpectWrong("certificate", "expires in 3d", "replace the files of --tls-cert and --tls-key");
-  backend_.status_view.certificate.expires = now - 1;
+  certificate_.expires = now - 1;
   ExpectWrong("certificate", "has expired", "SIGHUP");
 }
 

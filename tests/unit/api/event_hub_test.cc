@@ -1,4 +1,4 @@
-#include "src/api/events/event_hub.h"
+#include "src/api/offer/event_hub.h"
 
 #include <gtest/gtest.h>
 
@@ -7,41 +7,16 @@
 #include <utility>
 #include <vector>
 
-#include "src/api/common/event_filter.h"
+#include "src/api/offer/event_filter.h"
+#include "tests/unit/api/fakes.h"
 
 namespace muster::api {
 namespace {
 
-// The events on disk. Answers when the test says so.
-class FakeArchive : public EventArchive {
- public:
-  void Listen(std::function<void(StreamEvent)> to) override { listener = std::move(to); }
-  Sequence newest() const override { return last; }
-  void Read(const Sequence& after, size_t max, const EventFilter&, Done done) override {
-    afters.push_back(after.ToString());
-    std::vector<StreamEvent> found;
-    for (const StreamEvent& event : events) {
-      if (event.place > after && found.size() < max) found.push_back(event);
-    }
-    failing = done;
-    waiting = [done = std::move(done), found = std::move(found)] { done(found); };
-  }
-  StreamEvent MakeReset(const Sequence& place, const std::string& why) const override {
-    return {place, "reset", why};
-  }
-
-  std::function<void(StreamEvent)> listener;
-  Sequence last{1, 0};
-  std::vector<StreamEvent> events;
-  std::vector<std::string> afters;
-  std::function<void()> waiting;
-  Done failing;
-};
-
 class Hub : public testing::Test {
  protected:
   static constexpr size_t kEventsMax = 8;
-  Hub() { limits_.backlog_events_max = kEventsMax; }
+  Hub() { hub_.set_backlog({kEventsMax}); }
 
   std::unique_ptr<EventReader> Read(std::vector<std::string> types = {},
                                     const std::string& name = "",
@@ -50,17 +25,16 @@ class Hub : public testing::Test {
         &hub_, EventReader::Options{*EventFilter::Create(std::move(types), name), after,
                                     [this] { ++wakes_; }});
   }
-  void Publish(const std::string& type, const std::string& name = "", const std::string& key = "") {
-    archive_.last = archive_.last.Next();
-    StreamEvent event{archive_.last, type, archive_.last.ToString(), name, key};
-    archive_.events.push_back(event);
-    if (type != "user") {
-      hub_.Publish(std::move(event));
-      return;
-    }
-    if (archive_.listener) archive_.listener(std::move(event));
+  void User(const std::string& name = "any", const std::string& key = "") {
+    backend_.events.Arrive(name, "", key);
   }
-  void AnswerDisk() { std::exchange(archive_.waiting, nullptr)(); }
+  void Fail(const std::string& member = "n2") {
+    core::Event event;
+    event.type = core::EventType::kMemberFailed;
+    event.member = backend_.AddMember(member).id;
+    hub_.Publish(backend_.time, event);
+  }
+  void AnswerDisk() { backend_.events.Run(); }
   // The places of all events that are there now.
   static std::string All(EventReader& reader) {
     std::string all;
@@ -71,31 +45,40 @@ class Hub : public testing::Test {
     return all;
   }
 
-  Limits limits_;
-  FakeArchive archive_;
-  EventHub hub_{&limits_, &archive_};
+  FakeBackend backend_;
+  EventHub hub_{&backend_};
   int wakes_ = 0;
 };
 
 TEST_F(Hub, ReadersBeginAtNow) {
-  Publish("user");
-  EXPECT_FALSE(archive_.listener) << "nobody reads";
+  User();
+  EXPECT_FALSE(backend_.events.listener) << "nobody reads";
   EXPECT_EQ(hub_.kept_events(), 0u);
   const auto reader = Read();
-  EXPECT_EQ(reader->place(), (Sequence{1, 1}));
+  EXPECT_EQ(reader->place(), (Sequence{3, 1}));
   EXPECT_FALSE(reader->Next());
-  Publish("user");
-  Publish("member.failed");
+  User();
+  Fail();
   EXPECT_EQ(wakes_, 1) << "once for each time that it waits";
-  EXPECT_EQ(All(*reader), "1-2 1-3");
-  EXPECT_TRUE(archive_.afters.empty());
+  EXPECT_EQ(All(*reader), "3-2 3-3");
+  EXPECT_EQ(backend_.events.reads, 0);
+}
+
+TEST_F(Hub, TheHistoryNeedsNoReaderAndEndsWithTheRun) {
+  Fail();
+  hub_.Publish(SelfEvent{"self.stopped", "it was stopped"});
+  hub_.Close();
+  Fail();
+  ASSERT_EQ(backend_.past.events.size(), 2u);
+  EXPECT_EQ(backend_.past.events[0].name, "n2");
+  EXPECT_EQ(backend_.past.events[1].type, "self.stopped");
 }
 
 TEST_F(Hub, KeepsNothingThatEverybodyHasRead) {
   const auto fast = Read();
   auto slow = Read();
-  for (int i = 0; i < 3; ++i) Publish("user");
-  EXPECT_EQ(All(*fast), "1-1 1-2 1-3");
+  for (int i = 0; i < 3; ++i) User();
+  EXPECT_EQ(All(*fast), "3-1 3-2 3-3");
   EXPECT_EQ(hub_.kept_events(), 3u);
   slow.reset();
   EXPECT_EQ(hub_.kept_events(), 0u);
@@ -106,14 +89,14 @@ TEST_F(Hub, FiltersByTypeAndName) {
   const auto failures = Read({"member.failed"});
   const auto caches = Read({"user", "gap"}, "cache.*");
   const auto web = Read({}, "web-*");
-  Publish("user", "cache.drop");
-  Publish("user", "deploy");
-  Publish("member.failed", "web-1");
-  Publish("gap");
-  Publish("agreement");
-  EXPECT_EQ(All(*failures), "1-3");
-  EXPECT_EQ(All(*caches), "1-1 1-4");
-  EXPECT_EQ(All(*web), "1-3 1-4") << "a gap can concern every name";
+  User("cache.drop");
+  User("deploy");
+  Fail("web-1");
+  backend_.events.ArriveGap({9, 1}, {9, 2});
+  hub_.Publish(StoreEvent::kFailed, "");
+  EXPECT_EQ(All(*failures), "3-3");
+  EXPECT_EQ(All(*caches), "3-1 3-4");
+  EXPECT_EQ(All(*web), "3-3 3-4") << "a gap can concern every name";
 }
 
 TEST_F(Hub, WrongFiltersAreNamed) {
@@ -125,26 +108,26 @@ TEST_F(Hub, WrongFiltersAreNamed) {
 TEST_F(Hub, ALaterEventWithTheSameKeyReplacesAnUnreadOne) {
   const auto fast = Read();
   const auto slow = Read();
-  Publish("user", "config", "a");
-  EXPECT_EQ(All(*fast), "1-1");
-  Publish("user", "config", "b");
-  Publish("user", "other", "a");
-  Publish("user", "config", "a");
-  EXPECT_EQ(All(*fast), "1-2 1-3 1-4");
-  EXPECT_EQ(All(*slow), "1-2 1-3 1-4");
-  Publish("user", "config", "a");
-  EXPECT_EQ(All(*slow), "1-5");
+  User("config", "a");
+  EXPECT_EQ(All(*fast), "3-1");
+  User("config", "b");
+  User("other", "a");
+  User("config", "a");
+  EXPECT_EQ(All(*fast), "3-2 3-3 3-4");
+  EXPECT_EQ(All(*slow), "3-2 3-3 3-4");
+  User("config", "a");
+  EXPECT_EQ(All(*slow), "3-5");
 }
 
 TEST_F(Hub, OldEventsComeFromDiskAndThenNewOnes) {
-  for (int i = 0; i < 70; ++i) Publish("user");
-  const auto reader = Read({}, "", Sequence{1, 3});
+  for (int i = 0; i < 70; ++i) User();
+  const auto reader = Read({}, "", Sequence{3, 3});
   EXPECT_EQ(All(*reader), "");
-  Publish("user");  // both on disk and in the hub
-  Publish("member.failed");
+  User();  // both on disk and in the hub
+  Fail();
   size_t count = 0;
-  Sequence last{1, 3};
-  while (archive_.waiting) {
+  Sequence last{3, 3};
+  while (!backend_.events.later.empty()) {
     AnswerDisk();
     while (const std::optional<StreamEvent> event = reader->Next()) {
       EXPECT_EQ(event->place, last.Next()) << "each once, in order";
@@ -153,72 +136,73 @@ TEST_F(Hub, OldEventsComeFromDiskAndThenNewOnes) {
     }
   }
   EXPECT_EQ(count, 69u);
-  EXPECT_EQ(last, (Sequence{1, 72}));
-  EXPECT_EQ(archive_.afters, (std::vector<std::string>{"1-3", "1-35", "1-67"}));
+  EXPECT_EQ(last, (Sequence{3, 72}));
+  EXPECT_EQ(backend_.events.reads, 3) << "in pages";
 }
 
 TEST_F(Hub, EventsOnDiskCanBeTooOld) {
-  for (int i = 0; i < 4; ++i) Publish("member.failed");
-  for (int i = 0; i < 4; ++i) archive_.events[static_cast<size_t>(i)].time_us = 100 + i;
-  EventReader reader(&hub_, {{}, Sequence{1, 0}, [] {}, 102});
+  for (int i = 0; i < 4; ++i) Fail();
+  for (int i = 0; i < 4; ++i) backend_.past.events[static_cast<size_t>(i)].time_us = 100 + i;
+  EventReader reader(&hub_, {{}, Sequence{3, 0}, [] {}, 102});
   EXPECT_FALSE(reader.Next());
   AnswerDisk();
-  Publish("user");  // new events are never too old
-  EXPECT_EQ(All(reader), "1-3 1-4 1-5");
+  User();  // new events are never too old
+  EXPECT_EQ(All(reader), "3-3 3-4 3-5");
 }
 
 TEST_F(Hub, ASlowReaderOfUserEventsGoesOnFromDisk) {
   const auto reader = Read({"user"});
-  Publish("user");
-  EXPECT_EQ(All(*reader), "1-1");
-  for (size_t i = 0; i <= kEventsMax; ++i) Publish("user");
+  User();
+  EXPECT_EQ(All(*reader), "3-1");
+  for (size_t i = 0; i <= kEventsMax; ++i) User();
   EXPECT_EQ(hub_.kept_events(), kEventsMax);
   EXPECT_EQ(All(*reader), "");
   AnswerDisk();
-  EXPECT_EQ(All(*reader), "1-2 1-3 1-4 1-5 1-6 1-7 1-8 1-9 1-10");
-  Publish("user");
-  EXPECT_EQ(All(*reader), "1-11");
+  EXPECT_EQ(All(*reader), "3-2 3-3 3-4 3-5 3-6 3-7 3-8 3-9 3-10");
+  User();
+  EXPECT_EQ(All(*reader), "3-11");
 }
 
 TEST_F(Hub, ASlowReaderOfAllEventsLosesNone) {
   const auto reader = Read();
-  Publish("user");
-  EXPECT_EQ(All(*reader), "1-1");
-  Publish("user");
-  for (size_t i = 0; i < kEventsMax; ++i) Publish("member.failed");
+  User();
+  EXPECT_EQ(All(*reader), "3-1");
+  User();
+  for (size_t i = 0; i < kEventsMax; ++i) Fail();
   EXPECT_EQ(All(*reader), "");
   AnswerDisk();
-  EXPECT_EQ(All(*reader), "1-2 1-3 1-4 1-5 1-6 1-7 1-8 1-9 1-10");
-  Publish("member.failed");
-  EXPECT_EQ(All(*reader), "1-11");
+  EXPECT_EQ(All(*reader), "3-2 3-3 3-4 3-5 3-6 3-7 3-8 3-9 3-10");
+  Fail();
+  EXPECT_EQ(All(*reader), "3-11");
 }
 
 TEST_F(Hub, TheBacklogIsBoundedInBytesToo) {
-  limits_.backlog_bytes_max = 10'000;
+  hub_.set_backlog({.bytes_max = 20'000});
   const auto slow = Read();
-  for (int i = 0; i < 5; ++i) Publish("user", std::string(4000, 'x'));
-  EXPECT_LE(hub_.kept_bytes(), 10'000u);
+  for (int i = 0; i < 5; ++i) User(std::string(4000, 'x'));
+  EXPECT_LE(hub_.kept_bytes(), 20'000u);
   EXPECT_EQ(All(*slow), "");
   AnswerDisk();
-  EXPECT_EQ(All(*slow), "1-1 1-2 1-3 1-4 1-5");
+  EXPECT_EQ(All(*slow), "3-1 3-2 3-3 3-4 3-5");
 }
 
 TEST_F(Hub, AFailingDiskIsToldAndThenNewEventsCome) {
-  for (int i = 0; i < 3; ++i) Publish("user");
-  const auto reader = Read({"user"}, "", Sequence{1, 1});
+  for (int i = 0; i < 3; ++i) User();
+  const auto reader = Read({"user"}, "", Sequence{3, 1});
+  backend_.events.read_status = absl::UnavailableError("the disk is broken");
   EXPECT_FALSE(reader->Next());
-  archive_.failing(absl::UnavailableError("the disk is broken"));
+  AnswerDisk();
   const std::optional<StreamEvent> reset = reader->Next();
   ASSERT_TRUE(reset);
   EXPECT_EQ(reset->type, "reset");
-  EXPECT_EQ(reset->data, "the disk is broken");
-  Publish("user");
-  EXPECT_EQ(All(*reader), "1-4");
+  EXPECT_EQ((*ParseJson(reset->data))["detail"], "the disk is broken");
+  User();
+  EXPECT_EQ(All(*reader), "3-4");
 }
 
 TEST_F(Hub, TheDiskMayAnswerTooLate) {
-  Publish("user");
-  auto reader = Read({}, "", Sequence{1, 0});
+  User();
+  auto reader = Read({}, "", Sequence{3, 0});
   EXPECT_FALSE(reader->Next());
   reader.reset();
   AnswerDisk();

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "src/api/events/event_archive.h"
+#include "src/api/offer/event_hub.h"
 #include "tests/unit/api/fakes.h"
 
 namespace muster::api {
@@ -17,7 +17,7 @@ class HubStreams : public testing::Test {
   static constexpr size_t kEventsMax = 8;
   HubStreams() {
     limits_.streams_max = 2;
-    limits_.backlog_events_max = kEventsMax;
+    hub_.set_backlog({kEventsMax});
   }
   std::unique_ptr<ByteSource> Open(Framing framing) {
     EventStreams::Options options;
@@ -27,11 +27,10 @@ class HubStreams : public testing::Test {
     options.reader.wake = [this] { ++wakes_; };
     return streams_.Open(std::move(options));
   }
-  void Publish(int number) {
-    backend_.events.newest_place = backend_.events.newest_place.Next();
-    hub_.Publish(
-        {backend_.events.newest_place, "member.joined", "{\"n\":" + std::to_string(number) + "}"});
-  }
+  // The place of the event is its number.
+  void Publish() { hub_.Publish(StoreEvent::kFailed, ""); }
+  // That event, as a JSON line.
+  std::string Line(size_t number) const { return backend_.past.events[number - 1].data + "\n"; }
   static std::string ReadAll(ByteSource& source, size_t block = 1024) {
     std::string out;
     std::string buffer(block, '\0');
@@ -41,56 +40,56 @@ class HubStreams : public testing::Test {
 
   Limits limits_;
   FakeBackend backend_;
-  DiskArchive archive_{&backend_};
-  EventHub hub_{&limits_, &archive_};
+  EventHub hub_{&backend_};
   EventStreams streams_{&limits_, &hub_};
   int wakes_ = 0;
 };
 
 TEST_F(HubStreams, FrameAsServerSentEvents) {
   const auto stream = Open(Framing::kServerSent);
-  Publish(1);
+  Publish();
   EXPECT_EQ(ReadAll(*stream),
             "id: 3-0\nevent: hello\ndata: {\"hello\":1}\n\n"
-            "id: 3-1\nevent: member.joined\ndata: {\"n\":1}\n\n");
+            "id: 3-1\nevent: store.failed\ndata: " +
+                Line(1) + "\n");
   streams_.Beat();
   EXPECT_EQ(ReadAll(*stream), ":\n\n");
 }
 
 TEST_F(HubStreams, FrameAsJsonLinesInPiecesOfAnySize) {
   const auto stream = Open(Framing::kJsonLines);
-  Publish(1);
-  Publish(2);
-  EXPECT_EQ(ReadAll(*stream, 1), "{\"hello\":1}\n{\"n\":1}\n{\"n\":2}\n");
+  Publish();
+  Publish();
+  EXPECT_EQ(ReadAll(*stream, 1), "{\"hello\":1}\n" + Line(1) + Line(2));
   streams_.Beat();
   EXPECT_EQ(ReadAll(*stream), " ") << "a blank between two lines says nothing in JSON";
 }
 
 TEST_F(HubStreams, GiveAllEventsThatFitAtOnce) {
   const auto stream = Open(Framing::kJsonLines);
-  Publish(1);
-  Publish(2);
+  Publish();
+  Publish();
   std::string buffer(1024, '\0');
   buffer.resize(stream->Read(buffer.data(), buffer.size()));
-  EXPECT_EQ(buffer, "{\"hello\":1}\n{\"n\":1}\n{\"n\":2}\n");
+  EXPECT_EQ(buffer, "{\"hello\":1}\n" + Line(1) + Line(2));
 }
 
 TEST_F(HubStreams, WakeOnlyClientsThatWait) {
   const auto stream = Open(Framing::kJsonLines);
-  Publish(1);
+  Publish();
   EXPECT_EQ(wakes_, 0) << "it has not read yet";
   ReadAll(*stream);
-  Publish(2);
-  Publish(3);
+  Publish();
+  Publish();
   EXPECT_EQ(wakes_, 1);
-  EXPECT_EQ(ReadAll(*stream), "{\"n\":2}\n{\"n\":3}\n");
+  EXPECT_EQ(ReadAll(*stream), Line(2) + Line(3));
   streams_.Beat();
   EXPECT_EQ(wakes_, 2);
 }
 
 TEST_F(HubStreams, MissNothingWithinTheLimit) {
   const auto stream = Open(Framing::kJsonLines);
-  for (size_t i = 1; i <= kEventsMax; ++i) Publish(static_cast<int>(i));
+  for (size_t i = 1; i <= kEventsMax; ++i) Publish();
   EXPECT_EQ(ReadAll(*stream).find("reset"), std::string::npos);
   EXPECT_FALSE(stream->finished());
 }
@@ -100,7 +99,7 @@ TEST_F(HubStreams, EndWithAResetIfTheyAreSlowAndTheDiskFails) {
   const auto slow = Open(Framing::kServerSent);
   const auto fast = Open(Framing::kJsonLines);
   for (size_t i = 1; i <= kEventsMax + 1; ++i) {
-    Publish(static_cast<int>(i));
+    Publish();
     EXPECT_NE(ReadAll(*fast), "");
   }
   ReadAll(*slow);

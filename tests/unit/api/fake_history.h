@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "src/api/common/event_history.h"
+#include "src/api/offer/parts.h"
 
 namespace muster::api {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "src/api/common/service_directory.h"
+#include "src/api/offer/service_directory.h"
 
 namespace muster::api {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "src/api/common/user_events.h"
+#include "src/api/offer/parts.h"
 
 namespace muster::api {
 

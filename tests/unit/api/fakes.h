@@ -10,13 +10,11 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "src/api/common/agent_info.h"
 #include "src/api/common/api_limits.h"
-#include "src/api/common/backend.h"
-#include "src/api/common/cluster_keys.h"
 #include "src/api/common/exchange.h"
-#include "src/api/common/presence.h"
-#include "src/api/findings/inquiries.h"
+#include "src/api/offer/backend.h"
+#include "src/api/offer/event_hub.h"
+#include "src/api/offer/parts.h"
 #include "src/api/schema/json.h"
 #include "src/api/service.h"
 #include "src/core/common/event.h"
@@ -135,7 +133,11 @@ class FakeEncryption : public Encryption {
 class FakeBackend : public Backend {
  public:
   // This member is "n1" with id 0...01, epoch 3; others are added as n2, n3, ...
-  FakeBackend() { AddMember("n1"); }
+  explicit FakeBackend(AgentInfo info = {"0.1.0", "lan", TimePoint::FromMicros(1'000'000)})
+      : Backend({&events, &past, &directory, &all_keys, &inquiry, nullptr, &keys},
+                std::move(info)) {
+    AddMember("n1");
+  }
 
   FakeMember& AddMember(const std::string& name) {
     const uint64_t number = members.size() + 1;
@@ -196,13 +198,6 @@ class FakeBackend : public Backend {
 
   std::string warning() const override { return warning_text; }
   core::Awaited awaited() const override { return not_back; }
-  Presence* presence() const override { return datastore; }
-  UserEvents* user_events() const override { return &events; }
-  History* history() const override { return &past; }
-  ServiceDirectory* services() const override { return &directory; }
-  ClusterKeys* cluster_keys() const override { return &all_keys; }
-  Inquiries* inquiries() const override { return &inquiry; }
-  Encryption* encryption() const override { return &keys; }
 
   void Join(const std::vector<std::string>& targets, JoinResult on_result,
             std::function<void()> on_done) override {
@@ -259,13 +254,12 @@ class FakeBackend : public Backend {
   StatusView status_view;          // its counts come from the members
   std::string warning_text;
   core::Awaited not_back;
-  Presence* datastore = nullptr;
-  mutable FakeUserEvents events;
-  mutable FakeHistory past{&events.later};
-  mutable FakeServices directory;
-  mutable FakeClusterKeys all_keys;
-  mutable FakeInquiries inquiry;
-  mutable FakeEncryption keys;
+  FakeUserEvents events;
+  FakeHistory past{&events.later};
+  FakeServices directory;
+  FakeClusterKeys all_keys;
+  FakeInquiries inquiry;
+  FakeEncryption keys;
   std::vector<std::string> join_targets;
   JoinResult join_result;
   std::function<void()> join_done;
@@ -339,9 +333,8 @@ class FakeExchange : public Exchange {
 struct ServiceHarness {
   explicit ServiceHarness(const Limits& limits = {})
       : service(
-            &backend,
-            RunFacts{{"0.1.0", "lan", TimePoint::FromMicros(1'000'000)}, {"unix:/run/n1.sock"}},
-            limits, [this] { ++left; }, [this] { ++earlier; }) {}
+            &backend, &hub, Addresses{{"unix:/run/n1.sock"}}, limits, [this] { ++left; },
+            [this] { ++earlier; }) {}
 
   using ExchangePtr = std::shared_ptr<FakeExchange>;
   // Whatever can be done at once is done.
@@ -357,10 +350,10 @@ struct ServiceHarness {
     return Send(exchange);
   }
   ExchangePtr Get(const std::string& target) { return Call("GET", target); }
-  // Handles an event as the driver and the host of the service do.
+  // An event of the driver.
   void Emit(core::Event event) {
     if (event.version == 0) event.version = backend.table_version;
-    service.HandleEvent(backend.time, event);
+    hub.Publish(backend.time, event);
   }
   void Settle() {
     do {
@@ -374,6 +367,7 @@ struct ServiceHarness {
   }
 
   FakeBackend backend;
+  EventHub hub{&backend};
   int left = 0;
   int earlier = 0;  // times the service asked to be looked at
   Service service;

@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "src/api/common/event_filter.h"
-#include "src/api/common/event_history.h"
+#include "src/api/offer/event_filter.h"
+#include "src/api/offer/parts.h"
 #include "tests/unit/api/fakes.h"
 
 // GET /v1/history, and streams that begin in the past.
@@ -80,8 +80,8 @@ TEST_F(HistoryTest, HasWhatStreamsSend) {
 
 TEST_F(HistoryTest, IsThereWithoutAnyReader) {
   Emit(core::EventType::kMemberFailed);
-  service.HandleStoreEvent(StoreEvent::kFailed, "no answer");
-  service.HandleSelfEvent({"self.started", "the host restarted", 4'000'000});
+  hub.Publish(StoreEvent::kFailed, "no answer");
+  hub.Publish(SelfEvent{"self.started", "the host restarted", 4'000'000});
   const Json events = Get("/v1/history")->body();
   ASSERT_EQ(events.size(), 3u);
   EXPECT_EQ(events[1]["type"], "store.failed");

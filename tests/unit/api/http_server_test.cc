@@ -171,7 +171,7 @@ TEST_F(Http, MetricsAreText) {
 TEST_F(Http, ADatastoreMayAnswerAfterItsClientHasGone) {
   Begin();
   FakePresence presence;
-  harness_->backend.datastore = &presence;
+  harness_->backend.set_presence(&presence);
   RawClient client(folder_.socket());
   client.Send("GET /v1/presence HTTP/1.1\r\nHost: x\r\n\r\n");
   ASSERT_TRUE(loop_.RunUntil([&] { return presence.lists.size() == 1; }));
@@ -289,9 +289,8 @@ TEST_F(Http, AVanishedWaiterIsForgotten) {
 }
 
 TEST_F(Http, ASlowStreamIsCutOffAndDelaysNobody) {
-  Limits limits;
-  limits.backlog_events_max = 100;
-  Begin(limits);
+  Begin();
+  harness_->hub.set_backlog({.events_max = 100});
   harness_->backend.past.read_status = absl::UnavailableError("so it cannot go on from disk");
   const auto slow = OpenStream();
   // Much more than socket buffers hold, so the stream stops reading and falls behind.

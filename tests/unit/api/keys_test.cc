@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "src/api/common/cluster_keys.h"
+#include "src/api/offer/parts.h"
 #include "tests/unit/api/fakes.h"
 
 // Requests that list and change the keys of the cluster.

@@ -75,8 +75,8 @@ TEST_F(Metrics, TheAgentAndItsView) {
 
 TEST_F(Metrics, TheCertificateOfTheApiIfThereIsOne) {
   EXPECT_EQ(Scrape().count("muster_certificate_expiry_seconds"), 0u);
-  backend.status_view.certificate.expires = 1'800'000'000;
-  EXPECT_EQ(Scrape().at("muster_certificate_expiry_seconds"), "1800000000");
+  const std::string text = MetricsText(backend, {}, {0, 1'800'000'000});
+  EXPECT_NE(text.find("\nmuster_certificate_expiry_seconds 1800000000\n"), std::string::npos);
 }
 
 TEST_F(Metrics, ServicesByStatus) {
@@ -126,14 +126,14 @@ TEST_F(Metrics, WithoutADatastoreThereIsNothingOfOne) {
   EXPECT_EQ(text_.find("muster_store_"), std::string::npos) << text_;
   FakePresence none;
   none.state = store::PresenceStatus();
-  backend.datastore = &none;
+  backend.set_presence(&none);
   Scrape();
   EXPECT_EQ(text_.find("muster_store_"), std::string::npos) << text_;
 }
 
 TEST_F(Metrics, TheDatastore) {
   FakePresence presence;
-  backend.datastore = &presence;
+  backend.set_presence(&presence);
   store::PresenceStatus& state = presence.state;
   state.rows = 5;
   state.since = TimePoint::FromMicros(1'795'176'000'250'000);
@@ -167,7 +167,7 @@ TEST_F(Metrics, TheDatastore) {
 
 TEST_F(Metrics, EachFamilyIsExplainedAndTypedAndNoMemberIsNamed) {
   FakePresence presence;
-  backend.datastore = &presence;
+  backend.set_presence(&presence);
   backend.AddMember("very-special-name");
   backend.directory.Add(backend.self(), "very-special-name", 80);
   backend.status_view.differing = {{"very-special-name", 1}};

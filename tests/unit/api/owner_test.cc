@@ -140,22 +140,22 @@ TEST_F(Owner, SaysForHowLongNothingHasChanged) {
 
 TEST_F(Owner, AServiceThatIsNewOrGoneMovesKeys) {
   ServiceInstance job = backend.directory.Add(backend.members[1].id, "job", 2);
-  service.HandleServiceChange({job, std::nullopt});
+  hub.Publish(ServiceChange{job, std::nullopt});
   Advance(Duration::Seconds(1));
   EXPECT_EQ(Ask("x?service=job")["settled_ms"], 1000);
   EXPECT_EQ(Ask("x?service=job:2")["settled_ms"], 1000);
   for (const std::string other : {"other", "job:3"}) {
     EXPECT_EQ(Ask("x?service=" + other)["settled_ms"], 65'000) << other;
   }
-  service.HandleServiceChange({job, ServiceStatus::kUp});
+  hub.Publish(ServiceChange{job, ServiceStatus::kUp});
   EXPECT_EQ(Ask("x?service=job")["settled_ms"], 1000) << "only its tags are new";
   EXPECT_EQ(Ask("x?service=job&tag=a")["settled_ms"], 0);
   job.status = ServiceStatus::kDraining;
-  service.HandleServiceChange({job, ServiceStatus::kUp});
+  hub.Publish(ServiceChange{job, ServiceStatus::kUp});
   EXPECT_EQ(Ask("x?service=job")["settled_ms"], 0);
   Advance(Duration::Seconds(1));
   job.status = ServiceStatus::kDown;
-  service.HandleServiceChange({job, ServiceStatus::kDraining});
+  hub.Publish(ServiceChange{job, ServiceStatus::kDraining});
   EXPECT_EQ(Ask("x?service=job")["settled_ms"], 1000) << "it had lost its keys before";
 }
 
@@ -163,7 +163,7 @@ TEST_F(Owner, OldChangesAreForgotten) {
   const ServiceInstance other = backend.directory.Add(backend.members[1].id, "other", 2);
   for (size_t i = 0; i <= CandidateLog::kMax; ++i) {
     Advance(Duration::Millis(1));
-    service.HandleServiceChange({other, std::nullopt});
+    hub.Publish(ServiceChange{other, std::nullopt});
   }
   EXPECT_EQ(Ask("x")["settled_ms"], CandidateLog::kMax) << "before that, nobody knows";
 }

@@ -2,10 +2,10 @@
 
 #include <string>
 
-#include "src/api/common/lookup.h"
-#include "src/api/common/pattern.h"
 #include "src/api/common/request_target.h"
 #include "src/api/filter.h"
+#include "src/api/offer/lookup.h"
+#include "src/api/offer/pattern.h"
 #include "src/api/schema/json.h"
 #include "tests/unit/api/fakes.h"
 

@@ -1,11 +1,11 @@
-#include "src/api/common/presence.h"
-
 #include <gtest/gtest.h>
 
 #include <string>
 #include <vector>
 
-#include "src/api/common/shapes.h"
+#include "src/api/offer/event_shapes.h"
+#include "src/api/offer/parts.h"
+#include "src/api/offer/shapes.h"
 #include "tests/unit/api/fakes.h"
 
 namespace muster::api {
@@ -23,7 +23,7 @@ class PresenceApi : public testing::Test, protected ServiceHarness {
  protected:
   PresenceApi() : ServiceHarness(FewCalls()) {
     backend.AddMember("n2").state = wire::State::kFailed;
-    backend.datastore = &presence_;
+    backend.set_presence(&presence_);
   }
   void AnswerList() {
     presence_.AnswerList();
@@ -113,7 +113,7 @@ TEST_F(PresenceApi, AStoreThatFailsIs503WithItsErrorAndAHint) {
 TEST_F(PresenceApi, WithoutADatastoreItIsAConflict) {
   presence_.state = store::PresenceStatus();
   for (FakePresence* datastore : {&presence_, static_cast<FakePresence*>(nullptr)}) {
-    backend.datastore = datastore;
+    backend.set_presence(datastore);
     for (const auto& call : {Get("/v1/presence"), Purge("n2")}) {
       EXPECT_EQ(call->status(), 409);
       EXPECT_EQ(call->message(), "this agent has no datastore");
@@ -204,7 +204,7 @@ TEST_F(PresenceApi, ResultsAfterTheEndOfTheServiceAreHarmless) {
   auto exchange = std::make_shared<FakeExchange>("GET", "/v1/presence");
   {
     ServiceHarness brief;
-    brief.backend.datastore = &presence_;
+    brief.backend.set_presence(&presence_);
     brief.Send(exchange);
     brief.service.Stop();
   }
@@ -270,15 +270,15 @@ TEST_F(PresenceApi, StreamsTellOfTheStore) {
   stream->sent.accept = "application/jsonl";
   Send(stream);
   stream->Read();
-  service.HandleStoreEvent(StoreEvent::kReplaced, "presence.db was damaged");
-  service.HandleStoreEvent(StoreEvent::kFailed, "connection refused");
+  hub.Publish(StoreEvent::kReplaced, "presence.db was damaged");
+  hub.Publish(StoreEvent::kFailed, "connection refused");
   EXPECT_EQ(stream->Read(), R"({"id":"3-2","time":"1970-01-01T00:00:05.000Z",)"
                             R"("type":"store.failed","detail":"connection refused",)"
                             R"("version":"18"})"
                             "\n");
   stream->source.reset();
-  EXPECT_STREQ(StoreEventName(StoreEvent::kRecovered), "store.recovered");
-  EXPECT_STREQ(StoreEventName(StoreEvent::kReplaced), "store.replaced");
+  EXPECT_EQ(EventShape(backend, StoreEvent::kRecovered, "").type, "store.recovered");
+  EXPECT_EQ(EventShape(backend, StoreEvent::kReplaced, "").type, "store.replaced");
 }
 
 }  // namespace

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "src/api/common/shapes.h"
+#include "src/api/offer/shapes.h"
 #include "tests/unit/api/fakes.h"
 
 namespace muster::api {
@@ -222,15 +222,14 @@ TEST_F(Reads, ALoneSurvivorStaysReady) {
 }
 
 TEST(MinMembers, FewerAreNotReady) {
-  FakeBackend backend;
-  RunFacts facts;
-  facts.info.min_members = 3;
+  FakeBackend backend({"0.1.0", "lan", TimePoint(), 3});
   backend.AddMember("n2").state = wire::State::kSuspect;
   FakeMember& third = backend.AddMember("n3");
-  EXPECT_TRUE(ReasonsNotReady(backend.status(), facts).empty());
+  EXPECT_TRUE(ReasonsNotReady(backend, backend.status()).empty());
   for (const wire::State gone : {wire::State::kFailed, wire::State::kLeaving, wire::State::kLeft}) {
     third.state = gone;
-    EXPECT_EQ(ReasonsNotReady(backend.status(), facts), std::vector<std::string>{"2 of 3 members"});
+    EXPECT_EQ(ReasonsNotReady(backend, backend.status()),
+              std::vector<std::string>{"2 of 3 members"});
   }
 }
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "src/api/common/backend.h"
+#include "src/api/offer/backend.h"
 #include "tests/unit/api/fakes.h"
 
 namespace muster::api {

@@ -10,12 +10,13 @@
 #include <cstring>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "src/api/client/client.h"
-#include "src/api/driver_backend.h"
 #include "src/api/http/listen.h"
+#include "src/api/offer/driver_backend.h"
 #include "src/api/schema/json.h"
 #include "src/runtime/driver.h"
 #include "tests/unit/api/client_loop.h"
@@ -133,19 +134,18 @@ class ServerTest : public testing::Test {
   void SetUp() override {
     first_ = StartDriver(1, {});
     second_ = StartDriver(2, {first_->bound().ToString()});
-    Server::Options options;
-    options.driver = first_.get();
-    options.user_events = &user_events_;
-    options.history = &history_;
-    options.services = &services_;
-    options.presence = &presence_;
-    options.info = {"0.1.0", "local", first_->now()};
-    options.socket_path = folder_.socket();
-    options.http = Address::V4(kLoopback, 0);
-    options.on_left = [this] { ++left_; };
-    options.change_tags = [this](const wire::Tags& set, const std::vector<std::string>&) {
+    Parts parts{&user_events_, &history_, &services_};
+    parts.presence = &presence_;
+    parts.change_tags = [this](const wire::Tags& set, const std::vector<std::string>&) {
       return first_->SetTags(set);
     };
+    backend_.emplace(first_.get(), parts, AgentInfo{"0.1.0", "local", first_->now()});
+    first_->AddListener([this](TimePoint now, const core::Event& event) {
+      backend_->events().Publish(now, event);
+    });
+    Server::Options options = At(folder_.socket());
+    options.http = Address::V4(kLoopback, 0);
+    options.on_left = [this] { ++left_; };
     auto server = Server::Start(options);
     ASSERT_TRUE(server.ok()) << server.status();
     server_ = *std::move(server);
@@ -171,6 +171,12 @@ class ServerTest : public testing::Test {
     auto driver = runtime::Driver::Start(loop_.get(), std::move(config));
     EXPECT_TRUE(driver.ok()) << driver.status();
     return *std::move(driver);
+  }
+  Server::Options At(const std::string& socket_path) {
+    Server::Options options;
+    options.backend = &*backend_;
+    options.socket_path = socket_path;
+    return options;
   }
   template <typename Part>
   void Close(Part& part) {
@@ -198,11 +204,12 @@ class ServerTest : public testing::Test {
   TestLoop loop_;
   std::unique_ptr<runtime::Driver> first_;
   std::unique_ptr<runtime::Driver> second_;
-  std::unique_ptr<Server> server_;
   FakeUserEvents user_events_;
   FakeHistory history_{&user_events_.later};
   FakeServices services_;
   FakePresence presence_;
+  std::optional<DriverBackend> backend_;
+  std::unique_ptr<Server> server_;
   int left_ = 0;
 };
 
@@ -222,9 +229,8 @@ TEST_F(ServerTest, ShowsWhatTheDriverKnows) {
   EXPECT_EQ(status["started"], Get("/v1/status")["started"]) << "the same time, the same text";
   EXPECT_GT(std::stoull(status["traffic"]["udp_packets_in"].get<std::string>()), 0u);
   EXPECT_EQ(status["view"]["version"], std::to_string(first_->node().members().version()));
-  const DriverBackend backend({.driver = first_.get()});
-  EXPECT_EQ(backend.member(1).id, second_->node().id());
-  EXPECT_TRUE(backend.member(0).is_self);
+  EXPECT_EQ(backend_->member(1).id, second_->node().id());
+  EXPECT_TRUE(backend_->member(0).is_self);
 }
 
 TEST_F(ServerTest, TcpReadsAreFreeAndWritesForbidden) {
@@ -256,7 +262,7 @@ TEST_F(ServerTest, AForceLeaveTakesTheRowOutOfTheDatastoreToo) {
   const Response evicted = Call(0, "DELETE", "/v1/members/n2?evict=1");
   EXPECT_EQ(evicted.status, 200) << evicted.body;
   EXPECT_EQ(presence_.forgotten, std::vector<HostId>{second_->node().id()});
-  DriverBackend without({.driver = first_.get()});
+  DriverBackend without(first_.get(), {});
   EXPECT_FALSE(without.ForceLeave(first_->node().id(), false, false).ok());
 }
 
@@ -264,12 +270,12 @@ TEST_F(ServerTest, StreamsTellOfTheDatastore) {
   RawClient client(folder_.socket());
   client.Send("GET /v1/events HTTP/1.1\r\nHost: x\r\n\r\n");
   loop_.RunClient([&] { client.ReadUntil("event: hello"); });
-  server_->AnnounceStore(StoreEvent::kFailed, "10.0.0.9:6379: connection refused");
+  backend_->events().Publish(StoreEvent::kFailed, "10.0.0.9:6379: connection refused");
   std::string read;
   loop_.RunClient([&] { read = client.ReadUntil("connection refused"); });
   EXPECT_NE(read.find("event: store.failed"), std::string::npos) << read;
   Close(*server_);
-  server_->AnnounceStore(StoreEvent::kRecovered, "too late for anybody");
+  backend_->events().Publish(StoreEvent::kRecovered, "too late for anybody");
   server_.reset();
 }
 
@@ -295,7 +301,7 @@ TEST_F(ServerTest, AServiceEndsAWait) {
   const std::string later = std::to_string(version + 100);
   const Response changed = Call(0, "GET", "/v1/services?wait=9s&index=" + later, "", [&] {
     ++services_.version_now;
-    server_->AnnounceService({web, ServiceStatus::kUp});
+    backend_->events().Publish(ServiceChange{web, ServiceStatus::kUp});
   });
   EXPECT_EQ(changed.status, 200);
   EXPECT_GT(std::stoull((*ParseJson(changed.body))["version"].get<std::string>()), version + 100);
@@ -323,12 +329,7 @@ TEST_F(ServerTest, LeaveIsAnsweredAndThenTheHostIsTold) {
 TEST_F(ServerTest, TheHostMayCloseFromOnLeft) {
   bool closed = false;
   Close(*server_);
-  Server::Options options;
-  options.driver = first_.get();
-  options.user_events = &user_events_;
-  options.history = &history_;
-  options.services = &services_;
-  options.socket_path = folder_.socket();
+  Server::Options options = At(folder_.socket());
   options.on_left = [&] { server_->Close([&] { closed = true; }); };
   auto again = Server::Start(options);
   ASSERT_TRUE(again.ok()) << again.status();
@@ -355,12 +356,7 @@ TEST_F(ServerTest, AHandOverRefusesNobody) {
   ASSERT_TRUE(loop_.RunUntil([&] { return sockets.http >= 0; }));
   EXPECT_TRUE(RawClient(folder_.socket()).connected()) << "while there is no server";
 
-  Server::Options options;
-  options.driver = first_.get();
-  options.user_events = &user_events_;
-  options.history = &history_;
-  options.services = &services_;
-  options.socket_path = folder_.socket();
+  Server::Options options = At(folder_.socket());
   options.http = server_->http_address();
   options.taken_over = sockets;
   auto next = Server::Start(options);
@@ -377,12 +373,7 @@ TEST_F(ServerTest, ASocketWithAnotherPathIsNotTakenOver) {
   Server::Sockets sockets;
   server_->HandOver([&](const Server::Sockets& handed) { sockets = handed; });
   ASSERT_TRUE(loop_.RunUntil([&] { return sockets.http >= 0; }));
-  Server::Options options;
-  options.driver = first_.get();
-  options.user_events = &user_events_;
-  options.history = &history_;
-  options.services = &services_;
-  options.socket_path = folder_.file();
+  Server::Options options = At(folder_.file());
   options.taken_over = sockets;
   auto next = Server::Start(options);
   ASSERT_TRUE(next.ok()) << next.status();
@@ -401,12 +392,7 @@ TEST_F(ServerTest, AFailedStartClosesTheSocketsOfThePreviousProgram) {
   server_->HandOver([&](const Server::Sockets& handed) { sockets = handed; });
   ASSERT_TRUE(loop_.RunUntil([&] { return sockets.http >= 0; }));
   server_.reset();
-  Server::Options options;
-  options.driver = first_.get();
-  options.user_events = &user_events_;
-  options.history = &history_;
-  options.services = &services_;
-  options.socket_path = "/tmp/no/such/folder/a.sock";
+  Server::Options options = At("/tmp/no/such/folder/a.sock");
   options.http = http;
   options.taken_over = sockets;
   EXPECT_FALSE(Server::Start(options).ok());
@@ -417,12 +403,7 @@ TEST_F(ServerTest, AFailedStartClosesTheSocketsOfThePreviousProgram) {
 }
 
 TEST_F(ServerTest, AFailedStartLeavesNothingBehind) {
-  Server::Options options;
-  options.driver = first_.get();
-  options.user_events = &user_events_;
-  options.history = &history_;
-  options.services = &services_;
-  options.socket_path = folder_.file();
+  Server::Options options = At(folder_.file());
   options.http = server_->http_address();
   const absl::Status busy = Server::Start(options).status();
   EXPECT_EQ(busy.code(), absl::StatusCode::kAlreadyExists) << busy;

@@ -24,7 +24,7 @@ class ServiceLists : public testing::Test, protected ServiceHarness {
   // The agent tells of the first service.
   void Announce(ServiceStatus before) {
     ++backend.directory.version_now;
-    service.HandleServiceChange({backend.directory.services[0], before});
+    hub.Publish(ServiceChange{backend.directory.services[0], before});
     Settle();
   }
   // Such as "web@n1 db@n2", or the error.

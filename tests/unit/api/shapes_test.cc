@@ -1,11 +1,12 @@
-#include "src/api/common/shapes.h"
+#include "src/api/offer/shapes.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
 #include "src/api/common/long_text.h"
-#include "src/api/context/verdict_log.h"
+#include "src/api/offer/event_shapes.h"
+#include "src/api/offer/lookup.h"
 #include "tests/unit/api/fakes.h"
 
 namespace muster::api {
@@ -60,8 +61,8 @@ TEST(Shapes, Status) {
   view.udp_bytes_in = uint64_t{1} << 60;
   view.encryption = {"on", "3f9a12bc", 2, 0, "", {}};
   view.encryption.strangers = {{"10.0.0.9", "", "is not sealed", TimePoint::FromMicros(2), 3}};
-  const RunFacts facts{{"0.1.0", "lan", TimePoint::FromMicros(1'000'000)}, {"unix:/run/n1.sock"}};
-  const Json json = ToJson(StatusShape(backend, facts, TimePoint::FromMicros(3'000'000)));
+  const Json json =
+      ToJson(StatusShape(backend, {{"unix:/run/n1.sock"}}, TimePoint::FromMicros(3'000'000)));
   EXPECT_EQ(json["name"], "n1");
   EXPECT_EQ(json["id"], backend.members[0].id.ToHex());
   EXPECT_EQ(json["cluster"], "blue");
@@ -129,14 +130,17 @@ TEST(Shapes, MemberEvents) {
   event.reason = wire::Reason::kNoAnswer;
   event.version = 18;
   event.batch = 12;
-  EXPECT_EQ(DumpJson(EventShape(backend, event, {"n2"}, {"3-118", 2'000'000})),
+  EventAnswer failed = EventShape(backend, event, {"n2"});
+  failed.id = "3-118";
+  failed.time = FormatTime(2'000'000);
+  EXPECT_EQ(DumpJson(ToJson(failed)),
             R"({"id":"3-118","time":"1970-01-01T00:00:02.000Z","type":"member.failed",)"
             R"("member":{"name":"web-2","id":"00000000000000070000000000000007",)"
             R"("address":"10.0.1.2:7946","tags":{}},"from":"suspect","to":"failed",)"
             R"("incarnation":"50331649","by":["n2"],"reason":"no answer","batch":"12",)"
             R"("version":"18"})");
   event.type = core::EventType::kMemberJoined;
-  const Json joined = EventShape(backend, event, {}, {"3-119", 2'000'000});
+  const Json joined = ToJson(EventShape(backend, event, {}));
   EXPECT_TRUE(joined["from"].is_null());
   EXPECT_EQ(joined["by"], Json::array());
 }
@@ -163,14 +167,14 @@ TEST(Shapes, EventsAboutThisAgent) {
   core::Event event;
   event.value = 1;
   event.type = core::EventType::kSelfIsolated;
-  EXPECT_EQ(EventShape(backend, event, {}, {})["isolated"], true);
+  EXPECT_EQ(ToJson(EventShape(backend, event, {}))["isolated"], true);
   event.type = core::EventType::kAgreement;
-  EXPECT_EQ(EventShape(backend, event, {}, {})["agreeing"], true);
+  EXPECT_EQ(ToJson(EventShape(backend, event, {}))["agreeing"], true);
   event.type = core::EventType::kSelfHealth;
-  EXPECT_EQ(EventShape(backend, event, {}, {})["health"], 1);
+  EXPECT_EQ(ToJson(EventShape(backend, event, {}))["health"], 1);
   event.type = core::EventType::kConflict;
   event.detail = "two parties are named n1";
-  EXPECT_EQ(EventShape(backend, event, {}, {})["reason"], event.detail);
+  EXPECT_EQ(ToJson(EventShape(backend, event, {}))["reason"], event.detail);
 }
 
 TEST(Shapes, InternalEventsAreNotPublic) {

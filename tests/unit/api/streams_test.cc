@@ -150,9 +150,8 @@ TEST(StreamLimits, StreamsBeyondTheLimitAreToldAtOnce) {
 }
 
 TEST(StreamLimits, ASlowStreamGoesOnFromDisk) {
-  Limits limits;
-  limits.backlog_events_max = 2;
-  ServiceHarness harness(limits);
+  ServiceHarness harness;
+  harness.hub.set_backlog({.events_max = 2});
   const auto stream = harness.Get("/v1/events");
   core::Event event;
   event.type = core::EventType::kAgreement;
@@ -168,9 +167,8 @@ TEST(StreamLimits, ASlowStreamGoesOnFromDisk) {
 }
 
 TEST(StreamLimits, ABrokenDiskEndsASlowStream) {
-  Limits limits;
-  limits.backlog_events_max = 2;
-  ServiceHarness harness(limits);
+  ServiceHarness harness;
+  harness.hub.set_backlog({.events_max = 2});
   harness.backend.past.read_status = absl::UnavailableError("the disk is broken");
   const auto stream = harness.Get("/v1/events");
   core::Event event;

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "src/api/events/user_event_shapes.h"
+#include "src/api/offer/event_shapes.h"
 #include "tests/unit/api/fakes.h"
 
 // User events in GET /v1/events.

@@ -1,9 +1,8 @@
-#include "src/api/common/user_events.h"
-
 #include <gtest/gtest.h>
 
 #include <string>
 
+#include "src/api/offer/parts.h"
 #include "tests/unit/api/fakes.h"
 
 // Requests that send events, list retained ones and move cursors.

@@ -12,7 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/agent/services/service_set.h"
-#include "src/api/common/service_filter.h"
+#include "src/api/offer/shapes.h"
 #include "src/core/node.h"
 #include "src/runtime/loop/clock.h"
 #include "tests/unit/runtime/loop.h"

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "src/api/common/pattern.h"
+#include "src/api/offer/pattern.h"
 #include "src/base/ids.h"
 #include "src/base/user_event.h"
 

@@ -1,9 +1,10 @@
-#include "src/api/events/event_hub.h"
+#include "src/api/offer/event_hub.h"
 
 #include <algorithm>
 #include <iterator>
 #include <utility>
 
+#include "src/api/offer/event_shapes.h"
 #include "src/base/check.h"
 
 namespace muster::api {
@@ -26,12 +27,53 @@ std::string KeyOf(const StreamEvent& event) { return event.name + "\n" + event.k
 
 EventHub::~EventHub() { MUSTER_CHECK(readers_.empty()); }
 
-void EventHub::Publish(StreamEvent event) {
+void EventHub::Publish(TimePoint now, const core::Event& event) {
+  for (Watcher* watcher : watchers_) watcher->OnEvent(now, event);
+  if (!IsPublic(event.type)) return;
+  Place(EventShape(*backend_, event, accusers_.NamesOf(event.by)), event.member,
+        event.record ? event.record->attributes.name : "");
+}
+
+void EventHub::Publish(StoreEvent event, const std::string& detail) {
+  Place(EventShape(*backend_, event, detail));
+}
+
+void EventHub::Publish(const SelfEvent& event) { Place(EventShape(*backend_, event)); }
+
+void EventHub::Publish(const ServiceChange& change) {
+  for (Watcher* watcher : watchers_) watcher->OnServices(&change);
+  Place(EventShape(*backend_, change), change.instance.member);
+}
+
+void EventHub::NoteServicesChanged() {
+  for (Watcher* watcher : watchers_) watcher->OnServices(nullptr);
+}
+
+void EventHub::Place(EventAnswer answer, const HostId& member, std::string name) {
+  if (is_closed_) return;
+  StreamEvent event;
+  event.type = answer.type;
+  event.member = member;
+  event.name = name.empty() && answer.member ? answer.member->name : std::move(name);
+  if (answer.service) event.service = answer.service->name;
+  event.time_us = backend_->now_us();
+  answer.time = FormatTime(event.time_us);
+  backend_->user_events()->Publish(
+      [this, event = std::move(event), answer = std::move(answer)](const Sequence& place) mutable {
+        answer.id = place.ToString();
+        event.place = place;
+        event.data = DumpJson(ToJson(std::move(answer)));
+        backend_->history()->Add(event);
+        Keep(std::move(event));
+      });
+}
+
+void EventHub::Keep(StreamEvent event) {
   if (readers_.empty()) return;
   bytes_ += BytesOf(event);
   if (!event.key.empty()) newest_by_key_[KeyOf(event)] = end();
   log_.push_back(std::move(event));
-  while (log_.size() > limits_->backlog_events_max || bytes_ > limits_->backlog_bytes_max) {
+  while (log_.size() > backlog_.events_max || bytes_ > backlog_.bytes_max) {
     DropFirst();
   }
   for (EventReader* reader : readers_) reader->Wake();
@@ -40,12 +82,14 @@ void EventHub::Publish(StreamEvent event) {
 void EventHub::Add(EventReader* reader) {
   readers_.push_back(reader);
   if (readers_.size() > 1) return;
-  archive_->Listen([this](StreamEvent event) { Publish(std::move(event)); });
+  backend_->user_events()->Listen([this](const store::JournalEntry& entry) {
+    if (entry.is_shown) Keep(ToStreamEvent(entry));
+  });
 }
 
 void EventHub::Remove(EventReader* reader) {
   std::erase(readers_, reader);
-  if (readers_.empty()) archive_->Listen(nullptr);
+  if (readers_.empty()) backend_->user_events()->Listen(nullptr);
   ForgetRead();
 }
 
@@ -73,7 +117,7 @@ void EventHub::ForgetRead() {
 EventReader::EventReader(EventHub* hub, Options options)
     : hub_(hub),
       options_(std::move(options)),
-      place_(hub->archive_->newest()),
+      place_(hub->newest()),
       on_disk_until_(place_),
       next_(hub->end()) {
   if (options_.after) place_ = *options_.after;
@@ -100,14 +144,14 @@ std::optional<StreamEvent> EventReader::TakeOld() {
     const bool is_wanted = event.time_us >= options_.since_us && options_.filter.Matches(event);
     if (event.type == "reset" || is_wanted) return event;
   }
-  if (place_ < on_disk_until_ && !std::exchange(is_reading_disk_, true)) ReadDisk();
+  if (place_ < on_disk_until_ && !std::exchange(is_reading_disk_, true)) ReadJournal();
   return std::nullopt;
 }
 
 std::optional<StreamEvent> EventReader::TakeNew() {
   if (next_ < hub_->first_) {  // too slow
     next_ = hub_->end();
-    on_disk_until_ = hub_->archive_->newest();
+    on_disk_until_ = hub_->newest();
     return TakeOld();
   }
   while (next_ < hub_->end()) {
@@ -120,11 +164,30 @@ std::optional<StreamEvent> EventReader::TakeNew() {
   return std::nullopt;
 }
 
-void EventReader::ReadDisk() {
-  hub_->archive_->Read(
-      place_, kPageEvents, options_.filter,
-      [this, alive = std::weak_ptr<bool>(alive_)](absl::StatusOr<std::vector<StreamEvent>> events) {
-        if (!alive.expired()) TakePage(std::move(events));
+void EventReader::ReadJournal() {
+  if (!options_.filter.wants_user_events()) return ReadHistory({});
+  const std::weak_ptr<bool> alive = alive_;
+  hub_->backend_->user_events()->Read(place_, kPageEvents, [this, alive](const auto& entries) {
+    if (alive.expired()) return;
+    if (!entries.ok()) return TakePage(entries.status());
+    std::vector<StreamEvent> events;
+    for (const store::JournalEntry& entry : *entries) events.push_back(ToStreamEvent(entry));
+    ReadHistory(std::move(events));
+  });
+}
+
+void EventReader::ReadHistory(std::vector<StreamEvent> user_events) {
+  if (!options_.filter.wants_history()) return TakePage(std::move(user_events));
+  const std::weak_ptr<bool> alive = alive_;
+  hub_->backend_->history()->Read(
+      {.after = place_, .filter = options_.filter, .max = kPageEvents},
+      [this, alive, page = std::move(user_events)](auto others) mutable {
+        if (alive.expired()) return;
+        if (!others.ok()) return TakePage(others.status());
+        std::ranges::move(*others, std::back_inserter(page));
+        std::ranges::sort(page, {}, &StreamEvent::place);
+        if (page.size() > kPageEvents) page.resize(kPageEvents);
+        TakePage(std::move(page));
       });
 }
 
@@ -132,8 +195,9 @@ void EventReader::TakePage(absl::StatusOr<std::vector<StreamEvent>> events) {
   is_reading_disk_ = false;
   if (!events.ok()) {
     // There is no use in another try: the reader goes on with new events.
+    const std::string why(events.status().message());
     from_disk_.push_back(
-        hub_->archive_->MakeReset(on_disk_until_, std::string(events.status().message())));
+        {on_disk_until_, "reset", ResetText(*hub_->backend_, on_disk_until_.ToString(), why)});
   } else {
     // The hub has the events after on_disk_until_.
     const auto end = std::find_if(events->begin(), events->end(), [this](const StreamEvent& event) {

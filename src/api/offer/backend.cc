@@ -1,4 +1,4 @@
-#include "src/api/common/backend.h"
+#include "src/api/offer/backend.h"
 
 #include "src/core/members/rtt.h"
 #include "src/wire/attributes.h"

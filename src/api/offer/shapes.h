@@ -7,18 +7,18 @@
 #include <string_view>
 #include <vector>
 
-#include "src/api/common/agent_info.h"
-#include "src/api/common/backend.h"
-#include "src/api/common/presence.h"
+#include "src/api/offer/backend.h"
+#include "src/api/offer/parts.h"
+#include "src/api/offer/service_directory.h"
 #include "src/api/schema/schema.h"
 #include "src/base/time.h"
-#include "src/core/common/event.h"
 #include "src/store/presence_store.h"
 
 // Fills in the answers of ../schema/schema.h.
 
 namespace muster::api {
 
+std::string TextOf(const Address& address);     // empty: it is unset
 std::optional<double> RttMillis(Duration rtt);  // nullopt: never measured
 
 // `shown` is the display name of the member.
@@ -30,36 +30,16 @@ MemberReference ReferTo(const Backend& backend, const HostId& id);
 Json MembersShape(const Backend& backend);
 
 // `changed`: the last change that users could see.
-StatusAnswer StatusShape(const Backend& backend, const RunFacts& facts, TimePoint changed);
+StatusAnswer StatusShape(const Backend& backend, const Addresses& addresses, TimePoint changed);
 
 // Why the agent is not ready: "1 of 3 members", "joining", "isolated", "away", "leaving". Empty if
 // it is.
-std::vector<std::string> ReasonsNotReady(const StatusView& status, const RunFacts& facts);
+std::vector<std::string> ReasonsNotReady(const Backend& backend, const StatusView& status);
 // "isolated", "on probation": problems of an agent that is ready all the same. Otherwise the last
 // host of a cluster would lose its users.
 std::vector<std::string> Warnings(const StatusView& status);
 
 Json ErrorShape(std::string_view code, std::string_view message, std::string_view hint);
-
-// True if event streams show this type.
-bool IsPublic(core::EventType type);
-struct EventFrame {
-  std::string id;       // "<epoch>-<counter>"
-  int64_t time_us = 0;  // wall clock
-};
-// The fields that every event has.
-EventAnswer EventStart(const EventFrame& frame, const char* type);
-// The member with this id, as it is now.
-EventMember EventMemberOf(const Backend& backend, const HostId& id);
-// `by`: the names of the members that brought the verdict.
-Json EventShape(const Backend& backend, const core::Event& event, std::vector<std::string> by,
-                const EventFrame& frame);
-// The first event of a stream. `members` is from MembersShape.
-Json HelloShape(Json members, const EventFrame& frame, bool has_new_cursor = false);
-// An event about this agent itself.
-Json SelfEventShape(const Backend& backend, const SelfEvent& event, const EventFrame& frame);
-// The last event of a stream that has lost events because of `why`.
-Json ResetShape(const EventFrame& frame, const std::string& why);
 
 // The JSON of the datastore and its rows.
 
@@ -74,8 +54,23 @@ std::string StatusInView(const Backend& backend, const HostId& id);
 // The member with this id. If it is not in the list, its name is empty.
 MemberStatus StatusOf(const Backend& backend, const HostId& id);
 
-const char* StoreEventName(StoreEvent event);  // "store.failed"
-Json StoreEventShape(const Backend& backend, StoreEvent event, const std::string& detail,
-                     const EventFrame& frame);
+// Services in words and in JSON.
+
+const char* ServiceStatusName(ServiceStatus status);  // up, draining, down, unknown
+std::optional<ServiceStatus> ParseServiceStatus(std::string_view name);
+
+// The address of a program: that of its member, with this port. Unset if there is no such member.
+Address ServiceAddress(const Backend& backend, const HostId& member, uint16_t port);
+ServiceAnswer ServiceShape(const Backend& backend, const ServiceInstance& service);
+ServiceAnswer ServiceShape(const Backend& backend, const KeptServer& server);
+// A group of targets for Prometheus (http_sd).
+Json PrometheusShape(const ServiceAnswer& service);
+
+// Why the list may be wrong; empty if nothing speaks against it.
+std::string ServicesWarning(const Backend& backend);
+
+// The version of the services that clients see. It also rises with each restart of the agent, so
+// that the `index` of a client is never ahead of it.
+uint64_t ServicesVersion(const Backend& backend);
 
 }  // namespace muster::api

@@ -1,4 +1,4 @@
-#include "src/api/driver_backend.h"
+#include "src/api/offer/driver_backend.h"
 
 #include "src/core/members/member_table.h"
 #include "src/core/node.h"
@@ -24,12 +24,9 @@ StatusView DriverBackend::status() const {
   }
   status.held = node.showing().held_changes;
   status.digest = members.view_cell().hash;
-  if (parts_.encryption != nullptr) status.encryption = parts_.encryption->state();
-  if (parts_.folder != nullptr) status.folder = *parts_.folder;
-  if (parts_.handlers != nullptr) status.handlers = *parts_.handlers;
-  if (parts_.access != nullptr && parts_.access->certificate != nullptr) {
-    status.certificate = parts_.access->certificate->validity();
-  }
+  if (parts().encryption != nullptr) status.encryption = parts().encryption->state();
+  if (parts().folder != nullptr) status.folder = *parts().folder;
+  if (parts().handlers != nullptr) status.handlers = *parts().handlers;
 
   const core::Agreement agreement = node.agreement(driver_->now());
   status.peers = agreement.peers;
@@ -77,7 +74,7 @@ absl::Status DriverBackend::Leave() {
 
 absl::Status DriverBackend::ForceLeave(const HostId& id, bool prune, bool evict) {
   absl::Status done = driver_->ForceLeave(id, prune, evict);
-  if (done.ok() && parts_.presence != nullptr) parts_.presence->Forget(id);
+  if (done.ok() && parts().presence != nullptr) parts().presence->Forget(id);
   return done;
 }
 

@@ -1,11 +1,15 @@
-#include "src/api/common/shapes.h"
+#include "src/api/offer/shapes.h"
 
+#include <algorithm>
+#include <array>
 #include <cmath>
 #include <cstdint>
 #include <cstdio>
 #include <utility>
 
-#include "src/api/common/standing.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "src/api/offer/standing.h"
 #include "src/wire/codec.h"
 
 namespace muster::api {
@@ -32,54 +36,9 @@ const char* JoinStateName(core::JoinState state) {
   return "alone";
 }
 
-std::string TextOf(const Address& address) { return address.is_set() ? address.ToString() : ""; }
-
-EventMember MemberOf(const Backend& backend, const core::Event& event) {
-  const int64_t index = backend.IndexOf(event.member);
-  const bool has_record = static_cast<bool>(event.record);
-  std::string shown = has_record ? event.record->attributes.name : "";
-  if (index >= 0) shown = backend.DisplayName(static_cast<size_t>(index));
-  EventMember member;
-  member.name = shown;
-  member.id = event.member.ToHex();
-  if (has_record) {
-    member.address = TextOf(event.record->attributes.address);
-    member.tags = event.record->attributes.tags;
-  }
-  return member;
-}
-
-EventMember Self(const Backend& backend) { return EventMemberOf(backend, backend.self()); }
-
-void AddMemberEvent(const Backend& backend, const core::Event& event, EventAnswer* answer) {
-  const bool is_new = event.type == core::EventType::kMemberJoined;
-  const bool is_gone = event.type == core::EventType::kMemberReaped;
-  answer->member = MemberOf(backend, event);
-  answer->from = is_new ? "" : wire::StateName(event.from);
-  answer->to = is_gone ? "" : wire::StateName(event.to);
-  answer->incarnation = event.incarnation.ToString();
-  answer->reason = wire::ReasonText(event.reason);
-  if (wire::IsUnconfirmed(event.reason)) answer->unconfirmed = true;
-  answer->batch = event.batch;
-}
-
 }  // namespace
 
-EventAnswer EventStart(const EventFrame& frame, const char* type) {
-  EventAnswer answer;
-  answer.id = frame.id;
-  answer.time = FormatTime(frame.time_us);
-  answer.type = type;
-  return answer;
-}
-
-EventMember EventMemberOf(const Backend& backend, const HostId& id) {
-  const int64_t index = backend.IndexOf(id);
-  if (index < 0) return {"", id.ToHex(), "", {}};
-  const Member member = backend.member(static_cast<size_t>(index));
-  return {backend.DisplayName(static_cast<size_t>(index)), id.ToHex(), TextOf(member.address),
-          *member.tags};
-}
+std::string TextOf(const Address& address) { return address.is_set() ? address.ToString() : ""; }
 
 std::optional<double> RttMillis(Duration rtt) {
   if (rtt <= Duration::Zero()) return std::nullopt;
@@ -170,19 +129,19 @@ EncryptionAnswer EncryptionOf(const Backend& backend, const EncryptionState& sta
 
 }  // namespace
 
-StatusAnswer StatusShape(const Backend& backend, const RunFacts& facts, TimePoint changed) {
+StatusAnswer StatusShape(const Backend& backend, const Addresses& addresses, TimePoint changed) {
   const StatusView status = backend.status();
   const int64_t self = backend.IndexOf(backend.self());
   StatusAnswer answer;
   if (self >= 0) answer.name = backend.DisplayName(static_cast<size_t>(self));
   answer.id = backend.self().ToHex();
   answer.cluster = backend.cluster();
-  answer.version = facts.info.version;
-  answer.started = FormatTime(backend.ToUnixMicros(facts.info.started));
+  answer.version = backend.info().version;
+  answer.started = FormatTime(backend.ToUnixMicros(backend.info().started));
   answer.address = TextOf(status.address);
-  answer.api = facts.urls;
-  if (!facts.info.read_socket.empty()) answer.read_socket = facts.info.read_socket;
-  answer.profile = facts.info.profile;
+  answer.api = addresses.urls;
+  if (!addresses.read_socket.empty()) answer.read_socket = addresses.read_socket;
+  answer.profile = backend.info().profile;
   answer.tolerance_ms = status.tolerance.millis();
   answer.members = MembersByStatus(status);
   answer.view = {backend.version(), Hex64(status.digest), FormatTime(backend.ToUnixMicros(changed)),
@@ -191,7 +150,7 @@ StatusAnswer StatusShape(const Backend& backend, const RunFacts& facts, TimePoin
   answer.health = status.health;
   answer.isolated = status.isolated;
   answer.probation = status.probation;
-  answer.ready = ReasonsNotReady(status, facts).empty();
+  answer.ready = ReasonsNotReady(backend, status).empty();
   answer.notes = wire::NoteNames(status.notes);
   answer.warning = backend.warning();
   answer.join = {JoinStateName(status.join), status.last_join_error};
@@ -214,17 +173,17 @@ StatusAnswer StatusShape(const Backend& backend, const RunFacts& facts, TimePoin
   return answer;
 }
 
-std::vector<std::string> ReasonsNotReady(const StatusView& status, const RunFacts& facts) {
+std::vector<std::string> ReasonsNotReady(const Backend& backend, const StatusView& status) {
   std::vector<std::string> reasons;
   const size_t up = status.counts[static_cast<size_t>(wire::State::kAlive)] +
                     status.counts[static_cast<size_t>(wire::State::kSuspect)];
-  if (up < facts.info.min_members) {
-    reasons.push_back(std::to_string(up) + " of " + std::to_string(facts.info.min_members) +
+  if (up < backend.info().min_members) {
+    reasons.push_back(std::to_string(up) + " of " + std::to_string(backend.info().min_members) +
                       " members");
   }
   if (status.join == core::JoinState::kJoining && !status.was_member) reasons.push_back("joining");
   // Otherwise a host that has stopped because it was isolated would serve again after its restart.
-  if (facts.info.stops_if_isolated && status.has_no_sign) reasons.push_back("isolated");
+  if (backend.info().stops_if_isolated && status.has_no_sign) reasons.push_back("isolated");
   if (status.away) reasons.push_back("away");
   if (status.leaving) reasons.push_back("leaving");
   return reasons;
@@ -240,87 +199,6 @@ std::vector<std::string> Warnings(const StatusView& status) {
 Json ErrorShape(std::string_view code, std::string_view message, std::string_view hint) {
   ErrorAnswer answer{{std::string(code), std::string(message), {}}};
   if (!hint.empty()) answer.error.hint = std::string(hint);
-  return ToJson(std::move(answer));
-}
-
-bool IsPublic(core::EventType type) {
-  switch (type) {
-    case core::EventType::kMemberJoined:
-    case core::EventType::kMemberSuspected:
-    case core::EventType::kMemberRefuted:
-    case core::EventType::kMemberFailed:
-    case core::EventType::kMemberLeaving:
-    case core::EventType::kMemberLeft:
-    case core::EventType::kMemberReturned:
-    case core::EventType::kMemberUpdated:
-    case core::EventType::kMemberRestarted:
-    case core::EventType::kMemberReaped:
-    case core::EventType::kMemberAway:
-    case core::EventType::kConflict:
-    case core::EventType::kSelfHealth:
-    case core::EventType::kSelfIsolated:
-    case core::EventType::kSelfProbation:
-    case core::EventType::kClusterMerged:
-    case core::EventType::kAgreement:
-      return true;
-    default:
-      return false;
-  }
-}
-
-Json EventShape(const Backend& backend, const core::Event& event, std::vector<std::string> by,
-                const EventFrame& frame) {
-  EventAnswer answer = EventStart(frame, core::EventTypeName(event.type));
-  switch (event.type) {
-    case core::EventType::kSelfHealth:
-      answer.member = Self(backend);
-      answer.health = static_cast<int64_t>(event.value);
-      break;
-    case core::EventType::kSelfIsolated:
-      answer.member = Self(backend);
-      answer.isolated = event.value != 0;
-      break;
-    case core::EventType::kSelfProbation:
-      answer.member = Self(backend);
-      answer.probation = event.value != 0;
-      break;
-    case core::EventType::kAgreement:
-      answer.agreeing = event.value != 0;
-      break;
-    case core::EventType::kClusterMerged:
-      answer.detail = event.detail;
-      break;
-    case core::EventType::kConflict:
-      answer.member = MemberOf(backend, event);
-      answer.reason = event.detail;
-      break;
-    default:
-      AddMemberEvent(backend, event, &answer);
-      answer.by = std::move(by);
-  }
-  answer.version = event.version != 0 ? event.version : backend.version();
-  return ToJson(std::move(answer));
-}
-
-Json HelloShape(Json members, const EventFrame& frame, bool has_new_cursor) {
-  EventAnswer answer = EventStart(frame, "hello");
-  if (has_new_cursor) answer.new_cursor = true;
-  Json json = ToJson(std::move(answer));
-  json.update(members);
-  return json;
-}
-
-Json SelfEventShape(const Backend& backend, const SelfEvent& event, const EventFrame& frame) {
-  EventAnswer answer = EventStart(frame, event.type.c_str());
-  answer.member = Self(backend);
-  answer.reason = event.reason;
-  if (event.last_ran_us > 0) answer.last_ran = FormatTime(event.last_ran_us);
-  return ToJson(std::move(answer));
-}
-
-Json ResetShape(const EventFrame& frame, const std::string& why) {
-  EventAnswer answer = EventStart(frame, "reset");
-  answer.detail = why;
   return ToJson(std::move(answer));
 }
 
@@ -381,24 +259,80 @@ Json RowShape(const Backend& backend, const store::PresenceRow& row) {
   return ToJson(std::move(answer));
 }
 
-const char* StoreEventName(StoreEvent event) {
-  switch (event) {
-    case StoreEvent::kFailed:
-      return "store.failed";
-    case StoreEvent::kRecovered:
-      return "store.recovered";
-    case StoreEvent::kReplaced:
-      return "store.replaced";
-  }
-  return "store.failed";
+namespace {
+
+constexpr std::array<const char*, 4> kStatusNames = {"up", "draining", "down", "unknown"};
+
+// Prometheus allows only these characters in the name of a label.
+std::string LabelName(std::string text) {
+  std::replace_if(
+      text.begin(), text.end(), [](char c) { return !absl::ascii_isalnum(c); }, '_');
+  return text;
 }
 
-Json StoreEventShape(const Backend& backend, StoreEvent event, const std::string& detail,
-                     const EventFrame& frame) {
-  EventAnswer answer = EventStart(frame, StoreEventName(event));
-  answer.detail = detail;
-  answer.version = backend.version();
-  return ToJson(std::move(answer));
+}  // namespace
+
+const char* ServiceStatusName(ServiceStatus status) {
+  return kStatusNames[static_cast<size_t>(status)];
+}
+
+std::optional<ServiceStatus> ParseServiceStatus(std::string_view name) {
+  const auto* const found = std::find(kStatusNames.begin(), kStatusNames.end(), name);
+  if (found == kStatusNames.end()) return std::nullopt;
+  return static_cast<ServiceStatus>(found - kStatusNames.begin());
+}
+
+Address ServiceAddress(const Backend& backend, const HostId& member, uint16_t port) {
+  const int64_t index = backend.IndexOf(member);
+  return index < 0 ? Address() : backend.member(static_cast<size_t>(index)).address.WithPort(port);
+}
+
+ServiceAnswer ServiceShape(const Backend& backend, const ServiceInstance& service) {
+  ServiceAnswer answer;
+  answer.service = service.name;
+  answer.member = ReferTo(backend, service.member);
+  answer.address = ServiceAddress(backend, service.member, service.port).ToString();
+  answer.status = ServiceStatusName(service.status);
+  answer.reason = service.reason;
+  answer.since = FormatTime(backend.ToUnixMicros(service.since));
+  answer.tags = service.tags;
+  return answer;
+}
+
+ServiceAnswer ServiceShape(const Backend& backend, const KeptServer& server) {
+  ServiceAnswer answer = ServiceShape(backend, server.instance);
+  answer.member = Refer(server.member_name, server.instance.member, server.member_address);
+  answer.address = server.member_address.WithPort(server.instance.port).ToString();
+  answer.reason = server.has_accepted ? kServerAccepts : kServerIsAsked;
+  return answer;
+}
+
+Json PrometheusShape(const ServiceAnswer& service) {
+  Json labels = {{"__meta_muster_service", service.service},
+                 {"__meta_muster_member", service.member.name}};
+  // Of tags that differ only in their marks, the last has the plain name.
+  std::vector<std::pair<std::string, std::string>> displaced;
+  for (const auto& [key, value] : service.tags) {
+    const std::string name = "__meta_muster_tag_" + LabelName(key);
+    if (labels.contains(name)) displaced.emplace_back(name, labels[name]);
+    labels[name] = value;
+  }
+  for (const auto& [name, value] : displaced) {
+    int number = 2;
+    while (labels.contains(absl::StrCat(name, "_", number))) ++number;
+    labels[absl::StrCat(name, "_", number)] = value;
+  }
+  return {{"targets", Json::array({service.address})}, {"labels", std::move(labels)}};
+}
+
+std::string ServicesWarning(const Backend& backend) {
+  if (std::string warning = backend.warning(); !warning.empty()) return warning;
+  if (backend.services()->is_complete()) return "";
+  return "this agent has just started, and may not know all services yet";
+}
+
+uint64_t ServicesVersion(const Backend& backend) {
+  return (backend.epoch() << 32) + backend.services()->version();
 }
 
 }  // namespace muster::api

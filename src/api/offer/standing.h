@@ -3,7 +3,7 @@
 #include <optional>
 #include <string>
 
-#include "src/api/common/backend.h"
+#include "src/api/offer/backend.h"
 #include "src/api/schema/schema.h"
 
 // How this agent stands in its cluster. `status --check` and `doctor` both say it in these words.

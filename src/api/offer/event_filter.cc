@@ -1,4 +1,4 @@
-#include "src/api/common/event_filter.h"
+#include "src/api/offer/event_filter.h"
 
 #include <algorithm>
 #include <iterator>

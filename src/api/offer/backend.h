@@ -4,28 +4,32 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "src/api/access/certificate.h"
-#include "src/api/common/agent_info.h"
-#include "src/api/common/cluster_keys.h"
-#include "src/api/common/event_history.h"
-#include "src/api/common/presence.h"
-#include "src/api/common/service_directory.h"
-#include "src/api/common/user_events.h"
+#include "src/api/offer/parts.h"
 #include "src/base/address.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
+#include "src/core/common/event.h"
 #include "src/core/node.h"
 #include "src/wire/message.h"
 
 namespace muster::api {
 
-class Inquiries;  // ../findings/inquiries.h
+// Facts about the agent that its node does not know. They never change during a run.
+struct AgentInfo {
+  std::string version;  // of the software
+  std::string profile;  // "local", "lan", "wan"
+  TimePoint started;
+  size_t min_members = 1;          // with fewer, this host is not ready
+  bool stops_if_isolated = false;  // --on-isolation exit
+};
 
 // One member, as the API shows it. This is a copy: later changes of the table do not affect it.
 struct Member {
@@ -82,7 +86,6 @@ struct StatusView {
   EncryptionState encryption;
   DataFolderState folder;
   HandlerStats handlers;
-  Validity certificate;  // of the API over TCP
   std::array<uint64_t, wire::kRejectCount> rejected{};
   double loop_lag_p50_ms = 0;
   double loop_lag_p99_ms = 0;
@@ -94,16 +97,19 @@ struct StatusView {
   uint64_t tcp_bytes_in = 0;
 };
 
-// The API's interface to the agent: views, commands and clocks. Tests replace it with a fake. Use
+// What the agent offers: views, commands and clocks. Tests replace it with a fake. Use
 // it only on the loop's thread.
 class Backend {
  public:
+  Backend(Parts parts, AgentInfo info) : parts_(std::move(parts)), info_(std::move(info)) {}
   virtual ~Backend() = default;
 
   // ---- Views ----
+  const AgentInfo& info() const { return info_; }
   virtual TimePoint now() const = 0;  // monotonic
   // By the present wall clock, so that ages stay right after somebody sets the clock.
   virtual int64_t ToUnixMicros(TimePoint t) const = 0;
+  int64_t now_us() const { return ToUnixMicros(now()); }
   virtual const std::string& cluster() const = 0;
   virtual HostId self() const = 0;
   virtual uint64_t epoch() const = 0;    // of this run
@@ -125,13 +131,16 @@ class Backend {
   // Why the list of members may be wrong; empty if nothing speaks against it.
   virtual std::string warning() const = 0;
   virtual core::Awaited awaited() const = 0;
-  virtual Presence* presence() const = 0;  // null: this agent has no datastore
-  virtual UserEvents* user_events() const = 0;
-  virtual History* history() const = 0;
-  virtual ServiceDirectory* services() const = 0;
-  virtual ClusterKeys* cluster_keys() const = 0;
-  virtual Inquiries* inquiries() const = 0;
-  virtual Encryption* encryption() const = 0;  // null: this agent has no keys
+
+  // ---- Parts ----
+  UserEvents* user_events() const { return parts_.user_events; }
+  History* history() const { return parts_.history; }
+  ServiceDirectory* services() const { return parts_.services; }
+  ClusterKeys* cluster_keys() const { return parts_.cluster_keys; }
+  Inquiries* inquiries() const { return parts_.inquiries; }
+  Encryption* encryption() const { return parts_.encryption; }  // null: this agent has no keys
+  Presence* presence() const { return parts_.presence; }        // null: this agent has no datastore
+  void set_presence(Presence* presence) { parts_.presence = presence; }
 
   // ---- Commands: as in runtime::Driver ----
   // Gets the target as given, its address (unset if the name did not resolve), and the error ("" if
@@ -149,6 +158,13 @@ class Backend {
   virtual absl::Status SetAway(Duration length) = 0;
   using PingResult = std::function<void(bool answered, Duration rtt, const std::string& tried)>;
   virtual absl::Status Ping(const HostId& id, PingResult on_result) = 0;
+
+ protected:
+  const Parts& parts() const { return parts_; }
+
+ private:
+  Parts parts_;
+  AgentInfo info_;
 };
 
 // The version of the program that now replaces the agent's, or why the agent's runs on.
@@ -162,5 +178,14 @@ using RestartProgram = std::function<void(ProgramTried tried)>;
 // have changed and need a restart.
 using Reloaded = std::function<void(const absl::StatusOr<std::vector<std::string>>& needs_restart)>;
 using ReloadFiles = std::function<void(Reloaded done)>;
+
+// Events since the start of the agent, by type.
+using EventCounts = std::map<core::EventType, uint64_t>;
+
+// Where clients reach the agent.
+struct Addresses {
+  std::vector<std::string> urls;
+  std::string read_socket = {};  // the path of the socket that only reads
+};
 
 }  // namespace muster::api

@@ -1,4 +1,4 @@
-#include "src/api/common/standing.h"
+#include "src/api/offer/standing.h"
 
 #include <cstddef>
 

@@ -1,4 +1,4 @@
-#include "src/api/common/pattern.h"
+#include "src/api/offer/pattern.h"
 
 #include <algorithm>
 #include <string>

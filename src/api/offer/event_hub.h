@@ -1,0 +1,145 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "src/api/offer/backend.h"
+#include "src/api/offer/event_filter.h"
+#include "src/api/offer/lookup.h"
+#include "src/api/offer/parts.h"
+#include "src/api/schema/schema.h"
+#include "src/base/lookup_map.h"
+#include "src/base/user_event.h"
+#include "src/core/common/event.h"
+
+namespace muster::api {
+
+class EventReader;
+
+// The events of this agent. They go one way: from the core and the agent's parts into the hub, and
+// from there to the history and to any number of readers. User events come from the journal.
+//
+// Each reader reads at its own pace, and a slow reader never delays the others. An event is deleted
+// here when all have read it, or when there are too many.
+class EventHub {
+ public:
+  // How far a reader may fall behind. A slower one continues from disk.
+  struct Backlog {
+    size_t events_max = 4096;
+    size_t bytes_max = 4 * 1024 * 1024;
+  };
+  // Hears of changes within Publish(), also of those that are no event for users.
+  class Watcher {
+   public:
+    virtual ~Watcher() = default;
+    virtual void OnEvent(TimePoint now, const core::Event& event) = 0;
+    // Null: the change is no event.
+    virtual void OnServices(const ServiceChange* change) = 0;
+  };
+
+  // `backend` must outlive the hub. The hub must outlive the last callback of its user events.
+  explicit EventHub(const Backend* backend) : backend_(backend), accusers_(backend) {}
+  ~EventHub();  // only after all its readers
+  EventHub(const EventHub&) = delete;
+  EventHub& operator=(const EventHub&) = delete;
+
+  // Must get every event of the driver, in order, inside the driver's callback.
+  void Publish(TimePoint now, const core::Event& event);
+  // `detail` is text for users, without secrets.
+  void Publish(StoreEvent event, const std::string& detail);
+  void Publish(const SelfEvent& event);
+  // Call it when the directory has the change: a new service, another status, or new tags (`before`
+  // is then the present status).
+  void Publish(const ServiceChange& change);
+  // For a change of the services that is no event.
+  void NoteServicesChanged();
+  // The run ends: later events reach only the watchers.
+  void Close() { is_closed_ = true; }
+
+  void Watch(Watcher* watcher) { watchers_.push_back(watcher); }
+  void Unwatch(Watcher* watcher) { std::erase(watchers_, watcher); }
+  Accusers& accusers() { return accusers_; }
+
+  void set_backlog(const Backlog& backlog) { backlog_ = backlog; }
+  size_t kept_events() const { return log_.size(); }
+  size_t kept_bytes() const { return bytes_; }
+
+ private:
+  friend class EventReader;
+  // Gives the event its place when all earlier events are published. `name`: that of the member,
+  // if the answer does not have it.
+  void Place(EventAnswer answer, const HostId& member = {}, std::string name = "");
+  // Does nothing if there are no readers.
+  void Keep(StreamEvent event);
+  void Add(EventReader* reader);
+  void Remove(EventReader* reader);
+  Sequence newest() const { return backend_->user_events()->newest(); }
+  uint64_t end() const { return first_ + log_.size(); }
+  bool IsReplaced(uint64_t position) const;
+  void DropFirst();
+  void ForgetRead();
+
+  const Backend* backend_;
+  Accusers accusers_;
+  Backlog backlog_;
+  bool is_closed_ = false;
+  std::vector<Watcher*> watchers_;
+  std::vector<EventReader*> readers_;  // owned by their users
+  std::deque<StreamEvent> log_;
+  uint64_t first_ = 0;  // position of log_.front() in the sequence of all published events
+  size_t bytes_ = 0;
+  LookupMap<std::string, uint64_t> newest_by_key_;  // positions; by name and key
+};
+
+// Reads events from a hub, one after the other. A reader that is too slow goes on with the events
+// on disk. Only if the disk fails, it gets the event `reset`, and goes on with new events.
+class EventReader {
+ public:
+  struct Options {
+    EventFilter filter;
+    std::optional<Sequence> after;  // unset: from now on
+    // Runs when there is something to read, after Next() has found nothing. It must not read or
+    // destroy a reader within the call.
+    std::function<void()> wake;
+    int64_t since_us = 0;  // leaves out events on disk that are older (wall clock)
+  };
+  // `hub` must outlive the reader.
+  EventReader(EventHub* hub, Options options);
+  ~EventReader();
+  EventReader(const EventReader&) = delete;
+  EventReader& operator=(const EventReader&) = delete;
+
+  // Nothing: there is no event now.
+  std::optional<StreamEvent> Next();
+  // All events up to here were read, or are not wanted.
+  const Sequence& place() const { return place_; }
+
+ private:
+  friend class EventHub;
+  std::optional<StreamEvent> TakeOld();
+  std::optional<StreamEvent> TakeNew();
+  // A page from disk has user events from the journal, and all others from the history.
+  void ReadJournal();
+  void ReadHistory(std::vector<StreamEvent> user_events);
+  void TakePage(absl::StatusOr<std::vector<StreamEvent>> events);
+  void Wake();
+
+  EventHub* hub_;
+  Options options_;
+  Sequence place_;
+  Sequence on_disk_until_;  // above place_: there is more to read from disk
+  std::deque<StreamEvent> from_disk_;
+  bool is_reading_disk_ = false;
+  uint64_t next_;  // position in the hub, for the time after from_disk_
+  bool waits_ = false;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // for callbacks
+};
+
+}  // namespace muster::api

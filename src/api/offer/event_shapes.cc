@@ -1,0 +1,219 @@
+#include "src/api/offer/event_shapes.h"
+
+#include <string>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "src/api/offer/shapes.h"
+#include "src/base/strings.h"
+#include "src/wire/codec.h"
+
+namespace muster::api {
+namespace {
+
+void AddEvent(const UserEvent& event, UserEventAnswer* answer) {
+  answer->type = "user";
+  answer->name = event.name;
+  if (IsUtf8(event.payload)) {
+    answer->payload = event.payload;
+  } else {
+    answer->payload_base64 = absl::Base64Escape(event.payload);
+  }
+  if (!event.key.empty()) answer->key = event.key;
+  answer->retained = event.is_retained();
+  answer->sequence = event.sequence.ToString();
+}
+
+// How many events a gap has. Between two runs of the sender, nobody knows.
+uint64_t CountOf(const store::JournalEntry& gap) {
+  return gap.first.epoch == gap.last.epoch ? gap.last.number - gap.first.number + 1 : 1;
+}
+
+// The member with this id, as it is now.
+EventMember MemberOf(const Backend& backend, const HostId& id) {
+  const int64_t index = backend.IndexOf(id);
+  if (index < 0) return {"", id.ToHex(), "", {}};
+  const Member member = backend.member(static_cast<size_t>(index));
+  return {backend.DisplayName(static_cast<size_t>(index)), id.ToHex(), TextOf(member.address),
+          *member.tags};
+}
+
+// The member of an event, as it was then.
+EventMember MemberOf(const Backend& backend, const core::Event& event) {
+  EventMember member{"", event.member.ToHex(), "", {}};
+  if (event.record) {
+    const wire::Attributes& attributes = event.record->attributes;
+    member = {attributes.name, member.id, TextOf(attributes.address), attributes.tags};
+  }
+  const int64_t index = backend.IndexOf(event.member);
+  if (index >= 0) member.name = backend.DisplayName(static_cast<size_t>(index));
+  return member;
+}
+
+void AddMemberEvent(const Backend& backend, const core::Event& event, EventAnswer* answer) {
+  const bool is_new = event.type == core::EventType::kMemberJoined;
+  const bool is_gone = event.type == core::EventType::kMemberReaped;
+  answer->member = MemberOf(backend, event);
+  answer->from = is_new ? "" : wire::StateName(event.from);
+  answer->to = is_gone ? "" : wire::StateName(event.to);
+  answer->incarnation = event.incarnation.ToString();
+  answer->reason = wire::ReasonText(event.reason);
+  if (wire::IsUnconfirmed(event.reason)) answer->unconfirmed = true;
+  answer->batch = event.batch;
+}
+
+// An event that one stream gets now.
+EventAnswer OfOneStream(const Backend& backend, const std::string& id, const char* type) {
+  EventAnswer answer;
+  answer.id = id;
+  answer.time = FormatTime(backend.now_us());
+  answer.type = type;
+  return answer;
+}
+
+}  // namespace
+
+bool IsPublic(core::EventType type) {
+  switch (type) {
+    case core::EventType::kMemberJoined:
+    case core::EventType::kMemberSuspected:
+    case core::EventType::kMemberRefuted:
+    case core::EventType::kMemberFailed:
+    case core::EventType::kMemberLeaving:
+    case core::EventType::kMemberLeft:
+    case core::EventType::kMemberReturned:
+    case core::EventType::kMemberUpdated:
+    case core::EventType::kMemberRestarted:
+    case core::EventType::kMemberReaped:
+    case core::EventType::kMemberAway:
+    case core::EventType::kConflict:
+    case core::EventType::kSelfHealth:
+    case core::EventType::kSelfIsolated:
+    case core::EventType::kSelfProbation:
+    case core::EventType::kClusterMerged:
+    case core::EventType::kAgreement:
+      return true;
+    default:
+      return false;
+  }
+}
+
+EventAnswer EventShape(const Backend& backend, const core::Event& event,
+                       std::vector<std::string> by) {
+  EventAnswer answer;
+  answer.type = core::EventTypeName(event.type);
+  switch (event.type) {
+    case core::EventType::kSelfHealth:
+      answer.member = MemberOf(backend, backend.self());
+      answer.health = static_cast<int64_t>(event.value);
+      break;
+    case core::EventType::kSelfIsolated:
+      answer.member = MemberOf(backend, backend.self());
+      answer.isolated = event.value != 0;
+      break;
+    case core::EventType::kSelfProbation:
+      answer.member = MemberOf(backend, backend.self());
+      answer.probation = event.value != 0;
+      break;
+    case core::EventType::kAgreement:
+      answer.agreeing = event.value != 0;
+      break;
+    case core::EventType::kClusterMerged:
+      answer.detail = event.detail;
+      break;
+    case core::EventType::kConflict:
+      answer.member = MemberOf(backend, event);
+      answer.reason = event.detail;
+      break;
+    default:
+      AddMemberEvent(backend, event, &answer);
+      answer.by = std::move(by);
+  }
+  answer.version = event.version != 0 ? event.version : backend.version();
+  return answer;
+}
+
+EventAnswer EventShape(const Backend& backend, const SelfEvent& event) {
+  EventAnswer answer;
+  answer.type = event.type;
+  answer.member = MemberOf(backend, backend.self());
+  answer.reason = event.reason;
+  if (event.last_ran_us > 0) answer.last_ran = FormatTime(event.last_ran_us);
+  return answer;
+}
+
+EventAnswer EventShape(const Backend& backend, StoreEvent event, const std::string& detail) {
+  constexpr const char* kStoreTypes[] = {"store.failed", "store.recovered", "store.replaced"};
+  EventAnswer answer;
+  answer.type = kStoreTypes[static_cast<size_t>(event)];
+  answer.detail = detail;
+  answer.version = backend.version();
+  return answer;
+}
+
+EventAnswer EventShape(const Backend& backend, const ServiceChange& change) {
+  const ServiceInstance& service = change.instance;
+  // Programs that follow only the three known types must stop using the service, too.
+  const bool is_unknown = service.status == ServiceStatus::kUnknown;
+  EventAnswer answer;
+  answer.type = absl::StrCat("service.", is_unknown ? "down" : ServiceStatusName(service.status));
+  answer.member = MemberOf(backend, service.member);
+  answer.service = EventService{
+      service.name, ServiceAddress(backend, service.member, service.port).ToString(), service.tags};
+  answer.from = change.before ? ServiceStatusName(*change.before) : "";
+  answer.to = ServiceStatusName(service.status);
+  answer.reason = service.reason;
+  answer.version = ServicesVersion(backend);
+  return answer;
+}
+
+Json HelloShape(const Backend& backend, const Sequence& place, bool has_new_cursor) {
+  EventAnswer answer = OfOneStream(backend, place.ToString(), "hello");
+  if (has_new_cursor) answer.new_cursor = true;
+  Json json = ToJson(std::move(answer));
+  json.update(MembersShape(backend));
+  return json;
+}
+
+std::string ResetText(const Backend& backend, const std::string& id, const std::string& why) {
+  EventAnswer answer = OfOneStream(backend, id, "reset");
+  answer.detail = why;
+  return DumpJson(ToJson(std::move(answer)));
+}
+
+UserEventAnswer RetainedShape(const Backend& backend, const UserEvent& event) {
+  UserEventAnswer answer;
+  answer.time = FormatTime(backend.ToUnixMicros(event.sent_at));
+  const int64_t sender = backend.IndexOf(event.sender);
+  if (sender >= 0) answer.from.name = backend.DisplayName(static_cast<size_t>(sender));
+  answer.from.id = event.sender.ToHex();
+  AddEvent(event, &answer);
+  return answer;
+}
+
+StreamEvent ToStreamEvent(const store::JournalEntry& entry) {
+  UserEventAnswer answer;
+  answer.id = entry.place.ToString();
+  answer.time = FormatTime(entry.time_us);
+  answer.from = {entry.sender_name, entry.sender.ToHex()};
+  StreamEvent event;
+  event.place = entry.place;
+  event.member = entry.sender;
+  event.time_us = entry.time_us;
+  if (entry.kind == store::JournalEntry::Kind::kUser) {
+    AddEvent(*entry.event, &answer);
+    event.name = entry.event->name;
+    event.key = entry.event->key;
+  } else {
+    answer.type = "gap";
+    answer.first = entry.first.ToString();
+    answer.last = entry.last.ToString();
+    event.missed = CountOf(entry);
+  }
+  event.type = answer.type;
+  event.data = DumpJson(ToJson(std::move(answer)));
+  return event;
+}
+
+}  // namespace muster::api

@@ -1,0 +1,260 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <limits>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "src/api/offer/event_filter.h"
+#include "src/api/offer/service_directory.h"
+#include "src/base/address.h"
+#include "src/base/ids.h"
+#include "src/base/time.h"
+#include "src/base/user_event.h"
+#include "src/core/common/evidence.h"
+#include "src/core/events/port.h"
+#include "src/core/node.h"
+#include "src/store/journal/journal.h"
+#include "src/store/presence_store.h"
+#include "src/wire/message.h"
+
+// The parts of the agent that this folder asks. The agent implements them; tests use fakes. Use
+// them only on the loop's thread. Each `done` runs once, on the loop, and never within the call.
+
+namespace muster::api {
+
+// Whether the agent can write its data folder.
+struct DataFolderState {
+  std::string path;
+  std::string error;  // of the last write, with its remedy; empty: it worked
+  TimePoint since;    // when writing began to fail
+};
+
+// What the handlers of the config file have done in this run.
+struct HandlerStats {
+  uint64_t succeeded = 0;
+  uint64_t failed = 0;  // also killed ones, and programs that did not start
+  uint64_t lost = 0;    // events that came too fast
+};
+
+// User events, and the order of this agent's stream.
+class UserEvents {
+ public:
+  virtual ~UserEvents() = default;
+
+  // ---- The stream ----
+  // The place of the newest event that readers have seen.
+  virtual Sequence newest() const = 0;
+  // For an event that is not written, such as a member event: `publish` gets its place when all
+  // earlier events have been published. It runs at once, within the call, unless some of them are
+  // being written. The only callback that does so.
+  virtual void Publish(std::function<void(const Sequence& place)> publish) = 0;
+  // Called for each user event and gap, in the order of the stream, when it is on disk. Null: stop.
+  virtual void Listen(std::function<void(const store::JournalEntry&)> listener) = 0;
+  // As store::Journal::Read. Readers use it until they reach newest(), then they listen.
+  using ReadDone = std::function<void(absl::StatusOr<std::vector<store::JournalEntry>>)>;
+  virtual void Read(const Sequence& after, size_t max, ReadDone done) = 0;
+
+  // ---- Cursors ----
+  // Null: unknown.
+  virtual const store::JournalCursor* FindCursor(const std::string& name) const = 0;
+  // Creates a cursor or moves it, never backwards. kInvalidArgument: the name is not valid, or
+  // `after` is a place that does not exist. kResourceExhausted: too many cursors.
+  virtual absl::Status SetCursor(const std::string& name, const Sequence& after) = 0;
+
+  // ---- Sending ----
+  struct Sent {
+    core::events::SendResult result;  // with the error, if it was refused
+    size_t expected = 0;              // members; 0: no receipts were wanted
+    std::vector<HostId> missing;      // of these
+  };
+  // `done` runs when the event is on disk, or when its receipts are there.
+  virtual void Send(core::events::Draft draft, std::function<void(const Sent&)> done) = 0;
+
+  virtual std::vector<UserEventRef> retained() const = 0;
+  virtual core::events::Stats stats() const = 0;
+};
+
+// What happened to this agent itself.
+struct SelfEvent {
+  std::string type;         // such as "self.started"
+  std::string reason;       // for users
+  int64_t last_ran_us = 0;  // wall clock; 0: it ran all the time, or this is unknown
+};
+
+struct HistoryQuery {
+  Sequence after = {};  // only events after this place
+  int64_t since_us = 0;
+  int64_t until_us = std::numeric_limits<int64_t>::max();
+  EventFilter filter = {};
+  // If there are more events: the first ones, or the last ones.
+  size_t max = std::numeric_limits<size_t>::max();
+  bool wants_last = false;
+};
+
+// All events but those of users, on disk.
+class History {
+ public:
+  virtual ~History() = default;
+  // An event that readers see now. Does not wait for the disk.
+  virtual void Add(const StreamEvent& event) = 0;
+  // `done` gets the events in order.
+  using Done = std::function<void(absl::StatusOr<std::vector<StreamEvent>> events)>;
+  virtual void Read(HistoryQuery query, Done done) = 0;
+};
+
+// The datastore. An answer can take as long as the store allows.
+class Presence {
+ public:
+  virtual ~Presence() = default;
+
+  virtual const store::PresenceStatus& status() const = 0;
+  // The live rows of the cluster, freshest first.
+  using Listed = std::function<void(absl::StatusOr<std::vector<store::PresenceRow>> rows)>;
+  virtual void List(Listed listed) = 0;
+  // Removes the row of a host, unless its incarnation is above `upto`. `removed` is false if there
+  // was no row to remove.
+  using Purged = std::function<void(const absl::StatusOr<bool>& removed)>;
+  virtual void Purge(const HostId& id, Incarnation upto, Purged purged) = 0;
+  // Removes the row of a host in the background, after a force-leave.
+  virtual void Forget(const HostId& id) = 0;
+};
+
+// Events of the datastore: store.failed, store.recovered, store.replaced.
+enum class StoreEvent : uint8_t {
+  kFailed,     // the datastore started to fail
+  kRecovered,  // the datastore works again
+  kReplaced,   // damaged data was moved aside, and a new store was created
+};
+
+// The keys of the cluster. A key can go in, but only ids of keys come out (8 hex digits).
+class ClusterKeys {
+ public:
+  virtual ~ClusterKeys() = default;
+
+  enum class Action : uint8_t { kList, kAdd, kUse, kRemove, kRotate, kReplace };
+  // What a user wants.
+  struct Order {
+    Action action = Action::kList;
+    // kAdd: the text of a key; empty: a new key is made. kUse, kRemove: the id of a key. kRotate:
+    // the id that the last answer named; empty: the agent decides. kReplace: the text of a key.
+    std::string key;
+    bool is_forced = false;  // also if members are missing
+  };
+
+  // The keys of a member.
+  struct Member {
+    HostId id;
+    std::vector<std::string> keys;  // it sends with the first one; empty: it has not answered
+    std::string encryption;         // off, accept, on
+    std::string error;              // why it has not done what the order says
+  };
+  struct Result {
+    absl::Status status;  // an error: nothing was changed
+    std::string hint;     // what to do about it
+    std::string key;      // the id of the key that was added, used or removed
+    int gates = 0;        // kRotate, kReplace: how many of the three gates are passed
+    std::vector<Member> members;
+    std::vector<std::string> open = {};  // what keeps the cluster from having just one key
+  };
+  static constexpr int kGates = 3;
+
+  // Takes seconds if members do not answer.
+  virtual void Run(Order order, std::function<void(const Result&)> done) = 0;
+};
+
+// How this agent is protected, for `muster status` and the metrics.
+struct EncryptionState {
+  // A host that has no key in common with this agent.
+  struct Stranger {
+    std::string address;  // without a port if it called over TCP
+    std::string key;      // id of its key; empty: it is not sealed
+    std::string advice;   // what does not fit, and what to do
+    TimePoint last;       // when it was last heard
+    uint64_t count = 0;   // datagrams and streams
+  };
+  std::string mode = "off";         // off, accept, on
+  std::string key;                  // id of the key that this agent sends with; empty: it has none
+  size_t keys = 0;                  // all that it has
+  size_t plain_members = 0;         // members that are up and not sealed
+  std::string error;                // of the key file, when it was last read again; empty: none
+  std::vector<Stranger> strangers;  // the last few
+};
+
+// The keys of this agent.
+class Encryption {
+ public:
+  virtual ~Encryption() = default;
+  virtual EncryptionState state() const = 0;
+
+  // Adds keys, each as in a key file, and sends with the first one. `done` runs later, on the loop,
+  // when they are on disk. True: the agent began without encryption, and uses them after a restart.
+  // kInvalidArgument: not a key. kFailedPrecondition: other members would be cut off, or the
+  // settings forbid encryption.
+  using Installed = std::function<void(const absl::StatusOr<bool>& needs_restart)>;
+  virtual void Install(const std::vector<std::string>& keys, Installed done) = 0;
+};
+
+// What this agent asks other members for its users. It takes seconds if members do not answer.
+class Inquiries {
+ public:
+  virtual ~Inquiries() = default;
+
+  // What one member has seen of the silences of another one. Times are by this agent's monotonic
+  // clock. Ids in the evidence can be half ids.
+  struct Testimony {
+    HostId from;
+    core::Evidence evidence;
+  };
+  struct Testimonies {
+    absl::Status status;  // an error: nobody was asked
+    std::vector<Testimony> all;
+  };
+  // Asks all members about `subject`.
+  virtual void CollectEvidence(const HostId& subject,
+                               std::function<void(const Testimonies&)> done) = 0;
+
+  // What a few other members and this host say about this host.
+  struct Peer {
+    HostId id;
+    bool gets_udp = false;  // it answered a probe over UDP alone
+    bool gets_tcp = false;
+    bool has_answered = false;  // the next three are known
+    bool reaches_udp = false;   // this agent answered its probe over UDP alone
+    bool reaches_tcp = false;
+    Duration clock_lead = Duration();  // of its wall clock over ours; negative: it is behind
+  };
+  struct Checkup {
+    absl::Status status;  // an error: no member was asked
+    std::vector<Peer> peers;
+    std::vector<Address> own_addresses;  // of this host, without ports
+    uint64_t descriptors = 0;            // open in this process
+    uint64_t descriptors_max = 0;
+    uint64_t disk_free = 0;  // bytes, on the disk of the data folder
+    bool is_disk_known = false;
+  };
+  virtual void Examine(std::function<void(const Checkup&)> done) = 0;
+};
+
+// All parts. They must outlive the backend.
+struct Parts {
+  UserEvents* user_events = nullptr;
+  History* history = nullptr;
+  ServiceDirectory* services = nullptr;
+  ClusterKeys* cluster_keys = nullptr;
+  Inquiries* inquiries = nullptr;
+  Presence* presence = nullptr;                // null: no datastore
+  Encryption* encryption = nullptr;            // null: no keys
+  const DataFolderState* folder = nullptr;     // null: unknown
+  const HandlerStats* handlers = nullptr;      // null: none
+  const core::Doubt* address_fault = nullptr;  // null: unknown
+  // As Backend::ChangeTags.
+  std::function<absl::Status(const wire::Tags& set, const std::vector<std::string>& remove)>
+      change_tags = nullptr;
+};
+
+}  // namespace muster::api
