@@ -147,10 +147,6 @@ absl::Status RunningAgent::StartDriver(TimePoint started) {
                            identity_->record.id(), identity_->record.epoch, &folder_watch_});
   history_ = std::make_unique<HistoryKeeper>(
       HistoryKeeper::Options{&loop_, settings_.data_dir, &folder_watch_});
-  questions_ = std::make_unique<MemberQuestions>(
-      KeyService::Options{&loop_, keys_.keeper(), config.credentials.encryption,
-                          runtime::MonotonicNow},
-      settings_.data_dir);
   services_ = std::make_unique<ServiceKeeper>(ServiceKeeper::Options{
       &loop_, settings_.data_dir, identity_->record.id(), settings_.advertise, &folder_watch_,
       [this](const api::ServiceChange& change) { backend_->events().Publish(change); },
@@ -163,13 +159,26 @@ absl::Status RunningAgent::StartDriver(TimePoint started) {
     events_->OnReports(reports);
     services_->OnReports(reports);
   };
-  config.on_ask_reports = [this](const auto& reports) { questions_->OnReports(reports); };
+  config.on_ask_reports = [this](const auto& reports) {
+    for (const core::AskReport& report : reports) {
+      if (report.kind != core::AskReport::Kind::kQuestion) {
+        asking_.questions->OnReport(report);
+      } else if (!asking_.inquiries->OnQuestion(report)) {
+        asking_.keys->OnQuestion(report);
+      }
+    }
+  };
   absl::StatusOr<std::unique_ptr<runtime::Driver>> driver =
       runtime::Driver::Start(&loop_, std::move(config));
   if (!driver.ok()) return driver.status();
   driver_ = *std::move(driver);
   keys_.Watch(driver_.get());
-  questions_->Attach(driver_.get(), asking);
+  asking_.questions = std::make_unique<Questions>(
+      &loop_, asking, [this](const auto& command) { return driver_->Command(command); });
+  asking_.inquiries =
+      std::make_unique<Inquiries>(asking_.questions.get(), driver_.get(), settings_.data_dir);
+  asking_.keys = std::make_unique<KeyService>(asking_.questions.get(), &keys_,
+                                              KeyService::MembersOf(&driver_->node()));
   services_->Start(driver_.get(), settings_.services, handover_.is_restart());
   events_->Attach({port, [this](const auto& command) { return driver_->Command(command); },
                    [this](const HostId& id) {
@@ -198,8 +207,8 @@ void RunningAgent::StartBackend(TimePoint started) {
   parts.user_events = events_.get();
   parts.history = history_.get();
   parts.services = services_.get();
-  parts.cluster_keys = &questions_->keys();
-  parts.inquiries = &questions_->inquiries();
+  parts.cluster_keys = asking_.keys.get();
+  parts.inquiries = asking_.inquiries.get();
   parts.encryption = &keys_;
   parts.folder = &folder_watch_.state();
   parts.handlers = &handlers_->stats();
@@ -233,7 +242,7 @@ absl::Status RunningAgent::StartPresence() {
   if (!url->is_none()) {
     options.open = [this, url = *url](store::PresenceOptions wanted) {
       return SealRows(store::OpenPresenceStore(url, DatastoreSource(settings_), std::move(wanted)),
-                      keys_.rows());
+                      keys_.Provide(nullptr));
     };
   }
   options.on_event = [this](api::StoreEvent event, const std::string& detail) {
@@ -472,11 +481,11 @@ void RunningAgent::CloseDriver() {
 
 void RunningAgent::CloseQuestions() {
   if (address_ != nullptr) address_->Close();
-  if (questions_ == nullptr) {
+  if (asking_.questions == nullptr) {
     CloseEvents();
     return;
   }
-  questions_->Close([this] { CloseEvents(); });
+  asking_.questions->Close([this] { CloseEvents(); });
 }
 
 void RunningAgent::CloseEvents() {

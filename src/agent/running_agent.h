@@ -15,7 +15,9 @@
 #include "src/agent/history/history_keeper.h"
 #include "src/agent/http_access_keeper.h"
 #include "src/agent/inquiries/inquiries.h"
+#include "src/agent/inquiries/questions.h"
 #include "src/agent/join_limit.h"
+#include "src/agent/keys/key_service.h"
 #include "src/agent/keys/own_keys.h"
 #include "src/agent/own_identity.h"
 #include "src/agent/place/address_keeper.h"
@@ -100,7 +102,12 @@ class RunningAgent {
   std::unique_ptr<AddressKeeper> address_;
   std::unique_ptr<EventKeeper> events_;
   std::unique_ptr<HistoryKeeper> history_;
-  std::unique_ptr<MemberQuestions> questions_;
+  // All that agents ask each other for their users.
+  struct {
+    std::unique_ptr<Questions> questions;
+    std::unique_ptr<Inquiries> inquiries;
+    std::unique_ptr<KeyService> keys;
+  } asking_;
   std::unique_ptr<ServiceKeeper> services_;
   std::unique_ptr<runtime::Driver> driver_;
   std::unique_ptr<SelfReport> report_;

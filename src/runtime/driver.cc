@@ -27,7 +27,7 @@
 #include "src/runtime/sockaddr.h"
 #include "src/runtime/stream_table.h"
 #include "src/runtime/udp_socket.h"
-#include "src/seal/key_ring.h"
+#include "src/seal/cluster_key.h"
 
 namespace muster::runtime {
 namespace {

@@ -15,7 +15,7 @@
 #include "src/base/time.h"
 #include "src/core/node.h"
 #include "src/runtime/sealing.h"
-#include "src/seal/key_ring.h"
+#include "src/seal/cluster_key.h"
 
 namespace muster::runtime {
 

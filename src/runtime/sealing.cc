@@ -6,7 +6,7 @@
 
 #include "src/base/check.h"
 #include "src/runtime/event_log.h"
-#include "src/seal/key_ring.h"
+#include "src/seal/cluster_key.h"
 
 namespace muster::runtime {
 

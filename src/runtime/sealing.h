@@ -15,7 +15,6 @@
 #include "src/runtime/udp_socket.h"
 #include "src/seal/cluster_key.h"
 #include "src/seal/datagram_sealer.h"
-#include "src/seal/key_ring.h"
 #include "src/wire/level.h"
 
 namespace muster::runtime {

@@ -19,7 +19,6 @@
 #include "src/core/common/effects.h"
 #include "src/runtime/tcp_listener.h"
 #include "src/seal/cluster_key.h"
-#include "src/seal/key_ring.h"
 
 namespace muster::runtime {
 

@@ -81,7 +81,37 @@ bool IsChecksumSound(std::string_view bytes) {
   return bytes.substr(covered.size()) == std::string_view(checksum, sizeof checksum);
 }
 
+const uint8_t* BytesOf(std::string_view text) {
+  return reinterpret_cast<const uint8_t*>(text.data());
+}
+
+class XChaCha20Poly1305 : public Cipher {
+ public:
+  void Seal(const Secret& key, const Nonce& nonce, std::string_view extra, char* text,
+            size_t size) const override {
+    auto* bytes = reinterpret_cast<uint8_t*>(text);
+    crypto_aead_xchacha20poly1305_ietf_encrypt_detached(bytes, bytes + size, nullptr, bytes, size,
+                                                        BytesOf(extra), extra.size(), nullptr,
+                                                        nonce.data(), key.data());
+  }
+  bool Open(const Secret& key, const Nonce& nonce, std::string_view extra, char* text,
+            size_t size) const override {
+    auto* bytes = reinterpret_cast<uint8_t*>(text);
+    return crypto_aead_xchacha20poly1305_ietf_decrypt_detached(
+               bytes, nullptr, bytes, size, bytes + size, BytesOf(extra), extra.size(),
+               nonce.data(), key.data()) == 0;
+  }
+};
+static_assert(crypto_aead_xchacha20poly1305_ietf_ABYTES == Cipher::kTagBytes);
+static_assert(crypto_aead_xchacha20poly1305_ietf_NPUBBYTES == sizeof(Cipher::Nonce));
+static_assert(crypto_aead_xchacha20poly1305_ietf_KEYBYTES == kKeyBytes);
+
 }  // namespace
+
+const Cipher& StrongCipher() {
+  static const XChaCha20Poly1305 cipher;
+  return cipher;
+}
 
 DatagramSealer::DatagramSealer(const Credentials& credentials, const Identity& identity,
                                const Cipher* cipher)
@@ -128,8 +158,7 @@ uint64_t DatagramSealer::Variation(const ClusterKey& key, uint64_t counter, std:
   hashed_.append(extra_, 0, kHeaderBytes + kReceiverBytes);
   hashed_ += body;
   char hash[crypto_shorthash_siphash24_BYTES];
-  crypto_shorthash_siphash24(reinterpret_cast<uint8_t*>(hash),
-                             reinterpret_cast<const uint8_t*>(hashed_.data()), hashed_.size(),
+  crypto_shorthash_siphash24(reinterpret_cast<uint8_t*>(hash), BytesOf(hashed_), hashed_.size(),
                              key.nonces().data());
   return Get({hash, kRunBytes});
 }

@@ -7,7 +7,8 @@
 #include <string_view>
 
 #include "src/base/ids.h"
-#include "src/seal/key_ring.h"
+#include "src/seal/cluster_key.h"
+#include "src/seal/host_key.h"
 #include "src/wire/framing.h"
 
 namespace muster::seal {

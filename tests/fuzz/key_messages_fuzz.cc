@@ -5,7 +5,7 @@
 
 #include "src/agent/keys/key_messages.h"
 #include "src/base/check.h"
-#include "src/seal/key_ring.h"
+#include "src/seal/cluster_key.h"
 #include "tests/fuzz/fuzz_target.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <system_error>
 #include <utility>
 
@@ -15,8 +16,6 @@
 
 namespace muster::agent {
 namespace {
-
-using core::AskReport;
 
 // Each question can go to thousands of members. Questions about keys must still find room.
 constexpr size_t kRoundsMax = 2;
@@ -35,6 +34,30 @@ uint64_t CountDescriptors() {
   return count;
 }
 
+constexpr int kTries = 3;
+
+// Owned by the pings that are under way.
+struct Trial : std::enable_shared_from_this<Trial> {
+  PathPing ping;
+  HostId id;
+  std::function<void(const PathsFound&)> done;
+  PathsFound found;
+  int open_paths = 2;
+
+  void Try(core::PingPath path, int tries_left) {
+    const absl::Status sent =
+        ping(id, path, [self = shared_from_this(), path, tries_left](bool is_answered) {
+          if (!is_answered && tries_left > 1) return self->Try(path, tries_left - 1);
+          self->Note(path, is_answered);
+        });
+    if (!sent.ok()) Note(path, false);
+  }
+  void Note(core::PingPath path, bool is_answered) {
+    (path == core::PingPath::kStream ? found.has_tcp : found.has_udp) = is_answered;
+    if (--open_paths == 0) done(found);
+  }
+};
+
 }  // namespace
 
 // Collects the parts of a checkup. Owned by those that are still open.
@@ -51,40 +74,40 @@ struct Inquiries::Examination {
 
 // ---- Questions of this agent ----
 
-absl::Status Inquiries::Ask(const std::vector<HostId>* some, const Inquiry& inquiry,
-                            Duration patience, std::function<void(const Answers&)> done) {
-  if (rounds_.size() >= kRoundsMax) {
-    return absl::ResourceExhaustedError("this agent asks the other members already");
-  }
-  const std::string text = ToText(inquiry);
-  absl::StatusOr<uint64_t> number = absl::UnavailableError("the agent is stopping");
-  const absl::Status ran = driver_->Command([&] {
-    number = some == nullptr ? port_->Ask(text, patience) : port_->AskSome(*some, text, patience);
+void Inquiries::Ask(const std::vector<HostId>* some, const Inquiry& inquiry, Duration patience,
+                    Questions::Done done) {
+  const auto send = [&](core::asking::Port& port) -> absl::StatusOr<uint64_t> {
+    if (open_rounds_ >= kRoundsMax) {
+      return absl::ResourceExhaustedError("this agent asks the other members already");
+    }
+    const std::string text = ToText(inquiry);
+    absl::StatusOr<uint64_t> number =
+        some == nullptr ? port.Ask(text, patience) : port.AskSome(*some, text, patience);
+    if (number.ok()) ++open_rounds_;
+    return number;
+  };
+  questions_->Ask(send, [this, done = std::move(done)](const Questions::Answers& answers) {
+    if (answers.status.ok()) --open_rounds_;
+    done(answers);
   });
-  if (!ran.ok() || !number.ok()) return number.status();
-  rounds_.Insert(*number, Round{{}, std::move(done)});
-  return absl::OkStatus();
 }
 
 void Inquiries::CollectEvidence(const HostId& subject,
                                 std::function<void(const Testimonies&)> done) {
-  const auto shared_done =
-      std::make_shared<std::function<void(const Testimonies&)>>(std::move(done));
-  const auto collect = [this, subject, shared_done](const Answers& answers) {
+  const auto collect = [this, subject, done = std::move(done)](const Questions::Answers& answers) {
+    if (!answers.status.ok()) return done({answers.status, {}});
     Testimonies found;
     for (const core::Evidence& evidence : driver_->node().evidence()) {
       if (evidence.subject == subject) found.all.push_back({driver_->node().id(), evidence});
     }
-    for (const Answer& answer : answers) {
+    for (const Questions::Answer& answer : answers.all) {
       const auto read = ParseEvidence(answer.text, subject, answer.at);
       if (!read) continue;
       for (const core::Evidence& evidence : *read) found.all.push_back({answer.from, evidence});
     }
-    (*shared_done)(found);
+    done(found);
   };
-  const absl::Status asked =
-      Ask(nullptr, {Inquiry::Kind::kEvidence, subject}, kEvidencePatience, collect);
-  if (!asked.ok()) post_([asked, shared_done] { (*shared_done)({asked, {}}); });
+  Ask(nullptr, {Inquiry::Kind::kEvidence, subject}, kEvidencePatience, collect);
 }
 
 // The live members from a random place of the table.
@@ -112,8 +135,8 @@ PathPing Inquiries::ping() const {
 void Inquiries::Examine(std::function<void(const Checkup&)> done) {
   const auto examination = std::make_shared<Examination>();
   // The last part can end within this call, or within a callback of the driver.
-  examination->done = [this, done = std::move(done)](const Checkup& result) {
-    post_([done, result] { done(result); });
+  examination->done = [questions = questions_, done = std::move(done)](const Checkup& result) {
+    questions->Post([done, result] { done(result); });
   };
   Checkup& result = examination->result;
   const std::vector<HostId> peers = SomePeers();
@@ -132,8 +155,9 @@ void Inquiries::Examine(std::function<void(const Checkup&)> done) {
       examination->Of(id).gets_tcp = found.has_tcp;
     });
   }
-  result.status = Ask(&peers, {}, kReachPatience, [examination](const Answers& answers) {
-    for (const Answer& answer : answers) {
+  Ask(&peers, {}, kReachPatience, [examination](const Questions::Answers& answers) {
+    examination->result.status = answers.status;
+    for (const Questions::Answer& answer : answers.all) {
       const auto read = ParseReachAnswer(answer.text);
       if (!read) continue;
       Peer& peer = examination->Of(answer.from);
@@ -165,75 +189,23 @@ void Inquiries::ReadDisk(const std::shared_ptr<Examination>& examination) const 
   if (error != 0) delete request;
 }
 
-// ---- Reports of the node ----
+// ---- Questions of other members ----
 
-// The driver must not be called within a report.
-bool Inquiries::OnReport(const AskReport& report) {
-  const uint64_t number = report.number;
-  if (report.kind == AskReport::Kind::kQuestion) {
-    const std::optional<Inquiry> inquiry = ParseInquiry(report.body);
-    if (!inquiry) return false;
-    post_([this, number, from = report.member, inquiry = *inquiry] {
-      OnQuestion(number, from, inquiry);
+bool Inquiries::OnQuestion(const core::AskReport& report) {
+  const std::optional<Inquiry> inquiry = ParseInquiry(report.body);
+  if (!inquiry) return false;
+  questions_->Post([this, question = report.number, from = report.member, inquiry] {
+    if (inquiry->kind == Inquiry::Kind::kEvidence) {
+      return questions_->SendAnswer(
+          question, EvidenceText(driver_->node().evidence(), inquiry->subject, driver_->now()));
+    }
+    TryPaths(ping(), from, [this, question](const PathsFound& found) {
+      const ReachAnswer answer{found.has_udp, found.has_tcp, runtime::UnixMicrosNow()};
+      questions_->SendAnswer(question, ToText(answer));
     });
-    return true;
-  }
-  Round* const round = rounds_.Find(number);
-  if (round == nullptr) return false;
-  if (report.kind == AskReport::Kind::kAnswer) {
-    round->answers.push_back(
-        {report.member, report.body, runtime::MonotonicNow(), runtime::UnixMicrosNow()});
-    return true;
-  }
-  Round ended = std::move(*round);
-  rounds_.Erase(number);
-  post_([ended = std::move(ended)] { ended.done(ended.answers); });
+  });
   return true;
 }
-
-void Inquiries::OnQuestion(uint64_t question, const HostId& from, const Inquiry& inquiry) {
-  if (inquiry.kind == Inquiry::Kind::kEvidence) {
-    SendAnswer(question, EvidenceText(driver_->node().evidence(), inquiry.subject, driver_->now()));
-    return;
-  }
-  TryPaths(ping(), from, [this, question](const PathsFound& found) {
-    SendAnswer(question,
-               ToText(ReachAnswer{found.has_udp, found.has_tcp, runtime::UnixMicrosNow()}));
-  });
-}
-
-void Inquiries::SendAnswer(uint64_t question, const std::string& text) {
-  // This fails only while the agent stops.
-  driver_->Command([&] { port_->Answer(question, text); }).IgnoreError();
-}
-
-namespace {
-
-constexpr int kTries = 3;
-
-// Owned by the pings that are under way.
-struct Trial : std::enable_shared_from_this<Trial> {
-  PathPing ping;
-  HostId id;
-  std::function<void(const PathsFound&)> done;
-  PathsFound found;
-  int open_paths = 2;
-
-  void Try(core::PingPath path, int tries_left) {
-    const absl::Status sent =
-        ping(id, path, [self = shared_from_this(), path, tries_left](bool is_answered) {
-          if (!is_answered && tries_left > 1) return self->Try(path, tries_left - 1);
-          self->Note(path, is_answered);
-        });
-    if (!sent.ok()) Note(path, false);
-  }
-  void Note(core::PingPath path, bool is_answered) {
-    (path == core::PingPath::kStream ? found.has_tcp : found.has_udp) = is_answered;
-    if (--open_paths == 0) done(found);
-  }
-};
-
-}  // namespace
 
 void TryPaths(const PathPing& ping, const HostId& id, std::function<void(const PathsFound&)> done) {
   const auto trial = std::make_shared<Trial>();

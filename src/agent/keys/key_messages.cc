@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/agent/keys/key_settings.h"
 #include "src/base/strings.h"
-#include "src/seal/key_ring.h"
+#include "src/seal/cluster_key.h"
 
 // A change is "list", "add KEY", "use ID" or "remove ID". An answer has a line with the encryption,
 // the newest key and all keys, and then the error: "on 00000000 5e6f7a8b 1a2b3c4d\n".
@@ -26,8 +26,6 @@ constexpr std::array<std::pair<Kind, std::string_view>, 6> kWords = {{{Kind::kAd
                                                                       {Kind::kProve, "prove"},
                                                                       {Kind::kSwitch, "switch"},
                                                                       {Kind::kKeep, "keep"}}};
-constexpr std::array<seal::Encryption, 3> kModes = {
-    seal::Encryption::kOff, seal::Encryption::kAccept, seal::Encryption::kOn};
 
 // Cuts the first word off.
 std::string_view TakeWord(std::string_view* text) {
@@ -124,13 +122,10 @@ std::optional<KeyState> ParseKeyState(std::string_view text) {
     state.proof = line.substr(mark + 1);
     line = line.substr(0, mark);
   }
-  const std::string_view mode = TakeWord(&line);
-  const auto* const found = std::find_if(kModes.begin(), kModes.end(), [mode](seal::Encryption m) {
-    return EncryptionName(m) == mode;
-  });
+  const std::optional<seal::Encryption> mode = ParseEncryption(TakeWord(&line));
   const std::optional<seal::KeyId> newest = ParseKeyId(TakeWord(&line));
-  if (found == kModes.end() || !newest) return std::nullopt;
-  state.encryption = *found;
+  if (!mode || !newest) return std::nullopt;
+  state.encryption = *mode;
   state.newest = *newest;
   while (!line.empty()) {
     const std::optional<seal::KeyId> id = ParseKeyId(TakeWord(&line));

@@ -10,7 +10,6 @@
 
 #include "src/base/ids.h"
 #include "src/seal/cluster_key.h"
-#include "src/seal/key_ring.h"
 
 // What agents ask each other about their keys, and what they answer (src/core/asking).
 

@@ -11,7 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/agent/keys/key_settings.h"
-#include "src/core/node.h"
+#include "src/base/version.h"
 
 namespace muster::agent {
 namespace {
@@ -26,29 +26,135 @@ api::ClusterKeys::Result Refusal(absl::Status status, std::string hint = "") {
   return result;
 }
 
-std::vector<MemberKeys> KeysOf(const KeyExchange::Answers& answers) {
-  std::vector<MemberKeys> members;
-  for (const auto& [id, state] : answers.states) members.push_back({id, state.keys, state.newest});
-  return members;
+// The members for which it is too early to send with the key, because they lack it.
+std::vector<HostId> MembersWithout(const std::vector<MemberKeys>& members, seal::KeyId key) {
+  std::vector<HostId> without;
+  for (const MemberKeys& member : members) {
+    if (std::find(member.keys.begin(), member.keys.end(), key) == member.keys.end()) {
+      without.push_back(member.member);
+    }
+  }
+  return without;
+}
+
+// The members for which it is too early to remove the key, because they send with it.
+std::vector<HostId> MembersThatUse(const std::vector<MemberKeys>& members, seal::KeyId key) {
+  std::vector<HostId> users;
+  for (const MemberKeys& member : members) {
+    if (!member.keys.empty() && member.keys.front() == key) users.push_back(member.member);
+  }
+  return users;
 }
 
 }  // namespace
 
-void KeyService::Attach(KeyExchange::Node node, Members members) {
-  exchange_.Attach(std::move(node));
-  members_ = std::move(members);
+RotationStep NextStep(const std::vector<MemberKeys>& members, seal::KeyId to) {
+  using Step = RotationStep::Kind;
+  RotationStep step{Step::kDone, to};
+  for (const MemberKeys& member : members) {
+    const auto place = std::find(member.keys.begin(), member.keys.end(), to);
+    if (place == member.keys.end()) return {Step::kAdd, to};
+    if (place != member.keys.begin()) {
+      step = {Step::kUse, to};
+    } else if (member.keys.size() > 1 && step.kind == Step::kDone) {
+      step = {Step::kRemove, member.keys[1]};
+    }
+  }
+  return step;
+}
+
+seal::KeyId KeyUnderWay(const std::vector<MemberKeys>& members) {
+  seal::KeyId found = 0;
+  for (const MemberKeys& member : members) {
+    if (member.newest == 0) continue;
+    if (found != 0 && found != member.newest) return 0;
+    found = member.newest;
+  }
+  return found != 0 && NextStep(members, found).kind != RotationStep::Kind::kDone ? found : 0;
+}
+
+KeyService::Members KeyService::MembersOf(const core::Node* node) {
+  // Members that can come back with the keys that they had.
+  const auto failed = [node] {
+    std::vector<HostId> ids;
+    for (const core::MemberView& member : node->members().all()) {
+      const bool is_away = member.state == wire::State::kAway;
+      if (is_away || member.state == wire::State::kFailed) ids.push_back(member.id());
+    }
+    return ids;
+  };
+  const auto name_of = [node](const HostId& id) {
+    const int64_t index = node->members().IndexOf(id);
+    return index < 0 ? id.ToHex() : node->members().DisplayName(static_cast<size_t>(index));
+  };
+  return {node->id(), failed, name_of};
 }
 
 void KeyService::Run(Order order, Done done) {
-  if (Result refusal = Check(order); !refusal.status.ok()) {
-    exchange_.Post([refusal = std::move(refusal), done = std::move(done)] { done(refusal); });
-    return;
-  }
+  if (Result refusal = Check(order); !refusal.status.ok()) return RefuseLater(done, refusal);
   if (order.action == Action::kReplace) return Replace(std::move(order), done);
-  exchange_.Ask(KeyChange(), kListFor,
-                [this, order = std::move(order), done = std::move(done)](const Answers& answers) {
-                  Begin(order, answers, done);
-                });
+  Ask(KeyChange(), kListFor, done, [this, order = std::move(order), done](const Answers& answers) {
+    Begin(order, answers, done);
+  });
+}
+
+void KeyService::RefuseLater(const Done& done, Result refusal) {
+  questions_.Post([done, refusal = std::move(refusal)] { done(refusal); });
+}
+
+// ---- Questions and answers ----
+
+void KeyService::Ask(const KeyChange& change, Duration patience, const Done& done,
+                     std::function<void(Answers)> then) {
+  // Apply takes the key out of the change.
+  const auto text = std::make_shared<std::string>(ToText(change));
+  const auto send = [text, patience, has_key = change.key != nullptr](core::asking::Port& port) {
+    return has_key ? port.AskInSecret(*text, patience) : port.Ask(*text, patience);
+  };
+  own_.Apply(
+      members_.self, change, [this, text, send, done, then = std::move(then)](const KeyState& own) {
+        const auto collect = [this, own, done, then](const Questions::Answers& texts) {
+          if (!texts.status.ok()) return done(Refusal(texts.status));
+          Answers answers{{{own, members_.self}}, {}};
+          for (const Questions::Answer& answer : texts.all) {
+            if (const std::optional<KeyState> state = ParseKeyState(answer.text)) {
+              answers.members.push_back({*state, answer.from});
+            } else {
+              answers.missing.push_back(answer.from);
+            }
+          }
+          answers.missing.insert(answers.missing.end(), texts.missing.begin(), texts.missing.end());
+          std::sort(answers.members.begin() + 1, answers.members.end(),
+                    [](const MemberKeys& a, const MemberKeys& b) { return a.member < b.member; });
+          then(std::move(answers));
+        };
+        if (own.error.empty()) {
+          questions_.Ask(send, collect);
+        } else {
+          RefuseLater(done, Refusal(absl::FailedPreconditionError(
+                                "this agent cannot change its keys: " + own.error)));
+        }
+        seal::Wipe(text.get());
+      });
+}
+
+// Only the parsed text waits: a key then lies in memory that is never swapped.
+void KeyService::OnQuestion(const core::AskReport& report) {
+  questions_.Post(
+      [this, question = report.number, from = report.member, change = ParseKeyChange(report.body)] {
+        if (!change) {
+          const std::string error =
+              absl::StrCat("muster ", kVersion, " does not know this request; upgrade it");
+          return questions_.SendAnswer(question, ToText(own_.AnswerWith(error)));
+        }
+        own_.Apply(from, *change, [this, question, change](KeyState state) {
+          const seal::ClusterKey* const key = own_.ring().Find(change->id);
+          if (change->is_after_leak() && key != nullptr) {
+            state.proof = key->Proof(change->AnswerText(members_.self, state.error.empty()));
+          }
+          questions_.SendAnswer(question, ToText(state));
+        });
+      });
 }
 
 // ---- What speaks against an order ----
@@ -100,9 +206,8 @@ api::ClusterKeys::Result KeyService::CheckMembers(const Order& order,
   }
   if (order.action == Action::kRotate) return {};
   const seal::KeyId key = *ParseKeyId(order.key);
-  const std::vector<MemberKeys> members = KeysOf(answers);
-  const std::vector<HostId> without = MembersWithout(members, key);
-  if (without.size() == members.size()) {
+  const std::vector<HostId> without = MembersWithout(answers.members, key);
+  if (without.size() == answers.members.size()) {
     return Refusal(absl::NotFoundError(absl::StrCat("no member has the key ", order.key)),
                    "'muster keys list' shows the keys");
   }
@@ -111,7 +216,7 @@ api::ClusterKeys::Result KeyService::CheckMembers(const Order& order,
                                                               order.key, ": ", Names(without))),
                    "'muster keys rotate' brings all members to one key");
   }
-  const std::vector<HostId> users = MembersThatUse(members, key);
+  const std::vector<HostId> users = MembersThatUse(answers.members, key);
   if (order.action == Action::kRemove && !users.empty()) {
     return Refusal(absl::FailedPreconditionError(absl::StrCat("these members send with the key ",
                                                               order.key, ": ", Names(users))),
@@ -123,38 +228,29 @@ api::ClusterKeys::Result KeyService::CheckMembers(const Order& order,
 // ---- Orders ----
 
 void KeyService::Begin(const Order& order, const Answers& answers, const Done& done) {
-  Result refusal = answers.status.ok() ? CheckMembers(order, answers) : Refusal(answers.status);
-  if (!refusal.status.ok()) {
-    done(refusal);
-    return;
-  }
+  if (Result refusal = CheckMembers(order, answers); !refusal.status.ok()) return done(refusal);
   switch (order.action) {
     case Action::kReplace:
     case Action::kList:
-      done(ResultOf(answers, 0));
-      break;
+      return done(ResultOf(answers, 0));
     case Action::kAdd:
-      Change(KeyChange::Add(order.key.empty() ? seal::ClusterKey::Make()
-                                              : *seal::ClusterKey::FromText(order.key)),
-             done);
-      break;
+      return Change(KeyChange::Add(order.key.empty() ? seal::ClusterKey::Make()
+                                                     : *seal::ClusterKey::FromText(order.key)),
+                    done);
     case Action::kUse:
-      Change({KeyChange::Kind::kUse, *ParseKeyId(order.key)}, done);
-      break;
+      return Change({KeyChange::Kind::kUse, *ParseKeyId(order.key)}, done);
     case Action::kRemove:
-      Change({KeyChange::Kind::kRemove, *ParseKeyId(order.key)}, done);
-      break;
+      return Change({KeyChange::Kind::kRemove, *ParseKeyId(order.key)}, done);
     case Action::kRotate:
-      Rotate(order, order.key.empty() ? KeyUnderWay(KeysOf(answers)) : *ParseKeyId(order.key),
-             answers, done);
-      break;
+      return Rotate(order,
+                    order.key.empty() ? KeyUnderWay(answers.members) : *ParseKeyId(order.key),
+                    answers, done);
   }
 }
 
 void KeyService::Change(const KeyChange& change, const Done& done) {
-  exchange_.Ask(change, kChangeFor, [this, key = change.id, done](const Answers& answers) {
-    done(answers.status.ok() ? ResultOf(answers, key) : Refusal(answers.status));
-  });
+  Ask(change, kChangeFor, done,
+      [this, key = change.id, done](const Answers& answers) { done(ResultOf(answers, key)); });
 }
 
 void KeyService::Rotate(const Order& order, seal::KeyId to, const Answers& answers,
@@ -163,36 +259,27 @@ void KeyService::Rotate(const Order& order, seal::KeyId to, const Answers& answe
   if (key == nullptr) {
     // Nobody has begun, or this agent did not get the new key before the interruption.
     const KeyChange change = KeyChange::Add(seal::ClusterKey::Make());
-    TakeStep(order, change.id, {RotationStep::Kind::kAdd, change.id}, change, done);
-    return;
+    return TakeStep(order, change.id, {RotationStep::Kind::kAdd, change.id}, change, done);
   }
-  const RotationStep step = NextStep(KeysOf(answers), to);
+  const RotationStep step = NextStep(answers.members, to);
   switch (step.kind) {
     case RotationStep::Kind::kAdd:
-      TakeStep(order, to, step, KeyChange::Add(key->Copy()), done);
-      break;
+      return TakeStep(order, to, step, KeyChange::Add(key->Copy()), done);
     case RotationStep::Kind::kUse:
-      TakeStep(order, to, step, {KeyChange::Kind::kUse, step.key}, done);
-      break;
+      return TakeStep(order, to, step, {KeyChange::Kind::kUse, step.key}, done);
     case RotationStep::Kind::kRemove:
-      TakeStep(order, to, step, {KeyChange::Kind::kRemove, step.key}, done);
-      break;
+      return TakeStep(order, to, step, {KeyChange::Kind::kRemove, step.key}, done);
     case RotationStep::Kind::kDone:
       Result result = ResultOf(answers, to);
       result.gates = kGates;
-      done(result);
-      break;
+      return done(result);
   }
 }
 
 void KeyService::TakeStep(const Order& order, seal::KeyId to, const RotationStep& step,
                           const KeyChange& change, const Done& done) {
-  exchange_.Ask(change, kChangeFor, [this, order, to, step, done](const Answers& answers) {
-    if (!answers.status.ok()) {
-      done(Refusal(answers.status));
-      return;
-    }
-    const RotationStep next = NextStep(KeysOf(answers), to);
+  Ask(change, kChangeFor, done, [this, order, to, step, done](const Answers& answers) {
+    const RotationStep next = NextStep(answers.members, to);
     const bool may_go_on = answers.missing.empty() || order.is_forced;
     if (may_go_on && next != step && next.gates_passed() == step.gates_passed()) {
       Rotate(order, to, answers, done);  // there is another key to remove
@@ -211,11 +298,9 @@ void KeyService::Replace(Order order, const Done& done) {
   seal::Wipe(&order.key);
   const seal::ClusterKey& first = own_.ring().first();
   if (first.IsSameAs(key) && own_.replacement() != &first && !order.is_forced) {
-    exchange_.Post([done] {
-      done(Refusal(absl::FailedPreconditionError("this agent already sends with this key"),
-                   "make a new key with 'muster keygen'; if this is the new one, add --force"));
-    });
-    return;
+    return RefuseLater(
+        done, Refusal(absl::FailedPreconditionError("this agent already sends with this key"),
+                      "make a new key with 'muster keygen'; if this is the new one, add --force"));
   }
   own_.TakeReplacement(key, [this, is_forced = order.is_forced, done](const absl::Status& taken) {
     taken.ok() ? PassGate(0, is_forced, done) : done(Refusal(taken));
@@ -231,13 +316,12 @@ void KeyService::PassGate(int passed, bool is_forced, const Done& done) {
   }
   const auto key = std::make_shared<seal::ClusterKey>(own_.replacement()->Copy());
   const KeyChange change = KeyChange::AfterLeak(kSteps[passed], *key);
-  exchange_.Ask(change, passed == 0 ? kListFor : kChangeFor, [=, this](Answers answers) {
-    if (!answers.status.ok()) return done(Refusal(answers.status));
+  Ask(change, passed == 0 ? kListFor : kChangeFor, done, [=, this](Answers answers) {
     // The thief can answer in any member's name.
-    for (size_t i = 1; i < answers.states.size(); ++i) {
-      auto& [id, state] = answers.states[i];
-      if (key->IsProof(state.proof, change.AnswerText(id, state.error.empty()))) {
-        holders_.insert({key->id(), id});
+    for (size_t i = 1; i < answers.members.size(); ++i) {
+      MemberKeys& state = answers.members[i];
+      if (key->IsProof(state.proof, change.AnswerText(state.member, state.error.empty()))) {
+        holders_.insert({key->id(), state.member});
       } else if (state.error.empty()) {
         state.error = "it cannot prove that it has the new key";
       }
@@ -255,7 +339,8 @@ void KeyService::PassGate(int passed, bool is_forced, const Done& done) {
       if (is_holder || !is_forced) is_passed = false;
     }
     result.gates = passed + (is_passed ? 1 : 0);
-    is_passed&& result.gates < kGates ? PassGate(result.gates, is_forced, done) : done(result);
+    if (is_passed && result.gates < kGates) return PassGate(result.gates, is_forced, done);
+    done(result);
   });
 }
 
@@ -264,8 +349,8 @@ void KeyService::PassGate(int passed, bool is_forced, const Done& done) {
 api::ClusterKeys::Result KeyService::ResultOf(const Answers& answers, seal::KeyId key) const {
   Result result;
   if (key != 0) result.key = seal::KeyIdText(key);
-  for (const auto& [id, state] : answers.states) {
-    Member member{id, {}, EncryptionName(state.encryption), state.error};
+  for (const MemberKeys& state : answers.members) {
+    Member member{state.member, {}, EncryptionName(state.encryption), state.error};
     for (const seal::KeyId held : state.keys) member.keys.push_back(seal::KeyIdText(held));
     result.members.push_back(std::move(member));
   }
@@ -281,15 +366,15 @@ api::ClusterKeys::Result KeyService::ResultOf(const Answers& answers, seal::KeyI
 std::vector<std::string> KeyService::OpenPoints(const Answers& answers) const {
   std::vector<std::string> open;
   if (own_.is_replacing()) {
-    const std::vector<HostId> without = MembersWithout(KeysOf(answers), own_.replacement()->id());
+    const std::vector<HostId> without = MembersWithout(answers.members, own_.replacement()->id());
     open.push_back(absl::StrCat("the leaked key still works; run 'muster keys replace - < FILE' ",
                                 without.empty() ? "again" : "on " + Names(without)));
   }
   std::vector<HostId> with_several;
   std::vector<HostId> plain;
-  for (const auto& [id, state] : answers.states) {
-    if (state.keys.size() > 1) with_several.push_back(id);
-    if (state.encryption != seal::Encryption::kOn) plain.push_back(id);
+  for (const MemberKeys& state : answers.members) {
+    if (state.keys.size() > 1) with_several.push_back(state.member);
+    if (state.encryption != seal::Encryption::kOn) plain.push_back(state.member);
   }
   if (!with_several.empty())
     open.push_back("more than one key is accepted by " + Names(with_several));
@@ -306,33 +391,6 @@ std::string KeyService::Names(const std::vector<HostId>& members) const {
     absl::StrAppend(&text, " and ", members.size() - kNamesMax, " others");
   }
   return text;
-}
-
-namespace {
-
-// Members that can come back with the keys that they had.
-std::vector<HostId> MissingIn(const core::MemberTable& members) {
-  std::vector<HostId> missing;
-  for (const core::MemberView& member : members.all()) {
-    const bool is_away = member.state == wire::State::kAway;
-    if (is_away || member.state == wire::State::kFailed) missing.push_back(member.id());
-  }
-  return missing;
-}
-
-std::string NameIn(const core::MemberTable& members, const HostId& id) {
-  const int64_t index = members.IndexOf(id);
-  return index < 0 ? id.ToHex() : members.DisplayName(static_cast<size_t>(index));
-}
-
-}  // namespace
-
-void Attach(runtime::Driver* driver, core::asking::Port* port, KeyService* service) {
-  service->Attach(
-      {driver->node().id(), port,
-       [driver](const std::function<void()>& command) { return driver->Command(command); }},
-      {[driver] { return MissingIn(driver->node().members()); },
-       [driver](const HostId& id) { return NameIn(driver->node().members(), id); }});
 }
 
 }  // namespace muster::agent

@@ -1,29 +1,51 @@
 #pragma once
 
-#include <uv.h>
-
+#include <cstdint>
 #include <functional>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "src/agent/keys/key_changer.h"
-#include "src/agent/keys/key_exchange.h"
-#include "src/agent/keys/key_keeper.h"
-#include "src/agent/keys/rotation.h"
+#include "src/agent/inquiries/questions.h"
+#include "src/agent/keys/key_messages.h"
+#include "src/agent/keys/own_keys.h"
 #include "src/api/offer/parts.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
-#include "src/core/asking/port.h"
 #include "src/core/common/event_report.h"
-#include "src/runtime/driver.h"
-#include "src/seal/key_ring.h"
+#include "src/core/node.h"
+#include "src/seal/cluster_key.h"
 
 namespace muster::agent {
 
+// The keys of one member, as it has answered.
+struct MemberKeys : KeyState {
+  HostId member;
+};
+
+// A rotation brings all members to the key `to`, through three gates:
+//   1  all have it           before that, none may send with it
+//   2  all send with it      before that, none may remove another key
+//   3  none has another key  done
+// The next step follows from the members' answers alone. So any agent can go on with a rotation
+// that was interrupted.
+struct RotationStep {
+  enum class Kind : uint8_t { kAdd, kUse, kRemove, kDone };
+  Kind kind = Kind::kDone;
+  seal::KeyId key = 0;  // that all members shall add, use or remove
+
+  int gates_passed() const { return static_cast<int>(kind); }
+  friend bool operator==(const RotationStep&, const RotationStep&) = default;
+};
+RotationStep NextStep(const std::vector<MemberKeys>& members, seal::KeyId to);
+
+// The key of a rotation that was interrupted: the newest one, if members name only one. 0: there is
+// none, so a rotation begins with a new key.
+seal::KeyId KeyUnderWay(const std::vector<MemberKeys>& members);
+
 // Carries out what users want of the cluster's keys. First it asks all members for their keys. Then
-// it refuses what would cut members off.
+// it refuses what would cut members off. Also answers the other members.
 class KeyService : public api::ClusterKeys {
  public:
   // How long members have to say which keys they have, and to write a new key file.
@@ -33,32 +55,32 @@ class KeyService : public api::ClusterKeys {
   using Done = std::function<void(const Result&)>;
   // What it needs of the member table.
   struct Members {
+    HostId self;
     std::function<std::vector<HostId>()> failed;  // they may come back
     std::function<std::string(const HostId&)> name_of;
   };
-  struct Options {
-    uv_loop_t* loop = nullptr;
-    KeyKeeper* keeper = nullptr;  // must outlive this object
-    seal::Encryption encryption = seal::Encryption::kOff;
-    KeyChanger::Clock clock;
-  };
+  static Members MembersOf(const core::Node* node);
 
-  explicit KeyService(Options options)
-      : own_(options.keeper, options.encryption, std::move(options.clock)),
-        exchange_(options.loop, &own_) {}
+  // `questions` and `own` must outlive this object.
+  KeyService(Questions* questions, OwnKeys* own, Members members)
+      : questions_(*questions), own_(*own), members_(std::move(members)) {}
 
-  void Attach(KeyExchange::Node node, Members members);
-  void OnReport(const core::AskReport& report) { exchange_.OnReport(report); }
-  // Runs `call` in the next turn of the loop.
-  void Post(std::function<void()> call) { exchange_.Post(std::move(call)); }
-  // Callbacks that wait do not run any more.
-  void Close(std::function<void()> closed) { exchange_.Close(std::move(closed)); }
+  // A question of another member.
+  void OnQuestion(const core::AskReport& report);
 
   // ---- api::ClusterKeys ----
   void Run(Order order, Done done) override;
 
  private:
-  using Answers = KeyExchange::Answers;
+  struct Answers {
+    std::vector<MemberKeys> members;  // this member is the first; the others are sorted by id
+    std::vector<HostId> missing;      // members that were up, but did not answer
+  };
+  // Puts one change to all members, and goes on with `then`, on the loop and never within the call.
+  // First changes the keys of this agent. If no other member can be asked, `done` gets the refusal.
+  void Ask(const KeyChange& change, Duration patience, const Done& done,
+           std::function<void(Answers)> then);
+  void RefuseLater(const Done& done, Result refusal);
 
   // What speaks against an order before any member is asked; OK: nothing.
   Result Check(const Order& order) const;
@@ -81,13 +103,10 @@ class KeyService : public api::ClusterKeys {
   Result ResultOf(const Answers& answers, seal::KeyId key) const;
   std::string Names(const std::vector<HostId>& members) const;
 
-  KeyChanger own_;
-  KeyExchange exchange_;
-  Members members_;
+  Questions& questions_;
+  OwnKeys& own_;
+  const Members members_;
   std::set<std::pair<seal::KeyId, HostId>> holders_;  // have proved that they have a replacement
 };
-
-// Connects the service to the node of the driver. `port` is that of the node's guest.
-void Attach(runtime::Driver* driver, core::asking::Port* port, KeyService* service);
 
 }  // namespace muster::agent

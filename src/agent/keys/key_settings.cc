@@ -10,58 +10,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "src/agent/common/start_failure.h"
-#include "src/base/status_macros.h"
 #include "src/store/disk/durable_file.h"
 
 namespace muster::agent {
+namespace {
 
 using seal::Encryption;
-
-const char* EncryptionName(Encryption encryption) {
-  switch (encryption) {
-    case Encryption::kOff:
-      return "off";
-    case Encryption::kAccept:
-      return "accept";
-    case Encryption::kOn:
-      return "on";
-  }
-  return "off";
-}
-
-absl::StatusOr<KeySettings> ResolveKeys(const Config& config, const std::string& data_dir) {
-  KeySettings settings;
-  settings.is_default_file = config.key_file.empty();
-  settings.file = settings.is_default_file ? data_dir + "/keys" : FromUserFolder(config.key_file);
-  for (const Encryption known : {Encryption::kOff, Encryption::kAccept, Encryption::kOn}) {
-    if (config.encryption == EncryptionName(known)) settings.encryption = known;
-  }
-  if (!config.encryption.empty() && !settings.encryption) {
-    return UsageError(absl::StrCat("bad value for --encryption: '", config.encryption, "'"),
-                      "there is no such mode",
-                      "use on, off, or accept (talks to members with and without a key)");
-  }
-  return settings;
-}
-
-absl::StatusOr<StartKeys> ReadKeys(const KeySettings& settings) {
-  absl::StatusOr<seal::KeyRing> ring = KeyFile(settings.file, settings.is_default_file).Read();
-  if (!ring.ok()) {
-    return Explained("cannot use the key file", ring.status(), "look at --key-file");
-  }
-  const Encryption by_key = ring->empty() ? Encryption::kOff : Encryption::kOn;
-  const Encryption encryption = settings.encryption.value_or(by_key);
-  if (ring->empty() && encryption != Encryption::kOff) {
-    return UsageError(absl::StrCat("--encryption ", EncryptionName(encryption), " needs a key"),
-                      absl::StrCat("there is no file ", settings.file),
-                      absl::StrCat("copy it from another member, or make a key for a new cluster: "
-                                   "(umask 077; muster keygen > ",
-                                   settings.file, ")"));
-  }
-  return StartKeys{*std::move(ring), encryption};
-}
-
-namespace {
 
 // Room for all keys, and for comments.
 constexpr size_t kBytesMax = 16 * 1024;
@@ -72,7 +26,52 @@ bool IsLink(const std::string& path) {
   return lstat(path.c_str(), &info) == 0 && S_ISLNK(info.st_mode);
 }
 
+std::string HowToGetKeys(const std::string& path) {
+  return absl::StrCat("copy it from another member, or make a key for a new cluster: ",
+                      "(umask 077; muster keygen > ", path, ")");
+}
+
 }  // namespace
+
+const char* EncryptionName(Encryption encryption) {
+  constexpr const char* kNames[] = {"off", "accept", "on"};
+  return kNames[static_cast<size_t>(encryption)];
+}
+
+std::optional<Encryption> ParseEncryption(std::string_view name) {
+  for (const Encryption known : {Encryption::kOff, Encryption::kAccept, Encryption::kOn}) {
+    if (name == EncryptionName(known)) return known;
+  }
+  return std::nullopt;
+}
+
+absl::StatusOr<KeySettings> ResolveKeys(const Config& config, const std::string& data_dir) {
+  KeySettings settings;
+  settings.is_default_file = config.key_file.empty();
+  settings.file = settings.is_default_file ? data_dir + "/keys" : FromUserFolder(config.key_file);
+  settings.encryption = ParseEncryption(config.encryption);
+  if (!config.encryption.empty() && !settings.encryption) {
+    return UsageError(absl::StrCat("bad value for --encryption: '", config.encryption, "'"),
+                      "there is no such mode",
+                      "use on, off, or accept (talks to members with and without a key)");
+  }
+  return settings;
+}
+
+absl::StatusOr<StartKeys> ReadKeys(const KeySettings& settings) {
+  absl::StatusOr<seal::KeyRing> ring = ReadKeyFile(settings.file, settings.is_default_file);
+  if (!ring.ok()) {
+    return Explained("cannot use the key file", ring.status(), "look at --key-file");
+  }
+  const Encryption by_key = ring->empty() ? Encryption::kOff : Encryption::kOn;
+  const Encryption encryption = settings.encryption.value_or(by_key);
+  if (ring->empty() && encryption != Encryption::kOff) {
+    return UsageError(absl::StrCat("--encryption ", EncryptionName(encryption), " needs a key"),
+                      absl::StrCat("there is no file ", settings.file),
+                      HowToGetKeys(settings.file));
+  }
+  return StartKeys{*std::move(ring), encryption};
+}
 
 absl::Status CheckKeyFile(const std::string& path, const struct stat& info, uid_t user) {
   if (!S_ISREG(info.st_mode)) {
@@ -92,44 +91,41 @@ absl::Status CheckKeyFile(const std::string& path, const struct stat& info, uid_
   return absl::OkStatus();
 }
 
-absl::StatusOr<seal::KeyRing> KeyFile::Read() const {
-  if (IsLink(path_)) {
+absl::StatusOr<seal::KeyRing> ReadKeyFile(const std::string& path, bool is_default) {
+  if (IsLink(path)) {
     return absl::FailedPreconditionError(
-        absl::StrCat(path_, " is a symbolic link; name the file itself"));
+        absl::StrCat(path, " is a symbolic link; name the file itself"));
   }
   absl::StatusOr<std::optional<std::string>> text = store::ReadSmallFile(
-      path_, kBytesMax,
-      [this](const struct stat& info) { return CheckKeyFile(path_, info, geteuid()); });
+      path, kBytesMax,
+      [&path](const struct stat& info) { return CheckKeyFile(path, info, geteuid()); });
   if (!text.ok()) return text.status();
   if (!text->has_value()) {
-    if (is_default_) return seal::KeyRing();
-    return absl::NotFoundError(absl::StrCat("there is no file ", path_,
-                                            "; copy it from another member, or make a key for a "
-                                            "new cluster: (umask 077; muster keygen > ",
-                                            path_, ")"));
+    if (is_default) return seal::KeyRing();
+    return absl::NotFoundError(absl::StrCat("there is no file ", path, "; ", HowToGetKeys(path)));
   }
   const bool is_long = (*text)->size() > kBytesMax;
   absl::StatusOr<seal::KeyRing> ring = seal::KeyRing::FromText(**text);
   seal::Wipe(&**text);
   if (is_long || (ring.ok() && ring->empty())) {
-    return absl::InvalidArgumentError(absl::StrCat(path_, is_long ? " is too long" : " has no key",
+    return absl::InvalidArgumentError(absl::StrCat(path, is_long ? " is too long" : " has no key",
                                                    "; write one key a line, as 'muster keygen' "
                                                    "prints it"));
   }
   if (!ring.ok()) {
     return absl::Status(ring.status().code(),
-                        absl::StrCat("in ", path_, ", ", ring.status().message()));
+                        absl::StrCat("in ", path, ", ", ring.status().message()));
   }
   return ring;
 }
 
-absl::Status KeyFile::Write(const seal::KeyRing& ring) const {
-  const std::string fresh = path_ + ".new";
+absl::Status WriteKeyFile(const std::string& path, const seal::KeyRing& ring) {
+  const std::string fresh = path + ".new";
   std::string text = ring.ToText();
   const absl::Status written = store::WriteDurably(fresh, text);
   seal::Wipe(&text);
   if (!written.ok()) return written;
-  return store::RenameDurably(fresh, path_);
+  return store::RenameDurably(fresh, path);
 }
 
 }  // namespace muster::agent

@@ -5,12 +5,12 @@
 
 #include <optional>
 #include <string>
-#include <utility>
+#include <string_view>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "src/agent/common/config.h"
-#include "src/seal/key_ring.h"
+#include "src/seal/cluster_key.h"
 
 namespace muster::agent {
 
@@ -34,28 +34,18 @@ struct StartKeys {
 absl::StatusOr<StartKeys> ReadKeys(const KeySettings& settings);
 
 const char* EncryptionName(seal::Encryption encryption);  // "off", "accept", "on"
+std::optional<seal::Encryption> ParseEncryption(std::string_view name);
 
 // An error if anybody but `user` and root can read or change this file.
 absl::Status CheckKeyFile(const std::string& path, const struct stat& info, uid_t user);
 
 // The file that holds the keys of the cluster, one a line. Errors have the form "FACT; REMEDY".
 // They never quote the content. Both functions wait for the disk.
-class KeyFile {
- public:
-  // `is_default`: nobody has named the file, so it may be missing.
-  explicit KeyFile(std::string path, bool is_default = false)
-      : path_(std::move(path)), is_default_(is_default) {}
-
-  const std::string& path() const { return path_; }
-  // Refuses a file that other users can read or change. Without keys only if the file is missing
-  // and may be.
-  absl::StatusOr<seal::KeyRing> Read() const;
-  // Replaces the file. A crash leaves the old or the new version.
-  absl::Status Write(const seal::KeyRing& ring) const;
-
- private:
-  std::string path_;
-  bool is_default_;
-};
+//
+// Refuses a file that other users can read or change. Without keys only if the file is missing and
+// `is_default`: nobody has named it.
+absl::StatusOr<seal::KeyRing> ReadKeyFile(const std::string& path, bool is_default = false);
+// Replaces the file. A crash leaves the old or the new version.
+absl::Status WriteKeyFile(const std::string& path, const seal::KeyRing& ring);
 
 }  // namespace muster::agent

@@ -4,25 +4,108 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "src/agent/common/config.h"
 #include "src/base/status_macros.h"
-#include "src/base/strings.h"
 #include "src/runtime/event_log.h"
-#include "src/seal/key_ring.h"
 
 namespace muster::agent {
+namespace {
 
-OwnKeys::OwnKeys(uv_loop_t* loop, const KeySettings& settings, StartKeys start)
-    : wanted_(settings.encryption),
-      keeper_(loop, KeyFile(settings.file, settings.is_default_file), std::move(start.ring)),
-      credentials_{&keeper_.ring(), nullptr, start.encryption},
-      rows_(&keeper_.ring(), start.encryption) {}
+using Kind = KeyChange::Kind;
+
+absl::Status KeepOnly(seal::KeyId id, seal::KeyRing* ring) {
+  absl::Status status = ring->Use(id);
+  while (status.ok() && ring->keys().size() > 1) status = ring->Remove(ring->keys().back().id());
+  return status;
+}
+
+// The thief may have filled the ring, or added a key with the same id.
+absl::Status MakeRoomAndAdd(const seal::ClusterKey& key, seal::KeyRing* ring) {
+  if (ring->Has(key)) return absl::OkStatus();
+  seal::KeyRing next;
+  for (const seal::ClusterKey& held : ring->keys()) {
+    if (held.id() == key.id() || next.keys().size() + 1 == seal::KeyRing::kKeysMax) continue;
+    next.Add(held.Copy()).IgnoreError();
+  }
+  *ring = std::move(next);
+  return ring->Add(key.Copy());
+}
+
+absl::Status MakeChange(const KeyChange& change, seal::KeyRing* ring) {
+  switch (change.kind) {
+    case Kind::kAdd:
+      return ring->Add(std::move(*change.key));
+    case Kind::kSwitch:
+    case Kind::kUse:
+      return ring->Use(change.id);
+    case Kind::kRemove:
+      return ring->Remove(change.id);
+    case Kind::kKeep:
+      return KeepOnly(change.id, ring);
+    case Kind::kProve:
+    case Kind::kList:
+      break;
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+OwnKeys::OwnKeys(uv_loop_t* loop, KeySettings settings, StartKeys start, Clock clock)
+    : settings_(std::move(settings)),
+      encryption_(start.encryption),
+      clock_(std::move(clock)),
+      ring_(std::move(start.ring)),
+      pool_(loop) {}
+
+// ---- The ring and its file ----
+
+void OwnKeys::Change(Edit edit, Done done) {
+  requests_.push_back({std::move(edit), std::move(done)});
+  BeginNext();
+}
+
+void OwnKeys::BeginNext() {
+  if (is_busy_ || requests_.empty()) return;
+  is_busy_ = true;
+  const Request request = std::move(requests_.front());
+  requests_.pop_front();
+  const bool is_change = request.edit != nullptr;
+  auto next = std::make_shared<absl::StatusOr<seal::KeyRing>>(ring_.Copy());
+  if (is_change) {
+    const absl::Status changed = request.edit(&**next);
+    if (!changed.ok()) *next = changed;
+  }
+  // Also a refused change takes this way, so that `done` always runs later.
+  pool_.Push(
+      [this, is_change, next] {
+        if (!is_change) {
+          *next = ReadKeyFile(settings_.file, settings_.is_default_file);
+          if (next->ok() && (*next)->empty() && !ring_.empty()) {
+            *next = absl::NotFoundError(absl::StrCat("there is no file ", settings_.file));
+          }
+        } else if (next->ok()) {
+          const absl::Status written = WriteKeyFile(settings_.file, **next);
+          if (!written.ok()) *next = written;
+        }
+      },
+      [this, next, done = request.done] {
+        const absl::Status status = next->status();
+        if (status.ok()) ring_ = *std::move(*next);
+        is_busy_ = false;
+        done(status);
+        BeginNext();
+      });
+}
+
+// ---- For the user of this host ----
 
 void OwnKeys::WarnIfOff() const {
-  if (credentials_.encryption != seal::Encryption::kOff) return;
+  if (encryption_ != seal::Encryption::kOff) return;
   LOG(WARNING) << runtime::LogLine()
                       .Add("event", "encryption.off")
                       .Add("detail",
@@ -31,26 +114,19 @@ void OwnKeys::WarnIfOff() const {
                       .text();
 }
 
-const seal::Credentials& OwnKeys::Provide(const seal::HostKey* host) {
-  credentials_.host = host;
-  return credentials_;
-}
-
-void OwnKeys::Reload(std::function<void(const absl::Status&)> done) {
-  keeper_.Reload([this, done = std::move(done)](const absl::Status& read) {
-    const seal::KeyRing& ring = keeper_.ring();
+void OwnKeys::Reload(Done done) {
+  Change(nullptr, [this, done = std::move(done)](const absl::Status& read) {
     error_ = std::string(read.message());
     runtime::LogLine line;
     if (!read.ok()) {
       LOG(ERROR) << line.Add("event", "keys.failed")
                         .Add("detail", "the old keys stay in use: " + error_)
                         .text();
-    } else if (!ring.empty()) {
+    } else if (!ring_.empty()) {
       ForbidCoreDumps();
-      line.Add("event", "keys.read").Add("sends_with", seal::KeyIdText(ring.first().id()));
-      line.Add("keys", absl::StrCat(ring.keys().size()));
-      if (credentials_.encryption == seal::Encryption::kOff)
-        line.Add("needs_restart", "encryption");
+      line.Add("event", "keys.read").Add("sends_with", seal::KeyIdText(ring_.first().id()));
+      line.Add("keys", absl::StrCat(ring_.keys().size()));
+      if (encryption_ == seal::Encryption::kOff) line.Add("needs_restart", "encryption");
       LOG(INFO) << line.text();
     }
     done(read);
@@ -58,24 +134,22 @@ void OwnKeys::Reload(std::function<void(const absl::Status&)> done) {
 }
 
 api::EncryptionState OwnKeys::state() const {
-  const seal::KeyRing& ring = keeper_.ring();
   api::EncryptionState state;
-  state.mode = EncryptionName(credentials_.encryption);
-  if (!ring.empty()) state.key = seal::KeyIdText(ring.first().id());
-  state.keys = ring.keys().size();
+  state.mode = EncryptionName(encryption_);
+  if (!ring_.empty()) state.key = seal::KeyIdText(ring_.first().id());
+  state.keys = ring_.keys().size();
   state.error = error_;
   if (driver_ == nullptr) return state;
-  if (credentials_.encryption != seal::Encryption::kOff)
-    state.plain_members = driver_->plain_members();
+  if (encryption_ != seal::Encryption::kOff) state.plain_members = driver_->plain_members();
   for (const runtime::Stranger& stranger : driver_->strangers()) {
     if (driver_->now() - stranger.last > kStrangerFor) continue;
     // One of us has got the right key since. With encryption off, a common key does not help.
-    const bool has_common_key = stranger.key != 0 && ring.Find(stranger.key) != nullptr;
-    if (has_common_key && credentials_.encryption != seal::Encryption::kOff) continue;
+    const bool has_common_key = stranger.key != 0 && ring_.Find(stranger.key) != nullptr;
+    if (has_common_key && encryption_ != seal::Encryption::kOff) continue;
     const Address& address = stranger.address;
     state.strangers.push_back({address.port() == 0 ? address.IpToString() : address.ToString(),
                                stranger.key == 0 ? "" : seal::KeyIdText(stranger.key),
-                               seal::MismatchText(credentials_, stranger.key), stranger.last,
+                               seal::MismatchText(Provide(nullptr), stranger.key), stranger.last,
                                stranger.count});
   }
   return state;
@@ -86,11 +160,11 @@ size_t OwnKeys::other_members() const {
 }
 
 absl::Status OwnKeys::CheckInstall(const seal::ClusterKey& first) const {
-  if (wanted_ == seal::Encryption::kOff) {
+  if (settings_.encryption == seal::Encryption::kOff) {
     return absl::FailedPreconditionError(
         "this agent was started with --encryption off; start it without that flag");
   }
-  const bool is_known = !keeper_.ring().empty() && keeper_.ring().first().id() == first.id();
+  const bool is_known = !ring_.empty() && ring_.first().id() == first.id();
   const size_t others = other_members();
   if (is_known || others == 0) return absl::OkStatus();
   return absl::FailedPreconditionError(
@@ -120,14 +194,109 @@ void OwnKeys::Install(const std::vector<std::string>& keys, Installed done) {
     if (other_members() == 0) *ring = std::move(installed);
     return absl::OkStatus();
   };
-  keeper_.Change(install, [this, done = std::move(done)](const absl::Status& installed) {
+  Change(install, [this, done = std::move(done)](const absl::Status& installed) {
     if (!installed.ok()) return done(installed);
     LOG(INFO) << runtime::LogLine()
                      .Add("event", "keys.installed")
-                     .Add("sends_with", seal::KeyIdText(keeper_.ring().first().id()))
+                     .Add("sends_with", seal::KeyIdText(ring_.first().id()))
                      .text();
-    done(credentials_.encryption == seal::Encryption::kOff);
+    done(encryption_ == seal::Encryption::kOff);
   });
+}
+
+// ---- For all members ----
+
+void OwnKeys::TakeReplacement(const seal::ClusterKey& key, Done done) {
+  ++taking_;
+  Change([copy = std::make_shared<seal::ClusterKey>(key.Copy())](
+             seal::KeyRing* ring) { return MakeRoomAndAdd(*copy, ring); },
+         [this, id = key.id(), done = std::move(done)](const absl::Status& status) {
+           --taking_;
+           if (status.ok()) {
+             replacement_ = id;
+             is_replacing_ = true;
+           }
+           done(status);
+         });
+}
+
+KeyState OwnKeys::AnswerWith(std::string error) const {
+  KeyState state;
+  state.error = std::move(error);
+  state.encryption = encryption_;
+  for (const seal::ClusterKey& key : ring_.keys()) state.keys.push_back(key.id());
+  if (clock_() < newest_until_ && ring_.Find(newest_) != nullptr) state.newest = newest_;
+  return state;
+}
+
+std::string OwnKeys::WhyNot(const HostId& from, const KeyChange& change) const {
+  if (encryption_ != seal::Encryption::kOn) {
+    return absl::StrCat("it runs with encryption ", EncryptionName(encryption_),
+                        "; its keys can be changed when this is 'on'");
+  }
+  if (change.is_after_leak()) {
+    // A thief can sign with the old key, and with keys that he has added.
+    const seal::ClusterKey* const key = change.id == replacement_ ? replacement() : nullptr;
+    return key != nullptr && key->IsProof(change.proof, change.SignedText())
+               ? ""
+               : "it has not run this command";
+  }
+  if (is_replacing() || taking_ > 0)
+    return "a leaked key is being replaced; finish 'muster keys replace' first";
+  if (from != changer_ && clock_() < turn_ends_) {
+    return absl::StrCat("another agent is changing the keys; try again in ", FormatDuration(kTurn));
+  }
+  return "";
+}
+
+bool OwnKeys::IsDone(const KeyChange& change) const {
+  const seal::ClusterKey* const held = ring_.Find(change.id);
+  switch (change.kind) {
+    case Kind::kKeep:
+      return !is_replacing_ && ring_.keys().size() == 1;
+    case Kind::kProve:
+    case Kind::kList:
+      return true;
+    case Kind::kAdd:
+      return held != nullptr;
+    case Kind::kSwitch:
+    case Kind::kUse:
+      return held != nullptr && held == &ring_.first();
+    case Kind::kRemove:
+      return held == nullptr;
+  }
+  return true;
+}
+
+void OwnKeys::Apply(const HostId& from, const KeyChange& change,
+                    std::function<void(const KeyState&)> done) {
+  if (change.kind != Kind::kList) {
+    const std::string refusal = WhyNot(from, change);
+    if (!refusal.empty()) return done(AnswerWith(refusal));
+    // After a leak, the turn is nobody's: an order of the thief may still wait in this agent.
+    changer_ = change.is_after_leak() ? HostId() : from;
+    turn_ends_ = clock_() + kTurn;
+  }
+  if (IsDone(change)) return done(AnswerWith(""));
+  Change([change](seal::KeyRing* ring) { return MakeChange(change, ring); },
+         [this, from, change, done = std::move(done)](const absl::Status& status) {
+           if (status.ok()) NoteChange(from, change);
+           done(AnswerWith(std::string(status.message())));
+         });
+}
+
+void OwnKeys::NoteChange(const HostId& from, const KeyChange& change) {
+  if (change.kind == Kind::kAdd) {
+    newest_ = change.id;
+    newest_until_ = clock_() + kNewFor;
+  }
+  if (change.kind == Kind::kKeep) is_replacing_ = false;
+  constexpr const char* kWhat[] = {"", "added", "used", "removed", "", "used", "kept"};  // by Kind
+  LOG(INFO) << runtime::LogLine()
+                   .Add("event", "keys.changed")
+                   .Add(kWhat[static_cast<size_t>(change.kind)], seal::KeyIdText(change.id))
+                   .Add("by", from.ToHex())
+                   .text();
 }
 
 }  // namespace muster::agent

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "src/base/check.h"
@@ -13,14 +14,23 @@
 namespace muster::agent {
 namespace {
 
+std::string Checksum(const seal::ClusterKey& key, std::string_view row) {
+  std::string checksum(crypto_generichash_BYTES, '\0');
+  MUSTER_CHECK(crypto_generichash(reinterpret_cast<uint8_t*>(checksum.data()), checksum.size(),
+                                  reinterpret_cast<const uint8_t*>(row.data()), row.size(),
+                                  key.rows().data(), seal::kKeyBytes) == 0);
+  return checksum;
+}
+
 class SealedStore final : public store::PresenceStore {
  public:
-  SealedStore(std::unique_ptr<store::PresenceStore> store, const RowKeys* keys)
-      : store_(std::move(store)), keys_(*keys) {}
+  SealedStore(std::unique_ptr<store::PresenceStore> store, const seal::Credentials& credentials)
+      : store_(std::move(store)), ring_(*credentials.keys), encryption_(credentials.encryption) {}
 
   void Upsert(const store::PresenceRecord& record, Duration ttl, UpsertDone done) override {
     store::PresenceRecord sealed = record;
-    sealed.seal = keys_.Seal(store::SealedText(record));
+    const bool is_off = encryption_ == seal::Encryption::kOff || ring_.empty();
+    sealed.seal = is_off ? "" : Checksum(ring_.first(), store::SealedText(record));
     store_->Upsert(sealed, ttl, [this, done = std::move(done)](const absl::StatusOr<size_t>& live) {
       if (!live.ok()) return done(live);
       // Rows that will be left out again are no reason to look. Our own row always counts.
@@ -33,7 +43,7 @@ class SealedStore final : public store::PresenceStore {
     store_->Scan([this, done = std::move(done)](absl::StatusOr<store::PresenceScan> scan) {
       if (scan.ok()) {
         unsealed_ = std::erase_if(scan->rows, [this](const store::PresenceRow& row) {
-          return !keys_.Accepts(store::SealedText(row.record), row.record.seal);
+          return !Accepts(store::SealedText(row.record), row.record.seal);
         });
         scan->unsealed = unsealed_;
       }
@@ -48,42 +58,27 @@ class SealedStore final : public store::PresenceStore {
   void Close(std::function<void()> closed) override { store_->Close(std::move(closed)); }
 
  private:
+  // Whether this agent may use a row with this checksum.
+  bool Accepts(std::string_view row, std::string_view seal) const {
+    if (encryption_ != seal::Encryption::kOn) return true;
+    return std::any_of(ring_.keys().begin(), ring_.keys().end(), [&](const seal::ClusterKey& key) {
+      const std::string expected = Checksum(key, row);
+      return seal.size() == expected.size() &&
+             sodium_memcmp(seal.data(), expected.data(), expected.size()) == 0;
+    });
+  }
+
   const std::unique_ptr<store::PresenceStore> store_;
-  const RowKeys& keys_;
+  const seal::KeyRing& ring_;
+  const seal::Encryption encryption_;
   size_t unsealed_ = 0;  // in the last scan
 };
 
 }  // namespace
 
 std::unique_ptr<store::PresenceStore> SealRows(std::unique_ptr<store::PresenceStore> store,
-                                               const RowKeys* keys) {
-  return std::make_unique<SealedStore>(std::move(store), keys);
-}
-
-namespace {
-
-std::string Checksum(const seal::ClusterKey& key, std::string_view row) {
-  std::string checksum(crypto_generichash_BYTES, '\0');
-  MUSTER_CHECK(crypto_generichash(reinterpret_cast<uint8_t*>(checksum.data()), checksum.size(),
-                                  reinterpret_cast<const uint8_t*>(row.data()), row.size(),
-                                  key.rows().data(), seal::kKeyBytes) == 0);
-  return checksum;
-}
-
-}  // namespace
-
-std::string RowKeys::Seal(std::string_view row) const {
-  const bool is_off = encryption_ == seal::Encryption::kOff || ring_.empty();
-  return is_off ? "" : Checksum(ring_.first(), row);
-}
-
-bool RowKeys::Accepts(std::string_view row, std::string_view seal) const {
-  if (encryption_ != seal::Encryption::kOn) return true;
-  return std::any_of(ring_.keys().begin(), ring_.keys().end(), [&](const seal::ClusterKey& key) {
-    const std::string expected = Checksum(key, row);
-    return seal.size() == expected.size() &&
-           sodium_memcmp(seal.data(), expected.data(), expected.size()) == 0;
-  });
+                                               const seal::Credentials& credentials) {
+  return std::make_unique<SealedStore>(std::move(store), credentials);
 }
 
 }  // namespace muster::agent

@@ -48,7 +48,7 @@ Result<std::vector<std::string>> ReadKeys(const Context& context, const std::str
   }
   const std::string path = agent::FromUserFolder(file);
   const agent::ActingAsOwner owner(path);  // with sudo, the file is still that of the user
-  const absl::StatusOr<seal::KeyRing> ring = agent::KeyFile(path).Read();
+  const absl::StatusOr<seal::KeyRing> ring = agent::ReadKeyFile(path);
   if (!ring.ok()) {
     const std::string text(ring.status().message());  // "FACT; REMEDY"
     const size_t split = text.find("; ");

@@ -13,7 +13,7 @@
 #include "src/base/time.h"
 #include "src/core/common/effects.h"
 #include "src/core/node.h"
-#include "src/seal/key_ring.h"
+#include "src/seal/cluster_key.h"
 #include "src/sim/world/sim_host.h"
 #include "src/sim/world/sim_stream_table.h"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "src/seal/cipher.h"
+#include "src/seal/datagram_sealer.h"
 
 namespace muster::sim {
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "src/agent/keys/key_messages.h"
-#include "src/agent/keys/rotation.h"
+#include "src/agent/keys/key_service.h"
 
 namespace muster::agent {
 namespace {
@@ -18,7 +18,7 @@ constexpr seal::KeyId kOther = 3;
 std::vector<MemberKeys> Members(const std::vector<std::vector<seal::KeyId>>& keys) {
   std::vector<MemberKeys> members;
   for (const std::vector<seal::KeyId>& held : keys) {
-    members.push_back({{members.size() + 1, 1}, held, 0});
+    members.push_back({{seal::Encryption::kOn, held, 0, ""}, {members.size() + 1, 1}});
   }
   return members;
 }
@@ -53,12 +53,6 @@ TEST(RotationTest, GoesOnWithTheKeyThatMembersWereGivenLately) {
   members = Members({{kNew}, {kNew}});
   members[1].newest = kNew;
   EXPECT_EQ(KeyUnderWay(members), 0u) << "that rotation has ended";
-}
-
-TEST(RotationTest, NamesTheMembersThatAStepWouldCutOff) {
-  const std::vector<MemberKeys> members = Members({{kOld, kNew}, {kNew}, {kOld}});
-  EXPECT_EQ(MembersWithout(members, kNew), std::vector<HostId>{members[2].member});
-  EXPECT_EQ(MembersThatUse(members, kNew), std::vector<HostId>{members[1].member});
 }
 
 TEST(KeyMessagesTest, ChangesComeBackAsTheyWere) {

@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include <algorithm>
 #include <filesystem>
 #include <map>
 #include <memory>
@@ -11,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "src/agent/keys/key_changer.h"
-#include "src/agent/keys/key_exchange.h"
+#include "src/agent/inquiries/questions.h"
+#include "tests/testing/temp_folder.h"
 #include "tests/unit/runtime/loop.h"
 
 // Several agents with real key files, and without a network.
@@ -27,24 +26,26 @@ using core::AskReport;
 
 HostId IdOf(int index) { return {static_cast<uint64_t>(index) + 1, 1}; }
 
+absl::Status RunAtOnce(const std::function<void()>& command) {
+  command();
+  return absl::OkStatus();
+}
+
 class Agents {
  public:
   explicit Agents(int count, seal::Encryption encryption = seal::Encryption::kOn) {
-    std::string path = (std::filesystem::temp_directory_path() / "keys.XXXXXX").string();
-    folder_ = mkdtemp(path.data());
     const std::string first_key = seal::ClusterKey::Make().ToText();
     for (int i = 0; i < count; ++i) Add(i, first_key, encryption);
   }
   ~Agents() {
-    for (const auto& agent : agents_) loop_.Close(*agent->service);
-    std::filesystem::remove_all(folder_);
+    for (const auto& agent : agents_) loop_.Close(agent->questions);
   }
 
   // Runs an order at one agent, and checks all the time that no two agents lose each other.
   Result Run(int agent, Order order) {
     bool has_ended = false;
     Result result;
-    agents_[static_cast<size_t>(agent)]->service->Run(std::move(order), [&](const Result& given) {
+    At(agent).service.Run(std::move(order), [&](const Result& given) {
       result = given;
       has_ended = true;
     });
@@ -65,15 +66,9 @@ class Agents {
     return result;
   }
 
-  std::vector<seal::KeyId> KeysOf(int agent) const {
-    std::vector<seal::KeyId> ids;
-    for (const auto& key : agents_[static_cast<size_t>(agent)]->keeper->ring().keys()) {
-      ids.push_back(key.id());
-    }
-    return ids;
-  }
+  std::vector<seal::KeyId> KeysOf(int agent) const { return At(agent).keys.AnswerWith("").keys; }
   std::string FirstOf(int agent) const { return seal::KeyIdText(KeysOf(agent).front()); }
-  std::string FolderOf(int agent) const { return folder_ + "/" + std::to_string(agent); }
+  std::string FolderOf(int agent) const { return folder_ / std::to_string(agent); }
   void Pass(Duration span) { now_ += span; }
 
   std::set<int> failed;  // the others know it
@@ -81,7 +76,6 @@ class Agents {
   int thief = -1;        // may lose contact
 
  private:
-  struct Agent;
   // Takes questions to the other agents and answers back, as a node does.
   struct Port : core::asking::Port {
     Port(Agents* all_in, int self_in) : all(*all_in), self(self_in) {}
@@ -103,9 +97,16 @@ class Agents {
     int self;
   };
   struct Agent {
-    std::unique_ptr<KeyKeeper> keeper;
-    std::unique_ptr<KeyService> service;
-    std::unique_ptr<Port> port;
+    Agent(Agents* all, int index, const StartKeys& start, KeyService::Members members)
+        : port(all, index),
+          keys(all->loop_.get(), {all->FolderOf(index) + "/keys", false, start.encryption},
+               {start.ring.Copy(), start.encryption}, [all] { return all->now_; }),
+          questions(all->loop_.get(), &port, RunAtOnce),
+          service(&questions, &keys, std::move(members)) {}
+    Port port;
+    OwnKeys keys;
+    Questions questions;
+    KeyService service;
   };
   struct Open {
     int asker = 0;
@@ -115,32 +116,24 @@ class Agents {
 
   void Add(int index, const std::string& key, seal::Encryption encryption) {
     std::filesystem::create_directory(FolderOf(index));
-    auto agent = std::make_unique<Agent>();
-    agent->keeper = std::make_unique<KeyKeeper>(loop_.get(), KeyFile(FolderOf(index) + "/keys"),
-                                                *seal::KeyRing::FromText(key));
-    agent->service = std::make_unique<KeyService>(
-        KeyService::Options{loop_.get(), agent->keeper.get(), encryption, [this] { return now_; }});
-    agent->port = std::make_unique<Port>(this, index);
-    agent->service->Attach({IdOf(index), agent->port.get(),
-                            [](const std::function<void()>& command) {
-                              command();
-                              return absl::OkStatus();
-                            }},
-                           {[this] {
-                              std::vector<HostId> ids;
-                              for (const int i : failed) ids.push_back(IdOf(i));
-                              return ids;
-                            },
-                            [](const HostId& id) { return "n" + std::to_string(id.hi); }});
-    agents_.push_back(std::move(agent));
+    const auto failed_ids = [this] {
+      std::vector<HostId> ids;
+      for (const int i : failed) ids.push_back(IdOf(i));
+      return ids;
+    };
+    const auto name_of = [](const HostId& id) { return "n" + std::to_string(id.hi); };
+    agents_.push_back(
+        std::make_unique<Agent>(this, index, StartKeys{*seal::KeyRing::FromText(key), encryption},
+                                KeyService::Members{IdOf(index), failed_ids, name_of}));
   }
+  Agent& At(int index) const { return *agents_[static_cast<size_t>(index)]; }
 
   void CheckContact() const {
     std::vector<const seal::KeyRing*> up;
     for (size_t i = 0; i < agents_.size(); ++i) {
       const int index = static_cast<int>(i);
       if (failed.contains(index) || silent.contains(index) || index == thief) continue;
-      up.push_back(&agents_[i]->keeper->ring());
+      up.push_back(&agents_[i]->keys.ring());
     }
     for (const seal::KeyRing* from : up) {
       for (const seal::KeyRing* to : up) ASSERT_NE(to->Find(from->first().id()), nullptr);
@@ -161,7 +154,8 @@ class Agents {
     }
     const std::set<int> asked = open.waiting;
     for (const int i : asked) {
-      Tell(i, {AskReport::Kind::kQuestion, number, IdOf(asker), std::string(body)});
+      At(i).service.OnQuestion(
+          {AskReport::Kind::kQuestion, number, IdOf(asker), std::string(body)});
     }
     EndIfComplete(number);
     return number;
@@ -169,20 +163,18 @@ class Agents {
   void Answer(int from, uint64_t number, std::string_view body) {
     Open& open = open_.at(number);
     open.waiting.erase(from);
-    Tell(open.asker, {AskReport::Kind::kAnswer, number, IdOf(from), std::string(body)});
+    At(open.asker)
+        .questions.OnReport({AskReport::Kind::kAnswer, number, IdOf(from), std::string(body)});
     EndIfComplete(number);
   }
   void EndIfComplete(uint64_t number) {
     const Open& open = open_.at(number);
     if (!open.waiting.empty()) return;
-    Tell(open.asker, {AskReport::Kind::kEnd, number, HostId(), "", open.missing});
-  }
-  void Tell(int agent, AskReport report) {
-    agents_[static_cast<size_t>(agent)]->service->OnReport(report);
+    At(open.asker).questions.OnReport({AskReport::Kind::kEnd, number, HostId(), "", open.missing});
   }
 
   runtime::Loop loop_;
-  std::string folder_;
+  TempFolder folder_;
   TimePoint now_ = TimePoint::FromMicros(1'000'000);
   std::vector<std::unique_ptr<Agent>> agents_;
   std::map<uint64_t, Open> open_;
@@ -203,7 +195,7 @@ TEST(KeyServiceTest, ARotationLeavesOneNewKeyEverywhere) {
   for (int i = 0; i < 5; ++i) {
     EXPECT_EQ(agents.FirstOf(i), key);
     EXPECT_EQ(agents.KeysOf(i).size(), 1u);
-    const absl::StatusOr<seal::KeyRing> file = KeyFile(agents.FolderOf(i) + "/keys").Read();
+    const absl::StatusOr<seal::KeyRing> file = ReadKeyFile(agents.FolderOf(i) + "/keys");
     ASSERT_TRUE(file.ok()) << file.status();
     EXPECT_EQ(seal::KeyIdText(file->first().id()), key);
   }
@@ -218,7 +210,7 @@ TEST(KeyServiceTest, AnotherAgentGoesOnWithARotationThatWasInterrupted) {
     std::string key;
     for (int gate = 0; gate < gates; ++gate) key = agents.Run(0, {Action::kRotate, key}).key;
     EXPECT_FALSE(agents.Rotate(3).status.ok()) << "the first agent may still be at work";
-    agents.Pass(KeyChanger::kTurn);
+    agents.Pass(OwnKeys::kTurn);
     const Result result = agents.Rotate(3);
     EXPECT_EQ(result.gates, 3) << result.status;
     EXPECT_EQ(result.key, key);
@@ -310,7 +302,7 @@ TEST(KeyServiceTest, AReplacementLeavesTheThiefOutsideWhateverHeDoes) {
   EXPECT_EQ(agents.Run(0, {Action::kReplace, key.ToText()}).gates, 0);
   EXPECT_EQ(agents.Run(0, {}).open.at(0),
             "the leaked key still works; run 'muster keys replace - < FILE' on n2, n3, n4");
-  agents.Pass(KeyChanger::kTurn);
+  agents.Pass(OwnKeys::kTurn);
   agents.Run(3, {Action::kRemove, seal::KeyIdText(key.id()), true});
   EXPECT_EQ(agents.KeysOf(0).back(), key.id());
   agents.Run(3, {Action::kReplace, seal::ClusterKey::Make().ToText(), true});

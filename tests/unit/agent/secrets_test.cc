@@ -2,54 +2,42 @@
 #include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <filesystem>
-#include <fstream>
 #include <string>
 
 #include "src/agent/common/config.h"
+#include "tests/testing/temp_folder.h"
 
 namespace muster::agent {
 namespace {
 
-class SecretsTest : public testing::Test {
- protected:
-  void SetUp() override {
-    char name[] = "/tmp/muster-secrets-XXXXXX";
-    ASSERT_NE(mkdtemp(name), nullptr);
-    folder_ = name;
-  }
-  void TearDown() override { std::filesystem::remove_all(folder_); }
-
-  std::string folder_;
-};
-
-TEST_F(SecretsTest, AFileThatEverybodyCanReadIsNamedWithItsRemedy) {
-  const std::string path = folder_ + "/datastore";
-  std::ofstream(path) << "redis://:secret@10.0.0.9";
+TEST(SecretsTest, AFileThatEverybodyCanReadIsNamedWithItsRemedy) {
+  const TempFolder folder;
+  const std::string path = folder / "datastore";
   for (const mode_t mode : {0600, 0640, 0660}) {
-    ASSERT_EQ(chmod(path.c_str(), mode), 0);
+    folder.Write("datastore", "redis://:secret@10.0.0.9", mode);
     EXPECT_EQ(WarnOfOpenSecret(path), "") << mode;
   }
   for (const mode_t mode : {0644, 0602}) {
-    ASSERT_EQ(chmod(path.c_str(), mode), 0);
+    folder.Write("datastore", "redis://:secret@10.0.0.9", mode);
     EXPECT_EQ(WarnOfOpenSecret(path), "every user of this host can read or change the secret in " +
                                           path + "; run: chmod o= " + path);
   }
-  EXPECT_EQ(WarnOfOpenSecret(folder_ + "/none"), "");
+  EXPECT_EQ(WarnOfOpenSecret(folder / "none"), "");
 }
 
-TEST_F(SecretsTest, ACrashLeavesNoCoreDump) {
+TEST(SecretsTest, ACrashLeavesNoCoreDump) {
+  const TempFolder folder;
   const pid_t child = fork();
   if (child == 0) {
     rlimit limit{};
     getrlimit(RLIMIT_CORE, &limit);
     limit.rlim_cur = limit.rlim_max;
     setrlimit(RLIMIT_CORE, &limit);
-    const bool is_in_place = chdir(folder_.c_str()) == 0;
+    const bool is_in_place = chdir(folder.path().c_str()) == 0;
     ForbidCoreDumps();
     getrlimit(RLIMIT_CORE, &limit);
     if (!is_in_place || limit.rlim_cur > 1) _exit(1);
@@ -59,10 +47,10 @@ TEST_F(SecretsTest, ACrashLeavesNoCoreDump) {
   ASSERT_EQ(waitpid(child, &status, 0), child);
   ASSERT_TRUE(WIFSIGNALED(status)) << status;
   EXPECT_FALSE(WCOREDUMP(status));
-  EXPECT_TRUE(std::filesystem::is_empty(folder_));
+  EXPECT_TRUE(std::filesystem::is_empty(folder.path()));
 }
 
-TEST_F(SecretsTest, WithAHardLimitOfZeroTheProcessCannotBeDumped) {
+TEST(SecretsTest, WithAHardLimitOfZeroTheProcessCannotBeDumped) {
   const pid_t child = fork();
   if (child == 0) {
     const rlimit none{};

@@ -15,7 +15,7 @@
 #include "src/runtime/loop/clock.h"
 #include "src/runtime/sockaddr.h"
 #include "src/runtime/udp_socket.h"
-#include "src/seal/key_ring.h"
+#include "src/seal/cluster_key.h"
 #include "src/wire/codec.h"
 #include "src/wire/message.h"
 #include "tests/unit/runtime/loop.h"

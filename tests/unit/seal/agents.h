@@ -7,7 +7,6 @@
 #include "src/base/check.h"
 #include "src/seal/cluster_key.h"
 #include "src/seal/host_key.h"
-#include "src/seal/key_ring.h"
 
 namespace muster::seal {
 

@@ -5,7 +5,6 @@
 #include "absl/status/status.h"
 #include "src/seal/cluster_key.h"
 #include "src/seal/host_key.h"
-#include "src/seal/key_ring.h"
 
 namespace muster::seal {
 namespace {

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "src/seal/key_ring.h"
+#include "src/seal/cluster_key.h"
 #include "src/wire/limits.h"
 #include "tests/unit/seal/agents.h"
 
