@@ -187,7 +187,7 @@ TEST(Memberlist, AMemberThatIsBlockedAccusesAndIsForgiven) {
   EXPECT_GT(told, 0u);
   cluster.faults().Unblock(3);
   cluster.RunFor(Duration::Seconds(30));
-  for (int member = 0; member < 16; ++member) EXPECT_EQ(cluster.views().UpCount(member), 16u);
+  for (int member = 0; member < 16; ++member) EXPECT_EQ(cluster.UpCount(member), 16u);
 }
 
 TEST(Swim, AnIdleMemberSendsTwoMessagesAPeriod) {

@@ -91,7 +91,7 @@ ThresholdRun RunThreshold(const MemberlistOptions& options, const LifeguardCell&
   bed.RunAnomaly(cell.anomaly);
   do {
     bed.cluster.RunFor(Duration::Seconds(1));
-  } while (!bed.cluster.views().Agreed() && bed.cluster.now() < bed.ends);
+  } while (!bed.cluster.Agreed() && bed.cluster.now() < bed.ends);
   ThresholdRun run;
   for (const int member : bed.anomalous) {
     sim::Scorer::Detection detection;

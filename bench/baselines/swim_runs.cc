@@ -26,7 +26,7 @@ sim::Traffic Total(const sim::Cluster& cluster) {
 int CountHolders(const sim::Cluster& cluster, int subject, sim::Standing at_least) {
   int count = 0;
   for (int member = 0; member < static_cast<int>(cluster.size()); ++member) {
-    count += cluster.views().StandingOf(member, subject) >= at_least ? 1 : 0;
+    count += cluster.StandingOf(member, subject) >= at_least ? 1 : 0;
   }
   return count;
 }

@@ -164,7 +164,7 @@ void Arena::AddSizes(TimePoint from, std::vector<double>* pairs) const {
   const double second = static_cast<double>((now() - from).micros()) / 1e6;
   for (int member = 0; member < config_.members; ++member) {
     if (!cluster_.host(member).is_running()) continue;
-    const size_t size = cluster_.views().UpCount(member);
+    const size_t size = cluster_.UpCount(member);
     if (size >= seen.size() || seen[size]) continue;
     seen[size] = true;
     pairs->push_back(second);
@@ -176,7 +176,7 @@ bool Arena::AllHoldFailed(int subject) const {
   for (int member = 0; member < config_.members; ++member) {
     if (member == subject || faulty_[static_cast<size_t>(member)]) continue;
     if (!cluster_.host(member).is_running()) continue;
-    if (cluster_.views().StandingOf(member, subject) != sim::Standing::kFailed) return false;
+    if (cluster_.StandingOf(member, subject) != sim::Standing::kFailed) return false;
   }
   return true;
 }

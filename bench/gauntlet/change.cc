@@ -130,7 +130,7 @@ TrialResult RunRestarts(const Trial& trial, Mode mode) {
     std::vector<int> stopped;
     for (int64_t i = 0; i < together && step < trial.c; ++i) {
       if (is_graceful) {
-        (void)cluster.commands().Leave(next);
+        (void)cluster.Leave(next);
       } else {
         cluster.faults().Crash(next);
       }
@@ -158,7 +158,7 @@ TrialResult RunCatchUp(const Trial& trial, Mode mode) {
   const int absent = trial.members - 1;
   arena.cluster().network().Partition({{absent}, AllBut(trial.members, absent)});
   for (int member = 0; member < trial.c; ++member) {
-    (void)arena.cluster().commands().SetTags(member, {{"version", "2"}});
+    (void)arena.cluster().SetTags(member, {{"version", "2"}});
   }
   arena.RunFor(Duration::Millis(1500));
   const double before = arena.bytes_both_ways(absent);

@@ -131,8 +131,8 @@ TrialResult RunSyntheticJoin(const Trial& trial, Mode mode) {
   const TimePoint from = cluster.now();
   cluster.Start(joiner);
   const size_t all = static_cast<size_t>(trial.members) + 1;
-  const bool knows_all = cluster.RunUntil([&] { return cluster.views().UpCount(joiner) == all; },
-                                          Duration::Seconds(120));
+  const bool knows_all =
+      cluster.RunUntil([&] { return cluster.UpCount(joiner) == all; }, Duration::Seconds(120));
   const sim::Traffic& traffic = cluster.host(joiner).traffic;
   const uint64_t bytes = traffic.sent_bytes + traffic.received_bytes + traffic.sent_stream_bytes +
                          traffic.received_stream_bytes +

@@ -4,8 +4,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "src/base/hash.h"
 #include "src/base/ids.h"
 #include "src/base/lookup_map.h"
 #include "src/base/time.h"
@@ -88,8 +90,8 @@ class Checkers {
     uint32_t by = 0;        // first 32 bits of the id of the member that gave the verdict
     Duration tolerance;     // the larger of the observer's and the subject's
     bool is_lossy = false;  // barred for its losses, not for silence
-    std::vector<SilenceLog::Interval>
-        mutes;  // times when none of the subject's packets came through
+    // Times when none of the subject's packets came through.
+    std::vector<SilenceLog::Interval> mutes;
   };
 
   // What a host had on disk when its node reported something on a user event.
@@ -170,7 +172,9 @@ class Checkers {
     TimePoint ended_at = TimePoint::Never();
   };
 
-  void Report(TimePoint at, Rule rule, std::string text);
+  // `text`: its pieces, as for absl::StrCat.
+  template <typename... Parts>
+  void Report(TimePoint at, Rule rule, const Parts&... text);
   Sent* FindSent(const HostId& id);
   void Compare(TimePoint at, int observer, const Entry& before, const Entry& after);
   static uint64_t VerdictKey(const HostId& id, Incarnation incarnation) {

@@ -6,43 +6,12 @@
 #include "src/base/address.h"
 #include "src/base/rng.h"
 #include "src/base/time.h"
-#include "src/sim/deadlines.h"
-#include "src/sim/delivery.h"
 #include "src/sim/inspector.h"
 #include "src/sim/processes.h"
-#include "src/sim/sender.h"
 #include "src/sim/world/host_clock.h"
-#include "src/sim/world/host_table.h"
-#include "src/sim/world/sim_host.h"
-#include "src/sim/world/timeline.h"
+#include "src/sim/world/world.h"
 
 namespace muster::sim {
-
-// Gives processes on a shared CPU their time slices.
-class CpuSlices {
- public:
-  CpuSlices(Timeline* timeline, HostTable* hosts, Deadlines* deadlines, Delivery* delivery,
-            const Rng& rng)
-      : timeline_(*timeline),
-        hosts_(*hosts),
-        deadlines_(*deadlines),
-        delivery_(*delivery),
-        rng_(rng) {}
-
-  // The slices begin at a random phase.
-  void SetShare(int host, const CpuShare& share);
-  // A SimEvent of kind kSlice is due.
-  void Handle(const SimEvent& event);
-
- private:
-  void Push(TimePoint at, int host, bool begins);
-
-  Timeline& timeline_;
-  HostTable& hosts_;
-  Deadlines& deadlines_;
-  Delivery& delivery_;
-  Rng rng_;
-};
 
 struct RestartOptions {
   bool lost_disk = false;  // a new host id, epoch 0, no remembered peers
@@ -53,17 +22,8 @@ struct RestartOptions {
 // Causes faults of processes, machines and clocks. Network has the faults of the network.
 class HostFaults {
  public:
-  struct Parts {
-    Timeline& timeline;
-    HostTable& hosts;
-    Deadlines& deadlines;
-    Sender& sender;
-    Processes& processes;
-    Delivery& delivery;
-    CpuSlices& slices;
-    Inspector& inspector;
-  };
-  explicit HostFaults(const Parts& parts) : parts_(parts) {}
+  HostFaults(World* world, Processes* processes, Inspector* inspector, const Rng& cpu_rng)
+      : world_(*world), processes_(*processes), inspector_(*inspector), cpu_rng_(cpu_rng) {}
 
   // ---- Processes ----
   void Crash(int host);     // SIGKILL: the machine refuses connections
@@ -74,14 +34,14 @@ class HostFaults {
   void Resume(int host);  // SIGCONT: reads all waiting input, then runs timers
   // Stops the process's input and output, but not its timers, as if it were blocked before every
   // send and after every receive (Lifeguard, section V.A). Unblock sends all that it kept, then
-  // lets it read waiting input one by one (ClusterConfig::read_cost). Does nothing to a stopped or
-  // blocked process.
+  // lets it read waiting input one by one. Does nothing to a stopped or blocked process.
   void Block(int host);
   void Unblock(int host);
 
   // ---- Time ----
   void SetLateness(int host, Duration lateness);  // timers run this late from now on
   void SetCpu(int host, const CpuShare& share);   // slices begin at a random phase
+  void HandleSlice(const SimEvent& event);        // such a slice begins or ends
   // The monotonic clock. From now on it gains `ppm` microseconds a second; or it jumps forward by
   // `span`.
   void SetClockSkew(int host, int64_t ppm);
@@ -94,10 +54,15 @@ class HostFaults {
   void Inject(const Address& from, int to, std::string_view bytes);
 
   // Faults that have happened at all hosts so far.
-  HostFaultCounts counts() const;
+  const HostFaultCounts& counts() const { return world_.faults; }
 
  private:
-  Parts parts_;
+  void PushSlice(Duration after, int host, bool begins);
+
+  World& world_;
+  Processes& processes_;
+  Inspector& inspector_;
+  Rng cpu_rng_;
 };
 
 }  // namespace muster::sim

@@ -12,12 +12,17 @@ namespace {
 // A host that loses this many packets is sick, not silent (src/core/README.md, "The promise").
 constexpr uint32_t kImpairedPpm = 400'000;
 
+// The true time at which the host's clock showed `span` less than now.
+TimePoint Ago(const World& world, int host, Duration span) {
+  return world.hosts[host].clock.ToTrue(world.LocalTime(host) - span);
+}
+
 }  // namespace
 
 // ---- Members ----
 
 void Inspector::ShowTable(int host) {
-  const SimHost& machine = hosts_[host];
+  const SimHost& machine = world_.hosts[host];
   if (host >= observers_max_ || machine.node() == nullptr) return;
   const core::MemberTable& members = machine.node()->members();
   Watched& watched = watched_[static_cast<size_t>(host)];
@@ -31,16 +36,16 @@ void Inspector::ShowTable(int host) {
   for (const core::MemberView& member : members.all()) {
     entries_.push_back({member.id(), member.incarnation, member.state, member.attributes_hash()});
   }
-  checkers_.ObserveTable(timeline_.now(), host, machine.run(), entries_,
+  checkers_.ObserveTable(world_.now(), host, machine.run(), entries_,
                          machine.node()->own_state().is_leaving);
   if (has_new_cell) {
-    checkers_.ObserveCell(timeline_.now(), host, machine.disk().id, members.view_cell(), entries_);
+    checkers_.ObserveCell(world_.now(), host, machine.disk().id, members.view_cell(), entries_);
   }
   ShowBounds(host);
 }
 
 void Inspector::ShowBounds(int host) {
-  const core::Node& node = hosts_.NodeAt(host);
+  const core::Node& node = world_.hosts.NodeAt(host);
   const core::MemberTable& members = node.members();
   Checkers::Bounds bounds;
   bounds.queue = node.queue_depth();
@@ -49,35 +54,33 @@ void Inspector::ShowBounds(int host) {
   bounds.live = members.size() - bounds.tombstones;
   bounds.live_max = static_cast<size_t>(node.options().members_max);
   bounds.tombstones_max = static_cast<size_t>(node.options().tombstones_max);
-  checkers_.ObserveBounds(timeline_.now(), host, bounds);
+  checkers_.ObserveBounds(world_.now(), host, bounds);
 }
 
 void Inspector::Inspect() {
-  for (int host = 0; host < static_cast<int>(hosts_.size()); ++host) {
-    const SimHost& machine = hosts_[host];
+  for (int host = 0; host < world_.hosts.count(); ++host) {
+    const SimHost& machine = world_.hosts[host];
     if (!machine.is_running()) continue;
     if (machine.cpu().is_on()) {
-      checkers_.ObservePending(timeline_.now(), host, deadlines_.LatestNow(host));
+      checkers_.ObservePending(world_.now(), host, world_.deadlines.LatestNow(host));
     }
     // Agreement reports can be checked only if every table is watched.
-    const bool all_watched = static_cast<int>(hosts_.size()) <= observers_max_;
+    const bool all_watched = world_.hosts.count() <= observers_max_;
     if (all_watched && machine.node() != nullptr) ShowAgreement(host);
   }
 }
 
 void Inspector::ShowAgreement(int host) {
   constexpr int64_t kAgreementPeriods = 10;  // core::Agreement
-  const core::Node& node = hosts_.NodeAt(host);
-  const HostClock& clock = hosts_[host].clock;
-  const core::Agreement agreement = node.agreement(clock.ToLocal(timeline_.now()));
+  const core::Node& node = world_.hosts.NodeAt(host);
+  const core::Agreement agreement = node.agreement(world_.LocalTime(host));
   Checkers::AgreementReport report;
   report.observer = host;
   report.id = node.id();
-  report.heard_since =
-      clock.ToTrue(clock.ToLocal(timeline_.now()) - node.options().period * kAgreementPeriods);
+  report.heard_since = Ago(world_, host, node.options().period * kAgreementPeriods);
   report.agreeing = agreement.agreeing;
   for (const core::Differing& peer : agreement.differing) report.differing.push_back(peer.id);
-  checkers_.ObserveAgreement(timeline_.now(), report);
+  checkers_.ObserveAgreement(world_.now(), report);
 }
 
 void Inspector::ShowVerdict(int host, const core::Event& event) {
@@ -85,12 +88,12 @@ void Inspector::ShowVerdict(int host, const core::Event& event) {
   if (event.by == 0 && wire::IsUnconfirmed(event.reason)) return;
   Checkers::FailedReport report;
   report.observer = host;
-  report.observer_id = hosts_[host].disk().id;
+  report.observer_id = world_.hosts[host].disk().id;
   report.subject_id = event.member;
   report.incarnation = event.incarnation;
   report.by = event.by;
   report.is_lossy = event.reason == wire::Reason::kLossy;
-  Duration tolerance = hosts_[host].config().options.tolerance;
+  Duration tolerance = world_.hosts[host].config().options.tolerance;
   if (event.record) {
     const wire::Attributes& subject = event.record->attributes;
     tolerance = std::max(tolerance, Duration::Millis(static_cast<int64_t>(subject.tolerance_ms)));
@@ -100,26 +103,25 @@ void Inspector::ShowVerdict(int host, const core::Event& event) {
     }
   }
   // The observer's clock may be fast or have jumped.
-  const HostClock& clock = hosts_[host].clock;
-  report.tolerance = timeline_.now() - clock.ToTrue(clock.ToLocal(timeline_.now()) - tolerance);
-  if (const HostTable::Run* run = hosts_.FindRun(event.member)) {
+  report.tolerance = world_.now() - Ago(world_, host, tolerance);
+  if (const HostTable::Run* run = world_.hosts.FindRun(event.member)) {
     report.subject = run->host;
     report.ended_at = run->ended_at;
-    for (const Network::Mute& mute : network_.MutesOf(run->host, timeline_.now())) {
+    for (const Network::Mute& mute : world_.network.MutesOf(run->host, world_.now())) {
       report.mutes.push_back({mute.from, mute.to});
     }
   }
   ShowHosts();
-  checkers_.ObserveFailed(timeline_.now(), report);
+  checkers_.ObserveFailed(world_.now(), report);
 }
 
 // ---- Which hosts can answer each other ----
 
 std::vector<uint32_t> Inspector::Groups(std::vector<std::vector<int>>* members) const {
-  std::vector<uint32_t> groups(hosts_.size());
+  std::vector<uint32_t> groups(world_.hosts.size());
   LookupMap<uint64_t, uint32_t> by_signature;
-  for (size_t i = 0; i < hosts_.size(); ++i) {
-    const uint64_t signature = network_.CutSignature(static_cast<int>(i));
+  for (size_t i = 0; i < world_.hosts.size(); ++i) {
+    const uint64_t signature = world_.network.CutSignature(static_cast<int>(i));
     if (by_signature.Insert(signature, static_cast<uint32_t>(members->size()))) {
       members->emplace_back();
     }
@@ -135,12 +137,12 @@ SilencePaths Inspector::Paths(const std::vector<std::vector<int>>& members,
                               std::vector<size_t>* by_udp) const {
   SilencePaths paths;
   const size_t n = members.size();
-  by_udp->assign(n, hosts_.size());
-  if (!network_.has_cuts()) return paths;
+  by_udp->assign(n, world_.hosts.size());
+  if (!world_.network.has_cuts()) return paths;
   const auto passes = [this, &members](size_t a, size_t b, Transports transport) {
     const int i = members[a].front();
     const int j = members[b].back();  // within one group: another host, if there is one
-    return !network_.Blocked(i, j, transport) && !network_.Blocked(j, i, transport);
+    return !world_.network.Blocked(i, j, transport) && !world_.network.Blocked(j, i, transport);
   };
   std::vector<uint8_t> udp(n * n);
   std::vector<size_t> running(n);
@@ -149,8 +151,9 @@ SilencePaths Inspector::Paths(const std::vector<std::vector<int>>& members,
   paths.flags.resize(n * n);
   for (size_t a = 0; a < n; ++a) {
     running[a] =
-        static_cast<size_t>(std::count_if(members[a].begin(), members[a].end(),
-                                          [this](int host) { return hosts_[host].is_running(); }));
+        static_cast<size_t>(std::count_if(members[a].begin(), members[a].end(), [this](int host) {
+          return world_.hosts[host].is_running();
+        }));
     all_running += running[a];
     for (size_t b = 0; b < n; ++b) {
       udp[a * n + b] = passes(a, b, kUdp);
@@ -173,24 +176,24 @@ SilencePaths Inspector::Paths(const std::vector<std::vector<int>>& members,
 
 void Inspector::ShowChangedHosts() {
   hosts_changed_ = false;
-  network_changes_ = network_.changes();
+  network_changes_ = world_.network.changes();
   std::vector<std::vector<int>> members;
   const std::vector<uint32_t> groups = Groups(&members);
   std::vector<size_t> by_udp;
   SilencePaths paths = Paths(members, &by_udp);
   std::vector<SilenceLog::HostState> states(groups.size());
   for (size_t i = 0; i < groups.size(); ++i) {
-    const uint32_t loss = network_.WorstHostLossPpm(static_cast<int>(i));
+    const uint32_t loss = world_.network.WorstHostLossPpm(static_cast<int>(i));
     // A host without datagrams has only one connection at a time, and any loss can stall that.
-    const bool by_tcp_only = by_udp[groups[i]] * 2 < hosts_.size();
+    const bool by_tcp_only = by_udp[groups[i]] * 2 < world_.hosts.size();
     states[i].group = groups[i];
-    const SimHost& machine = hosts_[static_cast<int>(i)];
+    const SimHost& machine = world_.hosts[static_cast<int>(i)];
     states[i].answers = machine.is_running() && !machine.is_blocked();
     states[i].is_lossy = loss > 0;
     states[i].is_deaf = machine.is_blocked();
     states[i].impaired = loss >= kImpairedPpm || (loss > 0 && by_tcp_only);
   }
-  checkers_.ObserveHosts(timeline_.now(), std::move(states), std::move(paths));
+  checkers_.ObserveHosts(world_.now(), std::move(states), std::move(paths));
 }
 
 }  // namespace muster::sim

@@ -4,14 +4,10 @@
 #include <cstdint>
 #include <vector>
 
-#include "src/base/time.h"
 #include "src/core/common/event.h"
 #include "src/sim/checkers.h"
-#include "src/sim/deadlines.h"
 #include "src/sim/silence_log.h"
-#include "src/sim/world/host_table.h"
-#include "src/sim/world/network.h"
-#include "src/sim/world/timeline.h"
+#include "src/sim/world/world.h"
 #include "src/wire/message.h"
 
 namespace muster::sim {
@@ -22,14 +18,8 @@ class Inspector {
  public:
   // Only the tables of the first `observers_max` hosts are checked. Each check walks the table
   // after a change.
-  Inspector(const Timeline& timeline, const HostTable& hosts, const Network& network,
-            const Deadlines& deadlines, int observers_max, Checkers* checkers)
-      : timeline_(timeline),
-        hosts_(hosts),
-        network_(network),
-        deadlines_(deadlines),
-        observers_max_(observers_max),
-        checkers_(*checkers) {}
+  Inspector(const World& world, int observers_max, Checkers* checkers)
+      : world_(world), observers_max_(observers_max), checkers_(*checkers) {}
   void AddHost() {
     watched_.emplace_back();
     NoteHosts();
@@ -40,14 +30,14 @@ class Inspector {
   void NoteHosts() { hosts_changed_ = true; }
   // Call it before time passes. Shows the hosts if something has changed.
   void ShowHosts() {
-    if (hosts_changed_ || network_changes_ != network_.changes()) ShowChangedHosts();
+    if (hosts_changed_ || network_changes_ != world_.network.changes()) ShowChangedHosts();
   }
 
   // ---- Members ----
   // Call it after each call into the process on `host`.
   void ShowTable(int host);
   // The process on `host` is about to end.
-  void ShowEnd(int host) { checkers_.ObserveCellEnd(timeline_.now(), hosts_[host].disk().id); }
+  void ShowEnd(int host) { checkers_.ObserveCellEnd(world_.now(), world_.hosts[host].disk().id); }
   // `host` is catching up with old packets. Its table is shown again after the next call.
   void Forget(int host) { watched_[static_cast<size_t>(host)] = Watched(); }
   // The process on `host` shows a member as failed from now on.
@@ -76,10 +66,7 @@ class Inspector {
   SilencePaths Paths(const std::vector<std::vector<int>>& members,
                      std::vector<size_t>* by_udp) const;
 
-  const Timeline& timeline_;
-  const HostTable& hosts_;
-  const Network& network_;
-  const Deadlines& deadlines_;
+  const World& world_;
   const int observers_max_;
   Checkers& checkers_;
   std::vector<Watched> watched_;          // by host

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <numeric>
 #include <utility>
 
 namespace muster::sim {
@@ -26,11 +27,7 @@ double Samples::Quantile(double share) const {
   return values_[std::min(index, values_.size() - 1)];
 }
 
-double Samples::Sum() const {
-  double sum = 0;
-  for (const double value : values_) sum += value;
-  return sum;
-}
+double Samples::Sum() const { return std::accumulate(values_.begin(), values_.end(), 0.0); }
 
 double Samples::Mean() const {
   return values_.empty() ? std::nan("") : Sum() / static_cast<double>(values_.size());
@@ -47,10 +44,8 @@ double Samples::MeanError() const {
 
 bool Scorer::SpreadOf(Sight sight, int subject, TimePoint from, Detection* detection) const {
   std::vector<bool> seen(static_cast<size_t>(members_), false);
-  int healthy = 0;
-  for (int member = 0; member < members_; ++member) {
-    if (!is_faulty(member) && member != subject) ++healthy;
-  }
+  const int healthy =
+      Healthy() - (subject >= 0 && subject < members_ && !is_faulty(subject) ? 1 : 0);
   TimePoint first = TimePoint::Never();
   TimePoint last = from;
   int count = 0;
@@ -71,57 +66,29 @@ bool Scorer::SpreadOf(Sight sight, int subject, TimePoint from, Detection* detec
 }
 
 uint64_t Scorer::FalsePositives() const {
-  return static_cast<uint64_t>(
-      std::count_if(sightings_.begin(), sightings_.end(),
-                    [this](const Sighting& s) { return IsFalse(s) && !s.is_unconfirmed; }));
+  return Count([this](const Sighting& s) { return IsFalse(s) && !s.is_unconfirmed; });
 }
 
 uint64_t Scorer::FalsePositivesHealthy() const {
-  return static_cast<uint64_t>(
-      std::count_if(sightings_.begin(), sightings_.end(), [this](const Sighting& s) {
-        return IsFalse(s) && !s.is_unconfirmed && !is_faulty(s.observer);
-      }));
+  return Count([this](const Sighting& s) {
+    return IsFalse(s) && !s.is_unconfirmed && !is_faulty(s.observer);
+  });
 }
 
 uint64_t Scorer::FalseUnconfirmed() const {
-  return static_cast<uint64_t>(
-      std::count_if(sightings_.begin(), sightings_.end(),
-                    [this](const Sighting& s) { return IsFalse(s) && s.is_unconfirmed; }));
-}
-
-int Scorer::Healthy() const {
-  int healthy = 0;
-  for (int member = 0; member < members_; ++member) healthy += is_faulty(member) ? 0 : 1;
-  return std::max(1, healthy);
-}
-
-double Scorer::EventsPerMember(int subject, TimePoint from) const {
-  const auto count = std::count_if(sightings_.begin(), sightings_.end(), [&](const Sighting& s) {
-    return s.subject == subject && s.at >= from && !is_faulty(s.observer) && IsInOrOut(s);
-  });
-  return static_cast<double>(count) / Healthy();
+  return Count([this](const Sighting& s) { return IsFalse(s) && s.is_unconfirmed; });
 }
 
 double Scorer::ReturnsPerMember(int subject, TimePoint from) const {
-  const auto count = std::count_if(sightings_.begin(), sightings_.end(), [&](const Sighting& s) {
+  const uint64_t count = Count([&](const Sighting& s) {
     return s.subject == subject && s.at >= from && !is_faulty(s.observer) &&
            s.sight == Sight::kReturned;
   });
-  return static_cast<double>(count) / Healthy();
+  return static_cast<double>(count) / std::max(1, Healthy());
 }
 
 uint64_t Scorer::Changes() const {
-  return static_cast<uint64_t>(
-      std::count_if(sightings_.begin(), sightings_.end(),
-                    [](const Sighting& s) { return s.sight != Sight::kJoined; }));
-}
-
-TimePoint Scorer::LastEvent(TimePoint from) const {
-  TimePoint last = from;
-  for (const Sighting& s : sightings_) {
-    if (IsInOrOut(s) && !is_faulty(s.observer)) last = std::max(last, s.at);
-  }
-  return last;
+  return Count([](const Sighting& s) { return s.sight != Sight::kJoined; });
 }
 
 TimePoint Scorer::LastEventOfFaulty(TimePoint from) const {

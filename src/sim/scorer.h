@@ -1,7 +1,9 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 #include "src/base/time.h"
@@ -48,13 +50,9 @@ class Scorer {
   uint64_t FalsePositives() const;
   uint64_t FalsePositivesHealthy() const;
   uint64_t FalseUnconfirmed() const;
-  // Events (failed, returned) about `subject` at healthy members after `from`, per healthy member.
-  double EventsPerMember(int subject, TimePoint from) const;
   // How often `subject` returned after `from`, per healthy member: out and back in is one flap.
   double ReturnsPerMember(int subject, TimePoint from) const;
-  // The last failed or returned event at a healthy member, about any member; `from` if none.
-  TimePoint LastEvent(TimePoint from) const;
-  // The same, but only about faulty members.
+  // The last failed or returned event about a faulty member, at a healthy one; `from` if none.
   TimePoint LastEventOfFaulty(TimePoint from) const;
   // Changes that members showed their users, without members seen for the first time.
   uint64_t Changes() const;
@@ -63,7 +61,13 @@ class Scorer {
   bool is_faulty(int member) const { return faulty_[static_cast<size_t>(member)]; }
 
  private:
-  int Healthy() const;
+  template <typename Predicate>
+  uint64_t Count(const Predicate& counts) const {
+    return static_cast<uint64_t>(std::count_if(sightings_.begin(), sightings_.end(), counts));
+  }
+  int Healthy() const {
+    return static_cast<int>(std::count(faulty_.begin(), faulty_.begin() + members_, false));
+  }
   bool IsFalse(const Sighting& sighting) const {
     return sighting.sight == Sight::kFailed && sighting.subject >= 0 &&
            !is_faulty(sighting.subject);

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "src/core/node.h"
+#include "src/core/asking/port.h"
 
 namespace muster::sim {
 
@@ -13,15 +13,14 @@ using core::EventReport;
 
 core::events::SendResult UserEvents::Send(int host, core::events::Draft draft) {
   core::events::SendResult result;
-  parts_.processes.Command(host,
-                           [&] { result = parts_.hosts[host].events()->Send(std::move(draft)); });
+  processes_.Command(host, [&] { result = world_.hosts[host].events()->Send(std::move(draft)); });
   return result;
 }
 
 void UserEvents::Ask(int host, std::string_view question, bool is_secret) {
   constexpr Duration kPatience = Duration::Seconds(1);
-  core::asking::Port& port = *parts_.hosts[host].asking();
-  parts_.processes.Command(host, [&] {
+  core::asking::Port& port = *world_.hosts[host].asking();
+  processes_.Command(host, [&] {
     (is_secret ? port.AskInSecret(question, kPatience) : port.Ask(question, kPatience))
         .IgnoreError();
   });
@@ -29,12 +28,12 @@ void UserEvents::Ask(int host, std::string_view question, bool is_secret) {
 
 void UserEvents::HandleWrite(const SimEvent& event) {
   const int host = event.host;
-  const SimHost& machine = parts_.hosts[host];
+  const SimHost& machine = world_.hosts[host];
   if (machine.run() != event.run || machine.state() == ProcessState::kStopped) return;
-  if (!machine.reads()) return parts_.reports.Postpone(event);
+  if (!machine.reads()) return world_.reports.Postpone(event);
   Sequence last;  // of its own events
-  const std::vector<EventReport> reports = parts_.reports.Take(host);
-  parts_.services.Correct(host, reports);
+  const std::vector<EventReport> reports = world_.reports.Take(host);
+  services_.Correct(host, reports);
   for (const EventReport& report : reports) {
     if (report.part != core::kUserEventsPart) continue;
     if (report.kind == EventReport::Kind::kReceipts) continue;
@@ -42,11 +41,11 @@ void UserEvents::HandleWrite(const SimEvent& event) {
     if (report.event && report.event->sender == machine.disk().id) last = report.event->sequence;
   }
   if (!last.is_set()) return;
-  parts_.processes.Command(host, [&] { parts_.hosts[host].events()->Written(last); });
+  processes_.Command(host, [&] { world_.hosts[host].events()->Written(last); });
 }
 
 void UserEvents::Write(int host, const EventReport& report) {
-  SimHost& machine = parts_.hosts[host];
+  SimHost& machine = world_.hosts[host];
   Checkers::EventObservation seen;
   seen.observer = host;
   const HostId& sender = report.event ? report.event->sender : report.sender;
@@ -56,8 +55,8 @@ void UserEvents::Write(int host, const EventReport& report) {
   }
   if (report.event) seen.old_value = machine.disk().events.FindValue(*report.event);
   if (report.kind == EventReport::Kind::kGap) {
-    for (int other = 0; other < static_cast<int>(parts_.hosts.size()); ++other) {
-      const SimHost& holder = parts_.hosts[other];
+    for (int other = 0; other < world_.hosts.count(); ++other) {
+      const SimHost& holder = world_.hosts[other];
       if (!holder.is_running() && holder.exit() == Exit::kLeft) continue;  // nobody expects it back
       if (holder.disk().events.Holds(sender, report.first, report.last,
                                      holder.config().event_limits)) {
@@ -65,16 +64,16 @@ void UserEvents::Write(int host, const EventReport& report) {
       }
     }
   }
-  parts_.checkers.ObserveEvent(parts_.timeline.now(), report, seen);
+  checkers_.ObserveEvent(world_.now(), report, seen);
   machine.disk().events.Write(report, machine.config().event_limits);
 }
 
 bool UserEvents::Agreed() const {
   const EventDisk* first = nullptr;
-  for (int host = 0; host < static_cast<int>(parts_.hosts.size()); ++host) {
-    const SimHost& machine = parts_.hosts[host];
+  for (int host = 0; host < world_.hosts.count(); ++host) {
+    const SimHost& machine = world_.hosts[host];
     if (!machine.is_running()) continue;
-    if (!parts_.reports.IsEmpty(host)) return false;
+    if (!world_.reports.IsEmpty(host)) return false;
     if (first != nullptr && !first->Agrees(machine.disk().events)) return false;
     first = &machine.disk().events;
   }
@@ -82,16 +81,16 @@ bool UserEvents::Agreed() const {
 }
 
 void Services::Publish(int host) {
-  processes_.Command(host, [this, host] { hosts_[host].PublishServices(); });
+  processes_.Command(host, [this, host] { world_.hosts[host].PublishServices(); });
 }
 
 void Services::Set(int host, std::string services) {
-  hosts_[host].disk().services = std::move(services);
-  if (hosts_[host].node() != nullptr) Publish(host);
+  world_.hosts[host].disk().services = std::move(services);
+  if (world_.hosts[host].node() != nullptr) Publish(host);
 }
 
 void Services::Correct(int host, const std::vector<core::EventReport>& reports) {
-  const Disk& disk = hosts_[host].disk();
+  const Disk& disk = world_.hosts[host].disk();
   const UserEvent* held = nullptr;
   for (const core::EventReport& report : reports) {
     if (report.part != core::kServicesPart || report.event == nullptr) continue;
@@ -103,14 +102,14 @@ void Services::Correct(int host, const std::vector<core::EventReport>& reports) 
 bool Services::Agreed() const {
   std::map<std::string, const std::string*> newest;  // by key
   size_t expected = 0;
-  for (int host = 0; host < static_cast<int>(hosts_.size()); ++host) {
-    if (!hosts_[host].is_running()) continue;
-    const Disk& disk = hosts_[host].disk();
+  for (int host = 0; host < world_.hosts.count(); ++host) {
+    if (!world_.hosts[host].is_running()) continue;
+    const Disk& disk = world_.hosts[host].disk();
     newest[disk.id.ToHex()] = &disk.services;
     if (!disk.services.empty()) ++expected;
   }
-  for (int host = 0; host < static_cast<int>(hosts_.size()); ++host) {
-    if (!hosts_[host].is_running()) continue;
+  for (int host = 0; host < world_.hosts.count(); ++host) {
+    if (!world_.hosts[host].is_running()) continue;
     size_t held = 0;
     for (const UserEventRef& value : port(host).retained()) {
       const auto found = newest.find(value->key);

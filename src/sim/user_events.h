@@ -2,6 +2,7 @@
 
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "src/core/common/event_report.h"
@@ -9,8 +10,7 @@
 #include "src/sim/checkers.h"
 #include "src/sim/processes.h"
 #include "src/sim/world/event_disk.h"
-#include "src/sim/world/host_table.h"
-#include "src/sim/world/timeline.h"
+#include "src/sim/world/world.h"
 
 namespace muster::sim {
 
@@ -18,12 +18,12 @@ namespace muster::sim {
 // is what the agent does with the services of its host.
 class Services {
  public:
-  Services(HostTable* hosts, Processes* processes) : hosts_(*hosts), processes_(*processes) {}
+  Services(World* world, Processes* processes) : world_(*world), processes_(*processes) {}
 
   // Replaces the services of a host; empty: it has none any more. A host that does not run tells
   // them at its start.
   void Set(int host, std::string services);
-  const core::events::Port& port(int host) const { return *hosts_[host].services(); }
+  const core::events::Port& port(int host) const { return *world_.hosts[host].services(); }
   // Whether each running host holds the newest services of each running host.
   bool Agreed() const;
 
@@ -34,7 +34,7 @@ class Services {
  private:
   void Publish(int host);
 
-  HostTable& hosts_;
+  World& world_;
   Processes& processes_;
 };
 
@@ -42,23 +42,16 @@ class Services {
 // (EventDisk). Shows the checkers all that is written.
 class UserEvents {
  public:
-  struct Parts {
-    const Timeline& timeline;
-    HostTable& hosts;
-    ReportQueue& reports;
-    Processes& processes;
-    Services& services;
-    Checkers& checkers;
-  };
-  explicit UserEvents(const Parts& parts) : parts_(parts) {}
+  UserEvents(World* world, Processes* processes, Services* services, Checkers* checkers)
+      : world_(*world), processes_(*processes), services_(*services), checkers_(*checkers) {}
 
   core::events::SendResult Send(int host, core::events::Draft draft);
   // Asks all members, as `muster keys` does. They count it in SimHost::questions.
   void Ask(int host, std::string_view question, bool is_secret);
-  const core::events::Port& port(int host) const { return *parts_.hosts[host].events(); }
+  const core::events::Port& port(int host) const { return *world_.hosts[host].events(); }
   // Gets each report of every node at once, before it is written.
   void SetListener(ReportQueue::Listener listener) {
-    parts_.reports.SetListener(std::move(listener));
+    world_.reports.SetListener(std::move(listener));
   }
   // Whether all running hosts have the same events and retained values on disk, and wait for none.
   bool Agreed() const;
@@ -68,7 +61,10 @@ class UserEvents {
  private:
   void Write(int host, const core::EventReport& report);
 
-  Parts parts_;
+  World& world_;
+  Processes& processes_;
+  Services& services_;
+  Checkers& checkers_;
 };
 
 }  // namespace muster::sim

@@ -18,7 +18,7 @@ class LargeClusters : public ::testing::Test {
   LargeClusters() : cluster_(Config()) {
     cluster_.journal().SetListener([this](const Recorded& recorded) {
       if (recorded.event.type != core::EventType::kMemberFailed) return;
-      failed_.push_back({recorded.host, cluster_.views().HostOf(recorded.event.member)});
+      failed_.push_back({recorded.host, cluster_.HostOf(recorded.event.member)});
     });
   }
   void TearDown() override {
@@ -38,11 +38,10 @@ class LargeClusters : public ::testing::Test {
     for (int host = 0; host < members; ++host) cluster_.AddHost("n" + std::to_string(host + 1));
     cluster_.StartTogether();
     cluster_.RunFor(Duration::Seconds(20));
-    ASSERT_TRUE(cluster_.views().Agreed());
+    ASSERT_TRUE(cluster_.Agreed());
   }
   bool Agree(Duration limit) {
-    return cluster_.RunUntil([this] { return cluster_.views().Agreed(); }, limit,
-                             Duration::Millis(100));
+    return cluster_.RunUntil([this] { return cluster_.Agreed(); }, limit, Duration::Millis(100));
   }
   // Whether a member reported another one as failed, leaving out reports by and about `sick`.
   bool IsAnybodyElseFailed(int sick) const {
@@ -93,7 +92,7 @@ TEST_F(LargeClusters, HalvesThatWereApartForTenMinutesAgreeAgain) {
   constexpr int kLeaver = 9;
   Start(kMembers);
   const HostId leaver = cluster_.node(kLeaver).id();
-  ASSERT_TRUE(cluster_.commands().Leave(kLeaver).ok());
+  ASSERT_TRUE(cluster_.Leave(kLeaver).ok());
   cluster_.RunFor(Duration::Seconds(20));
   std::vector<int> left(kMembers / 2);
   std::vector<int> right(kMembers / 2);
@@ -101,12 +100,12 @@ TEST_F(LargeClusters, HalvesThatWereApartForTenMinutesAgreeAgain) {
   std::iota(right.begin(), right.end(), kMembers / 2);
   cluster_.network().Partition({left, right});
   cluster_.RunFor(Duration::Seconds(600));
-  EXPECT_EQ(cluster_.views().UpCount(0), static_cast<size_t>(kMembers / 2 - 1));
+  EXPECT_EQ(cluster_.UpCount(0), static_cast<size_t>(kMembers / 2 - 1));
   cluster_.network().HealAll();
   EXPECT_TRUE(Agree(Duration::Seconds(30)));
   for (int host = 0; host < kMembers; ++host) {
     if (host == kLeaver) continue;
-    const core::MemberView* view = cluster_.views().Of(host, leaver);
+    const core::MemberView* view = cluster_.ViewOf(host, leaver);
     ASSERT_NE(view, nullptr) << host;
     EXPECT_EQ(view->state, wire::State::kLeft) << host;
   }
@@ -123,7 +122,7 @@ TEST_F(LargeClusters, FiveHundredThatStartWithinASecondMeetThroughOneSeed) {
     cluster_.RunFor(Duration::Millis(2));
   }
   EXPECT_TRUE(Agree(Duration::Seconds(14)));
-  EXPECT_EQ(cluster_.views().UpCount(0), static_cast<size_t>(kMembers));
+  EXPECT_EQ(cluster_.UpCount(0), static_cast<size_t>(kMembers));
   EXPECT_TRUE(failed_.empty());
 }
 

@@ -1,18 +1,15 @@
 #include "tests/scenario/arguments.h"
 
+#include <algorithm>
 #include <charconv>
 #include <cstddef>
+
+#include "absl/strings/str_split.h"
 
 namespace muster::scenario {
 
 std::vector<std::string> Split(std::string_view text, char separator) {
-  std::vector<std::string> parts;
-  while (true) {
-    const size_t end = text.find(separator);
-    parts.emplace_back(text.substr(0, end));
-    if (end == std::string_view::npos) return parts;
-    text.remove_prefix(end + 1);
-  }
+  return absl::StrSplit(std::string(text), separator);
 }
 
 int64_t ParseNumber(std::string_view text) {
@@ -31,6 +28,12 @@ Duration ParseSpan(std::string_view text) {
     throw ScriptError{"not a span of time: " + std::string(text)};
   }
   return span;
+}
+
+Address ParseAddress(const std::string& text) {
+  const absl::StatusOr<Address> address = Address::Parse(text);
+  if (!address.ok()) throw ScriptError{std::string(address.status().message())};
+  return *address;
 }
 
 uint32_t ParseRatio(std::string_view text) {
@@ -75,10 +78,7 @@ const std::string& Arguments::word(size_t i, std::string_view what) const {
 }
 
 bool Arguments::has_word(std::string_view word) const {
-  for (const std::string& w : words_) {
-    if (w == word) return true;
-  }
-  return false;
+  return std::find(words_.begin(), words_.end(), word) != words_.end();
 }
 
 std::optional<std::string> Arguments::Find(std::string_view key) const {

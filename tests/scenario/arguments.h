@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "src/base/address.h"
 #include "src/base/time.h"
 
 namespace muster::scenario {
@@ -44,6 +45,7 @@ class Arguments {
 std::vector<std::string> Split(std::string_view text, char separator);
 int64_t ParseNumber(std::string_view text);
 Duration ParseSpan(std::string_view text);
+Address ParseAddress(const std::string& text);
 // "0.1%", "25%": parts per million.
 uint32_t ParseRatio(std::string_view text);
 // "90s", "10m": a span as the files write it.

@@ -36,7 +36,7 @@ void EventCommands::Send(const Arguments& arguments) {
 
 void EventCommands::Received(const Arguments& arguments) {
   const auto name_of = [this](const HostId& id) {
-    return "n" + std::to_string(world_.cluster().views().HostOf(id) + 1);
+    return "n" + std::to_string(world_.cluster().HostOf(id) + 1);
   };
   for (const int host : world_.HostsAt(arguments.word(0, "hosts"))) {
     const std::deque<EventReport>& log = world_.cluster().host(host).disk().events.log();

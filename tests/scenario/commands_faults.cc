@@ -16,18 +16,25 @@ sim::Transports ParseTransports(const Arguments& arguments) {
 
 }  // namespace
 
+template <void (sim::HostFaults::*kFault)(int host)>
+void FaultCommands::Cause(const Arguments& arguments) {
+  for (const int host : world_.HostsAt(arguments.word(0, "hosts"))) {
+    (world_.cluster().faults().*kFault)(host);
+  }
+}
+
 bool FaultCommands::Run(const Arguments& arguments) {
   return RunFrom<FaultCommands>(
       {
           {"cluster", &FaultCommands::Cluster},
           {"host", &FaultCommands::Host},
           {"start", &FaultCommands::Start},
-          {"crash", &FaultCommands::Crash},
-          {"poweroff", &FaultCommands::PowerOff},
+          {"crash", &FaultCommands::Cause<&sim::HostFaults::Crash>},
+          {"poweroff", &FaultCommands::Cause<&sim::HostFaults::PowerOff>},
           {"restart", &FaultCommands::Restart},
           {"move", &FaultCommands::Move},
-          {"pause", &FaultCommands::Pause},
-          {"resume", &FaultCommands::Resume},
+          {"pause", &FaultCommands::Cause<&sim::HostFaults::Pause>},
+          {"resume", &FaultCommands::Cause<&sim::HostFaults::Resume>},
           {"lateness", &FaultCommands::Lateness},
           {"partition", &FaultCommands::Partition},
           {"oneway", &FaultCommands::OneWay},
@@ -48,50 +55,21 @@ void FaultCommands::Start(const Arguments& arguments) {
   for (const int host : world_.HostsAt(arguments.word(0, "hosts"))) world_.cluster().Start(host);
 }
 
-void FaultCommands::Crash(const Arguments& arguments) {
-  for (const int host : world_.HostsAt(arguments.word(0, "hosts"))) {
-    world_.cluster().faults().Crash(host);
-  }
-}
-
-void FaultCommands::PowerOff(const Arguments& arguments) {
-  for (const int host : world_.HostsAt(arguments.word(0, "hosts"))) {
-    world_.cluster().faults().PowerOff(host);
-  }
-}
-
 void FaultCommands::Restart(const Arguments& arguments) {
   for (const int host : world_.HostsAt(arguments.word(0, "hosts"))) {
     sim::RestartOptions options;
     options.lost_disk = arguments.Get("disk", "kept") == "lost";
     options.no_seeds = arguments.Get("seeds", "kept") == "none";
-    if (const auto text = arguments.Find("address")) {
-      const absl::StatusOr<Address> address = Address::Parse(*text);
-      if (!address.ok()) throw ScriptError{std::string(address.status().message())};
-      options.address = *address;
-    }
+    if (const auto text = arguments.Find("address")) options.address = ParseAddress(*text);
     if (options.lost_disk) world_.NoteLostDisk(host, world_.cluster().host(host).disk().id);
     world_.cluster().faults().Restart(host, options);
   }
 }
 
 void FaultCommands::Move(const Arguments& arguments) {
-  const absl::StatusOr<Address> address = Address::Parse(arguments.word(1, "an address"));
-  if (!address.ok()) throw ScriptError{std::string(address.status().message())};
+  const Address address = ParseAddress(arguments.word(1, "an address"));
   for (const int host : world_.HostsAt(arguments.word(0, "a host"))) {
-    world_.cluster().faults().Move(host, *address);
-  }
-}
-
-void FaultCommands::Pause(const Arguments& arguments) {
-  for (const int host : world_.HostsAt(arguments.word(0, "hosts"))) {
-    world_.cluster().faults().Pause(host);
-  }
-}
-
-void FaultCommands::Resume(const Arguments& arguments) {
-  for (const int host : world_.HostsAt(arguments.word(0, "hosts"))) {
-    world_.cluster().faults().Resume(host);
+    world_.cluster().faults().Move(host, address);
   }
 }
 

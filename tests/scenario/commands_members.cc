@@ -56,19 +56,19 @@ void MemberCommands::Join(const Arguments& arguments) {
   for (const int to : world_.HostsAt(arguments.Need("to"))) {
     addresses.push_back(world_.cluster().host(to).config().address);
   }
-  PrintStatus(world_.cluster().commands().Join(host, addresses));
+  PrintStatus(world_.cluster().Join(host, addresses));
 }
 
 void MemberCommands::Leave(const Arguments& arguments) {
   for (const int host : world_.HostsAt(arguments.word(0, "hosts"))) {
-    PrintStatus(world_.cluster().commands().Leave(host));
+    PrintStatus(world_.cluster().Leave(host));
   }
 }
 
 void MemberCommands::Away(const Arguments& arguments) {
   const Duration length = arguments.NeedSpan("for");
   for (const int host : world_.HostsAt(arguments.word(0, "hosts"))) {
-    PrintStatus(world_.cluster().commands().SetAway(host, length));
+    PrintStatus(world_.cluster().SetAway(host, length));
   }
 }
 
@@ -76,16 +76,15 @@ void MemberCommands::ForceLeave(const Arguments& arguments) {
   const std::string& label = arguments.word(0, "a member");
   HostId subject = testing::TestId(999'999);
   if (label != "nobody") subject = world_.Member(label);
-  PrintStatus(world_.cluster().commands().ForceLeave(world_.HostAt(arguments.Need("at")), subject,
-                                                     arguments.has_word("prune"),
-                                                     arguments.has_word("evict")));
+  PrintStatus(world_.cluster().ForceLeave(world_.HostAt(arguments.Need("at")), subject,
+                                          arguments.has_word("prune"),
+                                          arguments.has_word("evict")));
 }
 
 void MemberCommands::Tags(const Arguments& arguments) {
   wire::Tags tags(arguments.pairs().begin(), arguments.pairs().end());
   std::sort(tags.begin(), tags.end());
-  PrintStatus(
-      world_.cluster().commands().SetTags(world_.HostAt(arguments.word(0, "a host")), tags));
+  PrintStatus(world_.cluster().SetTags(world_.HostAt(arguments.word(0, "a host")), tags));
 }
 
 // Sends `update` to `to=`, in the name of member `as=`, or as a stranger from `from=`.
@@ -120,7 +119,7 @@ void MemberCommands::Inject(const Arguments& arguments) {
   } else {
     update.id = world_.Member(about);
     const int to = world_.HostsAt(arguments.Need("to")).front();
-    const core::MemberView* view = world_.cluster().views().Of(to, update.id);
+    const core::MemberView* view = world_.cluster().ViewOf(to, update.id);
     if (view == nullptr) throw ScriptError{"host " + arguments.Need("to") + " knows no " + about};
     update.incarnation =
         Incarnation::Of(Relative(arguments.Get("epoch", "+0"), view->incarnation.epoch()),
@@ -179,7 +178,7 @@ void MemberCommands::Permute(const Arguments& arguments) {
   output_.Print(std::to_string(subjects.size()) + " orders");
   for (const State state : kStates) {
     const auto count = std::count_if(subjects.begin(), subjects.end(), [&](const HostId& id) {
-      const core::MemberView* view = world_.cluster().views().Of(to, id);
+      const core::MemberView* view = world_.cluster().ViewOf(to, id);
       return view != nullptr && view->state == state;
     });
     if (count == 0) continue;

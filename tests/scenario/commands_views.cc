@@ -100,7 +100,7 @@ ViewCommands::Condition ViewCommands::MemberCondition(const std::string& kind,
   return [this, kind, subjects, observers](std::string* seen) {
     for (const int observer : observers) {
       for (const HostId& subject : subjects) {
-        const core::MemberView* view = world_.cluster().views().Of(observer, subject);
+        const core::MemberView* view = world_.cluster().ViewOf(observer, subject);
         const bool is_gone = view == nullptr || view->state == wire::State::kPruned;
         const std::string state = is_gone ? "gone" : wire::StateName(view->state);
         const bool is_up = view != nullptr && wire::IsUp(view->state);
@@ -141,7 +141,7 @@ ViewCommands::Condition ViewCommands::ParseCondition(const Arguments& arguments)
   if (kind == "agree") {
     return [this](std::string* seen) {
       *seen = "tables differ";
-      return world_.cluster().views().Agreed();
+      return world_.cluster().Agreed();
     };
   }
   if (kind == "same-events") {

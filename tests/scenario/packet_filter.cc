@@ -11,27 +11,9 @@ bool Contains(const std::vector<int>& hosts, int host) {
 }
 
 const char* TypeName(wire::PacketType type) {
-  switch (type) {
-    case wire::PacketType::kPing:
-      return "ping";
-    case wire::PacketType::kPingRequest:
-      return "ping-request";
-    case wire::PacketType::kAck:
-      return "ack";
-    case wire::PacketType::kNack:
-      return "nack";
-    case wire::PacketType::kPull:
-      return "pull";
-    case wire::PacketType::kGossip:
-      return "gossip";
-    case wire::PacketType::kVoteRequest:
-      return "vote-request";
-    case wire::PacketType::kVote:
-      return "vote";
-    case wire::PacketType::kPart:
-      return "part";
-  }
-  return "";
+  constexpr const char* kNames[wire::kPacketTypes] = {
+      "", "ping", "ping-request", "ack", "nack", "pull", "gossip", "vote-request", "vote", "part"};
+  return kNames[static_cast<int>(type)];
 }
 
 }  // namespace

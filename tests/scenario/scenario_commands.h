@@ -49,12 +49,10 @@ class FaultCommands {
   void Cluster(const Arguments& arguments);
   void Host(const Arguments& arguments);
   void Start(const Arguments& arguments);
-  void Crash(const Arguments& arguments);
-  void PowerOff(const Arguments& arguments);
+  template <void (sim::HostFaults::*kFault)(int host)>
+  void Cause(const Arguments& arguments);
   void Restart(const Arguments& arguments);
   void Move(const Arguments& arguments);
-  void Pause(const Arguments& arguments);
-  void Resume(const Arguments& arguments);
   void Lateness(const Arguments& arguments);
   void Partition(const Arguments& arguments);
   void OneWay(const Arguments& arguments);

@@ -24,12 +24,6 @@ core::Options ParseOptions(const Arguments& arguments) {
   return options;
 }
 
-Address ParseAddress(const std::string& text) {
-  const absl::StatusOr<Address> address = Address::Parse(text);
-  if (!address.ok()) throw ScriptError{std::string(address.status().message())};
-  return *address;
-}
-
 }  // namespace
 
 sim::Cluster& World::cluster() {

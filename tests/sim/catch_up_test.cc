@@ -19,7 +19,7 @@ class CatchUpTest : public testing::Test {
     for (int host = 0; host < members; ++host) cluster_.AddHost("n" + std::to_string(host + 1));
     cluster_.StartTogether();
     cluster_.RunFor(Duration::Seconds(2));
-    ASSERT_TRUE(cluster_.views().Agreed());
+    ASSERT_TRUE(cluster_.Agreed());
   }
   int absent() const { return members_ - 1; }
   // Cuts off the last member for `absence`, which is less than its tolerance. Meanwhile `changes`
@@ -29,15 +29,15 @@ class CatchUpTest : public testing::Test {
     std::iota(others.begin(), others.end(), 0);
     cluster_.network().Partition({{absent()}, others});
     for (int host = 0; host < changes; ++host) {
-      ASSERT_TRUE(cluster_.commands().SetTags(host, {{"version", "2"}}).ok());
+      ASSERT_TRUE(cluster_.SetTags(host, {{"version", "2"}}).ok());
     }
     cluster_.RunFor(absence);
-    ASSERT_FALSE(cluster_.views().Agreed());
+    ASSERT_FALSE(cluster_.Agreed());
     before_ = cluster_.host(absent()).traffic;
     cluster_.network().HealAll();
   }
   bool Agrees(Duration limit) {
-    return cluster_.RunUntil([this] { return cluster_.views().Agreed(); }, limit);
+    return cluster_.RunUntil([this] { return cluster_.Agreed(); }, limit);
   }
   // The datagram bytes that the absent member has sent and received since it is back.
   uint64_t DatagramBytes() const {
@@ -121,10 +121,10 @@ TEST_F(CatchUpTest, BothSidesHaveChanged) {
   Start(200);
   Miss(20);
   for (const int host : {30, 31, 32}) cluster_.faults().Crash(host);
-  ASSERT_TRUE(cluster_.commands().SetTags(absent(), {{"version", "3"}}).ok());
+  ASSERT_TRUE(cluster_.SetTags(absent(), {{"version", "3"}}).ok());
   cluster_.RunFor(Duration::Seconds(10));
   EXPECT_TRUE(Agrees(Duration::Seconds(5)));
-  EXPECT_EQ(cluster_.views().UpCount(absent()), 197u);
+  EXPECT_EQ(cluster_.UpCount(absent()), 197u);
   EXPECT_GT(Sum().syncs_by_ranges, 0u);
   EXPECT_TRUE(cluster_.checkers().violations().empty());
 }

@@ -182,9 +182,9 @@ TEST_P(DoubtAmong, OnlyUdpIsGone) {
 }
 
 TEST_P(DoubtAmong, AllLeftOrAway) {
-  ASSERT_TRUE(scene_.cluster.commands().SetAway(1, Duration::Seconds(3600)).ok());
+  ASSERT_TRUE(scene_.cluster.SetAway(1, Duration::Seconds(3600)).ok());
   for (int host = 1; host < size_; ++host) {
-    ASSERT_TRUE(scene_.cluster.commands().Leave(host).ok());
+    ASSERT_TRUE(scene_.cluster.Leave(host).ok());
     scene_.cluster.RunFor(Duration::Seconds(1));
     scene_.cluster.faults().PowerOff(host);
   }
@@ -214,7 +214,7 @@ TEST_P(DoubtAmong, ForceLeaveEndsIt) {
   scene_.At(290);
   for (int host = 1; host < size_; ++host) {
     const HostId id = scene_.cluster.host(host).disk().id;
-    EXPECT_TRUE(scene_.cluster.commands().ForceLeave(0, id, false, false).ok());
+    EXPECT_TRUE(scene_.cluster.ForceLeave(0, id, false, false).ok());
   }
   EXPECT_EQ(scene_.Warning(), "");
 }

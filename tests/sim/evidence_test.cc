@@ -25,7 +25,7 @@ class EvidenceTest : public testing::Test {
       cluster_.Start(host);
     }
     cluster_.RunFor(Duration::Seconds(20));
-    EXPECT_TRUE(cluster_.views().Agreed());
+    EXPECT_TRUE(cluster_.Agreed());
     victim_ = cluster_.node(kVictim).id();
   }
   // The evidence of all others on the victim's last silence. Each must have tried to reach it.

@@ -29,7 +29,7 @@ class ScaleTest : public ::testing::Test {
     const HostId id = cluster_.host(subject).disk().id;
     for (int host = 0; host < kHosts; ++host) {
       if (host == subject) continue;
-      const core::MemberView* view = cluster_.views().Of(host, id);
+      const core::MemberView* view = cluster_.ViewOf(host, id);
       if (view == nullptr || view->state != state) return false;
     }
     return true;
@@ -39,8 +39,7 @@ class ScaleTest : public ::testing::Test {
 };
 
 TEST_F(ScaleTest, TwoHundredStartTogetherAndOneDies) {
-  EXPECT_TRUE(
-      cluster_.RunUntil([this] { return cluster_.views().Agreed(); }, Duration::Seconds(6)));
+  EXPECT_TRUE(cluster_.RunUntil([this] { return cluster_.Agreed(); }, Duration::Seconds(6)));
   cluster_.RunFor(Duration::Seconds(5));
 
   cluster_.faults().PowerOff(77);
@@ -53,8 +52,7 @@ TEST_F(ScaleTest, TwoHundredStartTogetherAndOneDies) {
 }
 
 TEST_F(ScaleTest, AQuietMemberCostsTwoPacketsASecond) {
-  ASSERT_TRUE(
-      cluster_.RunUntil([this] { return cluster_.views().Agreed(); }, Duration::Seconds(6)));
+  ASSERT_TRUE(cluster_.RunUntil([this] { return cluster_.Agreed(); }, Duration::Seconds(6)));
   cluster_.RunFor(Duration::Seconds(20));
   const NetworkCounts before = cluster_.network().counts();
   const uint64_t streams = cluster_.streams().counts().opened;

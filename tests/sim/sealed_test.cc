@@ -33,7 +33,7 @@ class SealedTest : public ::testing::Test {
     ASSERT_TRUE(Agree());
   }
   bool Agree() {
-    return cluster_.RunUntil([this] { return cluster_.views().Agreed(); }, Duration::Seconds(30));
+    return cluster_.RunUntil([this] { return cluster_.Agreed(); }, Duration::Seconds(30));
   }
   void Capture() {
     cluster_.network().SetFilter(
@@ -120,8 +120,8 @@ TEST_F(SealedTest, AHostWithAnotherKeyStaysOutAndLearnsWhy) {
   cluster_.config(4).key = 2;
   for (int host = 0; host < kHosts; ++host) cluster_.Start(host);
   cluster_.RunFor(Duration::Seconds(20));
-  for (int host = 0; host < 4; ++host) EXPECT_EQ(cluster_.views().UpCount(host), 4u);
-  EXPECT_EQ(cluster_.views().UpCount(4), 1u);
+  for (int host = 0; host < 4; ++host) EXPECT_EQ(cluster_.UpCount(host), 4u);
+  EXPECT_EQ(cluster_.UpCount(4), 1u);
   const std::string& error = cluster_.node(4).last_join_error();
   EXPECT_NE(error.find("uses another key"), std::string::npos) << error;
 }
@@ -163,7 +163,7 @@ TEST_F(SealedTest, DatagramsThatComeAgainKeepNoDeadMemberAlive) {
   const bool is_known = cluster_.RunUntil(
       [this] {
         for (int host = 0; host < 4; ++host) ReplayTo(host);
-        return cluster_.views().StandingOf(0, 4) == Standing::kFailed;
+        return cluster_.StandingOf(0, 4) == Standing::kFailed;
       },
       cluster_.config(0).options.tolerance + Duration::Seconds(2));
   EXPECT_TRUE(is_known);

@@ -22,7 +22,7 @@ class SicknessTest : public testing::Test {
     });
     for (int host = 0; host < kMembers; ++host) cluster_.Start(host);
     cluster_.RunFor(Duration::Seconds(30));
-    EXPECT_TRUE(cluster_.views().Agreed());
+    EXPECT_TRUE(cluster_.Agreed());
   }
   static ClusterConfig Config() {
     ClusterConfig config;
@@ -76,7 +76,7 @@ TEST_F(SicknessTest, AMemberThatLosesMostPacketsIsKeptOutUntilItIsWell) {
   EXPECT_EQ(failed_, failed) << "it stays out, and nobody else goes";
   EXPECT_TRUE(cluster_.node(kSick).own_state().is_on_probation);
   cluster_.network().SetHostLoss(kSick, 0, 0);
-  EXPECT_TRUE(cluster_.RunUntil([this] { return cluster_.views().Agreed(); }, Duration::Seconds(60),
+  EXPECT_TRUE(cluster_.RunUntil([this] { return cluster_.Agreed(); }, Duration::Seconds(60),
                                 Duration::Millis(100)));
   EXPECT_FALSE(cluster_.node(kSick).own_state().is_on_probation);
   EXPECT_EQ(cluster_.node(0).members().up_count(), static_cast<size_t>(kMembers));
@@ -88,7 +88,7 @@ TEST_F(SicknessTest, TheSmallerSideOfASplitBarsNobody) {
   cluster_.RunFor(Duration::Seconds(10));
   cluster_.faults().Resume(kSick);
   cluster_.RunFor(Duration::Seconds(10));
-  EXPECT_TRUE(cluster_.views().Agreed()) << "it failed once, and returned";
+  EXPECT_TRUE(cluster_.Agreed()) << "it failed once, and returned";
 
   cluster_.network().Partition(
       {{0, 1, 2, 3}, {4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23}});

@@ -42,7 +42,7 @@ int Run(int members, int64_t seconds) {
               static_cast<long long>(seconds), cpu,
               cpu * 1e9 / static_cast<double>(cluster.steps() - steps),
               static_cast<double>(usage.ru_maxrss) / (1 << 20));
-  return cluster.views().Agreed() && cluster.checkers().violations().empty() ? 0 : 1;
+  return cluster.Agreed() && cluster.checkers().violations().empty() ? 0 : 1;
 }
 
 }  // namespace

@@ -119,7 +119,7 @@ void Swarm::Calm() {
   const Duration bound = CalmBound(cluster_->host(0).config().options);
   const auto is_calm = [this] {
     cluster_->Inspect();
-    return cluster_->views().Agreed() && IsUntroubled();
+    return cluster_->Agreed() && IsUntroubled();
   };
   cluster_->RunFor(kSettle);
   const Duration left = bound - kSettle + Duration::Millis(100);

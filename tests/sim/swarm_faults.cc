@@ -90,7 +90,7 @@ bool Swarm::InjectOnHost(Fault fault, int host) {
       Unhinge(host);
       return true;
     case Fault::kTags:
-      (void)cluster.commands().SetTags(host, {{"round", std::to_string(rng_.Below(1000))}});
+      (void)cluster.SetTags(host, {{"round", std::to_string(rng_.Below(1000))}});
       return true;
     default:
       SlowDown(fault, host);
@@ -101,12 +101,12 @@ bool Swarm::InjectOnHost(Fault fault, int host) {
 void Swarm::EndProcessOf(Fault fault, int host) {
   Duration away = Duration::Millis(rng_.Between(100, 15'000));
   if (fault == Fault::kLeave) {
-    if (!cluster_->commands().Leave(host).ok()) return;
+    if (!cluster_->Leave(host).ok()) return;
     away += Duration::Seconds(6);
   } else if (fault == Fault::kAway) {
     const Duration length = Duration::Millis(rng_.Between(100, 15'000));
-    if (!cluster_->commands().SetAway(host, length).ok()) return;
-    if (rng_.Chance(1, 2)) (void)cluster_->commands().Leave(host);  // it stops, but stays away
+    if (!cluster_->SetAway(host, length).ok()) return;
+    if (rng_.Chance(1, 2)) (void)cluster_->Leave(host);  // it stops, but stays away
     away += Duration::Seconds(6);
   } else if (fault == Fault::kPowerOff) {
     cluster_->faults().PowerOff(host);
@@ -179,7 +179,9 @@ void Swarm::SlowDown(Fault fault, int host) {
       const auto loss = [this] { return static_cast<uint32_t>(rng_.Between(0, 300'000)); };
       const bool both = rng_.Chance(1, 3);
       const bool out = both || rng_.Chance(1, 2);
-      cluster_->network().SetHostLoss(host, out ? loss() : 0, both || !out ? loss() : 0);
+      // Drawn first, because compilers evaluate arguments in different orders.
+      const uint32_t ingress = both || !out ? loss() : 0;
+      cluster_->network().SetHostLoss(host, out ? loss() : 0, ingress);
       Later(soon, [this, host] { cluster_->network().SetHostLoss(host, 0, 0); });
       break;
     }

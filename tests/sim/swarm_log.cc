@@ -63,7 +63,7 @@ void Swarm::LogPacket(int from, int to, Transports transport, std::string_view b
     if (!packet.body.empty()) absl::StrAppend(&line, " kind ", int{packet.body[0]});
     if (packet.answers != 0) absl::StrAppend(&line, " to ", packet.answers);
     for (const wire::Update& update : packet.updates) {
-      absl::StrAppend(&line, ", n", cluster_->views().HostOf(update.id) + 1, " ",
+      absl::StrAppend(&line, ", n", cluster_->HostOf(update.id) + 1, " ",
                       wire::StateName(update.state), " ", update.incarnation.epoch(), ".",
                       update.incarnation.counter());
     }
@@ -79,7 +79,7 @@ void Swarm::LogEvent(const Recorded& recorded) {
   const core::Event& event = recorded.event;
   const HostId own = cluster_->host(recorded.host).disk().id;
   const bool is_accuser = event.by == static_cast<uint32_t>(own.hi >> 32);
-  const std::string subject = absl::StrCat(" n", cluster_->views().HostOf(event.member) + 1);
+  const std::string subject = absl::StrCat(" n", cluster_->HostOf(event.member) + 1);
   switch (event.type) {
     case core::EventType::kMemberSuspected:
       if (is_accuser) Log(absl::StrCat("n", recorded.host + 1, " suspects", subject));
@@ -104,7 +104,7 @@ std::string Swarm::EventDisagreement() const {
   for (int host = 0; host < hosts_; ++host) {
     const EventDisk& disk = cluster_->host(host).disk().events;
     absl::StrAppend(&text, "n", host + 1, " ", disk.ToString([this](const HostId& id) {
-      return absl::StrCat("n", cluster_->views().HostOf(id) + 1);
+      return absl::StrCat("n", cluster_->HostOf(id) + 1);
     }),
                     "\n");
   }
@@ -117,7 +117,7 @@ std::string Swarm::ServicesDisagreement() const {
     if (!cluster_->host(host).is_running()) continue;
     absl::StrAppend(&text, "n", host + 1, " has services of");
     for (const UserEventRef& value : cluster_->services().port(host).retained()) {
-      const int other = cluster_->views().HostOf(value->sender);
+      const int other = cluster_->HostOf(value->sender);
       absl::StrAppend(&text, " n", other + 1, ":", value->version, "/", value->payload.size());
     }
     absl::StrAppend(&text, "; its own: ", cluster_->host(host).disk().services.size(), "\n");
@@ -140,7 +140,7 @@ std::string Swarm::Disagreement() const {
       absl::StrAppend(&text, ", ", note);
     }
     for (const core::MemberView& member : members.all()) {
-      const int other = cluster_->views().HostOf(member.id());
+      const int other = cluster_->HostOf(member.id());
       const bool is_current = other >= 0 && cluster_->host(other).disk().id == member.id();
       if (is_current && member.state == wire::State::kAlive) continue;
       if (!is_current && !member.is_up()) continue;

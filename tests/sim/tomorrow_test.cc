@@ -26,7 +26,7 @@ TEST(TomorrowTest, ANewcomerGetsTheUnknownThingsFromAMemberOfToday) {
   cluster.RunFor(Duration::Seconds(2));
   ASSERT_TRUE(cluster.events().Send(1, {"config", "key", "value", true}).status.ok());
   cluster.RunFor(Duration::Seconds(2));
-  ASSERT_TRUE(cluster.commands().Leave(1).ok());
+  ASSERT_TRUE(cluster.Leave(1).ok());
   cluster.RunFor(Duration::Seconds(5));
   cluster.Start(2);
   cluster.RunFor(Duration::Seconds(10));

@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_replace.h"
 
 namespace muster::sim {
 
@@ -11,34 +12,16 @@ std::string EscapeHtml(std::string_view text) {
   std::string escaped;
   escaped.reserve(text.size());
   for (const char c : text) {
-    switch (c) {
-      case '&':
-        escaped += "&amp;";
-        break;
-      case '<':
-        escaped += "&lt;";
-        break;
-      case '>':
-        escaped += "&gt;";
-        break;
-      case '"':
-        escaped += "&quot;";
-        break;
-      case '\'':
-        escaped += "&#39;";
-        break;
-      default: {
-        const auto byte = static_cast<unsigned char>(c);
-        const bool is_control = (byte < 0x20 && c != '\t' && c != '\n') || byte == 0x7f;
-        if (is_control) {
-          escaped += "\xef\xbf\xbd";
-        } else {
-          escaped += c;
-        }
-      }
+    const auto byte = static_cast<unsigned char>(c);
+    const bool is_control = (byte < 0x20 && c != '\t' && c != '\n') || byte == 0x7f;
+    if (is_control) {
+      escaped += "\xef\xbf\xbd";
+    } else {
+      escaped += c;
     }
   }
-  return escaped;
+  return absl::StrReplaceAll(
+      escaped, {{"&", "&amp;"}, {"<", "&lt;"}, {">", "&gt;"}, {"\"", "&quot;"}, {"'", "&#39;"}});
 }
 
 std::string FormatNumber(double value) {

@@ -28,6 +28,13 @@ constexpr size_t kDottedMax = 40;
 // Number of colours. Further lines are dashed.
 constexpr size_t kColours = 8;
 
+constexpr double kSteps[] = {1, 2, 5, 10};
+// A value this close to a step counts as on it.
+constexpr double kSlack = 1e-9;
+constexpr int kLogTicksMax = 10;
+
+double PowerOfTen(int exponent) { return std::pow(10.0, exponent); }
+
 // Writes a coordinate with at most one decimal.
 std::string Place(double value) {
   const int64_t tenths = std::llround(value * 10);
@@ -230,17 +237,6 @@ std::string Plot::Svg() const {
   }
   return svg + "</svg>\n" + legend + "</svg>\n";
 }
-
-namespace {
-
-constexpr double kSteps[] = {1, 2, 5, 10};
-// A value this close to a step counts as on it.
-constexpr double kSlack = 1e-9;
-constexpr int kLogTicksMax = 10;
-
-double PowerOfTen(int exponent) { return std::pow(10.0, exponent); }
-
-}  // namespace
 
 AxisRange::AxisRange(const Axis& axis, const std::vector<double>& values) : scale_(axis.scale) {
   double smallest = std::numeric_limits<double>::infinity();

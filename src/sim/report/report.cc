@@ -58,21 +58,11 @@ std::vector<bool> NumberColumns(const ReportTable& table) {
   return is_number;
 }
 
-const char* ToneName(Tone tone) {
-  switch (tone) {
-    case Tone::kGood:
-      return "good";
-    case Tone::kBad:
-      return "bad";
-    case Tone::kPlain:
-      break;
-  }
-  return "";
-}
-
 std::string Cell(const char* tag, std::string_view text, bool is_number, Tone tone) {
   std::string classes = is_number ? "n" : "";
-  if (tone != Tone::kPlain) absl::StrAppend(&classes, is_number ? " " : "", ToneName(tone));
+  if (tone != Tone::kPlain) {
+    absl::StrAppend(&classes, is_number ? " " : "", tone == Tone::kGood ? "good" : "bad");
+  }
   if (!classes.empty()) classes = absl::StrCat(" class=\"", classes, "\"");
   return absl::StrCat("<", tag, classes, ">", EscapeHtml(text), "</", tag, ">");
 }

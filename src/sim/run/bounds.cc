@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <functional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -18,6 +19,9 @@ constexpr size_t kViewEntryBytes = 48;
 constexpr size_t kFullUpdateBytes = 80;
 // An accuser probes again at least this often while a suspicion is open.
 constexpr Duration kRepeatMax = Duration::Millis(250);
+
+// Adds one Bound, given by its fields.
+using Adder = std::function<void(const char*, const char*, double, Unit, std::string)>;
 
 std::string Text(Duration span) { return FormatDuration(span); }
 
@@ -52,16 +56,12 @@ double FalseFailuresADay(const Circumstances& c) {
   return probes * c.members * std::pow(RoundFails(c), rounds + 1);
 }
 
-void AddDetection(const Circumstances& c, std::vector<Bound>* bounds) {
+void AddDetection(const Circumstances& c, const Adder& add) {
   const core::Options& o = c.options;
   const double period = InSeconds(o.period);
   const double tolerance = InSeconds(o.tolerance);
   const double longest = InSeconds(o.ack_timeout_max);
   const int observers = std::min(c.members - 1, o.rings);
-  const auto add = [&](const char* key, const char* title, double value, Unit unit,
-                       std::string why) {
-    bounds->push_back({key, title, value, unit, std::move(why)});
-  };
   add("tolerance", "silence that is always forgiven", tolerance, Unit::kSeconds,
       "T: --tolerance, or by the profile");
   add("period", "each member is probed every", period, Unit::kSeconds,
@@ -90,12 +90,8 @@ void AddDetection(const Circumstances& c, std::vector<Bound>* bounds) {
                      : "max(2 T, 1 min): that member may be cut off itself");
 }
 
-void AddNews(const Circumstances& c, std::vector<Bound>* bounds) {
+void AddNews(const Circumstances& c, const Adder& add) {
   const core::Options& o = c.options;
-  const auto add = [&](const char* key, const char* title, double value, Unit unit,
-                       std::string why) {
-    bounds->push_back({key, title, value, unit, std::move(why)});
-  };
   const bool reaches_all = c.members - 1 <= o.copies;
   const double rounds =
       reaches_all ? 1 : std::ceil(std::log(c.members) / std::log(1.0 + o.push_fanout));
@@ -123,12 +119,8 @@ void AddNews(const Circumstances& c, std::vector<Bound>* bounds) {
       Unit::kSeconds, absl::StrCat("at most ", o.tombstones_max, " of them"));
 }
 
-void AddCost(const Circumstances& c, std::vector<Bound>* bounds) {
+void AddCost(const Circumstances& c, const Adder& add) {
   const core::Options& o = c.options;
-  const auto add = [&](const char* key, const char* title, double value, Unit unit,
-                       std::string why) {
-    bounds->push_back({key, title, value, unit, std::move(why)});
-  };
   const double packets = (2 + 2.0 / o.extra_probe_periods) / InSeconds(o.period);
   const double each = IdlePacketBytes(o);
   add("idle_packets", "an idle member sends, packets", packets, Unit::kPerSecond,
@@ -151,9 +143,13 @@ void AddCost(const Circumstances& c, std::vector<Bound>* bounds) {
 
 std::vector<Bound> BoundsOf(const Circumstances& circumstances) {
   std::vector<Bound> bounds;
-  AddDetection(circumstances, &bounds);
-  AddNews(circumstances, &bounds);
-  AddCost(circumstances, &bounds);
+  const auto add = [&bounds](const char* key, const char* title, double value, Unit unit,
+                             std::string why) {
+    bounds.push_back({key, title, value, unit, std::move(why)});
+  };
+  AddDetection(circumstances, add);
+  AddNews(circumstances, add);
+  AddCost(circumstances, add);
   return bounds;
 }
 

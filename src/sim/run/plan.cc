@@ -2,27 +2,16 @@
 
 #include <algorithm>
 #include <array>
-#include <utility>
 
 #include "src/base/rng.h"
 
 namespace muster::sim {
 namespace {
 
-constexpr std::array<std::pair<Deed, const char*>, 14> kDeeds = {{{Deed::kCrash, "crash"},
-                                                                  {Deed::kPowerOff, "power-off"},
-                                                                  {Deed::kRestart, "restart"},
-                                                                  {Deed::kPause, "pause"},
-                                                                  {Deed::kResume, "resume"},
-                                                                  {Deed::kBlock, "block"},
-                                                                  {Deed::kUnblock, "unblock"},
-                                                                  {Deed::kCpu, "cpu"},
-                                                                  {Deed::kLoss, "loss"},
-                                                                  {Deed::kCut, "cut"},
-                                                                  {Deed::kPartition, "partition"},
-                                                                  {Deed::kHeal, "heal"},
-                                                                  {Deed::kLeave, "leave"},
-                                                                  {Deed::kJoin, "join"}}};
+// In the order of Deed.
+constexpr std::array<const char*, 14> kDeeds = {
+    "crash", "power-off", "restart", "pause",     "resume", "block", "unblock",
+    "cpu",   "loss",      "cut",     "partition", "heal",   "leave", "join"};
 
 constexpr int kPlanSeeds = 3;  // members through which all join
 
@@ -38,17 +27,23 @@ Action Of(Duration at, Deed deed, int member) {
   return action;
 }
 
+// Sets the flags of all members that the action names.
+void FlagMembers(const Action& action, std::vector<bool>* flags) {
+  for (const int member : action.members) (*flags)[static_cast<size_t>(member)] = true;
+  for (const std::vector<int>& group : action.groups) {
+    for (const int member : group) (*flags)[static_cast<size_t>(member)] = true;
+  }
+}
+
 }  // namespace
 
-const char* DeedName(Deed deed) { return kDeeds[static_cast<size_t>(deed)].second; }
+const char* DeedName(Deed deed) { return kDeeds[static_cast<size_t>(deed)]; }
 
 bool ParseDeed(const std::string& name, Deed* deed) {
-  for (const auto& [each, each_name] : kDeeds) {
-    if (name != each_name) continue;
-    *deed = each;
-    return true;
-  }
-  return false;
+  const auto found = std::find(kDeeds.begin(), kDeeds.end(), name);
+  if (found == kDeeds.end()) return false;
+  *deed = static_cast<Deed>(found - kDeeds.begin());
+  return true;
 }
 
 int Plan::joiners() const {
@@ -61,12 +56,7 @@ int Plan::joiners() const {
 
 bool AddRandomFaults(int slow, int crash, Plan* plan) {
   std::vector<bool> is_taken(static_cast<size_t>(plan->members + plan->joiners()), false);
-  for (const Action& action : plan->actions) {
-    for (const int member : action.members) is_taken[static_cast<size_t>(member)] = true;
-    for (const std::vector<int>& group : action.groups) {
-      for (const int member : group) is_taken[static_cast<size_t>(member)] = true;
-    }
-  }
+  for (const Action& action : plan->actions) FlagMembers(action, &is_taken);
   std::vector<int> free;
   for (int member = std::min(kPlanSeeds, plan->members - 1); member < plan->members; ++member) {
     if (!is_taken[static_cast<size_t>(member)]) free.push_back(member);
@@ -99,11 +89,7 @@ bool AddRandomFaults(int slow, int crash, Plan* plan) {
 std::vector<bool> DisturbedOf(const Plan& plan) {
   std::vector<bool> disturbed(static_cast<size_t>(plan.members + plan.joiners()), false);
   for (const Action& action : plan.actions) {
-    if (action.deed == Deed::kLeave) continue;
-    for (const int member : action.members) disturbed[static_cast<size_t>(member)] = true;
-    for (const std::vector<int>& group : action.groups) {
-      for (const int member : group) disturbed[static_cast<size_t>(member)] = true;
-    }
+    if (action.deed != Deed::kLeave) FlagMembers(action, &disturbed);
   }
   return disturbed;
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -87,7 +88,6 @@ class Runner {
   TimePoint start_;
   TimePoint last_unequal_;
   Duration tick_;
-  std::vector<size_t> sizes_before_;
   RunResult result_;
 };
 
@@ -166,20 +166,12 @@ bool Runner::ViewsAreEqual() const {
 
 void Runner::Tick() {
   if (!ViewsAreEqual()) last_unequal_ = cluster_.now();
-  std::vector<size_t> sizes;
+  std::set<size_t> sizes;
   for (int member = 0; member < static_cast<int>(cluster_.size()); ++member) {
-    const SimHost& host = cluster_.host(member);
-    if (host.is_running()) sizes.push_back(host.process()->UpCount());
+    if (cluster_.host(member).is_running()) sizes.insert(cluster_.UpCount(member));
   }
-  std::sort(sizes.begin(), sizes.end());
-  sizes.erase(std::unique(sizes.begin(), sizes.end()), sizes.end());
   const double at = InSeconds(cluster_.now() - start_);
-  for (const size_t size : sizes) {
-    result_.sizes_seen.push_back({at, size});
-    result_.sizes.push_back(size);
-  }
-  if (sizes == sizes_before_) result_.sizes.resize(result_.sizes.size() - sizes.size());
-  sizes_before_ = std::move(sizes);
+  for (const size_t size : sizes) result_.sizes_seen.push_back({at, size});
   if (progress_) progress_(cluster_.now() - start_, plan_.duration);
 }
 
@@ -215,11 +207,7 @@ void Runner::RunTo(TimePoint end) {
 void Runner::Stop(int member) { stopped_[static_cast<size_t>(member)] = true; }
 
 void Runner::Began(const Action& action, int member) {
-  Spread spread;
-  spread.member = member;
-  spread.deed = action.deed;
-  spread.at = InSeconds(action.at);
-  result_.spreads.push_back(spread);
+  result_.spreads.push_back({.member = member, .deed = action.deed, .at = InSeconds(action.at)});
 }
 
 void Runner::DoTo(const Action& action, int member) {
@@ -266,7 +254,7 @@ void Runner::DoTo(const Action& action, int member) {
     }
     case Deed::kLeave:
       leavers_[static_cast<size_t>(member)] = true;
-      if (!cluster_.commands().Leave(member).ok()) return;
+      if (!cluster_.Leave(member).ok()) return;
       return Began(action, member);
     default:
       return cluster_.network().SetHostLoss(member, action.egress ? action.loss_ppm : 0,
@@ -311,8 +299,9 @@ void Runner::Finish() {
     spread.first = detection.first;
     spread.all = detection.full;
   }
-  std::sort(result_.sizes.begin(), result_.sizes.end());
-  result_.sizes.erase(std::unique(result_.sizes.begin(), result_.sizes.end()), result_.sizes.end());
+  std::set<size_t> sizes;
+  for (const RunResult::SizeSeen& seen : result_.sizes_seen) sizes.insert(seen.size);
+  result_.sizes.assign(sizes.begin(), sizes.end());
   for (int member = 0; member < static_cast<int>(cluster_.size()); ++member) {
     packets_ += cluster_.host(member).traffic.sent_datagrams;
     const SimHost& host = cluster_.host(member);

@@ -7,7 +7,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "src/sim/report/report.h"
-#include "src/sim/scorer.h"
 
 namespace muster::sim {
 namespace {

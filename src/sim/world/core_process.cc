@@ -7,51 +7,6 @@
 
 namespace muster::sim {
 
-using core::EventType;
-
-const char* SightName(Sight sight) {
-  switch (sight) {
-    case Sight::kJoined:
-      return "joined";
-    case Sight::kSuspected:
-      return "suspected";
-    case Sight::kRefuted:
-      return "refuted";
-    case Sight::kFailed:
-      return "failed";
-    case Sight::kLeft:
-      return "left";
-    case Sight::kReturned:
-      return "returned";
-  }
-  return "";
-}
-
-bool SightOf(const core::Event& event, Sight* sight) {
-  switch (event.type) {
-    case EventType::kMemberJoined:
-      *sight = Sight::kJoined;
-      return true;
-    case EventType::kMemberSuspected:
-      *sight = Sight::kSuspected;
-      return true;
-    case EventType::kMemberRefuted:
-      *sight = Sight::kRefuted;
-      return true;
-    case EventType::kMemberFailed:
-      *sight = Sight::kFailed;
-      return true;
-    case EventType::kMemberLeft:
-      *sight = Sight::kLeft;
-      return true;
-    case EventType::kMemberReturned:
-      *sight = Sight::kReturned;
-      return true;
-    default:
-      return false;
-  }
-}
-
 CoreProcess::CoreProcess(const core::Options& options, core::Identity identity, uint64_t seed,
                          TimePoint now, core::RecordPool* pool, const core::NodeStart& start,
                          std::vector<Address> seeds)
@@ -93,8 +48,7 @@ void CoreProcess::OnLateSend(TimePoint sent_at, uint32_t tag) {
   node_.HandleLateSend(sent_at, tag);
 }
 
-Standing CoreProcess::StandingOf(int member, const HostId& id) const {
-  (void)member;
+Standing CoreProcess::StandingOf(int /*member*/, const HostId& id) const {
   const int64_t index = node_.members().IndexOf(id);
   const core::MemberView* view = index < 0 ? nullptr : node_.shown(static_cast<size_t>(index));
   if (view == nullptr) return Standing::kUnknown;

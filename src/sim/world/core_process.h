@@ -62,7 +62,4 @@ class CoreProcess : public Process {
   std::function<void()> first_command_;
 };
 
-// What an event of the core means to users. False if other protocols have no such change.
-bool SightOf(const core::Event& event, Sight* sight);
-
 }  // namespace muster::sim

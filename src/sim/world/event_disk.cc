@@ -97,10 +97,7 @@ void ReportQueue::Add(int host, uint32_t run, const std::vector<core::EventRepor
 }
 
 void ReportQueue::Push(int host, uint32_t run) {
-  SimEvent& event = timeline_.Push(timeline_.now() + disk_time_);
-  event.kind = SimEvent::Kind::kWrite;
-  event.host = host;
-  event.run = run;
+  timeline_.Push(timeline_.now() + disk_time_, SimEvent::Kind::kWrite, host, run);
 }
 
 }  // namespace muster::sim

@@ -20,9 +20,9 @@ class HostInbox {
     Kind kind = Kind::kDatagram;
     core::StreamId stream = 0;
     core::StreamEnd end = core::StreamEnd::kClosed;
-    Address from;
-    HostId opener;  // kOpened: of a stream that the host accepted
-    std::string bytes;
+    Address from = Address();
+    HostId opener = HostId();  // kOpened: of a stream that the host accepted
+    std::string bytes = {};
   };
   // The default receive buffer of a Linux socket, and what it counts for a datagram beside its
   // payload.
@@ -34,14 +34,8 @@ class HostInbox {
   // False if the socket's buffer is full. Then the datagram is lost.
   bool AddDatagram(const Address& from, std::string_view bytes);
   void Add(Input input);
-
-  // ---- The process reads ----
   // The oldest input; there must be one.
   Input TakeFirst();
-  // Takes all input, oldest first. PutBack puts back the part from `first` on.
-  std::deque<Input> TakeAll();
-  void PutBack(std::deque<Input> inputs, size_t first);
-  void Clear();
 
   bool empty() const { return inputs_.empty(); }
   bool is_backlog_full() const { return opened_ >= kBacklogMax; }

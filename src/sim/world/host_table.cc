@@ -76,16 +76,4 @@ int HostTable::HostAt(const Address& address) const {
   return host == nullptr ? -1 : *host;
 }
 
-StreamTable::Listener HostTable::ListenerAt(int host) const {
-  const SimHost& machine = (*this)[host];
-  if (!machine.machine_is_up()) return StreamTable::Listener::kNothing;
-  if (machine.state() == ProcessState::kStopped) return StreamTable::Listener::kRefuses;
-  return machine.inbox().is_backlog_full() ? StreamTable::Listener::kNothing
-                                           : StreamTable::Listener::kAccepts;
-}
-
-Duration HostTable::AcceptedBudget(int host) const {
-  return (*this)[host].process()->StreamBudget();
-}
-
 }  // namespace muster::sim

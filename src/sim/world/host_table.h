@@ -11,11 +11,9 @@
 #include "src/base/lookup_map.h"
 #include "src/base/rng.h"
 #include "src/base/time.h"
-#include "src/core/common/effects.h"
 #include "src/core/node.h"
 #include "src/seal/cluster_key.h"
 #include "src/sim/world/sim_host.h"
-#include "src/sim/world/sim_stream_table.h"
 
 namespace muster::sim {
 
@@ -23,7 +21,7 @@ namespace muster::sim {
 Address DefaultAddress(int host);
 
 // The hosts of one simulation, by index from 0. Finds them by address and by host id.
-class HostTable : public StreamTable::Hosts {
+class HostTable {
  public:
   explicit HostTable(const Rng& id_rng) : id_rng_(id_rng) {}
 
@@ -32,10 +30,12 @@ class HostTable : public StreamTable::Hosts {
   int Add(HostConfig config, Disk disk);
   Disk FreshDisk();
   void SetAddress(int host, const Address& address);
+  int HostAt(const Address& address) const;  // -1: no host
   // The keys of this host; null if it has none.
   const seal::KeyRing* KeysOf(int host);
 
   size_t size() const { return hosts_.size(); }
+  int count() const { return static_cast<int>(hosts_.size()); }  // as an index
   SimHost& operator[](int host) { return *hosts_[static_cast<size_t>(host)]; }
   const SimHost& operator[](int host) const { return *hosts_[static_cast<size_t>(host)]; }
   core::Node& NodeAt(int host);  // the host must run a core::Node
@@ -51,17 +51,6 @@ class HostTable : public StreamTable::Hosts {
   void NoteEnd(int host, TimePoint at);
   const Run* FindRun(const HostId& id) const { return runs_.Find(id); }
   int HostOf(const HostId& id) const;  // the host that last ran this id; -1: none
-
-  // ---- StreamTable::Hosts ----
-  int HostAt(const Address& address) const override;
-  StreamTable::Listener ListenerAt(int host) const override;
-  Address AddressOf(int host) const override { return (*this)[host].config().address; }
-  bool Reads(int host) const override { return (*this)[host].reads(); }
-  core::StreamId NextAcceptedId(int host) override { return (*this)[host].NextAcceptedId(); }
-  Duration AcceptedBudget(int host) const override;
-  bool DoKeysFit(int host, int other) const override {
-    return (*this)[host].config().key == (*this)[other].config().key;
-  }
 
  private:
   Rng id_rng_;

@@ -28,7 +28,6 @@ enum class Sight : uint8_t {
   kLeft,       // -> left, by itself or by a command
   kReturned,   // failed or left -> alive
 };
-const char* SightName(Sight sight);
 
 // One change in one member's view.
 struct Sighting {
@@ -123,16 +122,10 @@ class Process {
   // A user asks the process to leave. It ends with Outputs::Exit, now or later.
   virtual void OnLeave(TimePoint now, Outputs& out) = 0;
   // The datagram with this tag left late, at `sent_at`.
-  virtual void OnLateSend(TimePoint sent_at, uint32_t tag) {
-    (void)sent_at;
-    (void)tag;
-  }
+  virtual void OnLateSend(TimePoint /*sent_at*/, uint32_t /*tag*/) {}
   // The block of input and output is over. All kept output has been sent. The waiting input comes
   // next.
-  virtual void OnUnblocked(TimePoint now, Outputs& out) {
-    (void)now;
-    (void)out;
-  }
+  virtual void OnUnblocked(TimePoint /*now*/, Outputs& /*out*/) {}
 
   // ---- When to call OnDeadline ----
   virtual TimePoint NextDeadline() const = 0;

@@ -4,6 +4,7 @@
 #include <cstddef>
 
 #include "src/base/check.h"
+#include "src/base/hash.h"
 
 namespace muster::sim {
 namespace {
@@ -19,6 +20,8 @@ constexpr uint32_t kMutePackets = 3;
 constexpr Duration kMuteFor = Duration::Millis(300);
 constexpr size_t kMutesMax = 256;
 
+constexpr Duration kReorderBy = Duration::Millis(20);
+
 bool Holds(const std::vector<uint8_t>& flags, int host) {
   return static_cast<size_t>(host) < flags.size() && flags[static_cast<size_t>(host)] != 0;
 }
@@ -29,7 +32,43 @@ std::vector<uint8_t> Flags(const std::vector<int>& hosts, size_t n) {
   return flags;
 }
 
+// Quantiles of a lognormal distribution whose 99th percentile is ten medians: sigma = ln(10) /
+// 2.326. Values are exp(sigma * z(p)) in 1/1024 of the median, for p = i / 64 (the first for p =
+// 1/1024).
+constexpr int64_t kBody[] = {
+    48,   121,  162,  195,  224,  252,  278,  303,  328,  352,  377,  401,  426,  450,  475,  500,
+    525,  551,  577,  604,  631,  659,  688,  717,  747,  778,  810,  843,  876,  911,  948,  985,
+    1024, 1064, 1107, 1151, 1197, 1245, 1295, 1348, 1404, 1463, 1525, 1591, 1661, 1736, 1817, 1903,
+    1996, 2098, 2208, 2330, 2464, 2614, 2783, 2975, 3197, 3459, 3774, 4166, 4675, 5379, 6472, 8633,
+};
+// The last 64th in steps of 1/1024, up to 1 - 1/16384. With straight lines between the points of
+// kBody, the tail would be half as long again.
+constexpr int64_t kTail[] = {
+    8633,  8854,  9095,  9359,  9648,  9970,  10330, 10739, 11207,
+    11755, 12410, 13215, 14248, 15660, 17812, 21963, 45897,
+};
+constexpr uint64_t kStep = 1024;
+
+int64_t Between(const int64_t* table, uint64_t position) {
+  const size_t i = position / kStep;
+  const int64_t part = static_cast<int64_t>(position % kStep);
+  return table[i] + (table[i + 1] - table[i]) * part / static_cast<int64_t>(kStep);
+}
+
 }  // namespace
+
+Duration LatencyModel::Draw(Rng* rng) const {
+  int64_t us;
+  if (kind_ == Kind::kUniform) {
+    us = rng->Between(a_.micros(), b_.micros());
+  } else {
+    const uint64_t position = rng->Below(64 * kStep);
+    const int64_t scale =
+        position < 63 * kStep ? Between(kBody, position) : Between(kTail, rng->Below(16 * kStep));
+    us = a_.micros() * scale / 1024;
+  }
+  return Duration::Micros(std::max<int64_t>(us, 1));
+}
 
 Network::Network(const NetworkConfig& config, Rng rng)
     : config_(config),
@@ -95,14 +134,6 @@ void Network::SetHostRate(int host, const LinkRate& egress, const LinkRate& ingr
   has_slow_lines_ = true;
 }
 
-void Network::SetLinkLatency(int from, int to, const LatencyModel& latency) {
-  Link& link = links_[Key(from, to)];
-  link.latency = latency;
-  link.has_latency = true;
-}
-
-void Network::SetLinkLoss(int from, int to, uint32_t ppm) { links_[Key(from, to)].loss_ppm = ppm; }
-
 void Network::SetNoise(uint32_t duplicate_ppm, uint32_t corrupt_ppm, uint32_t reorder_ppm) {
   config_.duplicate_ppm = duplicate_ppm;
   config_.corrupt_ppm = corrupt_ppm;
@@ -128,13 +159,12 @@ uint64_t Network::CutSignature(int host) const {
 }
 
 uint32_t Network::LossPpm(int from, int to) const {
-  if (!has_lossy_hosts_ && links_.empty()) return config_.loss_ppm;
+  if (!has_lossy_hosts_) return config_.loss_ppm;
   uint64_t passes = kPpm;
   const auto through = [&passes](uint32_t loss) { passes = passes * (kPpm - loss) / kPpm; };
   through(config_.loss_ppm);
   through(At(from).egress.loss_ppm);
   through(At(to).ingress.loss_ppm);
-  if (const Link* link = FindLink(from, to)) through(link->loss_ppm);
   return kPpm - static_cast<uint32_t>(passes);
 }
 
@@ -222,13 +252,6 @@ bool Network::PassLines(TimePoint now, int from, int to, size_t bytes, Duration*
   return PassLine(now, bytes, egress, delay) && PassLine(now + *delay, bytes, ingress, delay);
 }
 
-Duration Network::Latency(int from, int to) {
-  const Link* link = FindLink(from, to);
-  const LatencyModel& model =
-      link != nullptr && link->has_latency ? link->latency : config_.latency;
-  return model.Draw(&latency_rng_);
-}
-
 Network::Fate Network::DatagramFate(TimePoint now, int from, int to, std::string_view bytes) {
   Fate fate;
   ++counts_.datagrams;
@@ -245,17 +268,17 @@ Network::Fate Network::DatagramFate(TimePoint now, int from, int to, std::string
     ++counts_.lost;
     return fate;
   }
-  fate.delay[0] = Latency(from, to);
+  fate.delay[0] = Latency();
   if (!PassLines(now, from, to, bytes.size(), &fate.delay[0])) return fate;
   fate.copies = 1;
   if (config_.duplicate_ppm > 0 && duplicate_rng_.Chance(config_.duplicate_ppm, kPpm)) {
     ++counts_.duplicated;
     fate.copies = 2;
-    fate.delay[1] = Latency(from, to);
+    fate.delay[1] = Latency();
   }
   if (config_.reorder_ppm > 0 && reorder_rng_.Chance(config_.reorder_ppm, kPpm)) {
     ++counts_.held_back;
-    fate.delay[0] += Duration::Micros(reorder_rng_.Between(0, config_.reorder_by.micros()));
+    fate.delay[0] += Duration::Micros(reorder_rng_.Between(0, kReorderBy.micros()));
   }
   if (config_.corrupt_ppm > 0 && corrupt_rng_.Chance(config_.corrupt_ppm, kPpm)) {
     ++counts_.corrupted;
@@ -284,48 +307,8 @@ bool Network::SegmentPasses(TimePoint now, int from, int to, std::string_view by
     ++counts_.segments_lost;
     return false;
   }
-  *delay = Latency(from, to);
+  *delay = Latency();
   return PassLines(now, from, to, bytes.size(), delay);
-}
-
-namespace {
-
-// Quantiles of a lognormal distribution whose 99th percentile is ten medians: sigma = ln(10) /
-// 2.326. Values are exp(sigma * z(p)) in 1/1024 of the median, for p = i / 64 (the first for p =
-// 1/1024).
-constexpr int64_t kBody[] = {
-    48,   121,  162,  195,  224,  252,  278,  303,  328,  352,  377,  401,  426,  450,  475,  500,
-    525,  551,  577,  604,  631,  659,  688,  717,  747,  778,  810,  843,  876,  911,  948,  985,
-    1024, 1064, 1107, 1151, 1197, 1245, 1295, 1348, 1404, 1463, 1525, 1591, 1661, 1736, 1817, 1903,
-    1996, 2098, 2208, 2330, 2464, 2614, 2783, 2975, 3197, 3459, 3774, 4166, 4675, 5379, 6472, 8633,
-};
-// The last 64th in steps of 1/1024, up to 1 - 1/16384. With straight lines between the points of
-// kBody, the tail would be half as long again.
-constexpr int64_t kTail[] = {
-    8633,  8854,  9095,  9359,  9648,  9970,  10330, 10739, 11207,
-    11755, 12410, 13215, 14248, 15660, 17812, 21963, 45897,
-};
-constexpr uint64_t kStep = 1024;
-
-int64_t Between(const int64_t* table, uint64_t position) {
-  const size_t i = position / kStep;
-  const int64_t part = static_cast<int64_t>(position % kStep);
-  return table[i] + (table[i + 1] - table[i]) * part / static_cast<int64_t>(kStep);
-}
-
-}  // namespace
-
-Duration LatencyModel::Draw(Rng* rng) const {
-  int64_t us;
-  if (kind_ == Kind::kUniform) {
-    us = rng->Between(a_.micros(), b_.micros());
-  } else {
-    const uint64_t position = rng->Below(64 * kStep);
-    const int64_t scale =
-        position < 63 * kStep ? Between(kBody, position) : Between(kTail, rng->Below(16 * kStep));
-    us = a_.micros() * scale / 1024;
-  }
-  return Duration::Micros(std::max<int64_t>(us, 1));
 }
 
 }  // namespace muster::sim

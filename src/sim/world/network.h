@@ -6,10 +6,9 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
-#include "src/base/hash.h"
-#include "src/base/lookup_map.h"
 #include "src/base/rng.h"
 #include "src/base/time.h"
 
@@ -55,8 +54,7 @@ struct NetworkConfig {
   uint32_t loss_burst = 1;
   uint32_t duplicate_ppm = 0;  // a datagram arrives twice, at different times
   uint32_t corrupt_ppm = 0;    // one bit of a datagram is flipped
-  uint32_t reorder_ppm = 0;    // a datagram is held back by up to `reorder_by`
-  Duration reorder_by = Duration::Millis(20);
+  uint32_t reorder_ppm = 0;    // a datagram is held back by up to 20 ms
 };
 
 // A link with a queue. Packets that would make the queue longer than `queue_bytes` are dropped. 0
@@ -115,12 +113,6 @@ class Network {
   void SetHostDelay(int host, Duration egress, Duration ingress);
   // Limits the host's own line, each way. Packets queue in the order of sending.
   void SetHostRate(int host, const LinkRate& egress, const LinkRate& ingress);
-  // Sets the general latency from now on.
-  void SetLatency(const LatencyModel& latency) { config_.latency = latency; }
-  // For one direction of one link. The latency replaces the general one; the loss comes on top of
-  // the general loss.
-  void SetLinkLatency(int from, int to, const LatencyModel& latency);
-  void SetLinkLoss(int from, int to, uint32_t ppm);
   void SetNoise(uint32_t duplicate_ppm, uint32_t corrupt_ppm, uint32_t reorder_ppm);
   void SetFilter(Filter filter) { filter_ = std::move(filter); }
 
@@ -128,7 +120,7 @@ class Network {
   bool Blocked(int from, int to, Transports transport) const;
   // Equal for two hosts if every cut treats them alike.
   uint64_t CutSignature(int host) const;
-  // Total loss on the way, 0 to kPpm: general, egress, ingress and the link's own.
+  // Total loss on the way, 0 to kPpm: general, egress and ingress.
   uint32_t LossPpm(int from, int to) const;
   uint32_t WorstHostLossPpm(int host) const;
   // A time when loss took everything that a host sent, so others saw it as silent: at least three
@@ -166,17 +158,6 @@ class Network {
     std::vector<uint8_t> from;  // one flag per host; hosts added later are not cut
     std::vector<uint8_t> to;
   };
-  struct Link {
-    LatencyModel latency;
-    bool has_latency = false;
-    uint32_t loss_ppm = 0;
-  };
-  static uint64_t Key(int from, int to) {
-    return static_cast<uint64_t>(static_cast<uint32_t>(from)) << 32 | static_cast<uint32_t>(to);
-  }
-  const Link* FindLink(int from, int to) const {
-    return links_.empty() ? nullptr : links_.Find(Key(from, to));
-  }
   // One direction of a host's line.
   struct Line {
     uint32_t loss_ppm = 0;
@@ -197,7 +178,7 @@ class Network {
   bool DrawLoss(int from, int to);
   static bool IsMute(const Host& host, TimePoint until);
   bool IsLostInBurst(Host* sender);
-  Duration Latency(int from, int to);
+  Duration Latency() { return config_.latency.Draw(&latency_rng_); }
   // Adds the delays of the two hosts' own lines. False if a queue is full.
   bool PassLines(TimePoint now, int from, int to, size_t bytes, Duration* delay);
   bool PassLine(TimePoint at, size_t bytes, Line* line, Duration* delay);
@@ -213,7 +194,6 @@ class Network {
   bool has_lossy_hosts_ = false;  // some host has had its own loss
   bool has_slow_lines_ = false;   // some host has had a delay or a rate
   std::vector<CutSet> cuts_;
-  LookupMap<uint64_t, Link> links_;
   Filter filter_;
   CutId next_cut_ = 1;
   NetworkCounts counts_;

@@ -31,32 +31,8 @@ core::Identity IdentityOf(const SimHost& host, uint64_t boot) {
 }  // namespace
 
 const char* ExitName(Exit exit) {
-  switch (exit) {
-    case Exit::kNone:
-      return "none";
-    case Exit::kKilled:
-      return "killed";
-    case Exit::kLeft:
-      return "left";
-    case Exit::kConflict:
-      return "conflict";
-    case Exit::kRefused:
-      return "refused";
-    case Exit::kEvicted:
-      return "evicted";
-  }
-  return "";
-}
-
-HostFaultCounts& HostFaultCounts::operator+=(const HostFaultCounts& other) {
-  held_inputs += other.held_inputs;
-  dropped_full += other.dropped_full;
-  blocked_sends += other.blocked_sends;
-  blocked_deadlines += other.blocked_deadlines;
-  late_deadlines += other.late_deadlines;
-  cpu_slices += other.cpu_slices;
-  clock_changes += other.clock_changes;
-  return *this;
+  constexpr const char* kNames[] = {"none", "killed", "left", "conflict", "refused", "evicted"};
+  return kNames[static_cast<size_t>(exit)];
 }
 
 // ---- Process ----
@@ -66,15 +42,13 @@ void SimHost::Boot(TimePoint now, uint64_t boot, uint64_t seed, core::RecordPool
   MUSTER_CHECK(state_ == ProcessState::kStopped);
   ++disk_.epoch;
   if (config_.factory) {
-    ProcessStart start;
-    start.now = now;
-    start.host = index_;
-    start.id = disk_.id;
-    start.epoch = disk_.epoch;
-    start.seed = seed;
-    start.address = config_.address;
-    start.seeds = &config_.seeds;
-    process_ = config_.factory(start);
+    process_ = config_.factory({.now = now,
+                                .host = index_,
+                                .id = disk_.id,
+                                .epoch = disk_.epoch,
+                                .seed = seed,
+                                .address = config_.address,
+                                .seeds = &config_.seeds});
   } else {
     core::Options options = config_.options;
     if (keys != nullptr) {
@@ -122,10 +96,9 @@ void SimHost::End(TimePoint now, Exit exit) {
   process_.reset();
   state_ = ProcessState::kStopped;
   exit_ = exit;
-  ended_at_ = now;
   outgoing_.clear();
   is_draining_ = false;
-  inbox_.Clear();
+  inbox_ = HostInbox();
 }
 
 void SimHost::PublishServices() {
@@ -147,6 +120,12 @@ void SimHost::Pause() {
 void SimHost::Resume() {
   MUSTER_CHECK(state_ == ProcessState::kPaused);
   state_ = ProcessState::kRunning;
+}
+
+SimHost::Listener SimHost::listener() const {
+  if (!machine_is_up_) return Listener::kNothing;
+  if (state_ == ProcessState::kStopped) return Listener::kRefuses;
+  return inbox_.is_backlog_full() ? Listener::kNothing : Listener::kAccepts;
 }
 
 // ---- Why it does not read ----

@@ -68,22 +68,8 @@ struct Traffic {
   uint64_t sent_bytes = 0;
   uint64_t received_datagrams = 0;  // by its process, or by its kernel if the process does not read
   uint64_t received_bytes = 0;
-  uint64_t opened_streams = 0;
-  uint64_t sent_stream_messages = 0;
   uint64_t sent_stream_bytes = 0;
   uint64_t received_stream_bytes = 0;
-};
-
-// Faults of hosts that have happened. NetworkCounts has those of the network.
-struct HostFaultCounts {
-  uint64_t held_inputs = 0;        // input that waited for a process that did not read
-  uint64_t dropped_full = 0;       // datagrams lost because the buffer was full
-  uint64_t blocked_sends = 0;      // held back by HostFaults::Block
-  uint64_t blocked_deadlines = 0;  // served by a blocked process
-  uint64_t late_deadlines = 0;     // served late, by SetLateness or for lack of CPU
-  uint64_t cpu_slices = 0;         // slices of hosts that share their CPU
-  uint64_t clock_changes = 0;      // skews, jumps and steps
-  HostFaultCounts& operator+=(const HostFaultCounts& other);
 };
 
 enum class ProcessState : uint8_t { kStopped, kRunning, kPaused };
@@ -94,18 +80,6 @@ const char* ExitName(Exit exit);
 // nothing of the network, and does nothing by itself. Not thread-safe.
 class SimHost {
  public:
-  // Output that a process sent while it was blocked.
-  struct Outgoing {
-    bool is_datagram = false;
-    core::Effects::StreamVerb verb = core::Effects::StreamVerb::kOpen;
-    core::StreamId stream = 0;
-    Address to;
-    uint64_t receiver = 0;
-    Duration budget;
-    uint32_t tag = 0;
-    std::string bytes;
-  };
-
   // `index`: the host's index, for processes that name members by it.
   SimHost(HostConfig config, Disk disk, int index = 0)
       : index_(index), config_(std::move(config)), disk_(std::move(disk)) {}
@@ -134,18 +108,20 @@ class SimHost {
   ProcessState state() const { return state_; }
   bool is_running() const { return state_ == ProcessState::kRunning; }
   bool machine_is_up() const { return machine_is_up_; }
-  Exit exit() const { return exit_; }  // how the last process ended
-  TimePoint ended_at() const { return ended_at_; }
+  Exit exit() const { return exit_; }    // how the last process ended
   uint32_t run() const { return run_; }  // number of processes so far
+  // What its kernel does with a new connection.
+  enum class Listener : uint8_t { kNothing, kRefuses, kAccepts };
+  Listener listener() const;
   core::StreamId NextAcceptedId() { return accepted_ += 2; }
 
   // ---- Why a running process does not read ----
   bool reads() const { return is_running() && !is_blocked_ && !is_draining_ && cpu_.is_on(); }
   // Blocked before every send and after every receive, while its timers run on (Lifeguard, section
-  // V.A). Its output is kept in outgoing().
+  // V.A). The output of each call is kept in outgoing().
   bool is_blocked() const { return is_blocked_; }
   void SetBlocked(bool is_blocked);
-  std::vector<Outgoing>& outgoing() { return outgoing_; }
+  std::vector<core::Effects>& outgoing() { return outgoing_; }
   // Reads its waiting input one by one; later input waits behind it. Any other reason not to read
   // ends this. `drains` counts how often it began.
   bool is_draining() const { return is_draining_; }
@@ -173,7 +149,6 @@ class SimHost {
   HostClock clock;
   uint64_t questions = 0;  // that other members have put to it, in all runs
   Traffic traffic;
-  HostFaultCounts faults;
 
  private:
   int index_;
@@ -188,14 +163,13 @@ class SimHost {
   ProcessState state_ = ProcessState::kStopped;
   bool machine_is_up_ = true;
   Exit exit_ = Exit::kNone;
-  TimePoint ended_at_;
   uint32_t run_ = 0;
   core::StreamId accepted_ = 0;
   bool is_blocked_ = false;
   bool is_draining_ = false;
   uint32_t drains_ = 0;
   HostCpu cpu_;
-  std::vector<Outgoing> outgoing_;
+  std::vector<core::Effects> outgoing_;
   HostInbox inbox_;
 };
 

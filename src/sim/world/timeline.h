@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <deque>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "src/base/address.h"
@@ -133,8 +134,6 @@ struct SimEvent {
   std::string bytes;
 };
 
-using SimQueue = EventQueue<SimEvent>;
-
 // The true time of the simulation, its future events, and a digest of the past.
 class Timeline {
  public:
@@ -142,16 +141,29 @@ class Timeline {
   static constexpr TimePoint kStart = TimePoint::FromMicros(1'000'000'000);
 
   TimePoint now() const { return now_; }
-  // Adds an event, to be filled in. It may still have the contents of its last use.
-  SimEvent& Push(TimePoint at) { return queue_.Push(at); }
-  SimQueue* queue() { return &queue_; }
+  // Adds an event. Its other fields may still have the contents of its last use.
+  SimEvent& Push(TimePoint at, SimEvent::Kind kind, int host, uint32_t run = 0) {
+    SimEvent& event = queue_.Push(at);
+    event.kind = kind;
+    event.host = host;
+    event.run = run;
+    return event;
+  }
+  // A datagram reaches `host` at that time. Returns its bytes.
+  std::string& PushDatagram(TimePoint at, int host, const Address& from, const Address& to,
+                            std::string_view bytes) {
+    SimEvent& event = Push(at, SimEvent::Kind::kDatagram, host);
+    event.from = from;
+    event.to = to;
+    return event.bytes.assign(bytes);
+  }
 
   // Moves time to the next event and calls `handle(event)`. False if there is no event until `end`.
   template <typename Handle>
   bool Step(TimePoint end, const Handle& handle) {
     if (queue_.empty() || queue_.next() > end) return false;
     MUSTER_CHECK(queue_.next() >= now_);
-    const SimQueue::Slot slot = queue_.Pop(&now_);
+    const auto slot = queue_.Pop(&now_);
     ++steps_;
     handle(queue_[slot]);
     queue_.Release(slot);
@@ -166,7 +178,7 @@ class Timeline {
 
  private:
   TimePoint now_ = kStart;
-  SimQueue queue_;
+  EventQueue<SimEvent> queue_;
   Digest digest_;
   uint64_t steps_ = 0;
 };

@@ -1,5 +1,6 @@
 #include "src/sim/cluster.h"
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <vector>
@@ -7,8 +8,6 @@
 #include "gtest/gtest.h"
 #include "src/base/time.h"
 #include "src/sim/journal.h"
-#include "src/sim/user_commands.h"
-#include "src/sim/views.h"
 
 namespace muster::sim {
 namespace {
@@ -27,11 +26,11 @@ class ClusterTest : public ::testing::Test {
       cluster->config(host).seeds = {DefaultAddress(0)};
       cluster->Start(host);
     }
-    EXPECT_TRUE(cluster->RunUntil([&] { return cluster->views().Agreed(); }, Duration::Seconds(5)));
+    EXPECT_TRUE(cluster->RunUntil([&] { return cluster->Agreed(); }, Duration::Seconds(5)));
     return cluster;
   }
   static State StateOf(const Cluster& cluster, int observer, int subject) {
-    const core::MemberView* view = cluster.views().Of(observer, cluster.host(subject).disk().id);
+    const core::MemberView* view = cluster.ViewOf(observer, cluster.host(subject).disk().id);
     return view == nullptr ? State::kPruned : view->state;
   }
 };
@@ -60,34 +59,34 @@ TEST_F(ClusterTest, MembersThatStartTogetherKnowAndWatchAll) {
     cluster.config(host).seeds = {DefaultAddress(0)};
   }
   cluster.StartTogether();
-  EXPECT_TRUE(cluster.views().Agreed());
+  EXPECT_TRUE(cluster.Agreed());
   EXPECT_EQ(cluster.node(7).join_state(), core::JoinState::kJoined);
   cluster.RunFor(Duration::Seconds(30));
-  EXPECT_TRUE(cluster.views().Agreed());
+  EXPECT_TRUE(cluster.Agreed());
   EXPECT_TRUE(sightings.empty());
+  EXPECT_EQ(cluster.streams().counts().opened, 0u);
   for (int host = 0; host < 30; ++host) {
-    EXPECT_EQ(cluster.host(host).traffic.opened_streams, 0u);
     EXPECT_GT(cluster.host(host).traffic.sent_datagrams, 50u);
   }
   cluster.faults().Crash(12);
   cluster.RunFor(Duration::Seconds(8));
   EXPECT_EQ(sightings.size(), 29u * 2);  // suspected, failed
   cluster.Start(12);
-  EXPECT_TRUE(cluster.RunUntil([&] { return cluster.views().Agreed(); }, Duration::Seconds(5)));
+  EXPECT_TRUE(cluster.RunUntil([&] { return cluster.Agreed(); }, Duration::Seconds(5)));
   EXPECT_TRUE(cluster.checkers().violations().empty());
 }
 
 TEST_F(ClusterTest, AgreementNeedsEverybodyInEveryTable) {
   auto cluster = Running(3);
-  EXPECT_TRUE(cluster->views().Agreed());
+  EXPECT_TRUE(cluster->Agreed());
   cluster->AddHost("n4");
-  EXPECT_TRUE(cluster->views().Agreed());  // it does not run yet
-  cluster->Start(3);                       // alone, without seeds
-  EXPECT_FALSE(cluster->views().Agreed());
-  EXPECT_TRUE(cluster->commands().Join(3, {DefaultAddress(1)}).ok());
-  EXPECT_TRUE(cluster->RunUntil([&] { return cluster->views().Agreed(); }, Duration::Seconds(2)));
+  EXPECT_TRUE(cluster->Agreed());  // it does not run yet
+  cluster->Start(3);               // alone, without seeds
+  EXPECT_FALSE(cluster->Agreed());
+  EXPECT_TRUE(cluster->Join(3, {DefaultAddress(1)}).ok());
+  EXPECT_TRUE(cluster->RunUntil([&] { return cluster->Agreed(); }, Duration::Seconds(2)));
   cluster->faults().Crash(3);
-  EXPECT_FALSE(cluster->views().Agreed());  // the others still count it
+  EXPECT_FALSE(cluster->Agreed());  // the others still count it
 }
 
 TEST_F(ClusterTest, CrashPowerOffAndPauseAreFoundAndMended) {
@@ -103,7 +102,7 @@ TEST_F(ClusterTest, CrashPowerOffAndPauseAreFoundAndMended) {
   cluster->faults().Restart(1, {});
   cluster->faults().Restart(2, {});
   cluster->faults().Resume(3);
-  EXPECT_TRUE(cluster->RunUntil([&] { return cluster->views().Agreed(); }, Duration::Seconds(10)));
+  EXPECT_TRUE(cluster->RunUntil([&] { return cluster->Agreed(); }, Duration::Seconds(10)));
   EXPECT_EQ(cluster->host(1).disk().epoch, 2u);
   EXPECT_EQ(cluster->host(3).disk().epoch, 1u);
   EXPECT_TRUE(cluster->checkers().violations().empty());
@@ -117,9 +116,9 @@ TEST_F(ClusterTest, ALostDiskIsAnotherMember) {
   cluster->faults().Restart(2, options);
   EXPECT_NE(cluster->host(2).disk().id, old);
   EXPECT_EQ(cluster->host(2).disk().epoch, 1u);
-  EXPECT_EQ(cluster->views().HostOf(old), 2);
-  EXPECT_EQ(cluster->views().HostOf(cluster->host(2).disk().id), 2);
-  EXPECT_EQ(cluster->views().HostOf({1, 2}), -1);
+  EXPECT_EQ(cluster->HostOf(old), 2);
+  EXPECT_EQ(cluster->HostOf(cluster->host(2).disk().id), 2);
+  EXPECT_EQ(cluster->HostOf({1, 2}), -1);
 }
 
 TEST_F(ClusterTest, ACloneHasTheSameIdElsewhere) {
@@ -135,26 +134,26 @@ TEST_F(ClusterTest, AHostMayMoveAndAnotherTakeItsAddress) {
   RestartOptions options;
   options.address = Address::V4(0x0a000909, kDefaultPort);
   cluster->faults().Restart(2, options);
-  EXPECT_TRUE(cluster->RunUntil([&] { return cluster->views().Agreed(); }, Duration::Seconds(10)));
+  EXPECT_TRUE(cluster->RunUntil([&] { return cluster->Agreed(); }, Duration::Seconds(10)));
   HostConfig config;
   config.name = "new";
   config.address = old;
   config.seeds = {DefaultAddress(0)};
   cluster->Start(cluster->AddHost(config));
-  EXPECT_TRUE(cluster->RunUntil([&] { return cluster->views().Agreed(); }, Duration::Seconds(10)));
+  EXPECT_TRUE(cluster->RunUntil([&] { return cluster->Agreed(); }, Duration::Seconds(10)));
 }
 
 TEST_F(ClusterTest, CommandsReachTheNode) {
   auto cluster = Running(3);
-  EXPECT_TRUE(cluster->commands().SetTags(1, {{"role", "web"}}).ok());
-  EXPECT_EQ(cluster->commands().ForceLeave(0, cluster->host(1).disk().id, false, false).code(),
+  EXPECT_TRUE(cluster->SetTags(1, {{"role", "web"}}).ok());
+  EXPECT_EQ(cluster->ForceLeave(0, cluster->host(1).disk().id, false, false).code(),
             absl::StatusCode::kFailedPrecondition);
-  EXPECT_TRUE(cluster->commands().Leave(2).ok());
+  EXPECT_TRUE(cluster->Leave(2).ok());
   EXPECT_TRUE(cluster->RunUntil([&] { return cluster->host(2).state() == ProcessState::kStopped; },
                                 Duration::Seconds(6)));
   EXPECT_EQ(cluster->host(2).exit(), Exit::kLeft);
   EXPECT_EQ(StateOf(*cluster, 0, 2), State::kLeft);
-  EXPECT_EQ(cluster->views().Of(0, cluster->host(1).disk().id)->attributes().tags,
+  EXPECT_EQ(cluster->ViewOf(0, cluster->host(1).disk().id)->attributes().tags,
             (wire::Tags{{"role", "web"}}));
 }
 
@@ -221,6 +220,89 @@ TEST_F(ClusterTest, LateTimersDoNotHoldUpInput) {
   cluster->faults().SetLateness(1, Duration::Zero());
   cluster->RunFor(Duration::Seconds(5));
   EXPECT_TRUE(cluster->checkers().violations().empty());
+}
+
+// The agent's protocol reports the same sightings, with the index of the host.
+TEST_F(ClusterTest, SightingsAreThoseOfTheEvents) {
+  auto cluster = Running(4);
+  std::vector<Sighting> seen;
+  cluster->journal().SetSightingListener(
+      [&seen](const Sighting& sighting) { seen.push_back(sighting); });
+  const auto count = [&seen](Sight sight, int subject) {
+    return std::count_if(seen.begin(), seen.end(), [=](const Sighting& s) {
+      return s.sight == sight && s.subject == subject;
+    });
+  };
+  cluster->faults().PowerOff(2);
+  cluster->RunFor(Duration::Seconds(10));
+  EXPECT_GE(count(Sight::kSuspected, 2), 1);
+  EXPECT_EQ(count(Sight::kFailed, 2), 3);
+  EXPECT_GE(std::count_if(seen.begin(), seen.end(),
+                          [](const Sighting& s) { return s.sight == Sight::kFailed && s.own; }),
+            1);
+  EXPECT_EQ(cluster->StandingOf(0, 2), Standing::kFailed);
+  cluster->faults().Restart(2, {});
+  cluster->RunFor(Duration::Seconds(5));
+  EXPECT_EQ(count(Sight::kReturned, 2), 3);
+  EXPECT_EQ(cluster->StandingOf(0, 2), Standing::kAlive);
+  EXPECT_TRUE(cluster->Leave(3).ok());
+  cluster->RunFor(Duration::Seconds(12));
+  EXPECT_EQ(count(Sight::kLeft, 3), 3);
+  EXPECT_EQ(cluster->StandingOf(0, 3), Standing::kLeft);
+}
+
+TEST_F(ClusterTest, TheWallClockNamesTheRunsOfProcesses) {
+  auto cluster = Running(2);
+  const auto boot = [&cluster](int host) { return cluster->node(host).identity().attributes.boot; };
+  const uint64_t before = boot(0);
+  const Duration ran = cluster->now() - Timeline::kStart;
+  cluster->faults().StepWallClock(0, Duration::Seconds(-3600));
+  cluster->RunFor(Duration::Seconds(1));
+  cluster->faults().Restart(0, {});
+  EXPECT_EQ(boot(0), before + static_cast<uint64_t>(ran.micros()) - 3'599'000'000);
+  EXPECT_EQ(cluster->faults().counts().clock_changes, 1u);
+}
+
+// Runs the core with these faults. Healthy members must not report failures, and all must agree
+// again.
+class CoreFaultTest : public ClusterTest {
+ protected:
+  CoreFaultTest() {
+    cluster_->journal().SetSightingListener([this](const Sighting& sighting) {
+      if (sighting.sight == Sight::kFailed) failed_.push_back(sighting);
+    });
+  }
+
+  std::unique_ptr<Cluster> cluster_ = Running(12);
+  std::vector<Sighting> failed_;
+};
+
+TEST_F(CoreFaultTest, ABlockedMemberIsFoundAndComesBack) {
+  cluster_->faults().Block(3);
+  cluster_->RunFor(Duration::Seconds(20));
+  EXPECT_EQ(cluster_->StandingOf(0, 3), Standing::kFailed);
+  EXPECT_EQ(std::count_if(failed_.begin(), failed_.end(),
+                          [](const Sighting& s) { return s.subject == 3; }),
+            11);
+  // It received nothing, so it must not report the others as failed.
+  EXPECT_EQ(failed_.size(), 11u);
+  cluster_->faults().Unblock(3);
+  EXPECT_TRUE(cluster_->RunUntil([this] { return cluster_->Agreed(); }, Duration::Seconds(10)));
+  EXPECT_GT(cluster_->faults().counts().blocked_deadlines, 0u);
+  EXPECT_TRUE(cluster_->checkers().violations().empty());
+}
+
+TEST_F(CoreFaultTest, SkewedClocksAndAStarvedMemberDoNoHarm) {
+  for (int host = 0; host < 12; ++host) {
+    cluster_->faults().SetClockSkew(host, host % 2 == 0 ? 100 : -100);
+  }
+  cluster_->faults().SetCpu(5, {Duration::Millis(48), Duration::Millis(3), Duration::Micros(100)});
+  cluster_->RunFor(Duration::Seconds(60));
+  EXPECT_TRUE(failed_.empty());
+  EXPECT_TRUE(cluster_->Agreed());
+  cluster_->Inspect();
+  EXPECT_TRUE(cluster_->checkers().violations().empty());
+  EXPECT_GT(cluster_->faults().counts().cpu_slices, 1000u);
 }
 
 }  // namespace

@@ -1,10 +1,12 @@
 #include "src/sim/world/core_process.h"
 
 #include <string>
+#include <vector>
 
 #include "gtest/gtest.h"
 #include "src/core/common/member_record.h"
 #include "src/core/node.h"
+#include "src/sim/journal.h"
 #include "src/wire/limits.h"
 #include "tests/testing/forge.h"
 
@@ -48,22 +50,23 @@ TEST_F(CoreProcessTest, CutsOneFrameAtATime) {
   EXPECT_EQ(process_.MessageSize(std::string_view(frames).substr(7)), 5u);
 }
 
-TEST(SightOfTest, OnlyChangesThatAllProtocolsHaveAreSights) {
-  const auto of = [](EventType type) {
+TEST(JournalTest, OnlyChangesThatAllProtocolsHaveAreSights) {
+  Timeline timeline;
+  HostTable hosts(Rng(1));
+  Journal journal(&timeline, hosts, false);
+  std::vector<Sight> sights;
+  journal.SetSightingListener([&sights](const Sighting& seen) { sights.push_back(seen.sight); });
+  const int host = hosts.Add({}, hosts.FreshDisk());
+  for (const EventType type :
+       {EventType::kMemberJoined, EventType::kMemberSuspected, EventType::kMemberRefuted,
+        EventType::kMemberFailed, EventType::kMemberLeft, EventType::kMemberReturned,
+        EventType::kMemberLeaving, EventType::kMemberUpdated, EventType::kSelfHealth}) {
     core::Event event;
     event.type = type;
-    Sight sight = Sight::kLeft;
-    return SightOf(event, &sight) ? SightName(sight) : "none";
-  };
-  EXPECT_STREQ(of(EventType::kMemberJoined), "joined");
-  EXPECT_STREQ(of(EventType::kMemberSuspected), "suspected");
-  EXPECT_STREQ(of(EventType::kMemberRefuted), "refuted");
-  EXPECT_STREQ(of(EventType::kMemberFailed), "failed");
-  EXPECT_STREQ(of(EventType::kMemberLeft), "left");
-  EXPECT_STREQ(of(EventType::kMemberReturned), "returned");
-  EXPECT_STREQ(of(EventType::kMemberLeaving), "none");
-  EXPECT_STREQ(of(EventType::kMemberUpdated), "none");
-  EXPECT_STREQ(of(EventType::kSelfHealth), "none");
+    journal.Add(host, event);
+  }
+  EXPECT_EQ(sights, (std::vector<Sight>{Sight::kJoined, Sight::kSuspected, Sight::kRefuted,
+                                        Sight::kFailed, Sight::kLeft, Sight::kReturned}));
 }
 
 }  // namespace

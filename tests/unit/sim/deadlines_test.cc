@@ -1,4 +1,4 @@
-#include "src/sim/deadlines.h"
+#include "src/sim/world/deadlines.h"
 
 #include <memory>
 #include <utility>

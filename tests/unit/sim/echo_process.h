@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -7,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "gtest/gtest.h"
 #include "src/sim/cluster.h"
 #include "src/sim/world/member_process.h"
 
@@ -29,8 +31,7 @@ class EchoProcess : public Process {
     start_.seeds = nullptr;
   }
 
-  void OnStart(TimePoint now, Outputs& out) override {
-    (void)out;
+  void OnStart(TimePoint now, Outputs&) override {
     Write(now, "start");
     if (!seeds_.empty()) next_ = now + kEvery;
   }
@@ -86,23 +87,6 @@ class EchoProcess : public Process {
   size_t DatagramBytesMax() const override { return 1400; }
   Duration StreamBudget() const override { return Duration::Seconds(2); }
 
-  // A cluster of `n` members. All others ping the first one. `notes` gets one list for each host.
-  static std::unique_ptr<Cluster> MakeCluster(const ClusterConfig& config, int n,
-                                              std::vector<std::vector<Note>>* notes) {
-    auto cluster = std::make_unique<Cluster>(config);
-    notes->resize(static_cast<size_t>(n));
-    for (int host = 0; host < n; ++host) {
-      HostConfig of_host;
-      if (host > 0) of_host.seeds = {DefaultAddress(0)};
-      of_host.factory = [list = &(*notes)[static_cast<size_t>(host)]](const ProcessStart& start) {
-        return std::make_unique<EchoProcess>(start, list);
-      };
-      cluster->AddHost(std::move(of_host));
-      cluster->Start(host);
-    }
-    return cluster;
-  }
-
  private:
   void Write(TimePoint at, std::string text) { notes_->push_back({at, std::move(text)}); }
 
@@ -112,6 +96,30 @@ class EchoProcess : public Process {
   TimePoint next_ = TimePoint::Never();
   uint32_t tag_ = 0;
   int alive_ = -1;
+};
+
+// Two hosts. Host 1 pings host 0 ten times a second.
+class EchoTest : public ::testing::Test {
+ protected:
+  using Note = EchoProcess::Note;
+
+  EchoTest() {
+    for (int host = 0; host < 2; ++host) {
+      HostConfig config;
+      if (host > 0) config.seeds = {DefaultAddress(0)};
+      config.factory = [this](const ProcessStart& start) {
+        return std::make_unique<EchoProcess>(start, &notes_[start.host]);
+      };
+      cluster_.Start(cluster_.AddHost(std::move(config)));
+    }
+  }
+  int64_t Count(int host, const std::string& text) const {
+    return std::count_if(notes_[host].begin(), notes_[host].end(),
+                         [&text](const Note& note) { return note.text == text; });
+  }
+
+  std::vector<Note> notes_[2];
+  Cluster cluster_{ClusterConfig()};
 };
 
 }  // namespace muster::sim

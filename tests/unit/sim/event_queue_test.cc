@@ -22,27 +22,6 @@ T Take(EventQueue<T>* queue, TimePoint* at) {
 }
 
 TEST(EventQueueTest, EarliestFirstAndAtOneInstantInTheOrderOfPush) {
-  EventQueue<int> queue;
-  EXPECT_TRUE(queue.empty());
-  EXPECT_TRUE(queue.next().is_never());
-  queue.Push(AtMicros(30)) = 1;
-  queue.Push(AtMicros(10)) = 2;
-  queue.Push(AtMicros(30)) = 3;
-  queue.Push(AtMicros(10)) = 4;
-  queue.Push(AtMicros(20)) = 5;
-  EXPECT_EQ(queue.size(), 5u);
-  EXPECT_EQ(queue.next(), AtMicros(10));
-  std::vector<std::pair<int64_t, int>> order;
-  while (!queue.empty()) {
-    TimePoint at;
-    const int entry = Take(&queue, &at);
-    order.emplace_back(at.micros(), entry);
-  }
-  EXPECT_EQ(order,
-            (std::vector<std::pair<int64_t, int>>{{10, 2}, {10, 4}, {20, 5}, {30, 1}, {30, 3}}));
-}
-
-TEST(EventQueueTest, AgreesWithAStableSort) {
   Rng rng(7);
   EventQueue<int> queue;
   std::vector<std::pair<int64_t, int>> expected;
@@ -53,11 +32,15 @@ TEST(EventQueueTest, AgreesWithAStableSort) {
   }
   std::stable_sort(expected.begin(), expected.end(),
                    [](const auto& a, const auto& b) { return a.first < b.first; });
+  EXPECT_EQ(queue.size(), expected.size());
   for (const auto& [us, entry] : expected) {
+    ASSERT_EQ(queue.next(), AtMicros(us));
     TimePoint at;
     ASSERT_EQ(Take(&queue, &at), entry);
     ASSERT_EQ(at, AtMicros(us));
   }
+  EXPECT_TRUE(queue.empty());
+  EXPECT_TRUE(queue.next().is_never());
 }
 
 TEST(EventQueueTest, SlotsAndTheirMemoryAreUsedAgain) {

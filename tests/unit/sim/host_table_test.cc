@@ -7,7 +7,7 @@
 namespace muster::sim {
 namespace {
 
-using Listener = StreamTable::Listener;
+using Listener = SimHost::Listener;
 
 constexpr TimePoint kNow = TimePoint::FromMicros(5'000'000);
 
@@ -50,13 +50,13 @@ TEST_F(HostTableTest, AHostIdLeadsToTheHostThatRanItLast) {
 }
 
 TEST_F(HostTableTest, TheStateOfTheHostDecidesHowAConnectionEnds) {
-  EXPECT_EQ(hosts_.ListenerAt(0), Listener::kRefuses);
+  EXPECT_EQ(hosts_[0].listener(), Listener::kRefuses);
   Boot(0);
-  EXPECT_EQ(hosts_.ListenerAt(0), Listener::kAccepts);
+  EXPECT_EQ(hosts_[0].listener(), Listener::kAccepts);
   hosts_[0].Pause();
-  EXPECT_EQ(hosts_.ListenerAt(0), Listener::kAccepts);
+  EXPECT_EQ(hosts_[0].listener(), Listener::kAccepts);
   hosts_[0].PowerOff();
-  EXPECT_EQ(hosts_.ListenerAt(0), Listener::kNothing);
+  EXPECT_EQ(hosts_[0].listener(), Listener::kNothing);
 }
 
 }  // namespace

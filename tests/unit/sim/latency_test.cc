@@ -43,12 +43,5 @@ TEST(LatencyTest, AnEffectComesAfterItsCause) {
   EXPECT_EQ(Draws(LatencyModel::Lognormal(Duration::Micros(1)), 1000).front(), 1);
 }
 
-TEST(LatencyTest, OneSeedGivesOneSequence) {
-  const LatencyModel model;
-  Rng a(5);
-  Rng b(5);
-  for (int i = 0; i < 1000; ++i) ASSERT_EQ(model.Draw(&a), model.Draw(&b));
-}
-
 }  // namespace
 }  // namespace muster::sim

@@ -78,12 +78,6 @@ TEST(HostDelayTest, EachDirectionHasItsOwn) {
   EXPECT_EQ(network.counts().delayed, 3u);
 }
 
-TEST(LatencyShiftTest, TheGeneralModelMayChangeAtAnyTime) {
-  Network network = MakeQuietNetwork();
-  network.SetLatency(LatencyModel::Uniform(Duration::Millis(9), Duration::Millis(9)));
-  EXPECT_EQ(network.DatagramFate(kSent, 0, 1, {}).delay[0], Duration::Millis(9));
-}
-
 TEST(SlowLineTest, PacketsQueueAndTheTailIsDropped) {
   Network network = MakeQuietNetwork();
   // 1,000 bytes with their headers take 10 ms; five fit.

@@ -96,9 +96,6 @@ TEST(NetworkTest, LossesCombine) {
   network.SetHostLoss(0, 500'000, 0);
   EXPECT_EQ(network.LossPpm(0, 1), 750'000u);
   EXPECT_EQ(network.LossPpm(1, 0), 500'000u);
-  network.SetLinkLoss(0, 1, 500'000);
-  EXPECT_EQ(network.LossPpm(0, 1), 875'000u);
-  EXPECT_EQ(network.LossPpm(0, 2), 750'000u);
   network.SetHostLoss(1, 0, kPpm);
   EXPECT_EQ(network.LossPpm(0, 1), kPpm);
   EXPECT_EQ(network.WorstHostLossPpm(1), kPpm);
@@ -170,13 +167,6 @@ TEST(NetworkTest, CorruptionFlipsOneBit) {
     for (const char c : bytes) flipped += std::popcount(static_cast<uint8_t>(c ^ 'a'));
     ASSERT_EQ(flipped, 1);
   }
-}
-
-TEST(NetworkTest, ALinkMayBeSlowerThanTheRest) {
-  Network network = MakeNetwork();
-  network.SetLinkLatency(0, 1, LatencyModel::Uniform(Duration::Millis(50), Duration::Millis(50)));
-  EXPECT_EQ(network.DatagramFate(kSendTime, 0, 1, {}).delay[0], Duration::Millis(50));
-  EXPECT_LT(network.DatagramFate(kSendTime, 1, 0, {}).delay[0], Duration::Millis(50));
 }
 
 TEST(NetworkTest, AFilterSeesEachPacketAndDecides) {

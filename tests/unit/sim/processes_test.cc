@@ -39,7 +39,7 @@ size_t Checks(bool check_processes, size_t* inputs) {
     cluster.Start(host);
   }
   cluster.RunFor(Duration::Millis(1050));
-  EXPECT_TRUE(cluster.commands().Leave(0).ok());
+  EXPECT_TRUE(cluster.Leave(0).ok());
   *inputs = notes.size();
   return checks;
 }

@@ -72,12 +72,9 @@ TEST(ScorerTest, FlapsAndBatches) {
   scorer.Add(Seen(3000, 1, Sight::kFailed, 0));
   EXPECT_EQ(scorer.Batches(1, AtMillis(0), Duration::Millis(100)), 2);
   EXPECT_EQ(scorer.Batches(2, AtMillis(0), Duration::Millis(100)), 0);
-  EXPECT_DOUBLE_EQ(scorer.EventsPerMember(0, AtMillis(0)), 1.5);
-  EXPECT_EQ(scorer.LastEvent(AtMillis(0)), AtMillis(3000));
   EXPECT_DOUBLE_EQ(scorer.ReturnsPerMember(0, AtMillis(0)), 0.5);
   EXPECT_DOUBLE_EQ(scorer.ReturnsPerMember(0, AtMillis(2001)), 0);
   scorer.Add(Seen(4000, 1, Sight::kReturned, 2));
-  EXPECT_EQ(scorer.LastEvent(AtMillis(0)), AtMillis(4000));
   EXPECT_EQ(scorer.LastEventOfFaulty(AtMillis(0)), AtMillis(3000));
   EXPECT_EQ(scorer.LastEventOfFaulty(AtMillis(5000)), AtMillis(5000));
   EXPECT_EQ(scorer.Changes(), 5u);

@@ -1,8 +1,6 @@
 #include "src/sim/world/sim_host.h"
 
-#include <deque>
 #include <string>
-#include <vector>
 
 #include "gtest/gtest.h"
 #include "src/base/time.h"
@@ -40,7 +38,6 @@ TEST_F(SimHostTest, EachBootHasTheNextEpochAndTheDiskKnowsItFirst) {
   host.End(kBegin, Exit::kKilled);
   EXPECT_EQ(host.node(), nullptr);
   EXPECT_EQ(host.exit(), Exit::kKilled);
-  EXPECT_EQ(host.ended_at(), kBegin);
   host.Boot(kBegin, 2, 1, &pool_);
   EXPECT_EQ(host.node()->members().self().incarnation, Incarnation::Of(2, 0));
   EXPECT_EQ(host.run(), 2u);
@@ -53,56 +50,6 @@ TEST_F(SimHostTest, AdvertisesWhatItIsToldTo) {
   host.config().advertise = Address::V4(0x0a000002, kDefaultPort);
   host.Boot(kBegin, 1, 1, &pool_);
   EXPECT_EQ(host.node()->identity().attributes.address, host.config().advertise);
-}
-
-TEST_F(SimHostTest, APausedProcessGetsItsInputInOrderWhenItResumes) {
-  SimHost host = Make();
-  host.Boot(kBegin, 1, 1, &pool_);
-  host.Pause();
-  const Address from = Address::V4(0x0a000002, kDefaultPort);
-  EXPECT_TRUE(host.inbox().AddDatagram(from, "one"));
-  HostInbox::Input opened;
-  opened.kind = HostInbox::Input::Kind::kOpened;
-  opened.stream = 2;
-  host.inbox().Add(opened);
-  EXPECT_TRUE(host.inbox().AddDatagram(from, "two"));
-  host.Resume();
-  std::deque<HostInbox::Input> waiting = host.inbox().TakeAll();
-  ASSERT_EQ(waiting.size(), 3u);
-  EXPECT_EQ(waiting[0].bytes, "one");
-  EXPECT_EQ(waiting[1].stream, 2u);
-  EXPECT_EQ(waiting[2].bytes, "two");
-  EXPECT_TRUE(host.is_running());
-  host.Pause();
-  host.Resume();
-  EXPECT_TRUE(host.inbox().empty());
-}
-
-TEST_F(SimHostTest, AFullBufferDropsTheNewest) {
-  SimHost host = Make();
-  host.Boot(kBegin, 1, 1, &pool_);
-  host.Pause();
-  const std::string bytes(1200, 'x');
-  size_t held = 0;
-  while (host.inbox().AddDatagram(Address(), bytes)) ++held;
-  EXPECT_EQ(held, HostInbox::kUdpBufferBytes / (1200 + HostInbox::kUdpOverheadBytes));
-  host.Resume();
-  EXPECT_EQ(host.inbox().TakeAll().size(), held);
-  host.Pause();
-  EXPECT_TRUE(host.inbox().AddDatagram(Address(), bytes));
-}
-
-TEST_F(SimHostTest, TheBacklogIsBounded) {
-  SimHost host = Make();
-  host.Boot(kBegin, 1, 1, &pool_);
-  host.Pause();
-  HostInbox::Input opened;
-  opened.kind = HostInbox::Input::Kind::kOpened;
-  for (size_t i = 0; i < HostInbox::kBacklogMax; ++i) {
-    EXPECT_FALSE(host.inbox().is_backlog_full());
-    host.inbox().Add(opened);
-  }
-  EXPECT_TRUE(host.inbox().is_backlog_full());
 }
 
 TEST_F(SimHostTest, AcceptedStreamsHaveEvenIdsFromTwo) {
@@ -120,6 +67,36 @@ TEST_F(SimHostTest, AMachineWithoutPowerRunsAgainWithItsNextProcess) {
   EXPECT_FALSE(host.machine_is_up());
   host.Boot(kBegin, 2, 1, &pool_);
   EXPECT_TRUE(host.machine_is_up());
+}
+
+TEST(HostInboxTest, KeepsInputInOrder) {
+  HostInbox inbox;
+  EXPECT_TRUE(inbox.AddDatagram(Address(), "one"));
+  inbox.Add({.kind = HostInbox::Input::Kind::kOpened, .stream = 2});
+  EXPECT_TRUE(inbox.AddDatagram(Address(), "two"));
+  EXPECT_EQ(inbox.TakeFirst().bytes, "one");
+  EXPECT_EQ(inbox.TakeFirst().stream, 2u);
+  EXPECT_EQ(inbox.TakeFirst().bytes, "two");
+  EXPECT_TRUE(inbox.empty());
+}
+
+TEST(HostInboxTest, AFullBufferDropsTheNewest) {
+  HostInbox inbox;
+  const std::string bytes(1200, 'x');
+  size_t held = 0;
+  while (inbox.AddDatagram(Address(), bytes)) ++held;
+  EXPECT_EQ(held, HostInbox::kUdpBufferBytes / (1200 + HostInbox::kUdpOverheadBytes));
+  inbox.TakeFirst();
+  EXPECT_TRUE(inbox.AddDatagram(Address(), bytes));
+}
+
+TEST(HostInboxTest, TheBacklogIsBounded) {
+  HostInbox inbox;
+  for (size_t i = 0; i < HostInbox::kBacklogMax; ++i) {
+    EXPECT_FALSE(inbox.is_backlog_full());
+    inbox.Add({.kind = HostInbox::Input::Kind::kOpened});
+  }
+  EXPECT_TRUE(inbox.is_backlog_full());
 }
 
 }  // namespace

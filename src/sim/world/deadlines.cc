@@ -1,4 +1,4 @@
-#include "src/sim/deadlines.h"
+#include "src/sim/world/deadlines.h"
 
 #include <algorithm>
 
@@ -24,10 +24,7 @@ void Deadlines::Push(int host) {
   const TimePoint at = std::max(timer.next + timer.lateness, timeline_.now());
   if (at >= timer.queued) return;  // an earlier event is queued; it checks again
   timer.queued = at;
-  SimEvent& event = timeline_.Push(at);
-  event.kind = SimEvent::Kind::kDeadline;
-  event.host = host;
-  event.run = hosts_[host].run();
+  timeline_.Push(at, SimEvent::Kind::kDeadline, host, hosts_[host].run());
 }
 
 void Deadlines::ArmAnew(int host) {

@@ -1,0 +1,46 @@
+#pragma once
+
+#include <cstdint>
+
+#include "src/base/rng.h"
+#include "src/base/time.h"
+#include "src/core/common/member_record.h"
+#include "src/sim/world/deadlines.h"
+#include "src/sim/world/event_disk.h"
+#include "src/sim/world/host_table.h"
+#include "src/sim/world/network.h"
+#include "src/sim/world/sim_stream_table.h"
+#include "src/sim/world/timeline.h"
+
+namespace muster::sim {
+
+// Faults of hosts that have happened. NetworkCounts has those of the network.
+struct HostFaultCounts {
+  uint64_t held_inputs = 0;        // input that waited for a process that did not read
+  uint64_t dropped_full = 0;       // datagrams lost because the buffer was full
+  uint64_t blocked_sends = 0;      // held back by HostFaults::Block
+  uint64_t blocked_deadlines = 0;  // served by a blocked process
+  uint64_t late_deadlines = 0;     // served late, by SetLateness or for lack of CPU
+  uint64_t cpu_slices = 0;         // slices of hosts that share their CPU
+  uint64_t clock_changes = 0;      // skews, jumps and steps
+};
+
+// All that the processes of one simulation live in. Its parts refer to each other: never copy it.
+struct World {
+  World(const NetworkConfig& config, Duration disk_time, const Rng& network_rng, const Rng& id_rng)
+      : network(config, network_rng), hosts(id_rng), reports(&timeline, disk_time) {}
+
+  TimePoint now() const { return timeline.now(); }
+  TimePoint LocalTime(int host) const { return hosts[host].clock.ToLocal(now()); }
+
+  core::RecordPool pool;  // outlives all records
+  Timeline timeline;
+  Network network;
+  HostTable hosts;
+  StreamTable streams{&timeline, &network, &hosts};
+  Deadlines deadlines{&timeline, hosts};
+  ReportQueue reports;
+  HostFaultCounts faults;
+};
+
+}  // namespace muster::sim
