@@ -80,7 +80,7 @@ ExitCode CheckAndRun(const Config& config) {
     prepared.warnings.push_back(absl::StrReplaceAll(broken.message(), {{"\n", "; "}}));
   }
   for (const std::string& warning : prepared.warnings) {
-    LOG(WARNING) << runtime::LogLine().Add("event", "start.warning").Add("detail", warning).text();
+    LOG(WARNING) << runtime::DetailLine("start.warning", warning);
   }
   return RunWith(config, std::move(prepared), handover);
 }

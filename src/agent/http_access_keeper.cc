@@ -12,18 +12,10 @@
 
 namespace muster::agent {
 
-HttpAccessKeeper::HttpAccessKeeper(HttpSettings settings, api::HttpAccess access)
-    : settings_(std::move(settings)), access_(std::move(access)) {}
-
-void HttpAccessKeeper::Start(uv_loop_t* loop, Duration period) {
+void HttpAccessKeeper::Start(Duration period) {
   if (access_.certificate == nullptr) return;
   period_ = period;
-  timer_.emplace(loop);
-  WarnEachPeriod();
-}
-
-void HttpAccessKeeper::WarnEachPeriod() {
-  if (timer_) timer_->Repeat(static_cast<uint64_t>(period_.millis_ceil()), [this] { Warn(); });
+  timer_.Repeat(static_cast<uint64_t>(period_.millis_ceil()), [this] { Warn(); });
 }
 
 absl::Status HttpAccessKeeper::Reload() {
@@ -33,19 +25,19 @@ absl::Status HttpAccessKeeper::Reload() {
     const std::string detail =
         absl::StrCat("the old tokens and certificate stay valid: ",
                      absl::StrReplaceAll(fresh.status().message(), {{"\n", "; "}}));
-    LOG(ERROR) << runtime::LogLine().Add("event", "reload.failed").Add("detail", detail).text();
+    LOG(ERROR) << runtime::DetailLine("reload.failed", detail);
     return fresh.status();
   }
   access_ = *std::move(fresh);
   LOG(INFO) << "event=reload taken=http-tokens,tls-cert";
   Warn();
-  WarnEachPeriod();
+  Start(period_);
   return absl::OkStatus();
 }
 
 void HttpAccessKeeper::Warn() const {
   for (const std::string& warning : HttpAccessWarnings(settings_, access_)) {
-    LOG(WARNING) << runtime::LogLine().Add("event", "http.access").Add("detail", warning).text();
+    LOG(WARNING) << runtime::DetailLine("http.access", warning);
   }
 }
 

@@ -2,7 +2,7 @@
 
 #include <uv.h>
 
-#include <optional>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "src/agent/start/http_settings.h"
@@ -18,14 +18,13 @@ class HttpAccessKeeper {
   static constexpr Duration kDay = Duration::Seconds(86'400);
 
   // `access`: what the files said at the start.
-  HttpAccessKeeper(HttpSettings settings, api::HttpAccess access);
-  HttpAccessKeeper(const HttpAccessKeeper&) = delete;
-  HttpAccessKeeper& operator=(const HttpAccessKeeper&) = delete;
+  HttpAccessKeeper(uv_loop_t* loop, HttpSettings settings, api::HttpAccess access)
+      : settings_(std::move(settings)),
+        access_(std::move(access)),
+        timer_(loop, runtime::Timer::kBackground) {}
 
   // Warns again after each period, as long as the certificate expires soon or has expired.
-  void Start(uv_loop_t* loop, Duration period = kDay);
-  // Also if it was not started.
-  void Close() { timer_.reset(); }
+  void Start(Duration period = kDay);
 
   // Reads the files again, if there are any. If they are wrong, the log says so, and the old access
   // stays.
@@ -34,12 +33,11 @@ class HttpAccessKeeper {
 
  private:
   void Warn() const;
-  void WarnEachPeriod();
 
   const HttpSettings settings_;
   api::HttpAccess access_;
-  Duration period_;
-  std::optional<runtime::Timer> timer_;
+  Duration period_ = kDay;
+  runtime::Timer timer_;
 };
 
 }  // namespace muster::agent

@@ -24,12 +24,18 @@ namespace {
 // Peers distrust an epoch that is more than 1,024 above the last one (Options::epoch_jump_max).
 constexpr uint64_t kUnsavedEpochs = 512;
 
+// Whether a member can have so many tags.
+bool Fits(const wire::Tags& tags) {
+  size_t bytes = 0;
+  for (const auto& [key, value] : tags) bytes += key.size() + value.size();
+  return tags.size() <= wire::limits::kTagsMax && bytes <= wire::limits::kTagBytesMax;
+}
+
 }  // namespace
 
 absl::StatusOr<OwnIdentity> OpenIdentity(const std::string& folder, const std::string& cluster,
                                          const std::optional<wire::Tags>& tags, int lock) {
-  absl::StatusOr<store::DataFolder> locked = store::DataFolder::Open(folder, lock);
-  if (!locked.ok()) return locked.status();
+  MUSTER_ASSIGN_OR_RETURN(store::DataFolder locked, store::DataFolder::Open(folder, lock));
   store::IdentityFile file(folder);
   absl::StatusOr<store::IdentityFile::Loaded> loaded = file.Load();
   if (absl::IsDataLoss(loaded.status())) return loaded.status();
@@ -38,10 +44,7 @@ absl::StatusOr<OwnIdentity> OpenIdentity(const std::string& folder, const std::s
                      "check the disk of the data folder");
   }
   if (!loaded->warning.empty()) {
-    LOG(WARNING) << runtime::LogLine()
-                        .Add("event", "identity.recovered")
-                        .Add("detail", loaded->warning)
-                        .text();
+    LOG(WARNING) << runtime::DetailLine("identity.recovered", loaded->warning);
   }
   store::IdentityRecord record = std::move(loaded->record);
   const bool is_new = record.key == nullptr;
@@ -77,7 +80,7 @@ absl::StatusOr<OwnIdentity> OpenIdentity(const std::string& folder, const std::s
   // Earlier runs may have used this epoch without saving it, so take one that is likely to be new.
   // If peers know a higher one, the core goes above that when it joins.
   if (!saved.ok()) record.epoch += RandomBits() % kUnsavedEpochs;
-  return OwnIdentity{*std::move(locked), std::move(file), std::move(record), std::move(saved)};
+  return OwnIdentity{std::move(locked), std::move(file), std::move(record), std::move(saved)};
 }
 
 uint64_t RandomBits() {
@@ -87,43 +90,53 @@ uint64_t RandomBits() {
   return bits;
 }
 
-namespace {
-
-// Tells the other members first, because that checks the limits.
-absl::Status Use(const wire::Tags& configured, const wire::Tags& set, IdentityKeeper* keeper,
-                 runtime::Driver* driver) {
-  store::IdentityRecord wanted;
-  wanted.tags = configured;
-  wanted.set_tags = set;
-  MUSTER_RETURN_IF_ERROR(driver->SetTags(AllTags(wanted)));
-  keeper->SetTags(configured, set);
-  return absl::OkStatus();
-}
-
-}  // namespace
-
-bool Fits(const wire::Tags& tags) {
-  size_t bytes = 0;
-  for (const auto& [key, value] : tags) bytes += key.size() + value.size();
-  return tags.size() <= wire::limits::kTagsMax && bytes <= wire::limits::kTagBytesMax;
-}
-
 wire::Tags AllTags(const store::IdentityRecord& record) {
   std::map<std::string, std::string> all(record.set_tags.begin(), record.set_tags.end());
   all.insert(record.tags.begin(), record.tags.end());  // keeps those that are there
   return {all.begin(), all.end()};
 }
 
-absl::Status ConfigureTags(const wire::Tags& tags, IdentityKeeper* keeper,
-                           runtime::Driver* driver) {
-  return Use(tags, keeper->record().set_tags, keeper, driver);
+IdentityKeeper::IdentityKeeper(FolderWriter* folder, OwnIdentity* identity, runtime::Driver* driver)
+    : record_(identity->record),
+      driver_(*driver),
+      file_(folder, FolderWriter::kIdentity, [identity] {
+        return [file = &identity->file, record = identity->record] { return file->Save(record); };
+      }) {
+  folder->Note(FolderWriter::kIdentity, identity->saved);
+  if (!identity->saved.ok()) file_.Save(KeptFile::kPauseMs);
 }
 
-absl::Status ChangeTags(const wire::Tags& set, const std::vector<std::string>& remove,
-                        const wire::Tags& named, IdentityKeeper* keeper, runtime::Driver* driver) {
-  const wire::Tags& before = keeper->record().set_tags;
-  std::map<std::string, std::string> tags(before.begin(), before.end());
-  wire::Tags configured = keeper->record().tags;
+void IdentityKeeper::SetPeers(std::vector<Address> peers) {
+  peers.resize(std::min(peers.size(), store::IdentityRecord::kPeersMax));
+  if (peers == record_.peers) return;
+  record_.peers = std::move(peers);
+  file_.Save(0);
+}
+
+void IdentityKeeper::RaiseEpoch(uint64_t epoch) {
+  if (epoch <= record_.epoch) return;
+  record_.epoch = epoch;
+  file_.Save(0);
+}
+
+// Tells the other members first, because that checks the limits.
+absl::Status IdentityKeeper::SetTags(const wire::Tags& configured, const wire::Tags& set) {
+  store::IdentityRecord wanted;
+  wanted.tags = configured;
+  wanted.set_tags = set;
+  MUSTER_RETURN_IF_ERROR(driver_.SetTags(AllTags(wanted)));
+  if (configured == record_.tags && set == record_.set_tags) return absl::OkStatus();
+  record_.tags = std::move(wanted.tags);
+  record_.set_tags = std::move(wanted.set_tags);
+  file_.Save(0);
+  return absl::OkStatus();
+}
+
+absl::Status IdentityKeeper::ChangeTags(const wire::Tags& set,
+                                        const std::vector<std::string>& remove,
+                                        const wire::Tags& named) {
+  std::map<std::string, std::string> tags(record_.set_tags.begin(), record_.set_tags.end());
+  wire::Tags configured = record_.tags;
   for (const std::string& key : remove) {
     const auto has_key = [&key](const auto& tag) { return tag.first == key; };
     const bool is_named = std::any_of(named.begin(), named.end(), has_key);
@@ -135,7 +148,7 @@ absl::Status ChangeTags(const wire::Tags& set, const std::vector<std::string>& r
             : absl::StrCat("this member has no tag '", key, "'; 'muster members' shows its tags"));
   }
   for (const auto& [key, value] : set) tags[key] = value;
-  return Use(configured, {tags.begin(), tags.end()}, keeper, driver);
+  return SetTags(configured, {tags.begin(), tags.end()});
 }
 
 }  // namespace muster::agent

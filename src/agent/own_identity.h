@@ -3,11 +3,13 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "src/agent/common/identity_keeper.h"
+#include "src/agent/common/folder_writer.h"
+#include "src/base/address.h"
 #include "src/runtime/driver.h"
 #include "src/store/disk/data_folder.h"
 #include "src/store/disk/identity_file.h"
@@ -34,20 +36,36 @@ absl::StatusOr<OwnIdentity> OpenIdentity(const std::string& folder, const std::s
 // From the system's random source. Aborts if there is none.
 uint64_t RandomBits();
 
-// The tags of this member come from flags and config file, and from `muster tags set`. The latter
-// override the former. Both are kept across restarts.
-
-// The tags that other members see.
+// The tags that other members see. They come from flags and config file, and from `muster tags
+// set`. The latter override the former. Both are kept across restarts.
 wire::Tags AllTags(const store::IdentityRecord& record);
 
-// Whether a member can have so many tags.
-bool Fits(const wire::Tags& tags);
+// Changes the identity while the agent runs, and saves each change at once. On a full or read-only
+// disk, the agent runs on with what it has in memory.
+class IdentityKeeper {
+ public:
+  // Nothing else may use the file of `identity`, or change its record.
+  IdentityKeeper(FolderWriter* folder, OwnIdentity* identity, runtime::Driver* driver);
 
-// New tags from the config file.
-absl::Status ConfigureTags(const wire::Tags& tags, IdentityKeeper* keeper, runtime::Driver* driver);
-// As in api::Backend::ChangeTags. `named`: the tags that flags or config file name now. They cannot
-// be removed.
-absl::Status ChangeTags(const wire::Tags& set, const std::vector<std::string>& remove,
-                        const wire::Tags& named, IdentityKeeper* keeper, runtime::Driver* driver);
+  // The peers to contact after a restart.
+  void SetPeers(std::vector<Address> peers);
+  // Lower epochs are ignored.
+  void RaiseEpoch(uint64_t epoch);
+  // New tags from the config file.
+  absl::Status ConfigureTags(const wire::Tags& tags) { return SetTags(tags, record_.set_tags); }
+  // As in api::Backend::ChangeTags. `named`: the tags that flags or config file name now. They
+  // cannot be removed.
+  absl::Status ChangeTags(const wire::Tags& set, const std::vector<std::string>& remove,
+                          const wire::Tags& named);
+  // Saves now, even without a change.
+  void Save(FolderWriter::Done done) { file_.Write(std::move(done)); }
+
+ private:
+  absl::Status SetTags(const wire::Tags& configured, const wire::Tags& set);
+
+  store::IdentityRecord& record_;
+  runtime::Driver& driver_;
+  KeptFile file_;
+};
 
 }  // namespace muster::agent

@@ -21,7 +21,6 @@
 #include "src/agent/start/datastore_source.h"
 #include "src/agent/start/logging.h"
 #include "src/agent/start/service_manager.h"
-#include "src/base/check.h"
 #include "src/base/exit_code.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
@@ -38,9 +37,8 @@ namespace {
 // would hear that it leaves.
 constexpr uint64_t kRejoinMs = 1000;
 
-std::string Line(std::string_view event, std::string_view detail) {
-  return runtime::LogLine().Add("event", event).Add("detail", detail).text();
-}
+// The other members get no answer while the log is flushed for a restart.
+constexpr int kFlushMillisMax = 100;
 
 // Creates the folder of the spare socket, and the one above. The server reports errors.
 void MakeFoldersOf(const std::string& socket_path) {
@@ -50,31 +48,24 @@ void MakeFoldersOf(const std::string& socket_path) {
   }
 }
 
+// Calls `then` when the part is closed, or at once if it was never started.
+template <typename Part, typename Then>
+void CloseThen(const std::unique_ptr<Part>& part, const Then& then) {
+  part == nullptr ? then() : part->Close(then);
+}
+
 }  // namespace
 
 RunningAgent::RunningAgent(const Config& config, Settings settings, StartKeys keys,
                            api::HttpAccess access, const Handover& handover)
     : config_(config),
       settings_(std::move(settings)),
+      handover_(handover),
       keys_(&loop_, settings_.keys, std::move(keys)),
-      folder_watch_(settings_.data_dir),
-      http_access_(settings_.http, std::move(access)),
-      handover_(handover) {
-  MUSTER_CHECK(uv_loop_init(&loop_) == 0);
-}
+      folder_(&loop_, settings_.data_dir),
+      http_access_(&loop_, settings_.http, std::move(access)) {}
 
-RunningAgent::~RunningAgent() {
-  handlers_.reset();
-  server_.reset();
-  backend_.reset();
-  presence_.reset();
-  driver_.reset();
-  services_.reset();
-  history_.reset();
-  events_.reset();
-  keeper_.reset();
-  MUSTER_CHECK(uv_loop_close(&loop_) == 0);
-}
+// ---- The start ----
 
 absl::Status RunningAgent::Start() {
   const TimePoint started = runtime::MonotonicNow();
@@ -89,10 +80,10 @@ absl::Status RunningAgent::Start() {
   handlers_->Start(&backend_->events());
   history_->Start(handover_.is_restart(),
                   [this](const api::SelfEvent& event) { backend_->events().Publish(event); });
-  http_access_.Start(&loop_);
+  http_access_.Start();
   StartJoinLimit();
   report_->TellListening(settings_, server_->urls());
-  for (const std::string& note : settings_.notes) LOG(INFO) << Line("note", note);
+  for (const std::string& note : settings_.notes) LOG(INFO) << runtime::DetailLine("note", note);
   keys_.WarnIfOff();
   report_->TellReady();
   return absl::OkStatus();
@@ -101,10 +92,9 @@ absl::Status RunningAgent::Start() {
 absl::Status RunningAgent::TakeIdentity() {
   std::optional<wire::Tags> tags;
   if (!settings_.keeps_last_tags) tags = settings_.tags;
-  absl::StatusOr<OwnIdentity> opened =
-      OpenIdentity(settings_.data_dir, settings_.cluster, tags, handover_.lock);
-  if (!opened.ok()) return opened.status();
-  identity_.emplace(*std::move(opened));
+  MUSTER_ASSIGN_OR_RETURN(OwnIdentity opened, OpenIdentity(settings_.data_dir, settings_.cluster,
+                                                           tags, handover_.lock));
+  identity_.emplace(std::move(opened));
   if (!settings_.group_id || !settings_.socket_path.starts_with(settings_.data_dir + "/")) {
     return absl::OkStatus();
   }
@@ -142,13 +132,11 @@ runtime::Driver::Config RunningAgent::ConfigureDriver() {
 
 absl::Status RunningAgent::StartDriver(TimePoint started) {
   runtime::Driver::Config config = ConfigureDriver();
-  events_ = std::make_unique<EventKeeper>(
-      EventKeeper::Options{&loop_, settings_.data_dir, settings_.event_limits,
-                           identity_->record.id(), identity_->record.epoch, &folder_watch_});
-  history_ = std::make_unique<HistoryKeeper>(
-      HistoryKeeper::Options{&loop_, settings_.data_dir, &folder_watch_});
+  events_ = std::make_unique<EventKeeper>(EventKeeper::Options{
+      &folder_, settings_.event_limits, identity_->record.id(), identity_->record.epoch});
+  history_ = std::make_unique<HistoryKeeper>(&folder_);
   services_ = std::make_unique<ServiceKeeper>(ServiceKeeper::Options{
-      &loop_, settings_.data_dir, identity_->record.id(), settings_.advertise, &folder_watch_,
+      &folder_, identity_->record.id(), settings_.advertise,
       [this](const api::ServiceChange& change) { backend_->events().Publish(change); },
       [this] { backend_->events().NoteServicesChanged(); }});
   core::events::Port* port = nullptr;
@@ -168,10 +156,7 @@ absl::Status RunningAgent::StartDriver(TimePoint started) {
       }
     }
   };
-  absl::StatusOr<std::unique_ptr<runtime::Driver>> driver =
-      runtime::Driver::Start(&loop_, std::move(config));
-  if (!driver.ok()) return driver.status();
-  driver_ = *std::move(driver);
+  MUSTER_ASSIGN_OR_RETURN(driver_, runtime::Driver::Start(&loop_, std::move(config)));
   keys_.Watch(driver_.get());
   asking_.questions = std::make_unique<Questions>(
       &loop_, asking, [this](const auto& command) { return driver_->Command(command); });
@@ -192,10 +177,9 @@ absl::Status RunningAgent::StartDriver(TimePoint started) {
         const int64_t index = members.IndexOf(id);
         return index < 0 ? nullptr : &members[static_cast<size_t>(index)].attributes().tags;
       });
-  keeper_ = std::make_unique<IdentityKeeper>(&loop_, &identity_->file, identity_->record,
-                                             identity_->saved, &folder_watch_);
-  members_ =
-      std::make_unique<MemberFile>(settings_.data_dir, *driver_, keeper_.get(), &folder_watch_);
+  keeper_ = std::make_unique<IdentityKeeper>(&folder_, &*identity_, driver_.get());
+  members_ = std::make_unique<MemberFile>(
+      &folder_, *driver_, [this](auto peers) { keeper_->SetPeers(std::move(peers)); });
   report_ = std::make_unique<SelfReport>(driver_.get());
   StartBackend(started);
   address_->Start(driver_.get());
@@ -210,11 +194,11 @@ void RunningAgent::StartBackend(TimePoint started) {
   parts.cluster_keys = asking_.keys.get();
   parts.inquiries = asking_.inquiries.get();
   parts.encryption = &keys_;
-  parts.folder = &folder_watch_.state();
+  parts.folder = &folder_.state();
   parts.handlers = &handlers_->stats();
   parts.address_fault = &address_->fault();
   parts.change_tags = [this](const auto& set, const auto& remove) {
-    return ChangeTags(set, remove, settings_.tags, keeper_.get(), driver_.get());
+    return keeper_->ChangeTags(set, remove, settings_.tags);
   };
   api::AgentInfo info;
   info.version = kVersion;
@@ -265,12 +249,7 @@ absl::Status RunningAgent::StartServer() {
   options.access = http_access_.access();
   options.on_left = [this] { Stop(ExitCode::kOk); };
   options.on_reload = [this](api::Reloaded done) { Reload(std::move(done)); };
-  options.on_restart = [this](const api::ProgramTried& tried) {
-    restarter_.Begin({&identity_->folder, keeper_.get(), members_.get(), driver_.get(),
-                      server_.get(), handlers_.get(), events_.get(), history_.get(),
-                      services_.get(), [this](const Handover& sockets) { RunOn(sockets); }},
-                     tried);
-  };
+  options.on_restart = [this](const api::ProgramTried& tried) { TryProgram(tried); };
   options.taken_over = {handover_.api, handover_.http};
   absl::StatusOr<std::unique_ptr<api::Server>> server = api::Server::Start(options);
   if (!server.ok() && !identity_->saved.ok() && !spare.empty()) {
@@ -280,19 +259,26 @@ absl::Status RunningAgent::StartServer() {
     MakeFoldersOf(spare);
     server = api::Server::Start(std::move(options));
   }
-  if (!server.ok()) return server.status();
-  server_ = *std::move(server);
+  MUSTER_ASSIGN_OR_RETURN(server_, std::move(server));
   return absl::OkStatus();
 }
 
 void RunningAgent::StartJoinLimit() {
   if (!settings_.join_timeout || driver_->join_state() == core::JoinState::kAlone) return;
   if (handover_.is_restart()) return;  // it had joined
-  join_limit_.Start(driver_.get(), *settings_.join_timeout, [this](const absl::Status& error) {
-    PrintFailure(error);
+  const int64_t limit_ms = settings_.join_timeout->millis_ceil();
+  join_limit_.Start(static_cast<uint64_t>(limit_ms), [this, limit_ms] {
+    if (driver_->join_state() == core::JoinState::kJoined) return;
+    const std::string error = driver_->last_join_error();
+    PrintFailure(absl::DeadlineExceededError(absl::StrCat(
+        "could not join within ", limit_ms / 1000.0, "s\n",
+        error.empty() ? "no peer has answered" : error,
+        "\ncheck that a --join peer runs with the same --cluster, and that UDP and TCP reach it")));
     Stop(ExitCode::kTimedOut);
   });
 }
+
+// ---- Events and signals ----
 
 void RunningAgent::OnEvent(const core::Event& event) {
   if (presence_ != nullptr) presence_->OnEvent(event);
@@ -307,7 +293,7 @@ void RunningAgent::OnEvent(const core::Event& event) {
     case core::EventType::kLeaveDone:
       end_.is_goodbye = driver_->node().members().self().state != wire::State::kAway;
       // If the API asked for the leave, the server first answers, then calls on_left.
-      if (end_.is_leaving || restarter_.is_handing_over()) Stop(ExitCode::kOk);
+      if (end_.is_leaving || restart_.is_handing_over()) Stop(ExitCode::kOk);
       break;
     case core::EventType::kStopEvicted:
       end_.is_goodbye = true;
@@ -343,7 +329,8 @@ void RunningAgent::Reload(api::Reloaded done) {
   const absl::Status access = http_access_.Reload();
   if (access.ok() && server_ != nullptr) server_->SetAccess(http_access_.access());
   const absl::StatusOr<std::vector<std::string>> fixed = ReloadConfig();
-  if (!fixed.ok()) LOG(ERROR) << Line("reload.failed", ToStd(fixed.status().message()));
+  if (!fixed.ok())
+    LOG(ERROR) << runtime::DetailLine("reload.failed", ToStd(fixed.status().message()));
   keys_.Reload([access, fixed, done = std::move(done)](const absl::Status& keys) {
     for (const absl::Status& status : {keys, access, fixed.status()}) {
       if (status.ok()) continue;
@@ -356,18 +343,19 @@ void RunningAgent::Reload(api::Reloaded done) {
 
 absl::StatusOr<std::vector<std::string>> RunningAgent::ReloadConfig() {
   if (!config_.reload) {
-    LOG(INFO) << Line("reload", "no tags and log level were read: there is no --config file");
+    LOG(INFO) << runtime::DetailLine("reload",
+                                     "no tags and log level were read: there is no --config file");
     return std::vector<std::string>();
   }
   const absl::StatusOr<Config> fresh = config_.reload();
   MUSTER_RETURN_IF_ERROR(fresh.status());
   const absl::StatusOr<Settings> wanted = ResolveSettings(*fresh, ReadHostFacts());
   MUSTER_RETURN_IF_ERROR(wanted.status());
-  if (!wanted->keeps_last_tags && wanted->tags != keeper_->record().tags) {
-    MUSTER_RETURN_IF_ERROR(ConfigureTags(wanted->tags, keeper_.get(), driver_.get()));
+  if (!wanted->keeps_last_tags && wanted->tags != identity_->record.tags) {
+    MUSTER_RETURN_IF_ERROR(keeper_->ConfigureTags(wanted->tags));
   }
   for (const std::string& warning : fresh->warnings)
-    LOG(WARNING) << Line("reload.warning", warning);
+    LOG(WARNING) << runtime::DetailLine("reload.warning", warning);
   settings_.tags = wanted->tags;
   settings_.log_level = wanted->log_level;
   std::vector<std::string> fixed = FixedDifferences(settings_, *wanted);
@@ -375,6 +363,61 @@ absl::StatusOr<std::vector<std::string>> RunningAgent::ReloadConfig() {
             << (fixed.empty() ? "none" : absl::StrJoin(fixed, ","));
   SetLogLevel(wanted->log_level);
   return fixed;
+}
+
+// ---- A restart ----
+
+void RunningAgent::TryProgram(const api::ProgramTried& tried) {
+  if (restart_.step != Restart::Step::kNone) {
+    return tried(absl::FailedPreconditionError("a restart is already under way"));
+  }
+  restart_.step = Restart::Step::kPreparing;
+  restart_.tried = tried;
+  absl::StatusOr<Program> program = Program::OfThisProcess();
+  if (!program.ok()) return DecideRestart(program.status());
+  if (is_ending()) return DecideRestart(std::string());
+  restart_.program = *std::move(program);
+  restart_.trial.Start(&loop_, restart_.program, [this](const auto& version) {
+    if (!version.ok()) return DecideRestart(version);
+    // The new program needs the epoch and the peers. Without them the others could miss it.
+    members_->Save();
+    folder_.Flush([this, version](bool) {
+      keeper_->Save([this, version](const absl::Status& saved) {
+        DecideRestart(saved.ok() ? version : absl::FailedPreconditionError(saved.message()));
+      });
+    });
+  });
+}
+
+void RunningAgent::DecideRestart(absl::StatusOr<std::string> version) {
+  if (is_ending()) version = absl::FailedPreconditionError("this agent is leaving");
+  restart_.step = version.ok() ? Restart::Step::kHandingOver : Restart::Step::kNone;
+  std::exchange(restart_.tried, nullptr)(version);
+  if (version.ok()) return HandOver();
+  LOG(WARNING) << runtime::DetailLine("restart.refused", ToStd(version.status().message()));
+}
+
+void RunningAgent::HandOver() {
+  handlers_->Stop([] {});
+  server_->HandOver([this](const api::Server::Sockets& sockets) {
+    // Mostly their programs have ended meanwhile. The new program could not wait for them.
+    handlers_->Stop(
+        [this, sockets] { folder_.Flush([this, sockets](bool) { Replace(sockets); }); });
+  });
+}
+
+void RunningAgent::Replace(const api::Server::Sockets& sockets) {
+  const runtime::Driver::Sockets gossip = driver_->sockets();
+  const Handover handover = {identity_->folder.lock_fd(), gossip.udp, gossip.tcp,
+                             sockets.unix_socket, sockets.http};
+  if (!is_ending()) {
+    LOG(INFO) << runtime::DetailLine("restart", restart_.program.path);
+    FlushLog(kFlushMillisMax);
+    const absl::Status failed = restart_.program.Replace(handover.Only(restart_.trial.taken()));
+    LOG(ERROR) << runtime::DetailLine("restart.failed", ToStd(failed.message()));
+  }
+  restart_.step = Restart::Step::kNone;
+  RunOn(handover);
 }
 
 void RunningAgent::RunOn(const Handover& sockets) {
@@ -393,6 +436,8 @@ void RunningAgent::RunOn(const Handover& sockets) {
   }
 }
 
+// ---- The end ----
+
 ExitCode RunningAgent::Run() {
   uv_run(&loop_, UV_RUN_DEFAULT);
   return end_.exit_code;
@@ -400,7 +445,7 @@ ExitCode RunningAgent::Run() {
 
 void RunningAgent::StopWithMessage(const core::Event& event, ExitCode exit_code) {
   const absl::Status reason = StopReason(event);
-  LOG(ERROR) << Line("stop", ToStd(reason.message()));
+  LOG(ERROR) << runtime::DetailLine("stop", ToStd(reason.message()));
   PrintFailure(reason);
   end_.reason = ToStd(reason.message());
   Stop(exit_code);
@@ -415,12 +460,12 @@ void RunningAgent::HandleStopSignal(int signal) {
   LOG(INFO) << "event=leaving signal=" << signal;
   // This fails if the agent is already leaving. It then stops at the end of that leave.
   if (const absl::Status left = driver_->Leave(); !left.ok()) {
-    LOG(INFO) << Line("leaving", ToStd(left.message()));
+    LOG(INFO) << runtime::DetailLine("leaving", ToStd(left.message()));
   }
 }
 
 void RunningAgent::EndAtOnce(ExitCode exit_code, const char* why) {
-  LOG(INFO) << Line("stop", why);
+  LOG(INFO) << runtime::DetailLine("stop", why);
   if (server_ != nullptr) server_->UnlinkSockets();
   FlushLog();
   std::_Exit(static_cast<int>(exit_code));
@@ -432,97 +477,40 @@ void RunningAgent::Stop(ExitCode exit_code) {
   end_.exit_code = exit_code;
   if (!end_.is_leaving && report_ != nullptr) report_->TellStopping();
   join_limit_.Close();
-  http_access_.Close();
-  restarter_.Cancel();
+  restart_.trial.Cancel();
   // During a hand-over, RunOn() does it.
-  if (!restarter_.is_handing_over()) CloseServer();
+  if (!restart_.is_handing_over()) CloseServer();
 }
 
 void RunningAgent::CloseServer() {
-  if (backend_ == nullptr) return CloseServices();
+  if (backend_ == nullptr) return ClosePresence();
   if (end_.reason.empty()) end_.reason = end_.is_goodbye ? "it left the cluster" : "it was stopped";
   if (end_.has_run) backend_->events().Publish(api::SelfEvent{"self.stopped", end_.reason, 0});
   backend_->events().Close();
-  handlers_->Stop([this] {
-    if (server_ == nullptr) return CloseServices();
-    server_->Close([this] { CloseServices(); });
-  });
-}
-
-void RunningAgent::CloseServices() {
-  if (services_ == nullptr) {
-    ClosePresence();
-    return;
-  }
-  services_->Close(end_.is_goodbye, [this](bool clean) {
-    end_.is_stuck = !clean;
-    ClosePresence();
-  });
+  handlers_->Stop([this] { CloseThen(server_, [this] { ClosePresence(); }); });
 }
 
 void RunningAgent::ClosePresence() {
-  if (presence_ == nullptr) {
-    CloseDriver();
-    return;
-  }
-  presence_->Close(end_.is_goodbye, [this](bool clean) {
-    end_.is_stuck = end_.is_stuck || !clean;
-    CloseDriver();
-  });
-}
-
-void RunningAgent::CloseDriver() {
-  if (driver_ == nullptr) {
-    CloseQuestions();
-    return;
-  }
-  driver_->Close([this] { CloseQuestions(); });
-}
-
-void RunningAgent::CloseQuestions() {
-  if (address_ != nullptr) address_->Close();
-  if (asking_.questions == nullptr) {
-    CloseEvents();
-    return;
-  }
-  asking_.questions->Close([this] { CloseEvents(); });
-}
-
-void RunningAgent::CloseEvents() {
-  if (events_ == nullptr) {
-    CloseKeeper();
-    return;
-  }
-  // The last events of the history can wait for user events.
-  events_->Close([this](bool is_clean) {
-    history_->Close([this, is_clean](bool clean) {
-      end_.is_stuck = end_.is_stuck || !is_clean || !clean;
-      CloseMembers();
-    });
-  });
-}
-
-void RunningAgent::CloseMembers() {
-  if (members_ == nullptr || end_.is_stuck) return CloseKeeper();
-  members_->Close([this](bool clean) {
+  if (services_ != nullptr) services_->Close(end_.is_goodbye);
+  const auto close_driver = [this](bool clean) {
     end_.is_stuck = !clean;
-    CloseKeeper();
-  });
+    CloseThen(driver_, [this] { CloseFolder(); });
+  };
+  presence_ == nullptr ? close_driver(true) : presence_->Close(end_.is_goodbye, close_driver);
 }
 
-void RunningAgent::CloseKeeper() {
-  // Signals are handled until the end, so that a second signal can end a slow stop.
-  const auto last = [this] {
+void RunningAgent::CloseFolder() {
+  if (address_ != nullptr) address_->Close();
+  if (asking_.questions != nullptr) asking_.questions->Close();
+  if (events_ != nullptr) events_->Close();
+  if (members_ != nullptr) members_->Save();
+  folder_.Flush([this](bool clean) {
     // Everything else is done, so do not wait for the disk.
-    if (end_.is_stuck) EndAtOnce(end_.exit_code, "a disk does not answer");
+    if (end_.is_stuck || !clean) EndAtOnce(end_.exit_code, "a disk does not answer");
+    // Signals are handled until the end, so that a second signal can end a slow stop.
     signals_.Close();
     if (report_ != nullptr) report_->Close();
-  };
-  if (keeper_ == nullptr || end_.is_stuck) {
-    last();
-    return;
-  }
-  keeper_->Close(last);
+  });
 }
 
 absl::Status StopReason(const core::Event& event) {

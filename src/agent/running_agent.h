@@ -2,21 +2,21 @@
 
 #include <uv.h>
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "src/agent/common/config.h"
-#include "src/agent/common/folder_watch.h"
-#include "src/agent/common/identity_keeper.h"
+#include "src/agent/common/folder_writer.h"
 #include "src/agent/events/event_keeper.h"
 #include "src/agent/handlers/handlers.h"
 #include "src/agent/history/history_keeper.h"
 #include "src/agent/http_access_keeper.h"
 #include "src/agent/inquiries/inquiries.h"
 #include "src/agent/inquiries/questions.h"
-#include "src/agent/join_limit.h"
 #include "src/agent/keys/key_service.h"
 #include "src/agent/keys/own_keys.h"
 #include "src/agent/own_identity.h"
@@ -24,7 +24,7 @@
 #include "src/agent/place/member_file.h"
 #include "src/agent/presence_keeper.h"
 #include "src/agent/restart/handover.h"
-#include "src/agent/restart/restarter.h"
+#include "src/agent/restart/trial.h"
 #include "src/agent/self_report.h"
 #include "src/agent/services/service_keeper.h"
 #include "src/agent/signals.h"
@@ -32,25 +32,24 @@
 #include "src/api/access/tokens.h"
 #include "src/api/offer/driver_backend.h"
 #include "src/api/server.h"
+#include "src/base/check.h"
 #include "src/base/exit_code.h"
 #include "src/base/time.h"
 #include "src/core/common/event.h"
 #include "src/runtime/driver.h"
+#include "src/runtime/loop/timer.h"
 
 namespace muster::agent {
 
 // Connects the parts of one agent: data folder, identity, driver, datastore, API, handlers,
 // signals. Start() starts them in this order. Stop() closes them in reverse order: handlers, API,
-// services, datastore, driver, last save of user events, history, members and identity, lock of the
-// data folder. Only for this folder.
+// services, datastore, driver. Then it writes what waits for the data folder. All parts live until
+// the loop has ended. Only for this folder.
 class RunningAgent {
  public:
   // `handover`: from the previous program of this process, if the agent has restarted itself.
   RunningAgent(const Config& config, Settings settings, StartKeys keys, api::HttpAccess access,
                const Handover& handover);
-  ~RunningAgent();
-  RunningAgent(const RunningAgent&) = delete;
-  RunningAgent& operator=(const RunningAgent&) = delete;
 
   // If this fails, call Stop() and Run() all the same, to close the handles.
   absl::Status Start();
@@ -77,25 +76,46 @@ class RunningAgent {
   absl::StatusOr<std::vector<std::string>> ReloadConfig();
   [[noreturn]] void EndAtOnce(ExitCode exit_code, const char* why);
 
-  // The program was not replaced: opens the API again, on these sockets.
+  // The steps of POST /v1/restart, in their order (restart/README.md). If one fails, the agent runs
+  // on.
+  void TryProgram(const api::ProgramTried& tried);
+  void DecideRestart(absl::StatusOr<std::string> version);
+  void HandOver();
+  void Replace(const api::Server::Sockets& sockets);
+  // The program was not replaced, or the agent leaves: opens the API again, on these sockets.
   void RunOn(const Handover& sockets);
+  bool is_ending() const { return end_.has_begun || driver_->node().own_state().is_leaving; }
 
   // Stop() calls these in this order.
   void CloseServer();
-  void CloseServices();
   void ClosePresence();
-  void CloseDriver();
-  void CloseQuestions();
-  void CloseEvents();
-  void CloseMembers();
-  void CloseKeeper();
+  void CloseFolder();
+
+  struct Loop : uv_loop_t {
+    Loop() : uv_loop_t{} { MUSTER_CHECK(uv_loop_init(this) == 0); }
+    ~Loop() {
+      uv_run(this, UV_RUN_DEFAULT);  // frees the handles that the parts have closed at their end
+      MUSTER_CHECK(uv_loop_close(this) == 0);
+    }
+  };
+  struct Restart {
+    enum class Step : uint8_t { kNone, kPreparing, kHandingOver };
+    Step step = Step::kNone;
+    api::ProgramTried tried;
+    Program program;
+    Trial trial;
+    // The server is closing, or has closed.
+    bool is_handing_over() const { return step == Step::kHandingOver; }
+  };
 
   const Config& config_;
   Settings settings_;
-  uv_loop_t loop_;
+  Loop loop_;
+  Handover handover_;  // descriptors to take over
+  Restart restart_;
   std::optional<OwnIdentity> identity_;
   OwnKeys keys_;
-  FolderWatch folder_watch_;
+  FolderWriter folder_;
   HttpAccessKeeper http_access_;
   std::unique_ptr<IdentityKeeper> keeper_;
   std::unique_ptr<MemberFile> members_;
@@ -112,15 +132,12 @@ class RunningAgent {
   std::unique_ptr<runtime::Driver> driver_;
   std::unique_ptr<SelfReport> report_;
   std::unique_ptr<PresenceKeeper> presence_;
-  std::unique_ptr<Handlers> handlers_;
   std::unique_ptr<api::DriverBackend> backend_;
   std::unique_ptr<api::Server> server_;
+  std::unique_ptr<Handlers> handlers_;
 
   Signals signals_;
-  JoinLimit join_limit_;
-
-  Handover handover_;  // descriptors to take over
-  Restarter restarter_;
+  runtime::Timer join_limit_{&loop_};  // --join-timeout
 
   struct End {
     bool has_run = false;     // Start() has succeeded
@@ -129,7 +146,7 @@ class RunningAgent {
     ExitCode exit_code = ExitCode::kOk;
     std::string reason;       // for the history
     bool is_goodbye = false;  // left or evicted, not away: remove the record from the datastore
-    bool is_stuck = false;    // a thread hangs in a disk operation
+    bool is_stuck = false;    // the datastore hangs in a disk operation
   };
   End end_;
 };

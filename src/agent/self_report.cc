@@ -37,7 +37,7 @@ void SelfReport::TellListening(const Settings& settings, const std::vector<std::
     const char* const text = settings.seeds.empty()
                                  ? "no --join: waiting for other members"
                                  : "--join names this agent: waiting for other members";
-    Announce(text, runtime::LogLine().Add("event", "alone").Add("detail", text).text());
+    Announce(text, runtime::DetailLine("alone", text));
   }
 }
 

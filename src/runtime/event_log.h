@@ -27,6 +27,11 @@ class LogLine {
   std::string text_;
 };
 
+// The line "event=EVENT detail=DETAIL".
+inline std::string DetailLine(std::string_view event, std::string_view detail) {
+  return LogLine().Add("event", event).Add("detail", detail).text();
+}
+
 // Reads such a line back, for other formats of the log. Unset if the text is none.
 std::optional<std::vector<std::pair<std::string, std::string>>> ReadLogLine(std::string_view text);
 

@@ -15,8 +15,7 @@ namespace {
 
 void Try(std::string_view text) {
   HistorySearch all{api::HistoryQuery()};
-  all.TakeAll(text);
-  const std::vector<api::StreamEvent> events = all.TakeFound();
+  const std::vector<api::StreamEvent> events = all.Finish(text);
   for (const api::StreamEvent& event : events) {
     MUSTER_CHECK(event.data.find('\n') == std::string::npos && !event.type.empty());
     const auto again = api::ReadStreamEvent(event.data);
@@ -28,8 +27,7 @@ void Try(std::string_view text) {
   query.max = 1;
   query.wants_last = true;
   HistorySearch last{query};
-  last.TakeAll(text);
-  const std::vector<api::StreamEvent> found = last.TakeFound();
+  const std::vector<api::StreamEvent> found = last.Finish(text);
   MUSTER_CHECK(found.empty() == events.empty());
   if (!found.empty()) MUSTER_CHECK(found[0].data == events.back().data);
 }

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "src/base/check.h"
-#include "src/store/journal/journal_record.h"
+#include "src/store/journal/journal_tables.h"
 #include "tests/fuzz/fuzz_target.h"
 
 namespace muster::store {

@@ -14,7 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "proto/presence.pb.h"
 #include "src/agent/services/service_set.h"
-#include "src/store/journal/journal_record.h"
+#include "src/store/journal/journal_tables.h"
 #include "src/store/presence_store.h"
 #include "src/wire/codec.h"
 #include "tests/unit/store/sample_records.h"

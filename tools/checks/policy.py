@@ -34,10 +34,8 @@ TESTED_BY = {
     "src/agent/start/settings.cc": "tests/unit/agent/settings_test.cc",
     "src/agent/keys/key_service.cc": "tests/e2e/keys_test.cc",
     "src/agent/inquiries/inquiries.cc": "tests/e2e/explanations_test.cc",
-    "src/agent/common/delayed_writer.cc": "tests/unit/agent/services/service_file_test.cc",
     "src/agent/place/address_keeper.cc": "tests/life/places_test.py",
     "src/agent/services/kept_servers.cc": "tests/life/servers_test.py",
-    "src/agent/services/server_file.cc": "tests/life/servers_test.py",
     "src/api/offer/standing.cc": "tests/life/life_test.py",
     "src/cli/common/last_end.cc": "tests/life/remedies_test.py",
     "src/core/joining/recall.cc": "tests/sim/doubt_test.cc",
@@ -50,8 +48,6 @@ TESTED_BY = {
     "src/cli/run/shell_command.cc": "tests/unit/cli/process_context_test.cc",
     "src/cli/run/systemd.cc": "tests/life/programs_test.py",
     "src/cli/settings/toml_errors.cc": "tests/unit/cli/config_commands_test.cc",
-    "src/agent/join_limit.cc": "tests/e2e/broken_network_test.cc",
-    "src/agent/restart/restarter.cc": "tests/e2e/restart_test.cc",
     "src/agent/running_agent.cc": "tests/e2e/join_test.cc",
     "src/agent/start/preparation.cc": "tests/unit/cli/config_commands_test.cc",
     "src/agent/self_report.cc": "tests/e2e/broken_network_test.cc",
@@ -108,8 +104,8 @@ _PURE_STD = """
     span sstream stack string string_view tuple type_traits utility variant vector version
     """.split()
 _EDGE_STD = _PURE_STD + """
-    any atomic chrono csignal ctime exception filesystem fstream future iomanip iostream istream
-    mutex random regex stdexcept system_error thread typeinfo
+    any atomic chrono condition_variable csignal ctime exception filesystem fstream future iomanip
+    iostream istream mutex random regex stdexcept system_error thread typeinfo
     """.split()
 _POSIX = "(?:%s)\\.h" % "|".join("""
     arpa/.* dirent dlfcn errno fcntl fnmatch grp ifaddrs limits linux/.* locale malloc net/.* netdb
@@ -206,7 +202,7 @@ BANS = (
     Ban("log", r"\bgoogle::\w*Log\w*|\b[VDP]?LOG(?:_[A-Z_]+)?\s*\(", _PURE + ("src/store/",),
         "only runtime, api, agent and cli log"),
     Ban("threads", r"\bstd::j?thread\b|\bstd::async\b|\bpthread_create\b", _SRC,
-        "one loop thread owns everything; blocking work goes to libuv's pool", ("src/runtime/",)),
+        "one loop thread owns everything; blocking work goes to a Worker", ("src/runtime/",)),
     Ban("locks", r"\bstd::(?:\w*mutex|\w+_lock|lock_guard|condition_variable\w*)\b"
         r"|\babsl::(?:Mutex|CondVar|Notification)\w*", _SRC,
         "nothing is shared between threads outside runtime", ("src/runtime/",)),

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <limits>
-#include <memory>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
@@ -28,13 +27,12 @@ store::JournalTime Now() { return {runtime::UnixMicrosNow(), runtime::MonotonicN
 
 EventKeeper::EventKeeper(const Options& options)
     : self_(options.self),
-      watch_(*options.watch),
-      journal_(options.folder, options.limits),
-      pool_(options.loop),
-      timer_(options.loop, runtime::Timer::kBackground),
-      backlog_(options.limits),
-      sender_(&posts_) {
-  posts_.Start(options.loop);
+      folder_(*options.folder),
+      journal_(folder_.path(), options.limits),
+      timer_(folder_.loop(), runtime::Timer::kBackground),
+      backlog_(options.limits) {
+  posts_.Start(folder_.loop());
+  folder_.OnFlush(FolderWriter::kEvents, [this] { Hurry(); });
   start_.events_max = options.limits.events_max;
   start_.bytes_max = options.limits.bytes_max;
   Load(options.epoch);
@@ -44,10 +42,10 @@ EventKeeper::EventKeeper(const Options& options)
 void EventKeeper::Load(uint64_t epoch) {
   absl::StatusOr<store::Journal::Contents> loaded = journal_.Load(Now());
   for (const std::string& notice : journal_.TakeNotices()) {
-    LOG(WARNING) << runtime::LogLine().Add("event", "events.replaced").Add("detail", notice).text();
+    LOG(WARNING) << runtime::DetailLine("events.replaced", notice);
   }
   is_failing_ = !loaded.ok();
-  watch_.Note(FolderWatch::kEvents, loaded.status());
+  folder_.Note(FolderWriter::kEvents, loaded.status());
   store::JournalBatch past;
   if (loaded.ok()) {
     start_.away = loaded->away;
@@ -68,56 +66,54 @@ void EventKeeper::Load(uint64_t epoch) {
   start_.retained = std::move(past.retained);
 }
 
-void EventKeeper::Attach(Node node) {
-  port_ = node.port;
-  name_of_ = std::move(node.name_of);
-  sender_.Attach(node.port, std::move(node.run));
-}
-
-void EventKeeper::Flush(std::function<void()> flushed) {
-  flushed_ = std::move(flushed);
-  if (is_failing_ || is_late_) {
-    posts_.Post([this] { EndFlush(); });
-    return;
-  }
-  // The pool works in order, so the end of an empty piece of work comes after the last batch.
-  const auto end_behind_batch = [this] { pool_.Push([] {}, [this] { EndFlush(); }); };
-  is_urgent_ = backlog_.has_next();
-  if (backlog_.is_writing() && is_urgent_) {
-    pool_.Push([] {}, end_behind_batch);  // the next batch begins when this one ends
-  } else {
-    if (is_urgent_) BeginWrite();
-    end_behind_batch();
-  }
-}
-
-void EventKeeper::EndFlush() {
-  if (const auto flushed = std::exchange(flushed_, nullptr)) flushed();
-}
-
-void EventKeeper::Close(std::function<void(bool clean)> closed) {
+void EventKeeper::Close() {
   is_closing_ = true;
-  closed_ = std::move(closed);
-  StartTimer(kCloseMs);
+  timer_.Close();
+  posts_.Close();
   ShowAll();  // member events behind them belong to the history
-  if (!backlog_.is_writing()) WriteRest();
 }
 
-void EventKeeper::WriteRest() {
-  if (backlog_.has_next() && !is_failing_) {
-    BeginWrite();
-    return;
+void EventKeeper::Hurry() {
+  if (backlog_.is_writing()) return;
+  if (backlog_.has_next() && !is_failing_) BeginWrite();
+  if (is_closing_) folder_.Run([this] { journal_.Close(); });
+}
+
+// ---- Own events ----
+
+void EventKeeper::Send(core::events::Draft draft, std::function<void(const Sent&)> done) {
+  core::events::SendResult result;
+  // While the agent stops, the command does not run.
+  const absl::Status status = node_.run([&] { result = node_.port->Send(std::move(draft)); });
+  if (!status.ok()) result.status = status;
+  if (!result.status.ok()) {
+    posts_.Post([result, done = std::move(done)] { done({result, 0, {}}); });
+  } else if (result.request != 0) {
+    for_receipts_.Insert(result.request, {result, std::move(done)});
+  } else {
+    for_disk_.push_back({result, std::move(done)});
   }
-  pool_.Push([this] { journal_.Close(); },
-             [this] {
-               timer_.Close();
-               posts_.Close([this] { Closed(true); });
-             });
 }
 
-void EventKeeper::Closed(bool clean) {
-  // It has run already if the disk took too long.
-  if (const auto closed = std::exchange(closed_, nullptr)) closed(clean);
+void EventKeeper::TakeReceipts(const EventReport& report) {
+  Sending* const found = for_receipts_.Find(report.request);
+  if (found == nullptr) return;
+  const Sending sending = std::move(*found);
+  for_receipts_.Erase(report.request);
+  sending.done({sending.result, report.expected, report.missing});
+}
+
+void EventKeeper::Release(const Sequence& last) {
+  if (last <= released_) return;
+  released_ = last;
+  // This fails only while the agent stops. Then other members fetch the events after its next
+  // start.
+  node_.run([&] { node_.port->Written(last); }).IgnoreError();
+  while (!for_disk_.empty() && for_disk_.front().result.sequence <= released_) {
+    const Sending sending = std::move(for_disk_.front());
+    for_disk_.pop_front();
+    sending.done({sending.result, 0, {}});
+  }
 }
 
 // ---- Reports of the node ----
@@ -135,8 +131,8 @@ void EventKeeper::Take(const EventReport& report) {
   JournalEntry entry;
   switch (report.kind) {
     case EventReport::Kind::kReceipts:
-      sender_.OnReceipts(report);
-      return;
+      // It can come within Send(), before the callback is stored.
+      return posts_.Post([this, report] { TakeReceipts(report); });
     case EventReport::Kind::kEvent:
       next.senders.push_back({report.event->sender, report.event->sequence, report.event->sent_at});
       if (report.event->sender == self_) is_urgent_ = true;
@@ -164,7 +160,7 @@ void EventKeeper::AddEntry(JournalEntry entry, TimePoint time) {
   const store::JournalTime now = Now();
   entry.place = stream_.PlaceEntry();
   entry.time_us = now.wall_us - (now.monotonic - time).micros();
-  entry.sender_name = name_of_(entry.sender);
+  entry.sender_name = node_.name_of(entry.sender);
   backlog_.next().entries.push_back(std::move(entry));
 }
 
@@ -183,10 +179,7 @@ void EventKeeper::Plan() {
   } else if (stream_.has_listener() || !backlog_.next().cursors.empty()) {
     delay_ms = std::max(last_write_ms_ + kPauseMs, now_ms) - now_ms;
   }
-  if (delay_ms == 0) {
-    BeginWrite();
-    return;
-  }
+  if (delay_ms == 0) return BeginWrite();
   // What came first decides when the batch begins.
   if (delay_ms < timer_.due_in_ms()) StartTimer(delay_ms);
 }
@@ -196,43 +189,31 @@ void EventKeeper::StartTimer(uint64_t delay_ms) {
 }
 
 void EventKeeper::OnTimer() {
-  if (is_closing_) {
-    Closed(false);
-  } else if (!backlog_.is_writing()) {
-    BeginWrite();
-  } else {
-    // The second time, the disk does not only take a moment.
-    if (std::exchange(is_late_, true)) {
-      watch_.Note(FolderWatch::kEvents,
-                  absl::DeadlineExceededError("cannot write events.db: the disk does not answer"));
-    }
-    StartTimer(kRetryMs);
-    ShowAll();
-    backlog_.Shorten(stream_.newest());
-    EndFlush();
+  if (!backlog_.is_writing()) return BeginWrite();
+  // The second time, the disk does not only take a moment.
+  if (std::exchange(is_late_, true)) {
+    folder_.Note(FolderWriter::kEvents,
+                 absl::DeadlineExceededError("cannot write events.db: the disk does not answer"));
   }
+  StartTimer(kRetryMs);
+  ShowAll();
+  backlog_.Shorten(stream_.newest());
 }
 
 void EventKeeper::BeginWrite() {
   last_write_ms_ = timer_.now_ms();
   is_urgent_ = false;
-  if (!is_closing_) StartTimer(kPatienceMs);
+  StartTimer(kPatienceMs);
   const store::JournalBatch& batch = backlog_.BeginWrite();
-  const auto status = std::make_shared<absl::Status>();
-  pool_.Push([this, &batch, status, now = Now()] { *status = journal_.Write(batch, now); },
-             [this, status] { EndWrite(*status); });
+  folder_.Write(
+      FolderWriter::kEvents, [this, &batch, now = Now()] { return journal_.Write(batch, now); },
+      [this](const absl::Status& status) { EndWrite(status); });
 }
 
 void EventKeeper::EndWrite(const absl::Status& status) {
   is_late_ = false;
   is_failing_ = !status.ok();
   has_written_ = has_written_ || status.ok();
-  watch_.Note(FolderWatch::kEvents, status);
-  if (is_closing_) {
-    backlog_.EndWrite(status.ok());
-    WriteRest();
-    return;
-  }
   timer_.Stop();
   if (status.ok()) {
     ShowUntil(backlog_.writing_until());
@@ -248,16 +229,15 @@ void EventKeeper::EndWrite(const absl::Status& status) {
 // ---- Readers ----
 
 void EventKeeper::ShowUntil(const Sequence& last) {
+  Sequence own;
   while (const JournalEntry* next = backlog_.After(stream_.newest())) {
     if (next->place > last) break;
     const JournalEntry entry = *next;  // a reader can send an event, which moves the others
     if (entry.is_shown) cursors_.OnEvent(runtime::MonotonicNow());
-    if (entry.sender == self_ && entry.event) {
-      own_shown_ = std::max(own_shown_, entry.event->sequence);
-    }
+    if (entry.sender == self_ && entry.event) own = std::max(own, entry.event->sequence);
     stream_.Show(entry);
   }
-  sender_.Release(own_shown_);
+  Release(own);
 }
 
 void EventKeeper::ShowAll() { ShowUntil(kEnd); }
@@ -275,21 +255,18 @@ void EventKeeper::Listen(std::function<void(const JournalEntry&)> listener) {
 }
 
 void EventKeeper::Read(const Sequence& after, size_t max, ReadDone done) {
-  using Entries = std::vector<JournalEntry>;
-  const auto result = std::make_shared<absl::StatusOr<Entries>>(Entries());
-  pool_.Push([this, after, max, result] { *result = journal_.Read(after, max); },
-             [this, after, max, result, done = std::move(done)] {
-               // While the disk fails, readers have also seen events that are only here.
-               Sequence last = after;
-               if (result->ok() && !(*result)->empty()) last = (*result)->back().place;
-               while (result->ok() && (*result)->size() < max) {
-                 const JournalEntry* next = backlog_.After(last);
-                 if (next == nullptr || next->place > stream_.newest()) break;
-                 last = next->place;
-                 if (next->is_shown) (*result)->push_back(*next);
-               }
-               done(std::move(*result));
-             });
+  const auto add_unwritten = [this, after, max, done = std::move(done)](auto entries) {
+    // While the disk fails, readers have also seen events that are only here.
+    Sequence last = entries.ok() && !entries->empty() ? entries->back().place : after;
+    while (entries.ok() && entries->size() < max) {
+      const JournalEntry* next = backlog_.After(last);
+      if (next == nullptr || next->place > stream_.newest()) break;
+      last = next->place;
+      if (next->is_shown) entries->push_back(*next);
+    }
+    done(std::move(entries));
+  };
+  folder_.Run([this, after, max] { return journal_.Read(after, max); }, add_unwritten);
 }
 
 const store::JournalCursor* EventKeeper::FindCursor(const std::string& name) const {

@@ -1,22 +1,20 @@
 #pragma once
 
-#include <uv.h>
-
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
-#include "src/agent/common/folder_watch.h"
-#include "src/agent/common/pool_queue.h"
+#include "src/agent/common/folder_writer.h"
 #include "src/agent/events/cursor_table.h"
 #include "src/agent/events/event_backlog.h"
-#include "src/agent/events/event_sender.h"
 #include "src/api/offer/parts.h"
 #include "src/base/ids.h"
+#include "src/base/lookup_map.h"
 #include "src/base/time.h"
 #include "src/base/user_event.h"
 #include "src/core/common/event_report.h"
@@ -31,10 +29,10 @@ namespace muster::agent {
 // Takes the node's reports on user events, has them written, and then shows them to readers. So a
 // reader never saw an event that a crash can undo.
 //
-// Batches are written on libuv's thread pool, one at a time; what comes meanwhile is the next
-// batch. A batch begins at once if somebody waits for it: the sender of an own event, or a member
-// event behind it. Otherwise it begins kPauseMs after the last one. Without readers, it waits for
-// kPauseWithoutReadersMs: after a crash, the node fetches these events again.
+// Batches are written one at a time; what comes meanwhile is the next batch. A batch begins at once
+// if somebody waits for it: the sender of an own event, or a member event behind it. Otherwise it
+// begins kPauseMs after the last one. Without readers, it waits for kPauseWithoutReadersMs: after a
+// crash, the node fetches these events again.
 //
 // If the disk fails, or a batch takes longer than kPatienceMs, events go on without being written.
 // They wait in memory, and are written when the disk works again.
@@ -46,15 +44,12 @@ class EventKeeper : public api::UserEvents {
   static constexpr uint64_t kRetryMs = 5000;
   // How often an idle agent notes that it is there. The next run must know how long it was away.
   static constexpr uint64_t kLifeSignMs = uint64_t{24} * 3600 * 1000;
-  static constexpr uint64_t kCloseMs = 1000;
 
   struct Options {
-    uv_loop_t* loop = nullptr;
-    std::string folder;
+    FolderWriter* folder = nullptr;
     store::JournalLimits limits = {};
     HostId self;
-    uint64_t epoch = 0;            // of this run
-    FolderWatch* watch = nullptr;  // must outlive the keeper
+    uint64_t epoch = 0;  // of this run
   };
   // Reads the file. Blocks, so call it before the loop runs. If the file cannot be used, the keeper
   // works without it.
@@ -64,23 +59,21 @@ class EventKeeper : public api::UserEvents {
 
   // What the node's guest needs. Call it once.
   core::events::Start TakeStart() { return std::move(start_); }
-  // The node, as the driver offers it. Its functions must work until `closed` has run.
+  // The node, as the driver offers it. Its functions must work until the loop has ended.
   struct Node {
     core::events::Port* port = nullptr;
-    EventSender::Run run;
+    // Runs a command in which the port may be used. As runtime::Driver::Command.
+    std::function<absl::Status(const std::function<void()>& command)> run;
     std::function<std::string(const HostId& id)> name_of;  // empty: unknown
   };
   // Call it before the loop runs.
-  void Attach(Node node);
+  void Attach(Node node) { node_ = std::move(node); }
   // For the driver's configuration. Calls neither the driver nor a reader.
   void OnReports(const std::vector<core::EventReport>& reports);
 
-  // Writes all that waits now, for a restart. `flushed` runs later, on the loop: after kPatienceMs
-  // at most, if the disk does not work.
-  void Flush(std::function<void()> flushed);
-  // Writes the last events. `closed` runs later, on the loop, after kCloseMs at most. clean ==
-  // false means that the disk still hangs: then neither the keeper nor the loop can be destroyed.
-  void Close(std::function<void(bool clean)> closed);
+  // Shows what waits. The next Flush() of the folder writes it, and closes the file. The keeper
+  // must live until the loop has ended.
+  void Close();
 
   // ---- api::UserEvents ----
   Sequence newest() const override { return stream_.newest(); }
@@ -89,13 +82,17 @@ class EventKeeper : public api::UserEvents {
   void Read(const Sequence& after, size_t max, ReadDone done) override;
   const store::JournalCursor* FindCursor(const std::string& name) const override;
   absl::Status SetCursor(const std::string& name, const Sequence& after) override;
-  void Send(core::events::Draft draft, std::function<void(const Sent&)> done) override {
-    sender_.Send(std::move(draft), std::move(done));
-  }
-  std::vector<UserEventRef> retained() const override { return port_->retained(); }
-  core::events::Stats stats() const override { return port_->stats(); }
+  void Send(core::events::Draft draft, std::function<void(const Sent&)> done) override;
+  std::vector<UserEventRef> retained() const override { return node_.port->retained(); }
+  core::events::Stats stats() const override { return node_.port->stats(); }
 
  private:
+  // An own event, until it is on disk or has its receipts.
+  struct Sending {
+    core::events::SendResult result;
+    std::function<void(const Sent&)> done;
+  };
+
   void Load(uint64_t epoch);
   void Take(const core::EventReport& report);
   void AddEntry(store::JournalEntry entry, TimePoint time);
@@ -106,18 +103,18 @@ class EventKeeper : public api::UserEvents {
   void EndWrite(const absl::Status& status);
   void ShowUntil(const Sequence& last);
   void ShowAll();
-  void EndFlush();
-  void WriteRest();  // then closes everything
-  void Closed(bool clean);
+  void Hurry();
+  void TakeReceipts(const core::EventReport& report);
+  // Own events up to `last` are on disk, or will not be. So they may leave. Do not call it within a
+  // report.
+  void Release(const Sequence& last);
 
   const HostId self_;
-  FolderWatch& watch_;
+  FolderWriter& folder_;
   core::events::Start start_;
-  core::events::Port* port_ = nullptr;
-  std::function<std::string(const HostId& id)> name_of_;
+  Node node_;
 
-  store::Journal journal_;  // only the pool uses it
-  PoolQueue pool_;
+  store::Journal journal_;  // only the jobs of the folder use it
   runtime::PostQueue posts_;
   runtime::Timer timer_;  // for the next batch, or for the patience with the present one
   EventBacklog backlog_;
@@ -129,11 +126,10 @@ class EventKeeper : public api::UserEvents {
 
   EventStream stream_{Sequence()};
   CursorTable cursors_;
-  Sequence own_shown_;
-  EventSender sender_;
-  std::function<void()> flushed_;
+  Sequence released_;
+  std::deque<Sending> for_disk_;               // in the order of their sequences
+  LookupMap<uint64_t, Sending> for_receipts_;  // by request
   bool is_closing_ = false;
-  std::function<void(bool clean)> closed_;
 };
 
 }  // namespace muster::agent

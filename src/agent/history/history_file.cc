@@ -14,6 +14,8 @@
 
 #include "src/api/offer/event_filter.h"
 #include "src/api/schema/json.h"
+#include "src/base/status_macros.h"
+#include "src/runtime/loop/worker.h"
 #include "src/store/disk/durable_file.h"
 
 namespace muster::agent {
@@ -51,6 +53,7 @@ class LineReader {
   }
   // The line without its end; a line that is too long is empty. False at the end of the file.
   bool Next(std::string* line) {
+    runtime::Worker::GiveWay();
     line->clear();
     bool is_too_long = false;
     for (int c = file_.rdbuf()->sbumpc(); c != std::char_traits<char>::eof();
@@ -90,33 +93,19 @@ HistoryFile::End HistoryFile::ReadEnd() const {
 absl::Status HistoryFile::Append(std::string_view lines) {
   const int fd = open(path_.c_str(), O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
   if (fd < 0) return store::FileError("open", path_, errno);
-  const absl::Status appended = AppendTo(fd, lines);
-  close(fd);
-  if (appended.ok()) {
-    lines_ += static_cast<size_t>(std::count(lines.begin(), lines.end(), '\n'));
-  }
-  return appended;
-}
-
-absl::Status HistoryFile::AppendTo(int fd, std::string_view lines) const {
+  const store::Descriptor file(fd);
   const off_t size = lseek(fd, 0, SEEK_END);
   char last = '\n';
   // The last run may have left half a line.
   const bool is_torn = size > 0 && pread(fd, &last, 1, size - 1) == 1 && last != '\n';
-  std::string text = is_torn ? "\n" : "";
-  text += lines;
-  for (std::string_view rest = text; !rest.empty();) {
-    const ssize_t written = write(fd, rest.data(), rest.size());
-    if (written >= 0) {
-      rest.remove_prefix(static_cast<size_t>(written));
-    } else if (errno != EINTR) {
-      const absl::Status failed = store::FileError("write", path_, errno);
-      // If this fails, too, some lines will be there twice.
-      [[maybe_unused]] const int truncated = ftruncate(fd, size);
-      return failed;
-    }
+  absl::Status written = store::WriteAll(fd, path_, std::string(is_torn ? "\n" : "").append(lines));
+  if (written.ok()) {
+    lines_ += static_cast<size_t>(std::count(lines.begin(), lines.end(), '\n'));
+  } else {
+    // If this fails, too, some lines will be there twice.
+    [[maybe_unused]] const int truncated = ftruncate(fd, size);
   }
-  return absl::OkStatus();
+  return written;
 }
 
 absl::Status HistoryFile::Touch() {
@@ -158,12 +147,8 @@ absl::StatusOr<size_t> HistoryFile::Tidy(int64_t now_us) {
   for (const api::StreamEvent& event : events) text.append(event.data).push_back('\n');
   page_after_ = {};
   page_offset_ = 0;
-  const std::string fresh = path_ + ".new";
-  absl::Status written = store::WriteDurably(fresh, text);
-  if (written.ok()) written = store::RenameDurably(fresh, path_);
-  if (written.ok()) return damaged;
-  unlink(fresh.c_str());  // the disk may be full
-  return written;
+  MUSTER_RETURN_IF_ERROR(store::ReplaceDurably(path_, text));
+  return damaged;
 }
 
 absl::Status HistoryFile::Read(HistorySearch* search) {
@@ -196,15 +181,13 @@ void HistorySearch::Take(std::string_view line) {
   if (found_.size() > query_.max) found_.pop_front();
 }
 
-void HistorySearch::TakeAll(std::string_view text) {
+std::vector<api::StreamEvent> HistorySearch::Finish(std::string_view text) {
   while (!text.empty() && !is_complete()) {
+    runtime::Worker::GiveWay();
     const std::string_view line = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(text.size(), line.size() + 1));
     Take(line);
   }
-}
-
-std::vector<api::StreamEvent> HistorySearch::TakeFound() {
   return {std::make_move_iterator(found_.begin()), std::make_move_iterator(found_.end())};
 }
 

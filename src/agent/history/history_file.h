@@ -25,12 +25,11 @@ class HistorySearch {
 
   // Lines come in their order. Skips damaged ones.
   void Take(std::string_view line);
-  // All lines of a text.
-  void TakeAll(std::string_view text);
   // Later lines cannot change the result.
   bool is_complete() const { return !query_.wants_last && found_.size() >= query_.max; }
   const api::HistoryQuery& query() const { return query_; }
-  std::vector<api::StreamEvent> TakeFound();
+  // Takes the last lines, and returns the result.
+  std::vector<api::StreamEvent> Finish(std::string_view text = {});
 
  private:
   const api::HistoryQuery query_;
@@ -38,7 +37,8 @@ class HistorySearch {
 };
 
 // The file history.jsonl in the data folder: an event on each line, as the API shows it. All calls
-// wait for the disk, so use it off the loop, and on one thread at a time.
+// wait for the disk, so use it off the loop, and on one thread at a time. Reading gives way to
+// urgent jobs of that thread.
 //
 // A crash can leave half a line. It stays in the file until Tidy(), and readers skip it.
 class HistoryFile {
@@ -69,8 +69,6 @@ class HistoryFile {
   absl::Status Read(HistorySearch* search);
 
  private:
-  absl::Status AppendTo(int fd, std::string_view lines) const;
-
   const std::string path_;
   size_t lines_ = 0;  // known after Tidy()
   // Events after this place are not before this offset. So a reader of pages reads the file once.

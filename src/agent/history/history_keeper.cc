@@ -3,31 +3,81 @@
 #include <malloc.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <memory>
 #include <utility>
-#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "src/base/time.h"
+#include "src/runtime/loop/clock.h"
 
 namespace muster::agent {
 
-HistoryKeeper::HistoryKeeper(const Options& options)
-    : watch_(*options.watch),
-      file_(options.folder),
+// ---- RunWatch ----
+
+Clocks Clocks::Now() {
+  return {runtime::UnixMicrosNow(), runtime::UptimeMicrosNow(), runtime::MonotonicNow().micros()};
+}
+
+api::SelfEvent RunWatch::Started(const HistoryFile::End& last_run, bool is_restart,
+                                 const Clocks& now) {
+  api::SelfEvent event{"self.started", "first start", 0};
+  if (!last_run.event) return event;
+  const bool has_stopped = last_run.event->type == "self.stopped";
+  event.last_ran_us = has_stopped ? last_run.event->time_us
+                                  : std::max(last_run.event->time_us, last_run.touched_us);
+  // By the present clock, the last run is in the future.
+  if (event.last_ran_us > now.wall_us) event.last_ran_us = 0;
+  if (is_restart) {
+    event.reason = "muster restart";
+  } else if (has_stopped) {
+    event.reason = "it had been stopped";
+  } else if (last_run.touched_us < now.wall_us - now.up_us) {
+    event.reason = "the host restarted";
+  } else {
+    event.reason = "it was killed, or it crashed";
+  }
+  return event;
+}
+
+std::vector<api::SelfEvent> RunWatch::Look(const Clocks& now) {
+  const Clocks last = std::exchange(last_, now);
+  std::vector<api::SelfEvent> events;
+  const int64_t gap_us = now.up_us - last.up_us;
+  const int64_t suspended_us = gap_us - (now.running_us - last.running_us);
+  if (gap_us > kPauseUs) {
+    events.push_back({"self.paused",
+                      suspended_us > kPauseUs / 2 ? "the host was suspended"
+                                                  : "the process was frozen, or got no CPU time",
+                      now.wall_us - gap_us});
+  }
+  const int64_t step_us = now.wall_us - last.wall_us - gap_us;
+  if (std::abs(step_us) > kStepUs) {
+    events.push_back({"self.clock",
+                      "the clock of the host was set " +
+                          FormatDuration(Duration::Micros(std::abs(step_us))) +
+                          (step_us > 0 ? " forward" : " back"),
+                      0});
+  }
+  return events;
+}
+
+// ---- HistoryKeeper ----
+
+HistoryKeeper::HistoryKeeper(FolderWriter* folder)
+    : folder_(*folder),
+      file_(folder->path()),
       last_run_(file_.ReadEnd()),
-      pool_(options.loop),
-      tick_(options.loop, runtime::Timer::kBackground),
-      limit_(options.loop),
-      run_watch_(Clocks::Now()) {}
+      tick_(folder->loop(), runtime::Timer::kBackground),
+      run_watch_(Clocks::Now()) {
+  folder_.OnFlush(FolderWriter::kHistory, [this] { Write(); });
+}
 
 void HistoryKeeper::Start(bool is_restart, std::function<void(const api::SelfEvent&)> tell) {
   tell_ = std::move(tell);
   tell_(RunWatch::Started(last_run_, is_restart, Clocks::Now()));
-  const auto damaged = std::make_shared<absl::StatusOr<size_t>>(0);
-  pool_.Push([this, damaged] { *damaged = Tidy(); },
-             [this, damaged] {
-               if (damaged->ok() && **damaged > 0) TellOfLoss(**damaged, "the file was damaged");
-             });
+  folder_.Run([this] { return Tidy().value_or(0); },
+              [this](size_t damaged) { TellOfLoss(damaged, "the file was damaged"); });
   tick_.Repeat(RunWatch::kLookEveryMs, [this] { Tick(); });
 }
 
@@ -40,12 +90,11 @@ absl::StatusOr<size_t> HistoryKeeper::Tidy() {
 
 void HistoryKeeper::Tick() {
   for (const api::SelfEvent& event : run_watch_.Look(Clocks::Now())) tell_(event);
-  const uint64_t now_ms = tick_.now_ms();
-  if (is_writing_ || now_ms < touched_ms_ + kTouchEveryMs) return;
-  Write();
+  if (tick_.now_ms() >= touched_ms_ + kTouchEveryMs) Write();
 }
 
 void HistoryKeeper::TellOfLoss(size_t events, const std::string& why) {
+  if (events == 0) return;
   tell_({"history.lost",
          absl::StrCat(events, events == 1 ? " event is" : " events are", " missing here: ", why),
          0});
@@ -58,25 +107,22 @@ void HistoryKeeper::Add(const api::StreamEvent& event) {
   }
   waiting_.append(event.data).push_back('\n');
   // After an error, the next try comes with the next touch.
-  if (!is_writing_ && status_.ok()) Write();
+  if (status_.ok()) Write();
 }
 
 void HistoryKeeper::Write() {
-  is_writing_ = true;
+  if (std::exchange(is_writing_, true)) return;
   touched_ms_ = tick_.now_ms();
   writing_ = std::exchange(waiting_, {});
-  const auto status = std::make_shared<absl::Status>();
-  pool_.Push(
-      [this, status] {
-        *status = writing_.empty() ? file_.Touch() : file_.Append(writing_);
-        if (status->ok() && file_.is_full()) *status = Tidy().status();
-      },
-      [this, status] { EndWrite(*status); });
+  const auto write = [this] {
+    const absl::Status status = writing_.empty() ? file_.Touch() : file_.Append(writing_);
+    return status.ok() && file_.is_full() ? Tidy().status() : status;
+  };
+  folder_.Write(FolderWriter::kHistory, write, [this](const auto& status) { EndWrite(status); });
 }
 
 void HistoryKeeper::EndWrite(const absl::Status& status) {
   is_writing_ = false;
-  watch_.Note(FolderWatch::kHistory, status);
   const absl::Status before = std::exchange(status_, status);
   const std::string written = std::exchange(writing_, {});
   if (!status.ok()) {
@@ -84,7 +130,6 @@ void HistoryKeeper::EndWrite(const absl::Status& status) {
     return;
   }
   if (!waiting_.empty()) Write();
-  if (lost_ == 0) return;
   TellOfLoss(std::exchange(lost_, 0),
              before.ok() ? "too many at once" : std::string(before.message()));
 }
@@ -93,41 +138,12 @@ void HistoryKeeper::Read(api::HistoryQuery query, Done done) {
   const int64_t oldest_us = Clocks::Now().wall_us - HistoryFile::kMemory.micros();
   query.since_us = std::max(query.since_us, oldest_us);
   const auto search = std::make_shared<HistorySearch>(std::move(query));
-  const auto status = std::make_shared<absl::Status>();
-  pool_.Push([this, search, status] { *status = file_.Read(search.get()); },
-             [this, search, status, done = std::move(done)] {
-               if (!status->ok()) {
-                 done(*status);
-                 return;
-               }
-               // The pool also searches what is not on disk yet.
-               pool_.Push([search, rest = writing_ + waiting_] { search->TakeAll(rest); },
-                          [search, done] { done(search->TakeFound()); });
-             });
-}
-
-void HistoryKeeper::Flush(std::function<void()> flushed) {
-  Drain(kFlushMs, [flushed = std::move(flushed)](bool) { flushed(); });
-}
-
-void HistoryKeeper::Close(std::function<void(bool clean)> closed) {
-  tick_.Close();
-  Drain(kCloseMs, [this, closed = std::move(closed)](bool clean) {
-    if (!clean) return closed(false);
-    limit_.Close([closed] { closed(true); });
-  });
-}
-
-void HistoryKeeper::Drain(uint64_t limit_ms, std::function<void(bool clean)> done) {
-  const auto drained = std::make_shared<std::function<void(bool)>>(std::move(done));
-  const auto end = [drained](bool clean) {
-    if (const auto once = std::exchange(*drained, nullptr)) once(clean);
+  const auto add_unwritten = [this, search, done = std::move(done)](const absl::Status& read) {
+    if (!read.ok()) return done(read);
+    // A job also searches what is not on disk yet.
+    folder_.Run([search, rest = writing_ + waiting_] { return search->Finish(rest); }, done);
   };
-  limit_.Start(limit_ms, [end] { end(false); });
-  if (!is_writing_) Write();
-  // The pool works in order. The first piece ends after the present batch, which then begins the
-  // last one.
-  pool_.Push([] {}, [this, end] { pool_.Push([] {}, [end] { end(true); }); });
+  folder_.Run([this, search] { return file_.Read(search.get()); }, add_unwritten);
 }
 
 }  // namespace muster::agent

@@ -1,40 +1,60 @@
 #pragma once
 
-#include <uv.h>
-
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
-#include "src/agent/common/folder_watch.h"
-#include "src/agent/common/pool_queue.h"
+#include "src/agent/common/folder_writer.h"
 #include "src/agent/history/history_file.h"
-#include "src/agent/history/run_watch.h"
 #include "src/api/offer/parts.h"
 #include "src/runtime/loop/timer.h"
 
 namespace muster::agent {
 
+// The clocks of the host, in microseconds.
+struct Clocks {
+  int64_t wall_us = 0;
+  int64_t up_us = 0;       // since the host started
+  int64_t running_us = 0;  // the same, without the time while the host was suspended
+
+  static Clocks Now();
+};
+
+// Notices when this agent did not run: it was frozen, its host was suspended, or it crashed. Also
+// notices steps of the wall clock.
+class RunWatch {
+ public:
+  static constexpr int64_t kLookEveryMs = 1000;
+  // A shorter pause harms nobody.
+  static constexpr int64_t kPauseUs = 2'500'000;
+  static constexpr int64_t kStepUs = 2'000'000;
+
+  explicit RunWatch(const Clocks& now) : last_(now) {}
+
+  // The event "self.started". `is_restart`: the agent has replaced its own program.
+  static api::SelfEvent Started(const HistoryFile::End& last_run, bool is_restart,
+                                const Clocks& now);
+  // What has happened since the last call. Call it every kLookEveryMs.
+  std::vector<api::SelfEvent> Look(const Clocks& now);
+
+ private:
+  Clocks last_;
+};
+
 // Keeps the history of this agent: writes what readers see to disk, and notices when the agent did
-// not run. The loop never waits for the disk: libuv's thread pool writes one batch at a time. If
-// the disk fails, events wait in memory. What does not fit there is lost, and the history says so.
+// not run. It writes one batch at a time. If the disk fails, events wait in memory. What does not
+// fit there is lost, and the history says so.
 class HistoryKeeper : public api::History {
  public:
   static constexpr size_t kWaitingBytesMax = size_t{16} * 1024 * 1024;
   // After a crash, the next run knows the end of this one so exactly.
   static constexpr uint64_t kTouchEveryMs = 10'000;
-  static constexpr uint64_t kFlushMs = 200;
-  static constexpr uint64_t kCloseMs = 1000;
 
-  struct Options {
-    uv_loop_t* loop = nullptr;
-    std::string folder;
-    FolderWatch* watch = nullptr;  // must outlive the keeper
-  };
   // Reads the end of the file. Blocks, so call it before the loop runs.
-  explicit HistoryKeeper(const Options& options);
+  explicit HistoryKeeper(FolderWriter* folder);
   HistoryKeeper(const HistoryKeeper&) = delete;
   HistoryKeeper& operator=(const HistoryKeeper&) = delete;
 
@@ -44,28 +64,17 @@ class HistoryKeeper : public api::History {
   void Add(const api::StreamEvent& event) override;
   void Read(api::HistoryQuery query, Done done) override;
 
-  // Writes all that waits now, for a restart. `flushed` runs later, on the loop: after kFlushMs at
-  // most, if the disk hangs.
-  void Flush(std::function<void()> flushed);
-  // Writes the rest. `closed` runs later, on the loop, after kCloseMs at most. clean == false means
-  // that the disk still hangs: then neither the keeper nor the loop can be destroyed.
-  void Close(std::function<void(bool clean)> closed);
-
  private:
-  absl::StatusOr<size_t> Tidy();  // runs on the pool
+  absl::StatusOr<size_t> Tidy();  // runs in a job
   void Tick();
   void Write();
   void EndWrite(const absl::Status& status);
   void TellOfLoss(size_t events, const std::string& why);
-  // `done` gets false if the disk needs longer.
-  void Drain(uint64_t limit_ms, std::function<void(bool clean)> done);
 
-  FolderWatch& watch_;
-  HistoryFile file_;  // only the pool uses it, after the constructor
+  FolderWriter& folder_;
+  HistoryFile file_;  // only the jobs of the folder use it, after the constructor
   const HistoryFile::End last_run_;
-  PoolQueue pool_;
   runtime::Timer tick_;
-  runtime::Timer limit_;  // of Drain()
   RunWatch run_watch_;
   std::function<void(const api::SelfEvent&)> tell_;
   std::string waiting_;  // lines that are not on disk yet

@@ -51,7 +51,7 @@ class Questions {
   // Runs `call` in the next turn of the loop. The driver must not be called within a report.
   void Post(std::function<void()> call) { posts_.Post(std::move(call)); }
   // Callbacks that wait do not run any more.
-  void Close(std::function<void()> closed) { posts_.Close(std::move(closed)); }
+  void Close() { posts_.Close(); }
 
  private:
   struct Round {

@@ -60,7 +60,7 @@ OwnKeys::OwnKeys(uv_loop_t* loop, KeySettings settings, StartKeys start, Clock c
       encryption_(start.encryption),
       clock_(std::move(clock)),
       ring_(std::move(start.ring)),
-      pool_(loop) {}
+      worker_(loop) {}
 
 // ---- The ring and its file ----
 
@@ -81,7 +81,7 @@ void OwnKeys::BeginNext() {
     if (!changed.ok()) *next = changed;
   }
   // Also a refused change takes this way, so that `done` always runs later.
-  pool_.Push(
+  worker_.Push(
       [this, is_change, next] {
         if (!is_change) {
           *next = ReadKeyFile(settings_.file, settings_.is_default_file);

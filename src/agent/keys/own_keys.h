@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "src/agent/common/pool_queue.h"
 #include "src/agent/keys/key_messages.h"
 #include "src/agent/keys/key_settings.h"
 #include "src/api/offer/parts.h"
@@ -16,6 +15,7 @@
 #include "src/base/time.h"
 #include "src/runtime/driver.h"
 #include "src/runtime/loop/clock.h"
+#include "src/runtime/loop/worker.h"
 #include "src/seal/cluster_key.h"
 
 namespace muster::agent {
@@ -101,7 +101,7 @@ class OwnKeys final : public api::Encryption {
   seal::KeyRing ring_;
   std::deque<Request> requests_;
   bool is_busy_ = false;
-  PoolQueue pool_;
+  runtime::Worker worker_;  // the file can be on another disk than the data folder
   const runtime::Driver* driver_ = nullptr;
   std::string error_;  // of the last Reload()
 

@@ -20,13 +20,9 @@ namespace {
 constexpr Duration kAddressSettles = Duration::Seconds(1);
 constexpr size_t kRoutesAskedMax = 16;
 
-std::string AddressLine(const char* event, const std::string& detail) {
-  return runtime::LogLine().Add("event", event).Add("detail", detail).text();
-}
-
 void LogChoice(const Address& address, const AddressChoice& choice) {
-  LOG(INFO) << AddressLine("address.chosen",
-                           absl::StrCat("advertising ", address.ToString(), " from ", choice.why));
+  LOG(INFO) << runtime::DetailLine(
+      "address.chosen", absl::StrCat("advertising ", address.ToString(), " from ", choice.why));
 }
 
 }  // namespace
@@ -50,7 +46,7 @@ void AddressKeeper::Start(runtime::Driver* driver) {
   timer_.emplace(driver->loop());
   const absl::Status watching = watch_.Start(driver->loop(), [this] { LookSoon(); });
   if (!watching.ok()) {
-    LOG(WARNING) << AddressLine(
+    LOG(WARNING) << runtime::DetailLine(
         "address.unwatched", absl::StrCat("netlink: ", watching.message(),
                                           "; if this host's address changes, run: muster restart"));
   }
@@ -113,14 +109,15 @@ void AddressKeeper::NoteWhetherGone(bool is_gone) {
   if (is_gone != fault_.finding.empty()) return;
   fault_ = {};
   if (!is_gone) {
-    LOG(INFO) << AddressLine("address.back", "this host has the address that it advertises");
+    LOG(INFO) << runtime::DetailLine("address.back",
+                                     "this host has the address that it advertises");
     return;
   }
   fault_.finding = "this host advertises " + advertised().IpToString() + ", but no longer has it";
   fault_.remedy = rule_ ? "give it an address with a route to the other members"
                         : "change --advertise or --bind, then start the agent again (with a config "
                           "file: muster restart)";
-  LOG(WARNING) << AddressLine("address.gone", fault_.ToText());
+  LOG(WARNING) << runtime::DetailLine("address.gone", fault_.ToText());
 }
 
 void AddressKeeper::Close() {

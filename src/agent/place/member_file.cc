@@ -10,6 +10,8 @@
 #include "src/api/schema/json.h"
 #include "src/runtime/event_log.h"
 #include "src/runtime/loop/clock.h"
+#include "src/runtime/loop/worker.h"
+#include "src/store/disk/durable_file.h"
 #include "src/wire/attributes.h"
 #include "src/wire/codec.h"
 
@@ -137,44 +139,36 @@ FormerMembers ReadFormerMembers(const std::string& folder, const std::vector<Add
   return former;
 }
 
-MemberFile::MemberFile(const std::string& folder, const runtime::Driver& driver,
-                       IdentityKeeper* identity, FolderWatch* watch)
-    : driver_(driver),
-      identity_(*identity),
-      writer_(driver.loop(), folder + kMemberFileName, watch, FolderWatch::kMembers),
+MemberFile::MemberFile(FolderWriter* folder, const runtime::Driver& driver, KeepPeers keep_peers)
+    : path_(folder->path() + kMemberFileName),
+      driver_(driver),
+      keep_peers_(std::move(keep_peers)),
+      file_(folder, FolderWriter::kMembers, [this] { return TakeSnapshot(); }),
       has_file_(driver.was_member()) {}
 
 void MemberFile::OnEvent(const core::Event& event) {
   const bool is_passing = event.type == core::EventType::kMemberSuspected ||
                           event.type == core::EventType::kMemberRefuted;
   if (event.batch == 0 || is_passing || event.member == driver_.node().id()) return;
-  Save(has_file_ ? writer_.DelayFor(driver_.node().members().size()) : kFirstMemberSavedMs);
+  file_.Save(has_file_ ? file_.DelayFor(driver_.node().members().size()) : kFirstMemberSavedMs);
 }
 
-void MemberFile::Save(uint64_t within_ms) {
-  writer_.Save([this] { return TakeSnapshot(); }, within_ms);
+void MemberFile::Save() {
+  if (has_file_) file_.Write();
 }
 
-DelayedWriter::Render MemberFile::TakeSnapshot() {
+FolderWriter::Job MemberFile::TakeSnapshot() {
   has_file_ = true;
   std::vector<wire::Update> members = driver_.node().Memory(SIZE_MAX);
-  identity_.SetPeers(PeersOf(members));
-  return [members = std::move(members), now_us = runtime::UnixMicrosNow()] {
+  keep_peers_(PeersOf(members));
+  return [path = path_, members = std::move(members), now_us = runtime::UnixMicrosNow()] {
     std::string text;
-    for (const wire::Update& member : members) text += MemberLine(member, now_us) + "\n";
-    return text;
+    for (const wire::Update& member : members) {
+      runtime::Worker::GiveWay();
+      text += MemberLine(member, now_us) + "\n";
+    }
+    return store::ReplaceDurably(path, text);
   };
-}
-
-// The time of the file tells how old its entries are, so it is written even without a change.
-void MemberFile::Flush(std::function<void(bool clean)> done) {
-  if (has_file_) Save(0);
-  writer_.Flush(std::move(done));
-}
-
-void MemberFile::Close(std::function<void(bool clean)> done) {
-  if (has_file_) Save(0);
-  writer_.Close(std::move(done));
 }
 
 }  // namespace muster::agent

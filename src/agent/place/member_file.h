@@ -7,9 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "src/agent/common/delayed_writer.h"
-#include "src/agent/common/folder_watch.h"
-#include "src/agent/common/identity_keeper.h"
+#include "src/agent/common/folder_writer.h"
 #include "src/base/address.h"
 #include "src/core/common/event.h"
 #include "src/runtime/driver.h"
@@ -31,25 +29,25 @@ struct FormerMembers {
 // is not its own. Waits for the disk, and logs what cannot be read.
 FormerMembers ReadFormerMembers(const std::string& folder, const std::vector<Address>& peers);
 
-// Keeps members.jsonl and the peers in the identity up to date.
+// Keeps members.jsonl up to date.
 class MemberFile {
  public:
-  // All three must outlive Close().
-  MemberFile(const std::string& folder, const runtime::Driver& driver, IdentityKeeper* identity,
-             FolderWatch* watch);
+  using KeepPeers = std::function<void(std::vector<Address> peers)>;
+  // `keep_peers` gets the peers for the identity, with each version of the file.
+  MemberFile(FolderWriter* folder, const runtime::Driver& driver, KeepPeers keep_peers);
 
   void OnEvent(const core::Event& event);
-  // As in DelayedWriter.
-  void Flush(std::function<void(bool clean)> done);
-  void Close(std::function<void(bool clean)> done);
+  // For a stop or a restart. The time of the file tells how old its entries are, so it is written
+  // even without a change.
+  void Save();
 
  private:
-  void Save(uint64_t within_ms);
-  DelayedWriter::Render TakeSnapshot();
+  FolderWriter::Job TakeSnapshot();
 
+  const std::string path_;
   const runtime::Driver& driver_;
-  IdentityKeeper& identity_;
-  DelayedWriter writer_;
+  const KeepPeers keep_peers_;
+  KeptFile file_;
   bool has_file_;
 };
 

@@ -36,7 +36,6 @@ std::vector<api::KeptServer> KeptServers::kept() const {
 }
 
 void KeptServers::ReviewIn(Duration delay) {
-  if (closed_) return;
   timer_.Start(static_cast<uint64_t>(delay.millis_ceil()), [this] { Review(); });
 }
 
@@ -90,7 +89,7 @@ void KeptServers::Review() {
 
 void KeptServers::AskNext(runtime::PortProbe* probe) {
   if (unasked_.empty()) {
-    if (--asking_ == 0) closed_ ? timer_.Close(closed_) : ReviewIn(Duration());
+    if (--asking_ == 0) ReviewIn(Duration());
     return;
   }
   const auto next = unasked_.extract(unasked_.begin());
@@ -115,11 +114,9 @@ void KeptServers::TakeAnswers() {
   }
 }
 
-void KeptServers::Close(std::function<void()> closed) {
-  closed_ = std::move(closed);
-  timer_.Stop();
+void KeptServers::Close() {
+  timer_.Close();
   unasked_.clear();
-  if (asking_ == 0) return timer_.Close(closed_);
   for (const auto& probe : probes_) probe->Stop();
 }
 

@@ -51,8 +51,8 @@ class KeptServers {
   std::vector<api::KeptServer> kept() const;
   uint64_t version() const { return version_; }
 
-  // `closed` runs later, on the loop.
-  void Close(std::function<void()> closed);
+  // This object must live until the next turn of the loop.
+  void Close();
 
  private:
   using Key = std::tuple<HostId, std::string, uint16_t>;
@@ -83,7 +83,6 @@ class KeptServers {
   std::map<Key, Address> unasked_;
   std::map<Key, bool> answers_;
   uint64_t version_ = 0;
-  std::function<void()> closed_;
 };
 
 }  // namespace muster::agent

@@ -8,7 +8,6 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "src/agent/services/service_table.h"
-#include "src/base/check.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
 #include "src/runtime/event_log.h"
@@ -54,8 +53,6 @@ void LogDropped(const std::string& service, std::string_view why) {
 
 OwnServices::OwnServices(Options options)
     : options_(std::move(options)), come_back_(options_.loop) {}
-
-OwnServices::~OwnServices() { MUSTER_CHECK(ending_checks_ == 0); }
 
 // ---- The last run ----
 
@@ -314,12 +311,7 @@ void OwnServices::BeginCheck(const Key& key, Own* own) {
 
 void OwnServices::EndCheck(Own* own) {
   runtime::ServiceCheck* const check = own->check.release();
-  if (check == nullptr) return;
-  ++ending_checks_;
-  check->Close([this, check] {
-    delete check;
-    if (--ending_checks_ == 0 && closed_) come_back_.Close(std::exchange(closed_, nullptr));
-  });
+  if (check != nullptr) check->Close([check] { delete check; });
 }
 
 void OwnServices::HandleResult(const Key& key, const std::string& problem) {
@@ -348,11 +340,9 @@ void OwnServices::SetStatus(Own* own, ServiceStatus status, std::string reason) 
   }
 }
 
-void OwnServices::Close(std::function<void()> closed) {
-  closed_ = std::move(closed);
-  come_back_.Stop();  // it would start checks
+void OwnServices::Close() {
+  come_back_.Close();  // it would start checks
   for (auto& [key, own] : services_) EndCheck(&own);
-  if (ending_checks_ == 0) come_back_.Close(std::exchange(closed_, nullptr));
 }
 
 }  // namespace muster::agent

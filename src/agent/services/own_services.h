@@ -2,7 +2,6 @@
 
 #include <uv.h>
 
-#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -43,7 +42,6 @@ class OwnServices {
     std::function<void(bool is_urgent)> changed;
   };
   explicit OwnServices(Options options);
-  ~OwnServices();  // only when closed
   OwnServices(const OwnServices&) = delete;
   OwnServices& operator=(const OwnServices&) = delete;
 
@@ -65,8 +63,8 @@ class OwnServices {
   ServiceSet set() const;
   SavedServices saved() const;
 
-  // Ends all checks. `closed` runs later, on the loop.
-  void Close(std::function<void()> closed);
+  // Ends all checks. Call it before the destructor.
+  void Close();
 
  private:
   using Key = std::pair<std::string, uint16_t>;
@@ -105,8 +103,6 @@ class OwnServices {
   absl::btree_map<Key, Own> services_;
   std::vector<std::string> unread_;  // as in SavedServices
   runtime::Timer come_back_;
-  size_t ending_checks_ = 0;
-  std::function<void()> closed_;
 };
 
 }  // namespace muster::agent

@@ -1,15 +1,26 @@
 #include "src/agent/services/service_file.h"
 
+#include <glog/logging.h>
+
+#include <cstddef>
 #include <optional>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "src/api/schema/schema.h"
+#include "src/base/status_macros.h"
+#include "src/runtime/event_log.h"
+#include "src/runtime/loop/clock.h"
+#include "src/runtime/loop/worker.h"
 #include "src/store/disk/durable_file.h"
+#include "src/wire/attributes.h"
 
 namespace muster::agent {
 namespace {
 
+constexpr char kServicesName[] = "/services.json";
+constexpr char kServersName[] = "/servers.jsonl";
 // More than 64 services with the longest texts take.
 constexpr size_t kBytesMax = size_t{512} * 1024;
 
@@ -26,21 +37,104 @@ std::string TextOfFile(const SavedServices& services) {
   return api::DumpJson(file);
 }
 
-}  // namespace
+struct SavedServer {
+  std::string service;
+  int64_t port = 0;
+  api::MemberReference member;
+  api::StringMap tags;
+  MUSTER_JSON_FIELDS(service, port, member, tags)
+};
 
-absl::StatusOr<SavedServices> ServiceFile::Read() const {
-  const absl::StatusOr<std::optional<std::string>> text =
-      store::ReadSmallFile(writer_.path(), kBytesMax);
-  if (!text.ok()) return text.status();
-  if (!text->has_value()) return SavedServices();
-  const std::optional<SavedServices> saved = api::ReadAnswer<SavedServices>(**text);
-  if (saved) return *saved;
-  return absl::DataLossError(absl::StrCat(writer_.path(), " is damaged"));
+struct HostOfServers {
+  api::SharedServices services;
+  std::string name;
+  Address address;
+};
+
+std::string ServerLine(const api::ServiceInstance& server, const std::string& name,
+                       const Address& address) {
+  const api::MemberReference member{name, server.member.ToHex(), address.ToString()};
+  return api::DumpJson(api::ToJson(SavedServer{server.name, server.port, member, server.tags})) +
+         "\n";
 }
 
-void ServiceFile::Save(const SavedServices& services, bool is_urgent) {
-  const DelayedWriter::Render render = [services] { return TextOfFile(services); };
-  writer_.Save([render] { return render; }, is_urgent ? 0 : kPauseMs);
+std::optional<api::KeptServer> ReadServerLine(const std::string& line) {
+  const SavedServer saved = api::ReadAnswer<SavedServer>(line).value_or(SavedServer());
+  api::KeptServer server;
+  server.instance.name = saved.service;
+  server.instance.port = static_cast<uint16_t>(saved.port);
+  server.instance.since = runtime::MonotonicNow();
+  server.instance.tags = saved.tags;
+  server.instance.member = HostId::FromHex(saved.member.id).value_or(HostId());
+  server.member_name = saved.member.name;
+  server.member_address = Address::Parse(saved.member.address).value_or(Address());
+  const bool is_sound = wire::IsValidName(saved.member.name) && !saved.service.empty() &&
+                        saved.port > 0 && saved.port <= UINT16_MAX &&
+                        server.instance.member.is_whole() && server.member_address.is_set();
+  return is_sound ? std::optional(std::move(server)) : std::nullopt;
+}
+
+}  // namespace
+
+absl::StatusOr<SavedServices> ReadServices(const std::string& folder) {
+  const std::string path = folder + kServicesName;
+  MUSTER_ASSIGN_OR_RETURN(const auto text, store::ReadSmallFile(path, kBytesMax));
+  if (!text) return SavedServices();
+  const std::optional<SavedServices> saved = api::ReadAnswer<SavedServices>(*text);
+  if (saved) return *saved;
+  return absl::DataLossError(absl::StrCat(path, " is damaged"));
+}
+
+FolderWriter::Job WriteServices(const std::string& folder, SavedServices services) {
+  return [folder, services = std::move(services)] {
+    return store::ReplaceDurably(folder + kServicesName, TextOfFile(services));
+  };
+}
+
+FolderWriter::Job WriteServers(const std::string& folder, const api::ServiceDirectory& services,
+                               const core::MemberTable& members) {
+  std::vector<HostOfServers> hosts;
+  for (const api::SharedServices& set : services.all()) {
+    const core::MemberView* const member = members.Find(set->front().member);
+    if (member == nullptr || member == &members.self()) continue;
+    hosts.push_back({set, member->attributes().name, member->attributes().address});
+  }
+  return [folder, hosts = std::move(hosts), kept = services.kept()] {
+    std::string text;
+    for (const HostOfServers& host : hosts) {
+      runtime::Worker::GiveWay();
+      for (const api::ServiceInstance& server : *host.services) {
+        if (server.status == api::ServiceStatus::kUp)
+          text += ServerLine(server, host.name, host.address);
+      }
+    }
+    for (const api::KeptServer& server : kept) {
+      text += ServerLine(server.instance, server.member_name, server.member_address);
+    }
+    return store::ReplaceDurably(folder + kServersName, text);
+  };
+}
+
+std::vector<api::KeptServer> ReadServers(const std::string& folder) {
+  const std::string path = folder + kServersName;
+  const absl::StatusOr<SavedLines> saved = ReadSavedLines(path);
+  std::string error(saved.status().message());
+  std::vector<api::KeptServer> servers;
+  for (const std::string& line : saved.value_or(SavedLines()).lines) {
+    if (std::optional<api::KeptServer> server = ReadServerLine(line)) {
+      servers.push_back(*std::move(server));
+    } else {
+      error = absl::StrCat(path, " has damaged lines");
+    }
+  }
+  if (!error.empty()) {
+    LOG(WARNING) << runtime::LogLine()
+                        .Add("event", "servers.lost")
+                        .Add("detail", "servers may be missing until their members are back")
+                        .Add("error", error)
+                        .text();
+  }
+  return servers;
 }
 
 }  // namespace muster::agent

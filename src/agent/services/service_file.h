@@ -1,19 +1,17 @@
 #pragma once
 
-#include <uv.h>
-
-#include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "src/agent/common/delayed_writer.h"
-#include "src/agent/common/folder_watch.h"
+#include "src/agent/common/folder_writer.h"
+#include "src/api/offer/service_directory.h"
 #include "src/api/schema/json.h"
+#include "src/core/members/member_table.h"
 
+// The services in the data folder, for the next run. Reading waits for the disk, so do it before
+// the loop runs.
 namespace muster::agent {
 
 // The services of this host as services.json in the data folder has them.
@@ -38,28 +36,16 @@ struct SavedServices {
   MUSTER_JSON_FIELDS(saved_us, has_stopped, services)
 };
 
-// Reads this file, and keeps it up to date.
-class ServiceFile {
- public:
-  // A save that is not urgent waits so long, because a service can change its status all the time.
-  static constexpr uint64_t kPauseMs = DelayedWriter::kPauseMs;
+// Without a file, the result is empty. Skips unknown fields.
+absl::StatusOr<SavedServices> ReadServices(const std::string& folder);
+// Writes `json` of each entry back, with the present values in it.
+FolderWriter::Job WriteServices(const std::string& folder, SavedServices services);
 
-  ServiceFile(uv_loop_t* loop, const std::string& folder, FolderWatch* watch)
-      : writer_(loop, folder + "/services.json", watch, FolderWatch::kServices) {}
-  ServiceFile(const ServiceFile&) = delete;
-  ServiceFile& operator=(const ServiceFile&) = delete;
-
-  // Waits for the disk, so call it before the loop runs. Without a file, the result is empty. Skips
-  // unknown fields.
-  absl::StatusOr<SavedServices> Read() const;
-  // Writes `json` of each entry back, with the present values in it.
-  void Save(const SavedServices& services, bool is_urgent);
-  // As in DelayedWriter.
-  void Flush(std::function<void(bool clean)> done) { writer_.Flush(std::move(done)); }
-  void Close(std::function<void(bool clean)> done) { writer_.Close(std::move(done)); }
-
- private:
-  DelayedWriter writer_;
-};
+// servers.jsonl: the servers of other members that balancers use (DOUBT.md). Logs what cannot be
+// read.
+std::vector<api::KeptServer> ReadServers(const std::string& folder);
+// Copies what the file should hold now.
+FolderWriter::Job WriteServers(const std::string& folder, const api::ServiceDirectory& services,
+                               const core::MemberTable& members);
 
 }  // namespace muster::agent

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "src/agent/services/server_file.h"
+#include "src/agent/services/service_file.h"
 #include "src/agent/services/service_set.h"
 #include "src/api/schema/schema.h"
 #include "src/base/strings.h"
@@ -19,25 +19,32 @@ namespace muster::agent {
 
 ServiceKeeper::ServiceKeeper(Options options)
     : options_(std::move(options)),
-      timer_(options_.loop),
+      timer_(options_.folder->loop()),
       table_({[this](const HostId& member) { return StandingOf(member); },
               [this](const api::ServiceChange& change) { HandleChange(change); },
               [this](const HostId& member) { RemoveDead(member); }}),
-      own_({options_.loop, options_.address,
+      own_({options_.folder->loop(), options_.address,
             [this](bool is_urgent) { HandleOwnChange(is_urgent); }}),
-      file_(options_.loop, options_.folder, options_.watch),
-      publisher_(options_.loop, options_.self, [this] { return own_.set(); }),
-      kept_(options_.loop,
+      file_(options_.folder, FolderWriter::kServices,
+            [this] {
+              SavedServices saved = own_.saved();
+              saved.has_stopped = is_goodbye_;
+              return WriteServices(options_.folder->path(), std::move(saved));
+            }),
+      publisher_(options_.folder->loop(), options_.self, [this] { return own_.set(); }),
+      kept_(options_.folder->loop(),
             {[this](const api::ServiceInstance& server) { return IsMissing(server); },
              [this] { return table_.all(); },
              [this] {
                SaveServers();
                options_.wake_readers();
              }}),
-      server_file_(options_.loop, options_.folder + kServerFileName, options_.watch,
-                   FolderWatch::kServers),
+      server_file_(options_.folder, FolderWriter::kServers,
+                   [this] {
+                     return WriteServers(options_.folder->path(), *this, driver_->node().members());
+                   }),
       started_(runtime::MonotonicNow()) {
-  posts_.Start(options_.loop);
+  posts_.Start(options_.folder->loop());
 }
 
 core::GuestMaker ServiceKeeper::MakeGuest() {
@@ -48,7 +55,8 @@ void ServiceKeeper::Start(runtime::Driver* driver, const std::vector<ServiceSett
                           bool is_restart) {
   driver_ = driver;
   publisher_.Attach({port_, [driver](const auto& command) { return driver->Command(command); }});
-  absl::StatusOr<SavedServices> saved = file_.Read();
+  const std::string& folder = options_.folder->path();
+  absl::StatusOr<SavedServices> saved = ReadServices(folder);
   if (!saved.ok()) {
     LOG(WARNING) << runtime::LogLine()
                         .Add("event", "services.lost")
@@ -62,7 +70,7 @@ void ServiceKeeper::Start(runtime::Driver* driver, const std::vector<ServiceSett
   const bool has_crashed = !saved->has_stopped && saved->saved_us > host_began_us;
   own_.Start(configured, *saved, is_restart || has_crashed);
   if (!driver->was_member()) return;
-  for (const api::KeptServer& server : ReadServers(server_file_.path())) kept_.Lose(server, true);
+  for (const api::KeptServer& server : ReadServers(folder)) kept_.Lose(server, true);
 }
 
 // If no member answers after a restart, the servers of the last run are all that can be known.
@@ -97,10 +105,7 @@ bool ServiceKeeper::IsMissing(const api::ServiceInstance& server) const {
 }
 
 void ServiceKeeper::SaveServers() {
-  if (is_closing_) return;
-  const core::MemberTable& members = driver_->node().members();
-  server_file_.Save([this, &members] { return RenderServers(*this, members); },
-                    server_file_.DelayFor(members.size()));
+  if (!is_closing_) server_file_.Save(server_file_.DelayFor(driver_->node().members().size()));
 }
 
 // An agent that joins a large cluster learns of thousands of services at once. Its loop must still
@@ -119,32 +124,21 @@ void ServiceKeeper::HandleOwnChange(bool is_urgent) {
   if (is_closing_) return;
   table_.Set(runtime::MonotonicNow(), options_.self, own_.set());
   Plan();
-  file_.Save(own_.saved(), is_urgent);
+  // Other saves wait, because a service can change its status all the time.
+  file_.Save(is_urgent ? 0 : KeptFile::kPauseMs);
   // Members that see it leave know that its services are down.
   if (!driver_->node().own_state().is_leaving) publisher_.Publish();
 }
 
-void ServiceKeeper::Flush(std::function<void()> flushed) {
-  file_.Flush([this, flushed = std::move(flushed)](bool) {
-    server_file_.Flush([flushed](bool) { flushed(); });
-  });
-}
-
-void ServiceKeeper::Close(bool is_goodbye, std::function<void(bool clean)> closed) {
+void ServiceKeeper::Close(bool is_goodbye) {
   is_closing_ = true;
-  SavedServices last = own_.saved();
-  last.has_stopped = is_goodbye;
-  if (!last.services.empty()) file_.Save(last, false);
-  own_.Close([this, closed = std::move(closed)] {
-    publisher_.Close();
-    posts_.Close([this, closed] {
-      timer_.Close();
-      kept_.Close([this, closed] {
-        file_.Close(
-            [this, closed](bool clean) { clean ? server_file_.Close(closed) : closed(false); });
-      });
-    });
-  });
+  is_goodbye_ = is_goodbye;
+  if (!own_.saved().services.empty()) file_.Save(0);
+  own_.Close();
+  publisher_.Close();
+  kept_.Close();
+  timer_.Close();
+  posts_.Close();
 }
 
 // ---- Other members ----
@@ -229,10 +223,7 @@ void ServiceKeeper::RemoveDead(const HostId& member) {
 
 void ServiceKeeper::Plan() {
   const TimePoint next = table_.next();
-  if (next.is_never()) {
-    timer_.Stop();
-    return;
-  }
+  if (next.is_never()) return timer_.Stop();
   const Duration delay = std::max(next - runtime::MonotonicNow(), Duration());
   timer_.Start(static_cast<uint64_t>(delay.millis_ceil()), [this] {
     table_.Run(runtime::MonotonicNow());

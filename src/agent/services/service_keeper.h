@@ -1,7 +1,5 @@
 #pragma once
 
-#include <uv.h>
-
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -11,11 +9,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "src/agent/common/delayed_writer.h"
-#include "src/agent/common/folder_watch.h"
+#include "src/agent/common/folder_writer.h"
 #include "src/agent/services/kept_servers.h"
 #include "src/agent/services/own_services.h"
-#include "src/agent/services/service_file.h"
 #include "src/agent/services/service_settings.h"
 #include "src/agent/services/service_table.h"
 #include "src/agent/services/set_publisher.h"
@@ -37,11 +33,9 @@ namespace muster::agent {
 class ServiceKeeper : public api::ServiceDirectory {
  public:
   struct Options {
-    uv_loop_t* loop = nullptr;
-    std::string folder;
+    FolderWriter* folder = nullptr;
     HostId self;
-    Address address;               // where other members reach this host
-    FolderWatch* watch = nullptr;  // must outlive the keeper
+    Address address;  // where other members reach this host
     // A change of a service. Never runs within a call of the keeper or of the driver.
     std::function<void(const api::ServiceChange& change)> announce;
     // The same for a change that is no event: of kept servers, or of an address.
@@ -52,7 +46,8 @@ class ServiceKeeper : public api::ServiceDirectory {
   // For the node.
   core::GuestMaker MakeGuest();
   // Reads the services of the last run, and waits for the disk. So call it before the loop runs.
-  // `is_restart`: the agent has replaced its own program. `driver` must outlive Close().
+  // `is_restart`: the agent has replaced its own program. `driver` must live until the loop has
+  // ended.
   void Start(runtime::Driver* driver, const std::vector<ServiceSettings>& configured,
              bool is_restart);
   // For the driver. They do not call it.
@@ -61,11 +56,9 @@ class ServiceKeeper : public api::ServiceDirectory {
 
   // All connections of the API have ended, but not their programs.
   void AwaitHolders() { own_.AwaitHolders(); }
-  // Writes the services to disk, for a restart. `flushed` runs later, on the loop.
-  void Flush(std::function<void()> flushed);
-  // As Flush(), then closes. `is_goodbye`: all members know that this one has left. clean == false:
-  // the disk hangs. Then neither the keeper nor the loop can be destroyed.
-  void Close(bool is_goodbye, std::function<void(bool clean)> closed);
+  // Ends all checks. The next Flush() of the folder writes the last state. `is_goodbye`: all
+  // members know that this one has left. The keeper must live until the loop has ended.
+  void Close(bool is_goodbye);
 
   // ---- api::ServiceDirectory ----
   std::vector<api::SharedServices> all() const override { return table_.all(); }
@@ -105,14 +98,15 @@ class ServiceKeeper : public api::ServiceDirectory {
   runtime::Timer timer_;                 // for the table; not active while there are no services
   ServiceTable table_;
   OwnServices own_;
-  ServiceFile file_;
+  KeptFile file_;
   SetPublisher publisher_;
   KeptServers kept_;
-  DelayedWriter server_file_;
+  KeptFile server_file_;
   TimePoint started_;
   uint64_t moves_ = 0;  // changes of members with services, which may have a new address
   bool has_told_of_refusal_ = false;
   bool is_closing_ = false;
+  bool is_goodbye_ = false;
 };
 
 }  // namespace muster::agent

@@ -10,7 +10,7 @@
 #include "src/api/schema/schema.h"
 #include "src/base/user_event.h"
 #include "src/core/common/event.h"
-#include "src/store/journal/journal.h"
+#include "src/store/journal/journal_entry.h"
 
 // Fills in the events of ../schema/schema.h. They get their id and their time from the EventHub.
 

@@ -18,7 +18,7 @@
 #include "src/core/common/evidence.h"
 #include "src/core/events/port.h"
 #include "src/core/node.h"
-#include "src/store/journal/journal.h"
+#include "src/store/journal/journal_entry.h"
 #include "src/store/presence_store.h"
 #include "src/wire/message.h"
 

@@ -14,7 +14,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "src/store/disk/durable_file.h"
+#include "src/base/status_macros.h"
 
 namespace muster::store {
 namespace {
@@ -146,7 +146,7 @@ absl::StatusOr<DataFolder> DataFolder::Open(const std::string& path, int taken_o
     return absl::InvalidArgumentError(
         absl::StrCat("data folder '", path, "' is not an absolute path"));
   }
-  if (const absl::Status made = MakeFolder(path); !made.ok()) return made;
+  MUSTER_RETURN_IF_ERROR(MakeFolder(path));
   // The lock of another folder is of no use.
   if (taken_over >= 0 && !IsFile(taken_over, path + "/lock")) close(std::exchange(taken_over, -1));
   const int fd = taken_over >= 0 ? taken_over : OpenLock(path);
@@ -169,21 +169,6 @@ absl::StatusOr<DataFolder> DataFolder::Open(const std::string& path, int taken_o
   const std::string pid = absl::StrCat(getpid(), "\n");
   static_cast<void>(ftruncate(fd, 0) == 0 && pwrite(fd, pid.data(), pid.size(), 0) > 0);
   return folder;
-}
-
-DataFolder::DataFolder(std::string path, int lock_fd) : path_(std::move(path)), lock_fd_(lock_fd) {}
-
-DataFolder::DataFolder(DataFolder&& other) noexcept
-    : path_(std::move(other.path_)), lock_fd_(std::exchange(other.lock_fd_, -1)) {}
-
-DataFolder& DataFolder::operator=(DataFolder&& other) noexcept {
-  std::swap(path_, other.path_);
-  std::swap(lock_fd_, other.lock_fd_);
-  return *this;
-}
-
-DataFolder::~DataFolder() {
-  if (lock_fd_ >= 0) close(lock_fd_);
 }
 
 absl::Status DataFolder::AdmitGroup(uint32_t group_id) const {

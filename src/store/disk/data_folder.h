@@ -5,9 +5,11 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "src/store/disk/durable_file.h"
 
 namespace muster::store {
 
@@ -27,19 +29,16 @@ class DataFolder {
   // Returns kAlreadyExists, with the pid in the text, if another process holds the folder.
   // `taken_over` is the lock's descriptor if the previous program of this process left it open.
   static absl::StatusOr<DataFolder> Open(const std::string& path, int taken_over = -1);
-  DataFolder(DataFolder&& other) noexcept;
-  DataFolder& operator=(DataFolder&& other) noexcept;
-  ~DataFolder();
 
   const std::string& path() const { return path_; }
-  int lock_fd() const { return lock_fd_; }  // stays ours
+  int lock_fd() const { return lock_.get(); }  // stays ours
   // Lets a group reach the socket in the folder, but not list the folder: mode 0710.
   absl::Status AdmitGroup(uint32_t group_id) const;
 
  private:
-  DataFolder(std::string path, int lock_fd);
+  DataFolder(std::string path, int lock_fd) : path_(std::move(path)), lock_(lock_fd) {}
   std::string path_;
-  int lock_fd_ = -1;
+  Descriptor lock_;
 };
 
 }  // namespace muster::store

@@ -9,77 +9,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "src/base/status_macros.h"
 #include "src/base/strings.h"
 
 namespace muster::store {
-namespace {
-
-absl::Status SyncFolder(const std::string& folder) {
-  const int fd = open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (fd < 0) return FileError("open", folder, errno);
-  // Some file systems cannot sync a folder and return EINVAL. There is no alternative on them.
-  const bool synced = fsync(fd) == 0 || errno == EINVAL;
-  const absl::Status status = synced ? absl::OkStatus() : FileError("sync", folder, errno);
-  close(fd);
-  return status;
-}
-
-}  // namespace
-
-absl::StatusOr<std::optional<std::string>> ReadSmallFile(const std::string& path, size_t bytes_max,
-                                                         const FileCheck& check) {
-  const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-  if (fd < 0) {
-    if (errno == ENOENT) return std::optional<std::string>();
-    return FileError("read", path, errno);
-  }
-  struct stat info {};
-  absl::Status status = fstat(fd, &info) == 0 ? absl::OkStatus() : FileError("read", path, errno);
-  if (status.ok() && check) status = check(info);
-  if (status.ok() && !IsTrusted(info)) {
-    status = absl::PermissionDeniedError(
-        absl::StrCat("cannot trust ", path, ": it belongs to user ", info.st_uid));
-  }
-  std::string text(bytes_max + 1, '\0');
-  size_t size = 0;
-  ssize_t got = 0;
-  while (status.ok() && size < text.size() &&
-         (got = read(fd, text.data() + size, text.size() - size)) > 0) {
-    size += static_cast<size_t>(got);
-  }
-  if (got < 0) status = FileError("read", path, errno);
-  close(fd);
-  if (!status.ok()) return status;
-  text.resize(size);
-  return std::optional<std::string>(std::move(text));
-}
-
-bool IsTrusted(const struct stat& info) { return info.st_uid == 0 || info.st_uid == geteuid(); }
-
-absl::Status WriteDurably(const std::string& path, std::string_view text) {
-  // A new file, so that nothing writes through a link that another user has put here.
-  unlink(path.c_str());
-  const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  if (fd < 0) return FileError("create", path, errno);
-  absl::Status status;
-  while (!text.empty() && status.ok()) {
-    const ssize_t written = write(fd, text.data(), text.size());
-    if (written >= 0) {
-      text.remove_prefix(static_cast<size_t>(written));
-    } else if (errno != EINTR) {
-      status = FileError("write", path, errno);
-    }
-  }
-  if (status.ok() && fsync(fd) != 0) status = FileError("write", path, errno);
-  close(fd);
-  return status;
-}
-
-absl::Status RenameDurably(const std::string& from, const std::string& to) {
-  if (rename(from.c_str(), to.c_str()) != 0) return FileError("rename", from, errno);
-  return SyncFolder(to.substr(0, to.rfind('/') + 1));
-}
-
 namespace {
 
 const char* FileRemedy(int error) {
@@ -103,6 +36,66 @@ const char* FileRemedy(int error) {
 }
 
 }  // namespace
+
+absl::StatusOr<std::optional<std::string>> ReadSmallFile(const std::string& path, size_t bytes_max,
+                                                         const FileCheck& check) {
+  const Descriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
+  if (file.get() < 0 && errno == ENOENT) return std::optional<std::string>();
+  struct stat info {};
+  if (file.get() < 0 || fstat(file.get(), &info) != 0) return FileError("read", path, errno);
+  if (check) MUSTER_RETURN_IF_ERROR(check(info));
+  if (!IsTrusted(info)) {
+    return absl::PermissionDeniedError(
+        absl::StrCat("cannot trust ", path, ": it belongs to user ", info.st_uid));
+  }
+  std::string text(bytes_max + 1, '\0');
+  size_t size = 0;
+  ssize_t got = 0;
+  while (size < text.size() && (got = read(file.get(), &text[size], text.size() - size)) > 0) {
+    size += static_cast<size_t>(got);
+  }
+  if (got < 0) return FileError("read", path, errno);
+  text.resize(size);
+  return std::optional<std::string>(std::move(text));
+}
+
+bool IsTrusted(const struct stat& info) { return info.st_uid == 0 || info.st_uid == geteuid(); }
+
+absl::Status WriteAll(int fd, const std::string& path, std::string_view text) {
+  while (!text.empty()) {
+    const ssize_t written = write(fd, text.data(), text.size());
+    if (written < 0 && errno != EINTR) return FileError("write", path, errno);
+    if (written > 0) text.remove_prefix(static_cast<size_t>(written));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status WriteDurably(const std::string& path, std::string_view text) {
+  // A new file, so that nothing writes through a link that another user has put here.
+  unlink(path.c_str());
+  const Descriptor file(open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  if (file.get() < 0) return FileError("create", path, errno);
+  MUSTER_RETURN_IF_ERROR(WriteAll(file.get(), path, text));
+  return fsync(file.get()) == 0 ? absl::OkStatus() : FileError("write", path, errno);
+}
+
+absl::Status RenameDurably(const std::string& from, const std::string& to) {
+  if (rename(from.c_str(), to.c_str()) != 0) return FileError("rename", from, errno);
+  const std::string path = to.substr(0, to.rfind('/') + 1);
+  const Descriptor folder(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (folder.get() < 0) return FileError("open", path, errno);
+  // Some file systems cannot sync a folder and return EINVAL. There is no alternative on them.
+  if (fsync(folder.get()) == 0 || errno == EINVAL) return absl::OkStatus();
+  return FileError("sync", path, errno);
+}
+
+absl::Status ReplaceDurably(const std::string& path, std::string_view text) {
+  const std::string fresh = path + ".new";
+  absl::Status status = WriteDurably(fresh, text);
+  if (status.ok()) status = RenameDurably(fresh, path);
+  if (!status.ok()) unlink(fresh.c_str());  // the disk may be full
+  return status;
+}
 
 absl::Status FileError(std::string_view what, const std::string& path, int error) {
   const std::string text = absl::StrCat("cannot ", ToAbsl(what), " ", path, ": ",

@@ -1,12 +1,14 @@
 #pragma once
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <cstddef>
 #include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -15,6 +17,20 @@ namespace muster::store {
 
 // Small files that a crash must not damage. Errors are those of FileError. All functions wait for
 // the disk.
+
+// Owns a file descriptor. Negative: none.
+class Descriptor {
+ public:
+  explicit Descriptor(int fd) : fd_(fd) {}
+  Descriptor(Descriptor&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
+  ~Descriptor() {
+    if (fd_ >= 0) close(fd_);
+  }
+  int get() const { return fd_; }
+
+ private:
+  int fd_;
+};
 
 // Checks the file that is open, before its content is read.
 using FileCheck = std::function<absl::Status(const struct stat& info)>;
@@ -25,11 +41,17 @@ using FileCheck = std::function<absl::Status(const struct stat& info)>;
 absl::StatusOr<std::optional<std::string>> ReadSmallFile(const std::string& path, size_t bytes_max,
                                                          const FileCheck& check = nullptr);
 
+// Writes all of `text` to the open file at `path`.
+absl::Status WriteAll(int fd, const std::string& path, std::string_view text);
+
 // Writes a new file that only this user can read, and syncs it. Removes an old one first.
 absl::Status WriteDurably(const std::string& path, std::string_view text);
 
 // Renames a file within its folder, and syncs the folder. A crash leaves one of the two versions.
 absl::Status RenameDurably(const std::string& from, const std::string& to);
+
+// Both steps, by way of PATH.new.
+absl::Status ReplaceDurably(const std::string& path, std::string_view text);
 
 // The error of a file operation: "cannot WHAT PATH: REASON; REMEDY". `error` is from errno. Without
 // a known remedy, the text ends after the reason.

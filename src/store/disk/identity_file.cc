@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
-#include <cstring>
 #include <optional>
 #include <utility>
 
@@ -28,13 +27,9 @@ constexpr size_t kOwnBytesMax = 16 * 1024;
 constexpr size_t kFileBytesMax = 4 * kOwnBytesMax;  // with the lines of later versions
 
 std::string ChecksumLine(std::string_view body) {
-  char line[kChecksumLineBytes + 1];
-  std::snprintf(line, sizeof line, "checksum %016llx\n",
-                static_cast<unsigned long long>(XXH3_64bits(body.data(), body.size())));
-  return line;
+  const uint64_t checksum = XXH3_64bits(body.data(), body.size());
+  return absl::StrCat(ToAbsl(kChecksumKey), absl::Hex(checksum, absl::kZeroPad16), "\n");
 }
-
-absl::Status Unsound(std::string_view why) { return absl::DataLossError(ToAbsl(why)); }
 
 absl::Status OfAnotherVersion(std::string_view fact, std::string_view remedy) {
   return absl::FailedPreconditionError(absl::StrCat(ToAbsl(fact), "; ", ToAbsl(remedy)));
@@ -74,26 +69,17 @@ bool ReadLine(std::string_view line, IdentityRecord* record) {
   return true;
 }
 
-// One version of the file. `record` is an error if the file is missing or damaged.
-struct Version {
-  bool exists = false;
-  absl::StatusOr<IdentityRecord> record = absl::NotFoundError("no such file");
-};
-
-absl::StatusOr<Version> LoadVersion(const std::string& path) {
-  absl::StatusOr<std::optional<std::string>> text = ReadSmallFile(path, kFileBytesMax);
-  if (!text.ok()) return text.status();
-  Version version;
-  if (!text->has_value()) return version;
-  version.exists = true;
-  version.record = DecodeIdentity(**text);
-  seal::Wipe(&**text);
-  if (absl::IsFailedPrecondition(version.record.status())) {
-    return absl::FailedPreconditionError(
-        absl::StrCat(path, " ", version.record.status().message()));
-  }
-  return version;
+// One version of the file. kNotFound: it is missing. kDataLoss: it is damaged.
+absl::StatusOr<IdentityRecord> LoadVersion(const std::string& path) {
+  MUSTER_ASSIGN_OR_RETURN(std::optional<std::string> text, ReadSmallFile(path, kFileBytesMax));
+  if (!text) return absl::NotFoundError("no such file");
+  absl::StatusOr<IdentityRecord> record = DecodeIdentity(*text);
+  seal::Wipe(&*text);
+  if (!absl::IsFailedPrecondition(record.status())) return record;
+  return absl::FailedPreconditionError(absl::StrCat(path, " ", record.status().message()));
 }
+
+bool IsLost(const absl::Status& read) { return absl::IsNotFound(read) || absl::IsDataLoss(read); }
 
 }  // namespace
 
@@ -135,11 +121,11 @@ absl::StatusOr<IdentityRecord> DecodeIdentity(std::string_view text) {
     return OfAnotherVersion("has a newer format than this version of Muster reads", kInstallNewer);
   }
   if (!is_sound) {
-    return Unsound(text.find(kChecksumKey) == std::string_view::npos
-                       ? "it is truncated"
-                       : "its checksum does not match its content");
+    return absl::DataLossError(text.find(kChecksumKey) == std::string_view::npos
+                                   ? "it is truncated"
+                                   : "its checksum does not match its content");
   }
-  if (!body.starts_with(kFirstLine)) return Unsound("its format is unknown");
+  if (!body.starts_with(kFirstLine)) return absl::DataLossError("its format is unknown");
   body.remove_prefix(kFirstLine.size());
   IdentityRecord record;
   while (!body.empty()) {
@@ -161,43 +147,38 @@ IdentityFile::IdentityFile(std::string folder)
 
 absl::StatusOr<IdentityFile::Loaded> IdentityFile::Load() {
   const std::string previous_path = path_ + ".bak";
-  const absl::StatusOr<Version> current = LoadVersion(path_);
-  if (!current.ok()) return current.status();
-  if (current->record.ok()) {
-    current_ = *current->record;
-    return Loaded{*current_, ""};
-  }
-  const absl::StatusOr<Version> previous = LoadVersion(previous_path);
-  if (!previous.ok()) return previous.status();
-  if (!current->exists && !previous->exists) return Loaded();
-  const std::string fact = current->exists
-                               ? absl::StrCat("is damaged: ", current->record.status().message())
-                               : std::string("is missing");
-  if (previous->record.ok()) {
-    Loaded loaded{*previous->record,
+  const absl::StatusOr<IdentityRecord> current = LoadVersion(path_);
+  if (current.ok()) return Loaded{current_.emplace(*current), ""};
+  if (!IsLost(current.status())) return current.status();
+  const absl::StatusOr<IdentityRecord> previous = LoadVersion(previous_path);
+  if (!previous.ok() && !IsLost(previous.status())) return previous.status();
+  const bool has_current = !absl::IsNotFound(current.status());
+  const bool has_previous = !absl::IsNotFound(previous.status());
+  if (!has_current && !has_previous) return Loaded();
+  const std::string fact =
+      has_current ? absl::StrCat("is damaged: ", current.status().message()) : "is missing";
+  if (previous.ok()) {
+    Loaded loaded{*previous,
                   absl::StrCat(path_, " ", fact, "; using the previous version, ", previous_path)};
     ++loaded.record.epoch;
     return loaded;
   }
   return absl::DataLossError(absl::StrCat(
-      path_, " ", fact, previous->exists ? ", and its previous version is damaged" : "",
+      path_, " ", fact, has_previous ? ", and its previous version is damaged" : "",
       "\nthis host's identity cannot be read from ", folder_, "\n",
       "restore the file from a backup, or remove ", path_, "* to start as a new host"));
 }
 
 absl::Status IdentityFile::KeepPrevious() const {
   const std::string spare = path_ + ".bak.new";
-  const std::string previous = path_ + ".bak";
   unlink(spare.c_str());
-  if (link(path_.c_str(), spare.c_str()) == 0) {
-    return rename(spare.c_str(), previous.c_str()) == 0 ? absl::OkStatus()
-                                                        : FileError("rename", spare, errno);
-  }
-  if (errno == ENOENT) return absl::OkStatus();  // somebody removed it
-  // This file system has no hard links. For a moment only the previous version exists, which Load()
-  // accepts.
-  return rename(path_.c_str(), previous.c_str()) == 0 ? absl::OkStatus()
-                                                      : FileError("rename", path_, errno);
+  const bool is_linked = link(path_.c_str(), spare.c_str()) == 0;
+  if (!is_linked && errno == ENOENT) return absl::OkStatus();  // somebody removed it
+  // On a file system without hard links, only the previous version exists for a moment, which
+  // Load() accepts.
+  const std::string& from = is_linked ? spare : path_;
+  if (rename(from.c_str(), (path_ + ".bak").c_str()) == 0) return absl::OkStatus();
+  return FileError("rename", from, errno);
 }
 
 absl::Status IdentityFile::Save(const IdentityRecord& record) {

@@ -72,8 +72,6 @@ class IdentityFile {
   // thread. Drops peers beyond kPeersMax.
   absl::Status Save(const IdentityRecord& record);
 
-  const std::string& folder() const { return folder_; }
-
  private:
   absl::Status KeepPrevious() const;
 

@@ -135,17 +135,15 @@ absl::Status SqliteConnection::InTransaction(const std::function<absl::Status()>
 
 absl::StatusOr<int64_t> SqliteConnection::QueryInteger(const char* sql) {
   SqliteStatement statement(this, sql);
-  const absl::StatusOr<bool> row = statement.Step();
-  if (!row.ok()) return row.status();
-  if (!*row) return absl::NotFoundError("no row");
+  MUSTER_ASSIGN_OR_RETURN(const bool has_row, statement.Step());
+  if (!has_row) return absl::NotFoundError("no row");
   return statement.Integer(0);
 }
 
 absl::StatusOr<std::string> SqliteConnection::QueryText(const char* sql) {
   SqliteStatement statement(this, sql);
-  const absl::StatusOr<bool> row = statement.Step();
-  if (!row.ok()) return row.status();
-  if (!*row) return absl::NotFoundError("no row");
+  MUSTER_ASSIGN_OR_RETURN(const bool has_row, statement.Step());
+  if (!has_row) return absl::NotFoundError("no row");
   return std::string(statement.Text(0));
 }
 

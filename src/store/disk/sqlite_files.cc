@@ -9,11 +9,9 @@
 #include <cerrno>
 #include <cstdio>
 #include <string_view>
-#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "src/base/status_macros.h"
-#include "src/store/disk/durable_file.h"
 
 namespace muster::store {
 namespace {
@@ -60,13 +58,6 @@ absl::StatusOr<SqliteFileLock> SqliteFileLock::Take(const std::string& path) {
     poll(nullptr, 0, kRetryMillis);
   }
   return lock;
-}
-
-SqliteFileLock::SqliteFileLock(SqliteFileLock&& other) noexcept
-    : fd_(std::exchange(other.fd_, -1)) {}
-
-SqliteFileLock::~SqliteFileLock() {
-  if (fd_ >= 0) close(fd_);
 }
 
 absl::Status CheckSqlitePath(const std::string& path) {

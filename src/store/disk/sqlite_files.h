@@ -4,6 +4,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "src/store/disk/durable_file.h"
 
 // Functions that create a SQLite file, and rename a damaged one. A process must hold the file's
 // lock to do this. So one process does it, and the others find it done. All functions block on the
@@ -18,13 +19,10 @@ class SqliteFileLock {
 
   // Returns kUnavailable if another process holds the lock for longer than kWaitMillis.
   static absl::StatusOr<SqliteFileLock> Take(const std::string& path);
-  SqliteFileLock(SqliteFileLock&& other) noexcept;
-  SqliteFileLock& operator=(SqliteFileLock&& other) = delete;
-  ~SqliteFileLock();
 
  private:
-  explicit SqliteFileLock(int fd) : fd_(fd) {}
-  int fd_;
+  explicit SqliteFileLock(int fd) : file_(fd) {}
+  Descriptor file_;
 };
 
 // A mistyped path must not make us rename another program's file as damaged. So this returns

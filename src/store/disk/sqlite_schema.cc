@@ -31,13 +31,11 @@ absl::Status DamagedSchema(const std::string& path, absl::string_view why) {
 enum class Owner { kNobody, kUs, kAnother };
 
 absl::StatusOr<Owner> FindOwner(SqliteConnection* connection) {
-  const absl::StatusOr<int64_t> mark = connection->QueryInteger("PRAGMA application_id");
-  if (!mark.ok()) return mark.status();
-  if (IsOurMark(static_cast<uint32_t>(*mark))) return Owner::kUs;
-  const absl::StatusOr<int64_t> tables =
-      connection->QueryInteger("SELECT count(*) FROM sqlite_master");
-  if (!tables.ok()) return tables.status();
-  return *mark == 0 && *tables == 0 ? Owner::kNobody : Owner::kAnother;
+  MUSTER_ASSIGN_OR_RETURN(const int64_t mark, connection->QueryInteger("PRAGMA application_id"));
+  if (IsOurMark(static_cast<uint32_t>(mark))) return Owner::kUs;
+  MUSTER_ASSIGN_OR_RETURN(const int64_t tables,
+                          connection->QueryInteger("SELECT count(*) FROM sqlite_master"));
+  return mark == 0 && tables == 0 ? Owner::kNobody : Owner::kAnother;
 }
 
 // Checks our own files as a whole, because they are small. Checks only our tables in other files.
@@ -50,9 +48,8 @@ absl::Status CheckIntegrity(SqliteConnection* connection, const SqliteSchema& sc
     }
   }
   for (const std::string& check : checks) {
-    const absl::StatusOr<std::string> result = connection->QueryText(check.c_str());
-    if (!result.ok()) return result.status();
-    if (*result != "ok") return DamagedSchema(connection->path(), *result);
+    MUSTER_ASSIGN_OR_RETURN(const std::string result, connection->QueryText(check.c_str()));
+    if (result != "ok") return DamagedSchema(connection->path(), result);
   }
   return absl::OkStatus();
 }
@@ -75,9 +72,8 @@ absl::Status EnsureTables(SqliteConnection* connection, const SqliteSchema& sche
   for (const SqliteSchema::Part& part : schema.parts) {
     SqliteStatement find(connection, "SELECT 1 FROM sqlite_master WHERE name = ?1");
     find.BindText(1, part.name);
-    const absl::StatusOr<bool> found = find.Step();
-    if (!found.ok()) return found.status();
-    if (!*found) missing.push_back(part.create);
+    MUSTER_ASSIGN_OR_RETURN(const bool found, find.Step());
+    if (!found) missing.push_back(part.create);
   }
   if (!missing.empty()) MUSTER_RETURN_IF_ERROR(Create(connection, missing, owner));
   for (const SqliteSchema::Part& part : schema.parts) {
@@ -100,17 +96,16 @@ absl::StatusOr<Owner> Prepare(SqliteConnection* connection, const SqliteSchema& 
     return DamagedSchema(connection->path(), "it has no valid SQLite header");
   }
   MUSTER_RETURN_IF_ERROR(connection->Configure());
-  const absl::StatusOr<Owner> owner = FindOwner(connection);
-  if (!owner.ok()) return owner.status();
-  if (*owner == Owner::kAnother && !schema.may_be_guest) {
+  MUSTER_ASSIGN_OR_RETURN(const Owner owner, FindOwner(connection));
+  if (owner == Owner::kAnother && !schema.may_be_guest) {
     return absl::FailedPreconditionError(
         absl::StrCat(connection->path(), " is another program's database; move it elsewhere"));
   }
-  if (*owner == Owner::kUs) MUSTER_RETURN_IF_ERROR(CheckSqliteVersion(connection));
-  if (*owner == Owner::kUs) MUSTER_RETURN_IF_ERROR(CheckIntegrity(connection, schema, *owner));
-  MUSTER_RETURN_IF_ERROR(EnsureTables(connection, schema, *owner));
-  if (*owner == Owner::kAnother) MUSTER_RETURN_IF_ERROR(CheckIntegrity(connection, schema, *owner));
-  if (*owner != Owner::kAnother) {
+  if (owner == Owner::kUs) MUSTER_RETURN_IF_ERROR(CheckSqliteVersion(connection));
+  if (owner == Owner::kUs) MUSTER_RETURN_IF_ERROR(CheckIntegrity(connection, schema, owner));
+  MUSTER_RETURN_IF_ERROR(EnsureTables(connection, schema, owner));
+  if (owner == Owner::kAnother) MUSTER_RETURN_IF_ERROR(CheckIntegrity(connection, schema, owner));
+  if (owner != Owner::kAnother) {
     MUSTER_RETURN_IF_ERROR(connection->QueryText("PRAGMA journal_mode=WAL").status());
   }
   return owner;
@@ -119,9 +114,8 @@ absl::StatusOr<Owner> Prepare(SqliteConnection* connection, const SqliteSchema& 
 }  // namespace
 
 absl::Status CheckSqliteVersion(SqliteConnection* connection) {
-  const absl::StatusOr<int64_t> stored = connection->QueryInteger("PRAGMA user_version");
-  if (!stored.ok()) return stored.status();
-  const auto bytes = static_cast<uint32_t>(*stored);
+  MUSTER_ASSIGN_OR_RETURN(const int64_t stored, connection->QueryInteger("PRAGMA user_version"));
+  const auto bytes = static_cast<uint32_t>(stored);
   if (bytes == kVersionBytes) return absl::OkStatus();
   const uint32_t version = bytes & 0xff;
   if (version <= kSchemaVersion || bytes != version * 0x01010101u) {
@@ -134,16 +128,15 @@ absl::Status CheckSqliteVersion(SqliteConnection* connection) {
 
 absl::StatusOr<SqliteDatabase> OpenSqliteDatabase(const std::string& path,
                                                   const SqliteSchema& schema) {
-  absl::StatusOr<SqliteConnection> connection = SqliteConnection::Open(path);
-  if (!connection.ok()) return connection.status();
-  absl::StatusOr<Owner> owner = Prepare(&*connection, schema);
+  MUSTER_ASSIGN_OR_RETURN(SqliteConnection connection, SqliteConnection::Open(path));
+  absl::StatusOr<Owner> owner = Prepare(&connection, schema);
   if (owner.ok()) {
-    connection->CheckpointOnClose();
-    return SqliteDatabase{*std::move(connection), *owner == Owner::kAnother};
+    connection.CheckpointOnClose();
+    return SqliteDatabase{std::move(connection), *owner == Owner::kAnother};
   }
   // Our SQL is valid for every sound file. So an SQL error means a damaged format or schema.
   if (absl::IsAborted(owner.status())) owner = DamagedSchema(path, owner.status().message());
-  const SqliteConnection::Header header = connection->ReadHeader();
+  const SqliteConnection::Header header = connection.ReadHeader();
   if (absl::IsDataLoss(owner.status()) && header.is_sound && !IsOurMark(header.application_id)) {
     return absl::FailedPreconditionError(
         absl::StrCat(owner.status().message(),
@@ -165,9 +158,8 @@ absl::StatusOr<SqliteDatabase> OpenOrReplaceSqliteDatabase(const std::string& pa
 
 absl::Status SetAsideSqliteFile(const std::string& path, const absl::Status& damage,
                                 std::vector<std::string>* notices) {
-  const absl::StatusOr<std::string> moved = MoveAsideSqliteFile(path);
-  if (!moved.ok()) return moved.status();
-  notices->push_back(absl::StrCat(path, " was damaged and was renamed to ", *moved,
+  MUSTER_ASSIGN_OR_RETURN(const std::string moved, MoveAsideSqliteFile(path));
+  notices->push_back(absl::StrCat(path, " was damaged and was renamed to ", moved,
                                   "; a new file was created (", damage.message(), ")"));
   return absl::OkStatus();
 }

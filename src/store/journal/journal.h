@@ -1,15 +1,19 @@
 #pragma once
 
 #include <cstddef>
-#include <memory>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "src/base/time.h"
 #include "src/base/user_event.h"
+#include "src/store/disk/sqlite_connection.h"
 #include "src/store/journal/journal_entry.h"
+#include "src/store/journal/journal_tables.h"
+#include "src/store/journal/journal_trimmer.h"
 
 namespace muster::store {
 
@@ -29,8 +33,8 @@ class Journal {
   // idle agent must call it at least once a day.
   static constexpr Duration kLifeSignEvery = Duration::Seconds(3600);
 
-  Journal(const std::string& folder, const JournalLimits& limits);
-  ~Journal();
+  Journal(const std::string& folder, const JournalLimits& limits)
+      : path_(folder + "/events.db"), limits_(limits) {}
   Journal(const Journal&) = delete;
   Journal& operator=(const Journal&) = delete;
 
@@ -57,11 +61,34 @@ class Journal {
   void Close();
 
   // What users must know, since the last call: a damaged file was replaced.
-  std::vector<std::string> TakeNotices();
+  std::vector<std::string> TakeNotices() { return std::exchange(notices_, {}); }
 
  private:
-  struct Impl;
-  std::unique_ptr<Impl> impl_;
+  absl::Status Use(SqliteConnection opened);
+  absl::Status Open(const JournalTime& now, Contents* contents);
+  absl::Status OpenToRead();
+  absl::Status ReadAll(const JournalTime& now, Contents* contents);
+  // Leaves out what the core has forgotten, and returns its keys.
+  absl::Status ReadState(const JournalTime& now, JournalBatch* state,
+                         std::vector<std::string>* forgotten);
+  absl::Status OpenToWrite();
+  // For the trimmer. Also adds them to `entries`, unless that is null.
+  absl::Status CountRows(std::vector<JournalEntry>* entries);
+  absl::Status WriteAll(const JournalBatch& batch, const JournalTime& now, bool with_life_sign);
+  absl::Status NoteLife(const JournalTime& now);
+  absl::Status Judge(absl::Status status);
+  void Rest();
+
+  const std::string path_;
+  const JournalLimits limits_;
+  absl::Status unusable_ = absl::FailedPreconditionError("events.db was not loaded");
+  std::vector<std::string> notices_;
+  JournalClock clock_;
+  std::optional<TimePoint> life_sign_;  // the last one of this run
+  bool can_write_ = false;
+  std::optional<SqliteConnection> connection_;
+  std::optional<JournalTables> tables_;
+  std::optional<JournalTrimmer> trimmer_;  // unset: the rows must be counted first
 };
 
 }  // namespace muster::store

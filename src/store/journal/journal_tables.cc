@@ -2,9 +2,13 @@
 
 #include <xxhash.h>
 
+#include <algorithm>
+#include <limits>
+#include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "proto/journal.pb.h"
 #include "src/base/status_macros.h"
 
 namespace muster::store {
@@ -44,7 +48,170 @@ absl::Status CheckSeal(const SqliteConnection& connection, uint64_t key, std::st
       absl::StrCat(connection.path(), " is damaged: a row has a wrong checksum"));
 }
 
+using Record = proto::JournalRecord;
+
+// 33 million starts, and 270 billion events in one run.
+constexpr int kNumberBits = 38;
+constexpr uint64_t kNumberMax = (uint64_t{1} << kNumberBits) - 1;
+constexpr uint64_t kEpochMax = (uint64_t{1} << (63 - kNumberBits)) - 1;
+
+Record Parse(std::string_view bytes) {
+  Record record;
+  record.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
+  return record;
+}
+
+void SetSender(const HostId& sender, Record* record) {
+  record->set_sender_hi(sender.hi);
+  record->set_sender_lo(sender.lo);
+}
+void SetFirst(const Sequence& first, Record* record) {
+  record->set_first_epoch(first.epoch);
+  record->set_first_number(first.number);
+}
+void SetLast(const Sequence& last, Record* record) {
+  record->set_last_epoch(last.epoch);
+  record->set_last_number(last.number);
+}
+HostId SenderOf(const Record& record) { return {record.sender_hi(), record.sender_lo()}; }
+Sequence FirstOf(const Record& record) { return {record.first_epoch(), record.first_number()}; }
+Sequence LastOf(const Record& record) { return {record.last_epoch(), record.last_number()}; }
+
+Record RecordOf(const UserEvent& event, const JournalClock& clock) {
+  Record record;
+  SetSender(event.sender, &record);
+  SetFirst(event.previous, &record);
+  SetLast(event.sequence, &record);
+  record.set_clock_us(clock.ToFile(event.sent_at));
+  record.set_version(event.version);
+  record.set_name(event.name);
+  record.set_key(event.key);
+  record.set_payload(event.payload);
+  record.set_unread(event.unread);
+  return record;
+}
+
+UserEventRef EventOf(const Record& record, const JournalClock& clock) {
+  auto event = std::make_shared<UserEvent>();
+  event->sender = SenderOf(record);
+  event->previous = FirstOf(record);
+  event->sequence = LastOf(record);
+  event->sent_at = clock.FromFile(record.clock_us());
+  event->version = record.version();
+  event->name = record.name();
+  event->key = record.key();
+  event->payload = record.payload();
+  event->unread = record.unread();
+  return event;
+}
+
 }  // namespace
+
+// ---- The clock ----
+
+void JournalClock::Begin(const JournalTime& now) {
+  offset_ = TimePoint::FromMicros(now.wall_us) - now.monotonic;
+}
+
+Duration JournalClock::Continue(const JournalTime& now, std::string_view life_sign) {
+  const Record last = Parse(life_sign);
+  // If the wall clock was set back meanwhile, nobody knows how long it was.
+  const Duration away = std::max(
+      TimePoint::FromMicros(now.wall_us) - TimePoint::FromMicros(last.wall_us()), Duration::Zero());
+  offset_ = TimePoint::FromMicros(last.clock_us()) + away - now.monotonic;
+  return away;
+}
+
+std::string JournalClock::LifeSign(const JournalTime& now) const {
+  Record record;
+  record.set_wall_us(now.wall_us);
+  record.set_clock_us(ToFile(now.monotonic));
+  return record.SerializeAsString();
+}
+
+// ---- The rows ----
+
+std::string Encode(const JournalEntry& entry, const JournalClock& clock) {
+  Record record;
+  if (entry.event) {
+    record = RecordOf(*entry.event, clock);
+  } else {
+    SetSender(entry.sender, &record);
+    SetFirst(entry.first, &record);
+    SetLast(entry.last, &record);
+  }
+  record.set_kind(static_cast<uint32_t>(entry.kind));
+  record.set_is_hidden(!entry.is_shown);
+  record.set_sender_name(entry.sender_name);
+  record.set_wall_us(entry.time_us);
+  return record.SerializeAsString();
+}
+
+JournalEntry DecodeEntry(const Sequence& place, std::string_view bytes, const JournalClock& clock) {
+  const Record record = Parse(bytes);
+  JournalEntry entry;
+  entry.place = place;
+  entry.kind = static_cast<JournalEntry::Kind>(record.kind());
+  entry.time_us = record.wall_us();
+  entry.sender = SenderOf(record);
+  entry.sender_name = record.sender_name();
+  entry.is_shown = !record.is_hidden();
+  if (entry.kind == JournalEntry::Kind::kUser) {
+    entry.event = EventOf(record, clock);
+  } else {
+    entry.first = FirstOf(record);
+    entry.last = LastOf(record);
+  }
+  return entry;
+}
+
+std::string Encode(const UserEvent& event, const JournalClock& clock) {
+  return RecordOf(event, clock).SerializeAsString();
+}
+
+UserEventRef DecodeEvent(std::string_view bytes, const JournalClock& clock) {
+  return EventOf(Parse(bytes), clock);
+}
+
+std::string Encode(const JournalSender& sender, const JournalClock& clock) {
+  Record record;
+  SetSender(sender.sender, &record);
+  SetLast(sender.last, &record);
+  record.set_clock_us(clock.ToFile(sender.sent_at));
+  return record.SerializeAsString();
+}
+
+JournalSender DecodeSender(std::string_view bytes, const JournalClock& clock) {
+  const Record record = Parse(bytes);
+  return {SenderOf(record), LastOf(record), clock.FromFile(record.clock_us())};
+}
+
+std::string Encode(const JournalCursor& cursor) {
+  Record record;
+  SetLast(cursor.after, &record);
+  return record.SerializeAsString();
+}
+
+JournalCursor DecodeCursor(std::string_view name, std::string_view bytes) {
+  return {std::string(name), LastOf(Parse(bytes))};
+}
+
+// ---- Keys ----
+
+int64_t PackPlace(const Sequence& place) {
+  if (place.epoch > kEpochMax) return std::numeric_limits<int64_t>::max();
+  return static_cast<int64_t>(place.epoch << kNumberBits | std::min(place.number, kNumberMax));
+}
+
+Sequence UnpackPlace(int64_t place) {
+  const auto packed = static_cast<uint64_t>(place);
+  return {packed >> kNumberBits, packed & kNumberMax};
+}
+
+// A name contains no blank.
+std::string SubjectOf(const UserEvent& event) { return event.name + " " + event.key; }
+
+// ---- The tables ----
 
 const SqliteSchema& JournalTables::Schema() {
   static const SqliteSchema kSchema = {
@@ -83,9 +250,8 @@ absl::Status JournalTables::Erase(std::string_view key) {
 absl::StatusOr<std::string> JournalTables::Get(std::string_view key) {
   SqliteStatement find(connection_, "SELECT record, seal FROM state WHERE key = ?1");
   find.BindBlob(1, key);
-  const absl::StatusOr<bool> found = find.Step();
-  if (!found.ok()) return found.status();
-  if (!*found) return absl::NotFoundError("no row");
+  MUSTER_ASSIGN_OR_RETURN(const bool has_row, find.Step());
+  if (!has_row) return absl::NotFoundError("no row");
   MUSTER_RETURN_IF_ERROR(CheckSeal(*connection_, HashOf(key), find.Blob(0), find.Integer(1)));
   return std::string(find.Blob(0));
 }
@@ -94,9 +260,8 @@ absl::Status JournalTables::VisitState(
     const std::function<void(std::string_view key, std::string_view record)>& visit) {
   SqliteStatement rows(connection_, "SELECT key, record, seal FROM state");
   while (true) {
-    const absl::StatusOr<bool> more = rows.Step();
-    if (!more.ok()) return more.status();
-    if (!*more) return absl::OkStatus();
+    MUSTER_ASSIGN_OR_RETURN(const bool has_row, rows.Step());
+    if (!has_row) return absl::OkStatus();
     const std::string_view key = rows.Blob(0);
     MUSTER_RETURN_IF_ERROR(CheckSeal(*connection_, HashOf(key), rows.Blob(1), rows.Integer(2)));
     visit(key, rows.Blob(1));
@@ -139,55 +304,23 @@ absl::StatusOr<bool> JournalTables::IsReplaced(const JournalEntry& entry) {
   return later.Step();
 }
 
-// The columns are place, record and seal.
-absl::Status JournalTables::VisitRows(SqliteStatement* rows, const Visit& visit) {
+absl::Status JournalTables::Visit(const char* rows, std::optional<int64_t> argument,
+                                  const std::function<bool(JournalEntry entry)>& visit) {
+  const std::string sql =
+      absl::StrCat("SELECT place, record, seal FROM stream AS row WHERE ", rows, " ORDER BY place");
+  SqliteStatement row(connection_, sql.c_str());
+  if (argument) row.BindInteger(1, *argument);
   while (true) {
-    const absl::StatusOr<bool> more = rows->Step();
-    if (!more.ok()) return more.status();
-    if (!*more) return absl::OkStatus();
-    const int64_t place = rows->Integer(0);
+    MUSTER_ASSIGN_OR_RETURN(const bool has_row, row.Step());
+    if (!has_row) return absl::OkStatus();
+    const int64_t place = row.Integer(0);
     MUSTER_RETURN_IF_ERROR(
-        CheckSeal(*connection_, static_cast<uint64_t>(place), rows->Blob(1), rows->Integer(2)));
-    JournalEntry entry = DecodeEntry(UnpackPlace(place), rows->Blob(1), clock_);
+        CheckSeal(*connection_, static_cast<uint64_t>(place), row.Blob(1), row.Integer(2)));
+    JournalEntry entry = DecodeEntry(UnpackPlace(place), row.Blob(1), clock_);
     // A later version wrote it, and will want it back.
     if (!entry.event && entry.kind != JournalEntry::Kind::kGap) continue;
     if (!visit(std::move(entry))) return absl::OkStatus();
   }
-}
-
-absl::Status JournalTables::VisitAll(const Visit& visit) {
-  SqliteStatement rows(connection_, "SELECT place, record, seal FROM stream ORDER BY place");
-  return VisitRows(&rows, visit);
-}
-
-absl::Status JournalTables::VisitAfter(const Sequence& place, const Visit& visit) {
-  SqliteStatement rows(connection_,
-                       "SELECT place, record, seal FROM stream AS row WHERE place > ?1"
-                       " AND (subject IS NULL OR NOT EXISTS (SELECT 1 FROM stream AS later"
-                       " WHERE later.subject = row.subject AND later.place > row.place))"
-                       " ORDER BY place");
-  rows.BindInteger(1, PackPlace(place));
-  return VisitRows(&rows, visit);
-}
-
-absl::Status JournalTables::VisitEvents(const Visit& visit) {
-  SqliteStatement rows(
-      connection_,
-      "SELECT place, record, seal FROM stream WHERE sender IS NOT NULL ORDER BY place");
-  return VisitRows(&rows, visit);
-}
-
-absl::Status JournalTables::VisitEventsOf(uint64_t sender_hi, const Visit& visit) {
-  SqliteStatement rows(connection_,
-                       "SELECT place, record, seal FROM stream WHERE sender = ?1 ORDER BY place");
-  rows.BindInteger(1, static_cast<int64_t>(sender_hi));
-  return VisitRows(&rows, visit);
-}
-
-absl::Status JournalTables::VisitGaps(const Visit& visit) {
-  SqliteStatement rows(
-      connection_, "SELECT place, record, seal FROM stream WHERE sender IS NULL ORDER BY place");
-  return VisitRows(&rows, visit);
 }
 
 }  // namespace muster::store

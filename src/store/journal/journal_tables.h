@@ -2,17 +2,60 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "src/base/time.h"
+#include "src/base/user_event.h"
 #include "src/store/disk/sqlite_connection.h"
 #include "src/store/disk/sqlite_schema.h"
 #include "src/store/journal/journal_entry.h"
-#include "src/store/journal/journal_record.h"
 
 namespace muster::store {
+
+// The rows of events.db as bytes, in the format of proto/journal.proto. The bytes of a row are read
+// only if its checksum is right. So they are always valid.
+
+// The clock of the file. It runs with the monotonic clock while the agent runs, and with the wall
+// clock in between. So a change of the wall clock makes no stored event older or younger.
+class JournalClock {
+ public:
+  // For a new file.
+  void Begin(const JournalTime& now);
+  // Goes on after the last life sign, and returns the time since then.
+  Duration Continue(const JournalTime& now, std::string_view life_sign);
+  std::string LifeSign(const JournalTime& now) const;
+
+  // A file can hold any number, so these saturate.
+  int64_t ToFile(TimePoint time) const { return (time + offset_).micros(); }
+  TimePoint FromFile(int64_t clock_us) const { return TimePoint::FromMicros(clock_us) - offset_; }
+
+ private:
+  Duration offset_;
+};
+
+std::string Encode(const JournalEntry& entry, const JournalClock& clock);
+JournalEntry DecodeEntry(const Sequence& place, std::string_view bytes, const JournalClock& clock);
+
+std::string Encode(const UserEvent& event, const JournalClock& clock);
+UserEventRef DecodeEvent(std::string_view bytes, const JournalClock& clock);
+
+std::string Encode(const JournalSender& sender, const JournalClock& clock);
+JournalSender DecodeSender(std::string_view bytes, const JournalClock& clock);
+
+std::string Encode(const JournalCursor& cursor);
+JournalCursor DecodeCursor(std::string_view name, std::string_view bytes);
+
+// A place as one number, in the same order. Places that no agent gives out become the highest
+// numbers.
+int64_t PackPlace(const Sequence& place);
+Sequence UnpackPlace(int64_t place);
+
+// What two events of the same name and key have in common.
+std::string SubjectOf(const UserEvent& event);
 
 // The two tables of events.db. `stream` holds events and gaps by their place, `state` everything
 // else by a key. Each row has a checksum. A wrong one is kDataLoss; other errors are those of
@@ -39,19 +82,21 @@ class JournalTables {
   // Whether a later event has the same name and key.
   absl::StatusOr<bool> IsReplaced(const JournalEntry& entry);
 
-  // Return rows in the order of their places, until `visit` returns false. Do not change the table
+  // Which rows a visit gets, as SQL. ?1 is its argument.
+  static constexpr char kAll[] = "1";
+  static constexpr char kEvents[] = "sender IS NOT NULL";
+  static constexpr char kGaps[] = "sender IS NULL";
+  static constexpr char kEventsOf[] = "sender = ?1";  // the first half of the sender's id
+  // After a packed place. Leaves out events that were replaced.
+  static constexpr char kLatestAfter[] =
+      "place > ?1 AND (subject IS NULL OR NOT EXISTS (SELECT 1 FROM stream AS later"
+      " WHERE later.subject = row.subject AND later.place > row.place))";
+  // Returns rows in the order of their places, until `visit` returns false. Do not change the table
   // meanwhile.
-  using Visit = std::function<bool(JournalEntry entry)>;
-  absl::Status VisitAll(const Visit& visit);
-  // Leaves out events that were replaced.
-  absl::Status VisitAfter(const Sequence& place, const Visit& visit);
-  absl::Status VisitEvents(const Visit& visit);
-  absl::Status VisitEventsOf(uint64_t sender_hi, const Visit& visit);
-  absl::Status VisitGaps(const Visit& visit);
+  absl::Status Visit(const char* rows, std::optional<int64_t> argument,
+                     const std::function<bool(JournalEntry entry)>& visit);
 
  private:
-  absl::Status VisitRows(SqliteStatement* rows, const Visit& visit);
-
   SqliteConnection* connection_;
   const JournalClock& clock_;
   // These run for each event, so SQLite parses them only once.

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "src/base/status_macros.h"
-#include "src/store/journal/journal_entry.h"
 
 namespace muster::store {
 
@@ -47,8 +46,8 @@ absl::Status JournalTrimmer::DropOldest(JournalTables* tables, std::optional<uin
     dropped.push_back(std::move(entry));
     return true;
   };
-  MUSTER_RETURN_IF_ERROR(sender_hi ? tables->VisitEventsOf(*sender_hi, take)
-                                   : tables->VisitEvents(take));
+  MUSTER_RETURN_IF_ERROR(tables->Visit(
+      sender_hi ? JournalTables::kEventsOf : JournalTables::kEvents, sender_hi, take));
   LostEvents lost;
   for (const JournalEntry& entry : dropped) {
     MUSTER_RETURN_IF_ERROR(tables->EraseAt(entry.place));
@@ -59,16 +58,15 @@ absl::Status JournalTrimmer::DropOldest(JournalTables* tables, std::optional<uin
     }
     if (own.events == 0) shares_.Erase(entry.sender.hi);
     // Readers do not miss what they would have skipped.
-    const absl::StatusOr<bool> is_replaced = tables->IsReplaced(entry);
-    if (!is_replaced.ok()) return is_replaced.status();
-    if (entry.is_shown && !*is_replaced) lost.Add(entry);
+    MUSTER_ASSIGN_OR_RETURN(const bool is_replaced, tables->IsReplaced(entry));
+    if (entry.is_shown && !is_replaced) lost.Add(entry);
   }
   return AddGaps(tables, lost.Take());
 }
 
 absl::Status JournalTrimmer::UniteGaps(JournalTables* tables) {
   std::vector<JournalEntry> oldest;
-  MUSTER_RETURN_IF_ERROR(tables->VisitGaps([&](JournalEntry gap) {
+  MUSTER_RETURN_IF_ERROR(tables->Visit(JournalTables::kGaps, {}, [&](JournalEntry gap) {
     oldest.push_back(std::move(gap));
     return oldest.size() <= gaps_ / 2;
   }));

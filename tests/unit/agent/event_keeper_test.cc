@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 #include <sqlite3.h>
-#include <stdlib.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <memory>
 #include <string>
@@ -11,8 +11,9 @@
 #include <utility>
 #include <vector>
 
-#include "src/agent/events/event_sender.h"
 #include "src/runtime/loop/clock.h"
+#include "tests/testing/temp_folder.h"
+#include "tests/unit/agent/test_host.h"
 #include "tests/unit/runtime/loop.h"
 
 namespace muster::agent {
@@ -107,22 +108,13 @@ class FakeNode : public core::events::Port {
 
 class EventKeeperTest : public testing::Test {
  protected:
-  void SetUp() override {
-    char name[] = "/tmp/muster-events-XXXXXX";
-    ASSERT_NE(mkdtemp(name), nullptr);
-    folder_ = name;
-    Start();
-  }
-  void TearDown() override {
-    if (keeper_) Stop();
-    std::filesystem::remove_all(folder_);
-    std::filesystem::remove_all(folder_ + "-copy");
-  }
+  void SetUp() override { Start(); }
+  void TearDown() override { Stop(); }
 
   void Start() {
     ++epoch_;
-    keeper_ = std::make_unique<EventKeeper>(EventKeeper::Options{
-        .loop = loop_.get(), .folder = folder_, .self = kSelf, .epoch = epoch_, .watch = &watch_});
+    keeper_ = std::make_unique<EventKeeper>(
+        EventKeeper::Options{.folder = &writer_, .self = kSelf, .epoch = epoch_});
     start_ = keeper_->TakeStart();
     node_ = std::make_unique<FakeNode>(epoch_);
     node_->Attach(keeper_.get());
@@ -130,15 +122,8 @@ class EventKeeperTest : public testing::Test {
     keeper_->Listen([this](const JournalEntry& entry) { seen_.push_back(TextOf(entry)); });
   }
   void Stop() {
-    bool is_clean = false;
-    bool is_closed = false;
-    keeper_->Close([&](bool clean) {
-      is_clean = clean;
-      is_closed = true;
-    });
-    EXPECT_TRUE(loop_.RunUntil([&] { return is_closed; }));
-    EXPECT_TRUE(is_clean);
-    keeper_.reset();
+    keeper_->Close();
+    EXPECT_TRUE(Flush(loop_, writer_));
   }
 
   static std::string TextOf(const JournalEntry& entry) {
@@ -147,14 +132,12 @@ class EventKeeperTest : public testing::Test {
   // What a new run would find now.
   // Reads a copy, because a journal expects to be alone with its file. It sets damaged ones aside.
   Strings OnDisk() const {
-    const std::string copy = folder_ + "-copy";
+    const TempFolder copy;
     std::error_code ignored;
-    std::filesystem::remove_all(copy, ignored);
-    std::filesystem::create_directory(copy, ignored);
     for (const char* file : {"/events.db", "/events.db-wal"}) {
-      std::filesystem::copy_file(folder_ + file, copy + file, ignored);
+      std::filesystem::copy_file(folder_ + file, copy.path() + file, ignored);
     }
-    store::Journal journal(copy, {});
+    store::Journal journal(copy.path(), {});
     Strings found;
     if (!journal.Load({runtime::UnixMicrosNow(), runtime::MonotonicNow()}).ok()) return {"error"};
     const std::vector<JournalEntry> entries = *journal.Read({}, 1000);
@@ -177,9 +160,10 @@ class EventKeeperTest : public testing::Test {
     return loop_.RunUntil([&] { return seen_ == wanted; });
   }
 
-  std::string folder_;
+  const TempFolder temp_;
+  const std::string folder_ = temp_.path();
   runtime::Loop loop_;
-  FolderWatch watch_{"the folder"};
+  FolderWriter writer_{loop_.get(), folder_};
   uint64_t epoch_ = 4;
   std::unique_ptr<EventKeeper> keeper_;
   std::unique_ptr<FakeNode> node_;
@@ -306,16 +290,8 @@ TEST_F(EventKeeperTest, ARestartWaitsUntilEverythingIsWritten) {
       keeper_->Send(Draft("2"), [](const EventKeeper::Sent&) {});
       node_->Receive("3");
     }
-    Strings on_disk;
-    bool is_flushed = false;
-    keeper_->Flush([&] {
-      is_flushed = true;
-      on_disk = OnDisk();
-    });
-    EXPECT_FALSE(is_flushed);
-    ASSERT_TRUE(
-        loop_.RunUntil([&] { return is_flushed; }, EventKeeper::kPauseWithoutReadersMs / 2));
-    EXPECT_EQ(on_disk.size(), before.size() + (is_writing ? 3 : 1));
+    ASSERT_TRUE(Flush(loop_, writer_));
+    EXPECT_EQ(OnDisk().size(), before.size() + (is_writing ? 3 : 1));
   }
 }
 
@@ -357,13 +333,13 @@ TEST_F(EventKeeperTest, EventsGoOnWithoutADisk) {
   keeper_->Send(Draft("1"), [](const EventKeeper::Sent&) {});
   ASSERT_TRUE(WaitSeen({"self:1"}));
   EXPECT_EQ(node_->written, (Sequence{5, 1}));
-  EXPECT_NE(watch_.state().error.find(folder_ + "/events.db"), std::string::npos)
-      << watch_.state().error;
+  EXPECT_NE(writer_.state().error.find(folder_ + "/events.db"), std::string::npos)
+      << writer_.state().error;
   node_->Receive("2");
   ASSERT_TRUE(WaitSeen({"self:1", "peer:2"}));
   std::filesystem::remove(folder_ + "/events.db");
   EXPECT_EQ(Read({}), (Strings{"self:1", "peer:2"})) << "from memory";
-  EXPECT_TRUE(loop_.RunUntil([&] { return watch_.state().error.empty(); }));
+  EXPECT_TRUE(loop_.RunUntil([&] { return writer_.state().error.empty(); }));
   EXPECT_EQ(OnDisk(), (Strings{"self:1", "peer:2"})) << "written later";
   EXPECT_EQ(Read({}), (Strings{"self:1", "peer:2"})) << "and not twice";
 }
@@ -392,29 +368,11 @@ TEST_F(EventKeeperTest, EventsDoNotWaitForASlowDisk) {
     node_->Receive("3");
     ASSERT_TRUE(WaitSeen({"peer:1", "self:2", "peer:3"}));
     EXPECT_EQ(OnDisk(), Strings{"peer:1"});
-    bool is_flushed = false;
-    keeper_->Flush([&] { is_flushed = true; });
-    EXPECT_TRUE(loop_.RunUntil([&] { return is_flushed; })) << "a restart does not wait either";
+    EXPECT_FALSE(Flush(loop_, writer_)) << "a stop or a restart does not wait either";
   }
   EXPECT_TRUE(loop_.RunUntil([&] { return OnDisk().size() == 3; }));
   EXPECT_EQ(OnDisk(), (Strings{"peer:1", "self:2", "peer:3"}));
   EXPECT_EQ(seen_.size(), 3u) << "nobody sees an event twice";
-}
-
-TEST_F(EventKeeperTest, ASlowDiskDoesNotHoldUpAStop) {
-  node_->Receive("1");
-  ASSERT_TRUE(WaitSeen({"peer:1"}));
-  std::vector<bool> ends;
-  {
-    const Blockade blockade(folder_);
-    node_->Receive("2");
-    keeper_->Close([&](bool clean) { ends.push_back(clean); });
-    ASSERT_TRUE(loop_.RunUntil([&] { return !ends.empty(); }));
-  }
-  EXPECT_EQ(ends, std::vector<bool>{false});
-  uv_run(loop_.get(), UV_RUN_DEFAULT);  // until the disk lets go
-  EXPECT_EQ(ends.size(), 1u);
-  keeper_.reset();
 }
 
 TEST_F(EventKeeperTest, AnUnreadableFileIsToldAtTheStart) {
@@ -422,8 +380,8 @@ TEST_F(EventKeeperTest, AnUnreadableFileIsToldAtTheStart) {
   std::filesystem::remove_all(folder_ + "/events.db");
   std::filesystem::create_directory(folder_ + "/events.db");
   Start();
-  EXPECT_NE(watch_.state().error.find("; then `muster restart`"), std::string::npos)
-      << watch_.state().error;
+  EXPECT_NE(writer_.state().error.find("; then `muster restart`"), std::string::npos)
+      << writer_.state().error;
   node_->Receive("1");
   EXPECT_TRUE(WaitSeen({"peer:1"}));
 }

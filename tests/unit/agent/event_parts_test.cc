@@ -1,17 +1,13 @@
-// The parts of EventKeeper, and FolderWatch.
+// The parts of EventKeeper.
 
 #include <gtest/gtest.h>
 
-#include <algorithm>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "src/agent/common/folder_watch.h"
-#include "src/agent/common/pool_queue.h"
 #include "src/agent/events/cursor_table.h"
 #include "src/agent/events/event_backlog.h"
-#include "tests/unit/runtime/loop.h"
 
 namespace muster::agent {
 namespace {
@@ -226,40 +222,6 @@ TEST_F(CursorTableTest, ExpiredCursorsMakeRoom) {
   now_ += Duration::Micros(1);
   EXPECT_TRUE(Set("one-more", {3, 1}).ok());
   EXPECT_EQ(changes_.ended_cursors, Strings{"expires"});
-}
-
-// ---- PoolQueue ----
-
-TEST(PoolQueue, WorkRunsInOrderAndNeverAtTheSameTime) {
-  runtime::Loop loop;
-  PoolQueue queue(loop.get());
-  std::vector<int> order;  // no lock: only one thread at a time uses it
-  for (int n = 0; n < 20; ++n) {
-    queue.Push([&order, n] { order.push_back(2 * n); },
-               [&order, n] { order.push_back(2 * n + 1); });
-  }
-  queue.Push([] {}, [&] { queue.Push([&] { order.push_back(40); }, [] {}); });
-  EXPECT_FALSE(queue.is_idle());
-  EXPECT_TRUE(loop.RunUntil([&] { return queue.is_idle(); }));
-  EXPECT_EQ(order.size(), 41u);
-  EXPECT_TRUE(std::is_sorted(order.begin(), order.end()));
-}
-
-// ---- FolderWatch ----
-
-TEST(FolderWatch, FailsWhileAnyFileFails) {
-  FolderWatch watch("/data");
-  EXPECT_EQ(watch.state().path, "/data");
-  watch.Note(FolderWatch::kEvents, absl::UnavailableError("events"));
-  const TimePoint since = watch.state().since;
-  EXPECT_GT(since, TimePoint());
-  watch.Note(FolderWatch::kIdentity, absl::UnavailableError("identity"));
-  EXPECT_EQ(watch.state().error, "identity");
-  watch.Note(FolderWatch::kIdentity, absl::OkStatus());
-  EXPECT_EQ(watch.state().error, "events");
-  EXPECT_EQ(watch.state().since, since);
-  watch.Note(FolderWatch::kEvents, absl::OkStatus());
-  EXPECT_EQ(watch.state().error, "");
 }
 
 }  // namespace

@@ -1,5 +1,4 @@
 #include <gtest/gtest.h>
-#include <stdlib.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 
@@ -7,15 +6,14 @@
 #include <filesystem>
 #include <fstream>
 #include <memory>
-#include <sstream>
 #include <string>
 #include <system_error>
 #include <vector>
 
-#include "src/agent/common/folder_watch.h"
 #include "src/agent/history/history_file.h"
 #include "src/agent/history/history_keeper.h"
-#include "src/agent/history/run_watch.h"
+#include "tests/testing/temp_folder.h"
+#include "tests/unit/agent/test_host.h"
 #include "tests/unit/runtime/loop.h"
 
 namespace muster::agent {
@@ -53,45 +51,32 @@ std::string Numbers(const std::vector<api::StreamEvent>& events) {
 
 class Folder : public testing::Test {
  protected:
-  void SetUp() override {
-    char name[] = "/tmp/muster-history-XXXXXX";
-    ASSERT_NE(mkdtemp(name), nullptr);
-    folder_ = name;
-    path_ = folder_ + "/history.jsonl";
-  }
-  void TearDown() override { std::filesystem::remove_all(folder_); }
-
   void Write(const std::string& text) const { std::ofstream(path_, std::ios::app) << text; }
-  std::string Content() const {
-    std::stringstream text;
-    text << std::ifstream(path_).rdbuf();
-    return text.str();
-  }
-  std::string folder_;
-  std::string path_;
+  std::string Content() const { return temp_.Read("history.jsonl"); }
+
+  const TempFolder temp_;
+  const std::string folder_ = temp_.path();
+  const std::string path_ = temp_ / "history.jsonl";
 };
 
 class HistoryFileTest : public Folder {
  protected:
   void Append(const api::StreamEvent& event) {
-    const absl::Status status = file().Append(event.data + "\n");
+    const absl::Status status = file_.Append(event.data + "\n");
     ASSERT_TRUE(status.ok()) << status;
   }
   std::string Read(const api::HistoryQuery& query = {}) {
     HistorySearch search(query);
-    const absl::Status status = file().Read(&search);
-    return status.ok() ? Numbers(search.TakeFound()) : status.ToString();
+    const absl::Status status = file_.Read(&search);
+    return status.ok() ? Numbers(search.Finish()) : status.ToString();
   }
-  HistoryFile& file() {
-    if (!file_) file_.emplace(folder_);
-    return *file_;
-  }
-  std::optional<HistoryFile> file_;
+
+  HistoryFile file_{folder_};
 };
 
 TEST_F(HistoryFileTest, ReadsWhatWasAppended) {
   EXPECT_EQ(Read(), "") << "there is no file";
-  EXPECT_FALSE(file().ReadEnd().event);
+  EXPECT_FALSE(file_.ReadEnd().event);
   for (uint64_t i = 1; i <= 5; ++i) Append(Event(i, kToday + static_cast<int64_t>(i) * kSecond));
   EXPECT_EQ(Read(), "1 2 3 4 5");
   api::HistoryQuery query;
@@ -113,7 +98,7 @@ TEST_F(HistoryFileTest, ReadsWhatWasAppended) {
   query.since_us = kToday + 2 * kSecond;
   query.until_us = kToday + 4 * kSecond;
   EXPECT_EQ(Read(query), "2 3 4");
-  EXPECT_EQ(file().ReadEnd().event->place, (Sequence{3, 6}));
+  EXPECT_EQ(file_.ReadEnd().event->place, (Sequence{3, 6}));
   struct stat info {};
   ASSERT_EQ(stat(path_.c_str(), &info), 0);
   EXPECT_EQ(info.st_mode & 0777, 0600u);
@@ -122,10 +107,10 @@ TEST_F(HistoryFileTest, ReadsWhatWasAppended) {
 TEST_F(HistoryFileTest, ATornLineHarmsNoOther) {
   Append(Event(1));
   Write(Event(2).data.substr(0, 40));
-  EXPECT_EQ(file().ReadEnd().event->place, (Sequence{3, 1}));
+  EXPECT_EQ(file_.ReadEnd().event->place, (Sequence{3, 1}));
   Append(Event(3));
   EXPECT_EQ(Read(), "1 3");
-  const absl::StatusOr<size_t> damaged = file().Tidy(kToday);
+  const absl::StatusOr<size_t> damaged = file_.Tidy(kToday);
   ASSERT_TRUE(damaged.ok());
   EXPECT_EQ(*damaged, 1u);
   EXPECT_EQ(Content(), Event(1).data + "\n" + Event(3).data + "\n");
@@ -137,8 +122,8 @@ TEST_F(HistoryFileTest, DamageIsSkippedAndRemoved) {
   Append(Event(2));
   Write("\xff\xfe\n");
   EXPECT_EQ(Read(), "1 2");
-  EXPECT_EQ(*file().Tidy(kToday), 6u);
-  EXPECT_EQ(*file().Tidy(kToday), 0u);
+  EXPECT_EQ(*file_.Tidy(kToday), 6u);
+  EXPECT_EQ(*file_.Tidy(kToday), 0u);
   EXPECT_EQ(Read(), "1 2");
 }
 
@@ -150,7 +135,7 @@ TEST_F(HistoryFileTest, LinesOfALaterVersionStayBesideTheirNeighbour) {
   Write(later + "half\n");
   Append(Event(3));
   EXPECT_EQ(Read(), "1 2 3");
-  EXPECT_EQ(*file().Tidy(kToday), 1u);
+  EXPECT_EQ(*file_.Tidy(kToday), 1u);
   EXPECT_EQ(Content(), Event(2).data + "\n" + later + Event(3).data + "\n");
 }
 
@@ -161,7 +146,7 @@ TEST_F(HistoryFileTest, AFullDiskLeavesNoHalfLine) {
   getrlimit(RLIMIT_FSIZE, &before);
   const rlimit full = {Content().size() + 50, before.rlim_max};
   setrlimit(RLIMIT_FSIZE, &full);
-  const absl::Status status = file().Append(Event(2).data + "\n");
+  const absl::Status status = file_.Append(Event(2).data + "\n");
   setrlimit(RLIMIT_FSIZE, &before);
   std::signal(SIGXFSZ, old_handler);
   EXPECT_FALSE(status.ok());
@@ -176,7 +161,7 @@ TEST_F(HistoryFileTest, ForgetsWhatIsOlderThanAWeek) {
   Append(Event(2, kToday - 6 * kDay));
   Append(Event(3, 0));  // the host had no time yet
   Append(Event(4, kToday));
-  EXPECT_EQ(*file().Tidy(kToday), 0u);
+  EXPECT_EQ(*file_.Tidy(kToday), 0u);
   EXPECT_EQ(Read(), "2 3 4") << "a wrong clock costs no other entry";
 }
 
@@ -185,16 +170,16 @@ TEST_F(HistoryFileTest, JoinsGoFirstIfThereAreTooMany) {
   for (uint64_t i = 2; i <= HistoryFile::kEntriesMax; ++i) {
     text += Event(i, kToday, "member.joined").data + "\n";
   }
-  ASSERT_TRUE(file().Append(text).ok());
-  EXPECT_FALSE(file().is_full());
+  ASSERT_TRUE(file_.Append(text).ok());
+  EXPECT_FALSE(file_.is_full());
   Append(Event(20'000));
-  EXPECT_TRUE(file().is_full());
-  ASSERT_TRUE(file().Tidy(kToday).ok());
+  EXPECT_TRUE(file_.is_full());
+  ASSERT_TRUE(file_.Tidy(kToday).ok());
   EXPECT_EQ(Read(), "1 20000");
   text.clear();
   for (uint64_t i = 1; i <= HistoryFile::kEntriesMax; ++i) text += Event(30'000 + i).data + "\n";
-  ASSERT_TRUE(file().Append(text).ok());
-  ASSERT_TRUE(file().Tidy(kToday).ok());
+  ASSERT_TRUE(file_.Append(text).ok());
+  ASSERT_TRUE(file_.Tidy(kToday).ok());
   const std::string left = Read();
   EXPECT_TRUE(left.starts_with("31001 31002 ")) << left.substr(0, 40);
   EXPECT_TRUE(left.ends_with(" 40000"));
@@ -210,8 +195,8 @@ TEST_F(HistoryFileTest, ServicesFillHalfOfItAtMost) {
   std::string text = Event(1).data + "\n";
   for (uint64_t i = 2; i <= 5000; ++i) text += service(i, "null");
   for (uint64_t i = 5001; i <= 10'001; ++i) text += service(i, "\"up\"");
-  ASSERT_TRUE(file().Append(text).ok());
-  ASSERT_TRUE(file().Tidy(kToday).ok());
+  ASSERT_TRUE(file_.Append(text).ok());
+  ASSERT_TRUE(file_.Tidy(kToday).ok());
   const std::string left = Read();
   EXPECT_TRUE(left.starts_with("1 5502 5503 ")) << left.substr(0, 40);
   EXPECT_TRUE(left.ends_with(" 10001"));
@@ -255,7 +240,7 @@ TEST(RunWatchTest, NoticesPausesAndStepsOfTheClock) {
 
 class HistoryKeeperTest : public Folder {
  protected:
-  // The pool may write a file at this moment.
+  // A job may write a file at this moment.
   void RemoveFolder() const {
     std::error_code error;
     for (int i = 0; i < 1000 && std::filesystem::exists(folder_); ++i) {
@@ -263,24 +248,18 @@ class HistoryKeeperTest : public Folder {
     }
     ASSERT_FALSE(std::filesystem::exists(folder_)) << error.message();
   }
+  void TearDown() override { Drain(); }
   void Start(bool is_restart = false) {
-    keeper_ =
-        std::make_unique<HistoryKeeper>(HistoryKeeper::Options{loop_.get(), folder_, &watch_});
+    keeper_ = std::make_unique<HistoryKeeper>(&writer_);
     keeper_->Start(is_restart, [this](const api::SelfEvent& event) {
       told_.push_back(event.type + ": " + event.reason);
       keeper_->Add(Event(++number_, TimeNow(), event.type));
     });
   }
-  void Stop() {
-    bool is_clean = false;
-    bool is_closed = false;
-    keeper_->Close([&](bool clean) {
-      is_clean = clean;
-      is_closed = true;
-    });
-    EXPECT_TRUE(loop_.RunUntil([&] { return is_closed; }));
-    EXPECT_TRUE(is_clean);
-    keeper_.reset();
+  // A slow build can need longer for a large batch than a stop would wait.
+  void Drain() {
+    Flush(loop_, writer_);
+    uv_run(loop_.get(), UV_RUN_DEFAULT);
   }
   static int64_t TimeNow() { return Clocks::Now().wall_us; }
   std::string Read() {
@@ -294,7 +273,7 @@ class HistoryKeeperTest : public Folder {
   }
 
   runtime::Loop loop_;
-  FolderWatch watch_{"/data"};
+  FolderWriter writer_{loop_.get(), folder_};
   std::unique_ptr<HistoryKeeper> keeper_;
   std::vector<std::string> told_;
   uint64_t number_ = 0;
@@ -306,16 +285,15 @@ TEST_F(HistoryKeeperTest, KeepsEventsAcrossRuns) {
   const std::string all = Read();
   EXPECT_TRUE(all.starts_with("1 2 3 ") && all.ends_with(" 99 100 101")) << all;
   keeper_->Add(Event(++number_, TimeNow()));
-  Stop();  // without a last word
+  Drain();  // without a last word
   Start();
   EXPECT_EQ(told_, (std::vector<std::string>{"self.started: first start",
                                              "self.started: it was killed, or it crashed"}));
   EXPECT_TRUE(Read().ends_with(" 101 102 103"));
   keeper_->Add(Event(++number_, TimeNow(), "self.stopped"));
-  Stop();
+  Drain();
   Start(true);
   EXPECT_EQ(told_.back(), "self.started: muster restart");
-  Stop();
 }
 
 TEST_F(HistoryKeeperTest, EventsWaitWhileTheDiskFails) {
@@ -323,18 +301,15 @@ TEST_F(HistoryKeeperTest, EventsWaitWhileTheDiskFails) {
   EXPECT_EQ(Read(), "1");
   RemoveFolder();
   keeper_->Add(Event(++number_, TimeNow()));
-  ASSERT_TRUE(loop_.RunUntil([&] { return !watch_.state().error.empty(); }));
+  ASSERT_TRUE(loop_.RunUntil([&] { return !writer_.state().error.empty(); }));
   keeper_->Add(Event(++number_, TimeNow()));
   EXPECT_EQ(Read(), "2 3") << "from memory";
   std::filesystem::create_directory(folder_);
-  bool is_flushed = false;
-  keeper_->Flush([&] { is_flushed = true; });
-  ASSERT_TRUE(loop_.RunUntil([&] { return is_flushed; }));
-  EXPECT_EQ(watch_.state().error, "");
+  Drain();
+  EXPECT_EQ(writer_.state().error, "");
   EXPECT_EQ(Read(), "2 3");
   const std::string content = Content();
   EXPECT_EQ(std::count(content.begin(), content.end(), '\n'), 2);
-  Stop();
 }
 
 TEST_F(HistoryKeeperTest, LossIsAPartOfTheHistory) {
@@ -347,13 +322,10 @@ TEST_F(HistoryKeeperTest, LossIsAPartOfTheHistory) {
   large.data.insert(
       1, "\"detail\":\"" + std::string(HistoryKeeper::kWaitingBytesMax / 3, 'x') + "\",");
   for (int i = 0; i < 4; ++i) keeper_->Add(large);
-  ASSERT_TRUE(loop_.RunUntil([&] { return !watch_.state().error.empty(); }));
+  ASSERT_TRUE(loop_.RunUntil([&] { return !writer_.state().error.empty(); }));
   keeper_->Add(large);
   std::filesystem::create_directory(folder_);
-  bool is_flushed = false;
-  keeper_->Flush([&] { is_flushed = true; });
-  ASSERT_TRUE(loop_.RunUntil([&] { return is_flushed; }));
-  ASSERT_TRUE(loop_.RunUntil([&] { return told_.size() > 2; }));  // a flush waits only a moment
+  Drain();
   // It tells of a loss in parts if a batch ends in between.
   std::string losses;
   for (size_t i = 2; i < told_.size(); ++i) {
@@ -361,7 +333,6 @@ TEST_F(HistoryKeeperTest, LossIsAPartOfTheHistory) {
     losses += told_[i];
   }
   EXPECT_NE(losses.find(folder_), std::string::npos) << "the error of the disk: " << losses;
-  Stop();
 }
 
 }  // namespace

@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include <cstdio>
-#include <optional>
 #include <string>
 
 #include "tests/testing/certificates.h"
@@ -30,15 +29,14 @@ class HttpAccessKeeperTest : public testing::Test {
   }
 
   HttpSettings settings_;
-  std::optional<HttpAccessKeeper> keeper_;  // outlives its timer on the loop
   runtime::Loop loop_;
   LogLines log_;
 };
 
 TEST_F(HttpAccessKeeperTest, WarnsUntilTheCertificateIsReplaced) {
   Write(-1);
-  HttpAccessKeeper& keeper = keeper_.emplace(settings_, Read());
-  keeper.Start(loop_.get(), Duration::Millis(1));
+  HttpAccessKeeper keeper(loop_.get(), settings_, Read());
+  keeper.Start(Duration::Millis(1));
   const std::string warning = "kept.crt has expired";
   EXPECT_TRUE(loop_.RunUntil([&] { return log_.Count(warning) >= 3; }));
 
@@ -50,23 +48,21 @@ TEST_F(HttpAccessKeeperTest, WarnsUntilTheCertificateIsReplaced) {
   int turns = 0;
   EXPECT_TRUE(loop_.RunUntil([&] { return ++turns > 5; }));
   EXPECT_EQ(log_.Count(warning), before);
-  keeper.Close();
 }
 
 TEST_F(HttpAccessKeeperTest, AWrongFileChangesNothing) {
   Write(90);
-  HttpAccessKeeper& keeper = keeper_.emplace(settings_, Read());
+  HttpAccessKeeper keeper(loop_.get(), settings_, Read());
   const auto before = keeper.access().certificate;
   ASSERT_EQ(std::remove(settings_.key_file.c_str()), 0);
   EXPECT_FALSE(keeper.Reload().ok());
   EXPECT_EQ(keeper.access().certificate, before);
   EXPECT_EQ(log_.Count("the old tokens and certificate stay valid"), 1);
-  keeper.Close();
 }
 
 TEST_F(HttpAccessKeeperTest, WithoutFilesThereIsNothingToRead) {
-  HttpAccessKeeper& keeper = keeper_.emplace(HttpSettings(), api::HttpAccess());
-  keeper.Start(loop_.get());
+  HttpAccessKeeper keeper(loop_.get(), HttpSettings(), api::HttpAccess());
+  keeper.Start();
   EXPECT_TRUE(keeper.Reload().ok());
   EXPECT_TRUE(log_.lines.empty());
 }

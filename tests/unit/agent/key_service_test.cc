@@ -38,7 +38,7 @@ class Agents {
     for (int i = 0; i < count; ++i) Add(i, first_key, encryption);
   }
   ~Agents() {
-    for (const auto& agent : agents_) loop_.Close(agent->questions);
+    for (const auto& agent : agents_) agent->questions.Close();
   }
 
   // Runs an order at one agent, and checks all the time that no two agents lose each other.

@@ -1,26 +1,23 @@
 #include "src/agent/own_identity.h"
 
 #include <gtest/gtest.h>
-#include <stdlib.h>
 
 #include <filesystem>
 #include <fstream>
+#include <memory>
 #include <string>
+#include <vector>
 
 #include "src/base/address.h"
+#include "tests/testing/temp_folder.h"
+#include "tests/unit/agent/test_host.h"
+#include "tests/unit/runtime/loop.h"
 
 namespace muster::agent {
 namespace {
 
 class OwnIdentityTest : public testing::Test {
  protected:
-  void SetUp() override {
-    char name[] = "/tmp/muster-own-XXXXXX";
-    ASSERT_NE(mkdtemp(name), nullptr);
-    folder_ = name;
-  }
-  void TearDown() override { std::filesystem::remove_all(folder_); }
-
   // Makes each save fail, also for root.
   void BreakSaving() const { std::filesystem::create_directories(folder_ + "/identity.new/x"); }
   void MendSaving() const { std::filesystem::remove_all(folder_ + "/identity.new"); }
@@ -33,7 +30,8 @@ class OwnIdentityTest : public testing::Test {
     return identity->record;
   }
 
-  std::string folder_;
+  const TempFolder temp_;
+  const std::string folder_ = temp_.path();
 };
 
 TEST_F(OwnIdentityTest, TheIdStaysAndTheEpochRises) {
@@ -124,6 +122,106 @@ TEST_F(OwnIdentityTest, ALinkIsRefusedInThreeLines) {
             "cannot read this host's identity\ncannot read " + folder_ +
                 "/identity: Too many levels of symbolic links\n"
                 "remove this symbolic link: no agent created it");
+}
+
+// A running agent whose flags name role=web and zone=a.
+class IdentityKeeperTest : public OwnIdentityTest {
+ protected:
+  ~IdentityKeeperTest() override {
+    AwaitWrites();
+    loop_.Close(*driver_);
+  }
+  store::IdentityRecord OnDisk() const {
+    const auto loaded = store::IdentityFile(folder_).Load();
+    return loaded.ok() ? loaded->record : store::IdentityRecord();
+  }
+  // The loop ends when the writer is idle, because nothing else runs on it.
+  void AwaitWrites() { uv_run(disk_loop_.get(), UV_RUN_DEFAULT); }
+  wire::Tags Shown() const { return driver_->node().members().self().attributes().tags; }
+  absl::Status Change(const wire::Tags& set, const std::vector<std::string>& remove) {
+    return keeper_.ChangeTags(set, remove, named_);
+  }
+
+  wire::Tags named_ = {{"role", "web"}, {"zone", "a"}};
+  runtime::Loop loop_;
+  runtime::Loop disk_loop_;
+  FolderWriter writer_{disk_loop_.get(), folder_};
+  OwnIdentity identity_ = *OpenIdentity(folder_, "blue", named_);
+  std::unique_ptr<runtime::Driver> driver_ =
+      *runtime::Driver::Start(loop_.get(), LoopbackMember(1, 1));
+  IdentityKeeper keeper_{&writer_, &identity_, driver_.get()};
+};
+
+TEST_F(IdentityKeeperTest, EachChangeIsSavedAtOnceAlsoDuringASave) {
+  keeper_.SetPeers({});
+  EXPECT_EQ(uv_loop_alive(disk_loop_.get()), 0) << "that is no change";
+  for (const uint64_t epoch : {9, 10, 8}) keeper_.RaiseEpoch(epoch);
+  AwaitWrites();
+  EXPECT_EQ(OnDisk().epoch, 10u) << "never lower";
+  keeper_.SetPeers(std::vector<Address>(65, *Address::Parse("10.0.0.2")));
+  EXPECT_EQ(identity_.record.peers.size(), 64u);
+  AwaitWrites();
+  EXPECT_EQ(OnDisk().peers.size(), 64u);
+  ASSERT_TRUE(Change({{"role", "db"}}, {}).ok());
+  AwaitWrites();
+  EXPECT_EQ(OnDisk().set_tags, (wire::Tags{{"role", "db"}}));
+  EXPECT_EQ(OnDisk().tags, named_);
+}
+
+TEST_F(IdentityKeeperTest, ASaveOnRequestReportsItsResultAndIsTriedAgain) {
+  absl::Status saved = absl::UnknownError("no result");
+  keeper_.RaiseEpoch(9);
+  keeper_.RaiseEpoch(10);
+  keeper_.Save([&](const absl::Status& result) {
+    saved = result;
+    EXPECT_EQ(OnDisk().epoch, 10u);
+  });
+  AwaitWrites();
+  EXPECT_TRUE(saved.ok()) << saved;
+  // Without a change, it still finds out whether the disk works.
+  BreakSaving();
+  keeper_.Save([&](const absl::Status& result) { saved = result; });
+  AwaitWrites();
+  EXPECT_EQ(saved.message(), "cannot create " + folder_ + "/identity.new: File exists");
+  EXPECT_EQ(writer_.state().error, saved.message());
+  MendSaving();
+  EXPECT_TRUE(disk_loop_.RunUntil([&] { return writer_.state().error.empty(); }));
+}
+
+TEST_F(IdentityKeeperTest, AnUnsavedStartIsSavedLater) {
+  identity_.record.epoch = 8;
+  identity_.saved = absl::UnavailableError("disk full");
+  IdentityKeeper keeper(&writer_, &identity_, driver_.get());
+  EXPECT_EQ(writer_.state().error, "disk full");
+  EXPECT_TRUE(disk_loop_.RunUntil([&] { return writer_.state().error.empty(); }));
+  EXPECT_EQ(OnDisk().epoch, 8u);
+}
+
+TEST_F(IdentityKeeperTest, TagsThatUsersSetOverrideOthersUntilTheyAreRemoved) {
+  ASSERT_TRUE(Change({{"role", "db"}, {"note", "new"}}, {}).ok());
+  EXPECT_EQ(Shown(), (wire::Tags{{"note", "new"}, {"role", "db"}, {"zone", "a"}}));
+  EXPECT_EQ(AllTags(identity_.record), Shown()) << "a restarted agent has the same";
+  ASSERT_TRUE(keeper_.ConfigureTags({{"role", "cache"}}).ok());
+  EXPECT_EQ(Shown(), (wire::Tags{{"note", "new"}, {"role", "db"}}));
+  ASSERT_TRUE(Change({}, {"role"}).ok());
+  EXPECT_EQ(Shown(), (wire::Tags{{"note", "new"}, {"role", "cache"}}));
+}
+
+TEST_F(IdentityKeeperTest, AChangeThatIsRefusedChangesNothing) {
+  ASSERT_TRUE(keeper_.ConfigureTags(named_).ok());
+  EXPECT_EQ(Change({{"x", "y"}}, {"zone"}).code(), absl::StatusCode::kNotFound);
+  EXPECT_EQ(Change({{"x", std::string(600, 'y')}}, {}).code(), absl::StatusCode::kInvalidArgument);
+  EXPECT_EQ(Shown(), named_);
+  EXPECT_TRUE(identity_.record.set_tags.empty());
+}
+
+TEST_F(IdentityKeeperTest, ATagOfAnEarlierRunCanBeRemoved) {
+  named_ = {};
+  ASSERT_TRUE(Change({{"role", "db"}}, {}).ok());
+  ASSERT_TRUE(Change({}, {"role"}).ok());
+  EXPECT_EQ(Shown(), (wire::Tags{{"zone", "a"}}));
+  EXPECT_EQ(AllTags(identity_.record), Shown());
+  EXPECT_EQ(Change({}, {"role"}).code(), absl::StatusCode::kNotFound);
 }
 
 }  // namespace

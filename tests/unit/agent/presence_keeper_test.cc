@@ -11,6 +11,7 @@
 
 #include "src/runtime/loop/clock.h"
 #include "src/store/memory_store.h"
+#include "tests/unit/agent/test_host.h"
 #include "tests/unit/runtime/loop.h"
 
 namespace muster::agent {
@@ -26,7 +27,6 @@ struct TestHost {
   std::unique_ptr<PresenceKeeper> keeper;
   std::vector<std::pair<api::StoreEvent, std::string>> events;
   std::vector<core::EventType> stops;
-  bool closed = false;
 
   HostId id() const { return driver->node().id(); }
   size_t up() const { return driver->node().members().up_count(); }
@@ -43,17 +43,7 @@ class PresenceKeeperTest : public testing::Test {
   TestHost& Start(uint64_t number, std::optional<uint64_t> id = std::nullopt) {
     hosts_.push_back(std::make_unique<TestHost>());
     TestHost* const host = hosts_.back().get();
-    runtime::Driver::Config config;
-    config.bind = Address::V4(kLoopback, 0);
-    config.options = core::Options::For(core::Profile::kLocal);
-    config.identity.id = {id.value_or(number), 1};
-    config.identity.attributes.name = "n" + std::to_string(id.value_or(number));
-    config.identity.attributes.address = config.bind;
-    config.identity.attributes.boot = number;
-    config.identity.attributes.agent = "test";
-    config.seed = number;
-    config.log_events = false;
-    auto driver = runtime::Driver::Start(loop_.get(), std::move(config));
+    auto driver = runtime::Driver::Start(loop_.get(), LoopbackMember(id.value_or(number), number));
     EXPECT_TRUE(driver.ok()) << driver.status();
     host->driver = *std::move(driver);
     PresenceKeeper::Options options;

@@ -4,7 +4,6 @@
 #include <gtest/gtest.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -19,6 +18,7 @@
 
 #include "src/agent/restart/handover.h"
 #include "src/agent/restart/trial.h"
+#include "tests/testing/temp_folder.h"
 #include "tests/unit/runtime/loop.h"
 
 namespace muster::agent {
@@ -75,19 +75,9 @@ TEST(HandoverTest, NonsenseIsIgnored) {
 
 class ProgramTest : public testing::Test {
  protected:
-  void SetUp() override {
-    char name[] = "/tmp/muster-program-XXXXXX";
-    ASSERT_NE(mkdtemp(name), nullptr);
-    folder_ = name;
-  }
-  void TearDown() override { std::filesystem::remove_all(folder_); }
-
   // A program that is a shell script.
   Program Script(const std::string& text) const {
-    const std::string path = folder_ + "/program";
-    std::ofstream(path) << text;
-    chmod(path.c_str(), 0755);
-    return {path, {"muster", "agent", "--name=a b"}};
+    return {temp_.Write("program", text, 0755), {"muster", "agent", "--name=a b"}};
   }
 
   // The result of a trial, as text.
@@ -99,7 +89,8 @@ class ProgramTest : public testing::Test {
     return result->ok() ? "version " + **result : std::string(result->status().message());
   }
 
-  std::string folder_;
+  const TempFolder temp_;
+  const std::string folder_ = temp_.path();
   runtime::Loop loop_;
   Trial trial_;
 };

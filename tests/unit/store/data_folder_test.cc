@@ -4,29 +4,25 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <string>
+
+#include "tests/testing/temp_folder.h"
 
 namespace muster::store {
 namespace {
 
 class DataFolderTest : public testing::Test {
  protected:
-  void SetUp() override {
-    char name[] = "/tmp/muster-folder-XXXXXX";
-    ASSERT_NE(mkdtemp(name), nullptr);
-    base_ = name;
-  }
-  void TearDown() override { std::filesystem::remove_all(base_); }
   static mode_t ModeOf(const std::string& path) {
     struct stat info {};
     EXPECT_EQ(stat(path.c_str(), &info), 0);
     return info.st_mode & 0777;
   }
 
-  std::string base_;
+  const TempFolder temp_;
+  const std::string base_ = temp_.path();
 };
 
 TEST_F(DataFolderTest, IsMadeWithItsParentsAndClosedToOthers) {

@@ -9,7 +9,6 @@
 
 #include <array>
 #include <cstdio>
-#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -18,20 +17,13 @@
 
 #include "absl/strings/match.h"
 #include "src/store/disk/durable_file.h"
+#include "tests/testing/temp_folder.h"
 
 namespace muster::store {
 namespace {
 
-// A new folder for each test, removed at the end.
 class IdentityFileTest : public testing::Test {
  protected:
-  void SetUp() override {
-    char name[] = "/tmp/muster-identity-XXXXXX";
-    ASSERT_NE(mkdtemp(name), nullptr);
-    folder_ = name;
-  }
-  void TearDown() override { std::filesystem::remove_all(folder_); }
-
   std::string Path(const std::string& suffix = "") const { return folder_ + "/identity" + suffix; }
   static std::string Read(const std::string& path) {
     std::ifstream file(path, std::ios::binary);
@@ -43,7 +35,8 @@ class IdentityFileTest : public testing::Test {
   // What a new process would read.
   absl::StatusOr<IdentityFile::Loaded> Load() const { return IdentityFile(folder_).Load(); }
 
-  std::string folder_;
+  const TempFolder temp_;
+  const std::string folder_ = temp_.path();
 };
 
 IdentityRecord Sample(uint64_t epoch, size_t peers) {

@@ -6,7 +6,6 @@
 
 #include "src/store/disk/sqlite_files.h"
 #include "src/store/journal/journal_entry.h"
-#include "src/store/journal/journal_record.h"
 #include "src/store/journal/journal_tables.h"
 #include "src/store/journal/journal_trimmer.h"
 #include "tests/unit/store/journal_place.h"
@@ -69,15 +68,17 @@ TEST_F(JournalPartsTest, ManyGapsBecomeFew) {
   size_t gaps = 0;
   std::vector<uint64_t> next(kSenders + 1, 1);
   ASSERT_TRUE(tables
-                  .VisitAll([&](const JournalEntry& entry) {
-                    gaps += entry.event == nullptr;
-                    const uint64_t first =
-                        entry.event ? entry.event->sequence.number : entry.first.number;
-                    const uint64_t last = entry.event ? first : entry.last.number;
-                    EXPECT_EQ(first, next[entry.sender.lo]) << "nothing is missing without a gap";
-                    next[entry.sender.lo] = last + 1;
-                    return true;
-                  })
+                  .Visit(JournalTables::kAll, {},
+                         [&](const JournalEntry& entry) {
+                           gaps += entry.event == nullptr;
+                           const uint64_t first =
+                               entry.event ? entry.event->sequence.number : entry.first.number;
+                           const uint64_t last = entry.event ? first : entry.last.number;
+                           EXPECT_EQ(first, next[entry.sender.lo])
+                               << "nothing is missing without a gap";
+                           next[entry.sender.lo] = last + 1;
+                           return true;
+                         })
                   .ok());
   EXPECT_EQ(next, [&] {
     std::vector<uint64_t> all(kSenders + 1, 91);

@@ -16,7 +16,6 @@
 #include "absl/strings/match.h"
 #include "src/base/rng.h"
 #include "src/store/disk/sqlite_connection.h"
-#include "src/store/journal/journal_record.h"
 #include "src/store/journal/journal_tables.h"
 #include "tests/unit/store/journal_place.h"
 

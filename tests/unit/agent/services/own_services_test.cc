@@ -4,7 +4,6 @@
 #include <gtest/gtest.h>
 #include <netinet/in.h>
 #include <poll.h>
-#include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -16,6 +15,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "tests/testing/temp_folder.h"
 #include "tests/unit/runtime/loop.h"
 
 namespace muster::agent {
@@ -27,15 +27,8 @@ using Order = OwnServices::Order;
 // Checks are commands that look for a file.
 class OwnServicesTest : public testing::Test {
  protected:
-  OwnServicesTest() {
-    char path[] = "/tmp/muster-services-XXXXXX";
-    folder_ = mkdtemp(path);
-    Begin();
-  }
-  ~OwnServicesTest() override {
-    End();
-    std::filesystem::remove_all(folder_);
-  }
+  OwnServicesTest() { Begin(); }
+  ~OwnServicesTest() override { services_->Close(); }
   void Begin() {
     services_ = std::make_unique<OwnServices>(
         OwnServices::Options{loop_.get(), Address::V4(0x7f000001, 7946), [this](bool is_urgent) {
@@ -43,14 +36,10 @@ class OwnServicesTest : public testing::Test {
                                was_urgent_ = is_urgent;
                              }});
   }
-  void End() {
-    loop_.Close(*services_);
-    services_.reset();
-  }
   // The agent starts again, with the services that it has saved.
   void Restart(bool is_same_run, const std::vector<ServiceSettings>& configured = {}) {
     const SavedServices saved = services_->saved();
-    End();
+    services_->Close();
     Begin();
     services_->Start(configured, saved, is_same_run);
   }
@@ -92,7 +81,8 @@ class OwnServicesTest : public testing::Test {
   }
 
   runtime::Loop loop_;
-  std::string folder_;
+  const TempFolder temp_;
+  const std::string folder_ = temp_.path();
   std::unique_ptr<OwnServices> services_;
   int changes_ = 0;
   bool was_urgent_ = false;
@@ -299,7 +289,7 @@ TEST_F(OwnServicesTest, WhatOnlyALaterVersionUnderstandsIsKept) {
   saved.services[4].port = 90;
   saved.services[4].status = "fine";
   for (size_t i = 1; i < 4; ++i) saved.services[i].json = absl::StrCat(i);
-  End();
+  services_->Close();
   Begin();
   services_->Start({}, saved, true);
   EXPECT_EQ(Text(), "80 up, 90 down: not checked yet");

@@ -1,10 +1,8 @@
 #include "src/agent/services/service_keeper.h"
 
 #include <gtest/gtest.h>
-#include <stdlib.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <memory>
 #include <string>
 #include <utility>
@@ -15,6 +13,8 @@
 #include "src/api/offer/shapes.h"
 #include "src/core/node.h"
 #include "src/runtime/loop/clock.h"
+#include "tests/testing/temp_folder.h"
+#include "tests/unit/agent/test_host.h"
 #include "tests/unit/runtime/loop.h"
 
 namespace muster::agent {
@@ -29,9 +29,9 @@ struct TestHost {
   explicit TestHost(HostId number) : id(number) {}
 
   const HostId id;
-  std::string folder;
+  const TempFolder folder;
   uint64_t epoch = 0;
-  std::unique_ptr<FolderWatch> watch;
+  std::unique_ptr<FolderWriter> writer;
   std::unique_ptr<ServiceKeeper> keeper;
   std::unique_ptr<runtime::Driver> driver;
   std::vector<std::string> changes;  // as others see them: "web:80 up"
@@ -62,41 +62,25 @@ using Texts = std::vector<std::string>;
 class ServiceKeeperTest : public testing::Test {
  protected:
   ServiceKeeperTest() {
-    char path[] = "/tmp/muster-services-XXXXXX";
-    folder_ = mkdtemp(path);
-    for (TestHost* const host : hosts()) {
-      host->folder = absl::StrCat(folder_, "/", host->id.hi);
-      std::filesystem::create_directory(host->folder);
-      Start(*host);
-    }
+    for (TestHost* const host : hosts()) Start(*host);
     EXPECT_TRUE(loop_.RunUntil([&] { return first_.driver->node().members().up_count() == 2; }));
   }
   ~ServiceKeeperTest() override {
     for (TestHost* const host : hosts()) Stop(*host, true);
-    std::filesystem::remove_all(folder_);
   }
 
   std::vector<TestHost*> hosts() { return {&first_, &second_}; }
 
   // Also for the next run of a host.
   void Start(TestHost& host) {
-    host.watch = std::make_unique<FolderWatch>(host.folder);
+    host.writer = std::make_unique<FolderWriter>(loop_.get(), host.folder.path());
     host.keeper = std::make_unique<ServiceKeeper>(
-        ServiceKeeper::Options{loop_.get(), host.folder, host.id, Address::V4(kLoopback, 1),
-                               host.watch.get(), [&host](const api::ServiceChange& change) {
+        ServiceKeeper::Options{host.writer.get(), host.id, Address::V4(kLoopback, 1),
+                               [&host](const api::ServiceChange& change) {
                                  host.changes.push_back(TestHost::TextOf(change.instance));
                                }});
-    runtime::Driver::Config config;
-    config.bind = Address::V4(kLoopback, 0);
-    config.options = core::Options::For(core::Profile::kLocal);
-    config.identity.id = host.id;
-    config.identity.epoch = ++host.epoch;
-    config.identity.attributes.name = absl::StrCat("n", host.id.hi);
-    config.identity.attributes.address = config.bind;
-    config.identity.attributes.boot = host.epoch;
-    config.identity.attributes.agent = "test";
-    config.seed = host.id.hi;
-    config.log_events = false;
+    runtime::Driver::Config config = LoopbackMember(host.id.hi, ++host.epoch);
+    config.identity.epoch = host.epoch;
     for (const TestHost* const other : hosts()) {
       if (other->driver != nullptr) config.seeds.push_back(other->driver->bound().ToString());
     }
@@ -112,10 +96,9 @@ class ServiceKeeperTest : public testing::Test {
         [&host](TimePoint, const core::Event& event) { host.keeper->OnEvent(event); });
   }
   void Stop(TestHost& host, bool is_goodbye) {
-    bool closed = false;
-    host.keeper->Close(is_goodbye, [&](bool clean) { closed = clean; });
-    EXPECT_TRUE(loop_.RunUntil([&] { return closed; }));
+    host.keeper->Close(is_goodbye);
     loop_.Close(*host.driver);
+    EXPECT_TRUE(Flush(loop_, *host.writer));
     host.driver.reset();
     host.keeper.reset();
   }
@@ -144,7 +127,6 @@ class ServiceKeeperTest : public testing::Test {
   }
 
   runtime::Loop loop_;
-  std::string folder_;
   TestHost first_{{1, 1}};
   TestHost second_{{2, 1}};
 };

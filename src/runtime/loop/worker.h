@@ -1,0 +1,61 @@
+#pragma once
+
+#include <uv.h>
+
+#include <array>
+#include <condition_variable>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <mutex>
+#include <optional>
+#include <vector>
+
+#include "src/runtime/loop/handle.h"
+
+namespace muster::runtime {
+
+// Runs blocking work on a thread of its own, one job at a time. So a job that hangs holds up only
+// the jobs behind it. The thread starts with the first job, and sleeps while there is none.
+//
+// An idle worker has no handle: it does not keep the loop alive. Destroy it only when it is idle.
+class Worker {
+ public:
+  // Jobs of one rank run in their order. Urgent jobs run before all others that wait.
+  enum Rank : uint8_t { kUrgent, kNormal };
+
+  explicit Worker(uv_loop_t* loop) : loop_(loop) {}
+  ~Worker();
+
+  // `work` runs on the thread. Then `done` runs on the loop, in the order in which the jobs ended.
+  void Push(std::function<void()> work, std::function<void()> done, Rank rank = kNormal);
+  bool is_idle() const { return open_jobs_ == 0; }
+
+  // For the loops of long jobs: runs the urgent jobs that wait. Does nothing in an urgent job, or
+  // on another thread.
+  static void GiveWay();
+
+ private:
+  struct Job {
+    std::function<void()> work;
+    std::function<void()> done;
+  };
+  void Serve();
+  // False: no job of this rank waits.
+  bool RunNext(Rank rank);
+  void TellEnded();
+
+  uv_loop_t* const loop_;
+  std::optional<uv_thread_t> thread_;
+  size_t open_jobs_ = 0;  // until `done` has run
+
+  std::mutex mutex_;  // for all that follows
+  std::condition_variable wake_;
+  std::array<std::deque<Job>, 2> waiting_;  // by Rank
+  std::vector<Job> ended_;
+  Handle<uv_async_t> has_ended_;  // closed while the worker is idle
+  bool is_over_ = false;
+};
+
+}  // namespace muster::runtime
