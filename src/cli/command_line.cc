@@ -1,10 +1,12 @@
-// Only this file includes CLI11. It gives CLI11 the options of all commands, adds values from
-// the environment and the config file, and turns CLI11's errors into Failures.
+// The commands and the global flags, and how they are read. Only this file includes CLI11. It gives
+// CLI11 the options of all commands, adds values from the environment and the config file, and
+// turns CLI11's errors into Failures.
 
 #include "src/cli/command_line.h"
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 #include <variant>
@@ -12,13 +14,46 @@
 #include "absl/status/status.h"
 #include "src/base/strings.h"
 #include "src/base/version.h"
+#include "src/cli/ask/commands.h"
 #include "src/cli/common/terminal_text.h"
+#include "src/cli/feed/feed.h"
 #include "src/cli/help.h"
+#include "src/cli/run/supervisor.h"
 #include "src/cli/settings/agent_options.h"
+#include "src/cli/settings/config_commands.h"
 #include "src/cli/settings/config_file.h"
+#include "src/cli/settings/sim.h"
 
 namespace muster::cli {
 namespace {
+
+template <typename Enum>
+Setter Choice(std::map<std::string, Enum> choices, Enum* out) {
+  return [choices = std::move(choices), out](const std::string& text) -> std::string {
+    const auto it = choices.find(text);
+    if (it != choices.end()) {
+      *out = it->second;
+      return {};
+    }
+    std::string names;
+    for (const auto& [name, value] : choices) names += (names.empty() ? "" : ", ") + name;
+    return "'" + text + "' is not one of " + names;
+  };
+}
+
+Setter FormatSetter(OutputOptions* out) {
+  const Setter set = Choice<Format>({{"table", Format::kTable},
+                                     {"wide", Format::kWide},
+                                     {"json", Format::kJson},
+                                     {"jsonl", Format::kJsonl},
+                                     {"name", Format::kName},
+                                     {"address", Format::kName}},
+                                    &out->format);
+  return [set, out](const std::string& text) {
+    out->addresses = text == "address";
+    return set(text);
+  };
+}
 
 class Parser {
  public:
@@ -351,6 +386,51 @@ Parsed Parser::Parse() {
 }
 
 }  // namespace
+
+std::vector<OptionDef> GlobalDefs(GlobalOptions* g) {
+  return {
+      {"--agent", "URL",
+       "the agent to ask: the path of its socket, HOST:PORT or https://HOST:PORT; default: the "
+       "agent on this host",
+       &g->agent, Layers::kEnvironment},
+      {"--token-file", "FILE", "send the access token in this file to the agent", &g->token_file,
+       Layers::kEnvironment},
+      {"-o,--output", "FORMAT",
+       "table (default), wide, json, jsonl (one object a line), name, or address (of services)",
+       FormatSetter(&g->output)},
+      {"--no-headers", "", "print only rows, without header and summary", &g->output.no_headers},
+      {"--color", "WHEN", "auto (default: on a terminal, unless NO_COLOR is set), always or never",
+       Choice<ColorMode>({{"auto", ColorMode::kAuto},
+                          {"always", ColorMode::kAlways},
+                          {"never", ColorMode::kNever}},
+                         &g->output.color)},
+      {"--timeout", "DURATION",
+       "how long the command may take; default: 10s, but no limit for --watch, 'events' and 'feed'",
+       [g](const std::string& text) {
+         std::optional<Duration> limit;
+         std::string problem = SpanSetter(&limit)(text);
+         g->timeout = *limit;
+         g->timeout_given = true;
+         return problem;
+       }},
+      {"-q,--quiet", "", "print nothing but errors on standard error", &g->output.quiet},
+      {"-v,--verbose", "", "print each request to the agent", &g->output.verbose},
+  };
+}
+
+std::vector<CommandDef> CommandDefs() {
+  return {AgentCommand(),        MembersCommand(),       MemberCommand(),     StatusCommand(),
+          JoinCommand(),         LeaveCommand(),         AwayCommand(),       TagsSetCommand(),
+          TagsRemoveCommand(),   PingCommand(),          ReloadCommand(),     RestartCommand(),
+          ForceLeaveCommand(),   WaitCommand(),          ServicesCommand(),   OwnerCommand(),
+          RunProgramCommand(),   WhyCommand(),           DoctorCommand(),     ReachabilityCommand(),
+          EventsCommand(),       HistoryCommand(),       SendCommand(),       RetainedCommand(),
+          FeedCommand(),         PageCommand(),          KeysListCommand(),   KeysAddCommand(),
+          KeysUseCommand(),      KeysRemoveCommand(),    KeysRotateCommand(), KeysReplaceCommand(),
+          PresenceListCommand(), PresencePurgeCommand(), SimCommand(),        ExplainCommand(),
+          KeygenCommand(),       ConfigCheckCommand(),   ConfigShowCommand(), CompletionCommand(),
+          ManCommand(),          VersionCommand()};
+}
 
 Parsed ParseCommandLine(const Sources& sources) {
   Parsed parsed = Parser(sources).Parse();

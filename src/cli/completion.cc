@@ -1,18 +1,31 @@
-#include "src/cli/completion.h"
-
 #include <algorithm>
+#include <functional>
 #include <iterator>
 #include <string_view>
 #include <utility>
 
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "src/cli/command_line.h"
 #include "src/cli/common/terminal_text.h"
+#include "src/cli/help.h"
 
 namespace muster::cli {
 namespace {
 
+struct CompletionOptions {
+  std::string shell;               // bash, zsh, fish
+  std::vector<std::string> words;  // the command line so far; empty: print the script
+};
+
+// What a word of the command line can become.
+struct Suggestion {
+  std::string word;
+  std::string description;  // can be empty
+};
+
 // Values that the help text of a flag lists, by the name of the value.
-constexpr std::pair<std::string_view, std::string_view> kValues[] = {
+constexpr std::pair<std::string_view, const char*> kValues[] = {
     {"FORMAT", "table wide json jsonl name address"},
     {"KIND", "nginx haproxy prometheus hosts"},
     {"LEVEL", "debug info warning error"},
@@ -68,9 +81,10 @@ constexpr std::pair<std::string_view, const char*> kScripts[] = {
 
 class Completer {
  public:
-  explicit Completer(const MemberNames& names)
-      : names_(names), globals_(GlobalDefs(&unused_)), commands_(CommandDefs()) {}
+  explicit Completer(const MemberNames& names) : names_(names) {}
 
+  // What the last of `words` can become. The words are a command line without the program's name.
+  // If there is no suggestion, the shell completes file names.
   std::vector<Suggestion> Complete(const std::vector<std::string>& words);
 
  private:
@@ -84,8 +98,8 @@ class Completer {
 
   const MemberNames& names_;
   GlobalOptions unused_;
-  const std::vector<OptionDef> globals_;
-  const std::vector<CommandDef> commands_;
+  std::vector<OptionDef> flags_ = GlobalDefs(&unused_);  // those of `command_` come before these
+  const std::vector<CommandDef> commands_ = CommandDefs();
 
   // What the words before the last one say.
   std::string named_;                    // "keys list", or "keys"
@@ -109,20 +123,18 @@ void Completer::Pass(const std::string& word) {
     named_ += (named_.empty() ? "" : " ") + word;
     const auto it = std::find_if(commands_.begin(), commands_.end(),
                                  [this](const CommandDef& def) { return def.text.name == named_; });
-    if (it != commands_.end()) command_ = &*it;
+    if (it == commands_.end()) return;
+    command_ = &*it;
+    flags_.insert(flags_.begin(), it->options.begin(), it->options.end());
+    std::erase_if(flags_, std::mem_fn(&OptionDef::is_positional));
   }
 }
 
 const OptionDef* Completer::FindFlag(std::string_view flag) const {
-  const auto is_it = [flag](const OptionDef& def) {
-    return !def.is_positional() && (def.flag() == flag || def.flags.substr(0, 2) == flag);
-  };
-  if (command_ != nullptr) {
-    const auto it = std::find_if(command_->options.begin(), command_->options.end(), is_it);
-    if (it != command_->options.end()) return &*it;
+  for (const OptionDef& def : flags_) {
+    if (def.flag() == flag || def.flags.substr(0, 2) == flag) return &def;
   }
-  const auto it = std::find_if(globals_.begin(), globals_.end(), is_it);
-  return it == globals_.end() ? nullptr : &*it;
+  return nullptr;
 }
 
 // The description is the help text up to its first semicolon.
@@ -132,13 +144,7 @@ void Completer::Add(std::string word, std::string_view help) {
 }
 
 void Completer::AddFlags() {
-  const auto add = [this](const std::vector<OptionDef>& defs) {
-    for (const OptionDef& def : defs) {
-      if (!def.is_positional()) Add(def.flag(), def.help);
-    }
-  };
-  if (command_ != nullptr) add(command_->options);
-  add(globals_);
+  for (const OptionDef& def : flags_) Add(def.flag(), def.help);
   Add("--help", "show the help text");
 }
 
@@ -155,11 +161,7 @@ void Completer::AddCommands() {
 void Completer::AddValues(const std::string& value_name, const std::string& prefix) {
   for (const auto& [name, values] : kValues) {
     if (name != value_name) continue;
-    for (std::string_view rest = values; !rest.empty();) {
-      const size_t end = std::min(rest.find(' '), rest.size());
-      Add(prefix + std::string(rest.substr(0, end)), "");
-      rest.remove_prefix(std::min(end + 1, rest.size()));
-    }
+    for (const auto value : absl::StrSplit(values, ' ')) Add(prefix + std::string(value), "");
   }
 }
 
@@ -178,7 +180,6 @@ void Completer::AddArguments() {
 }
 
 std::vector<Suggestion> Completer::Complete(const std::vector<std::string>& words) {
-  if (words.empty()) return {};
   for (auto it = words.begin(); it + 1 != words.end(); ++it) Pass(*it);
   last_ = flag_ != nullptr && words.back() == "=" ? "" : words.back();
   const size_t equals = last_.find('=');
@@ -204,35 +205,27 @@ std::vector<Suggestion> Completer::Complete(const std::vector<std::string>& word
 std::string LineFor(std::string_view shell, const Suggestion& suggestion) {
   if (shell == "bash" || suggestion.description.empty()) return suggestion.word;
   if (shell == "fish") return suggestion.word + "\t" + suggestion.description;
-  std::string word;
-  for (const char c : suggestion.word) word += c == ':' ? "\\:" : std::string(1, c);
-  return word + ":" + suggestion.description;
+  return absl::StrReplaceAll(suggestion.word, {{":", "\\:"}}) + ":" + suggestion.description;
 }
 
-}  // namespace
-
-std::vector<Suggestion> Suggest(const std::vector<std::string>& words, const MemberNames& names) {
-  return Completer(names).Complete(words);
-}
-
-ExitCode RunCompletion(Output& output, const CompletionOptions& options, const MemberNames& names) {
+// Prints the script for a shell. It calls this command again at each completion, so it never gets
+// out of date. With words, prints their suggestions as this shell's script expects them.
+Outcome RunCompletion(Outside& outside, const CompletionOptions& options) {
   const auto* const script =
       std::find_if(std::begin(kScripts), std::end(kScripts),
                    [&options](const auto& entry) { return entry.first == options.shell; });
   if (script == std::end(kScripts)) {
-    return output.Fail({ExitCode::kUsage, "unknown shell '" + options.shell + "'",
-                        DidYouMean(options.shell, {"bash", "zsh", "fish"}),
-                        "muster completion bash, zsh or fish"});
+    return Failure{ExitCode::kUsage, "unknown shell '" + options.shell + "'",
+                   DidYouMean(options.shell, {"bash", "zsh", "fish"}),
+                   "muster completion bash, zsh or fish"};
   }
   if (options.words.empty()) {
-    output.Data(script->second);
+    outside.output.Data(script->second);
     return ExitCode::kOk;
   }
-  std::string lines;
-  for (const Suggestion& each : Suggest(options.words, names)) {
-    lines += LineFor(options.shell, each) + "\n";
+  for (const Suggestion& each : Completer(outside.member_names).Complete(options.words)) {
+    outside.output.DataLine(LineFor(options.shell, each));
   }
-  output.Data(lines);
   return ExitCode::kOk;
 }
 
@@ -247,14 +240,14 @@ const CommandText kCompletionText = {"completion", "SHELL",
 With '--' and the words of a command line, it prints what the last word can become.
 )"};
 
+}  // namespace
+
 CommandDef CompletionCommand() {
   const auto values = std::make_shared<CompletionOptions>();
   return {kCompletionText,
           values,
           {Required("SHELL", &values->shell), {"WORD", "", "", &values->words}},
-          [](Outside& outside, const CompletionOptions& options) {
-            return RunCompletion(outside.output, options, outside.member_names);
-          }};
+          RunCompletion};
 }
 
 }  // namespace muster::cli

@@ -16,14 +16,18 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_join.h"
 #include "src/agent/common/host_facts.h"
-#include "src/cli/common/last_end.h"
+#include "src/base/user_text.h"
+#include "src/cli/common/command_context.h"
 #include "src/cli/common/terminal_text.h"
+#include "src/cli/common/user_file.h"
 
 namespace muster::cli {
 namespace {
 
 constexpr std::string_view kSocketName = "/agent.sock";
+constexpr size_t kTokenBytesMax = 4096;
 
 enum class Pulse { kDead, kLive, kForbidden };
 
@@ -110,53 +114,6 @@ FoundSocket Look(const std::vector<std::string>& bases) {
   return finding;
 }
 
-}  // namespace
-
-Result<std::string> FindAgent(const AgentPlaces& places) {
-  if (!places.given.empty()) return CheckGiven(places);
-  const std::string& base = places.data_base;
-  FoundSocket found = Look({base, places.run_base});
-  if (found.live.empty()) {
-    const std::string own_closed = std::move(found.closed);
-    found = Look(places.service_bases);
-    // The package keeps its data folder closed, and its socket elsewhere.
-    if (found.live.empty() && places.service_bases.size() > 1 && agent::HasPackagedAgent()) {
-      found = Look({places.service_bases.back()});
-    }
-    if (!own_closed.empty()) found.closed = own_closed;
-  }
-  const std::vector<std::string>& live = found.live;
-  if (live.size() == 1) return live[0];
-  if (live.size() > 1) {
-    std::string list;
-    for (const std::string& url : live) list += (list.empty() ? "" : ", ") + url;
-    return Failure{ExitCode::kUsage, std::to_string(live.size()) + " agents run on this host", list,
-                   "choose one with --agent " + live[0] + ", or set MUSTER_AGENT"};
-  }
-  if (!found.closed.empty()) return ClosedAgent(found.closed);
-  if (base.empty()) {
-    return Failure{ExitCode::kUnreachable, "cannot look for an agent of this user",
-                   "neither XDG_STATE_HOME nor HOME is set",
-                   "set HOME, or choose the agent with --agent PATH"};
-  }
-  std::string services;
-  for (const std::string& folder : places.service_bases) {
-    if (folder == base) continue;
-    services += (services.empty() ? ", nor in " : " or ") + folder;
-  }
-  std::string end = DescribeLastEnd(base);
-  if (end.empty() && !places.service_bases.empty()) end = DescribeLastEnd(places.service_bases[0]);
-  if (!end.empty()) services += "; " + end;
-  return Failure{ExitCode::kUnreachable, "no agent runs on this host",
-                 "nothing listens on " + base + std::string(kSocketName) + " or " + base + "/*" +
-                     std::string(kSocketName) + services,
-                 "start one with '" + std::string(geteuid() == 0 ? "" : "sudo ") +
-                     "systemctl start muster' or 'muster agent', or choose one with "
-                     "--agent PATH"};
-}
-
-namespace {
-
 // The group of the agent in Muster's packages.
 constexpr char kUsualGroup[] = "muster";
 
@@ -186,6 +143,48 @@ std::string FolderOf(const std::string& path) {
 
 }  // namespace
 
+Result<std::string> FindAgent(const AgentPlaces& places) {
+  if (!places.given.empty()) return CheckGiven(places);
+  const std::string& base = places.data_base;
+  FoundSocket found = Look({base, places.run_base});
+  if (found.live.empty()) {
+    const std::string own_closed = std::move(found.closed);
+    found = Look(places.service_bases);
+    // The package keeps its data folder closed, and its socket elsewhere.
+    if (found.live.empty() && places.service_bases.size() > 1 && agent::HasPackagedAgent()) {
+      found = Look({places.service_bases.back()});
+    }
+    if (!own_closed.empty()) found.closed = own_closed;
+  }
+  const std::vector<std::string>& live = found.live;
+  if (live.size() == 1) return live[0];
+  if (live.size() > 1) {
+    return Failure{ExitCode::kUsage, std::to_string(live.size()) + " agents run on this host",
+                   absl::StrJoin(live, ", "),
+                   "choose one with --agent " + live[0] + ", or set MUSTER_AGENT"};
+  }
+  if (!found.closed.empty()) return ClosedAgent(found.closed);
+  if (base.empty()) {
+    return Failure{ExitCode::kUnreachable, "cannot look for an agent of this user",
+                   "neither XDG_STATE_HOME nor HOME is set",
+                   "set HOME, or choose the agent with --agent PATH"};
+  }
+  std::string services;
+  for (const std::string& folder : places.service_bases) {
+    if (folder == base) continue;
+    services += (services.empty() ? ", nor in " : " or ") + folder;
+  }
+  std::string end = DescribeLastEnd(base);
+  if (end.empty() && !places.service_bases.empty()) end = DescribeLastEnd(places.service_bases[0]);
+  if (!end.empty()) services += "; " + end;
+  return Failure{ExitCode::kUnreachable, "no agent runs on this host",
+                 "nothing listens on " + base + std::string(kSocketName) + " or " + base + "/*" +
+                     std::string(kSocketName) + services,
+                 "start one with '" + std::string(geteuid() == 0 ? "" : "sudo ") +
+                     "systemctl start muster' or 'muster agent', or choose one with "
+                     "--agent PATH"};
+}
+
 Failure ClosedAgent(const std::string& path) {
   struct stat info {};
   std::string closed = path;  // the socket, or the folder that hides it
@@ -214,6 +213,21 @@ Failure ClosedAgent(const std::string& path) {
                      ", then log in again";
   }
   return failure;
+}
+
+Result<std::string> ReadToken(const std::string& path) {
+  const Result<std::string> bytes =
+      ReadUserFile({"token file", path, kTokenBytesMax, ExitCode::kError,
+                    "check --token-file (or MUSTER_TOKEN_FILE) and the file's permissions"});
+  if (!bytes.ok()) return bytes.failure();
+  const absl::StatusOr<std::string_view> token = OnlyValue(*bytes);
+  const std::string what = "cannot read the token file " + path;
+  constexpr char kRemedy[] = "write only the token into this file";
+  if (!token.ok()) return FailureOfText(ExitCode::kError, what, token.status(), kRemedy);
+  if (token->find_first_of(" \t") != token->npos) {
+    return Failure{ExitCode::kError, what, "it must hold one token and nothing else", kRemedy};
+  }
+  return std::string(*token);
 }
 
 }  // namespace muster::cli

@@ -33,4 +33,7 @@ Result<std::string> FindAgent(const AgentPlaces& places);
 // the user cannot even see the socket, it says that an agent may run there.
 Failure ClosedAgent(const std::string& path);
 
+// The token in this file, without blanks and comments. kError if there is none.
+Result<std::string> ReadToken(const std::string& path);
+
 }  // namespace muster::cli

@@ -4,9 +4,15 @@
 #include <cerrno>
 #include <cstring>
 #include <fstream>
+#include <map>
 #include <string_view>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "src/agent/common/config.h"
+#include "src/base/strings.h"
 #include "src/base/version.h"
 #include "src/cli/command_line.h"
 #include "src/cli/common/terminal_text.h"
@@ -35,7 +41,7 @@ constexpr size_t kColumn = 34;  // where descriptions begin
 constexpr size_t kWidth = 100;
 
 // "  LEFT    description"; a long description is wrapped within its column.
-std::string Line(const std::string& left, std::string_view description) {
+std::string Line(const std::string& left, const std::string& description) {
   std::string text = "  " + left;
   size_t width = text.size();
   if (width + 2 > kColumn) {
@@ -44,34 +50,31 @@ std::string Line(const std::string& left, std::string_view description) {
   }
   text.append(kColumn - width, ' ');
   width = kColumn;
-  while (!description.empty()) {
-    const size_t end = std::min(description.find(' '), description.size());
-    if (width > kColumn && width + 1 + end > kWidth) {
+  for (const absl::string_view word : absl::StrSplit(description, ' ')) {
+    if (width > kColumn && width + 1 + word.size() > kWidth) {
       text += '\n' + std::string(kColumn, ' ');
       width = kColumn;
     } else if (width > kColumn) {
       text += ' ';
       ++width;
     }
-    text += description.substr(0, end);
-    width += end;
-    description.remove_prefix(std::min(end + 1, description.size()));
+    text += ToStd(word);
+    width += word.size();
   }
   return text + "\n";
 }
 
-std::string FlagLine(const OptionDef& option) {
-  std::string left = option.flags;
-  if (const size_t comma = left.find(','); comma != std::string::npos) left.insert(comma + 1, " ");
-  if (!option.value.empty()) left += " " + option.value;
-  return Line(left,
-              option.help + (option.layers != Layers::kNone ? " [" + option.env() + "]" : ""));
+// "-o, --output"
+std::string Spelling(const OptionDef& option) {
+  return absl::StrReplaceAll(option.flags, {{",", ", "}});
 }
 
 std::string FlagLines(const std::string& title, const std::vector<OptionDef>& options) {
   std::string text;
   for (const OptionDef& option : options) {
-    if (!option.is_positional()) text += FlagLine(option);
+    if (option.is_positional()) continue;
+    text += Line(Spelling(option) + (option.value.empty() ? "" : " " + option.value),
+                 option.help + (option.layers != Layers::kNone ? " [" + option.env() + "]" : ""));
   }
   return text.empty() ? text : "\n" + title + ":\n" + text;
 }
@@ -84,6 +87,124 @@ std::string GlobalLines(const std::vector<OptionDef>& globals) {
 std::string Details(const CommandText& text) {
   return *text.details == '\0' ? std::string() : std::string("\n") + text.details;
 }
+
+// Text as roff shows it unchanged. Without the backslash, '-' becomes a typographic hyphen.
+std::string Escaped(std::string_view text) {
+  const std::string out = absl::StrReplaceAll(ToAbsl(text), {{"\\", "\\e"}, {"-", "\\-"}});
+  // At the start of a line, these characters mean a request.
+  return out.starts_with('.') || out.starts_with('\'') ? "\\&" + out : out;
+}
+
+// "keys list" as "muster-keys-list".
+std::string PageName(std::string_view command) {
+  std::string name = command.empty() ? "muster" : "muster-" + std::string(command);
+  std::replace(name.begin(), name.end(), ' ', '-');
+  return name;
+}
+
+std::string Head(std::string_view command, std::string_view summary) {
+  const std::string name = PageName(command);
+  const std::string title = absl::AsciiStrToUpper(name);
+  return ".TH \"" + Escaped(title) + "\" 1 \"\" \"muster " + kVersion + "\" Muster\n.SH NAME\n" +
+         Escaped(name) + " \\- " + Escaped(summary) + "\n";
+}
+
+// Indented lines stay as they are. All others are paragraphs, which man fills.
+std::string Body(std::string_view text) {
+  std::string out;
+  bool is_fixed = false;
+  while (!text.empty()) {
+    const size_t end = std::min(text.find('\n'), text.size());
+    const std::string_view line = text.substr(0, end);
+    text.remove_prefix(std::min(end + 1, text.size()));
+    const bool fixed = line.starts_with(' ') || (line.empty() && is_fixed && text.starts_with(' '));
+    if (fixed != is_fixed) out += fixed ? ".PP\n.EX\n" : ".EE\n";
+    is_fixed = fixed;
+    out += (line.empty() && !fixed ? ".PP" : Escaped(line)) + "\n";
+  }
+  return out + (is_fixed ? ".EE\n" : "");
+}
+
+std::string Section(const char* title, std::string_view text) {
+  return text.empty() ? "" : std::string(".SH ") + title + "\n" + Body(text);
+}
+
+std::string Flags(const char* title, const std::vector<OptionDef>& options) {
+  std::string text;
+  for (const OptionDef& option : options) {
+    if (option.is_positional()) continue;
+    text += ".TP\n\\fB" + Escaped(Spelling(option)) + "\\fR";
+    if (!option.value.empty()) text += " \\fI" + Escaped(option.value) + "\\fR";
+    text += "\n" + Escaped(option.help) + "\n";
+    if (option.layers != Layers::kNone) text += "Environment: " + option.env() + ".\n";
+  }
+  return text.empty() ? "" : std::string(".SH ") + title + "\n" + text;
+}
+
+// The page muster(1), which lists the commands.
+std::string ProgramManPage(const std::vector<CommandDef>& commands,
+                           const std::vector<OptionDef>& globals) {
+  std::string list;
+  for (const CommandDef& command : commands) {
+    list += ".TP\n.BR " + Escaped(PageName(command.text.name)) + " (1)\n" +
+            Escaped(command.text.summary) + "\n";
+  }
+  return Head("", kProgramText.summary) + ".SH SYNOPSIS\n\\fBmuster\\fR COMMAND [flags]\n" +
+         Section("EXAMPLES", kProgramText.examples) + ".SH COMMANDS\n" + list +
+         Flags("GLOBAL FLAGS", globals) + Section("EXIT STATUS", kProgramText.details);
+}
+
+struct ManOptions {
+  std::vector<std::string> command;  // "keys list" is two words; empty: the program
+  std::string folder;                // --to DIR: write all pages
+};
+
+// Prints the page of a command, or writes the pages of all commands into a folder.
+Outcome RunMan(Outside& outside, const ManOptions& options) {
+  GlobalOptions unused;
+  const std::vector<OptionDef> globals = GlobalDefs(&unused);
+  const std::vector<CommandDef> commands = CommandDefs();
+  std::map<std::string, std::string> pages = {{"", ProgramManPage(commands, globals)}};
+  std::vector<std::string> names;
+  for (const CommandDef& command : commands) {
+    pages[names.emplace_back(command.text.name)] = ManPage(command, globals);
+  }
+  if (options.folder.empty()) {
+    const std::string wanted = absl::StrJoin(options.command, " ");
+    if (!pages.contains(wanted)) {
+      return Failure{ExitCode::kUsage, "unknown command '" + wanted + "'",
+                     DidYouMean(wanted, names), "muster --help lists all commands"};
+    }
+    outside.output.Data(pages[wanted]);
+    return ExitCode::kOk;
+  }
+  for (const auto& [name, page] : pages) {
+    const std::string path = agent::FromUserFolder(options.folder) + "/" + PageName(name) + ".1";
+    errno = 0;
+    std::ofstream file(path, std::ios::binary);
+    file << page;
+    file.close();
+    if (file.good()) continue;
+    return Failure{ExitCode::kError, "cannot write " + path, std::strerror(errno),
+                   "name a folder that exists, and that you may write"};
+  }
+  return ExitCode::kOk;
+}
+
+const CommandText kManText = {
+    "man", "[COMMAND]", "print the manual page of a command",
+    R"(  muster man members | man -l -
+  muster man --to /usr/local/share/man/man1    write the pages of all commands
+)",
+    R"(The Debian package installs all pages: 'man muster', 'man muster-members'.
+)"};
+
+const CommandText kVersionText = {"version", "", "print the version of this program",
+                                  R"(  muster version
+  muster version -o json
+)",
+                                  R"('muster status' prints the version of the agent.
+)"};
 
 }  // namespace
 
@@ -122,81 +243,6 @@ std::string CommandHelp(const CommandDef& command, const std::vector<OptionDef>&
          GlobalLines(globals) + Details(text);
 }
 
-namespace {
-
-// Text as roff shows it unchanged. Without the backslash, '-' becomes a typographic hyphen.
-std::string Escaped(std::string_view text) {
-  std::string out;
-  for (const char c : text) {
-    if (c == '\\') {
-      out += "\\e";
-    } else {
-      if (c == '-') out += '\\';
-      out += c;
-    }
-  }
-  // At the start of a line, these characters mean a request.
-  return out.starts_with('.') || out.starts_with('\'') ? "\\&" + out : out;
-}
-
-// "keys list" as "muster-keys-list".
-std::string PageName(std::string_view command) {
-  std::string name = command.empty() ? "muster" : "muster-" + std::string(command);
-  std::replace(name.begin(), name.end(), ' ', '-');
-  return name;
-}
-
-std::string Head(std::string_view command, std::string_view summary) {
-  const std::string name = PageName(command);
-  std::string title = name;
-  for (char& c : title) c = static_cast<char>(c >= 'a' && c <= 'z' ? c - 'a' + 'A' : c);
-  return ".TH \"" + Escaped(title) + "\" 1 \"\" \"muster " + kVersion + "\" Muster\n.SH NAME\n" +
-         Escaped(name) + " \\- " + Escaped(summary) + "\n";
-}
-
-// Indented lines stay as they are. All others are paragraphs, which man fills.
-std::string Body(std::string_view text) {
-  std::string out;
-  bool is_fixed = false;
-  while (!text.empty()) {
-    const size_t end = std::min(text.find('\n'), text.size());
-    const std::string_view line = text.substr(0, end);
-    text.remove_prefix(std::min(end + 1, text.size()));
-    const bool fixed = line.starts_with(' ') || (line.empty() && is_fixed && text.starts_with(' '));
-    if (fixed != is_fixed) out += fixed ? ".PP\n.EX\n" : ".EE\n";
-    is_fixed = fixed;
-    out += (line.empty() && !fixed ? ".PP" : Escaped(line)) + "\n";
-  }
-  return out + (is_fixed ? ".EE\n" : "");
-}
-
-std::string Section(const char* title, std::string_view text) {
-  return text.empty() ? "" : std::string(".SH ") + title + "\n" + Body(text);
-}
-
-std::string Flags(const char* title, const std::vector<OptionDef>& options) {
-  std::string text;
-  for (const OptionDef& option : options) {
-    if (option.is_positional()) continue;
-    std::string flags = option.flags;
-    if (const size_t comma = flags.find(','); comma != std::string::npos) {
-      flags.insert(comma + 1, " ");
-    }
-    text += ".TP\n\\fB" + Escaped(flags) + "\\fR";
-    if (!option.value.empty()) text += " \\fI" + Escaped(option.value) + "\\fR";
-    text += "\n" + Escaped(option.help) + "\n";
-    if (option.layers != Layers::kNone) text += "Environment: " + option.env() + ".\n";
-  }
-  return text.empty() ? "" : std::string(".SH ") + title + "\n" + text;
-}
-
-Failure CannotWrite(const std::string& path, int error) {
-  return {ExitCode::kError, "cannot write " + path, std::strerror(error),
-          "name a folder that exists, and that you may write"};
-}
-
-}  // namespace
-
 std::string ManPage(const CommandDef& command, const std::vector<OptionDef>& globals) {
   const CommandText& text = command.text;
   const std::string arguments = *text.arguments == '\0' ? "" : std::string(text.arguments) + " ";
@@ -207,71 +253,21 @@ std::string ManPage(const CommandDef& command, const std::vector<OptionDef>& glo
          ".SH SEE ALSO\n.BR muster (1)\n";
 }
 
-std::string ProgramManPage(const std::vector<CommandDef>& commands,
-                           const std::vector<OptionDef>& globals) {
-  std::string list;
-  for (const CommandDef& command : commands) {
-    list += ".TP\n.BR " + Escaped(PageName(command.text.name)) + " (1)\n" +
-            Escaped(command.text.summary) + "\n";
-  }
-  return Head("", kProgramText.summary) + ".SH SYNOPSIS\n\\fBmuster\\fR COMMAND [flags]\n" +
-         Section("EXAMPLES", kProgramText.examples) + ".SH COMMANDS\n" + list +
-         Flags("GLOBAL FLAGS", globals) + Section("EXIT STATUS", kProgramText.details);
-}
-
-ExitCode RunMan(Output& output, const ManOptions& options) {
-  GlobalOptions unused;
-  const std::vector<OptionDef> globals = GlobalDefs(&unused);
-  const std::vector<CommandDef> commands = CommandDefs();
-  std::string wanted;
-  for (const std::string& word : options.command) wanted += (wanted.empty() ? "" : " ") + word;
-  if (!options.folder.empty()) {
-    const auto write = [&](std::string_view command, const std::string& page) {
-      const std::string path =
-          agent::FromUserFolder(options.folder) + "/" + PageName(command) + ".1";
-      errno = 0;
-      std::ofstream file(path, std::ios::binary);
-      file << page;
-      file.close();
-      return file.good() ? ExitCode::kOk : output.Fail(CannotWrite(path, errno));
-    };
-    ExitCode exit = write("", ProgramManPage(commands, globals));
-    for (const CommandDef& command : commands) {
-      if (exit == ExitCode::kOk) exit = write(command.text.name, ManPage(command, globals));
-    }
-    return exit;
-  }
-  if (wanted.empty()) {
-    output.Data(ProgramManPage(commands, globals));
-    return ExitCode::kOk;
-  }
-  std::vector<std::string> names;
-  for (const CommandDef& command : commands) {
-    names.emplace_back(command.text.name);
-    if (names.back() != wanted) continue;
-    output.Data(ManPage(command, globals));
-    return ExitCode::kOk;
-  }
-  return output.Fail({ExitCode::kUsage, "unknown command '" + wanted + "'",
-                      DidYouMean(wanted, names), "muster --help lists all commands"});
-}
-
-const CommandText kManText = {
-    "man", "[COMMAND]", "print the manual page of a command",
-    R"(  muster man members | man -l -
-  muster man --to /usr/local/share/man/man1    write the pages of all commands
-)",
-    R"(The Debian package installs all pages: 'man muster', 'man muster-members'.
-)"};
-
 CommandDef ManCommand() {
   const auto values = std::make_shared<ManOptions>();
-  return {
-      kManText,
-      values,
-      {{"COMMAND", "", "", &values->command},
-       {"--to", "DIR", "write the pages of all commands into this folder", &values->folder}},
-      [](Outside& outside, const ManOptions& options) { return RunMan(outside.output, options); }};
+  return {kManText,
+          values,
+          {{"COMMAND", "", "", &values->command},
+           {"--to", "DIR", "write the pages of all commands into this folder", &values->folder}},
+          RunMan};
+}
+
+CommandDef VersionCommand() {
+  return {kVersionText, [](Outside& outside) {
+            PrintAnswer(outside.output, std::string("{\"version\":\"") + kVersion + "\"}", kVersion,
+                        [&outside] { outside.output.DataLine(std::string("muster ") + kVersion); });
+            return ExitCode::kOk;
+          }};
 }
 
 }  // namespace muster::cli

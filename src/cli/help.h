@@ -3,9 +3,9 @@
 #include <string>
 #include <vector>
 
-#include "src/base/exit_code.h"
 #include "src/cli/common/command.h"
-#include "src/cli/common/output.h"
+
+// What the program says about itself. All but the version is made from the list of commands.
 
 namespace muster::cli {
 
@@ -20,17 +20,9 @@ std::string CommandHelp(const CommandDef& command, const std::vector<OptionDef>&
 
 // The manual page of a command, for man(1), in section 1.
 std::string ManPage(const CommandDef& command, const std::vector<OptionDef>& globals);
-// The page muster(1), which lists the commands.
-std::string ProgramManPage(const std::vector<CommandDef>& commands,
-                           const std::vector<OptionDef>& globals);
 
 CommandDef ManCommand();
-
-struct ManOptions {
-  std::vector<std::string> command = {};  // "keys list" is two words; empty: the program
-  std::string folder = {};                // --to DIR: write all pages
-};
-// Prints the page of a command, or writes the pages of all commands into a folder.
-ExitCode RunMan(Output& output, const ManOptions& options);
+CommandDef CompletionCommand();
+CommandDef VersionCommand();
 
 }  // namespace muster::cli

@@ -1,3 +1,14 @@
+// Gives the commands the real clock, transport, environment and terminal. Tests use fakes instead.
+
+#include <poll.h>
+#include <pwd.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <chrono>
+#include <csignal>
+#include <cstdlib>
 #include <optional>
 #include <sstream>
 #include <string>
@@ -6,6 +17,7 @@
 #include <variant>
 #include <vector>
 
+#include "absl/strings/str_split.h"
 #include "src/agent/agent.h"
 #include "src/agent/common/config.h"
 #include "src/api/client/client.h"
@@ -15,12 +27,123 @@
 #include "src/cli/common/command_context.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/find_agent.h"
-#include "src/cli/process_context.h"
 #include "src/cli/run/process_one.h"
+#include "src/cli/run/shell_command.h"
 #include "src/cli/settings/config_file.h"
 
 namespace muster::cli {
 namespace {
+
+std::optional<std::string> GetEnv(const std::string& name) {
+  const char* const value = std::getenv(name.c_str());
+  return value != nullptr ? std::optional<std::string>(value) : std::nullopt;
+}
+
+class SystemClock : public Clock {
+ public:
+  TimePoint Now() override { return TimePoint::FromMicros(MicrosOf<std::chrono::steady_clock>()); }
+  int64_t UnixMicros() override { return MicrosOf<std::chrono::system_clock>(); }
+  void Pause(Duration d) override { poll(nullptr, 0, static_cast<int>(d.millis_ceil())); }
+
+ private:
+  template <typename Source>
+  static int64_t MicrosOf() {
+    return std::chrono::duration_cast<std::chrono::microseconds>(Source::now().time_since_epoch())
+        .count();
+  }
+};
+
+class ClientTransport : public Transport {
+ public:
+  explicit ClientTransport(api::Client client)
+      : client_(std::move(client)), streams_(client_.Another()) {}
+  const std::string& url() const override { return client_.url(); }
+  absl::StatusOr<api::Response> Call(std::string_view method, std::string_view path,
+                                     std::string_view body, Duration timeout) override {
+    return client_.Call(method, path, body, timeout);
+  }
+  absl::StatusOr<api::Response> Stream(
+      std::string_view path, Duration timeout,
+      const std::function<bool(std::string_view line)>& on_line) override {
+    return streams_.Stream(path, timeout, on_line);
+  }
+
+ private:
+  api::Client client_;
+  api::Client streams_;
+};
+
+class SystemProcess : public Process {
+ public:
+  std::string ReadInput(size_t max) override {
+    std::string input(max, '\0');
+    size_t size = 0;
+    while (size < max) {
+      const ssize_t got = read(STDIN_FILENO, input.data() + size, max - size);
+      if (got == 0 || (got < 0 && errno != EINTR)) break;
+      if (got > 0) size += static_cast<size_t>(got);
+    }
+    input.resize(size);
+    return input;
+  }
+
+  std::optional<int> RunShell(const ShellCommand& command) override {
+    return RunShellCommand(command);
+  }
+
+  std::string Login() override {
+    const passwd* const user = getpwuid(geteuid());
+    const std::string name = user != nullptr ? user->pw_name : std::to_string(geteuid());
+    // "CLIENT PORT SERVER PORT": the address that reached this host.
+    std::istringstream connection(GetEnv("SSH_CONNECTION").value_or(""));
+    std::string host, unused;
+    if (connection >> unused >> unused >> host) return name + "@" + host;
+    char own[256] = {};
+    return name + "@" + (gethostname(own, sizeof own - 1) == 0 ? own : "HOST");
+  }
+};
+
+Terminal DescribeTerminal() {
+  Terminal terminal;
+  terminal.stdout_is_terminal = isatty(STDOUT_FILENO) == 1;
+  terminal.no_color = !GetEnv("NO_COLOR").value_or("").empty();
+  terminal.window = [] {
+    winsize size{};
+    Window window;
+    if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_row > 0 && size.ws_col > 0) {
+      window = {size.ws_row, size.ws_col};
+    }
+    return window;
+  };
+  return terminal;
+}
+
+// Writes to standard output or standard error. An Output::Writer.
+bool WriteAll(Output::Stream stream, std::string_view text) {
+  const int fd = stream == Output::Stream::kData ? STDOUT_FILENO : STDERR_FILENO;
+  while (!text.empty()) {
+    const ssize_t written = write(fd, text.data(), text.size());
+    if (written < 0 && errno != EINTR) return false;
+    if (written > 0) text.remove_prefix(static_cast<size_t>(written));
+  }
+  return true;
+}
+
+// Replaces the progress line on standard error, which must be a terminal. An empty `line` removes
+// it.
+void ShowProgress(std::string_view line) {
+  WriteAll(Output::Stream::kTalk, "\r\x1b[K" + std::string(line));
+}
+
+extern "C" void HandleInterrupt(int) { _exit(static_cast<int>(ExitCode::kInterrupted)); }
+
+// From now on, SIGINT ends the process at once with exit code 130. No output is lost, because it is
+// not buffered.
+void ExitOnInterrupt() {
+  struct sigaction action {};
+  action.sa_handler = HandleInterrupt;
+  sigaction(SIGINT, &action, nullptr);
+}
 
 // A client for the agent that the global flags choose.
 Result<api::Client> ClientFor(const GlobalOptions& global, Output* output) {
@@ -69,17 +192,14 @@ std::vector<std::string> ReadMemberNames() {
     return true;
   });
   RunClient(line, output);
-  std::vector<std::string> names;
-  std::istringstream lines(text);
-  for (std::string name; std::getline(lines, name);) names.push_back(name);
-  return names;
+  return absl::StrSplit(text, '\n', absl::SkipEmpty());
 }
 
 ExitCode RunCommandLine(const CommandLine& line) {
   Output output(line.global.output, DescribeTerminal(), WriteAll);
   if (const std::optional<Failure> failure = CheckOptions(line)) return output.Fail(*failure);
   if (!line.command.keeps_signals) ExitOnInterrupt();
-  const bool shows = StderrIsTerminal() && !line.global.output.quiet;
+  const bool shows = isatty(STDERR_FILENO) == 1 && !line.global.output.quiet;
   Outside outside{output, [&] { return ClientFor(line.global, &output); }, ReadMemberNames,
                   shows ? ProgressLine(ShowProgress) : nullptr, agent::Run};
   const ExitCode exit = line.command.run ? line.command.run(outside) : RunClient(line, output);

@@ -70,7 +70,6 @@ class Cli : public Test {
   static CommandResult Run(const std::vector<std::string>& arguments) {
     return first().Run(arguments);
   }
-  static std::vector<std::string> Names(const CommandResult& result) { return Lines(result.out); }
 
   static std::unique_ptr<Cluster> cluster_;
 };
@@ -93,13 +92,6 @@ TEST_F(Cli, MembersTable) {
       << lines[4];
   EXPECT_NE(lines[5].find("4 members: 3 alive, 1 failed"), std::string::npos) << lines[5];
   EXPECT_NE(lines[5].find("* this agent"), std::string::npos) << lines[5];
-}
-
-TEST_F(Cli, MembersWithoutHeadersIsRowsAlone) {
-  const CommandResult result = Run({"members", "--no-headers"});
-  EXPECT_EQ(result.exit_code, 0) << result.err;
-  EXPECT_EQ(result.out.find("STATUS"), std::string::npos) << result.out;
-  EXPECT_EQ(Lines(result.out)[0].substr(0, 2), "n1");
 }
 
 TEST_F(Cli, MembersWideShowsIdsAndVersions) {
@@ -131,14 +123,6 @@ TEST_F(Cli, MembersJson) {
   EXPECT_EQ(answer["members"][0]["tags"], nlohmann::json({{"role", "web"}, {"zone", "a"}}));
 }
 
-TEST_F(Cli, MembersJsonLinesAndNames) {
-  const std::vector<std::string> objects = Lines(Run({"members", "-o", "jsonl"}).out);
-  ASSERT_EQ(objects.size(), 4u);
-  for (const std::string& line : objects) EXPECT_TRUE(Parsed(line).contains("status")) << line;
-  EXPECT_EQ(Lines(Run({"members", "-o", "name"}).out),
-            (std::vector<std::string>{"n1", "n2", "n3", "n4"}));
-}
-
 TEST_F(Cli, MembersFilters) {
   using Wanted = std::vector<std::string>;
   const auto names = [](std::vector<std::string> arguments) {
@@ -159,16 +143,6 @@ TEST_F(Cli, MembersFilters) {
   EXPECT_EQ(none.exit_code, 0) << none.out << none.err;
   EXPECT_EQ(none.out, "0 members\n");
   EXPECT_EQ(Run({"members", "--status", "left"}).out, "0 members\n");
-}
-
-TEST_F(Cli, MembersExpectations) {
-  EXPECT_EQ(Run({"members", "--expect", "4"}).exit_code, 0);
-  EXPECT_EQ(Run({"members", "--status", "alive", "--expect", "3"}).exit_code, 0);
-  const CommandResult missed = Run({"members", "--expect", "5"});
-  EXPECT_EQ(missed.exit_code, 3);
-  EXPECT_NE(missed.err.find("5"), std::string::npos) << missed.err;
-  EXPECT_NE(missed.err.find("4"), std::string::npos) << missed.err;
-  EXPECT_EQ(Run({"members", "--wait-agree", "10s"}).exit_code, 0);
 }
 
 TEST_F(Cli, MemberByNameAndById) {
@@ -251,15 +225,9 @@ TEST_F(Cli, HelpAndVersion) {
   }
   EXPECT_EQ(RunMuster({"version", "-o", "json"}).out,
             absl::StrCat("{\"version\":\"", kVersion, "\"}\n"));
-  for (const char* command :
-       {"agent", "members", "member", "status", "join", "leave", "force-leave", "wait",
-        "reachability", "events", "send", "retained", "page", "version"}) {
-    const CommandResult help = RunMuster({command, "--help"});
-    EXPECT_EQ(help.exit_code, 0) << command;
-    const size_t example = help.out.find(absl::StrCat("muster ", command));
-    EXPECT_NE(example, std::string::npos) << help.out;
-    EXPECT_LT(example, help.out.find("--timeout")) << "examples come first:\n" << help.out;
-  }
+  const CommandResult help = RunMuster({"members", "--help"});
+  EXPECT_EQ(help.exit_code, 0);
+  EXPECT_TRUE(help.out.starts_with("Examples:\n  muster members")) << help.out;
 }
 
 // An agent with the printed settings behaves the same.

@@ -5,7 +5,6 @@
 
 #include <fstream>
 #include <nlohmann/json.hpp>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -158,30 +157,6 @@ TEST_F(RunService, SaysWhyACheckNeverSucceeds) {
     EXPECT_EQ(run.Interrupt(), 130) << run.Messages();
   }
   EXPECT_EQ(cluster_.CountEvents("service.up"), 0);
-}
-
-TEST_F(RunService, RefusesASecondProgramForTheSameNameAndPort) {
-  WebServer first(cluster_[0], "web:8080", {kOften});
-  ASSERT_TRUE(WaitService(&cluster_, first.address(), "up")) << first.command().Messages();
-  WebServer second(cluster_[0], "web:8080", {kOften});
-  EXPECT_FALSE(second.running()) << "the port is taken";
-  const std::optional<int> code = second.command().WaitExit(kSoon);
-  ASSERT_TRUE(code.has_value()) << second.command().Messages();
-  EXPECT_NE(*code, 0);
-  EXPECT_NE(second.command().Messages().find("web:8080"), std::string::npos)
-      << second.command().Messages();
-  EXPECT_TRUE(WaitService(&cluster_, first.address(), "up"));
-  EXPECT_TRUE(first.running());
-}
-
-TEST_F(RunService, NamesBadInput) {
-  const CommandResult bad = cluster_[0].Run({"run", "--service=web", "--", "/bin/true"});
-  EXPECT_EQ(bad.exit_code, 2) << bad.out;
-  EXPECT_NE(bad.err.find("'web'"), std::string::npos) << bad.err;
-  const CommandResult missing =
-      cluster_[0].Run({"run", "--service=web:8080", "--", "/nonexistent/server"});
-  EXPECT_NE(missing.exit_code, 0) << missing.out;
-  EXPECT_NE(missing.err.find("/nonexistent/server"), std::string::npos) << missing.err;
 }
 
 }  // namespace

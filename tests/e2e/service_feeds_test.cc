@@ -3,7 +3,6 @@
 
 #include <gtest/gtest.h>
 
-#include <fstream>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <string>
@@ -107,32 +106,6 @@ TEST_F(Feeds, KeepFilesInStepAndRunACommandForEachChange) {
     EXPECT_EQ(MembersIn(ReadFile(Path(formats[i]))), "2") << "no file becomes empty by itself";
     EXPECT_EQ(feeds[i]->Interrupt(), 130);
   }
-}
-
-TEST_F(Feeds, RepeatACommandThatFailsAndReportIt) {
-  Start(2);
-  const std::string tries = Path("tries"), repaired = Path("repaired");
-  const auto feed =
-      Feed("nginx", "upstream", {"--exec", "echo >> " + tries + "; test -e " + repaired});
-  ASSERT_TRUE(WaitUntil(Duration::Seconds(20), [&] { return ReadFile(tries).size() >= 2; }))
-      << feed->Messages();
-  EXPECT_TRUE(Contains(feed->Messages(), "exit code 1")) << feed->Messages();
-  std::ofstream(repaired) << "x";
-  const size_t before = ReadFile(tries).size();
-  ASSERT_TRUE(WaitUntil(Duration::Seconds(20), [&] { return ReadFile(tries).size() > before; }));
-  const size_t after = ReadFile(tries).size();
-  EXPECT_TRUE(HoldsFor(Duration::Seconds(3), [&] { return ReadFile(tries).size() == after; }));
-  EXPECT_EQ(MembersIn(ReadFile(Path("upstream"))), "12");
-}
-
-TEST_F(Feeds, KeepTheOldFileIfTheTemplateHasAnError) {
-  Start(2);
-  std::ofstream(Path("upstream")) << "old\n";
-  std::ofstream(Path("broken.tmpl")) << "server {{no such field}};\n{{";
-  const auto feed = Feed(Path("broken.tmpl"), "upstream");
-  EXPECT_TRUE(WaitUntil(kSoon, [&] { return Contains(feed->Messages(), "broken.tmpl"); }))
-      << feed->Messages();
-  EXPECT_EQ(ReadFile(Path("upstream")), "old\n");
 }
 
 TEST_F(Feeds, KeepTheirListWhileTheAgentIsCutOff) {

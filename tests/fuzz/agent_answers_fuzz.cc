@@ -4,12 +4,16 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <variant>
+#include <vector>
 
 #include "src/api/schema/schema.h"
 #include "src/base/check.h"
-#include "src/cli/ask/commands.h"
+#include "src/cli/command_line.h"
 #include "src/cli/common/command_context.h"
 #include "src/cli/common/output.h"
 #include "tests/fuzz/fuzz_target.h"
@@ -59,36 +63,41 @@ class NoProcess : public Process {
   std::string Login() override { return "me@host"; }
 };
 
-struct Case {
-  std::string_view name;
-  ExitCode (*run)(Context& context);
-};
+CommandDef Typed(const std::vector<std::string>& words) {
+  const Sources sources = {words, [](const std::string&) { return std::nullopt; }, nullptr};
+  return std::get<CommandLine>(ParseCommandLine(sources)).command;
+}
 
-constexpr Case kCases[] = {
-    {"members", [](Context& c) { return RunMembers(c, {}); }},
-    {"members by rtt", [](Context& c) { return RunMembers(c, {.sort = "rtt"}); }},
-    {"member", [](Context& c) { return RunMember(c, {"web-1"}); }},
-    {"why", [](Context& c) { return RunWhy(c, {"web-1"}); }},
-    {"doctor", [](Context& c) { return RunDoctor(c); }},
-    {"history", [](Context& c) { return RunHistory(c, {}); }},
-    {"ping", [](Context& c) { return RunPing(c, {.name = "web-1"}); }},
-    {"page", [](Context& c) { return RunPage(c); }},
-    {"status", [](Context& c) { return RunStatus(c, {}); }},
-    {"status check", [](Context& c) { return RunStatus(c, {.check = true}); }},
-    {"join", [](Context& c) { return RunJoin(c, {{"10.0.0.1"}}); }},
-    {"leave", [](Context& c) { return RunLeave(c); }},
-    {"reachability", [](Context& c) { return RunReachability(c); }},
-    {"services", [](Context& c) { return RunServices(c, {}); }},
-    {"owner", [](Context& c) { return RunOwner(c, {.key = "k"}); }},
-    {"events", [](Context& c) { return RunEvents(c, {}); }},
-    {"send", [](Context& c) { return RunSend(c, {.name = "x", .wait = "all"}); }},
-    {"retained", [](Context& c) { return RunRetained(c, {}); }},
-    {"presence list", [](Context& c) { return RunPresenceList(c); }},
-    {"presence purge", [](Context& c) { return RunPresencePurge(c, {"web-1"}); }},
-};
+// Null if no case has this name.
+const CommandDef* CaseNamed(std::string_view name) {
+  static const std::map<std::string_view, CommandDef> kCases = {
+      {"members", Typed({"members"})},
+      {"members by rtt", Typed({"members", "--sort=rtt"})},
+      {"member", Typed({"member", "web-1"})},
+      {"why", Typed({"why", "web-1"})},
+      {"doctor", Typed({"doctor"})},
+      {"history", Typed({"history"})},
+      {"ping", Typed({"ping", "web-1"})},
+      {"page", Typed({"page"})},
+      {"status", Typed({"status"})},
+      {"status check", Typed({"status", "--check"})},
+      {"join", Typed({"join", "10.0.0.1"})},
+      {"leave", Typed({"leave"})},
+      {"reachability", Typed({"reachability"})},
+      {"services", Typed({"services"})},
+      {"owner", Typed({"owner", "k"})},
+      {"events", Typed({"events"})},
+      {"send", Typed({"send", "x", "--wait=all"})},
+      {"retained", Typed({"retained"})},
+      {"presence list", Typed({"presence", "list"})},
+      {"presence purge", Typed({"presence", "purge", "web-1"})},
+  };
+  const auto found = kCases.find(name);
+  return found == kCases.end() ? nullptr : &found->second;
+}
 
 // What people read must be safe for their terminal. Programs get JSON, one value a line.
-void Run(const Case& command, std::string_view answer, int status, Format format) {
+void Run(const CommandDef& command, std::string_view answer, int status, Format format) {
   std::string out, messages;
   Output output({.format = format}, {}, [&](Output::Stream stream, std::string_view text) {
     (stream == Output::Stream::kData ? out : messages) += text;
@@ -98,7 +107,7 @@ void Run(const Case& command, std::string_view answer, int status, Format format
   FixedClock clock;
   NoProcess process;
   Context context{transport, output, clock, process};
-  command.run(context);
+  command.ask(context);
   MUSTER_CHECK(IsShowable(messages));
   if (format != Format::kJsonl) {
     MUSTER_CHECK(IsShowable(out));
@@ -119,12 +128,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   const std::string_view name = bytes.substr(0, bytes.find('\n'));
   const std::string_view answer = bytes.substr(std::min(name.size() + 1, size));
-  for (const muster::cli::Case& command : muster::cli::kCases) {
-    if (command.name != name) continue;
-    for (const Format format : {Format::kWide, Format::kName, Format::kJsonl}) {
-      Run(command, answer, 200, format);
-    }
-    Run(command, answer, 409, Format::kTable);
+  const muster::cli::CommandDef* const command = muster::cli::CaseNamed(name);
+  if (command == nullptr) return 0;
+  for (const Format format : {Format::kWide, Format::kName, Format::kJsonl}) {
+    muster::cli::Run(*command, answer, 200, format);
   }
+  muster::cli::Run(*command, answer, 409, Format::kTable);
   return 0;
 }

@@ -1,14 +1,17 @@
+#include <optional>
+#include <string>
 
 #include "src/api/schema/schema.h"
 #include "src/cli/ask/commands.h"
-#include "src/cli/show/member_rows.h"
+#include "src/cli/show/cells.h"
 
 namespace muster::cli {
 namespace {
 
-constexpr char kAwayPath[] = "/v1/self/away";
-
-}  // namespace
+struct AwayOptions {
+  std::string length;  // --for
+  bool end = false;
+};
 
 std::optional<Failure> CheckAway(const AwayOptions& options) {
   Failure failure{ExitCode::kUsage, "", "", "muster away --for 5m"};
@@ -25,11 +28,10 @@ std::optional<Failure> CheckAway(const AwayOptions& options) {
   return failure;
 }
 
-ExitCode RunAway(Context& context, const AwayOptions& options) {
-  const std::string body =
-      api::DumpJson(api::ToJson(api::AwayRequest{options.end ? "0s" : options.length}));
-  const auto answer = Ask<api::AwayAnswer>(context, "PUT", kAwayPath, body);
-  if (!answer.ok()) return context.output.Fail(answer.failure());
+Outcome RunAway(Context& context, const AwayOptions& options) {
+  const std::string body = BodyOf(api::AwayRequest{options.end ? "0s" : options.length});
+  const auto answer = Ask<api::AwayAnswer>(context, "PUT", "/v1/self/away", body);
+  if (!answer.ok()) return answer.failure();
   PrintAnswer(context.output, answer->body, "", [&] {
     context.output.DataLine(answer->away_until.empty()
                                 ? "not away"
@@ -50,6 +52,8 @@ The agent runs on until you stop it. While it is away, it is not ready (/v1/heal
 load balancers send it no new work. SIGTERM does not make it leave; 'muster leave' does.
 An absence lasts at most 24 hours.
 )"};
+
+}  // namespace
 
 CommandDef AwayCommand() {
   const auto values = std::make_shared<AwayOptions>();

@@ -2,6 +2,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/str_join.h"
 #include "src/api/schema/schema.h"
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/terminal_text.h"
@@ -9,6 +10,16 @@
 
 namespace muster::cli {
 namespace {
+
+struct EventsOptions {
+  std::vector<std::string> types;
+  std::string name;   // a glob
+  std::string since;  // a duration before now, or a time
+  bool from_start = false;
+  std::string cursor;
+  std::string exec;  // a command for the shell
+  std::optional<Duration> exec_timeout;
+};
 
 bool IsLoss(const std::string& type) { return type == "gap" || type == "reset"; }
 
@@ -45,23 +56,14 @@ class EventReader {
 };
 
 std::string EventReader::Path() const {
-  std::string path = "/v1/events";
-  char separator = '?';
-  const auto add = [&](const char* key, const std::string& value) {
-    if (value.empty()) return;
-    path += separator + std::string(key) + "=" + value;
-    separator = '&';
-  };
-  std::string types;
-  for (const std::string& type : types_) {
-    types += (types.empty() ? "" : ",") + api::Client::EscapePath(type);
-  }
-  add("type", types);
-  add("name", api::Client::EscapePath(options_.name));
-  add("since", api::Client::EscapePath(options_.since));
-  add("cursor", api::Client::EscapePath(options_.cursor));
-  add("from_start", options_.from_start ? "1" : "");
-  return path;
+  std::vector<std::string> types;
+  for (const std::string& type : types_) types.push_back(api::Client::EscapePath(type));
+  // The commas between the types are not escaped.
+  return WithQuery(types.empty() ? "/v1/events" : "/v1/events?type=" + absl::StrJoin(types, ","),
+                   {{"name", options_.name},
+                    {"since", options_.since},
+                    {"cursor", options_.cursor},
+                    {"from_start", options_.from_start ? "1" : ""}});
 }
 
 bool EventReader::Take(std::string_view line) {
@@ -101,20 +103,12 @@ bool EventReader::IsWanted(const std::string& type) const {
 }
 
 void EventReader::Print(const api::EventAnswer& event, std::string_view line) {
-  switch (output_.format()) {
-    case Format::kJson:
-    case Format::kJsonl:
-      output_.DataLine(line);
-      break;
-    case Format::kName:
-      if (const std::string name = NameOfEvent(event, line); !name.empty()) {
-        output_.DataLine(TerminalSafe(name));
-      }
-      break;
-    case Format::kTable:
-    case Format::kWide:
-      output_.DataLine(EventLine(event, line));
-      break;
+  if (output_.is_table()) {
+    output_.DataLine(EventLine(event, line));
+  } else if (output_.format() != Format::kName) {
+    output_.DataLine(line);
+  } else if (const std::string name = NameOfEvent(event, line); !name.empty()) {
+    output_.DataLine(TerminalSafe(name));
   }
 }
 
@@ -145,12 +139,10 @@ bool EventReader::Confirm(const std::string& id) {
   if (options_.cursor.empty()) return true;
   const Result<api::Response> moved =
       Call(context_, "PUT", "/v1/cursors/" + api::Client::EscapePath(options_.cursor),
-           api::DumpJson(api::ToJson(api::CursorPosition{id})));
+           BodyOf(api::CursorPosition{id}));
   if (!moved.ok()) failure_ = moved.failure();
   return moved.ok();
 }
-
-}  // namespace
 
 std::optional<Failure> CheckEvents(const EventsOptions& options) {
   if (!options.exec_timeout || !options.exec.empty()) return std::nullopt;
@@ -158,10 +150,10 @@ std::optional<Failure> CheckEvents(const EventsOptions& options) {
                  "--timeout limits the time of 'muster events' itself"};
 }
 
-ExitCode RunEvents(Context& context, const EventsOptions& options) {
+Outcome RunEvents(Context& context, const EventsOptions& options) {
   EventReader reader(context, options);
   const TimePoint end = context.clock.Now() + context.timeout;
-  Duration left = context.timeout_given ? context.timeout : Duration::Max();
+  Duration left = context.TimeoutOr(Duration::Max());
   while (true) {
     std::optional<Failure> failure = Stream(
         context, reader.Path(), left, [&](std::string_view line) { return reader.Take(line); });
@@ -169,7 +161,7 @@ ExitCode RunEvents(Context& context, const EventsOptions& options) {
     if (!failure) return ExitCode::kOk;
     // The agent restarts, or the command took long. The cursor knows where to go on.
     const bool is_closed = failure->exit == ExitCode::kUnreachable && !reader.failure();
-    if (!is_closed || !reader.TakeCursorUse()) return context.output.Fail(*failure);
+    if (!is_closed || !reader.TakeCursorUse()) return *failure;
     if (context.timeout_given) left = std::max(end - context.clock.Now(), Duration::Millis(1));
   }
 }
@@ -204,6 +196,8 @@ removed when events have been waiting for its reader for a week.
 With --exec, one command runs at a time. After 30 s, a warning says which event it holds up. If
 'events' ends, the command ends, too, with all that it has started.
 )"};
+
+}  // namespace
 
 CommandDef EventsCommand() {
   const auto values = std::make_shared<EventsOptions>();

@@ -1,23 +1,28 @@
 #include <algorithm>
+#include <span>
 #include <string>
-#include <utility>
 #include <vector>
 
+#include "absl/strings/str_join.h"
 #include "src/api/schema/schema.h"
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/show/incidents.h"
-#include "src/cli/show/member_rows.h"
 
 namespace muster::cli {
 namespace {
+
+struct HistoryOptions {
+  std::string name;  // of a member; empty: all
+  std::string since;
+  std::string until;
+};
 
 // "web-1, web-2, web-3 and 9 others".
 std::string Names(const std::vector<std::string>& names, bool all) {
   constexpr size_t kShown = 5;
   const size_t shown = all || names.size() <= kShown + 1 ? names.size() : kShown;
-  std::string text;
-  for (size_t i = 0; i < shown; ++i) text += (i == 0 ? "" : ", ") + TerminalSafe(names[i]);
+  const std::string text = absl::StrJoin(std::span(names).first(shown), ", ");
   if (shown == names.size()) return text;
   return text + " and " + std::to_string(names.size() - shown) + " others";
 }
@@ -41,54 +46,34 @@ std::string Sentence(const Incident& incident, bool all) {
   std::string text = Names(incident.members, all);
   if (!incident.what.empty()) text += (text.empty() ? "" : " ") + incident.what;
   if (!incident.missing.empty()) text += "; not back: " + Names(incident.missing, all);
-  if (!incident.why.empty()) text += (text.empty() ? "" : ": ") + TerminalSafe(incident.why);
+  if (!incident.why.empty()) text += (text.empty() ? "" : ": ") + incident.why;
   return text;
 }
 
 std::string RenderHistory(const std::vector<Incident>& incidents, int64_t now_us,
                           const Output& output) {
-  const bool is_wide = output.format() == Format::kWide;
-  Table table;
-  if (output.headers() && !incidents.empty()) {
-    table.AddRow({{"TIME", Paint::kBold},
-                  {"LASTED", Paint::kBold},
-                  {"NOTICED BY", Paint::kBold},
-                  {"WHAT HAPPENED", Paint::kBold}});
-  }
+  Table table = {"TIME", "LASTED", "NOTICED BY", "WHAT HAPPENED"};
   for (const Incident& incident : incidents) {
     const std::string time = api::FormatTime(incident.begin_us);
     const bool is_open = incident.end == Incident::End::kOpen;
-    table.AddRow({{time.substr(0, time.find('.')) + "Z"},
+    table.AddRow({time.substr(0, time.find('.')) + "Z",
                   {Lasted(incident, now_us), is_open ? Paint::kBad : Paint::kNone},
-                  {incident.by.empty() ? "-" : Names(incident.by, is_wide)},
-                  {Sentence(incident, is_wide)}});
+                  incident.by.empty() ? "-" : Names(incident.by, output.is_wide()),
+                  Sentence(incident, output.is_wide())});
   }
   return table.Render(output);
 }
 
-std::string Path(const HistoryOptions& options) {
-  std::string path = "/v1/history";
-  char separator = '?';
-  for (const auto& [key, value] :
-       {std::pair("name", options.name), std::pair("since", options.since),
-        std::pair("until", options.until)}) {
-    if (value.empty()) continue;
-    path += separator + std::string(key) + "=" + api::Client::EscapePath(value);
-    separator = '&';
-  }
-  return path;
-}
-
-}  // namespace
-
-ExitCode RunHistory(Context& context, const HistoryOptions& options) {
+Outcome RunHistory(Context& context, const HistoryOptions& options) {
   Output& output = context.output;
-  const auto events = Ask<std::vector<api::EventAnswer>>(context, "GET", Path(options));
-  if (!events.ok()) return output.Fail(events.failure());
+  const std::string path = WithQuery(
+      "/v1/history", {{"name", options.name}, {"since", options.since}, {"until", options.until}});
+  const auto events = Ask<std::vector<api::EventAnswer>>(context, "GET", path);
+  if (!events.ok()) return events.failure();
   if (events->empty() && !options.name.empty()) {
     // The name may be wrong.
     const auto member = Call(context, "GET", MemberPath(options.name));
-    if (!member.ok()) return output.Fail(member.failure());
+    if (!member.ok()) return member.failure();
   }
   if (output.format() == Format::kJson) {
     output.DataLine(events->body);
@@ -109,8 +94,8 @@ ExitCode RunHistory(Context& context, const HistoryOptions& options) {
     for (const std::string& name : names) output.DataLine(TerminalSafe(name));
     return ExitCode::kOk;
   }
-  const auto status = Ask<api::StatusAnswer>(context, "GET", "/v1/status");
-  if (!status.ok()) return output.Fail(status.failure());
+  const auto status = Ask<api::StatusAnswer>(context, "GET", kStatusPath);
+  if (!status.ok()) return status.failure();
   size_t size = 0;
   for (const auto& [state, count] : status->members) size += static_cast<size_t>(count);
   const std::vector<Incident> incidents = FindIncidents(*events, size);
@@ -141,6 +126,8 @@ If a member fails, all its services are down, too. They have no line of their ow
 With -o json and -o jsonl you get each single change. 'muster events --since 1h' prints them, too,
 and goes on live.
 )"};
+
+}  // namespace
 
 CommandDef HistoryCommand() {
   const auto values = std::make_shared<HistoryOptions>();

@@ -1,3 +1,4 @@
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -6,37 +7,31 @@
 #include "src/agent/keys/key_settings.h"
 #include "src/api/schema/schema.h"
 #include "src/cli/ask/commands.h"
-#include "src/cli/common/terminal_text.h"
+#include "src/cli/common/user_file.h"
 
 namespace muster::cli {
 namespace {
 
+struct JoinOptions {
+  std::vector<std::string> addresses;
+  std::string key_file;  // keys of that cluster, for this agent
+};
+
 constexpr char kJoinPath[] = "/v1/join";
 
-void PrintJoined(Output& output, const std::string& body, const api::JoinAnswer& answer) {
-  switch (output.format()) {
-    case Format::kJson:
-      output.DataLine(body);
-      return;
-    case Format::kJsonl:
-      for (const api::JoinResult& result : answer.results) output.DataLine(result.json);
-      return;
-    case Format::kName:
-      for (const api::JoinResult& result : answer.results) {
-        if (result.ok) output.DataLine(TerminalSafe(result.address));
-      }
-      return;
-    case Format::kTable:
-    case Format::kWide:
-      break;
-  }
-  Table table;
-  for (const api::JoinResult& result : answer.results) {
-    table.AddRow({{TerminalSafe(result.address)},
-                  {result.ok ? "joined" : "failed", result.ok ? Paint::kGood : Paint::kBad},
-                  {TerminalSafe(result.error)}});
-  }
-  output.Data(table.Render(output));
+void PrintJoined(Output& output, const Answer<api::JoinAnswer>& answer) {
+  const auto if_joined = [](const api::JoinResult& result) {
+    return result.ok ? std::optional(result.address) : std::nullopt;
+  };
+  PrintList(output, answer.body, answer.results, if_joined, [&] {
+    Table table;
+    for (const api::JoinResult& result : answer.results) {
+      table.AddRow({result.address,
+                    {result.ok ? "joined" : "failed", result.ok ? Paint::kGood : Paint::kBad},
+                    result.error});
+    }
+    output.Data(table.Render(output));
+  });
 }
 
 // The keys in the file, each as the agent wants it.
@@ -50,36 +45,30 @@ Result<std::vector<std::string>> ReadKeys(const Context& context, const std::str
   const agent::ActingAsOwner owner(path);  // with sudo, the file is still that of the user
   const absl::StatusOr<seal::KeyRing> ring = agent::ReadKeyFile(path);
   if (!ring.ok()) {
-    const std::string text(ring.status().message());  // "FACT; REMEDY"
-    const size_t split = text.find("; ");
-    return Failure{ExitCode::kUsage, "cannot use the key file", text.substr(0, split),
-                   split == std::string::npos ? "" : text.substr(split + 2)};
+    return FailureOfText(ExitCode::kUsage, "cannot use the key file", ring.status(), "");
   }
   std::vector<std::string> keys;
   for (const seal::ClusterKey& key : ring->keys()) keys.push_back(key.ToText());
   return keys;
 }
 
-}  // namespace
-
-ExitCode RunJoin(Context& context, const JoinOptions& options) {
+Outcome RunJoin(Context& context, const JoinOptions& options) {
   api::JoinRequest request{options.addresses, {}};
-  const std::string without_keys = api::DumpJson(api::ToJson(request));
+  const std::string without_keys = BodyOf(request);
   if (!options.key_file.empty()) {
     Result<std::vector<std::string>> keys = ReadKeys(context, options.key_file);
-    if (!keys.ok()) return context.output.Fail(keys.failure());
+    if (!keys.ok()) return keys.failure();
     request.keys = *std::move(keys);
   }
-  auto answer =
-      Ask<api::JoinAnswer>(context, "POST", kJoinPath, api::DumpJson(api::ToJson(request)));
+  auto answer = Ask<api::JoinAnswer>(context, "POST", kJoinPath, BodyOf(request));
   if (answer.ok() && answer->needs_restart.value_or(false)) {
     context.output.Talk("the agent has the key now; restarting it, because it began without one");
     const auto restarted = RestartAgent(context);
-    if (!restarted.ok()) return context.output.Fail(restarted.failure());
+    if (!restarted.ok()) return restarted.failure();
     answer = Ask<api::JoinAnswer>(context, "POST", kJoinPath, without_keys);
   }
-  if (!answer.ok()) return context.output.Fail(answer.failure());
-  PrintJoined(context.output, answer->body, *answer);
+  if (!answer.ok()) return answer.failure();
+  PrintJoined(context.output, *answer);
   if (answer->joined > 0) return ExitCode::kOk;
   Failure failure{
       ExitCode::kError,
@@ -91,7 +80,7 @@ ExitCode RunJoin(Context& context, const JoinOptions& options) {
     failure.remedy = failure.fact.substr(split + 2);
     failure.fact.resize(split);
   }
-  return context.output.Fail(failure);
+  return failure;
 }
 
 const CommandText kJoinText = {
@@ -105,6 +94,8 @@ const CommandText kJoinText = {
 With --key-file, the agent saves the key in its own key file. If it began without a key, it restarts
 itself. Only the agent's user can do that, on the agent's host.
 )"};
+
+}  // namespace
 
 CommandDef JoinCommand() {
   const auto values = std::make_shared<JoinOptions>();

@@ -4,17 +4,25 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "src/api/schema/schema.h"
 #include "src/base/user_text.h"
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/common/user_file.h"
-#include "src/cli/show/member_rows.h"
+#include "src/seal/cluster_key.h"
 
-// `muster keys list`, `add`, `use`, `remove`, `rotate` and `replace`. They never show a key.
+// `muster keys list`, `add`, `use`, `remove`, `rotate` and `replace`. They never show a key. Only
+// `muster keygen` does, and it needs no agent.
 
 namespace muster::cli {
 namespace {
+
+struct KeysOptions {
+  std::string key;  // add: "-" for standard input, or empty for a new key; else an id
+  bool force = false;
+};
 
 constexpr char kKeysPath[] = "/v1/keys";
 // Members that do not answer take the agent some seconds.
@@ -25,43 +33,28 @@ constexpr int kStepsMax = 20;
 // Room for a key, and for comments.
 constexpr size_t kKeyBytesMax = 16'384;
 
-using Keys = Answer<api::KeysAnswer>;
-
-Result<Keys> Send(Context& context, api::KeysRequest request) {
-  return Read<api::KeysAnswer>(
-      context, kKeysPath,
-      Call(context, "POST", kKeysPath, api::DumpJson(api::ToJson(std::move(request))),
-           context.timeout_given ? context.timeout : kRotationTimeout));
-}
-
-std::string JoinKeys(const std::vector<std::string>& keys) {
-  std::string text;
-  for (const std::string& key : keys) text += (text.empty() ? "" : " ") + key;
-  return text;
+Result<Answer<api::KeysAnswer>> Send(Context& context, api::KeysRequest request) {
+  return Ask<api::KeysAnswer>(context, "POST", kKeysPath, BodyOf(std::move(request)),
+                              context.TimeoutOr(kRotationTimeout));
 }
 
 std::string RenderKeys(const api::KeysAnswer& answer, const Output& output) {
-  Table table;
-  if (output.headers()) {
-    table.AddRow({{"MEMBER", Paint::kBold}, {"SENDS WITH", Paint::kBold}, {"KEYS", Paint::kBold}});
-  }
+  Table table = {"MEMBER", "SENDS WITH", "KEYS"};
   size_t answers = 0;
   for (const api::KeysMember& member : answer.members) {
-    const bool has_answered = !member.keys.empty();
-    answers += has_answered;
-    table.AddRow({{TerminalSafe(member.name.empty() ? member.id : member.name)},
-                  {has_answered ? TerminalSafe(member.sends_with) : "-"},
-                  {has_answered ? TerminalSafe(JoinKeys(member.keys))
-                                : "no answer (" + TerminalSafe(member.status) + ")",
-                   has_answered ? Paint::kNone : Paint::kWarning}});
+    const std::string name = member.name.empty() ? member.id : member.name;
+    if (member.keys.empty()) {
+      table.AddRow({name, "-", {"no answer (" + member.status + ")", Paint::kWarning}});
+    } else {
+      table.AddRow({name, member.sends_with, absl::StrJoin(member.keys, " ")});
+      ++answers;
+    }
   }
-  if (!output.headers()) return table.Render(output);
-  std::string open;
+  std::string summary = absl::StrCat(answers, " of ", answer.members.size(), " members answered");
   for (const std::string& point : answer.open.value_or(std::vector<std::string>())) {
-    open += "open: " + TerminalSafe(point) + "\n";
+    summary += "\nopen: " + TerminalSafe(point);
   }
-  return table.Render(output) + std::to_string(answers) + " of " +
-         std::to_string(answer.members.size()) + " members answered\n" + open;
+  return table.Render(output, summary);
 }
 
 // "web-7: its disk is full": the members that have not done what the request says. Those that never
@@ -75,24 +68,19 @@ std::string Laggards(const api::KeysAnswer& answer, bool is_forced) {
   return text;
 }
 
-std::string CutOff(const api::KeysAnswer& answer) {
+void WarnOfCutOff(Output& output, const api::KeysAnswer& answer) {
   std::string names;
   for (const api::KeysMember& member : answer.members) {
     if (member.keys.empty()) names += (names.empty() ? "" : ", ") + member.name;
   }
-  return names;
-}
-
-void WarnOfCutOff(Output& output, const api::KeysAnswer& answer) {
-  const std::string names = CutOff(answer);
   if (names.empty()) return;
   output.Talk("cut off until they get the key file of another member: " + TerminalSafe(names));
 }
 
-ExitCode ChangeKeys(Context& context, api::KeysRequest request, const std::string& done) {
+Outcome ChangeKeys(Context& context, api::KeysRequest request, const std::string& done) {
   const bool is_forced = request.force.value_or(false);
   const auto answer = Send(context, std::move(request));
-  if (!answer.ok()) return context.output.Fail(answer.failure());
+  if (!answer.ok()) return answer.failure();
   const std::string key = answer->key.value_or("");
   const std::string laggards = Laggards(*answer, is_forced);
   PrintAnswer(context.output, answer->body, key, [&] {
@@ -100,8 +88,8 @@ ExitCode ChangeKeys(Context& context, api::KeysRequest request, const std::strin
   });
   if (is_forced) WarnOfCutOff(context.output, *answer);
   if (laggards.empty()) return ExitCode::kOk;
-  return context.output.Fail({ExitCode::kError, "some members have not done it", laggards,
-                              "mend them, and run the command again"});
+  return Failure{ExitCode::kError, "some members have not done it", laggards,
+                 "mend them, and run the command again"};
 }
 
 Result<std::string> ReadKeyInput(Context& context) {
@@ -133,31 +121,14 @@ std::string GateText(int64_t gate, const std::string& key) {
   return number + "no member needs another key; the old ones are removed";
 }
 
-}  // namespace
-
-ExitCode RunKeysList(Context& context) {
+Outcome RunKeysList(Context& context) {
   Output& output = context.output;
   auto answer = Ask<api::KeysAnswer>(context, "GET", kKeysPath);
-  if (!answer.ok()) return output.Fail(answer.failure());
+  if (!answer.ok()) return answer.failure();
   std::stable_sort(answer->members.begin(), answer->members.end(),
                    [](const auto& a, const auto& b) { return a.name < b.name; });
-  switch (output.format()) {
-    case Format::kJson:
-      output.DataLine(answer->body);
-      break;
-    case Format::kJsonl:
-      for (const api::KeysMember& member : answer->members) output.DataLine(member.json);
-      break;
-    case Format::kName:
-      for (const api::KeysMember& member : answer->members) {
-        output.DataLine(TerminalSafe(member.name));
-      }
-      break;
-    case Format::kTable:
-    case Format::kWide:
-      output.Data(RenderKeys(*answer, output));
-      break;
-  }
+  PrintList(output, answer->body, answer->members, &api::KeysMember::name,
+            [&] { output.Data(RenderKeys(*answer, output)); });
   return ExitCode::kOk;
 }
 
@@ -169,54 +140,53 @@ std::optional<Failure> CheckKeysAdd(const KeysOptions& options) {
                  "muster keys add - < FILE"};
 }
 
-ExitCode RunKeysAdd(Context& context, const KeysOptions& options) {
+Outcome RunKeysAdd(Context& context, const KeysOptions& options) {
   api::KeysRequest request;
   request.action = "add";
   if (options.key == "-") {
     Result<std::string> key = ReadKeyInput(context);
-    if (!key.ok()) return context.output.Fail(key.failure());
+    if (!key.ok()) return key.failure();
     request.key = *std::move(key);
   }
   return ChangeKeys(context, std::move(request), "all members have the key ");
 }
 
-ExitCode RunKeysUse(Context& context, const KeysOptions& options) {
+Outcome RunKeysUse(Context& context, const KeysOptions& options) {
   return ChangeKeys(context, {"use", options.key, options.force}, "all members send with the key ");
 }
 
-ExitCode RunKeysRemove(Context& context, const KeysOptions& options) {
+Outcome RunKeysRemove(Context& context, const KeysOptions& options) {
   return ChangeKeys(context, {"remove", options.key, options.force}, "no member has the key ");
 }
 
-ExitCode RunKeysRotate(Context& context, const KeysOptions& options) {
+Outcome RunKeysRotate(Context& context, const KeysOptions& options) {
   Output& output = context.output;
   api::KeysRequest request;
   request.action = "rotate";
   if (options.force) request.force = true;
-  const bool is_for_people = output.format() == Format::kTable || output.format() == Format::kWide;
   int64_t passed = 0;
   for (int step = 0; step < kStepsMax; ++step) {
     const auto answer = Send(context, request);
-    if (!answer.ok()) return output.Fail(answer.failure());
+    if (!answer.ok()) return answer.failure();
     const std::string key = answer->key.value_or("");
     request.key = key;
     if (step == 0 && options.force) WarnOfCutOff(output, *answer);
     for (; passed < answer->gates.value_or(0); ++passed) {
       const std::string text = GateText(passed + 1, TerminalSafe(key));
-      is_for_people ? output.DataLine(text) : output.Talk(text);
+      output.is_table() ? output.DataLine(text) : output.Talk(text);
     }
     if (answer->gates.value_or(0) >= kGates) {
       PrintAnswer(output, answer->body, key, [] {});
       return ExitCode::kOk;
     }
     if (const std::string laggards = Laggards(*answer, options.force); !laggards.empty()) {
-      return output.Fail({ExitCode::kError,
-                          "the rotation waits for members; all of them still understand each other",
-                          laggards, "mend them, and run 'muster keys rotate' again"});
+      return Failure{ExitCode::kError,
+                     "the rotation waits for members; all of them still understand each other",
+                     laggards, "mend them, and run 'muster keys rotate' again"};
     }
   }
-  return output.Fail({ExitCode::kError, "the rotation does not end", "members join all the time",
-                      "run 'muster keys rotate' again"});
+  return Failure{ExitCode::kError, "the rotation does not end", "members join all the time",
+                 "run 'muster keys rotate' again"};
 }
 
 std::optional<Failure> CheckKeysReplace(const KeysOptions& options) {
@@ -225,35 +195,41 @@ std::optional<Failure> CheckKeysReplace(const KeysOptions& options) {
   return failure;
 }
 
-ExitCode RunKeysReplace(Context& context, const KeysOptions& options) {
+Outcome RunKeysReplace(Context& context, const KeysOptions& options) {
   Output& output = context.output;
   // The agent refuses it over TCP, but the key would have travelled by then.
   if (!context.transport.url().starts_with("unix:")) {
-    return output.Fail({ExitCode::kUsage, "the new key must not travel to another host", "",
-                        "run this command on the agent's host, with its unix socket"});
+    return Failure{ExitCode::kUsage, "the new key must not travel to another host", "",
+                   "run this command on the agent's host, with its unix socket"};
   }
   const Result<std::string> key = ReadKeyInput(context);
-  if (!key.ok()) return output.Fail(key.failure());
+  if (!key.ok()) return key.failure();
   const auto answer = Send(context, {"replace", *key, options.force});
-  if (!answer.ok()) return output.Fail(answer.failure());
+  if (!answer.ok()) return answer.failure();
   const bool is_done = answer->gates.value_or(0) >= kGates;
   PrintAnswer(output, answer->body, answer->key.value_or(""), [&] {
     if (is_done) output.Data(ReplacedText(*answer));
   });
   if (is_done) return ExitCode::kOk;
-  return output.Fail(
-      {ExitCode::kNoMatch, "this agent has the new key, but the leaked key still works",
-       Laggards(*answer, false),
-       "run this command on these hosts; if none of them is yours and runs, add --force here"});
+  return Failure{
+      ExitCode::kNoMatch, "this agent has the new key, but the leaked key still works",
+      Laggards(*answer, false),
+      "run this command on these hosts; if none of them is yours and runs, add --force here"};
 }
-
-namespace {
 
 OptionDef ForceOption(KeysOptions& values) {
   return {"--force", "", "also if members are missing; they are cut off", &values.force};
 }
 
-}  // namespace
+const CommandText kKeygenText = {
+    "keygen", "", "print a new key for a cluster",
+    R"(  muster keygen
+  (umask 077; muster keygen > cluster.key)    write it into a file that nobody else can read
+  muster agent --key-file cluster.key         on each host, with a copy of this file
+)",
+    R"(All members of a cluster have the same key. Without it, nobody can read what they say, join
+them, or forge a message. The agent refuses a key file that other users can read.
+)"};
 
 const CommandText kKeysListText = {"keys list", "", "show which keys each member has",
                                    R"(  muster keys list
@@ -266,8 +242,6 @@ If a member does not answer, its status is shown.
 Lines with 'open:' say what the keys do not protect yet.
 )"};
 
-CommandDef KeysListCommand() { return {kKeysListText, RunKeysList}; }
-
 const CommandText kKeysAddText = {
     "keys add", "[-]", "give another key to all members",
     R"(  muster keys add                   make a new key, and print its id
@@ -279,11 +253,6 @@ const CommandText kKeysAddText = {
 Do not use this after a key has leaked: see 'muster keys replace'.
 )"};
 
-CommandDef KeysAddCommand() {
-  const auto values = std::make_shared<KeysOptions>();
-  return {kKeysAddText, values, {{"KEY", "", "", &values->key}}, RunKeysAdd, CheckKeysAdd};
-}
-
 const CommandText kKeysUseText = {
     "keys use", "KEY-ID", "make all members send with this key",
     R"(  muster keys use 5e6f7a8b
@@ -292,12 +261,6 @@ const CommandText kKeysUseText = {
 With --force, missing members are cut off until they get the key file of another member.
 )"};
 
-CommandDef KeysUseCommand() {
-  const auto values = std::make_shared<KeysOptions>();
-  return {
-      kKeysUseText, values, {Required("KEY-ID", &values->key), ForceOption(*values)}, RunKeysUse};
-}
-
 const CommandText kKeysRemoveText = {
     "keys remove", "KEY-ID", "remove a key from all members",
     R"(  muster keys remove 1a2b3c4d
@@ -305,14 +268,6 @@ const CommandText kKeysRemoveText = {
     R"(This is refused if a member sends with the key, or if members are missing.
 With --force, missing members are cut off until they get the key file of another member.
 )"};
-
-CommandDef KeysRemoveCommand() {
-  const auto values = std::make_shared<KeysOptions>();
-  return {kKeysRemoveText,
-          values,
-          {Required("KEY-ID", &values->key), ForceOption(*values)},
-          RunKeysRemove};
-}
 
 const CommandText kKeysRotateText = {"keys rotate", "",
                                      "replace the key of the cluster by a new one",
@@ -333,11 +288,6 @@ Do not use this after a key has leaked: the thief can be a member, and gets the 
 'muster keys replace' then.
 )"};
 
-CommandDef KeysRotateCommand() {
-  const auto values = std::make_shared<KeysOptions>();
-  return {kKeysRotateText, values, {ForceOption(*values)}, RunKeysRotate};
-}
-
 const CommandText kKeysReplaceText = {
     "keys replace", "-", "shut out somebody who has the key",
     R"(  muster keys replace - < new.key            on each of your hosts
@@ -351,6 +301,43 @@ switches all members to the new key, removes all other keys, says 'done', and ex
 
 An agent that restarts before the end needs the command again.
 )"};
+
+}  // namespace
+
+CommandDef KeygenCommand() {
+  return {kKeygenText, [](Outside& outside) {
+            std::string key = seal::ClusterKey::Make().ToText();
+            outside.output.DataLine(key);
+            seal::Wipe(&key);
+            return ExitCode::kOk;
+          }};
+}
+
+CommandDef KeysListCommand() { return {kKeysListText, RunKeysList}; }
+
+CommandDef KeysAddCommand() {
+  const auto values = std::make_shared<KeysOptions>();
+  return {kKeysAddText, values, {{"KEY", "", "", &values->key}}, RunKeysAdd, CheckKeysAdd};
+}
+
+CommandDef KeysUseCommand() {
+  const auto values = std::make_shared<KeysOptions>();
+  return {
+      kKeysUseText, values, {Required("KEY-ID", &values->key), ForceOption(*values)}, RunKeysUse};
+}
+
+CommandDef KeysRemoveCommand() {
+  const auto values = std::make_shared<KeysOptions>();
+  return {kKeysRemoveText,
+          values,
+          {Required("KEY-ID", &values->key), ForceOption(*values)},
+          RunKeysRemove};
+}
+
+CommandDef KeysRotateCommand() {
+  const auto values = std::make_shared<KeysOptions>();
+  return {kKeysRotateText, values, {ForceOption(*values)}, RunKeysRotate};
+}
 
 CommandDef KeysReplaceCommand() {
   const auto values = std::make_shared<KeysOptions>();

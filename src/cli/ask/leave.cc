@@ -1,6 +1,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "src/api/schema/schema.h"
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/terminal_text.h"
@@ -8,31 +9,32 @@
 namespace muster::cli {
 namespace {
 
-constexpr char kLeavePath[] = "/v1/leave";
+struct ForceLeaveOptions {
+  std::string name;
+  bool prune = false;
+  bool evict = false;
+};
 
-}  // namespace
-
-ExitCode RunLeave(Context& context) {
-  const auto answer = Ask<api::LeaveAnswer>(context, "POST", kLeavePath);
-  if (!answer.ok()) return context.output.Fail(answer.failure());
+Outcome RunLeave(Context& context) {
+  const auto answer = Ask<api::LeaveAnswer>(context, "POST", "/v1/leave");
+  if (!answer.ok()) return answer.failure();
   PrintAnswer(context.output, answer->body, "", [&] {
     // Only a few members are asked, however many there are.
     context.output.DataLine(answer->asked == 0
                                 ? "left: there was no other live member to tell"
-                                : "left: " + std::to_string(answer->confirmed) + " of " +
-                                      std::to_string(answer->asked) +
-                                      " peers that were asked confirmed it" +
-                                      (answer->confirmed > 0 ? ", and pass it on" : ""));
+                                : absl::StrCat("left: ", answer->confirmed, " of ", answer->asked,
+                                               " peers that were asked confirmed it",
+                                               answer->confirmed > 0 ? ", and pass it on" : ""));
   });
   return ExitCode::kOk;
 }
 
-ExitCode RunForceLeave(Context& context, const ForceLeaveOptions& options) {
-  std::string path = MemberPath(options.name);
-  if (options.prune) path += "?prune=1";
-  if (options.evict) path += options.prune ? "&evict=1" : "?evict=1";
+Outcome RunForceLeave(Context& context, const ForceLeaveOptions& options) {
+  const std::string path =
+      WithQuery(MemberPath(options.name),
+                {{"prune", options.prune ? "1" : ""}, {"evict", options.evict ? "1" : ""}});
   const Result<api::Response> response = Call(context, "DELETE", path);
-  if (!response.ok()) return context.output.Fail(response.failure());
+  if (!response.ok()) return response.failure();
   const auto answer =
       api::ReadAnswer<api::ForceLeaveAnswer>(response->body).value_or(api::ForceLeaveAnswer());
   std::vector<api::MemberReference> members =
@@ -62,8 +64,6 @@ const CommandText kLeaveText = {"leave", "", "make the agent leave the cluster a
                                 R"(Prints how many peers confirmed that the agent leaves.
 )"};
 
-CommandDef LeaveCommand() { return {kLeaveText, RunLeave}; }
-
 const CommandText kForceLeaveText = {
     "force-leave", "NAME", "mark failed members as left",
     R"(  muster force-leave web-9              mark it as left
@@ -74,6 +74,10 @@ const CommandText kForceLeaveText = {
 live member has the name, the command is refused without --evict (exit code 1). If nothing
 matches, the exit code is 3.
 )"};
+
+}  // namespace
+
+CommandDef LeaveCommand() { return {kLeaveText, RunLeave}; }
 
 CommandDef ForceLeaveCommand() {
   const auto values = std::make_shared<ForceLeaveOptions>();

@@ -3,10 +3,8 @@
 #include <vector>
 
 #include "src/cli/ask/commands.h"
-#include "src/cli/common/answers.h"
-#include "src/cli/common/terminal_text.h"
+#include "src/cli/show/cells.h"
 #include "src/cli/show/event_text.h"
-#include "src/cli/show/member_rows.h"
 
 namespace muster::cli {
 namespace {
@@ -20,48 +18,39 @@ constexpr char kChangesPath[] =
 std::string RenderMember(const Member& member, const std::vector<api::EventAnswer>& changes,
                          int64_t now_us, const Output& output) {
   Table table;
-  const auto add = [&](const char* title, const std::string& text, Paint paint = Paint::kNone) {
-    table.AddRow({{title, Paint::kBold}, {text, paint}});
-  };
-  add("Name", TerminalSafe(member.name) + (member.self ? "  (this agent)" : ""));
-  add("Status", FormatStatus(member), PaintOfStatus(member.status));
+  table.AddField("Name", member.name + (member.self ? "  (this agent)" : ""));
+  table.AddField("Status", FormatStatus(member), PaintOfStatus(member.status));
   if (!member.reason.empty()) {
-    add("Reason", TerminalSafe(member.reason) + (member.unconfirmed ? " (unconfirmed)" : ""));
+    table.AddField("Reason", member.reason + (member.unconfirmed ? " (unconfirmed)" : ""));
   }
-  for (const std::string& note : member.notes) add("Note", TerminalSafe(note), Paint::kWarning);
-  add("Address", TerminalSafe(member.address));
-  add("Since", FormatAgo(member.since, now_us));
-  add("RTT", FormatRtt(member));
-  add("Health", std::to_string(member.health));
-  add("Incarnation", TerminalSafe(member.incarnation));
-  add("Id", TerminalSafe(member.id));
-  add("Version", FormatVersion(member));
-  add("Tags", member.tags.empty() ? "-" : FormatTags(member.tags));
+  for (const std::string& note : member.notes) table.AddField("Note", note, Paint::kWarning);
+  table.AddField("Address", member.address);
+  table.AddField("Since", FormatAgo(member.since, now_us));
+  table.AddField("RTT", FormatRtt(member));
+  table.AddField("Health", std::to_string(member.health));
+  table.AddField("Incarnation", member.incarnation);
+  table.AddField("Id", member.id);
+  table.AddField("Version", FormatVersion(member));
+  table.AddField("Tags", member.tags.empty() ? "-" : FormatTags(member.tags));
   const char* title = "Changes";
   for (const api::EventAnswer& change : changes) {
-    add(std::exchange(title, ""), TerminalSafe(change.time + "  " + DetailOfEvent(change, "")));
+    table.AddField(std::exchange(title, ""), change.time + "  " + DetailOfEvent(change, ""));
   }
   return table.Render(output);
 }
 
-}  // namespace
-
-ExitCode RunMember(Context& context, const MemberOptions& options) {
-  const std::string path = MemberPath(options.name);
-  const auto member = Ask<Member>(context, "GET", path);
-  if (!member.ok()) return context.output.Fail(member.failure());
-  ExitCode exit = ExitCode::kOk;
-  PrintAnswer(context.output, member->body, member->name, [&] {
-    const auto changes = Ask<std::vector<api::EventAnswer>>(
-        context, "GET", kChangesPath + api::Client::EscapePath(member->name));
-    if (!changes.ok()) {
-      exit = context.output.Fail(changes.failure());
-      return;
-    }
-    context.output.Data(
-        RenderMember(*member, *changes, context.clock.UnixMicros(), context.output));
-  });
-  return exit;
+Outcome RunMember(Context& context, const std::string& name) {
+  const auto member = Ask<Member>(context, "GET", MemberPath(name));
+  if (!member.ok()) return member.failure();
+  if (!context.output.is_table()) {
+    PrintAnswer(context.output, member->body, member->name, nullptr);
+    return ExitCode::kOk;
+  }
+  const auto changes = Ask<std::vector<api::EventAnswer>>(
+      context, "GET", kChangesPath + api::Client::EscapePath(member->name));
+  if (!changes.ok()) return changes.failure();
+  context.output.Data(RenderMember(*member, *changes, context.clock.UnixMicros(), context.output));
+  return ExitCode::kOk;
 }
 
 const CommandText kMemberText = {
@@ -74,9 +63,11 @@ const CommandText kMemberText = {
 1, and the error lists their ids.
 )"};
 
+}  // namespace
+
 CommandDef MemberCommand() {
-  const auto values = std::make_shared<MemberOptions>();
-  return {kMemberText, values, {Required("NAME", &values->name)}, RunMember};
+  const auto values = std::make_shared<std::string>();
+  return {kMemberText, values, {Required("NAME", values.get())}, RunMember};
 }
 
 }  // namespace muster::cli

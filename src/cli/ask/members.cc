@@ -1,125 +1,214 @@
 #include <algorithm>
+#include <functional>
+#include <map>
+#include <span>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "src/cli/ask/commands.h"
-#include "src/cli/common/answers.h"
-#include "src/cli/common/long_poll.h"
 #include "src/cli/common/terminal_text.h"
-#include "src/cli/show/member_rows.h"
+#include "src/cli/show/cells.h"
 #include "src/cli/show/watch_screen.h"
 
 namespace muster::cli {
 namespace {
 
-// The request. The agent filters, so that its JSON can be printed unchanged.
-std::string MembersPathOf(const MembersOptions& options) {
-  api::StringMap parameters = {{"name", options.glob}, {"status", options.status}};
-  for (const std::string& tag : options.tags) parameters.emplace_back("tag", tag);
-  return WithQuery(kMembersPath, parameters);
+struct MembersOptions {
+  std::string glob;               // NAME-GLOB; empty: all
+  std::string status;             // --status alive,failed; empty: all
+  std::vector<std::string> tags;  // --tag k=regex; all must match
+  std::string sort;               // --sort; empty: status, then name
+  bool count = false;
+  std::optional<int64_t> expect;
+  bool watch = false;
+  std::optional<Duration> wait_agree;
+};
+
+// In the order of the table.
+constexpr const char* kMemberStatuses[] = {"alive", "suspect", "away", "failed", "leaving", "left"};
+
+// kProblems has no --sort value: failed members come first, then suspect ones.
+enum class Order { kStatus, kName, kAddress, kSince, kRtt, kProblems };
+
+// The order for a --sort value. Empty means by status, then by name: members with problems are then
+// next to the summary. kUsage for an unknown value.
+Result<Order> ReadOrder(const std::string& text) {
+  static const std::vector<std::string> kNames = {"status", "name", "address", "since", "rtt"};
+  if (text.empty()) return Order::kStatus;
+  const auto it = std::find(kNames.begin(), kNames.end(), text);
+  if (it != kNames.end()) return static_cast<Order>(it - kNames.begin());
+  return Failure{ExitCode::kUsage, "bad value for --sort: '" + text + "'", DidYouMean(text, kNames),
+                 "use one of " + absl::StrJoin(kNames, ", ")};
 }
 
-// `members` is what `body` holds.
-void PrintRows(Context& context, const MembersOptions& options, Order order,
-               const std::string& body, const Members& members) {
-  const std::vector<const Member*> rows = SortedRows(members, order);
-  Output& output = context.output;
-  switch (output.format()) {
-    case Format::kJson:
-      output.DataLine(options.sort.empty() ? body : WithMembers(body, rows));
-      return;
-    case Format::kJsonl:
-      for (const Member* row : rows) output.DataLine(row->json);
-      return;
-    case Format::kName:
-      for (const Member* row : rows) output.DataLine(TerminalSafe(row->name));
-      return;
-    case Format::kTable:
-    case Format::kWide:
-      output.Data(RenderMembers(rows, context.clock.UnixMicros(), output.format() == Format::kWide,
-                                output, members.not_back.value_or(0)));
-      return;
-  }
+// The position of a status in the table. An unknown status comes last.
+ptrdiff_t RankOfStatus(const std::string& status, Order order) {
+  // In --watch, the last rows can be cut off.
+  if (order == Order::kProblems && status == "failed") return -2;
+  if (order == Order::kProblems && status == "suspect") return -1;
+  return std::find(std::begin(kMemberStatuses), std::end(kMemberStatuses), status) -
+         kMemberStatuses;
 }
 
-// Prints the difference between `before`, which was printed last, and `now`, the members in `body`.
-void PrintMembersChange(Context& context, const MembersOptions& options, Order order,
-                        const std::string& body, const Members& before, const Members& now) {
-  Output& output = context.output;
-  const std::vector<std::string> changed = ChangedMembers(before, now);
-  if (changed.empty()) return;
-  if (options.count) {
-    if (before.members.size() != now.members.size()) {
-      output.DataLine(std::to_string(now.members.size()));
+bool MemberLess(Order order, const Member& a, const Member& b) {
+  switch (order) {
+    case Order::kStatus:
+    case Order::kProblems: {
+      const ptrdiff_t rank_a = RankOfStatus(a.status, order);
+      const ptrdiff_t rank_b = RankOfStatus(b.status, order);
+      if (rank_a != rank_b) return rank_a < rank_b;
+      break;
     }
-    return;
+    case Order::kName:
+      break;
+    case Order::kAddress:
+      if (a.address != b.address) return NaturalLess(a.address, b.address);
+      break;
+    case Order::kSince:
+      // The latest change first. The texts of times sort as times do.
+      if (a.since != b.since) return a.since > b.since;
+      break;
+    case Order::kRtt:
+      if (a.rtt_ms.has_value() != b.rtt_ms.has_value()) return a.rtt_ms.has_value();
+      if (a.rtt_ms != b.rtt_ms) return a.rtt_ms < b.rtt_ms;
+      break;
   }
-  if (output.format() == Format::kJsonl) {
-    for (const std::string& line : changed) output.DataLine(line);
-    return;
-  }
-  if (output.format() == Format::kName) {
-    for (const std::string& name : ChangedNames(before, now)) output.DataLine(TerminalSafe(name));
-    return;
-  }
-  if (output.format() != Format::kJson) output.Data("\n");
-  PrintRows(context, options, order, body, now);
+  return a.name != b.name ? NaturalLess(a.name, b.name) : a.id < b.id;
 }
 
-// What --watch shows on a terminal.
-WatchScreen MembersScreen(Context& context, const Members& members, Order order) {
-  std::vector<const Member*> rows = SortedRows(members, order);
-  WatchScreen screen = {SummaryOf(rows, members.not_back.value_or(0)), "member", rows.size()};
-  screen.table = [&context, rows = std::move(rows)](size_t shown) {
-    return RenderRows({rows.begin(), rows.begin() + static_cast<ptrdiff_t>(shown)},
-                      context.clock.UnixMicros(), context.output.format() == Format::kWide,
-                      context.output);
-  };
-  return screen;
+// The members in this order, then by name and id.
+std::vector<Member> Sorted(std::vector<Member> rows, Order order) {
+  std::sort(rows.begin(), rows.end(),
+            [order](const Member& a, const Member& b) { return MemberLess(order, a, b); });
+  return rows;
+}
+
+// "3 members: 2 alive, 1 failed     * this agent"
+std::string SummaryOf(const Members& answer) {
+  const std::vector<Member>& rows = answer.members;
+  std::string text = CountByStatus(rows, "member", kMemberStatuses);
+  if (answer.not_back > 0) text += "; " + std::to_string(*answer.not_back) + " not back yet";
+  const bool has_self = std::any_of(rows.begin(), rows.end(), std::mem_fn(&Member::self));
+  return text + (has_self ? "     * this agent" : "");
+}
+
+Table TableOf(const Context& context, std::span<const Member> rows) {
+  const bool wide = context.output.is_wide();
+  const bool has_notes =
+      std::any_of(rows.begin(), rows.end(), [](const Member& row) { return !row.notes.empty(); });
+  Table table = {"NAME",
+                 "STATUS",
+                 "ADDRESS",
+                 "SINCE",
+                 "RTT",
+                 {"HEALTH", wide},
+                 {"INCARNATION", wide},
+                 {"ID", wide},
+                 {"VERSION", wide},
+                 {"NOTES", has_notes},
+                 "TAGS"};
+  for (const Member& row : rows) {
+    table.AddRow({row.name + (row.self ? " *" : ""),
+                  {FormatStatus(row), PaintOfStatus(row.status)},
+                  row.address,
+                  FormatSince(row.since, context.clock.UnixMicros()),
+                  FormatRtt(row),
+                  std::to_string(row.health),
+                  row.incarnation,
+                  row.id,
+                  FormatVersion(row),
+                  {absl::StrJoin(row.notes, ", "), Paint::kWarning},
+                  FormatTags(row.tags)});
+  }
+  return table;
+}
+
+// `body`, a members answer, with `rows` for its members.
+std::string WithMembers(const std::string& body, const std::vector<Member>& rows) {
+  absl::StatusOr<api::Json> json = api::ParseJson(body);
+  if (!json.ok() || !json->is_object()) return body;
+  api::Json members = api::Json::array();
+  for (const Member& row : rows) members.push_back(api::ParseJson(row.json).value_or(api::Json()));
+  (*json)[api::KeyOf(&Members::members)] = std::move(members);
+  return api::DumpJson(*json);
+}
+
+void PrintMembers(Context& context, const MembersOptions& options, const Answer<Members>& answer) {
+  Output& output = context.output;
+  if (options.count) return output.DataLine(std::to_string(answer.members.size()));
+  const std::vector<Member> rows = Sorted(answer.members, *ReadOrder(options.sort));
+  const bool sorts_json = output.format() == Format::kJson && !options.sort.empty();
+  PrintList(output, sorts_json ? WithMembers(answer.body, rows) : answer.body, rows, &Member::name,
+            [&] { output.Data(TableOf(context, rows).Render(output, SummaryOf(answer))); });
+}
+
+// What makes two answers about one member different facts.
+std::string Facts(const Member& member) {
+  std::string facts = member.name + '\n' + member.address + '\n' + member.status + '\n' +
+                      member.incarnation + '\n' + (member.self ? "self" : "");
+  for (const auto& [key, value] : member.tags) facts += '\n' + key + '=' + value;
+  return facts;
+}
+
+// What `now` has that `before` has not: each member that is new or differs in more than
+// measurements (round trip, health); then those no longer listed, with "gone": true in their JSON.
+std::vector<Member> ChangedMembers(const Members& before, const Members& now) {
+  std::vector<Member> changed;
+  std::map<std::string, std::string> known;
+  for (const Member& member : before.members) known[member.id] = Facts(member);
+  for (const Member& member : now.members) {
+    const auto old = known.extract(member.id);
+    if (!old || old.mapped() != Facts(member)) changed.push_back(member);
+  }
+  for (const Member& member : before.members) {
+    if (!known.contains(member.id)) continue;
+    api::Json json = api::ParseJson(member.json).value_or(api::Json::object());
+    json["gone"] = true;
+    changed.emplace_back(member).json = api::DumpJson(json);
+  }
+  return changed;
+}
+
+// Prints the difference between `before`, which was printed last, and `now`.
+void PrintMembersChange(Context& context, const MembersOptions& options, const Members& before,
+                        const Answer<Members>& now) {
+  Output& output = context.output;
+  const std::vector<Member> changed = ChangedMembers(before, now);
+  if (changed.empty() || (options.count && before.members.size() == now.members.size())) return;
+  if (!options.count && (output.format() == Format::kJsonl || output.format() == Format::kName)) {
+    return PrintList(output, "", changed, &Member::name, nullptr);
+  }
+  if (!options.count && output.is_table()) output.Data("\n");
+  PrintMembers(context, options, now);
 }
 
 // Prints the list now and at every change, until the user or --timeout stops it.
-ExitCode WatchMembers(Context& context, const MembersOptions& options, Order order) {
+Outcome WatchMembers(Context& context, const MembersOptions& options, const std::string& path) {
   Output& output = context.output;
-  LongPoll poll(context, MembersPathOf(options), WatchLimit(context));
-  std::optional<Members> before;
-  while (output.data_written()) {
-    auto now = Read<Members>(context, kMembersPath, poll.Next());
-    if (!now.ok()) return output.Fail(now.failure());
-    if (before) {
-      PrintMembersChange(context, options, order, now->body, *before, *now);
-    } else if (options.count) {
-      output.DataLine(std::to_string(now->members.size()));
-    } else {
-      PrintRows(context, options, order, now->body, *now);
-    }
-    poll.Seen(now->version);
-    before = *std::move(now);
+  if (options.count || !output.is_table() || !output.is_terminal()) {
+    return WatchInLines<Members>(context, path, [&](const auto& now, const Members* before) {
+      if (before == nullptr) return PrintMembers(context, options, now);
+      PrintMembersChange(context, options, *before, now);
+    });
   }
-  return ExitCode::kError;
+  const Order order = options.sort.empty() ? Order::kProblems : *ReadOrder(options.sort);
+  return WatchOnTerminal<Members>(context, path, [&](const Members& now) {
+    const auto table = [&, rows = Sorted(now.members, order)](size_t shown) {
+      return TableOf(context, std::span(rows).first(shown)).Render(output);
+    };
+    return WatchScreen{SummaryOf(now), "member", now.members.size(), table};
+  });
 }
 
 // The count is that of all rows. `muster wait` counts only the members that are up.
 void NoteWhoIsUp(Output& output, const Members& members) {
-  const auto up = std::count_if(
-      members.members.begin(), members.members.end(),
-      [](const Member& member) { return member.status == "alive" || member.status == "suspect"; });
+  const auto up = std::count_if(members.members.begin(), members.members.end(),
+                                [](const Member& member) { return IsUp(member.status); });
   if (up == std::ssize(members.members)) return;
   output.Talk("note: only " + std::to_string(up) + " of them " + (up == 1 ? "is" : "are") +
               " up; to count as 'muster wait' does, add --status alive,suspect");
 }
-
-ExitCode Verdict(Context& context, const MembersOptions& options, size_t rows) {
-  if (options.expect) {
-    if (*options.expect == static_cast<int64_t>(rows)) return ExitCode::kOk;
-    return context.output.Fail(
-        {ExitCode::kNoMatch,
-         "expected " + std::to_string(*options.expect) + " members, found " + std::to_string(rows),
-         "", "muster wait --for 'count>=" + std::to_string(*options.expect) + "' --timeout 30s"});
-  }
-  return ExitCode::kOk;
-}
-
-}  // namespace
 
 std::optional<Failure> CheckMembers(const MembersOptions& options) {
   if (const Result<Order> order = ReadOrder(options.sort); !order.ok()) return order.failure();
@@ -131,33 +220,27 @@ std::optional<Failure> CheckMembers(const MembersOptions& options) {
   return std::nullopt;
 }
 
-ExitCode RunMembers(Context& context, const MembersOptions& options) {
-  Output& output = context.output;
-  if (const std::optional<Failure> failure = CheckMembers(options)) return output.Fail(*failure);
-  const Result<Order> order = ReadOrder(options.sort);
+Outcome RunMembers(Context& context, const MembersOptions& options) {
   if (options.wait_agree) {
     const auto agreed = WaitForAgreement(context, *options.wait_agree);
-    if (!agreed.ok()) return output.Fail(agreed.failure());
+    if (!agreed.ok()) return agreed.failure();
   }
-  if (options.watch) {
-    const bool is_table = output.format() == Format::kTable || output.format() == Format::kWide;
-    const bool on_terminal = is_table && !options.count && output.is_terminal();
-    if (!on_terminal) return WatchMembers(context, options, *order);
-    return WatchOnTerminal<Members>(context, MembersPathOf(options), [&](const Members& members) {
-      return MembersScreen(context, members, options.sort.empty() ? Order::kProblems : *order);
-    });
-  }
+  // The agent filters, so that its JSON can be printed unchanged.
+  const std::string path =
+      WithQuery(kMembersPath, {{"name", options.glob}, {"status", options.status}}, options.tags);
+  if (options.watch) return WatchMembers(context, options, path);
 
-  const auto members = Ask<Members>(context, "GET", MembersPathOf(options));
-  if (!members.ok()) return output.Fail(members.failure());
-  const size_t rows = members->members.size();
-  if (options.count) {
-    output.DataLine(std::to_string(rows));
-  } else {
-    PrintRows(context, options, *order, members->body, *members);
+  const auto members = Ask<Members>(context, "GET", path);
+  if (!members.ok()) return members.failure();
+  PrintMembers(context, options, *members);
+  if ((options.count || options.expect) && options.status.empty()) {
+    NoteWhoIsUp(context.output, *members);
   }
-  if ((options.count || options.expect) && options.status.empty()) NoteWhoIsUp(output, *members);
-  return Verdict(context, options, rows);
+  const int64_t rows = std::ssize(members->members);
+  if (options.expect.value_or(rows) == rows) return ExitCode::kOk;
+  return Failure{ExitCode::kNoMatch,
+                 absl::StrCat("expected ", *options.expect, " members, found ", rows), "",
+                 absl::StrCat("muster wait --for 'count>=", *options.expect, "' --timeout 30s")};
 }
 
 const CommandText kMembersText = {"members", "[NAME-GLOB]", "list the members and their status",
@@ -178,32 +261,31 @@ first prints all members. At each change it then prints:
   -o name          the names of the members that changed
 )"};
 
+}  // namespace
+
 CommandDef MembersCommand() {
   const auto values = std::make_shared<MembersOptions>();
-  return {
-      kMembersText,
-      values,
-      {
-          {"NAME-GLOB", "", "", &values->glob},
-          {"--status", "LIST",
-           "only members with this status: alive (includes suspect), alive! (without suspect), "
-           "suspect, away, failed, leaving or left; separate several with commas",
-           &values->status},
-          {"--tag", "K=REGEX",
-           "only members whose tag K matches REGEX completely; if you repeat it, all must match",
-           &values->tags},
-          {"--sort", "ORDER", "status (default), name, address, since (latest first) or rtt",
-           &values->sort},
-          {"--count", "", "print only the number of members", &values->count},
-          {"--expect", "N", "exit code 3 unless exactly N members are listed",
-           CountSetter(&values->expect)},
-          {"-w,--watch", "", "keep running, and print every change", &values->watch},
-          {"--wait-agree", "DURATION",
-           "first wait until all peers have the same list; exit code 4 if this takes longer",
-           SpanSetter(&values->wait_agree)},
-      },
-      RunMembers,
-      CheckMembers};
+  return {kMembersText,
+          values,
+          {{"NAME-GLOB", "", "", &values->glob},
+           {"--status", "LIST",
+            "only members with this status: alive (includes suspect), alive! (without suspect), "
+            "suspect, away, failed, leaving or left; separate several with commas",
+            &values->status},
+           {"--tag", "K=REGEX",
+            "only members whose tag K matches REGEX completely; if you repeat it, all must match",
+            &values->tags},
+           {"--sort", "ORDER", "status (default), name, address, since (latest first) or rtt",
+            &values->sort},
+           {"--count", "", "print only the number of members", &values->count},
+           {"--expect", "N", "exit code 3 unless exactly N members are listed",
+            CountSetter(&values->expect)},
+           {"-w,--watch", "", "keep running, and print every change", &values->watch},
+           {"--wait-agree", "DURATION",
+            "first wait until all peers have the same list; exit code 4 if this takes longer",
+            SpanSetter(&values->wait_agree)}},
+          RunMembers,
+          CheckMembers};
 }
 
 }  // namespace muster::cli

@@ -2,19 +2,19 @@
 
 #include "src/api/schema/schema.h"
 #include "src/cli/ask/commands.h"
-#include "src/cli/common/long_poll.h"
 #include "src/cli/common/terminal_text.h"
 
 namespace muster::cli {
 namespace {
 
-using Owner = Answer<api::OwnerAnswer>;
+struct OwnerOptions {
+  std::string key;
+  std::string service;            // empty: of members
+  std::vector<std::string> tags;  // --tag k=regex; all must match
+  std::optional<Duration> settled;
+};
 
-std::string OwnerPathOf(const OwnerOptions& options) {
-  api::StringMap parameters = {{"service", options.service}};
-  for (const std::string& tag : options.tags) parameters.emplace_back("tag", tag);
-  return WithQuery("/v1/owner/" + api::Client::EscapePath(options.key), parameters);
-}
+using Owner = Answer<api::OwnerAnswer>;
 
 // How sure the answer is.
 std::string Certainty(const api::OwnerAnswer& owner) {
@@ -32,37 +32,32 @@ Result<Owner> AskUntilSettled(Context& context, const std::string& path, Duratio
   // The status is only read to pause between two questions, until the list of members changes.
   constexpr Duration kPause = Duration::Millis(250);
   // Without --timeout, there must be time for the wait itself.
-  const Duration limit = context.timeout + (context.timeout_given ? Duration::Zero() : settled);
+  const Duration limit = context.TimeoutOr(context.timeout + settled);
   LongPoll pause(context, kStatusPath, limit, kPause);
-  std::string fact;
-  while (true) {
-    const auto status = Read<api::StatusAnswer>(context, kStatusPath, pause.Next());
-    if (!status.ok()) {
-      if (status.failure().exit != ExitCode::kTimedOut || fact.empty()) return status.failure();
-      return Failure{ExitCode::kTimedOut,
-                     "the candidates have not settled within " + FormatSpan(limit), fact,
-                     "use a longer --timeout, or look at 'muster status'"};
-    }
-    pause.Seen(status->view.version);
-    Result<Owner> owner = Ask<api::OwnerAnswer>(context, "GET", path);
-    if (!owner.ok() || IsSettled(*owner, settled)) return owner;
-    fact = Certainty(*owner);
-  }
+  Result<Owner> owner = Failure();
+  const auto status = pause.Until<api::StatusAnswer>(
+      [&](const api::StatusAnswer&) -> Result<std::string> {
+        owner = Ask<api::OwnerAnswer>(context, "GET", path);
+        if (!owner.ok()) return owner.failure();
+        return IsSettled(*owner, settled) ? "" : Certainty(*owner);
+      },
+      {ExitCode::kTimedOut, "the candidates have not settled within " + FormatSpan(limit), "",
+       "use a longer --timeout, or look at 'muster status'"});
+  return status.ok() ? owner : status.failure();
 }
 
-}  // namespace
-
-ExitCode RunOwner(Context& context, const OwnerOptions& options) {
+Outcome RunOwner(Context& context, const OwnerOptions& options) {
   Output& output = context.output;
-  const std::string path = OwnerPathOf(options);
+  const std::string path = WithQuery("/v1/owner/" + api::Client::EscapePath(options.key),
+                                     {{"service", options.service}}, options.tags);
   const Result<Owner> owner = options.settled ? AskUntilSettled(context, path, *options.settled)
                                               : Ask<api::OwnerAnswer>(context, "GET", path);
-  if (!owner.ok()) return output.Fail(owner.failure());
+  if (!owner.ok()) return owner.failure();
   if (!owner->member) {
-    return output.Fail(
-        {ExitCode::kNoMatch, "nobody can own '" + options.key + "'",
-         options.service.empty() ? "no member fits" : "no service '" + options.service + "' is up",
-         options.service.empty() ? "see 'muster members'" : "see 'muster services'"});
+    return Failure{
+        ExitCode::kNoMatch, "nobody can own '" + options.key + "'",
+        options.service.empty() ? "no member fits" : "no service '" + options.service + "' is up",
+        options.service.empty() ? "see 'muster members'" : "see 'muster services'"};
   }
   if (output.addresses()) {
     output.DataLine(TerminalSafe(owner->address.empty() ? owner->member->address : owner->address));
@@ -91,6 +86,8 @@ own a key. So use it to spread work, and only where it does no harm if something
 The command also says how many peers agree, and how long the list has been the same. With --settled
 it waits for that (exit code 4 at --timeout). If there is no owner, the exit code is 3.
 )"};
+
+}  // namespace
 
 CommandDef OwnerCommand() {
   const auto values = std::make_shared<OwnerOptions>();

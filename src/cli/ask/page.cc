@@ -21,11 +21,9 @@ std::string WithHost(std::string url, const std::string& address) {
   return url + "/";
 }
 
-}  // namespace
-
-ExitCode RunPage(Context& context) {
-  const auto status = Ask<api::StatusAnswer>(context, "GET", "/v1/status");
-  if (!status.ok()) return context.output.Fail(status.failure());
+Outcome RunPage(Context& context) {
+  const auto status = Ask<api::StatusAnswer>(context, "GET", kStatusPath);
+  if (!status.ok()) return status.failure();
   Output& output = context.output;
   std::string url;
   for (const std::string& each : status->api) {
@@ -34,9 +32,9 @@ ExitCode RunPage(Context& context) {
   if (!url.empty()) output.DataLine(TerminalSafe(url));
   if (!status->read_socket) {
     if (!url.empty()) return ExitCode::kOk;
-    return output.Fail({ExitCode::kError, "this agent has no socket that only reads",
-                        "it runs an older version, or the path of its socket is too long",
-                        "start the agent with --http 127.0.0.1:7980"});
+    return Failure{ExitCode::kError, "this agent has no socket that only reads",
+                   "it runs an older version, or the path of its socket is too long",
+                   "start the agent with --http 127.0.0.1:7980"};
   }
   const std::string tunnel =
       TerminalSafe("ssh -N -L 8080:" + *status->read_socket + " " + context.process.Login());
@@ -64,6 +62,8 @@ If the agent listens on TCP (--http), this prints the address of the page. Other
 Through that tunnel, every user of that computer can read all that the agent knows. Nobody can
 change anything.
 )"};
+
+}  // namespace
 
 CommandDef PageCommand() { return {kPageText, RunPage}; }
 

@@ -3,10 +3,15 @@
 #include "src/api/schema/schema.h"
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/terminal_text.h"
-#include "src/cli/show/member_rows.h"
+#include "src/cli/show/cells.h"
 
 namespace muster::cli {
 namespace {
+
+struct PingOptions {
+  std::string name;
+  std::optional<int64_t> count;
+};
 
 constexpr int64_t kCountMax = 1000;
 
@@ -19,8 +24,6 @@ std::string RenderPing(const std::string& name, const api::PingAnswer& answer) {
   return text;
 }
 
-}  // namespace
-
 std::optional<Failure> CheckPing(const PingOptions& options) {
   const int64_t count = options.count.value_or(1);
   if (count >= 1 && count <= kCountMax) return std::nullopt;
@@ -28,7 +31,7 @@ std::optional<Failure> CheckPing(const PingOptions& options) {
                  "use a number from 1 to " + std::to_string(kCountMax)};
 }
 
-ExitCode RunPing(Context& context, const PingOptions& options) {
+Outcome RunPing(Context& context, const PingOptions& options) {
   const std::string path = MemberPath(options.name) + "/ping";
   const int64_t count = options.count.value_or(1);
   int64_t answered = 0;
@@ -36,7 +39,7 @@ ExitCode RunPing(Context& context, const PingOptions& options) {
   double most = 0;
   for (int64_t i = 0; i < count; ++i) {
     const auto answer = Ask<api::PingAnswer>(context, "POST", path);
-    if (!answer.ok()) return context.output.Fail(answer.failure());
+    if (!answer.ok()) return answer.failure();
     PrintAnswer(context.output, answer->body, answer->answered ? options.name : "",
                 [&] { context.output.DataLine(RenderPing(options.name, *answer)); });
     if (!answer->answered) continue;
@@ -62,6 +65,8 @@ connects over TCP. The command prints which of these paths brought no answer.
 
 If a probe gets no answer at all, the exit code is 3.
 )"};
+
+}  // namespace
 
 CommandDef PingCommand() {
   const auto values = std::make_shared<PingOptions>();

@@ -3,8 +3,7 @@
 #include "src/api/schema/schema.h"
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/terminal_text.h"
-#include "src/cli/show/agent_state.h"
-#include "src/cli/show/member_rows.h"
+#include "src/cli/show/cells.h"
 
 // `muster presence list` and `muster presence purge`.
 
@@ -13,90 +12,56 @@ namespace {
 
 constexpr char kPresencePath[] = "/v1/presence";
 
-std::vector<Table::Cell> Header(bool wide) {
-  std::vector<Table::Cell> header;
-  for (const char* title : {"NAME", "ADDRESS", "AGE", "EXPIRES", "STATUS"}) {
-    header.push_back({title, Paint::kBold});
-  }
-  if (wide) {
-    for (const char* title : {"CREATED", "AGENT", "INCARNATION", "ID"}) {
-      header.push_back({title, Paint::kBold});
-    }
-  }
-  header.push_back({"TAGS", Paint::kBold});
-  return header;
-}
-
-std::string RenderPresence(const api::PresenceAnswer& answer, int64_t now_us, bool wide,
+std::string RenderPresence(const api::PresenceAnswer& answer, int64_t now_us,
                            const Output& output) {
-  Table table;
-  if (output.headers() && !answer.rows.empty()) table.AddRow(Header(wide));
+  const bool wide = output.is_wide();
+  Table table = {"NAME",          "ADDRESS",
+                 "AGE",           "EXPIRES",
+                 "STATUS",        {"CREATED", wide},
+                 {"AGENT", wide}, {"INCARNATION", wide},
+                 {"ID", wide},    "TAGS"};
   bool has_self = false;
   for (const api::RowAnswer& row : answer.rows) {
     has_self = has_self || row.self;
-    std::vector<Table::Cell> cells;
-    cells.push_back({TerminalSafe(row.name) + (row.self ? " *" : "")});
-    cells.push_back({TerminalSafe(row.address)});
-    cells.push_back({FormatAge(Duration::Millis(row.age_ms))});
-    cells.push_back({FormatUntil(row.expires, now_us)});
-    cells.push_back({TerminalSafe(row.status), PaintOfStatus(row.status)});
-    if (wide) {
-      cells.push_back({FormatAgo(row.created, now_us)});
-      cells.push_back({TerminalSafe(row.agent)});
-      cells.push_back({TerminalSafe(row.incarnation)});
-      cells.push_back({TerminalSafe(row.id)});
-    }
-    cells.push_back({FormatTags(row.tags)});
-    table.AddRow(std::move(cells));
+    table.AddRow({row.name + (row.self ? " *" : ""),
+                  row.address,
+                  FormatAge(Duration::Millis(row.age_ms)),
+                  FormatUntil(row.expires, now_us),
+                  {row.status, PaintOfStatus(row.status)},
+                  FormatAgo(row.created, now_us),
+                  row.agent,
+                  row.incarnation,
+                  row.id,
+                  FormatTags(row.tags)});
   }
-  if (!output.headers()) return table.Render(output);
-  return table.Render(output) + std::to_string(answer.rows.size()) +
-         (answer.rows.size() == 1 ? " row in " : " rows in ") + FormatStore(answer.store, now_us) +
-         (has_self ? "     * this agent\n" : "\n");
+  return table.Render(output, Counted(std::ssize(answer.rows), "row") + " in " +
+                                  FormatStore(answer.store, now_us) +
+                                  (has_self ? "     * this agent" : ""));
 }
 
-}  // namespace
-
-ExitCode RunPresenceList(Context& context) {
+Outcome RunPresenceList(Context& context) {
   Output& output = context.output;
   const auto answer = Ask<api::PresenceAnswer>(context, "GET", kPresencePath);
-  if (!answer.ok()) return output.Fail(answer.failure());
-  switch (output.format()) {
-    case Format::kJson:
-      output.DataLine(answer->body);
-      break;
-    case Format::kJsonl:
-      for (const api::RowAnswer& row : answer->rows) output.DataLine(row.json);
-      break;
-    case Format::kName:
-      for (const api::RowAnswer& row : answer->rows) output.DataLine(TerminalSafe(row.name));
-      break;
-    case Format::kTable:
-    case Format::kWide:
-      output.Data(RenderPresence(*answer, context.clock.UnixMicros(),
-                                 output.format() == Format::kWide, output));
-      break;
-  }
+  if (!answer.ok()) return answer.failure();
+  PrintList(output, answer->body, answer->rows, &api::RowAnswer::name,
+            [&] { output.Data(RenderPresence(*answer, context.clock.UnixMicros(), output)); });
   return ExitCode::kOk;
 }
 
-ExitCode RunPresencePurge(Context& context, const PresencePurgeOptions& options) {
+Outcome RunPresencePurge(Context& context, const std::string& name) {
   Output& output = context.output;
-  const std::string path = std::string(kPresencePath) + "/" + api::Client::EscapePath(options.name);
+  const std::string path = std::string(kPresencePath) + "/" + api::Client::EscapePath(name);
   const auto answer = Ask<api::PurgeAnswer>(context, "DELETE", path);
-  if (!answer.ok()) return output.Fail(answer.failure());
-  PrintAnswer(output, answer->body, options.name, [&] {
+  if (!answer.ok()) return answer.failure();
+  PrintAnswer(output, answer->body, name, [&] {
     output.DataLine(
-        TerminalSafe(options.name) + ": " +
+        TerminalSafe(name) + ": " +
         (answer->removed == 1 ? "row removed" : std::to_string(answer->removed) + " rows removed"));
   });
-  const bool returns =
-      std::any_of(answer->rows.begin(), answer->rows.end(), [](const api::MemberStatus& row) {
-        return row.status == "alive" || row.status == "suspect";
-      });
+  const bool returns = std::any_of(answer->rows.begin(), answer->rows.end(),
+                                   [](const api::MemberStatus& row) { return IsUp(row.status); });
   if (returns) {
-    output.Talk(TerminalSafe(options.name) +
-                " is alive: its agent writes the row again within 30 s");
+    output.Talk(TerminalSafe(name) + " is alive: its agent writes the row again within 30 s");
   }
   return ExitCode::kOk;
 }
@@ -114,8 +79,6 @@ const CommandText kPresenceListText = {
 If the datastore fails, the exit code is 1.
 )"};
 
-CommandDef PresenceListCommand() { return {kPresenceListText, RunPresenceList}; }
-
 const CommandText kPresencePurgeText = {
     "presence purge", "NAME", "remove a host's rows from the datastore",
     R"(  muster presence purge web-9
@@ -126,9 +89,13 @@ The list of members does not change; 'muster force-leave' changes it. An agent t
 writes its row again within 30 s. If there is no such row, the exit code is 3.
 )"};
 
+}  // namespace
+
+CommandDef PresenceListCommand() { return {kPresenceListText, RunPresenceList}; }
+
 CommandDef PresencePurgeCommand() {
-  const auto values = std::make_shared<PresencePurgeOptions>();
-  return {kPresencePurgeText, values, {Required("NAME", &values->name)}, RunPresencePurge};
+  const auto values = std::make_shared<std::string>();
+  return {kPresencePurgeText, values, {Required("NAME", values.get())}, RunPresencePurge};
 }
 
 }  // namespace muster::cli

@@ -1,7 +1,7 @@
+#include "absl/strings/str_cat.h"
 #include "src/api/schema/schema.h"
 #include "src/cli/ask/commands.h"
-#include "src/cli/common/terminal_text.h"
-#include "src/cli/show/member_rows.h"
+#include "src/cli/show/cells.h"
 
 namespace muster::cli {
 namespace {
@@ -16,54 +16,28 @@ const char* Advice(const api::MemberStatus& member) {
   return "others still reach it: check the firewall between it and this agent, UDP and TCP";
 }
 
-void PrintReachability(Output& output, const std::string& body,
-                       const api::ReachabilityAnswer& answer) {
-  switch (output.format()) {
-    case Format::kJson:
-      output.DataLine(body);
-      return;
-    case Format::kJsonl:
-      for (const api::MemberStatus& member : answer.missing) output.DataLine(member.json);
-      return;
-    case Format::kName:
-      for (const api::MemberStatus& member : answer.missing)
-        output.DataLine(TerminalSafe(member.name));
-      return;
-    case Format::kTable:
-    case Format::kWide:
-      break;
-  }
-  Table table;
-  if (output.headers() && !answer.missing.empty()) {
-    table.AddRow({{"NO ANSWER", Paint::kBold},
-                  {"STATUS", Paint::kBold},
-                  {"ADDRESS", Paint::kBold},
-                  {"ADVICE", Paint::kBold}});
-  }
+std::string RenderMissing(const api::ReachabilityAnswer& answer, const Output& output) {
+  Table table = {"NO ANSWER", "STATUS", "ADDRESS", "ADVICE"};
   for (const api::MemberStatus& member : answer.missing) {
-    table.AddRow({{TerminalSafe(member.name)},
-                  {TerminalSafe(member.status), PaintOfStatus(member.status)},
-                  {TerminalSafe(member.address)},
-                  {Advice(member)}});
+    table.AddRow({member.name,
+                  {member.status, PaintOfStatus(member.status)},
+                  member.address,
+                  Advice(member)});
   }
-  output.Data(table.Render(output));
-  if (output.headers()) {
-    output.DataLine(std::to_string(answer.answered) + " of " + std::to_string(answer.asked) +
-                    " live members answered");
-  }
+  return table.Render(
+      output, absl::StrCat(answer.answered, " of ", answer.asked, " live members answered"));
 }
 
-}  // namespace
-
-ExitCode RunReachability(Context& context) {
+Outcome RunReachability(Context& context) {
   // The agent uses the whole time-out for its probes. Its answer needs a little more.
   const std::string path =
-      kReachabilityPath + ("?timeout=" + std::to_string(context.timeout.millis())) + "ms";
+      absl::StrCat(kReachabilityPath, "?timeout=", context.timeout.millis(), "ms");
   const auto answer = Read<api::ReachabilityAnswer>(
       context, kReachabilityPath,
       Call(context, "POST", path, {}, context.timeout + Duration::Seconds(1)));
-  if (!answer.ok()) return context.output.Fail(answer.failure());
-  PrintReachability(context.output, answer->body, *answer);
+  if (!answer.ok()) return answer.failure();
+  PrintList(context.output, answer->body, answer->missing, &api::MemberStatus::name,
+            [&] { context.output.Data(RenderMissing(*answer, context.output)); });
   return answer->missing.empty() && answer->answered >= answer->asked ? ExitCode::kOk
                                                                       : ExitCode::kNoMatch;
 }
@@ -75,6 +49,8 @@ const CommandText kReachabilityText = {"reachability", "",
 )",
                                        R"(If a member does not answer, the exit code is 3.
 )"};
+
+}  // namespace
 
 CommandDef ReachabilityCommand() { return {kReachabilityText, RunReachability}; }
 

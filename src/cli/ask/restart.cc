@@ -1,12 +1,10 @@
 #include "src/api/schema/schema.h"
 #include "src/cli/ask/commands.h"
-#include "src/cli/common/last_end.h"
 #include "src/cli/common/terminal_text.h"
 
 namespace muster::cli {
 namespace {
 
-constexpr char kRestartPath[] = "/v1/restart";
 constexpr Duration kBackWithin = Duration::Seconds(10);
 constexpr Duration kLookForReturnEvery = Duration::Millis(50);
 
@@ -28,7 +26,7 @@ Result<Answer<api::StatusAnswer>> StatusAfter(Context& context, const api::Statu
 
 Result<Answer<api::RestartAnswer>> ReplaceProgram(Context& context, const api::StatusAnswer& before,
                                                   bool awaits_cluster) {
-  auto answer = Ask<api::RestartAnswer>(context, "POST", kRestartPath);
+  auto answer = Ask<api::RestartAnswer>(context, "POST", "/v1/restart");
   if (!answer.ok()) return answer.failure();
   const TimePoint deadline = context.clock.Now() + kBackWithin;
   for (;; context.clock.Pause(kLookForReturnEvery)) {
@@ -48,17 +46,9 @@ Result<Answer<api::RestartAnswer>> ReplaceProgram(Context& context, const api::S
   }
 }
 
-}  // namespace
-
-Result<Answer<api::RestartAnswer>> RestartAgent(Context& context) {
-  const auto before = Ask<api::StatusAnswer>(context, "GET", kStatusPath);
-  if (!before.ok()) return before.failure();
-  return ReplaceProgram(context, *before, false);
-}
-
-ExitCode RunReload(Context& context) {
+Outcome RunReload(Context& context) {
   const auto answer = Ask<api::ReloadAnswer>(context, "POST", "/v1/reload");
-  if (!answer.ok()) return context.output.Fail(answer.failure());
+  if (!answer.ok()) return answer.failure();
   PrintAnswer(context.output, answer->body, "",
               [&] { context.output.DataLine("the agent has read its files again"); });
   for (const std::string& setting : answer->needs_restart) {
@@ -68,11 +58,11 @@ ExitCode RunReload(Context& context) {
   return ExitCode::kOk;
 }
 
-ExitCode RunRestart(Context& context) {
+Outcome RunRestart(Context& context) {
   const auto before = Ask<api::StatusAnswer>(context, "GET", kStatusPath);
-  if (!before.ok()) return context.output.Fail(before.failure());
+  if (!before.ok()) return before.failure();
   const auto answer = ReplaceProgram(context, *before, before->members_up() > 1);
-  if (!answer.ok()) return context.output.Fail(answer.failure());
+  if (!answer.ok()) return answer.failure();
   PrintAnswer(context.output, answer->body, "", [&] {
     context.output.DataLine("restarted: muster " + TerminalSafe(answer->version) + ", process " +
                             std::to_string(answer->process));
@@ -89,8 +79,6 @@ file. SIGHUP does the same, but this command waits until it is done. If a file i
 values stay in use, and the exit code is 1. A warning names settings that need 'muster restart'.
 )"};
 
-CommandDef ReloadCommand() { return {kReloadText, RunReload}; }
-
 const CommandText kRestartText = {
     "restart", "", "replace the running agent by the installed program",
     R"(  muster restart
@@ -105,6 +93,16 @@ the exit code is 1. Programs that read events from this agent must connect again
 The command waits up to 10 s for the agent to be back in its cluster, and warns if it is not. If
 the agent has ended, the exit code is 1.
 )"};
+
+}  // namespace
+
+Result<Answer<api::RestartAnswer>> RestartAgent(Context& context) {
+  const auto before = Ask<api::StatusAnswer>(context, "GET", kStatusPath);
+  if (!before.ok()) return before.failure();
+  return ReplaceProgram(context, *before, false);
+}
+
+CommandDef ReloadCommand() { return {kReloadText, RunReload}; }
 
 CommandDef RestartCommand() { return {kRestartText, RunRestart}; }
 

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_replace.h"
 #include "src/api/schema/schema.h"
 #include "src/base/strings.h"
@@ -9,12 +10,19 @@
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/common/user_file.h"
-#include "src/cli/show/event_text.h"
 
 namespace muster::cli {
 namespace {
 
-constexpr char kSendPath[] = "/v1/user-events";
+struct SendOptions {
+  std::string name;
+  std::string payload;  // "-": standard input
+  std::string key;
+  bool retain = false;
+  std::string wait;      // all, 3, 90%
+  bool is_text = false;  // of standard input
+};
+
 // How long members have for their receipts, without --timeout.
 constexpr Duration kReceiptsFor = Duration::Seconds(5);
 // An error lists at most this many members by name.
@@ -70,8 +78,6 @@ Result<std::string> ReadPayload(Context& context, const SendOptions& options) {
   return plain;
 }
 
-}  // namespace
-
 std::optional<Failure> CheckSend(const SendOptions& options) {
   if (IsEventName(options.name)) return std::nullopt;
   return Failure{ExitCode::kUsage, "bad event name '" + options.name + "'",
@@ -79,33 +85,35 @@ std::optional<Failure> CheckSend(const SendOptions& options) {
                  "muster send cache.drop '{\"id\": 7}'"};
 }
 
-ExitCode RunSend(Context& context, const SendOptions& options) {
+Outcome RunSend(Context& context, const SendOptions& options) {
   api::SendRequest request;
   request.name = options.name;
   Result<std::string> payload = ReadPayload(context, options);
-  if (!payload.ok()) return context.output.Fail(payload.failure());
-  SetPayload(*std::move(payload), &request);
+  if (!payload.ok()) return payload.failure();
+  if (!IsUtf8(*payload)) {
+    request.payload_base64 = absl::Base64Escape(*payload);
+  } else if (!payload->empty()) {
+    request.payload = *std::move(payload);
+  }
   if (!options.key.empty()) request.key = options.key;
   if (options.retain) request.retain = true;
   Duration longest = context.timeout;
   if (!options.wait.empty()) {
-    const Duration patience = context.timeout_given ? context.timeout : kReceiptsFor;
+    const Duration patience = context.TimeoutOr(kReceiptsFor);
     request.wait = options.wait;
     request.timeout = std::to_string(patience.millis_ceil()) + "ms";
     longest = patience + Duration::Seconds(5);  // the agent answers at the end of `patience`
   }
-  const auto answer = Read<api::SendAnswer>(
-      context, kSendPath,
-      Call(context, "POST", kSendPath, api::DumpJson(api::ToJson(std::move(request))), longest));
-  if (!answer.ok()) return context.output.Fail(answer.failure());
+  const auto answer =
+      Ask<api::SendAnswer>(context, "POST", "/v1/user-events", BodyOf(std::move(request)), longest);
+  if (!answer.ok()) return answer.failure();
   PrintAnswer(context.output, answer->body, answer->id,
               [&] { context.output.DataLine(TerminalSafe(answer->id)); });
   if (!answer->enough) return ExitCode::kOk;
   const std::string receipts = FormatReceipts(*answer) + FormatAbsent(*answer);
   if (!*answer->enough) {
-    return context.output.Fail({ExitCode::kTimedOut, receipts,
-                                "members that answer later still get the event",
-                                "use a longer --timeout, or look at 'muster reachability'"});
+    return Failure{ExitCode::kTimedOut, receipts, "members that answer later still get the event",
+                   "use a longer --timeout, or look at 'muster reachability'"};
   }
   context.output.Talk(TerminalSafe(receipts));
   return ExitCode::kOk;
@@ -131,6 +139,8 @@ a text file: without a byte order mark, with LF for CRLF, and without the last l
 which do not. If there are too few after --timeout (default: 5s), the exit code is 4. They still get
 the event when they answer again.
 )"};
+
+}  // namespace
 
 CommandDef SendCommand() {
   const auto values = std::make_shared<SendOptions>();

@@ -1,52 +1,48 @@
 #include <algorithm>
+#include <optional>
 #include <set>
+#include <span>
 #include <string>
-#include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "src/api/schema/schema.h"
 #include "src/cli/ask/commands.h"
-#include "src/cli/common/long_poll.h"
 #include "src/cli/common/terminal_text.h"
-#include "src/cli/show/member_rows.h"
+#include "src/cli/show/cells.h"
 #include "src/cli/show/watch_screen.h"
 
 namespace muster::cli {
 namespace {
 
+struct ServicesOptions {
+  std::string glob;               // NAME-GLOB; empty: all
+  std::string status;             // --status up,draining; empty: all
+  std::vector<std::string> tags;  // --tag k=regex; all must match
+  std::string member;             // name or host id
+  bool count = false;
+  std::optional<int64_t> expect;
+  bool watch = false;
+};
+
 using Service = api::ServiceAnswer;
 using Services = api::ServicesAnswer;
-using Rows = std::vector<const Service*>;
+
+constexpr const char* kServiceStatuses[] = {"up", "draining", "down", "unknown"};
 
 // Problems first.
-constexpr const char* kStatuses[] = {"down", "unknown", "draining", "up"};
-
-std::string ServicesPathOf(const Context& context, const ServicesOptions& options) {
-  // Nobody wants to connect to a program that is down.
-  const bool only_up = context.output.addresses() && options.status.empty();
-  api::StringMap parameters = {{"name", options.glob},
-                               {"status", only_up ? "up" : options.status},
-                               {"member", options.member}};
-  for (const std::string& tag : options.tags) parameters.emplace_back("tag", tag);
-  return WithQuery(kServicesPath, parameters);
+ptrdiff_t RankOf(const Service& service) {
+  constexpr const char* kRanks[] = {"down", "unknown", "draining", "up"};
+  return std::find(std::begin(kRanks), std::end(kRanks), service.status) - kRanks;
 }
 
-size_t RankOf(const Service& service) {
-  return static_cast<size_t>(std::find(std::begin(kStatuses), std::end(kStatuses), service.status) -
-                             kStatuses);
-}
-
-bool ServiceLess(const Service* a, const Service* b) {
-  if (RankOf(*a) != RankOf(*b)) return RankOf(*a) < RankOf(*b);
-  if (a->service != b->service) return NaturalLess(a->service, b->service);
-  if (a->member.name != b->member.name) return NaturalLess(a->member.name, b->member.name);
-  return NaturalLess(a->address, b->address);
-}
-
-Rows SortedRows(const Services& answer) {
-  Rows rows;
-  for (const Service& service : answer.services) rows.push_back(&service);
-  std::sort(rows.begin(), rows.end(), ServiceLess);
+std::vector<Service> Sorted(std::vector<Service> rows) {
+  std::sort(rows.begin(), rows.end(), [](const Service& a, const Service& b) {
+    if (RankOf(a) != RankOf(b)) return RankOf(a) < RankOf(b);
+    if (a.service != b.service) return NaturalLess(a.service, b.service);
+    if (a.member.name != b.member.name) return NaturalLess(a.member.name, b.member.name);
+    return NaturalLess(a.address, b.address);
+  });
   return rows;
 }
 
@@ -55,70 +51,36 @@ Paint PaintOfService(const std::string& status) {
   return status == "draining" ? Paint::kWarning : Paint::kBad;
 }
 
-std::string Summary(const Rows& rows) {
-  std::string text = std::to_string(rows.size()) + (rows.size() == 1 ? " service" : " services");
-  const char* separator = ": ";
-  for (const char* const status : {"up", "draining", "down", "unknown"}) {
-    const auto count = std::count_if(rows.begin(), rows.end(),
-                                     [&](const Service* row) { return row->status == status; });
-    if (count > 0) text += std::exchange(separator, ", ") + std::to_string(count) + " " + status;
-  }
-  return text;
+std::string SummaryOf(const Services& answer) {
+  return CountByStatus(answer.services, "service", kServiceStatuses);
 }
 
-std::string RenderTable(const Context& context, const Rows& rows) {
-  const Output& output = context.output;
-  const bool is_wide = output.format() == Format::kWide;
-  Table table;
-  if (output.headers() && !rows.empty()) {
-    std::vector<Table::Cell> header;
-    for (const char* const title : {"SERVICE", "MEMBER", "ADDRESS", "STATUS", "SINCE"}) {
-      header.push_back({title, Paint::kBold});
-    }
-    if (is_wide) header.push_back({"REASON", Paint::kBold});
-    header.push_back({"TAGS", Paint::kBold});
-    table.AddRow(std::move(header));
+Table TableOf(const Context& context, std::span<const Service> rows) {
+  const bool wide = context.output.is_wide();
+  Table table = {"SERVICE", "MEMBER", "ADDRESS", "STATUS", "SINCE", {"REASON", wide}, "TAGS"};
+  for (const Service& row : rows) {
+    table.AddRow({row.service,
+                  row.member.name,
+                  row.address,
+                  {row.status, PaintOfService(row.status)},
+                  FormatSince(row.since, context.clock.UnixMicros()),
+                  row.reason.empty() ? "-" : row.reason,
+                  FormatTags(row.tags)});
   }
-  for (const Service* const row : rows) {
-    std::vector<Table::Cell> cells = {{TerminalSafe(row->service)},
-                                      {TerminalSafe(row->member.name)},
-                                      {TerminalSafe(row->address)},
-                                      {TerminalSafe(row->status), PaintOfService(row->status)},
-                                      {FormatSince(row->since, context.clock.UnixMicros())}};
-    if (is_wide) cells.push_back({row->reason.empty() ? "-" : TerminalSafe(row->reason)});
-    cells.push_back({FormatTags(row->tags)});
-    table.AddRow(std::move(cells));
-  }
-  return table.Render(output);
+  return table;
 }
 
-// The addresses, or each name once.
-void PrintWords(Output& output, const Rows& rows) {
-  std::set<std::string> printed;
-  for (const Service* const row : rows) {
-    const std::string& word = output.addresses() ? row->address : row->service;
-    if (printed.insert(word).second) output.DataLine(TerminalSafe(word));
-  }
-}
-
-void PrintServices(Context& context, const std::string& body, const Services& services) {
+void PrintServices(Context& context, const Answer<Services>& answer) {
   Output& output = context.output;
-  const Rows rows = SortedRows(services);
-  switch (output.format()) {
-    case Format::kJson:
-      output.DataLine(body);
-      return;
-    case Format::kJsonl:
-      for (const Service* const row : rows) output.DataLine(row->json);
-      return;
-    case Format::kName:
-      PrintWords(output, rows);
-      return;
-    case Format::kTable:
-    case Format::kWide:
-      output.Data(RenderTable(context, rows) + (output.headers() ? Summary(rows) + "\n" : ""));
-      return;
-  }
+  const std::vector<Service> rows = Sorted(answer.services);
+  // The addresses, or each name once.
+  std::set<std::string> printed;
+  const auto word_of = [&](const Service& row) {
+    const std::string& word = output.addresses() ? row.address : row.service;
+    return printed.insert(word).second ? std::optional(word) : std::nullopt;
+  };
+  PrintList(output, answer.body, rows, word_of,
+            [&] { output.Data(TableOf(context, rows).Render(output, SummaryOf(answer))); });
 }
 
 std::set<std::string> LinesOf(const Services& services) {
@@ -128,47 +90,34 @@ std::set<std::string> LinesOf(const Services& services) {
 }
 
 // Prints the list again, or only what changed if each line speaks for itself.
-void PrintServicesChange(Context& context, const std::string& body, const Services& now,
-                         const std::set<std::string>& before) {
+void PrintServicesChange(Context& context, const std::set<std::string>& before,
+                         const Answer<Services>& now) {
   Output& output = context.output;
   if (output.format() == Format::kJsonl) {
     for (const Service& service : now.services) {
       if (!before.contains(service.json)) output.DataLine(service.json);
     }
-    return;
+  } else if (LinesOf(now) != before) {
+    if (output.format() != Format::kJson) output.Data("\n");
+    PrintServices(context, now);
   }
-  if (output.format() != Format::kJson) output.Data("\n");
-  PrintServices(context, body, now);
 }
 
-ExitCode WatchServices(Context& context, const ServicesOptions& options) {
-  LongPoll poll(context, ServicesPathOf(context, options), WatchLimit(context));
-  std::optional<std::set<std::string>> before;
-  while (context.output.data_written()) {
-    const auto now = Read<Services>(context, kServicesPath, poll.Next());
-    if (!now.ok()) return context.output.Fail(now.failure());
-    std::set<std::string> lines = LinesOf(*now);
-    if (!before) {
-      PrintServices(context, now->body, *now);
-    } else if (lines != *before) {
-      PrintServicesChange(context, now->body, *now, *before);
-    }
-    poll.Seen(now->version);
-    before = std::move(lines);
+Outcome WatchServices(Context& context, const std::string& path) {
+  Output& output = context.output;
+  if (!output.is_table() || !output.is_terminal()) {
+    return WatchInLines<Services>(context, path, [&](const auto& now, const Services* before) {
+      if (before == nullptr) return PrintServices(context, now);
+      PrintServicesChange(context, LinesOf(*before), now);
+    });
   }
-  return ExitCode::kError;
+  return WatchOnTerminal<Services>(context, path, [&](const Services& now) {
+    const auto table = [&, rows = Sorted(now.services)](size_t shown) {
+      return TableOf(context, std::span(rows).first(shown)).Render(output);
+    };
+    return WatchScreen{SummaryOf(now), "service", now.services.size(), table};
+  });
 }
-
-WatchScreen ServicesScreen(const Context& context, const Services& services) {
-  Rows rows = SortedRows(services);
-  WatchScreen screen = {Summary(rows), "service", rows.size()};
-  screen.table = [&context, rows = std::move(rows)](size_t shown) {
-    return RenderTable(context, {rows.begin(), rows.begin() + static_cast<ptrdiff_t>(shown)});
-  };
-  return screen;
-}
-
-}  // namespace
 
 std::optional<Failure> CheckServices(const ServicesOptions& options) {
   if (!options.watch || (!options.expect && !options.count)) return std::nullopt;
@@ -178,29 +127,26 @@ std::optional<Failure> CheckServices(const ServicesOptions& options) {
                  "--watch runs until it is stopped", "muster wait --for 'service=web>=2'"};
 }
 
-ExitCode RunServices(Context& context, const ServicesOptions& options) {
+Outcome RunServices(Context& context, const ServicesOptions& options) {
   Output& output = context.output;
-  if (const std::optional<Failure> failure = CheckServices(options)) return output.Fail(*failure);
-  const std::string path = ServicesPathOf(context, options);
-  if (options.watch) {
-    const bool is_table = output.format() == Format::kTable || output.format() == Format::kWide;
-    if (!is_table || !output.is_terminal()) return WatchServices(context, options);
-    return WatchOnTerminal<Services>(
-        context, path, [&](const Services& services) { return ServicesScreen(context, services); });
-  }
+  // Nobody wants to connect to a program that is down.
+  const std::string status = output.addresses() && options.status.empty() ? "up" : options.status;
+  const std::string path = WithQuery(
+      kServicesPath, {{"name", options.glob}, {"status", status}, {"member", options.member}},
+      options.tags);
+  if (options.watch) return WatchServices(context, path);
   const auto services = Ask<Services>(context, "GET", path);
-  if (!services.ok()) return output.Fail(services.failure());
+  if (!services.ok()) return services.failure();
   const auto count = static_cast<int64_t>(services->services.size());
   if (options.count) {
     output.DataLine(std::to_string(count));
   } else {
-    PrintServices(context, services->body, *services);
+    PrintServices(context, *services);
   }
   if (options.expect.value_or(count) == count) return ExitCode::kOk;
-  return output.Fail(
-      {ExitCode::kNoMatch,
-       "expected " + std::to_string(*options.expect) + " services, found " + std::to_string(count),
-       "", "muster wait --for 'service=NAME>=N' waits for them"});
+  return Failure{ExitCode::kNoMatch,
+                 absl::StrCat("expected ", *options.expect, " services, found ", count), "",
+                 "muster wait --for 'service=NAME>=N' waits for them"};
 }
 
 const CommandText kServicesText = {
@@ -222,6 +168,8 @@ const CommandText kServicesText = {
 --watch runs until you interrupt it, or until --timeout (exit code 4). At each change it prints the
 whole list again, but with -o jsonl only what changed.
 )"};
+
+}  // namespace
 
 CommandDef ServicesCommand() {
   const auto values = std::make_shared<ServicesOptions>();

@@ -1,10 +1,14 @@
-#include <cstdio>
 
+#include <cstdio>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
 #include "src/api/schema/schema.h"
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/terminal_text.h"
-#include "src/cli/show/agent_state.h"
-#include "src/cli/show/member_rows.h"
+#include "src/cli/show/cells.h"
 
 namespace muster::cli {
 namespace {
@@ -23,7 +27,7 @@ std::string Agreement(const api::AgreementStatus& agreement, int64_t now_us) {
 }
 
 // "17: bad_magic 10, foreign_cluster 7". Leaves out counts of zero, unless `zeros` is set.
-std::string Counted(const api::CountMap& counts, bool zeros) {
+std::string Tally(const api::CountMap& counts, bool zeros) {
   int64_t sum = 0;
   std::string text;
   for (const auto& [name, count] : counts) {
@@ -39,9 +43,7 @@ std::string Bytes(uint64_t bytes) {
   double value = static_cast<double>(bytes);
   size_t unit = 0;
   for (; value >= 1000 && unit + 1 < std::size(kUnits); ++unit) value /= 1000;
-  char text[32];
-  std::snprintf(text, sizeof text, unit == 0 ? "%.0f %s" : "%.1f %s", value, kUnits[unit]);
-  return text;
+  return absl::StrFormat("%.*f %s", unit == 0 ? 0 : 1, value, kUnits[unit]);
 }
 
 std::string Traffic(const api::Traffic& traffic) {
@@ -55,8 +57,8 @@ std::string Traffic(const api::Traffic& traffic) {
 std::string Store(const api::StoreAnswer& store, int64_t now_us) {
   std::string text = FormatStore(store, now_us);
   if (store.kind == "none") return text;
-  text += (store.fails() ? "; " : ", ") + std::to_string(store.rows) +
-          (store.rows == 1 ? " row" : " rows") + (store.fails() ? " when last seen" : "");
+  text += (store.fails() ? "; " : ", ") + Counted(store.rows, "row") +
+          (store.fails() ? " when last seen" : "");
   text +=
       ", " + (store.last_refresh.empty() ? "never refreshed"
                                          : "refreshed " + FormatAgo(store.last_refresh, now_us));
@@ -66,6 +68,34 @@ std::string Store(const api::StoreAnswer& store, int64_t now_us) {
             std::to_string(store.unsealed_rows);
   }
   return text;
+}
+
+// "on, key 3f9a12bc", and what is wrong with it.
+std::string FormatEncryption(const api::EncryptionAnswer& encryption) {
+  std::string text = TerminalSafe(encryption.mode);
+  if (!encryption.key.empty()) text += ", key " + TerminalSafe(encryption.key);
+  if (encryption.keys > 1) text += " and " + std::to_string(encryption.keys - 1) + " more";
+  if (encryption.mode == "off") text += "; anybody on the network can control this agent";
+  if (encryption.mode == "accept" && encryption.plain_members == 0) {
+    text += "; hosts without the key are accepted until --encryption is on";
+  }
+  if (encryption.plain_members > 0) {
+    text += "; members that do not encrypt: " + std::to_string(encryption.plain_members);
+  }
+  if (!encryption.error.empty()) {
+    text += "; the old keys are in use: " + TerminalSafe(encryption.error);
+  }
+  return text;
+}
+
+// One text for each host that has no key in common with the agent: which host, and what to do.
+std::vector<std::string> FormatStrangers(const api::EncryptionAnswer& encryption, int64_t now_us) {
+  std::vector<std::string> texts;
+  for (const api::StrangerAnswer& stranger : encryption.strangers) {
+    texts.push_back(TerminalSafe(stranger.address) + ": " + TerminalSafe(stranger.advice) +
+                    " (last heard " + FormatAgo(stranger.last, now_us) + ")");
+  }
+  return texts;
 }
 
 // What a note means for this agent.
@@ -84,85 +114,82 @@ std::string DataFolder(const api::DataFolderAnswer& folder, int64_t now_us) {
   return "failing for " + FormatSince(folder.since, now_us) + ": " + TerminalSafe(folder.error);
 }
 
-std::string RenderStatus(const api::StatusAnswer& status, int64_t now_us, bool wide,
-                         const Output& output) {
+std::string RenderStatus(const api::StatusAnswer& status, int64_t now_us, const Output& output) {
   Table table;
-  const auto add = [&](const char* title, const std::string& text, Paint paint = Paint::kNone) {
-    table.AddRow({{title, Paint::kBold}, {text, paint}});
-  };
+  table.AddField("Agent", status.name + ", muster " + status.version + ", started " +
+                              FormatAgo(status.started, now_us));
+  table.AddField("Id", status.id);
+  table.AddField("Cluster", status.cluster + ", profile " + status.profile + ", tolerance " +
+                                FormatSpan(Duration::Millis(status.tolerance_ms)));
+  table.AddField("Address", status.address);
+  table.AddField("API", status.api.empty() ? "-" : absl::StrJoin(status.api, ", "));
+  table.AddField("Members", Tally(status.members, true));
+  table.AddField("View", "version " + std::to_string(status.view.version) + ", digest " +
+                             status.view.digest + ", changed " +
+                             FormatAgo(status.view.changed, now_us));
+  table.AddField(
+      "Agreement", Agreement(status.agreement, now_us),
+      status.agreement.agreeing >= status.agreement.peers ? Paint::kGood : Paint::kWarning);
+  table.AddField(
+      "Join",
+      status.join.state + (status.join.last_error.empty() ? "" : ": " + status.join.last_error),
+      status.join.state == "joining" ? Paint::kWarning : Paint::kNone);
+  table.AddField("Ready", status.ready ? "yes" : "no", status.ready ? Paint::kGood : Paint::kBad);
+  table.AddField("Isolated", status.isolated ? "yes" : "no",
+                 status.isolated ? Paint::kBad : Paint::kNone);
+  if (status.probation) table.AddField("Probation", "yes", Paint::kBad);
+  for (const std::string& note : status.notes)
+    table.AddField("Note", ExplainStatus(note), Paint::kWarning);
+  table.AddField("Health",
+                 std::to_string(status.health) + (status.health == 0 ? " (good)" : " (0 is good)"),
+                 status.health == 0 ? Paint::kNone : Paint::kWarning);
   char lag[64];
   std::snprintf(lag, sizeof lag, "p50 %.1fms, p99 %.1fms", status.loop_lag_ms.p50,
                 status.loop_lag_ms.p99);
-  std::string api;
-  for (const std::string& url : status.api) api += (api.empty() ? "" : ", ") + TerminalSafe(url);
-
-  add("Agent", TerminalSafe(status.name) + ", muster " + TerminalSafe(status.version) +
-                   ", started " + FormatAgo(status.started, now_us));
-  add("Id", TerminalSafe(status.id));
-  add("Cluster", TerminalSafe(status.cluster) + ", profile " + TerminalSafe(status.profile) +
-                     ", tolerance " + FormatSpan(Duration::Millis(status.tolerance_ms)));
-  add("Address", TerminalSafe(status.address));
-  add("API", api.empty() ? "-" : api);
-  add("Members", Counted(status.members, true));
-  add("View", "version " + std::to_string(status.view.version) + ", digest " +
-                  TerminalSafe(status.view.digest) + ", changed " +
-                  FormatAgo(status.view.changed, now_us));
-  add("Agreement", Agreement(status.agreement, now_us),
-      status.agreement.agreeing >= status.agreement.peers ? Paint::kGood : Paint::kWarning);
-  add("Join",
-      TerminalSafe(status.join.state) +
-          (status.join.last_error.empty() ? "" : ": " + TerminalSafe(status.join.last_error)),
-      status.join.state == "joining" ? Paint::kWarning : Paint::kNone);
-  add("Ready", status.ready ? "yes" : "no", status.ready ? Paint::kGood : Paint::kBad);
-  add("Isolated", status.isolated ? "yes" : "no", status.isolated ? Paint::kBad : Paint::kNone);
-  if (status.probation) add("Probation", "yes", Paint::kBad);
-  for (const std::string& note : status.notes) add("Note", ExplainStatus(note), Paint::kWarning);
-  add("Health", std::to_string(status.health) + (status.health == 0 ? " (good)" : " (0 is good)"),
-      status.health == 0 ? Paint::kNone : Paint::kWarning);
-  add("Loop lag", lag);
-  add("Rejected", Counted(status.rejected, wide));
-  add("Traffic", Traffic(status.traffic));
+  table.AddField("Loop lag", lag);
+  table.AddField("Rejected", Tally(status.rejected, output.is_wide()));
+  table.AddField("Traffic", Traffic(status.traffic));
   if (!status.encryption.mode.empty()) {
     const bool is_sound = status.encryption.mode == "on" && status.encryption.error.empty();
-    add("Encryption", FormatEncryption(status.encryption),
-        is_sound ? Paint::kNone : Paint::kWarning);
+    table.AddField("Encryption", FormatEncryption(status.encryption),
+                   is_sound ? Paint::kNone : Paint::kWarning);
   }
   for (const std::string& stranger : FormatStrangers(status.encryption, now_us)) {
-    add("Stranger", stranger, Paint::kWarning);
+    table.AddField("Stranger", stranger, Paint::kWarning);
   }
   if (!status.data_folder.error.empty()) {
-    add("Data folder", DataFolder(status.data_folder, now_us), Paint::kWarning);
+    table.AddField("Data folder", DataFolder(status.data_folder, now_us), Paint::kWarning);
   }
   if (!status.store.kind.empty()) {
-    add("Store", Store(status.store, now_us),
-        status.store.fails() ? Paint::kWarning : Paint::kNone);
+    table.AddField("Store", Store(status.store, now_us),
+                   status.store.fails() ? Paint::kWarning : Paint::kNone);
   }
   return table.Render(output);
 }
 
 // What is wrong with the agent; empty if nothing is.
 std::string Problems(const api::StatusAnswer& status, int64_t now_us) {
-  std::string text;
-  const auto add = [&](const std::string& problem) {
-    text += (text.empty() ? "" : "; ") + problem;
-  };
+  std::vector<std::string> problems;
   // Agents before 0.5.0 name no fault.
   if (status.fault) {
-    add(status.fault->finding);
+    problems.push_back(status.fault->finding);
   } else if (status.isolated) {
-    add("isolated: no other member answers");
+    problems.push_back("isolated: no other member answers");
   }
   if (status.probation) {
-    add("on probation: the others report this agent as failed, because it lost too many packets or "
+    problems.push_back(
+        "on probation: the others report this agent as failed, because it lost too many packets or "
         "failed repeatedly; it returns when its network has been good for a while");
   }
-  if (!status.ready) add("not ready");
-  for (const std::string& note : status.notes) add(ExplainStatus(note));
+  if (!status.ready) problems.push_back("not ready");
+  for (const std::string& note : status.notes) problems.push_back(ExplainStatus(note));
   if (status.join.state == "joining" && !status.fault && !status.join.was_member) {
-    add("still joining" + (status.join.last_error.empty() ? "" : ": " + status.join.last_error));
+    problems.push_back("still joining" +
+                       (status.join.last_error.empty() ? "" : ": " + status.join.last_error));
   }
-  if (status.agreement.agreeing < status.agreement.peers) add(Agreement(status.agreement, now_us));
-  return text;
+  if (status.agreement.agreeing < status.agreement.peers)
+    problems.push_back(Agreement(status.agreement, now_us));
+  return absl::StrJoin(problems, "; ");
 }
 
 std::string Standing(const api::StatusAnswer& status, int64_t now_us) {
@@ -189,27 +216,25 @@ std::string Notes(const api::StatusAnswer& status, int64_t now_us) {
   return text;
 }
 
-}  // namespace
-
-ExitCode RunStatus(Context& context, const StatusOptions& options) {
+Outcome RunStatus(Context& context, bool checks) {
   Output& output = context.output;
   const auto status = Ask<api::StatusAnswer>(context, "GET", kStatusPath);
-  if (!status.ok()) return output.Fail(status.failure());
+  if (!status.ok()) return status.failure();
   const int64_t now_us = context.clock.UnixMicros();
   const std::string problems = Problems(*status, now_us);
 
   PrintAnswer(output, status->body, status->name, [&] {
-    if (!options.check) {
-      output.Data(RenderStatus(*status, now_us, output.format() == Format::kWide, output));
+    if (!checks) {
+      output.Data(RenderStatus(*status, now_us, output));
     } else if (problems.empty()) {
       output.DataLine("ok: " + Standing(*status, now_us) + Notes(*status, now_us));
     }
   });
-  if (!options.check || problems.empty()) return ExitCode::kOk;
-  return output.Fail({ExitCode::kNoMatch, "the agent '" + status->name + "' has a problem",
-                      problems + Notes(*status, now_us),
-                      status->fault ? status->fault->remedy
-                                    : "look at 'muster status' and 'muster reachability'"});
+  if (!checks || problems.empty()) return ExitCode::kOk;
+  return Failure{
+      ExitCode::kNoMatch, "the agent '" + status->name + "' has a problem",
+      problems + Notes(*status, now_us),
+      status->fault ? status->fault->remedy : "look at 'muster status' and 'muster reachability'"};
 }
 
 const CommandText kStatusText = {"status", "",
@@ -226,11 +251,13 @@ Some problems are reported, but do not fail the check: a failing datastore, memb
 encrypt, and hosts that call with another key.
 )"};
 
+}  // namespace
+
 CommandDef StatusCommand() {
-  const auto values = std::make_shared<StatusOptions>();
+  const auto values = std::make_shared<bool>();
   return {kStatusText,
           values,
-          {{"--check", "", "print one line; exit code 3 if something is wrong", &values->check}},
+          {{"--check", "", "print one line; exit code 3 if something is wrong", values.get()}},
           RunStatus};
 }
 

@@ -1,40 +1,34 @@
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "src/api/schema/schema.h"
 #include "src/cli/ask/commands.h"
-#include "src/cli/common/tag_words.h"
-#include "src/cli/show/member_rows.h"
+#include "src/cli/show/cells.h"
 
 namespace muster::cli {
 namespace {
 
-constexpr char kTagsPath[] = "/v1/self/tags";
-
-ExitCode ChangeTags(Context& context, api::TagsRequest request) {
-  const auto answer = Ask<api::TagsAnswer>(context, "PUT", kTagsPath,
-                                           api::DumpJson(api::ToJson(std::move(request))));
-  if (!answer.ok()) return context.output.Fail(answer.failure());
+Outcome ChangeTags(Context& context, api::TagsRequest request) {
+  const auto answer =
+      Ask<api::TagsAnswer>(context, "PUT", "/v1/self/tags", BodyOf(std::move(request)));
+  if (!answer.ok()) return answer.failure();
   PrintAnswer(context.output, answer->body, "", [&] {
     context.output.DataLine(answer->tags.empty() ? "no tags" : FormatTags(answer->tags));
   });
   return ExitCode::kOk;
 }
 
-}  // namespace
-
-std::optional<Failure> CheckTagsSet(const TagsOptions& options) {
-  const Result<api::StringMap> tags = ReadTagWords(options.words);
-  return tags.ok() ? std::nullopt : std::optional(tags.failure());
+std::optional<Failure> CheckTagsSet(const std::vector<std::string>& words) {
+  return ReadTagWords(words).error();
 }
 
-ExitCode RunTagsSet(Context& context, const TagsOptions& options) {
-  Result<api::StringMap> tags = ReadTagWords(options.words);
-  if (!tags.ok()) return context.output.Fail(tags.failure());
-  return ChangeTags(context, {*std::move(tags), {}});
+Outcome RunTagsSet(Context& context, const std::vector<std::string>& words) {
+  return ChangeTags(context, {*ReadTagWords(words), {}});
 }
 
-ExitCode RunTagsRemove(Context& context, const TagsOptions& options) {
-  return ChangeTags(context, {{}, options.words});
+Outcome RunTagsRemove(Context& context, const std::vector<std::string>& words) {
+  return ChangeTags(context, {{}, words});
 }
 
 const CommandText kTagsSetText = {
@@ -45,11 +39,6 @@ const CommandText kTagsSetText = {
 agent's flags and config file until you remove them with 'muster tags rm'. Prints all tags.
 )"};
 
-CommandDef TagsSetCommand() {
-  const auto values = std::make_shared<TagsOptions>();
-  return {kTagsSetText, values, {Required("TAG", &values->words)}, RunTagsSet, CheckTagsSet};
-}
-
 const CommandText kTagsRemoveText = {
     "tags rm", "KEY...", "remove tags of this member",
     R"(  muster tags rm role zone
@@ -59,9 +48,16 @@ tag that a flag or the config file sets has that value again; remove it there.
 Prints the tags that are left.
 )"};
 
+}  // namespace
+
+CommandDef TagsSetCommand() {
+  const auto values = std::make_shared<std::vector<std::string>>();
+  return {kTagsSetText, values, {Required("TAG", values.get())}, RunTagsSet, CheckTagsSet};
+}
+
 CommandDef TagsRemoveCommand() {
-  const auto values = std::make_shared<TagsOptions>();
-  return {kTagsRemoveText, values, {Required("KEY", &values->words)}, RunTagsRemove};
+  const auto values = std::make_shared<std::vector<std::string>>();
+  return {kTagsRemoveText, values, {Required("KEY", values.get())}, RunTagsRemove};
 }
 
 }  // namespace muster::cli

@@ -1,12 +1,12 @@
 #include <algorithm>
 #include <charconv>
 #include <functional>
+#include <utility>
 
 #include "src/api/schema/schema.h"
 #include "src/cli/ask/commands.h"
-#include "src/cli/common/answers.h"
-#include "src/cli/common/long_poll.h"
 #include "src/cli/common/terminal_text.h"
+#include "src/cli/show/cells.h"
 
 namespace muster::cli {
 namespace {
@@ -80,17 +80,14 @@ struct Item {
 // The condition, checked against one answer.
 struct WaitState {
   bool met = false;
-  std::string fact;                // the present state, for the user
-  std::vector<Item> about;         // what the condition is about
-  std::optional<Failure> failure;  // set if it is useless to wait longer
+  std::string fact;         // the present state, for the user
+  std::vector<Item> about;  // what the condition is about
 };
 
 WaitState FindCount(const Condition& condition, const Members& members) {
   WaitState finding;
   for (const Member& member : members.members) {
-    if (member.status == "alive" || member.status == "suspect") {
-      finding.about.push_back({member.name, member.json});
-    }
+    if (IsUp(member.status)) finding.about.push_back({member.name, member.json});
   }
   const auto count = static_cast<int64_t>(finding.about.size());
   finding.met = Holds(condition.comparison, count, condition.count);
@@ -107,14 +104,12 @@ WaitState FindService(const Condition& condition, const api::ServicesAnswer& ser
   }
   const auto count = static_cast<int64_t>(finding.about.size());
   finding.met = Holds(condition.comparison, count, condition.count);
-  finding.fact =
-      "'" + condition.name + "' is up " + std::to_string(count) + (count == 1 ? " time" : " times");
+  finding.fact = "'" + condition.name + "' is up " + Counted(count, "time");
   return finding;
 }
 
 bool IsPresent(const Member& member) {
-  return member.status == "alive" || member.status == "suspect" || member.status == "away" ||
-         member.status == "leaving";
+  return IsUp(member.status) || member.status == "away" || member.status == "leaving";
 }
 
 // If two live members have the same name, the agent shows them as NAME~ID (the start of the id).
@@ -130,15 +125,14 @@ Failure Conflict(const std::string& name, const Member& a, const Member& b) {
 }
 
 // The list can also hold former members with the same name. A present member wins over them; of
-// several former members, the latest counts.
-WaitState FindMember(const Condition& condition, const Members& members) {
+// several former members, the latest counts. Fails if it is useless to wait longer.
+Result<WaitState> FindMember(const Condition& condition, const Members& members) {
   WaitState finding;
   const Member* found = nullptr;
   for (const Member& member : members.members) {
     if (!IsCalled(member, condition.name)) continue;
     if (found != nullptr && IsPresent(*found) && IsPresent(member)) {
-      finding.failure = Conflict(condition.name, *found, member);
-      return finding;
+      return Conflict(condition.name, *found, member);
     }
     const bool later = found == nullptr || IsPresent(member) ||
                        (!IsPresent(*found) && member.since > found->since);
@@ -153,64 +147,40 @@ WaitState FindMember(const Condition& condition, const Members& members) {
   finding.fact = "no member is named '" + condition.name + "'";
   if (condition.status != "alive") {
     // An unknown member can still join, but it cannot fail or leave.
-    finding.failure = {ExitCode::kNoMatch, finding.fact, "", "see 'muster members' for the names"};
+    return Failure{ExitCode::kNoMatch, finding.fact, "", "see 'muster members' for the names"};
   }
   return finding;
 }
 
-void PrintWait(Context& context, const std::string& body, const WaitState& finding,
-               Duration elapsed) {
-  Output& output = context.output;
-  switch (output.format()) {
-    case Format::kJson:
-      output.DataLine(body);
-      break;
-    case Format::kJsonl:
-      for (const Item& item : finding.about) output.DataLine(item.json);
-      break;
-    case Format::kName:
-      for (const Item& item : finding.about) output.DataLine(TerminalSafe(item.name));
-      break;
-    case Format::kTable:
-    case Format::kWide:
-      output.Talk(TerminalSafe(finding.fact) + ", after " + FormatDuration(elapsed));
-      break;
-  }
-}
-
 // Asks for `path` at each change, until `find` says that the condition holds.
 template <typename T>
-ExitCode WaitFor(Context& context, const WaitOptions& options, const std::string& path,
-                 const std::function<WaitState(const T& answer)>& find) {
+Outcome WaitFor(Context& context, const std::string& text, const std::string& path,
+                const std::function<Result<WaitState>(const T& answer)>& find) {
+  const TimePoint start = context.clock.Now();
+  const std::string list = path.starts_with(kServicesPath) ? "services" : "members";
+  WaitState last;
   LongPoll poll(context, path, context.timeout);
-  std::string fact;
-  while (true) {
-    const auto answer = Read<T>(context, path, poll.Next());
-    if (!answer.ok()) {
-      if (answer.failure().exit != ExitCode::kTimedOut || fact.empty()) {
-        return context.output.Fail(answer.failure());
-      }
-      return context.output.Fail(
-          {ExitCode::kTimedOut,
-           "'" + options.condition + "' did not happen within " + FormatSpan(context.timeout), fact,
-           "use a longer --timeout, or look at 'muster " +
-               std::string(path.starts_with(kServicesPath) ? "services'" : "members'")});
-    }
-    const WaitState finding = find(*answer);
-    if (finding.failure) return context.output.Fail(*finding.failure);
-    if (finding.met) {
-      PrintWait(context, answer->body, finding, poll.elapsed());
-      return ExitCode::kOk;
-    }
-    fact = finding.fact;
-    poll.Seen(answer->version);
-  }
+  const auto answer = poll.Until<T>(
+      [&](const T& now) -> Result<std::string> {
+        Result<WaitState> finding = find(now);
+        if (!finding.ok()) return finding.failure();
+        last = *std::move(finding);
+        return last.met ? "" : last.fact;
+      },
+      {ExitCode::kTimedOut, "'" + text + "' did not happen within " + FormatSpan(context.timeout),
+       "", "use a longer --timeout, or look at 'muster " + list + "'"});
+  if (!answer.ok()) return answer.failure();
+  PrintList(context.output, answer->body, last.about, &Item::name, [&] {
+    const Duration elapsed = context.clock.Now() - start;
+    context.output.Talk(TerminalSafe(last.fact) + ", after " + FormatDuration(elapsed));
+  });
+  return ExitCode::kOk;
 }
 
-ExitCode WaitForView(Context& context) {
+Outcome WaitForView(Context& context) {
   const TimePoint start = context.clock.Now();
   const auto status = WaitForAgreement(context, context.timeout);
-  if (!status.ok()) return context.output.Fail(status.failure());
+  if (!status.ok()) return status.failure();
   PrintAnswer(context.output, status->body, status->name, [&] {
     context.output.Talk(std::to_string(status->agreement.agreeing) + " of " +
                         std::to_string(status->agreement.peers) + " peers agree, after " +
@@ -219,34 +189,24 @@ ExitCode WaitForView(Context& context) {
   return ExitCode::kOk;
 }
 
-}  // namespace
-
-std::optional<Failure> CheckWait(const WaitOptions& options) {
-  if (ReadCondition(options.condition)) return std::nullopt;
-  return Failure{ExitCode::kUsage, "bad value for --for: '" + options.condition + "'",
+std::optional<Failure> CheckWait(const std::string& text) {
+  if (ReadCondition(text)) return std::nullopt;
+  return Failure{ExitCode::kUsage, "bad value for --for: '" + text + "'",
                  "the conditions are count>=N (also <=, ==, >, <), service=NAME>=N, alive=NAME, "
                  "failed=NAME, left=NAME, agree",
                  "muster wait --for 'count>=3', with the quotes, because a shell reads > itself"};
 }
 
-ExitCode RunWait(Context& context, const WaitOptions& options) {
-  if (const std::optional<Failure> failure = CheckWait(options)) {
-    return context.output.Fail(*failure);
-  }
-  const Condition condition = ReadCondition(options.condition).value_or(Condition());
-  switch (condition.kind) {
-    case Condition::Kind::kAgree:
-      return WaitForView(context);
-    case Condition::Kind::kService:
-      return WaitFor<api::ServicesAnswer>(
-          context, options, WithQuery(kServicesPath, {{"name", condition.name}, {"status", "up"}}),
-          [&](const api::ServicesAnswer& services) { return FindService(condition, services); });
-    case Condition::Kind::kCount:
-    case Condition::Kind::kMember:
-      break;
+Outcome RunWait(Context& context, const std::string& text) {
+  const Condition condition = ReadCondition(text).value_or(Condition());
+  if (condition.kind == Condition::Kind::kAgree) return WaitForView(context);
+  if (condition.kind == Condition::Kind::kService) {
+    return WaitFor<api::ServicesAnswer>(
+        context, text, WithQuery(kServicesPath, {{"name", condition.name}, {"status", "up"}}),
+        [&](const api::ServicesAnswer& services) { return FindService(condition, services); });
   }
   const bool counts = condition.kind == Condition::Kind::kCount;
-  return WaitFor<Members>(context, options, kMembersPath, [&](const Members& members) {
+  return WaitFor<Members>(context, text, kMembersPath, [&](const Members& members) {
     return counts ? FindCount(condition, members) : FindMember(condition, members);
   });
 }
@@ -272,11 +232,13 @@ The result is printed on standard error. With -o json, the agent's answer is pri
 output.
 )"};
 
+}  // namespace
+
 CommandDef WaitCommand() {
-  const auto values = std::make_shared<WaitOptions>();
+  const auto values = std::make_shared<std::string>();
   return {kWaitText,
           values,
-          {{"--for", "CONDITION", "the condition to wait for, see below", &values->condition,
+          {{"--for", "CONDITION", "the condition to wait for, see below", values.get(),
             Layers::kNone, true}},
           RunWait,
           CheckWait};

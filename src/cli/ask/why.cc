@@ -1,11 +1,11 @@
-#include <algorithm>
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_join.h"
 #include "src/api/schema/schema.h"
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/terminal_text.h"
-#include "src/cli/show/member_rows.h"
+#include "src/cli/show/cells.h"
 
 namespace muster::cli {
 namespace {
@@ -14,8 +14,7 @@ namespace {
 constexpr int64_t kSameFaultUs = 60'000'000;
 
 std::string Joined(const std::vector<std::string>& names) {
-  std::string text;
-  for (const std::string& name : names) text += (text.empty() ? "" : ", ") + name;
+  const std::string text = absl::StrJoin(names, ", ");
   return text.empty() ? "-" : text;
 }
 
@@ -67,70 +66,43 @@ std::string OthersSay(const api::EvidenceAnswer& evidence) {
   return Joined(parts);
 }
 
-Table Verdicts(const api::WhyAnswer& why, bool has_header) {
-  Table table;
-  if (has_header) {
-    table.AddRow({{"TIME (UTC)", Paint::kBold},
-                  {"WHAT", Paint::kBold},
-                  {"BY", Paint::kBold},
-                  {"REASON", Paint::kBold}});
-  }
+Table Verdicts(const api::WhyAnswer& why) {
+  Table table = {"TIME (UTC)", "WHAT", "BY", "REASON"};
   for (const api::VerdictAnswer& verdict : why.verdicts) {
     const std::string what = verdict.type.substr(verdict.type.find('.') + 1);
     const std::string reason = verdict.reason.empty() ? "-" : verdict.reason;
-    table.AddRow({{TerminalSafe(DateAndTime(verdict.time))},
-                  {TerminalSafe(what), PaintOfStatus(what)},
-                  {TerminalSafe(Joined(verdict.by))},
-                  {TerminalSafe(reason) + (verdict.unconfirmed ? " (unconfirmed)" : "")}});
+    table.AddRow({DateAndTime(verdict.time),
+                  {what, PaintOfStatus(what)},
+                  Joined(verdict.by),
+                  reason + (verdict.unconfirmed ? " (unconfirmed)" : "")});
   }
   return table;
 }
 
-// False: it leaves out earlier silences.
-bool AddEvidence(const api::WhyAnswer& why, bool is_wide, Table* table) {
+void PrintEvidence(Output& output, const api::WhyAnswer& why) {
   const auto began = [](const api::EvidenceAnswer& evidence) {
     return api::ParseTime(evidence.began).value_or(0);
   };
   bool is_complete = true;
+  Table table = {"TRIED BY", "SILENT SINCE", "LAST ANSWER",    "OUTCOME",
+                 "UDP",      "TCP",          "THROUGH OTHERS", "OTHERS SAY"};
   for (const api::EvidenceAnswer& evidence : why.evidence) {
-    if (!is_wide && began(evidence) < began(why.evidence.front()) - kSameFaultUs) {
+    if (!output.is_wide() && began(evidence) < began(why.evidence.front()) - kSameFaultUs) {
       is_complete = false;
       continue;
     }
-    table->AddRow({{TerminalSafe(evidence.from.name)},
-                   {TerminalSafe(TimeOfDay(evidence.began))},
-                   {TerminalSafe(TimeOfDay(evidence.last_answer))},
-                   {TerminalSafe(evidence.outcome)},
-                   {TerminalSafe(Direct(evidence, "udp"))},
-                   {TerminalSafe(Direct(evidence, "tcp"))},
-                   {TerminalSafe(ThroughOthers(evidence))},
-                   {TerminalSafe(OthersSay(evidence))}});
+    table.AddRow({evidence.from.name, TimeOfDay(evidence.began), TimeOfDay(evidence.last_answer),
+                  evidence.outcome, Direct(evidence, "udp"), Direct(evidence, "tcp"),
+                  ThroughOthers(evidence), OthersSay(evidence)});
   }
-  return is_complete;
+  output.Data("\n" + table.Render(output, is_complete ? "" : "Earlier silences: use -o wide"));
 }
 
 void PrintVerdict(Output& output, const api::WhyAnswer& why) {
   output.DataLine(TerminalSafe(why.cause));
   if (!why.advice.empty()) output.DataLine("Try: " + TerminalSafe(why.advice));
-  if (!why.verdicts.empty()) {
-    output.DataLine("");
-    output.Data(Verdicts(why, output.headers()).Render(output));
-  }
-  if (!why.evidence.empty()) {
-    Table table;
-    if (output.headers()) {
-      std::vector<Table::Cell> header;
-      for (const char* title : {"TRIED BY", "SILENT SINCE", "LAST ANSWER", "OUTCOME", "UDP", "TCP",
-                                "THROUGH OTHERS", "OTHERS SAY"}) {
-        header.push_back({title, Paint::kBold});
-      }
-      table.AddRow(std::move(header));
-    }
-    const bool is_complete = AddEvidence(why, output.format() == Format::kWide, &table);
-    output.DataLine("");
-    output.Data(table.Render(output));
-    if (!is_complete && output.headers()) output.DataLine("Earlier silences: use -o wide");
-  }
+  if (!why.verdicts.empty()) output.Data("\n" + Verdicts(why).Render(output));
+  if (!why.evidence.empty()) PrintEvidence(output, why);
   for (const api::MemberStatus& accuser : why.missing) {
     output.DataLine("No evidence from " + TerminalSafe(accuser.name) + " (" +
                     TerminalSafe(accuser.status) +
@@ -142,12 +114,10 @@ void PrintVerdict(Output& output, const api::WhyAnswer& why) {
   }
 }
 
-}  // namespace
-
-ExitCode RunWhy(Context& context, const MemberOptions& options) {
-  const std::string path = MemberPath(options.name) + "/why";
+Outcome RunWhy(Context& context, const std::string& name) {
+  const std::string path = MemberPath(name) + "/why";
   const auto why = Ask<api::WhyAnswer>(context, "GET", path);
-  if (!why.ok()) return context.output.Fail(why.failure());
+  if (!why.ok()) return why.failure();
   PrintAnswer(context.output, why->body, why->name, [&] { PrintVerdict(context.output, *why); });
   return ExitCode::kOk;
 }
@@ -169,9 +139,11 @@ Times are in UTC. The changes survive a restart of this agent. The command asks 
 their evidence, which is lost when they restart. If the name is unknown, the exit code is 3.
 )"};
 
+}  // namespace
+
 CommandDef WhyCommand() {
-  const auto values = std::make_shared<MemberOptions>();
-  return {kWhyText, values, {Required("NAME", &values->name)}, RunWhy};
+  const auto values = std::make_shared<std::string>();
+  return {kWhyText, values, {Required("NAME", values.get())}, RunWhy};
 }
 
 }  // namespace muster::cli

@@ -1,6 +1,10 @@
 #include "src/cli/common/command.h"
 
+#include <algorithm>
 #include <charconv>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_replace.h"
 
 namespace muster::cli {
 
@@ -20,16 +24,34 @@ Setter CountSetter(std::optional<int64_t>* out) {
   };
 }
 
+Result<api::StringMap> ReadTagWords(const std::vector<std::string>& words) {
+  api::StringMap tags;
+  for (const std::string& word : words) {
+    const size_t equals = word.find('=');
+    if (equals == 0 || equals == std::string::npos) {
+      return Failure{ExitCode::kUsage, "'" + word + "' is not a tag", "a tag is KEY=VALUE",
+                     "write it as role=web"};
+    }
+    const std::string key = word.substr(0, equals);
+    if (std::any_of(tags.begin(), tags.end(), [&](const auto& tag) { return tag.first == key; })) {
+      return Failure{ExitCode::kUsage, "the tag '" + key + "' is given twice", "",
+                     "keep one value for each key"};
+    }
+    tags.emplace_back(key, word.substr(equals + 1));
+  }
+  return tags;
+}
+
+ExitCode Conclude(Output& output, const Outcome& outcome) {
+  return outcome.ok() ? *outcome : output.Fail(outcome.failure());
+}
+
 std::string OptionDef::flag() const { return flags.substr(flags.rfind(',') + 1); }
 
 std::string OptionDef::key() const { return flag().substr(2); }
 
 std::string OptionDef::env() const {
-  std::string name = "MUSTER_";
-  for (const char c : key()) {
-    name += c == '-' ? '_' : static_cast<char>(c >= 'a' && c <= 'z' ? c - 'a' + 'A' : c);
-  }
-  return name;
+  return "MUSTER_" + absl::AsciiStrToUpper(absl::StrReplaceAll(key(), {{"-", "_"}}));
 }
 
 std::string CommandDef::group() const {

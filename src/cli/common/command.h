@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "src/api/client/client.h"
+#include "src/api/schema/json.h"
 #include "src/base/time.h"
 #include "src/cli/common/command_context.h"
 #include "src/cli/common/failure.h"
@@ -38,6 +39,9 @@ using Setter = std::function<std::string(const std::string&)>;
 // These take a duration and a whole number.
 Setter SpanSetter(std::optional<Duration>* out);
 Setter CountSetter(std::optional<int64_t>* out);
+
+// Reads tags that the user typed as KEY=VALUE, each key once.
+Result<api::StringMap> ReadTagWords(const std::vector<std::string>& words);
 
 // Where a value can come from, besides the command line.
 enum class Layers { kNone, kEnvironment, kEnvironmentAndFile };
@@ -83,15 +87,20 @@ struct Outside {
   std::function<ExitCode(const agent::Config& config)> run_agent;
 };
 
+// The end of a command's work: its exit code, or a failure that is still to be printed.
+using Outcome = Result<ExitCode>;
+ExitCode Conclude(Output& output, const Outcome& outcome);
+
 // All of one command. Parser, help, manual page and completion read the same object.
 struct CommandDef {
-  // `work` takes a Context, if the command asks the agent, or else an Outside.
+  // `work` takes a Context, if the command asks the agent, or else an Outside. It returns an
+  // Outcome.
   template <typename Work>
   CommandDef(const CommandText& text_in, Work work) : text(text_in) {
     if constexpr (std::is_invocable_v<Work, Context&>) {
-      ask = work;
+      ask = [work](Context& context) { return Conclude(context.output, work(context)); };
     } else {
-      run = work;
+      run = [work](Outside& outside) { return Conclude(outside.output, work(outside)); };
     }
   }
   // `options_in` write into `values_in`. `work` gets these as its second argument.
@@ -101,9 +110,13 @@ struct CommandDef {
              std::optional<Failure> (*check_in)(const std::type_identity_t<Values>&) = nullptr)
       : text(text_in), options(std::move(options_in)), values(values_in) {
     if constexpr (std::is_invocable_v<Work, Context&, const Values&>) {
-      ask = [work, values_in](Context& context) { return work(context, *values_in); };
+      ask = [work, values_in](Context& context) {
+        return Conclude(context.output, work(context, *values_in));
+      };
     } else {
-      run = [work, values_in](Outside& outside) { return work(outside, *values_in); };
+      run = [work, values_in](Outside& outside) {
+        return Conclude(outside.output, work(outside, *values_in));
+      };
     }
     if (check_in != nullptr) check = [check_in, values_in] { return check_in(*values_in); };
   }
@@ -121,8 +134,8 @@ struct CommandDef {
   CommandText text;
   std::vector<OptionDef> options;
   std::any values;
-  std::function<std::optional<Failure>()>
-      check;  // finds wrong options without an agent; can be null
+  // Finds wrong options without an agent. Can be null.
+  std::function<std::optional<Failure>()> check;
   // One of these two is set.
   std::function<ExitCode(Context&)> ask;
   std::function<ExitCode(Outside&)> run;

@@ -1,15 +1,28 @@
 #include "src/cli/common/command_context.h"
 
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <fstream>
 #include <optional>
 #include <utility>
 
+#include "absl/strings/str_replace.h"
 #include "src/base/strings.h"
-#include "src/cli/common/answers.h"
-#include "src/cli/common/last_end.h"
 #include "src/cli/common/terminal_text.h"
 
 namespace muster::cli {
 namespace {
+
+// Few events follow the one that tells of the end.
+constexpr off_t kHistoryTailBytes = 65'536;
+constexpr const char* kSeeLog = "its log says why (for the service: sudo journalctl -u muster)";
+// How late an answer can be before the request times out.
+constexpr Duration kGrace = Duration::Millis(500);
+// Peers can begin to agree without a new version of this agent's view. A long poll would miss that,
+// so ask again after this time.
+constexpr Duration kLook = Duration::Millis(250);
 
 ExitCode ExitOfHttp(int status) {
   switch (status) {
@@ -87,7 +100,42 @@ Failure FailureOfResponse(const api::Response& response, const std::string& url)
   return failure;
 }
 
+std::string Disagreement(const api::StatusAnswer& status) {
+  if (status.join.state == "joining") {
+    return "the agent has not joined yet" +
+           (status.join.last_error.empty() ? "" : ": " + status.join.last_error);
+  }
+  const std::vector<api::DifferingPeer>& differing = status.agreement.differing;
+  std::string text =
+      std::to_string(status.agreement.peers - static_cast<int64_t>(differing.size())) + " of " +
+      std::to_string(status.agreement.peers) + " peers agree";
+  const char* separator = "; these do not: ";
+  for (const api::DifferingPeer& peer : differing)
+    text += std::exchange(separator, ", ") + peer.name;
+  return text;
+}
+
 }  // namespace
+
+std::string DescribeLastEnd(const std::string& folder) {
+  const std::string path = folder + "/history.jsonl";
+  struct stat info {};
+  if (stat(path.c_str(), &info) != 0 && errno != EACCES) return "";
+  std::ifstream history;
+  if (S_ISREG(info.st_mode)) history.open(path);
+  if (!history.is_open()) return std::string("if an agent has ended, ") + kSeeLog;
+  history.seekg(std::max<off_t>(0, info.st_size - kHistoryTailBytes));
+  api::EventAnswer last;
+  for (std::string line; std::getline(history, line);) {
+    const auto event = api::ReadAnswer<api::EventAnswer>(line);
+    if (event && (event->type == "self.started" || event->type == "self.stopped")) last = *event;
+  }
+  if (last.type != "self.stopped") {
+    return std::string("the last agent was killed, or could not go on; ") + kSeeLog;
+  }
+  return "the last agent ended at " + last.time + ": " +
+         absl::StrReplaceAll(last.reason.value_or(""), {{"\n", "; "}});
+}
 
 std::optional<Failure> FailureOfAnswer(const absl::StatusOr<api::Response>& response,
                                        const std::string& url, Duration timeout) {
@@ -97,12 +145,13 @@ std::optional<Failure> FailureOfAnswer(const absl::StatusOr<api::Response>& resp
 }
 
 Result<api::Response> Call(Context& context, std::string_view method, std::string_view path,
-                           std::string_view body, Duration timeout) {
+                           std::string_view body, std::optional<Duration> timeout) {
   const std::string& url = context.transport.url();
+  const Duration limit = timeout.value_or(context.timeout);
   context.output.Detail(std::string(method) + " " + std::string(path) + " at " + url);
-  absl::StatusOr<api::Response> response = context.transport.Call(method, path, body, timeout);
+  absl::StatusOr<api::Response> response = context.transport.Call(method, path, body, limit);
   if (response.ok()) context.output.Warn(response->warning);
-  if (std::optional<Failure> failure = FailureOfAnswer(response, url, timeout)) return *failure;
+  if (std::optional<Failure> failure = FailureOfAnswer(response, url, limit)) return *failure;
   return *std::move(response);
 }
 
@@ -137,27 +186,10 @@ Failure StrangeAnswer(const Context& context, std::string_view path) {
           "check that --agent is a muster agent of the same version ('muster --version')"};
 }
 
-void PrintAnswer(Output& output, const std::string& body, const std::string& name,
-                 const std::function<void()>& for_people) {
-  switch (output.format()) {
-    case Format::kJson:
-      output.DataLine(body);
-      break;
-    case Format::kJsonl:
-      output.DataLine(OneLine(body));
-      break;
-    case Format::kName:
-      if (!name.empty()) output.DataLine(TerminalSafe(name));
-      break;
-    case Format::kTable:
-    case Format::kWide:
-      for_people();
-      break;
-  }
-}
-
-std::string WithQuery(std::string path, const api::StringMap& parameters) {
-  char separator = '?';
+std::string WithQuery(std::string path, api::StringMap parameters,
+                      const std::vector<std::string>& tags) {
+  for (const std::string& tag : tags) parameters.emplace_back("tag", tag);
+  char separator = path.find('?') == std::string::npos ? '?' : '&';
   for (const auto& [key, value] : parameters) {
     if (value.empty()) continue;
     path += std::exchange(separator, '&') + key + "=" + api::Client::EscapePath(value);
@@ -167,6 +199,52 @@ std::string WithQuery(std::string path, const api::StringMap& parameters) {
 
 std::string MemberPath(std::string_view name) {
   return "/v1/members/" + api::Client::EscapePath(name);
+}
+
+LongPoll::LongPoll(Context& context, std::string path, Duration limit, Duration longest_wait)
+    : context_(context),
+      path_(std::move(path)),
+      start_(context.clock.Now()),
+      deadline_(start_ + limit),
+      longest_wait_(longest_wait) {}
+
+Result<api::Response> LongPoll::Next() {
+  const Duration left = deadline_ - context_.clock.Now();
+  if (left < Duration::Millis(1)) {
+    return Failure{ExitCode::kTimedOut, "timed out after " + FormatSpan(deadline_ - start_), "",
+                   ""};
+  }
+  if (stuck_) {
+    // More requests would come without a pause.
+    return Failure{ExitCode::kError,
+                   "the agent at " + context_.transport.url() + " does not wait for changes",
+                   "it answered at once, although nothing had changed",
+                   "check that --agent is a muster agent of the same version ('muster --version')"};
+  }
+  asked_at_ = context_.clock.Now();
+  if (!version_) {
+    asked_for_ = Duration::Zero();
+    return Call(context_, "GET", path_, {}, std::min(left, context_.timeout));
+  }
+  asked_for_ = std::min(left, longest_wait_);
+  const std::string path = WithQuery(path_, {{"wait", std::to_string(asked_for_.millis()) + "ms"},
+                                             {"index", std::to_string(*version_)}});
+  // At the end of the limit an answer gets kGrace, otherwise the usual time of a request.
+  return Call(context_, "GET", path, {},
+              asked_for_ + (left == asked_for_ ? kGrace : context_.timeout));
+}
+
+void LongPoll::Seen(uint64_t version) {
+  stuck_ = version_ == version && context_.clock.Now() - asked_at_ < asked_for_ / 2;
+  version_ = version;
+}
+
+Result<Answer<api::StatusAnswer>> WaitForAgreement(Context& context, Duration limit) {
+  LongPoll poll(context, kStatusPath, limit, kLook);
+  return poll.Until<api::StatusAnswer>(
+      [](const api::StatusAnswer& status) { return status.agrees() ? "" : Disagreement(status); },
+      {ExitCode::kTimedOut, "the peers did not agree within " + FormatSpan(limit), "",
+       "wait longer, or look at 'muster status'"});
 }
 
 }  // namespace muster::cli

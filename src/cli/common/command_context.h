@@ -6,10 +6,12 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "src/api/client/client.h"
 #include "src/api/schema/json.h"
+#include "src/api/schema/schema.h"
 #include "src/base/time.h"
 #include "src/cli/common/failure.h"
 #include "src/cli/common/output.h"
@@ -20,6 +22,9 @@ namespace muster::cli {
 inline constexpr char kMembersPath[] = "/v1/members";
 inline constexpr char kServicesPath[] = "/v1/services";
 inline constexpr char kStatusPath[] = "/v1/status";
+
+using Member = api::MemberAnswer;
+using Members = api::MembersAnswer;
 
 // A connection to one agent: api::Client, or a fake in tests.
 class Transport {
@@ -76,19 +81,28 @@ struct Context {
   Process& process;
   Duration timeout = Duration::Seconds(10);  // --timeout
   bool timeout_given = false;                // then it also limits streams and --watch
+
+  // --timeout, if the user gave it.
+  Duration TimeoutOr(Duration otherwise) const { return timeout_given ? timeout : otherwise; }
 };
+
+// Why the last agent of this data folder ended, by its history; or where that stands. Empty if no
+// agent has run there. The text is not escaped.
+std::string DescribeLastEnd(const std::string& folder);
 
 // Why a request to the agent at `url` has failed. Nullopt: it has not.
 std::optional<Failure> FailureOfAnswer(const absl::StatusOr<api::Response>& response,
                                        const std::string& url, Duration timeout);
 
 // Sends one request. An HTTP error, a missing answer and an interruption become a Failure with the
-// documented exit code.
+// documented exit code. Without `timeout`, that of the context holds.
 Result<api::Response> Call(Context& context, std::string_view method, std::string_view path,
-                           std::string_view body, Duration timeout);
-inline Result<api::Response> Call(Context& context, std::string_view method, std::string_view path,
-                                  std::string_view body = {}) {
-  return Call(context, method, path, body, context.timeout);
+                           std::string_view body = {}, std::optional<Duration> timeout = {});
+
+// The JSON of a request.
+template <typename Request>
+std::string BodyOf(Request request) {
+  return api::DumpJson(api::ToJson(std::move(request)));
 }
 
 // Reads a stream until `on_line` returns false. Any other end is a failure.
@@ -117,19 +131,73 @@ Result<Answer<T>> Read(const Context& context, std::string_view path,
 // Sends one request and reads its answer.
 template <typename T>
 Result<Answer<T>> Ask(Context& context, std::string_view method, std::string_view path,
-                      std::string_view body = {}) {
-  return Read<T>(context, path, Call(context, method, path, body));
+                      std::string_view body = {}, std::optional<Duration> timeout = {}) {
+  return Read<T>(context, path, Call(context, method, path, body, timeout));
 }
 
-// Prints an answer that is one JSON object. json: unchanged; jsonl: on one line; name: `name`,
-// unless it is empty; table and wide: calls `for_people`.
-void PrintAnswer(Output& output, const std::string& body, const std::string& name,
-                 const std::function<void()>& for_people);
-
-// `path` with these parameters as its query, escaped. Those with an empty value are left out.
-std::string WithQuery(std::string path, const api::StringMap& parameters);
+// `path` with these parameters added to its query, escaped. Those with an empty value are left out.
+// Each of `tags` becomes a parameter "tag".
+std::string WithQuery(std::string path, api::StringMap parameters,
+                      const std::vector<std::string>& tags = {});
 
 // "/v1/members/NAME", escaped.
 std::string MemberPath(std::string_view name);
+
+// Reads `path` again at each change. The agent answers the first request at once. Each later one
+// (`?wait=&index=`) waits at the agent until the version is above that of the last Seen(), but at
+// most for `longest_wait`.
+class LongPoll {
+ public:
+  // `path` can have a query. `limit` is for all requests together, from now.
+  LongPoll(Context& context, std::string path, Duration limit,
+           Duration longest_wait = Duration::Seconds(30));
+
+  // The next answer. kTimedOut: the limit is reached. kError: the agent answers without waiting, or
+  // the request failed.
+  Result<api::Response> Next();
+  // For the requests from now on.
+  void set_longest_wait(Duration wait) { longest_wait_ = wait; }
+  // Call this with the version of each answer.
+  void Seen(uint64_t version);
+
+  // Reads answers until `lacks` returns an empty text, and returns that answer. Another text says
+  // what is still missing. At the limit, the last such text becomes the fact of `timed_out`.
+  template <typename T>
+  Result<Answer<T>> Until(const std::function<Result<std::string>(const T& answer)>& lacks,
+                          Failure timed_out) {
+    while (true) {
+      Result<Answer<T>> answer = Read<T>(context_, path_, Next());
+      if (!answer.ok()) {
+        const bool is_over = answer.failure().exit == ExitCode::kTimedOut;
+        return is_over && !timed_out.fact.empty() ? timed_out : answer.failure();
+      }
+      if constexpr (requires { answer->view; }) {
+        Seen(answer->view.version);
+      } else {
+        Seen(answer->version);
+      }
+      const Result<std::string> missing = lacks(*answer);
+      if (!missing.ok()) return missing.failure();
+      if (missing->empty()) return answer;
+      timed_out.fact = *missing;
+    }
+  }
+
+ private:
+  Context& context_;
+  std::string path_;
+  TimePoint start_;
+  TimePoint deadline_;
+  Duration longest_wait_;
+  std::optional<uint64_t> version_;
+  TimePoint asked_at_;
+  Duration asked_for_;
+  bool stuck_ = false;  // the agent answered early, without a change
+};
+
+// Waits until the agent has joined, and all peers that it hears from have the same list of members.
+// Returns the status answer. After `limit` it fails with kTimedOut, and names the peers that
+// differ.
+Result<Answer<api::StatusAnswer>> WaitForAgreement(Context& context, Duration limit);
 
 }  // namespace muster::cli

@@ -41,6 +41,8 @@ class [[nodiscard]] Result {
   const T* operator->() const { return &*value_; }
   // Only when not ok().
   const Failure& failure() const { return failure_; }
+  // Nullopt when ok().
+  std::optional<Failure> error() const { return ok() ? std::nullopt : std::optional(failure_); }
 
  private:
   std::optional<T> value_;

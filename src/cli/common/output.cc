@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "src/api/schema/json.h"
 #include "src/cli/common/terminal_text.h"
 
 namespace muster::cli {
@@ -74,14 +75,23 @@ std::string Output::Painted(Paint paint, std::string_view text) const {
   return Escape(paint) + std::string(text) + "\x1b[0m";
 }
 
-std::string Table::Render(const Output& output) const {
+std::string Table::Render(const Output& output, const std::string& summary) const {
+  std::vector<std::vector<Cell>> rows = rows_;
+  if (output.headers() && !columns_.empty() && !rows.empty()) {
+    std::vector<Cell>& titles = *rows.emplace(rows.begin());
+    for (const Column& column : columns_) titles.emplace_back(column.title, Paint::kBold);
+  }
+  for (size_t i = columns_.size(); i-- > 0;) {
+    if (columns_[i].is_shown) continue;
+    for (std::vector<Cell>& row : rows) row.erase(row.begin() + static_cast<ptrdiff_t>(i));
+  }
   std::vector<size_t> widths;
-  for (const std::vector<Cell>& row : rows_) {
+  for (const std::vector<Cell>& row : rows) {
     widths.resize(std::max(widths.size(), row.size()));
     for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], WidthOf(row[i].text));
   }
   std::string text;
-  for (const std::vector<Cell>& row : rows_) {
+  for (const std::vector<Cell>& row : rows) {
     for (size_t i = 0; i < row.size(); ++i) {
       text += output.Painted(row[i].paint, row[i].text);
       if (i + 1 < row.size()) text.append(widths[i] - WidthOf(row[i].text) + 2, ' ');
@@ -89,7 +99,21 @@ std::string Table::Render(const Output& output) const {
     while (text.ends_with(' ')) text.pop_back();
     text += '\n';
   }
-  return text;
+  return output.headers() && !summary.empty() ? text + summary + "\n" : text;
+}
+
+void PrintAnswer(Output& output, const std::string& body, const std::string& name,
+                 const std::function<void()>& for_people) {
+  if (output.is_table()) {
+    for_people();
+  } else if (output.format() == Format::kJson) {
+    output.DataLine(body);
+  } else if (output.format() == Format::kJsonl) {
+    const absl::StatusOr<api::Json> json = api::ParseJson(body);
+    output.DataLine(json.ok() ? api::DumpJson(*json) : std::string(Trim(body)));
+  } else if (!name.empty()) {
+    output.DataLine(TerminalSafe(name));
+  }
 }
 
 }  // namespace muster::cli

@@ -1,12 +1,16 @@
 #pragma once
 
+#include <concepts>
 #include <functional>
+#include <initializer_list>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "src/base/exit_code.h"
 #include "src/cli/common/failure.h"
+#include "src/cli/common/terminal_text.h"
 
 namespace muster::cli {
 
@@ -39,7 +43,7 @@ enum class Paint { kNone, kGood, kWarning, kBad, kFaint, kBold };
 
 // Data goes to standard output, messages ("talk") to standard error. Each line is written at once
 // and whole, so an interrupted command leaves no half line. Callers escape text from outside with
-// TerminalSafe; Fail() escapes by itself.
+// TerminalSafe; Fail() and Table escape by themselves.
 class Output {
  public:
   enum class Stream { kData, kTalk };
@@ -49,6 +53,8 @@ class Output {
   Output(OutputOptions options, Terminal terminal, Writer writer);
 
   Format format() const { return options_.format; }
+  bool is_table() const { return format() == Format::kTable || is_wide(); }
+  bool is_wide() const { return format() == Format::kWide; }
   bool addresses() const { return options_.addresses; }
   bool headers() const { return !options_.no_headers; }
   bool is_terminal() const { return terminal_.stdout_is_terminal; }
@@ -82,15 +88,56 @@ class Output {
 class Table {
  public:
   struct Cell {
-    std::string text;  // the caller has escaped it
-    Paint paint = Paint::kNone;
+    template <std::convertible_to<std::string_view> Text>
+    Cell(const Text& text_in, Paint paint_in = Paint::kNone)  // NOLINT: implicit on purpose
+        : text(TerminalSafe(text_in)), paint(paint_in) {}
+    std::string text;  // escaped for a terminal
+    Paint paint;
+  };
+  struct Column {
+    Column(const char* title_in, bool is_shown_in = true)  // NOLINT: implicit on purpose
+        : title(title_in), is_shown(is_shown_in) {}
+    const char* title;
+    bool is_shown;
   };
 
+  Table() = default;
+  // Each row has a cell for each column, also for a column that is not shown.
+  Table(std::initializer_list<Column> columns) : columns_(columns) {}
+
   void AddRow(std::vector<Cell> row) { rows_.push_back(std::move(row)); }
-  std::string Render(const Output& output) const;
+  // A row of a table that describes one thing.
+  void AddField(const char* title, const std::string& text, Paint paint = Paint::kNone) {
+    AddRow({{title, Paint::kBold}, {text, paint}});
+  }
+  // The titles if there are rows, the rows, and the summary. With --no-headers, only the rows.
+  std::string Render(const Output& output, const std::string& summary = "") const;
 
  private:
+  std::vector<Column> columns_;
   std::vector<std::vector<Cell>> rows_;
 };
+
+// Prints an answer that is one JSON object. json: unchanged; jsonl: on one line; name: `name`,
+// unless it is empty; table and wide: calls `for_people`.
+void PrintAnswer(Output& output, const std::string& body, const std::string& name,
+                 const std::function<void()>& for_people);
+
+// Prints an answer that holds a list. jsonl: the `json` of each row; name: the result of `name_of`
+// for each row, unless that is nullopt. The other formats are those of PrintAnswer.
+template <typename Row, typename NameOf>
+void PrintList(Output& output, const std::string& body, const std::vector<Row>& rows,
+               NameOf name_of, const std::function<void()>& for_people) {
+  if (output.format() == Format::kJsonl) {
+    for (const Row& row : rows) output.DataLine(row.json);
+  } else if (output.format() == Format::kName) {
+    for (const Row& row : rows) {
+      const std::optional<std::string> name = std::invoke(name_of, row);
+      if (name) output.DataLine(TerminalSafe(*name));
+    }
+  } else {
+    PrintAnswer(output, body, "", for_people);
+  }
+}
 
 }  // namespace muster::cli

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "absl/strings/str_split.h"
 #include "src/base/strings.h"
 
 namespace muster::cli {
@@ -168,13 +169,7 @@ bool NaturalLess(std::string_view a, std::string_view b) {
 }
 
 std::vector<std::string> SplitAtCommas(std::string_view text) {
-  std::vector<std::string> parts;
-  while (!text.empty()) {
-    const size_t comma = std::min(text.find(','), text.size());
-    if (comma > 0) parts.emplace_back(text.substr(0, comma));
-    text.remove_prefix(std::min(comma + 1, text.size()));
-  }
-  return parts;
+  return absl::StrSplit(ToAbsl(text), ',', absl::SkipEmpty());
 }
 
 std::string_view Trim(std::string_view text) {
@@ -182,6 +177,10 @@ std::string_view Trim(std::string_view text) {
   const size_t first = text.find_first_not_of(kBlank);
   if (first == std::string_view::npos) return {};
   return text.substr(first, text.find_last_not_of(kBlank) - first + 1);
+}
+
+std::string Counted(int64_t count, const std::string& noun) {
+  return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
 }
 
 std::string FormatAge(Duration age) {

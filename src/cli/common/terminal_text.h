@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,6 +32,9 @@ std::vector<std::string> SplitAtCommas(std::string_view text);
 
 // Removes white space at both ends.
 std::string_view Trim(std::string_view text);
+
+// "1 member", "2 members".
+std::string Counted(int64_t count, const std::string& noun);
 
 // A short form with one unit: "3s", "12m", "5h", "12d". A unit is used from two on: "119s", "2m".
 // Negative ages are "0s".

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "src/api/client/client.h"
 #include "src/cli/common/terminal_text.h"
+#include "src/cli/feed/target_file.h"
 
 namespace muster::cli {
 namespace {
@@ -14,26 +16,49 @@ constexpr Duration kNoHurry = Duration::Seconds(30);
 constexpr Duration kCheckPeriod = Duration::Seconds(1);
 // For a file that somebody has removed or changed, and for one that --check has refused.
 constexpr Duration kLookPeriod = Duration::Seconds(5);
+// For --exec and --check, as for the handlers of the agent. The feed stands still meanwhile.
+constexpr Duration kCommandLimit = Duration::Seconds(30);
+constexpr Duration kShortestPause = Duration::Millis(200);
+constexpr Duration kPauseAfterFailure = Duration::Seconds(1);  // doubles each time
+constexpr Duration kLongestPause = Duration::Seconds(60);
 
 std::string Meanwhile(const FeedOptions& options) {
   return options.once ? "start the feed again when this is solved" : "it is tried again";
 }
 
+// "failed with exit code 3". Without an exit code, the command has reached its limit.
+std::string DescribeEnd(const std::optional<int>& exit_code) {
+  return exit_code ? "failed with exit code " + std::to_string(*exit_code)
+                   : "did not end within " + FormatSpan(kCommandLimit) + " and was killed";
+}
+
 }  // namespace
 
-Delivery::Delivery(Context& context, const FeedOptions& options, FedFile::IsOwn is_own)
+bool LastingProblem::Note(const std::optional<Failure>& failure) {
+  if (!failure) {
+    if (!what_.empty()) output_.Talk("solved: " + TerminalSafe(what_));
+    what_.clear();
+  } else if (std::exchange(what_, failure->what) != failure->what) {
+    output_.Talk("warning: " + TerminalSafe(what_) + "; " + meanwhile_);
+    if (!failure->fact.empty()) output_.Talk("  " + TerminalSafe(failure->fact));
+    if (!failure->remedy.empty()) output_.Talk("  try: " + TerminalSafe(failure->remedy));
+  }
+  return !failure;
+}
+
+Delivery::Delivery(Context& context, const FeedOptions& options, IsOwn is_own)
     : context_(context),
       options_(options),
-      file_(context, options, std::move(is_own)),
-      command_(context, options.exec, Meanwhile(options)),
+      is_own_(std::move(is_own)),
       haproxy_problem_(context.output, Meanwhile(options)),
-      file_problem_(context.output, Meanwhile(options)) {
+      file_problem_(context.output, Meanwhile(options)),
+      command_problem_(context.output, Meanwhile(options)) {
   // --once writes the file with which HAProxy starts.
   if (!options.haproxy_socket.empty() && !options.once) {
     haproxy_.emplace(options.haproxy_socket, &context.output);
   } else {
     // An earlier feed can have been killed after it wrote the file, and before it ran the command.
-    command_.Want();
+    WantCommand();
   }
 }
 
@@ -49,50 +74,35 @@ void Delivery::Take(std::string text, std::vector<Instance> instances) {
 
 bool Delivery::Run() {
   if (!has_list_) return false;
-  const bool has_haproxy_all = haproxy_ && UpdateHaproxy();
+  const bool has_haproxy_all =
+      haproxy_ && haproxy_problem_.Note(haproxy_->Update(options_.service, instances_));
   if (context_.clock.Now() >= next_look_) {
     const Result<bool> changed = Write();
     const bool is_urgent = !changed.ok() && options_.check.empty();
     const bool is_file = !options_.to.empty() && options_.to != "-";
     next_look_ = is_file ? context_.clock.Now() + (is_urgent ? kCheckPeriod : kLookPeriod)
                          : TimePoint::Never();
-    is_new_ = !changed.ok();
-    if (!changed.ok()) {
-      file_problem_.Found(changed.failure());
-    } else {
-      file_problem_.Over();
-      // An HAProxy that took all changes through its socket needs no reload.
-      if (*changed && !has_haproxy_all) command_.Want();
-    }
+    is_new_ = !file_problem_.Note(changed.error());
+    // An HAProxy that took all changes through its socket needs no reload.
+    if (changed.ok() && *changed && !has_haproxy_all) WantCommand();
   }
-  return !is_new_ && command_.Run() && (!haproxy_ || has_haproxy_all);
+  return !is_new_ && RunCommand() && (!haproxy_ || has_haproxy_all);
 }
 
 Duration Delivery::patience() const {
   if (!has_list_) return kNoHurry;
   const Duration until_look = std::max(next_look_ - context_.clock.Now(), Duration::Zero());
-  return std::min({haproxy_ ? kCheckPeriod : kNoHurry, until_look,
-                   is_new_ ? Duration::Max() : command_.patience()});
+  return std::min(
+      {haproxy_ ? kCheckPeriod : kNoHurry, until_look, is_new_ ? Duration::Max() : UntilCommand()});
 }
 
-bool Delivery::UpdateHaproxy() {
-  const std::optional<Failure> failure = haproxy_->Update(options_.service, instances_);
-  if (failure) {
-    haproxy_problem_.Found(*failure);
-  } else {
-    haproxy_problem_.Over();
-  }
-  return !failure;
-}
-
-// Returns whether the content was another one.
 Result<bool> Delivery::Write() {
   if (options_.to.empty()) return false;
   if (options_.to == "-") {
     context_.output.Data(text_);
     return true;
   }
-  Result<bool> changed = file_.Update(text_);
+  Result<bool> changed = UpdateFile();
   if (changed.ok() && *changed) {
     const auto up = std::count_if(instances_.begin(), instances_.end(),
                                   [](const Instance& each) { return !each.is_draining; });
@@ -100,6 +110,94 @@ Result<bool> Delivery::Write() {
                          (up == 1 ? " instance is up" : " instances are up"));
   }
   return changed;
+}
+
+Result<bool> Delivery::UpdateFile() {
+  const Result<std::optional<std::string>> old = ReadTarget(options_.to);
+  if (!old.ok()) return old.failure();
+  const Result<std::string> content = ContentFor(old->value_or(""));
+  if (!content.ok()) return content.failure();
+  if (*old == *content) {
+    written_ = text_;
+    return false;
+  }
+  Replacement replacement{*content};
+  // Several feeds can have their blocks in one hosts file.
+  if (options_.kind == "hosts")
+    replacement.writer = "." + api::Client::EscapePath(options_.service);
+  if (!options_.check.empty()) {
+    replacement.check = [&](const std::string& path) -> std::optional<Failure> {
+      if (std::optional<Failure> failure = Check(path, *content)) return failure;
+      const Result<std::optional<std::string>> now = ReadTarget(options_.to);
+      if (now.ok() && *now == *old) return std::nullopt;
+      return Failure{ExitCode::kError, "somebody changed " + options_.to + " during the check", "",
+                     ""};
+    };
+  }
+  if (std::optional<Failure> failure = Rescue(old->value_or(""))) return *failure;
+  if (std::optional<Failure> failure = ReplaceFile(options_.to, replacement)) return *failure;
+  if (written_ == text_) {
+    context_.output.Talk("warning: somebody had " + std::string(*old ? "changed " : "removed ") +
+                         TerminalSafe(options_.to) + "; it has the list again");
+  }
+  written_ = text_;
+  return true;
+}
+
+Result<std::string> Delivery::ContentFor(const std::string& old) const {
+  if (options_.kind != "hosts") return text_;
+  if (std::optional<std::string> content = WithHostsBlock(old, options_.service, text_)) {
+    return *std::move(content);
+  }
+  return Failure{ExitCode::kError, "cannot find the block of this feed in " + options_.to,
+                 "it needs one line '" + MarkOfBlock("BEGIN", options_.service) +
+                     "', and then one line '" + MarkOfBlock("END", options_.service) + "'",
+                 "add the missing line, or remove the whole block"};
+}
+
+std::optional<Failure> Delivery::Check(const std::string& path, const std::string& content) {
+  const std::optional<int> exit_code =
+      context_.process.RunShell({options_.check, content, kCommandLimit, {{"NEW_FILE", path}}});
+  if (exit_code == 0) return std::nullopt;
+  return Failure{ExitCode::kError,
+                 "the check of the new file " + DescribeEnd(exit_code) + ", so " + options_.to +
+                     " stays as it is",
+                 options_.check, "to see the new file, run this feed with --to - --once"};
+}
+
+std::optional<Failure> Delivery::Rescue(const std::string& old) {
+  if (options_.kind == "hosts" || old.empty() || old == written_ || old == rescued_) {
+    return std::nullopt;
+  }
+  if (!written_ && is_own_(old)) return std::nullopt;
+  const Result<std::string> copy = KeepCopy(options_.to, old);
+  if (!copy.ok()) return copy.failure();
+  rescued_ = old;
+  context_.output.Talk("this feed did not write " + TerminalSafe(options_.to) + "; a copy is in " +
+                       TerminalSafe(*copy));
+  return std::nullopt;
+}
+
+void Delivery::WantCommand() {
+  wants_command_ = !options_.exec.empty();
+  pause_ = kShortestPause;
+}
+
+bool Delivery::RunCommand() {
+  if (UntilCommand() > Duration::Zero()) return !wants_command_;
+  const std::optional<int> exit_code =
+      context_.process.RunShell({options_.exec, "", kCommandLimit});
+  last_run_ = context_.clock.Now();
+  wants_command_ = exit_code != 0;
+  if (!wants_command_) return command_problem_.Note(std::nullopt);
+  pause_ = std::clamp(pause_ * 2, kPauseAfterFailure, kLongestPause);
+  return command_problem_.Note(
+      Failure{ExitCode::kError, "the command " + DescribeEnd(exit_code), options_.exec, ""});
+}
+
+Duration Delivery::UntilCommand() const {
+  if (!wants_command_) return Duration::Max();
+  return std::max(last_run_ + pause_ - context_.clock.Now(), Duration::Zero());
 }
 
 }  // namespace muster::cli

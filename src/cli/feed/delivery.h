@@ -1,24 +1,46 @@
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "src/base/time.h"
 #include "src/cli/common/command_context.h"
-#include "src/cli/feed/fed_file.h"
+#include "src/cli/common/failure.h"
+#include "src/cli/common/output.h"
 #include "src/cli/feed/feed.h"
 #include "src/cli/feed/formats.h"
 #include "src/cli/feed/haproxy.h"
-#include "src/cli/feed/reload_command.h"
 
 namespace muster::cli {
 
+// Warns of a problem once, however often it is found, and says when it is over.
+class LastingProblem {
+ public:
+  // `meanwhile`: what holds until it is over.
+  LastingProblem(Output& output, std::string meanwhile)
+      : output_(output), meanwhile_(std::move(meanwhile)) {}
+
+  // Takes the result of each try. True if that has succeeded.
+  bool Note(const std::optional<Failure>& failure);
+
+ private:
+  Output& output_;
+  const std::string meanwhile_;
+  std::string what_;  // empty: no problem
+};
+
 // Brings each list to a running HAProxy and into the file, and then runs the command. What fails is
-// tried again.
+// tried again. Nothing that others have written into the file gets lost.
 class Delivery {
  public:
-  Delivery(Context& context, const FeedOptions& options, FedFile::IsOwn is_own);
+  // Whether a feed with these options can have written this content.
+  using IsOwn = std::function<bool(std::string_view content)>;
+
+  Delivery(Context& context, const FeedOptions& options, IsOwn is_own);
 
   // `text` is for the file, `instances` for HAProxy.
   void Take(std::string text, std::vector<Instance> instances);
@@ -28,20 +50,34 @@ class Delivery {
   Duration patience() const;
 
  private:
-  bool UpdateHaproxy();
+  // Both return whether the content was another one.
   Result<bool> Write();
+  Result<bool> UpdateFile();  // looks at the file, and gives it the list unless it has it
+  Result<std::string> ContentFor(const std::string& old) const;
+  std::optional<Failure> Check(const std::string& path, const std::string& content);
+  // Keeps a copy of content that is about to get lost.
+  std::optional<Failure> Rescue(const std::string& old);
+  // --exec runs after changes, and again if it fails or hangs. Many changes in a row become a few
+  // runs.
+  void WantCommand();
+  bool RunCommand();  // if it is due; true if nothing is left to do
+  Duration UntilCommand() const;
 
   Context& context_;
   const FeedOptions& options_;
+  const IsOwn is_own_;
   bool has_list_ = false;
   std::string text_;
   std::vector<Instance> instances_;
-  bool is_new_ = false;  // the text has not been delivered
-  TimePoint next_look_;  // at the file
-  FedFile file_;
+  bool is_new_ = false;                 // the text has not been delivered
+  TimePoint next_look_;                 // at the file
+  std::optional<std::string> written_;  // the last list that the file was seen to have
+  std::optional<std::string> rescued_;  // the last content of which there is a copy
   std::optional<HaproxySocket> haproxy_;
-  ReloadCommand command_;
-  LastingProblem haproxy_problem_, file_problem_;
+  bool wants_command_ = false;
+  TimePoint last_run_;  // of the command
+  Duration pause_;      // after the last run
+  LastingProblem haproxy_problem_, file_problem_, command_problem_;
 };
 
 }  // namespace muster::cli

@@ -2,21 +2,26 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <optional>
+#include <set>
 #include <system_error>
 #include <utility>
 
+#include "src/api/schema/schema.h"
+#include "src/cli/common/command_context.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/common/user_file.h"
 #include "src/cli/feed/delivery.h"
 #include "src/cli/feed/feed_template.h"
 #include "src/cli/feed/flap_filter.h"
 #include "src/cli/feed/formats.h"
-#include "src/cli/feed/reload_command.h"
-#include "src/cli/feed/service_reader.h"
 
 namespace muster::cli {
 namespace {
 
+constexpr Duration kReconnectPause = Duration::Millis(200);
+// The end of a doubt is no change that the agent tells.
+constexpr Duration kDoubtPause = Duration::Millis(500);
 const std::vector<std::string> kKinds = {"nginx", "haproxy", "prometheus", "hosts"};
 
 bool IsTemplate(const std::string& kind) { return kind.find_first_of("/.") != std::string::npos; }
@@ -36,11 +41,10 @@ class Feed {
       : context_(context),
         options_(options),
         template_(std::move(own)),
-        reader_(context, options, WantsDraining() ? "up,draining" : "up"),
         delivery_(context, options, [this](std::string_view content) { return IsOwn(content); }),
         problem_(context.output, "the last list stays in use") {}
 
-  ExitCode Run();
+  Outcome Run();
 
  private:
   // Prometheus still measures instances that drain, and HAProxy lets them finish.
@@ -54,8 +58,10 @@ class Feed {
                                  content.find(R"("labels":{"__meta_muster_)") != content.npos);
   }
   std::vector<Instance> WithoutFlapping(std::vector<Instance> up);
-  // Reads the next list and passes it on.
-  std::optional<Failure> Read(Duration longest);
+  // The instances now, with those that the agent keeps. From the second call on, waits up to
+  // `longest` for a change. Fails if there is no answer, or if the agent has a doubt that no server
+  // could settle. Then call it again.
+  Result<Answer<api::ServicesAnswer>> Read(Duration longest);
   std::optional<Failure> Deliver(const api::ServicesAnswer& answer);
   void WarnOfKept(const api::ServicesAnswer& answer);
   Result<std::string> Render(const std::vector<Instance>& up);
@@ -71,7 +77,9 @@ class Feed {
   Context& context_;
   const FeedOptions& options_;
   const std::optional<FeedTemplate> template_;
-  ServiceReader reader_;
+  std::optional<LongPoll> poll_;
+  bool has_failed_ = false;
+  bool is_doubtful_ = false;  // the last answer had a warning
   FlapFilter flaps_;
   Delivery delivery_;
   LastingProblem problem_;
@@ -79,40 +87,60 @@ class Feed {
   ptrdiff_t kept_ = 0;  // servers in the last list that only count because they accept connections
 };
 
-ExitCode Feed::Run() {
+Outcome Feed::Run() {
   const TimePoint start = context_.clock.Now();
-  const Duration limit = context_.timeout_given ? context_.timeout : Duration::Max();
+  const Duration limit = context_.TimeoutOr(Duration::Max());
   while (context_.output.data_written()) {
     const Duration left = start + limit - context_.clock.Now();
     if (left < Duration::Millis(1)) {
-      return context_.output.Fail(
-          {ExitCode::kTimedOut, "stopped after " + FormatSpan(limit), "", ""});
+      return Failure{ExitCode::kTimedOut, "stopped after " + FormatSpan(limit), "", ""};
     }
     // If that time has passed, the agent gave no list.
     const TimePoint now = context_.clock.Now();
     const Duration until_steady = flaps_.next() > now ? flaps_.next() - now : Duration::Max();
-    const std::optional<Failure> failure =
-        Read(std::min({left, delivery_.patience(), until_steady}));
-    if (failure) {
-      const bool is_final = failure->exit == ExitCode::kUsage ||
-                            failure->exit == ExitCode::kNotPermitted ||
-                            failure->exit == ExitCode::kInterrupted;
-      if (is_final || options_.once) return context_.output.Fail(*failure);
-      problem_.Found(*failure);
-    } else {
-      problem_.Over();
-    }
+    const auto answer = Read(std::min({left, delivery_.patience(), until_steady}));
+    const std::optional<Failure> failure = answer.ok() ? Deliver(*answer) : answer.failure();
+    const ExitCode exit = failure ? failure->exit : ExitCode::kOk;
+    const bool is_final = exit == ExitCode::kUsage || exit == ExitCode::kNotPermitted ||
+                          exit == ExitCode::kInterrupted;
+    if (failure && (is_final || options_.once)) return *failure;
+    problem_.Note(failure);
     const bool is_done = delivery_.Run();
     if (options_.once) return is_done ? ExitCode::kOk : ExitCode::kError;
   }
   return ExitCode::kError;
 }
 
-std::optional<Failure> Feed::Read(Duration longest) {
-  const auto answer = reader_.Next(longest);
-  if (!answer.ok()) return answer.failure();
-  WarnOfKept(*answer);
-  return Deliver(*answer);
+Result<Answer<api::ServicesAnswer>> Feed::Read(Duration longest) {
+  const std::string status = WantsDraining() ? "up,draining" : "up";
+  const std::string path =
+      WithQuery(kServicesPath, {{"name", options_.service}, {"status", status}}, options_.tags);
+  if (!poll_) {
+    if (has_failed_) context_.clock.Pause(std::min(longest, kReconnectPause));
+    poll_.emplace(context_, path, Duration::Max());
+  }
+  // The agent counts whole milliseconds. Its answer must not come before this time is over.
+  longest = Duration::Millis(longest.millis_ceil());
+  poll_->set_longest_wait(is_doubtful_ ? std::min(longest, kDoubtPause) : longest);
+  auto answer = cli::Read<api::ServicesAnswer>(context_, path, poll_->Next());
+  has_failed_ = !answer.ok();
+  if (has_failed_) {
+    poll_.reset();  // the next agent has other versions
+    return answer.failure();
+  }
+  poll_->Seen(answer->version);
+  is_doubtful_ = answer->warning.has_value();
+  std::vector<api::ServiceAnswer>& services = answer->services;
+  if (answer->kept) {
+    services.insert(services.end(), answer->kept->begin(), answer->kept->end());
+    // In the agent's order, so that a file does not change.
+    std::stable_sort(services.begin(), services.end(),
+                     [](const auto& a, const auto& b) { return a.member.id < b.member.id; });
+  }
+  if (is_doubtful_ && (!answer->kept || services.empty())) {
+    return Failure{ExitCode::kError, "the list of services may be wrong", *answer->warning, ""};
+  }
+  return answer;
 }
 
 void Feed::WarnOfKept(const api::ServicesAnswer& answer) {
@@ -126,6 +154,7 @@ void Feed::WarnOfKept(const api::ServicesAnswer& answer) {
 }
 
 std::optional<Failure> Feed::Deliver(const api::ServicesAnswer& answer) {
+  WarnOfKept(answer);
   std::vector<Instance> instances = ReadInstances(answer);
   std::vector<Instance> up = instances;
   if (options_.kind != "prometheus") {
@@ -171,18 +200,15 @@ Result<std::string> Feed::Render(const std::vector<Instance>& up) {
     return HaproxyBackend(options_.service, up, !options_.haproxy_socket.empty());
   }
   // The same answer as for Prometheus itself.
-  Result<api::Response> targets =
-      Call(context_, "GET",
-           "/v1/sd/prometheus?service=" + api::Client::EscapePath(options_.service) +
-               TagQuery(options_));
+  const std::string path =
+      WithQuery("/v1/sd/prometheus", {{"service", options_.service}}, options_.tags);
+  Result<api::Response> targets = Call(context_, "GET", path);
   if (!targets.ok()) return targets.failure();
   const std::string list(Trim(targets->body));
   // The last instance can have ended since the agent's last answer.
   if (list == "[]" && !options_.allow_empty) return NobodyIsUp();
   return list + "\n";
 }
-
-}  // namespace
 
 std::optional<Failure> CheckFeed(const FeedOptions& options) {
   const std::string& kind = options.kind;
@@ -217,12 +243,11 @@ std::optional<Failure> CheckFeed(const FeedOptions& options) {
   return std::nullopt;
 }
 
-ExitCode RunFeed(Context& context, const FeedOptions& options) {
-  if (const auto failure = CheckFeed(options)) return context.output.Fail(*failure);
+Outcome RunFeed(Context& context, const FeedOptions& options) {
   std::optional<FeedTemplate> own;
   if (IsTemplate(options.kind)) {
     Result<FeedTemplate> parsed = ReadTemplate(options.kind);
-    if (!parsed.ok()) return context.output.Fail(parsed.failure());
+    if (!parsed.ok()) return parsed.failure();
     own = *std::move(parsed);
   }
   return Feed(context, options, std::move(own)).Run();
@@ -279,6 +304,8 @@ The fields are {{address}} (IP:PORT), {{ip}}, {{port}}, {{member}}, {{service}} 
 tag of the service. The text after '|' is used if there is no such tag. It is also used if the tag
 has a character other than letters, digits and -._~:/@+,=%
 )"};
+
+}  // namespace
 
 CommandDef FeedCommand() {
   const auto values = std::make_shared<FeedOptions>();

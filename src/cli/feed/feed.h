@@ -1,30 +1,25 @@
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "src/cli/common/command.h"
-#include "src/cli/common/command_context.h"
-#include "src/cli/common/failure.h"
 
 namespace muster::cli {
 
 CommandDef FeedCommand();
 
 struct FeedOptions {
-  std::string kind = {};  // nginx, haproxy, prometheus, hosts, or the path of a template
-  std::string service = {};
-  std::vector<std::string> tags = {};  // --tag k=regex; all must match
-  std::string to = {};                 // "-": standard output
-  std::string exec = {};               // a command for the shell
-  std::string haproxy_socket = {};
+  std::string kind;  // nginx, haproxy, prometheus, hosts, or the path of a template
+  std::string service;
+  std::vector<std::string> tags;  // --tag k=regex; all must match
+  std::string to;                 // "-": standard output
+  std::string exec;               // a command for the shell
+  std::string haproxy_socket;
   bool allow_empty = false;
   bool once = false;
   bool allow_dots = false;
-  std::string check = {};  // a command for the shell
+  std::string check;  // a command for the shell
 };
-std::optional<Failure> CheckFeed(const FeedOptions& options);
-ExitCode RunFeed(Context& context, const FeedOptions& options);
 
 }  // namespace muster::cli

@@ -8,6 +8,19 @@
 #include "src/cli/common/terminal_text.h"
 
 namespace muster::cli {
+namespace {
+
+constexpr char kHead[] = "# Written by 'muster feed', which overwrites changes.\n";
+constexpr size_t kSpareSlotsMin = 8;
+
+// HAProxy allows fewer characters in names than Muster.
+std::string HaproxyName(const Instance& instance) {
+  std::string name = instance.member + ":" + std::to_string(instance.address.port());
+  std::replace(name.begin(), name.end(), '~', '_');
+  return name;
+}
+
+}  // namespace
 
 bool IsPlain(std::string_view text) {
   constexpr std::string_view kMarks = "-._~:/@+,=%";
@@ -28,20 +41,6 @@ std::vector<Instance> ReadInstances(const api::ServicesAnswer& answer) {
   }
   return instances;
 }
-
-namespace {
-
-constexpr char kHead[] = "# Written by 'muster feed', which overwrites changes.\n";
-constexpr size_t kSpareSlotsMin = 8;
-
-// HAProxy allows fewer characters in names than Muster.
-std::string HaproxyName(const Instance& instance) {
-  std::string name = instance.member + ":" + std::to_string(instance.address.port());
-  std::replace(name.begin(), name.end(), '~', '_');
-  return name;
-}
-
-}  // namespace
 
 std::string NginxServers(const std::vector<Instance>& instances) {
   std::string text = kHead;

@@ -41,6 +41,30 @@ const char* WordOf(State state) {
   return state == State::kDrain ? "drain" : "maint";
 }
 
+// HAProxy answers within milliseconds, unless it hangs.
+constexpr timeval kPatience = {.tv_sec = 5, .tv_usec = 0};
+
+// "set server ... state" says nothing if it worked. "set server ... addr" says what has changed.
+bool IsDone(std::string_view answer) {
+  return answer.empty() || answer.find("changed from") != answer.npos ||
+         answer.find("no need to change") != answer.npos ||
+         answer.find("nothing changed") != answer.npos;  // since HAProxy 3.0
+}
+
+// Of "set server BACKEND/SLOT ...".
+std::string SlotOf(const std::string& command) {
+  const size_t begin = command.find('/') + 1;
+  return command.substr(begin, command.find(' ', begin) - begin);
+}
+
+std::string RemedyFor(std::string_view refusal, const std::string& backend) {
+  if (refusal.find("ermission") != refusal.npos) {
+    return "check that its 'stats socket' has 'level admin'";
+  }
+  return "give its servers an address, not a host name: 'server-template " + backend +
+         " 1-20 0.0.0.0:80 disabled'";
+}
+
 }  // namespace
 
 std::vector<HaproxyServer> ReadSlots(const std::string& backend, const std::string& answer) {
@@ -151,34 +175,6 @@ HaproxyPlan PlanSlots(const std::string& backend, const std::vector<HaproxyServe
   }
   return plan;
 }
-
-namespace {
-
-// HAProxy answers within milliseconds, unless it hangs.
-constexpr timeval kPatience = {.tv_sec = 5, .tv_usec = 0};
-
-// "set server ... state" says nothing if it worked. "set server ... addr" says what has changed.
-bool IsDone(std::string_view answer) {
-  return answer.empty() || answer.find("changed from") != answer.npos ||
-         answer.find("no need to change") != answer.npos ||
-         answer.find("nothing changed") != answer.npos;  // since HAProxy 3.0
-}
-
-// Of "set server BACKEND/SLOT ...".
-std::string SlotOf(const std::string& command) {
-  const size_t begin = command.find('/') + 1;
-  return command.substr(begin, command.find(' ', begin) - begin);
-}
-
-std::string RemedyFor(std::string_view refusal, const std::string& backend) {
-  if (refusal.find("ermission") != refusal.npos) {
-    return "check that its 'stats socket' has 'level admin'";
-  }
-  return "give its servers an address, not a host name: 'server-template " + backend +
-         " 1-20 0.0.0.0:80 disabled'";
-}
-
-}  // namespace
 
 Result<std::string> HaproxySocket::Ask(const std::string& command) const {
   const auto failed = [this] {

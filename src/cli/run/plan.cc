@@ -11,7 +11,7 @@
 #include "absl/strings/ascii.h"
 #include "src/agent/services/service_set.h"
 #include "src/base/strings.h"
-#include "src/cli/common/tag_words.h"
+#include "src/cli/common/command.h"
 
 namespace muster::cli {
 namespace {

@@ -27,10 +27,6 @@ api::ServiceRequest RequestFor(const Registration::State& state) {
   return request;
 }
 
-std::string BodyOf(api::ServiceRequest request) {
-  return api::DumpJson(api::ToJson(std::move(request)));
-}
-
 }  // namespace
 
 Registration::Registration(uv_loop_t* loop, const Plan* plan, Output* output, Connect connect,
@@ -59,7 +55,7 @@ void Registration::Seek() {
   }
   client_->Send(
       {.method = "GET",
-       .path = "/v1/status",
+       .path = kStatusPath,
        .timeout = kAnswerFor,
        .done = [this](const absl::StatusOr<api::Response>& response) { TakeStatus(response); }});
 }

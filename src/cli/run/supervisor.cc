@@ -146,9 +146,8 @@ void Supervisor::Drain(int signal) {
   if (health_.is_well()) registration_.Set({"draining", ""});
   const bool is_in_use = registration_.was_held() && health_.is_well();
   if (!is_in_use) return program_.Signal(signal);
-  drain_signal_ = signal;
   drain_.Start(static_cast<uint64_t>(plan_.drain.millis_ceil()),
-               [this] { program_.Signal(drain_signal_); });
+               [this, signal] { program_.Signal(signal); });
 }
 
 void Supervisor::HandleEnd(const ChildProgram::End& end) {

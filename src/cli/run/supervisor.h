@@ -61,7 +61,6 @@ class Supervisor {
   Registration registration_;
   Health health_;
   runtime::Timer drain_{loop_};
-  int drain_signal_ = 0;              // for the program, when the time is over
   bool is_stopping_ = false;          // it got a signal to stop, or will get it
   bool was_port_free_ = false;        // before the program started
   std::optional<ExitCode> own_exit_;  // we end the program, for this reason

@@ -4,11 +4,13 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
-#include "src/base/strings.h"
 #include "src/cli/common/terminal_text.h"
 
 namespace muster::cli {
 namespace {
+
+// Longer payloads are for programs: -o json shows them whole.
+constexpr size_t kShownBytesMax = 200;
 
 bool IsUserEvent(const api::EventAnswer& event) {
   return event.type == "user" || event.type == "gap";
@@ -64,8 +66,7 @@ std::string NameOfEvent(const api::EventAnswer& event, std::string_view line) {
 std::string DetailOfEvent(const api::EventAnswer& event, std::string_view line) {
   if (event.type == "hello") {
     const auto members = api::ReadAnswer<api::MembersAnswer>(line);
-    const size_t size = members ? members->members.size() : 0;
-    return std::to_string(size) + (size == 1 ? " member" : " members");
+    return Counted(members ? std::ssize(members->members) : 0, "member");
   }
   if (IsUserEvent(event)) {
     return DetailOfUserEvent(
@@ -91,22 +92,6 @@ std::string EventLine(const api::EventAnswer& event, std::string_view line) {
   text += TerminalSafe(name);
   if (!detail.empty()) text += (name.empty() ? "" : "  ") + TerminalSafe(detail);
   return text;
-}
-
-namespace {
-
-// Longer payloads are for programs: -o json shows them whole.
-constexpr size_t kShownBytesMax = 200;
-
-}  // namespace
-
-void SetPayload(std::string payload, api::SendRequest* request) {
-  if (payload.empty()) return;
-  if (IsUtf8(payload)) {
-    request->payload = std::move(payload);
-  } else {
-    request->payload_base64 = absl::Base64Escape(payload);
-  }
 }
 
 std::string FormatPayload(const api::UserEventAnswer& event) {

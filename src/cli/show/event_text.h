@@ -18,9 +18,6 @@ std::string DetailOfEvent(const api::EventAnswer& event, std::string_view line);
 // "2026-11-20T12:00:01.123Z  member.failed     web-2  suspect -> failed, by n2, n3: no answer".
 std::string EventLine(const api::EventAnswer& event, std::string_view line);
 
-// Puts the payload of a user event into a request: as text if it is UTF-8, else as base64.
-void SetPayload(std::string payload, api::SendRequest* request);
-
 // The payload on one line, escaped for a terminal. A long one is cut. Other bytes than text become
 // "(17 bytes)".
 std::string FormatPayload(const api::UserEventAnswer& event);

@@ -52,7 +52,7 @@ std::string RenderScreen(const WatchScreen& screen, const Output& output) {
   const size_t shown = screen.rows <= room ? screen.rows : room - std::min<size_t>(room, 1);
   text.AddLines(screen.table(shown));
   if (const size_t more = screen.rows - shown; more > 0) {
-    text.AddLines("... " + std::to_string(more) + " more " + screen.noun + (more == 1 ? "" : "s"));
+    text.AddLines("... " + Counted(more, "more " + screen.noun));
   }
   return text.Finish();
 }

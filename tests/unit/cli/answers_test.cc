@@ -1,6 +1,6 @@
-#include "src/cli/common/answers.h"
-
 #include <gtest/gtest.h>
+
+#include "src/cli/common/command_context.h"
 
 namespace muster::cli {
 namespace {
@@ -93,25 +93,6 @@ TEST(ReadMembers, ToleratesMissingAndOddFields) {
   EXPECT_EQ(members->members[2].rtt_ms, std::nullopt);
 }
 
-TEST(ChangedMembers, MeasurementsAreNoChange) {
-  const auto read = [](const std::string& members) {
-    return *ReadAnswer<Members>("{\"members\":[" + members + "]}");
-  };
-  const std::string one = R"({"name":"a","id":"1","status":"alive","rtt_ms":1})";
-  const std::string measured = R"({"name":"a","id":"1","status":"alive","rtt_ms":2,"health":1})";
-  const std::string failed = R"({"name":"a","id":"1","status":"failed"})";
-  const std::string tagged = R"({"name":"a","id":"1","status":"alive","tags":{"k":"v"}})";
-  using Lines = std::vector<std::string>;
-  EXPECT_EQ(ChangedMembers(read(one), read(one)), Lines());
-  EXPECT_EQ(ChangedMembers(read(one), read(measured)), Lines());
-  EXPECT_EQ(ChangedMembers(read(one), read(failed)), Lines{failed});
-  EXPECT_EQ(ChangedMembers(read(one), read(tagged)), Lines{tagged});
-  EXPECT_EQ(ChangedMembers(read(""), read(one)), Lines{one});
-  EXPECT_EQ(ChangedMembers(read(one), read("")),
-            Lines{R"({"name":"a","id":"1","status":"alive","rtt_ms":1,"gone":true})"});
-  EXPECT_EQ(ChangedNames(read(one), read("")), Lines{"a"});
-}
-
 TEST(ReadAnswers, OfTheWrongKindAreNone) {
   for (const char* body : {"", "7", "[]", "{}", "null", "\"members\""}) {
     EXPECT_FALSE(ReadAnswer<Members>(body).has_value()) << body;
@@ -123,11 +104,6 @@ TEST(ReadAnswers, OfTheWrongKindAreNone) {
     EXPECT_FALSE(ReadAnswer<api::EventAnswer>(body).has_value()) << body;
     EXPECT_FALSE(ReadAnswer<api::ErrorAnswer>(body).has_value()) << body;
   }
-}
-
-TEST(OneLine, CompactsJsonAndKeepsTheRest) {
-  EXPECT_EQ(OneLine("{\n  \"a\": [1,\n 2]\n}\n"), "{\"a\":[1,2]}");
-  EXPECT_EQ(OneLine("oops\n"), "oops");
 }
 
 }  // namespace

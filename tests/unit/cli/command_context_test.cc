@@ -3,7 +3,6 @@
 #include <utility>
 #include <vector>
 
-#include "src/cli/command_line.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {
@@ -12,20 +11,15 @@ namespace {
 class CallTest : public CommandTest {
  protected:
   ExitCode CallOnce(Reply reply) {
-    agent_.On("GET /v1/x", std::move(reply));
-    return Run([](Context& context) {
-      const Result<api::Response> response = Call(context, "GET", "/v1/x");
-      return response.ok() ? ExitCode::kOk : context.output.Fail(response.failure());
-    });
+    agent_.On("DELETE /v1/members/x", std::move(reply));
+    return Run("force-leave x");
   }
 };
 
 class CallExit : public CallTest, public testing::WithParamInterface<std::pair<int, ExitCode>> {};
 
 TEST_P(CallExit, OfAnHttpStatus) {
-  EXPECT_EQ(
-      CallOnce({.status = GetParam().first, .body = ErrorJson("some_code", "it is so", "do that")}),
-      GetParam().second);
+  EXPECT_EQ(CallOnce(Refusal(GetParam().first, "it is so", "do that")), GetParam().second);
   if (GetParam().second == ExitCode::kOk) return;
   EXPECT_EQ(err_, "error: it is so\n  try: do that\n");
 }
@@ -53,18 +47,18 @@ TEST_F(CallTest, NoAgentIsExitCodeFive) {
 TEST_F(CallTest, AnUntrustedCertificateIsExitCodeFive) {
   EXPECT_EQ(CallOnce({.error = absl::UnauthenticatedError("certificate has expired")}),
             ExitCode::kUnreachable);
-  EXPECT_NE(err_.find("SSL_CERT_FILE"), std::string::npos) << err_;
+  EXPECT_TRUE(HasPart(err_, "SSL_CERT_FILE"));
 }
 
 TEST_F(CallTest, SilenceIsExitCodeFour) {
   EXPECT_EQ(CallOnce({.takes = Duration::Seconds(11)}), ExitCode::kTimedOut);
-  EXPECT_NE(err_.find("within 10s"), std::string::npos) << err_;
+  EXPECT_TRUE(HasPart(err_, "within 10s"));
 }
 
 TEST_F(CallTest, ClosedSocketIsExitCodeSix) {
   EXPECT_EQ(CallOnce({.error = absl::PermissionDeniedError("Permission denied")}),
             ExitCode::kNotPermitted);
-  EXPECT_NE(err_.find("--socket-group"), std::string::npos) << err_;
+  EXPECT_TRUE(HasPart(err_, "--socket-group"));
 }
 
 TEST_F(CallTest, SignalIsExitCode130) {
@@ -75,19 +69,18 @@ TEST_F(CallTest, SignalIsExitCode130) {
 
 TEST_F(CallTest, AnUnknownErrorFormatStillShowsTheStatus) {
   EXPECT_EQ(CallOnce({.status = 500, .body = "<html>oops"}), ExitCode::kError);
-  EXPECT_NE(err_.find("answered 500"), std::string::npos) << err_;
+  EXPECT_TRUE(HasPart(err_, "answered 500"));
 }
 
 TEST_F(CallTest, ErrorsAreEscaped) {
-  EXPECT_EQ(CallOnce({.status = 404, .body = ErrorJson("not_found", R"(no \u001b[2J\nname)", "")}),
-            ExitCode::kNoMatch);
+  EXPECT_EQ(CallOnce(Refusal(404, R"(no \u001b[2J\nname)")), ExitCode::kNoMatch);
   EXPECT_TRUE(err_.starts_with("error: no \\x1b[2J\\x0aname\n")) << err_;
 }
 
 TEST_F(CallTest, VerboseSaysWhatIsAsked) {
-  options_.verbose = true;
-  EXPECT_EQ(CallOnce({.body = "{}"}), ExitCode::kOk);
-  EXPECT_EQ(err_, "GET /v1/x at unix:/run/fake.sock\n");
+  agent_.On("DELETE /v1/members/x", "{}");
+  EXPECT_EQ(Run("force-leave x -v"), ExitCode::kOk);
+  EXPECT_EQ(err_, "DELETE /v1/members/x at unix:/run/fake.sock\n");
 }
 
 TEST(MemberPath, IsEscaped) {
@@ -95,26 +88,32 @@ TEST(MemberPath, IsEscaped) {
   EXPECT_EQ(MemberPath("a/b?c d"), "/v1/members/a%2Fb%3Fc%20d");
 }
 
-// Each command must call its own function.
-class RunTest : public CommandTest {};
+// Each command must call its own function with its arguments, and pass on a refusal.
+using RunTest = CommandTest;
 
 TEST_F(RunTest, EveryCommandAsksForItsOwn) {
-  const std::vector<std::pair<std::vector<std::string>, std::string>> requests = {
-      {{"members"}, "GET /v1/members"},
-      {{"member", "n1"}, "GET /v1/members/n1"},
-      {{"status"}, "GET /v1/status"},
-      {{"join", "10.0.0.7"}, R"(POST /v1/join {"addresses":["10.0.0.7"]})"},
-      {{"leave"}, "POST /v1/leave"},
-      {{"force-leave", "n2"}, "DELETE /v1/members/n2"},
-      {{"wait", "--for=agree"}, "GET /v1/status"},
-      {{"reachability"}, "POST /v1/reachability?timeout=10000ms"},
-      {{"events"}, "STREAM /v1/events"}};
-  for (const auto& [words, request] : requests) {
+  const std::vector<std::pair<std::string, std::string>> requests = {
+      {"members --tag a=b --tag=c=d,e", "GET /v1/members?tag=a%3Db&tag=c%3Dd%2Ce"},
+      {"member status", "GET /v1/members/status"},  // a name, not a command
+      {"member -- -odd-", "GET /v1/members/-odd-"},
+      {"why n1", "GET /v1/members/n1/why"},
+      {"status", "GET /v1/status"},
+      {"join a [::1]:7946 b:1", R"(POST /v1/join {"addresses":["a","[::1]:7946","b:1"]})"},
+      {"leave", "POST /v1/leave"},
+      {"force-leave n2", "DELETE /v1/members/n2"},
+      {"tags rm role", R"(PUT /v1/self/tags {"remove":["role"]})"},
+      {"presence list", "GET /v1/presence"},
+      {"presence purge n2", "DELETE /v1/presence/n2"},
+      {"wait --for=agree", "GET /v1/status"},
+      {"reachability", "POST /v1/reachability?timeout=10000ms"},
+      {"events", "STREAM /v1/events"}};
+  for (const auto& [line, request] : requests) {
     const std::string key = request.substr(0, request.find_first_of("?{"));
-    agent_.On(key.ends_with(' ') ? key.substr(0, key.size() - 1) : key,
-              Reply{.status = 403, .body = ErrorJson("forbidden", "no", "")});
-    EXPECT_EQ(Run(Typed(words).command.ask), ExitCode::kNotPermitted) << request;
+    agent_.On(key.ends_with(' ') ? key.substr(0, key.size() - 1) : key, Refusal(403, "no"));
+    EXPECT_EQ(Run(line), ExitCode::kNotPermitted) << request;
     EXPECT_EQ(agent_.requests().back(), request);
+    EXPECT_EQ(out_, "");
+    EXPECT_EQ(err_, "error: no\n");
   }
 }
 

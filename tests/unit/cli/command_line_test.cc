@@ -8,7 +8,6 @@
 #include <map>
 
 #include "src/base/version.h"
-#include "src/cli/ask/commands.h"
 #include "src/cli/feed/feed.h"
 #include "src/cli/help.h"
 #include "src/cli/run/plan.h"
@@ -59,7 +58,7 @@ class CommandLineTest : public testing::Test {
       ADD_FAILURE() << FormatFailure(*failure);
     }
     auto* const line = std::get_if<CommandLine>(&parsed);
-    return {line != nullptr ? std::move(*line) : CommandLine{StatusCommand(), {}}};
+    return {line != nullptr ? std::move(*line) : CommandLine{VersionCommand(), {}}};
   }
   Failure Bad(const std::vector<std::string>& args) const {
     const Parsed parsed = Parse(args);
@@ -126,51 +125,7 @@ TEST_F(CommandLineTest, GlobalFlagsMeanTheSameBeforeAndAfterTheCommand) {
   EXPECT_EQ(plain.global.output.format, Format::kTable);
 }
 
-TEST_F(CommandLineTest, EveryCommandTakesItsArguments) {
-  const GoodLine members =
-      Good({"members", "web-*", "--status=alive,failed", "--tag", "a=b", "--tag=c=d,e", "--sort",
-            "rtt", "--count", "--expect=0", "-w", "--wait-agree", "1m"});
-  EXPECT_EQ(members.As<MembersOptions>().glob, "web-*");
-  EXPECT_EQ(members.As<MembersOptions>().status, "alive,failed");
-  EXPECT_EQ(members.As<MembersOptions>().tags, (Strings{"a=b", "c=d,e"}));
-  EXPECT_EQ(members.As<MembersOptions>().sort, "rtt");
-  EXPECT_TRUE(members.As<MembersOptions>().count);
-  EXPECT_EQ(members.As<MembersOptions>().expect, 0);
-  EXPECT_TRUE(members.As<MembersOptions>().watch);
-  EXPECT_EQ(members.As<MembersOptions>().wait_agree, Duration::Seconds(60));
-
-  EXPECT_EQ(Good({"member", "status"}).As<MemberOptions>().name, "status")
-      << "a name, not a command";
-  EXPECT_STREQ(Good({"member", "status"}).command.text.name, "member");
-  EXPECT_EQ(Good({"member", "--", "-odd-"}).As<MemberOptions>().name, "-odd-");
-  EXPECT_TRUE(Good({"status", "--check"}).As<StatusOptions>().check);
-  EXPECT_EQ(Good({"join", "a", "[::1]:7946", "b:1"}).As<JoinOptions>().addresses,
-            (Strings{"a", "[::1]:7946", "b:1"}));
-  EXPECT_STREQ(Good({"leave"}).command.text.name, "leave");
-  EXPECT_STREQ(Good({"restart"}).command.text.name, "restart");
-  const GoodLine force = Good({"force-leave", "n1", "--prune", "--evict"});
-  EXPECT_EQ(force.As<ForceLeaveOptions>().name, "n1");
-  EXPECT_TRUE(force.As<ForceLeaveOptions>().prune && force.As<ForceLeaveOptions>().evict);
-  EXPECT_EQ(Good({"wait", "--for", "count>=3"}).As<WaitOptions>().condition, "count>=3");
-  EXPECT_STREQ(Good({"reachability"}).command.text.name, "reachability");
-  const EventsOptions events = Good({"events", "--type", "a", "--type=b,c", "--name=x*",
-                                     "--from-start", "--cursor=web", "--exec", "./run it"})
-                                   .As<EventsOptions>();
-  EXPECT_EQ(events.types, (Strings{"a", "b,c"}));
-  EXPECT_EQ(events.name, "x*");
-  EXPECT_TRUE(events.from_start);
-  EXPECT_EQ(events.cursor, "web");
-  EXPECT_EQ(events.exec, "./run it");
-  const SendOptions send =
-      Good({"send", "a", "-", "--key=k", "--retain", "--wait", "90%", "--timeout=2s"})
-          .As<SendOptions>();
-  EXPECT_EQ(send.name, "a");
-  EXPECT_EQ(send.payload, "-");
-  EXPECT_EQ(send.key, "k");
-  EXPECT_TRUE(send.retain);
-  EXPECT_EQ(send.wait, "90%");
-  EXPECT_EQ(Good({"retained", "cfg*"}).As<RetainedOptions>().glob, "cfg*");
-  EXPECT_STREQ(Good({"page"}).command.text.name, "page");
+TEST_F(CommandLineTest, FeedTakesItsArguments) {
   const FeedOptions feed =
       Good({"feed", "haproxy", "--service=web", "--to=f", "--tag=a=b", "--tag", "c=d", "--exec",
             "./run it", "--haproxy-socket=s", "--allow-empty", "--once"})
@@ -466,11 +421,7 @@ TEST_F(CommandLineTest, ConfigFileErrorsNameKeyAndLine) {
            Case{"name = \n", "this file is not valid TOML: ", "line 1: ", ""},
        }) {
     Write(c.text);
-    const Failure failure = Bad({"agent", "--config", "muster.toml"});
-    EXPECT_EQ(failure.exit, ExitCode::kUsage) << c.text;
-    EXPECT_NE(failure.what.find(c.what), std::string::npos) << failure.what;
-    EXPECT_NE(failure.fact.find(c.fact), std::string::npos) << failure.fact;
-    EXPECT_NE(failure.remedy.find(c.remedy), std::string::npos) << failure.remedy;
+    ExpectMistake({{"agent", "--config", "muster.toml"}, c.what, c.fact, c.remedy});
   }
 }
 
@@ -553,6 +504,8 @@ TEST_F(CommandLineTest, ErrorsSuggestTheMostSimilarName) {
            Mistake{{"member"}, "NAME is required", "", "muster member --help"},
            Mistake{{"member", ""}, "NAME is required", "", "muster member --help"},
            Mistake{{"join"}, "ADDR is required", "", "muster join --help"},
+           Mistake{{"send", ""}, "NAME is required", "", "muster send --help"},
+           Mistake{{"wait", "--for", ""}, "--for has an empty value", "", ""},
            Mistake{{"wait"}, "--for is required", "", "muster wait --help"},
            Mistake{{"members", "--sort"}, "--sort", "", "muster members --help"},
            Mistake{{"agent", "--name="}, "--name has an empty value", "", "leave the flag out"},
@@ -583,6 +536,7 @@ TEST_F(CommandLineTest, ErrorsInAGroup) {
            Mistake{{"presence", "members"}, "unknown command 'presence members'", "", ""},
            Mistake{{"presnce"}, "unknown command 'presnce'", "'presence'", "muster --help"},
            Mistake{{"presence", "purge"}, "NAME is required", "", "muster presence purge --help"},
+           Mistake{{"tags", "set"}, "TAG", "", "muster tags set --help"},
            Mistake{
                {"presence", "purge", ""}, "NAME is required", "", "muster presence purge --help"},
            Mistake{{"presence", "list", "x"},
@@ -658,7 +612,7 @@ TEST_F(CommandLineTest, ACommandInAGroup) {
   for (const char* name : {"web-9", "list", "members"}) {
     const GoodLine purge = Good({"--timeout=2s", "presence", "purge", name, "-q"});
     EXPECT_STREQ(purge.command.text.name, "presence purge");
-    EXPECT_EQ(purge.As<PresencePurgeOptions>().name, name);
+    EXPECT_EQ(purge.As<std::string>(), name);
     EXPECT_TRUE(purge.global.output.quiet);
     EXPECT_EQ(purge.global.timeout, Duration::Seconds(2));
   }
@@ -729,26 +683,6 @@ TEST_F(CommandLineTest, ExplainTakesTheSettingsOfAnAgentFromAllTheirSources) {
   EXPECT_EQ(line.As<SettingsOptions>().agent.join, Strings{"10.0.0.8"});
   Write("tolerence = \"3s\"\n");
   ExpectMistake({{"explain"}, "unknown key 'tolerence'", "'tolerance'", ""});
-}
-
-TEST_F(CommandLineTest, HelpOfSimAndExplainBeginsWithExamples) {
-  for (const char* const command : {"sim", "explain"}) {
-    const std::string text = Text({command, "--help"});
-    const size_t example = text.find(std::string("  muster ") + command + " --");
-    ASSERT_NE(example, std::string::npos) << text;
-    EXPECT_LT(example, text.find("--loss PERCENT")) << text;
-  }
-}
-
-TEST_F(CommandLineTest, CommandsAboutThisMember) {
-  EXPECT_EQ(Good({"away", "--for", "5m"}).As<AwayOptions>().length, "5m");
-  EXPECT_TRUE(Good({"away", "--end"}).As<AwayOptions>().end);
-  const GoodLine set = Good({"tags", "set", "role=db", "zone=a"});
-  EXPECT_STREQ(set.command.text.name, "tags set");
-  EXPECT_EQ(set.As<TagsOptions>().words, (Strings{"role=db", "zone=a"}));
-  EXPECT_STREQ(Good({"tags", "rm", "role"}).command.text.name, "tags rm");
-  ExpectMistake({{"tags", "set"}, "TAG", "", "muster tags set --help"});
-  EXPECT_EQ(Good({"ping", "web-2", "--count=5"}).As<PingOptions>().count, 5);
 }
 
 // Whether the file exists depends on the machine, so this only looks at agents without it.

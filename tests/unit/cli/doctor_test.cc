@@ -1,4 +1,3 @@
-#include "src/cli/ask/commands.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {
@@ -12,7 +11,7 @@ constexpr char kSick[] =
 
 TEST_F(DoctorTest, NamesARemedyForEachProblem) {
   agent_.On("POST /v1/doctor", kSick);
-  EXPECT_EQ(Run(RunDoctor), ExitCode::kNoMatch);
+  EXPECT_EQ(Run("doctor"), ExitCode::kNoMatch);
   EXPECT_EQ(out_,
             "CHECK  RESULT  FINDING\n"
             "udp    wrong   no answer from n2\n"
@@ -24,17 +23,15 @@ TEST_F(DoctorTest, NamesARemedyForEachProblem) {
 TEST_F(DoctorTest, AHealthyHost) {
   agent_.On("POST /v1/doctor",
             R"({"ok":true,"checks":[{"name":"clock","result":"ok","finding":"fits"}]})");
-  EXPECT_EQ(Run(RunDoctor), ExitCode::kOk);
+  EXPECT_EQ(Run("doctor"), ExitCode::kOk);
   EXPECT_TRUE(out_.ends_with("\nno problem found\n")) << out_;
 }
 
 TEST_F(DoctorTest, Formats) {
   agent_.On("POST /v1/doctor", kSick);
-  options_.format = Format::kName;
-  EXPECT_EQ(Run(RunDoctor), ExitCode::kNoMatch);
+  EXPECT_EQ(Run("doctor -o name"), ExitCode::kNoMatch);
   EXPECT_EQ(out_, "udp\n");
-  options_.format = Format::kJson;
-  EXPECT_EQ(Run(RunDoctor), ExitCode::kNoMatch);
+  EXPECT_EQ(Run("doctor -o json"), ExitCode::kNoMatch);
   EXPECT_EQ(out_, std::string(kSick) + "\n");
 }
 

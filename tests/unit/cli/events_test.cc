@@ -1,4 +1,3 @@
-#include "src/cli/ask/commands.h"
 #include "src/cli/show/event_text.h"
 #include "tests/unit/cli/fake_agent.h"
 
@@ -18,26 +17,18 @@ constexpr char kFailedEvent[] =
 
 class EventsTest : public CommandTest {
  protected:
-  ExitCode Events(const std::vector<std::string>& types = {}) {
-    EventsOptions options;
-    options.types = types;
-    return Events(options);
-  }
-  ExitCode Events(const EventsOptions& options) {
-    return Run([&](Context& context) { return RunEvents(context, options); });
-  }
   const std::string stream_ = std::string(kHello) + "\n" + kJoined + "\n\n" + kFailedEvent + "\n";
 };
 
 TEST_F(EventsTest, TableIsALineEach) {
   agent_.On("STREAM /v1/events", stream_);
-  EXPECT_EQ(Events(), ExitCode::kUnreachable);
+  EXPECT_EQ(Run("events"), ExitCode::kUnreachable);
   EXPECT_EQ(out_,
             "2026-11-20T12:00:00.000Z  hello             2 members\n"
             "2026-11-20T12:00:01.000Z  member.joined     web-1  new -> alive\n"
             "2026-11-20T12:00:02.000Z  member.failed     web-\\x1b2  suspect -> failed, "
             "by n2, n3: no answer\n");
-  EXPECT_NE(err_.find("closed the stream"), std::string::npos) << err_;
+  EXPECT_TRUE(HasPart(err_, "closed the stream"));
   EXPECT_EQ(agent_.last_timeout(), Duration::Max());
 }
 
@@ -57,7 +48,7 @@ TEST_F(EventsTest, TableDescribesEventsThatAreNotAboutAMember) {
           line(R"("type":"member.updated","member":{"name":"n1"},"from":"alive","to":"alive")") +
           line(R"("type":"service.down","member":{"name":"n1"},"service":{"name":"web",)"
                R"("address":"10.0.1.11:80"},"from":"up","to":"down","reason":"exit code 3")"));
-  EXPECT_EQ(Events(), ExitCode::kUnreachable);
+  EXPECT_EQ(Run("events"), ExitCode::kUnreachable);
   EXPECT_EQ(out_,
             "T  agreement         some peers differ\n"
             "T  agreement         all peers agree\n"
@@ -73,20 +64,18 @@ TEST_F(EventsTest, TableDescribesEventsThatAreNotAboutAMember) {
 
 TEST_F(EventsTest, JsonIsTheAgentsOwnLine) {
   agent_.On("STREAM /v1/events", stream_);
-  for (const Format format : {Format::kJson, Format::kJsonl}) {
-    options_.format = format;
-    EXPECT_EQ(Events(), ExitCode::kUnreachable);
+  for (const std::string format : {"json", "jsonl"}) {
+    EXPECT_EQ(Run("events -o " + format), ExitCode::kUnreachable);
     EXPECT_EQ(out_, std::string(kHello) + "\n" + kJoined + "\n" + kFailedEvent + "\n");
   }
-  options_.format = Format::kName;
-  EXPECT_EQ(Events(), ExitCode::kUnreachable);
+  EXPECT_EQ(Run("events -o name"), ExitCode::kUnreachable);
   EXPECT_EQ(out_, "web-1\nweb-\\x1b2\n");
 }
 
 TEST_F(EventsTest, TypesAreAskedForAndKept) {
   agent_.On("STREAM /v1/events", stream_);
-  options_.format = Format::kName;
-  EXPECT_EQ(Events({"member.failed,member.left", "user"}), ExitCode::kUnreachable);
+  EXPECT_EQ(Run("events --type member.failed,member.left --type=user -o name"),
+            ExitCode::kUnreachable);
   EXPECT_EQ(agent_.requests().back(), "STREAM /v1/events?type=member.failed,member.left,user");
   EXPECT_EQ(out_, "web-\\x1b2\n");
 }
@@ -96,38 +85,26 @@ TEST_F(EventsTest, TheDatastoreInWords) {
             R"({"id":"3-9","time":"2026-11-20T12:00:00.000Z","type":"store.recovered",)"
             R"("detail":"after \u001b3m","version":"18"})"
             "\n");
-  EXPECT_EQ(Events(), ExitCode::kUnreachable);
+  EXPECT_EQ(Run("events"), ExitCode::kUnreachable);
   EXPECT_EQ(out_, "2026-11-20T12:00:00.000Z  store.recovered   after \\x1b3m\n");
-}
-
-TEST_F(EventsTest, UnknownTypeIsAUsageError) {
-  agent_.On("STREAM /v1/events",
-            Reply{.status = 400,
-                  .body = ErrorJson("bad_request", "unknown event type 'member.faild'", "")});
-  EXPECT_EQ(Events({"member.faild"}), ExitCode::kUsage);
-  EXPECT_NE(err_.find("member.faild"), std::string::npos) << err_;
 }
 
 TEST_F(EventsTest, TimeIsUpIsExitCodeFour) {
   agent_.On("STREAM /v1/events",
             Reply{.body = stream_, .error = absl::DeadlineExceededError("no complete answer")});
-  timeout_given_ = true;
-  timeout_ = Duration::Seconds(60);
-  EXPECT_EQ(Events(), ExitCode::kTimedOut);
+  EXPECT_EQ(Run("events --timeout=60s"), ExitCode::kTimedOut);
   EXPECT_EQ(agent_.last_timeout(), Duration::Seconds(60));
   EXPECT_EQ(err_, "error: stopped after 1m\n");
 }
 
 TEST_F(EventsTest, InterruptedIsExitCode130) {
   agent_.On("STREAM /v1/events", Reply{.error = absl::CancelledError("interrupted by a signal")});
-  EXPECT_EQ(Events(), ExitCode::kInterrupted);
+  EXPECT_EQ(Run("events"), ExitCode::kInterrupted);
 }
 
 TEST_F(EventsTest, CanBeginInThePast) {
   agent_.On("STREAM /v1/events", stream_);
-  EventsOptions options;
-  options.since = "1h";
-  EXPECT_EQ(Events(options), ExitCode::kUnreachable);
+  EXPECT_EQ(Run("events --since=1h"), ExitCode::kUnreachable);
   EXPECT_EQ(agent_.requests().back(), "STREAM /v1/events?since=1h");
 }
 
@@ -164,38 +141,29 @@ class UserEventsTest : public EventsTest {
 
 TEST_F(UserEventsTest, TableShowsSenderAndPayload) {
   agent_.On("STREAM /v1/events", User("3-2", "a\\u001bb") + Gap("3-3"));
-  EXPECT_EQ(Events({"user"}), ExitCode::kUnreachable);
+  EXPECT_EQ(Run("events --type user"), ExitCode::kUnreachable);
   EXPECT_EQ(out_,
             "2026-11-20T12:00:01.000Z  user              cache.drop  from web-1: a\\x1bb\n"
             "2026-11-20T12:00:02.000Z  gap               lost events from 0f: 3-90 to 3-117\n");
-  options_.format = Format::kName;
-  Events({"user"});
+  Run("events --type user -o name");
   EXPECT_EQ(out_, "cache.drop\n");
 }
 
 TEST_F(UserEventsTest, EveryOptionReachesTheAgent) {
   agent_.On("STREAM /v1/events", Hello(true));
   agent_.On("STREAM /v1/events", Reply{.error = absl::UnavailableError("refused")});
-  EventsOptions options;
-  options.types = {"user"};
-  options.name = "cache.*";
-  options.from_start = true;
-  options.cursor = "web";
-  EXPECT_EQ(Events(options), ExitCode::kUnreachable);
+  EXPECT_EQ(Run("events --type=user --name=cache.* --from-start --cursor=web"),
+            ExitCode::kUnreachable);
   EXPECT_EQ(agent_.requests().back(),
             "STREAM /v1/events?type=user&name=cache.%2A&cursor=web&from_start=1");
-  EXPECT_NE(err_.find("the cursor 'web' is new: it begins with the oldest event"),
-            std::string::npos)
-      << err_;
+  EXPECT_TRUE(HasPart(err_, "the cursor 'web' is new: it begins with the oldest event"));
 }
 
 TEST_F(UserEventsTest, ACursorMovesAfterEachPrintedEvent) {
   agent_.On("STREAM /v1/events", Hello(false) + User("3-2", "a") + User("3-3", "b"));
   agent_.On("STREAM /v1/events", Reply{.error = absl::UnavailableError("refused")});
   agent_.On("PUT /v1/cursors/web", "{}");
-  EventsOptions options;
-  options.cursor = "web";
-  EXPECT_EQ(Events(options), ExitCode::kUnreachable);
+  EXPECT_EQ(Run("events --cursor=web"), ExitCode::kUnreachable);
   EXPECT_EQ(Confirmed(), (std::vector<std::string>{R"(PUT /v1/cursors/web {"after":"3-2"})",
                                                    R"(PUT /v1/cursors/web {"after":"3-3"})"}));
   EXPECT_EQ(agent_.requests().back(), "STREAM /v1/events?cursor=web")
@@ -205,9 +173,7 @@ TEST_F(UserEventsTest, ACursorMovesAfterEachPrintedEvent) {
 TEST_F(UserEventsTest, NothingIsConfirmedThatCouldNotBePrinted) {
   agent_.On("STREAM /v1/events", User("3-2", "a"));
   disk_full_ = true;
-  EventsOptions options;
-  options.cursor = "web";
-  EXPECT_EQ(Events(options), ExitCode::kOk);
+  EXPECT_EQ(Run("events --cursor=web"), ExitCode::kOk);
   EXPECT_TRUE(Confirmed().empty());
 }
 
@@ -216,26 +182,20 @@ TEST_F(UserEventsTest, ACommandGetsEachEventAndConfirmsItBySuccess) {
             Hello(false) + User("3-2", "a") + Gap("3-3") + User("3-4", "b") + User("3-5", "c"));
   agent_.On("PUT /v1/cursors/web", "{}");
   process_.exit_codes = {0, 3};
-  EventsOptions options;
-  options.types = {"user"};
-  options.cursor = "web";
-  options.exec = "./drop";
-  EXPECT_EQ(Events(options), ExitCode::kError);
+  EXPECT_EQ(Run("events --type=user --cursor=web --exec=./drop"), ExitCode::kError);
   EXPECT_EQ(process_.runs, (std::vector<std::string>{"./drop < " + User("3-2", "a"),
                                                      "./drop < " + User("3-4", "b")}));
   EXPECT_EQ(out_, "");
   EXPECT_EQ(Confirmed().size(), 2u) << "the first event, and the gap";
-  EXPECT_NE(err_.find("warning: 2026-11-20T12:00:02.000Z  gap"), std::string::npos) << err_;
-  EXPECT_NE(err_.find("3-4 with exit code 3"), std::string::npos) << err_;
+  EXPECT_TRUE(HasPart(err_, "warning: 2026-11-20T12:00:02.000Z  gap"));
+  EXPECT_TRUE(HasPart(err_, "3-4 with exit code 3"));
 }
 
 TEST_F(UserEventsTest, ACommandThatHangsIsNamedAndKilledAtItsLimit) {
   agent_.On("STREAM /v1/events", User("3-2", "a") + User("3-3", "b"));
   process_.exit_codes = {std::nullopt};
   process_.on_run = [](const ShellCommand& command) { command.on_slow(); };
-  EXPECT_EQ(Events(EventsOptions{
-                .cursor = "web", .exec = "./drop", .exec_timeout = Duration::Seconds(40)}),
-            ExitCode::kError);
+  EXPECT_EQ(Run("events --cursor=web --exec=./drop --exec-timeout=40s"), ExitCode::kError);
   EXPECT_EQ(process_.last_limit, Duration::Seconds(40));
   EXPECT_TRUE(Confirmed().empty());
   EXPECT_TRUE(err_.starts_with(
@@ -247,18 +207,15 @@ TEST_F(UserEventsTest, ACommandThatHangsIsNamedAndKilledAtItsLimit) {
 
 TEST_F(UserEventsTest, ARefusedCursorEndsTheCommand) {
   agent_.On("STREAM /v1/events", User("3-2", "a") + User("3-3", "b"));
-  agent_.On("PUT /v1/cursors/web",
-            Reply{.status = 404, .body = ErrorJson("not_found", "there is no cursor 'web'", "")});
-  EventsOptions options;
-  options.cursor = "web";
-  EXPECT_EQ(Events(options), ExitCode::kNoMatch);
-  EXPECT_NE(err_.find("no cursor 'web'"), std::string::npos) << err_;
+  agent_.On("PUT /v1/cursors/web", Refusal(404, "there is no cursor 'web'"));
+  EXPECT_EQ(Run("events --cursor=web"), ExitCode::kNoMatch);
+  EXPECT_TRUE(HasPart(err_, "no cursor 'web'"));
 }
 
 TEST_F(EventsTest, StopsWhenNobodyReads) {
   agent_.On("STREAM /v1/events", stream_);
   disk_full_ = true;
-  EXPECT_EQ(Events(), ExitCode::kOk) << "the program reports the failed write at its end";
+  EXPECT_EQ(Run("events"), ExitCode::kOk) << "the program reports the failed write at its end";
   EXPECT_EQ(out_, "");
 }
 

@@ -24,7 +24,7 @@ Reply FakeAgent::Next(std::string_view method, std::string_view path) {
   const auto it = script_.find(key);
   if (it == script_.end()) {
     ADD_FAILURE() << "nobody expected " << request;
-    return {404, ErrorJson("not_found", "no script", "")};
+    return Refusal(404, "no script");
   }
   const size_t told = told_[key]++;
   Reply reply = it->second[std::min(told, it->second.size() - 1)];
@@ -61,21 +61,44 @@ absl::StatusOr<api::Response> FakeAgent::Stream(
   return api::Response{200, "", ""};
 }
 
-ExitCode CommandTest::Run(const std::function<ExitCode(Context&)>& command) {
+CommandLine Typed(const Words& words) {
+  return std::get<CommandLine>(
+      ParseCommandLine({words, [](const std::string&) { return std::nullopt; },
+                        [](const std::string& path) { return path; }}));
+}
+
+testing::AssertionResult HasPart(const std::string& text, const std::string& part) {
+  return testing::AssertionResult(text.find(part) != text.npos) << "'" << part << "' in:\n" << text;
+}
+
+size_t CountOf(const std::string& text, const std::string& part) {
+  size_t count = 0;
+  for (size_t at = text.find(part); at != text.npos; at = text.find(part, at + 1)) ++count;
+  return count;
+}
+
+ExitCode CommandTest::Run(const CommandLine& line) {
   out_.clear();
   err_.clear();
-  Output output(options_, terminal_, [this](Output::Stream stream, std::string_view text) {
-    if (stream == Output::Stream::kTalk) {
-      err_ += text;
-    } else if (disk_full_) {
-      return false;
-    } else {
-      out_ += text;
-    }
-    return true;
-  });
-  Context context{agent_, output, clock_, process_, timeout_, timeout_given_};
-  return command(context);
+  Output output(line.global.output, terminal_,
+                [this](Output::Stream stream, std::string_view text) {
+                  if (stream == Output::Stream::kTalk) {
+                    err_ += text;
+                  } else if (disk_full_) {
+                    return false;
+                  } else {
+                    out_ += text;
+                  }
+                  return true;
+                });
+  if (const std::optional<Failure> failure = CheckOptions(line)) return output.Fail(*failure);
+  Context context{agent_, output, clock_, process_, line.global.timeout, line.global.timeout_given};
+  Outside outside{output, nullptr,
+                  [] {
+                    return Words{"web-1", "web-2", "db-1"};
+                  },
+                  nullptr, nullptr};
+  return line.command.ask ? line.command.ask(context) : line.command.run(outside);
 }
 
 std::string MemberJson::Text() const {
@@ -92,10 +115,9 @@ std::string MembersJson(int version, const std::vector<MemberJson>& members) {
          std::to_string(version) + R"(","members":[)" + list + "]}";
 }
 
-std::string ErrorJson(const std::string& code, const std::string& message,
-                      const std::string& hint) {
-  return R"({"error":{"code":")" + code + R"(","message":")" + message + R"(","hint":")" + hint +
-         R"("}})";
+Reply Refusal(int status, const std::string& message, const std::string& hint) {
+  return {status, R"({"error":{"code":"some_code","message":")" + message + R"(","hint":")" + hint +
+                      R"("}})"};
 }
 
 std::vector<MemberJson> ThreeMembers() {

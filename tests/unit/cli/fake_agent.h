@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/str_split.h"
 #include "src/api/client/client.h"
 #include "src/base/time.h"
 #include "src/cli/command_line.h"
@@ -74,14 +75,10 @@ class FakeAgent : public Transport {
   Duration last_timeout_;
 };
 
-// Commands return the prepared exit codes, then 0.
-// A command line that must be free of mistakes.
-inline CommandLine Typed(const std::vector<std::string>& words) {
-  return std::get<CommandLine>(
-      ParseCommandLine({words, [](const std::string&) { return std::nullopt; },
-                        [](const std::string& path) { return path; }}));
-}
+// An error of the API.
+Reply Refusal(int status, const std::string& message, const std::string& hint = "");
 
+// Commands return the prepared exit codes, then 0.
 class FakeProcess : public Process {
  public:
   std::string ReadInput(size_t max) override { return input.substr(0, max); }
@@ -101,19 +98,32 @@ class FakeProcess : public Process {
   std::vector<std::string> runs;
 };
 
+using Words = std::vector<std::string>;
+
+// A command line that must be free of mistakes.
+CommandLine Typed(const Words& words);
+
+testing::AssertionResult HasPart(const std::string& text, const std::string& part);
+// How often `part` occurs in `text`.
+size_t CountOf(const std::string& text, const std::string& part);
+
 // For tests of one command: the fake agent, and the output of the command.
 class CommandTest : public testing::Test {
  protected:
-  // Runs the command with the present values of the fields below.
-  ExitCode Run(const std::function<ExitCode(Context&)>& command);
+  // Checks the options, and does the work, with the present values of the fields below.
+  ExitCode Run(const CommandLine& line);
+  // Blanks separate the words.
+  ExitCode Run(const std::string& line) { return Run(Typed(absl::StrSplit(line, ' '))); }
+  // What a command prints that must succeed.
+  std::string OutputOf(const std::string& line) {
+    EXPECT_EQ(Run(line), ExitCode::kOk) << line << '\n' << err_;
+    return out_;
+  }
 
   FakeClock clock_;
   FakeAgent agent_{&clock_};
   FakeProcess process_;
-  OutputOptions options_;
   Terminal terminal_;
-  Duration timeout_ = Duration::Seconds(10);
-  bool timeout_given_ = false;
   bool disk_full_ = false;  // data cannot be written
   std::string out_;
   std::string err_;
@@ -134,7 +144,6 @@ struct MemberJson {
   std::string Text() const;
 };
 std::string MembersJson(int version, const std::vector<MemberJson>& members);
-std::string ErrorJson(const std::string& code, const std::string& message, const std::string& hint);
 
 // Web-1 (self, alive), web-2 (suspect), db-2 (failed), as in the project's documentation.
 std::vector<MemberJson> ThreeMembers();

@@ -31,15 +31,11 @@ class FeedTest : public CommandTest {
   FeedTest() {
     char path[] = "/tmp/muster-feed-XXXXXX";
     folder_ = mkdtemp(path);
-    feed_ = {.kind = "nginx", .service = "web", .to = folder_ + "/web"};
-    timeout_given_ = true;  // ends the command
-    timeout_ = Duration::Seconds(40);
+    feed_.to = folder_ + "/web";
   }
   ~FeedTest() override { std::filesystem::remove_all(folder_); }
 
-  ExitCode Feed() {
-    return Run([this](Context& context) { return RunFeed(context, feed_); });
-  }
+  ExitCode Feed() { return Run(line_); }
   // The next answer of the agent. The last one is repeated.
   void Say(const std::string& body) {
     agent_.On("GET /v1/services", Reply{.body = body, .waits = true});
@@ -61,14 +57,10 @@ class FeedTest : public CommandTest {
     }
     return lines;
   }
-  size_t CountOf(const std::string& part) const {
-    size_t count = 0;
-    for (size_t at = err_.find(part); at != err_.npos; at = err_.find(part, at + 1)) ++count;
-    return count;
-  }
 
   std::string folder_;
-  FeedOptions feed_;
+  CommandLine line_ = Typed({"feed", "nginx", "--service=web", "--timeout=40s"});  // which ends it
+  FeedOptions& feed_ = *line_.command.ValuesAs<FeedOptions>();
 };
 
 TEST_F(FeedTest, FollowsTheService) {
@@ -97,7 +89,7 @@ TEST_F(FeedTest, ReplacesTheFileOnlyIfItsContentChanges) {
 }
 
 TEST_F(FeedTest, KeepsTheLastListWhileTheAgentIsAwayOrCutOff) {
-  timeout_ = Duration::Seconds(300);
+  line_.global.timeout = Duration::Seconds(300);
   Say(ServicesJson(7, {InstanceAt("10.0.0.1:80"), InstanceAt("10.0.0.2:80")}));
   Say(ServicesJson(8, {InstanceAt("10.0.0.2:80")}, "this agent hears no other"));
   Say(ServicesJson(9, {InstanceAt("10.0.0.2:80")}, "this agent hears no other"));
@@ -111,11 +103,11 @@ TEST_F(FeedTest, KeepsTheLastListWhileTheAgentIsAwayOrCutOff) {
   EXPECT_EQ(Feed(), ExitCode::kTimedOut);
   EXPECT_EQ(Servers(), Strings{"10.0.0.3:80;"});
   EXPECT_EQ(process_.runs.size(), 2u) << "no list between the first and the last was used";
-  EXPECT_EQ(CountOf("this agent hears no other"), 1u) << err_;
-  EXPECT_EQ(CountOf("may be wrong; the last list stays in use"), 1u) << err_;
-  EXPECT_EQ(CountOf("cannot reach the agent at unix:/run/fake.sock; the last"), 1u) << err_;
-  EXPECT_EQ(CountOf("no instance of 'web' is up; the last"), 1u) << err_;
-  EXPECT_EQ(CountOf("solved: no instance of 'web' is up"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "this agent hears no other"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "may be wrong; the last list stays in use"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "cannot reach the agent at unix:/run/fake.sock; the last"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "no instance of 'web' is up; the last"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "solved: no instance of 'web' is up"), 1u) << err_;
   EXPECT_EQ(agent_.requests()[13], "GET /v1/services?name=web&status=up")
       << "a new agent counts anew";
 }
@@ -136,15 +128,14 @@ TEST_F(FeedTest, CanWriteAnEmptyList) {
   feed_.once = true;
   EXPECT_EQ(Feed(), ExitCode::kNoMatch);
   EXPECT_FALSE(std::filesystem::exists(feed_.to));
-  EXPECT_NE(err_.find("--allow-empty"), std::string::npos) << err_;
+  EXPECT_TRUE(HasPart(err_, "--allow-empty"));
   feed_.allow_empty = true;
   EXPECT_EQ(Feed(), ExitCode::kOk);
   EXPECT_EQ(Servers(), Strings{"127.0.0.1:9 down;"}) << "nginx wants a server";
 }
 
 TEST_F(FeedTest, EndsIfTheAgentRefuses) {
-  agent_.On("GET /v1/services",
-            Reply{.status = 400, .body = ErrorJson("bad_request", "bad tag", "")});
+  agent_.On("GET /v1/services", Refusal(400, "bad tag"));
   EXPECT_EQ(Feed(), ExitCode::kUsage);
   EXPECT_EQ(agent_.requests().size(), 1u);
 }
@@ -166,7 +157,8 @@ TEST_F(FeedTest, RunsTheCommandAgainUntilItWorks) {
                                      {6, "5000ms"}}) {
     EXPECT_NE(requests[number].find(std::string("wait=") + wait), std::string::npos) << number;
   }
-  EXPECT_EQ(CountOf("the command failed with exit code 3"), 2u) << "once, and that it is over";
+  EXPECT_EQ(CountOf(err_, "the command failed with exit code 3"), 2u)
+      << "once, and that it is over";
 }
 
 TEST_F(FeedTest, ACommandThatHangsDoesNotStopTheFeed) {
@@ -178,9 +170,10 @@ TEST_F(FeedTest, ACommandThatHangsDoesNotStopTheFeed) {
   EXPECT_EQ(process_.last_limit, Duration::Seconds(30));
   EXPECT_EQ(Servers(), Strings{"10.0.0.2:80;"});
   EXPECT_EQ(process_.runs.size(), 2u);
-  EXPECT_EQ(CountOf("warning: the command did not end within 30s and was killed; it is tried"), 1u)
+  EXPECT_EQ(
+      CountOf(err_, "warning: the command did not end within 30s and was killed; it is tried"), 1u)
       << err_;
-  EXPECT_EQ(CountOf("solved: the command did not end"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "solved: the command did not end"), 1u) << err_;
 }
 
 TEST_F(FeedTest, AFileThatCannotBeWrittenIsTriedAgain) {
@@ -188,8 +181,8 @@ TEST_F(FeedTest, AFileThatCannotBeWrittenIsTriedAgain) {
   feed_.to = folder_ + "/new/web";
   feed_.exec = "reload";
   EXPECT_EQ(Feed(), ExitCode::kTimedOut);
-  EXPECT_EQ(CountOf("cannot write " + feed_.to + "; it is tried again"), 1u) << err_;
-  EXPECT_EQ(CountOf("check that " + folder_ + "/new exists"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "cannot write " + feed_.to + "; it is tried again"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "check that " + folder_ + "/new exists"), 1u) << err_;
   EXPECT_EQ(process_.runs, Strings()) << "there is nothing new to read";
   EXPECT_EQ(agent_.requests().size(), 41u);
   std::filesystem::create_directory(folder_ + "/new");
@@ -248,21 +241,16 @@ TEST_F(FeedTest, ATemplateWithAnErrorLeavesTheOldFile) {
 }
 
 TEST_F(FeedTest, WrongOptionsAreFoundWithoutAnAgent) {
-  const auto error = [](const FeedOptions& options) {
-    const std::optional<Failure> failure = CheckFeed(options);
-    return failure ? FormatFailure(*failure) : "";
-  };
-  const auto has = [](const std::string& text, const std::string& part) {
-    return text.find(part) != std::string::npos;
-  };
-  EXPECT_EQ(error(feed_), "");
-  EXPECT_TRUE(has(error({.kind = "ngix", .to = "-"}), "did you mean 'nginx'?"));
-  EXPECT_TRUE(has(error({.kind = "./none", .to = "-"}), "cannot read the template ./none"));
-  EXPECT_TRUE(has(error({.kind = folder_, .to = "-"}), "cannot read the template"));
-  EXPECT_TRUE(has(error({.kind = "nginx"}), "--to is missing"));
-  EXPECT_TRUE(has(error({.kind = "nginx", .haproxy_socket = "s"}), "is only for haproxy"));
-  EXPECT_TRUE(has(error({.kind = "haproxy", .service = "w*", .to = "-"}), "one service"));
-  EXPECT_EQ(error({.kind = "haproxy", .haproxy_socket = "s"}), "");
+  for (const auto& [words, error] : std::vector<std::pair<std::string, std::string>>{
+           {"ngix --to=-", "did you mean 'nginx'?"},
+           {"./none --to=-", "cannot read the template ./none"},
+           {folder_ + " --to=-", "cannot read the template"},
+           {"nginx", "--to is missing"},
+           {"nginx --haproxy-socket=s", "is only for haproxy"},
+           {"haproxy --service=w* --to=-", "one service"}}) {
+    EXPECT_EQ(Run("feed --service=web " + words), ExitCode::kUsage);
+    EXPECT_TRUE(HasPart(err_, error));
+  }
 }
 
 TEST_F(FeedTest, ATemplateCanBeSavedByAnyEditorButNotAsUtf16) {
@@ -273,7 +261,7 @@ TEST_F(FeedTest, ATemplateCanBeSavedByAnyEditorButNotAsUtf16) {
   EXPECT_EQ(Feed(), ExitCode::kOk);
   Write("t", std::string("\xff\xfe{\0{\0", 6));
   EXPECT_EQ(Feed(), ExitCode::kUsage);
-  EXPECT_EQ(CountOf("it is saved as UTF-16"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "it is saved as UTF-16"), 1u) << err_;
   EXPECT_EQ(File(), "up\r\n10.0.0.1\r\n");
 }
 
@@ -283,7 +271,7 @@ TEST_F(FeedTest, OnlyAFileOfOthersIsCopied) {
   Say(ServicesJson(8, {InstanceAt("10.0.0.2:80")}));
   feed_.once = true;
   EXPECT_EQ(Feed(), ExitCode::kOk);
-  EXPECT_EQ(CountOf("a copy is in " + folder_ + "/.web.before-feed\n"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "a copy is in " + folder_ + "/.web.before-feed\n"), 1u) << err_;
   EXPECT_EQ(Feed(), ExitCode::kOk);
   EXPECT_EQ(Servers(), Strings{"10.0.0.2:80;"});
   EXPECT_EQ(std::distance(std::filesystem::directory_iterator(folder_), {}), 2);
@@ -302,7 +290,7 @@ TEST_F(FeedTest, AFileThatVanishesOrChangesComesBack) {
   EXPECT_EQ(Servers(), Strings{"10.0.0.1:80;"});
   EXPECT_EQ(process_.runs.size(), 3u);
   for (const char* const part : {"somebody had removed", "somebody had changed", "a copy is in"}) {
-    EXPECT_EQ(CountOf(part), 1u) << err_;
+    EXPECT_EQ(CountOf(err_, part), 1u) << err_;
   }
 }
 
@@ -318,7 +306,7 @@ TEST_F(FeedTest, AFileThatItsCheckRefusesIsNotUsed) {
   EXPECT_EQ(Feed(), ExitCode::kOk);
   feed_.exec = "reload";
   EXPECT_EQ(Feed(), ExitCode::kError);
-  EXPECT_EQ(CountOf("the check of the new file failed with exit code 3"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "the check of the new file failed with exit code 3"), 1u) << err_;
   EXPECT_EQ(Servers(), Strings{"10.0.0.1:80;"});
   EXPECT_EQ(process_.runs.size(), 2u) << "no reload";
   EXPECT_EQ(std::distance(std::filesystem::directory_iterator(folder_), {}), 1);
@@ -331,8 +319,8 @@ TEST_F(FeedTest, AnInstanceThatFlapsComesBackWhenItIsSteady) {
     agent_.On("GET /v1/services", Reply{.body = ServicesJson(version, up), .waits = version == 41});
   }
   EXPECT_EQ(Feed(), ExitCode::kTimedOut);
-  EXPECT_EQ(CountOf("web at 10.0.0.2:80 comes and goes"), 1u) << err_;
-  EXPECT_EQ(CountOf(feed_.to + ": "), 7u) << err_;
+  EXPECT_EQ(CountOf(err_, "web at 10.0.0.2:80 comes and goes"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, feed_.to + ": "), 7u) << err_;
   EXPECT_EQ(Servers().size(), 2u);
 }
 
@@ -363,7 +351,7 @@ TEST_F(HaproxyFeedTest, AHaproxyThatRestartsGetsTheListAgain) {
   Say(ServicesJson(7, {InstanceAt("10.0.0.1:80")}));
   feed_.to.clear();
   EXPECT_EQ(Feed(), ExitCode::kTimedOut);
-  EXPECT_EQ(CountOf("cannot talk to HAProxy"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "cannot talk to HAProxy"), 1u) << err_;
   for (int restart = 0; restart < 2; ++restart) {
     std::filesystem::remove(feed_.haproxy_socket);
     FakeHaproxy haproxy(feed_.haproxy_socket, "web", 1);
@@ -384,7 +372,7 @@ TEST_F(HaproxyFeedTest, WithoutAFreeServerItIsReloaded) {
   FakeHaproxy haproxy(feed_.haproxy_socket, "web", 1);
   Say(ServicesJson(7, {InstanceAt("10.0.0.1:80"), InstanceAt("10.0.0.2:80")}));
   EXPECT_EQ(Feed(), ExitCode::kTimedOut);
-  EXPECT_EQ(CountOf("HAProxy has no server left for 1 instances of web"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "HAProxy has no server left for 1 instances of web"), 1u) << err_;
   EXPECT_EQ(process_.runs.size(), 1u);
 }
 
@@ -393,12 +381,13 @@ TEST_F(HaproxyFeedTest, ReportsWhatHaproxyRefuses) {
   haproxy.Refuse("Permission denied");
   Say(ServicesJson(7, {InstanceAt("10.0.0.1:80")}));
   EXPECT_EQ(Feed(), ExitCode::kTimedOut);
-  EXPECT_EQ(CountOf("HAProxy refused 'set server web/web1 addr 10.0.0.1 port 80'"), 1u) << err_;
-  EXPECT_EQ(CountOf("  Permission denied\n"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "HAProxy refused 'set server web/web1 addr 10.0.0.1 port 80'"), 1u)
+      << err_;
+  EXPECT_EQ(CountOf(err_, "  Permission denied\n"), 1u) << err_;
   feed_.service = "shop";
   EXPECT_EQ(Feed(), ExitCode::kTimedOut);
-  EXPECT_EQ(CountOf("HAProxy has no servers for the service shop"), 1u) << err_;
-  EXPECT_EQ(CountOf("  Can't find backend.\n"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "HAProxy has no servers for the service shop"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "  Can't find backend.\n"), 1u) << err_;
 }
 
 }  // namespace

@@ -15,8 +15,6 @@
 #include <filesystem>
 #include <fstream>
 
-#include "src/cli/process_context.h"
-
 namespace muster::cli {
 namespace {
 

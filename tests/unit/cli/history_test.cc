@@ -1,4 +1,3 @@
-#include "src/cli/ask/commands.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {
@@ -18,48 +17,36 @@ class HistoryTest : public CommandTest {
     agent_.On("GET /v1/status", R"({"name":"n1","members":{"alive":5}})");
     agent_.On("GET /v1/history", "[" + std::string(kFailedEarlier) + "," + kReturned + "]\n");
   }
-  ExitCode History(const HistoryOptions& options = {}) {
-    return Run([&](Context& context) { return RunHistory(context, options); });
-  }
 };
 
 TEST_F(HistoryTest, ALineForEachIncident) {
-  EXPECT_EQ(History(), ExitCode::kOk);
-  EXPECT_EQ(out_,
+  EXPECT_EQ(OutputOf("history"),
             "TIME                  LASTED  NOTICED BY  WHAT HAPPENED\n"
             "2026-11-20T11:58:00Z  41s     n3          web-\\x1b2 failed: its agent is gone: the "
             "host answers, but refuses connections\n");
-  options_.no_headers = true;
-  EXPECT_EQ(History(), ExitCode::kOk);
+  EXPECT_EQ(Run("history --no-headers"), ExitCode::kOk);
   EXPECT_TRUE(out_.starts_with("2026-11-20T11:58:00Z"));
 }
 
 TEST_F(HistoryTest, JsonHasEachChange) {
-  options_.format = Format::kJson;
-  EXPECT_EQ(History(), ExitCode::kOk);
-  EXPECT_EQ(out_, "[" + std::string(kFailedEarlier) + "," + kReturned + "]\n");
-  options_.format = Format::kJsonl;
-  EXPECT_EQ(History(), ExitCode::kOk);
-  EXPECT_EQ(out_, std::string(kFailedEarlier) + "\n" + kReturned + "\n");
-  options_.format = Format::kName;
-  EXPECT_EQ(History(), ExitCode::kOk);
-  EXPECT_EQ(out_, "web-\\x1b2\n");
+  EXPECT_EQ(OutputOf("history -o json"),
+            "[" + std::string(kFailedEarlier) + "," + kReturned + "]\n");
+  EXPECT_EQ(OutputOf("history -o jsonl"), std::string(kFailedEarlier) + "\n" + kReturned + "\n");
+  EXPECT_EQ(OutputOf("history -o name"), "web-\\x1b2\n");
 }
 
 TEST_F(HistoryTest, OptionsAreAskedFor) {
   agent_.On("GET /v1/history?name=db-2&since=1h&until=5m", "[]\n");
   agent_.On("GET /v1/members/db-2", "{}");
-  EXPECT_EQ(History({"db-2", "1h", "5m"}), ExitCode::kOk);
-  EXPECT_EQ(out_, "");
+  EXPECT_EQ(OutputOf("history db-2 --since 1h --until 5m"), "");
   EXPECT_EQ(err_, "nothing happened in this time\n");
 }
 
 TEST_F(HistoryTest, AnUnknownNameIsExitCodeThree) {
   agent_.On("GET /v1/history?name=web-9", "[]\n");
-  agent_.On("GET /v1/members/web-9",
-            Reply{.status = 404, .body = ErrorJson("not_found", "no member named 'web-9'", "")});
-  EXPECT_EQ(History({"web-9", "", ""}), ExitCode::kNoMatch);
-  EXPECT_NE(err_.find("'web-9'"), std::string::npos) << err_;
+  agent_.On("GET /v1/members/web-9", Refusal(404, "no member named 'web-9'"));
+  EXPECT_EQ(Run("history web-9"), ExitCode::kNoMatch);
+  EXPECT_TRUE(HasPart(err_, "'web-9'"));
 }
 
 }  // namespace

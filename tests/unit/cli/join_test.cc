@@ -6,20 +6,13 @@
 #include <fstream>
 #include <string>
 
-#include "src/cli/ask/commands.h"
-#include "src/cli/command_line.h"
 #include "src/seal/cluster_key.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {
 namespace {
 
-class JoinTest : public CommandTest {
- protected:
-  ExitCode Join(const std::vector<std::string>& addresses) {
-    return Run([&](Context& context) { return RunJoin(context, {addresses}); });
-  }
-};
+using JoinTest = CommandTest;
 
 constexpr char kOne[] =
     R"({"joined":1,"results":[{"address":"10.0.0.7:7946","ok":true,"error":null},)"
@@ -27,7 +20,7 @@ constexpr char kOne[] =
 
 TEST_F(JoinTest, SaysHowEachAddressWent) {
   agent_.On("POST /v1/join", kOne);
-  EXPECT_EQ(Join({"10.0.0.7", "a\"b"}), ExitCode::kOk);
+  EXPECT_EQ(Run("join 10.0.0.7 a\"b"), ExitCode::kOk);
   EXPECT_EQ(agent_.requests().back(), R"(POST /v1/join {"addresses":["10.0.0.7","a\"b"]})");
   EXPECT_EQ(out_,
             "10.0.0.7:7946   joined\n"
@@ -36,23 +29,17 @@ TEST_F(JoinTest, SaysHowEachAddressWent) {
 
 TEST_F(JoinTest, Formats) {
   agent_.On("POST /v1/join", kOne);
-  options_.format = Format::kJson;
-  EXPECT_EQ(Join({"10.0.0.7"}), ExitCode::kOk);
-  EXPECT_EQ(out_, std::string(kOne) + "\n");
-  options_.format = Format::kJsonl;
-  EXPECT_EQ(Join({"10.0.0.7"}), ExitCode::kOk);
-  EXPECT_EQ(out_,
+  EXPECT_EQ(OutputOf("join 10.0.0.7 -o json"), std::string(kOne) + "\n");
+  EXPECT_EQ(OutputOf("join 10.0.0.7 -o jsonl"),
             "{\"address\":\"10.0.0.7:7946\",\"ok\":true,\"error\":null}\n"
             "{\"address\":\"10.0.0.88:7946\",\"ok\":false,\"error\":\"connection refused\"}\n");
-  options_.format = Format::kName;
-  EXPECT_EQ(Join({"10.0.0.7"}), ExitCode::kOk);
-  EXPECT_EQ(out_, "10.0.0.7:7946\n");
+  EXPECT_EQ(OutputOf("join 10.0.0.7 -o name"), "10.0.0.7:7946\n");
 }
 
 TEST_F(JoinTest, NoneIsExitCodeOne) {
   agent_.On("POST /v1/join",
             R"({"joined":0,"results":[{"address":"x:1","ok":false,"error":"no such host"}]})");
-  EXPECT_EQ(Join({"x:1"}), ExitCode::kError);
+  EXPECT_EQ(Run("join x:1"), ExitCode::kError);
   EXPECT_EQ(out_, "x:1  failed  no such host\n");
   EXPECT_TRUE(err_.starts_with("error: could not join; addresses tried: 1\n  no such host\n"))
       << err_;
@@ -61,7 +48,7 @@ TEST_F(JoinTest, NoneIsExitCodeOne) {
 TEST_F(JoinTest, ARemedyInTheErrorIsSaidAsSuch) {
   agent_.On("POST /v1/join", R"({"joined":0,"results":[{"address":"x:1","ok":false,)"
                              R"("error":"you advertise a; I see b; set --advertise b"}]})");
-  EXPECT_EQ(Join({"x:1"}), ExitCode::kError);
+  EXPECT_EQ(Run("join x:1"), ExitCode::kError);
   EXPECT_TRUE(err_.ends_with("\n  you advertise a; I see b\n  try: set --advertise b\n")) << err_;
 }
 
@@ -76,9 +63,6 @@ class JoinWithKeyTest : public JoinTest {
     chmod(path_.c_str(), 0600);
   }
   ~JoinWithKeyTest() override { std::filesystem::remove_all(folder_); }
-  ExitCode JoinWithKey() {
-    return Run([&](Context& context) { return RunJoin(context, {{"10.0.0.7"}, path_}); });
-  }
 
   const std::string key_ = seal::ClusterKey::Make().ToText();
   std::string folder_;
@@ -87,8 +71,7 @@ class JoinWithKeyTest : public JoinTest {
 
 TEST_F(JoinWithKeyTest, SendsTheKeyInTheBody) {
   agent_.On("POST /v1/join", kOne);
-  options_.verbose = true;
-  EXPECT_EQ(JoinWithKey(), ExitCode::kOk);
+  EXPECT_EQ(Run("join 10.0.0.7 -v --key-file " + path_), ExitCode::kOk);
   ASSERT_EQ(agent_.requests().size(), 1u);
   EXPECT_EQ(agent_.requests()[0],
             R"(POST /v1/join {"addresses":["10.0.0.7"],"keys":[")" + key_ + "\"]}");
@@ -101,16 +84,16 @@ TEST_F(JoinWithKeyTest, RestartsAnAgentThatBeganWithoutAKey) {
   agent_.On("GET /v1/status", R"({"version":"1","started":"2026-11-20T11:00:00.000Z"})");
   agent_.On("GET /v1/status", R"({"version":"1","started":"2026-11-20T12:00:00.000Z"})");
   agent_.On("POST /v1/restart", R"({"version":"1","process":1234})");
-  EXPECT_EQ(JoinWithKey(), ExitCode::kOk);
+  EXPECT_EQ(Run("join 10.0.0.7 --key-file " + path_), ExitCode::kOk);
   EXPECT_EQ(agent_.requests().back(), R"(POST /v1/join {"addresses":["10.0.0.7"]})");
-  EXPECT_NE(out_.find("10.0.0.7:7946"), std::string::npos) << out_;
+  EXPECT_TRUE(HasPart(out_, "10.0.0.7:7946"));
 }
 
 TEST_F(JoinWithKeyTest, AnOpenFileIsRefusedBeforeAnythingIsSent) {
   ASSERT_EQ(chmod(path_.c_str(), 0644), 0);
-  EXPECT_EQ(JoinWithKey(), ExitCode::kUsage);
+  EXPECT_EQ(Run("join 10.0.0.7 --key-file " + path_), ExitCode::kUsage);
   EXPECT_TRUE(agent_.requests().empty());
-  EXPECT_NE(err_.find("chmod 600 " + path_), std::string::npos) << err_;
+  EXPECT_TRUE(HasPart(err_, "chmod 600 " + path_));
 }
 
 }  // namespace

@@ -1,7 +1,6 @@
 #include <string>
 #include <vector>
 
-#include "src/cli/ask/commands.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {
@@ -20,17 +19,11 @@ const char kFailedMember[] =
     R"({"name":"db-2","status":"failed","sends_with":null,"keys":[],"encryption":null,)"
     R"("error":"it does not answer"})";
 
-class KeysTest : public CommandTest {
- protected:
-  ExitCode Rotate(bool is_forced = false) {
-    return Run([=](Context& context) { return RunKeysRotate(context, {"", is_forced}); });
-  }
-};
+using KeysTest = CommandTest;
 
 TEST_F(KeysTest, TheListShowsWhatEachMemberSendsWith) {
   agent_.On("GET /v1/keys", Keys("", {MemberKeysJson("web-1"), kFailedMember}));
-  EXPECT_EQ(Run(RunKeysList), ExitCode::kOk);
-  EXPECT_EQ(out_,
+  EXPECT_EQ(OutputOf("keys list"),
             "MEMBER  SENDS WITH  KEYS\n"
             "db-2    -           no answer (failed)\n"
             "web-1   5e6f7a8b    5e6f7a8b 1a2b3c4d\n"
@@ -42,8 +35,7 @@ TEST_F(KeysTest, ARotationPrintsEachGateAsItPasses) {
     agent_.On("POST /v1/keys", Keys(R"("key":"5e6f7a8b","gates":)" + std::to_string(gate) + ",",
                                     {MemberKeysJson("web-1")}));
   }
-  EXPECT_EQ(Rotate(), ExitCode::kOk);
-  EXPECT_EQ(out_,
+  EXPECT_EQ(OutputOf("keys rotate"),
             "1 of 3: all members have the key 5e6f7a8b\n"
             "2 of 3: all members send with the key 5e6f7a8b\n"
             "3 of 3: no member needs another key; the old ones are removed\n");
@@ -56,37 +48,34 @@ TEST_F(KeysTest, ARotationNamesTheMembersThatLag) {
   agent_.On("POST /v1/keys",
             Keys(R"("key":"5e6f7a8b","gates":0,)",
                  {MemberKeysJson("web-1"), MemberKeysJson("web-2", "the disk is full")}));
-  EXPECT_EQ(Rotate(), ExitCode::kError);
+  EXPECT_EQ(Run("keys rotate"), ExitCode::kError);
   EXPECT_EQ(out_, "");
-  EXPECT_NE(err_.find("web-2: the disk is full"), std::string::npos) << err_;
+  EXPECT_TRUE(HasPart(err_, "web-2: the disk is full"));
   EXPECT_EQ(err_.find("web-1"), std::string::npos) << err_;
 }
 
 TEST_F(KeysTest, AForcedRotationNamesTheMembersThatItCutsOff) {
   agent_.On("POST /v1/keys",
             Keys(R"("key":"5e6f7a8b","gates":3,)", {MemberKeysJson("web-1"), kFailedMember}));
-  EXPECT_EQ(Rotate(true), ExitCode::kOk);
+  EXPECT_EQ(Run("keys rotate --force"), ExitCode::kOk);
   EXPECT_EQ(agent_.requests()[0], R"(POST /v1/keys {"action":"rotate","force":true})");
   EXPECT_EQ(err_, "cut off until they get the key file of another member: db-2\n");
 }
 
 TEST_F(KeysTest, ARotationThatNeverEndsStops) {
   agent_.On("POST /v1/keys", Keys(R"("key":"5e6f7a8b","gates":1,)", {MemberKeysJson("web-1")}));
-  EXPECT_EQ(Rotate(), ExitCode::kError);
+  EXPECT_EQ(Run("keys rotate"), ExitCode::kError);
   EXPECT_LT(agent_.requests().size(), 30u);
 }
 
 TEST_F(KeysTest, AKeyComesFromStandardInputOnly) {
-  EXPECT_FALSE(CheckKeysAdd({"-"}).has_value());
-  EXPECT_FALSE(CheckKeysAdd({""}).has_value());
-  const std::optional<Failure> refused = CheckKeysAdd({"SECRET"});
-  ASSERT_TRUE(refused.has_value());
-  EXPECT_EQ(FormatFailure(*refused).find("SECRET"), std::string::npos);
+  EXPECT_FALSE(CheckOptions(Typed({"keys", "add"})));
+  EXPECT_EQ(Run("keys add SECRET"), ExitCode::kUsage);
+  EXPECT_FALSE(HasPart(err_, "SECRET"));
 
   agent_.On("POST /v1/keys", Keys(R"("key":"5e6f7a8b",)", {MemberKeysJson("web-1")}));
   process_.input = "SECRET\n";
-  options_.verbose = true;
-  EXPECT_EQ(Run([](Context& context) { return RunKeysAdd(context, {"-"}); }), ExitCode::kOk);
+  EXPECT_EQ(Run("keys add - -v"), ExitCode::kOk);
   EXPECT_EQ(agent_.requests()[0], R"(POST /v1/keys {"action":"add","key":"SECRET"})");
   EXPECT_EQ(out_, "all members have the key 5e6f7a8b\n");
   EXPECT_EQ(err_.find("SECRET"), std::string::npos) << err_;
@@ -95,10 +84,9 @@ TEST_F(KeysTest, AKeyComesFromStandardInputOnly) {
 TEST_F(KeysTest, AChangeThatAMemberCouldNotMakeIsAnError) {
   agent_.On("POST /v1/keys",
             Keys(R"("key":"1a2b3c4d",)", {MemberKeysJson("web-2", "the disk is full")}));
-  EXPECT_EQ(Run([](Context& context) { return RunKeysRemove(context, {"1a2b3c4d"}); }),
-            ExitCode::kError);
+  EXPECT_EQ(Run("keys remove 1a2b3c4d"), ExitCode::kError);
   EXPECT_EQ(out_, "");
-  EXPECT_NE(err_.find("web-2: the disk is full"), std::string::npos) << err_;
+  EXPECT_TRUE(HasPart(err_, "web-2: the disk is full"));
 }
 
 }  // namespace

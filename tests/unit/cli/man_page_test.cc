@@ -5,27 +5,14 @@
 #include <fstream>
 #include <iterator>
 
-#include "src/cli/ask/commands.h"
 #include "src/cli/command_line.h"
 #include "src/cli/help.h"
+#include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {
 namespace {
 
-struct PrintedPage {
-  ExitCode exit = ExitCode::kOk;
-  std::string data, talk;
-};
-
-PrintedPage PrintMan(const ManOptions& options) {
-  PrintedPage printed;
-  Output output({}, {}, [&printed](Output::Stream stream, std::string_view text) {
-    (stream == Output::Stream::kData ? printed.data : printed.talk) += text;
-    return true;
-  });
-  printed.exit = RunMan(output, options);
-  return printed;
-}
+using ManPageTest = CommandTest;
 
 // What roff shows of this text.
 std::string Shown(const std::string& text) {
@@ -37,20 +24,13 @@ std::string Shown(const std::string& text) {
   return out;
 }
 
-TEST(ManPageTest, EveryPageHasItsCommandAndFlags) {
+TEST_F(ManPageTest, EveryPageHasItsCommandAndFlags) {
   GlobalOptions global;
   const std::vector<OptionDef> globals = GlobalDefs(&global);
-  const std::string program = Shown(PrintMan({}).data);
+  const std::string program = Shown(OutputOf("man"));
   for (const CommandDef& command : CommandDefs()) {
-    std::vector<std::string> words;
-    if (!command.group().empty()) words.push_back(command.group());
-    words.push_back(command.word());
-    const PrintedPage page = PrintMan({words});
-    EXPECT_EQ(page.exit, ExitCode::kOk) << page.talk;
-    const std::string shown = Shown(page.data);
-    EXPECT_NE(shown.find(std::string("\\fBmuster ") + command.text.name + "\\fR"),
-              std::string::npos)
-        << shown;
+    const std::string shown = Shown(OutputOf(std::string("man ") + command.text.name));
+    EXPECT_TRUE(HasPart(shown, std::string("\\fBmuster ") + command.text.name + "\\fR"));
     EXPECT_NE(program.find(command.text.summary), std::string::npos) << command.text.name;
     for (const std::vector<OptionDef>& defs : {command.options, globals}) {
       for (const OptionDef& def : defs) {
@@ -61,19 +41,19 @@ TEST(ManPageTest, EveryPageHasItsCommandAndFlags) {
   }
 }
 
-TEST(ManPageTest, TextCannotBecomeARequest) {
+TEST_F(ManPageTest, TextCannotBecomeARequest) {
   const CommandText text = {"odd", "", "a-b", "  .. 'x' \\ y\n",
                             "'odd' begins.\n.so /etc/passwd\n"};
-  const std::string page = ManPage({text, RunDoctor}, {});
-  EXPECT_NE(page.find("\n  .. 'x' \\e y\n"), std::string::npos) << page;
-  EXPECT_NE(page.find("\n\\&'odd' begins.\n\\&.so /etc/passwd\n"), std::string::npos) << page;
-  EXPECT_NE(page.find("muster\\-odd \\- a\\-b\n"), std::string::npos) << page;
+  const std::string page = ManPage({text, [](Context&) { return ExitCode::kOk; }}, {});
+  EXPECT_TRUE(HasPart(page, "\n  .. 'x' \\e y\n"));
+  EXPECT_TRUE(HasPart(page, "\n\\&'odd' begins.\n\\&.so /etc/passwd\n"));
+  EXPECT_TRUE(HasPart(page, "muster\\-odd \\- a\\-b\n"));
 }
 
-TEST(ManPageTest, AllPagesAreWritten) {
+TEST_F(ManPageTest, AllPagesAreWritten) {
   char path[] = "/tmp/muster-man-XXXXXX";
   const std::string folder = mkdtemp(path);
-  EXPECT_EQ(PrintMan({{}, folder}).exit, ExitCode::kOk);
+  EXPECT_EQ(Run("man --to " + folder), ExitCode::kOk);
   size_t files = 0;
   for (const auto& entry : std::filesystem::directory_iterator(folder)) {
     std::ifstream file(entry.path());
@@ -84,15 +64,13 @@ TEST(ManPageTest, AllPagesAreWritten) {
   EXPECT_EQ(files, CommandDefs().size() + 1);
   EXPECT_TRUE(std::filesystem::exists(folder + "/muster-keys-list.1"));
   std::filesystem::remove_all(folder);
-  const PrintedPage gone = PrintMan({{}, folder});
-  EXPECT_EQ(gone.exit, ExitCode::kError);
-  EXPECT_NE(gone.talk.find("cannot write " + folder + "/muster.1"), std::string::npos) << gone.talk;
+  EXPECT_EQ(Run("man --to " + folder), ExitCode::kError);
+  EXPECT_TRUE(HasPart(err_, "cannot write " + folder + "/muster.1"));
 }
 
-TEST(ManPageTest, UnknownCommandsAreRefused) {
-  const PrintedPage printed = PrintMan({{"keys", "lst"}});
-  EXPECT_EQ(printed.exit, ExitCode::kUsage);
-  EXPECT_NE(printed.talk.find("did you mean 'keys list'?"), std::string::npos) << printed.talk;
+TEST_F(ManPageTest, UnknownCommandsAreRefused) {
+  EXPECT_EQ(Run("man keys lst"), ExitCode::kUsage);
+  EXPECT_TRUE(HasPart(err_, "did you mean 'keys list'?"));
 }
 
 }  // namespace

@@ -1,6 +1,5 @@
 #include <string>
 
-#include "src/cli/ask/commands.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {
@@ -14,38 +13,27 @@ std::string OwnerBody(int agreeing, int settled_ms) {
          std::to_string(agreeing) + R"(,"settled_ms":)" + std::to_string(settled_ms) + "}";
 }
 
-class OwnerTest : public CommandTest {
- protected:
-  ExitCode Owner(const OwnerOptions& options = {.key = "user:7"}) {
-    return Run([&](Context& context) { return RunOwner(context, options); });
-  }
-};
+using OwnerTest = CommandTest;
 
 TEST_F(OwnerTest, PrintsOnlyTheOwner) {
   agent_.On(kOwner, OwnerBody(4, 720'000));
-  EXPECT_EQ(Owner(), ExitCode::kOk);
-  EXPECT_EQ(out_, "web-2\n");
+  EXPECT_EQ(OutputOf("owner user:7"), "web-2\n");
   EXPECT_EQ(err_, "4 of 4 peers agree; the 3 candidates have not changed for 12m\n");
-  options_.format = Format::kJson;
-  Owner();
-  EXPECT_EQ(out_, OwnerBody(4, 720'000) + "\n");
+  EXPECT_EQ(OutputOf("owner user:7 -o json"), OwnerBody(4, 720'000) + "\n");
 }
 
 TEST_F(OwnerTest, OfAService) {
   agent_.On(std::string(kOwner) + "?service=cache&tag=zone%3Da",
             R"({"key":"user:7","member":{"name":"web-2","id":"0f","address":"10.0.1.2:7946"},)"
             R"("address":"10.0.1.2:6379","candidates":1})");
-  options_.format = Format::kName;
-  options_.addresses = true;
-  EXPECT_EQ(Owner({"user:7", "cache", {"zone=a"}}), ExitCode::kOk);
-  EXPECT_EQ(out_, "10.0.1.2:6379\n");
+  EXPECT_EQ(OutputOf("owner user:7 --service=cache --tag=zone=a -o address"), "10.0.1.2:6379\n");
 }
 
 TEST_F(OwnerTest, NobodyIsAFailure) {
   agent_.On(kOwner, R"({"key":"user:7","member":null,"address":null,"candidates":0})");
-  EXPECT_EQ(Owner(), ExitCode::kNoMatch);
+  EXPECT_EQ(Run("owner user:7"), ExitCode::kNoMatch);
   EXPECT_EQ(out_, "");
-  EXPECT_NE(err_.find("nobody can own 'user:7'"), std::string::npos) << err_;
+  EXPECT_TRUE(HasPart(err_, "nobody can own 'user:7'"));
 }
 
 TEST_F(OwnerTest, WaitsUntilTheCandidatesSettle) {
@@ -55,7 +43,7 @@ TEST_F(OwnerTest, WaitsUntilTheCandidatesSettle) {
   agent_.On(kOwner, OwnerBody(4, 1'000));
   agent_.On(kOwner, OwnerBody(3, 6'000));
   agent_.On(kOwner, OwnerBody(4, 7'000));
-  EXPECT_EQ(Owner({.key = "user:7", .settled = Duration::Seconds(5)}), ExitCode::kOk);
+  EXPECT_EQ(Run("owner user:7 --settled=5s"), ExitCode::kOk);
   EXPECT_EQ(agent_.requests().size(), 6u);
   EXPECT_EQ(out_, "web-2\n");
 }
@@ -65,10 +53,9 @@ TEST_F(OwnerTest, CandidatesThatDoNotSettle) {
   agent_.On("GET /v1/status",
             Reply{.body = R"({"name":"n1","view":{"version":"3"}})", .waits = true});
   agent_.On(kOwner, OwnerBody(3, 60'000));
-  EXPECT_EQ(Owner({.key = "user:7", .settled = Duration::Seconds(5)}), ExitCode::kTimedOut);
+  EXPECT_EQ(Run("owner user:7 --settled=5s"), ExitCode::kTimedOut);
   EXPECT_EQ(out_, "");
-  EXPECT_NE(err_.find("have not settled within 15s\n  3 of 4 peers agree"), std::string::npos)
-      << err_;
+  EXPECT_TRUE(HasPart(err_, "have not settled within 15s\n  3 of 4 peers agree"));
 }
 
 }  // namespace

@@ -1,5 +1,4 @@
 #include "src/api/schema/schema.h"
-#include "src/cli/ask/commands.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {
@@ -13,7 +12,7 @@ class PageTest : public CommandTest {
     status.read_socket = "/run/a.sock.read-only";
     status.api = std::move(urls);
     agent_.On("GET /v1/status", api::DumpJson(api::ToJson(std::move(status))));
-    EXPECT_EQ(Run(RunPage), ExitCode::kOk);
+    EXPECT_EQ(Run("page"), ExitCode::kOk);
   }
 };
 
@@ -29,8 +28,7 @@ TEST_F(PageTest, ASocketIsReachedThroughSsh) {
 TEST_F(PageTest, TcpHasAnAddress) {
   Answer({"unix:/run/a.sock", "http://127.0.0.1:8500"});
   EXPECT_EQ(out_, "http://127.0.0.1:8500/\n");
-  EXPECT_NE(err_.find("  ssh -N -L 8080:/run/a.sock.read-only ann@10.0.1.11\n"), std::string::npos)
-      << err_;
+  EXPECT_TRUE(HasPart(err_, "  ssh -N -L 8080:/run/a.sock.read-only ann@10.0.1.11\n"));
 }
 
 TEST_F(PageTest, AllAddressesAreNone) {

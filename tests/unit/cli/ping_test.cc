@@ -1,4 +1,3 @@
-#include "src/cli/ask/commands.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {
@@ -8,24 +7,17 @@ constexpr char kRequest[] = "POST /v1/members/web-2/ping";
 constexpr char kSilent[] =
     R"({"answered":false,"rtt_ms":null,"tried":["udp: no answer","tcp: refused"]})";
 
-class PingTest : public CommandTest {
- protected:
-  ExitCode Ping(int64_t count) {
-    const PingOptions options = {"web-2", count};
-    return Run([&options](Context& context) { return RunPing(context, options); });
-  }
-};
+using PingTest = CommandTest;
 
 TEST_F(PingTest, PrintsTheRoundTrip) {
   agent_.On(kRequest, R"({"answered":true,"rtt_ms":0.412,"tried":[]})");
-  EXPECT_EQ(Ping(1), ExitCode::kOk);
-  EXPECT_EQ(out_, "web-2 answered in 0.4ms\n");
+  EXPECT_EQ(OutputOf("ping web-2"), "web-2 answered in 0.4ms\n");
   EXPECT_EQ(err_, "");
 }
 
 TEST_F(PingTest, NamesThePathsThatBroughtNoAnswer) {
   agent_.On(kRequest, kSilent);
-  EXPECT_EQ(Ping(1), ExitCode::kNoMatch);
+  EXPECT_EQ(Run("ping web-2"), ExitCode::kNoMatch);
   EXPECT_EQ(out_, "web-2 does not answer\n  udp: no answer\n  tcp: refused\n");
 }
 
@@ -33,15 +25,15 @@ TEST_F(PingTest, SeveralProbesGetASummary) {
   agent_.On(kRequest, R"({"answered":true,"rtt_ms":0.9,"tried":[]})");
   agent_.On(kRequest, kSilent);
   agent_.On(kRequest, R"({"answered":true,"rtt_ms":0.3,"tried":[]})");
-  EXPECT_EQ(Ping(3), ExitCode::kNoMatch);
+  EXPECT_EQ(Run("ping web-2 --count=3"), ExitCode::kNoMatch);
   EXPECT_EQ(err_, "2 of 3 answered, in 0.3ms to 0.9ms\n");
   EXPECT_EQ(agent_.requests().size(), 3u);
 }
 
 TEST_F(PingTest, TheCountHasLimits) {
-  EXPECT_FALSE(CheckPing({"web-2", {}}));
-  EXPECT_EQ(CheckPing({"web-2", 0})->exit, ExitCode::kUsage);
-  EXPECT_EQ(CheckPing({"web-2", 1001})->remedy, "use a number from 1 to 1000");
+  EXPECT_EQ(Run("ping web-2 --count=0"), ExitCode::kUsage);
+  EXPECT_EQ(Run("ping web-2 --count=1001"), ExitCode::kUsage);
+  EXPECT_TRUE(HasPart(err_, "try: use a number from 1 to 1000"));
 }
 
 }  // namespace

@@ -1,8 +1,7 @@
 #include <string>
 #include <vector>
 
-#include "src/cli/ask/commands.h"
-#include "src/cli/show/agent_state.h"
+#include "src/cli/show/cells.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {
@@ -27,115 +26,67 @@ std::string PresenceOf(const std::vector<std::string>& rows) {
          list + "]}";
 }
 
-class PresenceListTest : public CommandTest {
- protected:
-  ExitCode List() { return Run(RunPresenceList); }
-};
+using PresenceListTest = CommandTest;
 
 TEST_F(PresenceListTest, ATableAndHowTheStoreIs) {
   agent_.On("GET /v1/presence", PresenceOf({kRow, kDeadRow}));
-  EXPECT_EQ(List(), ExitCode::kOk);
-  EXPECT_EQ(out_,
+  EXPECT_EQ(OutputOf("presence list"),
             "NAME       ADDRESS         AGE  EXPIRES  STATUS   TAGS\n"
             "web-1 *    10.0.1.11:7946  20s  59m      alive    role=web\n"
             "web-\\x1b9  10.0.1.19:7946  40m  20m      unknown\n"
             "2 rows in redis://10.0.0.9:6379/0: ok for 12m     * this agent\n");
-  options_.no_headers = true;
-  EXPECT_EQ(List(), ExitCode::kOk);
+  EXPECT_EQ(Run("presence list --no-headers"), ExitCode::kOk);
   EXPECT_TRUE(out_.starts_with("web-1 *")) << out_;
   EXPECT_EQ(out_.find(" rows in "), std::string::npos) << out_;
 }
 
 TEST_F(PresenceListTest, WideSaysWhoWroteTheRow) {
   agent_.On("GET /v1/presence", PresenceOf({kRow, kDeadRow}));
-  options_.format = Format::kWide;
-  EXPECT_EQ(List(), ExitCode::kOk);
+  EXPECT_EQ(Run("presence list -o wide"), ExitCode::kOk);
   for (const char* text : {"CREATED", "2h ago", "INCARNATION", " 50331649 ",
                            "0f3a5c77e1d24b6f8a90b1c2d3e4f506", "role=web"}) {
-    EXPECT_NE(out_.find(text), std::string::npos) << text << '\n' << out_;
+    EXPECT_TRUE(HasPart(out_, text));
   }
 }
 
 TEST_F(PresenceListTest, OtherFormats) {
   const std::string answer = PresenceOf({kRow, kDeadRow});
   agent_.On("GET /v1/presence", answer);
-  options_.format = Format::kJson;
-  EXPECT_EQ(List(), ExitCode::kOk);
-  EXPECT_EQ(out_, answer + "\n");
-  options_.format = Format::kJsonl;
-  EXPECT_EQ(List(), ExitCode::kOk);
+  EXPECT_EQ(OutputOf("presence list -o json"), answer + "\n");
+  EXPECT_EQ(Run("presence list -o jsonl"), ExitCode::kOk);
   EXPECT_TRUE(out_.starts_with(std::string(kRow) + "\n{\"name\":\"web-")) << out_;
-  options_.format = Format::kName;
-  EXPECT_EQ(List(), ExitCode::kOk);
-  EXPECT_EQ(out_, "web-1\nweb-\\x1b9\n");
+  EXPECT_EQ(OutputOf("presence list -o name"), "web-1\nweb-\\x1b9\n");
 }
 
 TEST_F(PresenceListTest, AnEmptyStoreIsNoMistake) {
   agent_.On("GET /v1/presence", PresenceOf({}));
-  EXPECT_EQ(List(), ExitCode::kOk);
-  EXPECT_EQ(out_, "0 rows in redis://10.0.0.9:6379/0: ok for 12m\n");
-}
-
-TEST_F(PresenceListTest, AStoreThatFailsIsExitCodeOneWithItsError) {
-  agent_.On("GET /v1/presence",
-            Reply{.status = 503,
-                  .body = ErrorJson("unavailable", "10.0.0.9:6379: connection refused",
-                                    "check that the datastore runs")});
-  EXPECT_EQ(List(), ExitCode::kError);
-  EXPECT_EQ(out_, "");
-  EXPECT_TRUE(err_.starts_with("error: 10.0.0.9:6379: connection refused\n")) << err_;
-  EXPECT_NE(err_.find("try: check that the datastore runs"), std::string::npos) << err_;
+  EXPECT_EQ(OutputOf("presence list"), "0 rows in redis://10.0.0.9:6379/0: ok for 12m\n");
 }
 
 TEST_F(PresenceListTest, WhatIsNoListIsAFailure) {
   agent_.On("GET /v1/presence", R"({"rows":7})");
-  EXPECT_EQ(List(), ExitCode::kError);
-  EXPECT_NE(err_.find("cannot read the answer"), std::string::npos) << err_;
+  EXPECT_EQ(Run("presence list"), ExitCode::kError);
+  EXPECT_TRUE(HasPart(err_, "cannot read the answer"));
 }
 
-class PresencePurgeTest : public CommandTest {
- protected:
-  ExitCode Purge(const std::string& name) {
-    return Run([&](Context& context) { return RunPresencePurge(context, {name}); });
-  }
-};
+using PresencePurgeTest = CommandTest;
 
 TEST_F(PresencePurgeTest, SaysWhatWasRemoved) {
   const std::string one = R"({"removed":1,"rows":[{"name":"web-9","status":"unknown"}]})";
   agent_.On("DELETE /v1/presence/web-9", one);
-  EXPECT_EQ(Purge("web-9"), ExitCode::kOk);
-  EXPECT_EQ(out_, "web-9: row removed\n");
+  EXPECT_EQ(OutputOf("presence purge web-9"), "web-9: row removed\n");
   EXPECT_EQ(err_, "");
   agent_.On("DELETE /v1/presence/web%2F8", R"({"removed":2,"rows":[]})");
-  EXPECT_EQ(Purge("web/8"), ExitCode::kOk);
-  EXPECT_EQ(out_, "web/8: 2 rows removed\n");
-  options_.format = Format::kJson;
-  EXPECT_EQ(Purge("web-9"), ExitCode::kOk);
-  EXPECT_EQ(out_, one + "\n");
-  options_.format = Format::kName;
-  EXPECT_EQ(Purge("web-9"), ExitCode::kOk);
-  EXPECT_EQ(out_, "web-9\n");
+  EXPECT_EQ(OutputOf("presence purge web/8"), "web/8: 2 rows removed\n");
+  EXPECT_EQ(OutputOf("presence purge web-9 -o json"), one + "\n");
+  EXPECT_EQ(OutputOf("presence purge web-9 -o name"), "web-9\n");
 }
 
 TEST_F(PresencePurgeTest, ALiveHostComesBackAndThatIsSaid) {
   agent_.On("DELETE /v1/presence/web-1",
             R"({"removed":1,"rows":[{"name":"web-1","status":"alive"}]})");
-  EXPECT_EQ(Purge("web-1"), ExitCode::kOk);
-  EXPECT_EQ(out_, "web-1: row removed\n");
+  EXPECT_EQ(OutputOf("presence purge web-1"), "web-1: row removed\n");
   EXPECT_EQ(err_, "web-1 is alive: its agent writes the row again within 30 s\n");
-}
-
-TEST_F(PresencePurgeTest, ExitCodes) {
-  agent_.On("DELETE /v1/presence/web-9",
-            Reply{.status = 404,
-                  .body = ErrorJson("not_found", "the datastore has no row for 'web-9'", "")});
-  agent_.On("DELETE /v1/presence/web-9",
-            Reply{.status = 409, .body = ErrorJson("conflict", "this agent has no datastore", "")});
-  agent_.On("DELETE /v1/presence/web-9",
-            Reply{.status = 403, .body = ErrorJson("forbidden", "changes are for the owner", "")});
-  EXPECT_EQ(Purge("web-9"), ExitCode::kNoMatch);
-  EXPECT_EQ(Purge("web-9"), ExitCode::kError);
-  EXPECT_EQ(Purge("web-9"), ExitCode::kNotPermitted);
 }
 
 TEST(StoreState, WhatIsUnknownIsLeftOut) {

@@ -1,6 +1,5 @@
 #include <string>
 
-#include "src/cli/ask/commands.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {
@@ -21,21 +20,18 @@ class RestartTest : public CommandTest {
 
 TEST_F(RestartTest, NamesTheNewVersionAndTheProcess) {
   agent_.On("GET /v1/status", Status("0.2.0", "2026-11-20T12:00:00.000Z"));
-  EXPECT_EQ(Run(RunRestart), ExitCode::kOk);
-  EXPECT_EQ(out_, "restarted: muster 0.2.0, process 1234\n");
+  EXPECT_EQ(OutputOf("restart"), "restarted: muster 0.2.0, process 1234\n");
 }
 
 TEST_F(RestartTest, AsJsonItPrintsTheAnswer) {
   agent_.On("GET /v1/status", Status("0.2.0", "2026-11-20T12:00:00.000Z"));
-  options_.format = Format::kJson;
-  EXPECT_EQ(Run(RunRestart), ExitCode::kOk);
-  EXPECT_EQ(out_, std::string(kAnswer) + "\n");
+  EXPECT_EQ(OutputOf("restart -o json"), std::string(kAnswer) + "\n");
 }
 
 TEST_F(RestartTest, AnAgentThatStillRunsTheOldProgramIsAnError) {
-  EXPECT_EQ(Run(RunRestart), ExitCode::kError);
+  EXPECT_EQ(Run("restart"), ExitCode::kError);
   EXPECT_EQ(out_, "");
-  EXPECT_NE(err_.find("could not start the new program"), std::string::npos) << err_;
+  EXPECT_TRUE(HasPart(err_, "could not start the new program"));
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
 #include "src/base/user_event.h"
-#include "src/cli/ask/commands.h"
+#include "src/cli/common/terminal_text.h"
 #include "src/cli/show/event_text.h"
 #include "tests/unit/cli/fake_agent.h"
 
@@ -8,41 +8,33 @@ namespace {
 
 constexpr char kSent[] = R"({"id":"0f3a:3-118"})";
 
-class SendTest : public CommandTest {
- protected:
-  ExitCode Send(const SendOptions& options) {
-    return Run([&](Context& context) { return RunSend(context, options); });
-  }
-};
+using SendTest = CommandTest;
 
 TEST_F(SendTest, PrintsTheId) {
   agent_.On("POST /v1/user-events", kSent);
-  EXPECT_EQ(Send({.name = "cache.drop", .payload = "user:7"}), ExitCode::kOk);
+  EXPECT_EQ(Run("send cache.drop user:7"), ExitCode::kOk);
   EXPECT_EQ(agent_.requests().back(),
             R"(POST /v1/user-events {"name":"cache.drop","payload":"user:7"})");
   EXPECT_EQ(out_, "0f3a:3-118\n");
   EXPECT_EQ(err_, "");
-  options_.format = Format::kJson;
-  EXPECT_EQ(Send({.name = "cache.drop"}), ExitCode::kOk);
-  EXPECT_EQ(out_, std::string(kSent) + "\n");
+  EXPECT_EQ(OutputOf("send cache.drop -o json"), std::string(kSent) + "\n");
 }
 
 TEST_F(SendTest, EveryOptionReachesTheAgent) {
   agent_.On("POST /v1/user-events", kSent);
   process_.input = "from a pipe";
-  timeout_given_ = true;
-  timeout_ = Duration::Seconds(2);
-  Send({.name = "a", .payload = "-", .key = "k", .retain = true, .wait = "90%"});
+  Run("send a - --key=k --retain --wait=90% --timeout=2s");
   EXPECT_EQ(agent_.requests().back(),
             R"(POST /v1/user-events {"name":"a","payload":"from a pipe","key":"k","retain":true,)"
             R"("wait":"90%","timeout":"2000ms"})");
-  EXPECT_GT(agent_.last_timeout(), timeout_) << "the agent answers at the end of this time";
+  EXPECT_GT(agent_.last_timeout(), Duration::Seconds(2))
+      << "the agent answers at the end of this time";
 }
 
 TEST_F(SendTest, OtherBytesThanTextAreSentAsBase64) {
   agent_.On("POST /v1/user-events", kSent);
   process_.input = std::string("\xff\x00", 2);
-  Send({.name = "a", .payload = "-"});
+  Run("send a -");
   EXPECT_EQ(agent_.requests().back(),
             R"(POST /v1/user-events {"name":"a","payload_base64":"/wA="})");
 }
@@ -50,32 +42,29 @@ TEST_F(SendTest, OtherBytesThanTextAreSentAsBase64) {
 TEST_F(SendTest, OnlyTextLosesWhatAnEditorHasAdded) {
   agent_.On("POST /v1/user-events", kSent);
   process_.input = "\xef\xbb\xbf# a\r\nb\r\n";
-  Send({.name = "a", .payload = "-"});
+  Run("send a -");
   EXPECT_TRUE(agent_.requests().back().ends_with("\xbf# a\\r\\nb\\r\\n\"}"));
   EXPECT_EQ(err_, "warning: the payload begins with a byte order mark; --text removes it\n");
-  Send({.name = "a", .payload = "-", .is_text = true});
+  Run("send a - --text");
   EXPECT_TRUE(agent_.requests().back().ends_with(R"("payload":"# a\nb"})"));
   process_.input = std::string("\xff\xfe#\0", 4);
-  EXPECT_EQ(Send({.name = "a", .payload = "-", .is_text = true}), ExitCode::kUsage);
+  EXPECT_EQ(Run("send a - --text"), ExitCode::kUsage);
   EXPECT_EQ(agent_.requests().size(), 2u);
 }
 
 TEST_F(SendTest, EndlessInputIsCutAndRefused) {
-  agent_.On(
-      "POST /v1/user-events",
-      Reply{.status = 413, .body = ErrorJson("too_large", "the payload has 65537 bytes", "")});
+  agent_.On("POST /v1/user-events", Refusal(413, "the payload has 65537 bytes"));
   process_.input = std::string(10 * UserEvent::kPayloadBytesMax, 'x');
-  EXPECT_EQ(Send({.name = "a", .payload = "-"}), ExitCode::kError);
+  EXPECT_EQ(Run("send a -"), ExitCode::kError);
   EXPECT_LT(agent_.requests().back().size(), UserEvent::kPayloadBytesMax + 100);
-  EXPECT_NE(err_.find("65537 bytes"), std::string::npos) << err_;
+  EXPECT_TRUE(HasPart(err_, "65537 bytes"));
 }
 
 TEST_F(SendTest, ReceiptsInWords) {
   agent_.On("POST /v1/user-events",
             R"({"id":"0f:3-1","enough":true,"received":31,"expected":32,)"
             R"("missing":[{"name":"web-7","id":"07","address":null,"status":"suspect"}]})");
-  EXPECT_EQ(Send({.name = "a", .wait = "90%"}), ExitCode::kOk);
-  EXPECT_EQ(out_, "0f:3-1\n");
+  EXPECT_EQ(OutputOf("send a --wait=90%"), "0f:3-1\n");
   EXPECT_EQ(err_, "received by 31 of 32; not by: web-7 (suspect)\n");
 }
 
@@ -87,21 +76,17 @@ TEST_F(SendTest, TooFewReceiptsAreExitCodeFour) {
   agent_.On(
       "POST /v1/user-events",
       R"({"id":"0f:3-1","enough":false,"received":1,"expected":26,"missing":[)" + missing + "]}");
-  EXPECT_EQ(Send({.name = "a", .wait = "all"}), ExitCode::kTimedOut);
+  EXPECT_EQ(Run("send a --wait=all"), ExitCode::kTimedOut);
   EXPECT_EQ(out_, "0f:3-1\n") << "it was sent all the same";
-  EXPECT_NE(err_.find("error: received by 1 of 26; not by: 1f (unknown), "), std::string::npos)
-      << err_;
-  EXPECT_NE(err_.find(" and 5 others\n"), std::string::npos) << err_;
+  EXPECT_TRUE(HasPart(err_, "error: received by 1 of 26; not by: 1f (unknown), "));
+  EXPECT_TRUE(HasPart(err_, " and 5 others\n"));
 }
 
 TEST_F(SendTest, BadNamesNeedNoAgent) {
-  EXPECT_FALSE(CheckSend({.name = std::string(64, 'a')}));
-  for (const std::string& name :
-       {std::string(65, 'a'), std::string(), std::string("a b"), std::string("a\xff")}) {
-    const std::optional<Failure> failure = CheckSend({.name = name});
-    ASSERT_TRUE(failure) << name;
-    EXPECT_EQ(failure->exit, ExitCode::kUsage);
-    EXPECT_NE(failure->what.find("'" + name + "'"), std::string::npos) << failure->what;
+  EXPECT_FALSE(CheckOptions(Typed({"send", std::string(64, 'a')})));
+  for (const std::string& name : Words{std::string(65, 'a'), "a b", "a\xff"}) {
+    EXPECT_EQ(Run(Typed({"send", name})), ExitCode::kUsage) << name;
+    EXPECT_TRUE(HasPart(err_, "'" + TerminalSafe(name) + "'"));
   }
 }
 

@@ -1,8 +1,6 @@
 #include <string>
 #include <vector>
 
-#include "src/cli/ask/commands.h"
-#include "src/cli/command_line.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {
@@ -29,26 +27,18 @@ const std::string kWeb2 = ServiceRow("web", "web-2", "up");
 const std::string kDown = ServiceRow("web", "web-3", "down", "exit code 3");
 const std::string kApi = ServiceRow("api", "web-2", "draining");
 
-class ServicesTest : public CommandTest {
- protected:
-  ExitCode Services(const ServicesOptions& options = {}) {
-    return Run([&](Context& context) { return RunServices(context, options); });
-  }
-};
+using ServicesTest = CommandTest;
 
 TEST_F(ServicesTest, ProblemsComeFirst) {
   agent_.On(kPath, Body({kWeb10, kWeb2, kApi, kDown}));
-  EXPECT_EQ(Services(), ExitCode::kOk);
-  EXPECT_EQ(out_,
+  EXPECT_EQ(OutputOf("services"),
             "SERVICE  MEMBER  ADDRESS         STATUS    SINCE  TAGS\n"
             "web      web-3   10.0.1.3:8080   down      3s     zone=a\n"
             "api      web-2   10.0.1.2:8080   draining  3s     zone=a\n"
             "web      web-2   10.0.1.2:8080   up        3s     zone=a\n"
             "web      web-10  10.0.1.10:8080  up        3s     zone=a\n"
             "4 services: 2 up, 1 draining, 1 down\n");
-  options_.format = Format::kWide;
-  options_.no_headers = true;
-  Services();
+  Run("services -o wide --no-headers");
   EXPECT_TRUE(out_.starts_with("web  web-3   10.0.1.3:8080   down      3s  exit code 3  zone=a\n"))
       << out_;
 }
@@ -56,32 +46,21 @@ TEST_F(ServicesTest, ProblemsComeFirst) {
 TEST_F(ServicesTest, OtherFormats) {
   const std::string body = Body({kWeb2, kDown, kApi});
   agent_.On(kPath, body);
-  options_.format = Format::kJson;
-  EXPECT_EQ(Services(), ExitCode::kOk);
-  EXPECT_EQ(out_, body + "\n");
-  options_.format = Format::kJsonl;
-  Services();
-  EXPECT_EQ(out_, kDown + "\n" + kApi + "\n" + kWeb2 + "\n");
-  options_.format = Format::kName;
-  Services();
-  EXPECT_EQ(out_, "web\napi\n") << "each name once";
+  EXPECT_EQ(OutputOf("services -o json"), body + "\n");
+  EXPECT_EQ(OutputOf("services -o jsonl"), kDown + "\n" + kApi + "\n" + kWeb2 + "\n");
+  EXPECT_EQ(OutputOf("services -o name"), "web\napi\n") << "each name once";
 }
 
 TEST_F(ServicesTest, AddressesAreThoseToConnectTo) {
   agent_.On("GET /v1/services?name=web&status=up", Body({kWeb10, kWeb2}));
   agent_.On("GET /v1/services?status=down", Body({kDown}));
-  options_.format = Format::kName;
-  options_.addresses = true;
-  Services({.glob = "web"});
-  EXPECT_EQ(out_, "10.0.1.2:8080\n10.0.1.10:8080\n");
-  Services({.status = "down"});
-  EXPECT_EQ(out_, "10.0.1.3:8080\n");
+  EXPECT_EQ(OutputOf("services web -o address"), "10.0.1.2:8080\n10.0.1.10:8080\n");
+  EXPECT_EQ(OutputOf("services --status=down -o address"), "10.0.1.3:8080\n");
 }
 
 TEST_F(ServicesTest, TheAgentFilters) {
   agent_.On(kPath, Body({}));
-  EXPECT_EQ(Services({.glob = "w*", .status = "up,down", .tags = {"a=b|c", "d=e"}, .member = "n1"}),
-            ExitCode::kOk);
+  EXPECT_EQ(Run("services w* --status=up,down --tag=a=b|c --tag=d=e --member=n1"), ExitCode::kOk);
   EXPECT_EQ(agent_.requests().back(),
             "GET /v1/services?name=w%2A&status=up%2Cdown&member=n1&tag=a%3Db%7Cc&tag=d%3De");
   EXPECT_EQ(out_, "0 services\n");
@@ -89,11 +68,10 @@ TEST_F(ServicesTest, TheAgentFilters) {
 
 TEST_F(ServicesTest, CountAndExpect) {
   agent_.On(kPath, Body({kWeb2, kApi}));
-  EXPECT_EQ(Services({.count = true, .expect = 2}), ExitCode::kOk);
-  EXPECT_EQ(out_, "2\n");
-  EXPECT_EQ(Services({.count = true, .expect = 3}), ExitCode::kNoMatch);
-  EXPECT_NE(err_.find("expected 3 services, found 2"), std::string::npos) << err_;
-  EXPECT_EQ(Services({.expect = 3, .watch = true}), ExitCode::kUsage);
+  EXPECT_EQ(OutputOf("services --count --expect=2"), "2\n");
+  EXPECT_EQ(Run("services --count --expect=3"), ExitCode::kNoMatch);
+  EXPECT_TRUE(HasPart(err_, "expected 3 services, found 2"));
+  EXPECT_EQ(Run("services --expect=3 --watch"), ExitCode::kUsage);
 }
 
 TEST_F(ServicesTest, WatchPrintsChanges) {
@@ -101,25 +79,20 @@ TEST_F(ServicesTest, WatchPrintsChanges) {
   agent_.On(kPath, Body({kWeb2}, 8));  // a service that is not listed has changed
   agent_.On(kPath, Body({kWeb2, kDown}, 9));
   agent_.On(kPath, Reply{.body = Body({kWeb2, kDown}, 9), .waits = true});
-  timeout_given_ = true;
-  options_.format = Format::kJsonl;
-  EXPECT_EQ(Services({.watch = true}), ExitCode::kTimedOut);
+  EXPECT_EQ(Run("services --watch --timeout=10s -o jsonl"), ExitCode::kTimedOut);
   EXPECT_EQ(out_, kWeb2 + "\n" + kDown + "\n");
 }
 
 TEST_F(ServicesTest, WatchOnATerminalIsAScreen) {
   agent_.On(kPath, Body({kWeb2, kDown}));
   agent_.On(kPath, Reply{.body = Body({kWeb2, kDown}), .waits = true});
-  timeout_given_ = true;
   terminal_.stdout_is_terminal = true;
-  options_.color = ColorMode::kNever;
-  EXPECT_EQ(Services({.watch = true}), ExitCode::kTimedOut);
-  EXPECT_NE(out_.find("2 services: 1 up, 1 down\x1b[K\nSERVICE"), std::string::npos) << out_;
+  EXPECT_EQ(Run("services --watch --timeout=10s --color=never"), ExitCode::kTimedOut);
+  EXPECT_TRUE(HasPart(out_, "2 services: 1 up, 1 down\x1b[K\nSERVICE"));
 }
 
 TEST_F(ServicesTest, OtherCommandsHaveNoAddresses) {
-  EXPECT_EQ(CheckOptions(Typed({"members", "-o", "address"})).value().exit, ExitCode::kUsage);
-  EXPECT_FALSE(CheckOptions(Typed({"services", "-o", "address"})));
+  EXPECT_EQ(Run("members -o address"), ExitCode::kUsage);
 }
 
 }  // namespace

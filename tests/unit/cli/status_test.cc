@@ -1,7 +1,6 @@
 #include <string>
 #include <utility>
 
-#include "src/cli/ask/commands.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {
@@ -26,17 +25,11 @@ constexpr char kBad[] =
     R"("differing":[{"name":"n\u001b2","since":"2026-11-20T11:59:57.000Z"}]},)"
     R"("join":{"state":"joining","last_error":"10.0.0.9:7946: connection refused"}})";
 
-class StatusTest : public CommandTest {
- protected:
-  ExitCode Status(bool check = false) {
-    return Run([&](Context& context) { return RunStatus(context, {check}); });
-  }
-};
+using StatusTest = CommandTest;
 
 TEST_F(StatusTest, ShowsTheAgentAndItsView) {
   agent_.On("GET /v1/status", kGood);
-  EXPECT_EQ(Status(), ExitCode::kOk);
-  EXPECT_EQ(out_,
+  EXPECT_EQ(OutputOf("status"),
             "Agent      n1, muster 0.1.0, started 60m ago\n"
             "Id         0f3a5c77e1d24b6f8a90b1c2d3e4f506\n"
             "Cluster    default, profile lan, tolerance 4s\n"
@@ -70,15 +63,13 @@ TEST_F(StatusTest, ShowsEncryptionAndStrangers) {
       R"({"address":"10.0.0.9:7946","key":"11223344","advice":"uses the key 11223344",)"
       R"("last":"2026-11-20T11:59:57.000Z","count":"5"}]}})";
   agent_.On("GET /v1/status", sealed);
-  EXPECT_EQ(Status(), ExitCode::kOk);
-  EXPECT_NE(
-      out_.find("Encryption  accept, key 3f9a12bc and 1 more; members that do not encrypt: 1\n"),
-      std::string::npos)
-      << out_;
+  EXPECT_TRUE(
+      HasPart(OutputOf("status"),
+              "Encryption  accept, key 3f9a12bc and 1 more; members that do not encrypt: 1\n"));
   const std::string stranger = "10.0.0.9:7946: uses the key 11223344 (last heard 3s ago)";
-  EXPECT_NE(out_.find("Stranger    " + stranger + "\n"), std::string::npos) << out_;
-  EXPECT_EQ(Status(true), ExitCode::kOk) << "it is no reason to fail";
-  EXPECT_NE(out_.find("; note: " + stranger), std::string::npos) << out_;
+  EXPECT_TRUE(HasPart(out_, "Stranger    " + stranger + "\n"));
+  EXPECT_EQ(Run("status --check"), ExitCode::kOk) << "it is no reason to fail";
+  EXPECT_TRUE(HasPart(out_, "; note: " + stranger));
 }
 
 constexpr char kFailing[] =
@@ -102,8 +93,7 @@ TEST_F(StatusTest, ShowsTheDatastore) {
   };
   for (const auto& [store, line] : cases) agent_.On("GET /v1/status", WithStore(store));
   for (const auto& [store, line] : cases) {
-    EXPECT_EQ(Status(), ExitCode::kOk);
-    EXPECT_NE(out_.find("\nStore      " + line + "\n"), std::string::npos) << out_;
+    EXPECT_TRUE(HasPart(OutputOf("status"), "\nStore      " + line + "\n"));
   }
 }
 
@@ -114,57 +104,48 @@ TEST_F(StatusTest, ShowsADataFolderThatCannotBeWritten) {
       R"(device; free space on its disk","since":"2026-11-20T11:57:00.000Z"},)";
   text.insert(text.find(R"("store")"), folder);
   agent_.On("GET /v1/status", text);
-  EXPECT_EQ(Status(), ExitCode::kOk);
+  EXPECT_EQ(Run("status"), ExitCode::kOk);
   const std::string line =
       "failing for 3m: cannot write /d/identity.new: No space left on device; free space on its "
       "disk\n";
-  EXPECT_NE(out_.find("\nData folder  " + line), std::string::npos) << out_;
-  EXPECT_EQ(Status(true), ExitCode::kOk);
-  EXPECT_EQ(out_, "ok: 4 of 4 peers agree; note: the data folder is " + line);
+  EXPECT_TRUE(HasPart(out_, "\nData folder  " + line));
+  EXPECT_EQ(OutputOf("status --check"), "ok: 4 of 4 peers agree; note: the data folder is " + line);
 }
 
 TEST_F(StatusTest, CheckMentionsADatastoreThatFailsAndPasses) {
   agent_.On("GET /v1/status", WithStore(kFailing));
-  EXPECT_EQ(Status(true), ExitCode::kOk);
-  EXPECT_EQ(out_,
+  EXPECT_EQ(OutputOf("status --check"),
             "ok: 4 of 4 peers agree; note: the datastore redis://10.0.0.9:6379/0: failing for 3m: "
             "connection \\x1brefused\n");
 }
 
 TEST_F(StatusTest, WideShowsReasonsThatNeverHappenedToo) {
   agent_.On("GET /v1/status", kGood);
-  options_.format = Format::kWide;
-  EXPECT_EQ(Status(), ExitCode::kOk);
-  EXPECT_NE(out_.find("10: bad_magic 10, too_long 0\n"), std::string::npos) << out_;
+  EXPECT_TRUE(HasPart(OutputOf("status -o wide"), "10: bad_magic 10, too_long 0\n"));
 }
 
 TEST_F(StatusTest, OtherFormats) {
   agent_.On("GET /v1/status", kGood);
-  options_.format = Format::kJson;
-  EXPECT_EQ(Status(), ExitCode::kOk);
-  EXPECT_EQ(out_, std::string(kGood) + "\n");
-  options_.format = Format::kName;
-  EXPECT_EQ(Status(), ExitCode::kOk);
-  EXPECT_EQ(out_, "n1\n");
+  EXPECT_EQ(OutputOf("status -o json"), std::string(kGood) + "\n");
+  EXPECT_EQ(OutputOf("status -o name"), "n1\n");
 }
 
 TEST_F(StatusTest, CheckIsOneLine) {
   agent_.On("GET /v1/status", kGood);
-  EXPECT_EQ(Status(true), ExitCode::kOk);
-  EXPECT_EQ(out_, "ok: 4 of 4 peers agree\n");
+  EXPECT_EQ(OutputOf("status --check"), "ok: 4 of 4 peers agree\n");
   EXPECT_EQ(err_, "");
 }
 
 TEST_F(StatusTest, CheckNamesAllThatIsWrong) {
   agent_.On("GET /v1/status", kBad);
-  EXPECT_EQ(Status(true), ExitCode::kNoMatch);
+  EXPECT_EQ(Run("status --check"), ExitCode::kNoMatch);
   EXPECT_EQ(out_, "");
   EXPECT_EQ(err_,
             "error: the agent 'n1' has a problem\n"
             "  isolated: no other member answers; not ready; still joining: "
             "10.0.0.9:7946: connection refused; 3 of 4 peers agree; these do not: n\\x1b2 (3s)\n"
             "  try: look at 'muster status' and 'muster reachability'\n");
-  EXPECT_EQ(Status(false), ExitCode::kOk) << "only --check judges";
+  EXPECT_EQ(Run("status"), ExitCode::kOk) << "only --check judges";
 }
 
 }  // namespace

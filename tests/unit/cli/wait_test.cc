@@ -1,9 +1,6 @@
 #include <utility>
 #include <vector>
 
-#include "src/cli/ask/commands.h"
-#include "src/cli/command_line.h"
-#include "src/cli/common/long_poll.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {
@@ -11,9 +8,7 @@ namespace {
 
 class WaitTest : public CommandTest {
  protected:
-  ExitCode Wait(const std::string& condition) {
-    return Run([&](Context& context) { return RunWait(context, {condition}); });
-  }
+  ExitCode Wait(const std::string& condition) { return Run(Typed({"wait", "--for", condition})); }
   // These members never change.
   void Now(const std::vector<MemberJson>& members) {
     agent_.On("GET /v1/members", MembersJson(17, members));
@@ -53,26 +48,12 @@ TEST_F(WaitTest, ConditionsOnTheMembersOfNow) {
   }
 }
 
-TEST_F(WaitTest, WrongOptionsAreReportedWithoutAnAgent) {
-  const std::optional<Failure> wrong = CheckOptions(Typed({"wait", "--for=count>>3"}));
-  ASSERT_TRUE(wrong.has_value());
-  EXPECT_EQ(wrong->exit, ExitCode::kUsage);
-  EXPECT_NE(wrong->what.find("count>>3"), std::string::npos);
-  EXPECT_FALSE(CheckOptions(Typed({"wait", "--for=count>3"})));
-  EXPECT_EQ(CheckOptions(Typed({"members", "--sort=colour"})).value().exit, ExitCode::kUsage);
-  EXPECT_FALSE(CheckOptions(Typed({"members"})));
-  EXPECT_TRUE(CheckOptions(Typed({"members", "--watch", "--expect=3"})));
-  EXPECT_FALSE(CheckOptions(Typed({"status"})));
-}
-
 TEST_F(WaitTest, WhatIsNoConditionIsAUsageError) {
-  for (const char* condition :
-       {"", "n1", "count", "count>=", "count>=x", "count>=-1", "count~3", "alive=", "alive",
-        "suspect=web-1", "agreed", "service=web", "service=>=1", "service=web>=x",
-        "count>=3 "
-        "or so"}) {
+  for (const char* condition : {"count>>3", "n1", "count", "count>=", "count>=x", "count>=-1",
+                                "count~3", "alive=", "alive", "suspect=web-1", "agreed",
+                                "service=web", "service=>=1", "service=web>=x", "count>=3 or so"}) {
     EXPECT_EQ(Wait(condition), ExitCode::kUsage) << condition;
-    EXPECT_NE(err_.find("count>=N"), std::string::npos) << err_;
+    EXPECT_TRUE(HasPart(err_, "count>=N"));
   }
   EXPECT_TRUE(agent_.requests().empty());
 }
@@ -83,7 +64,7 @@ TEST_F(WaitTest, WaitsAtTheAgentUntilTheTableChanges) {
   members[0].status = "alive";
   agent_.On("GET /v1/members",
             Reply{.body = MembersJson(20, members), .takes = Duration::Millis(2500)});
-  EXPECT_EQ(Wait("count>=3"), ExitCode::kOk);
+  EXPECT_EQ(Run("wait --for count>=3"), ExitCode::kOk);
   EXPECT_EQ(agent_.requests(),
             (std::vector<std::string>{"GET /v1/members", "GET /v1/members?wait=10000ms&index=17"}));
   EXPECT_EQ(err_, "3 members are alive or suspect, after 2.500s\n");
@@ -94,16 +75,15 @@ TEST_F(WaitTest, CountsTheServicesThatAreUp) {
   agent_.On("GET /v1/services?name=web&status=up", R"({"version":"7","services":[)" + up + "]}");
   agent_.On("GET /v1/services?name=web&status=up&wait=10000ms&index=7",
             R"({"version":"8","services":[)" + up + "," + up + "]}");
-  EXPECT_EQ(Wait("service=web>=2"), ExitCode::kOk) << err_;
+  EXPECT_EQ(Run("wait --for service=web>=2"), ExitCode::kOk) << err_;
   EXPECT_EQ(err_, "'web' is up 2 times, after 0us\n");
   EXPECT_EQ(Wait("service=web == 1"), ExitCode::kOk) << err_;
-  EXPECT_EQ(Wait("service=web<2"), ExitCode::kOk) << err_;
+  EXPECT_EQ(Run("wait --for service=web<2"), ExitCode::kOk) << err_;
 }
 
 TEST_F(WaitTest, TimeOutSaysHowItIs) {
   Now(ThreeMembers());
-  timeout_ = Duration::Seconds(75);
-  EXPECT_EQ(Wait("alive=web-2"), ExitCode::kTimedOut);
+  EXPECT_EQ(Run("wait --for alive=web-2 --timeout=75s"), ExitCode::kTimedOut);
   EXPECT_EQ(agent_.requests(),
             (std::vector<std::string>{"GET /v1/members", "GET /v1/members?wait=30000ms&index=17",
                                       "GET /v1/members?wait=30000ms&index=17",
@@ -116,7 +96,7 @@ TEST_F(WaitTest, TimeOutSaysHowItIs) {
 
 TEST_F(WaitTest, ASilentAgentIsATimeOutToo) {
   agent_.On("GET /v1/members", Reply{.takes = Duration::Seconds(3600)});
-  EXPECT_EQ(Wait("count>=1"), ExitCode::kTimedOut);
+  EXPECT_EQ(Run("wait --for count>=1"), ExitCode::kTimedOut);
   EXPECT_EQ(agent_.last_timeout(), Duration::Seconds(10));
 }
 
@@ -125,42 +105,34 @@ TEST_F(WaitTest, APresentMemberWinsOverFormerOnesWithItsName) {
   MemberJson later{"n1", "left", "2026-11-20T11:30:00.000Z", std::string(32, 'b')};
   MemberJson present{"n1", "alive", "2026-11-20T10:00:00.000Z", std::string(32, 'c')};
   Now({past, later});
-  EXPECT_EQ(Wait("left=n1"), ExitCode::kOk) << err_;
-  EXPECT_EQ(Wait("failed=n1"), ExitCode::kTimedOut);
+  EXPECT_EQ(Run("wait --for left=n1"), ExitCode::kOk) << err_;
+  EXPECT_EQ(Run("wait --for failed=n1"), ExitCode::kTimedOut);
   agent_.On("GET /v1/members", MembersJson(30, {present, past, later}));
-  EXPECT_EQ(Wait("alive=n1"), ExitCode::kOk) << err_;
+  EXPECT_EQ(Run("wait --for alive=n1"), ExitCode::kOk) << err_;
 }
 
 TEST_F(WaitTest, TwoLiveMembersOfOneNameAreAConflict) {
   MemberJson one{"n1~aaaa", "alive", "2026-11-20T11:00:00.000Z", std::string(32, 'a')};
   MemberJson two{"n1~bbbb", "suspect", "2026-11-20T11:00:00.000Z", std::string(32, 'b')};
   Now({one, two});
-  EXPECT_EQ(Wait("alive=n1"), ExitCode::kError);
-  EXPECT_NE(err_.find(std::string(32, 'a') + " and " + std::string(32, 'b')), std::string::npos)
-      << err_;
-  EXPECT_EQ(Wait("alive=n1~aaaa"), ExitCode::kOk) << err_;
+  EXPECT_EQ(Run("wait --for alive=n1"), ExitCode::kError);
+  EXPECT_TRUE(HasPart(err_, std::string(32, 'a') + " and " + std::string(32, 'b')));
+  EXPECT_EQ(Run("wait --for alive=n1~aaaa"), ExitCode::kOk) << err_;
   EXPECT_EQ(Wait("alive=" + std::string(32, 'a')), ExitCode::kOk) << err_;
 }
 
 TEST_F(WaitTest, FormatsShowWhatMetTheCondition) {
   Now(ThreeMembers());
   const std::vector<MemberJson> three = ThreeMembers();
-  options_.format = Format::kJson;
-  EXPECT_EQ(Wait("count>=2"), ExitCode::kOk);
-  EXPECT_EQ(out_, MembersJson(17, three) + "\n");
+  EXPECT_EQ(OutputOf("wait --for count>=2 -o json"), MembersJson(17, three) + "\n");
   EXPECT_EQ(err_, "");
-  options_.format = Format::kJsonl;
-  EXPECT_EQ(Wait("failed=db-2"), ExitCode::kOk);
-  EXPECT_EQ(out_, three[0].Text() + "\n");
-  options_.format = Format::kName;
-  EXPECT_EQ(Wait("count>=2"), ExitCode::kOk);
-  EXPECT_EQ(out_, "web-1\nweb-2\n");
+  EXPECT_EQ(OutputOf("wait --for failed=db-2 -o jsonl"), three[0].Text() + "\n");
+  EXPECT_EQ(OutputOf("wait --for count>=2 -o name"), "web-1\nweb-2\n");
 }
 
 TEST_F(WaitTest, QuietSaysNothing) {
   Now(ThreeMembers());
-  options_.quiet = true;
-  EXPECT_EQ(Wait("count>=2"), ExitCode::kOk);
+  EXPECT_EQ(Run("wait --for count>=2 -q"), ExitCode::kOk);
   EXPECT_EQ(out_ + err_, "");
 }
 
@@ -169,14 +141,10 @@ TEST_F(WaitTest, Agree) {
       R"({"name":"n1","view":{"version":"3"},"agreement":{"peers":4,"agreeing":4,"differing":[]},)"
       R"("join":{"state":"joined"}})";
   agent_.On("GET /v1/status", body);
-  EXPECT_EQ(Wait("agree"), ExitCode::kOk);
+  EXPECT_EQ(Run("wait --for agree"), ExitCode::kOk);
   EXPECT_EQ(err_, "4 of 4 peers agree, after 0us\n");
-  options_.format = Format::kJson;
-  EXPECT_EQ(Wait("agree"), ExitCode::kOk);
-  EXPECT_EQ(out_, body + "\n");
-  options_.format = Format::kName;
-  EXPECT_EQ(Wait("agree"), ExitCode::kOk);
-  EXPECT_EQ(out_, "n1\n");
+  EXPECT_EQ(OutputOf("wait --for agree -o json"), body + "\n");
+  EXPECT_EQ(OutputOf("wait --for agree -o name"), "n1\n");
 }
 
 }  // namespace

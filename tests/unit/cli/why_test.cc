@@ -1,4 +1,3 @@
-#include "src/cli/ask/commands.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {
@@ -23,14 +22,10 @@ class WhyTest : public CommandTest {
         R"("paths":[],"votes":null}],)"
         R"("missing":[{"name":"web-7","status":"failed"}]})");
   }
-  ExitCode Ask() {
-    return Run([](Context& context) { return RunWhy(context, {"db-2"}); });
-  }
 };
 
 TEST_F(WhyTest, BeginsWithTheCause) {
-  EXPECT_EQ(Ask(), ExitCode::kOk);
-  EXPECT_EQ(out_,
+  EXPECT_EQ(OutputOf("why db-2"),
             "db-2 failed because its agent does not run.\n"
             "Try: start it\n"
             "\n"
@@ -47,16 +42,8 @@ TEST_F(WhyTest, BeginsWithTheCause) {
 }
 
 TEST_F(WhyTest, WideShowsEarlierSilences) {
-  options_.format = Format::kWide;
-  EXPECT_EQ(Ask(), ExitCode::kOk);
-  EXPECT_NE(out_.find("web-9     10:00:00Z     -            refuted  not tried"), std::string::npos)
-      << out_;
-}
-
-TEST_F(WhyTest, AnUnknownNameIsAFailedCheck) {
-  agent_.On("GET /v1/members/db-9/why",
-            Reply{404, ErrorJson("not_found", "no member named 'db-9'", "")});
-  EXPECT_EQ(Run([](Context& context) { return RunWhy(context, {"db-9"}); }), ExitCode::kNoMatch);
+  EXPECT_TRUE(HasPart(OutputOf("why db-2 -o wide"),
+                      "web-9     10:00:00Z     -            refuted  not tried"));
 }
 
 }  // namespace

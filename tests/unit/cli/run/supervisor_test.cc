@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "src/cli/run/child_program.h"
+#include "src/runtime/loop/timer.h"
 #include "tests/unit/cli/run/socket_agent.h"
 #include "tests/unit/runtime/loop.h"
 
@@ -77,17 +78,9 @@ class SupervisorTest : public testing::Test {
   }
   // Runs the loop until the condition is true.
   bool Until(const std::function<bool()>& condition) {
-    uv_timer_t tick;  // a new file does not wake the loop
-    uv_timer_init(loop_.get(), &tick);
-    uv_timer_start(
-        &tick, [](uv_timer_t*) {}, 10, 10);
-    const bool met = loop_.RunUntil(condition);
-    bool closed = false;
-    tick.data = &closed;
-    uv_close(reinterpret_cast<uv_handle_t*>(&tick),
-             [](uv_handle_t* handle) { *static_cast<bool*>(handle->data) = true; });
-    while (!closed) uv_run(loop_.get(), UV_RUN_NOWAIT);
-    return met;
+    runtime::Timer tick(loop_.get());  // a new file does not wake the loop
+    tick.Repeat(10, [] {});
+    return loop_.RunUntil(condition);
   }
   bool UntilFile(const std::string& name) {
     return Until([&] { return std::filesystem::exists(folder_ + "/" + name); });
@@ -312,6 +305,8 @@ TEST_F(SupervisorTest, APortThatIsTaken) {
   EXPECT_EQ(Finish(), 1);
   EXPECT_FALSE(std::filesystem::exists(folder_ + "/started"));
   EXPECT_NE(messages_.find("another program listens on port"), std::string::npos) << messages_;
+  EXPECT_NE(messages_.find("cannot start " + options_.service), std::string::npos) << messages_;
+  EXPECT_EQ(agent_->log, Strings{}) << "the service of the other program stays as it is";
   close(other);
 }
 

@@ -1,4 +1,4 @@
-#include "src/cli/process_context.h"
+#include "src/cli/run/shell_command.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
@@ -18,18 +18,17 @@ namespace {
 
 constexpr Duration kLong = Duration::Seconds(60);
 
-TEST(SystemProcessTest, ACommandGetsItsInputAndReturnsItsExitCode) {
-  SystemProcess process;
+TEST(ShellCommandTest, ACommandGetsItsInputAndReturnsItsExitCode) {
   for (const Duration limit : {kLong, Duration::Max()}) {
-    EXPECT_EQ(process.RunShell({"test \"$(cat)\" = hello", "hello", limit}), 0);
-    EXPECT_EQ(process.RunShell({"test $A = b", "", limit, {{"A", "b"}}}), 0);
-    EXPECT_EQ(process.RunShell({"exit 124", "", limit}), 124);
-    EXPECT_EQ(process.RunShell({"exit 3", "", limit}), 3);
-    EXPECT_EQ(process.RunShell({"kill -9 $$", "", limit}), 128 + 9);
+    EXPECT_EQ(RunShellCommand({"test \"$(cat)\" = hello", "hello", limit}), 0);
+    EXPECT_EQ(RunShellCommand({"test $A = b", "", limit, {{"A", "b"}}}), 0);
+    EXPECT_EQ(RunShellCommand({"exit 124", "", limit}), 124);
+    EXPECT_EQ(RunShellCommand({"exit 3", "", limit}), 3);
+    EXPECT_EQ(RunShellCommand({"kill -9 $$", "", limit}), 128 + 9);
   }
 }
 
-TEST(SystemProcessTest, ACommandThatHangsIsKilledWithAllThatItHasStarted) {
+TEST(ShellCommandTest, ACommandThatHangsIsKilledWithAllThatItHasStarted) {
   char folder[] = "/tmp/muster-process-XXXXXX";
   ASSERT_NE(mkdtemp(folder), nullptr);
   const std::string pipe = std::string(folder) + "/pipe";
@@ -37,9 +36,8 @@ TEST(SystemProcessTest, ACommandThatHangsIsKilledWithAllThatItHasStarted) {
   const int reader = open(pipe.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
   ASSERT_GE(reader, 0);
 
-  SystemProcess process;
   const std::string command = "trap '' TERM; exec 3>" + pipe + "; echo >&3; sleep 1000 & wait";
-  EXPECT_EQ(process.RunShell({command, "", Duration::Millis(500)}), std::nullopt);
+  EXPECT_EQ(RunShellCommand({command, "", Duration::Millis(500)}), std::nullopt);
   char line = 0;
   EXPECT_EQ(read(reader, &line, 1), 1) << "the command has begun";
   pollfd end = {reader, 0, 0};
@@ -49,7 +47,7 @@ TEST(SystemProcessTest, ACommandThatHangsIsKilledWithAllThatItHasStarted) {
   std::filesystem::remove_all(folder);
 }
 
-TEST(SystemProcessTest, ASlowCommandIsReportedOnceAndRunsOn) {
+TEST(ShellCommandTest, ASlowCommandIsReportedOnceAndRunsOn) {
   char folder[] = "/tmp/muster-process-XXXXXX";
   const std::string mark = std::string(mkdtemp(folder)) + "/mark";
   int reports = 0;
@@ -59,7 +57,7 @@ TEST(SystemProcessTest, ASlowCommandIsReportedOnceAndRunsOn) {
     ++reports;
     std::filesystem::create_directory(mark);
   };
-  EXPECT_EQ(SystemProcess().RunShell(command), 7);
+  EXPECT_EQ(RunShellCommand(command), 7);
   EXPECT_EQ(reports, 1);
   std::filesystem::remove_all(folder);
 }
