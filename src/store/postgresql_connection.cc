@@ -6,7 +6,6 @@
 #include <postgresql/libpq-fe.h>
 
 #include <algorithm>
-#include <cctype>
 #include <cstddef>
 #include <deque>
 #include <memory>
@@ -117,9 +116,10 @@ namespace {
 
 using Settings = std::vector<std::pair<std::string, std::string>>;
 
-bool IsSet(const Settings& settings, std::string_view name) {
-  return std::any_of(settings.begin(), settings.end(),
-                     [name](const auto& setting) { return setting.first == name; });
+void SetDefault(Settings* settings, std::string_view name, std::string_view value) {
+  const auto has_name = [name](const auto& setting) { return setting.first == name; };
+  if (std::none_of(settings->begin(), settings->end(), has_name))
+    settings->emplace_back(name, value);
 }
 
 // Splits a list of hosts or ports. Returns an empty list for an empty text.
@@ -189,13 +189,9 @@ absl::StatusOr<PostgresqlTarget> PostgresqlTarget::Parse(const std::string& url)
   }
   // If the host has a Kerberos ticket, libpq tries GSS encryption first. That can hang on a key
   // server.
-  if (!IsSet(target.settings, "gssencmode")) target.settings.emplace_back("gssencmode", "disable");
-  if (!IsSet(target.settings, "client_encoding")) {
-    target.settings.emplace_back("client_encoding", "UTF8");
-  }
-  if (!IsSet(target.settings, "fallback_application_name")) {
-    target.settings.emplace_back("fallback_application_name", "muster");
-  }
+  SetDefault(&target.settings, "gssencmode", "disable");
+  SetDefault(&target.settings, "client_encoding", "UTF8");
+  SetDefault(&target.settings, "fallback_application_name", "muster");
   return target;
 }
 
@@ -384,11 +380,9 @@ std::string OneLine(std::string_view text) {
 }
 
 bool IsSqlState(std::string_view text) {
-  if (text.size() != kSqlStateLength) return false;
-  for (const char c : text) {
-    if (!((c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z'))) return false;
-  }
-  return true;
+  return text.size() == kSqlStateLength && std::all_of(text.begin(), text.end(), [](char c) {
+           return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z');
+         });
 }
 
 // Returns the position of "28P01: " in "FATAL:  28P01: password ...", or npos.

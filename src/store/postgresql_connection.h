@@ -14,7 +14,7 @@
 #include "absl/status/statusor.h"
 #include "src/base/time.h"
 #include "src/store/presence_store.h"
-#include "src/store/server_store.h"
+#include "src/store/threaded_store.h"
 
 namespace muster::store {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -11,112 +11,12 @@
 #include "absl/status/status.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "src/base/ids.h"
 #include "src/base/status_macros.h"
+#include "src/base/time.h"
 #include "src/store/postgresql_connection.h"
-#include "src/store/server_store.h"
 
 namespace muster::store {
-namespace {
-
-constexpr std::string_view kNoTable = "42P01";
-// An operation is repeated after it has created a missing table, and after a conflict with another
-// transaction. The limit is for a table that another program drops all the time.
-constexpr int kRepeatsMax = 3;
-
-// If several agents create the table at once, one succeeds. The others get one of these errors,
-// because PostgreSQL checks whether the table exists before it locks anything.
-bool IsMadeByAnother(std::string_view sqlstate) {
-  return sqlstate == "42P07" || sqlstate == "42710" || sqlstate == "23505";
-}
-
-// A conflict with another transaction: serialization failure or deadlock.
-bool IsPassing(std::string_view sqlstate) { return sqlstate == "40001" || sqlstate == "40P01"; }
-
-class PostgresqlClient final : public ServerClient {
- public:
-  PostgresqlClient(StoreThread* thread, std::string cluster, const DatastoreUrl& url,
-                   UrlSource fresh)
-      : ServerClient(url.shown),
-        cluster_(std::move(cluster)),
-        connection_(thread, [this, url, fresh = std::move(fresh)] {
-          absl::StatusOr<DatastoreUrl> now = fresh ? fresh() : url;
-          if (now.ok()) set_shown(now->shown);
-          return now;
-        }) {}
-
-  absl::StatusOr<size_t> Upsert(const PresenceRecord& record, Duration ttl) override {
-    const PostgresqlAnswer answer = Run(UpsertPresence(record, ttl));
-    if (!answer.status.ok()) return answer.status;
-    return ReadLiveCount(answer.result.get());
-  }
-  absl::StatusOr<PresenceScan> Scan() override {
-    const PostgresqlAnswer answer = Run(ScanPresence(cluster_));
-    if (!answer.status.ok()) return answer.status;
-    absl::StatusOr<PostgresqlScan> read = ReadScan(answer.result.get(), cluster_);
-    if (!read.ok()) return read.status();
-    if (read->has_expired_rows) connection_.Run(SweepPresence());  // errors do no harm
-    return std::move(read->scan);
-  }
-  absl::StatusOr<bool> Erase(const HostId& id, Incarnation upto) override {
-    const PostgresqlAnswer answer = Run(ErasePresence(cluster_, id, upto));
-    if (!answer.status.ok()) return answer.status;
-    return ReadRemoved(answer.result.get());
-  }
-  int socket() const override { return connection_.socket(); }
-  void Disconnect() override { connection_.Disconnect(); }
-
- private:
-  PostgresqlAnswer Run(const PostgresqlStatement& statement);
-
-  const std::string cluster_;
-  PostgresqlConnection connection_;
-};
-
-PostgresqlAnswer PostgresqlClient::Run(const PostgresqlStatement& statement) {
-  for (int repeats = 0;; ++repeats) {
-    PostgresqlAnswer answer = connection_.Run(statement);
-    const bool has_no_table = answer.sqlstate == kNoTable;
-    if (repeats == kRepeatsMax || !(has_no_table || IsPassing(answer.sqlstate))) return answer;
-    if (!has_no_table) continue;
-    answer = connection_.Run(CreatePresenceTable());
-    if (answer.status.ok() || IsMadeByAnother(answer.sqlstate) || IsPassing(answer.sqlstate)) {
-      continue;
-    }
-    answer.status = absl::Status(
-        answer.status.code(),
-        absl::StrCat("cannot create the table muster_presence: ", answer.status.message()));
-    return answer;
-  }
-}
-
-absl::StatusOr<DatastoreUrl> ParsePostgresql(std::string_view text,
-                                             const PathResolver& /*resolve*/) {
-  MUSTER_RETURN_IF_ERROR(CheckPostgresqlUrl(text));
-  return DatastoreUrl{
-      .kind = "postgresql", .text = std::string(text), .shown = ShownPostgresqlUrl(text)};
-}
-
-}  // namespace
-
-constinit const BackEnd kPostgresqlBackEnd = {
-    .kind = "postgresql",
-    .form = "postgresql://...",
-    .may_hold_blanks = false,
-    .claims =
-        [](std::string_view text) {
-          return text.starts_with("postgresql://") || text.starts_with("postgres://");
-        },
-    .parse = ParsePostgresql,
-    .open = OpenPostgresqlStore,
-};
-
-std::unique_ptr<PresenceStore> OpenPostgresqlStore(const DatastoreUrl& url, UrlSource fresh,
-                                                   PresenceOptions options) {
-  return OpenServerStore(options, PostgresqlConnection::kIdleKept, [&](StoreThread* thread) {
-    return std::make_unique<PostgresqlClient>(thread, options.cluster, url, std::move(fresh));
-  });
-}
-
 namespace {
 
 // People read `name` and `address`, the program never does: it takes everything from `record`,
@@ -204,28 +104,104 @@ absl::Status Unexpected() {
       "Muster's table?");
 }
 
+constexpr std::string_view kNoTable = "42P01";
+// An operation is repeated after it has created a missing table, and after a conflict with another
+// transaction. The limit is for a table that another program drops all the time.
+constexpr int kRepeatsMax = 3;
+
+// If several agents create the table at once, one succeeds. The others get one of these errors,
+// because PostgreSQL checks whether the table exists before it locks anything.
+bool IsMadeByAnother(std::string_view sqlstate) {
+  return sqlstate == "42P07" || sqlstate == "42710" || sqlstate == "23505";
+}
+
+// A conflict with another transaction: serialization failure or deadlock.
+bool IsPassing(std::string_view sqlstate) { return sqlstate == "40001" || sqlstate == "40P01"; }
+
+class PostgresqlClient final : public StoreClient {
+ public:
+  explicit PostgresqlClient(const ClientParts& parts)
+      : cluster_(parts.options.cluster), connection_(parts.thread, parts.fresh) {}
+
+  absl::StatusOr<size_t> Upsert(const PresenceRecord& record, Duration ttl) override {
+    const PostgresqlAnswer answer =
+        Run({kUpsert,
+             {record.cluster, record.id.ToHex(), record.incarnation.ToString(),
+              absl::StrCat(ttl.micros()),
+              absl::StrCat("\\x", absl::BytesToHexString(EncodePresence(record))), record.name,
+              record.address.ToString()}});
+    if (!answer.status.ok()) return answer.status;
+    return ReadLiveCount(answer.result.get());
+  }
+  absl::StatusOr<PresenceScan> Scan() override {
+    const PostgresqlAnswer answer =
+        Run({kScan, {cluster_, absl::StrCat(kPresenceBytesMax), absl::StrCat(kRowsMax)}});
+    if (!answer.status.ok()) return answer.status;
+    absl::StatusOr<PostgresqlScan> read = ReadScan(answer.result.get(), cluster_);
+    if (!read.ok()) return read.status();
+    if (read->has_expired_rows) connection_.Run({kSweep, {}});  // errors do no harm
+    return std::move(read->scan);
+  }
+  absl::StatusOr<bool> Erase(const HostId& id, Incarnation upto) override {
+    const PostgresqlAnswer answer = Run({kErase, {cluster_, id.ToHex(), upto.ToString()}});
+    if (!answer.status.ok()) return answer.status;
+    return ReadRemoved(answer.result.get());
+  }
+  int socket() const override { return connection_.socket(); }
+  void Disconnect() override { connection_.Disconnect(); }
+
+ private:
+  PostgresqlAnswer Run(const PostgresqlStatement& statement);
+
+  const std::string cluster_;
+  PostgresqlConnection connection_;
+};
+
+PostgresqlAnswer PostgresqlClient::Run(const PostgresqlStatement& statement) {
+  for (int repeats = 0;; ++repeats) {
+    PostgresqlAnswer answer = connection_.Run(statement);
+    const bool has_no_table = answer.sqlstate == kNoTable;
+    if (repeats == kRepeatsMax || !(has_no_table || IsPassing(answer.sqlstate))) return answer;
+    if (!has_no_table) continue;
+    answer = connection_.Run({kCreate, {}});
+    if (answer.status.ok() || IsMadeByAnother(answer.sqlstate) || IsPassing(answer.sqlstate)) {
+      continue;
+    }
+    answer.status = absl::Status(
+        answer.status.code(),
+        absl::StrCat("cannot create the table muster_presence: ", answer.status.message()));
+    return answer;
+  }
+}
+
+absl::StatusOr<DatastoreUrl> ParsePostgresql(std::string_view text,
+                                             const PathResolver& /*resolve*/) {
+  MUSTER_RETURN_IF_ERROR(CheckPostgresqlUrl(text));
+  return DatastoreUrl{
+      .kind = "postgresql", .text = std::string(text), .shown = ShownPostgresqlUrl(text)};
+}
+
 }  // namespace
 
-PostgresqlStatement CreatePresenceTable() { return {.text = kCreate, .parameters = {}}; }
-
-PostgresqlStatement UpsertPresence(const PresenceRecord& record, Duration ttl) {
-  return {.text = kUpsert,
-          .parameters = {record.cluster, record.id.ToHex(), record.incarnation.ToString(),
-                         absl::StrCat(ttl.micros()),
-                         absl::StrCat("\\x", absl::BytesToHexString(EncodePresence(record))),
-                         record.name, record.address.ToString()}};
-}
+constinit const BackEnd kPostgresqlBackEnd = {
+    .kind = "postgresql",
+    .form = "postgresql://...",
+    .idle_max = PostgresqlConnection::kIdleKept,
+    .claims =
+        [](std::string_view text) {
+          return text.starts_with("postgresql://") || text.starts_with("postgres://");
+        },
+    .parse = ParsePostgresql,
+    .make_client = [](const ClientParts& parts) -> std::unique_ptr<StoreClient> {
+      return std::make_unique<PostgresqlClient>(parts);
+    },
+};
 
 absl::StatusOr<size_t> ReadLiveCount(const PGresult* result) {
   if (PQntuples(result) != 1 || PQnfields(result) != 1) return Unexpected();
   const std::optional<uint64_t> count = NetworkOrder(Field(result, 0, 0));
   if (!count.has_value()) return Unexpected();
   return static_cast<size_t>(*count);
-}
-
-PostgresqlStatement ScanPresence(const std::string& cluster) {
-  return {.text = kScan,
-          .parameters = {cluster, absl::StrCat(kPresenceBytesMax), absl::StrCat(kRowsMax)}};
 }
 
 absl::StatusOr<PostgresqlScan> ReadScan(const PGresult* result, const std::string& cluster) {
@@ -257,12 +233,6 @@ absl::StatusOr<PostgresqlScan> ReadScan(const PGresult* result, const std::strin
          .expires_in = Duration::Micros(std::max<int64_t>(static_cast<int64_t>(*rest), 1))});
   }
   return read;
-}
-
-PostgresqlStatement SweepPresence() { return {.text = kSweep, .parameters = {}}; }
-
-PostgresqlStatement ErasePresence(const std::string& cluster, const HostId& id, Incarnation upto) {
-  return {.text = kErase, .parameters = {cluster, id.ToHex(), upto.ToString()}};
 }
 
 absl::StatusOr<bool> ReadRemoved(const PGresult* result) {

@@ -3,14 +3,11 @@
 #include <postgresql/libpq-fe.h>
 
 #include <cstddef>
-#include <memory>
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "src/base/ids.h"
-#include "src/base/time.h"
-#include "src/store/postgresql_connection.h"
 #include "src/store/presence_store.h"
+#include "src/store/threaded_store.h"
 
 namespace muster::store {
 
@@ -24,29 +21,17 @@ namespace muster::store {
 // server's clock decides when rows expire.
 extern const BackEnd kPostgresqlBackEnd;
 
-// `url`, and all URLs from `fresh`, must come from kPostgresqlBackEnd.parse. `fresh` may be null.
-std::unique_ptr<PresenceStore> OpenPostgresqlStore(const DatastoreUrl& url, UrlSource fresh,
-                                                   PresenceOptions options);
+// Functions that read the binary results of the statements. They return kFailedPrecondition for
+// unexpected columns, which only a table or server of another program sends.
 
-// The statements of a PostgreSQL store, and functions that read their binary results. These return
-// kFailedPrecondition for unexpected columns, which only a table or server of another program
-// sends.
-
-PostgresqlStatement CreatePresenceTable();
-
-PostgresqlStatement UpsertPresence(const PresenceRecord& record, Duration ttl);
 absl::StatusOr<size_t> ReadLiveCount(const PGresult* result);
 
-PostgresqlStatement ScanPresence(const std::string& cluster);
 struct PostgresqlScan {
   PresenceScan scan;
   bool has_expired_rows = false;  // of any cluster
 };
 absl::StatusOr<PostgresqlScan> ReadScan(const PGresult* result, const std::string& cluster);
 
-PostgresqlStatement SweepPresence();
-
-PostgresqlStatement ErasePresence(const std::string& cluster, const HostId& id, Incarnation upto);
 absl::StatusOr<bool> ReadRemoved(const PGresult* result);
 
 }  // namespace muster::store

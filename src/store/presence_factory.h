@@ -1,7 +1,6 @@
 #pragma once
 
 #include <memory>
-#include <span>
 #include <string_view>
 
 #include "absl/status/statusor.h"
@@ -9,22 +8,17 @@
 
 namespace muster::store {
 
-// All kinds of datastores, in the order in which errors list them.
-std::span<const BackEnd* const> AllBackEnds();
-
 // Parses the value of --datastore: "none", "sqlite:PATH", "redis://..." or "postgresql://...".
 // Errors are kInvalidArgument. Their text is "FAULT; REMEDY", without secrets. `resolve` makes file
 // paths absolute; null leaves them as they are.
-absl::StatusOr<DatastoreUrl> ParseDatastoreUrl(
-    std::string_view text, const PathResolver& resolve = nullptr,
-    std::span<const BackEnd* const> back_ends = AllBackEnds());
+absl::StatusOr<DatastoreUrl> ParseDatastoreUrl(std::string_view text,
+                                               const PathResolver& resolve = nullptr);
 
-// Creates the store for `url`. It does not open or dial anything yet, so an agent starts even if
-// its datastore is down. For `none`, the store is in memory. If `fresh` is null, the store always
-// uses `url`. If `fresh` returns a URL of another kind, operations fail: the kind cannot change
-// while the agent runs.
-std::unique_ptr<PresenceStore> OpenPresenceStore(
-    const DatastoreUrl& url, UrlSource fresh, PresenceOptions options,
-    std::span<const BackEnd* const> back_ends = AllBackEnds());
+// Creates the store for `url`, which is not `none`. It does not open or dial anything yet, so an
+// agent starts even if its datastore is down. If `fresh` is null, the store always uses `url`. If
+// `fresh` returns a URL of another kind, operations fail: the kind cannot change while the agent
+// runs.
+std::unique_ptr<PresenceStore> OpenPresenceStore(const DatastoreUrl& url, UrlSource fresh,
+                                                 PresenceOptions options);
 
 }  // namespace muster::store

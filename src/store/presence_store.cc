@@ -9,6 +9,7 @@
 #include "proto/presence.pb.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
+#include "src/store/url_text.h"
 
 namespace muster::store {
 namespace {
@@ -22,11 +23,7 @@ constexpr size_t kSealBytesMax = 64;
 constexpr int kTagsMax = 32;
 constexpr size_t kTagBytesMax = 512;  // keys and values together
 
-bool IsNameByte(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
-         c == '.' || c == '_';
-}
-bool IsKeyByte(char c) { return IsNameByte(c) || c == '/'; }
+bool IsKeyByte(char c) { return IsHostByte(c) || c == '/'; }
 bool IsPrintable(char c) { return c >= 0x20 && c <= 0x7e; }
 // Values may be UTF-8, but without control characters, because terminals would obey them.
 bool IsValueByte(char c) { return static_cast<uint8_t>(c) >= 0x20 && c != 0x7f; }
@@ -79,7 +76,7 @@ absl::Status ReadTexts(const proto::PresenceRecord& from, PresenceRecord* to) {
     return DamagedRecord("its cluster name is not valid");
   }
   if (from.name().empty() || from.name().size() > kNameBytesMax ||
-      !Holds(from.name(), IsNameByte)) {
+      !Holds(from.name(), IsHostByte)) {
     return DamagedRecord("its host name is not valid");
   }
   if (from.agent().size() > kAgentBytesMax || !Holds(from.agent(), IsPrintable)) {
@@ -90,10 +87,6 @@ absl::Status ReadTexts(const proto::PresenceRecord& from, PresenceRecord* to) {
   to->agent = from.agent();
   return absl::OkStatus();
 }
-
-}  // namespace
-
-namespace {
 
 // Without the seal.
 proto::PresenceRecord BodyOf(const PresenceRecord& record) {

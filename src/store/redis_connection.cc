@@ -13,7 +13,6 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "src/base/check.h"
@@ -117,11 +116,11 @@ absl::StatusOr<RedisReply> RedisConnection::Run(const std::vector<std::string>& 
 }
 
 absl::Status RedisConnection::Dial() {
-  absl::StatusOr<RedisUrl> url = source_();
+  const absl::StatusOr<DatastoreUrl> url = source_();
   if (!url.ok()) {
     return absl::FailedPreconditionError(absl::StrCat("cannot connect: ", url.status().message()));
   }
-  url_ = *std::move(url);
+  url_ = RedisUrl::Parse(url->text).value();
   const absl::StatusOr<StoreThread::Addresses> ips = thread_->LookUp(url_.host);
   if (!ips.ok()) return ips.status();
   // Each address gets an equal share of the remaining time, so that a dead one does not use it all.
@@ -290,6 +289,12 @@ std::string Printable(std::string_view reply, std::string_view secret) {
   return text;
 }
 
+absl::Status TooLong() {
+  return absl::FailedPreconditionError(absl::StrCat("the server sent more than ",
+                                                    RedisReader::kReplyBytesMax / 1024,
+                                                    " KiB in one reply; is that Redis?"));
+}
+
 }  // namespace
 
 absl::Status RedisError(std::string_view reply, std::string_view secret) {
@@ -314,24 +319,33 @@ absl::Status RedisAuthError(std::string_view reply) {
       "the server refused the user or the password; correct the datastore URL");
 }
 
-namespace {
-
-absl::Status TooLong() {
-  return absl::FailedPreconditionError(absl::StrCat("the server sent more than ",
-                                                    RedisReader::kReplyBytesMax / 1024,
-                                                    " KiB in one reply; is that Redis?"));
+// Creates an object of `bytes` with the function of hiredis. Returns null if the reply is too
+// large. Then hiredis stops with an error.
+template <auto kCreate, typename... Arguments>
+void* RedisReader::Create(size_t bytes, const redisReadTask* task, Arguments... arguments) {
+  auto* self = static_cast<RedisReader*>(task->privdata);
+  self->taken_ += sizeof(redisReply) + bytes;
+  return self->taken_ > kReplyBytesMax ? nullptr : (self->plain_->*kCreate)(task, arguments...);
 }
-
-}  // namespace
 
 RedisReader::RedisReader() : reader_(redisReaderCreate()) {
   MUSTER_CHECK(reader_ != nullptr);
   plain_ = reader_->fn;
   functions_ = *plain_;
-  functions_.createString = CreateString;
-  functions_.createArray = CreateArray;
-  functions_.createInteger = CreateInteger;
-  functions_.createNil = CreateNil;
+  using Functions = redisReplyObjectFunctions;
+  functions_.createString = [](const redisReadTask* task, char* text, size_t length) {
+    return Create<&Functions::createString>(length, task, text, length);
+  };
+  functions_.createArray = [](const redisReadTask* task, int elements) {
+    const size_t bytes = static_cast<size_t>(elements) * sizeof(redisReply*);
+    return Create<&Functions::createArray>(bytes, task, elements);
+  };
+  functions_.createInteger = [](const redisReadTask* task, long long value) {
+    return Create<&Functions::createInteger>(0, task, value);
+  };
+  functions_.createNil = [](const redisReadTask* task) {
+    return Create<&Functions::createNil>(0, task);
+  };
   reader_->fn = &functions_;
   reader_->privdata = this;
 }
@@ -353,34 +367,6 @@ absl::StatusOr<RedisReply> RedisReader::Next() {
   }
   if (reply != nullptr) taken_ = 0;
   return RedisReply(static_cast<redisReply*>(reply));
-}
-
-// Returns false if the reply is too large. Then the Create function returns null, and hiredis stops
-// with an error.
-bool RedisReader::Take(const redisReadTask* task, size_t bytes) {
-  auto* self = static_cast<RedisReader*>(task->privdata);
-  self->taken_ += sizeof(redisReply) + bytes;
-  return self->taken_ <= kReplyBytesMax;
-}
-
-void* RedisReader::CreateString(const redisReadTask* task, char* text, size_t length) {
-  if (!Take(task, length)) return nullptr;
-  return static_cast<RedisReader*>(task->privdata)->plain_->createString(task, text, length);
-}
-
-void* RedisReader::CreateArray(const redisReadTask* task, int elements) {
-  if (!Take(task, static_cast<size_t>(elements) * sizeof(redisReply*))) return nullptr;
-  return static_cast<RedisReader*>(task->privdata)->plain_->createArray(task, elements);
-}
-
-void* RedisReader::CreateInteger(const redisReadTask* task, long long value) {
-  if (!Take(task, 0)) return nullptr;
-  return static_cast<RedisReader*>(task->privdata)->plain_->createInteger(task, value);
-}
-
-void* RedisReader::CreateNil(const redisReadTask* task) {
-  if (!Take(task, 0)) return nullptr;
-  return static_cast<RedisReader*>(task->privdata)->plain_->createNil(task);
 }
 
 }  // namespace muster::store

@@ -4,7 +4,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -14,7 +13,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "src/base/time.h"
-#include "src/store/server_store.h"
+#include "src/store/presence_store.h"
+#include "src/store/threaded_store.h"
 
 namespace muster::store {
 
@@ -36,9 +36,6 @@ struct RedisUrl {
   // The URL with "***" in place of the password.
   std::string Shown() const;
 };
-
-// Like UrlSource, but returns a parsed URL.
-using RedisUrlSource = std::function<absl::StatusOr<RedisUrl>()>;
 
 struct FreeRedisReply {
   void operator()(redisReply* reply) const { freeReplyObject(reply); }
@@ -70,11 +67,8 @@ class RedisReader {
   bool empty() const { return reader_->pos == reader_->len; }
 
  private:
-  static bool Take(const redisReadTask* task, size_t bytes);
-  static void* CreateString(const redisReadTask* task, char* text, size_t length);
-  static void* CreateArray(const redisReadTask* task, int elements);
-  static void* CreateInteger(const redisReadTask* task, long long value);
-  static void* CreateNil(const redisReadTask* task);
+  template <auto kCreate, typename... Arguments>
+  static void* Create(size_t bytes, const redisReadTask* task, Arguments... arguments);
 
   redisReplyObjectFunctions functions_;
   const redisReplyObjectFunctions* plain_;  // the functions of hiredis
@@ -93,7 +87,7 @@ class RedisConnection {
   static constexpr Duration kIdleMax = Duration::Seconds(90);
 
   // Calls `source` before each new connection.
-  RedisConnection(StoreThread* thread, RedisUrlSource source)
+  RedisConnection(StoreThread* thread, UrlSource source)
       : thread_(thread), source_(std::move(source)) {}
 
   // Returns the reply. An error reply (REDIS_REPLY_ERROR) becomes a status. If a kept connection is
@@ -114,7 +108,7 @@ class RedisConnection {
   absl::StatusOr<RedisReply> Receive();
 
   StoreThread* thread_;
-  RedisUrlSource source_;
+  UrlSource source_;
   RedisUrl url_;                                        // of the last connection
   std::unique_ptr<redisContext, FreeContext> context_;  // null: not connected
   std::unique_ptr<RedisReader> reader_;

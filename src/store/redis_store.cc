@@ -1,6 +1,7 @@
 #include "src/store/redis_store.h"
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -11,12 +12,10 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "src/base/check.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
 #include "src/store/presence_store.h"
 #include "src/store/redis_connection.h"
-#include "src/store/server_store.h"
 
 namespace muster::store {
 namespace {
@@ -34,18 +33,12 @@ constexpr size_t kBytesPerFetch = 256 * 1024;
 constexpr int kScanRounds = 64;
 constexpr int kScanKeys = 1'000;
 
-class RedisClient final : public ServerClient {
+class RedisClient final : public StoreClient {
  public:
-  RedisClient(StoreThread* thread, const std::string& cluster, const RedisUrl& url,
-              RedisUrlSource fresh)
-      : ServerClient(url.Shown()),
-        cluster_(cluster),
-        index_(RedisIndexKey(cluster)),
-        connection_(thread, [this, url, fresh = std::move(fresh)] {
-          absl::StatusOr<RedisUrl> now = fresh ? fresh() : url;
-          if (now.ok()) set_shown(now->Shown());
-          return now;
-        }) {}
+  explicit RedisClient(const ClientParts& parts)
+      : cluster_(parts.options.cluster),
+        index_(RedisIndexKey(cluster_)),
+        connection_(parts.thread, parts.fresh) {}
 
   absl::StatusOr<size_t> Upsert(const PresenceRecord& record, Duration ttl) override;
   absl::StatusOr<PresenceScan> Scan() override;
@@ -99,7 +92,6 @@ absl::StatusOr<size_t> RedisClient::Count(const absl::StatusOr<RedisReply>& repl
 }
 
 absl::StatusOr<size_t> RedisClient::Upsert(const PresenceRecord& record, Duration ttl) {
-  MUSTER_CHECK(record.cluster == cluster_);
   const std::string id = record.id.ToHex();
   const Duration life = std::clamp(ttl, kTtlMin, kTtlMax);
   return Count(Call(kRedisUpsert, {index_, RedisRowKey(cluster_, id)},
@@ -168,48 +160,26 @@ absl::StatusOr<DatastoreUrl> ParseRedis(std::string_view text, const PathResolve
   return DatastoreUrl{.kind = "redis", .text = std::string(text), .shown = url->Shown()};
 }
 
-std::unique_ptr<PresenceStore> OpenUrl(const DatastoreUrl& url, UrlSource fresh,
-                                       PresenceOptions options) {
-  RedisUrlSource source;
-  if (fresh) {
-    source = [fresh = std::move(fresh)]() -> absl::StatusOr<RedisUrl> {
-      const absl::StatusOr<DatastoreUrl> now = fresh();
-      if (!now.ok()) return now.status();
-      return RedisUrl::Parse(now->text);
-    };
-  }
-  absl::StatusOr<RedisUrl> parsed = RedisUrl::Parse(url.text);
-  MUSTER_CHECK(parsed.ok());
-  return OpenRedisStore(*parsed, source, options);
-}
-
 }  // namespace
 
 constinit const BackEnd kRedisBackEnd = {
     .kind = "redis",
     .form = "redis://[user[:password]@]host[:port][/db]",
-    .may_hold_blanks = false,
+    .idle_max = RedisConnection::kIdleMax,
     .claims =
         [](std::string_view text) {
           return text.starts_with("redis://") || text.starts_with("rediss://");
         },
     .parse = ParseRedis,
-    .open = OpenUrl,
+    .make_client = [](const ClientParts& parts) -> std::unique_ptr<StoreClient> {
+      return std::make_unique<RedisClient>(parts);
+    },
 };
-
-std::unique_ptr<PresenceStore> OpenRedisStore(const RedisUrl& url, const RedisUrlSource& fresh,
-                                              const PresenceOptions& options, Duration idle_max) {
-  return OpenServerStore(options, idle_max, [&](StoreThread* thread) {
-    return std::make_unique<RedisClient>(thread, options.cluster, url, fresh);
-  });
-}
 
 namespace {
 
 constexpr size_t kIdDigits = 32;
 constexpr size_t kCursorDigits = 20;
-
-enum class Entry { kMissing, kDamaged, kLive };
 
 bool IsArray(const redisReply* reply, size_t elements) {
   return reply != nullptr && reply->type == REDIS_REPLY_ARRAY && reply->elements == elements;
@@ -223,29 +193,28 @@ bool IsInteger(const redisReply* reply) {
   return reply != nullptr && reply->type == REDIS_REPLY_INTEGER;
 }
 
-// Reads one element of a reply of kRedisFetch, for the row `id`.
-Entry ReadEntry(const redisReply* reply, const std::string& cluster, const std::string& id,
-                PresenceRow* row) {
-  if (IsInteger(reply) && reply->integer == 0) return Entry::kMissing;
+// Adds one element of a reply of kRedisFetch to `scan`, unless the row `id` is missing. Returns
+// false if the row is damaged.
+bool ReadEntry(const redisReply* reply, const std::string& cluster, const std::string& id,
+               PresenceScan* scan) {
+  if (IsInteger(reply) && reply->integer == 0) return true;
   if (!IsArray(reply, 3) || !IsText(reply->element[0]) || !IsText(reply->element[1]) ||
       !IsInteger(reply->element[2])) {
-    return Entry::kDamaged;
+    return false;
   }
   const int64_t left_ms = reply->element[2]->integer;
-  if (left_ms == 0) return Entry::kMissing;  // less than a millisecond left
+  if (left_ms == 0) return true;  // less than a millisecond left
   int64_t ttl_ms = 0;
   if (left_ms < 0 || !absl::SimpleAtoi(ToAbsl(TextOf(*reply->element[1])), &ttl_ms) ||
       ttl_ms <= 0) {
-    return Entry::kDamaged;
+    return false;
   }
   absl::StatusOr<PresenceRecord> record = DecodePresence(TextOf(*reply->element[0]));
-  if (!record.ok() || record->cluster != cluster || record->id.ToHex() != id) {
-    return Entry::kDamaged;
-  }
-  row->record = *std::move(record);
-  row->expires_in = Duration::Millis(left_ms);
-  row->age = Duration::Millis(std::max<int64_t>(0, ttl_ms - left_ms));
-  return Entry::kLive;
+  if (!record.ok() || record->cluster != cluster || record->id.ToHex() != id) return false;
+  scan->rows.push_back({.record = *std::move(record),
+                        .age = Duration::Millis(std::max<int64_t>(0, ttl_ms - left_ms)),
+                        .expires_in = Duration::Millis(left_ms)});
+  return true;
 }
 
 }  // namespace
@@ -269,16 +238,7 @@ size_t ReadRedisRows(const redisReply& reply, const std::string& cluster,
                      const std::vector<std::string>& ids, size_t from, PresenceScan* scan) {
   if (reply.type != REDIS_REPLY_ARRAY || reply.elements > ids.size() - from) return 0;
   for (size_t i = 0; i < reply.elements; ++i) {
-    PresenceRow row;
-    switch (ReadEntry(reply.element[i], cluster, ids[from + i], &row)) {
-      case Entry::kMissing:
-        break;
-      case Entry::kDamaged:
-        ++scan->damaged;
-        break;
-      case Entry::kLive:
-        scan->rows.push_back(std::move(row));
-    }
+    if (!ReadEntry(reply.element[i], cluster, ids[from + i], scan)) ++scan->damaged;
   }
   return reply.elements;
 }

@@ -1,16 +1,14 @@
 #pragma once
 
 #include <cstddef>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "absl/status/status.h"
 #include "src/base/ids.h"
-#include "src/base/time.h"
 #include "src/store/presence_store.h"
 #include "src/store/redis_connection.h"
+#include "src/store/threaded_store.h"
 
 namespace muster::store {
 
@@ -24,11 +22,6 @@ namespace muster::store {
 // Redirections of a Redis Cluster are not followed, so the URL must name the node that has the
 // cluster's hash tag.
 extern const BackEnd kRedisBackEnd;
-
-// If `fresh` is null, the store always uses `url`.
-std::unique_ptr<PresenceStore> OpenRedisStore(const RedisUrl& url, const RedisUrlSource& fresh,
-                                              const PresenceOptions& options,
-                                              Duration idle_max = RedisConnection::kIdleMax);
 
 // Functions that read the replies of the scripts. Others can write to the server, so a reply may
 // contain anything. Bad data becomes a damaged row or an error.

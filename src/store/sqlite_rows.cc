@@ -3,7 +3,6 @@
 #include <xxhash.h>
 
 #include <algorithm>
-#include <iterator>
 
 #include "src/base/status_macros.h"
 
@@ -37,9 +36,7 @@ RowWatch::Verdict RowWatch::See(const std::string& key, int64_t stamp_us, Durati
   const auto [place, is_new] = rows_.try_emplace(key);
   Seen& seen = place->second;
   if (is_new || seen.stamp_us != stamp_us) {
-    seen.stamp_us = stamp_us;
-    seen.age = AgeAtFirstSight(stamp_us, wall_us_, now_);
-    seen.since = now_;
+    seen = {stamp_us, AgeAtFirstSight(stamp_us, wall_us_, now_), now_};
   }
   seen.look = look_;
   return VerdictOn(seen, ttl, wall_us_, now_);
@@ -47,9 +44,7 @@ RowWatch::Verdict RowWatch::See(const std::string& key, int64_t stamp_us, Durati
 
 void RowWatch::EndLook() {
   last_look_ = now_;
-  for (auto row = rows_.begin(); row != rows_.end();) {
-    row = row->second.look == look_ ? std::next(row) : rows_.erase(row);
-  }
+  std::erase_if(rows_, [this](const auto& row) { return row.second.look != look_; });
 }
 
 RowWatch::Verdict RowWatch::Judge(const std::string& key, int64_t stamp_us, Duration ttl,
@@ -58,10 +53,7 @@ RowWatch::Verdict RowWatch::Judge(const std::string& key, int64_t stamp_us, Dura
   if (known != rows_.end() && known->second.stamp_us == stamp_us) {
     return VerdictOn(known->second, ttl, wall_us, now);
   }
-  Seen seen;
-  seen.stamp_us = stamp_us;
-  seen.age = AgeAtFirstSight(stamp_us, wall_us, now);
-  seen.since = now;
+  const Seen seen = {stamp_us, AgeAtFirstSight(stamp_us, wall_us, now), now};
   return VerdictOn(seen, ttl, wall_us, now);
 }
 

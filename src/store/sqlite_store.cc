@@ -2,10 +2,10 @@
 
 #include <sys/stat.h>
 #include <unistd.h>
-#include <uv.h>
 
 #include <algorithm>
 #include <functional>
+#include <memory>
 #include <set>
 #include <string>
 #include <string_view>
@@ -13,12 +13,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "src/base/check.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
 #include "src/store/disk/sqlite_files.h"
 #include "src/store/disk/sqlite_schema.h"
-#include "src/store/operation_queue.h"
 #include "src/store/sqlite_rows.h"
 #include "src/store/url_text.h"
 
@@ -26,124 +24,6 @@ namespace muster::store {
 namespace {
 
 constexpr std::string_view kSqliteScheme = "sqlite:";
-
-class SqliteStore final : public PresenceStore {
- public:
-  SqliteStore(const std::string& path, PresenceOptions options)
-      : path_(path),
-        shown_(absl::StrCat(ToAbsl(kSqliteScheme), path)),
-        options_(std::move(options)),
-        file_(path, options_),
-        queue_(options_.loop, shown_, [this](uint64_t) { return Frozen(); }) {
-    request_.data = this;
-  }
-
-  void Upsert(const PresenceRecord& record, Duration ttl, UpsertDone done) override {
-    MUSTER_CHECK(record.cluster == options_.cluster);
-    Push<size_t>([record, ttl](SqliteFile* file) { return file->Upsert(record, ttl); },
-                 std::move(done));
-  }
-  void Scan(ScanDone done) override {
-    Push<PresenceScan>([](SqliteFile* file) { return file->Scan(); }, std::move(done));
-  }
-  void Erase(const HostId& id, Incarnation upto, EraseDone done) override {
-    Push<bool>([id, upto](SqliteFile* file) { return file->Erase(id, upto); }, std::move(done));
-  }
-  std::string shown() const override { return shown_; }
-  void Close(std::function<void()> closed) override {
-    closed_ = std::move(closed);
-    queue_.Close([this] {
-      queue_closed_ = true;
-      FinishClose();
-    });
-    if (!working_) BeginClose();
-  }
-
- private:
-  using Deliver = std::function<void()>;
-  // Runs on the pool. Returns a function that passes the result to the caller.
-  using Work = std::function<Deliver(SqliteFile*)>;
-
-  template <typename Result, typename Call, typename Done>
-  void Push(Call call, Done done) {
-    Work work = [call, done](SqliteFile* file) -> Deliver {
-      return [done, result = call(file)] { done(result); };
-    };
-    queue_.Push([this, work = std::move(work)](uint64_t ticket) { Begin(ticket, work); },
-                [done](const absl::Status& error) { done(error); });
-  }
-
-  void Begin(uint64_t ticket, const Work& work) {
-    if (working_) {
-      queue_.Fail(ticket,
-                  absl::UnavailableError(absl::StrCat(
-                      "cannot use ", path_, ": the disk still holds up an earlier operation")));
-      return;
-    }
-    ticket_ = ticket;
-    Submit(work);
-  }
-  absl::Status Frozen() const {
-    return absl::DeadlineExceededError(absl::StrCat("cannot use ", path_,
-                                                    ": no answer from the disk within ",
-                                                    FormatDuration(kOperationBudget)));
-  }
-
-  void Submit(const Work& work) {
-    working_ = true;
-    work_ = work;
-    uv_queue_work(options_.loop, &request_, OnPool, OnWorked);
-  }
-  static void OnPool(uv_work_t* request) {
-    auto* self = static_cast<SqliteStore*>(request->data);
-    self->deliver_ = self->work_(&self->file_);
-  }
-  static void OnWorked(uv_work_t* request, int) {
-    static_cast<SqliteStore*>(request->data)->Worked();
-  }
-
-  void Worked() {
-    working_ = false;
-    work_ = nullptr;
-    Deliver deliver = std::exchange(deliver_, nullptr);
-    for (const std::string& notice : file_.TakeNotices()) {
-      if (options_.on_notice) options_.on_notice(notice);
-    }
-    if (file_closed_) {
-      FinishClose();
-      return;
-    }
-    queue_.End(ticket_, std::move(deliver));
-    // Closing the file may write its log back, so this runs on the pool too.
-    if (queue_.closing()) BeginClose();
-  }
-  void BeginClose() {
-    file_closed_ = true;
-    Submit([](SqliteFile* file) -> Deliver {
-      file->Close();
-      return nullptr;
-    });
-  }
-  void FinishClose() {
-    if (!queue_closed_ || working_) return;
-    const std::function<void()> closed = std::move(closed_);
-    if (closed) closed();
-  }
-
-  std::string path_;
-  std::string shown_;
-  PresenceOptions options_;
-  SqliteFile file_;  // only the pool uses it while `working_`
-  OperationQueue queue_;
-  uv_work_t request_{};
-  Work work_;
-  Deliver deliver_;  // written on the pool
-  uint64_t ticket_ = 0;
-  bool working_ = false;
-  bool file_closed_ = false;
-  bool queue_closed_ = false;
-  std::function<void()> closed_;
-};
 
 absl::StatusOr<DatastoreUrl> ParseSqlite(std::string_view text, const PathResolver& resolve) {
   std::string_view path = text.substr(kSqliteScheme.size());
@@ -166,26 +46,6 @@ absl::StatusOr<DatastoreUrl> ParseSqlite(std::string_view text, const PathResolv
   const std::string url = absl::StrCat(ToAbsl(kSqliteScheme), resolved);
   return DatastoreUrl{.kind = "sqlite", .text = url, .shown = url};
 }
-
-}  // namespace
-
-constinit const BackEnd kSqliteBackEnd = {
-    .kind = "sqlite",
-    .form = "sqlite:PATH",
-    .may_hold_blanks = true,  // file names may contain them
-    .claims = [](std::string_view text) { return text.starts_with(kSqliteScheme); },
-    .parse = ParseSqlite,
-    .open =
-        [](const DatastoreUrl& url, UrlSource /*fresh*/, PresenceOptions options) {
-          return OpenSqliteStore(url.text.substr(kSqliteScheme.size()), std::move(options));
-        },
-};
-
-std::unique_ptr<PresenceStore> OpenSqliteStore(const std::string& path, PresenceOptions options) {
-  return std::make_unique<SqliteStore>(path, std::move(options));
-}
-
-namespace {
 
 // The file can be damaged at the first try, replaced by another process at the second, and sound at
 // the third.
@@ -221,13 +81,23 @@ bool SortAndUnite(std::vector<PresenceRow>* rows) {
 
 }  // namespace
 
+constinit const BackEnd kSqliteBackEnd = {
+    .kind = "sqlite",
+    .form = "sqlite:PATH",
+    .may_hold_blanks = true,  // file names may contain them
+    .claims = [](std::string_view text) { return text.starts_with(kSqliteScheme); },
+    .parse = ParseSqlite,
+    .make_client = [](const ClientParts& parts) -> std::unique_ptr<StoreClient> {
+      return std::make_unique<SqliteFile>(parts.url.text.substr(kSqliteScheme.size()),
+                                          parts.options);
+    },
+};
+
 SqliteFile::SqliteFile(std::string path, const PresenceOptions& options)
     : path_(std::move(path)),
       cluster_(options.cluster),
       wall_us_(options.wall_us),
       monotonic_(options.monotonic) {}
-
-std::vector<std::string> SqliteFile::TakeNotices() { return std::exchange(notices_, {}); }
 
 absl::Status SqliteFile::Reach() {
   if (connection_ && !connection_->HasMoved()) return absl::OkStatus();

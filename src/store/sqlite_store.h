@@ -3,9 +3,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -15,38 +15,33 @@
 #include "src/store/disk/sqlite_connection.h"
 #include "src/store/presence_store.h"
 #include "src/store/sqlite_rows.h"
+#include "src/store/threaded_store.h"
 
 namespace muster::store {
 
-// A store in a SQLite file, "sqlite:PATH". All agents of a host can share the file. Operations run
-// on libuv's thread pool, one at a time. The connection stays open. A disk that hangs blocks only
-// one thread of the pool. The operation fails at its time limit. Later operations fail at once,
+// A store in a SQLite file, "sqlite:PATH". The connection stays open. A disk that hangs blocks only
+// the store's own thread. The operation fails at its time limit. Later operations fail at once,
 // until the disk answers.
 extern const BackEnd kSqliteBackEnd;
-
-std::unique_ptr<PresenceStore> OpenSqliteStore(const std::string& path, PresenceOptions options);
 
 // The operations of a PresenceStore on a SQLite file, as blocking calls. All agents of a host can
 // share the file. Each operation first repairs the file: it creates a missing file, opens a
 // replaced file again, and renames a damaged one. Use it on one thread at a time, never on the
 // loop's.
-class SqliteFile {
+class SqliteFile final : public StoreClient {
  public:
   // A scan returns at most this many rows, the freshest. This limits the work on the loop.
   static constexpr size_t kRowsMax = 4096;
 
   // Uses only the cluster and the clocks of `options`.
   SqliteFile(std::string path, const PresenceOptions& options);
-  SqliteFile(const SqliteFile&) = delete;
-  SqliteFile& operator=(const SqliteFile&) = delete;
 
-  absl::StatusOr<size_t> Upsert(const PresenceRecord& record, Duration ttl);
-  absl::StatusOr<PresenceScan> Scan();
-  absl::StatusOr<bool> Erase(const HostId& id, Incarnation upto);
-  void Close() { connection_.reset(); }
-
-  // Returns the notices since the last call, for PresenceOptions::on_notice.
-  std::vector<std::string> TakeNotices();
+  absl::StatusOr<size_t> Upsert(const PresenceRecord& record, Duration ttl) override;
+  absl::StatusOr<PresenceScan> Scan() override;
+  absl::StatusOr<bool> Erase(const HostId& id, Incarnation upto) override;
+  void Disconnect() override { connection_.reset(); }
+  std::string file() const override { return path_; }
+  std::vector<std::string> TakeNotices() override { return std::exchange(notices_, {}); }
 
  private:
   template <typename Result>
@@ -59,7 +54,7 @@ class SqliteFile {
   absl::StatusOr<size_t> CountLive();
   absl::StatusOr<PresenceScan> ReadRows();
 
-  std::string path_;
+  const std::string path_;
   std::string cluster_;
   std::function<int64_t()> wall_us_;
   std::function<TimePoint()> monotonic_;

@@ -1,26 +1,18 @@
 #include "src/store/url_text.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
 #include <cstdint>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "src/base/address.h"
 #include "src/base/strings.h"
 
 namespace muster::store {
 namespace {
-
-bool IsDigit(char c) { return c >= '0' && c <= '9'; }
-bool IsLetter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
-
-int HexValue(char c) {
-  if (IsDigit(c)) return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
 
 // Whether the text between brackets is an IPv6 address, with or without a scope ("%eth0").
 bool IsIpv6(std::string_view text) {
@@ -36,7 +28,9 @@ absl::Status InvalidUrl(std::string_view fault, std::string_view remedy) {
       absl::StrCat("the datastore URL ", ToAbsl(fault), "; ", ToAbsl(remedy)));
 }
 
-bool IsHostByte(char c) { return IsLetter(c) || IsDigit(c) || c == '-' || c == '.' || c == '_'; }
+bool IsHostByte(char c) {
+  return absl::ascii_isalnum(static_cast<uint8_t>(c)) || c == '-' || c == '.' || c == '_';
+}
 
 std::optional<std::string> PercentDecode(std::string_view text) {
   std::string decoded;
@@ -45,11 +39,11 @@ std::optional<std::string> PercentDecode(std::string_view text) {
       decoded.push_back(text[i]);
       continue;
     }
-    if (text.size() - i < 3) return std::nullopt;
-    const int high = HexValue(text[i + 1]);
-    const int low = HexValue(text[i + 2]);
-    if (high < 0 || low < 0 || high + low == 0) return std::nullopt;
-    decoded.push_back(static_cast<char>(high * 16 + low));
+    const std::string_view hex = text.substr(i + 1, 2);
+    if (std::count_if(hex.begin(), hex.end(), absl::ascii_isxdigit) != 2 || hex == "00") {
+      return std::nullopt;
+    }
+    decoded += absl::HexStringToBytes(ToAbsl(hex));
     i += 2;
   }
   return decoded;
@@ -71,10 +65,8 @@ std::string PercentEncode(std::string_view text) {
 
 std::optional<int> ParseNumber(std::string_view text, int low, int high) {
   int value = 0;
-  const char* end = text.data() + text.size();
-  if (text.empty() || !std::all_of(text.begin(), text.end(), IsDigit)) return std::nullopt;
-  const auto [parsed, error] = std::from_chars(text.data(), end, value);
-  if (error != std::errc() || parsed != end || value < low || value > high) return std::nullopt;
+  if (!std::all_of(text.begin(), text.end(), absl::ascii_isdigit)) return std::nullopt;
+  if (!absl::SimpleAtoi(ToAbsl(text), &value) || value < low || value > high) return std::nullopt;
   return value;
 }
 

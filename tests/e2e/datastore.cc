@@ -2,8 +2,6 @@
 
 #include <sqlite3.h>
 
-#include <filesystem>
-#include <system_error>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -25,14 +23,6 @@ class Sqlite : public Datastore {
   std::string kind() const override { return "sqlite"; }
   std::string url() const override { return "sqlite:" + path_; }
 
-  absl::Status Wipe() override {
-    std::error_code error;
-    for (const char* part : {"", "-wal", "-shm"}) {
-      std::filesystem::remove(path_ + part, error);
-      if (error) return absl::InternalError(absl::StrCat(path_, part, ": ", error.message()));
-    }
-    return absl::OkStatus();
-  }
   absl::Status Freeze() override {
     if (sqlite3_open_v2(path_.c_str(), &lock_, SQLITE_OPEN_READWRITE, nullptr) != SQLITE_OK) {
       return Failure();
@@ -82,7 +72,6 @@ constexpr char kFirstPassword[] = "pw-0815-first";
 class Redis : public ServerDatastore {
  public:
   explicit Redis(RedisServer* server) : server_(server) {}
-  explicit Redis(std::unique_ptr<RedisServer> own) : own_(std::move(own)), server_(own_.get()) {}
   ~Redis() override {
     if (frozen_) server_->Resume();
     if (server_->pid() < 0) Redis::StartAgain().IgnoreError();
@@ -92,7 +81,7 @@ class Redis : public ServerDatastore {
   std::string url() const override { return server_->Url(); }
   std::string secret() const override { return password_; }
 
-  absl::Status Wipe() override { return server_->Command({"FLUSHALL"}).status(); }
+  absl::Status Wipe() { return server_->Command({"FLUSHALL"}).status(); }
   absl::Status Freeze() override {
     server_->Pause();
     frozen_ = true;
@@ -113,17 +102,14 @@ class Redis : public ServerDatastore {
   }
 
  private:
-  std::unique_ptr<RedisServer> own_;  // null: the program's
   RedisServer* server_;
   std::string password_ = kFirstPassword;
   bool frozen_ = false;
 };
 
-class Postgresql : public PostgresqlDatastore {
+class Postgresql : public ServerDatastore {
  public:
   explicit Postgresql(PostgresqlServer* server) : server_(server) {}
-  explicit Postgresql(std::unique_ptr<PostgresqlServer> own)
-      : own_(std::move(own)), server_(own_.get()) {}
   ~Postgresql() override {
     if (frozen_) server_->Resume();
     if (killed_) Postgresql::StartAgain().IgnoreError();
@@ -136,7 +122,7 @@ class Postgresql : public PostgresqlDatastore {
   }
   std::string secret() const override { return password_; }
 
-  absl::Status Wipe() override {
+  absl::Status Wipe() {
     return server_
         ->Query(absl::StrCat("DROP SCHEMA public CASCADE; CREATE SCHEMA public AUTHORIZATION ",
                              PostgresqlServer::kRole))
@@ -173,12 +159,7 @@ class Postgresql : public PostgresqlDatastore {
         .status();
   }
 
-  std::vector<std::string> ClientCommand(const std::string& sql) const override {
-    return server_->ClientCommand(sql);
-  }
-
  private:
-  std::unique_ptr<PostgresqlServer> own_;  // null: the program's
   PostgresqlServer* server_;
   std::string password_ = kFirstPassword;
   bool frozen_ = false;
@@ -217,21 +198,6 @@ absl::StatusOr<std::unique_ptr<Datastore>> MakeDatastore(const std::string& kind
   if (kind == "postgresql") return MakePostgresql();
   if (kind == "sqlite") return MakeSqlite(folder);
   return absl::InvalidArgumentError(absl::StrCat("no datastore of the kind '", kind, "'"));
-}
-
-absl::StatusOr<std::unique_ptr<Datastore>> MakeDatastoreIn(const std::string& kind,
-                                                           const std::string& folder) {
-  if (kind == "postgresql") {
-    absl::StatusOr<std::unique_ptr<PostgresqlServer>> started =
-        PostgresqlServer::Start({.settings = {}, .parent = folder});
-    if (!started.ok()) return started.status();
-    return Prepared(std::make_unique<Postgresql>(*std::move(started)));
-  }
-  if (kind != "redis") return MakeDatastore(kind, folder);
-  absl::StatusOr<std::unique_ptr<RedisServer>> started =
-      RedisServer::Start({.password = "", .max_memory = "", .save_folder = folder});
-  if (!started.ok()) return started.status();
-  return Prepared(std::make_unique<Redis>(*std::move(started)));
 }
 
 }  // namespace muster::e2e

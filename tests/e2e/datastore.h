@@ -20,8 +20,6 @@ class Datastore {
   virtual std::string url() const = 0;   // for --datastore; holds the password, if there is one
   virtual std::string secret() const { return ""; }  // the current password
 
-  // Deletes all data while the agents run: the file, all keys or the table.
-  virtual absl::Status Wipe() = 0;
   // Writes hang, but connections stay open: stops the server's processes, or keeps a lock on the
   // file.
   virtual absl::Status Freeze() = 0;
@@ -38,12 +36,6 @@ class ServerDatastore : public Datastore {
   virtual absl::Status ChangePassword(const std::string& password) = 0;
 };
 
-class PostgresqlDatastore : public ServerDatastore {
- public:
-  // The command line of a client that runs `sql` as the superuser, and prints the result.
-  virtual std::vector<std::string> ClientCommand(const std::string& sql) const = 0;
-};
-
 // A new file "shared.db" in `folder`.
 std::unique_ptr<Datastore> MakeSqlite(const std::string& folder);
 absl::StatusOr<std::unique_ptr<ServerDatastore>> MakeRedis();
@@ -51,10 +43,6 @@ absl::StatusOr<std::unique_ptr<ServerDatastore>> MakePostgresql();
 // `folder` is used for SQLite.
 absl::StatusOr<std::unique_ptr<Datastore>> MakeDatastore(const std::string& kind,
                                                          const std::string& folder);
-// A datastore that keeps its data in `folder`, and is not shared with other tests. Redis saves
-// there every second, and refuses writes if it cannot save.
-absl::StatusOr<std::unique_ptr<Datastore>> MakeDatastoreIn(const std::string& kind,
-                                                           const std::string& folder);
 
 // All kinds but "none".
 inline const std::vector<std::string> kDatastoreKinds = {"sqlite", "redis", "postgresql"};

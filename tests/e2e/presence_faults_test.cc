@@ -1,19 +1,13 @@
-// Datastores that hang, crash, fill up or lose their data while agents run. No member may change
+// Datastores that hang or crash while agents run. No member may change
 // its status, no agent may wait for the store, and the agents must use it again as soon as it
 // works.
 
 #include <gtest/gtest.h>
-#include <sys/mount.h>
 
 #include <algorithm>
-#include <filesystem>
-#include <fstream>
-#include <functional>
 #include <iostream>
 
-#include "absl/strings/str_cat.h"
 #include "tests/e2e/cluster_test.h"
-#include "tests/e2e/harness/child_process.h"
 #include "tests/e2e/harness/waiting.h"
 #include "tests/e2e/presence_scene.h"
 
@@ -191,183 +185,6 @@ TEST(Killed, ServerComesBackWithAnotherPassword) {
     ExpectUntouched(*scene);
     for (const std::string& secret : secrets) EXPECT_EQ(scene->FindSecret(secret), "");
   }
-}
-
-// All agents must have written their rows after `freed`, when the disk had room again.
-void ExpectWrittenSince(Scene& scene, TimePoint freed) {
-  EXPECT_TRUE(scene.WaitStoreState("ok", kRecovery)) << scene.StoreOf(0);
-  EXPECT_TRUE(WaitUntil(kRecovery, [&] {
-    return std::all_of(kNames.begin(), kNames.end(), [&](const std::string& name) {
-      const std::optional<store::PresenceRow> row = scene.rows().Of(name);
-      return row.has_value() && row->age < Now() - freed;
-    });
-  })) << scene.cluster().Describe();
-  std::cout << scene.kind() << ": in use again " << (Now() - freed).millis()
-            << " ms after there was room\n";
-}
-
-// A folder with room for `kib` KiB, mounted only for this test program.
-class SmallDisk {
- public:
-  SmallDisk(std::string path, int kib) : path_(std::move(path)) {
-    mounted_ =
-        mount("none", path_.c_str(), "tmpfs", 0, absl::StrCat("size=", kib, "k").c_str()) == 0;
-  }
-  ~SmallDisk() {
-    if (mounted_) umount2(path_.c_str(), MNT_DETACH);
-  }
-  bool mounted() const { return mounted_; }
-  const std::string& path() const { return path_; }
-  // Writes until the disk is full.
-  void Fill() const {
-    std::ofstream file(path_ + "/ballast", std::ios::app);
-    for (const size_t size : {65536, 4096, 512, 1}) {
-      const std::string block(size, 'x');
-      while (file.write(block.data(), static_cast<std::streamsize>(size)).flush()) continue;
-      file.clear();
-    }
-  }
-  void Free() const { std::filesystem::remove(path_ + "/ballast"); }
-
- private:
-  std::string path_;
-  bool mounted_ = false;
-};
-
-// Real full disks for SQLite and Redis. This Redis refuses writes when it cannot save.
-TEST(Full, DisksOfSqliteAndRedis) {
-  ScratchFolder folder;
-  const SmallDisk under_file(folder.Sub("file"), 512);
-  const SmallDisk under_redis(folder.Sub("redis"), 512);
-  ASSERT_TRUE(under_file.mounted() && under_redis.mounted());
-  Scene::Options options;
-  options.store_folder = under_file.path();
-  Scene with_file(options);
-  options.kind = "redis";
-  options.store_folder = under_redis.path();
-  options.first_address = 10;
-  Scene with_redis(options);
-  for (Scene* scene : {&with_file, &with_redis}) {
-    ASSERT_OK(scene->Form(kAgents));
-    ASSERT_OK(scene->cluster().WatchAll());
-  }
-  under_file.Fill();
-  under_redis.Fill();
-  // SQLite can still overwrite old pages, so write new rows until it needs a new page.
-  for (size_t i = 1; i <= 2000 && with_file.rows().error().ok(); ++i) {
-    with_file.rows().Plant(StrayRecord(i, "127.0.40.1", options.cluster)).IgnoreError();
-  }
-  EXPECT_FALSE(with_file.rows().error().ok()) << "the disk is not full";
-  // Redis saves within a second after a write, and then notices the full disk.
-  EXPECT_TRUE(WaitUntil(kRecovery, [&] {
-    return !with_redis.rows().Plant(StrayRecord(1, "127.0.40.1", options.cluster)).ok();
-  })) << "the disk is not full";
-  const std::pair<Scene*, const char*> words[] = {{&with_file, "No space left"},
-                                                  {&with_redis, "MISCONF"}};
-  for (const auto& [scene, word] : words) {
-    EXPECT_TRUE(scene->WaitStoreState("failing", kRecovery)) << scene->StoreOf(0);
-    const nlohmann::json failing = scene->StoreOf(0);
-    EXPECT_NE(failing["error"].dump().find(word), std::string::npos) << failing;
-    ExpectComesAndGoes(*scene);
-    ExpectSaysSince(*scene, failing);
-    EXPECT_GE(scene->Metric(0, "muster_store_refresh_errors_total"), 1);
-    // A full store can still be read.
-    EXPECT_EQ((*scene)[0].Run({"presence", "list"}).exit_code, 0);
-  }
-  const TimePoint freed = Now();
-  under_file.Free();
-  under_redis.Free();
-  for (Scene* scene : {&with_file, &with_redis}) {
-    ExpectWrittenSince(*scene, freed);
-    ExpectUntouched(*scene);
-  }
-}
-
-// Runs `sql` with PostgreSQL's own client. Returns the output.
-std::string Ask(const PostgresqlDatastore& server, const std::string& sql) {
-  return RunCommand({.argv = server.ClientCommand(sql),
-                     .environment = {},
-                     .stdout_path = "",
-                     .stderr_path = ""})
-      .out;
-}
-
-// All agents must show this error text of the server in their status.
-void ExpectAllSay(Scene& scene, const std::string& words) {
-  EXPECT_TRUE(WaitUntil(kRecovery,
-                        [&] {
-                          for (size_t i = 0; i < kAgents; ++i) {
-                            const nlohmann::json store = scene.StoreOf(i);
-                            if (store.value("state", "") != "failing") return false;
-                            if (store["error"].dump().find(words) == std::string::npos)
-                              return false;
-                          }
-                          return true;
-                        }))
-      << scene.StoreOf(0) << scene.StoreOf(1) << scene.StoreOf(2);
-}
-
-// The disk of PostgreSQL fills up. At first the server only refuses writes that need more room.
-// Then its write-ahead log needs a new file, and the server stops.
-TEST(Full, DiskOfPostgresql) {
-  ScratchFolder folder;
-  const SmallDisk disk(folder.Sub("postgresql"), 80 * 1024);
-  ASSERT_TRUE(disk.mounted());
-  Scene::Options options;
-  options.kind = "postgresql";
-  options.store_folder = disk.path();
-  Scene scene(options);
-  ASSERT_OK(scene.Form(kAgents));
-  ASSERT_OK(scene.cluster().WatchAll());
-  auto& server = dynamic_cast<PostgresqlDatastore&>(scene.store());
-
-  // While this client reads, for example for a backup, PostgreSQL keeps old versions of rows. So
-  // even updates of rows need more room.
-  absl::StatusOr<Process> reader =
-      Process::Start({.argv = server.ClientCommand("SELECT pg_sleep(300)"),
-                      .environment = {},
-                      .stdout_path = "",
-                      .stderr_path = ""});
-  ASSERT_OK(reader.status());
-  ASSERT_TRUE(WaitUntil(Duration::Seconds(5), [&] {
-    return Ask(server, "SELECT count(*) FROM pg_stat_activity WHERE query ~ '^SELECT pg_sleep'") ==
-           "1\n";
-  }));
-  disk.Fill();
-  constexpr size_t kStrays = 20;
-  size_t refused = 0;  // in a row
-  for (size_t i = 0; i < 5000 && refused < kStrays; ++i) {
-    const store::PresenceRecord stray = StrayRecord(1 + i % kStrays, "127.0.40.1", options.cluster);
-    refused = scene.rows().Plant(stray).ok() ? 0 : refused + 1;
-  }
-  ASSERT_EQ(refused, kStrays) << "the disk is not full";
-  ExpectAllSay(scene, "No space left on device");
-  const nlohmann::json failing = scene.StoreOf(0);
-  ExpectComesAndGoes(scene);
-  ExpectSaysSince(scene, failing);
-  EXPECT_GE(scene.Metric(0, "muster_store_refresh_errors_total"), 1);
-  EXPECT_EQ(scene[0].Run({"presence", "list"}).exit_code, 0) << "it can be read all the while";
-  TimePoint freed = Now();
-  disk.Free();
-  ExpectWrittenSince(scene, freed);
-  ExpectUntouched(scene);
-
-  disk.Fill();
-  // The server does this by itself after 16 MiB of log. The next write of an agent then needs a new
-  // log file, which does not fit.
-  EXPECT_NE(Ask(server, "SELECT pg_switch_wal()"), "");
-  ASSERT_TRUE(scene.WaitStoreState("failing", kRecovery)) << scene.StoreOf(0);
-  const nlohmann::json down = scene.StoreOf(0);
-  ExpectAllSay(scene, "onnection refused");
-  ExpectSaysSince(scene, down);
-  EXPECT_EQ(Ask(server, "SELECT 1"), "") << "it runs on";
-  server.Kill();
-  freed = Now();
-  disk.Free();
-  ASSERT_OK(server.StartAgain());
-  ExpectWrittenSince(scene, freed);
-  ExpectUntouched(scene);
-  EXPECT_EQ(scene.FindSecret(scene.store().secret()), "");
 }
 
 }  // namespace

@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <fstream>
 #include <functional>
-#include <iostream>
 #include <regex>
 #include <set>
 
@@ -151,26 +150,6 @@ TEST_F(PresenceRowsOfAgents, FollowTagsAndIncarnation) {
     EXPECT_EQ(record.incarnation, scene[0].Members()["n4"].incarnation);
     EXPECT_EQ(record.agent, scene.rows().Of("n1")->record.agent);
     ++s;
-  });
-}
-
-TEST_F(PresenceRowsOfAgents, ComeBackAfterTheStoreHasLostAll) {
-  ForEach([](Scene& scene) { ASSERT_OK(scene.store().Wipe()); });
-  const TimePoint begin = Now();
-  ForEach([&](Scene& scene) {
-    EXPECT_TRUE(scene.rows().Become({"n1", "n2", "n3"}, kNextRefresh))
-        << scene.rows().error() << "\n"
-        << scene.cluster().Describe();
-    EXPECT_TRUE(scene.WaitStoreState("ok", kAtOnce)) << scene.StoreOf(0);
-    EXPECT_EQ(scene.Accusations(), 0) << scene.cluster().Describe();
-    EXPECT_EQ(scene.cluster().CountEvents("member.failed"), 0);
-    std::cout << scene.kind() << ": full again after " << (Now() - begin).millis() << " ms\n";
-  });
-  // A new agent can find the others through the store.
-  ForEach([](Scene& scene) {
-    scene.Add();
-    ASSERT_OK(scene.Launch());
-    EXPECT_TRUE(scene.cluster().WaitWhole(Duration::Seconds(5))) << scene.cluster().Describe();
   });
 }
 

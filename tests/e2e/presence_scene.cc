@@ -36,10 +36,8 @@ std::string BodyOf(const Agent& agent, const std::string& path) {
 }  // namespace
 
 Scene::Scene(Options options) : options_(std::move(options)), cluster_(options_.profile) {
-  const std::string& own = cluster_.folder().path();
   absl::StatusOr<std::unique_ptr<Datastore>> made =
-      options_.store_folder.empty() ? MakeDatastore(options_.kind, own)
-                                    : MakeDatastoreIn(options_.kind, options_.store_folder);
+      MakeDatastore(options_.kind, cluster_.folder().path());
   made_ = made.status();
   if (!made.ok()) return;
   store_ = *std::move(made);

@@ -28,9 +28,6 @@ class Scene {
     size_t first_address = 0;  // AddressOf() of the first agent; must differ between scenes
     // This makes agents refresh their row every 6 s, so that tests are fast.
     std::vector<std::string> flags = {"--record-ttl=60s"};
-    // Where the datastore keeps its data. If empty, a SQLite file is in the cluster's folder, and
-    // the tests share one server.
-    std::string store_folder;
     // Passes the URL with --datastore-file, so that it can be changed later.
     bool url_in_file = false;
   };

@@ -1,21 +1,20 @@
 // The file of user events on a disk that is full or read-only. The test has a mount namespace of
 // its own.
 
-#include <fcntl.h>
 #include <gtest/gtest.h>
-#include <sched.h>
-#include <sys/mount.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <cerrno>
 #include <filesystem>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/strings/match.h"
 #include "src/store/journal/journal.h"
+#include "tests/store/contract/small_disk.h"
 #include "tests/unit/store/journal_place.h"
 
 namespace muster::store {
@@ -23,32 +22,13 @@ namespace {
 
 class JournalFaultTest : public fixtures::JournalPlaceTest {
  protected:
-  static void SetUpTestSuite() {
-    ASSERT_EQ(unshare(CLONE_NEWNS), 0) << "this test has to run as root";
-    ASSERT_EQ(mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr), 0);
-  }
   void SetUp() override {
     JournalPlaceTest::SetUp();
-    ASSERT_EQ(mount("tmpfs", folder_.c_str(), "tmpfs", 0, "size=512k"), 0);
+    disk_.emplace(folder_, 512);
   }
   void TearDown() override {
-    EXPECT_EQ(umount2(folder_.c_str(), MNT_DETACH), 0);
+    disk_.reset();
     JournalPlaceTest::TearDown();
-  }
-
-  void FillDisk() {
-    const int fd = open((folder_ + "/filler").c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
-    ASSERT_GE(fd, 0);
-    const std::string block(4096, 'x');
-    while (write(fd, block.data(), block.size()) > 0) {
-    }
-    EXPECT_EQ(errno, ENOSPC);
-    close(fd);
-  }
-  void EmptyDisk() { std::filesystem::remove(folder_ + "/filler"); }
-  void Remount(unsigned long flags) {
-    ASSERT_EQ(mount("none", folder_.c_str(), nullptr, MS_REMOUNT | flags, nullptr), 0)
-        << strerror(errno);
   }
 
   // Writes three events, and ends as an agent that is killed, or that stops.
@@ -91,13 +71,15 @@ class JournalFaultTest : public fixtures::JournalPlaceTest {
     EXPECT_EQ(Lines(journal.Read({3, 499}, 10)), std::vector<std::string>{"3-500 n1:500"});
     EXPECT_TRUE(journal.TakeNotices().empty());
   }
+
+  std::optional<contract::SmallDisk> disk_;
 };
 
 TEST_F(JournalFaultTest, AFullDisk) {
   for (const bool is_killed : {true, false}) {
     LeaveEvents(is_killed);
-    FillDisk();
-    ExpectReadsFirstAndWritesLater(absl::StatusCode::kResourceExhausted, [this] { EmptyDisk(); });
+    disk_->Fill();
+    ExpectReadsFirstAndWritesLater(absl::StatusCode::kResourceExhausted, [this] { disk_->Free(); });
     for (const char* suffix : {"", "-wal", "-shm"}) std::filesystem::remove(path() + suffix);
   }
 }
@@ -105,19 +87,20 @@ TEST_F(JournalFaultTest, AFullDisk) {
 TEST_F(JournalFaultTest, AReadOnlyDisk) {
   for (const bool is_killed : {true, false}) {
     LeaveEvents(is_killed);
-    Remount(MS_RDONLY);
-    ExpectReadsFirstAndWritesLater(absl::StatusCode::kFailedPrecondition, [this] { Remount(0); });
+    disk_->SetReadOnly(true);
+    ExpectReadsFirstAndWritesLater(absl::StatusCode::kFailedPrecondition,
+                                   [this] { disk_->SetReadOnly(false); });
     for (const char* suffix : {"", "-wal", "-shm"}) std::filesystem::remove(path() + suffix);
   }
 }
 
 TEST_F(JournalFaultTest, ADiskWithoutRoomForTheFile) {
-  FillDisk();
+  disk_->Fill();
   Journal journal(folder_, {});
   ASSERT_TRUE(journal.Load(now()).ok());
   EXPECT_EQ(journal.Write(Batch(1, Event(1, 1)), now()).code(),
             absl::StatusCode::kResourceExhausted);
-  EmptyDisk();
+  disk_->Free();
   EXPECT_TRUE(journal.Write(Batch(1, Event(1, 1)), now()).ok());
 }
 

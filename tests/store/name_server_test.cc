@@ -16,7 +16,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "src/store/presence_factory.h"
+#include "src/store/presence_store.h"
 #include "tests/store/contract/session.h"
 #include "tests/store/servers/impostor.h"
 
@@ -49,16 +49,12 @@ class SilentNameServer : public ::testing::Test {
     ASSERT_EQ(ioctl(server, SIOCSIFFLAGS, &loopback), 0);
     ASSERT_EQ(bind(server, reinterpret_cast<sockaddr*>(&address), sizeof(address)), 0);
   }
-  PresenceStore* Open(const std::string& url) {
-    return session_.Adopt(
-        OpenPresenceStore(ParseDatastoreUrl(url).value(), nullptr, session_.Options()));
-  }
   contract::Session session_;
 };
 
 TEST_F(SilentNameServer, ClosingDoesNotWaitForIt) {
   for (const char* url : {"redis://db.example", "postgresql://muster@db.example/x"}) {
-    PresenceStore* store = Open(url);
+    PresenceStore* store = session_.Open(url);
     std::optional<absl::Status> ended;
     store->Scan([&](const absl::StatusOr<PresenceScan>& scan) { ended = scan.status(); });
     session_.loop().RunFor(Duration::Millis(200));
@@ -74,7 +70,7 @@ TEST_F(SilentNameServer, TakesOneThreadAndTheBudgetAtMost) {
     return std::distance(std::filesystem::directory_iterator("/proc/self/task"), {});
   };
   const auto before = threads();
-  PresenceStore* store = Open("redis://db.example");
+  PresenceStore* store = session_.Open("redis://db.example");
   for (int i = 0; i < 2; ++i) {
     const TimePoint begin = session_.loop().Now();
     EXPECT_TRUE(absl::IsDeadlineExceeded(session_.Upsert(store, MakeRecord(1)).status()));
@@ -89,8 +85,8 @@ TEST_F(SilentNameServer, HostsAfterItGetTheirShare) {
   const fixtures::Impostor impostor(session_.loop().get(), [](int, std::string_view bytes) {
     return std::string(bytes.empty() ? "" : "HTTP/1.1 400 Bad Request\r\n\r\n");
   });
-  PresenceStore* store =
-      Open(absl::StrCat("postgresql://muster@db.example,127.0.0.1:", impostor.port(), "/x"));
+  PresenceStore* store = session_.Open(
+      absl::StrCat("postgresql://muster@db.example,127.0.0.1:", impostor.port(), "/x"));
   const TimePoint begin = session_.loop().Now();
   EXPECT_FALSE(session_.Scan(store).ok());
   EXPECT_GT(impostor.connections(), 0);

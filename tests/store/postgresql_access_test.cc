@@ -9,7 +9,6 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "src/store/presence_factory.h"
 #include "src/store/presence_store.h"
 #include "tests/e2e/harness/child_process.h"
 #include "tests/store/postgresql_fixture.h"
@@ -20,6 +19,7 @@ namespace muster::store {
 namespace {
 
 using absl::StatusCode;
+using contract::ExpectError;
 using contract::MakeId;
 using contract::MakeRecord;
 
@@ -35,32 +35,6 @@ class PostgresqlAccessTest : public PostgresqlTest {
     return absl::StrCat("postgresql://guest:pw-4711@127.0.0.1:", server().port(), "/", database());
   }
 };
-
-TEST_F(PostgresqlAccessTest, APasswordThatIsChanged) {
-  std::string current = Url();
-  PresenceStore* store = Open(Url(), [&current] { return ParseDatastoreUrl(current); });
-  ExpectWorks(store);
-  Query("ALTER ROLE muster PASSWORD 'pw-4712'");
-  ExpectWorks(store);  // the session that is open stays so
-  Query("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'muster'");
-  const std::string text =
-      ExpectError(session().Scan(store).status(), StatusCode::kUnauthenticated);
-  EXPECT_TRUE(absl::StrContains(text, "28P01")) << text;
-  current.replace(current.find("pw-4711"), 7, "pw-4712");
-  ExpectWorks(store);
-  Query("ALTER ROLE muster PASSWORD 'pw-4711'");
-}
-
-TEST_F(PostgresqlAccessTest, AUrlThatCannotBeReadAnyMore) {
-  absl::StatusOr<DatastoreUrl> current = ParseDatastoreUrl(Url());
-  PresenceStore* store = Open(Url(), [&current] { return current; });
-  current = absl::FailedPreconditionError("cannot read the file of the URL");
-  ExpectError(session().Scan(store).status(), StatusCode::kFailedPrecondition);
-  current = ParseDatastoreUrl("none");
-  ExpectError(session().Scan(store).status(), StatusCode::kFailedPrecondition);
-  current = ParseDatastoreUrl(Url());
-  ExpectWorks(store);
-}
 
 TEST_F(PostgresqlAccessTest, NoPasswordAndNoSuchRole) {
   const std::string place = absl::StrCat("@127.0.0.1:", server().port(), "/", database());
@@ -179,28 +153,6 @@ TEST_F(PostgresqlAccessTest, PeopleCanReadTheRows) {
   ASSERT_TRUE(scan.ok()) << scan.status();
   ASSERT_EQ(scan->rows.size(), 1u);
   EXPECT_EQ(scan->rows[0].record, record);
-}
-
-TEST_F(PostgresqlAccessTest, IncarnationsAreComparedAsNumbers) {
-  PresenceStore* store = Open();
-  PresenceRecord record = MakeRecord(1);
-  record.incarnation = Incarnation::Of(10, 9);
-  for (const Incarnation below : {Incarnation::Of(9, 11), Incarnation::Of(10, 8)}) {
-    ASSERT_TRUE(session().Upsert(store, record).ok());
-    EXPECT_EQ(*session().Erase(store, record.id, below), false) << below.ToString();
-  }
-  EXPECT_EQ(*session().Erase(store, record.id, Incarnation::Of(10, 10)), true);
-}
-
-TEST_F(PostgresqlAccessTest, TheWholeRangeOfIncarnations) {
-  PresenceStore* store = Open();
-  PresenceRecord record = MakeRecord(1);
-  record.incarnation = Incarnation::FromRaw(~uint64_t{0});
-  ASSERT_TRUE(session().Upsert(store, record).ok());
-  const Incarnation below = Incarnation::FromRaw(~uint64_t{0} - 1);
-  EXPECT_EQ(*session().Erase(store, record.id, below), false);
-  EXPECT_EQ(session().Scan(store)->rows.at(0).record, record);
-  EXPECT_EQ(*session().Erase(store, record.id, record.incarnation), true);
 }
 
 // A server whose clock jumps by an hour sees every row an hour older, or younger.

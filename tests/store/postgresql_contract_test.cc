@@ -1,14 +1,13 @@
 #include <gtest/gtest.h>
 
 #include <memory>
+#include <optional>
 #include <string>
-#include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "src/store/postgresql_store.h"
-#include "src/store/presence_factory.h"
 #include "tests/store/contract/contract.h"
+#include "tests/store/contract/small_disk.h"
 #include "tests/store/postgresql_fixture.h"
 
 // The contract, on a real PostgreSQL server, with a database for each test.
@@ -16,21 +15,22 @@
 namespace muster::store {
 namespace {
 
-using contract::PlaceKind;
 using contract::PresenceContract;
+using contract::PresenceFaults;
+using contract::ServerFaults;
+using servers::PostgresqlServer;
 
 class PostgresqlPlace : public contract::Place {
  public:
   PostgresqlPlace() {
     static int places = 0;
     database_ = absl::StrCat("place", ++places);
-    const absl::Status created = SharedPostgresql().CreateDatabase(database_);
-    EXPECT_TRUE(created.ok()) << created;
+    EXPECT_EQ(server_->CreateDatabase(database_), absl::OkStatus());
   }
 
-  std::unique_ptr<PresenceStore> Open(PresenceOptions options) override {
-    return OpenPostgresqlStore(ParseDatastoreUrl(SharedPostgresql().Url(database_)).value(),
-                               nullptr, std::move(options));
+  std::string Url() override {
+    return absl::StrCat("postgresql://muster:", password_, "@127.0.0.1:", server_->port(), "/",
+                        database_);
   }
   bool UsesInjectedClocks() const override { return false; }
 
@@ -51,19 +51,49 @@ class PostgresqlPlace : public contract::Place {
     return rows;
   }
 
+  void TakeAway() override { server_->Kill(); }
+  void BringBack() override { EXPECT_EQ(server_->Restart(), absl::OkStatus()); }
+  void Freeze() override { server_->Pause(); }
+  void Thaw() override { server_->Resume(); }
+  void UseSmallDisk() override {
+    disk_.emplace(folder_.path, 80 * 1024);
+    own_ = PostgresqlServer::Start({.settings = {}, .parent = folder_.path}).value();
+    server_ = own_.get();
+    database_ = PostgresqlServer::kDatabase;
+  }
+  void Fill() override { disk_->Fill(); }
+  void Free() override { disk_->Free(); }
+  void ChangePassword(const std::string& password) override {
+    password_ = password;
+    Query("ALTER ROLE muster PASSWORD '" + password + "'");
+    Query("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'muster'");
+  }
+
  private:
   std::string Query(const std::string& sql) {
-    auto answer = SharedPostgresql().Query(sql, database_);
+    auto answer = server_->Query(sql, database_);
     EXPECT_TRUE(answer.ok()) << answer.status();
     return answer.value_or("");
   }
 
+  contract::TempFolder folder_;
+  std::optional<contract::SmallDisk> disk_;
+  std::unique_ptr<PostgresqlServer> own_;  // on that disk
+  PostgresqlServer* server_ = &SharedPostgresql();
   std::string database_;
+  std::string password_ = contract::kPassword;
 };
 
-INSTANTIATE_TEST_SUITE_P(Postgresql, PresenceContract,
-                         testing::Values(PlaceKind{
-                             "Postgresql", [] { return std::make_unique<PostgresqlPlace>(); }}),
+const contract::PlaceKind kPostgresql = {.name = "Postgresql",
+                                         .make = [] { return std::make_unique<PostgresqlPlace>(); },
+                                         .says_gone = "Connection refused",
+                                         .says_full = "No space left on device",
+                                         .swallowed = absl::StatusCode::kDeadlineExceeded};
+INSTANTIATE_TEST_SUITE_P(Postgresql, PresenceContract, testing::Values(kPostgresql),
+                         contract::PlaceName);
+INSTANTIATE_TEST_SUITE_P(Postgresql, PresenceFaults, testing::Values(kPostgresql),
+                         contract::PlaceName);
+INSTANTIATE_TEST_SUITE_P(Postgresql, ServerFaults, testing::Values(kPostgresql),
                          contract::PlaceName);
 
 }  // namespace

@@ -14,7 +14,6 @@
 #include "src/base/strings.h"
 #include "src/base/time.h"
 #include "src/store/postgresql_connection.h"
-#include "src/store/presence_factory.h"
 #include "src/store/presence_store.h"
 #include "tests/store/contract/session.h"
 #include "tests/store/servers/impostor.h"
@@ -88,10 +87,8 @@ std::string Repeated(const std::string& text, size_t bytes) {
 class PostgresqlHostile : public ::testing::Test {
  protected:
   PresenceStore* Open(const Impostor& impostor, const std::string& user = "muster") {
-    const std::string url =
-        absl::StrCat("postgresql://", user, "@127.0.0.1:", impostor.port(), "/x?sslmode=disable");
-    return session_.Adopt(
-        OpenPresenceStore(ParseDatastoreUrl(url).value(), nullptr, session_.Options()));
+    return session_.Open(
+        absl::StrCat("postgresql://", user, "@127.0.0.1:", impostor.port(), "/x?sslmode=disable"));
   }
   // A server that lets everybody in with `welcome` and answers all statements with `answer`.
   Impostor Host(std::string welcome, std::string answer) {

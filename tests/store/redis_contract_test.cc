@@ -1,15 +1,16 @@
 #include <gtest/gtest.h>
 
+#include <memory>
 #include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "src/base/strings.h"
-#include "src/store/redis_connection.h"
 #include "src/store/redis_store.h"
+#include "src/store/url_text.h"
 #include "tests/store/contract/contract.h"
 #include "tests/store/servers/redis_server.h"
 
@@ -17,15 +18,15 @@ namespace muster::store {
 namespace {
 
 using contract::PresenceContract;
+using contract::PresenceFaults;
+using contract::ServerFaults;
 using fixtures::RedisServer;
 
 class RedisPlace final : public contract::Place {
  public:
-  RedisPlace(std::unique_ptr<RedisServer> server, RedisUrl url)
-      : server_(std::move(server)), url_(std::move(url)) {}
-
-  std::unique_ptr<PresenceStore> Open(PresenceOptions options) override {
-    return OpenRedisStore(url_, nullptr, std::move(options));
+  std::string Url() override {
+    return absl::StrCat("redis://:", PercentEncode(password_), "@127.0.0.1:", server_->port(),
+                        "/0");
   }
   bool UsesInjectedClocks() const override { return false; }
 
@@ -46,32 +47,42 @@ class RedisPlace final : public contract::Place {
     return ids.size();
   }
 
+  void TakeAway() override { server_->Kill(); }
+  void BringBack() override { EXPECT_TRUE(server_->Restart().ok()); }
+  void Freeze() override { server_->Pause(); }
+  void Thaw() override { server_->Resume(); }
+  void Fill() override { Run({"CONFIG", "SET", "maxmemory", "1"}); }
+  void Free() override { Run({"CONFIG", "SET", "maxmemory", "0"}); }
+  void ChangePassword(const std::string& password) override {
+    password_ = password + kOddEnd;
+    Run({"CONFIG", "SET", "requirepass", password_});
+    server_->set_password(password_);
+    Run({"CLIENT", "KILL", "TYPE", "normal"});
+  }
+
  private:
+  // Each password ends with characters that a URL must escape.
+  static constexpr char kOddEnd[] = " a:b@/";
+
   std::string Run(const std::vector<std::string>& command) {
     const auto reply = server_->Command(command);
     EXPECT_TRUE(reply.ok()) << reply.status();
     return reply.value_or("");
   }
 
-  std::unique_ptr<RedisServer> server_;
-  const RedisUrl url_;
+  std::string password_ = std::string(contract::kPassword) + kOddEnd;
+  std::unique_ptr<RedisServer> server_ = RedisServer::Start({.password = password_}).value();
 };
 
-std::unique_ptr<contract::Place> MakePlace() {
-  auto server =
-      RedisServer::Start({.password = "a pass:word@/", .max_memory = "", .save_folder = ""});
-  EXPECT_TRUE(server.ok()) << server.status();
-  if (!server.ok()) return nullptr;
-  RedisUrl url;
-  url.host = "127.0.0.1";
-  url.port = (*server)->port();
-  url.password = "a pass:word@/";
-  return std::make_unique<RedisPlace>(*std::move(server), std::move(url));
-}
-
-INSTANTIATE_TEST_SUITE_P(Redis, PresenceContract,
-                         ::testing::Values(contract::PlaceKind{"Redis", MakePlace}),
-                         contract::PlaceName);
+const contract::PlaceKind kRedis = {.name = "Redis",
+                                    .make = [] { return std::make_unique<RedisPlace>(); },
+                                    .says_gone = "connection refused",
+                                    .says_full = "OOM",
+                                    .keeps_rows = false,
+                                    .swallowed = absl::StatusCode::kUnavailable};
+INSTANTIATE_TEST_SUITE_P(Redis, PresenceContract, testing::Values(kRedis), contract::PlaceName);
+INSTANTIATE_TEST_SUITE_P(Redis, PresenceFaults, testing::Values(kRedis), contract::PlaceName);
+INSTANTIATE_TEST_SUITE_P(Redis, ServerFaults, testing::Values(kRedis), contract::PlaceName);
 
 }  // namespace
 }  // namespace muster::store

@@ -1,12 +1,9 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <atomic>
 #include <cstdlib>
-#include <functional>
 #include <future>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,11 +11,14 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "src/store/redis_connection.h"
+#include "src/store/presence_factory.h"
 #include "src/store/redis_store.h"
 #include "tests/store/contract/session.h"
+#include "tests/store/contract/small_disk.h"
 #include "tests/store/servers/impostor.h"
 #include "tests/store/servers/redis_server.h"
+
+// The faults that only Redis has. Those of all servers are in contract/faults_test.cc.
 
 namespace muster::store {
 namespace {
@@ -26,7 +26,6 @@ namespace {
 using contract::kTop;
 using contract::MakeId;
 using contract::MakeRecord;
-using fixtures::BlackHole;
 using fixtures::Impostor;
 using fixtures::RedisServer;
 
@@ -56,30 +55,15 @@ constexpr int kMustersDatabase = 1;
 
 class RedisFault : public ::testing::Test {
  protected:
-  void SetUp() override {
-    auto server = RedisServer::Start();
-    ASSERT_TRUE(server.ok()) << server.status();
-    server_ = *std::move(server);
+  // `user` is empty, or ends with '@'.
+  static std::string Url(uint16_t port, const std::string& user = "", int database = 0) {
+    return absl::StrCat("redis://", user, "127.0.0.1:", port, "/", database);
   }
-
-  static RedisUrl Url(const std::string& host, uint16_t port, const std::string& password = "",
-                      const std::string& user = "") {
-    RedisUrl url;
-    url.host = host;
-    url.port = port;
-    url.user = user;
-    url.password = password;
-    return url;
-  }
-  PresenceStore* Open(const RedisUrl& url, RedisUrlSource fresh = nullptr) {
-    return session_.Adopt(OpenRedisStore(url, std::move(fresh), session_.Options()));
-  }
-  PresenceStore* Open() { return Open(Url("127.0.0.1", server_->port())); }
+  PresenceStore* Open(const std::string& url) { return session_.Open(url); }
+  PresenceStore* Open() { return Open(server_->Url()); }
   // As the user whose rights are tested; in a database of its own, which takes the right to select.
   PresenceStore* OpenAsMuster() {
-    RedisUrl url = Url("127.0.0.1", server_->port(), "pass", "muster");
-    url.database = kMustersDatabase;
-    return Open(url);
+    return Open(Url(server_->port(), "muster:pass@", kMustersDatabase));
   }
   std::string Run(const std::vector<std::string>& command) {
     const auto reply = server_->Command(command);
@@ -100,7 +84,7 @@ class RedisFault : public ::testing::Test {
   std::string Index() const { return RedisIndexKey("prod"); }
   std::string Row(uint64_t n) const { return RedisRowKey("prod", MakeId(n).ToHex()); }
 
-  std::unique_ptr<RedisServer> server_;
+  std::unique_ptr<RedisServer> server_ = RedisServer::Start().value();
   contract::Session session_;
 };
 
@@ -135,49 +119,6 @@ TEST_F(RedisFault, ScriptsAreKnownByTheirHashAndSentWhenTheyAreNot) {
   }
 }
 
-TEST_F(RedisFault, AServerThatIsKilledAndStartedAgain) {
-  PresenceStore* store = Open();
-  Fill(store, 3);
-  server_->Kill();
-  for (int i = 0; i < 3; ++i) {
-    const TimePoint begin = session_.loop().Now();
-    const auto refused = session_.Upsert(store, MakeRecord(1));
-    EXPECT_EQ(refused.status().code(), absl::StatusCode::kUnavailable) << refused.status();
-    EXPECT_TRUE(absl::StrContains(refused.status().message(), "connection refused"))
-        << refused.status();
-    EXPECT_TRUE(absl::StrContains(refused.status().message(), absl::StrCat(server_->port())));
-    EXPECT_LT(session_.loop().Now() - begin, Duration::Seconds(1));
-  }
-  ASSERT_TRUE(server_->Restart().ok());
-  EXPECT_EQ(session_.Upsert(store, MakeRecord(2)).value(), 1u);
-  EXPECT_EQ(Seen(store), "1/0");
-}
-
-// The loop need not even have heard of it: the kept connection is found dead by the first command.
-TEST_F(RedisFault, ARestartBetweenTwoOperationsIsNoError) {
-  PresenceStore* store = Open();
-  for (int i = 0; i < 5; ++i) {
-    Fill(store, 2);
-    ASSERT_TRUE(server_->Restart().ok());
-    EXPECT_EQ(session_.Upsert(store, MakeRecord(1)).value(), 1u);
-  }
-}
-
-TEST_F(RedisFault, AServerThatDiesAmidAnOperation) {
-  PresenceStore* store = Open();
-  Fill(store, 1);
-  server_->Pause();
-  std::optional<absl::Status> ended;
-  store->Scan([&](const absl::StatusOr<PresenceScan>& scan) { ended = scan.status(); });
-  session_.loop().RunFor(Duration::Millis(100));
-  EXPECT_FALSE(ended.has_value());
-  server_->Kill();
-  ASSERT_TRUE(session_.loop().RunUntil([&] { return ended.has_value(); }, Duration::Seconds(2)));
-  EXPECT_EQ(ended->code(), absl::StatusCode::kUnavailable) << *ended;
-  ASSERT_TRUE(server_->Restart().ok());
-  EXPECT_EQ(Seen(store), "0/0");
-}
-
 // Everything that only time ends, side by side: the whole budget of 5 s is waited for but once.
 TEST_F(RedisFault, WhoeverKeepsUsWaitingGetsTheBudgetAndNoMore) {
   PresenceStore* kept = Open();
@@ -190,15 +131,14 @@ TEST_F(RedisFault, WhoeverKeepsUsWaitingGetsTheBudgetAndNoMore) {
         return bytes.empty() ? std::string() : ":" + std::string(999, '0') + "\r\n";
       },
       Duration::Millis(50));
-  PresenceStore* trickled = Open(Url("127.0.0.1", slow.port()));
+  PresenceStore* trickled = Open(Url(slow.port()));
   Impostor silent(session_.loop().get(), [](int, std::string_view) { return std::string(); });
-  PresenceStore* unanswered = Open(Url("127.0.0.1", silent.port(), "secret"));
+  PresenceStore* unanswered = Open(Url(silent.port(), ":secret@"));
   std::promise<void> release;
-  const RedisUrl real = Url("127.0.0.1", server_->port());
   PresenceStore* disk =
-      Open(real, [released = release.get_future().share(), real]() -> absl::StatusOr<RedisUrl> {
+      session_.Open(server_->Url(), [this, released = release.get_future().share()] {
         released.wait();
-        return real;
+        return ParseDatastoreUrl(server_->Url());
       });
 
   const TimePoint begin = session_.loop().Now();
@@ -241,68 +181,27 @@ TEST_F(RedisFault, WhoeverKeepsUsWaitingGetsTheBudgetAndNoMore) {
   }
 }
 
-TEST_F(RedisFault, AnAddressThatSwallowsPacketsGetsTwoSeconds) {
-  const BlackHole hole;
-  ASSERT_NE(hole.port(), 0);
-  PresenceStore* store = Open(Url("127.0.0.1", hole.port()));
-  const TimePoint begin = session_.loop().Now();
-  const auto live = session_.Upsert(store, MakeRecord(1));
-  const Duration took = session_.loop().Now() - begin;
-  EXPECT_EQ(live.status().code(), absl::StatusCode::kUnavailable) << live.status();
-  EXPECT_GT(took, Duration::Millis(1'900));
-  EXPECT_LT(took, Duration::Millis(2'700));
-}
-
-TEST_F(RedisFault, ClosingDoesNotWaitForTheServer) {
-  const BlackHole hole;
-  Impostor silent(session_.loop().get(), [](int, std::string_view) { return std::string(); });
-  for (const uint16_t port : {hole.port(), silent.port()}) {
-    PresenceStore* store = Open(Url("127.0.0.1", port));
-    std::optional<absl::Status> ended;
-    store->Scan([&](const absl::StatusOr<PresenceScan>& scan) { ended = scan.status(); });
-    session_.loop().RunFor(Duration::Millis(50));
-    const TimePoint begin = session_.loop().Now();
-    EXPECT_TRUE(session_.Close(store));
-    EXPECT_LT(session_.loop().Now() - begin, Duration::Millis(500));
-    ASSERT_TRUE(ended.has_value());
-    EXPECT_EQ(ended->code(), absl::StatusCode::kCancelled);
-  }
-}
-
 TEST_F(RedisFault, NamesAndIpv6) {
-  const uint16_t port = server_->port();
-  EXPECT_EQ(session_.Upsert(Open(Url("localhost", port)), MakeRecord(1)).value(), 1u);
+  const auto at = [this](const std::string& host) {
+    return Open(absl::StrCat("redis://", host, ":", server_->port()));
+  };
+  EXPECT_EQ(session_.Upsert(at("localhost"), MakeRecord(1)).value(), 1u);
   // Nobody listens on ::1 at that port.
-  const auto live = session_.Upsert(Open(Url("::1", port)), MakeRecord(1));
+  const auto live = session_.Upsert(at("[::1]"), MakeRecord(1));
   EXPECT_EQ(live.status().code(), absl::StatusCode::kUnavailable);
   EXPECT_TRUE(absl::StrContains(live.status().message(), "::1")) << live.status();
-  const auto none = session_.Upsert(Open(Url(std::string(300, 'x'), port)), MakeRecord(1));
+  const auto none = session_.Upsert(at(std::string(255, 'x')), MakeRecord(1));
   EXPECT_EQ(none.status().code(), absl::StatusCode::kUnavailable) << none.status();
 }
 
 TEST_F(RedisFault, DatabasesAreApart) {
-  RedisUrl third = Url("127.0.0.1", server_->port());
-  third.database = 3;
-  PresenceStore* store = Open(third);
+  PresenceStore* store = Open(server_->Url(3));
   Fill(store, 2);
   EXPECT_EQ(Seen(store), "2/0");
   EXPECT_EQ(Seen(Open()), "0/0");
-  RedisUrl beyond = third;
-  beyond.database = 99;
-  const auto live = session_.Upsert(Open(beyond), MakeRecord(1));
+  const auto live = session_.Upsert(Open(server_->Url(99)), MakeRecord(1));
   EXPECT_EQ(live.status().code(), absl::StatusCode::kFailedPrecondition) << live.status();
   EXPECT_EQ(Run({"EXISTS", Row(1)}), "0");
-}
-
-TEST_F(RedisFault, AConnectionIsGivenBackAfterAWhile) {
-  PresenceStore* store = session_.Adopt(OpenRedisStore(Url("127.0.0.1", server_->port()), nullptr,
-                                                       session_.Options(), Duration::Millis(300)));
-  const auto clients = [&] { return Info(*server_, "clients", "connected_clients") - 1; };
-  for (int i = 0; i < 2; ++i) {
-    Fill(store, 2);
-    EXPECT_EQ(clients(), 1);
-    EXPECT_TRUE(session_.loop().RunUntil([&] { return clients() == 0; }, Duration::Seconds(3)));
-  }
 }
 
 // --- what is stored -----------------------------------------------------------------------------
@@ -422,71 +321,15 @@ TEST_F(RedisFault, AThousandLongRows) {
 
 // --- who may what -------------------------------------------------------------------------------
 
-TEST_F(RedisFault, AChangedPasswordIsFoundByWhoeverLooksForIt) {
-  const uint16_t port = server_->port();
-  auto current = std::make_shared<std::atomic<int>>(1);
-  PresenceStore* informed = Open(Url("127.0.0.1", port), [current, port] {
-    return absl::StatusOr<RedisUrl>(
-        Url("127.0.0.1", port, absl::StrCat("secret-", current->load())));
-  });
-  Run({"CONFIG", "SET", "requirepass", "secret-1"});
-  server_->set_password("secret-1");
-  PresenceStore* uninformed = Open(Url("127.0.0.1", port, "secret-1"));
-  Fill(informed, 1);
-  Fill(uninformed, 1);
-
-  Run({"CONFIG", "SET", "requirepass", "secret-2"});
-  server_->set_password("secret-2");
-  Run({"CLIENT", "KILL", "TYPE", "normal"});
-  *current = 2;
-  EXPECT_TRUE(session_.Upsert(informed, MakeRecord(1)).ok());
-  const auto refused = session_.Upsert(uninformed, MakeRecord(1));
-  EXPECT_EQ(refused.status().code(), absl::StatusCode::kUnauthenticated) << refused.status();
-  EXPECT_FALSE(absl::StrContains(refused.status().message(), "secret-")) << refused.status();
-  // It stays an error, and ends by itself when the old password holds again.
-  EXPECT_EQ(session_.Scan(uninformed).status().code(), absl::StatusCode::kUnauthenticated);
-  Run({"CONFIG", "SET", "requirepass", "secret-1"});
-  server_->set_password("secret-1");
-  EXPECT_TRUE(session_.Scan(uninformed).ok());
-}
-
 TEST_F(RedisFault, NoPasswordWhereOneIsAsked) {
   Run({"CONFIG", "SET", "requirepass", "secret"});
-  server_->set_password("secret");
   EXPECT_EQ(session_.Scan(Open()).status().code(), absl::StatusCode::kUnauthenticated);
 }
 
 TEST_F(RedisFault, APasswordWhereNoneIsAsked) {
-  const auto scan = session_.Scan(Open(Url("127.0.0.1", server_->port(), "hunter2")));
+  const auto scan = session_.Scan(Open(Url(server_->port(), ":hunter2@")));
   EXPECT_EQ(scan.status().code(), absl::StatusCode::kUnauthenticated) << scan.status();
   EXPECT_FALSE(absl::StrContains(scan.status().message(), "hunter2")) << scan.status();
-}
-
-TEST_F(RedisFault, AStoreThatMovedIsShownWhereItIs) {
-  RedisUrl now = Url("127.0.0.1", server_->port(), "");
-  now.database = 7;
-  // Port 1 refuses.
-  RedisUrl source = Url("127.0.0.1", 1);
-  PresenceStore* store = Open(source, [&source] { return absl::StatusOr<RedisUrl>(source); });
-  EXPECT_FALSE(session_.Scan(store).ok());
-  EXPECT_EQ(store->shown(), "redis://127.0.0.1:1/0");
-  source = now;
-  EXPECT_TRUE(session_.Scan(store).ok());
-  EXPECT_EQ(store->shown(), absl::StrCat("redis://127.0.0.1:", server_->port(), "/7"));
-}
-
-TEST_F(RedisFault, ASourceThatFailsIsAnError) {
-  bool works = false;
-  const RedisUrl url = Url("127.0.0.1", server_->port());
-  PresenceStore* store = Open(url, [&works, url]() -> absl::StatusOr<RedisUrl> {
-    if (!works) return absl::NotFoundError("/etc/muster/redis.secret: no such file");
-    return url;
-  });
-  const auto live = session_.Upsert(store, MakeRecord(1));
-  EXPECT_EQ(live.status().code(), absl::StatusCode::kFailedPrecondition);
-  EXPECT_TRUE(absl::StrContains(live.status().message(), "redis.secret")) << live.status();
-  works = true;
-  EXPECT_TRUE(session_.Upsert(store, MakeRecord(1)).ok());
 }
 
 // The line that README.md gives to administrators.
@@ -526,16 +369,29 @@ TEST_F(RedisFault, RightsOfUsers) {
   EXPECT_EQ(scan.status().code(), absl::StatusCode::kPermissionDenied) << scan.status();
 }
 
-TEST_F(RedisFault, AFullServerIsReadFromAllTheSame) {
+TEST_F(RedisFault, AServerWithoutMemoryStillErases) {
   PresenceStore* store = Open();
-  Fill(store, 3);
+  Fill(store, 1);
   Run({"CONFIG", "SET", "maxmemory", "1"});
-  const auto live = session_.Upsert(store, MakeRecord(4));
-  EXPECT_EQ(live.status().code(), absl::StatusCode::kResourceExhausted) << live.status();
-  EXPECT_EQ(Seen(store), "3/0");
   EXPECT_EQ(session_.Erase(store, MakeId(1), kTop).value(), true);
-  Run({"CONFIG", "SET", "maxmemory", "0"});
-  EXPECT_EQ(session_.Upsert(store, MakeRecord(4)).value(), 3u);
+}
+
+// Redis saves within a second after a write, and then notices the full disk.
+TEST_F(RedisFault, AServerThatCannotSaveIsReadFromAllTheSame) {
+  const contract::TempFolder folder;
+  const contract::SmallDisk disk(folder.path, 512);
+  const auto saving = RedisServer::Start({.save_folder = folder.path}).value();
+  PresenceStore* store = Open(saving->Url());
+  disk.Fill();
+  absl::Status status;
+  const auto writes = [&] {
+    return (status = session_.Upsert(store, MakeRecord(1)).status()).ok();
+  };
+  ASSERT_TRUE(session_.loop().RunUntil([&] { return !writes(); }, Duration::Seconds(25)));
+  EXPECT_TRUE(absl::StrContains(status.message(), "MISCONF")) << status;
+  EXPECT_EQ(Seen(store), "1/0");
+  disk.Free();
+  EXPECT_TRUE(session_.loop().RunUntil(writes, Duration::Seconds(25))) << status;
 }
 
 TEST_F(RedisFault, AReplicaIsReadFromAndNotWrittenTo) {

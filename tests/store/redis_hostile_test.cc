@@ -28,11 +28,7 @@ using fixtures::Impostor;
 class RedisHostile : public ::testing::Test {
  protected:
   PresenceStore* Open(const Impostor& impostor, const std::string& password = "") {
-    RedisUrl url;
-    url.host = "127.0.0.1";
-    url.port = impostor.port();
-    url.password = password;
-    return session_.Adopt(OpenRedisStore(url, nullptr, session_.Options()));
+    return session_.Open(absl::StrCat("redis://:", password, "@127.0.0.1:", impostor.port()));
   }
   // A server that answers the same to whatever it is asked.
   Impostor Parrot(std::string words) {

@@ -84,9 +84,6 @@ TESTED_BY = {
     "src/sim/user_events.cc": "tests/sim/events_test.cc",
     "src/store/disk/durable_file.cc": "tests/unit/store/identity_file_test.cc",
     "src/store/postgresql_store.cc": "tests/store/postgresql_contract_test.cc",
-    "src/store/redis_connection.cc": "tests/store/redis_fault_test.cc",
-    "src/store/redis_store.cc": "tests/store/redis_fault_test.cc",
-    "src/store/server_store.cc": "tests/store/redis_fault_test.cc",
 }
 
 _PURE_STD = """

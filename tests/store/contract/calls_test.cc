@@ -157,11 +157,37 @@ TEST_P(PresenceContract, CallbacksMayCloseTheStore) {
     EXPECT_TRUE(live.ok()) << live.status();
     store->Close([&] { closed = true; });
     EXPECT_FALSE(closed) << "closed was called within Close";
+    store->Scan(protocol.Scan(1));
   });
   store->Scan(protocol.Scan(0));
   ASSERT_TRUE(session_->loop().RunUntil([&] { return closed; }, kPatience));
-  ASSERT_EQ(protocol.ended().size(), 1u);
-  EXPECT_EQ(protocol.ended()[0].second, absl::StatusCode::kCancelled);
+  ASSERT_EQ(protocol.ended().size(), 2u);
+  EXPECT_EQ(protocol.ended()[0], std::make_pair(0, absl::StatusCode::kCancelled));
+  EXPECT_EQ(protocol.ended()[1], std::make_pair(1, absl::StatusCode::kCancelled));
+}
+
+TEST_P(PresenceContract, WhatHasEndedKeepsItsResultThoughTheStoreCloses) {
+  PresenceStore* store = Open();
+  Protocol protocol;
+  for (size_t call = 0; call <= PresenceStore::kQueueMax; ++call) store->Scan(protocol.Scan(0));
+  ASSERT_TRUE(session_->Close(store));
+  EXPECT_EQ(protocol.ended().back().second, absl::StatusCode::kResourceExhausted);
+}
+
+// After Close, each call fails without any work.
+TEST_P(PresenceContract, ACallerThatNeverRestsDoesNotHoldTheLoopUp) {
+  auto store = place_->Open(session_->Options("prod"));
+  int calls = 0;
+  bool closed = false;
+  PresenceStore::ScanDone again = [&](const absl::StatusOr<PresenceScan>&) {
+    if (++calls < 100) store->Scan(again);
+  };
+  store->Scan(again);
+  store->Close([&] { closed = true; });
+  for (int turn = 0; turn < 2; ++turn) session_->loop().RunPending();
+  EXPECT_LE(calls, 2);
+  ASSERT_TRUE(session_->loop().RunUntil([&] { return closed; }, kPatience));
+  EXPECT_EQ(calls, 100);
 }
 
 // An agent lives for months between two operations.

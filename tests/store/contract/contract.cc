@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_join.h"
+#include "src/store/presence_factory.h"
 
 namespace muster::store::contract {
 namespace {
@@ -20,6 +21,10 @@ const std::map<HostId, int>& NumbersOfIds() {
 }
 
 }  // namespace
+
+std::unique_ptr<PresenceStore> Place::Open(PresenceOptions options) {
+  return OpenPresenceStore(ParseDatastoreUrl(Url()).value(), nullptr, std::move(options));
+}
 
 void PresenceContract::SetUp() {
   session_ = std::make_unique<Session>();

@@ -8,6 +8,7 @@
 #include <ostream>
 #include <string>
 
+#include "absl/status/status.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/store/presence_store.h"
@@ -24,8 +25,9 @@ class Place {
  public:
   virtual ~Place() = default;
 
+  virtual std::string Url() = 0;
   // A handle of its own on this place, as another process would have it.
-  virtual std::unique_ptr<PresenceStore> Open(PresenceOptions options) = 0;
+  virtual std::unique_ptr<PresenceStore> Open(PresenceOptions options);
 
   // Whether rows live by the clocks of PresenceOptions: then tests advance those instead of
   // waiting in real time.
@@ -39,12 +41,30 @@ class Place {
   virtual void Wipe() = 0;
   // How many rows of the cluster take up room, those included that have expired.
   virtual size_t StoredRows(const std::string& cluster) = 0;
+
+  // Faults, each with its end.
+  // The server is killed, or the folder of the file is gone.
+  virtual void TakeAway() = 0;
+  virtual void BringBack() = 0;
+  // The server or the disk stands still.
+  virtual void Freeze() = 0;
+  virtual void Thaw() = 0;
+  // No room is left for rows. A test that needs this calls UseSmallDisk before it opens a store.
+  virtual void UseSmallDisk() {}
+  virtual void Fill() = 0;
+  virtual void Free() = 0;
+  // Only for servers. Ends all sessions. Url() then has the new password; the first is kPassword.
+  virtual void ChangePassword(const std::string& /*password*/) {}
 };
 
-// The parameter of the suite: how a kind of place is made.
+// The parameter of the suite: how a kind of place is made, and how its faults show.
 struct PlaceKind {
   std::string name;  // letters and digits: "Redis"
   std::function<std::unique_ptr<Place>()> make;
+  std::string says_gone;            // a part of the error after TakeAway
+  std::string says_full;            // and after Fill
+  bool keeps_rows = true;           // until BringBack
+  absl::StatusCode swallowed = {};  // if the address of a server swallows all packets
 
   friend void PrintTo(const PlaceKind& kind, std::ostream* out) { *out << kind.name; }
 };
@@ -55,6 +75,7 @@ class PresenceContract : public testing::TestWithParam<PlaceKind> {
   void TearDown() override;
 
   PresenceStore* Open(const std::string& cluster = "prod");
+  TimePoint Now() { return session_->loop().Now(); }
   // Lets `span` go by for the rows: by the injected clocks, else in real time.
   void Pass(Duration span);
   // Scans every 50 ms (real or injected) until `count` rows are live or `budget` has gone by.
@@ -65,6 +86,10 @@ class PresenceContract : public testing::TestWithParam<PlaceKind> {
   std::unique_ptr<Place> place_;
   std::unique_ptr<Session> session_;
 };
+
+// The faults of all kinds, and those that only servers have.
+class PresenceFaults : public PresenceContract {};
+class ServerFaults : public PresenceContract {};
 
 // For INSTANTIATE_TEST_SUITE_P: names the tests after the kind.
 inline std::string PlaceName(const testing::TestParamInfo<PlaceKind>& info) {

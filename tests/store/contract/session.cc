@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "src/base/hash.h"
+#include "src/store/presence_factory.h"
 
 namespace muster::store::contract {
 namespace {
@@ -28,7 +29,27 @@ int64_t RealMonotonicMicros() {
       .count();
 }
 
+// Starts an operation, and turns the loop until it calls back.
+template <typename Result, typename Start>
+absl::StatusOr<Result> Await(Loop* loop, Start start) {
+  const auto answer = std::make_shared<std::optional<absl::StatusOr<Result>>>();
+  start([answer](absl::StatusOr<Result> result) { *answer = std::move(result); });
+  if (!loop->RunUntil([&] { return answer->has_value(); }, kPatience)) {
+    return absl::InternalError("the operation never called back");
+  }
+  return std::move(**answer);
+}
+
 }  // namespace
+
+std::string ExpectError(const absl::Status& status, absl::StatusCode code) {
+  EXPECT_EQ(status.code(), code) << status;
+  const std::string text(status.message());
+  EXPECT_EQ(text.find(kPassword), std::string::npos) << text;
+  for (const char c : text) EXPECT_TRUE(c >= ' ' && c < 0x7f) << text;
+  EXPECT_FALSE(status.ok() || text.empty());
+  return text;
+}
 
 HostId MakeId(uint64_t n) { return {Mix64(n), Mix64(~n)}; }
 
@@ -59,7 +80,7 @@ PresenceOptions Session::Options(const std::string& cluster) {
   PresenceOptions options;
   options.loop = loop_.get();
   options.cluster = cluster;
-  options.wall_us = [this] { return RealWallMicros() + step_us_ + wall_step_us_; };
+  options.wall_us = [this] { return RealWallMicros() + step_us_; };
   options.monotonic = [this] { return TimePoint::FromMicros(RealMonotonicMicros() + step_us_); };
   options.on_notice = [this](const std::string& text) { notices_.push_back(text); };
   return options;
@@ -70,6 +91,10 @@ void Session::AdvanceClocks(Duration span) { step_us_ += span.micros(); }
 PresenceStore* Session::Adopt(std::unique_ptr<PresenceStore> store) {
   stores_.push_back(std::move(store));
   return stores_.back().get();
+}
+
+PresenceStore* Session::Open(const std::string& url, UrlSource fresh) {
+  return Adopt(OpenPresenceStore(ParseDatastoreUrl(url).value(), std::move(fresh), Options()));
 }
 
 bool Session::Close(PresenceStore* store, Duration budget) {
@@ -88,30 +113,24 @@ bool Session::Close(PresenceStore* store, Duration budget) {
 
 absl::StatusOr<size_t> Session::Upsert(PresenceStore* store, const PresenceRecord& record,
                                        Duration ttl) {
-  auto answer = std::make_shared<std::optional<absl::StatusOr<size_t>>>();
-  store->Upsert(record, ttl, [answer](const absl::StatusOr<size_t>& live) { *answer = live; });
-  if (!loop_.RunUntil([&] { return answer->has_value(); }, kPatience)) {
-    return absl::InternalError("Upsert never called back");
-  }
-  return **answer;
+  return Await<size_t>(&loop_, [&](auto done) { store->Upsert(record, ttl, done); });
 }
 
 absl::StatusOr<PresenceScan> Session::Scan(PresenceStore* store) {
-  auto answer = std::make_shared<std::optional<absl::StatusOr<PresenceScan>>>();
-  store->Scan([answer](absl::StatusOr<PresenceScan> scan) { *answer = std::move(scan); });
-  if (!loop_.RunUntil([&] { return answer->has_value(); }, kPatience)) {
-    return absl::InternalError("Scan never called back");
-  }
-  return std::move(**answer);
+  return Await<PresenceScan>(&loop_, [&](auto done) { store->Scan(done); });
 }
 
 absl::StatusOr<bool> Session::Erase(PresenceStore* store, const HostId& id, Incarnation upto) {
-  auto answer = std::make_shared<std::optional<absl::StatusOr<bool>>>();
-  store->Erase(id, upto, [answer](const absl::StatusOr<bool>& removed) { *answer = removed; });
-  if (!loop_.RunUntil([&] { return answer->has_value(); }, kPatience)) {
-    return absl::InternalError("Erase never called back");
-  }
-  return **answer;
+  return Await<bool>(&loop_, [&](auto done) { store->Erase(id, upto, done); });
+}
+
+void Session::ExpectWorks(PresenceStore* store, uint64_t n) {
+  const auto live = Upsert(store, MakeRecord(n));
+  EXPECT_TRUE(live.ok()) << live.status();
+  const auto scan = Scan(store);
+  ASSERT_TRUE(scan.ok()) << scan.status();
+  EXPECT_TRUE(std::any_of(scan->rows.begin(), scan->rows.end(),
+                          [n](const PresenceRow& row) { return row.record.id == MakeId(n); }));
 }
 
 }  // namespace muster::store::contract

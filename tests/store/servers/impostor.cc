@@ -108,6 +108,7 @@ void Impostor::OnConnection(uv_stream_t* stream, int status) {
       },
       OnBytes);
   self->Say(peer, self->answer_(peer->number, ""));
+  if (self->hangs_up_) self->Drop(peer);
 }
 
 void Impostor::OnBytes(uv_stream_t* stream, ssize_t count, const uv_buf_t* buffer) {

@@ -26,6 +26,8 @@ class Impostor {
   Impostor& operator=(const Impostor&) = delete;
   ~Impostor();
 
+  // From now on, it closes each connection after its first answer.
+  void HangUpAtOnce() { hangs_up_ = true; }
   uint16_t port() const { return port_; }
   int connections() const { return connections_; }
   // Connections that the other side has not closed.
@@ -48,6 +50,7 @@ class Impostor {
   Trickle* trickle_;
   uint16_t port_ = 0;
   int connections_ = 0;
+  bool hangs_up_ = false;
   std::vector<Peer*> peers_;
 };
 

@@ -127,9 +127,6 @@ absl::Status RedisServer::Launch() {
   if (!options_.password.empty()) {
     arguments.insert(arguments.end(), {"--requirepass", options_.password});
   }
-  if (!options_.max_memory.empty()) {
-    arguments.insert(arguments.end(), {"--maxmemory", options_.max_memory});
-  }
   process_.Kill();
   absl::StatusOr<e2e::Process> process = e2e::Process::Start(
       {.argv = arguments, .environment = {}, .stdout_path = log, .stderr_path = log});

@@ -15,10 +15,9 @@
 namespace muster::store::fixtures {
 
 struct RedisServerOptions {
-  std::string password;    // of the default user; empty: none
-  std::string max_memory;  // "3mb"; empty: no limit
+  std::string password = {};  // of the default user; empty: none
   // Where it saves what it holds, each second in which something was written; empty: nowhere.
-  std::string save_folder;
+  std::string save_folder = {};
 };
 
 // A real Redis server on 127.0.0.1, in a folder of its own in /tmp. It ends with this object, and

@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "src/runtime/loop/clock.h"
-#include "src/store/memory_store.h"
 #include "tests/unit/agent/test_host.h"
 #include "tests/unit/runtime/loop.h"
+#include "tests/unit/store/memory_store.h"
 
 namespace muster::agent {
 namespace {
@@ -52,7 +52,7 @@ class PresenceKeeperTest : public testing::Test {
     options.url = "memory:";
     options.seed = number;
     options.open = [this](store::PresenceOptions wanted) {
-      return store::OpenMemoryStore(std::move(wanted), table_);
+      return std::make_unique<store::fixtures::MemoryStore>(std::move(wanted), &table_);
     };
     options.on_event = [host](api::StoreEvent event, const std::string& detail) {
       host->events.emplace_back(event, detail);
@@ -102,12 +102,6 @@ class PresenceKeeperTest : public testing::Test {
 
   // A row of a host that does not exist.
   void Plant(uint64_t id, const Address& address, Incarnation incarnation) {
-    store::PresenceOptions options;
-    options.loop = loop_.get();
-    options.cluster = "default";
-    options.wall_us = runtime::UnixMicrosNow;
-    options.monotonic = runtime::MonotonicNow;
-    const auto other = store::OpenMemoryStore(options, table_);
     store::PresenceRecord record;
     record.cluster = "default";
     record.id = {id, 1};
@@ -115,24 +109,18 @@ class PresenceKeeperTest : public testing::Test {
     record.address = address;
     record.incarnation = incarnation;
     record.agent = "test";
-    bool done = false;
-    other->Upsert(record, Duration::Seconds(3600), [&](const absl::StatusOr<size_t>& live) {
-      EXPECT_TRUE(live.ok()) << live.status();
-      done = true;
-    });
-    EXPECT_TRUE(loop_.RunUntil([&] { return done; }));
-    loop_.Close(*other);
+    table_.rows[record.id] = {record, runtime::MonotonicNow(), Duration::Seconds(3600)};
   }
 
   runtime::Loop loop_;
-  std::shared_ptr<store::MemoryTable> table_ = std::make_shared<store::MemoryTable>();
+  store::fixtures::MemoryTable table_;
   std::vector<std::unique_ptr<TestHost>> hosts_;
 };
 
 TEST_F(PresenceKeeperTest, HostsThatStartTogetherFindEachOtherThroughTheStoreAlone) {
   for (uint64_t i = 1; i <= 6; ++i) Start(i);
   EXPECT_TRUE(Meet(6));
-  EXPECT_TRUE(loop_.RunUntil([&] { return table_->CountRows("default") == 6; }));
+  EXPECT_TRUE(loop_.RunUntil([&] { return table_.rows.size() == 6; }));
   for (const auto& host : hosts_) {
     EXPECT_EQ(host->keeper->status().state, State::kOk);
     EXPECT_EQ(host->keeper->status().refreshes, 1u);
@@ -143,7 +131,7 @@ TEST_F(PresenceKeeperTest, HostsThatStartTogetherFindEachOtherThroughTheStoreAlo
 
 TEST_F(PresenceKeeperTest, ItsRowSaysWhoItIs) {
   TestHost& host = Start(1);
-  ASSERT_TRUE(loop_.RunUntil([&] { return table_->CountRows("default") == 1; }));
+  ASSERT_TRUE(loop_.RunUntil([&] { return table_.rows.size() == 1; }));
   const std::vector<store::PresenceRow> rows = Rows(host);
   ASSERT_EQ(rows.size(), 1u);
   const store::PresenceRecord& record = rows[0].record;
@@ -159,7 +147,7 @@ TEST_F(PresenceKeeperTest, ItsRowSaysWhoItIs) {
 
 TEST_F(PresenceKeeperTest, ChangedTagsReachTheRow) {
   TestHost& host = Start(1);
-  ASSERT_TRUE(loop_.RunUntil([&] { return table_->CountRows("default") == 1; }));
+  ASSERT_TRUE(loop_.RunUntil([&] { return table_.rows.size() == 1; }));
   ASSERT_TRUE(host.driver->SetTags({{"role", "web"}}).ok());
   ASSERT_TRUE(loop_.RunUntil([&] { return host.keeper->status().refreshes == 2; }));
   const std::vector<store::PresenceRow> rows = Rows(host);
@@ -171,14 +159,14 @@ TEST_F(PresenceKeeperTest, ChangedTagsReachTheRow) {
 
 TEST_F(PresenceKeeperTest, AGracefulEndTakesTheRowAndACrashLeavesIt) {
   TestHost& first = Start(1);
-  ASSERT_TRUE(loop_.RunUntil([&] { return table_->CountRows("default") == 1; }));
+  ASSERT_TRUE(loop_.RunUntil([&] { return table_.rows.size() == 1; }));
   Stop(first, false);
-  EXPECT_EQ(table_->CountRows("default"), 1u);
+  EXPECT_EQ(table_.rows.size(), 1u);
   TestHost& again = Start(1);
   ASSERT_TRUE(loop_.RunUntil([&] { return again.keeper->status().refreshes == 1; }));
-  EXPECT_EQ(table_->CountRows("default"), 1u) << "the row of its own last run, at another address";
+  EXPECT_EQ(table_.rows.size(), 1u) << "the row of its own last run, at another address";
   Stop(again, true);
-  EXPECT_EQ(table_->CountRows("default"), 0u);
+  EXPECT_EQ(table_.rows.size(), 0u);
 }
 
 TEST_F(PresenceKeeperTest, DeadRowsDelayNothing) {
@@ -188,7 +176,7 @@ TEST_F(PresenceKeeperTest, DeadRowsDelayNothing) {
   Start(1);
   Start(2);
   EXPECT_TRUE(Meet(2));
-  EXPECT_TRUE(loop_.RunUntil([&] { return table_->CountRows("default") == 202; }));
+  EXPECT_TRUE(loop_.RunUntil([&] { return table_.rows.size() == 202; }));
 }
 
 TEST_F(PresenceKeeperTest, ACopyOfADataFolderIsRefusedAndTakesNobodysRow) {
@@ -205,7 +193,7 @@ TEST_F(PresenceKeeperTest, RowsOfHostsThatLeftAreRemovedUnlessTheyStartedAgain) 
   TestHost& stays = Start(1);
   TestHost& goes = Start(2);
   ASSERT_TRUE(Meet(2));
-  ASSERT_TRUE(loop_.RunUntil([&] { return table_->CountRows("default") == 2; }));
+  ASSERT_TRUE(loop_.RunUntil([&] { return table_.rows.size() == 2; }));
   const HostId gone = goes.id();
   const Address address = goes.driver->bound();
   const Incarnation last = goes.driver->node().members().self().incarnation;
@@ -215,9 +203,9 @@ TEST_F(PresenceKeeperTest, RowsOfHostsThatLeftAreRemovedUnlessTheyStartedAgain) 
     return member != nullptr && member->state == wire::State::kLeft;
   }));
   Stop(goes, false);  // it could not remove its own row
-  ASSERT_EQ(table_->CountRows("default"), 2u);
+  ASSERT_EQ(table_.rows.size(), 2u);
   stays.keeper->Forget(gone);
-  ASSERT_TRUE(loop_.RunUntil([&] { return table_->CountRows("default") == 1; }));
+  ASSERT_TRUE(loop_.RunUntil([&] { return table_.rows.size() == 1; }));
 
   Plant(2, address, Incarnation::Of(last.epoch() + 1, 0));
   stays.keeper->Forget(gone);
@@ -233,13 +221,13 @@ TEST_F(PresenceKeeperTest, ThePrunedHaveLeftToo) {
   TestHost& stays = Start(1);
   TestHost& goes = Start(2);
   ASSERT_TRUE(Meet(2));
-  ASSERT_TRUE(loop_.RunUntil([&] { return table_->CountRows("default") == 2; }));
+  ASSERT_TRUE(loop_.RunUntil([&] { return table_.rows.size() == 2; }));
   const HostId gone = goes.id();
   Stop(goes, false);
   ASSERT_TRUE(stays.driver->ForceLeave(gone, /*prune=*/true, /*evict=*/true).ok());
   // When an agent writes its record, it learns that there are more rows than members.
   ASSERT_TRUE(stays.driver->SetTags({{"a", "1"}}).ok());
-  EXPECT_TRUE(loop_.RunUntil([&] { return table_->CountRows("default") == 1; }));
+  EXPECT_TRUE(loop_.RunUntil([&] { return table_.rows.size() == 1; }));
   EXPECT_TRUE(loop_.RunUntil([&] { return stays.keeper->status().erases == 1; }));
   EXPECT_EQ(stays.keeper->status().rows, 1u);
 }
@@ -248,8 +236,8 @@ TEST_F(PresenceKeeperTest, AFailingStoreIsToldOnceAndRecoversByItself) {
   TestHost& host = Start(1);
   TestHost& other = Start(2);
   ASSERT_TRUE(Meet(2));
-  ASSERT_TRUE(loop_.RunUntil([&] { return table_->CountRows("default") == 2; }));
-  table_->FailWith(absl::UnavailableError("the disk is gone"));
+  ASSERT_TRUE(loop_.RunUntil([&] { return table_.rows.size() == 2; }));
+  table_.read_error = table_.write_error = absl::UnavailableError("the disk is gone");
   ASSERT_TRUE(host.driver->SetTags({{"a", "1"}}).ok());
   ASSERT_TRUE(loop_.RunUntil([&] { return host.keeper->status().refresh_errors >= 2; }));
   EXPECT_EQ(host.keeper->status().state, State::kFailing);
@@ -259,7 +247,7 @@ TEST_F(PresenceKeeperTest, AFailingStoreIsToldOnceAndRecoversByItself) {
   EXPECT_EQ(host.up(), 2u);
   EXPECT_EQ(other.up(), 2u);
 
-  table_->FailWith(absl::OkStatus());
+  table_.read_error = table_.write_error = absl::OkStatus();
   ASSERT_TRUE(loop_.RunUntil([&] { return host.keeper->status().state == State::kOk; }));
   EXPECT_EQ(host.keeper->status().error, "");
   ASSERT_EQ(host.events.size(), 2u);
@@ -267,10 +255,10 @@ TEST_F(PresenceKeeperTest, AFailingStoreIsToldOnceAndRecoversByItself) {
 }
 
 TEST_F(PresenceKeeperTest, AListThatIsAnsweredIsASignOfLifeOfTheStore) {
-  table_->FailWith(absl::UnavailableError("the disk is gone"));
+  table_.read_error = table_.write_error = absl::UnavailableError("the disk is gone");
   TestHost& host = Start(1);
   ASSERT_TRUE(loop_.RunUntil([&] { return host.keeper->status().state == State::kFailing; }));
-  table_->FailWith(absl::OkStatus());
+  table_.read_error = table_.write_error = absl::OkStatus();
   Rows(host);
   const TimePoint listed = runtime::MonotonicNow();
   EXPECT_TRUE(loop_.RunUntil([&] { return host.keeper->status().state == State::kOk; }));
@@ -282,7 +270,7 @@ TEST_F(PresenceKeeperTest, AListThatIsAnsweredIsASignOfLifeOfTheStore) {
 TEST_F(PresenceKeeperTest, AStoreThatIsOnlyReadIsFailingAllTheWhile) {
   TestHost& host = Start(1);
   ASSERT_TRUE(loop_.RunUntil([&] { return host.keeper->status().refreshes == 1; }));
-  table_->FailWritesWith(absl::ResourceExhaustedError("the disk is full"));
+  table_.write_error = absl::ResourceExhaustedError("the disk is full");
   ASSERT_TRUE(host.driver->SetTags({{"a", "1"}}).ok());
   ASSERT_TRUE(loop_.RunUntil([&] { return host.keeper->status().state == State::kFailing; }));
   const TimePoint since = host.keeper->status().since;
@@ -294,7 +282,7 @@ TEST_F(PresenceKeeperTest, AStoreThatIsOnlyReadIsFailingAllTheWhile) {
   ASSERT_TRUE(loop_.RunUntil([&] { return host.keeper->status().refresh_errors >= 2; }));
   EXPECT_EQ(host.keeper->status().since, since) << "since when must not move";
   EXPECT_EQ(host.events.size(), 1u) << "told once";
-  table_->FailWritesWith(absl::OkStatus());
+  table_.write_error = absl::OkStatus();
   ASSERT_TRUE(loop_.RunUntil([&] { return host.keeper->status().state == State::kOk; }));
   ASSERT_EQ(host.events.size(), 2u);
   EXPECT_EQ(host.events[1].first, api::StoreEvent::kRecovered);
@@ -305,7 +293,7 @@ TEST_F(PresenceKeeperTest, ARemovalThatFailedIsForgottenOnceThereIsNothingToRemo
   TestHost& host = Start(1);
   ASSERT_TRUE(loop_.RunUntil([&] { return host.keeper->status().refreshes == 1; }));
   Plant(2, Address::V4(kLoopback, 9), Incarnation::Of(1, 0));
-  table_->FailWritesWith(absl::PermissionDeniedError("no DELETE"));
+  table_.write_error = absl::PermissionDeniedError("no DELETE");
   bool ended = false;
   host.keeper->Purge({2, 1}, Incarnation::Of(1, 0), [&](const absl::StatusOr<bool>& removed) {
     EXPECT_FALSE(removed.ok());
@@ -314,14 +302,14 @@ TEST_F(PresenceKeeperTest, ARemovalThatFailedIsForgottenOnceThereIsNothingToRemo
   ASSERT_TRUE(loop_.RunUntil([&] { return ended; }));
   EXPECT_EQ(host.keeper->status().state, State::kFailing);
   EXPECT_EQ(host.keeper->status().erase_errors, 1u);
-  table_->FailWritesWith(absl::OkStatus());
+  table_.write_error = absl::OkStatus();
   ASSERT_TRUE(host.driver->SetTags({{"a", "1"}})
                   .ok());  // there are more rows than members, so the agent scans
   EXPECT_TRUE(loop_.RunUntil([&] { return host.keeper->status().state == State::kOk; }));
 }
 
 TEST_F(PresenceKeeperTest, AHangingStoreDoesNotKeepAnybodyFromStopping) {
-  table_->Hang(true);
+  table_.hangs = true;
   TestHost& host = Start(1);
   EXPECT_EQ(host.keeper->status().state, State::kStarting);
   const TimePoint begin = runtime::MonotonicNow();
@@ -331,15 +319,15 @@ TEST_F(PresenceKeeperTest, AHangingStoreDoesNotKeepAnybodyFromStopping) {
 
 TEST_F(PresenceKeeperTest, AWipedStoreFillsAgain) {
   TestHost& host = Start(1);
-  ASSERT_TRUE(loop_.RunUntil([&] { return table_->CountRows("default") == 1; }));
-  table_->Clear();
+  ASSERT_TRUE(loop_.RunUntil([&] { return table_.rows.size() == 1; }));
+  table_.rows.clear();
   ASSERT_TRUE(host.driver->SetTags({{"a", "1"}}).ok());
-  EXPECT_TRUE(loop_.RunUntil([&] { return table_->CountRows("default") == 1; }));
+  EXPECT_TRUE(loop_.RunUntil([&] { return table_.rows.size() == 1; }));
 }
 
 TEST_F(PresenceKeeperTest, RowsThatCannotBeReadAreCounted) {
   Plant(9, Address::V4(kLoopback, 9), Incarnation::Of(1, 0));
-  ASSERT_TRUE(table_->DamageRow("default", {9, 1}));
+  table_.rows.at({9, 1}).is_damaged = true;
   TestHost& host = Start(1);
   ASSERT_TRUE(loop_.RunUntil([&] { return host.keeper->status().looks == 1; }));
   EXPECT_EQ(host.keeper->status().damaged_rows, 1u);

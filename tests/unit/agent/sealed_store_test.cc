@@ -9,15 +9,14 @@
 #include <vector>
 
 #include "src/seal/cluster_key.h"
-#include "src/store/memory_store.h"
 #include "tests/unit/runtime/loop.h"
+#include "tests/unit/store/memory_store.h"
 #include "tests/unit/store/sample_records.h"
 
 namespace muster::agent {
 namespace {
 
 using seal::Encryption;
-using store::MemoryTable;
 using store::PresenceScan;
 using store::PresenceStore;
 using store::fixtures::SampleRecord;
@@ -36,7 +35,8 @@ class SealedStoreTest : public testing::Test {
     options.cluster = "prod";
     options.wall_us = [] { return int64_t{1'700'000'000'000'000}; };
     options.monotonic = [] { return TimePoint::FromMicros(1'000'000); };
-    auto plain = store::OpenMemoryStore(std::move(options), table_);
+    std::unique_ptr<PresenceStore> plain =
+        std::make_unique<store::fixtures::MemoryStore>(std::move(options), &table_);
     stores_.push_back(keys == nullptr ? std::move(plain)
                                       : SealRows(std::move(plain), {keys, nullptr, encryption}));
     return stores_.back().get();
@@ -55,7 +55,7 @@ class SealedStoreTest : public testing::Test {
   }
 
   runtime::Loop loop_;
-  std::shared_ptr<MemoryTable> table_ = std::make_shared<MemoryTable>();
+  store::fixtures::MemoryTable table_;
   const seal::KeyRing our_ring_ = *seal::KeyRing::FromText(seal::ClusterKey::Make().ToText());
   const seal::KeyRing their_ring_ = *seal::KeyRing::FromText(seal::ClusterKey::Make().ToText());
   std::vector<std::unique_ptr<PresenceStore>> stores_;

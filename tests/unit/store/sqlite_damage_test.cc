@@ -209,7 +209,7 @@ TEST_F(SqliteDamageTest, DamageUnderAnOpenConnection) {
     ASSERT_TRUE(scan.ok()) << scan.status();
     ExpectNothingInvented(*scan);
     ASSERT_TRUE(file->Upsert(SampleRecord(1), kTtl).ok());
-    file->Close();
+    file->Disconnect();
     ExpectWorks(Open().get(), "round " + std::to_string(i));
     if (HasFatalFailure()) return;
   }

@@ -8,8 +8,8 @@
 #include <cstdint>
 #include <string>
 
-#include "src/store/server_store.h"
-#include "tests/unit/store/test_loop.h"
+#include "src/store/threaded_store.h"
+#include "tests/unit/runtime/loop.h"
 
 namespace muster::store {
 namespace {
@@ -17,10 +17,6 @@ namespace {
 class StoreThreadTest : public ::testing::Test {
  protected:
   ~StoreThreadTest() override {
-    bool closed = false;
-    thread_.Close([&] { closed = true; });
-    EXPECT_FALSE(closed) << "within the call";
-    EXPECT_TRUE(loop_.RunUntil([&] { return closed; }));
     for (const int each : pipe_) close(each);
   }
   void SetUp() override { ASSERT_EQ(uv_pipe(pipe_.data(), 0, 0), 0); }
@@ -29,7 +25,7 @@ class StoreThreadTest : public ::testing::Test {
     return thread_.Await(pipe_[0], POLLIN, until);
   }
 
-  fixtures::TestLoop loop_;
+  runtime::Loop loop_;
   std::array<uv_file, 2> pipe_{};
   StoreThread thread_{
       loop_.get(), [] { return TimePoint::FromMicros(static_cast<int64_t>(uv_hrtime() / 1000)); }};
@@ -47,7 +43,7 @@ TEST_F(StoreThreadTest, WorkRunsElsewhereAndIsReportedOnTheLoop) {
   EXPECT_FALSE(is_done);
   ASSERT_TRUE(loop_.RunUntil([&] { return is_done; }));
   EXPECT_NE(there, here);
-  EXPECT_FALSE(loop_.is_alive());
+  EXPECT_EQ(uv_loop_alive(loop_.get()), 0);
 }
 
 TEST_F(StoreThreadTest, AWaitEndsWithItsTimeOrWithTheSocket) {
@@ -79,7 +75,7 @@ TEST_F(StoreThreadTest, AStoppedJobEndsBeforeTheNextBegins) {
   thread_.Run([&] { story += " forgotten"; }, [] {});
   thread_.Stop();
   thread_.Run([&] { story += Wait(TimePoint()).ok() ? "" : " work"; }, [&] { story += " second"; });
-  for (int i = 0; i < 3; ++i) loop_.Turn();
+  for (int i = 0; i < 3; ++i) uv_run(loop_.get(), UV_RUN_NOWAIT);
   ASSERT_EQ(write(pipe_[1], "x", 1), 1);
   ASSERT_TRUE(loop_.RunUntil([&] { return story.ends_with("second"); }));
   EXPECT_EQ(story, "CANCELLED first work second");

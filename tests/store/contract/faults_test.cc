@@ -1,0 +1,187 @@
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <regex>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "src/store/presence_factory.h"
+#include "tests/store/contract/contract.h"
+#include "tests/store/servers/impostor.h"
+
+// Each fault ends an operation in time, with a telling code. The next operation after the fault
+// works.
+
+namespace muster::store::contract {
+namespace {
+
+using absl::StatusCode;
+
+// Errors name the store: by its URL, or by the path of its file.
+std::string NameOf(const PresenceStore& store) {
+  const std::string url = store.shown();
+  return url.substr(url.find(':') + 1);
+}
+
+// The same URL for another port of this host.
+std::string WithPort(const std::string& url, uint16_t port) {
+  return std::regex_replace(url, std::regex(R"(:\d+/)"), absl::StrCat(":", port, "/"));
+}
+
+TEST_P(PresenceFaults, AStoreThatIsGoneFailsAtOnceAndComesBack) {
+  PresenceStore* store = Open();
+  session_->ExpectWorks(store, 1);
+  place_->TakeAway();
+  for (int i = 0; i < 3; ++i) {
+    const TimePoint begin = Now();
+    const std::string text = ExpectError(session_->Scan(store).status(), StatusCode::kUnavailable);
+    EXPECT_LT(Now() - begin, Duration::Seconds(1));
+    EXPECT_TRUE(absl::StrContains(text, NameOf(*store))) << text;
+    EXPECT_TRUE(absl::StrContains(text, GetParam().says_gone)) << text;
+  }
+  place_->BringBack();
+  session_->ExpectWorks(store, 2);
+  EXPECT_EQ(Numbers(*session_->Scan(store)), GetParam().keeps_rows ? "2,1" : "2");
+}
+
+TEST_P(PresenceFaults, AFrozenStoreGetsTheBudgetAndTheLoopGoesOn) {
+  PresenceStore* store = Open();
+  session_->ExpectWorks(store);
+  place_->Freeze();
+  const TimePoint begin = Now();
+  std::optional<absl::Status> ended;
+  store->Upsert(MakeRecord(1), kLife, [&](const auto& live) { ended = live.status(); });
+  TimePoint last = begin;
+  Duration longest;
+  const auto has_ended = [&] {
+    longest = std::max(longest, Now() - last);
+    last = Now();
+    return ended.has_value();
+  };
+  EXPECT_TRUE(
+      session_->loop().RunUntil(has_ended, PresenceStore::kOperationBudget + Duration::Seconds(1)));
+  place_->Thaw();
+  EXPECT_GE(last - begin, PresenceStore::kOperationBudget - Duration::Millis(100));
+  // Roomy, for machines that do much else; the benchmark measures it.
+  EXPECT_LT(longest, Duration::Millis(250));
+  const std::string text =
+      ExpectError(ended.value_or(absl::OkStatus()), StatusCode::kDeadlineExceeded);
+  EXPECT_TRUE(absl::StrContains(text, NameOf(*store))) << text;
+  // A disk first has to finish the operation that it held up.
+  EXPECT_TRUE(
+      session_->loop().RunUntil([&] { return session_->Scan(store).ok(); }, Duration::Seconds(10)));
+  session_->ExpectWorks(store);
+}
+
+TEST_P(PresenceFaults, AFullStoreIsReadAllTheSame) {
+  place_->UseSmallDisk();
+  PresenceStore* store = Open();
+  session_->ExpectWorks(store);
+  place_->Fill();
+  // Some more rows go into pages that are there already.
+  absl::Status refused;
+  for (uint64_t n = 2; n < 2000 && refused.ok(); ++n) {
+    refused = session_->Upsert(store, MakeRecord(n)).status();
+  }
+  const std::string text = ExpectError(refused, StatusCode::kResourceExhausted);
+  EXPECT_TRUE(absl::StrContains(text, NameOf(*store))) << text;
+  EXPECT_TRUE(absl::StrContains(text, GetParam().says_full)) << text;
+  EXPECT_FALSE(session_->Scan(store).value().rows.empty());
+  place_->Free();
+  session_->ExpectWorks(store, 5000);
+  EXPECT_TRUE(session_->notices().empty());
+}
+
+// The connection is lost while an answer is awaited.
+TEST_P(ServerFaults, AServerThatDiesAmidAnOperation) {
+  PresenceStore* store = Open();
+  session_->ExpectWorks(store);
+  place_->Freeze();
+  std::vector<StatusCode> ended;
+  for (uint64_t n = 1; n <= 5; ++n) {
+    store->Upsert(MakeRecord(n), kLife,
+                  [&](const auto& live) { ended.push_back(live.status().code()); });
+  }
+  session_->loop().RunFor(Duration::Millis(100));
+  EXPECT_TRUE(ended.empty());
+  place_->TakeAway();
+  EXPECT_TRUE(session_->loop().RunUntil([&] { return ended.size() == 5; }, Duration::Seconds(2)));
+  EXPECT_EQ(ended, std::vector<StatusCode>(5, StatusCode::kUnavailable));
+  place_->BringBack();
+  session_->ExpectWorks(store);
+}
+
+// The loop need not even have heard of it: the kept connection is found dead by the first command.
+TEST_P(ServerFaults, ARestartBetweenTwoOperationsIsNoError) {
+  PresenceStore* store = Open();
+  for (int i = 0; i < 5; ++i) {
+    session_->ExpectWorks(store);
+    place_->TakeAway();
+    place_->BringBack();
+  }
+  session_->ExpectWorks(store);
+}
+
+TEST_P(ServerFaults, AnAddressThatSwallowsPacketsGetsTwoSeconds) {
+  const fixtures::BlackHole hole;
+  PresenceStore* store = session_->Open(WithPort(place_->Url(), hole.port()));
+  const TimePoint begin = Now();
+  ExpectError(session_->Scan(store).status(), GetParam().swallowed);
+  EXPECT_GT(Now() - begin, PresenceStore::kConnectBudget - Duration::Millis(100));
+  EXPECT_LT(Now() - begin, PresenceStore::kConnectBudget + Duration::Millis(500));
+}
+
+TEST_P(ServerFaults, ClosingDoesNotWaitForTheServer) {
+  const fixtures::BlackHole hole;
+  const fixtures::Impostor silent(session_->loop().get(),
+                                  [](int, std::string_view) { return std::string(); });
+  for (const uint16_t port : {hole.port(), silent.port()}) {
+    PresenceStore* store = session_->Open(WithPort(place_->Url(), port));
+    std::optional<absl::Status> ended;
+    store->Scan([&](const auto& scan) { ended = scan.status(); });
+    session_->loop().RunFor(Duration::Millis(50));
+    EXPECT_TRUE(session_->Close(store, Duration::Millis(500)));
+    EXPECT_TRUE(ended.has_value() && absl::IsCancelled(*ended));
+  }
+}
+
+TEST_P(ServerFaults, AChangedPasswordIsFoundByAStoreThatReadsItsUrlAgain) {
+  PresenceStore* informed =
+      session_->Open(place_->Url(), [this] { return ParseDatastoreUrl(place_->Url()); });
+  PresenceStore* uninformed = Open();
+  for (PresenceStore* store : {informed, uninformed}) session_->ExpectWorks(store);
+  place_->ChangePassword("pw-4712");
+  session_->ExpectWorks(informed);
+  // It stays an error, and ends by itself when the old password holds again.
+  for (int i = 0; i < 2; ++i) {
+    ExpectError(session_->Scan(uninformed).status(), StatusCode::kUnauthenticated);
+  }
+  place_->ChangePassword(kPassword);
+  session_->ExpectWorks(uninformed);
+}
+
+TEST_P(ServerFaults, AUrlThatCannotBeReadOrHasChanged) {
+  const fixtures::BlackHole former;
+  absl::StatusOr<DatastoreUrl> current = absl::FailedPreconditionError("cannot read the.secret");
+  PresenceStore* store =
+      session_->Open(WithPort(place_->Url(), former.port()), [&current] { return current; });
+  const std::string first = store->shown();
+  const auto error = [&] {
+    return ExpectError(session_->Scan(store).status(), StatusCode::kFailedPrecondition);
+  };
+  EXPECT_TRUE(error().ends_with("cannot read the.secret"));
+  current = ParseDatastoreUrl("none");
+  const std::string kind = first.substr(0, first.find(':'));
+  EXPECT_TRUE(
+      error().ends_with("the datastore URL is no longer a " + kind + " URL; restart the agent"));
+  EXPECT_EQ(store->shown(), first);
+  current = ParseDatastoreUrl(place_->Url());
+  session_->ExpectWorks(store);
+  EXPECT_EQ(store->shown(), current->shown);
+}
+
+}  // namespace
+}  // namespace muster::store::contract
