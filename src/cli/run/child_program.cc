@@ -44,15 +44,14 @@ ChildProgram::End EndOf(int status) {
 int ChildProgram::Start(uv_loop_t* loop, const std::vector<std::string>& command,
                         const sigset_t& blocked, std::function<void(const End& end)> ended) {
   ended_ = std::move(ended);
-  uv_signal_init(loop, &change_);
-  change_.data = this;
+  change_.Open(this, uv_signal_init, loop);
   uv_signal_start(
-      &change_,
+      change_.get(),
       [](uv_signal_t* change, int) { static_cast<ChildProgram*>(change->data)->HandleChange(); },
       SIGCHLD);
   const int error = Spawn(command, blocked);
   is_running_ = error == 0;
-  if (error != 0) uv_close(reinterpret_cast<uv_handle_t*>(&change_), nullptr);
+  if (error != 0) change_.Close();
   return error;
 }
 
@@ -92,7 +91,7 @@ void ChildProgram::HandleChange() {
   if (waitpid(process_, &status, WNOHANG) != process_) return;
   is_running_ = false;
   lifeline_.Release();
-  uv_close(reinterpret_cast<uv_handle_t*>(&change_), nullptr);
+  change_.Close();
   const auto ended = std::exchange(ended_, nullptr);
   ended(EndOf(status));
 }
@@ -122,9 +121,8 @@ int SignalInbox::Start(uv_loop_t* loop, std::function<void(const Signal& signal)
   pthread_sigmask(SIG_UNBLOCK, &other, nullptr);
   fd_ = signalfd(-1, &ours, SFD_NONBLOCK | SFD_CLOEXEC);
   if (fd_ < 0) return errno;
-  uv_poll_init(loop, &poll_, fd_);
-  poll_.data = this;
-  uv_poll_start(&poll_, UV_READABLE,
+  if (const int error = poll_.Open(this, uv_poll_init, loop, fd_); error != 0) return -error;
+  uv_poll_start(poll_.get(), UV_READABLE,
                 [](uv_poll_t* poll, int, int) { static_cast<SignalInbox*>(poll->data)->Read(); });
   return 0;
 }
@@ -141,7 +139,7 @@ void SignalInbox::Read() {
 
 void SignalInbox::Close() {
   if (fd_ < 0) return;
-  uv_close(reinterpret_cast<uv_handle_t*>(&poll_), nullptr);
+  poll_.Close();
   close(std::exchange(fd_, -1));
 }
 

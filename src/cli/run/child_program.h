@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "src/runtime/loop/handle.h"
 #include "src/runtime/programs/lifeline.h"
 
 namespace muster::cli {
@@ -24,8 +25,6 @@ class ChildProgram {
   };
 
   explicit ChildProgram(int stop_signal = SIGTERM) : stop_signal_(stop_signal) {}
-  ChildProgram(const ChildProgram&) = delete;
-  ChildProgram& operator=(const ChildProgram&) = delete;
 
   // Looks for the command as a shell does. `blocked`: the signals that the program begins with as
   // blocked. `ended` runs on the loop. Returns 0, or the system's error number; then the program
@@ -53,7 +52,7 @@ class ChildProgram {
   std::string notify_socket_;
   pid_t process_ = 0;
   bool is_running_ = false;
-  uv_signal_t change_{};  // SIGCHLD
+  runtime::Handle<uv_signal_t> change_;  // SIGCHLD
   std::function<void(const End& end)> ended_;
 };
 
@@ -66,10 +65,6 @@ class SignalInbox {
     bool is_key = false;
     bool is_resize = false;  // SIGWINCH from the terminal
   };
-
-  SignalInbox() = default;
-  SignalInbox(const SignalInbox&) = delete;
-  SignalInbox& operator=(const SignalInbox&) = delete;
 
   // Blocks the signals from now on. Returns 0, or the system's error number.
   int Start(uv_loop_t* loop, std::function<void(const Signal& signal)> on_signal);
@@ -84,7 +79,7 @@ class SignalInbox {
   std::function<void(const Signal& signal)> on_signal_;
   int fd_ = -1;
   sigset_t before_{};
-  uv_poll_t poll_{};
+  runtime::Handle<uv_poll_t> poll_;
 };
 
 }  // namespace muster::cli

@@ -73,8 +73,6 @@ Health::Health(uv_loop_t* loop, const Plan* plan, Output* output,
                std::function<void(const std::string& problem)> changed)
     : loop_(loop), plan_(plan), output_(output), changed_(std::move(changed)) {}
 
-Health::~Health() = default;
-
 void Health::Watch(const Address& host) {
   const Address where = host.WithPort(plan_->port);
   if (is_closed_ || where == where_) return;

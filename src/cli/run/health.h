@@ -32,7 +32,6 @@ class Health {
   // is well. `plan` and `output` must outlive this object.
   Health(uv_loop_t* loop, const Plan* plan, Output* output,
          std::function<void(const std::string& problem)> changed);
-  ~Health();  // after Close(), when the loop has no handles any more
   Health(const Health&) = delete;
   Health& operator=(const Health&) = delete;
 
@@ -43,7 +42,7 @@ class Health {
   bool has_answered() const { return has_answered_; }
   // The next checks come sooner.
   void Hurry();
-  // For good.
+  // For good. Destroy this object when the loop has no handles any more.
   void Close();
 
  private:

@@ -190,21 +190,16 @@ void Registration::StartPatience() {
 
 void Registration::End(const std::string& reason) {
   step_ = Step::kEnded;
-  retry_.Stop();
-  patience_.Stop();
-  if (!is_held_) return Close();
+  retry_.Close();
+  patience_.Close();
+  if (!client_) return;
+  if (!is_held_) return client_->Close();
   client_->Cancel(update_);
   client_->Send({.method = "PUT",
                  .path = path_ + kUpdate,
                  .body = BodyOf(RequestFor({"down", reason})),
                  .timeout = kLastWordFor,
-                 .done = [this](const absl::StatusOr<api::Response>&) { Close(); }});
-}
-
-void Registration::Close() {
-  if (client_) client_->Close();
-  retry_.Close();
-  patience_.Close();
+                 .done = [this](const absl::StatusOr<api::Response>&) { client_->Close(); }});
 }
 
 }  // namespace muster::cli

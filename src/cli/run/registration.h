@@ -75,7 +75,6 @@ class Registration {
   bool IsRefusal(const absl::StatusOr<api::Response>& response) const;
   void Retry();
   void StartPatience();
-  void Close();
 
   uv_loop_t* loop_;
   const Plan* plan_;

@@ -62,9 +62,7 @@ NotifyRelay::NotifyRelay(uv_loop_t* loop, const std::string& manager)
 
 std::string NotifyRelay::Open() {
   if (has_manager_) fd_ = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-  if (fd_ < 0) return "";
-  uv_poll_init(loop_, &poll_, fd_);
-  poll_.data = this;
+  if (fd_ < 0 || poll_.Open(this, uv_poll_init, loop_, fd_) != 0) return "";
   const int on = 1;
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
@@ -75,7 +73,7 @@ std::string NotifyRelay::Open() {
       bind(fd_, name, sizeof address.sun_family) != 0 || getsockname(fd_, name, &size) != 0) {
     return "";
   }
-  uv_poll_start(&poll_, UV_READABLE, [](uv_poll_t* poll, int, int) {
+  uv_poll_start(poll_.get(), UV_READABLE, [](uv_poll_t* poll, int, int) {
     static_cast<NotifyRelay*>(poll->data)->PassOne();
   });
   return "@" + std::string(address.sun_path + 1, size - offsetof(sockaddr_un, sun_path) - 1);
@@ -115,7 +113,7 @@ void NotifyRelay::Close() {
   for (int i = 0; i < kMessagesInTurnMax && PassOne(); ++i) {
   }
   manager_.Close();
-  uv_close(reinterpret_cast<uv_handle_t*>(&poll_), nullptr);
+  poll_.Close();
   close(std::exchange(fd_, -1));
 }
 

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "src/runtime/loop/handle.h"
 #include "src/runtime/programs/notify_socket.h"
 
 // What systemd offers to the main process of a unit. That is `muster run`, but the program wants
@@ -26,8 +27,6 @@ class NotifyRelay {
  public:
   // `manager`: $NOTIFY_SOCKET.
   NotifyRelay(uv_loop_t* loop, const std::string& manager);
-  NotifyRelay(const NotifyRelay&) = delete;
-  NotifyRelay& operator=(const NotifyRelay&) = delete;
 
   // Returns the $NOTIFY_SOCKET for the program. Empty: there is no manager, or no socket.
   std::string Open();
@@ -45,7 +44,7 @@ class NotifyRelay {
   runtime::NotifySocket manager_;
   int fd_ = -1;
   pid_t program_ = 0;
-  uv_poll_t poll_{};
+  runtime::Handle<uv_poll_t> poll_;
 };
 
 }  // namespace muster::cli

@@ -1,10 +1,8 @@
 #include <gtest/gtest.h>
-#include <stdlib.h>
 #include <sys/stat.h>
 
 #include <array>
 #include <filesystem>
-#include <fstream>
 #include <utility>
 
 #include "src/cli/feed/feed_template.h"
@@ -12,6 +10,7 @@
 #include "src/cli/feed/formats.h"
 #include "src/cli/feed/haproxy.h"
 #include "src/cli/feed/target_file.h"
+#include "tests/testing/temp_folder.h"
 
 namespace muster::cli {
 namespace {
@@ -286,41 +285,37 @@ TEST(HostsBlockTest, OtherLinesStay) {
 }
 
 TEST(TargetFileTest, ACopyNeverReplacesTheFirstOne) {
-  char path[] = "/tmp/muster-file-XXXXXX";
-  const std::string folder = mkdtemp(path);
-  for (int i = 0; i < 20; ++i) ASSERT_TRUE(KeepCopy(folder + "/a", std::to_string(i)).ok());
-  EXPECT_EQ(*KeepCopy(folder + "/a", "0"), folder + "/.a.before-feed");
-  EXPECT_EQ(*ReadTarget(folder + "/.a.before-feed-9"), "19");
-  std::filesystem::remove_all(folder);
+  const TempFolder folder;
+  for (int i = 0; i < 20; ++i) ASSERT_TRUE(KeepCopy(folder / "a", std::to_string(i)).ok());
+  EXPECT_EQ(*KeepCopy(folder / "a", "0"), folder / ".a.before-feed");
+  EXPECT_EQ(*ReadTarget(folder / ".a.before-feed-9"), "19");
 }
 
 TEST(TargetFileTest, KeepsModeAndLink) {
-  char path[] = "/tmp/muster-file-XXXXXX";
-  const std::string folder = mkdtemp(path);
-  std::ofstream(folder + "/real") << "old";
-  ASSERT_EQ(chmod((folder + "/real").c_str(), 0640), 0);
-  std::filesystem::create_symlink("real", folder + "/link");
+  const TempFolder folder;
+  folder.Write("real", "old", 0640);
+  std::filesystem::create_symlink("real", folder / "link");
 
-  EXPECT_FALSE(ReplaceFile(folder + "/link", {"new"}));
-  EXPECT_TRUE(std::filesystem::is_symlink(folder + "/link"));
-  EXPECT_EQ(*ReadTarget(folder + "/real"), "new");
+  EXPECT_FALSE(ReplaceFile(folder / "link", {"new"}));
+  EXPECT_TRUE(std::filesystem::is_symlink(folder / "link"));
+  EXPECT_EQ(*ReadTarget(folder / "real"), "new");
   struct stat info {};
-  ASSERT_EQ(stat((folder + "/real").c_str(), &info), 0);
+  ASSERT_EQ(stat((folder / "real").c_str(), &info), 0);
   EXPECT_EQ(info.st_mode & 07777, 0640u);
 
-  std::filesystem::create_symlink("later", folder + "/early");
-  EXPECT_FALSE(ReplaceFile(folder + "/early", {"new"}));
-  EXPECT_TRUE(std::filesystem::is_symlink(folder + "/early"));
-  EXPECT_EQ(*ReadTarget(folder + "/later"), "new");
+  std::filesystem::create_symlink("later", folder / "early");
+  EXPECT_FALSE(ReplaceFile(folder / "early", {"new"}));
+  EXPECT_TRUE(std::filesystem::is_symlink(folder / "early"));
+  EXPECT_EQ(*ReadTarget(folder / "later"), "new");
 
-  ASSERT_EQ(mkfifo((folder + "/pipe").c_str(), 0600), 0);
-  for (const std::string& other : {folder, folder + "/pipe", std::string("/dev/null")}) {
+  ASSERT_EQ(mkfifo((folder / "pipe").c_str(), 0600), 0);
+  for (const std::string& other : {folder.path(), folder / "pipe", std::string("/dev/null")}) {
     const auto refused = ReadTarget(other);
     ASSERT_FALSE(refused.ok()) << other;
     EXPECT_EQ(refused.failure().fact, "it is not a regular file");
   }
-  EXPECT_EQ(std::distance(std::filesystem::directory_iterator(folder), {}), 5) << "nothing is left";
-  std::filesystem::remove_all(folder);
+  EXPECT_EQ(std::distance(std::filesystem::directory_iterator(folder.path()), {}), 5)
+      << "nothing is left";
 }
 
 TEST(HostsLinesTest, AMemberCannotTakeTheNameOfAForeignHost) {

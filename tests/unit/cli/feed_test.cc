@@ -1,11 +1,10 @@
 #include "src/cli/feed/feed.h"
 
-#include <stdlib.h>
-
 #include <filesystem>
 #include <fstream>
 #include <sstream>
 
+#include "tests/testing/temp_folder.h"
 #include "tests/unit/cli/fake_agent.h"
 #include "tests/unit/cli/fake_haproxy.h"
 
@@ -28,20 +27,12 @@ std::string ServicesJson(int version, const Strings& services, const std::string
 
 class FeedTest : public CommandTest {
  protected:
-  FeedTest() {
-    char path[] = "/tmp/muster-feed-XXXXXX";
-    folder_ = mkdtemp(path);
-    feed_.to = folder_ + "/web";
-  }
-  ~FeedTest() override { std::filesystem::remove_all(folder_); }
+  FeedTest() { feed_.to = folder_ / "web"; }
 
   ExitCode Feed() { return Run(line_); }
   // The next answer of the agent. The last one is repeated.
   void Say(const std::string& body) {
     agent_.On("GET /v1/services", Reply{.body = body, .waits = true});
-  }
-  void Write(const std::string& name, const std::string& text) {
-    std::ofstream(folder_ + "/" + name) << text;
   }
   std::string File() const {
     std::ostringstream text;
@@ -58,7 +49,7 @@ class FeedTest : public CommandTest {
     return lines;
   }
 
-  std::string folder_;
+  const TempFolder folder_;
   CommandLine line_ = Typed({"feed", "nginx", "--service=web", "--timeout=40s"});  // which ends it
   FeedOptions& feed_ = *line_.command.ValuesAs<FeedOptions>();
 };
@@ -178,14 +169,14 @@ TEST_F(FeedTest, ACommandThatHangsDoesNotStopTheFeed) {
 
 TEST_F(FeedTest, AFileThatCannotBeWrittenIsTriedAgain) {
   Say(ServicesJson(7, {InstanceAt("10.0.0.1:80")}));
-  feed_.to = folder_ + "/new/web";
+  feed_.to = folder_ / "new/web";
   feed_.exec = "reload";
   EXPECT_EQ(Feed(), ExitCode::kTimedOut);
   EXPECT_EQ(CountOf(err_, "cannot write " + feed_.to + "; it is tried again"), 1u) << err_;
-  EXPECT_EQ(CountOf(err_, "check that " + folder_ + "/new exists"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "check that " + folder_ / "new exists"), 1u) << err_;
   EXPECT_EQ(process_.runs, Strings()) << "there is nothing new to read";
   EXPECT_EQ(agent_.requests().size(), 41u);
-  std::filesystem::create_directory(folder_ + "/new");
+  std::filesystem::create_directory(folder_ / "new");
   EXPECT_EQ(Feed(), ExitCode::kTimedOut);
   EXPECT_EQ(Servers().size(), 1u);
 }
@@ -202,7 +193,7 @@ TEST_F(FeedTest, TargetsOfPrometheusAreTheAgentsOwn) {
 }
 
 TEST_F(FeedTest, TargetsThatVanishBetweenTwoAnswersLeaveTheOldFile) {
-  Write("web", "old\n");
+  folder_.Write("web", "old\n");
   feed_.kind = "prometheus";
   feed_.once = true;
   Say(ServicesJson(7, {InstanceAt("10.0.0.1:80")}));
@@ -224,9 +215,9 @@ TEST_F(FeedTest, PrintsToStandardOutput) {
 }
 
 TEST_F(FeedTest, ATemplateWithAnErrorLeavesTheOldFile) {
-  Write("web", "old\n");
-  Write("web.template", "# mine\n{{each}}\n{{adress}}\n{{end}}\n");
-  feed_.kind = folder_ + "/web.template";
+  folder_.Write("web", "old\n");
+  folder_.Write("web.template", "# mine\n{{each}}\n{{adress}}\n{{end}}\n");
+  feed_.kind = folder_ / "web.template";
   EXPECT_EQ(Feed(), ExitCode::kUsage);
   EXPECT_EQ(err_, "error: the template " + feed_.kind +
                       " is wrong in line 3\n"
@@ -234,7 +225,7 @@ TEST_F(FeedTest, ATemplateWithAnErrorLeavesTheOldFile) {
                       "  try: use address, ip, port, member, service or tag.KEY\n");
   EXPECT_EQ(File(), "old\n");
   EXPECT_TRUE(agent_.requests().empty());
-  Write("web.template", "# mine\n{{each}}\n{{address}}\n{{end}}\n");
+  folder_.Write("web.template", "# mine\n{{each}}\n{{address}}\n{{end}}\n");
   Say(ServicesJson(7, {InstanceAt("10.0.0.1:80")}));
   EXPECT_EQ(Feed(), ExitCode::kTimedOut);
   EXPECT_EQ(File(), "# mine\n10.0.0.1:80\n");
@@ -244,7 +235,7 @@ TEST_F(FeedTest, WrongOptionsAreFoundWithoutAnAgent) {
   for (const auto& [words, error] : std::vector<std::pair<std::string, std::string>>{
            {"ngix --to=-", "did you mean 'nginx'?"},
            {"./none --to=-", "cannot read the template ./none"},
-           {folder_ + " --to=-", "cannot read the template"},
+           {folder_.path() + " --to=-", "cannot read the template"},
            {"nginx", "--to is missing"},
            {"nginx --haproxy-socket=s", "is only for haproxy"},
            {"haproxy --service=w* --to=-", "one service"}}) {
@@ -255,27 +246,27 @@ TEST_F(FeedTest, WrongOptionsAreFoundWithoutAnAgent) {
 
 TEST_F(FeedTest, ATemplateCanBeSavedByAnyEditorButNotAsUtf16) {
   Say(ServicesJson(7, {InstanceAt("10.0.0.1:80")}));
-  feed_.kind = folder_ + "/t";
+  feed_.kind = folder_ / "t";
   feed_.once = true;
-  Write("t", "\xef\xbb\xbfup\r\n{{each}}\r\n{{ip}}\r\n{{end}}\r\n");
+  folder_.Write("t", "\xef\xbb\xbfup\r\n{{each}}\r\n{{ip}}\r\n{{end}}\r\n");
   EXPECT_EQ(Feed(), ExitCode::kOk);
-  Write("t", std::string("\xff\xfe{\0{\0", 6));
+  folder_.Write("t", std::string("\xff\xfe{\0{\0", 6));
   EXPECT_EQ(Feed(), ExitCode::kUsage);
   EXPECT_EQ(CountOf(err_, "it is saved as UTF-16"), 1u) << err_;
   EXPECT_EQ(File(), "up\r\n10.0.0.1\r\n");
 }
 
 TEST_F(FeedTest, OnlyAFileOfOthersIsCopied) {
-  Write("web", "mine\n");
+  folder_.Write("web", "mine\n");
   Say(ServicesJson(7, {InstanceAt("10.0.0.1:80")}));
   Say(ServicesJson(8, {InstanceAt("10.0.0.2:80")}));
   feed_.once = true;
   EXPECT_EQ(Feed(), ExitCode::kOk);
-  EXPECT_EQ(CountOf(err_, "a copy is in " + folder_ + "/.web.before-feed\n"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "a copy is in " + folder_ / ".web.before-feed\n"), 1u) << err_;
   EXPECT_EQ(Feed(), ExitCode::kOk);
   EXPECT_EQ(Servers(), Strings{"10.0.0.2:80;"});
-  EXPECT_EQ(std::distance(std::filesystem::directory_iterator(folder_), {}), 2);
-  feed_.to = folder_ + "/.web.before-feed";
+  EXPECT_EQ(std::distance(std::filesystem::directory_iterator(folder_.path()), {}), 2);
+  feed_.to = folder_ / ".web.before-feed";
   EXPECT_EQ(File(), "mine\n");
 }
 
@@ -284,7 +275,7 @@ TEST_F(FeedTest, AFileThatVanishesOrChangesComesBack) {
   feed_.exec = "reload";
   process_.on_run = [this](const ShellCommand&) {
     if (process_.runs.size() == 1) std::filesystem::remove(feed_.to);
-    if (process_.runs.size() == 2) Write("web", "mine\n");
+    if (process_.runs.size() == 2) folder_.Write("web", "mine\n");
   };
   EXPECT_EQ(Feed(), ExitCode::kTimedOut);
   EXPECT_EQ(Servers(), Strings{"10.0.0.1:80;"});
@@ -309,7 +300,7 @@ TEST_F(FeedTest, AFileThatItsCheckRefusesIsNotUsed) {
   EXPECT_EQ(CountOf(err_, "the check of the new file failed with exit code 3"), 1u) << err_;
   EXPECT_EQ(Servers(), Strings{"10.0.0.1:80;"});
   EXPECT_EQ(process_.runs.size(), 2u) << "no reload";
-  EXPECT_EQ(std::distance(std::filesystem::directory_iterator(folder_), {}), 1);
+  EXPECT_EQ(std::distance(std::filesystem::directory_iterator(folder_.path()), {}), 1);
 }
 
 TEST_F(FeedTest, AnInstanceThatFlapsComesBackWhenItIsSteady) {
@@ -330,7 +321,7 @@ class HaproxyFeedTest : public FeedTest {
  protected:
   HaproxyFeedTest() {
     feed_.kind = "haproxy";
-    feed_.haproxy_socket = folder_ + "/haproxy.sock";
+    feed_.haproxy_socket = folder_ / "haproxy.sock";
     feed_.exec = "reload";
   }
 };

@@ -1,12 +1,9 @@
 #include <sys/stat.h>
-#include <unistd.h>
 
-#include <cstdlib>
-#include <filesystem>
-#include <fstream>
 #include <string>
 
 #include "src/seal/cluster_key.h"
+#include "tests/testing/temp_folder.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {
@@ -55,18 +52,9 @@ TEST_F(JoinTest, ARemedyInTheErrorIsSaidAsSuch) {
 // A key file for the agent.
 class JoinWithKeyTest : public JoinTest {
  protected:
-  JoinWithKeyTest() {
-    char name[] = "/tmp/muster-join-XXXXXX";
-    folder_ = mkdtemp(name);
-    path_ = folder_ + "/key";
-    std::ofstream(path_) << key_ << "\n";
-    chmod(path_.c_str(), 0600);
-  }
-  ~JoinWithKeyTest() override { std::filesystem::remove_all(folder_); }
-
   const std::string key_ = seal::ClusterKey::Make().ToText();
-  std::string folder_;
-  std::string path_;
+  const TempFolder folder_;
+  const std::string path_ = folder_.Write("key", key_ + "\n");
 };
 
 TEST_F(JoinWithKeyTest, SendsTheKeyInTheBody) {

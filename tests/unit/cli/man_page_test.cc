@@ -1,12 +1,10 @@
 #include <gtest/gtest.h>
-#include <stdlib.h>
 
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 
 #include "src/cli/command_line.h"
 #include "src/cli/help.h"
+#include "tests/testing/temp_folder.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {
@@ -51,14 +49,12 @@ TEST_F(ManPageTest, TextCannotBecomeARequest) {
 }
 
 TEST_F(ManPageTest, AllPagesAreWritten) {
-  char path[] = "/tmp/muster-man-XXXXXX";
-  const std::string folder = mkdtemp(path);
+  const TempFolder temp;
+  const std::string& folder = temp.path();
   EXPECT_EQ(Run("man --to " + folder), ExitCode::kOk);
   size_t files = 0;
   for (const auto& entry : std::filesystem::directory_iterator(folder)) {
-    std::ifstream file(entry.path());
-    const std::string all(std::istreambuf_iterator<char>(file), {});
-    EXPECT_TRUE(all.starts_with(".TH ")) << entry.path();
+    EXPECT_TRUE(temp.Read(entry.path().filename()).starts_with(".TH ")) << entry.path();
     ++files;
   }
   EXPECT_EQ(files, CommandDefs().size() + 1);

@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <gtest/gtest.h>
 #include <poll.h>
-#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -12,6 +11,7 @@
 #include <string>
 
 #include "src/base/time.h"
+#include "tests/testing/temp_folder.h"
 
 namespace muster::cli {
 namespace {
@@ -29,9 +29,8 @@ TEST(ShellCommandTest, ACommandGetsItsInputAndReturnsItsExitCode) {
 }
 
 TEST(ShellCommandTest, ACommandThatHangsIsKilledWithAllThatItHasStarted) {
-  char folder[] = "/tmp/muster-process-XXXXXX";
-  ASSERT_NE(mkdtemp(folder), nullptr);
-  const std::string pipe = std::string(folder) + "/pipe";
+  const TempFolder folder;
+  const std::string pipe = folder / "pipe";
   ASSERT_EQ(mkfifo(pipe.c_str(), 0600), 0);
   const int reader = open(pipe.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
   ASSERT_GE(reader, 0);
@@ -44,12 +43,11 @@ TEST(ShellCommandTest, ACommandThatHangsIsKilledWithAllThatItHasStarted) {
   EXPECT_EQ(poll(&end, 1, static_cast<int>(kLong.millis())), 1) << "a process still has the pipe";
   EXPECT_NE(end.revents & POLLHUP, 0);
   close(reader);
-  std::filesystem::remove_all(folder);
 }
 
 TEST(ShellCommandTest, ASlowCommandIsReportedOnceAndRunsOn) {
-  char folder[] = "/tmp/muster-process-XXXXXX";
-  const std::string mark = std::string(mkdtemp(folder)) + "/mark";
+  const TempFolder folder;
+  const std::string mark = folder / "mark";
   int reports = 0;
   ShellCommand command{"until test -e " + mark + "; do sleep 0.1; done; sleep 0.2; exit 7"};
   command.slow = Duration::Millis(1);
@@ -59,7 +57,6 @@ TEST(ShellCommandTest, ASlowCommandIsReportedOnceAndRunsOn) {
   };
   EXPECT_EQ(RunShellCommand(command), 7);
   EXPECT_EQ(reports, 1);
-  std::filesystem::remove_all(folder);
 }
 
 }  // namespace

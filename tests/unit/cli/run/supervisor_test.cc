@@ -4,14 +4,12 @@
 #include <gtest/gtest.h>
 #include <netinet/in.h>
 #include <signal.h>
-#include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <uv.h>
 
 #include <filesystem>
-#include <fstream>
 #include <functional>
 #include <memory>
 #include <string>
@@ -20,6 +18,7 @@
 
 #include "src/cli/run/child_program.h"
 #include "src/runtime/loop/timer.h"
+#include "tests/testing/temp_folder.h"
 #include "tests/unit/cli/run/socket_agent.h"
 #include "tests/unit/runtime/loop.h"
 
@@ -40,8 +39,6 @@ std::string Down(const std::string& reason) {
 class SupervisorTest : public testing::Test {
  protected:
   SupervisorTest() {
-    char path[] = "/tmp/muster-run-XXXXXX";
-    folder_ = mkdtemp(path);
     sigprocmask(SIG_SETMASK, nullptr, &signals_);
     agent_ = std::make_unique<SocketAgent>(loop_.get(), folder_ + "/a.sock");
     options_.service = "web:8080";
@@ -53,7 +50,6 @@ class SupervisorTest : public testing::Test {
   ~SupervisorTest() override {
     agent_->Close();
     RestoreSignals();
-    std::filesystem::remove_all(folder_);
   }
 
   // `muster run` leaves its signals blocked, because its process would end now.
@@ -89,7 +85,7 @@ class SupervisorTest : public testing::Test {
   bool UntilLog(size_t size) {
     return Until([&] { return agent_->log.size() >= size; });
   }
-  void Touch(const std::string& name) const { std::ofstream(folder_ + "/" + name) << "x"; }
+  void Touch(const std::string& name) const { temp_.Write(name, "x"); }
   // Waits for the end of the program, and returns the exit code.
   int Finish() {
     agent_->Close();
@@ -100,7 +96,8 @@ class SupervisorTest : public testing::Test {
     return exit_code;
   }
 
-  std::string folder_;
+  const TempFolder temp_;
+  const std::string folder_ = temp_.path();
   sigset_t signals_;
   runtime::Loop loop_;
   std::unique_ptr<SocketAgent> agent_;
