@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "src/agent/start/http_settings.h"
+#include "src/agent/start/preparation.h"
 #include "src/api/access/tokens.h"
 #include "src/base/time.h"
 #include "src/runtime/loop/timer.h"

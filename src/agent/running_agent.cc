@@ -18,9 +18,9 @@
 #include "src/agent/common/start_failure.h"
 #include "src/agent/keys/sealed_store.h"
 #include "src/agent/own_identity.h"
-#include "src/agent/start/datastore_source.h"
 #include "src/agent/start/logging.h"
-#include "src/agent/start/service_manager.h"
+#include "src/agent/start/options.h"
+#include "src/agent/start/preparation.h"
 #include "src/base/exit_code.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
@@ -39,6 +39,8 @@ constexpr uint64_t kRejoinMs = 1000;
 
 // The other members get no answer while the log is flushed for a restart.
 constexpr int kFlushMillisMax = 100;
+
+bool HasServiceManager() { return std::getenv("NOTIFY_SOCKET") != nullptr; }
 
 // Creates the folder of the spare socket, and the one above. The server reports errors.
 void MakeFoldersOf(const std::string& socket_path) {

@@ -20,7 +20,6 @@
 #include "src/cli/help.h"
 #include "src/cli/run/supervisor.h"
 #include "src/cli/settings/agent_options.h"
-#include "src/cli/settings/config_commands.h"
 #include "src/cli/settings/config_file.h"
 #include "src/cli/settings/sim.h"
 

@@ -269,7 +269,7 @@ def scenarios(tree):
 def documented(tree):
     """The table in the manual has all options of the agent, and no other.
 
-    config.h names each one in a comment.
+    src/agent/start/options.cc names each one.
     """
     manual = tree.text(policy.OPTIONS_MANUAL)
     for path, text in tree.sources("src/agent/"):

@@ -35,7 +35,8 @@ struct ServiceConfig {
 
 // The options of `muster agent` as text, one field for each flag. src/cli fills it in: flags
 // override environment variables, both override the config file, all override the defaults here.
-// ../start/settings.h checks the values and adds the missing ones. An empty text means "not given".
+// ../start/options.h names the flags. ../start/settings.h checks the values and adds the missing
+// ones. An empty text means "not given".
 struct Config {
   std::string name;                 // --name
   std::string cluster = "default";  // --cluster

@@ -255,37 +255,28 @@ void KeyService::Change(const KeyChange& change, const Done& done) {
 
 void KeyService::Rotate(const Order& order, seal::KeyId to, const Answers& answers,
                         const Done& done) {
+  using Step = RotationStep::Kind;
   const seal::ClusterKey* const key = own_.ring().Find(to);
-  if (key == nullptr) {
-    // Nobody has begun, or this agent did not get the new key before the interruption.
-    const KeyChange change = KeyChange::Add(seal::ClusterKey::Make());
-    return TakeStep(order, change.id, {RotationStep::Kind::kAdd, change.id}, change, done);
-  }
-  const RotationStep step = NextStep(answers.members, to);
-  switch (step.kind) {
-    case RotationStep::Kind::kAdd:
-      return TakeStep(order, to, step, KeyChange::Add(key->Copy()), done);
-    case RotationStep::Kind::kUse:
-      return TakeStep(order, to, step, {KeyChange::Kind::kUse, step.key}, done);
-    case RotationStep::Kind::kRemove:
-      return TakeStep(order, to, step, {KeyChange::Kind::kRemove, step.key}, done);
-    case RotationStep::Kind::kDone:
-      Result result = ResultOf(answers, to);
-      result.gates = kGates;
-      return done(result);
-  }
-}
-
-void KeyService::TakeStep(const Order& order, seal::KeyId to, const RotationStep& step,
-                          const KeyChange& change, const Done& done) {
-  Ask(change, kChangeFor, done, [this, order, to, step, done](const Answers& answers) {
-    const RotationStep next = NextStep(answers.members, to);
-    const bool may_go_on = answers.missing.empty() || order.is_forced;
-    if (may_go_on && next != step && next.gates_passed() == step.gates_passed()) {
-      Rotate(order, to, answers, done);  // there is another key to remove
-      return;
-    }
+  // Without the key, nobody has begun, or this agent did not get it before the interruption.
+  RotationStep step = key == nullptr ? RotationStep{Step::kAdd} : NextStep(answers.members, to);
+  if (step.kind == Step::kDone) {
     Result result = ResultOf(answers, to);
+    result.gates = kGates;
+    return done(result);
+  }
+  KeyChange change{step.kind == Step::kUse ? KeyChange::Kind::kUse : KeyChange::Kind::kRemove,
+                   step.key};
+  if (step.kind == Step::kAdd) {
+    change = KeyChange::Add(key == nullptr ? seal::ClusterKey::Make() : key->Copy());
+    step.key = to = change.id;
+  }
+  Ask(change, kChangeFor, done, [this, order, to, step, done](const Answers& after) {
+    const RotationStep next = NextStep(after.members, to);
+    const bool may_go_on = after.missing.empty() || order.is_forced;
+    if (may_go_on && next != step && next.gates_passed() == step.gates_passed()) {
+      return Rotate(order, to, after, done);  // there is another key to remove
+    }
+    Result result = ResultOf(after, to);
     result.gates = may_go_on ? next.gates_passed() : step.gates_passed();
     done(result);
   });

@@ -92,8 +92,6 @@ class KeyService : public api::ClusterKeys {
   void Change(const KeyChange& change, const Done& done);
   // Goes on until the next gate is passed, or a member lags.
   void Rotate(const Order& order, seal::KeyId to, const Answers& answers, const Done& done);
-  void TakeStep(const Order& order, seal::KeyId to, const RotationStep& step,
-                const KeyChange& change, const Done& done);
 
   void Replace(Order order, const Done& done);
   // Goes on until all gates are passed, or a member lags.

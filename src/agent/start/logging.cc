@@ -3,9 +3,12 @@
 #include <fcntl.h>
 #include <glog/logging.h>
 #include <poll.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <csignal>
+#include <cstdlib>
 #include <cstring>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -14,8 +17,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "src/agent/start/service_manager.h"
 #include "src/base/check.h"
+#include "src/base/status_macros.h"
 #include "src/base/strings.h"
 #include "src/runtime/event_log.h"
 #include "src/runtime/log_writer.h"
@@ -32,6 +35,11 @@ constexpr int kNoSeverity = google::NUM_SEVERITIES;
 LogWriter* file_writer = nullptr;  // null: there is no log file
 LogFormat log_format = LogFormat::kText;
 bool has_own_clock = true;
+
+std::string FormatTime(int64_t unix_us) {
+  return absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", absl::FromUnixMicros(unix_us),
+                          absl::UTCTimeZone());
+}
 
 std::string Format(std::string_view level, std::string_view fields) {
   const std::optional<int64_t> now_us =
@@ -78,9 +86,8 @@ void FlushAtCrashes() {
 
 absl::Status StartLogging(LogLevel level, LogFormat format, const std::string& log_file) {
   if (!log_file.empty()) {
-    const absl::StatusOr<int> fd = OpenLogFile(log_file);
-    if (!fd.ok()) return fd.status();
-    file_writer = new LogWriter(*fd);
+    MUSTER_ASSIGN_OR_RETURN(const int fd, OpenLogFile(log_file));
+    file_writer = new LogWriter(fd);
   }
   log_format = format;
   // The journal shows its own time before each line. Programs that read JSON want one all the same.
@@ -107,18 +114,9 @@ void Announce(const std::string& text, const std::string& fields) {
 }
 
 void SetLogLevel(LogLevel level) {
-  switch (level) {
-    case LogLevel::kDebug:
-    case LogLevel::kInfo:
-      FLAGS_minloglevel = google::GLOG_INFO;
-      break;
-    case LogLevel::kWarning:
-      FLAGS_minloglevel = google::GLOG_WARNING;
-      break;
-    case LogLevel::kError:
-      FLAGS_minloglevel = google::GLOG_ERROR;
-      break;
-  }
+  constexpr int kSeverities[] = {google::GLOG_INFO, google::GLOG_INFO, google::GLOG_WARNING,
+                                 google::GLOG_ERROR};  // by LogLevel
+  FLAGS_minloglevel = kSeverities[static_cast<size_t>(level)];
   FLAGS_v = level == LogLevel::kDebug ? 1 : 0;
 }
 
@@ -143,14 +141,13 @@ void FlushLog(int millis_max) {
   for (int waited = 0; waited < millis_max && is_writing(); ++waited) poll(nullptr, 0, 1);
 }
 
-namespace {
-
-std::string FormatTime(int64_t unix_us) {
-  return absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", absl::FromUnixMicros(unix_us),
-                          absl::UTCTimeZone());
+bool IsStandardErrorTheJournal() {
+  // DEVICE:INODE. A child whose standard error goes elsewhere inherits the variable, too.
+  const char* stream = std::getenv("JOURNAL_STREAM");
+  struct stat own = {};
+  return stream != nullptr && fstat(STDERR_FILENO, &own) == 0 &&
+         std::to_string(own.st_dev) + ":" + std::to_string(own.st_ino) == stream;
 }
-
-}  // namespace
 
 std::string FormatLogLine(LogFormat format, std::optional<int64_t> unix_us, std::string_view level,
                           std::string_view fields) {

@@ -4,6 +4,8 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <cstring>
 #include <fstream>
 #include <iterator>
 #include <optional>
@@ -13,17 +15,21 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "src/agent/common/config.h"
 #include "src/agent/common/start_failure.h"
-#include "src/agent/start/datastore_source.h"
-#include "src/agent/start/http_settings.h"
+#include "src/base/status_macros.h"
 #include "src/base/strings.h"
-#include "src/base/time.h"
+#include "src/base/user_text.h"
+#include "src/runtime/loop/clock.h"
 #include "src/runtime/programs/program_check.h"
-#include "src/store/presence_store.h"
+#include "src/store/presence_factory.h"
 
 namespace muster::agent {
 namespace {
+
+constexpr size_t kUrlFileBytesMax = 4096;
+constexpr size_t kTokenFileBytesMax = 64 * 1024;
 
 // Adds to the first line where the value was set, unless it was a flag: "bad value for --tolerance:
 // '5' (file /etc/muster/muster.toml, line 3)".
@@ -90,28 +96,35 @@ std::vector<absl::Status> FindBrokenPrograms(const Config& config) {
   return broken;
 }
 
+absl::StatusOr<std::string> ReadFileOf(const char* flag, const std::string& path, bool is_secret) {
+  const std::string what = absl::StrCat("cannot use ", flag, " ", path);
+  const std::string warning = is_secret ? WarnOfOpenSecret(path) : "";
+  if (!warning.empty()) return Explained(what, absl::InvalidArgumentError(warning), "");
+  absl::StatusOr<std::string> text = ReadSmallFile(path, kTokenFileBytesMax);
+  if (text.ok()) {
+    const absl::StatusOr<std::string_view> plain = UserText(*text);
+    if (!plain.ok()) return Explained(what, plain.status(), "");
+    return std::string(*plain);
+  }
+  if (text.status().message() == std::strerror(EACCES)) {
+    const std::string user = NameOfUser(geteuid());
+    return UsageError(
+        what, absl::StrCat(text.status().message(), " for the agent's user, ", user),
+        absl::StrCat("keep it in a folder that this user may enter, and run: sudo chown ", user,
+                     " ", path));
+  }
+  return UsageError(what, ToStd(text.status().message()), "check the path and its permissions");
+}
+
 }  // namespace
 
 Preparation Prepare(const Config& config, const HostFacts& host) {
-  CheckedSettings checked = CheckSettings(config, host);
-  Preparation prepared{std::move(checked.settings),
-                       {},
-                       {},
-                       std::move(checked.problems),
-                       FindBrokenPrograms(config),
-                       config.warnings};
-  const auto take = [&prepared](auto result, auto* value) {
-    if (result.ok()) {
-      *value = *std::move(result);
-    } else {
-      prepared.problems.push_back(result.status());
-    }
-  };
+  Preparation prepared{
+      CheckSettings(config, host), {}, {}, FindBrokenPrograms(config), config.warnings};
   const Settings& settings = prepared.settings;
-  store::DatastoreUrl url;
-  take(FindDatastore(settings), &url);
-  take(ReadKeys(settings.keys), &prepared.keys);
-  take(ReadHttpAccess(settings.http), &prepared.access);
+  prepared.Note(FindDatastore(settings).status());
+  prepared.Take(ReadKeys(settings.keys), &prepared.keys);
+  prepared.Take(ReadHttpAccess(settings.http), &prepared.access);
   for (absl::Status& problem : prepared.problems) problem = Located(problem, config);
   if (!prepared.problems.empty()) return prepared;
   for (std::string& warning : HttpAccessWarnings(settings.http, prepared.access)) {
@@ -122,55 +135,88 @@ Preparation Prepare(const Config& config, const HostFacts& host) {
   return prepared;
 }
 
-namespace {
-
-// "4s" or "250ms"; ParseDuration reads it.
-std::string TextOf(Duration d) {
-  return d.millis() % 1000 == 0 ? absl::StrCat(d.seconds(), "s") : absl::StrCat(d.millis(), "ms");
-}
-
-std::string TextOfSize(size_t bytes) {
-  constexpr size_t kMiB = size_t{1024} * 1024;
-  return bytes % kMiB == 0 ? absl::StrCat(bytes / kMiB, "MiB") : absl::StrCat(bytes / 1024, "KiB");
-}
-
-void Default(std::string* field, const std::string& value) {
-  if (field->empty()) *field = value;
-}
-
-}  // namespace
-
-Config EffectiveConfig(const Config& config, const Settings& settings) {
-  Config full = config;
-  full.name = settings.name;
-  full.bind = settings.bind.ToString();
-  if (!settings.address_rule || config.advertise.empty())
-    full.advertise = settings.advertise.ToString();
-  Default(&full.forget_after, "24h");
-  Default(&full.tolerance, TextOf(settings.options.tolerance));
-  Default(&full.restart_grace, full.tolerance);
-  full.data_dir = settings.data_dir;
-  full.datastore = settings.datastore_file.empty() ? settings.datastore.shown : "";
-  full.datastore_file = settings.datastore_file;
-  const bool has_keys = access(settings.keys.file.c_str(), F_OK) == 0;
-  full.key_file = has_keys || !settings.keys.is_default_file ? settings.keys.file : "";
-  Default(&full.encryption, has_keys ? "on" : "off");
-  Default(&full.event_history, absl::StrCat(settings.event_limits.events_max));
-  Default(&full.event_history_bytes, TextOfSize(settings.event_limits.bytes_max));
-  full.socket = settings.socket_path;
-  if (settings.http.address.is_set()) {
-    full.http = settings.http.address.ToString();
-    Default(&full.http_read, "host");
-    full.http_tokens = settings.http.tokens_file;
-    full.tls_cert = settings.http.certificate_file;
-    full.tls_key = settings.http.key_file;
+absl::StatusOr<store::DatastoreUrl> ReadDatastoreFile(const std::string& path) {
+  const std::string what = absl::StrCat("cannot read the datastore's URL from ", path);
+  absl::StatusOr<std::string> read = ReadSmallFile(path, kUrlFileBytesMax);
+  if (absl::IsNotFound(read.status())) {
+    return UsageError(what, std::string(read.status().message()),
+                      "write the URL into this file, or use --datastore URL");
   }
-  Default(&full.max_members, absl::StrCat(settings.options.members_max));
-  Default(&full.min_members, absl::StrCat(settings.min_members));
-  Default(&full.on_isolation, "report");
-  Default(&full.log_format, "text");
-  full.log_file = settings.log_file;
-  return full;
+  if (!read.ok()) {
+    return UsageError(what, ToStd(read.status().message()), "write only the URL into this file");
+  }
+  const absl::StatusOr<std::string_view> text = OnlyValue(*read);
+  if (!text.ok()) return Explained(what, text.status(), "write one URL");
+  absl::StatusOr<store::DatastoreUrl> url = store::ParseDatastoreUrl(*text, FromUserFolder);
+  if (!url.ok()) return Explained(what, url.status(), "write one URL");
+  return url;
+}
+
+absl::StatusOr<store::DatastoreUrl> FindDatastore(const Settings& settings) {
+  if (settings.datastore_file.empty()) return settings.datastore;
+  return ReadDatastoreFile(settings.datastore_file);
+}
+
+store::UrlSource DatastoreSource(const Settings& settings) {
+  if (settings.datastore_file.empty()) return nullptr;
+  return [path = settings.datastore_file]() -> absl::StatusOr<store::DatastoreUrl> {
+    absl::StatusOr<store::DatastoreUrl> url = ReadDatastoreFile(path);
+    if (url.ok()) return url;
+    // While the agent runs, this is the state of the datastore, not a usage error.
+    return absl::FailedPreconditionError(
+        absl::StrReplaceAll(url.status().message(), {{"\n", "; "}}));
+  };
+}
+
+absl::StatusOr<api::HttpAccess> ReadHttpAccess(const HttpSettings& settings) {
+  api::HttpAccess access;
+  access.free_reads = settings.free_reads;
+  if (!settings.tokens_file.empty()) {
+    MUSTER_ASSIGN_OR_RETURN(const std::string text,
+                            ReadFileOf("--http-tokens", settings.tokens_file, true));
+    absl::StatusOr<api::Tokens> tokens = api::Tokens::Parse(text);
+    if (!tokens.ok()) {
+      return Explained(absl::StrCat("cannot use --http-tokens ", settings.tokens_file),
+                       tokens.status(), "");
+    }
+    access.tokens = *std::move(tokens);
+  }
+  if (settings.certificate_file.empty()) return access;
+  MUSTER_ASSIGN_OR_RETURN(const std::string chain,
+                          ReadFileOf("--tls-cert", settings.certificate_file, false));
+  MUSTER_ASSIGN_OR_RETURN(const std::string key, ReadFileOf("--tls-key", settings.key_file, true));
+  absl::StatusOr<std::shared_ptr<const api::Certificate>> certificate =
+      api::Certificate::Parse(chain, key);
+  if (!certificate.ok()) {
+    return Explained(absl::StrCat("cannot use --tls-cert ", settings.certificate_file,
+                                  " with --tls-key ", settings.key_file),
+                     certificate.status(), "");
+  }
+  access.certificate = *std::move(certificate);
+  return access;
+}
+
+std::vector<std::string> HttpAccessWarnings(const HttpSettings& settings,
+                                            const api::HttpAccess& access) {
+  std::vector<std::string> warnings;
+  if (!settings.tokens_file.empty() && access.tokens.empty()) {
+    warnings.push_back(settings.tokens_file +
+                       " has no tokens, so nobody can change anything over TCP");
+  }
+  if (!access.tokens.empty() && access.certificate == nullptr && !settings.address.is_loopback()) {
+    warnings.emplace_back(
+        "tokens cross the network unencrypted: others on the way can read and use them; add "
+        "--tls-cert and --tls-key");
+  }
+  if (access.certificate != nullptr) {
+    const std::string fault =
+        access.certificate->validity().Fault(runtime::UnixMicrosNow() / 1'000'000);
+    if (!fault.empty()) {
+      warnings.push_back(absl::StrCat(settings.certificate_file, " ", fault,
+                                      "; replace it and its key, then send SIGHUP"));
+    }
+  }
+  return warnings;
 }
 
 }  // namespace muster::agent

@@ -4,22 +4,22 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "src/agent/common/config.h"
 #include "src/agent/common/host_facts.h"
 #include "src/agent/keys/key_settings.h"
 #include "src/agent/start/settings.h"
 #include "src/api/access/tokens.h"
+#include "src/store/presence_store.h"
 
 namespace muster::agent {
 
-// All that an agent checks and reads before it starts anything.
-struct Preparation {
-  Settings settings;
+// All that an agent checks and reads before it starts anything. The problems stop the agent. Each
+// has three lines, see ../common/start_failure.h. kInvalidArgument: a value is wrong. If there are
+// any, the other fields are not whole.
+struct Preparation : CheckedSettings {
   StartKeys keys;
   api::HttpAccess access;
-  // What stops the agent. Each problem has three lines, see ../common/start_failure.h.
-  // kInvalidArgument: a value is wrong. If there are any, the other fields are not whole.
-  std::vector<absl::Status> problems;
   // Programs of the config file that cannot run. The agent starts all the same, because they may
   // be installed later. Three lines each.
   std::vector<absl::Status> broken_programs;
@@ -30,12 +30,22 @@ struct Preparation {
 // Reads the files that the options name. Writes nothing.
 Preparation Prepare(const Config& config, const HostFacts& host);
 
-// The options with their defaults filled in. `settings` is the result of `config`. An agent with
-// these options behaves the same, except that the password of the datastore is hidden.
-//
-// Some fields stay empty, because no text means the same as leaving the option out: join-timeout,
-// datastore with a datastore-file, key-file without such a file, the options of an API over TCP
-// that is off, log-file, socket-group.
-Config EffectiveConfig(const Config& config, const Settings& settings);
+// Reads the URL from a --datastore-file. White space around it is ignored. Errors have three lines.
+// They name the file, but never its contents, which can be a password.
+absl::StatusOr<store::DatastoreUrl> ReadDatastoreFile(const std::string& path);
+
+// The agent's datastore, from --datastore or --datastore-file. kInvalidArgument is a usage error.
+absl::StatusOr<store::DatastoreUrl> FindDatastore(const Settings& settings);
+
+// Reads --datastore-file again; the store calls it before each new connection. Null without a file.
+store::UrlSource DatastoreSource(const Settings& settings);
+
+// Reads tokens and certificate. Errors have three lines. They never hold a token.
+absl::StatusOr<api::HttpAccess> ReadHttpAccess(const HttpSettings& settings);
+
+// What a user should know about this access: tokens that cross the network in plain text, a
+// certificate that expires soon or has expired, a file without tokens.
+std::vector<std::string> HttpAccessWarnings(const HttpSettings& settings,
+                                            const api::HttpAccess& access);
 
 }  // namespace muster::agent

@@ -23,6 +23,21 @@
 namespace muster::agent {
 namespace {
 
+// With a shorter time, one missed refresh could remove the record.
+constexpr Duration kRecordTtlMin = Duration::Seconds(60);
+// With a longer time, the store would fill up with dead hosts.
+constexpr Duration kRecordTtlMax = Duration::Seconds(30 * 24 * 3600);
+
+// The longest path that fits into a unix socket address.
+constexpr size_t kSocketPathBytesMax = 107;
+
+constexpr size_t kEventsMin = 1'000;
+constexpr size_t kEventsMax = 1'000'000;
+constexpr size_t kMiB = size_t{1024} * 1024;
+// One sender may fill a quarter, and its largest event must fit.
+constexpr size_t kBytesMin = kMiB;
+constexpr size_t kBytesMax = 1024 * kMiB;
+
 std::string Quoted(const char* flag, const std::string& value) {
   return absl::StrCat("bad value for ", flag, ": '", value, "'");
 }
@@ -49,9 +64,9 @@ absl::Status ResolveAdvertise(const Config& config, const HostFacts& host, Setti
   if (given.empty() && has_bind && !settings->bind.is_unspecified()) return absl::OkStatus();
   if (given.empty() || std::count(host.interfaces.begin(), host.interfaces.end(), given) > 0) {
     AddressRule rule{has_bind ? settings->bind.is_v4() : given.empty(), given};
-    const auto choice = ChooseAddress(host, rule, SeedAddresses(config.join));
-    if (!choice.ok()) return choice.status();
-    settings->advertise = choice->address.WithPort(port);
+    MUSTER_ASSIGN_OR_RETURN(const AddressChoice choice,
+                            ChooseAddress(host, rule, SeedAddresses(config.join)));
+    settings->advertise = choice.address.WithPort(port);
     if (!has_bind) rule.is_ipv4_only = settings->advertise.is_v4();
     // Sockets that are bound to one address cannot follow to another.
     if (!has_bind || settings->bind.is_unspecified()) settings->address_rule = rule;
@@ -75,9 +90,7 @@ absl::Status ResolveAdvertise(const Config& config, const HostFacts& host, Setti
 // default for --advertise, unless it means all interfaces.
 absl::Status ResolveAddresses(const Config& config, const HostFacts& host, Settings* settings) {
   if (!config.bind.empty()) {
-    const absl::StatusOr<Address> bind = ParseAddress("--bind", config.bind, kDefaultPort);
-    if (!bind.ok()) return bind.status();
-    settings->bind = *bind;
+    MUSTER_ASSIGN_OR_RETURN(settings->bind, ParseAddress("--bind", config.bind, kDefaultPort));
   }
   MUSTER_RETURN_IF_ERROR(ResolveAdvertise(config, host, settings));
   if (config.bind.empty()) {
@@ -148,9 +161,7 @@ absl::Status ResolveJoin(const Config& config, Settings* settings) {
     settings->seeds.push_back(peer);
   }
   if (config.join_timeout.empty()) return absl::OkStatus();
-  const absl::StatusOr<Duration> limit = ParseTime("--join-timeout", config.join_timeout);
-  if (!limit.ok()) return limit.status();
-  settings->join_timeout = *limit;
+  MUSTER_ASSIGN_OR_RETURN(settings->join_timeout, ParseTime("--join-timeout", config.join_timeout));
   return absl::OkStatus();
 }
 
@@ -162,9 +173,7 @@ absl::Status ResolveTiming(const Config& config, Settings* settings) {
   core::Options& options = settings->options;
   options = core::Options::For(settings->profile);
   if (!config.tolerance.empty()) {
-    const absl::StatusOr<Duration> tolerance = ParseTime("--tolerance", config.tolerance);
-    if (!tolerance.ok()) return tolerance.status();
-    options.tolerance = *tolerance;
+    MUSTER_ASSIGN_OR_RETURN(options.tolerance, ParseTime("--tolerance", config.tolerance));
     // A short tolerance needs more frequent probes. A long one keeps the period of the profile.
     options.period =
         std::max(std::min(options.period, options.tolerance / 4), Duration::Millis(50));
@@ -193,18 +202,17 @@ absl::Status ResolveTiming(const Config& config, Settings* settings) {
 
 absl::Status ResolveForgetting(const Config& config, Settings* settings) {
   if (config.forget_after.empty()) return absl::OkStatus();
-  const absl::StatusOr<Duration> time = ParseTime("--forget-after", config.forget_after);
-  if (!time.ok()) return time.status();
+  MUSTER_ASSIGN_OR_RETURN(const Duration time, ParseTime("--forget-after", config.forget_after));
   core::Options& options = settings->options;
   // Earlier, old news could bring a member back.
   const Duration least = options.recall_patience();
-  if (*time < least || *time > options.tombstone_for) {
+  if (time < least || time > options.tombstone_for) {
     return UsageError(Quoted("--forget-after", config.forget_after),
                       absl::StrCat("it must be from ", least.seconds(), "s (15 tolerances) to 24h"),
                       "choose a value in that range, the same on all hosts");
   }
-  options.tombstone_for = *time;
-  options.tombstone_quiet = std::min(options.tombstone_quiet, *time / 4);
+  options.tombstone_for = time;
+  options.tombstone_quiet = std::min(options.tombstone_quiet, time / 4);
   return absl::OkStatus();
 }
 
@@ -313,10 +321,8 @@ absl::Status ResolvePaths(const Config& config, const HostFacts& host, Settings*
 }
 
 absl::Status ResolveRecordTtl(const Config& config, Settings* settings) {
-  const absl::StatusOr<Duration> ttl = ParseTime("--record-ttl", config.record_ttl);
-  if (!ttl.ok()) return ttl.status();
-  settings->record_ttl = *ttl;
-  if (*ttl < kRecordTtlMin || *ttl > kRecordTtlMax) {
+  MUSTER_ASSIGN_OR_RETURN(settings->record_ttl, ParseTime("--record-ttl", config.record_ttl));
+  if (settings->record_ttl < kRecordTtlMin || settings->record_ttl > kRecordTtlMax) {
     return UsageError(Quoted("--record-ttl", config.record_ttl), "it must be from 60s to 720h",
                       "choose a value in that range, for example 1h");
   }
@@ -349,19 +355,102 @@ absl::Status ResolveDatastore(const Config& config, Settings* settings) {
   return absl::OkStatus();
 }
 
+// Reads "8MiB". Returns false for anything else.
+bool ParseSize(std::string_view text, size_t* bytes) {
+  for (const auto& [unit, factor] :
+       {std::pair<std::string_view, size_t>{"KiB", 1024}, {"MiB", kMiB}, {"GiB", 1024 * kMiB}}) {
+    if (!text.ends_with(unit)) continue;
+    text.remove_suffix(unit.size());
+    uint32_t number = 0;
+    if (!absl::SimpleAtoi(ToAbsl(text), &number)) return false;
+    *bytes = number * factor;
+    return true;
+  }
+  return false;
+}
+
+// How much of the user events is kept, from --event-history and --event-history-bytes.
+absl::StatusOr<store::JournalLimits> ResolveEventLimits(const Config& config) {
+  store::JournalLimits limits;
+  const std::string& events = config.event_history;
+  if (!events.empty() && (!absl::SimpleAtoi(events, &limits.events_max) ||
+                          limits.events_max < kEventsMin || limits.events_max > kEventsMax)) {
+    return UsageError(
+        Quoted("--event-history", events),
+        absl::StrCat("it must be a whole number from ", kEventsMin, " to ", kEventsMax),
+        "write how many events are kept, for example 32768");
+  }
+  const std::string& bytes = config.event_history_bytes;
+  if (!bytes.empty() && (!ParseSize(bytes, &limits.bytes_max) || limits.bytes_max < kBytesMin ||
+                         limits.bytes_max > kBytesMax)) {
+    return UsageError(Quoted("--event-history-bytes", bytes), "it must be a size from 1MiB to 1GiB",
+                      "write a number and a unit, for example 8MiB");
+  }
+  return limits;
+}
+
+absl::StatusOr<Address> ParseHttpAddress(const std::string& value) {
+  const std::string what = Quoted("--http", value);
+  constexpr std::string_view kLocal = "localhost:";
+  const absl::StatusOr<Address> address = Address::Parse(
+      value.starts_with(kLocal) ? "127.0.0.1:" + value.substr(kLocal.size()) : value, 0);
+  if (!address.ok()) return Explained(what, address.status(), "write IP:PORT");
+  if (address->port() != 0) return *address;
+  return UsageError(what, "it has no port", "write IP:PORT, for example 127.0.0.1:7980");
+}
+
+absl::StatusOr<api::FreeReads> ParseFreeReads(const std::string& value) {
+  if (value.empty() || value == "host") return api::FreeReads::kHost;
+  if (value == "token") return api::FreeReads::kNobody;
+  if (value == "anyone") return api::FreeReads::kAnyone;
+  return UsageError(Quoted("--http-read", value), "there is no such group of readers",
+                    "use host (this host only), token (who sends a token) or anyone");
+}
+
+// Options that have no effect without another one.
+absl::Status CheckHttpCompany(const Config& config) {
+  const std::pair<const char*, const std::string*> options[] = {
+      {"--http-read", &config.http_read},
+      {"--http-tokens", &config.http_tokens},
+      {"--tls-cert", &config.tls_cert},
+      {"--tls-key", &config.tls_key}};
+  for (const auto& [flag, value] : options) {
+    if (value->empty() || !config.http.empty()) continue;
+    return UsageError(absl::StrCat(flag, " has no effect without --http"),
+                      "the API listens only on its unix socket", "add --http IP:PORT");
+  }
+  if (config.tls_cert.empty() != config.tls_key.empty()) {
+    return UsageError("--tls-cert and --tls-key need each other", "only one of them is given",
+                      "give both, or none for plain HTTP");
+  }
+  if (config.http_read == "token" && config.http_tokens.empty()) {
+    return UsageError("--http-read token needs --http-tokens", "without tokens, nobody could read",
+                      "add --http-tokens FILE");
+  }
+  return absl::OkStatus();
+}
+
+// From --http, --http-read, --http-tokens, --tls-cert and --tls-key. Reads no files.
+absl::StatusOr<HttpSettings> ResolveHttp(const Config& config) {
+  HttpSettings settings;
+  MUSTER_RETURN_IF_ERROR(CheckHttpCompany(config));
+  if (config.http.empty()) return settings;
+  MUSTER_ASSIGN_OR_RETURN(settings.address, ParseHttpAddress(config.http));
+  MUSTER_ASSIGN_OR_RETURN(settings.free_reads, ParseFreeReads(config.http_read));
+  settings.tokens_file = FromUserFolder(config.http_tokens);
+  settings.certificate_file = FromUserFolder(config.tls_cert);
+  settings.key_file = FromUserFolder(config.tls_key);
+  return settings;
+}
+
 absl::Status ResolveLogging(const Config& config, Settings* settings) {
-  constexpr std::pair<std::string_view, LogLevel> kLevels[] = {{"debug", LogLevel::kDebug},
-                                                               {"info", LogLevel::kInfo},
-                                                               {"warning", LogLevel::kWarning},
-                                                               {"error", LogLevel::kError}};
-  const auto* level =
-      std::find_if(std::begin(kLevels), std::end(kLevels),
-                   [&config](const auto& entry) { return entry.first == config.log_level; });
+  constexpr std::string_view kLevels[] = {"debug", "info", "warning", "error"};  // by LogLevel
+  const auto* const level = std::ranges::find(kLevels, config.log_level);
   if (level == std::end(kLevels)) {
     return UsageError(Quoted("--log-level", config.log_level), "there is no such level",
                       "use debug, info, warning or error");
   }
-  settings->log_level = level->second;
+  settings->log_level = static_cast<LogLevel>(level - kLevels);
   if (config.log_format == "json") settings->log_format = LogFormat::kJson;
   if (config.log_format.empty() || config.log_format == "json" || config.log_format == "text") {
     return absl::OkStatus();
@@ -375,32 +464,25 @@ absl::Status ResolveLogging(const Config& config, Settings* settings) {
 CheckedSettings CheckSettings(const Config& config, const HostFacts& host) {
   CheckedSettings checked;
   Settings& settings = checked.settings;
-  const auto check = [&checked](absl::Status status) {
-    if (!status.ok()) checked.problems.push_back(std::move(status));
-  };
-  const auto take = [&check](auto result, auto* value) {
-    check(result.status());
-    if (result.ok()) *value = *std::move(result);
-  };
-  check(ResolveAddresses(config, host, &settings));
-  check(ResolveNames(config, host, &settings));
-  check(ResolveJoin(config, &settings));
-  check(ResolveTiming(config, &settings));
-  check(ResolveForgetting(config, &settings));
-  check(ResolveCompany(config, &settings));
-  check(ResolveTags(config, &settings));
+  checked.Note(ResolveAddresses(config, host, &settings));
+  checked.Note(ResolveNames(config, host, &settings));
+  checked.Note(ResolveJoin(config, &settings));
+  checked.Note(ResolveTiming(config, &settings));
+  checked.Note(ResolveForgetting(config, &settings));
+  checked.Note(ResolveCompany(config, &settings));
+  checked.Note(ResolveTags(config, &settings));
   // It would find the same problems again.
-  if (checked.problems.empty()) check(CheckAttributes(settings));
-  check(ResolvePaths(config, host, &settings));
-  check(ResolveRecordTtl(config, &settings));
-  check(ResolveDatastore(config, &settings));
-  take(ResolveEventLimits(config), &settings.event_limits);
-  take(ResolveKeys(config, settings.data_dir), &settings.keys);
-  take(ResolveHttp(config), &settings.http);
-  check(ResolveLogging(config, &settings));
+  if (checked.problems.empty()) checked.Note(CheckAttributes(settings));
+  checked.Note(ResolvePaths(config, host, &settings));
+  checked.Note(ResolveRecordTtl(config, &settings));
+  checked.Note(ResolveDatastore(config, &settings));
+  checked.Take(ResolveEventLimits(config), &settings.event_limits);
+  checked.Take(ResolveKeys(config, settings.data_dir), &settings.keys);
+  checked.Take(ResolveHttp(config), &settings.http);
+  checked.Note(ResolveLogging(config, &settings));
   settings.handlers.resize(config.handlers.size());
   for (size_t i = 0; i < config.handlers.size(); ++i) {
-    take(ResolveHandler(config.handlers[i], i + 1), &settings.handlers[i]);
+    checked.Take(ResolveHandler(config.handlers[i], i + 1), &settings.handlers[i]);
   }
   settings.services = ResolveServices(config.services, &checked.problems);
   return checked;
@@ -427,97 +509,6 @@ std::vector<Address> SeedAddresses(const std::vector<std::string>& seeds) {
     if (target.ok() && !target->is_name()) addresses.push_back(target->address);
   }
   return addresses;
-}
-
-std::vector<std::string> FixedDifferences(const Settings& running, const Settings& wanted) {
-  std::vector<std::string> names;
-  const auto compare = [&names](const char* name, bool same) {
-    if (!same) names.push_back(name);
-  };
-  compare("name", running.name == wanted.name);
-  compare("cluster", running.cluster == wanted.cluster);
-  compare("bind", running.bind == wanted.bind);
-  compare("advertise", running.address_rule == wanted.address_rule &&
-                           (running.address_rule || running.advertise == wanted.advertise));
-  compare("forget-after", running.options.tombstone_for == wanted.options.tombstone_for);
-  compare("join", running.seeds == wanted.seeds);
-  compare("join-timeout", running.join_timeout == wanted.join_timeout);
-  compare("profile", running.profile == wanted.profile);
-  compare("tolerance", running.options.tolerance == wanted.options.tolerance);
-  compare("restart-grace", running.options.restart_grace == wanted.options.restart_grace);
-  compare("max-members", running.options.members_max == wanted.options.members_max);
-  compare("min-members", running.min_members == wanted.min_members);
-  compare("on-isolation", running.exit_if_isolated == wanted.exit_if_isolated);
-  compare("no-batch", running.options.batching == wanted.options.batching);
-  compare("data-dir", running.data_dir == wanted.data_dir);
-  compare("datastore", running.datastore == wanted.datastore);
-  compare("datastore-file", running.datastore_file == wanted.datastore_file);
-  compare("key-file", running.keys.file == wanted.keys.file);
-  compare("encryption", running.keys.encryption == wanted.keys.encryption);
-  compare("record-ttl", running.record_ttl == wanted.record_ttl);
-  compare("event-history", running.event_limits.events_max == wanted.event_limits.events_max);
-  compare("event-history-bytes", running.event_limits.bytes_max == wanted.event_limits.bytes_max);
-  compare("socket", running.socket_path == wanted.socket_path);
-  compare("socket-group", running.socket_group == wanted.socket_group);
-  compare("http", running.http.address == wanted.http.address);
-  compare("http-read", running.http.free_reads == wanted.http.free_reads);
-  compare("http-tokens", running.http.tokens_file == wanted.http.tokens_file);
-  compare("tls-cert", running.http.certificate_file == wanted.http.certificate_file);
-  compare("tls-key", running.http.key_file == wanted.http.key_file);
-  compare("log-format", running.log_format == wanted.log_format);
-  compare("log-file", running.log_file == wanted.log_file);
-  const auto compare_tables = [&compare](const char* name, const auto& a, const auto& b) {
-    compare(name, std::equal(a.begin(), a.end(), b.begin(), b.end(),
-                             [](const auto& x, const auto& y) { return x.config == y.config; }));
-  };
-  compare_tables("handler", running.handlers, wanted.handlers);
-  compare_tables("service", running.services, wanted.services);
-  return names;
-}
-
-namespace {
-
-constexpr size_t kEventsMin = 1'000;
-constexpr size_t kEventsMax = 1'000'000;
-constexpr size_t kMiB = size_t{1024} * 1024;
-// One sender may fill a quarter, and its largest event must fit.
-constexpr size_t kBytesMin = kMiB;
-constexpr size_t kBytesMax = 1024 * kMiB;
-
-// Reads "8MiB". Returns false for anything else.
-bool ParseSize(std::string_view text, size_t* bytes) {
-  for (const auto& [unit, factor] :
-       {std::pair<std::string_view, size_t>{"KiB", 1024}, {"MiB", kMiB}, {"GiB", 1024 * kMiB}}) {
-    if (!text.ends_with(unit)) continue;
-    text.remove_suffix(unit.size());
-    uint32_t number = 0;
-    if (!absl::SimpleAtoi(ToAbsl(text), &number)) return false;
-    *bytes = number * factor;
-    return true;
-  }
-  return false;
-}
-
-}  // namespace
-
-absl::StatusOr<store::JournalLimits> ResolveEventLimits(const Config& config) {
-  store::JournalLimits limits;
-  const std::string& events = config.event_history;
-  if (!events.empty() && (!absl::SimpleAtoi(events, &limits.events_max) ||
-                          limits.events_max < kEventsMin || limits.events_max > kEventsMax)) {
-    return UsageError(
-        absl::StrCat("bad value for --event-history: '", events, "'"),
-        absl::StrCat("it must be a whole number from ", kEventsMin, " to ", kEventsMax),
-        "write how many events are kept, for example 32768");
-  }
-  const std::string& bytes = config.event_history_bytes;
-  if (!bytes.empty() && (!ParseSize(bytes, &limits.bytes_max) || limits.bytes_max < kBytesMin ||
-                         limits.bytes_max > kBytesMax)) {
-    return UsageError(absl::StrCat("bad value for --event-history-bytes: '", bytes, "'"),
-                      "it must be a size from 1MiB to 1GiB",
-                      "write a number and a unit, for example 8MiB");
-  }
-  return limits;
 }
 
 }  // namespace muster::agent

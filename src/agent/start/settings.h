@@ -4,6 +4,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -13,7 +14,7 @@
 #include "src/agent/keys/key_settings.h"
 #include "src/agent/place/address_choice.h"
 #include "src/agent/services/service_settings.h"
-#include "src/agent/start/http_settings.h"
+#include "src/api/access/tokens.h"
 #include "src/base/address.h"
 #include "src/base/time.h"
 #include "src/core/common/options.h"
@@ -25,6 +26,15 @@ namespace muster::agent {
 
 enum class LogLevel { kDebug, kInfo, kWarning, kError };
 enum class LogFormat { kText, kJson };
+
+// The API over TCP. Paths are absolute, or empty.
+struct HttpSettings {
+  Address address;  // unset: off
+  api::FreeReads free_reads = api::FreeReads::kHost;
+  std::string tokens_file;
+  std::string certificate_file;  // empty: no TLS
+  std::string key_file;
+};
 
 // A checked Config with all defaults. All paths are absolute.
 struct Settings {
@@ -60,14 +70,6 @@ struct Settings {
   std::vector<std::string> notes;  // for the log: values that were chosen automatically
 };
 
-// With a shorter time, one missed refresh could remove the record.
-inline constexpr Duration kRecordTtlMin = Duration::Seconds(60);
-// With a longer time, the store would fill up with dead hosts.
-inline constexpr Duration kRecordTtlMax = Duration::Seconds(30 * 24 * 3600);
-
-// The longest path that fits into a unix socket address.
-inline constexpr size_t kSocketPathBytesMax = 107;
-
 // kInvalidArgument: a value is wrong (exit code 2). kFailedPrecondition: a default cannot be found
 // on this host. Errors have three lines, see start_failure.h.
 absl::StatusOr<Settings> ResolveSettings(const Config& config, const HostFacts& host);
@@ -77,6 +79,15 @@ absl::StatusOr<Settings> ResolveSettings(const Config& config, const HostFacts& 
 struct CheckedSettings {
   Settings settings;
   std::vector<absl::Status> problems;
+
+  void Note(const absl::Status& status) {
+    if (!status.ok()) problems.push_back(status);
+  }
+  template <typename T>
+  void Take(absl::StatusOr<T> result, T* value) {
+    Note(result.status());
+    if (result.ok()) *value = *std::move(result);
+  }
 };
 CheckedSettings CheckSettings(const Config& config, const HostFacts& host);
 
@@ -86,13 +97,5 @@ absl::StatusOr<Settings> ResolveTimes(const Config& config);
 
 // The seeds that are no names.
 std::vector<Address> SeedAddresses(const std::vector<std::string>& seeds);
-
-// The options that differ and need a restart. Does not compare tags and log level: a running agent
-// takes them over.
-std::vector<std::string> FixedDifferences(const Settings& running, const Settings& wanted);
-
-// How much of the user events is kept, from --event-history and --event-history-bytes. Errors have
-// three lines, see start_failure.h.
-absl::StatusOr<store::JournalLimits> ResolveEventLimits(const Config& config);
 
 }  // namespace muster::agent

@@ -6,23 +6,15 @@
 #include <vector>
 
 #include "src/agent/common/config.h"
+#include "src/agent/common/host_facts.h"
 #include "src/base/time.h"
 #include "src/cli/common/command.h"
 #include "src/cli/common/failure.h"
+#include "src/cli/common/output.h"
+
+// `muster agent`, and `muster config check` and `muster config show`, which need no agent.
 
 namespace muster::cli {
-
-CommandDef AgentCommand();
-
-// The options that `sim` and `explain` share with each other or with `agent`.
-inline constexpr char kProfileHelp[] =
-    "timing for one rack (local), one site (lan, default) or several sites (wan)";
-inline constexpr char kToleranceHelp[] =
-    "how long a member can be silent and still count as alive; default: 1s, 4s or 12s, by profile";
-inline constexpr char kLossHelp[] = "share of packets that get lost, for example 5%; default: 0%";
-inline constexpr char kLatencyHelp[] =
-    "median latency, one way; the slowest 1% of the packets take at least ten times as long; "
-    "default: 50us, 250us or 20ms, by profile";
 
 struct ExplainOptions {
   std::optional<int64_t> members = {};
@@ -42,5 +34,17 @@ struct SettingsOptions {
 
 // The flags of the agent, after some others. They write into `config`, which must outlive them.
 std::vector<OptionDef> AgentDefs(agent::Config* config, std::vector<OptionDef> others = {});
+
+// Prints all that would stop an agent with these options.
+ExitCode RunConfigCheck(Output& output, const SettingsOptions& options,
+                        const agent::HostFacts& host);
+
+// Prints the options with their defaults, as a config file.
+ExitCode RunConfigShow(Output& output, const SettingsOptions& options,
+                       const agent::HostFacts& host);
+
+CommandDef AgentCommand();
+CommandDef ConfigCheckCommand();
+CommandDef ConfigShowCommand();
 
 }  // namespace muster::cli

@@ -1,5 +1,3 @@
-#include "src/cli/settings/config_commands.h"
-
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
@@ -9,10 +7,12 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "src/agent/start/options.h"
 #include "src/agent/start/preparation.h"
 #include "src/agent/start/settings.h"
 #include "src/api/schema/json.h"
 #include "src/cli/common/terminal_text.h"
+#include "src/cli/settings/agent_options.h"
 #include "src/cli/settings/config_file.h"
 
 namespace muster::cli {

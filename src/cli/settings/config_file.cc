@@ -1,7 +1,6 @@
 #include "src/cli/settings/config_file.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <filesystem>
 #include <map>
 #include <optional>
@@ -11,11 +10,11 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/str_format.h"
 #include "src/base/address.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/common/user_file.h"
 #include "src/cli/settings/toml.h"
-#include "src/cli/settings/toml_errors.h"
 
 namespace muster::cli {
 namespace {
@@ -28,11 +27,7 @@ std::optional<std::string> TextOf(const toml::node& node) {
   if (const auto* text = node.as_string()) return text->get();
   if (const auto* number = node.as_integer()) return std::to_string(number->get());
   if (const auto* flag = node.as_boolean()) return flag->get() ? "true" : "false";
-  if (const auto* number = node.as_floating_point()) {
-    char text[32];
-    std::snprintf(text, sizeof text, "%.15g", number->get());
-    return text;
-  }
+  if (const auto* real = node.as_floating_point()) return absl::StrFormat("%.15g", real->get());
   return std::nullopt;
 }
 
@@ -61,14 +56,14 @@ bool Fill(const toml::node& node, ConfigItem* item) {
   return text.has_value();
 }
 
-std::string LineOf(const toml::source_region& source, const std::string& path) {
-  return "line " + std::to_string(source.begin.line) + " of " + path;
-}
+int LineNumber(const toml::source_region& source) { return static_cast<int>(source.begin.line); }
 
 // What an error needs to know of its file.
 struct Origin {
   const std::string& path;
   const std::set<std::string>& settings;  // the keys for its top
+
+  std::string Where(int line) const { return "line " + std::to_string(line) + " of " + path; }
 };
 
 // In TOML, a table ends only where the next one begins.
@@ -98,12 +93,8 @@ class TagReader {
   }
 
  private:
-  static int LineNumber(const toml::source_region& source) {
-    return static_cast<int>(source.begin.line);
-  }
   void Report(int line, const std::string& what, const std::string& remedy) {
-    const std::string where = "line " + std::to_string(line) + " of " + origin_.path;
-    file_->problems.emplace(line, Failure{ExitCode::kUsage, what, where, remedy});
+    file_->problems.emplace(line, Failure{ExitCode::kUsage, what, origin_.Where(line), remedy});
   }
   // role = "web"
   void ReadEntry(const toml::key& key, const toml::node& value, bool is_like_setting) {
@@ -120,7 +111,7 @@ class TagReader {
     } else {
       Add(name, *text, line);
       if (!is_like_setting) return;
-      file_->warnings.push_back("'" + name + "' in " + LineOf(key.source(), origin_.path) +
+      file_->warnings.push_back("'" + name + "' in " + origin_.Where(line) +
                                 " stands below [tags], so it is a tag; " + kMoveUp +
                                 ". If it is meant as a tag, write the tags as tags = { ... }");
     }
@@ -166,7 +157,7 @@ std::optional<Failure> FillSlots(const toml::table& table, const std::vector<Slo
                                  const std::string& kind, const Origin& origin) {
   for (const auto& [key, node] : table) {
     const std::string name(key.str());
-    const std::string where = LineOf(key.source(), origin.path);
+    const std::string where = origin.Where(LineNumber(key.source()));
     std::string known;
     const Slot* found = nullptr;
     for (const Slot& slot : slots) {
@@ -230,13 +221,13 @@ template <typename T>
 void ReadTables(const std::string& kind, const toml::node& node, const Origin& origin,
                 std::vector<T>* all, ConfigFile* file) {
   const auto report = [file](const toml::node& at, Failure failure) {
-    file->problems.emplace(static_cast<int>(at.source().begin.line), std::move(failure));
+    file->problems.emplace(LineNumber(at.source()), std::move(failure));
   };
   const toml::array* const list = node.as_array();
   if (list == nullptr || !list->is_array_of_tables()) {
-    report(node,
-           {ExitCode::kUsage, "'" + kind + "' is not a table", LineOf(node.source(), origin.path),
-            "begin each " + kind + " with the line [[" + kind + "]]"});
+    report(node, {ExitCode::kUsage, "'" + kind + "' is not a table",
+                  origin.Where(LineNumber(node.source())),
+                  "begin each " + kind + " with the line [[" + kind + "]]"});
     return;
   }
   for (const toml::node& element : *list) {
@@ -260,47 +251,34 @@ Result<ConfigFile> ReadConfigFile(const std::string& path, const std::set<std::s
       ReadUserFile({"config file", path, kFileBytesMax, ExitCode::kUsage,
                     "check --config (or MUSTER_CONFIG) and the file's permissions"});
   if (!text.ok()) return text.failure();
-  const toml::parse_result parsed = toml::parse(std::string_view(*text), std::string_view(path));
-  if (!parsed) {
-    const toml::parse_error& error = parsed.error();
-    return ExplainTomlError(path, *text, {error.source().begin.line, error.description()},
-                            "name = \"web-1\"");
-  }
+  const Result<toml::table> parsed = ParseToml(*text, path, "name = \"web-1\"");
+  if (!parsed.ok()) return parsed.failure();
   ConfigFile file;
   const Origin origin{path, settings};
   TagReader tags(origin, &file);
-  for (const auto& [key, node] : parsed.table()) {
-    const int line = static_cast<int>(key.source().begin.line);
-    if (TagReader::Reads(key.str())) {
-      tags.Read(key, node);
-      continue;
-    }
-    if (key.str() == "handler") {
-      ReadTables("handler", node, origin, &file.handlers, &file);
-      continue;
-    }
-    if (key.str() == "service") {
-      ReadTables("service", node, origin, &file.services, &file);
-      continue;
-    }
-    if (node.is_table() || node.is_array_of_tables()) {
-      const std::string hint = DidYouMean(key.str(), {"tags", "handler", "service"});
-      file.problems.emplace(
-          line, Failure{ExitCode::kUsage,
-                        "unknown table '" + std::string(key.str()) + "' in the config file",
-                        LineOf(key.source(), path) + (hint.empty() ? "" : "; ") + hint,
-                        "use [tags], [[handler]] or [[service]]"});
-      continue;
-    }
+  for (const auto& [key, node] : *parsed) {
+    const int line = LineNumber(key.source());
     ConfigItem item{std::string(key.str()), {}, false, line};
-    if (Fill(node, &item)) {
+    if (TagReader::Reads(item.key)) {
+      tags.Read(key, node);
+    } else if (item.key == "handler") {
+      ReadTables("handler", node, origin, &file.handlers, &file);
+    } else if (item.key == "service") {
+      ReadTables("service", node, origin, &file.services, &file);
+    } else if (node.is_table() || node.is_array_of_tables()) {
+      const std::string hint = DidYouMean(item.key, {"tags", "handler", "service"});
+      file.problems.emplace(
+          line, Failure{ExitCode::kUsage, "unknown table '" + item.key + "' in the config file",
+                        origin.Where(line) + (hint.empty() ? "" : "; ") + hint,
+                        "use [tags], [[handler]] or [[service]]"});
+    } else if (Fill(node, &item)) {
       file.items.push_back(std::move(item));
-      continue;
+    } else {
+      file.problems.emplace(
+          line, Failure{ExitCode::kUsage, "bad value for '" + item.key + "' in " + path,
+                        "line " + std::to_string(line) + " holds a date or a nested value",
+                        item.key + " = \"...\""});
     }
-    file.problems.emplace(
-        line, Failure{ExitCode::kUsage, "bad value for '" + item.key + "' in " + path,
-                      "line " + std::to_string(line) + " holds a date or a nested value",
-                      item.key + " = \"...\""});
   }
   tags.Finish();
   // In the order of the file, so that the first error is reported first.

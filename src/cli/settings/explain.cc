@@ -1,7 +1,7 @@
 #include <algorithm>
-#include <cstdio>
-#include <utility>
+#include <iterator>
 
+#include "absl/strings/str_format.h"
 #include "src/api/schema/json.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/settings/sim.h"
@@ -18,48 +18,33 @@ constexpr Duration kShortTtl = Duration::Seconds(300);
 constexpr Duration kRefreshMax = Duration::Seconds(30);
 constexpr size_t kNameBytes = 16;  // assumed if --name is not given
 
-std::string Value(const sim::Bound& bound) {
-  char text[48];
-  const auto scaled = [&](double value, const char* per) {
-    constexpr const char* kUnits[] = {"B", "kB", "MB", "GB"};
-    size_t unit = 0;
-    for (; value >= 1000 && unit + 1 < std::size(kUnits); ++unit) value /= 1000;
-    std::snprintf(text, sizeof text, unit == 0 ? "%.0f %s%s" : "%.1f %s%s", value, kUnits[unit],
-                  per);
-  };
-  switch (bound.unit) {
-    case sim::Unit::kSeconds:
-      return FormatSpan(Duration::Micros(static_cast<int64_t>(bound.value * 1000 + 0.5) * 1000));
-    case sim::Unit::kPerSecond:
-      std::snprintf(text, sizeof text, "%.2f/s", bound.value);
-      break;
-    case sim::Unit::kBytesPerSecond:
-      scaled(bound.value, "/s");
-      break;
-    case sim::Unit::kBytes:
-      scaled(bound.value, "");
-      break;
-    case sim::Unit::kCount:
-      std::snprintf(text, sizeof text, "%.0f", bound.value);
-      break;
-  }
-  return text;
+std::string BytesText(double bytes) {
+  constexpr const char* kUnits[] = {"B", "kB", "MB", "GB"};
+  size_t unit = 0;
+  for (; bytes >= 1000 && unit + 1 < std::size(kUnits); ++unit) bytes /= 1000;
+  return absl::StrFormat("%.*f %s", unit == 0 ? 0 : 1, bytes, kUnits[unit]);
 }
 
-const char* UnitName(sim::Unit unit) {
-  switch (unit) {
+// A figure as people read it, and its unit for programs.
+struct Figure {
+  std::string text;
+  const char* unit;
+};
+
+Figure FigureOf(const sim::Bound& bound) {
+  switch (bound.unit) {
     case sim::Unit::kSeconds:
-      return "s";
+      return {FormatSpan(Duration::Millis(static_cast<int64_t>(bound.value * 1000 + 0.5))), "s"};
     case sim::Unit::kPerSecond:
-      return "1/s";
+      return {absl::StrFormat("%.2f/s", bound.value), "1/s"};
     case sim::Unit::kBytesPerSecond:
-      return "B/s";
+      return {BytesText(bound.value) + "/s", "B/s"};
     case sim::Unit::kBytes:
-      return "B";
+      return {BytesText(bound.value), "B"};
     case sim::Unit::kCount:
       break;
   }
-  return "";
+  return {absl::StrFormat("%.0f", bound.value), ""};
 }
 
 // Warns about settings that do not fit together, apart from those of the protocol.
@@ -88,11 +73,11 @@ void WarnOfRest(const agent::Config& config, const agent::Settings& settings,
 }
 
 void AddRecordBounds(const agent::Settings& settings, std::vector<sim::Bound>* bounds) {
-  const auto seconds = [](Duration span) { return static_cast<double>(span.micros()) / 1e6; };
   bounds->push_back({"record_ttl", "a row without refresh expires after",
-                     seconds(settings.record_ttl), sim::Unit::kSeconds, "--record-ttl"});
+                     sim::InSeconds(settings.record_ttl), sim::Unit::kSeconds, "--record-ttl"});
   bounds->push_back({"record_refresh", "a row is refreshed every",
-                     seconds(std::min(settings.record_ttl / 10, kRefreshMax)), sim::Unit::kSeconds,
+                     sim::InSeconds(std::min(settings.record_ttl / 10, kRefreshMax)),
+                     sim::Unit::kSeconds,
                      "TTL/10, at most 30 s; a random part of up to a tenth is taken off"});
 }
 
@@ -102,7 +87,7 @@ std::string RenderBounds(const std::vector<sim::Bound>& bounds, const Output& ou
     table.AddRow({{"FIGURE", Paint::kBold}, {"VALUE", Paint::kBold}, {"WHY", Paint::kBold}});
   }
   for (const sim::Bound& bound : bounds) {
-    table.AddRow({{bound.title}, {Value(bound)}, {bound.why, Paint::kFaint}});
+    table.AddRow({{bound.title}, {FigureOf(bound).text}, {bound.why, Paint::kFaint}});
   }
   return table.Render(output);
 }
@@ -120,7 +105,7 @@ Json BoundsToJson(const sim::Circumstances& circumstances, const agent::Settings
     json["bounds"].push_back({{"key", bound.key},
                               {"title", bound.title},
                               {"value", bound.value},
-                              {"unit", UnitName(bound.unit)},
+                              {"unit", FigureOf(bound).unit},
                               {"why", bound.why}});
   }
   json["warnings"] = warnings;
@@ -130,10 +115,7 @@ Json BoundsToJson(const sim::Circumstances& circumstances, const agent::Settings
 }  // namespace
 
 ExitCode RunExplain(Output& output, const agent::Config& config, const ExplainOptions& options) {
-  if (output.format() == Format::kName) {
-    return output.Fail({ExitCode::kUsage, "'muster explain' has no names to print with -o name", "",
-                        "use -o table, wide, json or jsonl"});
-  }
+  if (output.format() == Format::kName) return output.Fail(HasNoNames("explain"));
   const absl::StatusOr<agent::Settings> settings = agent::ResolveTimes(config);
   if (!settings.ok()) return output.Fail(FailureOf(settings.status()));
   const Result<uint32_t> loss = LossOf(options.loss);
@@ -144,9 +126,8 @@ ExitCode RunExplain(Output& output, const agent::Config& config, const ExplainOp
   circumstances.latency = options.latency.value_or(LatencyOf(settings->profile));
   const int64_t members = options.members.value_or(circumstances.members);
   if (members < sim::kPlanMembersMin || members > 1'000'000) {
-    return output.Fail({ExitCode::kUsage,
-                        "bad value for --members: '" + std::to_string(members) + "'",
-                        "it must be from 2 to 1000000", "choose a number in that range"});
+    return output.Fail(BadValue("--members", std::to_string(members),
+                                "it must be from 2 to 1000000", "choose a number in that range"));
   }
   circumstances.members = static_cast<int>(members);
   circumstances.attribute_bytes = config.name.empty() ? kNameBytes : config.name.size();

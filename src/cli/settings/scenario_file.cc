@@ -2,13 +2,12 @@
 
 #include <algorithm>
 #include <charconv>
-#include <initializer_list>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/settings/toml.h"
-#include "src/cli/settings/toml_errors.h"
 
 namespace muster::cli {
 namespace {
@@ -51,20 +50,19 @@ std::vector<std::string> DeedNames() {
 
 class ScenarioReader {
  public:
-  ScenarioReader(const std::string& path, std::optional<int64_t> members,
-                 std::optional<Duration> duration)
-      : path_(path), members_flag_(members), duration_flag_(duration) {}
+  ScenarioReader(const std::string& path, const SimSettings& flags) : path_(path), file_{flags} {}
   Result<ScenarioFile> Read(std::string_view text);
 
  private:
   // Stores the error. Always returns false.
   bool Wrong(const toml::node& node, const std::string& what, const std::string& fact,
              const std::string& remedy);
-  bool ReadSetting(std::string_view key, const toml::node& node);
+  bool ReadSetting(const std::string& name, const toml::node& node);
   bool ReadEvents(const toml::node& node);
   bool ReadEvent(const toml::table& table);
   bool ReadKey(const std::string& key, const toml::node& node, Action* action);
-  bool ReadText(const std::string& key, const toml::node& node, std::string* text);
+  bool ReadText(const std::string& key, const toml::node& node, std::string* text,
+                const std::string& example = "\"...\"");
   bool ReadCount(const std::string& key, const toml::node& node, int64_t low, int64_t high,
                  int64_t* count);
   bool ReadTime(const std::string& key, const toml::node& node, Duration* time);
@@ -76,9 +74,7 @@ class ScenarioReader {
   bool CheckMembers();
 
   const std::string& path_;
-  std::optional<int64_t> members_flag_;
-  std::optional<Duration> duration_flag_;
-  ScenarioFile file_;
+  ScenarioFile file_;  // begins with the flags
   struct Placed {
     Action action;
     const toml::node* node;
@@ -96,10 +92,11 @@ bool ScenarioReader::Wrong(const toml::node& node, const std::string& what, cons
   return false;
 }
 
-bool ScenarioReader::ReadText(const std::string& key, const toml::node& node, std::string* text) {
+bool ScenarioReader::ReadText(const std::string& key, const toml::node& node, std::string* text,
+                              const std::string& example) {
   const auto* value = node.as_string();
   if (value == nullptr || value->get().empty()) {
-    return Wrong(node, "'" + key + "' must be a text in quotes", "", key + " = \"...\"");
+    return Wrong(node, "'" + key + "' must be a text in quotes", "", key + " = " + example);
   }
   *text = value->get();
   return true;
@@ -113,18 +110,14 @@ bool ScenarioReader::ReadCount(const std::string& key, const toml::node& node, i
     return true;
   }
   const std::string got = value == nullptr ? "" : " " + std::to_string(value->get());
-  return Wrong(
-      node, "bad value" + got + " for '" + key + "'",
-      "it must be a whole number from " + std::to_string(low) + " to " + std::to_string(high),
-      key + " = " + std::to_string(std::clamp<int64_t>(10, low, high)));
+  return Wrong(node, "bad value" + got + " for '" + key + "'",
+               absl::StrCat("it must be a whole number from ", low, " to ", high),
+               absl::StrCat(key, " = ", std::clamp<int64_t>(10, low, high)));
 }
 
 bool ScenarioReader::ReadTime(const std::string& key, const toml::node& node, Duration* time) {
   std::string text;
-  if (!ReadText(key, node, &text)) {
-    failure_->remedy = key + " = \"10s\"";
-    return false;
-  }
+  if (!ReadText(key, node, &text, "\"10s\"")) return false;
   if (ParseDuration(text, time)) return true;
   return Wrong(node, "bad time '" + text + "' for '" + key + "'", "it is not a duration",
                "write a number and a unit, for example \"500ms\", \"10s\" or \"2m\"");
@@ -132,10 +125,7 @@ bool ScenarioReader::ReadTime(const std::string& key, const toml::node& node, Du
 
 bool ScenarioReader::ReadPercent(const std::string& key, const toml::node& node, uint32_t* ppm) {
   std::string text;
-  if (!ReadText(key, node, &text)) {
-    failure_->remedy = key + " = \"5%\"";
-    return false;
-  }
+  if (!ReadText(key, node, &text, "\"5%\"")) return false;
   if (ParsePercent(text, ppm)) return true;
   return Wrong(node, "bad value '" + text + "' for '" + key + "'", "it is not a percentage",
                "write a value from \"0%\" to \"100%\", for example \"2.5%\"");
@@ -144,10 +134,7 @@ bool ScenarioReader::ReadPercent(const std::string& key, const toml::node& node,
 // "n3", or "n3-n7", which includes n7.
 bool ScenarioReader::ReadRange(const toml::node& node, std::vector<int>* members) {
   std::string text;
-  if (!ReadText("members", node, &text)) {
-    failure_->remedy = "members = [\"n3\", \"n10-n14\"]";
-    return false;
-  }
+  if (!ReadText("members", node, &text, R"(["n3", "n10-n14"])")) return false;
   const auto index = [](std::string_view name) {
     int value = -1;
     if (!name.starts_with('n')) return -1;
@@ -282,38 +269,32 @@ bool ScenarioReader::ReadEvents(const toml::node& node) {
   return true;
 }
 
-bool ScenarioReader::ReadSetting(std::string_view key, const toml::node& node) {
-  const std::string name(key);
+bool ScenarioReader::ReadSetting(const std::string& name, const toml::node& node) {
   if (name == "event") return ReadEvents(node);
-  if (name == "members") {
-    int64_t members = 0;
-    const bool ok = ReadCount(name, node, sim::kPlanMembersMin, sim::kPlanMembersMax, &members);
-    file_.members = members;
-    return ok;
-  }
-  if (name == "seed") {
-    int64_t seed = 0;
-    const bool ok = ReadCount(name, node, 0, INT64_MAX, &seed);
-    file_.seed = seed;
-    return ok;
-  }
-  if (name == "duration" || name == "latency") {
-    Duration time;
-    if (!ReadTime(name, node, &time)) return false;
-    (name == "duration" ? file_.duration : file_.latency) = time;
+  int64_t count = 0;
+  Duration time;
+  uint32_t ppm = 0;
+  // These run when the value is checked. A flag keeps its value.
+  const auto take = [](const auto& value, auto* setting) {
+    if (!*setting) *setting = value;
     return true;
+  };
+  const auto take_text = [&](std::string* setting) {
+    std::string overridden;
+    return ReadText(name, node, setting->empty() ? setting : &overridden);
+  };
+  if (name == "members") {
+    return ReadCount(name, node, sim::kPlanMembersMin, sim::kPlanMembersMax, &count) &&
+           take(count, &file_.members);
   }
-  if (name == "loss") {
-    uint32_t ppm = 0;
-    if (!ReadPercent(name, node, &ppm)) return false;
-    return ReadText(name, node, &file_.loss);
-  }
-  if (name == "profile") return ReadText(name, node, &file_.profile);
-  if (name == "tolerance" || name == "period") {
-    Duration time;
-    if (!ReadTime(name, node, &time)) return false;
-    return ReadText(name, node, name == "period" ? &file_.period : &file_.tolerance);
-  }
+  if (name == "seed")
+    return ReadCount(name, node, 0, INT64_MAX, &count) && take(count, &file_.seed);
+  if (name == "duration") return ReadTime(name, node, &time) && take(time, &file_.duration);
+  if (name == "latency") return ReadTime(name, node, &time) && take(time, &file_.latency);
+  if (name == "loss") return ReadPercent(name, node, &ppm) && take_text(&file_.loss);
+  if (name == "profile") return take_text(&file_.profile);
+  if (name == "tolerance") return ReadTime(name, node, &time) && take_text(&file_.tolerance);
+  if (name == "period") return ReadTime(name, node, &time) && take_text(&file_.period);
   const std::vector<std::string> keys = {"members",   "duration", "seed",    "loss", "latency",
                                          "tolerance", "period",   "profile", "event"};
   return Wrong(node, "unknown key '" + name + "' in the scenario", DidYouMean(name, keys),
@@ -322,8 +303,8 @@ bool ScenarioReader::ReadSetting(std::string_view key, const toml::node& node) {
 
 bool ScenarioReader::CheckMembers() {
   const sim::Plan defaults;
-  int64_t there = members_flag_.value_or(file_.members.value_or(defaults.members));
-  const Duration end = duration_flag_.value_or(file_.duration.value_or(defaults.duration));
+  int64_t there = file_.members.value_or(defaults.members);
+  const Duration end = file_.duration.value_or(defaults.duration);
   for (const Placed& placed : placed_) {
     const Action& action = placed.action;
     if (action.at > end) {
@@ -352,14 +333,10 @@ bool ScenarioReader::CheckMembers() {
 }
 
 Result<ScenarioFile> ScenarioReader::Read(std::string_view text) {
-  const toml::parse_result parsed = toml::parse(text, std::string_view(path_));
-  if (!parsed) {
-    const toml::parse_error& error = parsed.error();
-    return ExplainTomlError(path_, text, {error.source().begin.line, error.description()},
-                            "at = \"10s\"");
-  }
-  for (const auto& [key, node] : parsed.table()) {
-    if (!ReadSetting(key.str(), node)) return *failure_;
+  const Result<toml::table> parsed = ParseToml(text, path_, "at = \"10s\"");
+  if (!parsed.ok()) return parsed.failure();
+  for (const auto& [key, node] : *parsed) {
+    if (!ReadSetting(std::string(key.str()), node)) return *failure_;
   }
   std::stable_sort(placed_.begin(), placed_.end(),
                    [](const Placed& a, const Placed& b) { return a.action.at < b.action.at; });
@@ -383,9 +360,8 @@ bool ParsePercent(std::string_view text, uint32_t* ppm) {
 }
 
 Result<ScenarioFile> ParseScenario(std::string_view text, const std::string& path,
-                                   std::optional<int64_t> members,
-                                   std::optional<Duration> duration) {
-  return ScenarioReader(path, members, duration).Read(text);
+                                   const SimSettings& flags) {
+  return ScenarioReader(path, flags).Read(text);
 }
 
 }  // namespace muster::cli

@@ -15,23 +15,26 @@ namespace muster::cli {
 // Reads "5%" or "0.5%" as parts per million. False for other text, and above 100 %.
 bool ParsePercent(std::string_view text, uint32_t* ppm);
 
-// A file for `muster sim --scenario`: settings, which flags override, and events.
-struct ScenarioFile {
-  std::optional<int64_t> members;
-  std::optional<int64_t> seed;
-  std::optional<Duration> duration;
-  std::optional<Duration> latency;
-  std::string loss;  // this and the next three: as typed; empty: not given
-  std::string profile;
-  std::string tolerance;
-  std::string period;
-  std::vector<sim::Action> actions;  // in the order of their times
+// What both the flags of `muster sim` and a scenario file can set.
+struct SimSettings {
+  std::optional<int64_t> members = {};
+  std::optional<int64_t> seed = {};
+  std::optional<Duration> duration = {};
+  std::optional<Duration> latency = {};
+  std::string loss = {};  // "5%"; this and the next three: as typed; empty: not given
+  std::string profile = {};
+  std::string tolerance = {};
+  std::string period = {};
 };
 
-// Reads TOML text. `members` and `duration` are the values of the flags; they are needed to check
-// the events. All errors are kUsage, and name `path` and the line.
+// A file for `muster sim --scenario`: settings and events.
+struct ScenarioFile : SimSettings {
+  std::vector<sim::Action> actions = {};  // in the order of their times
+};
+
+// Reads TOML text. `flags` override its settings, also where the events are checked. All errors are
+// kUsage, and name `path` and the line.
 Result<ScenarioFile> ParseScenario(std::string_view text, const std::string& path,
-                                   std::optional<int64_t> members,
-                                   std::optional<Duration> duration);
+                                   const SimSettings& flags);
 
 }  // namespace muster::cli

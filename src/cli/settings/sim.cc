@@ -2,11 +2,12 @@
 
 #include <algorithm>
 #include <cmath>
-#include <cstdio>
 #include <fstream>
-#include <sstream>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "src/agent/start/options.h"
 #include "src/api/schema/json.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/common/user_file.h"
@@ -32,82 +33,63 @@ struct Asked {
   std::string command;
 };
 
-Failure Bad(const char* flag, const std::string& value, const std::string& fact,
-            const std::string& remedy) {
-  return {ExitCode::kUsage, "bad value for " + std::string(flag) + ": '" + value + "'", fact,
-          remedy};
-}
-
 Result<ScenarioFile> ReadScenario(const SimOptions& options) {
-  if (options.scenario.empty()) return ScenarioFile{};
+  if (options.scenario.empty()) return ScenarioFile{SimSettings(options)};
   const std::string path = agent::FromUserFolder(options.scenario);
   constexpr size_t kScenarioBytesMax = size_t{64} << 20;
   const Result<std::string> text =
       ReadUserFile({"scenario", path, kScenarioBytesMax, ExitCode::kUsage,
                     "check --scenario and the file's permissions"});
   if (!text.ok()) return text.failure();
-  return ParseScenario(*text, path, options.members, options.duration);
+  return ParseScenario(*text, path, options);
 }
 
-Result<core::Options> OptionsOf(const SimOptions& options, const ScenarioFile& file,
-                                core::Profile* profile) {
+Result<agent::Settings> ProtocolOf(const SimSettings& given) {
   agent::Config config;
-  const auto choose = [](const std::string& flag, const std::string& in_file) {
-    return flag.empty() ? in_file : flag;
-  };
-  if (const std::string name = choose(options.profile, file.profile); !name.empty()) {
-    config.profile = name;
-  }
-  config.tolerance = choose(options.tolerance, file.tolerance);
+  if (!given.profile.empty()) config.profile = given.profile;
+  config.tolerance = given.tolerance;
   absl::StatusOr<agent::Settings> settings = agent::ResolveTimes(config);
   if (!settings.ok()) return FailureOf(settings.status());
-  *profile = settings->profile;
-  const std::string period = choose(options.period, file.period);
+  const std::string& period = given.period;
   if (!period.empty()) {
     if (!ParseDuration(period, &settings->options.period)) {
-      return Bad("--period", period, "it is not a duration",
-                 "write a number and a unit, for example 500ms or 1s");
+      return BadValue("--period", period, "it is not a duration",
+                      "write a number and a unit, for example 500ms or 1s");
     }
     const absl::Status valid = settings->options.Validate();
     if (!valid.ok()) {
-      return Bad("--period", period, std::string(valid.message()), "choose a value in that range");
+      return BadValue("--period", period, std::string(valid.message()),
+                      "choose a value in that range");
     }
   }
-  return settings->options;
+  return *std::move(settings);
 }
 
 std::optional<Failure> CheckPlan(const sim::Plan& plan) {
   if (plan.members < sim::kPlanMembersMin || plan.members > sim::kPlanMembersMax) {
-    return Bad("--members", std::to_string(plan.members),
-               "it must be from " + std::to_string(sim::kPlanMembersMin) + " to " +
-                   std::to_string(sim::kPlanMembersMax),
-               "choose a number in that range");
+    return BadValue(
+        "--members", std::to_string(plan.members),
+        absl::StrCat("it must be from ", sim::kPlanMembersMin, " to ", sim::kPlanMembersMax),
+        "choose a number in that range");
   }
   if (plan.duration < Duration::Seconds(1) || plan.duration > kDurationMax) {
-    return Bad("--duration", FormatSpan(plan.duration), "it must be from 1s to 24h",
-               "choose a time in that range");
+    return BadValue("--duration", FormatSpan(plan.duration), "it must be from 1s to 24h",
+                    "choose a time in that range");
   }
   if (plan.latency < Duration::Micros(1) || plan.latency > kLatencyMax) {
-    return Bad("--latency", FormatSpan(plan.latency), "it must be from 1us to 10s",
-               "choose a time in that range");
+    return BadValue("--latency", FormatSpan(plan.latency), "it must be from 1us to 10s",
+                    "choose a time in that range");
   }
   const int64_t work = (plan.members + plan.joiners()) * plan.duration.seconds();
   if (work > sim::kPlanWorkMax) {
-    return Failure{ExitCode::kUsage, "this run would take too long",
-                   std::to_string(plan.members + plan.joiners()) + " members for " +
-                       FormatSpan(plan.duration) + " are " + std::to_string(work) +
-                       " member-seconds; the limit is " + std::to_string(sim::kPlanWorkMax) +
-                       ", about half an hour of work",
-                   "use fewer --members or a shorter --duration"};
+    return Failure{
+        ExitCode::kUsage, "this run would take too long",
+        absl::StrCat(plan.members + plan.joiners(), " members for ", FormatSpan(plan.duration),
+                     " are ", work, " member-seconds; the limit is ", sim::kPlanWorkMax,
+                     ", about half an hour of work"),
+        "use fewer --members or a shorter --duration"};
   }
   return std::nullopt;
-}
-
-// In the form that flags accept.
-std::string Typed(Duration span) {
-  if (span.micros() % 1'000'000 == 0) return std::to_string(span.seconds()) + "s";
-  if (span.micros() % 1000 == 0) return std::to_string(span.millis()) + "ms";
-  return std::to_string(span.micros()) + "us";
 }
 
 std::string CommandOf(const SimOptions& options, const sim::Plan& plan, const std::string& loss) {
@@ -121,8 +103,8 @@ std::string CommandOf(const SimOptions& options, const sim::Plan& plan, const st
   add("--profile", options.profile);
   add("--tolerance", options.tolerance);
   add("--period", options.period);
-  if (options.latency) add("--latency", Typed(*options.latency));
-  add("--duration", Typed(plan.duration));
+  if (options.latency) add("--latency", agent::FlagText(*options.latency));
+  add("--duration", agent::FlagText(plan.duration));
   add("--seed", std::to_string(plan.seed));
   add("--scenario", options.scenario);
   return text;
@@ -131,18 +113,17 @@ std::string CommandOf(const SimOptions& options, const sim::Plan& plan, const st
 Result<Asked> PlanOf(const SimOptions& options) {
   Result<ScenarioFile> file = ReadScenario(options);
   if (!file.ok()) return file.failure();
-  core::Profile profile{};
-  const Result<core::Options> protocol = OptionsOf(options, *file, &profile);
+  const Result<agent::Settings> protocol = ProtocolOf(*file);
   if (!protocol.ok()) return protocol.failure();
   Asked asked;
   sim::Plan& plan = asked.plan;
-  plan.options = *protocol;
-  plan.members = static_cast<int>(std::clamp<int64_t>(
-      options.members.value_or(file->members.value_or(plan.members)), 0, INT32_MAX / 2));
-  plan.duration = options.duration.value_or(file->duration.value_or(plan.duration));
-  plan.seed = static_cast<uint64_t>(options.seed.value_or(file->seed.value_or(1)));
-  plan.latency = options.latency.value_or(file->latency.value_or(LatencyOf(profile)));
-  asked.loss = options.loss.empty() ? file->loss : options.loss;
+  plan.options = protocol->options;
+  plan.members =
+      static_cast<int>(std::clamp<int64_t>(file->members.value_or(plan.members), 0, INT32_MAX / 2));
+  plan.duration = file->duration.value_or(plan.duration);
+  plan.seed = static_cast<uint64_t>(file->seed.value_or(1));
+  plan.latency = file->latency.value_or(LatencyOf(protocol->profile));
+  asked.loss = file->loss;
   const Result<uint32_t> loss = LossOf(asked.loss);
   if (!loss.ok()) return loss.failure();
   plan.loss_ppm = *loss;
@@ -152,48 +133,42 @@ Result<Asked> PlanOf(const SimOptions& options) {
   const int64_t crash = options.crash.value_or(0);
   if (slow > plan.members || crash > plan.members ||
       !sim::AddRandomFaults(static_cast<int>(slow), static_cast<int>(crash), &plan)) {
-    return Failure{ExitCode::kUsage,
-                   "cannot choose " + std::to_string(slow) + " slow members and " +
-                       std::to_string(crash) + " that crash",
-                   "there are " + std::to_string(plan.members) +
-                       " members; the first three and those in the scenario cannot be chosen",
-                   "use lower --slow and --crash, or more --members"};
+    return Failure{
+        ExitCode::kUsage,
+        absl::StrCat("cannot choose ", slow, " slow members and ", crash, " that crash"),
+        absl::StrCat("there are ", plan.members,
+                     " members; the first three and those in the scenario cannot be chosen"),
+        "use lower --slow and --crash, or more --members"};
   }
   asked.command = CommandOf(options, plan, asked.loss);
   return asked;
 }
 
-bool IsDeath(const sim::Spread& spread) {
-  return spread.deed == sim::Deed::kCrash || spread.deed == sim::Deed::kPowerOff;
-}
+// How long it took until crashes were detected.
+struct Detection {
+  sim::Samples times;
+  size_t missed = 0;  // crashes that were not detected
 
-// The detection times of crashed members. `*missed` counts crashes that were not detected.
-sim::Samples Times(const sim::RunResult& result, bool all, int* missed) {
+  size_t crashes() const { return times.size() + missed; }
+};
+
+// `knew`: by the first member, or by all.
+Detection DetectionOf(const sim::RunResult& result, double sim::Spread::*knew) {
   std::vector<double> times;
-  *missed = 0;
   for (const sim::Spread& spread : result.spreads) {
-    if (!IsDeath(spread)) continue;
-    const double time = all ? spread.all : spread.first;
-    if (time < 0) {
-      ++*missed;
-    } else {
-      times.push_back(time);
-    }
+    const bool is_death = spread.deed == sim::Deed::kCrash || spread.deed == sim::Deed::kPowerOff;
+    if (is_death) times.push_back(spread.*knew);
   }
-  return sim::Samples(std::move(times));
-}
-
-std::string Number(double value, int decimals, const char* unit) {
-  char text[48];
-  std::snprintf(text, sizeof text, "%.*f%s", decimals, value, unit);
-  return text;
+  const size_t missed = std::erase_if(times, [](double time) { return time < 0; });
+  return {sim::Samples(std::move(times)), missed};
 }
 
 std::string Time(double seconds) {
-  return seconds < 0 ? "not within the run" : Number(seconds, 2, " s");
+  return seconds < 0 ? "not within the run" : absl::StrFormat("%.2f s", seconds);
 }
 
-std::string Quantiles(const sim::Samples& samples, int missed) {
+std::string Quantiles(const Detection& detection) {
+  const auto& [samples, missed] = detection;
   if (samples.size() == 0) return "not within the run";
   const std::string text = "p50 " + Time(samples.Quantile(0.5)) + ", p99 " +
                            Time(samples.Quantile(0.99)) + ", max " + Time(samples.Max());
@@ -220,7 +195,7 @@ std::string EventRows(const sim::RunResult& result, const Output& output) {
   const size_t shown = is_wide ? result.spreads.size() : kEventsShown;
   for (size_t i = 0; i < result.spreads.size() && i < shown; ++i) {
     const sim::Spread& spread = result.spreads[i];
-    table.AddRow({{Number(spread.at, 2, "s")},
+    table.AddRow({{absl::StrFormat("%.2fs", spread.at)},
                   {"n" + std::to_string(spread.member)},
                   {sim::DeedName(spread.deed)},
                   {Time(spread.first)},
@@ -248,14 +223,11 @@ std::string RenderRun(const Asked& asked, const sim::RunResult& result, const Ou
                       ", loss " + (asked.loss.empty() ? "0%" : asked.loss));
   add("All joined", result.met ? "after " + Time(result.meeting) : "not within 2 minutes",
       result.met ? Paint::kNone : Paint::kBad);
-  int missed = 0;
-  const sim::Samples first = Times(result, false, &missed);
-  const int crashes = static_cast<int>(first.size()) + missed;
-  add("Crashes", std::to_string(crashes));
-  if (crashes > 0) {
-    add("First knew", Quantiles(first, missed));
-    const sim::Samples all = Times(result, true, &missed);
-    add("All knew", Quantiles(all, missed));
+  const Detection first = DetectionOf(result, &sim::Spread::first);
+  add("Crashes", std::to_string(first.crashes()));
+  if (first.crashes() > 0) {
+    add("First knew", Quantiles(first));
+    add("All knew", Quantiles(DetectionOf(result, &sim::Spread::all)));
   }
   add("False failures",
       std::to_string(result.false_failures) + " (" +
@@ -264,9 +236,9 @@ std::string RenderRun(const Asked& asked, const sim::RunResult& result, const Ou
   add("Other failures", std::to_string(result.disturbed_failures) +
                             " reports about members that were slow, cut off or restarted");
   add("Suspicions", std::to_string(result.suspicions));
-  add("Bytes", Number(result.bytes_mean, 1, "/s per member; p99 of 1-s windows: ") +
-                   Number(result.bytes_p99, 0, ""));
-  add("Packets", Number(result.packets_mean, 2, "/s per member"));
+  add("Bytes", absl::StrFormat("%.1f/s per member; p99 of 1-s windows: %.0f", result.bytes_mean,
+                               result.bytes_p99));
+  add("Packets", absl::StrFormat("%.2f/s per member", result.packets_mean));
   add("Converged",
       result.converged < 0 ? "not within the run"
                            : "all views equal " + Time(result.converged) + " after the last event",
@@ -284,7 +256,8 @@ Json Rounded(double value) {
   return std::isfinite(value) && value >= 0 ? Json(std::round(value * 1e6) / 1e6) : Json(nullptr);
 }
 
-Json QuantilesJson(const sim::Samples& samples, int missed) {
+Json QuantilesJson(const Detection& detection) {
+  const auto& [samples, missed] = detection;
   return {{"p50", Rounded(samples.Quantile(0.5))},
           {"p99", Rounded(samples.Quantile(0.99))},
           {"max", Rounded(samples.Max())},
@@ -293,11 +266,10 @@ Json QuantilesJson(const sim::Samples& samples, int missed) {
 
 Json RunToJson(const Asked& asked, const sim::RunResult& result) {
   const sim::Plan& plan = asked.plan;
-  int missed = 0;
-  const sim::Samples first = Times(result, false, &missed);
+  const Detection first = DetectionOf(result, &sim::Spread::first);
   Json json = {{"command", asked.command},
                {"members", plan.members},
-               {"duration_s", Rounded(static_cast<double>(plan.duration.micros()) / 1e6)},
+               {"duration_s", Rounded(sim::InSeconds(plan.duration))},
                {"seed", std::to_string(plan.seed)},
                {"tolerance_ms", plan.options.tolerance.millis()},
                {"period_ms", plan.options.period.millis()},
@@ -305,10 +277,9 @@ Json RunToJson(const Asked& asked, const sim::RunResult& result) {
                {"loss", Rounded(plan.loss_ppm / 1e6)},
                {"met", result.met},
                {"met_after_s", Rounded(result.meeting)},
-               {"crashes", first.size() + static_cast<size_t>(missed)},
-               {"first_knew_s", QuantilesJson(first, missed)}};
-  const sim::Samples all = Times(result, true, &missed);
-  json["all_knew_s"] = QuantilesJson(all, missed);
+               {"crashes", first.crashes()},
+               {"first_knew_s", QuantilesJson(first)}};
+  json["all_knew_s"] = QuantilesJson(DetectionOf(result, &sim::Spread::all));
   json["false_failures"] = result.false_failures;
   json["false_failures_at_undisturbed"] = result.false_failures_at_healthy;
   json["disturbed_failures"] = result.disturbed_failures;
@@ -349,10 +320,7 @@ std::optional<Failure> WriteReport(const Asked& asked, const sim::RunResult& res
 }  // namespace
 
 ExitCode RunSim(Output& output, const SimOptions& options, const ProgressLine& progress) {
-  if (output.format() == Format::kName) {
-    return output.Fail({ExitCode::kUsage, "'muster sim' has no names to print with -o name", "",
-                        "use -o table, wide, json or jsonl"});
-  }
+  if (output.format() == Format::kName) return output.Fail(HasNoNames("sim"));
   const Result<Asked> asked = PlanOf(options);
   if (!asked.ok()) return output.Fail(asked.failure());
   int64_t percent_before = -1;
@@ -386,6 +354,17 @@ ExitCode RunSim(Output& output, const SimOptions& options, const ProgressLine& p
   return ExitCode::kOk;
 }
 
+Failure BadValue(const char* flag, const std::string& value, const std::string& fact,
+                 const std::string& remedy) {
+  return {ExitCode::kUsage, "bad value for " + std::string(flag) + ": '" + value + "'", fact,
+          remedy};
+}
+
+Failure HasNoNames(const std::string& command) {
+  return {ExitCode::kUsage, "'muster " + command + "' has no names to print with -o name", "",
+          "use -o table, wide, json or jsonl"};
+}
+
 Duration LatencyOf(core::Profile profile) {
   switch (profile) {
     case core::Profile::kLocal:
@@ -401,8 +380,8 @@ Duration LatencyOf(core::Profile profile) {
 Result<uint32_t> LossOf(const std::string& loss) {
   uint32_t ppm = 0;
   if (loss.empty() || ParsePercent(loss, &ppm)) return ppm;
-  return Failure{ExitCode::kUsage, "bad value for --loss: '" + loss + "'", "it is not a percentage",
-                 "write a value from 0% to 100%, for example 2.5%"};
+  return BadValue("--loss", loss, "it is not a percentage",
+                  "write a value from 0% to 100%, for example 2.5%");
 }
 
 const CommandText kSimText = {
@@ -460,8 +439,8 @@ CommandDef SimCommand() {
           {"--slow", "N", "number of members that block again and again; default: 0",
            CountSetter(&values->slow)},
           {"--crash", "N", "number of members that crash; default: 0", CountSetter(&values->crash)},
-          {"--profile", "PROFILE", kProfileHelp, &values->profile},
-          {"--tolerance", "DURATION", kToleranceHelp, &values->tolerance},
+          {"--profile", "PROFILE", agent::kProfileHelp, &values->profile},
+          {"--tolerance", "DURATION", agent::kToleranceHelp, &values->tolerance},
           {"--period", "DURATION", "time between two probes of a member; default: by profile",
            &values->period},
           {"--latency", "DURATION", kLatencyHelp, SpanSetter(&values->latency)},

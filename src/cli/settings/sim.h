@@ -3,7 +3,6 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "src/agent/common/config.h"
 #include "src/agent/start/settings.h"
@@ -11,22 +10,21 @@
 #include "src/cli/common/failure.h"
 #include "src/cli/common/output.h"
 #include "src/cli/settings/agent_options.h"
+#include "src/cli/settings/scenario_file.h"
 
 // `muster sim` and `muster explain`. They use the simulator, and need no agent.
 
 namespace muster::cli {
 
-struct SimOptions {
-  std::optional<int64_t> members = {};
-  std::string loss = {};  // "5%"; texts are as typed, empty: not given
+// The options that `sim` and `explain` share.
+inline constexpr char kLossHelp[] = "share of packets that get lost, for example 5%; default: 0%";
+inline constexpr char kLatencyHelp[] =
+    "median latency, one way; the slowest 1% of the packets take at least ten times as long; "
+    "default: 50us, 250us or 20ms, by profile";
+
+struct SimOptions : SimSettings {
   std::optional<int64_t> slow = {};
   std::optional<int64_t> crash = {};
-  std::string profile = {};
-  std::string tolerance = {};
-  std::string period = {};
-  std::optional<Duration> latency = {};
-  std::optional<Duration> duration = {};
-  std::optional<int64_t> seed = {};
   std::string scenario = {};  // path, can be relative
   std::string report = {};    // path, can be relative
 };
@@ -35,6 +33,12 @@ ExitCode RunSim(Output& output, const SimOptions& options, const ProgressLine& p
 
 // Uses the settings that an agent with this `config` would have.
 ExitCode RunExplain(Output& output, const agent::Config& config, const ExplainOptions& options);
+
+// A usage error.
+Failure BadValue(const char* flag, const std::string& value, const std::string& fact,
+                 const std::string& remedy);
+// The usage error of -o name.
+Failure HasNoNames(const std::string& command);
 
 // The median one-way latency to assume for a profile.
 Duration LatencyOf(core::Profile profile);

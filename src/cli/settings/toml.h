@@ -3,6 +3,10 @@
 // toml++, set up once. Include it only from here.
 
 #include <cstdint>  // toml++ forgets it
+#include <string>
+#include <string_view>
+
+#include "src/cli/common/failure.h"
 
 #define TOML_EXCEPTIONS 0
 #define TOML_HEADER_ONLY 1
@@ -20,3 +24,11 @@
 #undef TOML_UNREACHABLE
 #define TOML_UNREACHABLE __builtin_unreachable()
 #include <toml++/toml.h>
+
+namespace muster::cli {
+
+// The error has the remedy that fits its line. `example`: a line of such a file with a text.
+Result<toml::table> ParseToml(std::string_view text, const std::string& path,
+                              const std::string& example);
+
+}  // namespace muster::cli

@@ -4,12 +4,18 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <functional>
 #include <string>
+#include <utility>
+#include <variant>
 #include <vector>
+
+#include "absl/strings/str_split.h"
+#include "src/agent/start/options.h"
 
 namespace muster::agent {
 namespace {
+
+using Strings = std::vector<std::string>;
 
 HostFacts Host() {
   HostFacts host;
@@ -21,14 +27,38 @@ HostFacts Host() {
   return host;
 }
 
-Settings Resolved(const Config& config, const HostFacts& host = Host()) {
-  absl::StatusOr<Settings> settings = ResolveSettings(config, host);
-  EXPECT_TRUE(settings.ok()) << settings.status();
+// `flags`: such as "--name=a --tag=b=c --no-batch".
+Config With(const std::string& flags) {
+  Config config;
+  for (const absl::string_view word : absl::StrSplit(flags, ' ', absl::SkipEmpty())) {
+    const auto [flag, value] =
+        std::pair<std::string, std::string>(absl::StrSplit(word, absl::MaxSplits('=', 1)));
+    const auto option = std::ranges::find(AllOptions(), flag, &Option::flag);
+    if (option == AllOptions().end()) {
+      ADD_FAILURE() << "there is no option " << flag;
+    } else if (const auto* const text = std::get_if<std::string Config::*>(&option->field)) {
+      config.** text = value;
+    } else if (const auto* const list = std::get_if<Strings Config::*>(&option->field)) {
+      (config.**list).push_back(value);
+    } else {
+      config.*std::get<bool Config::*>(option->field) = true;
+    }
+  }
+  return config;
+}
+
+Settings Resolved(const std::string& flags, const HostFacts& host = Host()) {
+  absl::StatusOr<Settings> settings = ResolveSettings(With(flags), host);
+  EXPECT_TRUE(settings.ok()) << flags << ": " << settings.status();
   return settings.ok() ? *std::move(settings) : Settings();
 }
 
+absl::Status ErrorOf(const std::string& flags, const HostFacts& host = Host()) {
+  return ResolveSettings(With(flags), host).status();
+}
+
 TEST(SettingsTest, Defaults) {
-  const Settings settings = Resolved(Config());
+  const Settings settings = Resolved("");
   EXPECT_EQ(settings.name, "web-1");
   EXPECT_EQ(settings.cluster, "default");
   EXPECT_EQ(settings.bind.ToString(), "0.0.0.0:7946");
@@ -42,62 +72,23 @@ TEST(SettingsTest, Defaults) {
   EXPECT_EQ(settings.socket_path, "/var/lib/muster/agent.sock");
   EXPECT_EQ(settings.spare_socket_path, "/run/muster/10.0.0.5_7946/agent.sock");
   EXPECT_FALSE(settings.http.address.is_set());
+  EXPECT_EQ(settings.record_ttl, Duration::Seconds(3600));
+  EXPECT_EQ(settings.min_members, 1);
+  EXPECT_EQ(settings.event_limits.events_max, 32768u);
+  EXPECT_FALSE(settings.exit_if_isolated);
+  EXPECT_TRUE(settings.options.batching);
+  EXPECT_EQ(settings.log_format, LogFormat::kText);
   EXPECT_EQ(settings.log_level, LogLevel::kInfo);
   EXPECT_EQ(settings.log_file, "");
 }
 
 TEST(SettingsTest, TheDatastoreIsInTheDataFolderUnlessNamed) {
-  Config config;
-  config.data_dir = "/srv/n1";
-  EXPECT_EQ(Resolved(config).datastore.kind, "sqlite");
-  EXPECT_EQ(Resolved(config).datastore.text, "sqlite:/srv/n1/presence.db");
-  EXPECT_EQ(Resolved(config).record_ttl, Duration::Seconds(3600));
-
-  config.datastore = "redis://:secret@10.0.0.9/2";
-  EXPECT_EQ(Resolved(config).datastore.kind, "redis");
-  EXPECT_EQ(Resolved(config).datastore.text, "redis://:secret@10.0.0.9/2");
-  EXPECT_EQ(Resolved(config).datastore.shown, "redis://:***@10.0.0.9:6379/2");
-  config.datastore = "none";
-  EXPECT_TRUE(Resolved(config).datastore.is_none());
-
-  config.datastore = "sqlite:shared/presence.db";
-  setenv("BUILD_WORKING_DIRECTORY", "/home/me", 1);
-  EXPECT_EQ(Resolved(config).datastore.text, "sqlite:/home/me/shared/presence.db");
-  EXPECT_EQ(Resolved(config).datastore.shown, "sqlite:/home/me/shared/presence.db");
-  config.datastore = "";
-  config.datastore_file = "store.url";
-  EXPECT_EQ(Resolved(config).datastore_file, "/home/me/store.url");
-  unsetenv("BUILD_WORKING_DIRECTORY");
-}
-
-TEST(SettingsTest, AnErrorAboutTheDatastoreDoesNotShowItsPassword) {
-  Config config;
-  config.datastore = "redis://user:hunter2@10.0.0.9:99999/0";
-  const absl::Status bad_url = ResolveSettings(config, Host()).status();
-  EXPECT_EQ(bad_url.code(), absl::StatusCode::kInvalidArgument);
-  EXPECT_EQ(bad_url.ToString().find("hunter2"), std::string::npos) << bad_url;
-
-  config.datastore = "none";
-  config.datastore_file = "/etc/store.url";
-  EXPECT_FALSE(ResolveSettings(config, Host()).ok()) << "two stores";
-
-  config.datastore = "";
-  config.datastore_file = "redis://user:hunter2@10.0.0.9/0";
-  const absl::Status no_file = ResolveSettings(config, Host()).status();
-  EXPECT_EQ(no_file.code(), absl::StatusCode::kInvalidArgument);
-  EXPECT_EQ(no_file.ToString().find("hunter2"), std::string::npos) << no_file;
-  EXPECT_NE(no_file.ToString().find("--datastore-file"), std::string::npos) << no_file;
-
-  for (const char* ttl : {"59s", "59999ms", "721h", "-1h", "0s", "soon", ""}) {
-    Config with_ttl;
-    with_ttl.record_ttl = ttl;
-    EXPECT_FALSE(ResolveSettings(with_ttl, Host()).ok()) << ttl;
-  }
-  for (const char* ttl : {"60s", "720h"}) {
-    Config with_ttl;
-    with_ttl.record_ttl = ttl;
-    EXPECT_TRUE(ResolveSettings(with_ttl, Host()).ok()) << ttl;
-  }
+  const std::string own = "sqlite:/srv/n1/presence.db";
+  EXPECT_EQ(Resolved("--data-dir=/srv/n1").datastore, (store::DatastoreUrl{"sqlite", own, own}));
+  EXPECT_EQ(
+      Resolved("--datastore=redis://:secret@10.0.0.9/2").datastore,
+      (store::DatastoreUrl{"redis", "redis://:secret@10.0.0.9/2", "redis://:***@10.0.0.9:6379/2"}));
+  EXPECT_TRUE(Resolved("--datastore=none").datastore.is_none());
 }
 
 TEST(SettingsTest, BindAndAdvertiseAreDefaultsForEachOther) {
@@ -114,7 +105,6 @@ TEST(SettingsTest, BindAndAdvertiseAreDefaultsForEachOther) {
       {"0.0.0.0:8000", "", "0.0.0.0:8000", "10.0.0.5:8000", "web-1", "/var/lib/muster"},
       {"10.0.0.5", "", "10.0.0.5:7946", "10.0.0.5:7946", "web-1", "/var/lib/muster"},
       {"", "192.0.2.1", "0.0.0.0:7946", "192.0.2.1:7946", "web-1", "/var/lib/muster"},
-      {":: ", "", nullptr, nullptr, nullptr, nullptr},
       {"10.0.0.5:8000", "192.0.2.1", "10.0.0.5:8000", "192.0.2.1:8000", "web-1", "/var/lib/muster"},
       {"10.0.0.5:8000", "192.0.2.1:9", "10.0.0.5:8000", "192.0.2.1:9", "web-1", "/var/lib/muster"},
       {"", "127.0.0.2", "127.0.0.2:7946", "127.0.0.2:7946", "web-1-127.0.0.2",
@@ -127,15 +117,9 @@ TEST(SettingsTest, BindAndAdvertiseAreDefaultsForEachOther) {
       {"", "2001:db8::7", "[::]:7946", "[2001:db8::7]:7946", "web-1", "/var/lib/muster"},
   };
   for (const Row& row : rows) {
-    SCOPED_TRACE(std::string("--bind=") + row.bind + " --advertise=" + row.advertise);
-    Config config;
-    config.bind = row.bind;
-    config.advertise = row.advertise;
-    if (row.bound == nullptr) {
-      EXPECT_FALSE(ResolveSettings(config, Host()).ok());
-      continue;
-    }
-    const Settings settings = Resolved(config);
+    const std::string flags = std::string("--bind=") + row.bind + " --advertise=" + row.advertise;
+    SCOPED_TRACE(flags);
+    const Settings settings = Resolved(flags);
     EXPECT_EQ(settings.bind.ToString(), row.bound);
     EXPECT_EQ(settings.advertise.ToString(), row.advertised);
     EXPECT_EQ(settings.name, row.name);
@@ -145,13 +129,9 @@ TEST(SettingsTest, BindAndAdvertiseAreDefaultsForEachOther) {
 }
 
 TEST(SettingsTest, FlagsOverrideTheDefaultsForLoopback) {
-  Config config;
-  config.advertise = "127.0.0.2";
-  config.bind = "0.0.0.0";
-  config.name = "mine";
-  config.data_dir = "/srv/mine";
-  config.socket = "/run/mine.sock";
-  const Settings settings = Resolved(config);
+  const Settings settings = Resolved(
+      "--advertise=127.0.0.2 --bind=0.0.0.0 --name=mine --data-dir=/srv/mine "
+      "--socket=/run/mine.sock");
   EXPECT_EQ(settings.bind.ToString(), "0.0.0.0:7946");
   EXPECT_EQ(settings.name, "mine");
   EXPECT_EQ(settings.data_dir, "/srv/mine");
@@ -169,11 +149,10 @@ TEST(SettingsTest, ProfilesAndTolerance) {
        {Row{"local", "", 1000, 250}, Row{"lan", "", 4000, 1000}, Row{"wan", "", 12'000, 2000},
         Row{"lan", "10s", 10'000, 1000}, Row{"lan", "2s", 2000, 500}, Row{"lan", "250ms", 250, 62},
         Row{"wan", "10m", 600'000, 2000}}) {
-    SCOPED_TRACE(std::string(row.profile) + " " + row.tolerance);
-    Config config;
-    config.profile = row.profile;
-    config.tolerance = row.tolerance;
-    const Settings settings = Resolved(config);
+    const std::string flags =
+        std::string("--profile=") + row.profile + " --tolerance=" + row.tolerance;
+    SCOPED_TRACE(flags);
+    const Settings settings = Resolved(flags);
     EXPECT_EQ(settings.options.tolerance.millis(), row.tolerance_ms);
     EXPECT_EQ(settings.options.period.millis(), row.period_ms);
     EXPECT_TRUE(settings.options.Validate().ok());
@@ -181,211 +160,170 @@ TEST(SettingsTest, ProfilesAndTolerance) {
 }
 
 TEST(SettingsTest, EverythingElseIsTakenOver) {
-  Config config;
-  config.cluster = "blue";
-  config.join = {"10.0.0.1", "db.example.org:8000"};
-  config.join_timeout = "1.5s";
-  config.tags = {"role=web", "zone=a=b", "empty="};
-  config.http = "localhost:8080";
-  config.max_members = "12";
-  config.min_members = "3";
-  config.on_isolation = "exit";
-  config.no_batch = true;
-  config.event_history = "1000";
-  config.event_history_bytes = "1GiB";
-  config.log_level = "debug";
-  config.log_format = "json";
-  config.log_file = "/var/log/muster.log";
-  const Settings settings = Resolved(config);
+  const Settings settings = Resolved(
+      "--cluster=blue --join=10.0.0.1 --join=db.example.org:8000 --join-timeout=1.5s "
+      "--tag=role=web --tag=zone=a=b --tag=empty= --http=localhost:8080 --max-members=12 "
+      "--min-members=3 --on-isolation=exit --no-batch --event-history=1000 "
+      "--event-history-bytes=1GiB --log-level=debug --log-format=json "
+      "--log-file=/var/log/muster.log --forget-after=10m");
   EXPECT_EQ(settings.cluster, "blue");
-  EXPECT_EQ(settings.seeds, config.join);
+  EXPECT_EQ(settings.seeds, (Strings{"10.0.0.1", "db.example.org:8000"}));
   EXPECT_EQ(settings.join_timeout, Duration::Millis(1500));
   EXPECT_EQ(settings.tags, (wire::Tags{{"empty", ""}, {"role", "web"}, {"zone", "a=b"}}));
   EXPECT_EQ(settings.http.address.ToString(), "127.0.0.1:8080");
   EXPECT_EQ(settings.options.members_max, 12);
   EXPECT_EQ(settings.min_members, 3);
-  EXPECT_EQ(Resolved(Config()).min_members, 1);
   EXPECT_EQ(settings.event_limits.events_max, 1000u);
   EXPECT_EQ(settings.event_limits.bytes_max, size_t{1} << 30);
-  EXPECT_EQ(Resolved(Config()).event_limits.events_max, 32768u);
   EXPECT_TRUE(settings.exit_if_isolated);
-  EXPECT_FALSE(Resolved(Config()).exit_if_isolated);
   EXPECT_FALSE(settings.options.batching);
-  EXPECT_TRUE(Resolved(Config()).options.batching);
   EXPECT_EQ(settings.log_level, LogLevel::kDebug);
   EXPECT_EQ(settings.log_format, LogFormat::kJson);
-  EXPECT_EQ(Resolved(Config()).log_format, LogFormat::kText);
   EXPECT_EQ(settings.log_file, "/var/log/muster.log");
+  EXPECT_EQ(settings.options.tombstone_for, Duration::Seconds(600));
+  EXPECT_TRUE(settings.options.Validate().ok());
+}
+
+TEST(SettingsTest, WhoMayReadOverTcp) {
+  for (const auto& [text, free_reads] :
+       {std::pair("", api::FreeReads::kHost), std::pair("host", api::FreeReads::kHost),
+        std::pair("token", api::FreeReads::kNobody),
+        std::pair("anyone", api::FreeReads::kAnyone)}) {
+    const HttpSettings http =
+        Resolved(std::string("--http=[::1]:8500 --http-tokens=/t --http-read=") + text).http;
+    EXPECT_EQ(http.address.ToString(), "[::1]:8500");
+    EXPECT_EQ(http.free_reads, free_reads);
+    EXPECT_EQ(http.tokens_file, "/t");
+  }
 }
 
 TEST(SettingsTest, RelativePathsStartAtTheUsersFolder) {
   setenv("BUILD_WORKING_DIRECTORY", "/home/ann/site", 1);
-  Config config;
-  config.data_dir = "data";
-  config.socket = "../s.sock";
-  config.log_file = "./log";
-  const Settings settings = Resolved(config);
+  const Settings settings =
+      Resolved("--data-dir=data --socket=../s.sock --log-file=./log --datastore=sqlite:p.db");
+  EXPECT_EQ(Resolved("--datastore-file=store.url").datastore_file, "/home/ann/site/store.url");
+  EXPECT_EQ(Resolved("--key-file=keys").keys.file, "/home/ann/site/keys");
   unsetenv("BUILD_WORKING_DIRECTORY");
   EXPECT_EQ(settings.data_dir, "/home/ann/site/data");
   EXPECT_EQ(settings.socket_path, "/home/ann/s.sock");
   EXPECT_EQ(settings.log_file, "/home/ann/site/log");
+  EXPECT_EQ(settings.datastore.text, "sqlite:/home/ann/site/p.db");
+  EXPECT_EQ(settings.datastore.shown, settings.datastore.text);
 }
 
-struct Refusal {
-  const char* what;
-  std::function<void(Config*)> set;
-  const char* says;  // a part of the error
-};
-
-class RefusalTest : public testing::TestWithParam<Refusal> {};
-
-TEST_P(RefusalTest, IsAUsageErrorOfThreeLinesWithTheValue) {
-  Config config;
-  GetParam().set(&config);
-  const absl::Status status = ResolveSettings(config, Host()).status();
-  EXPECT_EQ(status.code(), absl::StatusCode::kInvalidArgument) << status;
+// A usage error with what failed, the fact and the remedy. It never shows a password.
+void ExpectRefusal(const std::string& flags, const std::string& part) {
+  const absl::Status status = ErrorOf(flags);
+  EXPECT_EQ(status.code(), absl::StatusCode::kInvalidArgument) << flags;
   const std::string text(status.message());
   EXPECT_EQ(std::count(text.begin(), text.end(), '\n'), 2) << text;
-  EXPECT_NE(text.find(GetParam().says), std::string::npos) << text;
+  EXPECT_FALSE(text.ends_with('\n')) << "no remedy: " << text;
+  EXPECT_NE(text.find(part), std::string::npos) << text;
+  EXPECT_EQ(text.find("hunter2"), std::string::npos) << text;
 }
 
-INSTANTIATE_TEST_SUITE_P(
-    Values, RefusalTest,
-    testing::Values(
-        Refusal{"bind name", [](Config* c) { c->bind = "myhost"; }, "--bind: 'myhost'"},
-        Refusal{"bind port", [](Config* c) { c->bind = "10.0.0.5:0"; }, "'10.0.0.5:0'"},
-        Refusal{"advertise name", [](Config* c) { c->advertise = "myhost"; },
-                "a host name is not allowed here"},
-        Refusal{"advertise any", [](Config* c) { c->advertise = "0.0.0.0"; }, "'0.0.0.0'"},
-        Refusal{"advertise link-local", [](Config* c) { c->advertise = "169.254.1.1"; },
-                "'169.254.1.1'"},
-        Refusal{"mixed IP versions",
-                [](Config* c) {
-                  c->bind = "10.0.0.5";
-                  c->advertise = "2001:db8::1";
-                },
-                "[2001:db8::1]:7946"},
-        Refusal{"name", [](Config* c) { c->name = "web 1"; }, "'web 1'"},
-        Refusal{"name of a folder", [](Config* c) { c->name = ".."; },
-                "'.' and '..' are not names"},
-        Refusal{"long name", [](Config* c) { c->name = std::string(129, 'n'); }, "128 letters"},
-        Refusal{"no cluster", [](Config* c) { c->cluster = ""; }, "--cluster"},
-        Refusal{"long cluster", [](Config* c) { c->cluster = std::string(129, 'c'); }, "128"},
-        Refusal{"cluster with a line", [](Config* c) { c->cluster = "a\x01"; }, "printable"},
-        Refusal{"join",
-                [](Config* c) {
-                  c->join = {"10.0.0.1", "10.0.0.300"};
-                },
-                "'10.0.0.300'"},
-        Refusal{"join-timeout", [](Config* c) { c->join_timeout = "10"; }, "--join-timeout: '10'"},
-        Refusal{"join-timeout zero", [](Config* c) { c->join_timeout = "0s"; }, "'0s'"},
-        Refusal{"profile", [](Config* c) { c->profile = "man"; }, "'man'"},
-        Refusal{"tolerance", [](Config* c) { c->tolerance = "soon"; }, "'soon'"},
-        Refusal{"tolerance low", [](Config* c) { c->tolerance = "249ms"; }, "'249ms'"},
-        Refusal{"tolerance high", [](Config* c) { c->tolerance = "601s"; }, "'601s'"},
-        Refusal{"tag", [](Config* c) { c->tags = {"web"}; }, "'web'"},
-        Refusal{"tag without key", [](Config* c) { c->tags = {"=web"}; }, "'=web'"},
-        Refusal{"tag twice",
-                [](Config* c) {
-                  c->tags = {"a=1", "b=2", "a=3"};
-                },
-                "given twice"},
-        Refusal{"max-members", [](Config* c) { c->max_members = "many"; }, "'many'"},
-        Refusal{"max-members zero", [](Config* c) { c->max_members = "0"; }, "--max-members: '0'"},
-        Refusal{"min-members", [](Config* c) { c->min_members = "0"; }, "--min-members: '0'"},
-        Refusal{"min-members above the most",
-                [](Config* c) {
-                  c->max_members = "5";
-                  c->min_members = "6";
-                },
-                "from 1 to 5"},
-        Refusal{"event-history", [](Config* c) { c->event_history = "999"; }, "'999'"},
-        Refusal{"event-history-bytes", [](Config* c) { c->event_history_bytes = "1025MiB"; },
-                "'1025MiB'"},
-        Refusal{"event-history-bytes without a unit",
-                [](Config* c) { c->event_history_bytes = "8000000"; }, "for example 8MiB"},
-        Refusal{"on-isolation", [](Config* c) { c->on_isolation = "stop"; }, "'stop'"},
-        Refusal{"socket", [](Config* c) { c->socket = "/" + std::string(107, 's'); },
-                "it has 108 bytes"},
-        Refusal{"socket-group", [](Config* c) { c->socket_group = "no-such-group"; },
-                "'no-such-group'"},
-        Refusal{"log-level", [](Config* c) { c->log_level = "loud"; }, "'loud'"},
-        Refusal{"log-format", [](Config* c) { c->log_format = "xml"; }, "'xml'"}),
-    [](const testing::TestParamInfo<Refusal>& row) {
-      std::string name = row.param.what;
-      std::replace_if(
-          name.begin(), name.end(), [](char c) { return c == ' ' || c == '-'; }, '_');
-      return name;
-    });
+TEST(SettingsTest, ABadValueIsNamedWithItsFlag) {
+  const std::pair<std::string, Strings> rows[] = {
+      {"--bind", {"myhost", "10.0.0.5:0", "::\t"}},
+      {"--advertise", {"0.0.0.0", "169.254.1.1"}},
+      {"--name", {"web/1"}},
+      {"--cluster", {""}},
+      {"--join-timeout", {"10", "0s"}},
+      {"--profile", {"man"}},
+      {"--tolerance", {"soon", "249ms", "601s"}},
+      {"--restart-grace", {"soon", "5s"}},
+      {"--encryption", {"maybe"}},
+      {"--forget-after", {"59s", "25h", "soon"}},
+      {"--tag", {"web", "=web"}},
+      {"--max-members", {"many", "0"}},
+      {"--min-members", {"0"}},
+      {"--record-ttl", {"59s", "59999ms", "721h", "-1h", "0s", "soon", ""}},
+      {"--event-history", {"999"}},
+      {"--event-history-bytes", {"1025MiB"}},
+      {"--on-isolation", {"stop"}},
+      {"--socket-group", {"no-such-group"}},
+      {"--http",
+       {"127.0.0.1", "web:80", "127.0.0.1:0", "127.0.0.1:x", ":8500", "8500",
+        "http://127.0.0.1:8500"}},
+      {"--log-level", {"loud"}},
+      {"--log-format", {"xml"}}};
+  for (const auto& [flag, values] : rows) {
+    for (const std::string& value : values)
+      ExpectRefusal(flag + "=" + value, flag + ": '" + value + "'");
+  }
+}
+
+TEST(SettingsTest, ARefusalSaysWhy) {
+  ExpectRefusal("--advertise=myhost", "a host name is not allowed here");
+  ExpectRefusal("--bind=10.0.0.5 --advertise=2001:db8::1", "[2001:db8::1]:7946");
+  ExpectRefusal("--name=..", "'.' and '..' are not names");
+  ExpectRefusal("--name=" + std::string(129, 'n'), "128 letters");
+  ExpectRefusal("--cluster=" + std::string(129, 'c'), "128");
+  ExpectRefusal("--cluster=a\x01", "printable");
+  ExpectRefusal("--join=10.0.0.1 --join=10.0.0.300", "'10.0.0.300'");
+  ExpectRefusal("--tag=a=1 --tag=b=2 --tag=a=3", "given twice");
+  ExpectRefusal("--max-members=5 --min-members=6", "from 1 to 5");
+  ExpectRefusal("--event-history-bytes=8000000", "for example 8MiB");
+  ExpectRefusal("--socket=/" + std::string(107, 's'), "it has 108 bytes");
+  ExpectRefusal("--datastore=redis://user:hunter2@10.0.0.9:99999/0", "--datastore");
+  ExpectRefusal("--datastore-file=redis://user:hunter2@10.0.0.9/0", "--datastore-file");
+  ExpectRefusal("--datastore=none --datastore-file=/etc/store.url", "both");
+  for (const std::string flag : {"--http-read", "--http-tokens", "--tls-cert", "--tls-key"}) {
+    ExpectRefusal(flag + "=host", "without --http");
+  }
+  ExpectRefusal("--http=10.0.0.5:8500 --tls-cert=/tls.pem", "need each other");
+  ExpectRefusal("--http=10.0.0.5:8500 --tls-key=/tls.pem", "need each other");
+  ExpectRefusal("--http=10.0.0.5:8500 --http-read=token", "needs --http-tokens");
+  ExpectRefusal("--http=10.0.0.5:8500 --http-read=everybody", "'everybody'");
+}
 
 TEST(SettingsTest, LimitsAreReachedExactly) {
-  Config config;
-  config.socket = "/" + std::string(106, 's');
-  EXPECT_TRUE(ResolveSettings(config, Host()).ok()) << "107 bytes";
-  for (int i = 0; i < 32; ++i) config.tags.push_back("key" + std::to_string(i) + "=v");
-  EXPECT_TRUE(ResolveSettings(config, Host()).ok()) << "32 tags";
-  config.tags.push_back("one=more");
-  EXPECT_FALSE(ResolveSettings(config, Host()).ok()) << "33 tags";
-  config.tags = {"k=" + std::string(511, 'v')};
-  EXPECT_TRUE(ResolveSettings(config, Host()).ok()) << "512 bytes";
-  config.tags = {"k=" + std::string(512, 'v')};
-  EXPECT_FALSE(ResolveSettings(config, Host()).ok()) << "513 bytes";
+  Resolved("--socket=/" + std::string(106, 's') + " --record-ttl=60s");
+  Resolved("--tag=k=" + std::string(511, 'v') + " --record-ttl=720h");
+  ExpectRefusal("--tag=k=" + std::string(512, 'v'), "513 bytes");
+  std::string tags;
+  for (int i = 0; i < 32; ++i) tags += " --tag=key" + std::to_string(i) + "=v";
+  Resolved(tags);
+  ExpectRefusal(tags + " --tag=one=more", "too many tags: 33");
 }
 
 TEST(SettingsTest, AMissingFactOfTheHostIsNotAUsageError) {
   HostFacts host = Host();
   host.data_base = "";
-  EXPECT_EQ(ResolveSettings(Config(), host).status().code(), absl::StatusCode::kFailedPrecondition);
+  EXPECT_EQ(ErrorOf("", host).code(), absl::StatusCode::kFailedPrecondition);
   host = Host();
   host.addresses.pop_back();
-  EXPECT_EQ(ResolveSettings(Config(), host).status().code(), absl::StatusCode::kFailedPrecondition);
+  EXPECT_EQ(ErrorOf("", host).code(), absl::StatusCode::kFailedPrecondition);
 }
 
 TEST(SettingsTest, ABadHostNameAsksForAName) {
   HostFacts host = Host();
   host.host_name = "bad_host!";
-  const absl::Status status = ResolveSettings(Config(), host).status();
-  EXPECT_NE(std::string(status.message()).find("--name"), std::string::npos) << status;
+  EXPECT_NE(ErrorOf("", host).ToString().find("--name"), std::string::npos) << ErrorOf("", host);
 }
 
 TEST(SettingsTest, DifferencesThatNeedARestart) {
-  const Settings running = Resolved(Config());
-  Config config;
-  config.tags = {"a=b"};
-  config.log_level = "error";
-  EXPECT_TRUE(FixedDifferences(running, Resolved(config)).empty());
-  config.cluster = "other";
-  config.tolerance = "8s";
-  config.min_members = "2";
-  config.on_isolation = "exit";
-  config.no_batch = true;
-  config.handlers.push_back({.run = {"/bin/true"}});
-  EXPECT_EQ(FixedDifferences(running, Resolved(config)),
-            (std::vector<std::string>{"cluster", "tolerance", "min-members", "on-isolation",
-                                      "no-batch", "handler"}));
+  const Settings running = Resolved("--datastore=redis://:old@db");
+  EXPECT_EQ(
+      FixedDifferences(running, Resolved("--datastore=redis://:old@db --tag=a=b --log-level=error "
+                                         "--tolerance=4000ms --bind=0.0.0.0")),
+      Strings());
+  Settings wanted = Resolved(
+      "--datastore=redis://:new@db --cluster=other --tolerance=8s --min-members=2 "
+      "--on-isolation=exit --no-batch --forget-after=1h");
+  wanted.handlers.emplace_back();
+  EXPECT_EQ(FixedDifferences(running, wanted),
+            (Strings{"cluster", "forget-after", "tolerance", "min-members", "on-isolation",
+                     "no-batch", "datastore", "handler"}));
 }
 
 TEST(SettingsTest, AnInterfaceCanBeAdvertised) {
   HostFacts host = Host();
   host.interfaces = {"lo", "eth0"};
-  Config config;
-  config.advertise = "eth0";
-  EXPECT_EQ(Resolved(config, host).advertise.ToString(), "10.0.0.5:7946");
-  EXPECT_EQ(Resolved(config, host).address_rule, (AddressRule{true, "eth0"}));
-  config.advertise = "eth7";
-  const std::string error(ResolveSettings(config, host).status().message());
+  EXPECT_EQ(Resolved("--advertise=eth0", host).advertise.ToString(), "10.0.0.5:7946");
+  EXPECT_EQ(Resolved("--advertise=eth0", host).address_rule, (AddressRule{true, "eth0"}));
+  const std::string error(ErrorOf("--advertise=eth7", host).message());
   EXPECT_TRUE(error.ends_with("or name an interface: lo, eth0")) << error;
-}
-
-TEST(SettingsTest, MembersCanBeForgottenSooner) {
-  Config config;
-  config.forget_after = "10m";
-  EXPECT_EQ(Resolved(config).options.tombstone_for, Duration::Seconds(600));
-  EXPECT_TRUE(Resolved(config).options.Validate().ok());
-  for (const char* bad : {"59s", "25h", "soon"}) {
-    config.forget_after = bad;
-    EXPECT_TRUE(absl::IsInvalidArgument(ResolveSettings(config, Host()).status())) << bad;
-  }
 }
 
 }  // namespace

@@ -24,7 +24,6 @@
 #include "src/agent/own_identity.h"
 #include "src/agent/running_agent.h"
 #include "src/agent/start/logging.h"
-#include "src/agent/start/service_manager.h"
 #include "src/base/check.h"
 #include "src/core/common/event.h"
 

@@ -139,57 +139,16 @@ TEST_F(CommandLineTest, FeedTakesItsArguments) {
   EXPECT_TRUE(feed.allow_empty && feed.once);
 }
 
-TEST_F(CommandLineTest, EveryFlagOfTheAgentReachesItsField) {
-  const agent::Config config = Good({"agent",
-                                     "--name=n",
-                                     "--cluster=c",
-                                     "--bind=1.2.3.4",
-                                     "--advertise=1.2.3.5:6",
-                                     "--join=a",
-                                     "--join",
-                                     "[::1]:7",
-                                     "--join-timeout=1m",
-                                     "--profile=wan",
-                                     "--tolerance=9s",
-                                     "--tag=a=1",
-                                     "--tag=b=2,3",
-                                     "--data-dir=/d",
-                                     "--event-history=5000",
-                                     "--event-history-bytes=2MiB",
-                                     "--socket=/s",
-                                     "--socket-group=g",
-                                     "--http=127.0.0.1:1",
-                                     "--max-members=7",
-                                     "--min-members=3",
-                                     "--on-isolation=exit",
-                                     "--no-batch",
-                                     "--log-level=debug",
-                                     "--log-format=json",
-                                     "--log-file=/l"})
+TEST_F(CommandLineTest, FlagsOfTheAgentReachTheirFields) {
+  // tests/unit/agent/settings_test.cc tries each row of the table. These are one of each kind.
+  const agent::Config config = Good({"agent", "--name=n", "--join=a", "--join", "[::1]:7",
+                                     "--tag=a=1", "--tag=b=2,3", "--no-batch"})
                                    .As<SettingsOptions>()
                                    .agent;
   EXPECT_EQ(config.name, "n");
-  EXPECT_EQ(config.cluster, "c");
-  EXPECT_EQ(config.bind, "1.2.3.4");
-  EXPECT_EQ(config.advertise, "1.2.3.5:6");
   EXPECT_EQ(config.join, (Strings{"a", "[::1]:7"}));
-  EXPECT_EQ(config.join_timeout, "1m");
-  EXPECT_EQ(config.profile, "wan");
-  EXPECT_EQ(config.tolerance, "9s");
   EXPECT_EQ(config.tags, (Strings{"a=1", "b=2,3"}));
-  EXPECT_EQ(config.data_dir, "/d");
-  EXPECT_EQ(config.socket, "/s");
-  EXPECT_EQ(config.socket_group, "g");
-  EXPECT_EQ(config.http, "127.0.0.1:1");
-  EXPECT_EQ(config.event_history, "5000");
-  EXPECT_EQ(config.event_history_bytes, "2MiB");
-  EXPECT_EQ(config.max_members, "7");
-  EXPECT_EQ(config.min_members, "3");
-  EXPECT_EQ(config.on_isolation, "exit");
   EXPECT_TRUE(config.no_batch);
-  EXPECT_EQ(config.log_level, "debug");
-  EXPECT_EQ(config.log_format, "json");
-  EXPECT_EQ(config.log_file, "/l");
   EXPECT_FALSE(config.reload) << "nothing to read again without a file";
 }
 

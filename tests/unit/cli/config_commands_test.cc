@@ -1,16 +1,13 @@
-#include "src/cli/settings/config_commands.h"
-
 #include <gtest/gtest.h>
-#include <stdlib.h>
-#include <sys/stat.h>
 
-#include <filesystem>
-#include <fstream>
 #include <variant>
 
+#include "absl/strings/str_format.h"
 #include "src/api/schema/json.h"
 #include "src/cli/command_line.h"
+#include "src/cli/settings/agent_options.h"
 #include "src/seal/cluster_key.h"
+#include "tests/testing/temp_folder.h"
 
 namespace muster::cli {
 namespace {
@@ -26,18 +23,6 @@ agent::HostFacts Host(const std::string& data_base) {
 
 class ConfigCommandsTest : public testing::Test {
  protected:
-  ConfigCommandsTest() {
-    char path[] = "/tmp/muster-cli-XXXXXX";
-    folder_ = mkdtemp(path);
-  }
-  ~ConfigCommandsTest() override { std::filesystem::remove_all(folder_); }
-
-  std::string Write(const std::string& name, const std::string& text, mode_t mode = 0600) const {
-    const std::string path = folder_ + "/" + name;
-    std::ofstream(path) << text;
-    EXPECT_EQ(chmod(path.c_str(), mode), 0);
-    return path;
-  }
   ExitCode Run(const std::vector<std::string>& args) {
     out_.clear();
     err_.clear();
@@ -53,16 +38,17 @@ class ConfigCommandsTest : public testing::Test {
       return true;
     });
     const auto run = args[1] == "check" ? RunConfigCheck : RunConfigShow;
-    return run(output, *line.command.ValuesAs<SettingsOptions>(), Host(folder_ + "/data"));
+    return run(output, *line.command.ValuesAs<SettingsOptions>(), Host(folder_ / "data"));
   }
 
-  std::string folder_;
+  const TempFolder folder_;
   std::string out_;
   std::string err_;
 };
 
 TEST_F(ConfigCommandsTest, AGoodFileIsOneLine) {
-  const std::string file = Write("good.toml", "cluster = \"prod\"\n[tags]\nrole = \"web\"\n");
+  const std::string file =
+      folder_.Write("good.toml", "cluster = \"prod\"\n[tags]\nrole = \"web\"\n");
   EXPECT_EQ(Run({"config", "check", file}), ExitCode::kOk);
   EXPECT_EQ(out_, file + " is valid\n");
   EXPECT_EQ(err_, "");
@@ -74,9 +60,9 @@ TEST_F(ConfigCommandsTest, AGoodFileIsOneLine) {
 
 TEST_F(ConfigCommandsTest, AFileCanBeSavedAndBrokenIntoLinesAsPeopleDo) {
   const std::string file =
-      Write("c.toml",
-            "\xef\xbb\xbf[[handler]]\r\nrun = [\"/bin/true\"]\r\n"
-            "match = {\r\n  type = \"user\", # all\r\n  name = \"a\",\r\n}\r\n");
+      folder_.Write("c.toml",
+                    "\xef\xbb\xbf[[handler]]\r\nrun = [\"/bin/true\"]\r\n"
+                    "match = {\r\n  type = \"user\", # all\r\n  name = \"a\",\r\n}\r\n");
   EXPECT_EQ(Run({"config", "check", file}), ExitCode::kOk) << err_;
 }
 
@@ -101,14 +87,14 @@ TEST_F(ConfigCommandsTest, ASyntaxErrorGetsTheRemedyThatFits) {
            {"[tags\n", "write the name of a table"},
            {"join = [\"a\" \"b\"]\n", "put commas between the values"},
            {"tags = { a = \"1\" b = \"2\" }\n", "put commas between the entries"}}) {
-    EXPECT_EQ(Run({"config", "check", Write("c.toml", text)}), ExitCode::kError) << text;
+    EXPECT_EQ(Run({"config", "check", folder_.Write("c.toml", text)}), ExitCode::kError) << text;
     EXPECT_NE(err_.find("try: " + remedy), std::string::npos) << text << err_;
   }
 }
 
 TEST_F(ConfigCommandsTest, ASettingBelowATableIsNoticed) {
   const auto check = [this](const std::string& text) {
-    return Run({"config", "check", Write("c.toml", text)});
+    return Run({"config", "check", folder_.Write("c.toml", text)});
   };
   EXPECT_EQ(check("[tags]\nrole = \"web\"\ncluster = \"prod\"\n"), ExitCode::kOk);
   EXPECT_TRUE(err_.starts_with("warning: 'cluster' in line 3 of ")) << err_;
@@ -121,15 +107,15 @@ TEST_F(ConfigCommandsTest, ASettingBelowATableIsNoticed) {
 }
 
 TEST_F(ConfigCommandsTest, ProgramsThatCannotRunAreRefused) {
-  const std::string script = Write("script", "#!/bin/sh\r\n", 0700);
+  const std::string script = folder_.Write("script", "#!/bin/sh\r\n", 0700);
   const std::string service = "[[service]]\nname = \"a\"\nport = 1\nfailures = 1\ncheck = ";
-  const std::string file = Write(
+  const std::string file = folder_.Write(
       "c.toml", "[[handler]]\nrun = [\"/no/such\"]\n" + service + "\"exec:" + script + " -q\"\n");
   EXPECT_EQ(Run({"config", "check", file}), ExitCode::kError);
   EXPECT_NE(err_.find("[[handler]] number 1 cannot run\n  there is no program"), std::string::npos)
       << err_;
   EXPECT_NE(err_.find(script + " has Windows line ends"), std::string::npos) << err_;
-  EXPECT_EQ(Run({"config", "check", Write("c.toml", service + "\"exec:/opt/$V/check\"\n")}),
+  EXPECT_EQ(Run({"config", "check", folder_.Write("c.toml", service + "\"exec:/opt/$V/check\"\n")}),
             ExitCode::kOk)
       << err_;
 }
@@ -144,29 +130,29 @@ TEST_F(ConfigCommandsTest, KeysTokensAndUrlsTakeBlanksAndComments) {
            {"--http-tokens", "read #" + std::string(40, 't')},
            {"--datastore-file", "redis://:secret@10.0.0.9"}}) {
     const std::vector<std::string> args = {"config", "check", "--http=127.0.0.1:80", flag,
-                                           folder_ + "/f"};
-    Write("f", saved(line));
+                                           folder_ / "f"};
+    folder_.Write("f", saved(line));
     EXPECT_EQ(Run(args), ExitCode::kOk) << err_;
-    Write("f", std::string("\xff\xfe#\0", 4));
+    folder_.Write("f", std::string("\xff\xfe#\0", 4));
     EXPECT_EQ(Run(args), ExitCode::kError);
     EXPECT_NE(err_.find("it is saved as UTF-16"), std::string::npos) << err_;
   }
 }
 
 TEST_F(ConfigCommandsTest, EachProblemIsPrintedWithItsLine) {
-  const std::string tokens = Write("tokens", "read x\n", 0604);
-  const std::string file = Write("bad.toml",
-                                 "advertize = \"10.0.0.7\"\n"
-                                 "tolerance = \"5\"\n"
-                                 "key-file = \"" +
-                                     folder_ +
-                                     "/none\"\n"
-                                     "http = \"127.0.0.1:7980\"\n"
-                                     "http-tokens = \"" +
-                                     tokens +
-                                     "\"\n"
-                                     "[[handler]]\nrun = [\"true\"]\n"
-                                     "[[handler]]\nrun = [\"/bin/true\"]\ntimeout = \"x\"\n");
+  const std::string tokens = folder_.Write("tokens", "read x\n", 0604);
+  const std::string file = folder_.Write("bad.toml", absl::StrFormat(R"(advertize = "10.0.0.7"
+tolerance = "5"
+key-file = "%s"
+http = "127.0.0.1:7980"
+http-tokens = "%s"
+[[handler]]
+run = ["true"]
+[[handler]]
+run = ["/bin/true"]
+timeout = "x"
+)",
+                                                                     folder_ / "none", tokens));
   EXPECT_EQ(Run({"config", "check", file, "--log-level=loud"}), ExitCode::kError);
   EXPECT_EQ(out_, "");
   for (const std::string& part :
@@ -186,14 +172,15 @@ TEST_F(ConfigCommandsTest, EachProblemIsPrintedWithItsLine) {
 }
 
 TEST_F(ConfigCommandsTest, WarningsDoNotFailTheCheck) {
-  const std::string file = Write("open.toml", "datastore = \"redis://:hunter2@10.0.0.9\"\n", 0644);
+  const std::string file =
+      folder_.Write("open.toml", "datastore = \"redis://:hunter2@10.0.0.9\"\n", 0644);
   EXPECT_EQ(Run({"config", "check", file}), ExitCode::kOk);
   EXPECT_NE(err_.find("warning: every user of this host can read"), std::string::npos) << err_;
   EXPECT_EQ((out_ + err_).find("hunter2"), std::string::npos) << err_;
 }
 
 TEST_F(ConfigCommandsTest, ShowsEachOptionWithItsOrigin) {
-  const std::string file = Write("muster.toml", "cluster = \"prod\"\njoin = [\"db-1\"]\n");
+  const std::string file = folder_.Write("muster.toml", "cluster = \"prod\"\njoin = [\"db-1\"]\n");
   EXPECT_EQ(Run({"config", "show", "--config", file, "--tolerance=2s", "--origin"}), ExitCode::kOk)
       << err_;
   const auto origin = [this](const std::string& start) {
@@ -215,7 +202,7 @@ TEST_F(ConfigCommandsTest, ShowsEachOptionWithItsOrigin) {
 }
 
 TEST_F(ConfigCommandsTest, TheOutputIsAConfigFileWithTheSameMeaning) {
-  const std::string file = Write("muster.toml", R"(tolerance = "1500ms"
+  const std::string file = folder_.Write("muster.toml", R"(tolerance = "1500ms"
 http = "127.0.0.1:7980"
 datastore = "redis://:hunter2@10.0.0.9"
 [tags]
@@ -240,7 +227,7 @@ tags = { role = "a \"b\"" }
     EXPECT_EQ(out_.find("hunter2"), std::string::npos) << out_;
     EXPECT_EQ(out_.find('\x1b'), std::string::npos) << out_;
     const std::string shown = out_;
-    const std::string again = Write("again.toml", shown);
+    const std::string again = folder_.Write("again.toml", shown);
     EXPECT_EQ(Run({"config", "check", again}), ExitCode::kOk) << err_ << shown;
     EXPECT_EQ(Run({"config", "show", "--config", again}), ExitCode::kOk);
     if (more.empty()) {

@@ -9,9 +9,7 @@ namespace {
 
 using sim::Deed;
 
-Result<ScenarioFile> Parse(const std::string& text) {
-  return ParseScenario(text, "/x.toml", std::nullopt, std::nullopt);
-}
+Result<ScenarioFile> Parse(const std::string& text) { return ParseScenario(text, "/x.toml", {}); }
 
 constexpr char kFile[] = R"(
 members = 20
@@ -147,9 +145,9 @@ TEST(ScenarioFileTest, EveryMistakeIsNamedWithItsLineAndARemedy) {
 TEST(ScenarioFileTest, FlagsOverrideMembersAndDuration) {
   const std::string text =
       "members = 4\nduration = \"10s\"\n[[event]]\nat = \"20s\"\ndo = \"crash\"\nmembers = \"n9\"";
-  EXPECT_FALSE(ParseScenario(text, "x", std::nullopt, std::nullopt).ok());
-  EXPECT_FALSE(ParseScenario(text, "x", 10, std::nullopt).ok());
-  EXPECT_TRUE(ParseScenario(text, "x", 10, Duration::Seconds(30)).ok());
+  EXPECT_FALSE(ParseScenario(text, "x", {}).ok());
+  EXPECT_FALSE(ParseScenario(text, "x", {.members = 10}).ok());
+  EXPECT_TRUE(ParseScenario(text, "x", {.members = 10, .duration = Duration::Seconds(30)}).ok());
 }
 
 TEST(ParsePercentTest, OnlyShares) {

@@ -1,13 +1,11 @@
 #include "src/cli/settings/sim.h"
 
-#include <cstdlib>
 #include <filesystem>
-#include <fstream>
-#include <sstream>
 #include <string>
 
 #include "gtest/gtest.h"
 #include "src/api/schema/json.h"
+#include "tests/testing/temp_folder.h"
 
 namespace muster::cli {
 namespace {
@@ -55,26 +53,6 @@ SimOptions Small() {
   options.slow = 1;
   options.loss = "1%";
   return options;
-}
-
-class Folder {
- public:
-  Folder() {
-    std::string name = "/tmp/muster-sim-XXXXXX";
-    path_ = mkdtemp(name.data());
-  }
-  ~Folder() { std::filesystem::remove_all(path_); }
-  std::string operator/(const std::string& name) const { return path_ + "/" + name; }
-
- private:
-  std::string path_;
-};
-
-std::string Contents(const std::string& path) {
-  std::ifstream file(path);
-  std::stringstream text;
-  text << file.rdbuf();
-  return text.str();
 }
 
 TEST(SimTest, TheTableSaysWhatWasAskedFor) {
@@ -144,13 +122,13 @@ TEST(SimTest, BadValuesAreUsageErrorsThatNameThem) {
 }
 
 TEST(SimTest, WritesAReportAndSaysSo) {
-  const Folder folder;
+  const TempFolder folder;
   SimOptions options = Small();
   options.report = folder / "out.html";
   const Ran ran = Simulate(options);
   EXPECT_EQ(ran.exit, ExitCode::kOk);
   EXPECT_NE(ran.talk.find("report: " + options.report), std::string::npos);
-  const std::string page = Contents(options.report);
+  const std::string page = folder.Read("out.html");
   EXPECT_NE(page.find("Detection of crashes"), std::string::npos);
   EXPECT_NE(page.find("--members 16"), std::string::npos);
   options.report = folder / "none/out.html";
@@ -187,11 +165,10 @@ TEST(SimTest, EveryExampleRunsAndConverges) {
 }
 
 TEST(SimTest, FlagsOverrideTheScenario) {
-  const Folder folder;
+  const TempFolder folder;
   SimOptions options;
-  options.scenario = folder / "s.toml";
-  std::ofstream(options.scenario)
-      << "members = 5\nduration = \"10s\"\nloss = \"1%\"\ntolerance = \"2s\"\nseed = 9\n";
+  options.scenario = folder.Write(
+      "s.toml", "members = 5\nduration = \"10s\"\nloss = \"1%\"\ntolerance = \"2s\"\nseed = 9\n");
   const Ran file = Simulate(options);
   EXPECT_NE(file.data.find("5 members for 10s, seed 9"), std::string::npos) << file.data;
   EXPECT_NE(file.data.find("tolerance 2s"), std::string::npos) << file.data;
@@ -204,11 +181,11 @@ TEST(SimTest, FlagsOverrideTheScenario) {
 }
 
 TEST(SimTest, AnEventWithoutEffectIsTold) {
-  const Folder folder;
+  const TempFolder folder;
   SimOptions options;
-  options.scenario = folder / "s.toml";
-  std::ofstream(options.scenario) << "members = 5\nduration = \"10s\"\n[[event]]\nat = \"1s\"\n"
-                                     "do = \"resume\"\nmembers = \"n4\"\n";
+  options.scenario = folder.Write("s.toml",
+                                  "members = 5\nduration = \"10s\"\n[[event]]\nat = \"1s\"\n"
+                                  "do = \"resume\"\nmembers = \"n4\"\n");
   const Ran ran = Simulate(options);
   EXPECT_EQ(ran.exit, ExitCode::kOk);
   EXPECT_NE(ran.talk.find("without effect: 1.000s: n4"), std::string::npos) << ran.talk;

@@ -1,7 +1,8 @@
-#include "src/cli/settings/toml_errors.h"
+#include "src/cli/settings/toml.h"
 
 #include <algorithm>
 #include <initializer_list>
+#include <utility>
 
 #include "src/base/strings.h"
 #include "src/cli/common/terminal_text.h"
@@ -69,12 +70,16 @@ std::string RemedyOfSyntax(std::string_view says, const std::string& example) {
 
 }  // namespace
 
-Failure ExplainTomlError(const std::string& path, std::string_view text, const TomlError& error,
-                         const std::string& example) {
-  std::string remedy = RemedyOfForm(text, LineAt(text, error.line), example);
-  if (remedy.empty()) remedy = RemedyOfSyntax(error.description, example);
-  return {ExitCode::kUsage, "this file is not valid TOML: " + path,
-          "line " + std::to_string(error.line) + ": " + std::string(error.description), remedy};
+Result<toml::table> ParseToml(std::string_view text, const std::string& path,
+                              const std::string& example) {
+  toml::parse_result parsed = toml::parse(text, std::string_view(path));
+  if (parsed) return std::move(parsed).table();
+  const size_t line = parsed.error().source().begin.line;
+  const std::string says(parsed.error().description());
+  std::string remedy = RemedyOfForm(text, LineAt(text, line), example);
+  if (remedy.empty()) remedy = RemedyOfSyntax(says, example);
+  return Failure{ExitCode::kUsage, "this file is not valid TOML: " + path,
+                 "line " + std::to_string(line) + ": " + says, remedy};
 }
 
 }  // namespace muster::cli

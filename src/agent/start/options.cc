@@ -1,0 +1,194 @@
+#include "src/agent/start/options.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <string_view>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+
+namespace muster::agent {
+namespace {
+
+std::string TextOfSize(size_t bytes) {
+  constexpr size_t kMiB = size_t{1024} * 1024;
+  return bytes % kMiB == 0 ? absl::StrCat(bytes / kMiB, "MiB") : absl::StrCat(bytes / 1024, "KiB");
+}
+
+// An address that was chosen by a rule can move while the agent runs.
+std::string AdvertiseOf(const Settings& settings) {
+  if (!settings.address_rule) return settings.advertise.ToString();
+  return (settings.address_rule->is_ipv4_only ? "IPv4 of " : "any of ") +
+         settings.address_rule->interface;
+}
+
+std::string ReadersOf(const Settings& settings) {
+  if (settings.http.free_reads == api::FreeReads::kHost) return "host";
+  return settings.http.free_reads == api::FreeReads::kAnyone ? "anyone" : "token";
+}
+
+constexpr Option kOptions[] = {
+    {"--name", "NAME", &Config::name,
+     "name of this member: 1 to 128 letters, digits, '-', '.' and '_'; default: the host name",
+     [](const Settings& s) { return s.name; }},
+    {"--cluster", "NAME", &Config::cluster,
+     "name of the cluster; clusters with different names never merge; default: 'default'",
+     [](const Settings& s) { return s.cluster; }},
+    {"--bind", "IP[:PORT]", &Config::bind, "where to listen, UDP and TCP; default: 0.0.0.0:7946",
+     [](const Settings& s) { return s.bind.ToString(); }, Option::kInUse},
+    {"--advertise", "IP[:PORT]", &Config::advertise,
+     "where other members reach this one, or an interface such as eth0; default: the --bind "
+     "address, or the one that leads to the other members",
+     AdvertiseOf},
+    {"--join", "HOST[:PORT]", &Config::join,
+     "a member to join through, by IP or DNS name; repeat it for more: one that answers is "
+     "enough",
+     [](const Settings& s) { return absl::StrJoin(s.seeds, ","); }},
+    {"--join-timeout", "DURATION", &Config::join_timeout,
+     "stop if no member could be joined in this time; default: keep trying",
+     [](const Settings& s) { return s.join_timeout ? FlagText(*s.join_timeout) : ""; }},
+    {"--profile", "PROFILE", &Config::profile, kProfileHelp,
+     [](const Settings& s) { return std::string(core::ProfileName(s.profile)); }},
+    {"--tolerance", "DURATION", &Config::tolerance, kToleranceHelp,
+     [](const Settings& s) { return FlagText(s.options.tolerance); }},
+    {"--restart-grace", "DURATION", &Config::restart_grace,
+     "time for a restart of this agent: while its host refuses connections, it counts as alive "
+     "for so long; 0s reports a killed agent at once; default: the tolerance",
+     [](const Settings& s) { return FlagText(s.options.restart_grace); }},
+    {"--tag", "K=V", &Config::tags,
+     "a tag of this member; repeat it for more: at most 32, 512 bytes in total"},
+    {"--data-dir", "DIR", &Config::data_dir,
+     "folder for identity, known peers and API socket; default: /var/lib/muster as root, else "
+     "$XDG_STATE_HOME/muster",
+     [](const Settings& s) { return s.data_dir; }, Option::kInUse},
+    {"--datastore", "URL", &Config::datastore,
+     "where hosts find each other: sqlite:PATH, redis://..., postgresql://... or none; default: "
+     "presence.db in the data folder",
+     // With its password, so that a new one counts as a change. EffectiveConfig hides it.
+     [](const Settings& s) { return s.datastore.text; }},
+    {"--datastore-file", "FILE", &Config::datastore_file,
+     "read the datastore's URL from this file, so that its password is not on the command line",
+     [](const Settings& s) { return s.datastore_file; }, Option::kInUse},
+    {"--key-file", "FILE", &Config::key_file,
+     "the keys of the cluster, one a line; 'muster keygen' makes one; default: keys in the data "
+     "folder",
+     [](const Settings& s) { return s.keys.file; }},
+    {"--encryption", "MODE", &Config::encryption,
+     "on (default with a key), off (default without one), or accept: also talk to members that "
+     "have no key yet",
+     [](const Settings& s) {
+       return std::string(s.keys.encryption ? EncryptionName(*s.keys.encryption) : "");
+     }},
+    {"--record-ttl", "DURATION", &Config::record_ttl,
+     "how long this host's row stays in the datastore after its last refresh; default: 1h",
+     [](const Settings& s) { return FlagText(s.record_ttl); }},
+    {"--event-history", "N", &Config::event_history,
+     "how many user events are kept for members and readers that were away; default: 32768",
+     [](const Settings& s) { return absl::StrCat(s.event_limits.events_max); }},
+    {"--event-history-bytes", "SIZE", &Config::event_history_bytes,
+     "and how many bytes of them, at most; default: 8MiB",
+     [](const Settings& s) { return TextOfSize(s.event_limits.bytes_max); }},
+    {"--socket", "PATH", &Config::socket,
+     "path of the API socket; default: agent.sock in the data folder",
+     [](const Settings& s) { return s.socket_path; }, Option::kInUse},
+    {"--socket-group", "GROUP", &Config::socket_group,
+     "a group that may also use the API socket: read, send events and keep cursors",
+     [](const Settings& s) { return s.socket_group; }},
+    {"--http", "HOST:PORT", &Config::http, "serve the API on TCP as well; default: off",
+     [](const Settings& s) { return s.http.address.is_set() ? s.http.address.ToString() : ""; },
+     Option::kInUse},
+    {"--http-read", "WHO", &Config::http_read,
+     "who may read over TCP without a token: host (this host, default), token (nobody) or anyone",
+     ReadersOf},
+    {"--http-tokens", "FILE", &Config::http_tokens,
+     "tokens for TCP, one a line: read TOKEN, use TOKEN or operate TOKEN",
+     [](const Settings& s) { return s.http.tokens_file; }, Option::kInUse},
+    {"--tls-cert", "FILE", &Config::tls_cert, "speak TLS on --http, with this certificate (PEM)",
+     [](const Settings& s) { return s.http.certificate_file; }, Option::kInUse},
+    {"--tls-key", "FILE", &Config::tls_key, "the key of this certificate",
+     [](const Settings& s) { return s.http.key_file; }, Option::kInUse},
+    {"--max-members", "N", &Config::max_members,
+     "size limit of the cluster: more members are refused; default: 20000",
+     [](const Settings& s) { return absl::StrCat(s.options.members_max); }},
+    {"--min-members", "N", &Config::min_members,
+     "with fewer members that are alive, this host is not ready (/v1/health/ready); default: 1",
+     [](const Settings& s) { return absl::StrCat(s.min_members); }},
+    {"--on-isolation", "REACTION", &Config::on_isolation,
+     "if two or more others fall silent, and none answers: report (default), or exit with code 5 "
+     "after 2.5 tolerances, for a supervisor",
+     [](const Settings& s) { return std::string(s.exit_if_isolated ? "exit" : "report"); }},
+    {"--forget-after", "DURATION", &Config::forget_after,
+     "how long failed and left members stay in the list, and are looked for; default: 24h",
+     [](const Settings& s) { return FlagText(s.options.tombstone_for); }},
+    {"--no-batch", "", &Config::no_batch,
+     "show every join and failure at once; default: wait some seconds, and show many as one "
+     "change",
+     [](const Settings& s) { return std::to_string(!s.options.batching); }},
+    {"--log-level", "LEVEL", &Config::log_level, "debug, info (default), warning or error"},
+    {"--log-format", "STYLE", &Config::log_format,
+     "text (default: key=value pairs) or json: one object a line",
+     [](const Settings& s) {
+       return std::string(s.log_format == LogFormat::kJson ? "json" : "text");
+     }},
+    {"--log-file", "FILE", &Config::log_file, "where to write the log; default: standard error",
+     [](const Settings& s) { return s.log_file; }, Option::kInUse},
+    {"--config", "FILE", &Config::config_file,
+     "read settings from this TOML file; default: /etc/muster/muster.toml, for the agent in "
+     "/var/lib/muster"},
+};
+
+// A reload names these options first, in this order. The others follow as in the table.
+constexpr std::string_view kNamedFirst[] = {
+    "name",        "cluster",      "bind",         "advertise", "forget-after",
+    "join",        "join-timeout", "profile",      "tolerance", "restart-grace",
+    "max-members", "min-members",  "on-isolation", "no-batch"};
+
+}  // namespace
+
+std::span<const Option> AllOptions() { return kOptions; }
+
+std::string FlagText(Duration span) {
+  if (span.micros() % 1'000'000 == 0) return absl::StrCat(span.seconds(), "s");
+  if (span.micros() % 1000 == 0) return absl::StrCat(span.millis(), "ms");
+  return absl::StrCat(span.micros(), "us");
+}
+
+Config EffectiveConfig(const Config& config, const Settings& settings) {
+  Config full = config;
+  for (const Option& option : kOptions) {
+    const auto* const field = std::get_if<std::string Config::*>(&option.field);
+    if (field == nullptr || option.in_use == nullptr) continue;
+    std::string& text = full.**field;
+    if (text.empty() || option.shown == Option::kInUse) text = option.in_use(settings);
+  }
+  // These do not follow from their value in use alone.
+  const bool is_interface = settings.address_rule && !config.advertise.empty();
+  if (!is_interface) full.advertise = settings.advertise.ToString();
+  if (config.forget_after.empty()) full.forget_after = "24h";
+  if (config.restart_grace.empty()) full.restart_grace = full.tolerance;
+  full.datastore = settings.datastore_file.empty() ? settings.datastore.shown : "";
+  const bool has_keys = access(settings.keys.file.c_str(), F_OK) == 0;
+  full.key_file = has_keys || !settings.keys.is_default_file ? settings.keys.file : "";
+  if (config.encryption.empty()) full.encryption = has_keys ? "on" : "off";
+  if (config.http.empty()) full.http_read.clear();
+  return full;
+}
+
+std::vector<std::string> FixedDifferences(const Settings& running, const Settings& wanted) {
+  std::vector<std::string> names;
+  for (const Option& option : kOptions) {
+    if (option.in_use == nullptr || option.in_use(running) == option.in_use(wanted)) continue;
+    names.emplace_back(std::string_view(option.flag).substr(2));
+  }
+  const auto place = [](const std::string& name) { return std::ranges::find(kNamedFirst, name); };
+  std::stable_sort(names.begin(), names.end(),
+                   [&](const auto& a, const auto& b) { return place(a) < place(b); });
+  const auto is_same = [](const auto& a, const auto& b) { return a.config == b.config; };
+  if (!std::ranges::equal(running.handlers, wanted.handlers, is_same)) names.push_back("handler");
+  if (!std::ranges::equal(running.services, wanted.services, is_same)) names.push_back("service");
+  return names;
+}
+
+}  // namespace muster::agent
