@@ -5,7 +5,6 @@
 #include <cstring>
 
 #include "src/base/check.h"
-#include "src/wire/checksum.h"
 #include "src/wire/codec.h"
 
 namespace muster::seal {

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/base/strings.h"
-#include "src/wire/checksum.h"
+#include "src/wire/codec.h"
 #include "src/wire/limits.h"
 
 namespace muster::wire {

@@ -3,6 +3,7 @@
 #include <google/protobuf/arena.h>
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/wire_format_lite.h>
+#include <xxhash.h>
 
 #include <array>
 #include <cstddef>
@@ -11,13 +12,14 @@
 
 #include "proto/gossip.pb.h"
 #include "src/base/check.h"
-#include "src/wire/checksum.h"
 #include "src/wire/convert.h"
 #include "src/wire/limits.h"
 
 namespace muster::wire {
 namespace {
 
+using google::protobuf::internal::WireFormatLite;
+using google::protobuf::io::CodedInputStream;
 using google::protobuf::io::CodedOutputStream;
 
 constexpr size_t kEnvelopeBytes = kHeaderBytes + kChecksumBytes;
@@ -41,8 +43,10 @@ void WriteLittleEndian(Integer value, char* to) {
   for (size_t i = 0; i < sizeof(Integer); ++i) to[i] = static_cast<char>(value >> (8 * i));
 }
 
-// Checks version and flags. The caller has checked the length.
-Reject CheckHeader(std::string_view bytes) {
+// Checks length, version and flags.
+Reject CheckHeader(std::string_view bytes, size_t bytes_max) {
+  if (bytes.size() > bytes_max) return Reject::kTooLong;
+  if (bytes.size() < kEnvelopeBytes) return Reject::kTooShort;
   if (static_cast<uint8_t>(bytes[0]) != kWireVersion) return Reject::kVersion;
   return bytes[1] == 0 ? Reject::kNone : Reject::kFlags;
 }
@@ -79,146 +83,7 @@ void AppendEnvelope(uint32_t tag, const Message& message, size_t message_bytes,
   WriteLittleEndian(Checksum({first, covered}), first + covered);
 }
 
-std::string_view WithoutLargeUpdates(std::string_view body, std::string* kept);
-
-// Checks, parses and converts a body. An update beyond the limits costs only itself.
-template <typename Parsed, typename Message>
-Reject ReadBody(std::string_view body, Reject (*check)(std::string_view), std::string* scratch,
-                Parsed* parsed, Message* message) {
-  Reject reject = check(body);
-  const bool is_too_large = reject == Reject::kLimit;
-  if (is_too_large) {
-    body = WithoutLargeUpdates(body, scratch);
-    reject = check(body);
-  }
-  if (reject != Reject::kNone) return reject;
-  if (!parsed->ParseFromArray(body.data(), static_cast<int>(body.size())))
-    return Reject::kMalformed;
-  reject = FromProto(*parsed, message);
-  if (!is_too_large) return reject;
-  message->unread = Reject::kLimit;
-  return reject == Reject::kNone ? reject : Reject::kLimit;
-}
-
-// Parses and checks a frame's body. The caller has checked the envelope.
-Reject ReadStreamMessage(std::string_view body, StreamMessage* message) {
-  // Frames are rare and large, so their parsed form is freed at once.
-  google::protobuf::Arena arena;
-  auto* parsed = google::protobuf::Arena::CreateMessage<proto::StreamMessage>(&arena);
-  std::string scratch;
-  return ReadBody(body, CheckStreamShape, &scratch, parsed, message);
-}
-
-}  // namespace
-
-size_t EncodeUpdate(const Update& update, std::string* out, const CommonAttributes* common) {
-  proto::Update message;
-  ToProto(update, &message);
-  if (common != nullptr && update.attributes && HasCommon(*update.attributes, *common)) {
-    message.mutable_attributes()->clear_port();
-    message.mutable_attributes()->clear_tolerance_ms();
-    message.mutable_attributes()->clear_agent();
-  }
-  const size_t message_bytes = message.ByteSizeLong();
-  const size_t start = out->size();
-  const size_t length_bytes = CodedOutputStream::VarintSize32(static_cast<uint32_t>(message_bytes));
-  out->resize(start + 1 + length_bytes + message_bytes);
-  auto* to = reinterpret_cast<uint8_t*>(out->data()) + start;
-  *to++ = kUpdateTag;
-  to = CodedOutputStream::WriteVarint32ToArray(static_cast<uint32_t>(message_bytes), to);
-  message.SerializeWithCachedSizesToArray(to);
-  return out->size() - start;
-}
-
-size_t EncodeShortUpdate(Update update, std::string* out) {
-  update.id.lo = 0;
-  update.attributes.reset();
-  if (update.state == State::kSuspect) update.attributes_hash = 0;
-  return EncodeUpdate(update, out);
-}
-
-struct Codec::Scratch {
-  proto::Packet packet;
-  std::string body;
-};
-
-Codec::Codec(std::string_view cluster)
-    : cluster_(cluster), tag_(ClusterTag(cluster)), scratch_(new Scratch) {}
-
-Codec::~Codec() { delete scratch_; }
-
-size_t Codec::EncodePacket(const Packet& packet, std::string_view encoded_updates,
-                           std::string* out) {
-  proto::Packet& message = scratch_->packet;
-  message.Clear();
-  ToProto(packet, &message);
-  const size_t start = out->size();
-  AppendEnvelope(tag_, message, message.ByteSizeLong(), encoded_updates, out);
-  return out->size() - start;
-}
-
-size_t Codec::OverheadBytes(const Packet& packet) {
-  proto::Packet& message = scratch_->packet;
-  message.Clear();
-  ToProto(packet, &message);
-  return kEnvelopeBytes + message.ByteSizeLong();
-}
-
-Reject Codec::DecodePacket(std::string_view bytes, Packet* packet) {
-  if (bytes.size() > limits::kDatagramBytesMax) return Reject::kTooLong;
-  if (bytes.size() < kEnvelopeBytes) return Reject::kTooShort;
-  Reject reject = CheckHeader(bytes);
-  if (reject != Reject::kNone) return reject;
-  if (TagOf(bytes) != tag_) return Reject::kCluster;
-  if (!IsChecksumSound(bytes)) return Reject::kChecksum;
-  return ReadBody(BodyOf(bytes), CheckPacketShape, &scratch_->body, &scratch_->packet, packet);
-}
-
-size_t Codec::EncodeFrame(const StreamMessage& message, std::string_view encoded_updates,
-                          std::string* out) {
-  google::protobuf::Arena arena;
-  auto* filled = google::protobuf::Arena::CreateMessage<proto::StreamMessage>(&arena);
-  ToProto(message, filled);
-  const size_t message_bytes = filled->ByteSizeLong();
-  const size_t body_bytes = kEnvelopeBytes + message_bytes + encoded_updates.size();
-  if (body_bytes > limits::kFrameBytesMax) return 0;
-  for (int shift = 24; shift >= 0; shift -= 8) {
-    out->push_back(static_cast<char>(body_bytes >> shift));
-  }
-  AppendEnvelope(tag_, *filled, message_bytes, encoded_updates, out);
-  return limits::kFrameHeaderBytes + body_bytes;
-}
-
-Reject Codec::DecodeFrame(std::string_view body, StreamMessage* message) {
-  if (body.size() > limits::kFrameBytesMax) return Reject::kTooLong;
-  if (body.size() < kEnvelopeBytes) return Reject::kTooShort;
-  Reject reject = CheckHeader(body);
-  if (reject != Reject::kNone) return reject;
-  if (!IsChecksumSound(body)) return Reject::kChecksum;
-  reject = ReadStreamMessage(BodyOf(body), message);
-  // Two cluster names may have the same tag. A join has the whole name.
-  const bool is_ours =
-      TagOf(body) == tag_ && (reject != Reject::kNone || message->type != StreamType::kJoin ||
-                              message->cluster == cluster_);
-  if (is_ours) return reject;
-  // From another cluster, pass on only what is needed to tell the sender our cluster's name.
-  StreamMessage head;
-  const bool tells_its_name =
-      message->type == StreamType::kJoin || message->type == StreamType::kWrongCluster;
-  if (reject == Reject::kNone && tells_its_name) {
-    head.type = message->type;
-    head.sender = message->sender;
-    head.cluster = message->cluster;
-    head.version = message->version;
-  }
-  *message = std::move(head);
-  return Reject::kCluster;
-}
-
-namespace {
-
-using google::protobuf::internal::WireFormatLite;
-using google::protobuf::io::CodedInputStream;
+// ---- The shape of a body: counts and lengths, before it is parsed ----
 
 constexpr size_t kUnlimited = std::numeric_limits<size_t>::max();
 constexpr size_t kFieldsMax = 11;
@@ -335,7 +200,140 @@ std::string_view WithoutLargeUpdates(std::string_view body, std::string* kept) {
   return *kept += body.substr(copied);
 }
 
+// Checks, parses and converts a body. An update beyond the limits costs only itself.
+template <typename Parsed, typename Message>
+Reject ReadBody(std::string_view body, Reject (*check)(std::string_view), std::string* scratch,
+                Parsed* parsed, Message* message) {
+  Reject reject = check(body);
+  const bool is_too_large = reject == Reject::kLimit;
+  if (is_too_large) {
+    body = WithoutLargeUpdates(body, scratch);
+    reject = check(body);
+  }
+  if (reject != Reject::kNone) return reject;
+  if (!parsed->ParseFromArray(body.data(), static_cast<int>(body.size())))
+    return Reject::kMalformed;
+  reject = FromProto(*parsed, message);
+  if (!is_too_large) return reject;
+  message->unread = Reject::kLimit;
+  return reject == Reject::kNone ? reject : Reject::kLimit;
+}
+
+// Parses and checks a frame's body. The caller has checked the envelope.
+Reject ReadStreamMessage(std::string_view body, StreamMessage* message) {
+  // Frames are rare and large, so their parsed form is freed at once.
+  google::protobuf::Arena arena;
+  auto* parsed = google::protobuf::Arena::CreateMessage<proto::StreamMessage>(&arena);
+  std::string scratch;
+  return ReadBody(body, CheckStreamShape, &scratch, parsed, message);
+}
+
+bool HasCommon(const Attributes& attributes, const CommonAttributes& common) {
+  return attributes.address.port() == common.port &&
+         attributes.tolerance_ms == common.tolerance_ms && attributes.agent == common.agent;
+}
+
 }  // namespace
+
+uint64_t Checksum(std::string_view bytes) { return XXH3_64bits(bytes.data(), bytes.size()); }
+
+size_t EncodeUpdate(const Update& update, std::string* out, const CommonAttributes* common) {
+  proto::Update message;
+  ToProto(update, &message);
+  if (common != nullptr && update.attributes && HasCommon(*update.attributes, *common)) {
+    message.mutable_attributes()->clear_port();
+    message.mutable_attributes()->clear_tolerance_ms();
+    message.mutable_attributes()->clear_agent();
+  }
+  const size_t message_bytes = message.ByteSizeLong();
+  const size_t start = out->size();
+  const size_t length_bytes = CodedOutputStream::VarintSize32(static_cast<uint32_t>(message_bytes));
+  out->resize(start + 1 + length_bytes + message_bytes);
+  auto* to = reinterpret_cast<uint8_t*>(out->data()) + start;
+  *to++ = kUpdateTag;
+  to = CodedOutputStream::WriteVarint32ToArray(static_cast<uint32_t>(message_bytes), to);
+  message.SerializeWithCachedSizesToArray(to);
+  return out->size() - start;
+}
+
+size_t EncodeShortUpdate(Update update, std::string* out) {
+  update.id.lo = 0;
+  update.attributes.reset();
+  if (update.state == State::kSuspect) update.attributes_hash = 0;
+  return EncodeUpdate(update, out);
+}
+
+struct Codec::Scratch {
+  proto::Packet packet;
+  std::string body;
+};
+
+Codec::Codec(std::string_view cluster)
+    : cluster_(cluster), tag_(ClusterTag(cluster)), scratch_(new Scratch) {}
+
+Codec::~Codec() { delete scratch_; }
+
+size_t Codec::EncodePacket(const Packet& packet, std::string_view encoded_updates,
+                           std::string* out) {
+  proto::Packet& message = scratch_->packet;
+  message.Clear();
+  ToProto(packet, &message);
+  const size_t start = out->size();
+  AppendEnvelope(tag_, message, message.ByteSizeLong(), encoded_updates, out);
+  return out->size() - start;
+}
+
+size_t Codec::OverheadBytes(const Packet& packet) {
+  proto::Packet& message = scratch_->packet;
+  message.Clear();
+  ToProto(packet, &message);
+  return kEnvelopeBytes + message.ByteSizeLong();
+}
+
+Reject Codec::DecodePacket(std::string_view bytes, Packet* packet) {
+  MUSTER_RETURN_IF_REJECTED(CheckHeader(bytes, limits::kDatagramBytesMax));
+  if (TagOf(bytes) != tag_) return Reject::kCluster;
+  if (!IsChecksumSound(bytes)) return Reject::kChecksum;
+  return ReadBody(BodyOf(bytes), CheckPacketShape, &scratch_->body, &scratch_->packet, packet);
+}
+
+size_t Codec::EncodeFrame(const StreamMessage& message, std::string_view encoded_updates,
+                          std::string* out) {
+  google::protobuf::Arena arena;
+  auto* filled = google::protobuf::Arena::CreateMessage<proto::StreamMessage>(&arena);
+  ToProto(message, filled);
+  const size_t message_bytes = filled->ByteSizeLong();
+  const size_t body_bytes = kEnvelopeBytes + message_bytes + encoded_updates.size();
+  if (body_bytes > limits::kFrameBytesMax) return 0;
+  for (int shift = 24; shift >= 0; shift -= 8) {
+    out->push_back(static_cast<char>(body_bytes >> shift));
+  }
+  AppendEnvelope(tag_, *filled, message_bytes, encoded_updates, out);
+  return limits::kFrameHeaderBytes + body_bytes;
+}
+
+Reject Codec::DecodeFrame(std::string_view body, StreamMessage* message) {
+  MUSTER_RETURN_IF_REJECTED(CheckHeader(body, limits::kFrameBytesMax));
+  if (!IsChecksumSound(body)) return Reject::kChecksum;
+  const Reject reject = ReadStreamMessage(BodyOf(body), message);
+  // Two cluster names may have the same tag. A join has the whole name.
+  const bool is_ours =
+      TagOf(body) == tag_ && (reject != Reject::kNone || message->type != StreamType::kJoin ||
+                              message->cluster == cluster_);
+  if (is_ours) return reject;
+  // From another cluster, pass on only what is needed to tell the sender our cluster's name.
+  StreamMessage head;
+  const bool tells_its_name =
+      message->type == StreamType::kJoin || message->type == StreamType::kWrongCluster;
+  if (reject == Reject::kNone && tells_its_name) {
+    head.type = message->type;
+    head.sender = message->sender;
+    head.cluster = message->cluster;
+    head.version = message->version;
+  }
+  *message = std::move(head);
+  return Reject::kCluster;
+}
 
 Reject CheckPacketShape(std::string_view body) { return WalkBody(body, kPacket); }
 Reject CheckStreamShape(std::string_view body) { return WalkBody(body, kStream); }

@@ -22,6 +22,13 @@ inline constexpr uint8_t kFlagSealed = 0x01;
 inline constexpr size_t kHeaderBytes = 6;
 inline constexpr size_t kChecksumBytes = 8;
 
+// XXH3, 64 bits, without a seed. It detects damage and stray packets, not forgery.
+uint64_t Checksum(std::string_view bytes);
+// Names a cluster in each packet and frame, little endian.
+inline uint32_t ClusterTag(std::string_view cluster) {
+  return static_cast<uint32_t>(Checksum(cluster));
+}
+
 // Encodes one update as a piece of a packet or frame body. It is encoded once, when the fact is
 // learnt, and then copied into any number of packets. Appends to `*out`; returns the bytes added.
 // `common`: what the frame states once for all. Attributes that match it leave it out.
@@ -60,8 +67,6 @@ class Codec {
   // kCluster. A kJoin or kWrongCluster then still has `type`, `sender` and `cluster` set, so that
   // the joiner can be told both names.
   Reject DecodeFrame(std::string_view body, StreamMessage* message);
-
-  std::string_view cluster() const { return cluster_; }
 
  private:
   struct Scratch;

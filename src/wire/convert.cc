@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "proto/gossip.pb.h"
 #include "src/wire/attributes.h"
@@ -23,6 +25,108 @@ static_assert(Incarnation::kCounterTop << kCounterShift <= UINT32_MAX);
 
 constexpr size_t kIpv4Bytes = 4;
 constexpr size_t kIpv6Bytes = 16;
+
+using HalvesOfIds = google::protobuf::RepeatedField<uint64_t>;
+using RepeatedUpdates = google::protobuf::RepeatedPtrField<proto::Update>;
+
+// ---- Shared by packets and stream messages ----
+
+Reject Malformed(bool is_malformed) { return is_malformed ? Reject::kMalformed : Reject::kNone; }
+
+// 4 or 16 bytes in network order.
+void SetIp(const Address& address, std::string* ip) {
+  const auto* bytes = reinterpret_cast<const char*>(address.bytes().data());
+  if (address.is_v4()) {
+    ip->assign(bytes + kIpv6Bytes - kIpv4Bytes, kIpv4Bytes);
+  } else {
+    ip->assign(bytes, kIpv6Bytes);
+  }
+}
+
+// Returns kName if it is not an address that a member can have.
+Reject ReadAddress(const std::string& ip, uint32_t port, Address* to) {
+  if (port > UINT16_MAX) return Reject::kName;
+  const auto* bytes = reinterpret_cast<const uint8_t*>(ip.data());
+  if (ip.size() == kIpv4Bytes) {
+    uint32_t v4 = 0;
+    for (size_t i = 0; i < kIpv4Bytes; ++i) v4 = v4 << 8 | bytes[i];
+    *to = Address::V4(v4, static_cast<uint16_t>(port));
+  } else if (ip.size() == kIpv6Bytes) {
+    std::array<uint8_t, kIpv6Bytes> v6;
+    std::copy_n(bytes, kIpv6Bytes, v6.begin());
+    *to = Address::V6(v6, static_cast<uint16_t>(port));
+  } else {
+    return Reject::kName;
+  }
+  return IsValidMemberAddress(*to) ? Reject::kNone : Reject::kName;
+}
+
+// A count without a hash is malformed.
+Reject ReadViewCell(bool has_hash, uint64_t hash, uint32_t count, std::optional<ViewCell>* to) {
+  if (!has_hash) return Malformed(count != 0);
+  *to = ViewCell{hash, count};
+  return Reject::kNone;
+}
+
+void AddHostIds(const std::vector<HostId>& ids, HalvesOfIds* to) {
+  for (const HostId& id : ids) {
+    to->Add(id.hi);
+    to->Add(id.lo);
+  }
+}
+
+// Reads pairs of high and low halves. A zero id or an odd number of halves is malformed.
+Reject ReadHostIds(const HalvesOfIds& from, size_t ids_max, std::vector<HostId>* to) {
+  const auto halves = static_cast<size_t>(from.size());
+  if (halves > 2 * ids_max) return Reject::kLimit;
+  if (halves % 2 != 0) return Reject::kMalformed;
+  to->reserve(halves / 2);
+  for (int i = 0; i < from.size(); i += 2) {
+    const HostId id{from.Get(i), from.Get(i + 1)};
+    if (id.is_zero()) return Reject::kMalformed;
+    to->push_back(id);
+  }
+  return Reject::kNone;
+}
+
+// Leaves out the updates that cannot be read, because a later version can have written them. Sets
+// `*unread` to the reason of the first one.
+Reject ReadUpdates(const RepeatedUpdates& from, size_t updates_max, const CommonAttributes& common,
+                   std::vector<Update>* to, Reject* unread) {
+  if (static_cast<size_t>(from.size()) > updates_max) return Reject::kLimit;
+  to->reserve(static_cast<size_t>(from.size()));
+  for (const proto::Update& update : from) {
+    const Reject reject = FromProto(update, common, &to->emplace_back());
+    if (reject == Reject::kNone) continue;
+    to->pop_back();
+    if (*unread == Reject::kNone) *unread = reject;
+  }
+  return Reject::kNone;
+}
+
+// The fields that all packets and stream messages have.
+template <typename Message, typename Generated>
+void WriteHead(const Message& from, Generated* to) {
+  to->set_type(static_cast<uint32_t>(from.type));
+  to->set_sender_hi(from.sender.hi);
+  to->set_sender_lo(from.sender.lo);
+  to->set_epoch(from.epoch);
+  if (from.view) {
+    to->set_view_hash(from.view->hash);
+    to->set_view_count(from.view->count);
+  }
+  for (const Update& update : from.updates) wire::ToProto(update, to->add_updates());
+}
+
+// The message for a guest.
+template <typename Generated, typename Message>
+Reject ReadPart(const Generated& from, Message* to) {
+  to->part = static_cast<uint8_t>(from.part());
+  to->body = from.body();
+  return Malformed(from.part() == 0 || from.part() > UINT8_MAX);
+}
+
+// ---- Attributes ----
 
 void ToProto(const Attributes& from, proto::Attributes* to) {
   to->set_name(from.name);
@@ -55,46 +159,50 @@ Reject FromProto(const proto::Attributes& from, const CommonAttributes& common, 
   if (!IsWithinLimits(from)) return Reject::kLimit;
   const bool is_common = from.port() == 0;
   to->name = from.name();
-  const Reject reject = ReadAddress(from.ip(), is_common ? common.port : from.port(), &to->address);
-  if (reject != Reject::kNone) return reject;
+  MUSTER_RETURN_IF_REJECTED(
+      ReadAddress(from.ip(), is_common ? common.port : from.port(), &to->address));
   to->boot = from.boot();
   to->tolerance_ms = is_common ? common.tolerance_ms : from.tolerance_ms();
   to->agent = is_common ? common.agent : from.agent();
   to->notes = from.notes();  // with those of later versions, because the hash covers them
   to->restart_grace_ms = from.restart_grace_ms();
   if (from.more().size() <= limits::kMoreBytesMax) to->more = from.more();
-  to->tags.clear();
   for (const proto::Tag& tag : from.tags()) to->tags.emplace_back(tag.key(), tag.value());
   return FindFault(*to) == AttributesFault::kNone ? Reject::kNone : Reject::kName;
 }
 
+// ---- Packets ----
+
 // Only updates and pulls in packets may have half an id.
 bool IsIdOrNone(const HostId& id) { return id.is_zero() || id.is_whole(); }
 
-Reject Malformed(bool is_malformed) { return is_malformed ? Reject::kMalformed : Reject::kNone; }
-
 bool HasDigests(PacketType type) { return type == PacketType::kPing || type == PacketType::kAck; }
+
+bool IsAnswer(PacketType type) {
+  return type == PacketType::kAck || type == PacketType::kNack || type == PacketType::kVote;
+}
+
+bool HasTarget(PacketType type) {
+  return IsAnswer(type) || type == PacketType::kPingRequest || type == PacketType::kVoteRequest;
+}
 
 // Reads the fields that only some types have. A packet that lacks a field of its type is malformed.
 Reject ReadFieldsOfType(const proto::Packet& from, Packet* to) {
+  if (HasTarget(to->type)) to->target = {from.target_hi(), from.target_lo()};
+  if (IsAnswer(to->type)) to->answers = from.answers();
   switch (to->type) {
     case PacketType::kPing:
       to->target_prefix = from.target_hi();
       to->ring = static_cast<uint8_t>(from.ring());
       return Malformed(from.ring() > UINT8_MAX);
     case PacketType::kPingRequest:
-      to->target = {from.target_hi(), from.target_lo()};
       if (!to->target.is_whole()) return Reject::kMalformed;
       return ReadAddress(from.target_ip(), from.target_port(), &to->target_address);
     case PacketType::kAck:
-      to->target = {from.target_hi(), from.target_lo()};
-      to->answers = from.answers();
       to->pace_ms = static_cast<uint16_t>(from.pace_ms());
       return Malformed(!from.has_answers() || from.pace_ms() > UINT16_MAX ||
                        !IsIdOrNone(to->target));
     case PacketType::kNack:
-      to->target = {from.target_hi(), from.target_lo()};
-      to->answers = from.answers();
       return Malformed(!from.has_answers() || !IsIdOrNone(to->target));
     case PacketType::kPull:
       if (from.wanted().empty()) return Reject::kMalformed;
@@ -103,18 +211,13 @@ Reject ReadFieldsOfType(const proto::Packet& from, Packet* to) {
       if (to->unread == Reject::kNone) to->answers = from.answers();
       return Reject::kNone;
     case PacketType::kVoteRequest:
-      to->target = {from.target_hi(), from.target_lo()};
       return Malformed(!to->target.is_whole());
     case PacketType::kVote:
-      to->target = {from.target_hi(), from.target_lo()};
-      to->answers = from.answers();
       to->vote = static_cast<Vote>(from.vote());
       to->answered_ms = from.answered_ms();
       return Malformed(!to->target.is_whole() || from.vote() == 0);
     case PacketType::kPart:
-      to->part = static_cast<uint8_t>(from.part());
-      to->body = from.body();
-      return Malformed(from.part() == 0 || from.part() > UINT8_MAX);
+      return ReadPart(from, to);
   }
   return Reject::kMalformed;
 }
@@ -131,202 +234,7 @@ void Reset(Packet* packet) {
   *packet = std::move(empty);
 }
 
-}  // namespace
-
-void SetIp(const Address& address, std::string* ip) {
-  const auto* bytes = reinterpret_cast<const char*>(address.bytes().data());
-  if (address.is_v4()) {
-    ip->assign(bytes + kIpv6Bytes - kIpv4Bytes, kIpv4Bytes);
-  } else {
-    ip->assign(bytes, kIpv6Bytes);
-  }
-}
-
-Reject ReadAddress(const std::string& ip, uint32_t port, Address* to) {
-  if (port > UINT16_MAX) return Reject::kName;
-  const auto* bytes = reinterpret_cast<const uint8_t*>(ip.data());
-  if (ip.size() == kIpv4Bytes) {
-    uint32_t v4 = 0;
-    for (size_t i = 0; i < kIpv4Bytes; ++i) v4 = v4 << 8 | bytes[i];
-    *to = Address::V4(v4, static_cast<uint16_t>(port));
-  } else if (ip.size() == kIpv6Bytes) {
-    std::array<uint8_t, kIpv6Bytes> v6;
-    std::copy_n(bytes, kIpv6Bytes, v6.begin());
-    *to = Address::V6(v6, static_cast<uint16_t>(port));
-  } else {
-    return Reject::kName;
-  }
-  return IsValidMemberAddress(*to) ? Reject::kNone : Reject::kName;
-}
-
-Reject ReadViewCell(bool has_hash, uint64_t hash, uint32_t count, std::optional<ViewCell>* to) {
-  to->reset();
-  if (!has_hash) return Malformed(count != 0);
-  *to = ViewCell{hash, count};
-  return Reject::kNone;
-}
-
-Reject ReadHostIds(const HalvesOfIds& from, size_t ids_max, std::vector<HostId>* to) {
-  to->clear();
-  const auto halves = static_cast<size_t>(from.size());
-  if (halves > 2 * ids_max) return Reject::kLimit;
-  if (halves % 2 != 0) return Reject::kMalformed;
-  to->reserve(halves / 2);
-  for (int i = 0; i < from.size(); i += 2) {
-    const HostId id{from.Get(i), from.Get(i + 1)};
-    if (id.is_zero()) return Reject::kMalformed;
-    to->push_back(id);
-  }
-  return Reject::kNone;
-}
-
-bool HasCommon(const Attributes& attributes, const CommonAttributes& common) {
-  return attributes.address.port() == common.port &&
-         attributes.tolerance_ms == common.tolerance_ms && attributes.agent == common.agent;
-}
-
-Reject ReadUpdates(const RepeatedUpdates& from, size_t updates_max, const CommonAttributes& common,
-                   std::vector<Update>* to, Reject* unread) {
-  to->clear();
-  if (static_cast<size_t>(from.size()) > updates_max) return Reject::kLimit;
-  to->reserve(static_cast<size_t>(from.size()));
-  for (const proto::Update& update : from) {
-    const Reject reject = FromProto(update, common, &to->emplace_back());
-    if (reject == Reject::kNone) continue;
-    to->pop_back();
-    if (*unread == Reject::kNone) *unread = reject;
-  }
-  return Reject::kNone;
-}
-
-void ToProto(const Update& from, proto::Update* to) {
-  to->set_id_hi(from.id.hi);
-  to->set_id_lo(from.id.lo);
-  to->set_epoch(from.incarnation.epoch());
-  to->set_claim(static_cast<uint32_t>(from.state) |
-                static_cast<uint32_t>(from.reason) << kReasonShift |
-                static_cast<uint32_t>(from.incarnation.counter()) << kCounterShift);
-  if (!from.attributes) to->set_attributes_hash(from.attributes_hash);
-  to->set_detail(from.detail);
-  to->set_by(from.by);
-  to->set_elapsed_ms(from.elapsed_ms);
-  to->set_age_s(from.age_s);
-  to->set_away_ms(from.away_ms);
-  if (from.attributes) ToProto(*from.attributes, to->mutable_attributes());
-}
-
-Reject FromProto(const proto::Update& from, const CommonAttributes& common, Update* to) {
-  const uint32_t state = from.claim() & kStateMask;
-  const uint32_t reason = from.claim() >> kReasonShift & kReasonMask;
-  const uint32_t counter = from.claim() >> kCounterShift;
-  to->id = {from.id_hi(), from.id_lo()};
-  if (to->id.is_zero() || from.epoch() > Incarnation::kEpochMax ||
-      counter > Incarnation::kCounterTop || state >= kStateCount) {
-    return Reject::kMalformed;
-  }
-  to->incarnation = Incarnation::Of(from.epoch(), counter);
-  to->state = static_cast<State>(state);
-  to->reason = static_cast<Reason>(reason);
-  to->detail = from.detail() > UINT16_MAX ? uint16_t{0} : static_cast<uint16_t>(from.detail());
-  to->by = from.by();
-  to->elapsed_ms = from.elapsed_ms();
-  to->age_s = from.age_s();
-  to->away_ms = from.away_ms();
-  to->attributes.reset();
-  to->attributes_hash = from.attributes_hash();
-  if (!from.has_attributes()) return Reject::kNone;
-  if (!to->id.is_whole()) return Reject::kMalformed;
-  const Reject reject = FromProto(from.attributes(), common, &to->attributes.emplace());
-  if (reject == Reject::kNone) to->attributes_hash = AttributesHash(*to->attributes);
-  return reject;
-}
-
-void ToProto(const Packet& from, proto::Packet* to) {
-  to->set_type(static_cast<uint32_t>(from.type));
-  to->set_sender_hi(from.sender.hi);
-  to->set_sender_lo(from.sender.lo);
-  to->set_epoch(from.epoch);
-  to->set_sequence(from.sequence);
-  to->set_health(from.health);
-  to->set_for_run(from.for_run);
-  to->set_from_run(from.from_run);
-  if (from.view) {
-    to->set_view_hash(from.view->hash);
-    to->set_view_count(from.view->count);
-  }
-  if (from.tombstones) {
-    to->set_tombstones_hash(from.tombstones->hash);
-    to->set_tombstones_count(from.tombstones->count);
-  }
-  const bool is_answer = from.type == PacketType::kAck || from.type == PacketType::kNack ||
-                         from.type == PacketType::kVote;
-  if (from.type == PacketType::kPing) {
-    to->set_target_hi(from.target_prefix);
-    to->set_ring(from.ring);
-  } else if (is_answer || from.type == PacketType::kPingRequest ||
-             from.type == PacketType::kVoteRequest) {
-    to->set_target_hi(from.target.hi);
-    to->set_target_lo(from.target.lo);
-  }
-  const bool is_record = from.type == PacketType::kGossip && from.answers != 0;
-  if (is_answer || is_record) to->set_answers(from.answers);
-  if (HasDigests(from.type)) {
-    to->set_digests(from.digests[0] | uint64_t{from.digests[1]} << 32);
-  }
-  if (from.type == PacketType::kAck) {
-    to->set_pace_ms(from.pace_ms);
-  } else if (from.type == PacketType::kVote) {
-    to->set_vote(static_cast<uint32_t>(from.vote));
-    to->set_answered_ms(from.answered_ms);
-  } else if (from.type == PacketType::kPingRequest) {
-    SetIp(from.target_address, to->mutable_target_ip());
-    to->set_target_port(from.target_address.port());
-  } else if (from.type == PacketType::kPull) {
-    for (const HostId& id : from.wanted) {
-      to->add_wanted(id.hi);
-      to->add_wanted(id.lo);
-    }
-  }
-  if (from.type == PacketType::kPart) {
-    to->set_part(from.part);
-    to->set_body(from.body);
-  }
-  for (const Update& update : from.updates) ToProto(update, to->add_updates());
-}
-
-Reject FromProto(const proto::Packet& from, Packet* to) {
-  Reset(to);
-  if (from.type() == 0) return Reject::kMalformed;
-  // Of a type or vote that only a later version knows, the updates are still news.
-  const bool is_known = from.type() == static_cast<uint32_t>(PacketType::kVote)
-                            ? from.vote() <= static_cast<uint32_t>(Vote::kLossy)
-                            : from.type() <= static_cast<uint32_t>(PacketType::kPart);
-  to->type = is_known ? static_cast<PacketType>(from.type()) : PacketType::kGossip;
-  if (!is_known) to->unread = Reject::kMalformed;
-  to->sender = {from.sender_hi(), from.sender_lo()};
-  if (!to->sender.is_whole() || from.epoch() > Incarnation::kEpochMax) return Reject::kMalformed;
-  if (from.health() > limits::kHealthMax) return Reject::kLimit;
-  to->epoch = from.epoch();
-  to->sequence = from.sequence();
-  to->for_run = from.for_run();
-  to->from_run = from.from_run();
-  to->health = static_cast<uint8_t>(from.health());
-  if (HasDigests(to->type)) {
-    to->digests = {static_cast<uint32_t>(from.digests()),
-                   static_cast<uint32_t>(from.digests() >> 32)};
-  }
-  Reject reject =
-      ReadViewCell(from.has_view_hash(), from.view_hash(), from.view_count(), &to->view);
-  if (reject != Reject::kNone) return reject;
-  reject = ReadViewCell(from.has_tombstones_hash(), from.tombstones_hash(), from.tombstones_count(),
-                        &to->tombstones);
-  if (reject != Reject::kNone) return reject;
-  reject = ReadFieldsOfType(from, to);
-  if (reject != Reject::kNone) return reject;
-  return ReadUpdates(from.updates(), limits::kUpdatesPerPacketMax, {}, &to->updates, &to->unread);
-}
-
-namespace {
+// ---- Stream messages ----
 
 bool HasCluster(StreamType type) {
   return type == StreamType::kJoin || type == StreamType::kWrongCluster;
@@ -386,8 +294,7 @@ Reject ReadJoinAnswer(const proto::StreamMessage& from, StreamMessage* to) {
   to->epoch_known = from.epoch_known();
   to->tombstones = from.tombstones();
   if (!from.seen_as_ip().empty()) {
-    const Reject reject = ReadAddress(from.seen_as_ip(), from.seen_as_port(), &to->seen_as);
-    if (reject != Reject::kNone) return reject;
+    MUSTER_RETURN_IF_REJECTED(ReadAddress(from.seen_as_ip(), from.seen_as_port(), &to->seen_as));
   }
   to->other_id = {from.other_hi(), from.other_lo()};
   const bool names_other =
@@ -465,10 +372,7 @@ Reject ReadComparison(const proto::StreamMessage& from, StreamMessage* to) {
     to->ranges.assign(from.ranges().begin(), from.ranges().end());
     if (!std::is_sorted(to->ranges.begin(), to->ranges.end())) return Reject::kMalformed;
     if (!to->ranges.empty() && to->ranges.back() >= limits::kLeavesMax) return Reject::kLimit;
-    if (to->type == StreamType::kSyncPrints) {
-      const Reject reject = ReadPrints(from, to);
-      if (reject != Reject::kNone) return reject;
-    }
+    if (to->type == StreamType::kSyncPrints) MUSTER_RETURN_IF_REJECTED(ReadPrints(from, to));
   }
   if (to->type == StreamType::kSyncCells) {
     if (from.range_bits() > limits::kRangeBitsMax) return Reject::kLimit;
@@ -479,7 +383,6 @@ Reject ReadComparison(const proto::StreamMessage& from, StreamMessage* to) {
 }
 
 Reject ReadFieldsOfType(const proto::StreamMessage& from, StreamMessage* to) {
-  Reject reject = Reject::kNone;
   switch (to->type) {
     case StreamType::kJoin:
       to->target = {from.target_hi(), from.target_lo()};
@@ -493,9 +396,9 @@ Reject ReadFieldsOfType(const proto::StreamMessage& from, StreamMessage* to) {
       return Reject::kNone;
     case StreamType::kSyncSummary:
     case StreamType::kSyncRecords:
-      reject = ReadHostIds(from.wanted(), limits::kWantedPerFrameMax, &to->wanted);
-      if (reject == Reject::kNone) reject = ReadCommon(from, to);
-      if (reject != Reject::kNone) return reject;
+      MUSTER_RETURN_IF_REJECTED(
+          ReadHostIds(from.wanted(), limits::kWantedPerFrameMax, &to->wanted));
+      MUSTER_RETURN_IF_REJECTED(ReadCommon(from, to));
       [[fallthrough]];
     case StreamType::kSyncCells:
     case StreamType::kSyncSplit:
@@ -504,9 +407,7 @@ Reject ReadFieldsOfType(const proto::StreamMessage& from, StreamMessage* to) {
       to->last = from.last();
       return ReadComparison(from, to);
     case StreamType::kPart:
-      to->part = static_cast<uint8_t>(from.part());
-      to->body = from.body();
-      return from.part() == 0 || from.part() > UINT8_MAX ? Reject::kMalformed : Reject::kNone;
+      return ReadPart(from, to);
     case StreamType::kPacket:
       to->body = from.body();
       return from.body().size() > limits::kDatagramBytesMax ? Reject::kLimit : Reject::kNone;
@@ -530,16 +431,118 @@ bool HasRequiredUpdates(const StreamMessage& message) {
 
 }  // namespace
 
-void ToProto(const StreamMessage& from, proto::StreamMessage* to) {
-  to->set_type(static_cast<uint32_t>(from.type));
-  to->set_sender_hi(from.sender.hi);
-  to->set_sender_lo(from.sender.lo);
-  to->set_epoch(from.epoch);
-  to->set_boot(from.boot);
-  if (from.view) {
-    to->set_view_hash(from.view->hash);
-    to->set_view_count(from.view->count);
+void ToProto(const Update& from, proto::Update* to) {
+  to->set_id_hi(from.id.hi);
+  to->set_id_lo(from.id.lo);
+  to->set_epoch(from.incarnation.epoch());
+  to->set_claim(static_cast<uint32_t>(from.state) |
+                static_cast<uint32_t>(from.reason) << kReasonShift |
+                static_cast<uint32_t>(from.incarnation.counter()) << kCounterShift);
+  if (!from.attributes) to->set_attributes_hash(from.attributes_hash);
+  to->set_detail(from.detail);
+  to->set_by(from.by);
+  to->set_elapsed_ms(from.elapsed_ms);
+  to->set_age_s(from.age_s);
+  to->set_away_ms(from.away_ms);
+  if (from.attributes) ToProto(*from.attributes, to->mutable_attributes());
+}
+
+Reject FromProto(const proto::Update& from, const CommonAttributes& common, Update* to) {
+  const uint32_t state = from.claim() & kStateMask;
+  const uint32_t reason = from.claim() >> kReasonShift & kReasonMask;
+  const uint32_t counter = from.claim() >> kCounterShift;
+  to->id = {from.id_hi(), from.id_lo()};
+  if (to->id.is_zero() || from.epoch() > Incarnation::kEpochMax ||
+      counter > Incarnation::kCounterTop || state >= kStateCount) {
+    return Reject::kMalformed;
   }
+  to->incarnation = Incarnation::Of(from.epoch(), counter);
+  to->state = static_cast<State>(state);
+  to->reason = static_cast<Reason>(reason);
+  to->detail = from.detail() > UINT16_MAX ? uint16_t{0} : static_cast<uint16_t>(from.detail());
+  to->by = from.by();
+  to->elapsed_ms = from.elapsed_ms();
+  to->age_s = from.age_s();
+  to->away_ms = from.away_ms();
+  to->attributes.reset();
+  to->attributes_hash = from.attributes_hash();
+  if (!from.has_attributes()) return Reject::kNone;
+  if (!to->id.is_whole()) return Reject::kMalformed;
+  const Reject reject = FromProto(from.attributes(), common, &to->attributes.emplace());
+  if (reject == Reject::kNone) to->attributes_hash = AttributesHash(*to->attributes);
+  return reject;
+}
+
+void ToProto(const Packet& from, proto::Packet* to) {
+  WriteHead(from, to);
+  to->set_sequence(from.sequence);
+  to->set_health(from.health);
+  to->set_for_run(from.for_run);
+  to->set_from_run(from.from_run);
+  if (from.tombstones) {
+    to->set_tombstones_hash(from.tombstones->hash);
+    to->set_tombstones_count(from.tombstones->count);
+  }
+  if (from.type == PacketType::kPing) {
+    to->set_target_hi(from.target_prefix);
+    to->set_ring(from.ring);
+  } else if (HasTarget(from.type)) {
+    to->set_target_hi(from.target.hi);
+    to->set_target_lo(from.target.lo);
+  }
+  const bool is_record = from.type == PacketType::kGossip && from.answers != 0;
+  if (IsAnswer(from.type) || is_record) to->set_answers(from.answers);
+  if (HasDigests(from.type)) {
+    to->set_digests(from.digests[0] | uint64_t{from.digests[1]} << 32);
+  }
+  if (from.type == PacketType::kAck) {
+    to->set_pace_ms(from.pace_ms);
+  } else if (from.type == PacketType::kVote) {
+    to->set_vote(static_cast<uint32_t>(from.vote));
+    to->set_answered_ms(from.answered_ms);
+  } else if (from.type == PacketType::kPingRequest) {
+    SetIp(from.target_address, to->mutable_target_ip());
+    to->set_target_port(from.target_address.port());
+  } else if (from.type == PacketType::kPull) {
+    AddHostIds(from.wanted, to->mutable_wanted());
+  } else if (from.type == PacketType::kPart) {
+    to->set_part(from.part);
+    to->set_body(from.body);
+  }
+}
+
+Reject FromProto(const proto::Packet& from, Packet* to) {
+  Reset(to);
+  if (from.type() == 0) return Reject::kMalformed;
+  // Of a type or vote that only a later version knows, the updates are still news.
+  const bool is_known = from.type() == static_cast<uint32_t>(PacketType::kVote)
+                            ? from.vote() <= static_cast<uint32_t>(Vote::kLossy)
+                            : from.type() <= static_cast<uint32_t>(PacketType::kPart);
+  to->type = is_known ? static_cast<PacketType>(from.type()) : PacketType::kGossip;
+  if (!is_known) to->unread = Reject::kMalformed;
+  to->sender = {from.sender_hi(), from.sender_lo()};
+  if (!to->sender.is_whole() || from.epoch() > Incarnation::kEpochMax) return Reject::kMalformed;
+  if (from.health() > limits::kHealthMax) return Reject::kLimit;
+  to->epoch = from.epoch();
+  to->sequence = from.sequence();
+  to->for_run = from.for_run();
+  to->from_run = from.from_run();
+  to->health = static_cast<uint8_t>(from.health());
+  if (HasDigests(to->type)) {
+    to->digests = {static_cast<uint32_t>(from.digests()),
+                   static_cast<uint32_t>(from.digests() >> 32)};
+  }
+  MUSTER_RETURN_IF_REJECTED(
+      ReadViewCell(from.has_view_hash(), from.view_hash(), from.view_count(), &to->view));
+  MUSTER_RETURN_IF_REJECTED(ReadViewCell(from.has_tombstones_hash(), from.tombstones_hash(),
+                                         from.tombstones_count(), &to->tombstones));
+  MUSTER_RETURN_IF_REJECTED(ReadFieldsOfType(from, to));
+  return ReadUpdates(from.updates(), limits::kUpdatesPerPacketMax, {}, &to->updates, &to->unread);
+}
+
+void ToProto(const StreamMessage& from, proto::StreamMessage* to) {
+  WriteHead(from, to);
+  to->set_boot(from.boot);
   if (HasCluster(from.type)) to->set_cluster(from.cluster);
   if (from.type == StreamType::kJoinAnswer) WriteJoinAnswer(from, to);
   if (CanRefuse(from.type)) {
@@ -554,12 +557,7 @@ void ToProto(const StreamMessage& from, proto::StreamMessage* to) {
     to->set_tombstones(from.tombstones);
     to->set_last(from.last);
   }
-  if (HasWanted(from.type)) {
-    for (const HostId& id : from.wanted) {
-      to->add_wanted(id.hi);
-      to->add_wanted(id.lo);
-    }
-  }
+  if (HasWanted(from.type)) AddHostIds(from.wanted, to->mutable_wanted());
   if (from.type == StreamType::kSyncCells) {
     to->set_salt(from.salt);
     to->set_range_bits(from.range_bits);
@@ -584,7 +582,6 @@ void ToProto(const StreamMessage& from, proto::StreamMessage* to) {
     to->set_body(from.body);
   }
   if (from.type == StreamType::kPacket) to->set_body(from.body);
-  for (const Update& update : from.updates) ToProto(update, to->add_updates());
 }
 
 Reject FromProto(const proto::StreamMessage& from, StreamMessage* to) {
@@ -602,14 +599,11 @@ Reject FromProto(const proto::StreamMessage& from, StreamMessage* to) {
     to->version = Printable(from.version(), limits::kAgentBytesMax);
     to->text = Printable(from.text(), limits::kRefusalBytesMax);
   }
-  Reject reject =
-      ReadViewCell(from.has_view_hash(), from.view_hash(), from.view_count(), &to->view);
-  if (reject != Reject::kNone) return reject;
-  reject = ReadFieldsOfType(from, to);
-  if (reject != Reject::kNone) return reject;
-  reject = ReadUpdates(from.updates(), limits::kUpdatesPerFrameMax, to->common, &to->updates,
-                       &to->unread);
-  if (reject != Reject::kNone) return reject;
+  MUSTER_RETURN_IF_REJECTED(
+      ReadViewCell(from.has_view_hash(), from.view_hash(), from.view_count(), &to->view));
+  MUSTER_RETURN_IF_REJECTED(ReadFieldsOfType(from, to));
+  MUSTER_RETURN_IF_REJECTED(ReadUpdates(from.updates(), limits::kUpdatesPerFrameMax, to->common,
+                                        &to->updates, &to->unread));
   if (std::erase_if(to->updates, [](const Update& update) { return !update.id.is_whole(); }) > 0) {
     to->unread = Reject::kMalformed;
   }

@@ -1,70 +1,34 @@
+#include <iterator>
+
 #include "src/wire/codec.h"
 
 namespace muster::wire {
+namespace {
+
+// `names` are in the order of the values.
+template <size_t kCount, typename Enum>
+const char* NameIn(const char* const (&names)[kCount], Enum value) {
+  return static_cast<size_t>(value) < kCount ? names[static_cast<size_t>(value)] : "unknown";
+}
+
+}  // namespace
 
 const char* RejectName(Reject reject) {
-  switch (reject) {
-    case Reject::kNone:
-      return "none";
-    case Reject::kTooShort:
-      return "too_short";
-    case Reject::kTooLong:
-      return "too_long";
-    case Reject::kVersion:
-      return "version";
-    case Reject::kFlags:
-      return "flags";
-    case Reject::kCluster:
-      return "cluster";
-    case Reject::kChecksum:
-      return "checksum";
-    case Reject::kMalformed:
-      return "malformed";
-    case Reject::kLimit:
-      return "limit";
-    case Reject::kName:
-      return "name";
-    case Reject::kNotForUs:
-      return "not_for_us";
-    case Reject::kEpochJump:
-      return "epoch_jump";
-    case Reject::kState:
-      return "state";
-    case Reject::kStreamProtocol:
-      return "stream_protocol";
-    case Reject::kTableFull:
-      return "table_full";
-    case Reject::kUnsolicited:
-      return "unsolicited";
-    case Reject::kSilent:
-      return "silent";
-    case Reject::kImpostor:
-      return "impostor";
-    case Reject::kWrongKey:
-      return "wrong_key";
-    case Reject::kReplayed:
-      return "replayed";
-  }
-  return "unknown";
+  static constexpr const char* kNames[] = {
+      "none",        "too_short",  "too_long",  "version",         "flags",
+      "cluster",     "checksum",   "malformed", "limit",           "name",
+      "not_for_us",  "epoch_jump", "state",     "stream_protocol", "table_full",
+      "unsolicited", "silent",     "impostor",  "wrong_key",       "replayed",
+  };
+  static_assert(std::size(kNames) == kRejectCount);
+  return NameIn(kNames, reject);
 }
 
 const char* StateName(State state) {
-  switch (state) {
-    case State::kAlive:
-      return "alive";
-    case State::kSuspect:
-      return "suspect";
-    case State::kAway:
-      return "away";
-    case State::kFailed:
-      return "failed";
-    case State::kLeaving:
-      return "leaving";
-    case State::kLeft:
-    case State::kPruned:
-      return "left";
-  }
-  return "unknown";
+  static constexpr const char* kNames[] = {"alive",   "away", "suspect", "failed",
+                                           "leaving", "left", "left"};
+  static_assert(std::size(kNames) == kStateCount);
+  return NameIn(kNames, state);
 }
 
 std::vector<std::string> NoteNames(uint32_t notes) {

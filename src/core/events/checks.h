@@ -13,7 +13,7 @@
 #include "src/core/events/mark_table.h"
 #include "src/core/events/messages.h"
 #include "src/core/events/roster.h"
-#include "src/core/guests/guest.h"
+#include "src/core/guests/guests.h"
 
 namespace muster::core::events {
 

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "src/base/check.h"
 #include "src/wire/message.h"
 
 namespace muster::core::events {
@@ -18,6 +17,27 @@ bool ReadMessage(TimePoint now, std::string_view body, const Handler& handle) {
   if (!Decode(now, body, &message)) return false;
   handle(message);
   return true;
+}
+
+absl::Status CheckLimits(const Draft& draft) {
+  if (!IsEventName(draft.name)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("a name has 1 to ", UserEvent::kNameBytesMax,
+                     " letters, digits and -._:/; this one does not: '", draft.name, "'"));
+  }
+  if (draft.key.size() > UserEvent::kKeyBytesMax) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the key has ", draft.key.size(), " bytes, and the limit is ", UserEvent::kKeyBytesMax));
+  }
+  if (draft.payload.size() > UserEvent::kPayloadBytesMax) {
+    return absl::InvalidArgumentError(absl::StrCat("the payload has ", draft.payload.size(),
+                                                   " bytes, and the limit is ",
+                                                   UserEvent::kPayloadBytesMax));
+  }
+  if (draft.is_retained && draft.key.empty()) {
+    return absl::InvalidArgumentError("a retained event needs a key");
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -173,9 +193,7 @@ void Events::Take(const UserEventRef& event, const Source& source) {
   const Sequence latest = marks_.LatestOf(sender);
   if (only_values_ || event->sequence <= latest || is_old || IsBeforeUs(sender, event->sent_at)) {
     // Only its value counts, if it has one.
-    if (event->is_retained() && TakeValue(event)) {
-      tools_.Report({.kind = EventReport::Kind::kValue, .event = event});
-    }
+    TakeValueAlone(event);
     if (event->sequence > latest && !is_old) {
       PassOver(EventReport::Kind::kBegin, sender, event->sequence, event->sent_at);
     }
@@ -220,6 +238,11 @@ bool Events::TakeValue(const UserEventRef& event) {
   return true;
 }
 
+void Events::TakeValueAlone(const UserEventRef& event) {
+  if (!event->is_retained() || !TakeValue(event)) return;
+  tools_.Report({.kind = EventReport::Kind::kValue, .event = event});
+}
+
 void Events::PassOver(EventReport::Kind kind, const HostId& sender, const Sequence& last,
                       TimePoint sent_at) {
   if (only_values_) return;
@@ -233,9 +256,7 @@ void Events::PassOver(EventReport::Kind kind, const HostId& sender, const Sequen
   // The values of these events still count.
   for (UserEventRef event = history_.After(sender, latest); event && event->sequence <= last;
        event = history_.After(sender, event->sequence)) {
-    if (event->is_retained() && TakeValue(event)) {
-      tools_.Report({.kind = EventReport::Kind::kValue, .event = event});
-    }
+    TakeValueAlone(event);
   }
   Move(sender, last, sent_at);
   DeliverHeld(sender);
@@ -312,50 +333,7 @@ void Events::Check() const {
   pulls_.Check();
 }
 
-Start StartForServices() {
-  Start start;
-  // Nobody asks for old events. This is room for all members to send at once.
-  start.events_max = 8'192;
-  start.bytes_max = size_t{4} * 1024 * 1024;
-  start.keys_max = 20'000;  // the most members that a cluster has
-  start.retained_bytes_max = size_t{64} * 1024 * 1024;
-  start.words = {"members with services", "remove the services of another member first"};
-  start.only_values = true;
-  return start;
-}
-
-GuestMaker MakeGuest(Start start, Port** port) {
-  return [start = std::move(start), port](const GuestTools& tools) {
-    auto guest = std::make_unique<Events>(tools, start);
-    *port = guest.get();
-    return guest;
-  };
-}
-
-namespace {
-
-absl::Status CheckLimits(const Draft& draft) {
-  if (!IsEventName(draft.name)) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("a name has 1 to ", UserEvent::kNameBytesMax,
-                     " letters, digits and -._:/; this one does not: '", draft.name, "'"));
-  }
-  if (draft.key.size() > UserEvent::kKeyBytesMax) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "the key has ", draft.key.size(), " bytes, and the limit is ", UserEvent::kKeyBytesMax));
-  }
-  if (draft.payload.size() > UserEvent::kPayloadBytesMax) {
-    return absl::InvalidArgumentError(absl::StrCat("the payload has ", draft.payload.size(),
-                                                   " bytes, and the limit is ",
-                                                   UserEvent::kPayloadBytesMax));
-  }
-  if (draft.is_retained && draft.key.empty()) {
-    return absl::InvalidArgumentError("a retained event needs a key");
-  }
-  return absl::OkStatus();
-}
-
-}  // namespace
+// ---- Own events ----
 
 SendResult Events::Send(Draft draft) {
   SendResult result;
@@ -434,6 +412,26 @@ Stats Events::stats() const {
   stats.retained_keys = retained_.keys();
   stats.retained_bytes = retained_.bytes();
   return stats;
+}
+
+Start StartForServices() {
+  Start start;
+  // Nobody asks for old events. This is room for all members to send at once.
+  start.events_max = 8'192;
+  start.bytes_max = size_t{4} * 1024 * 1024;
+  start.keys_max = 20'000;  // the most members that a cluster has
+  start.retained_bytes_max = size_t{64} * 1024 * 1024;
+  start.words = {"members with services", "remove the services of another member first"};
+  start.only_values = true;
+  return start;
+}
+
+GuestMaker MakeGuest(Start start, Port** port) {
+  return [start = std::move(start), port](const GuestTools& tools) {
+    auto guest = std::make_unique<Events>(tools, start);
+    *port = guest.get();
+    return guest;
+  };
 }
 
 }  // namespace muster::core::events

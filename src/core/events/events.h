@@ -10,7 +10,6 @@
 #include "src/base/user_event.h"
 #include "src/core/common/effects.h"
 #include "src/core/common/ports.h"
-#include "src/core/events/assembler.h"
 #include "src/core/events/checks.h"
 #include "src/core/events/history.h"
 #include "src/core/events/mailer.h"
@@ -22,8 +21,7 @@
 #include "src/core/events/retained.h"
 #include "src/core/events/roster.h"
 #include "src/core/events/spreader.h"
-#include "src/core/events/supplier.h"
-#include "src/core/guests/guest.h"
+#include "src/core/guests/guests.h"
 
 namespace muster::core::events {
 
@@ -74,6 +72,8 @@ class Events : public Guest, public Port {
   void DeliverHeld(const HostId& sender);
   // False if the set has a newer value.
   bool TakeValue(const UserEventRef& event);
+  // The same for an event that readers do not get in its order. They hear of the new value.
+  void TakeValueAlone(const UserEventRef& event);
   // Whether we skip what the sender sent at that time: it was before we were new.
   bool IsBeforeUs(const HostId& sender, TimePoint sent_at) const;
   // Passes over all events up to `last`: kBegin or kGap.

@@ -25,7 +25,6 @@ inline constexpr size_t kFragmentBytes = 850;
 // Name, key and payload with their lengths and the version.
 inline constexpr size_t kContentBytesMax =
     UserEvent::kNameBytesMax + UserEvent::kKeyBytesMax + UserEvent::kPayloadBytesMax + 20;
-inline constexpr size_t kFragmentsMax = (kContentBytesMax + kFragmentBytes - 1) / kFragmentBytes;
 inline constexpr size_t kMarksMax = 24;  // in one datagram
 inline constexpr size_t kSums = 64;
 // Silent senders and removed keys are forgotten after a week. What is older is not taken from other

@@ -1,6 +1,8 @@
 #include "src/core/events/pulls.h"
 
 #include <algorithm>
+#include <utility>
+#include <vector>
 
 #include "src/base/check.h"
 
@@ -11,15 +13,6 @@ namespace {
 constexpr Duration kSlack = Duration::Seconds(1);
 
 }  // namespace
-
-Pulls::Pulls(Turn* turn, const View& view, Mailer* mailer, Roster* roster, const Stores& stores,
-             TimePoint begins)
-    : turn_(*turn),
-      view_(view),
-      mailer_(*mailer),
-      roster_(*roster),
-      stores_(stores),
-      begins_(begins) {}
 
 void Pulls::Want(const Mark& mark, const HostId& holder) {
   if (Wanted* known = wanted_.Find(mark.subject)) {
@@ -42,8 +35,12 @@ void Pulls::Restart(Wanted* wanted, const HostId& holder) {
   wanted->lost = Sequence();
 }
 
+void Pulls::StopAsking(Wanted* wanted) {
+  if (std::exchange(wanted->is_asking, false)) --asking_;
+}
+
 void Pulls::Erase(const HostId& subject) {
-  if (wanted_.Find(subject)->is_asking) --asking_;
+  StopAsking(wanted_.Find(subject));
   wanted_.Erase(subject);
   due_.Clear(subject);
 }
@@ -84,8 +81,7 @@ std::optional<Sequence> Pulls::OnNone(const Source& source, const None& none) {
   if (turn_.now - wanted->began < patience && !wanted->mark.is_value) {
     wanted->refused.clear();
     wanted->asked = 0;
-    wanted->is_asking = false;
-    --asking_;
+    StopAsking(wanted);
     due_.Set(none.subject, turn_.now + kPause);
     AskNext();
     return std::nullopt;
@@ -116,8 +112,7 @@ const MemberView* Pulls::Choose(Wanted* wanted) {
 void Pulls::SendPull(const HostId& subject, Wanted* wanted) {
   const MemberView* to = Choose(wanted);
   if (to == nullptr) {
-    if (wanted->is_asking) --asking_;
-    wanted->is_asking = false;
+    StopAsking(wanted);
     wanted->asked = 0;
     due_.Set(subject, turn_.now + kPause);
     return;
@@ -162,8 +157,7 @@ void Pulls::Run() {
   while (due_.PopDue(turn_.now, &subject)) {
     Wanted* wanted = wanted_.Find(subject);
     if (wanted->is_asking) {
-      --asking_;
-      wanted->is_asking = false;
+      StopAsking(wanted);
       wanted->run = std::max<uint8_t>(wanted->run / 2, 1);
       wanted->waits = std::min<uint8_t>(wanted->waits * 2, 100);
     }
@@ -175,6 +169,77 @@ void Pulls::Run() {
 void Pulls::Check() const {
   MUSTER_CHECK(asking_ <= kAtOnce && asking_ <= wanted_.size());
   MUSTER_CHECK(due_.size() <= wanted_.size());
+}
+
+Supplier::Supplier(Turn* turn, Mailer* mailer, Spreader* spreader, const Stores& stores)
+    : turn_(*turn),
+      mailer_(*mailer),
+      spreader_(*spreader),
+      stores_(stores),
+      budget_(kBytesPerSecond, kBurstBytes, turn->now) {}
+
+UserEventRef Supplier::FindNext(const Pull& pull, None* none) const {
+  if (pull.is_value) return stores_.retained.Find(pull.subject);
+  const History& history = stores_.history;
+  UserEventRef event = history.After(pull.subject, pull.after);
+  for (; event != nullptr && event->sent_at < pull.since;
+       event = history.After(pull.subject, event->sequence)) {
+    none->lost = event->sequence;
+    none->since = event->sent_at;
+  }
+  if (none->lost.is_set()) return nullptr;
+  if (event != nullptr && event->Follows(pull.after)) return event;
+  if (history.DroppedOf(pull.subject) > pull.after) {
+    none->lost = history.DroppedOf(pull.subject);
+    none->since = history.horizon();
+  }
+  return nullptr;
+}
+
+void Supplier::OnPull(const Source& source, const Pull& pull) {
+  None none{.subject = pull.subject};
+  const UserEventRef event = FindNext(pull, &none);
+  if (event == nullptr) {
+    if (!pull.is_value && !none.lost.is_set()) ShowWayOn(source, pull, &none);
+    return mailer_.Send(source.from, none);
+  }
+  if (IsHeldBack(*event)) return;  // the asker tries again
+  if (!budget_.Take(turn_.now, static_cast<int64_t>(event->bytes()))) return;
+  if (Mailer::IsLarge(*event)) return spreader_.Give(event, source.sender);
+  if (pull.is_value) return mailer_.SendEvent(source.from, event, {});
+  SendRun(source, pull, event);
+}
+
+void Supplier::ShowWayOn(const Source& source, const Pull& pull, None* none) {
+  const UserEventRef later = stores_.history.After(pull.subject, pull.after);
+  if (later == nullptr || later->sequence > stores_.marks.LatestOf(pull.subject)) return;
+  if (stores_.history.After(pull.subject, Sequence()) != later) {
+    // We have events from before the hole, so we have waited for it, and given up.
+    none->lost = later->previous;
+    none->since = later->sent_at;
+  } else if (budget_.Take(turn_.now, static_cast<int64_t>(later->bytes()))) {
+    // We may never have wanted it. With the later event, the asker can decide by itself.
+    if (Mailer::IsLarge(*later)) return spreader_.Give(later, source.sender);
+    mailer_.SendEvent(source.from, later, {});
+  }
+}
+
+void Supplier::SendRun(const Source& source, const Pull& pull, UserEventRef event) {
+  const auto is_held = [&pull](const Sequence& sequence) {
+    const uint64_t i = sequence.number - pull.after.number - 2;
+    return sequence.epoch == pull.after.epoch && i < 32 && (pull.held >> i & 1) != 0;
+  };
+  std::vector<UserEventRef> run;
+  const size_t wanted = std::clamp<size_t>(pull.run, 1, kRunMax);
+  for (; event != nullptr && run.size() < wanted && !Mailer::IsLarge(*event);
+       event = stores_.history.After(pull.subject, event->sequence)) {
+    if (IsHeldBack(*event)) break;
+    if (!is_held(event->sequence)) run.push_back(event);
+  }
+  for (const UserEventRef& each : run) {
+    budget_.Force(turn_.now, static_cast<int64_t>(each->bytes()));
+    mailer_.SendEvent(source.from, each, {.is_last = each == run.back()});
+  }
 }
 
 }  // namespace muster::core::events

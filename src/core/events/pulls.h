@@ -12,12 +12,16 @@
 #include "src/base/time.h"
 #include "src/base/user_event.h"
 #include "src/core/common/ports.h"
+#include "src/core/common/token_bucket.h"
 #include "src/core/common/turn.h"
 #include "src/core/events/history.h"
 #include "src/core/events/mailer.h"
 #include "src/core/events/mark_table.h"
 #include "src/core/events/messages.h"
+#include "src/core/events/outgoing.h"
+#include "src/core/events/retained.h"
 #include "src/core/events/roster.h"
+#include "src/core/events/spreader.h"
 #include "src/core/members/view.h"
 
 namespace muster::core::events {
@@ -48,7 +52,13 @@ class Pulls {
   };
   // `begins`: this member is new, and wants no events that were sent before.
   Pulls(Turn* turn, const View& view, Mailer* mailer, Roster* roster, const Stores& stores,
-        TimePoint begins);
+        TimePoint begins)
+      : turn_(*turn),
+        view_(view),
+        mailer_(*mailer),
+        roster_(*roster),
+        stores_(stores),
+        begins_(begins) {}
 
   // `holder` has this, and we do not. We wait until 1.5 hop times after the event was sent, because
   // it is probably on its way.
@@ -86,6 +96,7 @@ class Pulls {
   const MemberView* Choose(Wanted* wanted);
   void AskNext();
   void SendPull(const HostId& subject, Wanted* wanted);
+  void StopAsking(Wanted* wanted);
   void Erase(const HostId& subject);
 
   Turn& turn_;
@@ -99,6 +110,42 @@ class Pulls {
   DeadlineHeap<HostId> due_;
   std::deque<HostId> ready_;  // to be asked for; some may not be wanted any more
   size_t asking_ = 0;
+};
+
+// Gives other members what they ask for with a Pull: a run of small events at once, or a large one
+// by a flight of its own.
+class Supplier {
+ public:
+  static constexpr size_t kRunMax = 32;  // events in one answer
+  static constexpr int64_t kBytesPerSecond = 10'000'000;
+  static constexpr int64_t kBurstBytes = 1'000'000;
+
+  struct Stores {
+    const History& history;
+    const Retained& retained;
+    const Outgoing& outgoing;
+    const MarkTable& marks;
+  };
+  Supplier(Turn* turn, Mailer* mailer, Spreader* spreader, const Stores& stores);
+
+  void OnPull(const Source& source, const Pull& pull);
+
+ private:
+  // The next event that the asker wants. If there is none, `*none` says why.
+  UserEventRef FindNext(const Pull& pull, None* none) const;
+  // An own event that has not left may still be lost in a crash.
+  bool IsHeldBack(const UserEvent& event) const {
+    return event.sender == turn_.identity.id && stores_.outgoing.Holds(event.sequence);
+  }
+  // We lack the next event. If we have gone on without it, the asker must be able to do so, too.
+  void ShowWayOn(const Source& source, const Pull& pull, None* none);
+  void SendRun(const Source& source, const Pull& pull, UserEventRef event);
+
+  Turn& turn_;
+  Mailer& mailer_;
+  Spreader& spreader_;
+  Stores stores_;
+  TokenBucket budget_;
 };
 
 }  // namespace muster::core::events

@@ -12,7 +12,7 @@
 #include "src/seal/cluster_key.h"
 #include "src/seal/host_key.h"
 #include "src/wire/attributes.h"
-#include "src/wire/checksum.h"
+#include "src/wire/codec.h"
 #include "tests/compat/formats/samples.h"
 
 namespace muster::compat {

@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "gtest/gtest.h"
-#include "src/core/asking/questions.h"
 #include "src/core/guests/fields.h"
 #include "tests/unit/core/part_harness.h"
 
@@ -147,18 +146,18 @@ TEST_F(AskingTest, AMemberThatFailsIsMissingAtOnce) {
 }
 
 TEST_F(AskingTest, ManyMembersAreAskedInBursts) {
-  h_.Meet(3 * OwnQuestions::kBurst);
+  h_.Meet(3 * Asking::kBurst);
   ASSERT_TRUE(asking_.Ask("?", kPatience).ok());
   Run(Duration());
-  EXPECT_EQ(Questions().size(), OwnQuestions::kBurst);
-  EXPECT_EQ(asking_.next(), h_.turn.now + OwnQuestions::kPause);
-  Run(OwnQuestions::kPause);
-  EXPECT_EQ(Questions().size(), OwnQuestions::kBurst);
+  EXPECT_EQ(Questions().size(), Asking::kBurst);
+  EXPECT_EQ(asking_.next(), h_.turn.now + Asking::kPause);
+  Run(Asking::kPause);
+  EXPECT_EQ(Questions().size(), Asking::kBurst);
 }
 
 TEST_F(AskingTest, OnlyAFewQuestionsAreOpenAtATime) {
   h_.Meet(1);
-  for (size_t i = 0; i < OwnQuestions::kOpenMax; ++i) {
+  for (size_t i = 0; i < Asking::kOpenMax; ++i) {
     EXPECT_TRUE(asking_.Ask("?", kPatience).ok());
   }
   EXPECT_EQ(asking_.Ask("?", kPatience).status().code(), absl::StatusCode::kResourceExhausted);

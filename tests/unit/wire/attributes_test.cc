@@ -51,6 +51,10 @@ struct FaultCase {
   const char* text;
 };
 
+std::function<void(Attributes*)> WithTags(const Tags& tags) {
+  return [tags](Attributes* attributes) { attributes->tags = tags; };
+}
+
 TEST(CheckAttributes, NamesTheBrokenRule) {
   const FaultCase table[] = {
       {AttributesFault::kNone, [](auto*) {}, ""},
@@ -67,46 +71,14 @@ TEST(CheckAttributes, NamesTheBrokenRule) {
       {AttributesFault::kAddress, [](auto* a) { a->address = Address::V4(0xffffffff, 1); },
        "255.255.255.255:1"},
       {AttributesFault::kTagCount, [](auto* a) { a->tags.resize(33); }, "33 tags"},
-      {AttributesFault::kTagBytes,
-       [](auto* a) {
-         a->tags = {{"k", std::string(512, 'v')}};
-       },
-       "512 bytes"},
-      {AttributesFault::kTagKey,
-       [](auto* a) {
-         a->tags = {{"", "v"}};
-       },
-       "key"},
-      {AttributesFault::kTagKey,
-       [](auto* a) {
-         a->tags = {{"a=b", "v"}};
-       },
-       "key"},
-      {AttributesFault::kTagOrder,
-       [](auto* a) {
-         a->tags = {{"b", ""}, {"a", ""}};
-       },
-       "sorted"},
-      {AttributesFault::kTagOrder,
-       [](auto* a) {
-         a->tags = {{"a", ""}, {"a", ""}};
-       },
-       "twice"},
-      {AttributesFault::kTagValue,
-       [](auto* a) {
-         a->tags = {{"a", "\n"}};
-       },
-       "control"},
-      {AttributesFault::kTagValue,
-       [](auto* a) {
-         a->tags = {{"a", "\x7f"}};
-       },
-       "control"},
-      {AttributesFault::kNone,
-       [](auto* a) {
-         a->tags = {{"a/b", "caf\xc3\xa9 = x"}};
-       },
-       ""},
+      {AttributesFault::kTagBytes, WithTags({{"k", std::string(512, 'v')}}), "512 bytes"},
+      {AttributesFault::kTagKey, WithTags({{"", "v"}}), "key"},
+      {AttributesFault::kTagKey, WithTags({{"a=b", "v"}}), "key"},
+      {AttributesFault::kTagOrder, WithTags({{"b", ""}, {"a", ""}}), "sorted"},
+      {AttributesFault::kTagOrder, WithTags({{"a", ""}, {"a", ""}}), "twice"},
+      {AttributesFault::kTagValue, WithTags({{"a", "\n"}}), "control"},
+      {AttributesFault::kTagValue, WithTags({{"a", "\x7f"}}), "control"},
+      {AttributesFault::kNone, WithTags({{"a/b", "caf\xc3\xa9 = x"}}), ""},
       {AttributesFault::kNone, [](auto* a) { a->tags.clear(); }, ""},
       {AttributesFault::kAgentLength, [](auto* a) { a->agent.assign(33, '1'); }, "32 bytes"},
       {AttributesFault::kAgentText, [](auto* a) { a->agent = "1\t2"; }, "ASCII"},

@@ -5,6 +5,7 @@
 
 #include "proto/gossip.pb.h"
 #include "src/wire/convert.h"
+#include "tests/unit/wire/generated.h"
 #include "tests/unit/wire/sample_messages.h"
 
 namespace muster::wire {
@@ -51,8 +52,7 @@ TEST(ConvertStream, OnlyTheFieldsOfATypeTravel) {
     expected.view = everything.view;
     if (type == StreamType::kJoin) expected.target = everything.target;
     expected.updates = everything.updates;
-    proto::StreamMessage message;
-    ToProto(everything, &message);
+    proto::StreamMessage message = testing::AsGenerated(everything);
     StreamMessage back;
     ASSERT_EQ(FromProto(message, &back), Reject::kNone) << static_cast<int>(type);
     EXPECT_EQ(Describe(back), Describe(expected));
@@ -63,8 +63,7 @@ TEST(ConvertStream, OnlyTheFieldsOfATypeTravel) {
 
 // Fields that do not belong to the type are ignored, even if the sender has filled them.
 TEST(ConvertStream, FieldsOfOtherTypesAreNotRead) {
-  proto::StreamMessage message;
-  ToProto(WithEverything(StreamType::kJoinAnswer), &message);
+  proto::StreamMessage message = testing::AsGenerated(WithEverything(StreamType::kJoinAnswer));
   message.set_cluster("staging");
   message.set_last(true);
   message.add_wanted(1);
@@ -90,8 +89,7 @@ TEST(ConvertStream, FieldsOfOtherTypesAreNotRead) {
 TEST(ConvertStream, WrongClusterMayComeFromNobody) {
   StreamMessage message = SampleStreamMessage(StreamType::kWrongCluster);
   message.sender = {};
-  proto::StreamMessage filled;
-  ToProto(message, &filled);
+  proto::StreamMessage filled = testing::AsGenerated(message);
   StreamMessage back;
   EXPECT_EQ(FromProto(filled, &back), Reject::kNone);
   EXPECT_EQ(back.cluster, testing::kCluster);
@@ -104,8 +102,7 @@ TEST(ConvertStream, AcceptedAnswerNeedsNoOther) {
     message.type = StreamType::kJoinAnswer;
     message.sender = testing::SampleId(1);
     message.verdict = verdict;
-    proto::StreamMessage filled;
-    ToProto(message, &filled);
+    proto::StreamMessage filled = testing::AsGenerated(message);
     StreamMessage back;
     EXPECT_EQ(FromProto(filled, &back), Reject::kNone) << static_cast<int>(verdict);
     EXPECT_EQ(Describe(back), Describe(message));

@@ -2,13 +2,9 @@
 
 #include <gtest/gtest.h>
 
-#include <array>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "proto/gossip.pb.h"
 #include "src/wire/attributes.h"
+#include "tests/unit/wire/generated.h"
 #include "tests/unit/wire/sample_messages.h"
 
 namespace muster::wire {
@@ -55,58 +51,19 @@ TEST(Convert, DecodingAPacketKeepsTheMemoryOfItsVectors) {
   Packet packet = testing::SamplePacket(PacketType::kPull);
   packet.updates.resize(30);
   const size_t ids = packet.wanted.capacity();
-  proto::Packet message;
-  ToProto(testing::SamplePacket(PacketType::kGossip), &message);
+  const proto::Packet message = testing::AsGenerated(testing::SamplePacket(PacketType::kGossip));
   ASSERT_EQ(FromProto(message, &packet), Reject::kNone);
   EXPECT_EQ(Describe(packet), Describe(testing::SamplePacket(PacketType::kGossip)));
   EXPECT_GE(packet.updates.capacity(), 30u);
   EXPECT_EQ(packet.wanted.capacity(), ids);
 }
 
-TEST(Convert, Addresses) {
-  std::array<uint8_t, 16> ip{};
-  ip[0] = 0xfd;
-  ip[15] = 9;
-  for (const Address& address : {Address::V4(0x7f000701, 1), Address::V6(ip, 65'535)}) {
-    std::string bytes;
-    SetIp(address, &bytes);
-    EXPECT_EQ(bytes.size(), address.is_v4() ? 4u : 16u);
-    Address back;
-    EXPECT_EQ(ReadAddress(bytes, address.port(), &back), Reject::kNone);
-    EXPECT_EQ(back, address);
-  }
-  Address back;
-  EXPECT_EQ(ReadAddress("\x7f", 1, &back), Reject::kName);
-  EXPECT_EQ(ReadAddress("", 1, &back), Reject::kName);
-  EXPECT_EQ(ReadAddress("\x7f\x01\x01\x01", 0, &back), Reject::kName);
-  EXPECT_EQ(ReadAddress("\x7f\x01\x01\x01", 65'536, &back), Reject::kName);
-}
-
-TEST(Convert, ViewCells) {
-  std::optional<ViewCell> cell = ViewCell{1, 1};
-  EXPECT_EQ(ReadViewCell(false, 0, 0, &cell), Reject::kNone);
-  EXPECT_FALSE(cell.has_value());
-  EXPECT_EQ(ReadViewCell(true, 0, 0, &cell), Reject::kNone);
-  EXPECT_EQ(cell, ViewCell()) << "an empty set is not an absent one";
-  EXPECT_EQ(ReadViewCell(true, 5, 6, &cell), Reject::kNone);
-  EXPECT_EQ(cell, (ViewCell{5, 6}));
-  EXPECT_EQ(ReadViewCell(false, 0, 6, &cell), Reject::kMalformed);
-}
-
-TEST(Convert, HostIds) {
-  HalvesOfIds halves;
-  std::vector<HostId> ids = {{9, 9}};
-  EXPECT_EQ(ReadHostIds(halves, 2, &ids), Reject::kNone);
-  EXPECT_TRUE(ids.empty());
-  for (const uint64_t half : {1, 0, 0, 2}) halves.Add(half);
-  EXPECT_EQ(ReadHostIds(halves, 2, &ids), Reject::kNone);
-  EXPECT_EQ(ids, (std::vector<HostId>{{1, 0}, {0, 2}}));
-  EXPECT_EQ(ReadHostIds(halves, 1, &ids), Reject::kLimit);
-  halves.Add(3);
-  EXPECT_EQ(ReadHostIds(halves, 9, &ids), Reject::kMalformed);
-  halves.Set(4, 0);
-  halves.Add(0);
-  EXPECT_EQ(ReadHostIds(halves, 9, &ids), Reject::kMalformed);
+TEST(Convert, APullMayNameHalfAnId) {
+  Packet pull = testing::SamplePacket(PacketType::kPull);
+  pull.wanted = {{1, 0}, {0, 2}};
+  Packet back;
+  ASSERT_EQ(FromProto(testing::AsGenerated(pull), &back), Reject::kNone);
+  EXPECT_EQ(back.wanted, pull.wanted);
 }
 
 }  // namespace

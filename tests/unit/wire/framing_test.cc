@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "src/wire/checksum.h"
+#include "src/wire/codec.h"
 
 namespace muster::wire {
 namespace {

@@ -35,6 +35,10 @@ Reject DecodeFrameBody(const std::string& body) {
   return Codec(kCluster).DecodeFrame(Envelope(kCluster, body), &message);
 }
 
+Reject DecodeMessage(const StreamMessage& message) {
+  return DecodeFrameBody(AsGenerated(message).SerializeAsString());
+}
+
 // What the packet and the frame codec say of one update with these attributes.
 std::pair<Reject, Reject> DecodeAttributes(const Attributes& attributes) {
   Packet packet = SamplePacket(PacketType::kGossip);
@@ -133,10 +137,6 @@ TEST(Limits, WantedPerFrame) {
   frame.clear();
   codec.EncodeFrame(message, "", &frame);
   EXPECT_EQ(codec.DecodeFrame(frame.substr(limits::kFrameHeaderBytes), &decoded), Reject::kLimit);
-}
-
-Reject DecodeMessage(const StreamMessage& message) {
-  return DecodeFrameBody(AsGenerated(message).SerializeAsString());
 }
 
 TEST(Limits, RangesOfACell) {

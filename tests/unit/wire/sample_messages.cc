@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "src/base/hash.h"
 #include "src/base/strings.h"
-#include "src/wire/checksum.h"
 #include "src/wire/codec.h"
 
 namespace muster::wire::testing {

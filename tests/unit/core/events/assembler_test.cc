@@ -1,9 +1,8 @@
-#include "src/core/events/assembler.h"
-
 #include <string>
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "src/core/events/mailer.h"
 #include "src/core/guests/fields.h"
 #include "tests/unit/core/events/sample_events.h"
 

@@ -19,10 +19,41 @@ using Kind = EventReport::Kind;
 
 constexpr uint8_t kPart = 2;
 
-// The guest for services of a member that begins its second run, and has forgotten the first one.
-class ServicesGuestTest : public ::testing::Test {
+// A guest, and what member 1 sends to it.
+class GuestTest : public ::testing::Test {
  protected:
-  ServicesGuestTest() {
+  explicit GuestTest(const Start& start = Start())
+      : guest_({kPart, h_.turn, h_.view, streams_}, start) {}
+
+  template <typename Message>
+  void Receive(const Message& message) {
+    h_.effects.Clear();
+    std::string body;
+    Encode(h_.turn.now, message, &body);
+    guest_.OnPacket(h_.From(1), body);
+    guest_.Check();
+  }
+  void ReceiveEvent(const UserEvent& event, Duration age = Duration()) {
+    std::string content;
+    Writer writer(h_.turn.now, &content);
+    VisitContent(writer, event);
+    Receive(Fragment{.sender = event.sender,
+                     .sequence = event.sequence,
+                     .previous = event.previous,
+                     .sent_at = h_.turn.now - age,
+                     .size = static_cast<uint32_t>(content.size()),
+                     .bytes = content});
+  }
+
+  PartHarness h_;
+  Streams streams_{&h_.turn};
+  Events guest_;
+};
+
+// The guest for services of a member that begins its second run, and has forgotten the first one.
+class ServicesGuestTest : public GuestTest {
+ protected:
+  ServicesGuestTest() : GuestTest(StartForServices()) {
     h_.turn.identity.epoch = 2;
     h_.Meet(3);
   }
@@ -39,28 +70,12 @@ class ServicesGuestTest : public ::testing::Test {
     guest_.Written(result.sequence);
   }
   // Member 1 hands on a value of our key that `writer` has sent, in the first run of each.
-  void Receive(uint64_t writer, uint64_t version, const std::string& payload,
-               Duration age = Duration::Seconds(1)) {
+  void ReceiveValue(uint64_t writer, uint64_t version, const std::string& payload,
+                    Duration age = Duration::Seconds(1)) {
     UserEvent event = MakeEvent(writer, version, 0, payload);
     event.version = version;
     event.key = OwnKey();
-    std::string content;
-    Writer writes(h_.turn.now, &content);
-    VisitContent(writes, event);
-    Fragment fragment{.sender = event.sender, .sequence = event.sequence};
-    fragment.previous = event.previous;
-    fragment.sent_at = h_.turn.now - age;
-    fragment.size = static_cast<uint32_t>(content.size());
-    fragment.bytes = content;
-    Receive(fragment);
-  }
-  template <typename Message>
-  void Receive(const Message& message) {
-    h_.effects.Clear();
-    std::string body;
-    Encode(h_.turn.now, message, &body);
-    guest_.OnPacket(h_.From(1), body);
-    guest_.Check();
+    ReceiveEvent(event, age);
   }
   // "value" and so on, for each report of the last input.
   std::vector<std::string> Reported() const {
@@ -78,18 +93,15 @@ class ServicesGuestTest : public ::testing::Test {
   }
 
   using Texts = std::vector<std::string>;
-  PartHarness h_;
-  Streams streams_{&h_.turn};
-  Events guest_{{kPart, h_.turn, h_.view, streams_}, StartForServices()};
 };
 
 TEST_F(ServicesGuestTest, AHostHearsThatOthersHoldWhatItsLastRunHasSent) {
   Send("new");
-  Receive(0, 5, "old");
+  ReceiveValue(0, 5, "old");
   EXPECT_EQ(Reported(), Texts{"old"});
   EXPECT_EQ(Held(), "old");
   Send("new");
-  Receive(0, 5, "old");
+  ReceiveValue(0, 5, "old");
   EXPECT_EQ(Reported(), Texts{});
   EXPECT_EQ(Held(), "new");
 }
@@ -97,14 +109,14 @@ TEST_F(ServicesGuestTest, AHostHearsThatOthersHoldWhatItsLastRunHasSent) {
 // Both runs have sent one value, so both have version 1.
 TEST_F(ServicesGuestTest, AtTheSameVersionTheLaterRunCounts) {
   Send("new");
-  Receive(0, 1, "old");
+  ReceiveValue(0, 1, "old");
   EXPECT_EQ(Reported(), Texts{});
   EXPECT_EQ(Held(), "new");
 }
 
 TEST_F(ServicesGuestTest, AnotherMemberMayRemoveTheValueAndTheHostHearsOfIt) {
   Send("new");
-  Receive(3, 2, "");
+  ReceiveValue(3, 2, "");
   EXPECT_EQ(Reported(), Texts{""});
   EXPECT_EQ(Held(), "");
   Send("new");
@@ -113,7 +125,7 @@ TEST_F(ServicesGuestTest, AnotherMemberMayRemoveTheValueAndTheHostHearsOfIt) {
 
 TEST_F(ServicesGuestTest, AValueLivesUntilSomebodyReplacesIt) {
   constexpr Duration kLong = kMemory * 5;
-  Receive(0, 1, "old", kLong);
+  ReceiveValue(0, 1, "old", kLong);
   EXPECT_EQ(Reported(), Texts{"old"});
   for (Duration passed; passed < kLong; passed += kMemory / 10) {
     h_.Pass(kMemory / 10);
@@ -131,9 +143,9 @@ TEST_F(ServicesGuestTest, AValueLivesUntilSomebodyReplacesIt) {
 }
 
 TEST_F(ServicesGuestTest, EventsMayComeInAnyOrder) {
-  Receive(0, 4, "fourth");
+  ReceiveValue(0, 4, "fourth");
   EXPECT_EQ(Reported(), Texts{"fourth"});
-  Receive(0, 3, "third");
+  ReceiveValue(0, 3, "third");
   EXPECT_EQ(Reported(), Texts{});
   EXPECT_EQ(Held(), "fourth");
 }
@@ -148,55 +160,52 @@ TEST_F(ServicesGuestTest, NobodyMakesUpForOldEvents) {
 }
 
 // A later version sent the second of three events.
-TEST(OlderGuestTest, AnEventThatCannotBeReadIsAGapAtOnce) {
-  PartHarness h;
-  h.Meet(3);
-  Streams streams(&h.turn);
-  Events guest({kPart, h.turn, h.view, streams}, Start());
+TEST_F(GuestTest, AnEventThatCannotBeReadIsAGapAtOnce) {
+  h_.Meet(3);
   std::vector<std::string> reported;
   for (const uint64_t number : {1u, 2u, 3u}) {
     UserEvent event = MakeEvent(2, number, 0, "payload");
     if (number == 2) event.name = "two words";
-    std::string content;
-    Writer writes(h.turn.now, &content);
-    VisitContent(writes, std::as_const(event));
-    Fragment fragment{.sender = event.sender, .sequence = event.sequence};
-    fragment.previous = event.previous;
-    fragment.sent_at = h.turn.now;
-    fragment.size = static_cast<uint32_t>(content.size());
-    fragment.bytes = content;
-    h.effects.Clear();
-    std::string body;
-    Encode(h.turn.now, fragment, &body);
-    guest.OnPacket(h.From(1), body);
-    guest.Check();
-    for (const EventReport& report : h.effects.event_reports()) {
+    ReceiveEvent(event);
+    for (const EventReport& report : h_.effects.event_reports()) {
       reported.push_back(report.kind == Kind::kGap
                              ? report.first.ToString() + " to " + report.last.ToString()
                              : report.event->sequence.ToString());
     }
   }
   EXPECT_EQ(reported, (std::vector<std::string>{"1-1", "1-2 to 1-2", "1-3"}));
-  EXPECT_EQ(guest.stats().lost, 1u);
+  EXPECT_EQ(guest_.stats().lost, 1u);
 }
 
-TEST(LonelyGuestTest, TellsItsLastEventOnceItMeetsOthers) {
-  PartHarness h;
-  Streams streams(&h.turn);
-  Events guest({kPart, h.turn, h.view, streams}, Start());
+TEST_F(GuestTest, TellsItsLastEventOnceItMeetsOthers) {
   Draft draft;
   draft.name = "name";
-  guest.Written(guest.Send(draft).sequence);
-  EXPECT_TRUE(h.Packets(wire::PacketType::kPart).empty());
-  h.Pass(Duration::Seconds(1));
-  h.Meet(2);
-  EXPECT_EQ(guest.next(), h.turn.now);
-  guest.Run();
+  guest_.Written(guest_.Send(draft).sequence);
+  EXPECT_TRUE(h_.Packets(wire::PacketType::kPart).empty());
+  h_.Pass(Duration::Seconds(1));
+  h_.Meet(2);
+  EXPECT_EQ(guest_.next(), h_.turn.now);
+  guest_.Run();
   std::set<uint64_t> told;
-  for (const PartHarness::Sent& sent : h.Packets(wire::PacketType::kPart)) {
+  for (const PartHarness::Sent& sent : h_.Packets(wire::PacketType::kPart)) {
     if (sent.packet.body[0] == Fragment::kKind) told.insert(sent.to);
   }
   EXPECT_EQ(told, (std::set<uint64_t>{1, 2}));
+}
+
+// Ages travel in whole milliseconds. So an event can seem to be older than this member, after it
+// was taken for a newer one.
+TEST_F(GuestTest, TheValueOfAnEventThatIsPassedOverCounts) {
+  h_.Meet(1);
+  UserEvent event = MakeEvent(1, 2);
+  event.key = "key";
+  event.version = 1;
+  ReceiveEvent(event);
+  EXPECT_TRUE(guest_.retained().empty());  // it waits for the event before it
+
+  Receive(MarkList{0, {{IdOf(1), false, {1, 2}, h_.turn.now - Duration::Millis(1)}}});
+  ASSERT_EQ(guest_.retained().size(), 1u);
+  EXPECT_EQ(guest_.retained()[0]->key, "key");
 }
 
 }  // namespace

@@ -74,7 +74,7 @@ TEST(EventMessagesTest, FieldsOutOfBoundsAreRefused) {
   };
   EXPECT_TRUE(is_read([](Fragment*) {}));
   EXPECT_FALSE(is_read([](Fragment* f) { f->size = kContentBytesMax + 1; }));
-  EXPECT_FALSE(is_read([](Fragment* f) { f->index = kFragmentsMax; }));
+  EXPECT_FALSE(is_read([](Fragment* f) { f->index = Fragment::CountOf(kContentBytesMax); }));
   EXPECT_FALSE(is_read([](Fragment* f) { f->bytes.remove_suffix(1); }));
   EXPECT_FALSE(is_read([](Fragment* f) { f->previous = f->sequence; }));
   EXPECT_FALSE(is_read([](Fragment* f) { f->range = {2, 1}; }));
