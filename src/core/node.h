@@ -13,13 +13,21 @@
 #include "src/base/address.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
+#include "src/wire/message.h"
+
+// Hosts get the types of the core from this header, and include none of a part.
+// IWYU pragma: begin_exports
 #include "src/core/common/effects.h"
-#include "src/core/common/identity.h"
+#include "src/core/common/event.h"
+#include "src/core/common/event_report.h"
+#include "src/core/common/evidence.h"
+#include "src/core/common/member_record.h"
 #include "src/core/common/options.h"
 #include "src/core/common/stats.h"
 #include "src/core/guests/guest_maker.h"
 #include "src/core/members/member_table.h"
-#include "src/wire/message.h"
+#include "src/core/members/rtt.h"
+// IWYU pragma: end_exports
 
 namespace muster::core {
 
@@ -63,8 +71,6 @@ struct NodeStart {
   std::vector<GuestMaker> guests;         // in the order of their numbers
   std::vector<wire::Update> former = {};  // the members of the last run, each with its attributes
 };
-
-struct Evidence;
 
 // The whole protocol of one member: a pure state machine without input or output of its own.
 // README.md has the host contract. In short: use one thread; `now` never goes back; after every

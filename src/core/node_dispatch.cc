@@ -1,18 +1,128 @@
+#include <algorithm>
 #include <cstring>
+#include <utility>
 
+#include "src/base/check.h"
+#include "src/core/common/seeded_bug.h"
 #include "src/core/node_impl.h"
 
-// Passes datagrams and stream messages to the parts. The codec has done all checks that need no
-// table.
+// The way of an input through the node. Passes datagrams, stream messages, claims about members and
+// results of probes to the parts. The codec has done all checks that need no table.
 
 namespace muster::core {
 namespace {
 
+// A host this late doubts itself. A probe this late is void (judging/README.md, "Evidence gate").
+constexpr Duration kLateHost = Duration::Millis(250);
+// Room for this many updates of a frame is kept between calls. A large table takes hundreds of
+// kilobytes.
+constexpr size_t kKeptUpdates = 64;
 // Above this many members, a joiner compares its table with any member, so that a mass start does
 // not burden one seed. Below, it compares with the peer that admitted it.
 constexpr uint32_t kCompareWithSeedBelow = 64;
 
 }  // namespace
+
+// ---- Inputs ----
+
+void Node::HandlePacket(TimePoint now, const Address& from, std::string_view bytes,
+                        Effects& effects) {
+  const Impl::Call call(*impl_, now, effects);
+  impl_->HandlePacket(from, bytes);
+}
+
+void Node::HandleStreamOpened(TimePoint now, StreamId stream, const Address& peer, Effects& effects,
+                              const HostId& proven) {
+  const Impl::Call call(*impl_, now, effects);
+  impl_->HandleStreamOpened(stream, peer, proven);
+}
+
+void Node::HandleStreamMessage(TimePoint now, StreamId stream, std::string_view body,
+                               Effects& effects) {
+  const Impl::Call call(*impl_, now, effects);
+  impl_->HandleStreamMessage(stream, body);
+}
+
+void Node::HandleStreamClosed(TimePoint now, StreamId stream, StreamEnd end, Effects& effects,
+                              std::string_view why) {
+  const Impl::Call call(*impl_, now, effects);
+  if (end == StreamEnd::kJunk) NoteRejected(wire::Reject::kMalformed);
+  if (end == StreamEnd::kNewer) NoteRejected(wire::Reject::kVersion);
+  if (end == StreamEnd::kSilent) NoteRejected(wire::Reject::kSilent);
+  if (end == StreamEnd::kWrongKey) NoteRejected(wire::Reject::kWrongKey);
+  impl_->HandleStreamClosed(stream, end, why);
+}
+
+void Node::HandleLateSend(TimePoint sent_at, uint32_t probe_sequence) {
+  impl_->prober_.OnLateSend(sent_at, probe_sequence);
+}
+
+void Node::NoteRejected(wire::Reject reason) { impl_->turn_.Reject(reason); }
+
+void Node::HandleDeadline(TimePoint now, Backlog backlog, Effects& effects) {
+  const Impl::Call call(*impl_, now, effects);
+  if (now < NextDeadline()) return;
+  impl_->turn_.is_drained = backlog == Backlog::kDrained;
+  std::apply([](auto&... parts) { (parts.Run(), ...); }, impl_->timed());
+  impl_->turn_.is_drained = true;
+}
+
+// ---- A call ----
+
+void Node::Impl::Begin(TimePoint now, Effects* effects) {
+  MUSTER_CHECK(now >= turn_.now);
+  turn_.out.Begin(effects);
+  shown_.Begin(now, effects);
+  self_.BeginCall();
+  freshness_.BeginCall();
+  const TimePoint last = std::exchange(turn_.now, now);
+  if (now - last <= kLateHost) return;
+  const TimePoint expected = std::max(NextDeadline(), last);
+  if (now <= expected || now - expected <= kLateHost) return;
+  view_.TellOwnHealth(turn_.health.LoopLag());
+  if (now - expected > turn_.options.period) NoteStall(now - expected);
+}
+
+// The host stood still. Every suspect gets that time back, and we accuse nobody for a while.
+void Node::Impl::NoteStall(Duration stall) {
+  ++turn_.stats.stalls;
+  turn_.no_accusing_until = turn_.now + turn_.options.period * 2;
+  judge_.OnStall(stall);
+  challenger_.OnStall(kLateHost);
+  prober_.OnStall();
+  hearing_.OnStall(stall);
+}
+
+void Node::Impl::End() {
+  self_.SetNotes(links_.notes());
+  gossip_.Flush();
+  shown_.SetCutOff(hearing_.is_deaf(), hearing_.deaf_since());
+  ShowDue();
+  turn_.out.End();
+  if (in_.frame.updates.capacity() > kKeptUpdates) in_.frame = wire::StreamMessage();
+}
+
+// Shows users the changes that need not wait any longer.
+void Node::Impl::ShowDue() {
+  if (turn_.is_leaving()) shown_.NoteNews();
+  if (!shown_.IsLookDue()) return;
+  ShownView::Outlook outlook;
+  outlook.is_leaving = turn_.is_leaving();
+  if (shown_.holds_failures()) {
+    outlook.is_verdict_expected = judge_.IsVerdictExpected(shown_.verdict_within());
+  }
+  if (shown_.holds_arrivals()) {
+    // In a small cluster, one silent member must not hold back the others.
+    const size_t peers = std::min(Batcher::kPeersAgreed, (view_.others_up() + 1) / 2);
+    outlook.do_peers_agree = peers_.LastAgree(peers);
+  }
+  shown_.ShowDue(outlook);
+  if (shown_.held() > 0) comparer_.HurryForUsers();
+}
+
+TimePoint Node::Impl::NextDeadline() {
+  return std::apply([](const auto&... parts) { return std::min({parts.next()...}); }, timed());
+}
 
 // ---- Datagrams ----
 
@@ -314,6 +424,125 @@ void Node::Impl::HandleStreamClosed(StreamId stream, StreamEnd end, std::string_
     default:
       return reconciler_.OnStreamEnded(stream, end);
   }
+}
+
+// ---- Claims ----
+
+void Node::Impl::Hear(const wire::Update& claim, const Source& source,
+                      std::vector<RecordToSend>* untold) {
+  if (claim.id == turn_.identity.id && !HasBug(SeededBug::kBelievesOwnEnd)) {
+    return self_.OnClaim(claim, source);
+  }
+  switch (view_.Admit(claim, source)) {
+    case View::Admission::kIgnore:
+      return;
+    case View::Admission::kTableFull:
+      return turn_.Reject(wire::Reject::kTableFull);
+    case View::Admission::kEpochMax:
+      return turn_.Reject(wire::Reject::kEpochJump);
+    case View::Admission::kEpochFar:
+      turn_.Reject(wire::Reject::kEpochJump);
+      if (const MemberView* member = view_.Find(claim.id)) prober_.AskEpoch(*member);
+      return;
+    case View::Admission::kChallenge:
+      return challenger_.Challenge(claim, source);
+    case View::Admission::kWantRecord:
+      return gossip_.WantRecord(claim.id, source);
+    case View::Admission::kMerge:
+      break;
+  }
+  wire::Update merged = claim;
+  if (HasBug(SeededBug::kHearsayVerdict) && claim.state == wire::State::kSuspect) {
+    merged.state = wire::State::kFailed;
+  }
+  if (Merge(merged, source, untold)) gossip_.WantRecord(claim.id, source);
+}
+
+void Node::Impl::HearAll(std::vector<wire::Update>* claims, const Source& source,
+                         std::vector<RecordToSend>* untold) {
+  for (wire::Update& claim : *claims) {
+    if (!claim.id.is_whole()) {
+      const MemberView* member = view_.Find(claim.id);
+      if (member == nullptr) {
+        gossip_.WantRecord(claim.id, source);
+        continue;
+      }
+      claim.id = member->id();
+    }
+    Hear(claim, source, untold);
+  }
+}
+
+void Node::Impl::State(const wire::Update& claim, bool is_full) {
+  Merge(claim, {.sender = turn_.identity.id}, nullptr, is_full);
+}
+
+void Node::Impl::Accept(const wire::Update& claim, const HostId& source) {
+  Merge(claim, {.sender = source});
+}
+
+bool Node::Impl::Merge(const wire::Update& claim, const Source& source,
+                       std::vector<RecordToSend>* untold, bool is_full) {
+  Change change = view_.Merge(claim, source);
+  if (change.evicted) Forget(change.evicted->id);
+  if (!change.is_news()) return change.wants_attributes;
+  change.attributes_changed |= is_full;
+  freshness_.OnChange(change);
+  judge_.OnChange(change, claim);
+  rounds_.OnChange(change);
+  prober_.OnChange(change);
+  sick_.OnChange(change);
+  hearing_.OnChange();
+  arrivals_.recall.OnChange(change);
+  arrivals_.successors.OnChange(change, claim);
+  links_.OnChange(change);
+  detours_.OnChange(change);
+  shown_.Changed(change, claim);
+  if (!gossip_.TellChange(change, claim, source.sender, untold)) reconciler_.OnMass();
+  if (change.index != 0) gossip_.WantMore(claim.id);
+  arrivals_.healer.Consider(Duration::Seconds(1));
+  reconciler_.OnChange();
+  comparer_.OnChange(change);
+  // The oldest tombstone was removed to make room.
+  if (change.evicted) {
+    MemberView tombstone;
+    tombstone.record = change.evicted;
+    shown_.Reaped(tombstone);
+  }
+  return change.wants_attributes;
+}
+
+void Node::Impl::Forget(const HostId& id) {
+  prober_.Forget(id);
+  judge_.Forget(id);
+  sick_.Forget(id);
+  gossip_.Forget(id);
+  shown_.Forget(id);
+}
+
+void Node::Impl::Expired(const MemberView& tombstone) {
+  Forget(tombstone.id());
+  hearing_.OnChange();
+  if (tombstone.state != wire::State::kPruned) shown_.Reaped(tombstone);
+}
+
+// ---- Probes ----
+
+void Node::Impl::Answered(const Flight& flight, AnswerPath path) {
+  links_.OnAnswer(flight, path);
+  const bool is_own_path = path == AnswerPath::kDatagram || path == AnswerPath::kStream;
+  if (is_own_path) judge_.OnRoundTrip(flight.sent);
+  if (!IsForDoor(flight.kind)) judge_.OnAnswer(flight.target);
+}
+
+void Node::Impl::Sampled(const HostId& id) { sick_.Review(id); }
+
+void Node::Impl::Ended(const Flight& flight, const ProbeAnswer& answer) {
+  if (flight.kind == ProbeKind::kVote) return voter_.OnProbeEnded(flight, answer);
+  if (flight.kind == ProbeKind::kDoor) return arrivals_.door.OnHolder(flight.request, answer);
+  if (flight.kind == ProbeKind::kJoiner)
+    return arrivals_.door.OnJoiner(flight.request, answer.answered);
+  if (!answer.answered) judge_.OnSilence(flight);
 }
 
 }  // namespace muster::core

@@ -42,27 +42,40 @@ class Node::Impl : private Claims, private ProbeResults {
   Impl(const Options& options, Identity identity, uint64_t seed, TimePoint now, RecordPool* pool,
        const NodeStart& start);
 
-  // Every call into the node runs between Begin and End.
-  void Begin(TimePoint now, Effects* effects);
-  void End();
+  void Check() const;
 
-  // ---- node_dispatch.cc ----
+  // Every call into the node that has effects runs while a Call exists.
+  class Call {
+   public:
+    Call(Impl& node, TimePoint now, Effects& effects) : node_(node) { node.Begin(now, &effects); }
+    ~Call() { node_.End(); }
+
+   private:
+    Impl& node_;
+  };
+
+ private:
+  friend class Node;  // it calls the parts directly for commands and views
+
+  // ---- A call ----
+  void Begin(TimePoint now, Effects* effects);
+  void NoteStall(Duration stall);
+  void End();
+  void ShowDue();
+  TimePoint NextDeadline();
+
+  // ---- Inputs ----
   // `is_on_stream`: the datagram took a detour.
   void HandlePacket(const Address& from, std::string_view bytes, bool is_on_stream = false);
   void HandleStreamOpened(StreamId stream, const Address& peer, const HostId& proven);
   void HandleStreamMessage(StreamId stream, std::string_view body);
   void HandleStreamClosed(StreamId stream, StreamEnd end, std::string_view why = {});
-
-  void AdoptTable(const MemberTable& table);
-  absl::StatusOr<uint64_t> Ping(const HostId& id, PingPath path);
-  absl::Status ForceLeave(const HostId& id, bool prune, bool evict);
-  Doubt FindDoubt() const;
-  TimePoint NextDeadline();
-  void RunDeadlines(Backlog backlog);
-  void Check() const;
-
- private:
-  friend class Node;  // it calls the parts directly for commands and views
+  void Dispatch(const Source& source, size_t bytes);
+  void AnswerStale(Source source, size_t bytes);
+  bool Dispatch(StreamId stream, StreamRole role);
+  bool OnJoin(StreamId stream);
+  void OnWelcome(StreamId stream);
+  void CompareCells(const HostId& peer, const wire::ViewCell& theirs, bool is_answer);
 
   // ---- Claims ----
   void State(const wire::Update& claim, bool is_full) override;
@@ -71,7 +84,7 @@ class Node::Impl : private Claims, private ProbeResults {
   void Accept(const wire::Update& claim, const HostId& source) override;
   void HearAll(std::vector<wire::Update>* claims, const Source& source,
                std::vector<RecordToSend>* untold) override;
-  void Expired(const RecordHandle& record, wire::State state, Incarnation incarnation) override;
+  void Expired(const MemberView& tombstone) override;
   // Merges a claim and tells the parts. True: the attributes in the claim are unknown here.
   bool Merge(const wire::Update& claim, const Source& source,
              std::vector<RecordToSend>* untold = nullptr, bool is_full = false);
@@ -82,16 +95,6 @@ class Node::Impl : private Claims, private ProbeResults {
   void Sampled(const HostId& id) override;
   void Ended(const Flight& flight, const ProbeAnswer& answer) override;
 
-  // ---- node_dispatch.cc ----
-  void Dispatch(const Source& source, size_t bytes);
-  void AnswerStale(Source source, size_t bytes);
-  bool Dispatch(StreamId stream, StreamRole role);
-  bool OnJoin(StreamId stream);
-  void OnWelcome(StreamId stream);
-  void CompareCells(const HostId& peer, const wire::ViewCell& theirs, bool is_answer);
-
-  void NoteStall(Duration stall);
-  void ShowDue();
   // The parts with deadlines, in the order in which they run.
   auto timed() {
     return std::tie(joining_, prober_, links_, relaying_, judge_, challenger_, view_, shown_,

@@ -10,7 +10,6 @@
 #include "src/base/address.h"
 #include "src/base/time.h"
 #include "src/core/common/effects.h"
-#include "src/core/common/identity.h"
 #include "src/core/node.h"
 #include "src/runtime/udp_socket.h"
 #include "src/seal/cluster_key.h"

@@ -46,7 +46,7 @@ void Processes::StartTogether() {
   for (int host = 0; host < size; ++host) {
     Boot(host);
     if (const core::Node* node = world_.hosts[host].node()) {
-      (void)all.Apply(world_.now(), node->members().ToUpdate(0, true));
+      (void)all.Apply(world_.now(), node->members().self().ToUpdate(true));
     }
   }
   for (int host = 0; host < size; ++host) {

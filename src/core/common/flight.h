@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 
@@ -90,8 +91,13 @@ struct Flight {
     repeat_count = kRepeats;
   }
   // Nacks of the first relays.
-  int nacks() const;
-  bool IsRepeat(uint32_t of) const;
+  int nacks() const {
+    return static_cast<int>(std::count_if(relays.begin(), relays.begin() + first_relays,
+                                          [](const Relay& relay) { return relay.nacked; }));
+  }
+  bool IsRepeat(uint32_t of) const {
+    return std::count(repeats.begin(), repeats.begin() + repeat_count, of) > 0;
+  }
   int missing_nacks() const { return first_relays - nacks(); }
   // Whether the ping left so late that a failure proves nothing (../judging/README.md, "Evidence
   // gate").

@@ -5,7 +5,6 @@
 #include <new>
 
 #include "src/base/check.h"
-#include "src/base/hash.h"
 #include "src/wire/codec.h"
 
 namespace muster::core {
@@ -45,7 +44,7 @@ RecordPool::~RecordPool() { MUSTER_CHECK(size_ == 0); }
 RecordHandle RecordPool::Intern(const HostId& id, const wire::Attributes& attributes) {
   const bool known = attributes != wire::Attributes();
   const uint32_t hash = known ? wire::AttributesHash(attributes) : 0;
-  MemberRecord*& first = records_[Key(id, hash)];
+  MemberRecord*& first = records_[id.Hash(hash)];
   for (MemberRecord* record = first; record != nullptr; record = record->next_) {
     if (record->id == id && record->hash == hash && record->attributes == attributes) {
       return RecordHandle(record);
@@ -63,10 +62,8 @@ RecordHandle RecordPool::Intern(const HostId& id, const wire::Attributes& attrib
   return RecordHandle(record);
 }
 
-uint64_t RecordPool::Key(const HostId& id, uint32_t hash) { return id.Hash(hash); }
-
 void RecordPool::Release(MemberRecord* record) {
-  const uint64_t key = Key(record->id, record->hash);
+  const uint64_t key = record->id.Hash(record->hash);
   MemberRecord** link = records_.Find(key);
   MUSTER_CHECK(link != nullptr);
   const bool alone = *link == record && record->next_ == nullptr;

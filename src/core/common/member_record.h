@@ -90,9 +90,8 @@ class RecordPool {
 
  private:
   friend struct MemberRecord;
-  static uint64_t Key(const HostId& id, uint32_t hash);
   void Release(MemberRecord* record);
-  // The first record of each key; the others follow by next_.
+  // The first record of each key, which is id.Hash(hash). The others follow by next_.
   LookupMap<uint64_t, MemberRecord*> records_;
   PiecePool pieces_;
   size_t size_ = 0;

@@ -1,10 +1,12 @@
 #include "src/core/common/options.h"
 
 #include <algorithm>
-#include <iterator>
+#include <initializer_list>
+#include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "src/base/status_macros.h"
 #include "src/base/strings.h"
 
 namespace muster::core {
@@ -17,31 +19,21 @@ struct ProfileRow {
   Duration tolerance;
 };
 
+// In the order of Profile.
 constexpr ProfileRow kProfiles[] = {
     {Profile::kLocal, "local", Duration::Millis(250), Duration::Seconds(1)},
     {Profile::kLan, "lan", Duration::Seconds(1), Duration::Seconds(4)},
     {Profile::kWan, "wan", Duration::Seconds(2), Duration::Seconds(12)},
 };
 
-const ProfileRow& RowOf(Profile profile) {
-  const ProfileRow* row =
-      std::find_if(std::begin(kProfiles), std::end(kProfiles),
-                   [profile](const ProfileRow& r) { return r.profile == profile; });
-  return row == std::end(kProfiles) ? kProfiles[1] : *row;
-}
+const ProfileRow& RowOf(Profile profile) { return kProfiles[static_cast<size_t>(profile)]; }
 
-struct DurationRange {
+template <typename T>
+struct Range {
   const char* name;
-  Duration value;
-  Duration low;
-  Duration high;
-};
-
-struct IntegerRange {
-  const char* name;
-  int64_t value;
-  int64_t low;
-  int64_t high;
+  T value;
+  T low;
+  T high;
 };
 
 // Writes a duration exactly, in the largest unit that fits, as ParseDuration reads it.
@@ -57,23 +49,14 @@ std::string Exactly(Duration d) {
   return absl::StrCat(d.micros(), "us");
 }
 
-absl::Status Check(const DurationRange& r) {
-  if (r.low <= r.value && r.value <= r.high) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat(r.name, " is ", Exactly(r.value),
-                                                 ": must be from ", Exactly(r.low), " to ",
-                                                 Exactly(r.high)));
-}
+std::string Exactly(int64_t number) { return absl::StrCat(number); }
 
-absl::Status Check(const IntegerRange& r) {
-  if (r.low <= r.value && r.value <= r.high) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      absl::StrCat(r.name, " is ", r.value, ": must be from ", r.low, " to ", r.high));
-}
-
-template <typename Range, size_t N>
-absl::Status CheckAll(const Range (&ranges)[N]) {
-  for (const Range& range : ranges) {
-    if (absl::Status status = Check(range); !status.ok()) return status;
+template <typename T>
+absl::Status CheckAll(std::initializer_list<Range<T>> ranges) {
+  for (const auto& [name, value, low, high] : ranges) {
+    if (low <= value && value <= high) continue;
+    return absl::InvalidArgumentError(absl::StrCat(name, " is ", Exactly(value), ": must be from ",
+                                                   Exactly(low), " to ", Exactly(high)));
   }
   return absl::OkStatus();
 }
@@ -81,7 +64,7 @@ absl::Status CheckAll(const Range (&ranges)[N]) {
 absl::Status CheckTimes(const Options& o) {
   constexpr Duration kMinute = Duration::Seconds(60);
   constexpr Duration kDay = Duration::Seconds(24 * 3600);
-  const DurationRange ranges[] = {
+  return CheckAll<Duration>({
       {"tolerance", o.tolerance, Duration::Millis(250), kMinute * 10},
       {"period", o.period, Duration::Millis(50), std::min(kMinute, o.tolerance / 2)},
       {"ack_timeout_min", o.ack_timeout_min, Duration::Millis(1), Duration::Seconds(10)},
@@ -96,8 +79,7 @@ absl::Status CheckTimes(const Options& o) {
       {"leaving_for", o.leaving_for, Duration::Zero(), kMinute * 10},
       {"tombstone_for", o.tombstone_for, Duration::Seconds(1), kDay * 30},
       {"tombstone_quiet", o.tombstone_quiet, Duration::Zero(), o.tombstone_for},
-  };
-  return CheckAll(ranges);
+  });
 }
 
 absl::Status CheckCounts(const Options& o) {
@@ -105,7 +87,7 @@ absl::Status CheckCounts(const Options& o) {
   // The largest datagram and the largest frame must fit into a full bucket.
   constexpr int64_t kDatagram = 1200;
   constexpr int64_t kFrame = 64 * 1024 + 4;
-  const IntegerRange ranges[] = {
+  return CheckAll<int64_t>({
       {"rings", o.rings, 1, 16},
       {"extra_probe_periods", o.extra_probe_periods, 1, 1000},
       {"relays", o.relays, 0, 8},
@@ -123,8 +105,7 @@ absl::Status CheckCounts(const Options& o) {
       {"reserved_bytes", o.reserved_bytes, 0, 200},
       {"epoch_jump_max", static_cast<int64_t>(std::min(o.epoch_jump_max, uint64_t{1} << 62)), 1,
        int64_t{1} << 39},
-  };
-  return CheckAll(ranges);
+  });
 }
 
 }  // namespace
@@ -138,7 +119,7 @@ Options Options::For(Profile profile) {
 }
 
 absl::Status Options::Validate() const {
-  if (absl::Status status = CheckTimes(*this); !status.ok()) return status;
+  MUSTER_RETURN_IF_ERROR(CheckTimes(*this));
   return CheckCounts(*this);
 }
 

@@ -7,14 +7,22 @@
 #include <string_view>
 
 #include "absl/status/status.h"
+#include "src/base/ids.h"
 #include "src/base/time.h"
+#include "src/wire/message.h"
 
 namespace muster::core {
 
-// Timing presets. P is the probe period, T the tolerance.
-//   local  P 0.25 s  T  1 s    one host or one rack
-//   lan    P 1 s     T  4 s    one site
-//   wan    P 2 s     T 12 s    between sites
+// The identity of this member, as its host knows it at start.
+struct Identity {
+  HostId id;           // from the data folder, or fresh random bits
+  uint64_t epoch = 1;  // last stored epoch + 1
+  std::string cluster = "default";
+  wire::Attributes attributes;  // name, address, tags, boot, agent; the node fills in tolerance_ms
+};
+
+// Timing presets for one host or rack, for one site, and for several sites. Each sets the period
+// and the tolerance (../README.md, "The promise").
 enum class Profile : uint8_t { kLocal, kLan, kWan };
 
 // What a node does against datagrams that were recorded (../freshness/README.md). It is of use only
@@ -44,7 +52,7 @@ struct Options {
   // A random member is probed every so many periods. With 12, an idle member sends 2.17 packets a
   // period; the limit is 2.2.
   int extra_probe_periods = 12;
-  // Relays asked if a direct probe is not answered in time. 0 to 8.
+  // Relays asked if a direct probe is not answered in time. 0 to 8; SWIM asks 3.
   int relays = 3;
   // Bounds of the ack timeout of a direct probe, srtt + 4 rttvar (RFC 6298).
   Duration ack_timeout_min = Duration::Millis(20);
@@ -56,16 +64,18 @@ struct Options {
   Duration probation_max = Duration::Seconds(600);
 
   // Gossip: peers per push (all peers if there are at most `copies`), copies of a rumour, and
-  // copies while more than `queue_high` rumours wait.
+  // copies while more than `queue_high` rumours wait. `copies` reach all others in a cluster of
+  // ten; in a larger one, few members get none. Table exchanges bring what the copies miss.
   int push_fanout = 3;
   int copies = 9;
   int copies_when_busy = 3;
   int queue_high = 100;
   // Time between two pushes while rumours wait, and the shortest time before a new rumour is
-  // pushed.
+  // pushed. That gap gathers the news that comes together.
   Duration push_interval = Duration::Millis(100);
   Duration push_gap_min = Duration::Millis(20);
-  // Limits in bytes of payload: for gossip, and for joins, pulls and tables.
+  // Limits in bytes of payload: for gossip, and for joins, pulls and tables. A burst of changes
+  // must not fill a link.
   int64_t gossip_bytes_per_second = 20'000;
   int64_t gossip_burst_bytes = 64'000;
   int64_t bulk_bytes_per_second = 1'000'000;
@@ -74,14 +84,15 @@ struct Options {
   // If no seed answers, the node tries again after 50 ms, then after twice as long, up to this. It
   // never gives up. Hosts often start together with their seed.
   Duration join_retry_max = Duration::Seconds(10);
-  // The longest time for one leave, and for one stream.
+  // The longest time for all receipts of a leave, and for one stream, whatever it carries.
   Duration leave_budget = Duration::Seconds(5);
   Duration stream_budget = Duration::Seconds(8);
-  int streams_max = 128;
-  // `leaving` becomes `left` after this time.
+  int streams_max = 128;  // that other members may hold open
+  // `leaving` becomes `left` after this time, even without the member's own word.
   Duration leaving_for = Duration::Seconds(10);
-  // Tombstones (failed, left) are kept this long after the verdict. In their last `tombstone_quiet`
-  // they are not sent. If there are more than `tombstones_max`, the oldest go first.
+  // Tombstones (failed, left) are kept this long after the verdict, so they outlive late rumours
+  // and most partitions. In their last `tombstone_quiet` they are not sent. If there are more than
+  // `tombstones_max`, the oldest go first.
   Duration tombstone_for = Duration::Seconds(24 * 3600);
   Duration tombstone_quiet = Duration::Seconds(3600);
   int tombstones_max = 10'000;
@@ -93,7 +104,8 @@ struct Options {
   // Bytes of each datagram that the host needs to seal it. 0 to 200.
   int reserved_bytes = 0;
   Replays replays = Replays::kIgnore;
-  // If another member claims an epoch this far above the known one, it is not believed.
+  // If another member claims an epoch this far above the known one, it is not believed. No
+  // member starts so often unseen.
   uint64_t epoch_jump_max = 1024;
 
   // How long a node waits for its relays.

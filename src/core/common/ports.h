@@ -6,10 +6,11 @@
 #include "src/base/address.h"
 #include "src/base/ids.h"
 #include "src/core/common/flight.h"
-#include "src/core/common/member_record.h"
 #include "src/wire/message.h"
 
 namespace muster::core {
+
+struct MemberView;
 
 // A member whose record another member lacks.
 struct RecordToSend {
@@ -47,7 +48,7 @@ class Claims {
   virtual void HearAll(std::vector<wire::Update>* claims, const Source& source,
                        std::vector<RecordToSend>* untold = nullptr) = 0;
   // A tombstone expired, and the view has removed it.
-  virtual void Expired(const RecordHandle& record, wire::State state, Incarnation incarnation) = 0;
+  virtual void Expired(const MemberView& tombstone) = 0;
 };
 
 // The way on which a probe was answered.

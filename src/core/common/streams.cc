@@ -43,10 +43,8 @@ void Streams::SetBusy(StreamId stream, bool is_busy) {
 }
 
 void Streams::SetPart(StreamId stream, uint8_t part) {
-  if (Stream* found = streams_.Find(stream)) {
-    found->part = part;
-    found->is_busy = true;
-  }
+  if (Stream* found = streams_.Find(stream)) found->part = part;
+  SetBusy(stream, true);
 }
 
 void Streams::Close(StreamId stream) {

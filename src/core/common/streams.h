@@ -1,6 +1,5 @@
 #pragma once
 
-#include <utility>
 #include <vector>
 
 #include "src/base/address.h"
@@ -25,7 +24,7 @@ enum class StreamRole : uint8_t {
 };
 
 // All open streams: what each is for, and where it leads.
-class Streams {
+class Streams : public Part {
  public:
   struct Stream {
     StreamRole role = StreamRole::kInbound;
@@ -35,9 +34,7 @@ class Streams {
     HostId proven = {};    // the host that has proved to be the opener; zero: none has
   };
 
-  explicit Streams(Turn* turn) : turn_(*turn) {}
-  Streams(const Streams&) = delete;
-  Streams& operator=(const Streams&) = delete;
+  explicit Streams(Turn* turn) : Part(turn) {}
 
   StreamId Open(const Address& to, StreamRole role, Duration budget, uint8_t part = 0);
   // Accepts a stream that another member opened, or closes it if there is no room.
@@ -59,7 +56,6 @@ class Streams {
   };
   bool MakeRoom();
 
-  Turn& turn_;
   LookupMap<StreamId, Stream> streams_;
   std::vector<Inbound> inbound_;  // oldest first
 };

@@ -3,10 +3,8 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "src/base/ids.h"
 #include "src/base/rng.h"
 #include "src/base/time.h"
-#include "src/core/common/identity.h"
 #include "src/core/common/options.h"
 #include "src/core/common/outbox.h"
 #include "src/core/common/stats.h"
@@ -16,7 +14,9 @@
 namespace muster::core {
 
 // Local health: how far this member must doubt itself, 0 (well) to 8. It follows Lifeguard's local
-// health multiplier (Dadgar et al. 2018, section IV.A, S = 8), with inputs of our own.
+// health multiplier (Dadgar, Phillips, Currey, DSN-W 2018, section IV.A, S = 8), with inputs of our
+// own. Late probes, silent relays, refutations and a late host raise it. Each answered probe lowers
+// it. It never changes the tolerance.
 class Awareness {
  public:
   static constexpr int kMax = 8;
@@ -79,6 +79,18 @@ struct Turn {
   Mode mode = Mode::kMember;    // changed by Self alone
   TimePoint no_accusing_until;  // changed by the node alone
   uint64_t next_request = 1;    // the id of the next user command
+};
+
+// The base of the parts. They hold references to each other, so none is ever copied.
+class Part {
+ public:
+  Part(const Part&) = delete;
+  Part& operator=(const Part&) = delete;
+
+ protected:
+  explicit Part(Turn* turn) : turn_(*turn) {}
+
+  Turn& turn_;
 };
 
 }  // namespace muster::core

@@ -5,7 +5,7 @@
 namespace muster::core {
 
 Detours::Detours(Turn* turn, const View& view, Streams* streams)
-    : turn_(*turn), view_(view), streams_(*streams) {
+    : Part(turn), view_(view), streams_(*streams) {
   turn_.out.set_detour(this);
 }
 

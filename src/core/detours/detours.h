@@ -12,11 +12,9 @@
 namespace muster::core {
 
 // Keeps a stream to each member that no datagram reaches, for the datagrams to it.
-class Detours : public Detour {
+class Detours : public Part, public Detour {
  public:
   Detours(Turn* turn, const View& view, Streams* streams);
-  Detours(const Detours&) = delete;
-  Detours& operator=(const Detours&) = delete;
 
   StreamId To(const Address& to) override;
   void OnChange(const Change& change);
@@ -29,7 +27,6 @@ class Detours : public Detour {
   };
   bool IsNeeded(const Address& to) const;
 
-  Turn& turn_;
   const View& view_;
   Streams& streams_;
   LookupMap<HostId, Address> without_udp_;  // members whose note says so

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "src/base/check.h"
+#include "src/core/common/lists.h"
 #include "src/core/common/seeded_bug.h"
 
 namespace muster::core {
@@ -11,14 +12,14 @@ namespace {
 // After this time a missing record is requested again. If that fails too, a table exchange brings
 // it.
 constexpr Duration kPullAgain = Duration::Millis(300);
-constexpr size_t kPullsMax = 256;
+constexpr size_t kPullsMax = 256;  // bounds what forged claims can cause
 // An older tombstone of an unknown member is no news. Only table exchanges bring it.
 constexpr uint32_t kNewsSeconds = 60;
 
 }  // namespace
 
 Gossip::Gossip(Turn* turn, const View& view, PiecePool* pieces)
-    : turn_(*turn),
+    : Part(turn),
       view_(view),
       rumours_(pieces),
       bytes_(turn->options.gossip_bytes_per_second, turn->options.gossip_burst_bytes, turn->now),
@@ -39,37 +40,35 @@ bool Gossip::TellChange(const Change& change, const wire::Update& claim, const H
     case wire::State::kAlive:
       break;
     case wire::State::kSuspect:
-      return Tell(change.index, RumourClass::kSuspicion, is_full, source);
+      return Tell(member, RumourClass::kSuspicion, is_full, source);
     default:
-      return Tell(change.index, RumourClass::kVerdict, is_full, source);
+      return Tell(member, RumourClass::kVerdict, is_full, source);
   }
   if (untold != nullptr && change.index != 0 && untold->size() < turn_.options.subjects_max()) {
     rumours_.Drop(member.id());
     untold->push_back({member.id(), has_new_attributes && !member.attributes().name.empty()});
     return true;
   }
-  return Tell(change.index, has_new_attributes ? RumourClass::kJoin : RumourClass::kRefutation,
-              is_full, source);
+  return Tell(member, has_new_attributes ? RumourClass::kJoin : RumourClass::kRefutation, is_full,
+              source);
 }
 
 bool Gossip::TellRecord(const RecordToSend& record, const HostId& source) {
-  const int64_t index = view_.table().IndexOf(record.id);
-  if (index <= 0 || view_.table()[static_cast<size_t>(index)].state != wire::State::kAlive) {
-    return true;
-  }
-  return Tell(static_cast<uint32_t>(index),
-              record.full ? RumourClass::kJoin : RumourClass::kRefutation, record.full, source);
+  const MemberView* member = view_.FindOther(record.id);
+  if (member == nullptr || member->state != wire::State::kAlive) return true;
+  return Tell(*member, record.full ? RumourClass::kJoin : RumourClass::kRefutation, record.full,
+              source);
 }
 
-bool Gossip::Tell(uint32_t index, RumourClass rumour_class, bool is_full, const HostId& source) {
-  const HostId& id = view_.table()[index].id();
+bool Gossip::Tell(const MemberView& member, RumourClass rumour_class, bool is_full,
+                  const HostId& source) {
+  const HostId& id = member.id();
   encoded_.clear();
   if (is_full) {
-    view_.AppendTold(index, true, &encoded_);
+    view_.AppendTold(member, true, &encoded_);
   } else {
     view_.AppendShort(id, &encoded_);
   }
-  const MemberView& member = view_.table()[index];
   if (std::min(view_.table().level(), wire::LevelToRead(member.reason, member.attributes().notes)) >
       wire::Level::kFirst) {
     of_second_level_.insert(id);
@@ -140,10 +139,7 @@ void Gossip::WantRecord(const HostId& id, const Source& holder) {
   std::erase_if(pulls_, [this](const Pull& pull) {
     return pull.sequence != 0 && turn_.now - pull.at > kPullAgain;
   });
-  for (const Pull& pull : pulls_) {
-    if (pull.id == id) return;
-  }
-  if (pulls_.size() >= kPullsMax) return;
+  if (FindBy(pulls_, &Pull::id, id) != nullptr || pulls_.size() >= kPullsMax) return;
   pulls_.push_back({id, holder.sender, holder.from, turn_.now});
 }
 
@@ -193,10 +189,10 @@ void Gossip::OnPull(const Source& source, const wire::Packet& pull) {
     return true;
   };
   for (const HostId& id : pull.wanted) {
-    const int64_t index = view_.table().IndexOf(id);
-    if (index < 0 || view_.table()[static_cast<size_t>(index)].attributes().name.empty()) continue;
+    const MemberView* member = view_.Find(id);
+    if (member == nullptr || member->attributes().name.empty()) continue;
     encoded_.clear();
-    view_.AppendFor(view_.LevelOf(source.sender), static_cast<uint32_t>(index), true, &encoded_);
+    view_.AppendFor(view_.LevelOf(source.sender), *member, true, &encoded_);
     if (encoded_.size() > room) continue;  // a table exchange brings it
     if (pieces.size() + encoded_.size() > room) {
       if (!send()) return;

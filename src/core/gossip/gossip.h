@@ -19,11 +19,9 @@
 namespace muster::core {
 
 // Tells other members the news, and requests records that short claims left out.
-class Gossip {
+class Gossip : public Part {
  public:
   Gossip(Turn* turn, const View& view, PiecePool* pieces);
-  Gossip(const Gossip&) = delete;
-  Gossip& operator=(const Gossip&) = delete;
 
   // ---- Rumours out ----
   // Gossips a change of the table, but not to `source`, which told us. Changes of live members go
@@ -78,11 +76,10 @@ class Gossip {
     TimePoint at;
     uint32_t sequence = 0;  // of the request; 0: not sent yet
   };
-  bool Tell(uint32_t index, RumourClass rumour_class, bool is_full, const HostId& source);
+  bool Tell(const MemberView& member, RumourClass rumour_class, bool is_full, const HostId& source);
   // Rumours wait in encoded form, so an older member may have come since.
   void DropUnreadable(const HostId& reader);
 
-  Turn& turn_;
   const View& view_;
   RumourQueue rumours_;
   TokenBucket bytes_;

@@ -20,10 +20,6 @@ constexpr int kPassedOverMax = 8;
 
 }  // namespace
 
-RumourQueue::Turn RumourQueue::TurnOf(const Entry& entry, uint32_t slot) {
-  return {entry.birth, slot, entry.told};
-}
-
 void RumourQueue::Put(const HostId& subject, RumourClass rumour_class, std::string_view encoded,
                       int copies, const HostId& source) {
   MUSTER_CHECK(copies <= kCopiesMax);
@@ -82,10 +78,7 @@ void RumourQueue::Remove(uint32_t slot) {
 
 void RumourQueue::SpendCopy(uint32_t slot) {
   Entry& entry = entries_[slot];
-  if (entry.copies_left == 1) {
-    Remove(slot);
-    return;
-  }
+  if (entry.copies_left == 1) return Remove(slot);
   --entry.copies_left;
   auto& turns = turns_[static_cast<size_t>(entry.rumour_class)];
   turns.erase(TurnOf(entry, slot));

@@ -91,7 +91,7 @@ class RumourQueue {
     std::vector<uint32_t> slots;
   };
 
-  static Turn TurnOf(const Entry& entry, uint32_t slot);
+  static Turn TurnOf(const Entry& entry, uint32_t slot) { return {entry.birth, slot, entry.told}; }
   void Remove(uint32_t slot);
   void SpendCopy(uint32_t slot);
   bool MayTake(const Entry& entry, const Packet& packet) const;

@@ -65,12 +65,12 @@ bool Doorkeeper::OnJoin(StreamId stream, const wire::StreamMessage& message,
   visitor.stream = stream;
   visitor.joiner = joiner;
   visitor.recalled_epoch = recalled_epoch;
-  FindHolder(joiner, false, &visitor) ? ProbeHolder(visitor) : ProbeJoiner(visitor);
+  FindHolder(false, &visitor) ? ProbeHolder(visitor) : ProbeJoiner(visitor);
   return true;
 }
 
-bool Doorkeeper::FindHolder(const wire::Update& joiner, bool is_cleared,
-                            Door::Visitor* visitor) const {
+bool Doorkeeper::FindHolder(bool is_cleared, Door::Visitor* visitor) const {
+  const wire::Update& joiner = visitor->joiner;
   const MemberTable& table = view_.table();
   const MemberView* same_id = is_cleared ? nullptr : table.Find(joiner.id);
   if (same_id != nullptr && !same_id->is_tombstone() &&
@@ -119,14 +119,12 @@ void Doorkeeper::OnHolder(StreamId stream, const ProbeAnswer& answer) {
   if (Door::Decide(visitor, answer) == Door::Decision::kRefuse) {
     return Refuse(stream, visitor.refusal, visitor.holder);
   }
-  const int64_t index = view_.table().IndexOf(visitor.holder);
-  if (visitor.holder != visitor.joiner.id && index > 0 &&
-      !view_.table()[static_cast<size_t>(index)].is_tombstone()) {
-    claims_.State(view_.Replaced(static_cast<uint32_t>(index)));
+  const MemberView* holder = view_.FindOther(visitor.holder);
+  if (visitor.holder != visitor.joiner.id && holder != nullptr && !holder->is_tombstone()) {
+    claims_.State(view_.ClaimOn(*holder, wire::State::kLeft, wire::Reason::kReplaced));
   }
   // Other members may have the joiner's name or address. Its id was checked first and is cleared.
-  Door::Visitor next = visitor;
-  FindHolder(visitor.joiner, true, &next) ? ProbeHolder(next) : ProbeJoiner(next);
+  FindHolder(true, &visitor) ? ProbeHolder(visitor) : ProbeJoiner(visitor);
 }
 
 // The last step: others must be able to reach the joiner where it says.
@@ -177,7 +175,7 @@ void Doorkeeper::Admit(StreamId stream, const wire::Update& joiner, uint64_t rec
   answer.seen_as = streams_.Find(stream)->peer;
   answer.view = table.view_cell();
   const wire::Level reader = wire::LevelOf(*joiner.attributes);
-  view_.AppendFor(reader, 0, true, &pieces);
+  view_.AppendFor(reader, table.self(), true, &pieces);
   held = table.Find(joiner.id);
   if (held != nullptr && held->incarnation >= joiner.incarnation) {
     view_.AppendAccusation(joiner.id, &pieces, true);  // so that it can refute
@@ -190,7 +188,7 @@ void Doorkeeper::Admit(StreamId stream, const wire::Update& joiner, uint64_t rec
   for (size_t step = 0; step < n && peers < peers_max; ++step) {
     const size_t i = (start + step) % n;
     if (i == 0 || !table[i].is_up() || table[i].id() == joiner.id) continue;
-    view_.AppendFor(reader, static_cast<uint32_t>(i), true, &pieces);
+    view_.AppendFor(reader, table[i], true, &pieces);
     ++peers;
   }
   answer.tombstones = AppendTombstones(reader, &pieces);
@@ -207,7 +205,7 @@ bool Doorkeeper::AppendTombstones(wire::Level reader, std::string* pieces) const
   for (uint32_t i = 1; i < table.size(); ++i) {
     if (!table[i].is_tombstone() || turn_.now - table[i].since() >= max_age) continue;
     if (told++ == kTombstonesInAnswer || pieces->size() > kAnswerBytes) return true;
-    view_.AppendFor(reader, i, true, pieces);
+    view_.AppendFor(reader, table[i], true, pieces);
   }
   return false;
 }
@@ -251,28 +249,15 @@ void Doorkeeper::Check() const {
 }
 
 bool Door::Take(StreamId stream, Visitor* visitor) {
-  for (size_t i = 0; i < visitors_.size(); ++i) {
-    if (visitors_[i].stream != stream) continue;
-    *visitor = std::move(visitors_[i]);
-    visitors_.erase(visitors_.begin() + static_cast<std::ptrdiff_t>(i));
-    return true;
-  }
-  return false;
+  Visitor* found = FindBy(visitors_, &Visitor::stream, stream);
+  if (found == nullptr) return false;
+  *visitor = std::move(*found);
+  visitors_.erase(visitors_.begin() + (found - visitors_.data()));
+  return true;
 }
 
 void Door::Gone(StreamId stream) {
   std::erase_if(visitors_, [stream](const Visitor& v) { return v.stream == stream; });
-}
-
-bool Door::IsWaiting(StreamId stream) const {
-  return std::any_of(visitors_.begin(), visitors_.end(),
-                     [stream](const Visitor& v) { return v.stream == stream; });
-}
-
-bool Door::IsAboutClone(StreamId stream) const {
-  return std::any_of(visitors_.begin(), visitors_.end(), [stream](const Visitor& v) {
-    return v.stream == stream && v.holder == v.joiner.id;
-  });
 }
 
 Door::Decision Door::Decide(const Visitor& visitor, const ProbeAnswer& answer) {

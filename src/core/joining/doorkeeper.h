@@ -9,6 +9,7 @@
 #include "src/base/ids.h"
 #include "src/core/common/effects.h"
 #include "src/core/common/flight.h"
+#include "src/core/common/lists.h"
 #include "src/core/common/ports.h"
 #include "src/core/common/streams.h"
 #include "src/core/common/turn.h"
@@ -23,7 +24,7 @@ namespace muster::core {
 // door"). Each joiner waits while the holder is probed. The answer decides.
 class Door {
  public:
-  static constexpr size_t kMax = 128;
+  static constexpr size_t kMax = 128;  // further joiners are told to try again
 
   struct Visitor {
     StreamId stream = 0;
@@ -39,9 +40,9 @@ class Door {
   // Removes the joiner that waits on this stream; false if there is none (it went away).
   bool Take(StreamId stream, Visitor* visitor);
   void Gone(StreamId stream);
-  bool IsWaiting(StreamId stream) const;
-  // Whether the joiner has the same id as the holder. Then only the boot time tells them apart.
-  bool IsAboutClone(StreamId stream) const;
+  bool IsWaiting(StreamId stream) const {
+    return FindBy(visitors_, &Visitor::stream, stream) != nullptr;
+  }
   size_t size() const { return visitors_.size(); }
   const std::vector<Visitor>& all() const { return visitors_; }
 
@@ -56,18 +57,16 @@ class Door {
 // Admits or refuses joiners, and confirms to members that they have left. If another member has the
 // name, address or id of a joiner, that member is probed first. If it answers, the joiner is
 // refused. So is a joiner that cannot be reached where it says.
-class Doorkeeper {
+class Doorkeeper : public Part {
  public:
   Doorkeeper(Turn* turn, const View& view, Streams* streams, Hearing* hearing, Prober* prober,
              Claims* claims)
-      : turn_(*turn),
+      : Part(turn),
         view_(view),
         streams_(*streams),
         hearing_(*hearing),
         prober_(*prober),
         claims_(*claims) {}
-  Doorkeeper(const Doorkeeper&) = delete;
-  Doorkeeper& operator=(const Doorkeeper&) = delete;
 
   // False: the message is not a valid join, or not a valid leave. `recalled_epoch`: that of the
   // joiner in our last run; 0: none.
@@ -90,7 +89,7 @@ class Doorkeeper {
  private:
   // Finds the member that has the joiner's id, name or address. `is_cleared`: the id was checked
   // already.
-  bool FindHolder(const wire::Update& joiner, bool is_cleared, Door::Visitor* visitor) const;
+  bool FindHolder(bool is_cleared, Door::Visitor* visitor) const;
   void ProbeHolder(const Door::Visitor& visitor);
   void ProbeJoiner(const Door::Visitor& visitor);
   void Wait(const Door::Visitor& visitor);
@@ -98,7 +97,6 @@ class Doorkeeper {
   bool AppendTombstones(wire::Level reader, std::string* pieces) const;
   void Refuse(StreamId stream, wire::JoinVerdict verdict, const HostId& other);
 
-  Turn& turn_;
   const View& view_;
   Streams& streams_;
   Hearing& hearing_;

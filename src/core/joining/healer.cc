@@ -9,6 +9,7 @@
 namespace muster::core {
 namespace {
 
+// In a cluster of n, each member tries with probability kTriesPerSecond/n.
 constexpr Duration kTryEvery = Duration::Seconds(1);
 constexpr uint64_t kTriesPerSecond = 3;  // by the whole cluster
 

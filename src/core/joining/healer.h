@@ -10,12 +10,10 @@ namespace muster::core {
 
 // Finds lost members, so that partitions end by themselves. Now and then it tries a failed member,
 // or an address that no member has.
-class Healer {
+class Healer : public Part {
  public:
   Healer(Turn* turn, const View& view, Joining* joining, Prober* prober)
-      : turn_(*turn), view_(view), joining_(*joining), prober_(*prober) {}
-  Healer(const Healer&) = delete;
-  Healer& operator=(const Healer&) = delete;
+      : Part(turn), view_(view), joining_(*joining), prober_(*prober) {}
 
   // Some member may be lost now. Checks after `wait`.
   void Consider(Duration wait);
@@ -27,7 +25,6 @@ class Healer {
  private:
   bool IsNeeded() const;
 
-  Turn& turn_;
   const View& view_;
   Joining& joining_;
   Prober& prober_;

@@ -6,26 +6,19 @@
 #include <map>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "src/base/check.h"
 
 namespace muster::core {
-namespace {
-
-bool Contains(const std::vector<Address>& addresses, const Address& address) {
-  return std::find(addresses.begin(), addresses.end(), address) != addresses.end();
-}
-
-}  // namespace
 
 void Joiner::SetSeeds(TimePoint now, std::vector<Address> configured,
                       std::vector<Address> remembered) {
-  const auto drop_self = [this](std::vector<Address>* list) { std::erase(*list, self_); };
-  drop_self(&configured);
-  drop_self(&remembered);
-  std::erase_if(remembered, [&](const Address& a) { return Contains(configured, a); });
+  std::erase(configured, self_);
+  std::erase(remembered, self_);
+  std::erase_if(remembered, [&](const Address& a) { return absl::c_linear_search(configured, a); });
   bool has_new = false;
-  for (const Address& address : configured) has_new |= !Contains(configured_, address);
-  for (const Address& address : remembered) has_new |= !Contains(remembered_, address);
+  for (const Address& address : configured) has_new |= !absl::c_linear_search(configured_, address);
+  for (const Address& address : remembered) has_new |= !absl::c_linear_search(remembered_, address);
   configured_ = std::move(configured);
   remembered_ = std::move(remembered);
   if (has_new && !joined_) next_round_ = now;
@@ -50,13 +43,6 @@ void Joiner::RetrySoon(TimePoint now) {
   if (!joined_) next_round_ = std::min(next_round_, now + kSoon);
 }
 
-const Joiner::Attempt* Joiner::Find(StreamId stream) const {
-  for (const Attempt& attempt : attempts_) {
-    if (attempt.stream == stream) return &attempt;
-  }
-  return nullptr;
-}
-
 bool Joiner::IsTrying(const Address& address) const {
   return std::any_of(attempts_.begin(), attempts_.end(), [&](const Attempt& attempt) {
     return attempt.request == 0 && attempt.address == address;
@@ -69,17 +55,14 @@ size_t Joiner::hint_attempts() const {
 }
 
 Joiner::Attempt Joiner::Finish(StreamId stream, const std::string& error) {
-  auto it = std::find_if(attempts_.begin(), attempts_.end(),
-                         [stream](const Attempt& attempt) { return attempt.stream == stream; });
-  MUSTER_CHECK(it != attempts_.end());
-  const Attempt attempt = *it;
-  attempts_.erase(it);
+  const Attempt* found = Find(stream);
+  MUSTER_CHECK(found != nullptr);
+  const Attempt attempt = *found;
+  attempts_.erase(attempts_.begin() + (found - attempts_.data()));
   if (!error.empty() && !joined_) {
     last_error_ = error;
-    if (attempt.request == 0 && !std::any_of(attempts_.begin(), attempts_.end(),
-                                             [](const Attempt& a) { return a.request == 0; })) {
-      ++failed_rounds_;
-    }
+    const bool does_round_go_on = FindBy(attempts_, &Attempt::request, 0u) != nullptr;
+    if (attempt.request == 0 && !does_round_go_on) ++failed_rounds_;
   }
   return attempt;
 }
@@ -89,8 +72,6 @@ void Joiner::Joined() {
   next_round_ = TimePoint::Never();
   last_error_.clear();
 }
-
-bool Joiner::IsConfigured(const Address& address) const { return Contains(configured_, address); }
 
 void Hints::Set(TimePoint now, std::vector<Address> addresses, size_t members_up) {
   addresses_ = std::move(addresses);

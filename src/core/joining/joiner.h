@@ -10,6 +10,7 @@
 #include "src/base/rng.h"
 #include "src/base/time.h"
 #include "src/core/common/effects.h"
+#include "src/core/common/lists.h"
 
 namespace muster::core {
 
@@ -17,7 +18,7 @@ namespace muster::core {
 // each attempt ended. `Joining` opens the streams.
 class Joiner {
  public:
-  static constexpr size_t kParallelMax = 16;
+  static constexpr size_t kParallelMax = 16;  // seeds tried at once
 
   struct Attempt {
     StreamId stream = 0;
@@ -46,7 +47,7 @@ class Joiner {
   void RetrySoon(TimePoint now);
 
   void Started(const Attempt& attempt) { attempts_.push_back(attempt); }
-  const Attempt* Find(StreamId stream) const;
+  const Attempt* Find(StreamId stream) const { return FindBy(attempts_, &Attempt::stream, stream); }
   const std::vector<Attempt>& attempts() const { return attempts_; }
   bool IsTrying(const Address& address) const;
   size_t hint_attempts() const;
@@ -57,7 +58,6 @@ class Joiner {
   // Whether at least one whole round has failed.
   bool HasFailedRound() const { return failed_rounds_ > 0; }
   const std::string& last_error() const { return last_error_; }
-  bool IsConfigured(const Address& address) const;
 
  private:
   Address self_;
@@ -72,7 +72,7 @@ class Joiner {
   std::string last_error_;
 
   static constexpr Duration kFirstRetry = Duration::Millis(50);
-  static constexpr Duration kSoon = Duration::Millis(200);
+  static constexpr Duration kSoon = Duration::Millis(200);  // after a busy member
 };
 
 // Addresses of possible members from a datastore, most promising first, and the pace at which they

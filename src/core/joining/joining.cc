@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "src/base/check.h"
+#include "src/core/common/lists.h"
 
 namespace muster::core {
 namespace {
@@ -101,9 +103,8 @@ absl::StatusOr<uint64_t> Joining::Join(absl::Span<const Address> addresses) {
 }
 
 void Joining::Try(const Address& address, uint64_t request) {
-  const std::vector<Address>& hints = hints_.addresses();
-  const bool is_wanted = request != 0 || joiner_.IsConfigured(address) ||
-                         std::find(hints.begin(), hints.end(), address) != hints.end();
+  const bool is_wanted = request != 0 || absl::c_linear_search(joiner_.configured(), address) ||
+                         absl::c_linear_search(hints_.addresses(), address);
   const HostId target = is_wanted ? HostId() : RememberedAt(address);
   Start({.address = address, .request = request, .target = target}, turn_.options.stream_budget);
 }
@@ -170,7 +171,7 @@ void Joining::OnStreamOpened(StreamId stream) {
   wire::StreamMessage& join = turn_.out.DraftFrame(wire::StreamType::kJoin);
   join.cluster = turn_.identity.cluster;
   join.target = joiner_.Find(stream)->target;
-  view_.AppendTold(0, true, &turn_.out.pieces());
+  view_.AppendTold(view_.table().self(), true, &turn_.out.pieces());
   turn_.out.SendFrame(stream);
 }
 
@@ -179,8 +180,7 @@ bool Joining::OnAnswer(StreamId stream, const wire::StreamMessage& answer) {
     joiner_.Joined();
     hints_.Stop();
     const bool is_held_down =
-        std::any_of(answer.updates.begin(), answer.updates.end(),
-                    [this](const wire::Update& claim) { return claim.id == turn_.identity.id; });
+        FindBy(answer.updates, &wire::Update::id, turn_.identity.id) != nullptr;
     if (!is_held_down) rejoin_at_ = TimePoint::Never();
     return true;
   }

@@ -21,16 +21,14 @@
 namespace muster::core {
 
 // Joins a cluster: dials seeds, hints, and addresses that a user names, until one admits us.
-class Joining {
+class Joining : public Part {
  public:
   Joining(Turn* turn, const View& view, Streams* streams)
-      : turn_(*turn),
+      : Part(turn),
         view_(view),
         streams_(*streams),
         joiner_(turn->identity.attributes.address, turn->options.join_retry_max),
         remembers_until_(turn->now + turn->options.recall_patience()) {}
-  Joining(const Joining&) = delete;
-  Joining& operator=(const Joining&) = delete;
 
   // A member of the last run. From the next SetSeeds on, it is dialled by its id.
   void Remember(const HostId& id, const Address& address) { former_.emplace(address, id); }
@@ -77,7 +75,6 @@ class Joining {
   void EndAttempt(StreamId stream, const std::string& error, const HostId& holder = HostId(),
                   bool is_final = false);
 
-  Turn& turn_;
   const View& view_;
   Streams& streams_;
   Joiner joiner_;

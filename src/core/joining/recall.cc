@@ -43,7 +43,7 @@ std::vector<const wire::Update*> ChooseDialled(const std::vector<wire::Update>& 
 
 Recall::Recall(Turn* turn, const View& view, Hearing* hearing, Joining* joining, Claims* claims,
                const std::vector<wire::Update>& former)
-    : turn_(*turn),
+    : Part(turn),
       view_(view),
       hearing_(*hearing),
       joining_(*joining),
@@ -75,7 +75,7 @@ std::vector<wire::Update> Recall::Memory(size_t max) const {
   const MemberTable& table = view_.table();
   for (uint32_t i = 1; i < table.size() && memory.size() < max; ++i) {
     if (table[i].state == wire::State::kPruned || table[i].is_nameless()) continue;
-    memory.push_back(view_.Told(i, false));
+    memory.push_back(view_.Told(table[i], false));
     memory.back().attributes = table[i].attributes();
   }
   for (const auto& [id, member] : former_) {

@@ -19,13 +19,11 @@ namespace muster::core {
 
 // The members of the last run that the table does not have yet (FORMER.md, "After a restart"). It
 // waits for them, and then states them as failed.
-class Recall {
+class Recall : public Part {
  public:
   // `former`: what Memory() returned in the last run.
   Recall(Turn* turn, const View& view, Hearing* hearing, Joining* joining, Claims* claims,
          const std::vector<wire::Update>& former);
-  Recall(const Recall&) = delete;
-  Recall& operator=(const Recall&) = delete;
 
   // What the next run should know, of at most `max` members.
   std::vector<wire::Update> Memory(size_t max) const;
@@ -60,7 +58,6 @@ class Recall {
   void StateReplaced();
   bool IsSpeaker() const;
 
-  Turn& turn_;
   const View& view_;
   Hearing& hearing_;
   Joining& joining_;

@@ -59,7 +59,8 @@ void Successors::Run() {
   if (turn_.is_leaving() || view_.table().count(wire::State::kFailed) == 0) return;
   std::vector<wire::Update> claims;  // a claim can move members
   for (const uint32_t index : FindReplaced(view_.table())) {
-    claims.push_back(view_.Replaced(index));
+    claims.push_back(
+        view_.ClaimOn(view_.table()[index], wire::State::kLeft, wire::Reason::kReplaced));
   }
   for (const wire::Update& claim : claims) claims_.State(claim);
 }

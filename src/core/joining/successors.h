@@ -10,12 +10,10 @@ namespace muster::core {
 
 // A name and an address belong to the host that took them last. This part states a failed member
 // that had them as left (FORMER.md, "Replaced hosts").
-class Successors {
+class Successors : public Part {
  public:
   Successors(Turn* turn, const View& view, Claims* claims)
-      : turn_(*turn), view_(view), claims_(*claims) {}
-  Successors(const Successors&) = delete;
-  Successors& operator=(const Successors&) = delete;
+      : Part(turn), view_(view), claims_(*claims) {}
 
   void OnChange(const Change& change, const wire::Update& claim);
 
@@ -23,7 +21,6 @@ class Successors {
   void Run();
 
  private:
-  Turn& turn_;
   const View& view_;
   Claims& claims_;
   TimePoint look_at_ = TimePoint::Never();

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "src/core/common/lists.h"
+
 namespace muster::core {
 namespace {
 
@@ -11,12 +13,11 @@ Evidence::Tcp ResultOf(const Flight& flight) {
 }
 
 void AddRelay(const Flight::Relay& relay, std::vector<Evidence::Relay>* relays) {
-  for (Evidence::Relay& known : *relays) {
-    if (known.id != relay.id) continue;
-    known.has_tried |= relay.nacked;
-    return;
+  if (Evidence::Relay* known = FindBy(*relays, &Evidence::Relay::id, relay.id)) {
+    known->has_tried |= relay.nacked;
+  } else if (relays->size() < Evidence::kRelaysMax) {
+    relays->push_back({relay.id, relay.nacked});
   }
-  if (relays->size() < Evidence::kRelaysMax) relays->push_back({relay.id, relay.nacked});
 }
 
 bool LedToNothing(const Evidence& evidence) {

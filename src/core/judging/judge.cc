@@ -37,11 +37,21 @@ Duration RepeatEvery(const Options& options) {
   return std::min(Duration::Millis(250), options.tolerance / 16);
 }
 
+// A member heard within this many periods replaces an observer that does not vote.
+constexpr int64_t kReplacementPeriods = 10;
+// Votes that an accuser needs, with its own. If it has heard fewer members since the silence began,
+// that many are enough.
+constexpr size_t kVotesWanted = 3;
+// Voters that do not observe the suspect: all in a small cluster, and more if the suspect says that
+// only some can reach it.
+constexpr size_t kOthers = 6;
+constexpr size_t kOthersAtMost = 16;
+
 }  // namespace
 
 Judge::Judge(Turn* turn, View* view, const Hearing& hearing, Rounds* rounds, Prober* prober,
              SickList* sick, const PeerCells& peers, Claims* claims)
-    : turn_(*turn),
+    : Part(turn),
       view_(*view),
       hearing_(hearing),
       rounds_(*rounds),
@@ -135,8 +145,8 @@ void Judge::Accuse(const Flight& flight) {
   }
   const TimePoint began = SilenceBegan(flight);
   ++turn_.stats.suspicions;
-  Suspicion& suspicion = suspicions_.Open(turn_.now, flight.target, member->incarnation, true,
-                                          turn_.self_tag(), began, began + WindowFor(flight));
+  Suspicion& suspicion =
+      suspicions_.Open(turn_.now, flight.target, true, began, began + WindowFor(flight));
   view_.NoteSilence(flight.target, began);
   suspicion.path_proven |= flight.stream_refused;
   suspicion.is_accepted |= flight.stream_accepted;
@@ -148,15 +158,13 @@ void Judge::Accuse(const Flight& flight) {
 }
 
 void Judge::Witness(const Flight& flight) {
-  const MemberView* member = view_.Find(flight.target);
-  if (member == nullptr || !turn_.MayAccuse()) return;
+  if (view_.Find(flight.target) == nullptr || !turn_.MayAccuse()) return;
   const Duration tolerance = ToleranceOf(flight.target);
   const TimePoint began = SilenceBegan(flight);
   const TimePoint window_end = began + std::min(tolerance * 2, tolerance + kWitnessLag);
   Suspicion* open = suspicions_.Find(flight.target);
   if (open == nullptr) {
-    open = &suspicions_.Open(turn_.now, flight.target, member->incarnation, false, 0, began,
-                             window_end);
+    open = &suspicions_.Open(turn_.now, flight.target, false, began, window_end);
     view_.NoteSilence(flight.target, began);
   } else if (open->accuser || open->witness) {
     return Testify(flight);
@@ -171,28 +179,22 @@ void Judge::Witness(const Flight& flight) {
 }
 
 void Judge::Announce(const HostId& subject) {
-  const int64_t index = view_.table().IndexOf(subject);
-  if (index <= 0) return;
-  wire::Update claim = view_.table().ToUpdate(static_cast<uint32_t>(index), false);
-  if (claim.state != wire::State::kAlive) return;
-  claim.state = wire::State::kSuspect;
-  claim.by = turn_.self_tag();
-  claim.reason = wire::Reason::kNoAnswer;
-  claims_.State(claim);
+  const MemberView* member = view_.FindOther(subject);
+  if (member == nullptr || member->state != wire::State::kAlive) return;
+  claims_.State(view_.ClaimOn(*member, wire::State::kSuspect, wire::Reason::kNoAnswer));
 }
 
 void Judge::OnSuspicionOfOthers(const HostId& id, const wire::Update& claim) {
   const Duration tolerance = ToleranceOf(id);
   const TimePoint began = turn_.now - std::min(Duration::Millis(claim.elapsed_ms), tolerance);
   if (Suspicion* open = suspicions_.Find(id)) {
-    if (open->by == 0) open->by = claim.by;
     // Our failed probe was before the accuser's first one, so it belongs to an earlier silence.
     if (!open->accuser && claim.elapsed_ms != 0 && open->began < began) {
       BeginSilenceAnew(*open, began);
     }
     return;
   }
-  suspicions_.Open(turn_.now, id, claim.incarnation, false, claim.by, began, began + tolerance * 2);
+  suspicions_.Open(turn_.now, id, false, began, began + tolerance * 2);
   view_.NoteSilence(id, began);
 }
 
@@ -351,14 +353,9 @@ void Judge::EndLastLook(const Flight& look) {
 void Judge::Pronounce(const HostId& subject, wire::Reason reason) {
   ++turn_.stats.verdicts;
   if (sick_.IsFlapping(subject)) return sick_.Bar(subject, wire::Reason::kFlapping);
-  const int64_t index = view_.table().IndexOf(subject);
-  MUSTER_CHECK(index > 0);
-  wire::Update claim = view_.table().ToUpdate(static_cast<uint32_t>(index), false);
-  claim.state = wire::State::kFailed;
-  claim.by = turn_.self_tag();
-  claim.reason = reason;
-  claim.age_s = 0;
-  claims_.State(claim);
+  const MemberView* member = view_.FindOther(subject);
+  MUSTER_CHECK(member != nullptr);
+  claims_.State(view_.ClaimOn(*member, wire::State::kFailed, reason));
 }
 
 void Judge::OnChange(const Change& change, const wire::Update& claim) {
@@ -369,11 +366,7 @@ void Judge::OnChange(const Change& change, const wire::Update& claim) {
     if (member.state == wire::State::kAlive && suspicion->accuser) {
       backoff_.Refuted(turn_.now, id);
     }
-    if (member.state == wire::State::kSuspect) {
-      suspicion->incarnation = member.incarnation;
-    } else {
-      Close(id, EndIn(member.state));
-    }
+    if (member.state != wire::State::kSuspect) Close(id, EndIn(member.state));
   }
   TestifyIfLossy(member);
   if (member.state != wire::State::kSuspect) return;
@@ -390,21 +383,7 @@ void Judge::Check() const {
   }
 }
 
-// The votes of a member's other observers (README.md, "Votes"), and the evidence for users.
-
-namespace {
-
-// A member heard within this many periods replaces an observer that does not vote.
-constexpr int64_t kReplacementPeriods = 10;
-// Votes that an accuser needs, with its own. If it has heard fewer members since the silence began,
-// that many are enough.
-constexpr size_t kVotesWanted = 3;
-// Voters that do not observe the suspect: all in a small cluster, and more if the suspect says that
-// only some can reach it.
-constexpr size_t kOthers = 6;
-constexpr size_t kOthersAtMost = 16;
-
-}  // namespace
+// ---- The votes of a member's other observers (README.md, "Votes") ----
 
 bool Judge::HasEnoughVotes(const Suspicion& suspicion) const {
   // At first nobody can have been heard since the silence began. So count earlier messages too.

@@ -1,7 +1,5 @@
 #pragma once
 
-#include <cstddef>
-
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/core/common/evidence.h"
@@ -36,12 +34,10 @@ namespace muster::core {
 //
 // The accuser can fail, too. So a *witness*, an observer that voted for the verdict, acts a little
 // later. All others wait 2 T. Each of them takes its own last look first.
-class Judge {
+class Judge : public Part {
  public:
   Judge(Turn* turn, View* view, const Hearing& hearing, Rounds* rounds, Prober* prober,
         SickList* sick, const PeerCells& peers, Claims* claims);
-  Judge(const Judge&) = delete;
-  Judge& operator=(const Judge&) = delete;
 
   // ---- Evidence ----
   // A probe got no answer on any path.
@@ -103,7 +99,6 @@ class Judge {
   Duration WindowFor(const Flight& flight) const;
   TimePoint SilenceBegan(const Flight& flight) const;
 
-  Turn& turn_;
   View& view_;
   const Hearing& hearing_;
   Rounds& rounds_;

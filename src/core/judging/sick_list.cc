@@ -70,14 +70,10 @@ void SickList::ConsiderBar(const HostId& id) {
 }
 
 void SickList::Bar(const HostId& id, wire::Reason reason) {
-  const int64_t index = view_.table().IndexOf(id);
-  if (index <= 0) return;
-  wire::Update claim = view_.table().ToUpdate(static_cast<uint32_t>(index), false);
+  const MemberView* member = view_.FindOther(id);
+  if (member == nullptr) return;
+  wire::Update claim = view_.ClaimOn(*member, wire::State::kFailed, reason);
   claim.incarnation = claim.incarnation.Barred();
-  claim.state = wire::State::kFailed;
-  claim.by = turn_.self_tag();
-  claim.reason = reason;
-  claim.age_s = 0;
   ++turn_.stats.bars;
   claims_.State(claim);
 }

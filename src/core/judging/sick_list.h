@@ -14,12 +14,10 @@ namespace muster::core {
 
 // Finds members that run but are sick, and bars them. They lose many packets, or fail again and
 // again.
-class SickList {
+class SickList : public Part {
  public:
   SickList(Turn* turn, const View& view, Rounds* rounds, const LossHistory& losses, Claims* claims)
-      : turn_(*turn), view_(view), rounds_(*rounds), losses_(losses), claims_(*claims) {}
-  SickList(const SickList&) = delete;
-  SickList& operator=(const SickList&) = delete;
+      : Part(turn), view_(view), rounds_(*rounds), losses_(losses), claims_(*claims) {}
 
   // The loss history of a member has changed.
   void Review(const HostId& id);
@@ -39,7 +37,6 @@ class SickList {
   void TellObservers(const HostId& id);
   void ConsiderBar(const HostId& id);
 
-  Turn& turn_;
   const View& view_;
   Rounds& rounds_;
   const LossHistory& losses_;

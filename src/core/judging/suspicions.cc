@@ -17,17 +17,14 @@ wire::Reason Suspicion::Cause() const {
   return is_accepted ? wire::Reason::kProcessFrozen : wire::Reason::kHostUnreachable;
 }
 
-Suspicion& Suspicions::Open(TimePoint now, const HostId& subject, Incarnation incarnation,
-                            bool accuser, uint32_t by, TimePoint began, TimePoint window_end) {
+Suspicion& Suspicions::Open(TimePoint now, const HostId& subject, bool accuser, TimePoint began,
+                            TimePoint window_end) {
   Suspicion* open = Find(subject);
   if (open == nullptr) {
     index_.Insert(subject, all_.size());
-    all_.emplace_back();
-    open = &all_.back();
+    open = &all_.emplace_back();
     open->subject = subject;
-    open->by = by;
   }
-  open->incarnation = incarnation;
   open->accuser = open->accuser || accuser;
   open->began = began;
   open->window_end = window_end;
@@ -38,9 +35,9 @@ Suspicion& Suspicions::Open(TimePoint now, const HostId& subject, Incarnation in
   return *open;
 }
 
-bool Suspicions::Close(const HostId& subject) {
+void Suspicions::Close(const HostId& subject) {
   const size_t* position = index_.Find(subject);
-  if (position == nullptr) return false;
+  if (position == nullptr) return;
   const size_t gap = *position;
   index_.Erase(subject);
   deadlines_.Clear(subject);
@@ -49,7 +46,6 @@ bool Suspicions::Close(const HostId& subject) {
     index_[all_[gap].subject] = gap;
   }
   all_.pop_back();
-  return true;
 }
 
 Suspicion* Suspicions::Find(const HostId& subject) {

@@ -16,12 +16,10 @@ namespace muster::core {
 // `Judge` sends the probes.
 struct Suspicion {
   HostId subject;
-  Incarnation incarnation;
   // We were the first whose probe failed. So we keep probing, ask for votes, and may give the
   // verdict first.
   bool accuser = false;
   bool witness = false;   // our probe failed too, after another member's
-  uint32_t by = 0;        // first 32 bits of the first accuser's id
   TimePoint began;        // start of the silence (Judge::SilenceBegan)
   TimePoint window_end;   // the earliest verdict
   TimePoint next_repeat;  // the accuser's next probe
@@ -41,6 +39,8 @@ struct Suspicion {
   bool is_accepted = false;  // the subject's host accepted a connection, but nobody answered
   int punctual_unanswered = 0;  // probes on all paths that left in time and got no answer
 
+  // Whether our own path works: the host refused, or two round trips began kTripsApart apart and
+  // the last one is at most 2.5 periods old.
   bool GateMet(TimePoint now, Duration period) const;
   // Why the subject is silent: what its host did with our connections.
   wire::Reason Cause() const;
@@ -68,9 +68,9 @@ class Suspicions {
 
   // Opens a suspicion, or makes us the accuser in an open one. An accuser's window counts from its
   // own first failed probe.
-  Suspicion& Open(TimePoint now, const HostId& subject, Incarnation incarnation, bool accuser,
-                  uint32_t by, TimePoint began, TimePoint window_end);
-  bool Close(const HostId& subject);
+  Suspicion& Open(TimePoint now, const HostId& subject, bool accuser, TimePoint began,
+                  TimePoint window_end);
+  void Close(const HostId& subject);
   Suspicion* Find(const HostId& subject);
   size_t size() const { return all_.size(); }
   const std::vector<Suspicion>& all() const { return all_; }

@@ -5,6 +5,15 @@
 #include "src/base/check.h"
 
 namespace muster::core {
+namespace {
+
+// How often, and how far apart, the member is asked.
+constexpr int kTries = 3;
+constexpr Duration kAskEvery = Duration::Millis(170);
+// Further claims are ignored. A table exchange brings them again.
+constexpr size_t kMax = 256;
+
+}  // namespace
 
 void Voter::OnRequest(const Source& source, const wire::Packet& request) {
   const MemberView* asker = view_.Find(source.sender);
@@ -54,16 +63,6 @@ void Voter::Send(const HostId& subject, wire::Vote vote) {
     turn_.out.Send(duty.asker);
   }
 }
-
-namespace {
-
-// How often, and how far apart, the member is asked.
-constexpr int kTries = 3;
-constexpr Duration kAskEvery = Duration::Millis(170);
-// Further claims are ignored. A table exchange brings them again.
-constexpr size_t kMax = 256;
-
-}  // namespace
 
 void Challenger::Challenge(const wire::Update& claim, const Source& source) {
   for (Open& open : all_) {

@@ -16,12 +16,10 @@
 namespace muster::core {
 
 // Votes when another member accuses a third one: probes the accused member and sends the result.
-class Voter {
+class Voter : public Part {
  public:
   Voter(Turn* turn, const View& view, const Hearing& hearing, Prober* prober, Judge* judge)
-      : turn_(*turn), view_(view), hearing_(hearing), prober_(*prober), judge_(*judge) {}
-  Voter(const Voter&) = delete;
-  Voter& operator=(const Voter&) = delete;
+      : Part(turn), view_(view), hearing_(hearing), prober_(*prober), judge_(*judge) {}
 
   void OnRequest(const Source& source, const wire::Packet& request);
   void OnProbeEnded(const Flight& flight, const ProbeAnswer& answer);
@@ -30,7 +28,6 @@ class Voter {
  private:
   void Send(const HostId& subject, wire::Vote vote);
 
-  Turn& turn_;
   const View& view_;
   const Hearing& hearing_;
   Prober& prober_;
@@ -40,12 +37,10 @@ class Voter {
 
 // Asks a member about a claim that it has failed, before this node believes it. This is for members
 // that are alive here and were not suspected.
-class Challenger {
+class Challenger : public Part {
  public:
   Challenger(Turn* turn, const View& view, Claims* claims)
-      : turn_(*turn), view_(view), claims_(*claims) {}
-  Challenger(const Challenger&) = delete;
-  Challenger& operator=(const Challenger&) = delete;
+      : Part(turn), view_(view), claims_(*claims) {}
 
   void Challenge(const wire::Update& claim, const Source& source);
   // Waits longer for answers that could not be read while the host stood still.
@@ -64,7 +59,6 @@ class Challenger {
   };
   void Ask(const Open& challenge);
 
-  Turn& turn_;
   const View& view_;
   Claims& claims_;
   std::vector<Open> all_;

@@ -1,32 +1,25 @@
 #include "src/core/judging/votes.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace muster::core {
 
-bool Ballot::Knows(const HostId& id) const {
-  return std::any_of(voters_.begin(), voters_.end(),
-                     [&id](const Voter& voter) { return voter.id == id; });
-}
-
 void Ballot::Ask(const HostId& id, uint32_t sequence) {
-  for (Voter& voter : voters_) {
-    if (voter.id != id) continue;
-    voter.sequence = sequence;
-    voter.is_awaited = true;
-    return;
+  if (Voter* voter = FindBy(voters_, &Voter::id, id)) {
+    voter->sequence = sequence;
+    voter->is_awaited = true;
+  } else if (!full()) {
+    voters_.push_back({id, sequence});
   }
-  if (!full()) voters_.push_back({id, sequence});
 }
 
 bool Ballot::Count(const HostId& id, uint32_t sequence, wire::Vote vote) {
-  for (Voter& voter : voters_) {
-    if (voter.id != id || voter.sequence != sequence || !voter.is_awaited) continue;
-    voter.is_awaited = false;
-    voter.vote = vote;
-    return true;
-  }
-  return false;
+  Voter* voter = FindBy(voters_, &Voter::id, id);
+  if (voter == nullptr || voter->sequence != sequence || !voter->is_awaited) return false;
+  voter->is_awaited = false;
+  voter->vote = vote;
+  return true;
 }
 
 int Ballot::Votes(wire::Vote vote) const {
@@ -35,14 +28,11 @@ int Ballot::Votes(wire::Vote vote) const {
 }
 
 bool VoteDuties::Take(const HostId& subject, Duty* duty) {
-  for (size_t i = 0; i < duties_.size(); ++i) {
-    if (duties_[i].subject != subject) continue;
-    *duty = duties_[i];
-    duties_[i] = duties_.back();
-    duties_.pop_back();
-    return true;
-  }
-  return false;
+  Duty* found = FindBy(duties_, &Duty::subject, subject);
+  if (found == nullptr) return false;
+  *duty = std::exchange(*found, duties_.back());
+  duties_.pop_back();
+  return true;
 }
 
 void LossyVotes::Note(TimePoint now, const HostId& subject, const HostId& voter) {

@@ -7,6 +7,7 @@
 #include "src/base/address.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
+#include "src/core/common/lists.h"
 #include "src/wire/message.h"
 
 namespace muster::core {
@@ -28,7 +29,7 @@ class Ballot {
   };
 
   bool full() const { return voters_.size() >= kVotersMax; }
-  bool Knows(const HostId& id) const;
+  bool Knows(const HostId& id) const { return FindBy(voters_, &Voter::id, id) != nullptr; }
   // Notes that `id` was asked, for the first time or again.
   void Ask(const HostId& id, uint32_t sequence);
   // False if the vote answers no request, or one that was already answered.

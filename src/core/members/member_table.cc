@@ -1,6 +1,7 @@
 #include "src/core/members/member_table.h"
 
 #include <algorithm>
+#include <compare>
 #include <iterator>
 #include <string>
 #include <string_view>
@@ -12,7 +13,6 @@
 #include "src/base/hash.h"
 #include "src/base/lookup_map.h"
 #include "src/core/common/seeded_bug.h"
-#include "src/core/members/merge_rules.h"
 #include "src/core/members/rtt.h"
 #include "src/wire/attributes.h"
 
@@ -29,7 +29,48 @@ int64_t VerdictTime(TimePoint now, const wire::Update& update) {
   return (now - Duration::Seconds(update.age_s)).micros();
 }
 
+int Sign(std::strong_ordering order) { return order < 0 ? -1 : order > 0 ? 1 : 0; }
+
+// The positions of the live members whose attributes `fit`.
+template <typename Fits>
+std::vector<uint32_t> FindLive(const std::vector<MemberView>& members, Fits fits) {
+  std::vector<uint32_t> found;
+  for (uint32_t i = 0; i < members.size(); ++i) {
+    if (!members[i].is_tombstone() && fits(members[i].attributes())) found.push_back(i);
+  }
+  return found;
+}
+
 }  // namespace
+
+int CompareClaims(const Claim& a, const Claim& b) {
+  std::strong_ordering order = a.incarnation <=> b.incarnation;
+  if (HasBug(SeededBug::kIgnoresEpoch)) order = a.incarnation.counter() <=> b.incarnation.counter();
+  if (HasBug(SeededBug::kRevives) && order == 0 && a.state != b.state) {
+    if (a.state == State::kAlive && b.state == State::kFailed) return 1;
+    if (b.state == State::kAlive && a.state == State::kFailed) return -1;
+  }
+  return Sign(order != 0 ? order : a.state <=> b.state);
+}
+
+int CompareAttributes(const wire::Attributes& a, const wire::Attributes& b) {
+  const auto fields = [](const wire::Attributes& of) {
+    return std::tie(of.name, of.address, of.tags, of.boot, of.tolerance_ms, of.notes,
+                    of.restart_grace_ms, of.agent, of.more);
+  };
+  return Sign(fields(a) <=> fields(b));
+}
+
+wire::Update MemberView::ToUpdate(bool full) const {
+  wire::Update update;
+  update.id = id();
+  update.incarnation = incarnation;
+  update.state = state;
+  update.attributes_hash = attributes_hash();
+  if (full && update.attributes_hash != 0) update.attributes = attributes();
+  update.reason = reason;
+  return update;
+}
 
 uint64_t LiveHash(const MemberView& member) {
   const uint64_t hash = HashCombine(member.id().Hash(), member.incarnation.raw());
@@ -61,10 +102,6 @@ int64_t MemberTable::IndexOf(const HostId& id) const {
   const int64_t index = index_.Find(id, members_);
   if (index >= 0) last_found_ = static_cast<size_t>(index);
   return index;
-}
-
-size_t MemberTable::tombstone_count() const {
-  return count(State::kFailed) + count(State::kLeft) + count(State::kPruned);
 }
 
 void MemberTable::Count(const MemberView& member, int sign) {
@@ -180,9 +217,7 @@ void MemberTable::Raise(TimePoint now, const wire::Update& update, MemberView* m
   } else if (update.state != member->state) {
     member->since_us = now.micros();
   }
-  if (is_tombstone) {
-    member->health = 0;
-  }
+  if (is_tombstone) member->health = 0;
   member->incarnation = update.incarnation;
   member->state = update.state;
   member->reason = update.reason;
@@ -317,56 +352,26 @@ void MemberTable::AddRttSample(uint32_t index, Duration rtt) {
   core::AddRttSample(rtt, &members_[index]);
 }
 
-wire::Update MemberTable::ToUpdate(uint32_t index, bool full) const {
-  const MemberView& member = members_[index];
-  wire::Update update;
-  update.id = member.id();
-  update.incarnation = member.incarnation;
-  update.state = member.state;
-  update.attributes_hash = member.attributes_hash();
-  if (full && update.attributes_hash != 0) update.attributes = member.attributes();
-  update.reason = member.reason;
-  return update;
-}
-
 size_t MemberTable::BytesUsed() const {
   return sizeof(*this) + members_.capacity() * sizeof(MemberView) + index_.BytesUsed() +
          by_name_.capacity() * sizeof(uint32_t);
 }
 
-// The part of MemberTable that deals with names and addresses.
-
-namespace {
-
-bool IsLive(const MemberView& member) { return !member.is_tombstone(); }
-
-}  // namespace
+// ---- Names and addresses ----
 
 std::vector<uint32_t> MemberTable::FindByName(std::string_view name) const {
-  std::vector<uint32_t> found;
-  for (size_t i = 0; i < members_.size(); ++i) {
-    if (IsLive(members_[i]) && members_[i].attributes().name == name) {
-      found.push_back(static_cast<uint32_t>(i));
-    }
-  }
-  return found;
+  return FindLive(members_, [&](const wire::Attributes& its) { return its.name == name; });
 }
 
 std::vector<uint32_t> MemberTable::FindByAddress(const Address& address) const {
-  std::vector<uint32_t> found;
-  for (size_t i = 0; i < members_.size(); ++i) {
-    if (IsLive(members_[i]) && members_[i].attributes().address == address) {
-      found.push_back(static_cast<uint32_t>(i));
-    }
-  }
-  return found;
+  return FindLive(members_, [&](const wire::Attributes& its) { return its.address == address; });
 }
 
 void MemberTable::SortNames() const {
   by_name_.clear();
   by_name_.reserve(members_.size() - tombstone_count());
   for (size_t i = 0; i < members_.size(); ++i) {
-    if (IsLive(members_[i])) by_name_.push_back(static_cast<uint32_t>(i));
+    if (!members_[i].is_tombstone()) by_name_.push_back(static_cast<uint32_t>(i));
   }
   std::sort(by_name_.begin(), by_name_.end(), [this](uint32_t a, uint32_t b) {
     return std::tie(members_[a].attributes().name, members_[a].id()) <
@@ -406,12 +411,12 @@ std::vector<uint32_t> MemberTable::WithNamesakes(const std::vector<uint32_t>& am
   LookupMap<std::string_view, size_t> counts;
   for (const uint32_t i : among) counts[members_[i].attributes().name] = 0;
   for (const MemberView& member : members_) {
-    if (!IsLive(member)) continue;
+    if (member.is_tombstone()) continue;
     if (size_t* count = counts.Find(member.attributes().name); count != nullptr) ++*count;
   }
   std::vector<uint32_t> shared;
   for (const uint32_t i : among) {
-    const size_t own = IsLive(members_[i]) ? 1 : 0;
+    const size_t own = members_[i].is_tombstone() ? 0 : 1;
     if (counts[members_[i].attributes().name] > own) shared.push_back(i);
   }
   return shared;

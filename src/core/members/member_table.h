@@ -15,6 +15,22 @@
 
 namespace muster::core {
 
+// A claim about one member, or what the table has of it.
+struct Claim {
+  Incarnation incarnation;
+  wire::State state = wire::State::kAlive;
+};
+
+// The order of claims about one member (README.md, "Claims"): incarnations first, then states.
+// Negative, 0 or positive. Merging is a join of a semilattice: the order and the repetition of
+// claims do not change the result.
+int CompareClaims(const Claim& a, const Claim& b);
+
+// Compares two sets of attributes claimed at the same incarnation; the greater one wins. Negative,
+// 0 or positive. Fields are compared in their order in wire::Attributes: texts as unsigned bytes,
+// the address as its 16 bytes and the port, tags pair by pair.
+int CompareAttributes(const wire::Attributes& a, const wire::Attributes& b);
+
 // One member as this node sees it. 32 bytes; with its part of the index at most 48.
 struct MemberView {
   RecordHandle record;  // never null in the table: the id is always known
@@ -47,6 +63,9 @@ struct MemberView {
   static bool IsTombstone(wire::State state) {
     return state == wire::State::kFailed || state >= wire::State::kLeft;
   }
+  // What the table knows of the member, as an update. `full`: with the attributes, if they are
+  // known. age_s, elapsed_ms and away_ms are left out, because they depend on the time of sending.
+  wire::Update ToUpdate(bool full) const;
 };
 static_assert(sizeof(MemberView) <= 32);
 
@@ -86,7 +105,7 @@ struct Change {
 // deterministic. Not thread-safe.
 class MemberTable {
  public:
-  // A member can be away for so long.
+  // A member can be away for so long. One that is away for longer should leave.
   static constexpr Duration kAwayMax = Duration::Seconds(24 * 3600);
 
   // `up_max` and `tombstones_max` are Options::members_max and Options::tombstones_max. No new
@@ -118,7 +137,7 @@ class MemberTable {
   size_t count(wire::State state) const { return counts_[static_cast<size_t>(state)]; }
   size_t nameless(wire::State state) const { return nameless_[static_cast<size_t>(state)]; }
   size_t up_count() const { return count(wire::State::kAlive) + count(wire::State::kSuspect); }
-  size_t tombstone_count() const;
+  size_t tombstone_count() const { return tombstone_cell_.count; }
   // The lowest level of all members that have not left. A failed one can return at any moment.
   wire::Level level() const { return of_first_level_ > 0 ? wire::Level::kFirst : wire::kOwnLevel; }
   // Rises with every change that users can see: states, attributes, members that come and go. Not
@@ -131,7 +150,7 @@ class MemberTable {
   // Cell of the tombstones (failed, left, pruned).
   wire::ViewCell tombstone_cell() const { return tombstone_cell_; }
 
-  // Merges a claim by the rules of merge_rules.h. Attributes are merged apart from the state:
+  // Merges a claim in the order of CompareClaims. Attributes are merged apart from the state:
   //   higher incarnation   the new attributes replace the old ones; if the claim has only another
   //                        hash, the old ones stay and are marked as outdated
   //   same incarnation     the greater set wins; any set wins over outdated ones
@@ -151,10 +170,6 @@ class MemberTable {
   void SetHealth(uint32_t index, uint8_t health) { members_[index].health = health & 15; }
   void SetHearsay(uint32_t index, uint16_t epochs) { members_[index].hearsay_epochs = epochs; }
   void AddRttSample(uint32_t index, Duration rtt);  // rtt.h
-
-  // What the table knows of a member, as an update. `full`: with the attributes, if they are known.
-  // age_s, elapsed_ms and away_ms are left out, because they depend on the time of sending.
-  wire::Update ToUpdate(uint32_t index, bool full) const;
 
   // Memory of this table without the records, in bytes.
   size_t BytesUsed() const;
@@ -195,7 +210,7 @@ class MemberTable {
   size_t nameless_[wire::kStateCount] = {};
   size_t of_first_level_ = 0;  // members that have not left
   uint64_t version_ = 0;
-  uint64_t revision_ = 1;  // rises with every change of a state, a record or a position
+  uint64_t revision_ = 1;
   wire::ViewCell view_cell_;
   wire::ViewCell tombstone_cell_;
   // Live members by (name, id). Sorted when names are needed a second time without a change

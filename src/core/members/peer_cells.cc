@@ -25,20 +25,6 @@ void PeerCells::Judge(TimePoint now, const wire::ViewCell& ours, Peer* peer) {
   }
 }
 
-PeerCells::Peer* PeerCells::Find(const HostId& id) {
-  for (Peer& peer : peers_) {
-    if (peer.id == id) return &peer;
-  }
-  return nullptr;
-}
-
-const PeerCells::Peer* PeerCells::Find(const HostId& id) const {
-  for (const Peer& peer : peers_) {
-    if (peer.id == id) return &peer;
-  }
-  return nullptr;
-}
-
 // A peer that has got news may have agreed with us just before. But other peers may have had the
 // same table for long: then we are the one that lacks something.
 TimePoint PeerCells::DiffersSince(TimePoint now, const wire::ViewCell& theirs) const {
@@ -62,9 +48,8 @@ void PeerCells::Note(TimePoint now, const HostId& id, const wire::ViewCell& thei
       differing_ -= oldest->agrees ? 0 : 1;
       peers_.erase(oldest);
     }
-    peers_.emplace_back();
     ++differing_;
-    peer = &peers_.back();
+    peer = &peers_.emplace_back();
     peer->id = id;
   }
   peer->heard_at = now;

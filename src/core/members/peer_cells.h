@@ -6,6 +6,7 @@
 
 #include "src/base/ids.h"
 #include "src/base/time.h"
+#include "src/core/common/lists.h"
 #include "src/wire/message.h"
 
 namespace muster::core {
@@ -71,8 +72,8 @@ class PeerCells {
   void Check() const;
 
  private:
-  Peer* Find(const HostId& id);
-  const Peer* Find(const HostId& id) const;
+  Peer* Find(const HostId& id) { return FindBy(peers_, &Peer::id, id); }
+  const Peer* Find(const HostId& id) const { return FindBy(peers_, &Peer::id, id); }
   void Judge(TimePoint now, const wire::ViewCell& ours, Peer* peer);
   TimePoint DiffersSince(TimePoint now, const wire::ViewCell& theirs) const;
   std::vector<Peer> peers_;

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "src/base/check.h"
-#include "src/core/members/merge_rules.h"
 
 namespace muster::core {
 namespace {
@@ -17,7 +16,7 @@ constexpr size_t kWalkBelow = 64;
 }  // namespace
 
 View::View(Turn* turn, RecordPool* pool, Claims* claims)
-    : turn_(*turn),
+    : Part(turn),
       claims_(*claims),
       pool_(pool),
       table_(pool, static_cast<size_t>(turn->options.members_max),
@@ -25,6 +24,11 @@ View::View(Turn* turn, RecordPool* pool, Claims* claims)
   const Change added =
       table_.Apply(turn_.now, Own(Incarnation::Of(turn_.identity.epoch, 0), wire::State::kAlive));
   MUSTER_CHECK(added.kind == Change::Kind::kAdded && added.index == 0);
+}
+
+const MemberView* View::FindOther(const HostId& id) const {
+  const MemberView* member = Find(id);
+  return member == &table_.self() ? nullptr : member;
 }
 
 bool View::IsAt(const HostId& id, const Address& address) const {
@@ -201,10 +205,10 @@ wire::Update View::Own(Incarnation incarnation, wire::State state) const {
   return claim;
 }
 
-wire::Update View::Replaced(uint32_t index) const {
-  wire::Update claim = table_.ToUpdate(index, false);
-  claim.state = wire::State::kLeft;
-  claim.reason = wire::Reason::kReplaced;
+wire::Update View::ClaimOn(const MemberView& member, wire::State state, wire::Reason reason) const {
+  wire::Update claim = member.ToUpdate(false);
+  claim.state = state;
+  claim.reason = reason;
   claim.by = turn_.self_tag();
   return claim;
 }
@@ -216,15 +220,15 @@ MemberView View::Entry(const wire::Update& claim) const {
   return entry;
 }
 
-wire::Update View::Told(uint32_t index, bool is_full) const {
-  wire::Update claim = table_.ToUpdate(index, is_full);
+wire::Update View::Told(const MemberView& member, bool is_full) const {
+  wire::Update claim = member.ToUpdate(is_full);
   if (const Verdict* verdict = verdicts_.Find(claim.id)) {
     claim.by = verdict->by;
     claim.reason = verdict->reason;
     claim.detail = verdict->detail;
   }
-  if (table_[index].is_tombstone()) {
-    const Duration age = turn_.now - table_[index].since();
+  if (member.is_tombstone()) {
+    const Duration age = turn_.now - member.since();
     claim.age_s = static_cast<uint32_t>(std::clamp<int64_t>(age.seconds(), 0, UINT32_MAX));
   }
   if (claim.state == wire::State::kAway) {
@@ -240,24 +244,22 @@ wire::Update View::Told(uint32_t index, bool is_full) const {
   return claim;
 }
 
-void View::AppendFor(wire::Level reader, uint32_t index, bool is_full, std::string* pieces,
-                     const wire::CommonAttributes* common) const {
-  wire::EncodeUpdate(wire::ForLevel(Told(index, is_full), reader), pieces, common);
+void View::AppendFor(wire::Level reader, const MemberView& member, bool is_full,
+                     std::string* pieces, const wire::CommonAttributes* common) const {
+  wire::EncodeUpdate(wire::ForLevel(Told(member, is_full), reader), pieces, common);
 }
 
 void View::AppendShort(const HostId& id, std::string* pieces) const {
-  const int64_t index = table_.IndexOf(id);
-  if (index < 0) return;
-  wire::EncodeShortUpdate(wire::ForLevel(Told(static_cast<uint32_t>(index), false), table_.level()),
-                          pieces);
+  const MemberView* member = Find(id);
+  if (member == nullptr) return;
+  wire::EncodeShortUpdate(wire::ForLevel(Told(*member, false), table_.level()), pieces);
 }
 
 void View::AppendAccusation(const HostId& id, std::string* pieces, bool on_stream) const {
-  const int64_t index = table_.IndexOf(id);
-  if (index <= 0 || table_[static_cast<size_t>(index)].state == wire::State::kAlive) return;
+  const MemberView* member = FindOther(id);
+  if (member == nullptr || member->state == wire::State::kAlive) return;
   // The member may be back with an older version than we know of.
-  const wire::Update claim =
-      wire::ForLevel(Told(static_cast<uint32_t>(index), false), wire::Level::kFirst);
+  const wire::Update claim = wire::ForLevel(Told(*member, false), wire::Level::kFirst);
   on_stream ? wire::EncodeUpdate(claim, pieces) : wire::EncodeShortUpdate(claim, pieces);
 }
 
@@ -270,8 +272,7 @@ void View::NoteHealth(const HostId& id, uint8_t health) {
 
 void View::NoteRoundTrip(const HostId& id, Duration rtt) {
   const int64_t index = table_.IndexOf(id);
-  if (index <= 0) return;
-  table_.AddRttSample(static_cast<uint32_t>(index), rtt);
+  if (index > 0) table_.AddRttSample(static_cast<uint32_t>(index), rtt);
 }
 
 void View::TellOwnHealth(bool has_changed) {
@@ -292,9 +293,9 @@ void View::Forget(const HostId& id) {
 void View::Run() {
   HostId id;
   while (ending_.PopDue(turn_.now, &id)) {
-    const int64_t index = table_.IndexOf(id);
-    if (index <= 0) continue;
-    wire::Update end = Told(static_cast<uint32_t>(index), false);
+    const MemberView* member = FindOther(id);
+    if (member == nullptr) continue;
+    wire::Update end = Told(*member, false);
     const bool was_away = end.state == wire::State::kAway;
     end.state = was_away ? wire::State::kSuspect : wire::State::kLeft;
     end.reason = was_away ? wire::Reason::kNotBack : wire::Reason::kLeft;
@@ -309,7 +310,7 @@ void View::Run() {
     const MemberView tombstone = table_[static_cast<size_t>(index)];
     table_.Remove(static_cast<uint32_t>(index));
     Forget(id);
-    claims_.Expired(tombstone.record, tombstone.state, tombstone.incarnation);
+    claims_.Expired(tombstone);
   }
 }
 

@@ -19,15 +19,15 @@ namespace muster::core {
 
 // What this node knows of the members: their table, the author of each verdict, and when old
 // entries end.
-class View {
+class View : public Part {
  public:
   View(Turn* turn, RecordPool* pool, Claims* claims);
-  View(const View&) = delete;
-  View& operator=(const View&) = delete;
 
   const MemberTable& table() const { return table_; }
   // Finds an id, or the first half of one. Null if unknown. Valid until the next Merge.
   const MemberView* Find(const HostId& id) const { return table_.Find(id); }
+  // The same, but null for this member.
+  const MemberView* FindOther(const HostId& id) const;
   size_t others_up() const { return table_.up_count() - (table_.self().is_up() ? 1 : 0); }
   // Whether the member is known and has that address.
   bool IsAt(const HostId& id, const Address& address) const;
@@ -60,18 +60,18 @@ class View {
   // ---- Claims out ----
   // A claim about this member, with that incarnation and state.
   wire::Update Own(Incarnation incarnation, wire::State state) const;
-  // The claim that another host has taken this member's name or address.
-  wire::Update Replaced(uint32_t index) const;
+  // Our claim that a member is in this state, at the incarnation that we know.
+  wire::Update ClaimOn(const MemberView& member, wire::State state, wire::Reason reason) const;
   // An entry for a member that the table does not have (yet). The claim must have attributes.
   MemberView Entry(const wire::Update& claim) const;
   // What we know of a member, as we send it: with its accuser, its age, and how long it was silent.
-  wire::Update Told(uint32_t index, bool is_full) const;
+  wire::Update Told(const MemberView& member, bool is_full) const;
   // Appends it, so that all members can read it.
-  void AppendTold(uint32_t index, bool is_full, std::string* pieces) const {
-    AppendFor(table_.level(), index, is_full, pieces);
+  void AppendTold(const MemberView& member, bool is_full, std::string* pieces) const {
+    AppendFor(table_.level(), member, is_full, pieces);
   }
   // The same for one reader.
-  void AppendFor(wire::Level reader, uint32_t index, bool is_full, std::string* pieces,
+  void AppendFor(wire::Level reader, const MemberView& member, bool is_full, std::string* pieces,
                  const wire::CommonAttributes* common = nullptr) const;
   // The short form, for packets only. Appends nothing if the member is unknown.
   void AppendShort(const HostId& id, std::string* pieces) const;
@@ -111,7 +111,6 @@ class View {
   void NoteChange(const Change& change, const wire::Update& claim);
   void EndLater(const Change& change);
 
-  Turn& turn_;
   Claims& claims_;
   RecordPool* pool_;
   MemberTable table_;

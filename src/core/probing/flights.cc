@@ -17,8 +17,7 @@ Flight* Flights::Add(Flight flight) {
     std::erase_if(flights_, [](const Flight& f) { return f.done; });
   }
   if (flights_.size() >= kMax) return nullptr;
-  flights_.push_back(std::move(flight));
-  return &flights_.back();
+  return &flights_.emplace_back(std::move(flight));
 }
 
 Flight* Flights::FindBySequence(uint32_t sequence, int* relay) {
@@ -30,13 +29,6 @@ Flight* Flights::FindBySequence(uint32_t sequence, int* relay) {
       *relay = i;
       return &flight;
     }
-  }
-  return nullptr;
-}
-
-Flight* Flights::FindByStream(StreamId stream) {
-  for (Flight& flight : flights_) {
-    if (flight.stream == stream) return &flight;
   }
   return nullptr;
 }

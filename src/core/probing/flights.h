@@ -7,6 +7,7 @@
 #include "src/base/time.h"
 #include "src/core/common/effects.h"
 #include "src/core/common/flight.h"
+#include "src/core/common/lists.h"
 
 namespace muster::core {
 
@@ -21,7 +22,7 @@ class Flights {
   // Finds the probe with a ping or relayed ping of this sequence. `*relay` is the index of the
   // relay, or -1 for a ping of our own.
   Flight* FindBySequence(uint32_t sequence, int* relay);
-  Flight* FindByStream(StreamId stream);
+  Flight* FindByStream(StreamId stream) { return FindBy(flights_, &Flight::stream, stream); }
   // Finds a probe of this kind to this target that has not ended.
   Flight* FindOpen(const HostId& target, ProbeKind kind);
   // The target sent something that is not an answer. So its silence began after the probe did.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "src/base/check.h"
+#include "src/core/common/lists.h"
 
 namespace muster::core {
 namespace {
@@ -178,24 +179,19 @@ void Hearing::Check() const {
 }
 
 void LastAnswers::Note(TimePoint now, const HostId& id) {
-  for (Answer& answer : answers_) {
-    if (answer.id != id) continue;
-    answer.at = now;
-    return;
-  }
-  if (answers_.size() < kMax) {
+  if (Answer* answer = FindBy(answers_, &Answer::id, id)) {
+    answer->at = now;
+  } else if (answers_.size() < kMax) {
     answers_.push_back({id, now});
-    return;
+  } else {
+    *std::min_element(answers_.begin(), answers_.end(),
+                      [](const Answer& a, const Answer& b) { return a.at < b.at; }) = {id, now};
   }
-  *std::min_element(answers_.begin(), answers_.end(),
-                    [](const Answer& a, const Answer& b) { return a.at < b.at; }) = {id, now};
 }
 
 TimePoint LastAnswers::Of(const HostId& id) const {
-  for (const Answer& answer : answers_) {
-    if (answer.id == id) return answer.at;
-  }
-  return TimePoint();
+  const Answer* answer = FindBy(answers_, &Answer::id, id);
+  return answer == nullptr ? TimePoint() : answer->at;
 }
 
 }  // namespace muster::core

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
 #include <vector>
 
@@ -33,14 +32,12 @@ class LastAnswers {
 
 // When this node last heard other members. This tells whether the node is cut off or its peers are
 // silent (README.md, "Cut off").
-class Hearing {
+class Hearing : public Part {
  public:
   static constexpr Duration kLonelyAfter = Duration::Seconds(60);
 
   Hearing(Turn* turn, const View& view)
-      : turn_(*turn), view_(view), messages_{turn->now}, signs_{turn->now} {}
-  Hearing(const Hearing&) = delete;
-  Hearing& operator=(const Hearing&) = delete;
+      : Part(turn), view_(view), messages_{turn->now}, signs_{turn->now} {}
 
   // A message came from `sender`. False: the sender is not a live member.
   bool OnMessage(const HostId& sender);
@@ -102,7 +99,6 @@ class Hearing {
   TimePoint lasting_at() const;
   void EndWhatIsOver();
 
-  Turn& turn_;
   const View& view_;
   LastAnswers last_answers_;
   Silence messages_;

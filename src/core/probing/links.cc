@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "src/base/check.h"
+#include "src/core/common/lists.h"
 
 namespace muster::core {
 namespace {
@@ -51,11 +52,10 @@ void Links::OnAnswer(const Flight& flight, AnswerPath path) {
   // Only in a sample the ping came first, and got no answer.
   if (!IsSample(flight.kind) || flight.done) return;
   if (path == AnswerPath::kStream) OnTcpAlone(*member);
-  auto link = std::find_if(broken_.begin(), broken_.end(),
-                           [&](const Broken& broken) { return broken.id == flight.target; });
-  if (link == broken_.end()) {
+  Broken* link = FindBy(broken_, &Broken::id, flight.target);
+  if (link == nullptr) {
     if (broken_.size() >= kMax) return;
-    link = broken_.insert(broken_.end(), {flight.target});
+    link = &broken_.emplace_back(Broken{flight.target});
   }
   ++link->answers;
   looks_around_ |= link->answers == kLookAround || link->answers == kLookAroundAgain;

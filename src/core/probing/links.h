@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <vector>
 
@@ -15,12 +14,9 @@ namespace muster::core {
 
 // Finds out what is wrong with this host's network while the host still takes part: no datagram
 // gets through, or only some members can reach it (README.md, "Impaired hosts").
-class Links {
+class Links : public Part {
  public:
-  Links(Turn* turn, const View& view, Prober* prober)
-      : turn_(*turn), view_(view), prober_(*prober) {}
-  Links(const Links&) = delete;
-  Links& operator=(const Links&) = delete;
+  Links(Turn* turn, const View& view, Prober* prober) : Part(turn), view_(view), prober_(*prober) {}
 
   // A member answered a probe of ours.
   void OnAnswer(const Flight& flight, AnswerPath path);
@@ -47,7 +43,6 @@ class Links {
   void Ask(const MemberView& member);
   void AskBroken(Duration every);
 
-  Turn& turn_;
   const View& view_;
   Prober& prober_;
   std::vector<Broken> broken_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <utility>
 
 namespace muster::core {
 namespace {
@@ -22,22 +23,14 @@ int LossWindow::lost() const { return std::popcount(bits_); }
 
 bool LossWindow::IsCleanFor(int n) const { return (bits_ & ((1 << n) - 1)) == 0; }
 
-const LossHistory::Peer* LossHistory::Find(const HostId& id) const {
-  for (const Peer& peer : peers_) {
-    if (peer.id == id) return &peer;
-  }
-  return nullptr;
-}
-
 LossHistory::Peer& LossHistory::Get(TimePoint now, const HostId& id) {
-  auto peer = std::find_if(peers_.begin(), peers_.end(), [&](const Peer& p) { return p.id == id; });
-  if (peer == peers_.end()) {
+  Peer* peer = Find(id);
+  if (peer == nullptr) {
     if (peers_.size() >= kMax) {
       peers_.erase(std::min_element(peers_.begin(), peers_.end(),
                                     [](const Peer& a, const Peer& b) { return a.at < b.at; }));
     }
-    peers_.push_back({id, now, LossWindow()});
-    peer = peers_.end() - 1;
+    peer = &peers_.emplace_back(Peer{id, now, LossWindow()});
   }
   peer->at = now;
   return *peer;
@@ -65,24 +58,17 @@ void LossHistory::ByRelay(TimePoint now, const HostId& id) {
 void LossHistory::Silent(TimePoint now, const HostId& id) { Get(now, id).silent = true; }
 
 void LossHistory::Spoke(const HostId& id) {
-  for (Peer& peer : peers_) {
-    if (peer.id != id || !peer.silent) continue;
-    peer.silent = false;
-    peer.window.Add(true);
-  }
+  Peer* peer = Find(id);
+  if (peer != nullptr && std::exchange(peer->silent, false)) peer->window.Add(true);
 }
 
 void LossHistory::Late(const HostId& id) {
-  for (Peer& peer : peers_) {
-    if (peer.id == id) peer.silent = false;
-  }
+  if (Peer* peer = Find(id)) peer->silent = false;
 }
 
 void LossHistory::Forgive(const HostId& id) {
   own_.Forgive();
-  for (Peer& peer : peers_) {
-    if (peer.id == id) peer.window.Forgive();
-  }
+  if (Peer* peer = Find(id)) peer->window.Forgive();
 }
 
 void LossHistory::Forget(const HostId& id) {

@@ -6,6 +6,7 @@
 
 #include "src/base/ids.h"
 #include "src/base/time.h"
+#include "src/core/common/lists.h"
 
 namespace muster::core {
 
@@ -35,7 +36,7 @@ class LossWindow {
 // true while only TCP gets through.
 class LossHistory {
  public:
-  static constexpr size_t kMax = 64;
+  static constexpr size_t kMax = 64;  // far more than we observe; the oldest entry goes first
 
   explicit LossHistory(TimePoint now) : well_since_(now) {}
 
@@ -69,7 +70,8 @@ class LossHistory {
     LossWindow window;
     bool silent = false;
   };
-  const Peer* Find(const HostId& id) const;
+  Peer* Find(const HostId& id) { return FindBy(peers_, &Peer::id, id); }
+  const Peer* Find(const HostId& id) const { return FindBy(peers_, &Peer::id, id); }
   Peer& Get(TimePoint now, const HostId& id);
 
   std::vector<Peer> peers_;

@@ -9,8 +9,6 @@
 #include "src/core/common/ablation.h"
 #include "src/core/members/rtt.h"
 
-// How probes begin and end.
-
 namespace muster::core {
 namespace {
 
@@ -26,11 +24,19 @@ constexpr size_t kAskedAtLast = 16;
 constexpr Duration kLastLookMin = Duration::Millis(80);
 constexpr Duration kLastLookMax = Duration::Millis(250);
 
+// Members drawn in search of relays, and the worst local health that a relay may have.
+constexpr size_t kRelayCandidates = 12;
+constexpr uint8_t kHealthyEnough = 3;
+constexpr Duration kStreamBudget = Duration::Seconds(2);  // for a ping over TCP
+// When the ping is repeated, in eighths of the wait for relays. Early, because a burst of loss is
+// short.
+constexpr int64_t kRepeatAt[Flight::kRepeats] = {1, 3};
+
 }  // namespace
 
 Prober::Prober(Turn* turn, View* view, Gossip* gossip, Streams* streams, Hearing* hearing,
                Rounds* rounds, Claims* claims, ProbeResults* results)
-    : turn_(*turn),
+    : Part(turn),
       view_(*view),
       gossip_(*gossip),
       streams_(*streams),
@@ -103,9 +109,7 @@ void Prober::SendPing(Flight& flight) {
   ping.target_prefix = flight.target.hi;
   if (IsSample(flight.kind)) ping.ring = rounds_.RingToAsk(flight.target);
   ping.view = view_.table().view_cell();
-  if (++pings_sent_ % kTombstoneCellEvery == 0) {
-    ping.tombstones = view_.table().tombstone_cell();
-  }
+  if (++pings_sent_ % kTombstoneCellEvery == 0) ping.tombstones = view_.table().tombstone_cell();
   if (flight.kind == ProbeKind::kConfirm) {
     view_.AppendShort(flight.target, &turn_.out.pieces());
   } else {
@@ -338,21 +342,7 @@ void Prober::Check() const {
   }
 }
 
-// Probes under way: the other paths, and the answers on each path.
-
-namespace {
-
-// Members drawn in search of relays, and the worst local health that a relay may have.
-constexpr size_t kRelayCandidates = 12;
-constexpr uint8_t kHealthyEnough = 3;
-constexpr Duration kStreamBudget = Duration::Seconds(2);
-// When the ping is repeated, in eighths of the wait for relays. Early, because a burst of loss is
-// short.
-constexpr int64_t kRepeatAt[Flight::kRepeats] = {1, 3};
-
-}  // namespace
-
-// ---- Paths ----
+// ---- Probes under way: the other paths ----
 
 void Prober::Run() {
   AskWhetherCutOff();
@@ -530,7 +520,7 @@ void Prober::OnStreamOpened(StreamId stream) {
 
 void Prober::OnStreamPing(StreamId stream, const Source& source) {
   turn_.out.DraftFrame(wire::StreamType::kAck).view = view_.table().view_cell();
-  if (source.is_misled) view_.AppendTold(0, false, &turn_.out.pieces());
+  if (source.is_misled) view_.AppendTold(view_.table().self(), false, &turn_.out.pieces());
   view_.AppendAccusation(source.sender, &turn_.out.pieces(), true);
   turn_.out.SendFrame(stream);
 }

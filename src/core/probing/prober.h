@@ -25,7 +25,7 @@ namespace muster::core {
 
 // Finds out which members answer: sends probes, tries other paths, and counts lost packets. It
 // judges nobody: it tells the part that asked for a probe how the probe ended.
-class Prober {
+class Prober : public Part {
  public:
   enum class Paths : uint8_t {
     kDirect,       // the ping alone
@@ -42,8 +42,6 @@ class Prober {
 
   Prober(Turn* turn, View* view, Gossip* gossip, Streams* streams, Hearing* hearing, Rounds* rounds,
          Claims* claims, ProbeResults* results);
-  Prober(const Prober&) = delete;
-  Prober& operator=(const Prober&) = delete;
 
   // ---- Probes ----
   // False: too many probes, or the member's address is unknown.
@@ -113,7 +111,6 @@ class Prober {
   bool IsDeaf() const;
   Duration AckTimeoutOf(const MemberView& member) const;
 
-  Turn& turn_;
   View& view_;
   Gossip& gossip_;
   Streams& streams_;

@@ -19,7 +19,7 @@ namespace muster::core {
 // gets the ack. If it has not answered after 80 % of the asker's wait, the asker gets a nack.
 class Relays {
  public:
-  static constexpr size_t kMax = 256;
+  static constexpr size_t kMax = 256;  // further requests are refused
 
   struct Duty {
     uint32_t sequence = 0;  // our ping's
@@ -45,12 +45,10 @@ class Relays {
 };
 
 // Pings members for other members, whose own pings got no answer (SWIM 2002, section 3.1).
-class Relaying {
+class Relaying : public Part {
  public:
   Relaying(Turn* turn, const View& view, Hearing* hearing)
-      : turn_(*turn), view_(view), hearing_(*hearing) {}
-  Relaying(const Relaying&) = delete;
-  Relaying& operator=(const Relaying&) = delete;
+      : Part(turn), view_(view), hearing_(*hearing) {}
 
   void OnRequest(const Source& source, const wire::Packet& request);
   // Passes an ack on to the member that asked for it. False: the ack answers no relayed ping.
@@ -62,7 +60,6 @@ class Relaying {
   void Check() const;
 
  private:
-  Turn& turn_;
   const View& view_;
   Hearing& hearing_;
   Relays relays_;

@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "src/base/check.h"
 #include "src/base/hash.h"
 
@@ -23,11 +24,6 @@ Rings::Rings(const HostId& self, int rings) : self_(self) {
   }
 }
 
-bool Rings::observes(const HostId& id) const {
-  return std::any_of(targets_.begin(), targets_.end(),
-                     [&id](const Target& target) { return target.id == id; });
-}
-
 size_t Rings::ObserversOf(size_t up, int rings) {
   const size_t others = up > 1 ? up - 1 : 1;
   return std::min(others, static_cast<size_t>(rings));
@@ -35,8 +31,13 @@ size_t Rings::ObserversOf(size_t up, int rings) {
 
 std::vector<HostId> Rings::ObserversOf(const HostId& subject, const MemberTable& table) const {
   std::vector<HostId> observers;
-  const bool everyone = table.up_count() <= successors_.size() + 1;
-  for (size_t ring = 0; ring < (everyone ? 0 : successors_.size()); ++ring) {
+  if (table.up_count() <= successors_.size() + 1) {
+    for (const MemberView& member : table.all()) {
+      if (member.is_up() && member.id() != subject) observers.push_back(member.id());
+    }
+    return observers;
+  }
+  for (size_t ring = 0; ring < successors_.size(); ++ring) {
     const uint64_t position = subject.Hash(Salt(ring));
     HostId nearest;
     uint64_t distance = 0;
@@ -47,13 +48,7 @@ std::vector<HostId> Rings::ObserversOf(const HostId& subject, const MemberTable&
       nearest = member.id();
       distance = d;
     }
-    if (std::find(observers.begin(), observers.end(), nearest) == observers.end()) {
-      observers.push_back(nearest);
-    }
-  }
-  if (!everyone) return observers;
-  for (const MemberView& member : table.all()) {
-    if (member.is_up() && member.id() != subject) observers.push_back(member.id());
+    if (!absl::c_linear_search(observers, nearest)) observers.push_back(nearest);
   }
   return observers;
 }
@@ -85,9 +80,7 @@ void Rings::Offer(size_t ring, const HostId& id) {
   Successor& held = successors_[ring];
   const uint64_t distance = Distance(ring, id);
   const bool is_nearer = distance < held.distance || (distance == held.distance && id < held.id);
-  if (held.id.is_zero() || is_nearer) {
-    held = {id, distance};
-  }
+  if (held.id.is_zero() || is_nearer) held = {id, distance};
 }
 
 void Rings::Recompute(size_t ring, const MemberTable& table) {
@@ -118,9 +111,8 @@ bool Rings::RebuildTargets(const MemberTable& table) {
     for (size_t ring = 0; ring < successors_.size(); ++ring) {
       const HostId& id = successors_[ring].id;
       if (id.is_zero()) continue;  // in the table, but MemberUp has not been called yet
-      const bool known = std::any_of(fresh.begin(), fresh.end(),
-                                     [&id](const Target& target) { return target.id == id; });
-      if (!known) fresh.push_back({id, static_cast<uint8_t>(ring + 1)});
+      if (FindBy(fresh, &Target::id, id) != nullptr) continue;
+      fresh.push_back({id, static_cast<uint8_t>(ring + 1)});
     }
   }
   if (fresh == targets_) return false;

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "src/base/ids.h"
+#include "src/core/common/lists.h"
 #include "src/core/members/member_table.h"
 
 namespace muster::core {
@@ -23,7 +24,7 @@ class Rings {
   };
   // In order of their rings, without duplicates. At most one per ring.
   const std::vector<Target>& targets() const { return targets_; }
-  bool observes(const HostId& id) const;
+  bool observes(const HostId& id) const { return FindBy(targets_, &Target::id, id) != nullptr; }
 
   // A member came up or went down; the table already has the change. True if targets() changed.
   // Calls that are repeated or about this member do no harm.

@@ -6,9 +6,17 @@
 #include "src/base/check.h"
 
 namespace muster::core {
+namespace {
+
+// The first slot at or after `t`. Times are above zero.
+int64_t SlotFrom(TimePoint t, Duration period) {
+  return (t.micros() + period.micros() - 1) / period.micros();
+}
+
+}  // namespace
 
 Rounds::Rounds(Turn* turn, const View& view)
-    : turn_(*turn),
+    : Part(turn),
       view_(view),
       rings_(turn->identity.id, turn->options.rings),
       pacer_(turn->options.period) {
@@ -83,21 +91,7 @@ void Rounds::Check() const {
   }
 }
 
-namespace {
-
-// The first slot at or after `t`. Times are above zero.
-int64_t SlotFrom(TimePoint t, Duration period) {
-  return (t.micros() + period.micros() - 1) / period.micros();
-}
-
-}  // namespace
-
 Pacer::Pacer(Duration period) : period_(period) { MUSTER_CHECK(period > Duration::Zero()); }
-
-bool Pacer::IsTaken(int64_t index) const {
-  return std::any_of(slots_.begin(), slots_.end(),
-                     [index](const Slot& slot) { return slot.index == index; });
-}
 
 Duration Pacer::NextProbe(TimePoint now, const HostId& observer) {
   const Duration memory = period_ * 2 * static_cast<int64_t>(std::max<size_t>(slots_.size(), 1));
@@ -109,15 +103,9 @@ Duration Pacer::NextProbe(TimePoint now, const HostId& observer) {
   const Duration round = period_ * (static_cast<int64_t>(slots_.size()) + 1);
   const int64_t last = (now + round + round / 2).micros() / period_.micros();
   int64_t index = SlotFrom(now + round / 2, period_);
-  while (index < last && IsTaken(index)) ++index;
+  while (index < last && FindBy(slots_, &Slot::index, index) != nullptr) ++index;
   slots_.push_back({observer, index, now});
   return TimePoint::FromMicros(index * period_.micros()) - now;
-}
-
-ProbeSchedule::Entry* ProbeSchedule::Find(const HostId& id) {
-  const auto found = std::find_if(entries_.begin(), entries_.end(),
-                                  [&id](const Entry& entry) { return entry.target.id == id; });
-  return found == entries_.end() ? nullptr : &*found;
 }
 
 void ProbeSchedule::SetTargets(const std::vector<Rings::Target>& targets, TimePoint now,
@@ -126,11 +114,11 @@ void ProbeSchedule::SetTargets(const std::vector<Rings::Target>& targets, TimePo
   std::vector<Entry> entries;
   for (const Rings::Target& target : targets) {
     const Entry* held = Find(target.id);
-    entries.push_back({target, held != nullptr && held->is_asked});
+    entries.push_back({target.id, target.ring, held != nullptr && held->is_asked});
   }
   entries_.swap(entries);
   for (const Entry& old : entries) {
-    if (Find(old.target.id) == nullptr) due_.Clear(old.target.id);
+    if (Find(old.id) == nullptr) due_.Clear(old.id);
   }
   for (const Rings::Target& target : targets) {
     if (due_.contains(target.id)) continue;
@@ -151,10 +139,8 @@ void ProbeSchedule::Hasten(const HostId& id, TimePoint at) {
 }
 
 uint8_t ProbeSchedule::RingToAsk(const HostId& id) const {
-  for (const Entry& entry : entries_) {
-    if (entry.target.id == id) return entry.is_asked ? entry.target.ring : 0;
-  }
-  return 0;
+  const Entry* entry = FindBy(entries_, &Entry::id, id);
+  return entry != nullptr && entry->is_asked ? entry->ring : 0;
 }
 
 bool ProbeSchedule::SetPace(const HostId& id, TimePoint at) {

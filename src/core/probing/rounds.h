@@ -7,6 +7,7 @@
 #include "src/base/ids.h"
 #include "src/base/rng.h"
 #include "src/base/time.h"
+#include "src/core/common/lists.h"
 #include "src/core/common/turn.h"
 #include "src/core/members/view.h"
 #include "src/core/probing/rings.h"
@@ -36,7 +37,6 @@ class Pacer {
     int64_t index;  // the slot's time is index * P on our clock
     TimePoint heard_at;
   };
-  bool IsTaken(int64_t index) const;
 
   Duration period_;
   std::vector<Slot> slots_;  // one per observer
@@ -68,10 +68,11 @@ class ProbeSchedule {
 
  private:
   struct Entry {
-    Rings::Target target;
+    HostId id;
+    uint8_t ring = 0;
     bool is_asked = false;
   };
-  Entry* Find(const HostId& id);
+  Entry* Find(const HostId& id) { return FindBy(entries_, &Entry::id, id); }
 
   DeadlineHeap<HostId> due_;
   std::vector<Entry> entries_;  // one per target, at most one per ring
@@ -79,11 +80,9 @@ class ProbeSchedule {
 
 // The regular probes: which members we observe, when each probe is due, and when our own observers
 // should come back.
-class Rounds {
+class Rounds : public Part {
  public:
   Rounds(Turn* turn, const View& view);
-  Rounds(const Rounds&) = delete;
-  Rounds& operator=(const Rounds&) = delete;
 
   // ---- The members that we observe ----
   const std::vector<Rings::Target>& targets() const { return rings_.targets(); }
@@ -121,7 +120,6 @@ class Rounds {
   }
   void ResetSchedule();
 
-  Turn& turn_;
   const View& view_;
   Rings rings_;
   ProbeSchedule schedule_;

@@ -8,7 +8,7 @@
 namespace muster::core {
 namespace {
 
-// Receipts that a leaving member asks for.
+// Receipts that a leaving member asks for. A peer may fail at the same moment.
 constexpr int kReceipts = 3;
 // Members drawn in search of one that was not asked yet.
 constexpr size_t kCandidates = 16;
@@ -26,13 +26,12 @@ absl::Status Leaving::Leave() {
   if (stays_away) {
     gossip_.Push();
   } else {
-    wire::Update leaving = view_.Own(own, wire::State::kLeaving);
-    leaving.reason = wire::Reason::kLeft;
-    claims_.State(leaving);
+    wire::Update claim = view_.Own(own, wire::State::kLeaving);
+    claim.reason = wire::Reason::kLeft;
+    claims_.State(claim);
     gossip_.Push();
-    wire::Update left = view_.Own(own, wire::State::kLeft);
-    left.reason = wire::Reason::kLeft;
-    claims_.State(left);
+    claim.state = wire::State::kLeft;
+    claims_.State(claim);
   }
   deadline_ = turn_.now + turn_.options.leave_budget;
   TellNextPeer();
@@ -54,7 +53,7 @@ void Leaving::TellNextPeer() {
 
 void Leaving::OnStreamOpened(StreamId stream) {
   turn_.out.DraftFrame(wire::StreamType::kLeave);
-  view_.AppendTold(0, true, &turn_.out.pieces());
+  view_.AppendTold(view_.table().self(), true, &turn_.out.pieces());
   turn_.out.SendFrame(stream);
 }
 
@@ -83,19 +82,17 @@ absl::Status Leaving::ForceLeave(const HostId& id, bool prune, bool evict, bool 
   if (id == turn_.identity.id) {
     return absl::FailedPreconditionError("that is this agent itself; use leave");
   }
-  const int64_t index = view_.table().IndexOf(id);
-  if (index <= 0) return absl::NotFoundError(absl::StrCat("no member with id ", id.ToHex()));
-  const MemberView& member = view_.table()[static_cast<size_t>(index)];
-  if (member.state == wire::State::kPruned) {
+  const MemberView* member = view_.FindOther(id);
+  if (member == nullptr || member->state == wire::State::kPruned) {
     return absl::NotFoundError(absl::StrCat("no member with id ", id.ToHex()));
   }
-  if (member.is_up() && !evict && !looks_failed) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("member '", member.attributes().name, "' is ", wire::StateName(member.state)));
+  const bool was_up = member->is_up();
+  if (was_up && !evict && !looks_failed) {
+    return absl::FailedPreconditionError(absl::StrCat("member '", member->attributes().name,
+                                                      "' is ", wire::StateName(member->state)));
   }
-  wire::Update claim = view_.Told(static_cast<uint32_t>(index), false);
-  const bool was_up = member.is_up();
-  const Address address = member.attributes().address;
+  wire::Update claim = view_.Told(*member, false);
+  const Address address = member->attributes().address;
   claim.state = prune ? wire::State::kPruned : wire::State::kLeft;
   claim.by = turn_.self_tag();
   claim.reason = evict ? wire::Reason::kEvicted : wire::Reason::kForced;

@@ -15,12 +15,10 @@
 namespace muster::core {
 
 // Leaves the cluster with receipts from peers, and sends other members away for an operator.
-class Leaving {
+class Leaving : public Part {
  public:
   Leaving(Turn* turn, const View& view, Gossip* gossip, Streams* streams, Claims* claims)
-      : turn_(*turn), view_(view), gossip_(*gossip), streams_(*streams), claims_(*claims) {}
-  Leaving(const Leaving&) = delete;
-  Leaving& operator=(const Leaving&) = delete;
+      : Part(turn), view_(view), gossip_(*gossip), streams_(*streams), claims_(*claims) {}
 
   absl::Status Leave();
   // `looks_failed`: users see the member as failed, whatever the table says.
@@ -42,7 +40,6 @@ class Leaving {
   void TellNextPeer();
   void Finish();
 
-  Turn& turn_;
   const View& view_;
   Gossip& gossip_;
   Streams& streams_;

@@ -24,7 +24,7 @@ constexpr Duration kLongAgo = Duration::Seconds(3600);
 
 Self::Self(Turn* turn, View* view, const LossHistory& losses, Gossip* gossip, Streams* streams,
            Claims* claims)
-    : turn_(*turn),
+    : Part(turn),
       view_(*view),
       losses_(losses),
       gossip_(*gossip),

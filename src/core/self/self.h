@@ -49,13 +49,11 @@ class Probation {
 };
 
 // Speaks for this member: refutes false claims about us, raises our incarnation, and ends a bar.
-class Self {
+class Self : public Part {
  public:
   // `losses` tells when this member itself is well.
   Self(Turn* turn, View* view, const LossHistory& losses, Gossip* gossip, Streams* streams,
        Claims* claims);
-  Self(const Self&) = delete;
-  Self& operator=(const Self&) = delete;
 
   void BeginCall();
   // Another member's claim about us.
@@ -92,7 +90,6 @@ class Self {
   void Refute(const wire::Update& claim);
   void AskWhoHasOurId(const Address& address);
 
-  Turn& turn_;
   View& view_;
   const LossHistory& losses_;
   Gossip& gossip_;

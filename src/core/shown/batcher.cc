@@ -101,18 +101,18 @@ bool Batcher::IsBulk(size_t up) const {
   return arrivals_in_window_ >= kBulkMin && arrivals_in_window_ * 100 > up * kBulkPercent;
 }
 
-Duration Batcher::LongestFor(Kind kind) const {
-  return kind == Kind::kArrival ? arrival_longest_ : verdict_longest_;
+TimePoint Batcher::DueAt(Kind kind) const {
+  if (count(kind) == 0) return TimePoint::Never();
+  return since(kind) + (kind == Kind::kArrival ? arrival_longest_ : verdict_longest_);
 }
 
-bool Batcher::IsDue(TimePoint now, Kind kind, const Outlook& outlook) const {
+bool Batcher::IsDue(TimePoint now, Kind kind, size_t up, const Outlook& outlook) const {
   if (count(kind) == 0) return false;
-  const TimePoint since = since_[static_cast<size_t>(kind)];
-  if (now - since >= LongestFor(kind)) return true;
-  if (kind == Kind::kFailure) return !outlook.is_expected;
+  if (outlook.is_leaving || now >= DueAt(kind)) return true;
+  if (kind == Kind::kFailure) return !outlook.is_verdict_expected;
   // Arrivals that have been held since an earlier call came in bulk.
-  const bool is_waiting = since != now;
-  return outlook.is_agreed || (!is_waiting && !IsBulk(outlook.up));
+  const bool is_waiting = since(kind) != now;
+  return outlook.do_peers_agree || (!is_waiting && !IsBulk(up));
 }
 
 void Batcher::TakeAll(Kind kind, std::vector<Held>* out) {
@@ -145,15 +145,6 @@ std::vector<const Batcher::Held*> Batcher::Announce() {
   }
   unannounced_ = 0;
   return news;
-}
-
-TimePoint Batcher::next() const {
-  TimePoint next = TimePoint::Never();
-  for (const Kind kind : {Kind::kArrival, Kind::kFailure}) {
-    if (count(kind) == 0) continue;
-    next = std::min(next, since_[static_cast<size_t>(kind)] + LongestFor(kind));
-  }
-  return next;
 }
 
 int64_t Batcher::Surplus(State state) const {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -56,9 +57,11 @@ class Batcher {
 
   // What the node knows when it asks whether to show changes.
   struct Outlook {
-    size_t up = 0;           // members that are up in the table
-    bool is_agreed = false;  // the last kPeersAgreed peers heard from have the same table as we do
-    bool is_expected = false;  // another verdict is expected within verdict_within()
+    bool is_verdict_expected = false;  // within verdict_within(); needed only for held failures
+    // The last kPeersAgreed peers heard from have the same table as we do. Needed only for held
+    // arrivals.
+    bool do_peers_agree = false;
+    bool is_leaving = false;  // a leaving node does not wait
   };
 
   // `period` is the probe period P. When many members crash at once, all are found within one P and
@@ -85,8 +88,8 @@ class Batcher {
   // it, so their version stays behind by it.
   Held Take(const HostId& id, bool was_undone);
 
-  // Whether to show the held changes of this kind now.
-  bool IsDue(TimePoint now, Kind kind, const Outlook& outlook) const;
+  // Whether to show the held changes of this kind now. `up`: members that are up in the table.
+  bool IsDue(TimePoint now, Kind kind, size_t up, const Outlook& outlook) const;
   // Moves all changes of a kind to `*out`, roughly in the order in which they came.
   void TakeAll(Kind kind, std::vector<Held>* out);
   // Held failures that no earlier call has returned, in any order. Valid until the next change.
@@ -98,7 +101,7 @@ class Batcher {
   // When the first held change of this kind came. There must be one.
   TimePoint since(Kind kind) const { return since_[static_cast<size_t>(kind)]; }
   // The latest time at which held changes are shown.
-  TimePoint next() const;
+  TimePoint next() const { return std::min(DueAt(Kind::kArrival), DueAt(Kind::kFailure)); }
   Duration verdict_within() const { return verdict_within_; }
   // How many more members users see in this state than the table has; may be negative.
   int64_t Surplus(wire::State state) const;
@@ -111,7 +114,8 @@ class Batcher {
     const HostId& operator()(uint32_t position) const { return (*all)[position].id; }
   };
   bool IsBulk(size_t up) const;
-  Duration LongestFor(Kind kind) const;
+  // The latest time at which the held changes of this kind are shown.
+  TimePoint DueAt(Kind kind) const;
   void GiveRoomBack();
 
   Duration verdict_within_;

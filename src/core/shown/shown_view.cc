@@ -80,8 +80,7 @@ void ShownView::Changed(const Change& change, const wire::Update& claim) {
   }
   const bool may_hold = may_hold_ && change.index != 0;
   if (may_hold && has_moved && Batcher::KindOf(news.shown.get(), news.state, &news.kind)) {
-    batcher_.Hold(now_, std::move(news));
-    return;
+    return batcher_.Hold(now_, std::move(news));
   }
   Show(news);
 }
@@ -107,6 +106,16 @@ void ShownView::ChangedFurther(Batcher::Held* held, const Batcher::Held& now, bo
   if (is_shown) Show(taken);
 }
 
+Event& ShownView::Tell(EventType type, const MemberView& member, wire::State from, wire::State to) {
+  Event& event = effects_->AddEvent(type);
+  event.member = member.id();
+  event.record = member.record;
+  event.from = from;
+  event.to = to;
+  event.incarnation = member.incarnation;
+  return event;
+}
+
 // Gives an event the version and batch that users see.
 void ShownView::Stamp(Event* event) {
   if (!std::exchange(is_showing_, true)) ++batch_;
@@ -127,12 +136,7 @@ void ShownView::Show(const Batcher::Held& change) {
     if (member->state == wire::State::kFailed) TellOfVerdict(change);
     return;
   }
-  Event& event = effects_->AddEvent(TypeOf(is_new, change.is_new_run, from, to));
-  event.member = change.id;
-  event.record = member->record;
-  event.from = is_new ? to : from;
-  event.to = to;
-  event.incarnation = member->incarnation;
+  Event& event = Tell(TypeOf(is_new, change.is_new_run, from, to), *member, is_new ? to : from, to);
   const bool is_veiled = to != member->state;
   event.by = is_veiled ? 0 : change.by;
   event.reason = is_veiled ? kCutOffReason : change.reason;
@@ -143,12 +147,7 @@ void ShownView::Show(const Batcher::Held& change) {
 // Tells the host of a verdict that users do not see yet, or never.
 void ShownView::TellOfVerdict(const Batcher::Held& change) {
   const MemberView* member = table_.Find(change.id);
-  Event& event = effects_->AddEvent(EventType::kVerdictHeld);
-  event.member = change.id;
-  event.record = member->record;
-  event.from = change.from();
-  event.to = member->state;
-  event.incarnation = member->incarnation;
+  Event& event = Tell(EventType::kVerdictHeld, *member, change.from(), member->state);
   event.by = change.by;
   event.reason = change.reason;
 }
@@ -188,12 +187,7 @@ void ShownView::TellOfCutOff(const MemberView& member, wire::State before) {
   const wire::State now = cut_off_.Shown(member.id(), member.state);
   if (now == before) return;
   ++cut_off_versions_;
-  Event& event = effects_->AddEvent(TypeOf(false, false, before, now));
-  event.member = member.id();
-  event.record = member.record;
-  event.from = before;
-  event.to = now;
-  event.incarnation = member.incarnation;
+  Event& event = Tell(TypeOf(false, false, before, now), member, before, now);
   event.reason = now > before ? kCutOffReason : wire::Reason::kNone;
   losses_.Note(now_, before, now);
   Stamp(&event);
@@ -207,11 +201,7 @@ void ShownView::Run() {
   }
   for (const uint32_t index : names_.TakeShared(now_, table_)) {
     const MemberView& member = table_[index];
-    Event& event = effects_->AddEvent(EventType::kConflict);
-    event.member = member.id();
-    event.record = member.record;
-    event.from = event.to = member.state;
-    event.incarnation = member.incarnation;
+    Event& event = Tell(EventType::kConflict, member, member.state, member.state);
     event.address = member.attributes().address;
     event.version = version();
     event.detail = "several live members are called '" + member.attributes().name +
@@ -219,14 +209,10 @@ void ShownView::Run() {
   }
 }
 
-void ShownView::Reaped(const RecordHandle& record, wire::State state, Incarnation incarnation) {
-  if (record->hash == 0) return;
-  losses_.Note(now_, state, wire::State::kPruned);
-  Event& event = effects_->AddEvent(EventType::kMemberReaped);
-  event.member = record->id;
-  event.record = record;
-  event.from = event.to = state;
-  event.incarnation = incarnation;
+void ShownView::Reaped(const MemberView& tombstone) {
+  if (tombstone.is_nameless()) return;
+  losses_.Note(now_, tombstone.state, wire::State::kPruned);
+  Event& event = Tell(EventType::kMemberReaped, tombstone, tombstone.state, tombstone.state);
   Stamp(&event);
 }
 
@@ -244,12 +230,9 @@ bool ShownView::IsLookDue() {
 
 void ShownView::ShowDue(const Outlook& outlook) {
   has_news_ = false;
-  const Batcher::Outlook known{table_.up_count(), outlook.do_peers_agree,
-                               outlook.is_verdict_expected};
   std::vector<Batcher::Held> due;
   for (const Batcher::Kind kind : {Batcher::Kind::kFailure, Batcher::Kind::kArrival}) {
-    // A leaving node does not wait.
-    if (outlook.is_leaving || batcher_.IsDue(now_, kind, known)) batcher_.TakeAll(kind, &due);
+    if (batcher_.IsDue(now_, kind, table_.up_count(), outlook)) batcher_.TakeAll(kind, &due);
   }
   for (const Batcher::Held& change : due) Show(change);
   for (const Batcher::Held* held : batcher_.Announce()) TellOfVerdict(*held);

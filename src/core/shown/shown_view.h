@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "src/base/ids.h"
@@ -37,8 +36,8 @@ class ShownView {
   // A call into the node begins. All changes shown in one call have the same batch number.
   void Begin(TimePoint now, Effects* effects);
   void Changed(const Change& change, const wire::Update& claim);
-  // A tombstone has been removed from the table; its last state was `state`.
-  void Reaped(const RecordHandle& record, wire::State state, Incarnation incarnation);
+  // A tombstone has been removed from the table.
+  void Reaped(const MemberView& tombstone);
   void Forget(const HostId& id);
   // Something happened that held changes may wait for.
   void NoteNews() { has_news_ = true; }
@@ -53,11 +52,7 @@ class ShownView {
 
   // ---- At the end of each call ----
   // What the other parts know.
-  struct Outlook {
-    bool is_verdict_expected = false;  // needed only while holds_failures()
-    bool do_peers_agree = false;       // needed only while holds_arrivals()
-    bool is_leaving = false;
-  };
+  using Outlook = Batcher::Outlook;
   // Whether ShowDue could show anything now.
   bool IsLookDue();
   void ShowDue(const Outlook& outlook);
@@ -92,6 +87,7 @@ class ShownView {
 
  private:
   void ChangedFurther(Batcher::Held* held, const Batcher::Held& now, bool has_moved);
+  Event& Tell(EventType type, const MemberView& member, wire::State from, wire::State to);
   void Show(const Batcher::Held& change);
   void TellOfVerdict(const Batcher::Held& change);
   size_t up_count() const { return count(wire::State::kAlive) + count(wire::State::kSuspect); }

@@ -1,7 +1,5 @@
 #pragma once
 
-#include <cstddef>
-
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/core/common/stats.h"
@@ -17,18 +15,16 @@ namespace muster::core {
 
 // Compares our table with those of peers, by the view cells in pings and acks. It reports when a
 // peer differs lastingly. After many changes it asks peers until all agree.
-class Comparer {
+class Comparer : public Part {
  public:
   Comparer(Turn* turn, const View& view, PeerCells* peers, Gossip* gossip, Prober* prober,
            ShownView* shown)
-      : turn_(*turn),
+      : Part(turn),
         view_(view),
         peers_(*peers),
         gossip_(*gossip),
         prober_(*prober),
         shown_(*shown) {}
-  Comparer(const Comparer&) = delete;
-  Comparer& operator=(const Comparer&) = delete;
 
   // Notes the view cell of a peer. `is_answer`: it came in an answer, so it is up to date. Returns
   // whether the tables differ.
@@ -51,7 +47,6 @@ class Comparer {
   bool IsUrgent() const;
   void Report();
 
-  Turn& turn_;
   const View& view_;
   PeerCells& peers_;
   Gossip& gossip_;

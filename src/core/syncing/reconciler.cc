@@ -6,14 +6,12 @@
 #include <vector>
 
 #include "src/base/check.h"
-#include "src/core/members/merge_rules.h"
-
-// How an exchange begins and ends, and how records are sent.
 
 namespace muster::core {
 namespace {
 
 using Step = SyncSession::Step;
+using wire::limits::kLeavesPerRange;
 
 // Gossip may still bring the latest news. Tables are compared only after this long without a
 // change.
@@ -31,6 +29,7 @@ constexpr size_t kToldOnShare = 4;
 // Room in a frame for everything except updates.
 constexpr size_t kFrameReserve = 2048;
 // Contents of a frame of records: updates up to 32 KB, wanted ids 16 KB, wanted prints 8 KB.
+// Together they fit the 64 KB of a frame.
 constexpr size_t kUpdateBytes = 32 * 1024;
 constexpr size_t kWantedIds = 1024;
 constexpr size_t kWantedPrints = 2048;
@@ -48,7 +47,7 @@ std::vector<T> TakeNext(const std::vector<T>& from, size_t count, size_t* taken)
 
 Reconciler::Reconciler(Turn* turn, const View& view, PeerCells* peers, Gossip* gossip,
                        Streams* streams, Comparer* comparer, const Judge& judge, Claims* claims)
-    : turn_(*turn),
+    : Part(turn),
       view_(view),
       peers_(*peers),
       gossip_(*gossip),
@@ -210,9 +209,9 @@ void Reconciler::SendSummary(SyncSession& session) {
   const wire::Level reader = view_.LevelOf(session.peer);
   session.step = Step::kSummary;
   size_t count = 0;
-  for (uint32_t i = 0; i < view_.table().size(); ++i) {
-    if (!session.ranges.Covers(turn_.now, view_.table()[i])) continue;
-    view_.AppendFor(reader, i, false, &pieces);
+  for (const MemberView& member : view_.table().all()) {
+    if (!session.ranges.Covers(turn_.now, member)) continue;
+    view_.AppendFor(reader, member, false, &pieces);
     if (++count % wire::limits::kUpdatesPerFrameMax == 0 ||
         pieces.size() > wire::limits::kFrameBytesMax - kFrameReserve) {
       SendFrame(session, &frame, false);
@@ -290,11 +289,10 @@ void Reconciler::SendRecords(SyncSession& session) {
   };
   size_t count = 0;
   for (const RecordToSend& record : session.owed) {
-    const int64_t index = table.IndexOf(record.id);
-    if (index < 0) continue;
-    const bool is_named = !table[static_cast<size_t>(index)].attributes().name.empty();
-    view_.AppendFor(reader, static_cast<uint32_t>(index), record.full && is_named, &pieces,
-                    &common);
+    const MemberView* member = table.Find(record.id);
+    if (member == nullptr) continue;
+    const bool is_named = !member->attributes().name.empty();
+    view_.AppendFor(reader, *member, record.full && is_named, &pieces, &common);
     ++session.given;
     if (++count % wire::limits::kUpdatesPerFrameMax == 0 || pieces.size() > kUpdateBytes) {
       fill();
@@ -386,14 +384,7 @@ void Reconciler::Check() const {
   }
 }
 
-// The exchange by ranges of hash space (sync.h): cells, split and prints.
-
-namespace {
-
-using Step = SyncSession::Step;
-using wire::limits::kLeavesPerRange;
-
-}  // namespace
+// ---- The exchange by ranges of hash space (sync.h): cells, split and prints ----
 
 void Reconciler::SendCells(SyncSession& session) {
   wire::StreamMessage& frame = turn_.out.DraftFrame(wire::StreamType::kSyncCells);

@@ -20,12 +20,10 @@ namespace muster::core {
 
 // Makes two tables equal: exchanges what differs between ours and a peer's, over a stream. sync.h
 // lists the steps.
-class Reconciler {
+class Reconciler : public Part {
  public:
   Reconciler(Turn* turn, const View& view, PeerCells* peers, Gossip* gossip, Streams* streams,
              Comparer* comparer, const Judge& judge, Claims* claims);
-  Reconciler(const Reconciler&) = delete;
-  Reconciler& operator=(const Reconciler&) = delete;
 
   // ---- When ----
   // A peer's live members differ from ours. Begins an exchange, unless gossip will bring the
@@ -80,7 +78,6 @@ class Reconciler {
   void OnPrints(StreamId stream, const wire::StreamMessage& prints);
   void PutOff(StreamId stream, const wire::StreamMessage& cells);
 
-  Turn& turn_;
   const View& view_;
   PeerCells& peers_;
   Gossip& gossip_;

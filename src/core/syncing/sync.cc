@@ -1,11 +1,27 @@
 #include "src/core/syncing/sync.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "src/base/hash.h"
 
 namespace muster::core {
+namespace {
+
+constexpr size_t kMembersPerLeaf = 5;  // 10,000 members: 128 ranges, 2,048 leaves
+constexpr int kLeafBits = 4;
+static_assert(wire::limits::kLeavesPerRange == size_t{1} << kLeafBits);
+
+constexpr uint32_t kHalf = 0xffff;
+
+uint32_t Sum(const Ranges& ranges, uint64_t hash) {
+  return static_cast<uint32_t>(HashCombine(ranges.salt, hash));
+}
+
+uint32_t Print(const Ranges& ranges, const HostId& id, uint64_t hash) {
+  return static_cast<uint32_t>(id.Hash(ranges.salt) & kHalf) << 16 | (Sum(ranges, hash) & kHalf);
+}
+
+}  // namespace
 
 bool SyncSession::ExpectsRecords() const {
   if (!initiator) return step == Step::kRecords;
@@ -24,42 +40,28 @@ void SyncSession::NoteWanted(const wire::StreamMessage& records, size_t table_si
   }
 }
 
-SyncSession* Syncs::Begin(StreamId stream, const HostId& peer, bool tombstones, uint64_t version) {
-  SyncSession session;
+SyncSession* Syncs::Add(StreamId stream, const HostId& peer, uint64_t version) {
+  SyncSession& session = sessions_.emplace_back();
   session.stream = stream;
   session.peer = peer;
-  session.initiator = true;
-  session.ranges.tombstones = tombstones;
   session.version_before = version;
-  sessions_.push_back(std::move(session));
-  return &sessions_.back();
+  return &session;
+}
+
+SyncSession* Syncs::Begin(StreamId stream, const HostId& peer, bool tombstones, uint64_t version) {
+  SyncSession* session = Add(stream, peer, version);
+  session->initiator = true;
+  session->ranges.tombstones = tombstones;
+  return session;
 }
 
 SyncSession* Syncs::FindOrAccept(StreamId stream, const HostId& peer, uint64_t version) {
   if (SyncSession* session = Find(stream)) return session;
-  if (is_full()) return nullptr;
-  SyncSession session;
-  session.stream = stream;
-  session.peer = peer;
-  session.version_before = version;
-  sessions_.push_back(std::move(session));
-  return &sessions_.back();
-}
-
-SyncSession* Syncs::Find(StreamId stream) {
-  for (SyncSession& session : sessions_) {
-    if (session.stream == stream) return &session;
-  }
-  return nullptr;
+  return is_full() ? nullptr : Add(stream, peer, version);
 }
 
 void Syncs::End(StreamId stream) {
   std::erase_if(sessions_, [stream](const SyncSession& s) { return s.stream == stream; });
-}
-
-bool Syncs::has_own() const {
-  return std::any_of(sessions_.begin(), sessions_.end(),
-                     [](const SyncSession& s) { return s.initiator; });
 }
 
 bool Syncs::ByRanges(size_t ours, size_t theirs) {
@@ -89,24 +91,6 @@ void Syncs::AddWanted(const MemberTable& table, TimePoint now, SyncSession* sess
   }
   session->wanted_prints.clear();
 }
-
-namespace {
-
-constexpr size_t kMembersPerLeaf = 5;
-constexpr int kLeafBits = 4;
-static_assert(wire::limits::kLeavesPerRange == size_t{1} << kLeafBits);
-
-constexpr uint32_t kHalf = 0xffff;
-
-uint32_t Sum(const Ranges& ranges, uint64_t hash) {
-  return static_cast<uint32_t>(HashCombine(ranges.salt, hash));
-}
-
-uint32_t Print(const Ranges& ranges, const HostId& id, uint64_t hash) {
-  return static_cast<uint32_t>(id.Hash(ranges.salt) & kHalf) << 16 | (Sum(ranges, hash) & kHalf);
-}
-
-}  // namespace
 
 uint8_t Ranges::BitsFor(size_t members) {
   uint8_t bits = 0;

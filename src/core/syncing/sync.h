@@ -8,6 +8,7 @@
 #include "src/base/lookup_map.h"
 #include "src/base/time.h"
 #include "src/core/common/effects.h"
+#include "src/core/common/lists.h"
 #include "src/core/common/ports.h"
 #include "src/core/members/member_table.h"
 #include "src/wire/limits.h"
@@ -138,9 +139,9 @@ class Syncs {
   // The session on this stream. A responder's session is created by its first message. Null at the
   // limit.
   SyncSession* FindOrAccept(StreamId stream, const HostId& peer, uint64_t version);
-  SyncSession* Find(StreamId stream);
+  SyncSession* Find(StreamId stream) { return FindBy(sessions_, &SyncSession::stream, stream); }
   void End(StreamId stream);
-  bool has_own() const;
+  bool has_own() const { return FindBy(sessions_, &SyncSession::initiator, true) != nullptr; }
   size_t size() const { return sessions_.size(); }
   const std::vector<SyncSession>& all() const { return sessions_; }
   bool is_full() const { return sessions_.size() >= kMax; }
@@ -153,6 +154,8 @@ class Syncs {
   static void AddWanted(const MemberTable& table, TimePoint now, SyncSession* session);
 
  private:
+  SyncSession* Add(StreamId stream, const HostId& peer, uint64_t version);
+
   std::vector<SyncSession> sessions_;
 };
 

@@ -61,7 +61,7 @@ void CheckCells(RecordPool* pool, const MemberTable& table) {
   MemberTable fresh(pool, kPlenty, kPlenty);
   wire::ViewCell view = table.view_cell();
   for (uint32_t i = static_cast<uint32_t>(table.size()); i > 0; --i) {
-    const wire::Update update = table.ToUpdate(i - 1, true);
+    const wire::Update update = table[i - 1].ToUpdate(true);
     const Change change = fresh.Apply(At(0), update);
     if (change.kind == Change::Kind::kAdded) continue;
     // The member is up, but its attributes are unknown, so this table cannot pass it on.
@@ -76,7 +76,7 @@ void CheckCells(RecordPool* pool, const MemberTable& table) {
 bool Tell(const MemberTable& from, MemberTable* to) {
   bool changed = false;
   for (uint32_t i = 0; i < from.size(); ++i) {
-    changed |= to->Apply(At(0), from.ToUpdate(i, true)).is_news();
+    changed |= to->Apply(At(0), from[i].ToUpdate(true)).is_news();
   }
   return changed;
 }

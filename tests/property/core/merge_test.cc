@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "src/core/members/member_table.h"
-#include "src/core/members/merge_rules.h"
 #include "tests/unit/core/claims.h"
 
 namespace muster::core {
@@ -122,8 +121,8 @@ RC_GTEST_PROP(Merge, TablesThatExchangeAllTheyHoldEndWhereOneTableWould, ()) {
   for (const wire::Update& update : left) a.Apply(At(0), update);
   for (const wire::Update& update : right) b.Apply(At(0), update);
   std::vector<wire::Update> from_a;
-  for (uint32_t i = 0; i < a.size(); ++i) from_a.push_back(a.ToUpdate(i, true));
-  for (uint32_t i = 0; i < b.size(); ++i) a.Apply(At(0), b.ToUpdate(i, true));
+  for (uint32_t i = 0; i < a.size(); ++i) from_a.push_back(a[i].ToUpdate(true));
+  for (uint32_t i = 0; i < b.size(); ++i) a.Apply(At(0), b[i].ToUpdate(true));
   for (const wire::Update& update : from_a) b.Apply(At(0), update);
 
   std::vector<wire::Update> all = left;

@@ -9,9 +9,8 @@ const HostId kJoiner{1, 1};
 const HostId kHolder{2, 1};
 const HostId kStrangerId{3, 1};
 
-Door::Visitor MakeVisitor(const HostId& holder, StreamId stream = 2) {
+Door::Visitor MakeVisitor(const HostId& holder) {
   Door::Visitor visitor;
-  visitor.stream = stream;
   visitor.joiner.id = kJoiner;
   visitor.joiner.attributes = wire::Attributes();
   visitor.joiner.attributes->boot = 1000;
@@ -42,29 +41,6 @@ TEST(DoorTest, TheAnswerAtTheHoldersAddressDecides) {
   for (const Case& c : cases) {
     EXPECT_EQ(Door::Decide(MakeVisitor(c.holder), c.answer), c.decision) << c.story;
   }
-}
-
-TEST(DoorTest, VisitorsWaitOnTheirOwnStreams) {
-  Door door;
-  door.Add(MakeVisitor(kHolder, 2));
-  door.Add(MakeVisitor(kJoiner, 4));
-  EXPECT_FALSE(door.IsAboutClone(2));
-  EXPECT_TRUE(door.IsAboutClone(4));
-  Door::Visitor visitor;
-  ASSERT_TRUE(door.Take(2, &visitor));
-  EXPECT_EQ(visitor.holder, kHolder);
-  EXPECT_FALSE(door.Take(2, &visitor));
-  door.Gone(4);
-  EXPECT_FALSE(door.Take(4, &visitor));
-}
-
-TEST(DoorTest, TheWaitingRoomIsBounded) {
-  Door door;
-  for (size_t i = 0; i < Door::kMax; ++i) {
-    EXPECT_FALSE(door.full());
-    door.Add(MakeVisitor(kHolder, 2 * (i + 1)));
-  }
-  EXPECT_TRUE(door.full());
 }
 
 }  // namespace

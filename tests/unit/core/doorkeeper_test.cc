@@ -157,6 +157,15 @@ TEST(DoorkeeperTest, EachHolderIsProbedInItsTurn) {
   EXPECT_EQ(h.Answer().verdict, JoinVerdict::kAddressTaken);
 }
 
+TEST(DoorkeeperTest, ANewAddressDoesNotBringAnotherMembersName) {
+  DoorHarness h;
+  h.Join(Changed(Full(1, kFirst * 2, State::kAlive, 2), "m2", DoorHarness::AddressOf(66)));
+  h.EndProbe({});  // its old address is silent
+  EXPECT_TRUE(h.IsProbing(2));
+  h.EndProbe({.answered = true, .id = IdOf(2)});
+  EXPECT_EQ(h.Answer().verdict, JoinVerdict::kNameTaken);
+}
+
 TEST(DoorkeeperTest, OneIdAtTwoAddressesIsACloneOnlyIfTwoRunsAnswer) {
   const auto verdict = [](uint64_t boot_there) {
     DoorHarness h;
@@ -220,6 +229,7 @@ TEST(DoorkeeperTest, AMassOfJoinersIsToldFewerPeers) {
     DoorHarness h(40);
     h.turn.bulk.Force(h.turn.now, bytes_used);
     h.Join(kPlain);
+    EXPECT_FALSE(h.turn.bulk.Take(h.turn.now, Options().bulk_burst_bytes)) << "the answer counts";
     return h.Answer().updates.size() - 1;  // and ourselves
   };
   const Options options;

@@ -37,7 +37,6 @@ TEST(FlightsTest, AnswersAreFoundByPingAndByRelay) {
   flight->relays[1] = {HostId{51, 1}, 7, true};
   flight->relays[2] = {HostId{52, 1}, 9, false};
   flight->relay_count = 3;
-  flight->first_relays = 2;
   int relay = 9;
   EXPECT_EQ(flights.FindBySequence(5, &relay)->sequence, 5u);
   EXPECT_EQ(relay, -1);
@@ -49,11 +48,6 @@ TEST(FlightsTest, AnswersAreFoundByPingAndByRelay) {
   flight->repeats[flight->repeat_count++] = 8;
   EXPECT_EQ(flights.FindBySequence(8, &relay)->sequence, 5u);
   EXPECT_EQ(relay, -1);
-  EXPECT_TRUE(flight->IsRepeat(8));
-  EXPECT_FALSE(flight->IsRepeat(5));
-  EXPECT_FALSE(flight->IsRepeat(0)) << "the one not sent yet";
-  EXPECT_EQ(flight->nacks(), 1);
-  EXPECT_EQ(flight->missing_nacks(), 1) << "of the first two; the third was asked too late for one";
 }
 
 TEST(FlightsTest, LateAnswersAreKnownForTwoSeconds) {

@@ -43,6 +43,7 @@ class GossipHarness : public PartHarness {
 
 TEST(GossipTest, OnePushTellsEverybodyWhileTheCopiesSuffice) {
   GossipHarness few(10);
+  for (uint64_t n = 1000; n < 1200; ++n) few.Merge(Full(n, kFirst, State::kFailed));
   few.Learn(Short(1, kFirst, State::kFailed), IdOf(2));
   EXPECT_TRUE(few.gossip.ReachesAll()) << "nine others are up, and there are nine copies";
   few.gossip.Push();

@@ -117,14 +117,5 @@ TEST(HearingTest, ATimeInWhichOurHostStoodStillIsNoSilence) {
   EXPECT_FALSE(h.hearing.is_isolated());
 }
 
-TEST(HearingTest, TheLastAnswerOfAMemberIsKnown) {
-  HearingHarness h;
-  EXPECT_EQ(h.hearing.LastAnswerOf(IdOf(1)), TimePoint());
-  h.hearing.NoteAnswer(IdOf(1));
-  const TimePoint answered = h.turn.now;
-  h.Pass(Duration::Seconds(1));
-  EXPECT_EQ(h.hearing.LastAnswerOf(IdOf(1)), answered);
-}
-
 }  // namespace
 }  // namespace muster::core

@@ -60,6 +60,41 @@ TEST_F(JudgeTest, AVoteThatAnswersNoRequestDoesNotCount) {
   EXPECT_EQ(h_.Rejected(wire::Reject::kUnsolicited), 2u);
 }
 
+TEST_F(JudgeTest, TheAccusationOfOneMemberAloneIsNotToldOn) {
+  h_.Meet(9);
+  h_.vote_of = [](uint64_t) { return Vote::kAgainst; };
+  Accuse();
+  h_.Run(Duration::Seconds(60));
+  EXPECT_TRUE(h_.stated.empty());
+  EXPECT_GT(h_.turn.stats.suspicions, 1u) << "each is dropped, and our probes open the next";
+  EXPECT_LE(h_.turn.stats.suspicions, 6u) << "the accuser waits longer each time";
+}
+
+TEST_F(JudgeTest, WhereNoRelaySpeaksTheSilenceBeginsWhenTheProbeHasEnded) {
+  h_.Meet(9);
+  for (const uint64_t n : {1, 2}) {
+    Flight flight = h_.Unanswered(n);
+    flight.relays[0].nacked = n == 1;
+    h_.Pass(Duration::Millis(500));
+    h_.judge.OnSilence(flight);
+    EXPECT_EQ(*h_.view.SilentSince(IdOf(n)), n == 1 ? flight.indirect_at : h_.turn.now);
+  }
+}
+
+TEST_F(JudgeTest, TheSilenceBeginsAtTheLastAnswerToAnyVoter) {
+  h_.Meet(9);
+  Accuse();
+  const TimePoint began = h_.turn.now;
+  const std::vector<PartHarness::Sent> requests = h_.Packets(PacketType::kVoteRequest);
+  h_.Pass(Duration::Millis(500));
+  h_.Vote(requests[0], Vote::kFor);
+  h_.Vote(requests[1], Vote::kFor, 30'000);
+  EXPECT_EQ(*h_.view.SilentSince(IdOf(kSubject)), began) << "not known, and long before";
+  h_.Vote(requests[2], Vote::kFor, 1);
+  h_.Run(tolerance_ - kMoment);
+  EXPECT_EQ(h_.StateOf(kSubject), State::kSuspect);
+}
+
 TEST_F(JudgeTest, AfterAStallOfItsHostItAccusesNobodyForAWhile) {
   h_.Meet(4);
   h_.turn.no_accusing_until = h_.turn.now + Duration::Seconds(2);
@@ -166,6 +201,15 @@ TEST_F(JudgeTest, AVoteAgainstHoldsTheVerdictBackForOneTolerance) {
   EXPECT_NE(h_.StateOf(kSubject), State::kFailed);
   h_.Run(Duration::Seconds(2));
   EXPECT_EQ(h_.StateOf(kSubject), State::kFailed);
+}
+
+TEST_F(JudgeTest, WithoutAQuorumNobodyFailsHoweverLongItLasts) {
+  h_.Meet(9);
+  // Four of nine: enough to tell the cluster, too few for a verdict.
+  h_.vote_of = [](uint64_t n) { return n <= 4 ? Vote::kFor : Vote::kAgainst; };
+  Accuse();
+  h_.Run(Duration::Seconds(120));
+  EXPECT_EQ(h_.StateOf(kSubject), State::kSuspect);
 }
 
 TEST_F(JudgeTest, WithoutVotesThereIsNoVerdict) {
@@ -289,7 +333,20 @@ TEST_F(JudgeOfStrangersTest, AWitnessJudgesSooner) {
   ExpectVerdictAfter(tolerance_ + Duration::Millis(1500));
 }
 
+TEST_F(JudgeOfStrangersTest, AWitnessCountsNoSilenceFromBeforeTheAnnouncedOne) {
+  h_.judge.Witness(h_.Unanswered(subject_));
+  h_.Run(Duration::Seconds(2));
+  wire::Update claim = Short(subject_, kFirst, State::kSuspect);
+  claim.elapsed_ms = 100;
+  h_.Merge(claim);
+  ExpectVerdictAfter(tolerance_ + Duration::Millis(1400));
+}
+
 TEST_F(JudgeOfStrangersTest, AWitnessLetsGoOfASuspicionThatNobodyAnnounces) {
+  h_.vote_of = [](uint64_t) {
+    ADD_FAILURE() << "it asks for votes";
+    return Vote::kFor;
+  };
   h_.judge.Witness(h_.Unanswered(subject_));
   EXPECT_NE(h_.view.SilentSince(IdOf(subject_)), nullptr);
   h_.Run(tolerance_ * 2);

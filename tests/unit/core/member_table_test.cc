@@ -39,7 +39,7 @@ TEST(MemberTableTest, ACopyHoldsAllOfAnotherWithItsOwnEntryFirst) {
   Fixture f;
   MemberTable other(&f.pool, kPlenty, kPlenty);
   for (const uint64_t n : {3, 0, 2, 1}) {
-    other.Apply(At(0), n == 0 ? f.table.ToUpdate(0, true) : Full(n, 1, State::kAlive));
+    other.Apply(At(0), n == 0 ? f[0].ToUpdate(true) : Full(n, 1, State::kAlive));
   }
   f.table.CopyFrom(other);
   ASSERT_EQ(f.table.size(), 4u);
@@ -331,21 +331,21 @@ TEST(MemberTableTest, AttributesBelongToAnIncarnation) {
 TEST(MemberTableTest, AnUpdateStatesOnlyAttributesOfTheIncarnationHeld) {
   Fixture f;
   f.table.Apply(At(0), Full(1, 5, State::kSuspect, 9));
-  wire::Update update = f.table.ToUpdate(1, true);
+  wire::Update update = f[1].ToUpdate(true);
   EXPECT_EQ(update.id, IdOf(1));
   EXPECT_EQ(update.incarnation.raw(), 5u);
   EXPECT_EQ(update.state, State::kSuspect);
   EXPECT_EQ(update.attributes, AttributesOf(1, 9));
   EXPECT_EQ(update.attributes_hash, Short(1, 5, State::kSuspect, 9).attributes_hash);
 
-  update = f.table.ToUpdate(1, false);
+  update = f[1].ToUpdate(false);
   EXPECT_EQ(update.attributes, std::nullopt);
   EXPECT_EQ(update.attributes_hash, Short(1, 5, State::kSuspect, 9).attributes_hash);
 
   wire::Update verdict = Short(1, 6, State::kFailed, 1);
   verdict.reason = wire::Reason::kNoAnswer;
   f.table.Apply(At(0), verdict);
-  update = f.table.ToUpdate(1, true);
+  update = f[1].ToUpdate(true);
   EXPECT_EQ(update.attributes, std::nullopt) << "outdated";
   EXPECT_EQ(update.attributes_hash, 0u);
   EXPECT_EQ(update.reason, wire::Reason::kNoAnswer);

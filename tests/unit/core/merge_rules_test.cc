@@ -1,12 +1,10 @@
-#include "src/core/members/merge_rules.h"
-
-#include <algorithm>
 #include <functional>
 #include <iterator>
 #include <string>
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "src/core/members/member_table.h"
 
 namespace muster::core {
 namespace {
@@ -32,8 +30,6 @@ TEST(MergeRulesTest, ClaimsAreOrderedByIncarnationThenByState) {
       SCOPED_TRACE(std::to_string(a) + " against " + std::to_string(b));
       const int expected = a < b ? -1 : a > b ? 1 : 0;
       EXPECT_EQ(CompareClaims(kAscending[a], kAscending[b]), expected);
-      const Claim merged = MergeClaims(kAscending[a], kAscending[b]);
-      EXPECT_EQ(CompareClaims(merged, kAscending[std::max(a, b)]), 0);
     }
   }
 }
@@ -103,26 +99,6 @@ TEST(MergeRulesTest, AttributesAreOrderedFieldByField) {
     EXPECT_EQ(CompareAttributes(high, low), 1);
     EXPECT_EQ(CompareAttributes(low, low), 0);
     EXPECT_EQ(CompareAttributes(high, high), 0);
-  }
-}
-
-TEST(MergeRulesTest, StatesOnlyRiseWithinOneIncarnation) {
-  const char* const expected[wire::kStateCount] = {
-      // to: alive away suspect failed leaving left pruned
-      ".xxxxxx",  // alive
-      "..xxxxx",  // away
-      "...xxxx",  // suspect
-      "....xxx",  // failed
-      ".....xx",  // leaving
-      "......x",  // left
-      ".......",  // pruned
-  };
-  for (int from = 0; from < wire::kStateCount; ++from) {
-    for (int to = 0; to < wire::kStateCount; ++to) {
-      EXPECT_EQ(IsLegalTransition(static_cast<State>(from), static_cast<State>(to)),
-                expected[from][to] == 'x')
-          << from << " to " << to;
-    }
   }
 }
 

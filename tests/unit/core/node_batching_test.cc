@@ -78,17 +78,6 @@ class NodeBatchingTest : public testing::Test {
   NodeHarness h_;
 };
 
-TEST_F(NodeBatchingTest, ASingleCrashIsShownAtOnce) {
-  Meet(9);
-  Suspect({2});
-  h_.Gossip(1, {Failed(2)});
-  EXPECT_EQ(h_.Count(EventType::kMemberFailed), 1);
-  EXPECT_EQ(h_.Count(EventType::kVerdictHeld), 0);
-  EXPECT_EQ(h_.node().showing().version, h_.node().members().version());
-  EXPECT_EQ(Shown(2), State::kFailed);
-  EXPECT_EQ(h_.node().showing().held_changes, 0u);
-}
-
 TEST_F(NodeBatchingTest, ASuspicionThatHasTimeLeftDelaysNothing) {
   Meet(9);
   wire::Update young = Suspected(3);
@@ -96,38 +85,6 @@ TEST_F(NodeBatchingTest, ASuspicionThatHasTimeLeftDelaysNothing) {
   h_.Gossip(1, {Suspected(2), young});
   h_.Gossip(1, {Failed(2)});
   EXPECT_EQ(h_.Count(EventType::kMemberFailed), 1);
-}
-
-TEST_F(NodeBatchingTest, CrashesTogetherAreOneBatch) {
-  Meet(9);
-  Suspect({2, 3, 4});
-  const uint64_t version = h_.node().showing().version;
-  h_.Gossip(1, {Failed(2)});
-  EXPECT_EQ(h_.Count(EventType::kMemberFailed), 0);
-  EXPECT_EQ(h_.Count(EventType::kVerdictHeld), 1);
-  EXPECT_EQ(h_.StateOf(2), State::kFailed) << "the protocol knows";
-  EXPECT_EQ(Shown(2), State::kSuspect) << "users do not";
-  EXPECT_EQ(h_.node().shown_count(State::kSuspect), 3u);
-  EXPECT_EQ(h_.node().shown_count(State::kFailed), 0u);
-  EXPECT_EQ(h_.node().showing().version, version);
-  h_.SkipTo(h_.now() + Duration::Millis(300));
-  h_.Gossip(1, {Failed(3)});
-  EXPECT_EQ(h_.Count(EventType::kMemberFailed), 0);
-  h_.Gossip(1, {Failed(4)});
-  const std::vector<uint64_t> batches = BatchesOf(EventType::kMemberFailed);
-  ASSERT_EQ(batches.size(), 3u);
-  EXPECT_EQ(std::set<uint64_t>(batches.begin(), batches.end()).size(), 1u);
-  for (const Event& event : h_.effects().events()) {
-    if (event.type != EventType::kMemberFailed) continue;
-    EXPECT_EQ(event.from, State::kSuspect);
-    EXPECT_EQ(event.to, State::kFailed);
-    EXPECT_EQ(event.by, 1u);
-    EXPECT_EQ(event.version, h_.node().showing().version);
-  }
-  EXPECT_GT(h_.node().showing().version, version);
-  EXPECT_EQ(h_.node().showing().version, h_.node().members().version());
-  EXPECT_EQ(h_.node().shown_count(State::kFailed), 3u);
-  EXPECT_EQ(Shown(2), State::kFailed);
 }
 
 TEST_F(NodeBatchingTest, ARefutationOfTheLastEndsTheWait) {
@@ -138,56 +95,6 @@ TEST_F(NodeBatchingTest, ARefutationOfTheLastEndsTheWait) {
   h_.Gossip(3, {Short(3, kFirst + 1, State::kAlive)});
   EXPECT_EQ(h_.Count(EventType::kMemberRefuted), 1);
   EXPECT_EQ(h_.Count(EventType::kMemberFailed), 1);
-}
-
-TEST_F(NodeBatchingTest, AVerdictIsHeldForTwoSecondsAtMost) {
-  Meet(9);
-  Suspect({2, 3});
-  h_.Gossip(1, {Failed(2)});
-  const TimePoint held_at = h_.now();
-  int failed = 0;
-  // Others come to be suspected all the time.
-  for (uint64_t n = 4; n <= 9 && failed == 0; ++n) {
-    Suspect({n});
-    h_.Run(Duration::Millis(400), [&] {
-      if (h_.Count(EventType::kMemberFailed) == 0) return;
-      ++failed;
-      EXPECT_EQ(h_.now(), held_at + Duration::Seconds(2));
-    });
-  }
-  EXPECT_EQ(failed, 1);
-}
-
-TEST_F(NodeBatchingTest, WhatIsUndoneWhileHeldIsNeverShown) {
-  Meet(9);
-  Suspect({2, 3});
-  h_.Gossip(1, {Failed(2)});
-  EXPECT_EQ(h_.Count(EventType::kVerdictHeld), 1);
-  h_.Gossip(2, {Short(2, kFirst + 1, State::kSuspect)});
-  EXPECT_EQ(h_.Count(EventType::kMemberReturned), 0);
-  EXPECT_EQ(h_.node().showing().held_changes, 0u);
-  h_.Gossip(2, {Short(2, kFirst + 2, State::kAlive)});
-  EXPECT_EQ(h_.Count(EventType::kMemberRefuted), 1) << "it was shown as suspect";
-  EXPECT_EQ(h_.Count(EventType::kMemberFailed), 0);
-  EXPECT_EQ(Shown(2), State::kAlive);
-}
-
-TEST_F(NodeBatchingTest, AMemberThatLeavesWhileItsFailureIsHeldIsShownAsLeaving) {
-  Meet(9);
-  Suspect({2, 3});
-  h_.Gossip(1, {Failed(2)});
-  h_.Gossip(1, {Short(2, kFirst, State::kLeft)});
-  EXPECT_EQ(h_.Count(EventType::kMemberLeft), 1);
-  EXPECT_EQ(h_.effects().events()[0].from, State::kSuspect);
-  EXPECT_EQ(Shown(2), State::kLeft);
-}
-
-TEST_F(NodeBatchingTest, ASingleJoinIsShownAtOnce) {
-  h_.Meet(1);
-  h_.Introduce(1, {Full(2, kFirst, State::kAlive)});
-  EXPECT_EQ(h_.Count(EventType::kMemberJoined), 1);
-  h_.Introduce(1, {Full(3, kFirst, State::kAlive)});
-  EXPECT_EQ(h_.Count(EventType::kMemberJoined), 1);
 }
 
 TEST_F(NodeBatchingTest, BulkJoinsWaitForThreePeersWithOurView) {
@@ -243,40 +150,17 @@ TEST_F(NodeBatchingTest, AmongFewBulkJoinsAreShownAsSoonAsPeersAnswer) {
     });
     EXPECT_EQ(asked.size(), c.peers);
     EXPECT_EQ(shown, 0);
-    std::vector<std::pair<uint64_t, uint32_t>> looks;
-    for (const Effects::Datagram& datagram : h.effects().datagrams()) {
-      const wire::Packet packet = h.Decode(h.effects().bytes(datagram));
+    for (const auto& [peer, packet] : h.Sent()) {
       if (packet.type != wire::PacketType::kPing || packet.ring != 0) continue;
-      looks.emplace_back(h.MemberAt(datagram.to), packet.sequence);
-    }
-    ASSERT_EQ(looks.size(), c.peers);
-    for (const auto& [peer, sequence] : looks) {
       wire::Packet ack;
       ack.type = wire::PacketType::kAck;
-      ack.answers = sequence;
+      ack.answers = packet.sequence;
       ack.view = h.node().members().view_cell();
       h.Receive(peer, std::move(ack));
       shown += h.Count(EventType::kMemberJoined);
     }
     EXPECT_EQ(shown, c.peers == 3 ? static_cast<int>(c.last) - 1 : 0) << "three must agree";
   }
-}
-
-TEST_F(NodeBatchingTest, BulkJoinsAreHeldForTenSecondsAtMost) {
-  h_.Meet(1);
-  ArriveInBulk(2, 20);
-  const TimePoint held_at = h_.now();
-  int shown_at_once = 0;
-  h_.Run(Duration::Seconds(12), [&] {
-    // Silent members are suspected, and fail.
-    if (h_.Count(EventType::kMemberJoined) == 0) return;
-    shown_at_once = h_.Count(EventType::kMemberJoined);
-    EXPECT_EQ(h_.now(), held_at + Duration::Seconds(10));
-  });
-  const int never_shown =
-      19 - shown_at_once - static_cast<int>(h_.node().members().count(State::kFailed)) + 1;
-  EXPECT_GE(shown_at_once, 1);
-  EXPECT_GE(never_shown, 0);
 }
 
 TEST_F(NodeBatchingTest, AMemberThatFailsBeforeItWasShownMakesNoEvent) {

@@ -150,15 +150,10 @@ class NodeHarness {
   // asked. Returns how many answered.
   int AnswerPings(uint64_t silent = 0) {
     int answers = 0;
-    std::vector<std::pair<Address, wire::Packet>> sent;
-    for (const Effects::Datagram& datagram : effects_.datagrams()) {
-      sent.emplace_back(datagram.to, Decode(effects_.bytes(datagram)));
-    }
-    for (const auto& [to, asked] : sent) {
+    for (const auto& [to, asked] : Sent()) {
       if (asked.type == wire::PacketType::kVoteRequest) {
-        const uint64_t voter = MemberAt(to);
-        if (voter == silent) continue;
-        Vote(voter, asked, asked.target == IdOf(silent) ? wire::Vote::kFor : wire::Vote::kAgainst);
+        if (to == silent) continue;
+        Vote(to, asked, asked.target == IdOf(silent) ? wire::Vote::kFor : wire::Vote::kAgainst);
         continue;
       }
       const uint64_t n = asked.target_prefix - 1;  // IdOf
@@ -212,6 +207,14 @@ class NodeHarness {
       packets.push_back(Decode(effects_.bytes(datagram)));
     }
     return packets;
+  }
+  // The same, each after the member that it goes to.
+  std::vector<std::pair<uint64_t, wire::Packet>> Sent() {
+    std::vector<std::pair<uint64_t, wire::Packet>> sent;
+    for (const Effects::Datagram& datagram : effects_.datagrams()) {
+      sent.emplace_back(MemberAt(datagram.to), Decode(effects_.bytes(datagram)));
+    }
+    return sent;
   }
   // Short updates tell half an id: the rest is filled in, as a receiver does from its table.
   wire::Packet Decode(std::string_view bytes) {

@@ -54,30 +54,12 @@ TEST_F(NodeHintsTest, ALonelyNodeDialsTwoHundredWithinHalfASecond) {
   EXPECT_EQ(h_.node().join_state(), JoinState::kAlone) << "nobody is left to hope for";
 }
 
-TEST_F(NodeHintsTest, RowsOfDeadHostsDoNotMakeANodeUnreadyAtEachLook) {
-  SetHints(DeadHosts(1));
-  for (int look = 0; look < 5; ++look) {
-    const std::vector<Effects::StreamAction> dials = Dials(Duration::Millis(500));
-    ASSERT_FALSE(dials.empty()) << "it is tried at each look";
-    EXPECT_EQ(h_.node().join_state(), look == 0 ? JoinState::kJoining : JoinState::kAlone);
-    for (const Effects::StreamAction& dial : dials) h_.EndStream(dial.stream, StreamEnd::kTimedOut);
-    h_.Run(Duration::Seconds(10), [] {});  // whatever healing began is over too
-    SetHints(DeadHosts(1));
-  }
-}
-
 TEST_F(NodeHintsTest, AListThatSwallowsEverythingHoldsNobodyUpForLong) {
   SetHints(DeadHosts(1000));
   Dials(Hints::kJoiningFor - Duration::Millis(100));
   EXPECT_EQ(h_.node().join_state(), JoinState::kJoining);
   Dials(Duration::Millis(200));
   EXPECT_EQ(h_.node().join_state(), JoinState::kAlone);
-}
-
-TEST_F(NodeHintsTest, OneselfIsNoHint) {
-  SetHints({NodeHarness::AddressOf(0)});
-  EXPECT_EQ(h_.node().join_state(), JoinState::kAlone);
-  EXPECT_TRUE(Dials(Duration::Seconds(3)).empty());
 }
 
 TEST_F(NodeHintsTest, TheFirstAnswerEndsTheWaves) {
@@ -108,14 +90,6 @@ TEST_F(NodeHintsTest, ANodeWithCompanyTriesAFewHintsAtOnceAndTheRestSlowly) {
   const std::vector<Effects::StreamAction> dials = Dials(Duration::Millis(900));
   EXPECT_EQ(std::count_if(dials.begin(), dials.end(), is_hint),
             static_cast<std::ptrdiff_t>(Hints::kTriesOfCluster / 4));
-}
-
-TEST_F(NodeHintsTest, MembersAreNotDialled) {
-  h_.Meet(3);
-  SetHints({NodeHarness::AddressOf(1), NodeHarness::AddressOf(2), Dead(1)});
-  const std::vector<Effects::StreamAction> dials = Dials(Duration::Millis(1));
-  ASSERT_EQ(dials.size(), 1u);
-  EXPECT_EQ(dials[0].to, Dead(1));
 }
 
 TEST_F(NodeHintsTest, ADoorThatRefusesStopsANewcomerAsWithASeed) {

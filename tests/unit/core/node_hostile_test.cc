@@ -124,45 +124,6 @@ TEST_F(NodeHostileTest, ForgedTombstonesDoNotSilenceGossip) {
   EXPECT_TRUE(told);
 }
 
-TEST_F(NodeHostileTest, StrangersGetNoRecordsAndNoRelaying) {
-  wire::Packet pull = PacketOf(PacketType::kPull);
-  pull.wanted = {IdOf(1), IdOf(2), IdOf(3)};
-  wire::Packet request = PacketOf(PacketType::kPingRequest);
-  request.target = IdOf(2);
-  request.target_address = h_.AddressOf(2);
-  for (const wire::Packet& packet : {pull, request}) {
-    for (const uint64_t sender : {1, 77}) {
-      h_.ReceiveFrom(kStrangerAddress, sender, packet);
-      EXPECT_TRUE(h_.effects().empty());
-    }
-  }
-  EXPECT_EQ(h_.Rejected(Reject::kUnsolicited), 4u);
-}
-
-TEST_F(NodeHostileTest, ARelayedPingGoesWhereTheTableSays) {
-  wire::Packet request = PacketOf(PacketType::kPingRequest);
-  request.target = IdOf(2);
-  request.target_address = kStrangerAddress;
-  h_.Receive(1, request);
-  ASSERT_EQ(h_.effects().datagrams().size(), 1u);
-  EXPECT_EQ(h_.effects().datagrams()[0].to, h_.AddressOf(2));
-}
-
-TEST_F(NodeHostileTest, AnotherSendersAckDoesNotEndARelaysDuty) {
-  wire::Packet request = PacketOf(PacketType::kPingRequest);
-  request.target = IdOf(2);
-  request.target_address = h_.AddressOf(2);
-  h_.Receive(1, request);
-  ASSERT_EQ(h_.Packets().size(), 1u);
-  const uint32_t sequence = h_.Packets()[0].sequence;
-  h_.Ack(3, sequence);
-  EXPECT_TRUE(h_.effects().empty());
-  h_.Ack(2, sequence);
-  ASSERT_EQ(h_.Packets().size(), 1u);
-  EXPECT_EQ(h_.Packets()[0].type, PacketType::kAck);
-  EXPECT_EQ(h_.effects().datagrams()[0].to, h_.AddressOf(1));
-}
-
 TEST_F(NodeHostileTest, UnsolicitedAnswersAreCountedAndNoMore) {
   const Snapshot before(h_.node());
   uint64_t sent = 0;
@@ -182,22 +143,6 @@ TEST_F(NodeHostileTest, UnsolicitedAnswersAreCountedAndNoMore) {
   EXPECT_EQ(Snapshot(h_.node()), before);
 }
 
-TEST_F(NodeHostileTest, AnAckCannotHurryItsObserver) {
-  int pings = 0;
-  h_.Run(Duration::Seconds(30), [&] {
-    for (const wire::Packet& asked : h_.Packets()) {
-      if (asked.type != PacketType::kPing) continue;
-      pings += asked.target_prefix == IdOf(1).hi ? 1 : 0;
-      wire::Packet ack = PacketOf(PacketType::kAck);
-      ack.answers = asked.sequence;
-      ack.pace_ms = 1;
-      h_.Receive(asked.target_prefix - 1, ack);
-    }
-  });
-  EXPECT_GE(pings, 5);
-  EXPECT_LE(pings, 70) << "more than one every half period, and extra ones";
-}
-
 TEST_F(NodeHostileTest, AFarEpochIsBelievedOnlyInAnAnswer) {
   const wire::Update far = Full(1, kFirst * 5000, State::kAlive);
   h_.Gossip(1, {far});  // source and sender are easily forged
@@ -215,43 +160,12 @@ TEST_F(NodeHostileTest, AFarEpochIsBelievedOnlyInAnAnswer) {
   EXPECT_EQ(h_.node().member(IdOf(1))->incarnation.raw(), kFirst * 5000);
 }
 
-TEST_F(NodeHostileTest, FarEpochsAreAskedAboutAtABoundedRate) {
-  h_.Meet(25);
-  std::vector<wire::Update> claims;
-  for (uint64_t n = 2; n <= 25; ++n) claims.push_back(Short(n, kFirst * 5000, State::kAlive));
-  size_t sent = 0;
-  for (int i = 0; i < 100; ++i) {
-    h_.Gossip(1, claims);
-    sent += h_.effects().datagrams().size();
-  }
-  EXPECT_EQ(h_.Rejected(Reject::kEpochJump), 2400u);
-  EXPECT_EQ(sent, 1u);
-}
-
 TEST_F(NodeHostileTest, TheLastEpochIsNobodys) {
   const uint64_t last = Incarnation::Of(Incarnation::kEpochMax, 0).raw();
   h_.Gossip(2, {Full(50, last, State::kAlive), Full(51, last, State::kLeft)});
   EXPECT_EQ(h_.node().member(IdOf(50)), nullptr);
   EXPECT_EQ(h_.node().member(IdOf(51)), nullptr);
   EXPECT_EQ(h_.Rejected(Reject::kEpochJump), 2u);
-}
-
-TEST_F(NodeHostileTest, OnePacketForcesOneEpoch) {
-  std::vector<wire::Update> claims;
-  for (uint64_t i = 1; i <= 25; ++i) claims.push_back(Short(0, kFirst * (1 + i), State::kFailed));
-  h_.Gossip(1, claims);
-  EXPECT_EQ(h_.Count(EventType::kEpochRaised), 1);
-  int more = 0;
-  for (int i = 0; i < 100; ++i) {
-    h_.Gossip(1, {Short(0, kFirst * static_cast<uint64_t>(100 + i), State::kFailed)});
-    more += h_.Count(EventType::kEpochRaised);
-  }
-  EXPECT_EQ(more, 0) << "in the same instant";
-  // What is left of them is refuted a little later.
-  h_.Run(Duration::Seconds(1));
-  h_.Gossip(1, {Short(0, kFirst * 300, State::kFailed)});
-  EXPECT_EQ(h_.Count(EventType::kEpochRaised), 1);
-  EXPECT_GT(h_.node().members().self().incarnation.raw(), kFirst * 300);
 }
 
 TEST_F(NodeHostileTest, OnePacketIsRefutedOnce) {

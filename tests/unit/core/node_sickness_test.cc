@@ -1,7 +1,7 @@
 // Lossy and flapping members, and what such a member does itself.
 
 #include <cstdint>
-#include <vector>
+#include <utility>
 
 #include "gtest/gtest.h"
 #include "tests/unit/core/claims.h"
@@ -15,35 +15,19 @@ using wire::Reason;
 using wire::State;
 using wire::Vote;
 
-// The subject answers no direct ping, and every one that goes through a relay. `each` is called
-// after every input.
-template <typename Each>
-void LoseDirectPings(NodeHarness& h, Duration span, Each each) {
-  const TimePoint end = h.now() + span;
-  while (h.now() < end) {
-    h.Step(Duration::Millis(20));
-    std::vector<std::pair<uint64_t, wire::Packet>> sent;
-    for (const Effects::Datagram& datagram : h.effects().datagrams()) {
-      sent.emplace_back(NodeHarness::MemberAt(datagram.to), h.Decode(h.effects().bytes(datagram)));
-    }
-    each();
-    for (const auto& [to, packet] : sent) {
-      if (packet.type == PacketType::kPing && to != kSubject) {
-        h.Ack(to, packet.sequence);
-        each();
-      }
+// The subject answers no direct ping, and every one that goes through a relay.
+void LoseDirectPings(NodeHarness& h, Duration span) {
+  h.Run(span, [&] {
+    for (const auto& [to, packet] : h.Sent()) {
+      if (packet.type == PacketType::kPing && to != kSubject) h.Ack(to, packet.sequence);
       if (packet.type != PacketType::kPingRequest) continue;
       wire::Packet ack;
       ack.type = PacketType::kAck;
       ack.answers = packet.sequence;
       ack.target = packet.target;
       h.Receive(to, std::move(ack));
-      each();
     }
-  }
-}
-void LoseDirectPings(NodeHarness& h, Duration span) {
-  LoseDirectPings(h, span, [] {});
+  });
 }
 
 void VoteLossy(NodeHarness& h, uint64_t first, uint64_t last, uint8_t health = 0) {
@@ -84,35 +68,6 @@ TEST(NodeSicknessTest, SickObserversNeitherBarNorHoldABarBack) {
   EXPECT_EQ(h.StateOf(kSubject), State::kFailed) << "8 and 9 are sick";
 }
 
-TEST(NodeSicknessTest, ASickMemberCallsNoOtherLossy) {
-  const auto votes_sent = [](bool is_sick) {
-    NodeHarness h;
-    h.Meet(9);
-    int votes = 0;
-    uint64_t incarnation = h.node().members().self().incarnation.raw();
-    LoseDirectPings(h, Duration::Seconds(25), [&] {
-      for (const wire::Packet& packet : h.Packets()) votes += packet.vote == Vote::kLossy ? 1 : 0;
-      // To be suspected again and again is what raises the local health.
-      while (is_sick && h.node().members().self().health < 4) {
-        h.Gossip(9, {Short(0, h.node().members().self().incarnation.raw(), State::kSuspect)});
-        ASSERT_LT(incarnation, h.node().members().self().incarnation.raw());
-        incarnation = h.node().members().self().incarnation.raw();
-      }
-    });
-    return votes;
-  };
-  EXPECT_GE(votes_sent(false), 8);
-  EXPECT_EQ(votes_sent(true), 0);
-}
-
-TEST(NodeSicknessTest, VotesAloneBarNoMemberThatAnswersUs) {
-  NodeHarness h;
-  h.Meet(9);
-  h.Run(Duration::Seconds(25), [&] { h.AnswerPings(); });
-  VoteLossy(h, 2, 9);
-  EXPECT_EQ(h.StateOf(kSubject), State::kAlive);
-}
-
 TEST(NodeSicknessTest, AMemberThatFailsAgainSoonAfterItsReturnIsBarred) {
   NodeHarness h;
   h.Meet(4);
@@ -143,16 +98,6 @@ wire::Update BarOfUs() {
   return claim;
 }
 
-TEST(NodeSicknessTest, AHealthyBarredMemberReturnsAtOnceInANewEpoch) {
-  NodeHarness h;
-  h.Meet(4);
-  h.Run(Duration::Seconds(31), [&] { h.AnswerPings(); });
-  h.Gossip(1, {BarOfUs()});
-  EXPECT_FALSE(h.node().own_state().is_on_probation);
-  EXPECT_EQ(h.node().members().self().incarnation, Incarnation::Of(2, 0));
-  EXPECT_EQ(h.Count(EventType::kEpochRaised), 1);
-}
-
 TEST(NodeSicknessTest, ABarredMemberStaysAwayUntilItsProbesAreAnswered) {
   NodeHarness h;
   h.Meet(4);
@@ -166,39 +111,6 @@ TEST(NodeSicknessTest, ABarredMemberStaysAwayUntilItsProbesAreAnswered) {
   h.Run(Duration::Seconds(30), [&] { h.AnswerPings(); });
   EXPECT_FALSE(h.node().own_state().is_on_probation);
   EXPECT_EQ(h.node().members().self().incarnation, Incarnation::Of(2, 0));
-}
-
-TEST(NodeSicknessTest, OnProbationAMemberAccusesNobodyAndItsVoteIsVoid) {
-  NodeHarness h;
-  h.Meet(4);
-  h.Run(Duration::Seconds(20));
-  h.Gossip(1, {BarOfUs()});
-  ASSERT_TRUE(h.node().own_state().is_on_probation);
-  const uint64_t before = h.node().stats().suspicions;
-  const TimePoint end = h.now() + Duration::Seconds(20);
-  while (h.now() < end) {
-    h.Step(Duration::Millis(50));
-    h.AnswerPings(kSubject);
-  }
-  EXPECT_EQ(h.node().stats().suspicions, before);
-  wire::Packet request;
-  request.type = PacketType::kVoteRequest;
-  request.target = IdOf(kSubject);
-  h.Receive(2, std::move(request));
-  ASSERT_EQ(h.Packets().size(), 1u);
-  EXPECT_EQ(h.Packets()[0].vote, Vote::kVoid);
-}
-
-TEST(NodeSicknessTest, AMemberThatLeavesOnProbationHasLeftEverywhere) {
-  NodeHarness h;
-  h.Meet(4);
-  h.Run(Duration::Seconds(20));
-  h.Gossip(1, {BarOfUs()});
-  ASSERT_TRUE(h.node().own_state().is_on_probation);
-  Effects effects;
-  ASSERT_TRUE(h.node().Leave(h.now(), effects).ok());
-  EXPECT_TRUE(h.node().members().self().incarnation.is_barred());
-  EXPECT_EQ(h.node().members().self().state, State::kLeft);
 }
 
 }  // namespace

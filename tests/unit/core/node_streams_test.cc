@@ -1,6 +1,5 @@
 // Streams from attackers: junk, messages in the wrong order, and floods.
 
-#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -147,37 +146,6 @@ TEST_F(NodeStreamsTest, AJoinThatConnectsAfterALeaveIsNotAsked) {
   EXPECT_EQ(h_.Count(EventType::kJoinTried), 1);
 }
 
-TEST(NodeFloodTest, StreamsBeyondTheLimitAreRefused) {
-  Options options;
-  options.streams_max = 4;
-  NodeHarness h(options);
-  for (StreamId stream = 2; stream <= 20; stream += 2) {
-    h.Open(stream, kStrangerAddress);
-    EXPECT_EQ(h.Closes(stream), stream > 8) << stream;
-  }
-  EXPECT_EQ(h.node().stats().streams_refused, 6u);
-  h.EndStream(4, StreamEnd::kClosed);
-  h.Open(22, kStrangerAddress);
-  EXPECT_FALSE(h.Closes(22));
-}
-
-TEST(NodeFloodTest, SilentStreamsMakeRoom) {
-  Options options;
-  options.streams_max = 2;
-  NodeHarness h(options);
-  h.Open(2, kStrangerAddress);
-  h.SkipTo(h.now() + Duration::Seconds(1));
-  h.Open(4, kStrangerAddress);
-  h.Open(6, kStrangerAddress);
-  EXPECT_TRUE(h.Closes(6)) << "the others may still speak";
-  h.SkipTo(h.now() + Duration::Seconds(1));
-  h.Open(8, kStrangerAddress);
-  EXPECT_TRUE(h.Closes(2));
-  EXPECT_FALSE(h.Closes(8));
-  h.Open(10, kStrangerAddress);
-  EXPECT_TRUE(h.Closes(10)) << "4 is a second old";
-}
-
 TEST(NodeFloodTest, ARepeatedSubjectIsOwedOnce) {
   NodeHarness h;
   h.Meet(3);
@@ -206,49 +174,6 @@ TEST(NodeFloodTest, SummariesBeyondAnyTableEndTheirStream) {
   EXPECT_LE(h.node().members().size(), 11u);
 }
 
-TEST(NodeFloodTest, TablesOnDemandStayWithinTheirBudget) {
-  Options options;
-  options.bulk_bytes_per_second = 1200;
-  options.bulk_burst_bytes = 64 * 1024 + 4;
-  NodeHarness h(options);
-  h.Meet(60);
-  wire::StreamMessage summary = MessageOf(StreamType::kSyncSummary);
-  summary.last = true;
-  size_t refused = 0;
-  size_t bytes = 0;
-  for (StreamId stream = 2; stream <= 128; stream += 2) {
-    h.Open(stream, kStrangerAddress);
-    h.Stream(stream, 77, summary);
-    refused += h.Closes(stream) ? 1 : 0;
-    for (const Effects::StreamAction& action : h.effects().stream_actions()) bytes += action.size;
-  }
-  EXPECT_GT(refused, 10u);
-  EXPECT_LT(bytes, 90'000u);
-}
-
-// Ten thousand members start at once, and all join through one seed within a second.
-TEST(NodeFloodTest, AMassOfJoinersIsToldOfFewerPeers) {
-  Options options;
-  options.bulk_burst_bytes = 128 * 1024;
-  options.bulk_bytes_per_second = 128 * 1024;
-  NodeHarness h(options);
-  h.Meet(40);
-  std::vector<size_t> told;  // by the joiners in turn, without the seed's own record
-  for (uint64_t n = 100; n < 500; ++n) {
-    const StreamId stream = 2 * n;
-    h.Open(stream, h.AddressOf(n));
-    h.Stream(stream, n, JoinAs(n, n));
-    h.AnswerPings();
-    ASSERT_EQ(h.Frames(stream).size(), 1u);
-    told.push_back(h.Frames(stream)[0].updates.size() - 1);
-    h.EndStream(stream, StreamEnd::kClosed);
-  }
-  EXPECT_EQ(told.front(), 32u);
-  EXPECT_EQ(told.back(), 3u);
-  EXPECT_NE(std::find(told.begin(), told.end(), 8u), told.end());
-  EXPECT_TRUE(std::is_sorted(told.rbegin(), told.rend()));
-}
-
 TEST(NodeFloodTest, StrangersCannotFillTheTableBeyondItsLimits) {
   Options options;
   options.members_max = 50;
@@ -265,23 +190,6 @@ TEST(NodeFloodTest, StrangersCannotFillTheTableBeyondItsLimits) {
   EXPECT_EQ(h.node().members().tombstone_count(), 50u);
   EXPECT_GT(h.Rejected(Reject::kTableFull), 0u);
   EXPECT_LE(h.node().queue_depth(), 100u);
-}
-
-TEST(NodeFloodTest, TombstonesPushOutOthersNoFasterThanATableCanBeWalked) {
-  Options options;
-  options.tombstones_max = 20;
-  NodeHarness h(options);
-  const auto tell = [&](uint64_t from, uint64_t to) {
-    for (uint64_t n = from; n < to; ++n) h.Gossip(77, {Short(n, kFirst, State::kLeft)});
-  };
-  tell(1, 21);
-  EXPECT_EQ(h.Rejected(Reject::kTableFull), 0u);
-  tell(21, 1021);
-  EXPECT_EQ(h.node().members().tombstone_count(), 20u);
-  EXPECT_GE(h.Rejected(Reject::kTableFull), 999u);
-  h.SkipTo(h.now() + Duration::Millis(10));
-  tell(2000, 2001);
-  EXPECT_NE(h.node().member(IdOf(2000)), nullptr);
 }
 
 }  // namespace

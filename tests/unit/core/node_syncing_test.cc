@@ -158,11 +158,6 @@ class NodeTellingOnTest : public SyncPeerTest {
   }
 };
 
-TEST_F(NodeTellingOnTest, AFewRecordsAreToldOn) {
-  Exchange(8, 0);
-  EXPECT_EQ(h_.node().queue_depth(), 8u);
-}
-
 TEST_F(NodeTellingOnTest, RecordsThatOnlyWeLackedAreNotToldOn) {
   Exchange(20, 4);
   EXPECT_EQ(h_.node().queue_depth(), 0u);

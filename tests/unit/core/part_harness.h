@@ -136,9 +136,7 @@ class PartHarness : public Claims {
                std::vector<RecordToSend>* untold) override {
     for (const wire::Update& claim : *claims) Hear(claim, source, untold);
   }
-  void Expired(const RecordHandle& record, wire::State, Incarnation) override {
-    expired.push_back(record->id);
-  }
+  void Expired(const MemberView& tombstone) override { expired.push_back(tombstone.id()); }
 
   RecordPool pool;
   Effects effects;

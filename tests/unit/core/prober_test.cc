@@ -150,6 +150,7 @@ TEST_F(ProberTest, OnlyHealthyMembersUnderNoSuspicionAreRelays) {
   std::set<uint64_t> relays;
   for (const Sent& request : AskRelays()) relays.insert(request.to);
   EXPECT_EQ(relays, (std::set<uint64_t>{5, 8}));
+  EXPECT_TRUE(AskRelays().empty()) << "the repeated ping asks none of them again";
 }
 
 TEST_F(ProberTest, TheRelayThatReachedTheTargetLastIsAskedFirst) {
@@ -269,6 +270,16 @@ TEST_F(ProberTest, AProbeProvesNothingUnlessSomethingWasHeardMeanwhile) {
   EXPECT_EQ(h_.turn.stats.probes_void, 1u);
 }
 
+TEST_F(ProberTest, AProbeForAVoteCountsIfAnyMemberWasHeardMeanwhile) {
+  for (const bool is_heard : {false, true}) {
+    Probe({.kind = ProbeKind::kVote});
+    Pass(kMoment);
+    if (is_heard) h_.hearing.OnMessage(IdOf(3));
+    while (h_.prober.IsProbing(IdOf(kTarget), ProbeKind::kVote)) Step();
+    EXPECT_EQ(h_.ended.back().answer.is_void, !is_heard);
+  }
+}
+
 TEST_F(ProberTest, AMemberThatHearsNobodyAsksNoRelays) {
   Probe({});
   RunUntilEnded();
@@ -298,6 +309,27 @@ TEST_F(ProberTest, AfterAProbeThatProvedNothingTheTargetIsAskedAgainAPeriodLater
   Probe({});
   while (h_.turn.stats.probes_void == 0) Step();
   EXPECT_EQ(h_.rounds.next(), h_.turn.now + h_.turn.options.period);
+}
+
+TEST_F(ProberTest, EachPingAsksForThePaceUntilTheTargetHasToldIt) {
+  const auto ping = [this] {
+    Probe({.kind = ProbeKind::kFocus});
+    return h_.Packets(PacketType::kPing).back().packet;
+  };
+  HostId id;
+  TimePoint due;
+  h_.rounds.Rebuild();
+  h_.Pass(Duration::Seconds(2));
+  while (h_.rounds.PopDue(&id, &due)) continue;
+  EXPECT_NE(ping().ring, 0);
+  const wire::Packet again = ping();
+  EXPECT_NE(again.ring, 0) << "the first ack was lost";
+  wire::Packet ack;
+  ack.answers = again.sequence;
+  ack.pace_ms = 1500;
+  h_.prober.OnAck(h_.From(kTarget), ack);
+  EXPECT_EQ(h_.rounds.next(), h_.turn.now + Duration::Millis(1500));
+  EXPECT_EQ(ping().ring, 0);
 }
 
 TEST_F(ProberTest, ASilenceFromBeforeARefutationIsForgotten) {

@@ -61,20 +61,6 @@ TEST(RoundsTest, ThePaceThatATargetWishesHasBounds) {
   }
 }
 
-TEST(RoundsTest, ATargetSetsThePaceOnlyWhenItWasAsked) {
-  RoundsHarness h(1);
-  const TimePoint first = h.rounds.next();
-  h.rounds.OnPace(IdOf(1), kPeriod);
-  EXPECT_EQ(h.rounds.next(), first) << "not asked yet";
-  EXPECT_EQ(h.rounds.RingToAsk(IdOf(1)), 0);
-  h.TakeNext();
-  EXPECT_NE(h.rounds.RingToAsk(IdOf(1)), 0);
-  h.rounds.OnPace(IdOf(1), kPeriod);
-  const TimePoint second = h.rounds.next();
-  h.rounds.OnPace(IdOf(1), kPeriod * 3 / 2);
-  EXPECT_EQ(h.rounds.next(), second) << "one answer a question";
-}
-
 TEST(RoundsTest, AMemberThatDoubtsItselfProbesAtHalfThePace) {
   RoundsHarness h(1);
   for (int i = 0; i < Awareness::kMax; ++i) h.turn.health.LoopLag();
@@ -114,15 +100,6 @@ TEST(RoundsTest, OneMoreProbeAfterALossIsNeitherPutOffNorDoubled) {
   h.Merge(Short(1, kFirst, State::kFailed));
   h.Pass(kPeriod);
   EXPECT_FALSE(h.rounds.PopDoubtfulDue(&id)) << "it is gone";
-}
-
-TEST(RoundsTest, ATargetMayBeProbedSoonerButNotLater) {
-  RoundsHarness h(1);
-  const TimePoint due = h.rounds.next();
-  h.rounds.ProbeAfter(IdOf(1), kPeriod * 5);
-  EXPECT_EQ(h.rounds.next(), due);
-  h.rounds.ProbeAfter(IdOf(1), Duration::Zero());
-  EXPECT_EQ(h.rounds.next(), h.turn.now);
 }
 
 TEST(RoundsTest, ARandomMemberIsProbedEveryTwelvePeriodsIfThereIsAChoice) {

@@ -83,11 +83,14 @@ TEST(ShownViewTest, FailuresAreHeldWhileMoreAreExpectedAndShownTogether) {
   EXPECT_EQ(h.shown.version(), before);
 
   h.Call(Duration::Millis(700));
-  h.Merge(Short(2, kFirst, State::kFailed));
+  wire::Update verdict = Short(2, kFirst, State::kFailed);
+  verdict.by = 77;
+  h.Merge(verdict);
   h.End();
   const std::vector<Event> failed = h.Events(EventType::kMemberFailed);
   ASSERT_EQ(failed.size(), 2u);
   EXPECT_EQ(failed[0].batch, failed[1].batch);
+  EXPECT_EQ(failed[1].by, 77u);
   EXPECT_EQ(failed[1].version, before + 2);
   EXPECT_TRUE(h.Events(EventType::kVerdictHeld).empty());
   EXPECT_EQ(h.Seen(1), State::kFailed);

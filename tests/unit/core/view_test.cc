@@ -138,21 +138,21 @@ TEST(ViewTest, ASuspicionIsToldWithItsAccuserAndTheSilenceSoFar) {
   PartHarness h;
   h.Meet(2);
   h.Merge(Accused(Short(1, kFirst, State::kSuspect), 77, wire::Reason::kNoAnswer));
-  const uint32_t index = static_cast<uint32_t>(h.view.table().IndexOf(IdOf(1)));
-  EXPECT_EQ(h.view.Told(index, false).elapsed_ms, 0u) << "not known";
+  const MemberView& member = *h.view.Find(IdOf(1));
+  EXPECT_EQ(h.view.Told(member, false).elapsed_ms, 0u) << "not known";
   h.view.NoteSilence(IdOf(1), h.turn.now);
-  EXPECT_EQ(h.view.Told(index, false).elapsed_ms, 1u) << "0 would mean that it is not known";
+  EXPECT_EQ(h.view.Told(member, false).elapsed_ms, 1u) << "0 would mean that it is not known";
   h.Pass(Duration::Millis(1234));
-  const wire::Update told = h.view.Told(index, false);
+  const wire::Update told = h.view.Told(member, false);
   EXPECT_EQ(told.elapsed_ms, 1234u);
   EXPECT_EQ(told.by, 77u);
   EXPECT_EQ(told.reason, wire::Reason::kNoAnswer);
   EXPECT_FALSE(told.attributes.has_value());
-  EXPECT_TRUE(h.view.Told(index, true).attributes.has_value());
+  EXPECT_TRUE(h.view.Told(member, true).attributes.has_value());
 
   h.Merge(Short(1, kFirst + 1, State::kAlive));
-  EXPECT_EQ(h.view.Told(index, false).by, 0u) << "it has refuted";
-  EXPECT_EQ(h.view.Told(index, false).elapsed_ms, 0u);
+  EXPECT_EQ(h.view.Told(member, false).by, 0u) << "it has refuted";
+  EXPECT_EQ(h.view.Told(member, false).elapsed_ms, 0u);
 }
 
 TEST(ViewTest, AVerdictIsToldWithItsAuthorAndItsAge) {
@@ -161,7 +161,7 @@ TEST(ViewTest, AVerdictIsToldWithItsAuthorAndItsAge) {
   h.Merge(Accused(Aged(Short(1, kFirst, State::kFailed), 30), 77, wire::Reason::kLossy));
   h.Merge(Accused(Short(1, kFirst, State::kFailed), 88, wire::Reason::kNoAnswer));
   h.Pass(Duration::Seconds(12));
-  const wire::Update told = h.view.Told(1, false);
+  const wire::Update told = h.view.Told(h.view.table()[1], false);
   EXPECT_EQ(told.age_s, 42u);
   EXPECT_EQ(told.by, 77u);
   EXPECT_EQ(told.reason, wire::Reason::kLossy);
@@ -312,8 +312,8 @@ TEST(ViewAwayTest, AMemberThatIsNotBackInTimeIsSuspect) {
   EXPECT_EQ(h.view.others_up(), 1u);
   EXPECT_EQ(h.view.table().BackAt(IdOf(1)), h.turn.now + Duration::Seconds(60));
   h.Pass(Duration::Seconds(20));
-  const auto index = static_cast<uint32_t>(h.view.table().IndexOf(IdOf(1)));
-  EXPECT_EQ(h.view.Told(index, false).away_ms, 40'000u) << "others need no clock";
+  const MemberView& member = *h.view.Find(IdOf(1));
+  EXPECT_EQ(h.view.Told(member, false).away_ms, 40'000u) << "others need no clock";
   EXPECT_EQ(h.view.next(), h.turn.now + Duration::Seconds(40) + h.turn.options.period);
   h.Pass(h.view.next() - h.turn.now - kMicro);
   h.view.Run();

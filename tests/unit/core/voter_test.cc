@@ -98,6 +98,10 @@ TEST_F(VoterTest, SaysHowLongAgoTheSubjectLastAnswered) {
 TEST_F(VoterTest, RefusesStrangersAndSubjectsThatItCannotProbe) {
   Request(77);
   EXPECT_EQ(h_.Rejected(wire::Reject::kUnsolicited), 1u) << "an asker that is no member";
+  wire::Packet request;
+  request.target = IdOf(kSubject);
+  voter_.OnRequest({.sender = IdOf(2), .from = kStrangerAddress}, request);
+  EXPECT_EQ(h_.Rejected(wire::Reject::kUnsolicited), 2u) << "not the address of that member";
   Request(2, 0);
   EXPECT_EQ(h_.Rejected(wire::Reject::kNotForUs), 1u) << "about ourselves";
   Request(2, 55);
