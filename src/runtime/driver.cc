@@ -169,9 +169,7 @@ absl::Status Driver::Impl::Open() {
   MUSTER_RETURN_IF_ERROR(config.options.Validate());
   std::vector<PeerTarget> targets;
   for (const std::string& text : config.seeds) {
-    absl::StatusOr<PeerTarget> target = PeerTarget::Parse(text);
-    if (!target.ok()) return target.status();
-    targets.push_back(*std::move(target));
+    MUSTER_ASSIGN_OR_RETURN(targets.emplace_back(), PeerTarget::Parse(text));
   }
   MUSTER_RETURN_IF_ERROR(OpenSockets());
   resolver.Start(loop, udp.bound());

@@ -240,12 +240,10 @@ PostgresqlAnswer PostgresqlConnection::Run(const PostgresqlStatement& statement)
 
 // Each host, and each address of a host, gets an equal share of the remaining time.
 absl::Status PostgresqlConnection::Dial() {
-  const absl::StatusOr<DatastoreUrl> url = source_();
-  if (!url.ok()) return url.status();
-  const absl::StatusOr<PostgresqlTarget> target = PostgresqlTarget::Parse(url->text);
-  if (!target.ok()) return target.status();
+  MUSTER_ASSIGN_OR_RETURN(const DatastoreUrl url, source_());
+  MUSTER_ASSIGN_OR_RETURN(const PostgresqlTarget target, PostgresqlTarget::Parse(url.text));
   const TimePoint deadline = thread_->Now() + PresenceStore::kConnectBudget;
-  std::deque<PostgresqlHost> hosts(target->hosts.begin(), target->hosts.end());
+  std::deque<PostgresqlHost> hosts(target.hosts.begin(), target.hosts.end());
   absl::Status error;
   while (!hosts.empty()) {
     const TimePoint now = thread_->Now();
@@ -260,7 +258,7 @@ absl::Status PostgresqlConnection::Dial() {
         hosts.front().hostaddr = (*ips)[i - 1];
       }
     } else {
-      error = Connect(*target, host, until);
+      error = Connect(target, host, until);
       if (error.ok()) return error;
       Disconnect();
     }

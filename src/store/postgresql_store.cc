@@ -137,10 +137,9 @@ class PostgresqlClient final : public StoreClient {
     const PostgresqlAnswer answer =
         Run({kScan, {cluster_, absl::StrCat(kPresenceBytesMax), absl::StrCat(kRowsMax)}});
     if (!answer.status.ok()) return answer.status;
-    absl::StatusOr<PostgresqlScan> read = ReadScan(answer.result.get(), cluster_);
-    if (!read.ok()) return read.status();
-    if (read->has_expired_rows) connection_.Run({kSweep, {}});  // errors do no harm
-    return std::move(read->scan);
+    MUSTER_ASSIGN_OR_RETURN(PostgresqlScan read, ReadScan(answer.result.get(), cluster_));
+    if (read.has_expired_rows) connection_.Run({kSweep, {}});  // errors do no harm
+    return std::move(read.scan);
   }
   absl::StatusOr<bool> Erase(const HostId& id, Incarnation upto) override {
     const PostgresqlAnswer answer = Run({kErase, {cluster_, id.ToHex(), upto.ToString()}});

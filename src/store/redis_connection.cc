@@ -121,14 +121,13 @@ absl::Status RedisConnection::Dial() {
     return absl::FailedPreconditionError(absl::StrCat("cannot connect: ", url.status().message()));
   }
   url_ = RedisUrl::Parse(url->text).value();
-  const absl::StatusOr<StoreThread::Addresses> ips = thread_->LookUp(url_.host);
-  if (!ips.ok()) return ips.status();
+  MUSTER_ASSIGN_OR_RETURN(const StoreThread::Addresses ips, thread_->LookUp(url_.host));
   // Each address gets an equal share of the remaining time, so that a dead one does not use it all.
   const TimePoint deadline = thread_->Now() + PresenceStore::kConnectBudget;
   absl::Status error;
-  for (size_t i = 0; i < ips->size(); ++i) {
+  for (size_t i = 0; i < ips.size(); ++i) {
     const TimePoint now = thread_->Now();
-    error = Connect((*ips)[i], now + (deadline - now) / static_cast<int64_t>(ips->size() - i));
+    error = Connect(ips[i], now + (deadline - now) / static_cast<int64_t>(ips.size() - i));
     if (error.ok()) return Greet();
   }
   return error;
@@ -172,11 +171,10 @@ absl::Status RedisConnection::Greet() {
     }
   }
   if (url_.database == 0) return absl::OkStatus();
-  const absl::StatusOr<RedisReply> reply = Ask({"SELECT", absl::StrCat(url_.database)});
-  if (!reply.ok()) return reply.status();
-  if ((*reply)->type != REDIS_REPLY_ERROR) return absl::OkStatus();
+  MUSTER_ASSIGN_OR_RETURN(const RedisReply reply, Ask({"SELECT", absl::StrCat(url_.database)}));
+  if (reply->type != REDIS_REPLY_ERROR) return absl::OkStatus();
   Disconnect();
-  return RedisError(TextOf(**reply), url_.password);
+  return RedisError(TextOf(*reply), url_.password);
 }
 
 // Disconnects after a failure, and if there is more than one reply. Otherwise the rest would be

@@ -144,9 +144,8 @@ absl::Status ReplaceRow(SqliteConnection* connection, const PresenceRecord& reco
     SqliteStatement present(connection, kSelectRow);
     present.BindText(1, record.cluster);
     present.BindBlob(2, id);
-    const absl::StatusOr<bool> found = present.Step();
-    if (!found.ok()) return found.status();
-    if (*found && present.Integer(2) == stamp_us) ++stamp_us;
+    MUSTER_ASSIGN_OR_RETURN(const bool found, present.Step());
+    if (found && present.Integer(2) == stamp_us) ++stamp_us;
   }
   const std::string bytes = EncodePresence(record);
   SqliteStatement write(connection,
@@ -199,9 +198,8 @@ absl::Status VisitSqliteRows(SqliteConnection* connection, bool with_records,
   SqliteStatement rows(connection, with_records ? kSelectRecords : kSelectRows);
   if (with_records) rows.BindInteger(1, static_cast<int64_t>(kPresenceBytesMax));
   while (true) {
-    const absl::StatusOr<bool> more = rows.Step();
-    if (!more.ok()) return more.status();
-    if (!*more) return absl::OkStatus();
+    MUSTER_ASSIGN_OR_RETURN(const bool more, rows.Step());
+    if (!more) return absl::OkStatus();
     SqliteRow row = ReadRow(rows);
     if (with_records) row.record = rows.Blob(6);
     visit(row);
@@ -213,13 +211,12 @@ absl::StatusOr<ErasedSqliteRow> EraseSqliteRow(SqliteConnection* connection,
                                                Incarnation upto) {
   ErasedSqliteRow erased;
   const std::string id_bytes = IdBytes(id);
-  const absl::Status status = connection->InTransaction([&]() -> absl::Status {
+  const auto erase = [&]() -> absl::Status {
     SqliteStatement present(connection, kSelectRow);
     present.BindText(1, cluster);
     present.BindBlob(2, id_bytes);
-    const absl::StatusOr<bool> found = present.Step();
-    if (!found.ok()) return found.status();
-    if (!*found) return absl::OkStatus();
+    MUSTER_ASSIGN_OR_RETURN(const bool found, present.Step());
+    if (!found) return absl::OkStatus();
     const SqliteRow row = ReadRow(present);
     if (row.is_sealed && row.incarnation > upto) return absl::OkStatus();
     erased = {true, row.stamp_us, row.ttl};
@@ -228,8 +225,8 @@ absl::StatusOr<ErasedSqliteRow> EraseSqliteRow(SqliteConnection* connection,
     remove.BindText(1, cluster);
     remove.BindBlob(2, id_bytes);
     return remove.Run();
-  });
-  if (!status.ok()) return status;
+  };
+  MUSTER_RETURN_IF_ERROR(connection->InTransaction(erase));
   return erased;
 }
 

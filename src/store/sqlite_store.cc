@@ -102,8 +102,7 @@ SqliteFile::SqliteFile(std::string path, const PresenceOptions& options)
 absl::Status SqliteFile::Reach() {
   if (connection_ && !connection_->HasMoved()) return absl::OkStatus();
   MUSTER_RETURN_IF_ERROR(CheckSqlitePath(path_));
-  const absl::StatusOr<SqliteFileLock> lock = SqliteFileLock::Take(path_);
-  if (!lock.ok()) return lock.status();
+  MUSTER_ASSIGN_OR_RETURN(const SqliteFileLock lock, SqliteFileLock::Take(path_));
   RemoveStaleLog();
   connection_.reset();
   return OpenLocked();
@@ -119,11 +118,10 @@ void SqliteFile::RemoveStaleLog() {
 
 // The caller holds the file lock. No connection is open.
 absl::Status SqliteFile::OpenLocked() {
-  absl::StatusOr<SqliteDatabase> database =
-      OpenOrReplaceSqliteDatabase(path_, PresenceSchema(), &notices_);
-  if (!database.ok()) return database.status();
-  connection_ = std::move(database->connection);
-  is_foreign_ = database->is_foreign;
+  MUSTER_ASSIGN_OR_RETURN(SqliteDatabase database,
+                          OpenOrReplaceSqliteDatabase(path_, PresenceSchema(), &notices_));
+  connection_ = std::move(database.connection);
+  is_foreign_ = database.is_foreign;
   NoteFile();
   return absl::OkStatus();
 }
@@ -143,8 +141,7 @@ absl::Status SqliteFile::SetAside(const absl::Status& damage) {
     return absl::FailedPreconditionError(absl::StrCat(
         damage.message(), "; it is another program's database: repair it, or name another file"));
   }
-  const absl::StatusOr<SqliteFileLock> lock = SqliteFileLock::Take(path_);
-  if (!lock.ok()) return lock.status();
+  MUSTER_ASSIGN_OR_RETURN(const SqliteFileLock lock, SqliteFileLock::Take(path_));
   if (!connection_->HasMoved()) {
     // Rename the file before closing it: then SQLite does not touch its logs.
     MUSTER_RETURN_IF_ERROR(SetAsideSqliteFile(path_, damage, &notices_));
@@ -188,9 +185,8 @@ absl::StatusOr<size_t> SqliteFile::Upsert(const PresenceRecord& record, Duration
     // Counts in the same transaction, so no other process can erase the new row before.
     size_t live = 0;
     const auto count = [&]() -> absl::Status {
-      const absl::StatusOr<size_t> counted = CountLive();
-      if (counted.ok()) live = *counted;
-      return counted.status();
+      MUSTER_ASSIGN_OR_RETURN(live, CountLive());
+      return absl::OkStatus();
     };
     MUSTER_RETURN_IF_ERROR(WriteSqliteRow(&*connection_, record, wall_us_(), ttl, count));
     return live;
@@ -247,12 +243,10 @@ absl::StatusOr<PresenceScan> SqliteFile::ReadRows() {
 
 absl::StatusOr<bool> SqliteFile::Erase(const HostId& id, Incarnation upto) {
   return Perform<bool>([&]() -> absl::StatusOr<bool> {
-    const absl::StatusOr<ErasedSqliteRow> row = EraseSqliteRow(&*connection_, cluster_, id, upto);
-    if (!row.ok()) return row.status();
-    return row->erased && watch_
-                              .Judge(SqliteWatchKey(cluster_, id), row->stamp_us, row->ttl,
-                                     wall_us_(), monotonic_())
-                              .live;
+    MUSTER_ASSIGN_OR_RETURN(const ErasedSqliteRow row,
+                            EraseSqliteRow(&*connection_, cluster_, id, upto));
+    const std::string key = SqliteWatchKey(cluster_, id);
+    return row.erased && watch_.Judge(key, row.stamp_us, row.ttl, wall_us_(), monotonic_()).live;
   });
 }
 

@@ -44,7 +44,10 @@ TEST(DatastoreUrl, None) {
   EXPECT_TRUE(Parsed("none").is_none());
   EXPECT_EQ(Parsed("none"), DatastoreUrl());
   EXPECT_FALSE(Parsed("sqlite:p").is_none());
-  Refused("nonesuch");
+  EXPECT_TRUE(
+      Refused("nonesuch")
+          .starts_with(
+              "the datastore URL names an unknown kind of datastore; write none, sqlite:PATH, "));
   EXPECT_EQ(Parsed("none").shown, "none");
 }
 
@@ -55,6 +58,8 @@ TEST(DatastoreUrl, Sqlite) {
   EXPECT_EQ(url.shown, "sqlite:/var/lib/my files/presence.db");
   EXPECT_EQ(Parsed("sqlite:p.db").text, "sqlite:p.db");
   EXPECT_EQ(Parsed("sqlite:///var/p.db").text, "sqlite:/var/p.db");
+  EXPECT_EQ(Refused("sqlite:a\tb"),
+            "the datastore URL contains a space or a control character; write %20 for a space");
   for (const char* bad : {"sqlite:", "sqlite://", "sqlite://host/p.db", "sqlite:/var/lib/",
                           "sqlite::memory:", "sqlite:/a\nb", "sqlite:///"}) {
     Refused(bad);
