@@ -14,7 +14,6 @@
 #include "src/agent/common/host_facts.h"
 #include "src/agent/common/start_failure.h"
 #include "src/agent/restart/handover.h"
-#include "src/agent/restart/trial.h"
 #include "src/agent/running_agent.h"
 #include "src/agent/signals.h"
 #include "src/agent/start/logging.h"
@@ -32,8 +31,8 @@ void PrepareProcess() {
   mallopt(M_ARENA_MAX, 1);
   // Large blocks go back to the system one by one. Many at once would hold the loop.
   mallopt(M_MMAP_THRESHOLD, 64 * 1024);
-  // libuv's pool: it only waits for the disk. Names are looked up elsewhere.
-  setenv("UV_THREADPOOL_SIZE", "3", 0);
+  // libuv's pool: it only asks for the free space of the disk. All else has threads of its own.
+  setenv("UV_THREADPOOL_SIZE", "1", 0);
   // If a client disconnects, only the write fails.
   std::signal(SIGPIPE, SIG_IGN);
   // This must come before the first thread, too.
@@ -45,16 +44,6 @@ bool HasSecrets(const Preparation& prepared) {
   const Settings& settings = prepared.settings;
   return !prepared.keys.ring.empty() || prepared.access.certificate != nullptr ||
          settings.datastore.has_secret() || !settings.datastore_file.empty();
-}
-
-ExitCode RunWith(const Config& config, Preparation prepared, const Handover& handover) {
-  RunningAgent agent(config, prepared.settings, std::move(prepared.keys),
-                     std::move(prepared.access), handover);
-  if (const absl::Status started = agent.Start(); !started.ok()) {
-    PrintFailure(started);
-    agent.Stop(ExitCode::kError);
-  }
-  return agent.Run();
 }
 
 ExitCode CheckAndRun(const Config& config) {
@@ -82,7 +71,13 @@ ExitCode CheckAndRun(const Config& config) {
   for (const std::string& warning : prepared.warnings) {
     LOG(WARNING) << runtime::DetailLine("start.warning", warning);
   }
-  return RunWith(config, std::move(prepared), handover);
+  RunningAgent agent(config, settings, std::move(prepared.keys), std::move(prepared.access),
+                     handover);
+  if (const absl::Status started = agent.Start(); !started.ok()) {
+    PrintFailure(started);
+    agent.Stop(ExitCode::kError);
+  }
+  return agent.Run();
 }
 
 }  // namespace

@@ -27,8 +27,7 @@ bool HasLeft(wire::State state) {
 PresenceKeeper::PresenceKeeper(Options options)
     : options_(std::move(options)),
       plan_(options_.driver->now(), options_.ttl, options_.seed),
-      timer_(options_.driver->loop()),
-      close_timer_(options_.driver->loop()) {
+      timer_(options_.driver->loop()) {
   status_.kind = options_.kind;
   status_.url = options_.url;
   status_.since = options_.driver->now();
@@ -54,10 +53,7 @@ PresenceKeeper::~PresenceKeeper() { MUSTER_CHECK(store_ == nullptr || store_clos
 void PresenceKeeper::Arm() {
   if (closing_ || stopped_ || store_ == nullptr) return;
   const TimePoint next = plan_.next();
-  if (next.is_never()) {
-    timer_.Stop();
-    return;
-  }
+  if (next.is_never()) return timer_.Stop();
   const Duration wait = std::max(next - options_.driver->now(), Duration::Zero());
   timer_.Start(static_cast<uint64_t>(wait.millis_ceil()), [this] { RunDue(); });
 }
@@ -247,11 +243,8 @@ void PresenceKeeper::List(Listed listed) {
       if (!scan.ok()) plan_.LookBy(options_.driver->now() + PresencePlan::kRetryFirst);
       Arm();
     }
-    if (scan.ok()) {
-      listed(std::move(scan->rows));
-    } else {
-      listed(scan.status());
-    }
+    if (!scan.ok()) return listed(scan.status());
+    listed(std::move(scan->rows));
   });
 }
 
@@ -297,7 +290,7 @@ void PresenceKeeper::Announce(api::StoreEvent event, const std::string& detail) 
   const char* const name = event == api::StoreEvent::kFailed      ? "store.failed"
                            : event == api::StoreEvent::kRecovered ? "store.recovered"
                                                                   : "store.replaced";
-  const std::string line = runtime::LogLine().Add("event", name).Add("detail", detail).text();
+  const std::string line = runtime::DetailLine(name, detail);
   if (event == api::StoreEvent::kRecovered) {
     LOG(INFO) << line;
   } else {
@@ -312,10 +305,9 @@ void PresenceKeeper::Close(bool goodbye, std::function<void(bool clean)> closed)
   MUSTER_CHECK(!closing_);
   closing_ = true;
   closed_ = std::move(closed);
-  timer_.Stop();
   if (store_ == nullptr || !goodbye) return CloseStore();
   // A hanging store must not delay the stop. Other agents remove the record of a host that left.
-  close_timer_.Start(kCloseMs, [this] { CloseStore(); });
+  timer_.Start(kCloseMs, [this] { CloseStore(); });
   store_->Erase(options_.driver->node().id(),
                 options_.driver->node().members().self().incarnation.Evicted(),
                 [this](const absl::StatusOr<bool>&) { CloseStore(); });
@@ -328,10 +320,10 @@ void PresenceKeeper::CloseStore() {
   };
   const auto end = [this, tell] {
     store_closed_ = true;
-    close_timer_.Close([tell] { tell(true); });
+    timer_.Close([tell] { tell(true); });
   };
   if (store_ == nullptr) return end();
-  close_timer_.Start(kCloseMs, [tell] { tell(false); });
+  timer_.Start(kCloseMs, [tell] { tell(false); });
   store_->Close(end);
 }
 

@@ -41,8 +41,6 @@ class PresenceKeeper : public api::Presence {
 
   explicit PresenceKeeper(Options options);
   ~PresenceKeeper() override;
-  PresenceKeeper(const PresenceKeeper&) = delete;
-  PresenceKeeper& operator=(const PresenceKeeper&) = delete;
 
   // Must get every event of the driver.
   void OnEvent(const core::Event& event);
@@ -81,8 +79,7 @@ class PresenceKeeper : public api::Presence {
   Options options_;
   std::unique_ptr<store::PresenceStore> store_;  // null: none
   PresencePlan plan_;
-  runtime::Timer timer_;        // the next operation
-  runtime::Timer close_timer_;  // limits the time of a stop
+  runtime::Timer timer_;  // the next operation, or the time limit of a stop
   // Mutable because status() returns a reference and updates two fields first.
   mutable store::PresenceStatus status_;
   std::array<absl::Status, kParts> outcomes_;  // the last result of each kind of operation

@@ -8,7 +8,6 @@
 #include <cstdlib>
 #include <filesystem>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -17,7 +16,6 @@
 #include "absl/strings/str_replace.h"
 #include "src/agent/common/start_failure.h"
 #include "src/agent/keys/sealed_store.h"
-#include "src/agent/own_identity.h"
 #include "src/agent/start/logging.h"
 #include "src/agent/start/options.h"
 #include "src/agent/start/preparation.h"
@@ -175,9 +173,8 @@ absl::Status RunningAgent::StartDriver(TimePoint started) {
                    }});
   handlers_ = std::make_unique<Handlers>(
       &loop_, settings_.handlers, events_.get(), [this](const HostId& id) -> const wire::Tags* {
-        const core::MemberTable& members = driver_->node().members();
-        const int64_t index = members.IndexOf(id);
-        return index < 0 ? nullptr : &members[static_cast<size_t>(index)].attributes().tags;
+        const core::MemberView* const member = driver_->node().members().Find(id);
+        return member == nullptr ? nullptr : &member->attributes().tags;
       });
   keeper_ = std::make_unique<IdentityKeeper>(&folder_, &*identity_, driver_.get());
   members_ = std::make_unique<MemberFile>(
@@ -319,10 +316,16 @@ void RunningAgent::OnEvent(const core::Event& event) {
 }
 
 void RunningAgent::HandleSignal(int signal) {
-  if (signal == SIGHUP) {
-    Reload([](const auto&) {});
-  } else {
-    HandleStopSignal(signal);
+  if (signal == SIGHUP) return Reload([](const auto&) {});
+  constexpr const char* kWithoutLeaving = "at once, without leaving";
+  if (signal == SIGQUIT) EndAtOnce(ExitCode::kOk, kWithoutLeaving);
+  if (end_.is_leaving || end_.has_begun) EndAtOnce(ExitCode::kInterrupted, kWithoutLeaving);
+  end_.is_leaving = true;
+  report_->TellStopping();
+  LOG(INFO) << "event=leaving signal=" << signal;
+  // This fails if the agent is already leaving. It then stops at the end of that leave.
+  if (const absl::Status left = driver_->Leave(); !left.ok()) {
+    LOG(INFO) << runtime::DetailLine("leaving", ToStd(left.message()));
   }
 }
 
@@ -451,19 +454,6 @@ void RunningAgent::StopWithMessage(const core::Event& event, ExitCode exit_code)
   PrintFailure(reason);
   end_.reason = ToStd(reason.message());
   Stop(exit_code);
-}
-
-void RunningAgent::HandleStopSignal(int signal) {
-  constexpr const char* kWithoutLeaving = "at once, without leaving";
-  if (signal == SIGQUIT) EndAtOnce(ExitCode::kOk, kWithoutLeaving);
-  if (end_.is_leaving || end_.has_begun) EndAtOnce(ExitCode::kInterrupted, kWithoutLeaving);
-  end_.is_leaving = true;
-  report_->TellStopping();
-  LOG(INFO) << "event=leaving signal=" << signal;
-  // This fails if the agent is already leaving. It then stops at the end of that leave.
-  if (const absl::Status left = driver_->Leave(); !left.ok()) {
-    LOG(INFO) << runtime::DetailLine("leaving", ToStd(left.message()));
-  }
 }
 
 void RunningAgent::EndAtOnce(ExitCode exit_code, const char* why) {

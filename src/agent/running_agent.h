@@ -24,7 +24,6 @@
 #include "src/agent/place/member_file.h"
 #include "src/agent/presence_keeper.h"
 #include "src/agent/restart/handover.h"
-#include "src/agent/restart/trial.h"
 #include "src/agent/self_report.h"
 #include "src/agent/services/service_keeper.h"
 #include "src/agent/signals.h"
@@ -70,7 +69,6 @@ class RunningAgent {
   void OnEvent(const core::Event& event);
   void StopWithMessage(const core::Event& event, ExitCode exit_code);
   void HandleSignal(int signal);
-  void HandleStopSignal(int signal);
   void Reload(api::Reloaded done);
   // Returns the settings that have changed, but need a restart.
   absl::StatusOr<std::vector<std::string>> ReloadConfig();

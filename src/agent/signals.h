@@ -22,10 +22,6 @@ class Signals {
   // Call it before there is a second thread: each thread gets the blocked signals of its creator.
   static void Block();
 
-  Signals() = default;
-  Signals(const Signals&) = delete;
-  Signals& operator=(const Signals&) = delete;
-
   // `on_signal` runs on the loop, once for each signal, but not before `hold_ms` are over.
   absl::Status Start(uv_loop_t* loop, uint64_t hold_ms, OnSignal on_signal);
   // Ends the hold.

@@ -32,6 +32,12 @@ inline std::string DetailLine(std::string_view event, std::string_view detail) {
   return LogLine().Add("event", event).Add("detail", detail).text();
 }
 
+// The same, with "error=ERROR".
+inline std::string DetailLine(std::string_view event, std::string_view detail,
+                              std::string_view error) {
+  return LogLine().Add("event", event).Add("detail", detail).Add("error", error).text();
+}
+
 // Reads such a line back, for other formats of the log. Unset if the text is none.
 std::optional<std::vector<std::pair<std::string, std::string>>> ReadLogLine(std::string_view text);
 

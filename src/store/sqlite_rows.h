@@ -14,7 +14,7 @@
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/store/disk/sqlite_connection.h"
-#include "src/store/disk/sqlite_schema.h"
+#include "src/store/disk/sqlite_files.h"
 #include "src/store/presence_store.h"
 
 namespace muster::store {

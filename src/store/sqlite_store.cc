@@ -16,7 +16,6 @@
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
 #include "src/store/disk/sqlite_files.h"
-#include "src/store/disk/sqlite_schema.h"
 #include "src/store/sqlite_rows.h"
 #include "src/store/url_text.h"
 

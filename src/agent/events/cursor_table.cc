@@ -33,9 +33,12 @@ absl::Status CursorTable::Set(const std::string& name, const Sequence& after, bo
                                                    " letters, digits, and -._:/"));
   }
   const store::JournalCursor* const known = Find(name, now);
-  if (known == nullptr) {
-    if (positions_.size() >= kCursorsMax) DropExpired(now, changes);
-    if (positions_.size() >= kCursorsMax && !positions_.contains(name)) {
+  if (known == nullptr && positions_.size() >= kCursorsMax) {
+    absl::erase_if(positions_, [&](const auto& each) {
+      if (each.second.IsExpired(now)) changes->ended_cursors.push_back(each.first);
+      return each.second.IsExpired(now);
+    });
+    if (positions_.size() >= kCursorsMax) {
       return absl::ResourceExhaustedError(
           absl::StrCat("there are ", positions_.size(),
                        " cursors already; use one of them, or read without a cursor"));
@@ -51,17 +54,6 @@ absl::Status CursorTable::Set(const std::string& name, const Sequence& after, bo
 void CursorTable::OnEvent(TimePoint now) {
   for (auto& [name, position] : positions_) {
     position.unread_since = std::min(position.unread_since, now);
-  }
-}
-
-void CursorTable::DropExpired(TimePoint now, store::JournalBatch* changes) {
-  for (auto it = positions_.begin(); it != positions_.end();) {
-    if (it->second.IsExpired(now)) {
-      changes->ended_cursors.push_back(it->first);
-      it = positions_.erase(it);
-    } else {
-      ++it;
-    }
   }
 }
 

@@ -37,7 +37,6 @@ class CursorTable {
     TimePoint unread_since = TimePoint::Never();  // never: the reader has seen everything
     bool IsExpired(TimePoint now) const { return now - unread_since > kUnreadMax; }
   };
-  void DropExpired(TimePoint now, store::JournalBatch* changes);
 
   absl::btree_map<std::string, Position> positions_;
 };

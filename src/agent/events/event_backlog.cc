@@ -7,7 +7,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "src/base/ids.h"
-#include "src/store/journal/journal_entry.h"
+#include "src/store/journal/journal_trimmer.h"
 
 namespace muster::agent {
 namespace {
@@ -28,18 +28,11 @@ void KeepLast(std::vector<Item>* items, const KeyOf& key_of) {
 
 template <typename Item>
 void Append(std::vector<Item>* items, std::vector<Item>* more) {
-  if (items->empty()) {
-    items->swap(*more);
-  } else {
-    std::move(more->begin(), more->end(), std::back_inserter(*items));
-  }
-  more->clear();
+  std::move(more->begin(), more->end(), std::back_inserter(*items));
 }
 
 const JournalEntry* FindAfter(const std::vector<JournalEntry>& entries, const Sequence& place) {
-  const auto found = std::upper_bound(
-      entries.begin(), entries.end(), place,
-      [](const Sequence& after, const JournalEntry& entry) { return after < entry.place; });
+  const auto found = std::ranges::upper_bound(entries, place, std::less(), &JournalEntry::place);
   return found == entries.end() ? nullptr : &*found;
 }
 

@@ -54,8 +54,6 @@ class EventKeeper : public api::UserEvents {
   // Reads the file. Blocks, so call it before the loop runs. If the file cannot be used, the keeper
   // works without it.
   explicit EventKeeper(const Options& options);
-  EventKeeper(const EventKeeper&) = delete;
-  EventKeeper& operator=(const EventKeeper&) = delete;
 
   // What the node's guest needs. Call it once.
   core::events::Start TakeStart() { return std::move(start_); }

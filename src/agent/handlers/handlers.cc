@@ -6,7 +6,6 @@
 #include <optional>
 #include <utility>
 
-#include "src/agent/handlers/memory_file.h"
 #include "src/base/check.h"
 #include "src/base/strings.h"
 #include "src/runtime/event_log.h"
@@ -81,7 +80,7 @@ bool Handlers::StartNext(Handler& handler) {
     if (!Wants(handler, *event)) continue;
     ++running_;
     handler.process.Start(
-        loop_, handler.settings.config.run, OpenMemoryFile(event->data + "\n"),
+        loop_, handler.settings.config.run, runtime::OpenMemoryFile(event->data + "\n"),
         handler.settings.timeout,
         [this, &handler, place = event->place](const runtime::ProgramRun::Result& result) {
           HandleEnd(handler, place, result);

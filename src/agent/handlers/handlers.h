@@ -32,8 +32,6 @@ class Handlers {
   Handlers(uv_loop_t* loop, std::vector<HandlerSettings> settings, api::UserEvents* events,
            TagsOf tags_of);
   ~Handlers();  // only when stopped
-  Handlers(const Handlers&) = delete;
-  Handlers& operator=(const Handlers&) = delete;
 
   // Goes on where the last run of the agent, or the last Stop(), has ended. `hub` must outlive
   // the next Stop().

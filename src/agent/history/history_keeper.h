@@ -55,8 +55,6 @@ class HistoryKeeper : public api::History {
 
   // Reads the end of the file. Blocks, so call it before the loop runs.
   explicit HistoryKeeper(FolderWriter* folder);
-  HistoryKeeper(const HistoryKeeper&) = delete;
-  HistoryKeeper& operator=(const HistoryKeeper&) = delete;
 
   // `tell` must show an event to readers, and so give it to Add(). The first one is "self.started".
   void Start(bool is_restart, std::function<void(const api::SelfEvent&)> tell);

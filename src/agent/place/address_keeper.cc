@@ -27,9 +27,6 @@ void LogChoice(const Address& address, const AddressChoice& choice) {
 
 }  // namespace
 
-AddressKeeper::AddressKeeper(std::optional<AddressRule> rule, std::vector<Address> peers)
-    : rule_(std::move(rule)), peers_(std::move(peers)) {}
-
 Address AddressKeeper::ChooseFirst(const Address& configured) {
   if (!rule_) return configured;
   const absl::StatusOr<AddressChoice> choice = ChooseAddress(ReadHostFacts(), *rule_, peers_);

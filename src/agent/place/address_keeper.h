@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "src/agent/place/address_choice.h"
@@ -18,16 +19,14 @@ namespace muster::agent {
 class AddressKeeper {
  public:
   // `rule`: unset if the user has given the address. `peers`: the seeds, then former members.
-  AddressKeeper(std::optional<AddressRule> rule, std::vector<Address> peers);
-  AddressKeeper(const AddressKeeper&) = delete;
-  AddressKeeper& operator=(const AddressKeeper&) = delete;
+  AddressKeeper(std::optional<AddressRule> rule, std::vector<Address> peers)
+      : rule_(std::move(rule)), peers_(std::move(peers)) {}
 
   // The address to start with. `configured` was chosen without the former members.
   Address ChooseFirst(const Address& configured);
   // `driver` must outlive Close().
   void Start(runtime::Driver* driver);
   void OnEvent(const core::Event& event);
-  // The keeper must live until the next turn of the loop.
   void Close();
 
   // Has a finding while the host lacks the address that it advertises.

@@ -67,11 +67,8 @@ std::vector<Address> PeersOf(const std::vector<wire::Update>& members) {
 }
 
 void WarnOfLostMembers(const std::string& error) {
-  LOG(WARNING) << runtime::LogLine()
-                      .Add("event", "members.lost")
-                      .Add("detail", "members that do not come back may be missing in the list")
-                      .Add("error", error)
-                      .text();
+  LOG(WARNING) << runtime::DetailLine(
+      "members.lost", "members that do not come back may be missing in the list", error);
 }
 
 }  // namespace

@@ -6,14 +6,18 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <csignal>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <optional>
 #include <system_error>
 #include <utility>
+#include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -36,7 +40,44 @@ bool IsKnown(const std::string& name) {
                      [&name](const auto& known) { return known.first == name; });
 }
 
+constexpr char kPassed[] = "ready to start: muster ";
+constexpr char kTakes[] = "takes over: ";
+// What a program takes that does not say it. No later socket may be added.
+constexpr char kTakenByFirst[] = "lock,udp,tcp,api,http";
+// Of a program's output, this much is passed on.
+constexpr size_t kOutputBytesMax = 2000;
+
+// The lines of an error as one line.
+std::string OneLine(const std::string& text) {
+  std::vector<std::string> lines;
+  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
+    const absl::string_view trimmed = absl::StripAsciiWhitespace(line);
+    if (!trimmed.empty()) lines.emplace_back(trimmed);
+  }
+  return absl::StrJoin(lines, "; ");
+}
+
+// The rest of the line that begins with `start`, if `text` has one.
+std::optional<std::string> RestOfLine(const std::string& text, const std::string& start) {
+  const size_t found = text.rfind(start);
+  if (found == std::string::npos) return std::nullopt;
+  const size_t begin = found + start.size();
+  return text.substr(begin, text.find('\n', begin) - begin);
+}
+
+// The environment of this process for a program that gets `handover`.
+std::vector<std::string> EnvironmentWith(const Handover& handover) {
+  std::vector<std::string> environment;
+  for (char** variable = environ; *variable != nullptr; ++variable) {
+    environment.emplace_back(*variable);
+  }
+  environment.push_back(handover.ToVariable());
+  return environment;
+}
+
 }  // namespace
+
+// ---- Handover ----
 
 Handover Handover::Take() {
   Handover handover;
@@ -90,6 +131,8 @@ Handover Handover::Only(std::string_view names) const {
   return passed;
 }
 
+// ---- Program ----
+
 absl::StatusOr<Program> Program::OfThisProcess() {
   Program program;
   // /proc/self/exe would name the old file after an upgrade, and the target if this is a link.
@@ -124,13 +167,90 @@ absl::Status Program::Replace(const Handover& handover) const {
   return absl::UnavailableError(absl::StrCat("cannot start ", path, ": ", std::strerror(error)));
 }
 
-std::vector<std::string> EnvironmentWith(const Handover& handover) {
-  std::vector<std::string> environment;
-  for (char** variable = environ; *variable != nullptr; ++variable) {
-    environment.emplace_back(*variable);
+// ---- Trial ----
+
+std::string Trial::PassedLines(const std::string& version) {
+  return absl::StrCat(kPassed, version, "\n", kTakes, Handover::Names(), "\n");
+}
+
+void Trial::Start(uv_loop_t* loop, const Program& program, Done done) {
+  done_ = std::move(done);
+  path_ = program.path;
+  // Both standard streams go to one pipe, which has room for more than an error.
+  int pipe[2] = {-1, -1};
+  int error = uv_pipe(pipe, UV_NONBLOCK_PIPE, 0);
+  output_fd_ = pipe[0];
+  uv_stdio_container_t streams[3] = {};
+  streams[0].flags = UV_IGNORE;
+  for (const int stream : {STDOUT_FILENO, STDERR_FILENO}) {
+    streams[stream].flags = UV_INHERIT_FD;
+    streams[stream].data.fd = pipe[1];
   }
-  environment.push_back(handover.ToVariable());
-  return environment;
+  const std::vector<std::string> environment = EnvironmentWith({.is_trial = true});
+  std::vector<char*> variables = PointersTo(environment);
+  std::vector<char*> arguments = PointersTo(program.arguments);
+  uv_process_options_t options{};
+  options.file = path_.c_str();
+  options.args = arguments.data();
+  options.env = variables.data();
+  options.stdio_count = 3;
+  options.stdio = streams;
+  options.exit_cb = OnExit;
+  process_.data = this;
+  // If there is no pipe, this fails as well.
+  if (const int spawned = uv_spawn(loop, &process_, &options); error == 0) error = spawned;
+  if (pipe[1] >= 0) close(pipe[1]);
+  if (error != 0) {
+    return Finish(absl::FailedPreconditionError(
+        absl::StrCat("cannot start ", path_, ": ", uv_strerror(error))));
+  }
+  limit_.emplace(loop).Start(kLimitMs, [this] { uv_process_kill(&process_, SIGKILL); });
+}
+
+void Trial::Cancel() {
+  if (!done_) return;
+  done_ = nullptr;
+  const bool runs = uv_is_active(reinterpret_cast<uv_handle_t*>(&process_));
+  if (runs) uv_process_kill(&process_, SIGKILL);
+}
+
+std::string Trial::ReadOutput() const {
+  std::string text(kOutputBytesMax, '\0');
+  const ssize_t size = read(output_fd_, text.data(), text.size());
+  text.resize(size > 0 ? static_cast<size_t>(size) : 0);
+  return text;
+}
+
+void Trial::OnExit(uv_process_t* process, int64_t exit_status, int signal) {
+  auto* const self = static_cast<Trial*>(process->data);
+  const std::string output = self->ReadOutput();
+  // The exit code alone proves little. For example, an empty file is a shell script that succeeds.
+  const std::optional<std::string> version = RestOfLine(output, kPassed);
+  if (exit_status == 0 && signal == 0 && version) {
+    self->taken_ = RestOfLine(output, kTakes).value_or(kTakenByFirst);
+    return self->Finish(*version);
+  }
+  std::string ended = absl::StrCat("exit code ", exit_status);
+  if (signal != 0) ended = absl::StrCat("ended by signal ", signal);
+  if (self->limit_ && !self->limit_->is_active()) {
+    ended = absl::StrCat("it did not end within ", kLimitMs / 1000, " s");
+  }
+  const std::string words = OneLine(output);
+  self->Finish(absl::FailedPreconditionError(
+      absl::StrCat(self->path_, " does not start with the options of this agent: ", ended,
+                   words.empty() ? "" : ": ", words)));
+}
+
+void Trial::Finish(absl::StatusOr<std::string> result) {
+  result_ = std::move(result);
+  if (output_fd_ >= 0) close(std::exchange(output_fd_, -1));
+  uv_close(reinterpret_cast<uv_handle_t*>(&process_), OnClosed);
+  limit_.reset();
+}
+
+void Trial::OnClosed(uv_handle_t* handle) {
+  auto* const self = static_cast<Trial*>(handle->data);
+  if (const Done done = std::exchange(self->done_, nullptr)) done(self->result_);
 }
 
 }  // namespace muster::agent

@@ -38,8 +38,6 @@ class KeptServers {
     std::function<void()> changed;
   };
   KeptServers(uv_loop_t* loop, Hooks hooks);
-  KeptServers(const KeptServers&) = delete;
-  KeptServers& operator=(const KeptServers&) = delete;
 
   // The server was up until its member failed. `is_former`: or until this agent stopped.
   void Lose(const api::KeptServer& server, bool is_former);

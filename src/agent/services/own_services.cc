@@ -51,9 +51,6 @@ void LogDropped(const std::string& service, std::string_view why) {
 
 }  // namespace
 
-OwnServices::OwnServices(Options options)
-    : options_(std::move(options)), come_back_(options_.loop) {}
-
 // ---- The last run ----
 
 void OwnServices::Start(const std::vector<ServiceSettings>& configured, const SavedServices& saved,

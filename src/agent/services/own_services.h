@@ -41,9 +41,7 @@ class OwnServices {
     // Something is different. `is_urgent`: a crash must not lose it.
     std::function<void(bool is_urgent)> changed;
   };
-  explicit OwnServices(Options options);
-  OwnServices(const OwnServices&) = delete;
-  OwnServices& operator=(const OwnServices&) = delete;
+  explicit OwnServices(Options options) : options_(std::move(options)) {}
 
   // Takes over the services of the config file, and those of the last run. `is_same_run`: the
   // programs have run on, so each service is as it was. Otherwise checks have to find out.
@@ -102,7 +100,7 @@ class OwnServices {
   Options options_;
   absl::btree_map<Key, Own> services_;
   std::vector<std::string> unread_;  // as in SavedServices
-  runtime::Timer come_back_;
+  runtime::Timer come_back_{options_.loop};
 };
 
 }  // namespace muster::agent

@@ -128,11 +128,8 @@ std::vector<api::KeptServer> ReadServers(const std::string& folder) {
     }
   }
   if (!error.empty()) {
-    LOG(WARNING) << runtime::LogLine()
-                        .Add("event", "servers.lost")
-                        .Add("detail", "servers may be missing until their members are back")
-                        .Add("error", error)
-                        .text();
+    LOG(WARNING) << runtime::DetailLine(
+        "servers.lost", "servers may be missing until their members are back", error);
   }
   return servers;
 }

@@ -58,11 +58,9 @@ void ServiceKeeper::Start(runtime::Driver* driver, const std::vector<ServiceSett
   const std::string& folder = options_.folder->path();
   absl::StatusOr<SavedServices> saved = ReadServices(folder);
   if (!saved.ok()) {
-    LOG(WARNING) << runtime::LogLine()
-                        .Add("event", "services.lost")
-                        .Add("detail", "services that were set through the API are forgotten")
-                        .Add("error", ToStd(saved.status().message()))
-                        .text();
+    LOG(WARNING) << runtime::DetailLine("services.lost",
+                                        "services that were set through the API are forgotten",
+                                        ToStd(saved.status().message()));
     saved = SavedServices();
   }
   // After a crash, the programs run on, unless the host has restarted since.

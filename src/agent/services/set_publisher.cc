@@ -74,11 +74,8 @@ void SetPublisher::Report(const absl::Status& status) {
     LOG(INFO)
         << "event=services.sent detail=\"other members know the services of this host again\"";
   } else {
-    LOG(WARNING) << runtime::LogLine()
-                        .Add("event", "services.unsent")
-                        .Add("detail", "other members do not know the services of this host")
-                        .Add("error", problem_)
-                        .text();
+    LOG(WARNING) << runtime::DetailLine(
+        "services.unsent", "other members do not know the services of this host", problem_);
   }
 }
 

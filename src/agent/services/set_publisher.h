@@ -29,8 +29,6 @@ class SetPublisher {
     std::function<absl::Status(const std::function<void()>& command)> run;
   };
   SetPublisher(uv_loop_t* loop, const HostId& self, std::function<ServiceSet()> set);
-  SetPublisher(const SetPublisher&) = delete;
-  SetPublisher& operator=(const SetPublisher&) = delete;
 
   void Attach(Node node) { node_ = std::move(node); }
   // The set may be different.

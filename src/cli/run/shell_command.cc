@@ -8,9 +8,9 @@
 #include <cstdlib>
 #include <ctime>
 
-#include "src/agent/handlers/memory_file.h"
 #include "src/runtime/loop/clock.h"
 #include "src/runtime/programs/lifeline.h"
+#include "src/runtime/programs/program_run.h"
 
 namespace muster::cli {
 namespace {
@@ -130,7 +130,7 @@ ShellEnd AwaitShell(const ShellCommand& command, pid_t shell, const sigset_t& aw
 std::optional<int> RunShellCommand(const ShellCommand& command) {
   runtime::Lifeline lifeline;
   if (lifeline.Open(SIGKILL) != 0) return kNoShell;
-  const int input = agent::OpenMemoryFile(command.input);
+  const int input = runtime::OpenMemoryFile(command.input);
   if (input < 0) return kNoShell;
   signal(SIGCHLD, SIG_DFL);  // if our parent ignores it, we would get no exit code
   const sigset_t awaited = AwaitedSignals();

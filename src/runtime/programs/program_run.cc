@@ -1,6 +1,7 @@
 #include "src/runtime/programs/program_run.h"
 
 #include <signal.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -18,6 +19,20 @@ constexpr size_t kKeptBytesMax = 500;
 ProgramRun* Self(void* data) { return static_cast<ProgramRun*>(data); }
 
 }  // namespace
+
+int OpenMemoryFile(std::string_view content) {
+  const int file = memfd_create("muster-input", MFD_CLOEXEC);
+  while (file >= 0 && !content.empty()) {
+    const ssize_t written = write(file, content.data(), content.size());
+    if (written <= 0) {
+      close(file);
+      return -1;
+    }
+    content.remove_prefix(static_cast<size_t>(written));
+  }
+  if (file >= 0) lseek(file, 0, SEEK_SET);
+  return file;
+}
 
 void ProgramRun::Start(uv_loop_t* loop, const std::vector<std::string>& run, int input,
                        Duration timeout, Done done) {

@@ -6,6 +6,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "src/base/time.h"
@@ -13,6 +14,11 @@
 #include "src/runtime/programs/lifeline.h"
 
 namespace muster::runtime {
+
+// A file in memory with this content, read from its beginning. As the standard input of a program
+// it has an advantage over a pipe: nobody waits if the program does not read. The caller closes it.
+// -1: there is no memory, or no descriptor.
+int OpenMemoryFile(std::string_view content);
 
 // One run of a program: without a shell, in a process group of its own. The group is killed if
 // this process ends first.

@@ -5,7 +5,6 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
-#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
@@ -68,23 +67,9 @@ absl::StatusCode CodeOf(int primary) {
 
 }  // namespace
 
-SqliteConnection::SqliteConnection(sqlite3* database, std::string path)
-    : database_(database), path_(std::move(path)) {}
-
-SqliteConnection::SqliteConnection(SqliteConnection&& other) noexcept
-    : database_(std::exchange(other.database_, nullptr)), path_(std::move(other.path_)) {}
-
-SqliteConnection& SqliteConnection::operator=(SqliteConnection&& other) noexcept {
-  std::swap(database_, other.database_);
-  std::swap(path_, other.path_);
-  return *this;
-}
-
-SqliteConnection::~SqliteConnection() { sqlite3_close_v2(database_); }
-
 absl::StatusOr<SqliteConnection> SqliteConnection::Open(const std::string& path) {
   absl::StatusOr<SqliteConnection> connection = OpenName(path, SQLITE_OPEN_READWRITE, path);
-  if (connection.ok() && sqlite3_db_readonly(connection->database_, "main") == 1) {
+  if (connection.ok() && sqlite3_db_readonly(connection->get(), "main") == 1) {
     return absl::FailedPreconditionError(absl::StrCat("cannot write ", path, ": read-only"));
   }
   return connection;
@@ -119,7 +104,7 @@ absl::StatusOr<SqliteConnection> SqliteConnection::OpenName(const std::string& n
 absl::Status SqliteConnection::Configure() { return Execute(kSettings); }
 
 absl::Status SqliteConnection::Execute(const char* sql) {
-  const int result = sqlite3_exec(database_, sql, nullptr, nullptr, nullptr);
+  const int result = sqlite3_exec(get(), sql, nullptr, nullptr, nullptr);
   return result == SQLITE_OK ? absl::OkStatus() : ErrorOf(result);
 }
 
@@ -150,7 +135,7 @@ absl::StatusOr<std::string> SqliteConnection::QueryText(const char* sql) {
 SqliteConnection::Header SqliteConnection::ReadHeader() {
   Header header;
   sqlite3_file* file = nullptr;
-  if (sqlite3_file_control(database_, "main", SQLITE_FCNTL_FILE_POINTER, &file) != SQLITE_OK ||
+  if (sqlite3_file_control(get(), "main", SQLITE_FCNTL_FILE_POINTER, &file) != SQLITE_OK ||
       file == nullptr || file->pMethods == nullptr) {
     return header;
   }
@@ -165,19 +150,19 @@ SqliteConnection::Header SqliteConnection::ReadHeader() {
 
 bool SqliteConnection::HasMoved() {
   int moved = 0;
-  sqlite3_file_control(database_, "main", SQLITE_FCNTL_HAS_MOVED, &moved);
+  sqlite3_file_control(get(), "main", SQLITE_FCNTL_HAS_MOVED, &moved);
   return moved != 0;
 }
 
 void SqliteConnection::CheckpointOnClose() {
-  sqlite3_db_config(database_, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 0, nullptr);
+  sqlite3_db_config(get(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 0, nullptr);
 }
 
-void SqliteConnection::ReleaseMemory() { sqlite3_db_release_memory(database_); }
+void SqliteConnection::ReleaseMemory() { sqlite3_db_release_memory(get()); }
 
 absl::Status SqliteConnection::ErrorOf(int result) const {
   const int primary = result & 0xff;
-  const int error = primary == SQLITE_FULL ? ENOSPC : sqlite3_system_errno(database_);
+  const int error = primary == SQLITE_FULL ? ENOSPC : sqlite3_system_errno(get());
   const bool is_of_system =
       primary == SQLITE_FULL || primary == SQLITE_CANTOPEN || primary == SQLITE_IOERR;
   if (is_of_system && error != 0) return FileError("use", path_, error);
@@ -185,7 +170,7 @@ absl::Status SqliteConnection::ErrorOf(int result) const {
       primary == SQLITE_BUSY || primary == SQLITE_LOCKED || primary == SQLITE_PROTOCOL;
   return absl::Status(CodeOf(primary), absl::StrCat("cannot use ", path_, ": ",
                                                     is_locked ? "another process keeps it locked"
-                                                              : sqlite3_errmsg(database_)));
+                                                              : sqlite3_errmsg(get())));
 }
 
 SqliteStatement::SqliteStatement(SqliteConnection* connection, const char* sql)

@@ -5,8 +5,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -32,9 +34,6 @@ class SqliteConnection {
   static absl::StatusOr<SqliteConnection> Open(const std::string& path);
   // Also works on a full or read-only disk. The calls that write fail.
   static absl::StatusOr<SqliteConnection> OpenToRead(const std::string& path);
-  SqliteConnection(SqliteConnection&& other) noexcept;
-  SqliteConnection& operator=(SqliteConnection&& other) noexcept;
-  ~SqliteConnection();
 
   // Sets the pragmas of this connection. May read the file.
   absl::Status Configure();
@@ -55,14 +54,15 @@ class SqliteConnection {
   void ReleaseMemory();
 
   absl::Status ErrorOf(int result) const;
-  sqlite3* get() const { return database_; }
+  sqlite3* get() const { return database_.get(); }
   const std::string& path() const { return path_; }
 
  private:
-  SqliteConnection(sqlite3* database, std::string path);
+  SqliteConnection(sqlite3* database, std::string path)
+      : database_(database, sqlite3_close_v2), path_(std::move(path)) {}
   static absl::StatusOr<SqliteConnection> OpenName(const std::string& name, int flags,
                                                    const std::string& path);
-  sqlite3* database_;
+  std::unique_ptr<sqlite3, int (*)(sqlite3*)> database_;
   std::string path_;
 };
 

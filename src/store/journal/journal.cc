@@ -11,7 +11,6 @@
 #include "src/base/status_macros.h"
 #include "src/store/disk/durable_file.h"
 #include "src/store/disk/sqlite_files.h"
-#include "src/store/disk/sqlite_schema.h"
 
 namespace muster::store {
 namespace {
@@ -91,14 +90,11 @@ absl::Status Journal::OpenToRead() {
 
 absl::Status Journal::ReadAll(const JournalTime& now, Contents* contents) {
   *contents = {};
-  const absl::StatusOr<std::string> last = tables_->Get(kLifeSign);
-  if (last.ok()) {
-    contents->away = clock_.Continue(now, *last);
-  } else if (absl::IsNotFound(last.status())) {
-    clock_.Begin(now);
-  } else {
-    return last.status();
-  }
+  clock_.Begin(now);
+  // The clock comes first, because the other rows need it.
+  MUSTER_RETURN_IF_ERROR(tables_->VisitState([&](std::string_view key, std::string_view record) {
+    if (key == kLifeSign) contents->away = clock_.Continue(now, record);
+  }));
   std::vector<std::string> forgotten;
   MUSTER_RETURN_IF_ERROR(ReadState(now, &contents->state, &forgotten));
   return CountRows(&contents->state.entries);

@@ -247,15 +247,6 @@ absl::Status JournalTables::Erase(std::string_view key) {
   return erase.Run();
 }
 
-absl::StatusOr<std::string> JournalTables::Get(std::string_view key) {
-  SqliteStatement find(connection_, "SELECT record, seal FROM state WHERE key = ?1");
-  find.BindBlob(1, key);
-  MUSTER_ASSIGN_OR_RETURN(const bool has_row, find.Step());
-  if (!has_row) return absl::NotFoundError("no row");
-  MUSTER_RETURN_IF_ERROR(CheckSeal(*connection_, HashOf(key), find.Blob(0), find.Integer(1)));
-  return std::string(find.Blob(0));
-}
-
 absl::Status JournalTables::VisitState(
     const std::function<void(std::string_view key, std::string_view record)>& visit) {
   SqliteStatement rows(connection_, "SELECT key, record, seal FROM state");

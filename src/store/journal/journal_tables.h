@@ -11,7 +11,7 @@
 #include "src/base/time.h"
 #include "src/base/user_event.h"
 #include "src/store/disk/sqlite_connection.h"
-#include "src/store/disk/sqlite_schema.h"
+#include "src/store/disk/sqlite_files.h"
 #include "src/store/journal/journal_entry.h"
 
 namespace muster::store {
@@ -69,8 +69,6 @@ class JournalTables {
   // ---- state ----
   absl::Status Put(std::string_view key, std::string_view record);
   absl::Status Erase(std::string_view key);
-  // kNotFound: there is none.
-  absl::StatusOr<std::string> Get(std::string_view key);
   absl::Status VisitState(
       const std::function<void(std::string_view key, std::string_view record)>& visit);
 

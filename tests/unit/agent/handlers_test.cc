@@ -2,19 +2,18 @@
 
 #include <gtest/gtest.h>
 #include <signal.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <memory>
+#include <sstream>
 #include <string>
 #include <vector>
 
 #include "src/agent/handlers/handler_settings.h"
-#include "src/agent/handlers/memory_file.h"
+#include "src/runtime/programs/program_run.h"
 #include "tests/testing/log_lines.h"
+#include "tests/testing/temp_folder.h"
 #include "tests/unit/api/fakes.h"
 #include "tests/unit/runtime/loop.h"
 
@@ -24,15 +23,8 @@ namespace {
 // Real programs on a real loop. Events come from a fake agent. Programs write into a folder.
 class HandlersTest : public testing::Test {
  protected:
-  HandlersTest() {
-    char path[] = "/tmp/muster-handlers-XXXXXX";
-    folder_ = mkdtemp(path);
-    agent_.backend.AddMember("n2").tags = {{"role", "web"}};
-  }
-  ~HandlersTest() override {
-    Stop();
-    std::filesystem::remove_all(folder_);
-  }
+  HandlersTest() { agent_.backend.AddMember("n2").tags = {{"role", "web"}}; }
+  ~HandlersTest() override { Stop(); }
 
   // A handler that runs this text in the folder.
   HandlerConfig Shell(const std::string& text, std::vector<std::string> types = {"user"}) const {
@@ -77,16 +69,12 @@ class HandlersTest : public testing::Test {
     event.member = agent_.backend.members[member].id;
     agent_.Emit(event);
   }
-  std::string Read(const std::string& file) const {
-    std::ifstream stream(folder_ + "/" + file);
-    return {std::istreambuf_iterator<char>(stream), {}};
-  }
-  bool Exists(const std::string& file) const {
-    return std::filesystem::exists(folder_ + "/" + file);
-  }
-  void Touch(const std::string& file) const { std::ofstream(folder_ + "/" + file) << "x"; }
+  std::string Read(const std::string& file) const { return temp_.Read(file); }
+  bool Exists(const std::string& file) const { return std::filesystem::exists(temp_ / file); }
+  void Touch(const std::string& file) const { temp_.Write(file, "x"); }
 
-  std::string folder_;
+  const TempFolder temp_;
+  const std::string folder_ = temp_.path();
   runtime::Loop loop_;
   api::ServiceHarness agent_;
   api::FakeUserEvents& events_ = agent_.backend.events;
@@ -276,7 +264,7 @@ TEST_F(HandlersTest, AGapIsCountedUnlessTheHandlerWantsIt) {
 
 TEST(MemoryFileTest, IsReadFromItsBeginning) {
   const std::string content(100'000, 'x');
-  const int file = OpenMemoryFile(content);
+  const int file = runtime::OpenMemoryFile(content);
   ASSERT_GE(file, 0);
   std::string read(content.size() + 1, '\0');
   EXPECT_EQ(::read(file, read.data(), read.size()), static_cast<ssize_t>(content.size()));

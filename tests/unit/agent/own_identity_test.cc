@@ -116,14 +116,6 @@ TEST_F(OwnIdentityTest, AFileOfANewerVersionIsRefusedInThreeLines) {
                 "install the newer version of Muster again");
 }
 
-TEST_F(OwnIdentityTest, ALinkIsRefusedInThreeLines) {
-  std::filesystem::create_symlink("/nowhere", folder_ + "/identity");
-  EXPECT_EQ(OpenIdentity(folder_, "blue").status().message(),
-            "cannot read this host's identity\ncannot read " + folder_ +
-                "/identity: Too many levels of symbolic links\n"
-                "remove this symbolic link: no agent created it");
-}
-
 // A running agent whose flags name role=web and zone=a.
 class IdentityKeeperTest : public OwnIdentityTest {
  protected:

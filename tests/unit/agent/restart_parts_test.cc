@@ -17,7 +17,6 @@
 #include <vector>
 
 #include "src/agent/restart/handover.h"
-#include "src/agent/restart/trial.h"
 #include "tests/testing/temp_folder.h"
 #include "tests/unit/runtime/loop.h"
 

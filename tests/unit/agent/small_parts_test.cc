@@ -13,8 +13,6 @@
 #include <cstddef>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <optional>
 #include <string>
 
@@ -26,6 +24,7 @@
 #include "src/agent/start/logging.h"
 #include "src/base/check.h"
 #include "src/core/common/event.h"
+#include "tests/testing/temp_folder.h"
 
 namespace muster::agent {
 namespace {
@@ -132,18 +131,10 @@ TEST(LoggingDeathTest, ACrashDoesNotWaitForAReader) {
   EXPECT_EXIT(crash(), testing::KilledBySignal(SIGABRT), "");
 }
 
-std::string Read(const std::string& path) {
-  std::ifstream file(path);
-  return std::string(std::istreambuf_iterator<char>(file), {});
-}
-
 TEST(LoggingTest, OneFileByItsExactNameThatMayBeRotated) {
-  char folder[] = "/tmp/muster-log-XXXXXX";
-  ASSERT_NE(mkdtemp(folder), nullptr);
-  const std::string path = std::string(folder) + "/agent.log";
-  EXPECT_FALSE(
-      StartLogging(LogLevel::kInfo, LogFormat::kText, std::string(folder) + "/none/agent.log")
-          .ok());
+  const TempFolder folder;
+  const std::string path = folder / "agent.log";
+  EXPECT_FALSE(StartLogging(LogLevel::kInfo, LogFormat::kText, folder / "none/agent.log").ok());
   ASSERT_TRUE(StartLogging(LogLevel::kInfo, LogFormat::kText, path).ok());
   LOG(INFO) << "event=one";
   VLOG(1) << "event=hidden";
@@ -156,21 +147,21 @@ TEST(LoggingTest, OneFileByItsExactNameThatMayBeRotated) {
   ReopenLog(path);
   LOG(WARNING) << "event=three";
   FlushLog();
-  ReopenLog(std::string(folder) + "/none/agent.log");
+  ReopenLog(folder / "none/agent.log");
   FlushLog();
-  const std::string first = Read(path + ".1");
+  const std::string first = folder.Read("agent.log.1");
   EXPECT_NE(first.find("Z level=info event=one\n"), std::string::npos) << first;
   EXPECT_NE(first.find("Z level=info event=two\n"), std::string::npos) << first;
   EXPECT_EQ(first.find("hidden"), std::string::npos) << first;
-  EXPECT_NE(Read(path).find("Z level=warning event=three\n"), std::string::npos);
-  EXPECT_NE(Read(path).find("Z level=warning event=reload.failed detail="), std::string::npos)
-      << Read(path);
+  const std::string second = folder.Read("agent.log");
+  EXPECT_NE(second.find("Z level=warning event=three\n"), std::string::npos);
+  EXPECT_NE(second.find("Z level=warning event=reload.failed detail="), std::string::npos)
+      << second;
   size_t files = 0;
-  for (const auto& entry : std::filesystem::directory_iterator(folder)) {
+  for (const auto& entry : std::filesystem::directory_iterator(folder.path())) {
     files += entry.is_regular_file() ? 1 : 0;
   }
   EXPECT_EQ(files, 2u) << "and no file of glog's own";
-  std::filesystem::remove_all(folder);
 }
 
 }  // namespace

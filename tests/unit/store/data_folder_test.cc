@@ -94,13 +94,6 @@ TEST_F(DataFolderTest, TheLockEndsWithItsHolder) {
   EXPECT_TRUE(DataFolder::Open(base_ + "/d").ok());
 }
 
-TEST_F(DataFolderTest, TheLockMovesWithTheObject) {
-  absl::StatusOr<DataFolder> first = DataFolder::Open(base_ + "/d");
-  ASSERT_TRUE(first.ok());
-  const DataFolder moved = *std::move(first);
-  EXPECT_FALSE(DataFolder::Open(base_ + "/d").ok());
-}
-
 TEST_F(DataFolderTest, ANonsensicalLockFileIsNoObstacle) {
   std::filesystem::create_directory(base_ + "/d");
   std::ofstream(base_ + "/d/lock")

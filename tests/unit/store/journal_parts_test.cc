@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "src/store/disk/sqlite_files.h"
-#include "src/store/journal/journal_entry.h"
 #include "src/store/journal/journal_tables.h"
 #include "src/store/journal/journal_trimmer.h"
 #include "tests/unit/store/journal_place.h"
@@ -66,25 +65,17 @@ TEST_F(JournalPartsTest, ManyGapsBecomeFew) {
     ASSERT_TRUE(status.ok()) << status;
   }
   size_t gaps = 0;
-  std::vector<uint64_t> next(kSenders + 1, 1);
-  ASSERT_TRUE(tables
-                  .Visit(JournalTables::kAll, {},
-                         [&](const JournalEntry& entry) {
-                           gaps += entry.event == nullptr;
-                           const uint64_t first =
-                               entry.event ? entry.event->sequence.number : entry.first.number;
-                           const uint64_t last = entry.event ? first : entry.last.number;
-                           EXPECT_EQ(first, next[entry.sender.lo])
-                               << "nothing is missing without a gap";
-                           next[entry.sender.lo] = last + 1;
-                           return true;
-                         })
-                  .ok());
-  EXPECT_EQ(next, [&] {
-    std::vector<uint64_t> all(kSenders + 1, 91);
-    all[0] = 1;
-    return all;
-  }());
+  std::vector<uint64_t> next(kSenders, 1);
+  const auto check = [&](const JournalEntry& entry) {
+    gaps += entry.event == nullptr;
+    const uint64_t first = entry.event ? entry.event->sequence.number : entry.first.number;
+    uint64_t& wanted = next.at(entry.sender.lo - 1);
+    EXPECT_EQ(first, wanted) << "nothing is missing without a gap";
+    wanted = (entry.event ? first : entry.last.number) + 1;
+    return true;
+  };
+  ASSERT_TRUE(tables.Visit(JournalTables::kAll, {}, check).ok());
+  EXPECT_EQ(next, std::vector<uint64_t>(kSenders, 91));
   EXPECT_LE(gaps, JournalTrimmer::kGapsMax);
   EXPECT_GT(gaps, JournalTrimmer::kGapsMax / 4);
 }

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "src/store/disk/sqlite_schema.h"
+#include "src/store/disk/sqlite_files.h"
 #include "src/store/sqlite_rows.h"
 #include "src/store/sqlite_store.h"
 #include "tests/unit/store/sqlite_place.h"

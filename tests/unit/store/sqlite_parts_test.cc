@@ -9,7 +9,6 @@
 
 #include "src/store/disk/sqlite_connection.h"
 #include "src/store/disk/sqlite_files.h"
-#include "src/store/disk/sqlite_schema.h"
 #include "src/store/sqlite_rows.h"
 #include "tests/unit/store/sqlite_place.h"
 

@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include <filesystem>
-#include <fstream>
 #include <memory>
 #include <string>
 #include <vector>
@@ -53,15 +52,15 @@ class OwnServicesTest : public testing::Test {
   ServiceSettings Configured(uint16_t port = 80) const {
     ServiceSettings settings;
     settings.order = Web(port);
-    settings.order.check = "exec:test -e " + folder_ + "/well";
+    settings.order.check = "exec:test -e " + temp_ / "well";
     settings.order.every = kEveryMin;
     return settings;
   }
   void BeWell(bool is_well) const {
     if (is_well) {
-      std::ofstream(folder_ + "/well") << "x";
+      temp_.Write("well", "x");
     } else {
-      std::filesystem::remove(folder_ + "/well");
+      std::filesystem::remove(temp_ / "well");
     }
   }
   // "80 up", "81 down: exit code 1"
@@ -82,7 +81,6 @@ class OwnServicesTest : public testing::Test {
 
   runtime::Loop loop_;
   const TempFolder temp_;
-  const std::string folder_ = temp_.path();
   std::unique_ptr<OwnServices> services_;
   int changes_ = 0;
   bool was_urgent_ = false;
