@@ -18,8 +18,8 @@ constexpr int kBase64 = sodium_base64_VARIANT_ORIGINAL;
 constexpr size_t kTextBytes = sodium_base64_ENCODED_LEN(kKeyBytes, kBase64);  // with a zero
 
 void Derive(const Secret& from, std::string_view label, uint8_t* to, size_t size) {
-  MUSTER_CHECK(crypto_generichash(to, size, reinterpret_cast<const uint8_t*>(label.data()),
-                                  label.size(), from.data(), kKeyBytes) == 0);
+  MUSTER_CHECK(crypto_generichash(to, size, BytesOf(label), label.size(), from.data(), kKeyBytes) ==
+               0);
 }
 
 Secret Derive(const Secret& from, std::string_view label) {

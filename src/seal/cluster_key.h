@@ -15,6 +15,11 @@ namespace muster::seal {
 
 inline constexpr size_t kKeyBytes = 32;
 
+// For libsodium.
+inline const uint8_t* BytesOf(std::string_view text) {
+  return reinterpret_cast<const uint8_t*>(text.data());
+}
+
 // 32 secret bytes in memory that is never swapped or dumped, and is overwritten at the end.
 class Secret {
  public:

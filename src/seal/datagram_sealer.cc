@@ -80,10 +80,6 @@ bool IsChecksumSound(std::string_view bytes) {
   return bytes.substr(covered.size()) == std::string_view(checksum, sizeof checksum);
 }
 
-const uint8_t* BytesOf(std::string_view text) {
-  return reinterpret_cast<const uint8_t*>(text.data());
-}
-
 class XChaCha20Poly1305 : public Cipher {
  public:
   void Seal(const Secret& key, const Nonce& nonce, std::string_view extra, char* text,

@@ -11,10 +11,6 @@
 namespace muster::seal {
 namespace {
 
-const uint8_t* KeyBytesOf(std::string_view text) {
-  return reinterpret_cast<const uint8_t*>(text.data());
-}
-
 // The pair of a seed. The second half of the secret key is the public key.
 struct Pair {
   uint8_t public_key[crypto_sign_PUBLICKEYBYTES];
@@ -46,7 +42,7 @@ HostKey HostKey::FromSeed(Secret seed) { return HostKey(std::move(seed)); }
 Signature HostKey::Sign(std::string_view message) const {
   const Pair pair(seed_);
   Signature signature;
-  crypto_sign_detached(signature.data(), nullptr, KeyBytesOf(message), message.size(),
+  crypto_sign_detached(signature.data(), nullptr, BytesOf(message), message.size(),
                        pair.secret_key);
   return signature;
 }
@@ -65,7 +61,7 @@ HostId HostKey::IdOf(const PublicKey& key) {
 
 bool HostKey::IsSignedBy(const PublicKey& key, std::string_view message,
                          const Signature& signature) {
-  return crypto_sign_verify_detached(signature.data(), KeyBytesOf(message), message.size(),
+  return crypto_sign_verify_detached(signature.data(), BytesOf(message), message.size(),
                                      key.data()) == 0;
 }
 

@@ -34,10 +34,7 @@ constexpr size_t kStartBytes = crypto_secretstream_xchacha20poly1305_HEADERBYTES
 constexpr uint8_t kMessage = crypto_secretstream_xchacha20poly1305_TAG_MESSAGE;
 constexpr uint8_t kFinal = crypto_secretstream_xchacha20poly1305_TAG_FINAL;
 
-uint8_t* FrameBytesOf(std::string* text) { return reinterpret_cast<uint8_t*>(text->data()); }
-const uint8_t* FrameBytesOf(std::string_view text) {
-  return reinterpret_cast<const uint8_t*>(text.data());
-}
+uint8_t* WritableBytesOf(std::string* text) { return reinterpret_cast<uint8_t*>(text->data()); }
 
 KeyId KeyAt(std::string_view hello, size_t index) {
   KeyId id = 0;
@@ -112,7 +109,7 @@ StreamSealer::StreamSealer(Side side, const Credentials& credentials)
     for (const ClusterKey& key : credentials.keys->keys()) {
       for (int shift = 24; shift >= 0; shift -= 8) *to++ = static_cast<char>(key.id() >> shift);
     }
-    crypto_box_keypair(FrameBytesOf(&hello) + kPublicAt, handshake_->secret);
+    crypto_box_keypair(WritableBytesOf(&hello) + kPublicAt, handshake_->secret);
   }
   output_ = hello;
 }
@@ -151,7 +148,7 @@ StreamSealer::Result StreamSealer::ReadHello() {
 // False: the other side's public key is none.
 bool StreamSealer::MakeCiphers(const ClusterKey& key) {
   uint8_t shared[crypto_scalarmult_BYTES];
-  const uint8_t* their_public = FrameBytesOf(handshake_->theirs) + kPublicAt;
+  const uint8_t* their_public = BytesOf(handshake_->theirs) + kPublicAt;
   if (crypto_scalarmult(shared, handshake_->secret, their_public) != 0) return false;
   const auto derive = [&](char direction, uint8_t* to) {
     crypto_generichash_state state;
@@ -160,7 +157,7 @@ bool StreamSealer::MakeCiphers(const ClusterKey& key) {
     crypto_generichash_update(&state, shared, sizeof shared);
     for (const std::string_view hello :
          {handshake_->OpenersOf(side_), handshake_->AcceptersOf(side_)}) {
-      crypto_generichash_update(&state, FrameBytesOf(hello), hello.size());
+      crypto_generichash_update(&state, BytesOf(hello), hello.size());
     }
     crypto_generichash_final(&state, to, kKeyBytes);
   };
@@ -234,8 +231,8 @@ void StreamSealer::AppendFrame(std::string_view body, uint8_t tag, std::string_v
   }
   const size_t at = output_.size();
   output_.resize(at + body.size() + kSealBytes);
-  crypto_secretstream_xchacha20poly1305_push(&ciphers_->out, FrameBytesOf(&output_) + at, nullptr,
-                                             FrameBytesOf(body), body.size(), nullptr, 0, tag);
+  crypto_secretstream_xchacha20poly1305_push(&ciphers_->out, WritableBytesOf(&output_) + at,
+                                             nullptr, BytesOf(body), body.size(), nullptr, 0, tag);
 }
 
 std::string StreamSealer::TakeOutput() { return std::exchange(output_, {}); }
@@ -296,8 +293,7 @@ bool StreamSealer::IsKeyGone() const {
 bool StreamSealer::ReadOpening(std::string_view body) {
   if (is_sealed()) {
     if (body.size() < kStartBytes + kSealBytes) return false;
-    crypto_secretstream_xchacha20poly1305_init_pull(&ciphers_->in, FrameBytesOf(body),
-                                                    ciphers_->in_key);
+    crypto_secretstream_xchacha20poly1305_init_pull(&ciphers_->in, BytesOf(body), ciphers_->in_key);
     sodium_memzero(ciphers_->in_key, sizeof ciphers_->in_key);
     uint8_t tag = kMessage;
     if (!OpenFrame(body.substr(kStartBytes), &tag, &body) || tag != kMessage) return false;
@@ -325,9 +321,9 @@ bool StreamSealer::OpenFrame(std::string_view frame, uint8_t* tag, std::string_v
   if (frame.size() < kSealBytes) return false;
   opened_.resize(frame.size() - kSealBytes);
   *body = opened_;
-  return crypto_secretstream_xchacha20poly1305_pull(&ciphers_->in, FrameBytesOf(&opened_), nullptr,
-                                                    tag, FrameBytesOf(frame), frame.size(), nullptr,
-                                                    0) == 0;
+  return crypto_secretstream_xchacha20poly1305_pull(&ciphers_->in, WritableBytesOf(&opened_),
+                                                    nullptr, tag, BytesOf(frame), frame.size(),
+                                                    nullptr, 0) == 0;
 }
 
 bool StreamSealer::IsWhole() const {

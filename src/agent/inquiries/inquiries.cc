@@ -23,6 +23,7 @@ constexpr Duration kEvidencePatience = Duration::Seconds(2);
 // The asked member needs up to three time-outs of a probe.
 constexpr Duration kReachPatience = Duration::Seconds(5);
 constexpr size_t kPeersAsked = 5;
+constexpr int kTries = 3;
 
 uint64_t CountDescriptors() {
   std::error_code error;
@@ -34,29 +35,15 @@ uint64_t CountDescriptors() {
   return count;
 }
 
-constexpr int kTries = 3;
-
-// Owned by the pings that are under way.
-struct Trial : std::enable_shared_from_this<Trial> {
-  PathPing ping;
-  HostId id;
-  std::function<void(const PathsFound&)> done;
-  PathsFound found;
-  int open_paths = 2;
-
-  void Try(core::PingPath path, int tries_left) {
-    const absl::Status sent =
-        ping(id, path, [self = shared_from_this(), path, tries_left](bool is_answered) {
-          if (!is_answered && tries_left > 1) return self->Try(path, tries_left - 1);
-          self->Note(path, is_answered);
-        });
-    if (!sent.ok()) Note(path, false);
-  }
-  void Note(core::PingPath path, bool is_answered) {
-    (path == core::PingPath::kStream ? found.has_tcp : found.has_udp) = is_answered;
-    if (--open_paths == 0) done(found);
-  }
-};
+// Pings over one path, until the member answers or no tries are left.
+void TryPath(const PathPing& ping, const HostId& id, core::PingPath path, int tries_left,
+             const std::function<void(bool is_answered)>& done) {
+  const absl::Status sent = ping(id, path, [=](bool is_answered) {
+    if (!is_answered && tries_left > 1) return TryPath(ping, id, path, tries_left - 1, done);
+    done(is_answered);
+  });
+  if (!sent.ok()) done(false);
+}
 
 }  // namespace
 
@@ -208,12 +195,15 @@ bool Inquiries::OnQuestion(const core::AskReport& report) {
 }
 
 void TryPaths(const PathPing& ping, const HostId& id, std::function<void(const PathsFound&)> done) {
-  const auto trial = std::make_shared<Trial>();
-  trial->ping = ping;
-  trial->id = id;
-  trial->done = std::move(done);
-  trial->Try(core::PingPath::kDatagram, kTries);
-  trial->Try(core::PingPath::kStream, kTries);
+  // Owned by the pings that are under way.
+  const auto found = std::make_shared<PathsFound>();
+  const auto open_paths = std::make_shared<int>(2);
+  for (const core::PingPath path : {core::PingPath::kDatagram, core::PingPath::kStream}) {
+    TryPath(ping, id, path, kTries, [=](bool is_answered) {
+      (path == core::PingPath::kStream ? found->has_tcp : found->has_udp) = is_answered;
+      if (--*open_paths == 0) done(*found);
+    });
+  }
 }
 
 }  // namespace muster::agent

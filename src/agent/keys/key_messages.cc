@@ -1,14 +1,13 @@
 #include "src/agent/keys/key_messages.h"
 
 #include <algorithm>
-#include <array>
+#include <iterator>
 #include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "src/agent/keys/key_settings.h"
 #include "src/base/strings.h"
-#include "src/seal/cluster_key.h"
 
 // A change is "list", "add KEY", "use ID" or "remove ID". An answer has a line with the encryption,
 // the newest key and all keys, and then the error: "on 00000000 5e6f7a8b 1a2b3c4d\n".
@@ -20,12 +19,8 @@ namespace {
 
 using Kind = KeyChange::Kind;
 
-constexpr std::array<std::pair<Kind, std::string_view>, 6> kWords = {{{Kind::kAdd, "add"},
-                                                                      {Kind::kUse, "use"},
-                                                                      {Kind::kRemove, "remove"},
-                                                                      {Kind::kProve, "prove"},
-                                                                      {Kind::kSwitch, "switch"},
-                                                                      {Kind::kKeep, "keep"}}};
+// By Kind.
+constexpr const char* kWords[] = {"list", "add", "use", "remove", "prove", "switch", "keep"};
 
 // Cuts the first word off.
 std::string_view TakeWord(std::string_view* text) {
@@ -65,43 +60,37 @@ std::optional<seal::KeyId> ParseKeyId(std::string_view text) {
 }
 
 std::string ToText(const KeyChange& change) {
-  for (const auto& [kind, word] : kWords) {
-    if (kind != change.kind) continue;
-    std::string text = absl::StrCat(ToAbsl(word), " ");
-    if (change.key) {
-      text.reserve(text.size() + seal::ClusterKey::kLineBytes);
-      change.key->AppendTo(&text);
-      return text;
-    }
-    text += seal::KeyIdText(change.id);
-    if (change.is_after_leak()) absl::StrAppend(&text, " ", change.nonce, " ", change.proof);
+  std::string text = kWords[static_cast<size_t>(change.kind)];
+  if (change.kind == Kind::kList) return text;
+  text += ' ';
+  if (change.key) {
+    text.reserve(text.size() + seal::ClusterKey::kLineBytes);
+    change.key->AppendTo(&text);
     return text;
   }
-  return "list";
+  text += seal::KeyIdText(change.id);
+  if (change.is_after_leak()) absl::StrAppend(&text, " ", change.nonce, " ", change.proof);
+  return text;
 }
 
 std::optional<KeyChange> ParseKeyChange(std::string_view text) {
-  if (text == "list") return KeyChange();
-  const std::string_view typed = TakeWord(&text);
-  for (const auto& [kind, word] : kWords) {
-    if (word != typed) continue;
-    if (kind == Kind::kAdd) {
-      std::optional<seal::ClusterKey> key = seal::ClusterKey::FromText(text);
-      if (!key) return std::nullopt;
-      return KeyChange::Add(*std::move(key));
-    }
-    KeyChange change{kind};
-    const std::optional<seal::KeyId> id =
-        ParseKeyId(change.is_after_leak() ? TakeWord(&text) : text);
-    if (!id) return std::nullopt;
-    change.id = *id;
-    if (change.is_after_leak()) {
-      change.nonce = TakeWord(&text);
-      change.proof = TakeWord(&text);
-    }
-    return change;
+  if (text == kWords[0]) return KeyChange();
+  const auto* const word = std::find(kWords + 1, std::end(kWords), TakeWord(&text));
+  if (word == std::end(kWords)) return std::nullopt;
+  KeyChange change{static_cast<Kind>(word - kWords)};
+  if (change.kind == Kind::kAdd) {
+    std::optional<seal::ClusterKey> key = seal::ClusterKey::FromText(text);
+    if (!key) return std::nullopt;
+    return KeyChange::Add(*std::move(key));
   }
-  return std::nullopt;
+  const std::optional<seal::KeyId> id = ParseKeyId(change.is_after_leak() ? TakeWord(&text) : text);
+  if (!id) return std::nullopt;
+  change.id = *id;
+  if (change.is_after_leak()) {
+    change.nonce = TakeWord(&text);
+    change.proof = TakeWord(&text);
+  }
+  return change;
 }
 
 std::string ToText(const KeyState& state) {

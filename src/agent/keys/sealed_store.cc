@@ -17,8 +17,8 @@ namespace {
 std::string Checksum(const seal::ClusterKey& key, std::string_view row) {
   std::string checksum(crypto_generichash_BYTES, '\0');
   MUSTER_CHECK(crypto_generichash(reinterpret_cast<uint8_t*>(checksum.data()), checksum.size(),
-                                  reinterpret_cast<const uint8_t*>(row.data()), row.size(),
-                                  key.rows().data(), seal::kKeyBytes) == 0);
+                                  seal::BytesOf(row), row.size(), key.rows().data(),
+                                  seal::kKeyBytes) == 0);
   return checksum;
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_join.h"
 #include "src/agent/start/options.h"
 #include "src/agent/start/preparation.h"
 #include "src/agent/start/settings.h"
@@ -56,14 +57,11 @@ Setting SettingOf(const OptionDef& def, const agent::Config& config) {
 Setting SettingOf(const agent::HandlerConfig& handler, const agent::Config& config) {
   Setting setting{"handler", Json::object(), "[[handler]]",
                   "file " + agent::FromUserFolder(config.config_file)};
-  std::string match;
-  const auto add = [&match](const char* key, const std::string& value) {
-    match += (match.empty() ? "" : ", ") + std::string(key) + " = " + value;
-  };
-  if (!handler.types.empty()) add("type", ToToml(handler.types));
-  if (!handler.name.empty()) add("name", ToToml(handler.name));
-  if (!handler.tags.empty()) add("tags", ToToml(handler.tags));
-  if (!match.empty()) setting.toml += "\nmatch = { " + match + " }";
+  std::vector<std::string> match;
+  if (!handler.types.empty()) match.push_back("type = " + ToToml(handler.types));
+  if (!handler.name.empty()) match.push_back("name = " + ToToml(handler.name));
+  if (!handler.tags.empty()) match.push_back("tags = " + ToToml(handler.tags));
+  if (!match.empty()) setting.toml += "\nmatch = { " + absl::StrJoin(match, ", ") + " }";
   setting.toml += "\nrun = " + ToToml(handler.run) + "\ntimeout = " + ToToml(handler.timeout);
   setting.value = {{"type", handler.types},
                    {"name", handler.name},

@@ -82,12 +82,9 @@ void AddRecordBounds(const agent::Settings& settings, std::vector<sim::Bound>* b
 }
 
 std::string RenderBounds(const std::vector<sim::Bound>& bounds, const Output& output) {
-  Table table;
-  if (output.headers()) {
-    table.AddRow({{"FIGURE", Paint::kBold}, {"VALUE", Paint::kBold}, {"WHY", Paint::kBold}});
-  }
+  Table table({"FIGURE", "VALUE", "WHY"});
   for (const sim::Bound& bound : bounds) {
-    table.AddRow({{bound.title}, {FigureOf(bound).text}, {bound.why, Paint::kFaint}});
+    table.AddRow({bound.title, FigureOf(bound).text, {bound.why, Paint::kFaint}});
   }
   return table.Render(output);
 }
@@ -137,7 +134,7 @@ ExitCode RunExplain(Output& output, const agent::Config& config, const ExplainOp
   AddRecordBounds(*settings, &bounds);
   std::vector<std::string> warnings = sim::WarningsOf(circumstances);
   WarnOfRest(config, *settings, &warnings);
-  if (output.format() == Format::kJson || output.format() == Format::kJsonl) {
+  if (!output.is_table()) {
     output.DataLine(DumpJson(BoundsToJson(circumstances, *settings, bounds, warnings)));
     return ExitCode::kOk;
   }

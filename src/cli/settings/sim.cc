@@ -51,16 +51,14 @@ Result<agent::Settings> ProtocolOf(const SimSettings& given) {
   absl::StatusOr<agent::Settings> settings = agent::ResolveTimes(config);
   if (!settings.ok()) return FailureOf(settings.status());
   const std::string& period = given.period;
-  if (!period.empty()) {
-    if (!ParseDuration(period, &settings->options.period)) {
-      return BadValue("--period", period, "it is not a duration",
-                      "write a number and a unit, for example 500ms or 1s");
-    }
-    const absl::Status valid = settings->options.Validate();
-    if (!valid.ok()) {
-      return BadValue("--period", period, std::string(valid.message()),
-                      "choose a value in that range");
-    }
+  if (!period.empty() && !ParseDuration(period, &settings->options.period)) {
+    return BadValue("--period", period, "it is not a duration",
+                    "write a number and a unit, for example 500ms or 1s");
+  }
+  // Only the period can be wrong: the other values are checked.
+  if (const absl::Status valid = settings->options.Validate(); !valid.ok()) {
+    return BadValue("--period", period, std::string(valid.message()),
+                    "choose a value in that range");
   }
   return *std::move(settings);
 }
@@ -183,23 +181,12 @@ std::string Sizes(const std::vector<size_t>& sizes) {
 }
 
 std::string EventRows(const sim::RunResult& result, const Output& output) {
-  Table table;
-  if (output.headers()) {
-    table.AddRow({{"AT", Paint::kBold},
-                  {"MEMBER", Paint::kBold},
-                  {"EVENT", Paint::kBold},
-                  {"FIRST KNEW", Paint::kBold},
-                  {"ALL KNEW", Paint::kBold}});
-  }
-  const bool is_wide = output.format() == Format::kWide;
-  const size_t shown = is_wide ? result.spreads.size() : kEventsShown;
+  Table table({"AT", "MEMBER", "EVENT", "FIRST KNEW", "ALL KNEW"});
+  const size_t shown = output.is_wide() ? result.spreads.size() : kEventsShown;
   for (size_t i = 0; i < result.spreads.size() && i < shown; ++i) {
     const sim::Spread& spread = result.spreads[i];
-    table.AddRow({{absl::StrFormat("%.2fs", spread.at)},
-                  {"n" + std::to_string(spread.member)},
-                  {sim::DeedName(spread.deed)},
-                  {Time(spread.first)},
-                  {Time(spread.all)}});
+    table.AddRow({absl::StrFormat("%.2fs", spread.at), "n" + std::to_string(spread.member),
+                  sim::DeedName(spread.deed), Time(spread.first), Time(spread.all)});
   }
   std::string text = "\n" + table.Render(output);
   if (result.spreads.size() > shown) {
@@ -210,42 +197,43 @@ std::string EventRows(const sim::RunResult& result, const Output& output) {
 
 std::string RenderRun(const Asked& asked, const sim::RunResult& result, const Output& output) {
   Table table;
-  const auto add = [&table](const char* title, const std::string& text,
-                            Paint paint = Paint::kNone) {
-    table.AddRow({{title, Paint::kBold}, {text, paint}});
-  };
   const auto verdict = [](uint64_t count) { return count == 0 ? Paint::kGood : Paint::kBad; };
   const sim::Plan& plan = asked.plan;
-  add("Run", std::to_string(plan.members) + " members for " + FormatSpan(plan.duration) +
-                 ", seed " + std::to_string(plan.seed));
-  add("Settings", "tolerance " + FormatSpan(plan.options.tolerance) + ", period " +
-                      FormatSpan(plan.options.period) + ", latency " + FormatSpan(plan.latency) +
-                      ", loss " + (asked.loss.empty() ? "0%" : asked.loss));
-  add("All joined", result.met ? "after " + Time(result.meeting) : "not within 2 minutes",
-      result.met ? Paint::kNone : Paint::kBad);
+  table.AddField("Run", std::to_string(plan.members) + " members for " + FormatSpan(plan.duration) +
+                            ", seed " + std::to_string(plan.seed));
+  table.AddField("Settings", "tolerance " + FormatSpan(plan.options.tolerance) + ", period " +
+                                 FormatSpan(plan.options.period) + ", latency " +
+                                 FormatSpan(plan.latency) + ", loss " +
+                                 (asked.loss.empty() ? "0%" : asked.loss));
+  table.AddField("All joined",
+                 result.met ? "after " + Time(result.meeting) : "not within 2 minutes",
+                 result.met ? Paint::kNone : Paint::kBad);
   const Detection first = DetectionOf(result, &sim::Spread::first);
-  add("Crashes", std::to_string(first.crashes()));
+  table.AddField("Crashes", std::to_string(first.crashes()));
   if (first.crashes() > 0) {
-    add("First knew", Quantiles(first));
-    add("All knew", Quantiles(DetectionOf(result, &sim::Spread::all)));
+    table.AddField("First knew", Quantiles(first));
+    table.AddField("All knew", Quantiles(DetectionOf(result, &sim::Spread::all)));
   }
-  add("False failures",
-      std::to_string(result.false_failures) + " (" +
-          std::to_string(result.false_failures_at_healthy) + " reported by undisturbed members)",
-      verdict(result.false_failures));
-  add("Other failures", std::to_string(result.disturbed_failures) +
-                            " reports about members that were slow, cut off or restarted");
-  add("Suspicions", std::to_string(result.suspicions));
-  add("Bytes", absl::StrFormat("%.1f/s per member; p99 of 1-s windows: %.0f", result.bytes_mean,
-                               result.bytes_p99));
-  add("Packets", absl::StrFormat("%.2f/s per member", result.packets_mean));
-  add("Converged",
-      result.converged < 0 ? "not within the run"
-                           : "all views equal " + Time(result.converged) + " after the last event",
-      result.converged < 0 ? Paint::kWarning : Paint::kGood);
-  add("At the end", std::to_string(result.up_at_end) + " members shown as up, " +
-                        std::to_string(result.running_at_end) + " running");
-  add("List sizes", Sizes(result.sizes));
+  table.AddField("False failures",
+                 std::to_string(result.false_failures) + " (" +
+                     std::to_string(result.false_failures_at_healthy) +
+                     " reported by undisturbed members)",
+                 verdict(result.false_failures));
+  table.AddField("Other failures",
+                 std::to_string(result.disturbed_failures) +
+                     " reports about members that were slow, cut off or restarted");
+  table.AddField("Suspicions", std::to_string(result.suspicions));
+  table.AddField("Bytes", absl::StrFormat("%.1f/s per member; p99 of 1-s windows: %.0f",
+                                          result.bytes_mean, result.bytes_p99));
+  table.AddField("Packets", absl::StrFormat("%.2f/s per member", result.packets_mean));
+  table.AddField("Converged",
+                 result.converged < 0
+                     ? "not within the run"
+                     : "all views equal " + Time(result.converged) + " after the last event",
+                 result.converged < 0 ? Paint::kWarning : Paint::kGood);
+  table.AddField("At the end", std::to_string(result.up_at_end) + " members shown as up, " +
+                                   std::to_string(result.running_at_end) + " running");
+  table.AddField("List sizes", Sizes(result.sizes));
   std::string text = table.Render(output);
   if (!result.spreads.empty()) text += EventRows(result, output);
   return text;
@@ -331,12 +319,10 @@ ExitCode RunSim(Output& output, const SimOptions& options, const ProgressLine& p
     progress("simulating: " + FormatSpan(Duration::Seconds(done.seconds())) + " of " +
              FormatSpan(duration) + " (" + std::to_string(percent) + " %)");
   };
-  if (progress) {
-    progress("simulating: " + std::to_string(asked->plan.members) + " members join");
-  }
+  if (progress) progress(absl::StrCat("simulating: ", asked->plan.members, " members join"));
   const sim::RunResult result = sim::Run(asked->plan, tell);
   if (progress) progress("");
-  if (output.format() == Format::kTable || output.format() == Format::kWide) {
+  if (output.is_table()) {
     output.Data(RenderRun(*asked, result, output));
   } else {
     output.DataLine(DumpJson(RunToJson(*asked, result)));
@@ -366,15 +352,8 @@ Failure HasNoNames(const std::string& command) {
 }
 
 Duration LatencyOf(core::Profile profile) {
-  switch (profile) {
-    case core::Profile::kLocal:
-      return Duration::Micros(50);
-    case core::Profile::kWan:
-      return Duration::Millis(20);
-    case core::Profile::kLan:
-      break;
-  }
-  return Duration::Micros(250);
+  if (profile == core::Profile::kWan) return Duration::Millis(20);
+  return Duration::Micros(profile == core::Profile::kLocal ? 50 : 250);
 }
 
 Result<uint32_t> LossOf(const std::string& loss) {
