@@ -7,12 +7,17 @@
 
 #include "absl/status/statusor.h"
 #include "src/api/access/tokens.h"
-#include "src/api/common/api_limits.h"
+#include "src/api/http/api_limits.h"
 #include "src/api/offer/backend.h"
 #include "src/api/offer/driver_backend.h"
 #include "src/base/address.h"
+#include "src/runtime/loop/timer.h"
 
 namespace muster::api {
+
+class HttpServer;
+class Service;
+class UnixListener;
 
 // The API server of one agent: HTTP, JSON and event streams, on a unix socket and optionally on
 // TCP. Use it only on the thread of the driver's loop.
@@ -67,14 +72,25 @@ class Server {
 
   // Where clients connect: "unix:/run/n1.sock", then "http://127.0.0.1:8080" if TCP is on, or
   // "https://...".
-  const std::vector<std::string>& urls() const;
+  const std::vector<std::string>& urls() const { return urls_; }
   // The address of the TCP socket, with the real port if `http` has port 0. Unset if TCP is off.
-  Address http_address() const;
+  Address http_address() const { return http_address_; }
 
  private:
-  Server();
-  struct Impl;
-  std::unique_ptr<Impl> impl_;
+  explicit Server(Options options);
+  absl::Status Listen();
+  absl::Status Serve(int listen_fd, std::shared_ptr<const Certificate> certificate);
+  void Arm(int64_t at_least_ms = 0);
+
+  Options options_;
+  std::vector<std::string> urls_;
+  Address http_address_;
+  std::unique_ptr<UnixListener> unix_listener_;
+  std::unique_ptr<UnixListener> read_listener_;  // for tunnels of browsers; never handed over
+  std::unique_ptr<Service> service_;
+  // After `service_`, so that they are destroyed first: the service must outlive its exchanges.
+  std::vector<std::unique_ptr<HttpServer>> listeners_;
+  runtime::Timer timer_{options_.backend->loop()};  // calls the service
 };
 
 }  // namespace muster::api

@@ -4,11 +4,13 @@
 #include <string>
 #include <string_view>
 
-#include "src/api/common/request_target.h"
-#include "src/api/filter.h"
+#include "src/api/http/request_target.h"
+#include "src/api/offer/filter.h"
 #include "src/api/offer/pattern.h"
 #include "src/api/schema/schema.h"
 #include "src/base/check.h"
+#include "src/core/common/member_record.h"
+#include "src/core/members/member_table.h"
 #include "tests/fuzz/fuzz_target.h"
 
 namespace muster::api {
@@ -40,12 +42,14 @@ void TryTarget(std::string_view text, std::string_view matched) {
   const absl::StatusOr<RequestTarget> second = RequestTarget::Parse(again);
   MUSTER_CHECK(second.ok() && second->path == target->path && second->query == target->query);
 
-  const absl::StatusOr<MemberFilter> filter = MemberFilter::Parse(*target);
+  const absl::StatusOr<MemberFilter> filter = MemberFilter::Parse(target->query);
   if (!filter.ok()) return;
-  const wire::Tags tags = {{"k", std::string(matched)}};
-  Member member;
-  member.tags = &tags;
-  member.name = matched;
+  wire::Attributes attributes;
+  attributes.name = matched;
+  attributes.tags = {{"k", std::string(matched)}};
+  core::RecordPool records;
+  core::MemberView member;
+  member.record = records.Intern({1, 1}, attributes);
   filter->Matches(member, matched);
   filter->IsAfterCursor(member);
 }

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <utility>
 
+#include "src/api/requests/service.h"
 #include "src/api/schema/schema.h"
-#include "src/api/service.h"
 #include "src/base/check.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/unit/api/fakes.h"
@@ -76,7 +76,8 @@ void CheckRights(const Request& request, const FakeExchange& exchange, const Fak
     MUSTER_CHECK(target.ok() && target->path.size() == 3 && target->path[1] == "health");
   }
   if (request.caller == Caller::kOwner) return;
-  MUSTER_CHECK(!agent.status_view.leaving && agent.join_targets.empty() && agent.pings.empty());
+  MUSTER_CHECK(!agent.status_view.own.is_leaving && agent.join_targets.empty() &&
+               agent.pings.empty());
   MUSTER_CHECK(agent.events.sends.empty() && agent.members[0].tags.empty());
   MUSTER_CHECK(agent.members[1].state == wire::State::kFailed);
 }

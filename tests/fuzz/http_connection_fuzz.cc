@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "src/api/common/exchange.h"
+#include "src/api/http/exchange.h"
 #include "src/api/http/http_server.h"
 #include "src/base/check.h"
 #include "tests/fuzz/fuzz_target.h"

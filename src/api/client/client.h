@@ -1,8 +1,13 @@
 #pragma once
 
+#include <uv.h>
+
+#include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -19,7 +24,15 @@ struct Response {
   std::string warning = {};  // why the agent's list of members may be wrong
 };
 
-struct ClientTarget;
+// The API of one agent.
+struct ClientTarget {
+  std::string url;          // as the user gave it
+  std::string socket_path;  // empty: TCP
+  std::string base;         // the URL before the path
+  std::string token;        // can be empty
+};
+
+class Transfer;
 
 // A blocking client for the API of one agent, over a unix socket or TCP. One thread at a time.
 class Client {
@@ -27,16 +40,13 @@ class Client {
   // `url` is "unix:PATH", "http://HOST:PORT" or "https://HOST:PORT"; otherwise kInvalidArgument.
   // Does not connect yet. The variable SSL_CERT_FILE names a file with trusted authorities.
   static absl::StatusOr<Client> Create(std::string_view url);
-  Client(Client&&) noexcept;
-  Client& operator=(Client&&) noexcept;
-  ~Client();
 
   // A second client for the same agent. `on_line` of Stream() can use it.
-  Client Another() const;
+  Client Another() const { return Client(target_); }
 
-  void set_token(std::string token);  // sent as "Authorization: Bearer ..."
-  const std::string& url() const;
-  const ClientTarget& target() const;  // for AsyncClient
+  // Sent as "Authorization: Bearer ...".
+  void set_token(std::string token) { target_.token = std::move(token); }
+  const std::string& url() const { return target_.url; }
 
   // `path` begins with "/v1/" or "/metrics" and is already escaped (see EscapePath). An HTTP error
   // status is not an error here: it is in the Response. kUnavailable: cannot reach the agent; the
@@ -56,9 +66,49 @@ class Client {
   static std::string EscapePath(std::string_view segment);
 
  private:
+  friend class AsyncClient;
+  struct MultiDeleter {
+    void operator()(void* multi) const;
+  };
+  explicit Client(ClientTarget target) : target_(std::move(target)) {}
+  absl::StatusOr<Response> Run(Transfer* transfer);
+
+  ClientTarget target_;
+  std::unique_ptr<void, MultiDeleter> multi_;  // of libcurl; keeps the connection between calls
+};
+
+// Like Client, but several requests at a time, on a libuv loop. Use it only on the loop's thread.
+class AsyncClient {
+ public:
+  struct Request {
+    std::string method;
+    std::string path;  // as for Client::Call
+    std::string body = {};
+    Duration timeout = Duration::Max();
+    // If set, the answer is a stream of JSON lines. Gets each line.
+    std::function<void(std::string_view line)> on_line = nullptr;
+    // Gets the answer, or why there is none. The errors are those of Client::Call.
+    std::function<void(absl::StatusOr<Response> response)> done;
+  };
+
+  // For the same agent as `client`, with the same token.
+  AsyncClient(uv_loop_t* loop, const Client& client);
+  ~AsyncClient();  // after Close()
+  AsyncClient(const AsyncClient&) = delete;
+  AsyncClient& operator=(const AsyncClient&) = delete;
+
+  // Returns the number of the request. Its functions run on the loop, but never within Send(). They
+  // can call every method of this class.
+  uint64_t Send(Request request);
+  // Closes the connection of this request. Its functions do not run any more. Does nothing if the
+  // request has ended.
+  void Cancel(uint64_t number);
+  // Cancels all requests.
+  void Close();
+
+ private:
   struct Impl;
-  explicit Client(Impl* impl);
-  Impl* impl_;
+  std::unique_ptr<Impl> impl_;
 };
 
 }  // namespace muster::api

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "src/api/access/certificate.h"
-#include "src/api/common/api_limits.h"
+#include "src/api/http/api_limits.h"
 #include "src/base/address.h"
 #include "src/base/time.h"
 

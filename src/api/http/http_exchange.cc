@@ -9,9 +9,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "src/api/common/event_source.h"
-#include "src/api/common/long_text.h"
-#include "src/api/context/api_context.h"
+#include "src/api/http/exchange.h"
+#include "src/api/http/long_text.h"
 #include "src/base/address.h"
 #include "src/runtime/sockaddr.h"
 
@@ -30,14 +29,6 @@ constexpr size_t kBodyBlockBytes = 32 * 1024;
 
 void AddHeader(MHD_Response* response, const char* name, const std::string& value) {
   if (!value.empty()) MHD_add_response_header(response, name, value.c_str());
-}
-
-void AddCommonHeaders(MHD_Response* response, const std::string& content_type,
-                      const std::string& warning) {
-  AddHeader(response, "Muster-Warning", warning);
-  AddHeader(response, "Content-Type", content_type);
-  AddHeader(response, "Cache-Control", "no-cache");
-  AddHeader(response, "X-Content-Type-Options", "nosniff");
 }
 
 // What the header fields say about the request as a whole.
@@ -217,8 +208,9 @@ MHD_Result HttpExchange::Finish(const std::function<void(std::shared_ptr<Exchang
 void HttpExchange::Detach() {
   connection_ = nullptr;
   suspended_ = false;
-  hangup_.reset();
+  hangup_.Close();  // before the descriptor is closed
   source_.reset();
+  if (reply_) reply_->body.Clear();
   for (const std::function<void()>& done : std::exchange(on_done_, {})) done();
 }
 
@@ -244,11 +236,17 @@ void HttpExchange::Answer(Reply reply) {
   Resume();
 }
 
-void HttpExchange::AnswerStream(std::string content_type, std::unique_ptr<ByteSource> source) {
+void HttpExchange::AnswerStream(std::string content_type, std::shared_ptr<ByteSource> source) {
   if (connection_ == nullptr || has_answer()) return;
-  content_type_ = std::move(content_type);
+  reply_ = Reply{.content_type = std::move(content_type)};
   source_ = std::move(source);
-  hangup_.emplace(loop_, fd_, [this] { EndStream(); });
+  // If the system cannot watch more descriptors, the next heartbeat finds out.
+  if (hangup_.Open(this, uv_poll_init, loop_, fd_) == 0) {
+    uv_poll_start(hangup_.get(), UV_DISCONNECT, [](uv_poll_t* poll, int, int) {
+      uv_poll_stop(poll);
+      static_cast<HttpExchange*>(poll->data)->EndStream();
+    });
+  }
   Resume();
 }
 
@@ -268,20 +266,25 @@ void HttpExchange::OnDone(std::function<void()> done) {
 }
 
 MHD_Result HttpExchange::Send() {
-  if (source_ != nullptr) return SendStream();
+  using Self = std::shared_ptr<HttpExchange>;
   reply_ = FitToEventSource(request_, *std::move(reply_));
-  auto* body = new absl::Cord(std::move(reply_->body));
+  const size_t size = reply_->body.size();
+  auto* self = new Self(shared_from_this());
   MHD_Response* response = MHD_create_response_from_callback(
-      body->size(), std::clamp<size_t>(body->size(), 1, kBodyBlockBytes),
-      [](void* rest, uint64_t, char* to, size_t max) {
-        return static_cast<ssize_t>(TakeFront(static_cast<absl::Cord*>(rest), to, max));
+      source_ != nullptr ? MHD_SIZE_UNKNOWN : size,
+      source_ != nullptr ? kStreamBlockBytes : std::clamp<size_t>(size, 1, kBodyBlockBytes),
+      [](void* cls, uint64_t, char* to, size_t max) {
+        return (*static_cast<Self*>(cls))->ReadBody(to, max);
       },
-      body, [](void* rest) { delete static_cast<absl::Cord*>(rest); });
+      self, [](void* cls) { delete static_cast<Self*>(cls); });
   if (response == nullptr) {
-    delete body;
+    delete self;
     return MHD_NO;
   }
-  AddCommonHeaders(response, reply_->status == 304 ? "" : reply_->content_type, warning_);
+  AddHeader(response, "Muster-Warning", warning_);
+  AddHeader(response, "Content-Type", reply_->status == 304 ? "" : reply_->content_type);
+  AddHeader(response, "Cache-Control", "no-cache");
+  AddHeader(response, "X-Content-Type-Options", "nosniff");
   AddHeader(response, "ETag", reply_->etag);
   AddHeader(response, "Allow", reply_->allow);
   AddHeader(response, "Muster-Version", reply_->version);
@@ -294,57 +297,13 @@ MHD_Result HttpExchange::Send() {
   return queued;
 }
 
-MHD_Result HttpExchange::SendStream() {
-  using Self = std::shared_ptr<HttpExchange>;
-  auto* self = new Self(shared_from_this());
-  MHD_Response* response = MHD_create_response_from_callback(
-      MHD_SIZE_UNKNOWN, kStreamBlockBytes,
-      [](void* cls, uint64_t, char* to, size_t max) {
-        return (*static_cast<Self*>(cls))->ReadStream(to, max);
-      },
-      self, [](void* cls) { delete static_cast<Self*>(cls); });
-  if (response == nullptr) {
-    delete self;
-    return MHD_NO;
-  }
-  AddCommonHeaders(response, content_type_, warning_);
-  const MHD_Result queued = MHD_queue_response(connection_, 200, response);
-  MHD_destroy_response(response);
-  return queued;
-}
-
-ssize_t HttpExchange::ReadStream(char* to, size_t max) {
-  if (source_ == nullptr) return MHD_CONTENT_READER_END_OF_STREAM;
+ssize_t HttpExchange::ReadBody(char* to, size_t max) {
+  if (connection_ == nullptr) return MHD_CONTENT_READER_END_OF_STREAM;
+  if (source_ == nullptr) return static_cast<ssize_t>(TakeFront(&reply_->body, to, max));
   if (const size_t size = source_->Read(to, max); size > 0) return static_cast<ssize_t>(size);
   if (source_->finished() || stream_ended_) return MHD_CONTENT_READER_END_OF_STREAM;
   Suspend();
   return 0;
-}
-
-struct Hangup::Watch {
-  uv_poll_t poll{};
-  std::function<void()> on_gone;
-};
-
-Hangup::Hangup(uv_loop_t* loop, int fd, std::function<void()> on_gone)
-    : watch_(new Watch{{}, std::move(on_gone)}) {
-  if (uv_poll_init(loop, &watch_->poll, fd) != 0) {
-    // The system cannot watch more descriptors. The next heartbeat finds out.
-    delete std::exchange(watch_, nullptr);
-    return;
-  }
-  watch_->poll.data = watch_;
-  uv_poll_start(&watch_->poll, UV_DISCONNECT, [](uv_poll_t* poll, int, int) {
-    uv_poll_stop(poll);
-    const auto tell = std::move(static_cast<Watch*>(poll->data)->on_gone);
-    tell();
-  });
-}
-
-Hangup::~Hangup() {
-  if (watch_ == nullptr) return;
-  uv_close(reinterpret_cast<uv_handle_t*>(&watch_->poll),
-           [](uv_handle_t* handle) { delete static_cast<Watch*>(handle->data); });
 }
 
 }  // namespace muster::api

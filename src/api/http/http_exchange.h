@@ -11,25 +11,11 @@
 #include <string_view>
 #include <vector>
 
-#include "src/api/common/api_limits.h"
-#include "src/api/common/exchange.h"
+#include "src/api/http/api_limits.h"
+#include "src/api/http/exchange.h"
+#include "src/runtime/loop/handle.h"
 
 namespace muster::api {
-
-// Tells at once when the client of a connection has gone. libmicrohttpd itself notices it only when
-// it sends something.
-class Hangup {
- public:
-  // `on_gone` runs on the loop, at most once. It may destroy this object.
-  Hangup(uv_loop_t* loop, int fd, std::function<void()> on_gone);
-  Hangup(const Hangup&) = delete;
-  Hangup& operator=(const Hangup&) = delete;
-  ~Hangup();  // before the descriptor is closed
-
- private:
-  struct Watch;
-  Watch* watch_;  // deletes itself when libuv has closed it
-};
 
 // One HTTP request in libmicrohttpd. During MHD_run, the server calls Begin, Receive and Finish, in
 // this order. A connection without an answer is suspended. The answer resumes it.
@@ -61,18 +47,17 @@ class HttpExchange : public Exchange, public std::enable_shared_from_this<HttpEx
   const Request& request() const override { return request_; }
   void Warn(std::string warning) override { warning_ = std::move(warning); }
   void Answer(Reply reply) override;
-  void AnswerStream(std::string content_type, std::unique_ptr<ByteSource> source) override;
+  void AnswerStream(std::string content_type, std::shared_ptr<ByteSource> source) override;
   void Wake() override { Resume(); }
   bool HasVanished() const override;
   void OnDone(std::function<void()> done) override;
 
  private:
-  bool has_answer() const { return reply_.has_value() || source_ != nullptr; }
+  bool has_answer() const { return reply_.has_value(); }
   std::string Header(const char* name) const;
   Caller FindCaller() const;
   MHD_Result Send();
-  MHD_Result SendStream();
-  ssize_t ReadStream(char* to, size_t max);
+  ssize_t ReadBody(char* to, size_t max);
   void Suspend();
 
   uv_loop_t* loop_;
@@ -88,9 +73,10 @@ class HttpExchange : public Exchange, public std::enable_shared_from_this<HttpEx
   bool close_after_ = false;
   std::string warning_;
   std::optional<Reply> reply_;
-  std::string content_type_;
-  std::unique_ptr<ByteSource> source_;
-  std::optional<Hangup> hangup_;  // of the client of a stream
+  std::shared_ptr<ByteSource> source_;
+  // Tells at once when the client of a stream has gone. libmicrohttpd itself notices it only when
+  // it sends something.
+  runtime::Handle<uv_poll_t> hangup_;
   std::vector<std::function<void()>> on_done_;
 };
 

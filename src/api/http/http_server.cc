@@ -10,8 +10,8 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "src/api/context/api_context.h"
 #include "src/base/check.h"
+#include "src/base/status_macros.h"
 #include "src/runtime/loop/clock.h"
 #include "src/runtime/sockaddr.h"
 
@@ -25,8 +25,6 @@ constexpr size_t kDroppedMax = 32;
 constexpr size_t kConnectionBytes = 32 * 1024;
 // How often a server without a free descriptor tries to accept clients again.
 constexpr uint64_t kRouseEveryMs = 1000;
-
-HttpServer* Self(uv_handle_t* handle) { return static_cast<HttpServer*>(handle->data); }
 
 // Turns off the decoding of libmicrohttpd. RequestTarget decodes more strictly.
 size_t LeaveEscaped(void*, MHD_Connection*, char* text) { return std::string_view(text).size(); }
@@ -51,14 +49,14 @@ HttpServer::HttpServer(uv_loop_t* loop, const Limits* limits, Handler handler,
       certificate_(std::move(certificate)),
       connections_(limits) {}
 
-HttpServer::~HttpServer() { MUSTER_CHECK(daemon_ == nullptr && handles_open_ == 0); }
+HttpServer::~HttpServer() { MUSTER_CHECK(daemon_ == nullptr); }
 
 absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Start(
     uv_loop_t* loop, int listen_fd, const Limits* limits, Handler handler,
     std::shared_ptr<const Certificate> certificate) {
   std::unique_ptr<HttpServer> server(
       new HttpServer(loop, limits, std::move(handler), std::move(certificate)));
-  if (absl::Status begun = server->Begin(listen_fd); !begun.ok()) return begun;
+  MUSTER_RETURN_IF_ERROR(server->Begin(listen_fd));
   return server;
 }
 
@@ -104,18 +102,13 @@ absl::Status HttpServer::Begin(int listen_fd) {
   listen_fd_ = listen_fd;
   const MHD_DaemonInfo* info = MHD_get_daemon_info(daemon_, MHD_DAEMON_INFO_EPOLL_FD);
   MUSTER_CHECK(info != nullptr);
-  if (uv_poll_init(loop_, &poll_, info->epoll_fd) != 0) {
+  if (poll_.Open(this, uv_poll_init, loop_, info->epoll_fd) != 0) {
     MHD_stop_daemon(std::exchange(daemon_, nullptr));
     return absl::UnavailableError("cannot watch the HTTP server's descriptor");
   }
-  uv_idle_init(loop_, &next_turn_);
-  uv_timer_init(loop_, &timer_);
-  uv_timer_init(loop_, &close_timer_);
-  handles_open_ = 4;
-  poll_.data = next_turn_.data = timer_.data = close_timer_.data = this;
-  uv_poll_start(&poll_, UV_READABLE, [](uv_poll_t* handle, int, int) {
-    Self(reinterpret_cast<uv_handle_t*>(handle))->Run();
-  });
+  next_turn_.Open(this, uv_idle_init, loop_);
+  uv_poll_start(poll_.get(), UV_READABLE,
+                [](uv_poll_t* poll, int, int) { static_cast<HttpServer*>(poll->data)->Run(); });
   return absl::OkStatus();
 }
 
@@ -142,11 +135,10 @@ void HttpServer::Run() {
     Kick();
   } else if (has_timeout) {
     const Duration left = connections_.NextDeadline() - runtime::MonotonicNow();
-    uv_timer_start(
-        &timer_, [](uv_timer_t* handle) { Self(reinterpret_cast<uv_handle_t*>(handle))->Run(); },
-        std::min<uint64_t>(milliseconds, std::max<int64_t>(left.millis_ceil(), 1)), 0);
+    timer_.Start(std::min<uint64_t>(milliseconds, std::max<int64_t>(left.millis_ceil(), 1)),
+                 [this] { Run(); });
   } else {
-    uv_timer_stop(&timer_);
+    timer_.Stop();
   }
 }
 
@@ -178,9 +170,9 @@ void HttpServer::Kick() {
     kicked_ = true;
     return;
   }
-  uv_idle_start(&next_turn_, [](uv_idle_t* handle) {
+  uv_idle_start(next_turn_.get(), [](uv_idle_t* handle) {
     uv_idle_stop(handle);
-    Self(reinterpret_cast<uv_handle_t*>(handle))->Run();
+    static_cast<HttpServer*>(handle->data)->Run();
   });
 }
 
@@ -259,29 +251,19 @@ void HttpServer::Close(std::function<void()> done) {
     }
     exchange->EndStream();
   }
-  uv_timer_start(
-      &close_timer_,
-      [](uv_timer_t* handle) { Self(reinterpret_cast<uv_handle_t*>(handle))->StopDaemon(); },
-      static_cast<uint64_t>(limits_->close_for.millis_ceil()), 0);
+  close_timer_.Start(static_cast<uint64_t>(limits_->close_for.millis_ceil()),
+                     [this] { StopDaemon(); });
   Kick();
 }
 
 void HttpServer::StopDaemon() {
-  if (std::exchange(stopped_, true)) return;
   for (HttpExchange* exchange : exchanges_) exchange->Resume();
-  uv_poll_stop(&poll_);
+  poll_.Close(std::move(on_closed_));
   MHD_stop_daemon(daemon_);
   daemon_ = nullptr;
-  const auto closed = [](uv_handle_t* handle) {
-    HttpServer* const self = Self(handle);
-    if (--self->handles_open_ > 0) return;
-    const std::function<void()> done = std::move(self->on_closed_);
-    done();
-  };
-  uv_close(reinterpret_cast<uv_handle_t*>(&poll_), closed);
-  uv_close(reinterpret_cast<uv_handle_t*>(&next_turn_), closed);
-  uv_close(reinterpret_cast<uv_handle_t*>(&timer_), closed);
-  uv_close(reinterpret_cast<uv_handle_t*>(&close_timer_), closed);
+  next_turn_.Close();
+  timer_.Stop();
+  close_timer_.Stop();
 }
 
 }  // namespace muster::api

@@ -10,10 +10,12 @@
 
 #include "absl/status/statusor.h"
 #include "src/api/access/certificate.h"
-#include "src/api/common/api_limits.h"
-#include "src/api/common/exchange.h"
+#include "src/api/http/api_limits.h"
 #include "src/api/http/connections.h"
+#include "src/api/http/exchange.h"
 #include "src/api/http/http_exchange.h"
+#include "src/runtime/loop/handle.h"
+#include "src/runtime/loop/timer.h"
 
 namespace muster::api {
 
@@ -72,10 +74,10 @@ class HttpServer {
   std::shared_ptr<const Certificate> certificate_;  // null: no TLS
   MHD_Daemon* daemon_ = nullptr;
   int listen_fd_ = -1;  // owned by the daemon
-  uv_poll_t poll_{};
-  uv_idle_t next_turn_{};     // runs after the loop has read its sockets
-  uv_timer_t timer_{};        // the next timeout of libmicrohttpd or connections_
-  uv_timer_t close_timer_{};  // stops the daemon after limits.close_for
+  runtime::Handle<uv_poll_t> poll_;
+  runtime::Handle<uv_idle_t> next_turn_;  // runs after the loop has read its sockets
+  runtime::Timer timer_{loop_};           // the next timeout of libmicrohttpd or connections_
+  runtime::Timer close_timer_{loop_};     // stops the daemon after limits.close_for
   std::vector<HttpExchange*> exchanges_;
   Connections connections_;
   bool accepting_ = true;
@@ -83,8 +85,6 @@ class HttpServer {
   bool running_ = false;
   bool kicked_ = false;
   bool closing_ = false;
-  bool stopped_ = false;
-  int handles_open_ = 0;
   std::function<void()> on_closed_;
 };
 

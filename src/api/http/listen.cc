@@ -15,6 +15,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "src/base/status_macros.h"
 #include "src/runtime/sockaddr.h"
 
 namespace muster::api {
@@ -90,7 +91,7 @@ absl::Status RemoveStale(const std::string& path) {
 
 // Creates a socket and its file. Replaces the file of a dead agent.
 absl::StatusOr<int> BindUnix(const std::string& path) {
-  if (absl::Status stale = RemoveStale(path); !stale.ok()) return stale;
+  MUSTER_RETURN_IF_ERROR(RemoveStale(path));
   Fd fd(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   const sockaddr_un address = UnixAddress(path);
   // The umask keeps the file private until its group is set.
@@ -152,9 +153,7 @@ absl::StatusOr<UnixListener> UnixListener::Open(const std::string& path, const s
   }
   gid_t gid = static_cast<gid_t>(-1);
   if (!group.empty()) {
-    const absl::StatusOr<gid_t> found = FindGroup(group);
-    if (!found.ok()) return found.status();
-    gid = *found;
+    MUSTER_ASSIGN_OR_RETURN(gid, FindGroup(group));
   }
   const absl::StatusOr<int> bound = old.get() >= 0 ? old.Take() : BindUnix(path);
   if (!bound.ok()) return bound.status();

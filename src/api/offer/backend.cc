@@ -1,29 +1,30 @@
 #include "src/api/offer/backend.h"
 
-#include "src/core/members/rtt.h"
-#include "src/wire/attributes.h"
+#include "src/api/schema/json.h"
 
 namespace muster::api {
 
-Member Backend::ToMember(const core::MemberView& view) const {
-  Member member;
-  member.record = view.record;
-  member.id = view.id();
-  member.name = view.attributes().name;
-  member.agent = wire::VersionOf(view.attributes());
-  member.address = view.attributes().address;
-  member.tags = &view.attributes().tags;
-  member.state = view.state;
-  member.incarnation = view.incarnation;
-  member.since_us = ToUnixMicros(view.since());
-  member.rtt = core::SmoothedRtt(view);
-  member.health = view.health;
-  member.is_self = member.id == self();
-  member.notes = view.attributes().notes;
-  member.reason = view.reason;
-  member.is_recalled = view.is_recalled() && wire::IsUnconfirmed(view.reason);
-  if (view.state == wire::State::kAway) member.away_until_us = ToUnixMicros(back_at(view.id()));
-  return member;
+std::string Backend::TimeText(TimePoint t) const {
+  return t == TimePoint() ? "" : FormatTime(ToUnixMicros(t));
+}
+
+std::optional<core::MemberView> Backend::Find(const HostId& id) const {
+  const int64_t index = IndexOf(id);
+  if (index < 0) return std::nullopt;
+  return view(static_cast<size_t>(index));
+}
+
+std::string Backend::NameOf(const HostId& id, std::string if_unknown) const {
+  const int64_t index = IndexOf(id);
+  return index < 0 ? std::move(if_unknown) : DisplayName(static_cast<size_t>(index));
+}
+
+bool Backend::is_address_gone() const {
+  return parts_.address_fault != nullptr && !parts_.address_fault->finding.empty();
+}
+
+EncryptionState Backend::encryption_state() const {
+  return parts_.encryption != nullptr ? parts_.encryption->state() : EncryptionState();
 }
 
 }  // namespace muster::api

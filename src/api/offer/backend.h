@@ -1,10 +1,11 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -16,8 +17,8 @@
 #include "src/base/address.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
-#include "src/core/common/event.h"
 #include "src/core/node.h"
+#include "src/runtime/driver.h"
 #include "src/wire/message.h"
 
 namespace muster::api {
@@ -31,70 +32,33 @@ struct AgentInfo {
   bool stops_if_isolated = false;  // --on-isolation exit
 };
 
-// One member, as the API shows it. This is a copy: later changes of the table do not affect it.
-struct Member {
-  core::RecordHandle record;  // keeps the data of `name`, `agent` and `tags` alive
-  HostId id;
-  std::string_view name;   // as configured; two members can have the same name
-  std::string_view agent;  // version of its program
-  Address address;
-  const wire::Tags* tags = nullptr;  // never null
-  wire::State state = wire::State::kAlive;
-  Incarnation incarnation;
-  int64_t since_us = 0;       // wall clock of the last state change
-  int64_t away_until_us = 0;  // when it should be back; 0: it is not away
-  Duration rtt;               // zero: never measured
-  int health = 0;
-  bool is_self = false;
-  uint32_t notes = 0;                         // bits of wire::Note
-  wire::Reason reason = wire::Reason::kNone;  // why it is not alive
-  bool is_recalled = false;                   // as in core::MemberView
-
-  bool is_up() const { return state == wire::State::kAlive || state == wire::State::kSuspect; }
-  bool is_live() const {
-    return is_up() || state == wire::State::kAway || state == wire::State::kLeaving;
-  }
-};
-
-// The agent's state, for GET /v1/status and the metrics.
+// The agent's state at one moment, for GET /v1/status, the metrics and `doctor`.
 struct StatusView {
   Address address;
   Duration tolerance;
   std::array<size_t, wire::kStateCount> counts{};
   size_t held = 0;      // changes that wait for their batch
   uint64_t digest = 0;  // hash of the view cell
-  struct Differing {
-    std::string name;
-    int64_t since_us = 0;
-  };
-  size_t peers = 0;                  // heard from lately
-  size_t agreeing = 0;               // all but those that have differed for 15 s
-  std::vector<Differing> differing;  // now
+  core::Agreement agreement;
+  core::OwnState own;
   int health = 0;
-  bool isolated = false;
-  bool is_address_gone = false;
-  core::Doubt doubt;
-  bool has_no_sign = false;  // as in core::Awaited
-  bool was_member = false;   // in its last run
-  bool joins_only_itself = false;
-  bool probation = false;  // barred by other members as lossy or flapping
-  bool away = false;       // a planned absence has begun
-  bool leaving = false;
+  bool away = false;   // a planned absence has begun
   uint32_t notes = 0;  // bits of wire::Note, of this agent
   core::JoinState join = core::JoinState::kAlone;
   std::string last_join_error;
-  EncryptionState encryption;
-  DataFolderState folder;
-  HandlerStats handlers;
+  bool was_member = false;  // in its last run
+  bool joins_only_itself = false;
   std::array<uint64_t, wire::kRejectCount> rejected{};
-  double loop_lag_p50_ms = 0;
-  double loop_lag_p99_ms = 0;
-  uint64_t udp_packets_out = 0;
-  uint64_t udp_packets_in = 0;
-  uint64_t udp_bytes_out = 0;
-  uint64_t udp_bytes_in = 0;
-  uint64_t tcp_bytes_out = 0;
-  uint64_t tcp_bytes_in = 0;
+  runtime::LoopLag loop_lag;
+  runtime::Traffic traffic;
+
+  size_t count(wire::State state) const { return counts[static_cast<size_t>(state)]; }
+  size_t up() const { return count(wire::State::kAlive) + count(wire::State::kSuspect); }
+  // All peers but those that have differed for 15 s.
+  int64_t agreeing() const {
+    return static_cast<int64_t>(agreement.peers) -
+           std::ranges::count_if(agreement.differing, &core::Differing::is_lasting);
+  }
 };
 
 // What the agent offers: views, commands and clocks. Tests replace it with a fake. Use
@@ -109,6 +73,7 @@ class Backend {
   virtual TimePoint now() const = 0;  // monotonic
   // By the present wall clock, so that ages stay right after somebody sets the clock.
   virtual int64_t ToUnixMicros(TimePoint t) const = 0;
+  std::string TimeText(TimePoint t) const;  // empty for TimePoint(), which means never
   int64_t now_us() const { return ToUnixMicros(now()); }
   virtual const std::string& cluster() const = 0;
   virtual HostId self() const = 0;
@@ -119,17 +84,19 @@ class Backend {
   // "Batches"). A member that users do not see has the state kPruned. The copy is small and stays
   // valid, so a list can show one version of the table.
   virtual core::MemberView view(size_t index) const = 0;
-  Member ToMember(const core::MemberView& view) const;
-  Member member(size_t index) const { return ToMember(view(index)); }
+  std::optional<core::MemberView> Find(const HostId& id) const;
   virtual std::string_view name(size_t index) const = 0;  // as configured
   virtual int64_t IndexOf(const HostId& id) const = 0;    // -1 if unknown
   // The name that users see. If a live member with a lower id has the same name, it is "name~1a2b".
   virtual std::string DisplayName(size_t index) const = 0;
+  std::string NameOf(const HostId& id, std::string if_unknown = "") const;
   // When an absent member should be back. Never: it is not away.
   virtual TimePoint back_at(const HostId& id) const = 0;
   virtual StatusView status() const = 0;
   // Why the list of members may be wrong; empty if nothing speaks against it.
-  virtual std::string warning() const = 0;
+  core::Doubt doubt() const { return is_address_gone() ? *parts_.address_fault : node_doubt(); }
+  std::string warning() const { return doubt().ToText(); }
+  bool is_address_gone() const;
   virtual core::Awaited awaited() const = 0;
 
   // ---- Parts ----
@@ -140,6 +107,9 @@ class Backend {
   Inquiries* inquiries() const { return parts_.inquiries; }
   Encryption* encryption() const { return parts_.encryption; }  // null: this agent has no keys
   Presence* presence() const { return parts_.presence; }        // null: this agent has no datastore
+  EncryptionState encryption_state() const;
+  DataFolderState folder() const { return parts_.folder ? *parts_.folder : DataFolderState(); }
+  HandlerStats handlers() const { return parts_.handlers ? *parts_.handlers : HandlerStats(); }
   void set_presence(Presence* presence) { parts_.presence = presence; }
 
   // ---- Commands: as in runtime::Driver ----
@@ -160,6 +130,7 @@ class Backend {
   virtual absl::Status Ping(const HostId& id, PingResult on_result) = 0;
 
  protected:
+  virtual core::Doubt node_doubt() const = 0;
   const Parts& parts() const { return parts_; }
 
  private:
@@ -178,9 +149,6 @@ using RestartProgram = std::function<void(ProgramTried tried)>;
 // have changed and need a restart.
 using Reloaded = std::function<void(const absl::StatusOr<std::vector<std::string>>& needs_restart)>;
 using ReloadFiles = std::function<void(Reloaded done)>;
-
-// Events since the start of the agent, by type.
-using EventCounts = std::map<core::EventType, uint64_t>;
 
 // Where clients reach the agent.
 struct Addresses {

@@ -24,45 +24,19 @@ StatusView DriverBackend::status() const {
   }
   status.held = node.showing().held_changes;
   status.digest = members.view_cell().hash;
-  if (parts().encryption != nullptr) status.encryption = parts().encryption->state();
-  if (parts().folder != nullptr) status.folder = *parts().folder;
-  if (parts().handlers != nullptr) status.handlers = *parts().handlers;
-
-  const core::Agreement agreement = node.agreement(driver_->now());
-  status.peers = agreement.peers;
-  status.agreeing = agreement.peers;
-  for (const core::Differing& peer : agreement.differing) {
-    if (peer.is_lasting) --status.agreeing;
-    const int64_t index = members.IndexOf(peer.id);
-    status.differing.push_back(
-        {index < 0 ? peer.id.ToHex() : DisplayName(index), ToUnixMicros(peer.since)});
-  }
+  status.agreement = node.agreement(driver_->now());
+  status.own = node.own_state();
   status.health = members.self().health;
-  status.isolated = node.own_state().is_isolated;
-  status.is_address_gone = has_address_fault();
-  status.doubt = doubt();
-  status.has_no_sign = node.awaited().has_no_sign;
-  status.was_member = driver_->was_member();
-  status.joins_only_itself = driver_->joins_only_itself();
-  status.probation = node.own_state().is_on_probation;
   status.away = members.self().state == wire::State::kAway;
-  status.leaving = node.own_state().is_leaving;
   status.notes = node.identity().attributes.notes;
   // The agent is not ready until users see the members that it found.
   status.join = node.showing().is_arriving ? core::JoinState::kJoining : driver_->join_state();
   status.last_join_error = driver_->last_join_error();
+  status.was_member = driver_->was_member();
+  status.joins_only_itself = driver_->joins_only_itself();
   status.rejected = node.stats().rejected;
-
-  const runtime::LoopLag lag = driver_->loop_lag();
-  status.loop_lag_p50_ms = lag.p50;
-  status.loop_lag_p99_ms = lag.p99;
-  const runtime::Traffic traffic = driver_->traffic();
-  status.udp_packets_out = traffic.udp_packets_out;
-  status.udp_packets_in = traffic.udp_packets_in;
-  status.udp_bytes_out = traffic.udp_bytes_out;
-  status.udp_bytes_in = traffic.udp_bytes_in;
-  status.tcp_bytes_out = traffic.tcp_bytes_out;
-  status.tcp_bytes_in = traffic.tcp_bytes_in;
+  status.loop_lag = driver_->loop_lag();
+  status.traffic = driver_->traffic();
   return status;
 }
 

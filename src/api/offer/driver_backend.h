@@ -44,7 +44,6 @@ class DriverBackend : public Backend {
     return driver_->node().members().BackAt(id);
   }
   StatusView status() const override;
-  std::string warning() const override { return doubt().ToText(); }
   core::Awaited awaited() const override { return driver_->node().awaited(); }
 
   void Join(const std::vector<std::string>& targets, JoinResult on_result,
@@ -63,12 +62,7 @@ class DriverBackend : public Backend {
   }
 
  private:
-  bool has_address_fault() const {
-    return parts().address_fault != nullptr && !parts().address_fault->finding.empty();
-  }
-  core::Doubt doubt() const {
-    return has_address_fault() ? *parts().address_fault : driver_->node().doubt();
-  }
+  core::Doubt node_doubt() const override { return driver_->node().doubt(); }
 
   runtime::Driver* const driver_;
   EventHub events_{this};

@@ -62,7 +62,7 @@ absl::StatusOr<EventFilter> EventFilter::Create(std::vector<std::string> types,
   if (!pattern.ok()) {
     return absl::InvalidArgumentError(absl::StrCat("name: ", pattern.status().message()));
   }
-  filter.name_ = std::make_shared<const Pattern>(*std::move(pattern));
+  filter.name_ = *std::move(pattern);
   return filter;
 }
 
@@ -78,7 +78,7 @@ bool EventFilter::Matches(const StreamEvent& event) const {
   if (!types_.empty() && std::find(types_.begin(), types_.end(), event.type) == types_.end()) {
     return false;
   }
-  if (name_ == nullptr || event.type == "gap" || name_->Matches(event.name)) return true;
+  if (!name_ || event.type == "gap" || name_->Matches(event.name)) return true;
   return !event.service.empty() && name_->Matches(event.service);
 }
 

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -47,7 +46,7 @@ class EventFilter {
 
  private:
   std::vector<std::string> types_;
-  std::shared_ptr<const Pattern> name_;  // null: all
+  std::optional<Pattern> name_;  // unset: all
   std::optional<HostId> member_;
 };
 

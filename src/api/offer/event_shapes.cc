@@ -30,31 +30,23 @@ uint64_t CountOf(const store::JournalEntry& gap) {
   return gap.first.epoch == gap.last.epoch ? gap.last.number - gap.first.number + 1 : 1;
 }
 
-// The member with this id, as it is now.
-EventMember MemberOf(const Backend& backend, const HostId& id) {
-  const int64_t index = backend.IndexOf(id);
-  if (index < 0) return {"", id.ToHex(), "", {}};
-  const Member member = backend.member(static_cast<size_t>(index));
-  return {backend.DisplayName(static_cast<size_t>(index)), id.ToHex(), TextOf(member.address),
-          *member.tags};
+// `record` is null if nothing but the id is known.
+EventMember MemberOf(const Backend& backend, const HostId& id, const core::RecordHandle& record) {
+  if (!record) return {backend.NameOf(id), id.ToHex(), "", {}};
+  const wire::Attributes& attributes = record->attributes;
+  return {backend.NameOf(id, attributes.name), id.ToHex(), TextOf(attributes.address),
+          attributes.tags};
 }
 
-// The member of an event, as it was then.
-EventMember MemberOf(const Backend& backend, const core::Event& event) {
-  EventMember member{"", event.member.ToHex(), "", {}};
-  if (event.record) {
-    const wire::Attributes& attributes = event.record->attributes;
-    member = {attributes.name, member.id, TextOf(attributes.address), attributes.tags};
-  }
-  const int64_t index = backend.IndexOf(event.member);
-  if (index >= 0) member.name = backend.DisplayName(static_cast<size_t>(index));
-  return member;
+// The member with this id, as it is now.
+EventMember MemberOf(const Backend& backend, const HostId& id) {
+  return MemberOf(backend, id, backend.Find(id).value_or(core::MemberView()).record);
 }
 
 void AddMemberEvent(const Backend& backend, const core::Event& event, EventAnswer* answer) {
   const bool is_new = event.type == core::EventType::kMemberJoined;
   const bool is_gone = event.type == core::EventType::kMemberReaped;
-  answer->member = MemberOf(backend, event);
+  answer->member = MemberOf(backend, event.member, event.record);
   answer->from = is_new ? "" : wire::StateName(event.from);
   answer->to = is_gone ? "" : wire::StateName(event.to);
   answer->incarnation = event.incarnation.ToString();
@@ -123,7 +115,7 @@ EventAnswer EventShape(const Backend& backend, const core::Event& event,
       answer.detail = event.detail;
       break;
     case core::EventType::kConflict:
-      answer.member = MemberOf(backend, event);
+      answer.member = MemberOf(backend, event.member, event.record);
       answer.reason = event.detail;
       break;
     default:
@@ -172,7 +164,7 @@ Json HelloShape(const Backend& backend, const Sequence& place, bool has_new_curs
   EventAnswer answer = OfOneStream(backend, place.ToString(), "hello");
   if (has_new_cursor) answer.new_cursor = true;
   Json json = ToJson(std::move(answer));
-  json.update(MembersShape(backend));
+  json.update(ToJson(MembersShape(backend)));
   return json;
 }
 
@@ -185,9 +177,7 @@ std::string ResetText(const Backend& backend, const std::string& id, const std::
 UserEventAnswer RetainedShape(const Backend& backend, const UserEvent& event) {
   UserEventAnswer answer;
   answer.time = FormatTime(backend.ToUnixMicros(event.sent_at));
-  const int64_t sender = backend.IndexOf(event.sender);
-  if (sender >= 0) answer.from.name = backend.DisplayName(static_cast<size_t>(sender));
-  answer.from.id = event.sender.ToHex();
+  answer.from = {backend.NameOf(event.sender), event.sender.ToHex()};
   AddEvent(event, &answer);
   return answer;
 }

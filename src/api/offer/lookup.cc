@@ -19,13 +19,11 @@ absl::Status Ambiguous(const Backend& backend, std::string_view text,
                        const std::vector<size_t>& live) {
   std::string ids;
   for (const size_t index : live) {
-    absl::StrAppend(&ids, ids.empty() ? "" : " and ", backend.member(index).id.ToHex());
+    absl::StrAppend(&ids, ids.empty() ? "" : " and ", backend.view(index).id().ToHex());
   }
   return absl::FailedPreconditionError(
       absl::StrCat(live.size(), " live members are named '", ToAbsl(text), "': ", ids));
 }
-
-uint32_t Begin(const HostId& id) { return static_cast<uint32_t>(id.hi >> 32); }
 
 bool IsAfter(const core::MemberView& a, const core::MemberView& b) {
   const int order = a.attributes().name.compare(b.attributes().name);
@@ -37,7 +35,7 @@ bool IsAfter(const core::MemberView& a, const core::MemberView& b) {
 absl::StatusOr<size_t> FindMember(const Backend& backend, std::string_view text) {
   if (const std::optional<HostId> id = HostId::FromHex(text)) {
     const int64_t index = backend.IndexOf(*id);
-    if (index >= 0 && IsVisible(backend.member(static_cast<size_t>(index)))) {
+    if (index >= 0 && backend.view(static_cast<size_t>(index)).state != wire::State::kPruned) {
       return static_cast<size_t>(index);
     }
   }
@@ -47,27 +45,33 @@ absl::StatusOr<size_t> FindMember(const Backend& backend, std::string_view text)
   std::optional<size_t> gone;
   for (size_t i = 0; i < backend.size(); ++i) {
     if (backend.name(i) != name) continue;
-    const Member member = backend.member(i);
-    if (!IsVisible(member)) continue;
-    if (!prefix.empty() && !member.id.ToHex().starts_with(prefix)) continue;
-    if (member.is_live()) {
+    const core::MemberView member = backend.view(i);
+    if (member.state == wire::State::kPruned) continue;
+    if (!prefix.empty() && !member.id().ToHex().starts_with(prefix)) continue;
+    if (!member.is_tombstone()) {
       live.push_back(i);
-    } else if (!gone || backend.member(*gone).since_us < member.since_us) {
+    } else if (!gone || backend.view(*gone).since_us < member.since_us) {
       gone = i;
     }
   }
   if (live.size() > 1) return Ambiguous(backend, text, live);
   if (live.size() == 1) return live[0];
   if (gone) return *gone;
-  for (const wire::Update* awaited : backend.awaited().members) {
-    if (awaited->attributes->name != text) continue;
+  if (FindAwaited(backend, text) != nullptr) {
     return absl::NotFoundError(absl::StrCat(
         "'", ToAbsl(text), "' was a member before this agent's restart, and is not back yet"));
   }
   return absl::NotFoundError(absl::StrCat("no member named '", ToAbsl(text.substr(0, 200)), "'"));
 }
 
-MemberWalk::MemberWalk(const Backend& backend, std::string_view first_name) : backend_(backend) {
+const wire::Update* FindAwaited(const Backend& backend, std::string_view name) {
+  for (const wire::Update* awaited : backend.awaited().members) {
+    if (awaited->attributes->name == name) return awaited;
+  }
+  return nullptr;
+}
+
+MemberWalk::MemberWalk(const Backend& backend, std::string_view first_name) {
   rest_.reserve(backend.size());
   for (size_t i = 0; i < backend.size(); ++i) {
     if (!first_name.empty() && backend.name(i) < first_name) continue;
@@ -88,15 +92,16 @@ bool MemberWalk::Sort() {
 const Listed* MemberWalk::Next() {
   if (rest_.empty()) return nullptr;
   std::pop_heap(rest_.begin(), rest_.end(), IsAfter);
-  current_.member = backend_.ToMember(rest_.back());
+  current_.member = std::move(rest_.back());
   rest_.pop_back();
   --sorted_;
-  const Member& member = current_.member;
+  const core::MemberView& member = current_.member;
+  const std::string& name = member.attributes().name;
   // As in Backend::DisplayName: the first live member with a name keeps the plain name.
-  const bool is_plain = member.is_live() ? member.name != live_name_ : !member.name.empty();
-  if (member.is_live()) live_name_ = member.name;
-  current_.shown = member.name;
-  if (!is_plain) current_.shown += "~" + member.id.ToHexPrefix(4);
+  const bool is_plain = member.is_tombstone() ? !name.empty() : name != live_name_;
+  if (!member.is_tombstone()) live_name_ = name;
+  current_.shown = name;
+  if (!is_plain) current_.shown += "~" + member.id().ToHexPrefix(4);
   return &current_;
 }
 

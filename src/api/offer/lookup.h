@@ -9,6 +9,8 @@
 
 #include "absl/status/statusor.h"
 #include "src/api/offer/backend.h"
+#include "src/api/offer/service_directory.h"
+#include "src/wire/message.h"
 
 namespace muster::api {
 
@@ -18,11 +20,11 @@ namespace muster::api {
 // kFailedPrecondition: several live members match; the text lists their ids.
 absl::StatusOr<size_t> FindMember(const Backend& backend, std::string_view text);
 
-// Users see all members except pruned ones.
-inline bool IsVisible(const Member& member) { return member.state != wire::State::kPruned; }
+// The member of this agent's last run with this name, if it is not back yet. Else null.
+const wire::Update* FindAwaited(const Backend& backend, std::string_view name);
 
 struct Listed {
-  Member member;
+  core::MemberView member;
   std::string shown;  // the display name
 };
 
@@ -31,7 +33,7 @@ struct Listed {
 // would block the loop.
 class MemberWalk {
  public:
-  // Skips names before `first_name`. `backend` must outlive the walk.
+  // Skips names before `first_name`.
   explicit MemberWalk(const Backend& backend, std::string_view first_name = "");
 
   // The members that Next has not returned yet, in no order.
@@ -42,11 +44,32 @@ class MemberWalk {
   const Listed* Next();
 
  private:
-  const Backend& backend_;
   std::vector<core::MemberView> rest_;
   size_t sorted_ = 0;  // the first `sorted_` members of rest_ form a heap
   Listed current_;
   std::string live_name_;  // name of the last live member
+};
+
+// Walks over all services of the cluster, by member, as they are now. Later changes do not matter.
+class ServiceWalk {
+ public:
+  explicit ServiceWalk(const Backend& backend) : sets_(backend.services()->all()) {}
+
+  // Null at the end. Valid as long as the walk.
+  const ServiceInstance* Next() {
+    while (set_ < sets_.size()) {
+      const ServiceSet& services = *sets_[set_];
+      if (next_ < services.size()) return &services[next_++];
+      ++set_;
+      next_ = 0;
+    }
+    return nullptr;
+  }
+
+ private:
+  std::vector<SharedServices> sets_;
+  size_t set_ = 0;   // in sets_
+  size_t next_ = 0;  // in that set
 };
 
 // Names the members that brought a verdict. The verdict carries only the first 32 bits of an id, so
@@ -56,6 +79,7 @@ class Accusers {
   // `backend` must outlive it.
   explicit Accusers(const Backend* backend) : backend_(backend) {}
 
+  static uint32_t Begin(const HostId& id) { return static_cast<uint32_t>(id.hi >> 32); }
   // The display names of all members whose id begins with `by`. There is one, unless two ids
   // collide. None if `by` is 0 or the member is gone.
   std::vector<std::string> NamesOf(uint32_t by);

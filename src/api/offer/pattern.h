@@ -33,10 +33,10 @@ class Pattern {
   size_t program_size() const { return static_cast<size_t>(regex_->ProgramSize()); }
 
  private:
-  explicit Pattern(std::unique_ptr<re2::RE2> regex) : regex_(std::move(regex)) {}
+  explicit Pattern(std::shared_ptr<const re2::RE2> regex) : regex_(std::move(regex)) {}
   static absl::StatusOr<Pattern> Compile(std::string_view text, std::string_view regex);
 
-  std::unique_ptr<re2::RE2> regex_;
+  std::shared_ptr<const re2::RE2> regex_;
 };
 
 // Limits all patterns of one request together, because each item of a list takes time for them.

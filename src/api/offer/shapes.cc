@@ -4,36 +4,57 @@
 #include <array>
 #include <cmath>
 #include <cstdint>
-#include <cstdio>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "src/api/offer/standing.h"
+#include "src/core/members/rtt.h"
+#include "src/wire/attributes.h"
 #include "src/wire/codec.h"
 
 namespace muster::api {
 namespace {
 
-std::string Hex64(uint64_t value) {
-  char text[17];
-  std::snprintf(text, sizeof(text), "%016llx", static_cast<unsigned long long>(value));
-  return text;
-}
-
 // Rounds milliseconds to microseconds, the resolution of the clock.
 double Round3(double ms) { return std::round(ms * 1000) / 1000; }
 
+constexpr std::array<const char*, 4> kStatusNames = {"up", "draining", "down", "unknown"};
+
+// Prometheus allows only these characters in the name of a label.
+std::string LabelName(std::string text) {
+  std::replace_if(
+      text.begin(), text.end(), [](char c) { return !absl::ascii_isalnum(c); }, '_');
+  return text;
+}
+
 const char* JoinStateName(core::JoinState state) {
-  switch (state) {
-    case core::JoinState::kJoined:
-      return "joined";
-    case core::JoinState::kJoining:
-      return "joining";
-    case core::JoinState::kAlone:
-      return "alone";
+  if (state == core::JoinState::kAlone) return "alone";
+  return state == core::JoinState::kJoined ? "joined" : "joining";
+}
+
+AgreementStatus AgreementOf(const Backend& backend, const StatusView& status) {
+  AgreementStatus agreement{static_cast<int64_t>(status.agreement.peers), status.agreeing(), {}};
+  for (const core::Differing& peer : status.agreement.differing) {
+    agreement.differing.push_back(
+        {backend.NameOf(peer.id, peer.id.ToHex()), FormatTime(backend.ToUnixMicros(peer.since))});
   }
-  return "alone";
+  return agreement;
+}
+
+EncryptionAnswer EncryptionOf(const Backend& backend) {
+  const EncryptionState state = backend.encryption_state();
+  EncryptionAnswer answer;
+  answer.mode = state.mode;
+  answer.key = state.key;
+  answer.keys = static_cast<int64_t>(state.keys);
+  answer.plain_members = static_cast<int64_t>(state.plain_members);
+  answer.error = state.error;
+  for (const EncryptionState::Stranger& stranger : state.strangers) {
+    answer.strangers.push_back({stranger.address, stranger.key, stranger.advice,
+                                FormatTime(backend.ToUnixMicros(stranger.last)), stranger.count});
+  }
+  return answer;
 }
 
 }  // namespace
@@ -50,90 +71,44 @@ MemberReference Refer(std::string_view shown, const HostId& id, const Address& a
 }
 
 MemberReference ReferTo(const Backend& backend, const HostId& id) {
-  const int64_t index = backend.IndexOf(id);
-  if (index < 0) return {"", id.ToHex(), ""};
-  const auto known = static_cast<size_t>(index);
-  return Refer(backend.DisplayName(known), id, backend.member(known).address);
+  const std::optional<core::MemberView> member = backend.Find(id);
+  return Refer(backend.NameOf(id), id, member ? member->attributes().address : Address());
 }
 
-Json MemberShape(const Member& member, std::string_view shown) {
+Json MemberShape(const Backend& backend, const core::MemberView& member, std::string_view shown) {
+  const wire::Attributes& attributes = member.attributes();
   MemberAnswer answer;
-  static_cast<MemberReference&>(answer) = Refer(shown, member.id, member.address);
+  static_cast<MemberReference&>(answer) = Refer(shown, member.id(), attributes.address);
   answer.status = wire::StateName(member.state);
   answer.incarnation = member.incarnation.ToString();
-  answer.since = FormatTime(member.since_us);
-  answer.tags = *member.tags;
-  answer.rtt_ms = RttMillis(member.rtt);
+  answer.since = FormatTime(backend.ToUnixMicros(member.since()));
+  answer.tags = attributes.tags;
+  answer.rtt_ms = RttMillis(core::SmoothedRtt(member));
   answer.health = member.health;
-  answer.self = member.is_self;
-  answer.notes = wire::NoteNames(member.notes);
+  answer.self = member.id() == backend.self();
+  answer.notes = wire::NoteNames(attributes.notes);
   answer.reason = wire::ReasonText(member.reason);
   answer.unconfirmed = wire::IsUnconfirmed(member.reason);
-  answer.agent = member.agent;
-  if (member.away_until_us != 0) answer.away_until = FormatTime(member.away_until_us);
+  answer.agent = wire::VersionOf(attributes);
+  if (member.state == wire::State::kAway) {
+    answer.away_until = backend.TimeText(backend.back_at(member.id()));
+  }
   return ToJson(std::move(answer));
 }
 
-Json MembersShape(const Backend& backend) {
+MembersAnswer MembersShape(const Backend& backend) {
   MembersAnswer answer{backend.cluster(), backend.self().ToHex(), backend.version(), {}, {}, {}};
   if (std::string warning = backend.warning(); !warning.empty())
     answer.warning = std::move(warning);
   if (const size_t count = backend.awaited().not_back; count > 0)
     answer.not_back = static_cast<int64_t>(count);
-  return ToJson(std::move(answer));
-}
-
-namespace {
-
-CountMap MembersByStatus(const StatusView& status) {
-  CountMap counts;
-  for (const wire::State state :
-       {wire::State::kAlive, wire::State::kSuspect, wire::State::kAway, wire::State::kFailed,
-        wire::State::kLeaving, wire::State::kLeft}) {
-    counts.emplace_back(wire::StateName(state), status.counts[static_cast<size_t>(state)]);
-  }
-  return counts;
-}
-
-CountMap RejectedByReason(const StatusView& status) {
-  CountMap counts;
-  for (size_t i = 1; i < status.rejected.size(); ++i) {
-    counts.emplace_back(wire::RejectName(static_cast<wire::Reject>(i)), status.rejected[i]);
-  }
-  return counts;
-}
-
-AgreementStatus AgreementOf(const StatusView& status) {
-  AgreementStatus agreement;
-  agreement.peers = static_cast<int64_t>(status.peers);
-  agreement.agreeing = static_cast<int64_t>(status.agreeing);
-  for (const StatusView::Differing& peer : status.differing) {
-    agreement.differing.push_back({peer.name, FormatTime(peer.since_us)});
-  }
-  return agreement;
-}
-
-EncryptionAnswer EncryptionOf(const Backend& backend, const EncryptionState& state) {
-  EncryptionAnswer answer;
-  answer.mode = state.mode;
-  answer.key = state.key;
-  answer.keys = static_cast<int64_t>(state.keys);
-  answer.plain_members = static_cast<int64_t>(state.plain_members);
-  answer.error = state.error;
-  for (const EncryptionState::Stranger& stranger : state.strangers) {
-    answer.strangers.push_back({stranger.address, stranger.key, stranger.advice,
-                                FormatTime(backend.ToUnixMicros(stranger.last)), stranger.count});
-  }
   return answer;
 }
 
-}  // namespace
-
 StatusAnswer StatusShape(const Backend& backend, const Addresses& addresses, TimePoint changed) {
   const StatusView status = backend.status();
-  const int64_t self = backend.IndexOf(backend.self());
   StatusAnswer answer;
-  if (self >= 0) answer.name = backend.DisplayName(static_cast<size_t>(self));
+  answer.name = backend.NameOf(backend.self());
   answer.id = backend.self().ToHex();
   answer.cluster = backend.cluster();
   answer.version = backend.info().version;
@@ -143,14 +118,16 @@ StatusAnswer StatusShape(const Backend& backend, const Addresses& addresses, Tim
   if (!addresses.read_socket.empty()) answer.read_socket = addresses.read_socket;
   answer.profile = backend.info().profile;
   answer.tolerance_ms = status.tolerance.millis();
-  answer.members = MembersByStatus(status);
-  answer.view = {backend.version(), Hex64(status.digest), FormatTime(backend.ToUnixMicros(changed)),
-                 static_cast<int64_t>(status.held)};
-  answer.agreement = AgreementOf(status);
+  for (const wire::State state : kShownStates) {
+    answer.members.emplace_back(wire::StateName(state), status.count(state));
+  }
+  answer.view = {backend.version(), absl::StrCat(absl::Hex(status.digest, absl::kZeroPad16)),
+                 FormatTime(backend.ToUnixMicros(changed)), static_cast<int64_t>(status.held)};
+  answer.agreement = AgreementOf(backend, status);
   answer.health = status.health;
-  answer.isolated = status.isolated;
-  answer.probation = status.probation;
-  answer.ready = ReasonsNotReady(backend, status).empty();
+  answer.isolated = status.own.is_isolated;
+  answer.probation = status.own.is_on_probation;
+  answer.ready = Readiness(backend, status).ready;
   answer.notes = wire::NoteNames(status.notes);
   answer.warning = backend.warning();
   answer.join = {JoinStateName(status.join), status.last_join_error};
@@ -160,52 +137,24 @@ StatusAnswer StatusShape(const Backend& backend, const Addresses& addresses, Tim
   } else if (std::string remark = RemarkOnOthers(backend, status); !remark.empty()) {
     answer.remark = std::move(remark);
   }
-  answer.rejected = RejectedByReason(status);
-  answer.loop_lag_ms = {Round3(status.loop_lag_p50_ms), Round3(status.loop_lag_p99_ms)};
-  answer.traffic = {status.udp_packets_out, status.udp_packets_in, status.udp_bytes_out,
-                    status.udp_bytes_in,    status.tcp_bytes_out,  status.tcp_bytes_in};
-  answer.encryption = EncryptionOf(backend, status.encryption);
-  answer.data_folder = {status.folder.path, status.folder.error, ""};
-  if (!status.folder.error.empty()) {
-    answer.data_folder.since = FormatTime(backend.ToUnixMicros(status.folder.since));
+  for (size_t i = 1; i < status.rejected.size(); ++i) {
+    answer.rejected.emplace_back(wire::RejectName(static_cast<wire::Reject>(i)),
+                                 status.rejected[i]);
   }
+  answer.loop_lag_ms = {Round3(status.loop_lag.p50), Round3(status.loop_lag.p99)};
+  const runtime::Traffic& traffic = status.traffic;
+  answer.traffic = {traffic.udp_packets_out, traffic.udp_packets_in, traffic.udp_bytes_out,
+                    traffic.udp_bytes_in,    traffic.tcp_bytes_out,  traffic.tcp_bytes_in};
+  answer.encryption = EncryptionOf(backend);
+  const DataFolderState folder = backend.folder();
+  answer.data_folder = {folder.path, folder.error, ""};
+  if (!folder.error.empty())
+    answer.data_folder.since = FormatTime(backend.ToUnixMicros(folder.since));
   answer.store = StoreShape(backend);
   return answer;
 }
 
-std::vector<std::string> ReasonsNotReady(const Backend& backend, const StatusView& status) {
-  std::vector<std::string> reasons;
-  const size_t up = status.counts[static_cast<size_t>(wire::State::kAlive)] +
-                    status.counts[static_cast<size_t>(wire::State::kSuspect)];
-  if (up < backend.info().min_members) {
-    reasons.push_back(std::to_string(up) + " of " + std::to_string(backend.info().min_members) +
-                      " members");
-  }
-  if (status.join == core::JoinState::kJoining && !status.was_member) reasons.push_back("joining");
-  // Otherwise a host that has stopped because it was isolated would serve again after its restart.
-  if (backend.info().stops_if_isolated && status.has_no_sign) reasons.push_back("isolated");
-  if (status.away) reasons.push_back("away");
-  if (status.leaving) reasons.push_back("leaving");
-  return reasons;
-}
-
-std::vector<std::string> Warnings(const StatusView& status) {
-  std::vector<std::string> warnings;
-  if (status.isolated) warnings.push_back("isolated");
-  if (status.probation) warnings.push_back("on probation");
-  return warnings;
-}
-
-Json ErrorShape(std::string_view code, std::string_view message, std::string_view hint) {
-  ErrorAnswer answer{{std::string(code), std::string(message), {}}};
-  if (!hint.empty()) answer.error.hint = std::string(hint);
-  return ToJson(std::move(answer));
-}
-
 StoreAnswer StoreShape(const Backend& backend) {
-  const auto when = [&backend](TimePoint t) {
-    return t == TimePoint() ? "" : FormatTime(backend.ToUnixMicros(t));
-  };
   const Presence* const presence = backend.presence();
   const store::PresenceStatus status =
       presence == nullptr ? store::PresenceStatus() : presence->status();
@@ -214,12 +163,12 @@ StoreAnswer StoreShape(const Backend& backend) {
   answer.url = status.url;
   answer.state = store::PresenceStateName(status.state);
   answer.error = status.error;
-  answer.since = when(status.since);
+  answer.since = backend.TimeText(status.since);
   answer.rows = static_cast<int64_t>(status.rows);
   answer.unsealed_rows = static_cast<int64_t>(status.unsealed_rows);
-  answer.last_refresh = when(status.last_refresh);
-  answer.next_refresh = when(status.next_refresh);
-  answer.last_look = when(status.last_look);
+  answer.last_refresh = backend.TimeText(status.last_refresh);
+  answer.next_refresh = backend.TimeText(status.next_refresh);
+  answer.last_look = backend.TimeText(status.last_look);
   answer.refreshes = status.refreshes;
   answer.refresh_errors = status.refresh_errors;
   answer.looks = status.looks;
@@ -232,18 +181,17 @@ StoreAnswer StoreShape(const Backend& backend) {
 }
 
 std::string StatusInView(const Backend& backend, const HostId& id) {
-  const int64_t index = backend.IndexOf(id);
-  if (index < 0) return "unknown";
-  const wire::State state = backend.member(static_cast<size_t>(index)).state;
-  return state == wire::State::kPruned ? "unknown" : wire::StateName(state);
+  const std::optional<core::MemberView> member = backend.Find(id);
+  return member && member->state != wire::State::kPruned ? wire::StateName(member->state)
+                                                         : "unknown";
 }
 
 MemberStatus StatusOf(const Backend& backend, const HostId& id) {
   return {ReferTo(backend, id), StatusInView(backend, id), {}};
 }
 
-Json RowShape(const Backend& backend, const store::PresenceRow& row) {
-  const int64_t now_us = backend.ToUnixMicros(backend.now());
+RowAnswer RowShape(const Backend& backend, const store::PresenceRow& row) {
+  const int64_t now_us = backend.now_us();
   const store::PresenceRecord& record = row.record;
   RowAnswer answer;
   static_cast<MemberReference&>(answer) = Refer(record.name, record.id, record.address);
@@ -256,21 +204,8 @@ Json RowShape(const Backend& backend, const store::PresenceRow& row) {
   answer.age_ms = row.age.millis();
   answer.status = StatusInView(backend, record.id);
   answer.self = record.id == backend.self();
-  return ToJson(std::move(answer));
+  return answer;
 }
-
-namespace {
-
-constexpr std::array<const char*, 4> kStatusNames = {"up", "draining", "down", "unknown"};
-
-// Prometheus allows only these characters in the name of a label.
-std::string LabelName(std::string text) {
-  std::replace_if(
-      text.begin(), text.end(), [](char c) { return !absl::ascii_isalnum(c); }, '_');
-  return text;
-}
-
-}  // namespace
 
 const char* ServiceStatusName(ServiceStatus status) {
   return kStatusNames[static_cast<size_t>(status)];
@@ -283,8 +218,8 @@ std::optional<ServiceStatus> ParseServiceStatus(std::string_view name) {
 }
 
 Address ServiceAddress(const Backend& backend, const HostId& member, uint16_t port) {
-  const int64_t index = backend.IndexOf(member);
-  return index < 0 ? Address() : backend.member(static_cast<size_t>(index)).address.WithPort(port);
+  const std::optional<core::MemberView> view = backend.Find(member);
+  return view ? view->attributes().address.WithPort(port) : Address();
 }
 
 ServiceAnswer ServiceShape(const Backend& backend, const ServiceInstance& service) {
@@ -307,7 +242,7 @@ ServiceAnswer ServiceShape(const Backend& backend, const KeptServer& server) {
   return answer;
 }
 
-Json PrometheusShape(const ServiceAnswer& service) {
+Json PrometheusShape(ServiceAnswer service) {
   Json labels = {{"__meta_muster_service", service.service},
                  {"__meta_muster_member", service.member.name}};
   // Of tags that differ only in their marks, the last has the plain name.

@@ -1,11 +1,9 @@
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "src/api/offer/backend.h"
 #include "src/api/offer/parts.h"
@@ -13,41 +11,38 @@
 #include "src/api/schema/schema.h"
 #include "src/base/time.h"
 #include "src/store/presence_store.h"
+#include "src/wire/message.h"
 
 // Fills in the answers of ../schema/schema.h.
 
 namespace muster::api {
 
+// The statuses that users see, in the order of the answers.
+inline constexpr wire::State kShownStates[] = {wire::State::kAlive,   wire::State::kSuspect,
+                                               wire::State::kAway,    wire::State::kFailed,
+                                               wire::State::kLeaving, wire::State::kLeft};
+
 std::string TextOf(const Address& address);     // empty: it is unset
 std::optional<double> RttMillis(Duration rtt);  // nullopt: never measured
 
 // `shown` is the display name of the member.
-Json MemberShape(const Member& member, std::string_view shown);
+Json MemberShape(const Backend& backend, const core::MemberView& member, std::string_view shown);
 MemberReference Refer(std::string_view shown, const HostId& id, const Address& address);
 // The member with this id. If it is not in the list, its name is empty.
 MemberReference ReferTo(const Backend& backend, const HostId& id);
-// A MembersAnswer with an empty list of members.
-Json MembersShape(const Backend& backend);
+// With an empty list of members.
+MembersAnswer MembersShape(const Backend& backend);
 
 // `changed`: the last change that users could see.
 StatusAnswer StatusShape(const Backend& backend, const Addresses& addresses, TimePoint changed);
-
-// Why the agent is not ready: "1 of 3 members", "joining", "isolated", "away", "leaving". Empty if
-// it is.
-std::vector<std::string> ReasonsNotReady(const Backend& backend, const StatusView& status);
-// "isolated", "on probation": problems of an agent that is ready all the same. Otherwise the last
-// host of a cluster would lose its users.
-std::vector<std::string> Warnings(const StatusView& status);
-
-Json ErrorShape(std::string_view code, std::string_view message, std::string_view hint);
 
 // The JSON of the datastore and its rows.
 
 StoreAnswer StoreShape(const Backend& backend);
 
-// Makes a RowAnswer. `refreshed` and `expires` are by this agent's clock, `created` is by the clock
+// `refreshed` and `expires` are by this agent's clock, `created` is by the clock
 // of the row's host. `status` is what this agent's member list says of that host.
-Json RowShape(const Backend& backend, const store::PresenceRow& row);
+RowAnswer RowShape(const Backend& backend, const store::PresenceRow& row);
 
 // The status of a host in this agent's member list; "unknown" if it is not there.
 std::string StatusInView(const Backend& backend, const HostId& id);
@@ -64,7 +59,7 @@ Address ServiceAddress(const Backend& backend, const HostId& member, uint16_t po
 ServiceAnswer ServiceShape(const Backend& backend, const ServiceInstance& service);
 ServiceAnswer ServiceShape(const Backend& backend, const KeptServer& server);
 // A group of targets for Prometheus (http_sd).
-Json PrometheusShape(const ServiceAnswer& service);
+Json PrometheusShape(ServiceAnswer service);
 
 // Why the list may be wrong; empty if nothing speaks against it.
 std::string ServicesWarning(const Backend& backend);

@@ -1,6 +1,7 @@
 #include "src/api/offer/standing.h"
 
 #include <cstddef>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -34,7 +35,7 @@ FaultAnswer JoinFault(const StatusView& status) {
 
 // Empty unless exactly one member is failed.
 std::string OneFailure(const Backend& backend, const StatusView& status) {
-  if (status.counts[static_cast<size_t>(wire::State::kFailed)] != 1) return "";
+  if (status.count(wire::State::kFailed) != 1) return "";
   for (size_t i = 0; i < backend.size(); ++i) {
     const core::MemberView member = backend.view(i);
     if (member.state != wire::State::kFailed) continue;
@@ -48,11 +49,30 @@ std::string OneFailure(const Backend& backend, const StatusView& status) {
 
 }  // namespace
 
+ReadyAnswer Readiness(const Backend& backend, const StatusView& status) {
+  const AgentInfo& info = backend.info();
+  ReadyAnswer answer;
+  std::vector<std::string>& reasons = answer.reasons;
+  if (status.up() < info.min_members) {
+    reasons.push_back(absl::StrCat(status.up(), " of ", info.min_members, " members"));
+  }
+  if (status.join == core::JoinState::kJoining && !status.was_member) reasons.push_back("joining");
+  // Otherwise a host that has stopped because it was isolated would serve again after its restart.
+  if (info.stops_if_isolated && backend.awaited().has_no_sign) reasons.push_back("isolated");
+  if (status.away) reasons.push_back("away");
+  if (status.own.is_leaving) reasons.push_back("leaving");
+  answer.ready = reasons.empty();
+  if (status.own.is_isolated) answer.warnings.push_back("isolated");
+  if (status.own.is_on_probation) answer.warnings.push_back("on probation");
+  return answer;
+}
+
 std::optional<FaultAnswer> FindFault(const Backend& backend, const StatusView& status) {
-  FaultAnswer fault{status.doubt.finding, status.doubt.remedy};
-  if (status.is_address_gone) return fault;
-  if (status.isolated) {
-    const Duration silence = Duration::Seconds((backend.now() - status.doubt.since).seconds());
+  const core::Doubt doubt = backend.doubt();
+  FaultAnswer fault{doubt.finding, doubt.remedy};
+  if (backend.is_address_gone()) return fault;
+  if (status.own.is_isolated) {
+    const Duration silence = Duration::Seconds((backend.now() - doubt.since).seconds());
     absl::StrAppend(
         &fault.finding, "; silent for ",
         silence.seconds() < 60 ? absl::StrCat(silence.seconds(), "s") : FormatDuration(silence));
@@ -65,13 +85,11 @@ std::optional<FaultAnswer> FindFault(const Backend& backend, const StatusView& s
 }
 
 std::string RemarkOnOthers(const Backend& backend, const StatusView& status) {
-  if (!status.doubt.finding.empty()) return status.doubt.finding;
+  if (core::Doubt doubt = backend.doubt(); !doubt.finding.empty()) return doubt.finding;
   if (const size_t not_back = backend.awaited().not_back; not_back > 0) {
     return absl::StrCat(not_back, not_back == 1 ? " member is" : " members are", " not back yet");
   }
-  const size_t up = status.counts[static_cast<size_t>(wire::State::kAlive)] +
-                    status.counts[static_cast<size_t>(wire::State::kSuspect)];
-  if (up > 1 || status.away) return "";
+  if (status.up() > 1 || status.away) return "";
   if (status.joins_only_itself && backend.size() == 1) {
     return "the first host: --join names only this agent (normal if all hosts share one config)";
   }

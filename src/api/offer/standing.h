@@ -10,6 +10,11 @@
 
 namespace muster::api {
 
+// Its reasons: "1 of 3 members", "joining", "isolated", "away", "leaving". "isolated" and "on
+// probation" are also warnings of an agent that is ready all the same. Otherwise the last host of a
+// cluster would lose its users.
+ReadyAnswer Readiness(const Backend& backend, const StatusView& status);
+
 // It has lost its address, is cut off, or has never joined.
 std::optional<FaultAnswer> FindFault(const Backend& backend, const StatusView& status);
 

@@ -10,7 +10,6 @@
 
 #include "absl/status/statusor.h"
 #include "src/api/client/client.h"
-#include "src/api/client/client_async.h"
 #include "src/base/address.h"
 #include "src/cli/common/command.h"
 #include "src/cli/common/failure.h"

@@ -35,38 +35,23 @@ class BadClients : public Http {
 };
 
 TEST_F(BadClients, ARequestThatNeverEndsIsCutOff) {
-  Begin(ShortTime());
-  bool cut_off = false;
-  loop_.RunClient([&] {
-    const auto client = Connect();
-    client->Send("GET /v1/members HTTP/1.1\r\nX-Filler: ");
-    cut_off = IsCutOff(client.get());
-  });
-  EXPECT_TRUE(cut_off);
-}
-
-TEST_F(BadClients, TheNextRequestOfAConnectionHasTheSameLimit) {
-  BeginTcp(ShortTime());
-  bool cut_off = false;
-  loop_.RunClient([&] {
-    const auto client = Connect();
-    client->Send("HEAD /v1/health/live HTTP/1.1\r\nHost: localhost\r\n\r\n");
-    EXPECT_NE(client->ReadUntil("\r\n\r\n").find("HTTP/1.1 200 "), std::string::npos);
-    client->Send("GET /v1/members HTTP/1.1\r\nX-Filler: ");
-    cut_off = IsCutOff(client.get());
-  });
-  EXPECT_TRUE(cut_off);
-}
-
-TEST_F(BadClients, ABodyThatNeverEndsIsCutOff) {
-  Begin(ShortTime());
-  bool cut_off = false;
-  loop_.RunClient([&] {
-    const auto client = Connect();
-    client->Send("POST /v1/join HTTP/1.1\r\nHost: x\r\nContent-Length: 50000\r\n\r\n");
-    cut_off = IsCutOff(client.get());
-  });
-  EXPECT_TRUE(cut_off);
+  for (const bool is_second : {false, true}) {
+    is_second ? BeginTcp(ShortTime()) : Begin(ShortTime());
+    for (const char* begin :
+         {"GET /v1/members HTTP/1.1\r\nX-Filler: ",
+          "POST /v1/join HTTP/1.1\r\nHost: x\r\nContent-Length: 50000\r\n\r\n"}) {
+      loop_.RunClient([&] {
+        const auto client = Connect();
+        if (is_second) {
+          client->Send("HEAD /v1/health/live HTTP/1.1\r\nHost: localhost\r\n\r\n");
+          EXPECT_NE(client->ReadUntil("\r\n\r\n").find("HTTP/1.1 200 "), std::string::npos);
+        }
+        client->Send(begin);
+        EXPECT_TRUE(IsCutOff(client.get())) << begin << is_second;
+      });
+    }
+    End();
+  }
 }
 
 TEST_F(BadClients, StreamsAndBlockingReadsOutliveTheLimit) {

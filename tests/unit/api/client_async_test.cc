@@ -1,9 +1,8 @@
-#include "src/api/client/client_async.h"
-
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "src/api/client/client.h"
 #include "tests/unit/api/http_fixture.h"
 
 namespace muster::api {
@@ -74,8 +73,6 @@ TEST_F(AsyncClientTest, SaysWhyThereIsNoAnswer) {
   ASSERT_TRUE(loop_.RunUntil([&] { return away.has_value(); }));
   EXPECT_EQ(away->status().code(), absl::StatusCode::kUnavailable);
   other.Close();
-  bool closed = false;
-  ASSERT_TRUE(loop_.RunUntil([&closed] { return std::exchange(closed, true); }));
 }
 
 }  // namespace

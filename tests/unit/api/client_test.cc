@@ -8,6 +8,7 @@
 
 #include <cstring>
 #include <functional>
+#include <optional>
 #include <string>
 #include <thread>
 
@@ -68,10 +69,21 @@ void HoldOn(int fd) {
 class ClientTest : public testing::Test {
  protected:
   absl::StatusOr<Response> Get(Duration timeout = kPatience) {
-    Client client = *Client::Create("unix:" + folder_.socket());
-    return client.Call("GET", "/v1/status", "", timeout);
+    return client_.Call("GET", "/v1/status", "", timeout);
   }
+  // The agent answers with this text. With `holds_on`, it then waits for the client to hang up.
+  void AnswerWith(const std::string& text, bool holds_on = false) {
+    server_.emplace(folder_.socket(), [text, holds_on](int fd) {
+      Hear(fd);
+      Say(fd, text);
+      if (holds_on) HoldOn(fd);
+    });
+  }
+
   ShortFolder folder_;
+  std::optional<OneServer> server_;
+  // Destroyed before the server, which may wait for it to hang up.
+  Client client_ = *Client::Create("unix:" + folder_.socket());
 };
 
 TEST(ClientUrl, Forms) {
@@ -109,9 +121,8 @@ TEST_F(ClientTest, NobodyThere) {
 }
 
 TEST_F(ClientTest, AReadPathThatIsNone) {
-  Client client = *Client::Create("unix:" + folder_.socket());
   for (const char* path : {"", "v1", "/v1/a b", "/v1\r\nX: y"}) {
-    EXPECT_EQ(client.Call("GET", path, "", kPatience).status().code(),
+    EXPECT_EQ(client_.Call("GET", path, "", kPatience).status().code(),
               absl::StatusCode::kInvalidArgument);
   }
 }
@@ -122,10 +133,9 @@ TEST_F(ClientTest, SendsWhatIsAskedFor) {
     heard = Hear(fd);
     Say(fd, "HTTP/1.1 404 Not Found\r\nETag: W/\"7\"\r\nContent-Length: 2\r\n\r\n{}");
   });
-  Client client = *Client::Create("unix:" + folder_.socket());
-  client.set_token("secret");
+  client_.set_token("secret");
   const absl::StatusOr<Response> response =
-      client.Call("DELETE", "/v1/members/n2?prune=1", "", kPatience);
+      client_.Call("DELETE", "/v1/members/n2?prune=1", "", kPatience);
   ASSERT_TRUE(response.ok()) << response.status();
   EXPECT_EQ(response->status, 404) << "an HTTP error is an answer";
   EXPECT_EQ(response->body, "{}");
@@ -141,10 +151,7 @@ TEST_F(ClientTest, NoAnswerInTime) {
 }
 
 TEST_F(ClientTest, HalfAnAnswerIsNone) {
-  OneServer server(folder_.socket(), [](int fd) {
-    Hear(fd);
-    Say(fd, "HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n{\"name\":");
-  });
+  AnswerWith("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n{\"name\":");
   EXPECT_EQ(Get().status().code(), absl::StatusCode::kUnavailable);
 }
 
@@ -170,9 +177,8 @@ TEST_F(ClientTest, StreamCutsLinesAndSkipsSignsOfLife) {
     Say(fd, ":1}\n  \n   {\"b\":2}\n");
     Say(fd, " ");
   });
-  Client client = *Client::Create("unix:" + folder_.socket());
   std::string lines;
-  const absl::StatusOr<Response> end = client.Stream("/v1/events", kPatience, [&](auto line) {
+  const absl::StatusOr<Response> end = client_.Stream("/v1/events", kPatience, [&](auto line) {
     lines += std::string(line) + "|";
     return true;
   });
@@ -182,26 +188,17 @@ TEST_F(ClientTest, StreamCutsLinesAndSkipsSignsOfLife) {
 }
 
 TEST_F(ClientTest, StreamStopsWhenItsReaderHasEnough) {
-  OneServer server(folder_.socket(), [](int fd) {
-    Hear(fd);
-    Say(fd, "HTTP/1.1 200 OK\r\n\r\n1\n2\n3\n");
-    HoldOn(fd);
-  });
-  Client client = *Client::Create("unix:" + folder_.socket());
+  AnswerWith("HTTP/1.1 200 OK\r\n\r\n1\n2\n3\n", true);
   int lines = 0;
   const absl::StatusOr<Response> end =
-      client.Stream("/v1/events", Duration::Max(), [&](auto) { return ++lines < 2; });
+      client_.Stream("/v1/events", Duration::Max(), [&](auto) { return ++lines < 2; });
   EXPECT_TRUE(end.ok()) << end.status();
   EXPECT_EQ(lines, 2);
 }
 
 TEST_F(ClientTest, StreamHandsARefusalBack) {
-  OneServer server(folder_.socket(), [](int fd) {
-    Hear(fd);
-    Say(fd, "HTTP/1.1 429 Busy\r\nContent-Length: 6\r\n\r\n{\"e\":}");
-  });
-  Client client = *Client::Create("unix:" + folder_.socket());
-  const absl::StatusOr<Response> end = client.Stream("/v1/events", kPatience, [](auto) {
+  AnswerWith("HTTP/1.1 429 Busy\r\nContent-Length: 6\r\n\r\n{\"e\":}");
+  const absl::StatusOr<Response> end = client_.Stream("/v1/events", kPatience, [](auto) {
     ADD_FAILURE() << "this is no event";
     return true;
   });
@@ -211,14 +208,9 @@ TEST_F(ClientTest, StreamHandsARefusalBack) {
 }
 
 TEST_F(ClientTest, StreamEndsWithItsTime) {
-  OneServer server(folder_.socket(), [](int fd) {
-    Hear(fd);
-    Say(fd, "HTTP/1.1 200 OK\r\n\r\n1\n");
-    HoldOn(fd);
-  });
-  Client client = *Client::Create("unix:" + folder_.socket());
+  AnswerWith("HTTP/1.1 200 OK\r\n\r\n1\n", true);
   const absl::Status status =
-      client.Stream("/v1/events", Duration::Millis(100), [](auto) { return true; }).status();
+      client_.Stream("/v1/events", Duration::Millis(100), [](auto) { return true; }).status();
   EXPECT_EQ(status.code(), absl::StatusCode::kDeadlineExceeded) << status;
 }
 

@@ -1,4 +1,5 @@
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <string>
 
@@ -153,7 +154,7 @@ TEST_F(Commands, ASecondLeaveWaitsForTheFirst) {
 }
 
 TEST_F(Commands, ALeaveOfTheAgentItselfIsNotReported) {
-  backend.status_view.leaving = true;
+  backend.status_view.own.is_leaving = true;
   const auto call = Call("POST", "/v1/leave");
   LeaveDone(1, 1);
   Settle();
@@ -217,6 +218,35 @@ TEST_F(Commands, SetAway) {
     EXPECT_EQ(Call("PUT", "/v1/self/away", body)->status(), 400) << body;
   }
   EXPECT_EQ(Call("PUT", "/v1/self/away", R"({"duration":"25h"})")->message(), "'25h': at most 24h");
+}
+
+class Restart : public testing::Test, protected ServiceHarness {
+ protected:
+  Restart() {
+    service.context().on_restart = [this](ProgramTried tried) { tried_ = std::move(tried); };
+  }
+
+  ProgramTried tried_;
+};
+
+TEST_F(Restart, IsAnsweredAfterTheTrialAndClosesTheConnection) {
+  const auto call = Call("POST", "/v1/restart");
+  EXPECT_FALSE(call->answered());
+  tried_(std::string("0.2.0"));
+  ASSERT_EQ(call->status(), 200);
+  EXPECT_EQ(call->body()["version"], "0.2.0");
+  EXPECT_EQ(call->body()["process"], getpid());
+  EXPECT_TRUE(call->answer->is_last) << "the next request must reach the new program";
+}
+
+TEST_F(Restart, AProgramThatDoesNotStartIsAConflict) {
+  const auto call = Call("POST", "/v1/restart");
+  tried_(absl::FailedPreconditionError("exit code 1: no such library"));
+  EXPECT_EQ(call->status(), 409);
+  EXPECT_EQ(call->message(), "exit code 1: no such library");
+  const auto hint = call->body()["error"]["hint"].get<std::string>();
+  EXPECT_TRUE(hint.starts_with("the old program runs on (muster 0.1.0); install")) << hint;
+  EXPECT_FALSE(call->answer->is_last);
 }
 
 }  // namespace

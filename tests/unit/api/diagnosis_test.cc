@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "src/api/findings/doctor.h"
+#include "src/api/requests/doctor.h"
 #include "tests/unit/api/fakes.h"
 
 // `muster doctor`: each check, when all is well and when something is wrong.
@@ -18,7 +18,7 @@ class DiagnosisTest : public testing::Test {
     backend_.AddMember("n3");
     backend_.status_view.address = backend_.members[0].address;
     backend_.status_view.join = core::JoinState::kJoined;
-    backend_.status_view.folder.path = "/var/lib/muster";
+    backend_.folder_state.path = "/var/lib/muster";
     for (const size_t n : {1, 2}) {
       checkup_.peers.push_back({backend_.members[n].id, true, true, true, true, true, {}});
     }
@@ -69,11 +69,11 @@ TEST_F(DiagnosisTest, ALoneMemberHasNobodyToTestWith) {
 }
 
 TEST_F(DiagnosisTest, Cluster) {
-  backend_.status_view.isolated = true;
-  backend_.status_view.doubt = {"nobody answers", "check the network",
-                                backend_.now() - Duration::Seconds(4)};
+  backend_.status_view.own.is_isolated = true;
+  backend_.doubt_now = {"nobody answers", "check the network",
+                        backend_.now() - Duration::Seconds(4)};
   ExpectWrong("cluster", "nobody answers; silent for 4s", "network");
-  backend_.status_view.isolated = false;
+  backend_.status_view.own.is_isolated = false;
   backend_.status_view.join = core::JoinState::kJoining;
   backend_.status_view.last_join_error = "10.0.0.9:7946 does not answer";
   ExpectWrong("cluster", "has not joined: 10.0.0.9:7946 does not answer", "--join");
@@ -108,7 +108,7 @@ TEST_F(DiagnosisTest, DescriptorsAndDisk) {
   ExpectWrong("descriptors", "1000 of 1024", "LimitNOFILE");
   checkup_.disk_free = uint64_t{3} << 20;
   ExpectWrong("disk", "3 MiB are free on the disk of /var/lib/muster", "free at least 16 MiB");
-  backend_.status_view.folder.error = "identity: Read-only file system";
+  backend_.folder_state.error = "identity: Read-only file system";
   ExpectWrong("disk", "identity: Read-only file system", "forgets");
 }
 
@@ -132,7 +132,7 @@ TEST_F(DiagnosisTest, Versions) {
 }
 
 TEST_F(DiagnosisTest, Encryption) {
-  EncryptionState& state = backend_.status_view.encryption;
+  EncryptionState& state = backend_.keys.now;
   EXPECT_EQ(Of("encryption").finding, "off; anybody on the network can control this agent");
   state.mode = "accept";
   state.plain_members = 2;

@@ -150,30 +150,22 @@ TEST_F(Hub, EventsOnDiskCanBeTooOld) {
   EXPECT_EQ(All(reader), "3-3 3-4 3-5");
 }
 
-TEST_F(Hub, ASlowReaderOfUserEventsGoesOnFromDisk) {
-  const auto reader = Read({"user"});
-  User();
-  EXPECT_EQ(All(*reader), "3-1");
-  for (size_t i = 0; i <= kEventsMax; ++i) User();
-  EXPECT_EQ(hub_.kept_events(), kEventsMax);
-  EXPECT_EQ(All(*reader), "");
-  AnswerDisk();
-  EXPECT_EQ(All(*reader), "3-2 3-3 3-4 3-5 3-6 3-7 3-8 3-9 3-10");
-  User();
-  EXPECT_EQ(All(*reader), "3-11");
-}
-
 TEST_F(Hub, ASlowReaderOfAllEventsLosesNone) {
   const auto reader = Read();
+  const auto of_users = Read({"user"});
   User();
   EXPECT_EQ(All(*reader), "3-1");
+  EXPECT_EQ(All(*of_users), "3-1");
   User();
   for (size_t i = 0; i < kEventsMax; ++i) Fail();
-  EXPECT_EQ(All(*reader), "");
+  EXPECT_EQ(hub_.kept_events(), kEventsMax);
+  EXPECT_EQ(All(*reader) + All(*of_users), "");
   AnswerDisk();
   EXPECT_EQ(All(*reader), "3-2 3-3 3-4 3-5 3-6 3-7 3-8 3-9 3-10");
-  Fail();
+  EXPECT_EQ(All(*of_users), "3-2");
+  User();
   EXPECT_EQ(All(*reader), "3-11");
+  EXPECT_EQ(All(*of_users), "3-11");
 }
 
 TEST_F(Hub, TheBacklogIsBoundedInBytesToo) {

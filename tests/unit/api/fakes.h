@@ -10,13 +10,13 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "src/api/common/api_limits.h"
-#include "src/api/common/exchange.h"
+#include "src/api/http/api_limits.h"
+#include "src/api/http/exchange.h"
 #include "src/api/offer/backend.h"
 #include "src/api/offer/event_hub.h"
 #include "src/api/offer/parts.h"
+#include "src/api/requests/service.h"
 #include "src/api/schema/json.h"
-#include "src/api/service.h"
 #include "src/core/common/event.h"
 #include "tests/unit/api/fake_history.h"
 #include "tests/unit/api/fake_services.h"
@@ -120,12 +120,13 @@ class FakeInquiries : public Inquiries {
 // Takes every key, and answers when the test says so.
 class FakeEncryption : public Encryption {
  public:
-  EncryptionState state() const override { return {}; }
+  EncryptionState state() const override { return now; }
   void Install(const std::vector<std::string>& keys, Installed done) override {
     installed = keys;
     on_installed = std::move(done);
   }
 
+  EncryptionState now;
   std::vector<std::string> installed;
   Installed on_installed;
 };
@@ -134,7 +135,8 @@ class FakeBackend : public Backend {
  public:
   // This member is "n1" with id 0...01, epoch 3; others are added as n2, n3, ...
   explicit FakeBackend(AgentInfo info = {"0.1.0", "lan", TimePoint::FromMicros(1'000'000)})
-      : Backend({&events, &past, &directory, &all_keys, &inquiry, nullptr, &keys},
+      : Backend({&events, &past, &directory, &all_keys, &inquiry, nullptr, &keys, &folder_state,
+                 &handler_stats},
                 std::move(info)) {
     AddMember("n1");
   }
@@ -196,7 +198,7 @@ class FakeBackend : public Backend {
     return view;
   }
 
-  std::string warning() const override { return warning_text; }
+  core::Doubt node_doubt() const override { return doubt_now; }
   core::Awaited awaited() const override { return not_back; }
 
   void Join(const std::vector<std::string>& targets, JoinResult on_result,
@@ -206,8 +208,8 @@ class FakeBackend : public Backend {
     join_done = std::move(on_done);
   }
   absl::Status Leave() override {
-    if (status_view.leaving) return absl::FailedPreconditionError("leaving already");
-    status_view.leaving = true;
+    if (status_view.own.is_leaving) return absl::FailedPreconditionError("leaving already");
+    status_view.own.is_leaving = true;
     if (on_leave) on_leave();
     return absl::OkStatus();
   }
@@ -252,7 +254,9 @@ class FakeBackend : public Backend {
   uint64_t table_version = 16;
   std::deque<FakeMember> members;  // references stay valid
   StatusView status_view;          // its counts come from the members
-  std::string warning_text;
+  core::Doubt doubt_now;
+  DataFolderState folder_state;
+  HandlerStats handler_stats;
   core::Awaited not_back;
   FakeUserEvents events;
   FakeHistory past{&events.later};
@@ -281,7 +285,7 @@ class FakeExchange : public Exchange {
     ++answers;
     answer = std::move(reply);
   }
-  void AnswerStream(std::string type, std::unique_ptr<ByteSource> stream) override {
+  void AnswerStream(std::string type, std::shared_ptr<ByteSource> stream) override {
     ++answers;
     content_type = std::move(type);
     source = std::move(stream);
@@ -323,7 +327,7 @@ class FakeExchange : public Exchange {
   std::optional<Reply> answer;
   int answers = 0;
   std::string content_type;
-  std::unique_ptr<ByteSource> source;
+  std::shared_ptr<ByteSource> source;
   int wakes = 0;
   bool vanished = false;
   std::vector<std::function<void()>> on_done;
@@ -332,15 +336,20 @@ class FakeExchange : public Exchange {
 // A service on a fake agent.
 struct ServiceHarness {
   explicit ServiceHarness(const Limits& limits = {})
-      : service(
-            &backend, &hub, Addresses{{"unix:/run/n1.sock"}}, limits, [this] { ++left; },
-            [this] { ++earlier; }) {}
+      : service(&backend, &hub, Addresses{{"unix:/run/n1.sock"}}, limits, [this] { ++earlier; }) {
+    service.context().on_left = [this] { ++left; };
+  }
+  // The service must outlive its streams.
+  ~ServiceHarness() {
+    for (const auto& stream : streams) stream->source.reset();
+  }
 
   using ExchangePtr = std::shared_ptr<FakeExchange>;
   // Whatever can be done at once is done.
   ExchangePtr Send(ExchangePtr exchange) {
     service.HandleRequest(exchange);
     Settle();
+    if (exchange->source != nullptr) streams.push_back(exchange);
     return exchange;
   }
   ExchangePtr Call(const std::string& method, const std::string& target,
@@ -350,6 +359,34 @@ struct ServiceHarness {
     return Send(exchange);
   }
   ExchangePtr Get(const std::string& target) { return Call("GET", target); }
+  ExchangePtr OpenEvents(const std::string& query = "", const std::string& last_event_id = "",
+                         Caller caller = Caller::kOwner,
+                         const std::string& accept = "application/jsonl") {
+    auto exchange = std::make_shared<FakeExchange>("GET", "/v1/events" + query);
+    exchange->sent.accept = accept;
+    exchange->sent.last_event_id = last_event_id;
+    exchange->sent.caller = caller;
+    return Send(exchange);
+  }
+  // The JSON lines that come at once or from disk. The first event of a stream is `hello`.
+  std::vector<Json> ReadEvents(const ExchangePtr& stream) {
+    std::string text = stream->Read();
+    while (!backend.events.later.empty()) {
+      backend.events.Run();
+      text += stream->Read();
+    }
+    std::vector<Json> events;
+    for (size_t at = 0; at < text.size(); at = text.find('\n', at) + 1) {
+      events.push_back(ParseJson(text.substr(at, text.find('\n', at) - at)).value());
+    }
+    return events;
+  }
+  static std::string Ids(const auto& events) {
+    std::string ids;
+    for (const Json& event : events)
+      ids += (ids.empty() ? "" : " ") + event["id"].get<std::string>();
+    return ids;
+  }
   // An event of the driver.
   void Emit(core::Event event) {
     if (event.version == 0) event.version = backend.table_version;
@@ -371,6 +408,7 @@ struct ServiceHarness {
   int left = 0;
   int earlier = 0;  // times the service asked to be looked at
   Service service;
+  std::vector<ExchangePtr> streams;
 };
 
 }  // namespace muster::api

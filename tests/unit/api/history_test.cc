@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include <span>
 #include <string>
 #include <vector>
 
@@ -18,9 +19,6 @@ class HistoryTest : public testing::Test, protected ServiceHarness {
     FakeMember& member = backend.AddMember("db-2");
     member.tags = {{"role", "db"}};
   }
-  ~HistoryTest() override {
-    if (stream_ != nullptr) stream_->source.reset();
-  }
   void Emit(core::EventType type) {
     core::Event event;
     event.type = type;
@@ -33,35 +31,14 @@ class HistoryTest : public testing::Test, protected ServiceHarness {
     event.batch = 7;
     ServiceHarness::Emit(event);
   }
-  std::string Ids(const std::string& query) {
-    std::string ids;
-    for (const Json& event : Get("/v1/history" + query)->body()) {
-      ids += (ids.empty() ? "" : " ") + event["id"].get<std::string>();
-    }
-    return ids;
-  }
+  std::string Listed(const std::string& query) { return Ids(Get("/v1/history" + query)->body()); }
   // The ids of a new stream, without `hello`.
   std::string StreamedIds(const std::string& query, const std::string& last_event_id = "") {
-    if (stream_ != nullptr) stream_->source.reset();
-    stream_ = std::make_shared<FakeExchange>("GET", "/v1/events" + query);
-    stream_->sent.last_event_id = last_event_id;
-    Send(stream_);
-    return MoreIds();
+    stream_ = OpenEvents(query, last_event_id);
+    const std::vector<Json> events = ReadEvents(stream_);
+    return Ids(std::span(events).subspan(1));
   }
-  std::string MoreIds() {
-    std::string text = stream_->Read();
-    while (!backend.events.later.empty()) {
-      Settle();
-      text += stream_->Read();
-    }
-    std::string ids;
-    for (size_t at = 0; (at = text.find("id: ", at)) != std::string::npos; ++at) {
-      const size_t end = text.find('\n', at);
-      if (text.compare(end, 13, "\nevent: hello") == 0) continue;
-      ids += (ids.empty() ? "" : " ") + text.substr(at + 4, end - at - 4);
-    }
-    return ids;
-  }
+  std::string MoreIds() { return Ids(ReadEvents(stream_)); }
   ExchangePtr stream_;
 };
 
@@ -88,7 +65,7 @@ TEST_F(HistoryTest, IsThereWithoutAnyReader) {
   EXPECT_EQ(events[2]["member"]["name"], "n1");
   EXPECT_EQ(events[2]["reason"], "the host restarted");
   EXPECT_EQ(events[2]["last_ran"], "1970-01-01T00:00:04.000Z");
-  EXPECT_EQ(Ids("?name=n1"), "3-3");
+  EXPECT_EQ(Listed("?name=n1"), "3-3");
 }
 
 TEST_F(HistoryTest, FindsByTimeTypeNameAndNumber) {
@@ -96,13 +73,13 @@ TEST_F(HistoryTest, FindsByTimeTypeNameAndNumber) {
     Emit(i % 2 == 0 ? core::EventType::kMemberFailed : core::EventType::kMemberReturned);
     backend.time += Duration::Seconds(10);  // 5 s, 15 s, 25 s, 35 s; now it is 45 s
   }
-  EXPECT_EQ(Ids(""), "3-1 3-2 3-3 3-4");
-  EXPECT_EQ(Ids("?since=21s"), "3-3 3-4");
-  EXPECT_EQ(Ids("?since=1970-01-01T00:00:15Z&until=20s"), "3-2 3-3");
-  EXPECT_EQ(Ids("?type=member.failed"), "3-1 3-3");
-  EXPECT_EQ(Ids("?limit=1"), "3-4") << "the newest ones";
-  EXPECT_EQ(Ids("?name=db-*&limit=2"), "3-3 3-4");
-  EXPECT_EQ(Ids("?name=web-*"), "");
+  EXPECT_EQ(Listed(""), "3-1 3-2 3-3 3-4");
+  EXPECT_EQ(Listed("?since=21s"), "3-3 3-4");
+  EXPECT_EQ(Listed("?since=1970-01-01T00:00:15Z&until=20s"), "3-2 3-3");
+  EXPECT_EQ(Listed("?type=member.failed"), "3-1 3-3");
+  EXPECT_EQ(Listed("?limit=1"), "3-4") << "the newest ones";
+  EXPECT_EQ(Listed("?name=db-*&limit=2"), "3-3 3-4");
+  EXPECT_EQ(Listed("?name=web-*"), "");
 }
 
 TEST_F(HistoryTest, WrongParametersAreNamed) {
@@ -143,7 +120,7 @@ TEST_F(HistoryTest, AStreamCanBeginInThePast) {
   EXPECT_EQ(Get("/v1/events?since=x")->status(), 400);
   EXPECT_EQ(Get("/v1/events?since=1h&cursor=web")->status(), 400);
   Advance(Limits().heartbeat);
-  EXPECT_EQ(stream_->Read(), ":\n\n") << "it also gets signs of life";
+  EXPECT_EQ(stream_->Read(), " ") << "it also gets signs of life";
 }
 
 TEST(EventText, ComesBackUnlessItIsDamaged) {

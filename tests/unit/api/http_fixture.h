@@ -108,7 +108,7 @@ class Http : public testing::Test {
   std::unique_ptr<RawClient> HoldService() {
     HttpAccess access;
     access.tokens = *Tokens::Parse("use 0123456789abcdef");
-    harness_->service.set_access(access);
+    harness_->service.context().access = access;
     auto program = Connect();
     loop_.RunClient([&] {
       program->Send(

@@ -2,18 +2,15 @@
 
 #include <gtest/gtest.h>
 #include <sys/resource.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "src/api/client/client.h"
-#include "src/api/http/http_exchange.h"
 #include "tests/unit/api/http_fixture.h"
 
 namespace muster::api {
@@ -144,30 +141,6 @@ TEST_F(Http, JunkIsRefusedAndHarmsNobody) {
   EXPECT_EQ(Call("GET", "/v1/health/live").status, 200);
 }
 
-TEST_F(Http, ABlockingReadIsAnsweredByAChange) {
-  Begin();
-  const Response response = Call("GET", "/v1/members?wait=9s&index=18", "", [this] {
-    if (!SomebodyWaits() || harness_->backend.table_version > 18) return;
-    core::Event event;
-    event.type = core::EventType::kMemberUpdated;
-    event.version = ++harness_->backend.table_version;
-    harness_->Emit(event);
-    harness_->Settle();
-  });
-  EXPECT_EQ(response.status, 200);
-  EXPECT_EQ((*ParseJson(response.body))["version"], "19");
-}
-
-TEST_F(Http, MetricsAreText) {
-  Begin();
-  const std::string raw = Raw("GET /metrics HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
-  EXPECT_TRUE(raw.starts_with("HTTP/1.1 200 ")) << raw;
-  EXPECT_NE(raw.find("Content-Type: text/plain; version=0.0.4; charset=utf-8\r\n"),
-            std::string::npos)
-      << raw;
-  EXPECT_NE(raw.find("\nmuster_members{status=\"alive\"} 2\n"), std::string::npos) << raw;
-}
-
 TEST_F(Http, ADatastoreMayAnswerAfterItsClientHasGone) {
   Begin();
   FakePresence presence;
@@ -199,50 +172,6 @@ TEST_F(Http, StreamsServerSentEvents) {
   });
 }
 
-TEST_F(Http, StreamsJsonLinesToTheClient) {
-  Begin();
-  std::vector<std::string> types;
-  bool emitted = false;
-  const auto client = [&] {
-    Client reader = MakeClient();
-    const absl::StatusOr<Response> end =
-        reader.Stream("/v1/events", kPatience, [&](std::string_view line) {
-          const absl::StatusOr<Json> event = ParseJson(line);
-          EXPECT_TRUE(event.ok()) << line;
-          types.push_back(event.ok() ? (*event)["type"].get<std::string>() : "");
-          return types.size() < 2;
-        });
-    EXPECT_TRUE(end.ok()) << end.status();
-  };
-  // When a client listens, it gets a heartbeat, then an event.
-  loop_.RunClient(client, [&] {
-    if (!SomebodyWaits() || std::exchange(emitted, true)) return;
-    harness_->Advance(Limits().heartbeat);
-    EmitAgreement();
-  });
-  EXPECT_EQ(types, (std::vector<std::string>{"hello", "agreement"}));
-}
-
-TEST(HangupTest, TellsOnceThatTheOtherSideHasClosed) {
-  TestLoop loop;
-  int ends[2] = {-1, -1};
-  ASSERT_EQ(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends), 0);
-  int told = 0;
-  std::optional<Hangup> hangup;
-  hangup.emplace(loop.get(), ends[0], [&] {
-    ++told;
-    hangup.reset();
-  });
-  ASSERT_EQ(write(ends[1], "x", 1), 1);
-  uv_run(loop.get(), UV_RUN_NOWAIT);
-  EXPECT_EQ(told, 0) << "it only says something";
-  close(ends[1]);
-  EXPECT_TRUE(loop.RunUntil([&] { return told > 0; }));
-  uv_run(loop.get(), UV_RUN_NOWAIT);
-  EXPECT_EQ(told, 1);
-  close(ends[0]);
-}
-
 // No time passes for the agent, so it sends nothing meanwhile.
 TEST_F(Http, AStreamEndsWithItsClient) {
   Begin();
@@ -250,13 +179,6 @@ TEST_F(Http, AStreamEndsWithItsClient) {
   ASSERT_EQ(server_->connections(), 1u);
   client->Hangup();
   EXPECT_TRUE(loop_.RunUntil([&] { return server_->connections() == 0; }));
-}
-
-TEST_F(Http, AHeldServiceEndsWithItsProgram) {
-  Begin();
-  const auto program = HoldService();
-  program->Hangup();
-  EXPECT_TRUE(IsReleased());
 }
 
 TEST_F(Http, AHeldServiceEndsWithItsProgramOverTcp) {

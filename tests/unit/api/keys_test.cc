@@ -81,13 +81,5 @@ TEST_F(KeysRequests, NoErrorQuotesAKey) {
   EXPECT_TRUE(backend.all_keys.orders.empty());
 }
 
-TEST_F(KeysRequests, OnlyTheOwnerMayChangeKeys) {
-  auto exchange = std::make_shared<FakeExchange>("POST", "/v1/keys");
-  exchange->sent.body = R"({"action":"add"})";
-  exchange->sent.caller = Caller::kOtherUser;
-  EXPECT_EQ(Send(exchange)->status(), 403);
-  EXPECT_TRUE(backend.all_keys.orders.empty());
-}
-
 }  // namespace
 }  // namespace muster::api

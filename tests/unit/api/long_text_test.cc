@@ -1,4 +1,4 @@
-#include "src/api/common/long_text.h"
+#include "src/api/http/long_text.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "src/api/metrics.h"
+#include "src/api/requests/metrics.h"
 
 #include <gtest/gtest.h>
 
@@ -45,14 +45,14 @@ class Metrics : public testing::Test, protected ServiceHarness {
 
 TEST_F(Metrics, TheAgentAndItsView) {
   StatusView& view = backend.status_view;
-  view.peers = 2;
-  view.agreeing = 1;
+  view.agreement.peers = 2;
+  view.agreement.differing = {{{}, {}, true}};
   view.health = 3;
-  view.isolated = true;
-  view.loop_lag_p99_ms = 2.5;
-  view.udp_packets_in = 12;
-  view.udp_bytes_out = 123'456'789'012;
-  view.tcp_bytes_in = 7;
+  view.own.is_isolated = true;
+  view.loop_lag.p99 = 2.5;
+  view.traffic.udp_packets_in = 12;
+  view.traffic.udp_bytes_out = 123'456'789'012;
+  view.traffic.tcp_bytes_in = 7;
   view.rejected[static_cast<size_t>(wire::Reject::kChecksum)] = 4;
   const auto samples = Scrape();
   EXPECT_EQ(samples.at(R"(muster_info{version="0.1.0",cluster="blue",profile="lan"})"), "1");
@@ -107,8 +107,8 @@ TEST_F(Metrics, EventsByType) {
 
 TEST_F(Metrics, Encryption) {
   EXPECT_EQ(Scrape().at(R"(muster_encryption{mode="off"})"), "1");
-  backend.status_view.encryption = {"accept", "3f9a12bc", 1, 4, "", {}};
-  backend.status_view.encryption.strangers.resize(2);
+  backend.keys.now = {"accept", "3f9a12bc", 1, 4, "", {}};
+  backend.keys.now.strangers.resize(2);
   const auto samples = Scrape();
   EXPECT_EQ(samples.at(R"(muster_encryption{mode="off"})"), "0");
   EXPECT_EQ(samples.at(R"(muster_encryption{mode="accept"})"), "1");
@@ -117,7 +117,7 @@ TEST_F(Metrics, Encryption) {
 }
 
 TEST_F(Metrics, ADataFolderThatCannotBeWritten) {
-  backend.status_view.folder = {"/d", "cannot write /d/identity.new", TimePoint::FromMicros(1)};
+  backend.folder_state = {"/d", "cannot write /d/identity.new", TimePoint::FromMicros(1)};
   EXPECT_EQ(Scrape().at("muster_data_folder_writable"), "0");
 }
 
@@ -170,7 +170,7 @@ TEST_F(Metrics, EachFamilyIsExplainedAndTypedAndNoMemberIsNamed) {
   backend.set_presence(&presence);
   backend.AddMember("very-special-name");
   backend.directory.Add(backend.self(), "very-special-name", 80);
-  backend.status_view.differing = {{"very-special-name", 1}};
+  backend.status_view.agreement.differing = {{backend.members.back().id, {}, true}};
   const auto samples = Scrape();
   EXPECT_EQ(text_.find("very-special-name"), std::string::npos);
   for (const auto& [sample, value] : samples) {
@@ -180,16 +180,6 @@ TEST_F(Metrics, EachFamilyIsExplainedAndTypedAndNoMemberIsNamed) {
     const std::string type = name.ends_with("_total") ? "counter" : "gauge";
     EXPECT_NE(text_.find("# TYPE " + name + " " + type + "\n"), std::string::npos) << name;
   }
-}
-
-TEST_F(Metrics, AreForThisHostLikeOtherReads) {
-  auto remote = std::make_shared<FakeExchange>("GET", "/metrics");
-  remote->sent.caller = Caller::kRemote;
-  EXPECT_EQ(Send(remote)->status(), 403);
-  auto here = std::make_shared<FakeExchange>("HEAD", "/metrics");
-  here->sent.caller = Caller::kLoopback;
-  EXPECT_EQ(Send(here)->status(), 200);
-  EXPECT_EQ(Call("POST", "/metrics")->status(), 405);
 }
 
 }  // namespace

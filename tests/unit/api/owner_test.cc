@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "src/api/context/candidate_log.h"
+#include "src/api/context/change_logs.h"
 #include "src/api/services/rendezvous.h"
 #include "tests/unit/api/fakes.h"
 
@@ -91,8 +91,8 @@ class Owner : public testing::Test, protected ServiceHarness {
 };
 
 TEST_F(Owner, IsOneOfTheMembersThatAreUp) {
-  backend.status_view.peers = 2;
-  backend.status_view.agreeing = 1;
+  backend.status_view.agreement.peers = 2;
+  backend.status_view.agreement.differing = {{{}, {}, true}};
   const Json answer = Ask("user%2F17");
   EXPECT_EQ(answer["key"], "user/17");
   EXPECT_EQ(answer["candidates"], 2);
@@ -107,8 +107,8 @@ TEST_F(Owner, IsOneOfTheMembersThatAreUp) {
   const Json nobody = Ask("x?tag=role=cache");
   EXPECT_EQ(nobody["member"], nullptr);
   EXPECT_EQ(nobody["candidates"], 0);
-  backend.warning_text = "cut off";
-  EXPECT_EQ(Ask("x")["warning"], "cut off");
+  backend.doubt_now = {"cut off", "wait", {}};
+  EXPECT_EQ(Ask("x")["warning"], "cut off; wait");
   EXPECT_EQ(Get("/v1/owner/x?tag==")->status(), 400);
 }
 

@@ -2,8 +2,8 @@
 
 #include <string>
 
-#include "src/api/common/request_target.h"
-#include "src/api/filter.h"
+#include "src/api/http/request_target.h"
+#include "src/api/offer/filter.h"
 #include "src/api/offer/lookup.h"
 #include "src/api/offer/pattern.h"
 #include "src/api/schema/json.h"
@@ -86,7 +86,7 @@ TEST(RequestTarget, ParametersHaveALimit) {
 class Filter : public testing::Test {
  protected:
   absl::StatusOr<MemberFilter> Parse(const std::string& query) {
-    return MemberFilter::Parse(*RequestTarget::Parse("/?" + query));
+    return MemberFilter::Parse(RequestTarget::Parse("/?" + query)->query);
   }
   // Names of the matching members, without separator.
   std::string Names(const std::string& query) {
@@ -153,7 +153,7 @@ TEST_F(Filter, LimitAndCursor) {
   for (const char* bad : {"limit=0", "limit=100001", "limit=-1", "limit=x", "limit="}) {
     EXPECT_FALSE(Parse(bad).ok()) << bad;
   }
-  const std::string cursor = MemberFilter::CursorAfter(backend_.member(2));
+  const std::string cursor = MemberFilter::CursorAfter(backend_.view(2));
   EXPECT_EQ(Names("cursor=" + cursor), "b c n1 ");
   backend_.members.erase(backend_.members.begin() + 2);
   EXPECT_EQ(Names("cursor=" + cursor), "b c n1 ") << "the member that it names may be gone";

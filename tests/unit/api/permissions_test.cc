@@ -6,7 +6,8 @@
 #include <vector>
 
 #include "absl/strings/str_replace.h"
-#include "src/api/routes.h"
+#include "src/api/http/rights.h"
+#include "src/api/requests/routes.h"
 #include "tests/unit/api/fakes.h"
 
 namespace muster::api {
@@ -90,9 +91,9 @@ TEST(Permissions, EachRouteAnswersExactlyTheCallersWithItsRight) {
     EXPECT_EQ(RightName(route.right), RightName(needed->second)) << name;
     for (const auto& [request, right] : callers) {
       ServiceHarness harness;
-      harness.service.set_access(AccessWith(FreeReads::kHost));
-      harness.service.set_on_reload([](const Reloaded&) {});
-      harness.service.set_on_restart([](const ProgramTried&) {});
+      harness.service.context().access = AccessWith(FreeReads::kHost);
+      harness.service.context().on_reload = [](const Reloaded&) {};
+      harness.service.context().on_restart = [](const ProgramTried&) {};
       harness.backend.AddMember("n2");
       const auto exchange = std::make_shared<FakeExchange>("", "");
       exchange->sent = request;

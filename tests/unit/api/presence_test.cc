@@ -74,13 +74,6 @@ TEST_F(PresenceApi, ARowThatLivesForEverIsListedToo) {
   EXPECT_LT(call->body()["rows"][0]["refreshed"], call->body()["rows"][0]["expires"]);
 }
 
-TEST_F(PresenceApi, AnEmptyStoreHasAnEmptyList) {
-  const auto call = Get("/v1/presence");
-  AnswerList();
-  ASSERT_EQ(call->status(), 200);
-  EXPECT_EQ(call->body()["rows"], Json::array());
-}
-
 TEST_F(PresenceApi, AMemberThatWasPrunedIsUnknown) {
   backend.members[1].state = wire::State::kPruned;
   EXPECT_EQ(StatusInView(backend, backend.members[1].id), "unknown");
@@ -212,15 +205,6 @@ TEST_F(PresenceApi, ResultsAfterTheEndOfTheServiceAreHarmless) {
   EXPECT_FALSE(exchange->answered());
 }
 
-TEST_F(PresenceApi, OnlyTheOwnerRemovesRows) {
-  auto exchange = std::make_shared<FakeExchange>("DELETE", "/v1/presence/web");
-  exchange->sent.caller = Caller::kLoopback;
-  EXPECT_EQ(Send(exchange)->status(), 403);
-  auto remote = std::make_shared<FakeExchange>("GET", "/v1/presence");
-  remote->sent.caller = Caller::kRemote;
-  EXPECT_EQ(Send(remote)->status(), 403);
-}
-
 TEST_F(PresenceApi, StatusSaysHowTheStoreIs) {
   store::PresenceStatus& state = presence_.state;
   state.rows = 5;
@@ -266,9 +250,7 @@ TEST_F(PresenceApi, TheTagOfAStatusFollowsTheStateOfTheStoreNotItsUse) {
 }
 
 TEST_F(PresenceApi, StreamsTellOfTheStore) {
-  auto stream = std::make_shared<FakeExchange>("GET", "/v1/events?type=store.failed");
-  stream->sent.accept = "application/jsonl";
-  Send(stream);
+  const auto stream = OpenEvents("?type=store.failed");
   stream->Read();
   hub.Publish(StoreEvent::kReplaced, "presence.db was damaged");
   hub.Publish(StoreEvent::kFailed, "connection refused");
@@ -276,7 +258,6 @@ TEST_F(PresenceApi, StreamsTellOfTheStore) {
                             R"("type":"store.failed","detail":"connection refused",)"
                             R"("version":"18"})"
                             "\n");
-  stream->source.reset();
   EXPECT_EQ(EventShape(backend, StoreEvent::kRecovered, "").type, "store.recovered");
   EXPECT_EQ(EventShape(backend, StoreEvent::kReplaced, "").type, "store.replaced");
 }

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "src/api/offer/shapes.h"
+#include "src/api/offer/standing.h"
 #include "tests/unit/api/fakes.h"
 
 namespace muster::api {
@@ -116,7 +116,7 @@ TEST_F(Reads, MeasuredValuesDoNotChangeTheTag) {
   const std::string members = Get("/v1/members")->answer->etag;
   const std::string status = Get("/v1/status")->answer->etag;
   backend.members[1].rtt = Duration::Micros(101);
-  backend.status_view.udp_bytes_in = 5;
+  backend.status_view.traffic.udp_bytes_in = 5;
   EXPECT_EQ(Get("/v1/members")->answer->etag, members);
   EXPECT_EQ(Get("/v1/status")->answer->etag, status);
 }
@@ -202,7 +202,7 @@ TEST_F(Reads, HealthTellsWhyItIsNotReady) {
   EXPECT_EQ(ready->status(), 200);
   EXPECT_EQ(DumpJson(ready->body()), R"({"ready":true,"reasons":[],"warnings":[]})");
   backend.status_view.join = core::JoinState::kJoining;
-  backend.status_view.leaving = true;
+  backend.status_view.own.is_leaving = true;
   ready = Get("/v1/health/ready");
   EXPECT_EQ(ready->status(), 503);
   EXPECT_EQ(DumpJson(ready->body()),
@@ -212,8 +212,8 @@ TEST_F(Reads, HealthTellsWhyItIsNotReady) {
 // If it were not ready, the last host that is up would lose its users.
 TEST_F(Reads, ALoneSurvivorStaysReady) {
   backend.status_view.join = core::JoinState::kJoined;
-  backend.status_view.isolated = true;
-  backend.status_view.probation = true;
+  backend.status_view.own.is_isolated = true;
+  backend.status_view.own.is_on_probation = true;
   backend.AddMember("n2").state = wire::State::kFailed;
   const auto ready = Get("/v1/health/ready");
   EXPECT_EQ(ready->status(), 200);
@@ -225,10 +225,10 @@ TEST(MinMembers, FewerAreNotReady) {
   FakeBackend backend({"0.1.0", "lan", TimePoint(), 3});
   backend.AddMember("n2").state = wire::State::kSuspect;
   FakeMember& third = backend.AddMember("n3");
-  EXPECT_TRUE(ReasonsNotReady(backend, backend.status()).empty());
+  EXPECT_TRUE(Readiness(backend, backend.status()).reasons.empty());
   for (const wire::State gone : {wire::State::kFailed, wire::State::kLeaving, wire::State::kLeft}) {
     third.state = gone;
-    EXPECT_EQ(ReasonsNotReady(backend, backend.status()),
+    EXPECT_EQ(Readiness(backend, backend.status()).reasons,
               std::vector<std::string>{"2 of 3 members"});
   }
 }

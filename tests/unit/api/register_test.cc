@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "src/api/context/holds.h"
+#include "src/api/context/stream.h"
 #include "tests/unit/api/fakes.h"
 
 namespace muster::api {
@@ -12,15 +12,11 @@ namespace {
 // Programs of this host.
 class Register : public testing::Test, protected ServiceHarness {
  protected:
-  ~Register() override {
-    for (const ExchangePtr& exchange : open_) exchange->source.reset();
-  }
   ExchangePtr Put(const std::string& target, const std::string& body = "") {
     return Call("PUT", "/v1/services/" + target, body);
   }
   ExchangePtr Hold(const std::string& target, const std::string& body = "") {
-    open_.push_back(Put(target + "?hold=1", body));
-    return open_.back();
+    return Put(target + "?hold=1", body);
   }
   const ServiceInstance* Find(const std::string& name) const {
     for (const ServiceInstance& each : backend.directory.services) {
@@ -28,8 +24,6 @@ class Register : public testing::Test, protected ServiceHarness {
     }
     return nullptr;
   }
-
-  std::vector<ExchangePtr> open_;
 };
 
 TEST_F(Register, AProgramIsRegistered) {
@@ -103,6 +97,22 @@ TEST_F(Register, AHeldServiceLivesAsLongAsItsClient) {
   EXPECT_EQ(Find("api")->reason, "the program is gone");
 }
 
+TEST_F(Register, AProgramThatWantsNoticesGetsThemAlsoIfItComesLate) {
+  const auto wants = Put("api:1?hold=1&notices=1");
+  const auto other = Hold("api:2");
+  wants->Read();
+  other->Read();
+  core::Event event;
+  event.type = core::EventType::kIsolationLasts;
+  Emit(event);
+  EXPECT_EQ(wants->Read(), "{\"notice\":\"isolated\"}\n");
+  EXPECT_EQ(other->Read(), "");
+  EXPECT_EQ(ReadEvents(Put("api:3?hold=1&notices=1")).size(), 2u);
+  event.type = core::EventType::kSelfIsolated;  // with the value 0: it has ended
+  Emit(event);
+  EXPECT_EQ(ReadEvents(Put("api:4?hold=1&notices=1")).size(), 1u);
+}
+
 TEST_F(Register, NewsOfAProgramThatIsGoneChangeNothing) {
   const auto program = Hold("api:9000");
   EXPECT_EQ(Put("api:9000?update=1", R"({"status":"draining"})")->status(), 200);
@@ -144,8 +154,7 @@ TEST_F(Register, HoldersHaveTheirOwnLimit) {
   EXPECT_EQ(Put("api:9000")->status(), 200);
   const auto stream = Get("/v1/events");
   EXPECT_EQ(stream->content_type, "text/event-stream") << "event streams have another limit";
-  stream->source.reset();
-  open_[0]->source.reset();
+  streams[0]->source.reset();
   EXPECT_EQ(Hold("api:9000")->status(), 0) << "there is room again";
 }
 

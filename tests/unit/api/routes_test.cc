@@ -1,4 +1,4 @@
-#include "src/api/routes.h"
+#include "src/api/requests/routes.h"
 
 #include <gtest/gtest.h>
 

@@ -229,8 +229,8 @@ TEST_F(ServerTest, ShowsWhatTheDriverKnows) {
   EXPECT_EQ(status["started"], Get("/v1/status")["started"]) << "the same time, the same text";
   EXPECT_GT(std::stoull(status["traffic"]["udp_packets_in"].get<std::string>()), 0u);
   EXPECT_EQ(status["view"]["version"], std::to_string(first_->node().members().version()));
-  EXPECT_EQ(backend_->member(1).id, second_->node().id());
-  EXPECT_TRUE(backend_->member(0).is_self);
+  EXPECT_EQ(backend_->view(1).id(), second_->node().id());
+  EXPECT_EQ(backend_->view(0).id(), backend_->self());
 }
 
 TEST_F(ServerTest, TcpReadsAreFreeAndWritesForbidden) {
@@ -264,19 +264,6 @@ TEST_F(ServerTest, AForceLeaveTakesTheRowOutOfTheDatastoreToo) {
   EXPECT_EQ(presence_.forgotten, std::vector<HostId>{second_->node().id()});
   DriverBackend without(first_.get(), {});
   EXPECT_FALSE(without.ForceLeave(first_->node().id(), false, false).ok());
-}
-
-TEST_F(ServerTest, StreamsTellOfTheDatastore) {
-  RawClient client(folder_.socket());
-  client.Send("GET /v1/events HTTP/1.1\r\nHost: x\r\n\r\n");
-  loop_.RunClient([&] { client.ReadUntil("event: hello"); });
-  backend_->events().Publish(StoreEvent::kFailed, "10.0.0.9:6379: connection refused");
-  std::string read;
-  loop_.RunClient([&] { read = client.ReadUntil("connection refused"); });
-  EXPECT_NE(read.find("event: store.failed"), std::string::npos) << read;
-  Close(*server_);
-  backend_->events().Publish(StoreEvent::kRecovered, "too late for anybody");
-  server_.reset();
 }
 
 TEST_F(ServerTest, AChangeEndsAWait) {

@@ -2,8 +2,8 @@
 
 #include <string>
 
-#include "src/api/common/service_filter.h"
-#include "src/api/context/reading.h"
+#include "src/api/context/call.h"
+#include "src/api/offer/filter.h"
 #include "tests/unit/api/fakes.h"
 
 namespace muster::api {
@@ -61,10 +61,10 @@ TEST_F(ServiceLists, TheListSaysWhereTheyAreAndHow) {
   EXPECT_EQ(body["services"][2]["reason"], "exit code 1");
   EXPECT_FALSE(body.contains("warning"));
   EXPECT_EQ(body["version"], call->answer->version);
-  backend.warning_text = "cut off";
+  backend.doubt_now = {"cut off", "wait", {}};
   const auto doubtful = Get("/v1/services");
-  EXPECT_EQ(doubtful->warning, "cut off");
-  EXPECT_EQ(doubtful->body()["warning"], "cut off");
+  EXPECT_EQ(doubtful->warning, "cut off; wait");
+  EXPECT_EQ(doubtful->body()["warning"], "cut off; wait");
 }
 
 TEST_F(ServiceLists, SelectorsAreThoseOfMembers) {
@@ -99,10 +99,10 @@ TEST_F(ServiceLists, AReadWaitsForTheNextChange) {
   Emit(event);
   Settle();
   EXPECT_FALSE(call->answered()) << "only members have changed";
-  backend.warning_text = "cut off";
+  backend.doubt_now = {"cut off", "wait", {}};
   Announce(ServiceStatus::kUp);
   ASSERT_EQ(call->status(), 200);
-  EXPECT_EQ(call->warning, "cut off") << "as it is now";
+  EXPECT_EQ(call->warning, "cut off; wait") << "as it is now";
   EXPECT_EQ(std::stoull(call->answer->version), std::stoull(version) + 1);
   EXPECT_EQ(
       Get("/v1/services?wait=30s&index=" + std::to_string(backend.directory.version_now))->status(),
@@ -154,16 +154,16 @@ TEST(PrometheusLabels, TagsThatDifferOnlyInAMarkKeepTheirValues) {
 
 // After an error, Prometheus keeps the targets that it has.
 TEST_F(ServiceLists, ADoubtNeverEmptiesTheListOfPrometheus) {
-  backend.warning_text = "more than half of the members failed at once";
+  backend.doubt_now = {"more than half of the members failed at once", "wait", {}};
   const auto call = Get("/v1/sd/prometheus?service=mail");
   EXPECT_EQ(call->status(), 503);
-  EXPECT_EQ(call->message(), backend.warning_text);
+  EXPECT_EQ(call->message(), backend.warning());
   backend.directory.kept_now = {
       {{"mail", 25, ServiceStatus::kUp, "", {}, {}}, "n9", *Address::Parse("10.0.0.9"), true}};
   EXPECT_EQ(Get("/v1/sd/prometheus?service=mail")->body()[0]["targets"][0], "10.0.0.9:25");
   EXPECT_EQ(Get("/v1/services?name=mail")->body()["kept"][0]["reason"], kServerAccepts);
   EXPECT_EQ(Get("/v1/services?name=web")->body()["kept"], Json::array());
-  backend.warning_text = "";
+  backend.doubt_now = {};
   backend.directory.is_complete_now = false;
   EXPECT_EQ(Get("/v1/sd/prometheus?service=web")->status(), 503);
   EXPECT_EQ(Get("/v1/services")->body()["warning"],
@@ -171,10 +171,8 @@ TEST_F(ServiceLists, ADoubtNeverEmptiesTheListOfPrometheus) {
 }
 
 TEST_F(ServiceLists, StreamsAndTheHistoryTellOfChanges) {
-  const auto stream =
-      std::make_shared<FakeExchange>("GET", "/v1/events?type=service.down&name=web");
-  stream->sent.accept = "application/jsonl";
-  Send(stream)->Read();
+  const auto stream = OpenEvents("?type=service.down&name=web");
+  stream->Read();
   Announce(ServiceStatus::kDown);  // it is up now
   EXPECT_EQ(stream->Read(), "");
   ServiceInstance& web = backend.directory.services[0];
@@ -190,7 +188,6 @@ TEST_F(ServiceLists, StreamsAndTheHistoryTellOfChanges) {
   EXPECT_EQ(event["to"], "down");
   EXPECT_EQ(event["reason"], "exit code 1");
   EXPECT_EQ(event["version"], std::to_string(ServicesVersion(backend)));
-  stream->source.reset();
   // Also by the name of the member.
   for (const std::string query :
        {"type=service.down&limit=1", "name=web&limit=1", "name=n1&limit=1"}) {

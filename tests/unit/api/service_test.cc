@@ -1,10 +1,10 @@
-#include "src/api/service.h"
+#include "src/api/requests/service.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "src/api/context/api_context.h"
+#include "src/api/http/exchange.h"
 #include "tests/unit/api/fakes.h"
 
 namespace muster::api {
@@ -39,6 +39,14 @@ TEST_F(ServiceTest, OtherMethodsAreToldWhichToUse) {
 TEST_F(ServiceTest, HeadIsAGet) {
   EXPECT_EQ(Call("HEAD", "/v1/members")->status(), 200);
   EXPECT_EQ(Call("HEAD", "/v1/members/web-9")->status(), 404);
+}
+
+TEST(Replies, AnErrorHasAHintIfThereIsOne) {
+  EXPECT_EQ(MakeError("not_found", "no member named 'web-9'", "muster members").body,
+            R"({"error":{"code":"not_found","message":"no member named 'web-9'",)"
+            R"("hint":"muster members"}})"
+            "\n");
+  EXPECT_FALSE((*ParseJson(std::string(MakeError("busy", "x").body)))["error"].contains("hint"));
 }
 
 TEST(Replies, CodesHaveTheirStatus) {

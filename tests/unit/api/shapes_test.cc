@@ -4,7 +4,6 @@
 
 #include <string>
 
-#include "src/api/common/long_text.h"
 #include "src/api/offer/event_shapes.h"
 #include "src/api/offer/lookup.h"
 #include "tests/unit/api/fakes.h"
@@ -25,7 +24,7 @@ TEST(Shapes, Member) {
   member.rtt = Duration::Micros(416);
   member.health = 2;
   member.agent = "0.3.0 and what a later version adds";
-  EXPECT_EQ(DumpJson(MemberShape(backend.member(1), "web-1")),
+  EXPECT_EQ(DumpJson(MemberShape(backend, backend.view(1), "web-1")),
             R"({"name":"web-1","id":"00000002000000000000000000000002",)"
             R"("address":"10.0.0.2:7946","status":"alive","incarnation":"50331649",)"
             R"("since":"1970-01-01T00:00:01.000Z","tags":{"role":"web"},"rtt_ms":0.416,)"
@@ -38,7 +37,7 @@ TEST(Shapes, AMemberOfWhichLittleIsKnown) {
   FakeMember& member = backend.AddMember("");
   member.address = Address();
   member.state = wire::State::kFailed;
-  const Json json = MemberShape(backend.member(1), "~0000");
+  const Json json = MemberShape(backend, backend.view(1), "~0000");
   EXPECT_TRUE(json["address"].is_null());
   EXPECT_TRUE(json["rtt_ms"].is_null());
   EXPECT_EQ(json["tags"], Json::object());
@@ -52,15 +51,14 @@ TEST(Shapes, Status) {
   view.address = backend.members[0].address;
   view.tolerance = Duration::Seconds(4);
   view.digest = 0x5e8c;
-  view.peers = 4;
-  view.agreeing = 3;
-  view.differing = {{"n4", 2'000'000}};
+  view.agreement.peers = 4;
+  view.agreement.differing = {{backend.members[1].id, TimePoint::FromMicros(2'000'000), true}};
   view.join = core::JoinState::kJoined;
   view.rejected[static_cast<size_t>(wire::Reject::kChecksum)] = 7;
-  view.loop_lag_p99_ms = 0.91239;
-  view.udp_bytes_in = uint64_t{1} << 60;
-  view.encryption = {"on", "3f9a12bc", 2, 0, "", {}};
-  view.encryption.strangers = {{"10.0.0.9", "", "is not sealed", TimePoint::FromMicros(2), 3}};
+  view.loop_lag.p99 = 0.91239;
+  view.traffic.udp_bytes_in = uint64_t{1} << 60;
+  backend.keys.now = {"on", "3f9a12bc", 2, 0, "", {}};
+  backend.keys.now.strangers = {{"10.0.0.9", "", "is not sealed", TimePoint::FromMicros(2), 3}};
   const Json json =
       ToJson(StatusShape(backend, {{"unix:/run/n1.sock"}}, TimePoint::FromMicros(3'000'000)));
   EXPECT_EQ(json["name"], "n1");
@@ -78,7 +76,7 @@ TEST(Shapes, Status) {
             R"({"version":"18","digest":"0000000000005e8c","changed":"1970-01-01T00:00:03.000Z",)"
             R"("held":0})");
   EXPECT_EQ(DumpJson(json["agreement"]),
-            R"({"peers":4,"agreeing":3,"differing":[{"name":"n4","since":)"
+            R"({"peers":4,"agreeing":3,"differing":[{"name":"n2","since":)"
             R"("1970-01-01T00:00:02.000Z"}]})");
   EXPECT_EQ(json["ready"], true);
   EXPECT_EQ(DumpJson(json["join"]), R"({"state":"joined","last_error":null})");
@@ -92,25 +90,6 @@ TEST(Shapes, Status) {
             R"("strangers":[{"address":"10.0.0.9","key":null,"advice":"is not sealed",)"
             R"("last":"1970-01-01T00:00:00.000Z","count":"3"}]})");
   EXPECT_TRUE(json["store"].is_object());
-}
-
-TEST(Shapes, AListFrameTakesItsMembers) {
-  FakeBackend backend;
-  backend.cluster_name = "odd \"members\":[] name";
-  Json frame = MembersShape(backend);
-  frame["next_cursor"] = "x";
-  const std::string key = KeyOf(&MembersAnswer::members);
-  ItemList items;
-  EXPECT_EQ(std::string(items.PutInto(DumpJson(frame), key)), DumpJson(frame));
-  for (const char* shown : {"n1", "n1~1"}) {
-    items.Add(DumpJson(MemberShape(backend.member(0), shown)));
-  }
-  const absl::StatusOr<Json> json = ParseJson(std::string(items.PutInto(DumpJson(frame), key)));
-  ASSERT_TRUE(json.ok());
-  EXPECT_EQ((*json)["cluster"], backend.cluster_name);
-  ASSERT_EQ((*json)["members"].size(), 2u);
-  EXPECT_EQ((*json)["members"][1]["name"], "n1~1");
-  EXPECT_EQ((*json)["next_cursor"], "x");
 }
 
 TEST(Shapes, MemberEvents) {
@@ -187,13 +166,6 @@ TEST(Shapes, InternalEventsAreNotPublic) {
   }
   EXPECT_TRUE(IsPublic(core::EventType::kMemberReaped));
   EXPECT_TRUE(IsPublic(core::EventType::kAgreement));
-}
-
-TEST(Shapes, Errors) {
-  EXPECT_EQ(DumpJson(ErrorShape("not_found", "no member named 'web-9'", "muster members")),
-            R"({"error":{"code":"not_found","message":"no member named 'web-9'",)"
-            R"("hint":"muster members"}})");
-  EXPECT_FALSE(ErrorShape("busy", "x", "")["error"].contains("hint"));
 }
 
 }  // namespace

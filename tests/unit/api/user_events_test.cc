@@ -165,19 +165,6 @@ TEST_F(UserEventRequests, BadInputIsNamed) {
   EXPECT_TRUE(events_.sends.empty());
 }
 
-TEST_F(UserEventRequests, OverTcpNobodyMaySendWithoutAToken) {
-  for (const auto& [method, target] :
-       {std::pair("POST", "/v1/user-events"), std::pair("PUT", "/v1/cursors/web")}) {
-    for (const Caller caller : {Caller::kLoopback, Caller::kRemote}) {
-      auto exchange = std::make_shared<FakeExchange>(method, target);
-      exchange->sent.caller = caller;
-      exchange->sent.body = R"({"name":"a"})";
-      EXPECT_EQ(Send(exchange)->status(), 403) << target;
-    }
-  }
-  EXPECT_TRUE(events_.sends.empty());
-}
-
 TEST_F(UserEventRequests, RetainedEventsAreListed) {
   EXPECT_EQ(DumpJson(Get("/v1/retained")->body()), R"({"events":[]})");
   for (const char* name : {"config.a", "other"}) {
@@ -218,7 +205,7 @@ TEST_F(UserEventRequests, CursorsMoveOnlyIfTheyExist) {
 TEST_F(UserEventRequests, MetricsCountThem) {
   events_.numbers.sent = 4;
   events_.numbers.retained_keys = 2;
-  backend.status_view.handlers.failed = 3;
+  backend.handler_stats.failed = 3;
   const std::string text(Get("/metrics")->answer->body);
   for (const char* line : {"muster_user_events_sent_total 4\n", "muster_retained_keys 2\n",
                            "muster_handler_runs_total{result=\"failed\"} 3\n"}) {

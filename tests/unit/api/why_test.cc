@@ -1,11 +1,9 @@
-#include "src/api/findings/why.h"
-
 #include <gtest/gtest.h>
 
 #include <string>
 #include <utility>
 
-#include "src/api/context/verdict_log.h"
+#include "src/api/context/change_logs.h"
 #include "src/core/common/evidence.h"
 #include "tests/unit/api/fakes.h"
 
@@ -114,6 +112,25 @@ TEST_F(WhyRequests, KnowsTheVerdictsOfEarlierRunsAndThoseOfThisOneOnce) {
             R"({"time":"1970-01-01T00:00:05.000Z","type":"member.failed","by":["n3"],)"
             R"("reason":"process frozen","unconfirmed":false})");
   EXPECT_FALSE(why.contains("history_error"));
+}
+
+TEST_F(WhyRequests, TellsTheLastVerdictOnAMemberThatIsNotBack) {
+  Tell(core::EventType::kMemberSuspected, 2, Reason::kNoAnswer);
+  Tell(core::EventType::kMemberFailed, 2, Reason::kProcessGone);
+  wire::Update awaited;
+  awaited.id = IdOf(4);
+  awaited.attributes = backend.view(3).attributes();
+  backend.not_back.members = {&awaited};
+  backend.members.pop_back();
+  const std::string words = "'n4' was a member before this agent's restart, and is not back yet";
+  EXPECT_EQ(Get("/v1/members/n4/why")->message(), words) << "earlier runs have no verdict";
+  for (StreamEvent& event : backend.past.events) event.time_us = 500'000;
+  const ExchangePtr sent = Get("/v1/members/n4/why");
+  EXPECT_EQ(sent->status(), 404);
+  EXPECT_EQ(
+      sent->message(),
+      words +
+          "; the last verdict was member.failed at 1970-01-01T00:00:05.000Z by n2: process gone");
 }
 
 TEST_F(WhyRequests, AnswersWithoutTheDiskAndSaysSo) {

@@ -1,0 +1,125 @@
+#include "src/api/context/call.h"
+
+#include <algorithm>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "src/api/offer/shapes.h"
+#include "src/base/check.h"
+
+namespace muster::api {
+namespace {
+
+struct Wait {
+  Duration longest;  // zero: the request does not wait
+  uint64_t index = 0;
+};
+
+absl::StatusOr<Wait> ParseWait(const RequestTarget& target, Duration wait_max) {
+  const std::string* wait = target.Find("wait");
+  const std::string* index = target.Find("index");
+  Wait parsed;
+  if (wait == nullptr && index == nullptr) return parsed;
+  if (index == nullptr || !absl::SimpleAtoi(*index, &parsed.index)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("index '", index == nullptr ? "" : *index, "' is not a version"));
+  }
+  if (wait == nullptr || !ParseDuration(*wait, &parsed.longest)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("wait '", wait == nullptr ? "" : *wait, "' is not a duration such as 30s"));
+  }
+  parsed.longest = std::min(parsed.longest, wait_max);
+  return parsed;
+}
+
+}  // namespace
+
+Context::Context(Backend* backend_in, EventHub* hub_in, Addresses addresses_in, Limits limits_in)
+    : backend(*backend_in), hub(*hub_in), addresses(std::move(addresses_in)), limits(limits_in) {}
+
+Context::~Context() {
+  slices.Clear();  // its jobs can own streams
+  MUSTER_CHECK(streams.empty() && holds.empty());
+}
+
+Call::Call(Context& context, std::shared_ptr<Exchange> exchange, RequestTarget target,
+           std::string subject)
+    : context_(context),
+      alive_(context.weak_from_this()),
+      exchange_(std::move(exchange)),
+      target_(std::move(target)),
+      subject_(std::move(subject)) {}
+
+Call::~Call() {
+  if (counter_ != nullptr && !alive_.expired()) --*counter_;
+}
+
+void Call::CountIn(size_t* counter) {
+  counter_ = counter;
+  ++*counter_;
+}
+
+void Call::Conclude(Outcome outcome) {
+  if ((outcome.ok() && !outcome->has_value()) || std::exchange(is_answered_, true)) return;
+  context_.timers.Cancel(deadline_);
+  exchange_->Answer(outcome.ok() ? **std::move(outcome) : MakeError(outcome.status()));
+}
+
+void Call::Queue(Step step) {
+  context_.slices.Add(exchange_, [run = Later(std::move(step))]() mutable {
+    run();
+    return true;
+  });
+}
+
+Outcome Call::InSteps(Step step) {
+  context_.slices.Add(exchange_, [this, run = Later(std::move(step))]() mutable {
+    run();
+    return !is_open();
+  });
+  return kLater;
+}
+
+Outcome Call::AfterChange(Subject subject, const Step& answer) {
+  const absl::StatusOr<Wait> wait = ParseWait(target_, context_.limits.wait_max);
+  if (!wait.ok()) return MakeError(wait.status(), "use both, for example wait=30s&index=17");
+  const Backend& backend = context_.backend;
+  const uint64_t version =
+      subject == Subject::kServices ? ServicesVersion(backend) : backend.version();
+  if (wait->index < version || wait->longest <= Duration::Zero()) return answer();
+  // One change can wake all waiters, so each answer goes through the queue.
+  const auto wake = [self = shared_from_this(), answer] {
+    self->exchange_->Warn(self->context_.backend.warning());
+    self->Queue(answer);
+  };
+  if (context_.waiters.Add(wait->index, backend.now() + wait->longest, exchange_, wake, subject)) {
+    return kLater;
+  }
+  return MakeError("busy", absl::StrCat(context_.limits.waiters_max, " reads are waiting already"),
+                   "read without `wait`, or use GET /v1/events");
+}
+
+Reply Call::Versioned(uint64_t version, const Digest& tag, Reply reply) const {
+  reply.version = std::to_string(version);
+  reply.etag = absl::StrCat("W/\"", absl::Hex(tag.value()), "\"");
+  // Weak comparison ignores the W/ (RFC 9110, 8.8.3.2).
+  const std::string& known = request().if_none_match;
+  // The server sends no body with a 304, but names its length (RFC 9110, 8.6).
+  if (known == "*" || known.find(reply.etag.substr(2)) != std::string::npos) reply.status = 304;
+  return reply;
+}
+
+Outcome Call::AnswerWith(std::shared_ptr<Stream> stream) {
+  is_answered_ = true;
+  const bool is_lines = stream->kind() != Stream::Kind::kServerSent;
+  exchange_->AnswerStream(is_lines ? "application/jsonl" : "text/event-stream", std::move(stream));
+  return kLater;
+}
+
+Reply MemberError(const absl::Status& status) {
+  const bool shared = status.code() == absl::StatusCode::kFailedPrecondition;
+  return MakeError(status, shared ? "use the host id, or rename one of the members"
+                                  : "list the names with 'muster members'");
+}
+
+}  // namespace muster::api

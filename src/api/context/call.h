@@ -1,0 +1,148 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "src/api/access/tokens.h"
+#include "src/api/context/change_logs.h"
+#include "src/api/context/schedule.h"
+#include "src/api/context/stream.h"
+#include "src/api/http/api_limits.h"
+#include "src/api/http/exchange.h"
+#include "src/api/http/long_text.h"
+#include "src/api/http/request_target.h"
+#include "src/api/offer/backend.h"
+#include "src/api/offer/event_hub.h"
+#include "src/api/schema/schema.h"
+#include "src/base/hash.h"
+#include "src/base/time.h"
+
+namespace muster::api {
+
+// A leave, from the first request to the last answer.
+struct LeaveProgress {
+  bool ours = false;  // the API started this leave
+  std::vector<std::shared_ptr<Exchange>> waiting;
+  std::optional<LeaveAnswer> outcome;
+  size_t answers_on_their_way = 0;
+  bool told_host = false;
+};
+
+// State that all request handlers share.
+struct Context : std::enable_shared_from_this<Context> {
+  Context(Backend* backend_in, EventHub* hub_in, Addresses addresses_in, Limits limits_in);
+  ~Context();  // only after all streams
+
+  // The context owns its timers, so `action` can use it.
+  Timers::Id After(Duration delay, std::function<void()> action) {
+    return timers.Set(backend.now() + delay, std::move(action));
+  }
+  // Of the API over TCP.
+  Validity certificate() const {
+    return access.certificate == nullptr ? Validity() : access.certificate->validity();
+  }
+
+  Backend& backend;
+  EventHub& hub;
+  Addresses addresses;
+  Limits limits;
+  HttpAccess access;
+  Timers timers;
+  std::vector<Stream*> streams;  // of events; their exchanges own them
+  std::vector<Stream*> holds;    // of the programs that hold a service of this host
+  ServiceDirectory::Holder last_holder = 0;
+  std::string notice;  // a line for those programs, also for later ones; empty: none
+  VerdictLog verdicts;
+  CandidateLog candidates{backend.info().started};  // for the owners of keys
+  Waiters waiters{&timers, limits.waiters_max};
+  Slices slices{&limits, &timers, [this] { return backend.now(); }};
+  LeaveProgress leave;
+  EventCounts event_counts;
+  size_t checks_running = 0;
+  size_t presence_calls = 0;                   // requests that wait for the datastore
+  TimePoint changed = backend.info().started;  // last change of the member table
+  bool stopping = false;
+  std::function<void()> on_left;
+  RestartProgram on_restart;
+  ReloadFiles on_reload;
+};
+
+// What a handler says: a reply, an error that becomes one, or kLater.
+using Outcome = absl::StatusOr<std::optional<Reply>>;
+inline constexpr std::nullopt_t kLater = std::nullopt;
+
+// One request whose route is known. It gets one answer, now or later.
+//
+// A function that a handler gives to its call runs only while the call has no answer and the server
+// runs. So it can hold references to the call and to the context. It returns an Outcome, too.
+class Call : public std::enable_shared_from_this<Call> {
+ public:
+  using Step = std::function<Outcome()>;
+
+  Call(Context& context, std::shared_ptr<Exchange> exchange, RequestTarget target,
+       std::string subject);
+  ~Call();
+
+  const std::shared_ptr<Exchange>& exchange() const { return exchange_; }
+  const Request& request() const { return exchange_->request(); }
+  const RequestTarget& target() const { return target_; }
+  const std::string& subject() const { return subject_; }  // the value of {name} in the route
+  // It has no answer, and the server runs.
+  bool is_open() const { return !is_answered_ && !alive_.expired() && !context_.stopping; }
+
+  // Makes `then` a callback for a part of the agent, which may call it at any time.
+  auto Later(auto then) {
+    return [self = shared_from_this(), then = std::move(then)](auto&&... results) mutable {
+      if (self->is_open()) self->Conclude(then(std::forward<decltype(results)>(results)...));
+    };
+  }
+  // `late` runs after this time.
+  void SetDeadline(Duration delay, Step late) {
+    deadline_ = context_.After(delay, Later(std::move(late)));
+  }
+  // Runs `step` once, in the queue of all requests.
+  void Queue(Step step);
+  // Runs `step` again and again, until it has the answer. Each does a small piece of the work.
+  Outcome InSteps(Step step);
+  // Answers with `frame`. Its empty field `list` gets the shapes of the things, one a step.
+  template <typename Thing, typename Answer, typename Field>
+  Outcome List(std::vector<Thing> things, auto shape, Answer frame, Field Answer::*list) {
+    return InSteps([things = std::move(things), shape, frame = std::move(frame), list,
+                    items = ItemList(), next = size_t{0}]() mutable -> Outcome {
+      if (next == things.size()) return items.AsReply(frame, list);
+      items.Add(DumpJson(ToJson(shape(things[next++]))));
+      return kLater;
+    });
+  }
+  // Runs `answer` now. With wait=30s&index=N it waits for a version above N, but at most 30 s.
+  Outcome AfterChange(Subject subject, const Step& answer);
+  // Adds the version of what `reply` shows, and a weak ETag. If the client knows that, it gets 304.
+  Reply Versioned(uint64_t version, const Digest& tag, Reply reply) const;
+  Outcome AnswerWith(std::shared_ptr<Stream> stream);
+  // Counts this call until all its callbacks are gone.
+  void CountIn(size_t* counter);
+
+ private:
+  void Conclude(Outcome outcome);
+
+  Context& context_;
+  std::weak_ptr<Context> alive_;  // expired: `context_` is gone
+  std::shared_ptr<Exchange> exchange_;
+  RequestTarget target_;
+  std::string subject_;
+  Timers::Id deadline_ = 0;
+  size_t* counter_ = nullptr;  // in the context
+  bool is_answered_ = false;
+};
+
+// For an error of FindMember.
+Reply MemberError(const absl::Status& status);
+
+}  // namespace muster::api

@@ -1,0 +1,56 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "absl/strings/cord.h"
+#include "src/api/http/exchange.h"
+#include "src/api/offer/event_hub.h"
+
+namespace muster::api {
+
+// An endless answer: the events of the hub, or the lines for a program that holds a service. An
+// event stream ends after a `reset`. Its client connects again, and starts from a new `hello`.
+class Stream : public ByteSource {
+ public:
+  enum class Kind : uint8_t {
+    kServerSent,       // "id: ...\nevent: ...\ndata: {...}\n\n"
+    kJsonLines,        // "{...}\n"
+    kHold,             // PUT /v1/services/{name}?hold=1; it ends only with the client or the server
+    kHoldWithNotices,  // the same with notices=1
+  };
+
+  // The stream stands in `open` while it lives, so `open` must outlive it.
+  Stream(Kind kind, std::vector<Stream*>* open, std::weak_ptr<Exchange> exchange);
+  ~Stream() override { std::erase(*open_, this); }
+
+  Kind kind() const { return kind_; }
+  // Sends these events after all that is written. `hub` must outlive the stream.
+  void Follow(EventHub* hub, EventReader::Options options);
+  void Write(absl::Cord text);
+  void WriteEvent(std::string_view id, std::string_view type, absl::Cord data);
+  // Sends a heartbeat if the stream is idle: a comment, or white space that JSON parsers skip.
+  void Beat();
+  // The stream first completes the event that it is sending.
+  void End();
+
+  size_t Read(char* to, size_t max) override;
+  bool finished() const override { return ending_ && pending_.empty(); }
+
+ private:
+  void WakeIfIdle();
+
+  const Kind kind_;
+  std::vector<Stream*>* open_;
+  std::weak_ptr<Exchange> exchange_;
+  std::optional<EventReader> reader_;
+  absl::Cord pending_;
+  bool idle_ = false;  // the last read found nothing; the client waits for Exchange::Wake
+  bool ending_ = false;
+};
+
+}  // namespace muster::api

@@ -1,0 +1,113 @@
+#include "src/api/http/rights.h"
+
+#include <algorithm>
+#include <string>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "src/base/address.h"
+#include "src/base/strings.h"
+
+namespace muster::api {
+namespace {
+
+std::string Quoted(Right right) { return absl::StrCat("'", ToAbsl(RightName(right)), "'"); }
+
+// True if a browser sends this for a page of another site.
+bool IsForForeignPage(const Request& request) {
+  if (request.fetch_site == "cross-site") return true;
+  if (request.origin.empty()) return false;
+  const size_t scheme_end = request.origin.find("://");
+  return scheme_end == std::string::npos ||
+         !absl::EqualsIgnoreCase(request.origin.substr(scheme_end + 3), request.host);
+}
+
+// The right of the token that was sent, or an error. kNone: there is none.
+absl::StatusOr<Right> RightOfToken(const Request& request, const Tokens& tokens) {
+  absl::string_view token = request.authorization;
+  if (token.empty()) return Right::kNone;
+  constexpr absl::string_view kScheme = "Bearer ";
+  if (!absl::StartsWithIgnoreCase(token, kScheme)) {
+    return absl::PermissionDeniedError("the Authorization header must be 'Bearer TOKEN'");
+  }
+  token.remove_prefix(kScheme.size());
+  const Right right = tokens.RightOf(ToStd(token));
+  if (right != Right::kNone) return right;
+  return absl::PermissionDeniedError("the agent does not know this token");
+}
+
+bool ReadsFreely(Caller caller, FreeReads free_reads) {
+  if (free_reads == FreeReads::kHost) return caller == Caller::kLoopback;
+  return free_reads == FreeReads::kAnyone;
+}
+
+Reply Lacks(Right needed, std::string_view has, std::string_view hint) {
+  return MakeError("forbidden",
+                   absl::StrCat("this needs the right ", Quoted(needed), "; ", ToAbsl(has)), hint);
+}
+
+Reply ForeignPage() {
+  return MakeError("forbidden", "web pages of other sites may not use this API",
+                   "open the page from the agent itself");
+}
+
+Reply ForeignHost(const Request& request) {
+  return MakeError("forbidden",
+                   absl::StrCat("the Host header must be an IP address or localhost, not '",
+                                request.host.substr(0, 200), "'"),
+                   "use an IP address or localhost in the URL");
+}
+
+// Programs may send any name without a dot as the host. A browser can get here through `ssh -L`, so
+// the name of a web site is refused.
+std::optional<Reply> CheckUser(const Request& request, Right needed) {
+  if (needed == Right::kNone) return std::nullopt;
+  if (IsForForeignPage(request)) return ForeignPage();
+  if (absl::StrContains(request.host, '.') && !IsTrustedHost(request.host)) {
+    return ForeignHost(request);
+  }
+  if (request.caller == Caller::kReader && !Includes(Right::kRead, needed)) {
+    return Lacks(needed, "this socket only reads", "run a muster command on the agent's host");
+  }
+  if (request.caller == Caller::kOwner || Includes(Right::kUse, needed)) return std::nullopt;
+  return Lacks(needed, "only the agent's user and root have it",
+               "run this with sudo, or as the agent's user");
+}
+
+}  // namespace
+
+bool IsTrustedHost(std::string_view host) {
+  constexpr std::string_view kLocal = "localhost";
+  if (host.empty() || host == kLocal) return true;
+  if (!host.starts_with("localhost:")) return Address::Parse(host, 80).ok();
+  // Only a port may follow: in "localhost:80@evil.com", the host is evil.com.
+  return Address::Parse(absl::StrCat("127.0.0.1", ToAbsl(host.substr(kLocal.size())))).ok();
+}
+
+std::optional<Reply> CheckPermission(const Request& request, Right needed,
+                                     const HttpAccess& access) {
+  const bool is_tcp = request.caller == Caller::kLoopback || request.caller == Caller::kRemote;
+  if (!is_tcp) return CheckUser(request, needed);
+  const absl::StatusOr<Right> sent = RightOfToken(request, access.tokens);
+  // A foreign page has no token, and with TLS the certificate proves the name.
+  const bool is_safe = request.is_encrypted || (sent.ok() && *sent != Right::kNone);
+  if (!is_safe && !IsTrustedHost(request.host)) return ForeignHost(request);
+  if (needed == Right::kNone) return std::nullopt;
+  if (IsForForeignPage(request)) return ForeignPage();
+  if (!sent.ok()) {
+    return MakeError("forbidden", ToStd(sent.status().message()),
+                     "check the token, and the agent's file of --http-tokens");
+  }
+  const Right free = ReadsFreely(request.caller, access.free_reads) ? Right::kRead : Right::kNone;
+  if (Includes(std::min(*sent, free), needed)) return std::nullopt;
+  if (*sent != Right::kNone) {
+    return Lacks(needed, absl::StrCat("this token has only ", Quoted(*sent)),
+                 "use a token with this right");
+  }
+  return access.tokens.empty()
+             ? Lacks(needed, "over TCP, that takes a token, and the agent has none",
+                     "use the agent's unix socket, or give the agent --http-tokens FILE")
+             : Lacks(needed, "over TCP, that takes a token", "send one, with --token-file FILE");
+}
+
+}  // namespace muster::api

@@ -1,0 +1,88 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "src/api/offer/backend.h"
+#include "src/api/offer/pattern.h"
+#include "src/api/offer/service_directory.h"
+#include "src/base/ids.h"
+
+namespace muster::api {
+
+// The parameters of a request, in order.
+using Query = std::vector<std::pair<std::string, std::string>>;
+
+// Selects the members of a list, by the query of GET /v1/members:
+//   status=alive,failed   `alive` includes suspect members, `alive!` does not
+//   tag=k=regex           matches the whole value of tag k; if repeated, all must match
+//   tag=k                 the member has tag k
+//   name=web-*            a glob for the display name
+//   limit=100 cursor=...  one page; `cursor` is the `next_cursor` of the previous page
+class MemberFilter {
+ public:
+  static constexpr size_t kLimitMax = 100'000;
+
+  // kInvalidArgument names the parameter and the value. Other parameters are ignored.
+  static absl::StatusOr<MemberFilter> Parse(const Query& query);
+
+  bool Matches(const core::MemberView& member, std::string_view shown) const;
+  // A list is in the order of (name, id). False for members before this page.
+  bool IsAfterCursor(const core::MemberView& member) const;
+  // Members with a lower name are not on this page.
+  std::string_view first_name() const { return cursor_ ? cursor_->first : std::string_view(); }
+  size_t limit() const { return limit_; }
+
+  static std::string CursorAfter(const core::MemberView& member);
+
+ private:
+  absl::Status ParseStatus(std::string_view text);
+  absl::Status ParseLimit(std::string_view text);
+  absl::Status ParseCursor(std::string_view text);
+  absl::Status ParseParameter(std::string_view key, std::string_view value);
+
+  uint32_t states_ = ~uint32_t{0};  // one bit per wire::State
+  TagFilter tags_;
+  std::optional<Pattern> name_;
+  PatternBudget patterns_;
+  size_t limit_ = kLimitMax;
+  std::optional<std::pair<std::string, HostId>> cursor_;
+};
+
+// Selects services by the query of a request:
+//   name=web-* service=web-*  a glob for the name of the service, or for name and port: web:8080
+//   status=up,draining
+//   tag=k=regex tag=k         a tag of the service, as for members
+//   member=web-1              a member's name or id
+class ServiceFilter {
+ public:
+  // kInvalidArgument names the parameter and the value. Other errors are those of FindMember.
+  static absl::StatusOr<ServiceFilter> Parse(const Backend& backend, const Query& query);
+
+  // Selects no service that is down, or may be.
+  void LeaveOutDown();
+  bool Matches(const ServiceInstance& service) const;
+  bool has_name() const { return name_.has_value(); }
+  bool MatchesName(const std::string& name, uint16_t port) const;
+  const TagFilter& tags() const { return tags_; }
+
+ private:
+  absl::Status ParseParameter(const Backend& backend, std::string_view key, std::string_view value);
+  absl::Status ParseStatus(std::string_view text);
+
+  uint32_t statuses_ = ~uint32_t{0};  // one bit per ServiceStatus
+  std::optional<Pattern> name_;
+  bool has_port_ = false;  // name_ is for "web:8080"
+  std::optional<HostId> member_;
+  TagFilter tags_;
+  PatternBudget patterns_;
+};
+
+}  // namespace muster::api

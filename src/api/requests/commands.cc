@@ -1,0 +1,179 @@
+#include <unistd.h>
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "src/api/offer/backend.h"
+#include "src/api/requests/routes.h"
+#include "src/api/schema/schema.h"
+#include "src/base/status_macros.h"
+#include "src/base/strings.h"
+#include "src/runtime/peer_target.h"
+
+// Requests that change something: join, leave, tags, planned absences.
+
+namespace muster::api {
+namespace {
+
+constexpr size_t kJoinTargetsMax = 64;
+// Below the default --timeout of the commands (10 s), above core::Options::stream_budget (8 s).
+constexpr Duration kJoinFor = Duration::Seconds(9);
+
+absl::StatusOr<JoinRequest> ParseJoin(const std::string& body) {
+  absl::StatusOr<JoinRequest> request = ReadRequest<JoinRequest>(body);
+  if (!request.ok()) {
+    // The error text quotes the body, which can hold a key.
+    if (body.find("keys") == std::string::npos) return request.status();
+    return absl::InvalidArgumentError("the body should be {\"addresses\": [...], \"keys\": [...]}");
+  }
+  std::vector<std::string>& addresses = request->addresses;
+  if (addresses.empty()) return absl::InvalidArgumentError("no address to join");
+  if (addresses.size() > kJoinTargetsMax) {
+    return absl::InvalidArgumentError(absl::StrCat(addresses.size(), " addresses given; at most ",
+                                                   kJoinTargetsMax, " are allowed"));
+  }
+  for (std::string& address : addresses) {
+    MUSTER_ASSIGN_OR_RETURN(const runtime::PeerTarget target, runtime::PeerTarget::Parse(address));
+    address = target.text;
+  }
+  return request;
+}
+
+// Answers after the last result, or after kJoinFor.
+Outcome Join(Backend& backend, Call& call, const std::vector<std::string>& targets) {
+  const auto answer = std::make_shared<JoinAnswer>();
+  const auto finish = [answer, targets] {
+    JoinAnswer whole = *answer;
+    const std::string silence = absl::StrCat("no answer within ", FormatDuration(kJoinFor));
+    for (const std::string& target : targets) {
+      if (std::ranges::count(answer->results, target, &JoinResult::target) > 0) continue;
+      whole.results.push_back({target, false, silence, target, {}});
+    }
+    return MakeReply(std::move(whole));
+  };
+  const auto add = [answer](const std::string& target, const Address& address,
+                            const std::string& error) {
+    answer->joined += error.empty() ? 1 : 0;
+    answer->results.push_back(
+        {address.is_set() ? address.ToString() : target, error.empty(), error, target, {}});
+  };
+  call.SetDeadline(kJoinFor, finish);
+  backend.Join(targets, add, call.Later(finish));
+  return kLater;
+}
+
+// Uses a timer: `on_left` may close the server, which must not happen inside an HTTP callback.
+void TellHost(Context& context, Duration delay) {
+  if (!context.leave.ours) return;
+  context.After(delay, [&context] {
+    if (!std::exchange(context.leave.told_host, true) && context.on_left) context.on_left();
+  });
+}
+
+}  // namespace
+
+Outcome DoJoin(Context& context, Call& call) {
+  MUSTER_ASSIGN_OR_RETURN(const JoinRequest request, ParseJoin(call.request().body));
+  Backend& backend = context.backend;
+  if (!request.keys) return Join(backend, call, request.addresses);
+  if (call.request().caller != Caller::kOwner || backend.encryption() == nullptr) {
+    return MakeError("forbidden", "only the agent's user may give it a key",
+                     "use the agent's unix socket, as the agent's user");
+  }
+  const auto then = [&backend, &call, targets = request.addresses](
+                        const absl::StatusOr<bool>& needs_restart) -> Outcome {
+    MUSTER_RETURN_IF_ERROR(needs_restart.status());
+    return *needs_restart ? MakeReply(JoinAnswer{0, {}, true}) : Join(backend, call, targets);
+  };
+  backend.encryption()->Install(*request.keys, call.Later(then));
+  return kLater;
+}
+
+Outcome DoLeave(Context& context, Call& call) {
+  LeaveProgress& leave = context.leave;
+  if (!leave.outcome) {
+    const absl::Status begun = context.backend.Leave();
+    // If the agent is leaving already, this request waits for the same end.
+    const bool under_way =
+        absl::IsFailedPrecondition(begun) && context.backend.status().own.is_leaving;
+    if (!begun.ok() && !under_way) return begun;
+    leave.ours = leave.ours || begun.ok();
+  }
+  leave.waiting.push_back(call.exchange());
+  // The leave may have ended already, for example if there is no other member.
+  if (leave.outcome) context.After(Duration::Zero(), [&context] { FinishLeave(context); });
+  return kLater;
+}
+
+void FinishLeave(Context& context) {
+  LeaveProgress& leave = context.leave;
+  leave.answers_on_their_way += leave.waiting.size();
+  for (const std::shared_ptr<Exchange>& exchange : std::exchange(leave.waiting, {})) {
+    exchange->OnDone([weak = context.weak_from_this()] {
+      const auto alive = weak.lock();
+      if (alive != nullptr && --alive->leave.answers_on_their_way == 0)
+        TellHost(*alive, Duration::Zero());
+    });
+    exchange->Answer(MakeReply(*leave.outcome));
+  }
+  TellHost(context, context.limits.leave_answer_for);
+}
+
+Outcome DoSetTags(Context& context, Call& call) {
+  MUSTER_ASSIGN_OR_RETURN(const auto request, ReadRequest<TagsRequest>(call.request().body));
+  if (!request.tags && !request.remove) {
+    return absl::InvalidArgumentError("the body has neither 'tags' nor 'remove'");
+  }
+  Backend& backend = context.backend;
+  MUSTER_RETURN_IF_ERROR(backend.ChangeTags(request.tags.value_or(StringMap()),
+                                            request.remove.value_or(std::vector<std::string>())));
+  return MakeReply(TagsAnswer{backend.Find(backend.self())->attributes().tags});
+}
+
+Outcome DoSetAway(Context& context, Call& call) {
+  MUSTER_ASSIGN_OR_RETURN(const auto request, ReadRequest<AwayRequest>(call.request().body));
+  Duration length;
+  if (!ParseDuration(request.duration, &length)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("'", request.duration, "' is not a duration, such as 5m or 1h"));
+  }
+  Backend& backend = context.backend;
+  if (const absl::Status done = backend.SetAway(length); !done.ok()) {
+    if (length <= core::MemberTable::kAwayMax) return done;
+    return MakeError("bad_request", absl::StrCat("'", request.duration, "': ", done.message()),
+                     "use 'muster leave', and start the agent again when it is back");
+  }
+  const TimePoint back_at = backend.back_at(backend.self());
+  return MakeReply(AwayAnswer{back_at.is_never() ? "" : backend.TimeText(back_at)});
+}
+
+Outcome DoReload(Context& context, Call& call) {
+  if (!context.on_reload) return MakeError("unavailable", "this agent has no files to read");
+  context.on_reload(call.Later([](const absl::StatusOr<std::vector<std::string>>& needs_restart) {
+    return needs_restart.ok() ? MakeReply(ReloadAnswer{*needs_restart})
+                              : MakeError(needs_restart.status());
+  }));
+  return kLater;
+}
+
+Outcome DoRestart(Context& context, Call& call) {
+  context.on_restart(call.Later([&context](const absl::StatusOr<std::string>& version) {
+    if (!version.ok()) {
+      return MakeError(
+          version.status(),
+          absl::StrCat("the old program runs on (muster ", context.backend.info().version,
+                       "); install a program that starts, or correct the agent's settings"));
+    }
+    Reply reply = MakeReply(RestartAnswer{*version, getpid()});
+    // The client's next request must come over a new connection, which the new program accepts.
+    reply.is_last = true;
+    return reply;
+  }));
+  return kLater;
+}
+
+}  // namespace muster::api

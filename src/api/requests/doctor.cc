@@ -1,0 +1,292 @@
+#include "src/api/requests/doctor.h"
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "src/api/access/certificate.h"
+#include "src/api/offer/parts.h"
+#include "src/api/offer/standing.h"
+#include "src/api/requests/routes.h"
+#include "src/store/presence_store.h"
+#include "src/wire/attributes.h"
+
+namespace muster::api {
+namespace {
+
+using Checkup = Inquiries::Checkup;
+using Peer = Inquiries::Peer;
+
+// Times in the logs of two hosts still fit together.
+constexpr Duration kClocksApart = Duration::Millis(500);
+// The agent holds up to 128 streams of other members, and as many requests.
+constexpr uint64_t kDescriptorsSpare = 256;
+// The agent writes its identity, its events and its history.
+constexpr uint64_t kDiskSpare = uint64_t{16} << 20;
+constexpr size_t kNamesMax = 5;
+
+struct Patient {
+  const Backend& backend;
+  const Checkup& checkup;
+  StatusView status;
+  Validity certificate;
+
+  std::string NameOf(const HostId& id) const { return backend.NameOf(id, id.ToHexPrefix(8)); }
+  // The names of the peers for which this holds.
+  std::vector<std::string> Names(const std::function<bool(const Peer&)>& holds) const {
+    std::vector<std::string> names;
+    for (const Peer& peer : checkup.peers) {
+      if (holds(peer)) names.push_back(NameOf(peer.id));
+    }
+    return names;
+  }
+};
+
+CheckAnswer Ok(std::string finding) { return {"", "ok", std::move(finding), ""}; }
+CheckAnswer Skipped(std::string finding) { return {"", "skipped", std::move(finding), ""}; }
+CheckAnswer Wrong(std::string finding, std::string remedy) {
+  return {"", "wrong", std::move(finding), std::move(remedy)};
+}
+
+std::string Count(size_t count, const char* noun) {
+  return absl::StrCat(count, " ", noun, count == 1 ? "" : "s");
+}
+
+std::string List(std::vector<std::string> names) {
+  const size_t more = names.size() > kNamesMax ? names.size() - kNamesMax : 0;
+  if (more > 0) names.resize(kNamesMax);
+  return absl::StrCat(absl::StrJoin(names, ", "),
+                      more > 0 ? absl::StrCat(" and ", more, " more") : "");
+}
+
+CheckAnswer CheckJoin(const Patient& subject) {
+  const StatusView& status = subject.status;
+  if (const auto fault = FindFault(subject.backend, status))
+    return Wrong(fault->finding, fault->remedy);
+  const std::string remark = RemarkOnOthers(subject.backend, status);
+  const size_t alive = status.count(wire::State::kAlive);
+  const size_t others = status.away ? alive : alive - std::min<size_t>(alive, 1);
+  if (others == 0 && !remark.empty()) return Ok(remark);
+  return Ok(absl::StrCat("this agent sees ", Count(others, "other live member"),
+                         remark.empty() ? "" : "; note: ", remark));
+}
+
+CheckAnswer CheckClock(const Patient& subject) {
+  std::vector<Duration> leads;
+  for (const Peer& peer : subject.checkup.peers) {
+    if (peer.has_answered) leads.push_back(peer.clock_lead);
+  }
+  if (leads.empty()) return Skipped("no other member said what time it is");
+  std::sort(leads.begin(), leads.end());
+  const Duration lead = leads[leads.size() / 2];
+  const Duration apart = std::max(lead, -lead);
+  const std::string others = Count(leads.size(), "member");
+  if (apart <= kClocksApart) {
+    return Ok(absl::StrCat("within ", FormatDuration(kClocksApart), " of ", others));
+  }
+  return Wrong(
+      absl::StrCat("this clock is ", FormatDuration(Duration::Millis(apart.millis())),
+                   lead > Duration::Zero() ? " behind" : " ahead of", " the clocks of ", others),
+      "run a time service, such as chrony; members still find failures, but the times in "
+      "logs and events do not fit together");
+}
+
+// `gets`: the peer answers us over this transport. `reaches`: we answer the peer.
+CheckAnswer CheckPath(const Patient& subject, const char* transport, bool Peer::*gets,
+                      bool Peer::*reaches) {
+  const size_t asked = subject.checkup.peers.size();
+  if (asked == 0) return Skipped("there is no other live member to test with");
+  const std::vector<std::string> deaf = subject.Names([gets](const Peer& p) { return !(p.*gets); });
+  const std::vector<std::string> cut =
+      subject.Names([reaches](const Peer& p) { return p.has_answered && !(p.*reaches); });
+  const size_t answered = subject.Names([](const Peer& p) { return p.has_answered; }).size();
+  if (deaf.empty() && cut.empty()) {
+    return Ok(absl::StrCat(Count(asked, "member"), " answered, and ", answered,
+                           " of them reached this agent"));
+  }
+  std::vector<std::string> faults;
+  if (!deaf.empty()) faults.push_back(absl::StrCat("no answer from ", List(deaf)));
+  if (!cut.empty()) faults.push_back(absl::StrCat("this agent is not reached by ", List(cut)));
+  return Wrong(absl::StrJoin(faults, "; "),
+               absl::StrCat("let ", transport, " port ", subject.status.address.port(),
+                            " through, in both directions, on both hosts and between them"));
+}
+
+CheckAnswer CheckAddress(const Patient& subject) {
+  const Address& address = subject.status.address;
+  const std::vector<Address>& own = subject.checkup.own_addresses;
+  const bool is_own = std::ranges::count(own, address.WithPort(0)) > 0 || address.is_loopback();
+  const auto reached = subject.Names([](const Peer& p) { return p.reaches_udp || p.reaches_tcp; });
+  const std::string text = address.ToString();
+  if (!reached.empty()) {
+    return Ok(absl::StrCat(Count(reached.size(), "member"), " reached this agent at ", text));
+  }
+  const size_t answered =
+      subject.Names([](const Peer& p) { return p.has_answered || p.gets_udp || p.gets_tcp; })
+          .size();
+  if (is_own && answered == 0) return Ok(absl::StrCat(text, " belongs to this host"));
+  std::vector<std::string> candidates;
+  for (const Address& candidate : own) {
+    if (!candidate.is_loopback()) candidates.push_back(candidate.IpToString());
+  }
+  if (!is_own) {
+    return Wrong(
+        absl::StrCat("other members are told to use ", text, ", which is no address of this host"),
+        candidates.empty() ? "start the agent again with the right --advertise"
+                           : absl::StrCat("start the agent again with --advertise=",
+                                          absl::StrJoin(candidates, " or ")));
+  }
+  return Wrong(absl::StrCat("no member reaches this agent at ", text),
+               absl::StrCat("let UDP and TCP port ", address.port(),
+                            " through to this host, or set --bind=", text));
+}
+
+CheckAnswer CheckDescriptors(const Patient& subject) {
+  const uint64_t open = subject.checkup.descriptors, max = subject.checkup.descriptors_max;
+  const std::string text = absl::StrCat(open, " of ", max, " file descriptors are in use");
+  if (open + kDescriptorsSpare <= max) return Ok(text);
+  return Wrong(text, "raise the limit to 1024 or more: LimitNOFILE= in the service, or ulimit -n");
+}
+
+CheckAnswer CheckDisk(const Patient& subject) {
+  const DataFolderState folder = subject.backend.folder();
+  if (!folder.error.empty()) {
+    return Wrong(absl::StrCat("the data folder cannot be written: ", folder.error),
+                 "the agent runs on, but forgets what is new when it restarts");
+  }
+  if (!subject.checkup.is_disk_known)
+    return Skipped("the system does not say how full the disk is");
+  const uint64_t free = subject.checkup.disk_free;
+  const std::string text = absl::StrCat(free >> 20, " MiB are free on the disk of ", folder.path);
+  if (free >= kDiskSpare) return Ok(text);
+  return Wrong(text, absl::StrCat("free at least ", kDiskSpare >> 20, " MiB"));
+}
+
+CheckAnswer CheckDatastore(const Patient& subject) {
+  const Presence* const presence = subject.backend.presence();
+  if (presence == nullptr) return Ok("none is used");
+  const store::PresenceStatus& status = presence->status();
+  if (status.state == store::PresenceStatus::State::kFailing) {
+    return Wrong(absl::StrCat(status.url, " fails: ", status.error),
+                 "members do not need it to see each other, but new hosts may not find them; check "
+                 "that it runs, and its address and password");
+  }
+  return Ok(absl::StrCat(status.kind, " ", store::PresenceStateName(status.state)));
+}
+
+// Members of different versions form one cluster, so this is never wrong.
+CheckAnswer CheckVersions(const Patient& subject) {
+  std::string own;
+  std::map<std::string, std::vector<std::string>> others;
+  for (size_t i = 0; i < subject.backend.size(); ++i) {
+    const core::MemberView member = subject.backend.view(i);
+    const std::string version(wire::VersionOf(member.attributes()));
+    if (member.id() == subject.backend.self()) own = version;
+    if (member.is_up()) others[version].push_back(subject.backend.DisplayName(i));
+  }
+  others.erase(own);
+  if (others.empty()) return Ok(absl::StrCat("all members run ", own));
+  std::string finding = absl::StrCat("this agent runs ", own);
+  for (const auto& [version, names] : others) {
+    absl::StrAppend(&finding, "; ", Count(names.size(), "member"),
+                    names.size() == 1 ? " runs " : " run ", version, " (", List(names), ")");
+  }
+  return Ok(std::move(finding));
+}
+
+CheckAnswer CheckEncryption(const Patient& subject) {
+  const EncryptionState state = subject.backend.encryption_state();
+  if (!state.error.empty()) {
+    return Wrong(absl::StrCat("the key file cannot be used: ", state.error),
+                 "correct it, then reload the agent with SIGHUP");
+  }
+  if (!state.strangers.empty()) {
+    const EncryptionState::Stranger& last = state.strangers.back();
+    return Wrong(absl::StrCat("the host ", last.address, " has no key in common with this agent"),
+                 last.advice);
+  }
+  if (state.mode != "off" && state.plain_members > 0) {
+    return Wrong(absl::StrCat(Count(state.plain_members, "member"), " do not encrypt"),
+                 "'muster keys list' names them; give them the key file, and restart them");
+  }
+  if (state.mode == "off") return Ok("off; anybody on the network can control this agent");
+  if (state.mode == "accept") {
+    return Ok(
+        "all members encrypt; note: hosts without the key are accepted until --encryption is on");
+  }
+  const std::string weaker = WeakerMembers(subject.backend);
+  return Ok(absl::StrCat("all members encrypt", weaker.empty() ? "" : "; note: ", weaker));
+}
+
+CheckAnswer CheckCertificate(const Patient& subject) {
+  const Validity& certificate = subject.certificate;
+  if (certificate.expires == 0) return Ok("none is used");
+  const int64_t now = subject.backend.now_us() / 1'000'000;
+  const std::string fault = certificate.Fault(now);
+  if (!fault.empty()) {
+    return Wrong(
+        absl::StrCat("the certificate of the API ", fault),
+        "replace the files of --tls-cert and --tls-key, then reload the agent with SIGHUP");
+  }
+  const Duration left = Duration::Seconds(certificate.expires - now);
+  return Ok(absl::StrCat("the certificate of the API is valid for ", FormatDuration(left)));
+}
+
+}  // namespace
+
+std::string WeakerMembers(const Backend& backend) {
+  std::vector<std::string> names;
+  for (size_t i = 0; i < backend.size(); ++i) {
+    const core::MemberView member = backend.view(i);
+    const bool is_older = member.level() == wire::Level::kFirst;
+    if (is_older && member.id() != backend.self() && !member.has_left())
+      names.push_back(backend.DisplayName(i));
+  }
+  if (names.empty()) return "";
+  return absl::StrCat(
+      "because of older members (", List(std::move(names)),
+      "), recorded traffic can work again after a restart, an old key opens a rotation that was "
+      "begun there, and a snapshot can repeat nonces; upgrade them");
+}
+
+DoctorAnswer Diagnose(const Backend& backend, const Checkup& checkup, const Validity& certificate) {
+  const Patient subject{backend, checkup, backend.status(), certificate};
+  const std::pair<const char*, CheckAnswer> checks[] = {
+      {"cluster", CheckJoin(subject)},
+      {"udp", CheckPath(subject, "UDP", &Peer::gets_udp, &Peer::reaches_udp)},
+      {"tcp", CheckPath(subject, "TCP", &Peer::gets_tcp, &Peer::reaches_tcp)},
+      {"address", CheckAddress(subject)},
+      {"clock", CheckClock(subject)},
+      {"descriptors", CheckDescriptors(subject)},
+      {"disk", CheckDisk(subject)},
+      {"datastore", CheckDatastore(subject)},
+      {"versions", CheckVersions(subject)},
+      {"encryption", CheckEncryption(subject)},
+      {"certificate", CheckCertificate(subject)},
+  };
+  DoctorAnswer answer;
+  answer.ok = true;
+  for (const auto& [name, check] : checks) {
+    answer.checks.push_back(check);
+    answer.checks.back().name = name;
+    answer.ok = answer.ok && check.result != "wrong";
+  }
+  return answer;
+}
+
+// POST /v1/doctor: checks this host and its network.
+
+Outcome ExamineHost(Context& context, Call& call) {
+  context.backend.inquiries()->Examine(call.Later([&context](const Checkup& checkup) {
+    if (!checkup.status.ok()) return MakeError(checkup.status, "try again in a few seconds");
+    return MakeReply(Diagnose(context.backend, checkup, context.certificate()));
+  }));
+  return kLater;
+}
+
+}  // namespace muster::api

@@ -1,0 +1,116 @@
+#include <cstddef>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "src/api/offer/lookup.h"
+#include "src/api/offer/pattern.h"
+#include "src/api/offer/shapes.h"
+#include "src/api/requests/routes.h"
+#include "src/base/status_macros.h"
+
+// DELETE /v1/members/{name}. A name or a pattern means dead members, if there are any.
+
+namespace muster::api {
+namespace {
+
+struct Namesake {
+  HostId id;
+  MemberReference shown;
+};
+
+// The members whose names match.
+struct Namesakes {
+  std::vector<Namesake> live;
+  std::vector<Namesake> failed;  // also those that are not back after a restart
+  std::vector<Namesake> left;
+};
+
+Namesake NamesakeAt(const Backend& backend, size_t index) {
+  const HostId id = backend.view(index).id();
+  return {id, ReferTo(backend, id)};
+}
+
+Namesakes FindNamesakes(const Backend& backend, const Pattern& pattern) {
+  Namesakes found;
+  for (size_t i = 0; i < backend.size(); ++i) {
+    if (!pattern.Matches(backend.name(i))) continue;
+    const core::MemberView member = backend.view(i);
+    if (member.state == wire::State::kFailed) found.failed.push_back(NamesakeAt(backend, i));
+    if (member.state == wire::State::kLeft) found.left.push_back(NamesakeAt(backend, i));
+    if (!member.is_tombstone() && found.live.empty()) found.live.push_back(NamesakeAt(backend, i));
+  }
+  for (const wire::Update* member : backend.awaited().members) {
+    const wire::Attributes known = member->attributes.value_or(wire::Attributes());
+    if (!pattern.Matches(known.name)) continue;
+    found.failed.push_back({member->id, Refer(known.name, member->id, known.address)});
+  }
+  return found;
+}
+
+struct Expulsion {
+  Backend& backend;
+  bool prune = false;
+  bool evict = false;
+
+  // `meant` is not empty.
+  Reply Run(const std::vector<Namesake>& meant, const std::vector<Namesake>& live = {}) const {
+    std::vector<MemberReference> others;
+    for (const Namesake& member : meant) {
+      if (const absl::Status done = backend.ForceLeave(member.id, prune, evict); !done.ok()) {
+        return MakeError(done,
+                         member.id == backend.self()
+                             ? "for this agent, use 'muster leave'"
+                             : "stop its agent first, or use --evict (evict=1) to force it out");
+      }
+      if (member.id != meant[0].id) others.push_back(member.shown);
+    }
+    ForceLeaveAnswer answer{{meant[0].shown, "left", {}}, prune};
+    if (!others.empty()) answer.others = std::move(others);
+    if (!live.empty()) answer.stays = live[0].shown;
+    return MakeReply(std::move(answer));
+  }
+
+  Reply ByPattern(const std::string& text) const {
+    const absl::StatusOr<Pattern> pattern = Pattern::Glob(text);
+    if (!pattern.ok()) return MakeError(pattern.status());
+    if (evict) {
+      return MakeError("bad_request", absl::StrCat("the pattern '", text, "' cannot evict"),
+                       "leave out --evict (evict=1), or name one member");
+    }
+    Namesakes found = FindNamesakes(backend, *pattern);
+    if (prune) found.failed.insert(found.failed.end(), found.left.begin(), found.left.end());
+    if (!found.failed.empty()) return Run(found.failed);
+    return MakeError("not_found", absl::StrCat("no failed member matches '", text, "'"),
+                     "muster members --status failed");
+  }
+
+  Reply ByName(const std::string& text) const {
+    const absl::StatusOr<Pattern> name = Pattern::Glob(text);
+    const Namesakes found = name.ok() ? FindNamesakes(backend, *name) : Namesakes();
+    if (!found.failed.empty()) return Run(found.failed, found.live);
+    if (!found.left.empty()) {
+      if (!evict || found.live.empty()) return Run(found.left, found.live);
+      return MakeError(
+          absl::FailedPreconditionError(absl::StrCat(
+              "the former '", text, "' has left already, and a live member has its name")),
+          absl::StrCat("only if you mean the live one: muster force-leave --evict ",
+                       found.live[0].shown.id));
+    }
+    const absl::StatusOr<size_t> index = FindMember(backend, text);
+    return index.ok() ? Run({NamesakeAt(backend, *index)}) : MemberError(index.status());
+  }
+};
+
+}  // namespace
+
+Outcome DoForceLeave(Context& context, Call& call) {
+  Expulsion expulsion{context.backend};
+  MUSTER_ASSIGN_OR_RETURN(expulsion.prune, call.target().Flag("prune"));
+  MUSTER_ASSIGN_OR_RETURN(expulsion.evict, call.target().Flag("evict"));
+  const bool is_pattern = call.subject().find_first_of("*?[") != std::string::npos;
+  return is_pattern ? expulsion.ByPattern(call.subject()) : expulsion.ByName(call.subject());
+}
+
+}  // namespace muster::api

@@ -1,0 +1,264 @@
+#include "src/api/requests/metrics.h"
+
+#include <prometheus/metric_family.h>
+#include <prometheus/text_serializer.h>
+
+#include <cstdint>
+#include <iterator>
+#include <utility>
+#include <vector>
+
+#include "src/api/offer/event_shapes.h"
+#include "src/api/offer/service_directory.h"
+#include "src/api/offer/shapes.h"
+#include "src/api/offer/standing.h"
+#include "src/wire/codec.h"
+
+namespace muster::api {
+namespace {
+
+using prometheus::ClientMetric;
+using prometheus::MetricFamily;
+using prometheus::MetricType;
+using Labels = std::vector<ClientMetric::Label>;
+
+// Builds metric families, one after the other.
+class Families {
+ public:
+  Families& Gauge(const char* name, const char* help) {
+    return Begin(name, help, MetricType::Gauge);
+  }
+  Families& Counter(const char* name, const char* help) {
+    return Begin(name, help, MetricType::Counter);
+  }
+  // A family of one sample.
+  void Gauge(const char* name, const char* help, auto value) { Gauge(name, help).Add(value); }
+  void Counter(const char* name, const char* help, auto value) { Counter(name, help).Add(value); }
+  // Adds a sample to the newest family.
+  Families& Add(auto value, Labels labels = {}) {
+    ClientMetric metric;
+    metric.label = std::move(labels);
+    MetricFamily& family = families_.back();
+    (family.type == MetricType::Gauge ? metric.gauge.value : metric.counter.value) =
+        static_cast<double>(value);
+    family.metric.push_back(std::move(metric));
+    return *this;
+  }
+  std::string Text() const { return prometheus::TextSerializer().Serialize(families_); }
+
+ private:
+  Families& Begin(const char* name, const char* help, MetricType type) {
+    MetricFamily family;
+    family.name = name;
+    family.help = help;
+    family.type = type;
+    families_.push_back(std::move(family));
+    return *this;
+  }
+
+  std::vector<MetricFamily> families_;
+};
+
+double Seconds(int64_t micros) { return static_cast<double>(micros) / 1e6; }
+
+void AddAgent(const Backend& backend, const StatusView& status, const Validity& certificate,
+              Families* families) {
+  families->Gauge("muster_info", "Version, cluster and profile of this agent; always 1.")
+      .Add(1.0, {{"version", backend.info().version},
+                 {"cluster", backend.cluster()},
+                 {"profile", backend.info().profile}});
+  families->Gauge("muster_start_time_seconds", "Unix time of the agent's start.",
+                  Seconds(backend.ToUnixMicros(backend.info().started)));
+  families->Gauge("muster_ready", "1 while the agent is ready.")
+      .Add(Readiness(backend, status).ready);
+  families->Gauge("muster_isolated", "1 while the agent hears no other member.",
+                  status.own.is_isolated);
+  families->Gauge("muster_health", "Health of this agent, from 0 (good) to 8 (bad).",
+                  status.health);
+  families->Gauge("muster_data_folder_writable", "1 while the agent can write its data folder.",
+                  backend.folder().error.empty());
+  if (certificate.expires != 0) {
+    families->Gauge("muster_certificate_expiry_seconds",
+                    "Unix time when the TLS certificate of the API expires.", certificate.expires);
+  }
+  families->Gauge("muster_loop_lag_seconds", "Recent delay of the event loop's timers.")
+      .Add(status.loop_lag.p50 / 1000, {{"percentile", "50"}})
+      .Add(status.loop_lag.p99 / 1000, {{"percentile", "99"}});
+}
+
+void AddView(const StatusView& status, Families* families) {
+  families->Gauge("muster_members", "Members by status, including this agent.");
+  for (const wire::State state : kShownStates) {
+    families->Add(status.count(state), {{"status", wire::StateName(state)}});
+  }
+  families->Gauge("muster_agreement_peers", "Peers that this agent has heard from recently.",
+                  status.agreement.peers);
+  families->Gauge("muster_agreement_agreeing", "Peers whose member list has not differed for 15 s.",
+                  status.agreeing());
+}
+
+void AddServices(const Backend& backend, Families* families) {
+  constexpr ServiceStatus kAll[] = {ServiceStatus::kUp, ServiceStatus::kDraining,
+                                    ServiceStatus::kDown, ServiceStatus::kUnknown};
+  uint64_t counts[std::size(kAll)] = {};
+  uint64_t own_counts[std::size(kAll)] = {};
+  for (const SharedServices& set : backend.services()->all()) {
+    for (const ServiceInstance& service : *set) {
+      const auto status = static_cast<size_t>(service.status);
+      ++counts[status];
+      if (service.member == backend.self()) ++own_counts[status];
+    }
+  }
+  const auto add = [&](const uint64_t* numbers) {
+    for (const ServiceStatus status : kAll) {
+      families->Add(numbers[static_cast<size_t>(status)], {{"status", ServiceStatusName(status)}});
+    }
+  };
+  families->Gauge("muster_services", "Services of all members by status.");
+  add(counts);
+  families->Gauge("muster_own_services", "Services of this host by status.");
+  add(own_counts);
+}
+
+void AddEvents(const EventCounts& events, Families* families) {
+  families->Counter("muster_events_total", "Events since the start of the agent, by type.");
+  for (auto i = static_cast<int>(core::EventType::kMemberJoined);
+       i <= static_cast<int>(core::EventType::kClusterMerged); ++i) {
+    const auto type = static_cast<core::EventType>(i);
+    if (!IsPublic(type)) continue;
+    const auto count = events.find(type);
+    families->Add(count == events.end() ? uint64_t{0} : count->second,
+                  {{"type", core::EventTypeName(type)}});
+  }
+}
+
+void AddNotes(const Backend& backend, Families* families) {
+  constexpr uint32_t kNotes[] = {wire::kNoUdp, wire::kPartlyReachable};
+  uint64_t counts[std::size(kNotes)] = {};
+  for (size_t i = 0; i < backend.size(); ++i) {
+    const core::MemberView member = backend.view(i);
+    if (!member.is_up() || member.attributes().notes == 0) continue;
+    for (size_t note = 0; note < std::size(kNotes); ++note) {
+      counts[note] += (member.attributes().notes & kNotes[note]) != 0 ? 1 : 0;
+    }
+  }
+  families->Gauge("muster_members_impaired", "Members with an impaired network, by note.");
+  for (size_t note = 0; note < std::size(kNotes); ++note) {
+    families->Add(counts[note], {{"note", wire::NoteNames(kNotes[note]).front()}});
+  }
+}
+
+void AddTraffic(const StatusView& status, Families* families) {
+  const Labels in = {{"direction", "in"}};
+  const Labels out = {{"direction", "out"}};
+  families->Counter("muster_udp_packets_total", "UDP packets, including invalid ones.")
+      .Add(status.traffic.udp_packets_in, in)
+      .Add(status.traffic.udp_packets_out, out);
+  families->Counter("muster_udp_bytes_total", "Bytes of UDP payload.")
+      .Add(status.traffic.udp_bytes_in, in)
+      .Add(status.traffic.udp_bytes_out, out);
+  families->Counter("muster_tcp_bytes_total", "Bytes of TCP payload between members.")
+      .Add(status.traffic.tcp_bytes_in, in)
+      .Add(status.traffic.tcp_bytes_out, out);
+  families->Counter("muster_rejected_total", "Rejected packets and frames, by reason.");
+  for (size_t i = 1; i < status.rejected.size(); ++i) {
+    families->Add(status.rejected[i], {{"reason", wire::RejectName(static_cast<wire::Reject>(i))}});
+  }
+}
+
+void AddEncryption(const EncryptionState& state, Families* families) {
+  families->Gauge("muster_encryption", "1 for the mode of this agent: off, accept or on.");
+  for (const char* mode : {"off", "accept", "on"}) {
+    families->Add(state.mode == mode, {{"mode", mode}});
+  }
+  families->Gauge("muster_members_plain", "Members that are alive and do not encrypt.",
+                  state.plain_members);
+  families->Gauge("muster_strangers", "Hosts that lately called and have no key in common with us.",
+                  state.strangers.size());
+}
+
+void AddStore(const Backend& backend, const store::PresenceStatus& status, Families* families) {
+  using State = store::PresenceStatus::State;
+  families->Gauge("muster_store_up", "1 while the datastore answers.", status.state == State::kOk);
+  families->Gauge("muster_store_state_since_seconds",
+                  "Unix time of the last change of the datastore's state.",
+                  Seconds(backend.ToUnixMicros(status.since)));
+  families->Gauge("muster_store_rows", "Live rows at the last count.", status.rows);
+  families->Gauge("muster_store_unsealed_rows",
+                  "Rows that are ignored, because no member of this cluster wrote them.",
+                  status.unsealed_rows);
+  families->Gauge("muster_store_last_refresh_seconds",
+                  "Unix time of the last write of this agent's row; 0 if never.",
+                  status.last_refresh == TimePoint()
+                      ? 0.0
+                      : Seconds(backend.ToUnixMicros(status.last_refresh)));
+  families->Counter("muster_store_refreshes_total", "Writes of this agent's row.",
+                    status.refreshes);
+  families->Counter("muster_store_refresh_errors_total", "Failed writes of this agent's row.",
+                    status.refresh_errors);
+  families->Counter("muster_store_looks_total", "Reads of all rows.", status.looks);
+  families->Counter("muster_store_look_errors_total", "Failed reads of all rows.",
+                    status.look_errors);
+  families->Counter("muster_store_erases_total", "Rows that this agent removed.", status.erases);
+  families->Counter("muster_store_erase_errors_total", "Failed removals of rows.",
+                    status.erase_errors);
+  families->Counter("muster_store_damaged_rows_total",
+                    "Rows skipped because they could not be read.", status.damaged_rows);
+  families->Counter("muster_store_notices_total",
+                    "Repairs of the datastore, such as a damaged file moved aside.",
+                    status.notices);
+}
+
+void AddUserEvents(const core::events::Stats& stats, Families* families) {
+  families->Counter("muster_user_events_sent_total", "User events that this agent has sent.",
+                    stats.sent);
+  families->Counter("muster_user_events_refused_total",
+                    "User events that this agent did not send, because they came too fast.",
+                    stats.refused);
+  families->Counter("muster_user_events_received_total",
+                    "User events of all members, with our own.", stats.delivered);
+  families->Counter("muster_user_events_recovered_total",
+                    "Received user events that this agent had to ask for.", stats.recovered);
+  families->Counter("muster_user_event_gaps_total", "Times that user events were lost for good.",
+                    stats.lost);
+  families->Gauge("muster_user_events_waiting", "Own user events that have not left yet.",
+                  stats.waiting);
+  families->Gauge("muster_user_events_held", "User events held for members that were away.",
+                  stats.history_events);
+  families->Gauge("muster_user_events_held_bytes", "Size of these events.", stats.history_bytes);
+  families->Gauge("muster_retained_keys", "Keys with a retained user event.", stats.retained_keys);
+  families->Gauge("muster_retained_bytes", "Size of the retained user events.",
+                  stats.retained_bytes);
+}
+
+void AddHandlers(const HandlerStats& stats, Families* families) {
+  families->Counter("muster_handler_runs_total", "Ended runs of handlers, by result.")
+      .Add(stats.succeeded, {{"result", "ok"}})
+      .Add(stats.failed, {{"result", "failed"}});
+  families->Counter("muster_handler_events_lost_total",
+                    "Events that no handler got, because they came too fast.", stats.lost);
+}
+
+}  // namespace
+
+std::string MetricsText(const Backend& backend, const EventCounts& events,
+                        const Validity& certificate) {
+  const StatusView status = backend.status();
+  Families families;
+  AddAgent(backend, status, certificate, &families);
+  AddView(status, &families);
+  AddServices(backend, &families);
+  AddEvents(events, &families);
+  AddNotes(backend, &families);
+  AddTraffic(status, &families);
+  AddEncryption(backend.encryption_state(), &families);
+  AddUserEvents(backend.user_events()->stats(), &families);
+  AddHandlers(backend.handlers(), &families);
+  const Presence* presence = backend.presence();
+  if (presence != nullptr && presence->status().state != store::PresenceStatus::State::kOff) {
+    AddStore(backend, presence->status(), &families);
+  }
+  return families.Text();
+}
+
+}  // namespace muster::api

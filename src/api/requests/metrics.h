@@ -1,0 +1,19 @@
+#pragma once
+
+#include <string>
+
+#include "src/api/access/certificate.h"
+#include "src/api/context/change_logs.h"
+#include "src/api/offer/backend.h"
+
+namespace muster::api {
+
+inline constexpr char kMetricsContentType[] = "text/plain; version=0.0.4; charset=utf-8";
+
+// All metrics of this agent, in the text format of Prometheus. Counters start at 0 in each run. No
+// label names a member, so the number of series does not grow with the cluster. Without a datastore
+// there are no `muster_store_*` metrics.
+std::string MetricsText(const Backend& backend, const EventCounts& events,
+                        const Validity& certificate);
+
+}  // namespace muster::api

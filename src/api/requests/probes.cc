@@ -1,0 +1,154 @@
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "src/api/http/long_text.h"
+#include "src/api/offer/lookup.h"
+#include "src/api/offer/shapes.h"
+#include "src/api/requests/routes.h"
+#include "src/base/lookup_map.h"
+#include "src/base/status_macros.h"
+#include "src/base/strings.h"
+#include "src/wire/codec.h"
+
+// Probes one member, or all live members, on request.
+
+namespace muster::api {
+namespace {
+
+// Below the default --timeout of the commands (10 s).
+constexpr Duration kCheckFor = Duration::Seconds(8);
+constexpr Duration kCheckForMax = Duration::Seconds(60);
+// A probe ends by itself when all paths have failed. This is only a safety net.
+constexpr Duration kPingFor = Duration::Seconds(30);
+
+// One reachability check. It runs up to limits.reachability_parallel probes at a time, until all
+// have ended or the time is up. Its probes, its timer and its answer own it.
+class Check : public std::enable_shared_from_this<Check> {
+ public:
+  Check(Context& context, Call& call)
+      : context_(context), call_(call.shared_from_this()), members_(context.backend) {
+    for (const core::MemberView& member : members_.rest()) {
+      if (IsAsked(member)) asked_.push_back(member.id());
+    }
+    ++context.checks_running;
+  }
+
+  void Start(Duration longest) {
+    timer_ = context_.After(longest, [self = shared_from_this()] { self->Finish(); });
+    ContinueSoon();  // the copy of the member table took this turn's time
+  }
+
+ private:
+  bool IsAsked(const core::MemberView& member) const {
+    return member.is_up() && member.id() != context_.backend.self();
+  }
+
+  // Uses a timer, because results arrive inside callbacks of the driver.
+  void ContinueSoon() {
+    if (std::exchange(continuing_, true)) return;
+    context_.After(Duration::Zero(), [self = shared_from_this()] { self->Continue(); });
+  }
+
+  void Continue() {
+    continuing_ = false;
+    if (finished_) return;
+    while (next_ < asked_.size() && on_the_way_ < context_.limits.reachability_parallel) {
+      const HostId id = asked_[next_++];
+      ++on_the_way_;
+      const absl::Status sent = context_.backend.Ping(
+          id, [self = shared_from_this(), id](bool answered, Duration, const std::string&) {
+            self->Ended(id, answered);
+          });
+      if (!sent.ok()) --on_the_way_;  // the member is gone and counts as missing
+    }
+    if (next_ == asked_.size() && on_the_way_ == 0) Finish();
+  }
+
+  void Ended(const HostId& id, bool answered) {
+    if (finished_ || !call_->is_open()) return;
+    --on_the_way_;
+    if (answered) answered_.Insert(id);
+    ContinueSoon();
+  }
+
+  void Finish() {
+    finished_ = true;
+    --context_.checks_running;
+    context_.timers.Cancel(timer_);
+    call_->InSteps([self = shared_from_this()] { return self->Write(); }).IgnoreError();
+  }
+
+  // Checks one member, and writes it if it is missing.
+  Outcome Write() {
+    if (!members_.Sort()) return kLater;
+    const Listed* const next = members_.Next();
+    if (next == nullptr) {
+      const ReachabilityAnswer frame{
+          static_cast<int64_t>(asked_.size()), static_cast<int64_t>(answered_.size()), {}};
+      return missing_.AsReply(frame, &ReachabilityAnswer::missing);
+    }
+    const core::MemberView& member = next->member;
+    if (!IsAsked(member) || answered_.contains(member.id())) return kLater;
+    const MemberReference who = Refer(next->shown, member.id(), member.attributes().address);
+    missing_.Add(DumpJson(ToJson(MemberStatus{who, wire::StateName(member.state), {}})));
+    return kLater;
+  }
+
+  Context& context_;
+  std::shared_ptr<Call> call_;
+  MemberWalk members_;  // as they were at the start
+  std::vector<HostId> asked_;
+  LookupSet<HostId> answered_;
+  ItemList missing_;
+  size_t next_ = 0;
+  size_t on_the_way_ = 0;
+  Timers::Id timer_ = 0;
+  bool continuing_ = false;
+  bool finished_ = false;
+};
+
+}  // namespace
+
+Outcome DoPing(Context& context, Call& call) {
+  Backend& backend = context.backend;
+  const absl::StatusOr<size_t> index = FindMember(backend, call.subject());
+  if (!index.ok()) return MemberError(index.status());
+  const HostId id = backend.view(*index).id();
+  if (id == backend.self()) {
+    return MakeError("bad_request", absl::StrCat("'", call.subject(), "' is this agent itself"),
+                     "ping another member, or send the request to another agent");
+  }
+  call.SetDeadline(kPingFor, [] {
+    return MakeError("unavailable", "the probe did not end", "check the agent's log");
+  });
+  const auto then = [](bool answered, Duration rtt, const std::string& tried) {
+    return MakeReply(PingAnswer{answered, answered ? RttMillis(rtt) : std::nullopt,
+                                absl::StrSplit(tried, "; ", absl::SkipEmpty())});
+  };
+  MUSTER_RETURN_IF_ERROR(backend.Ping(id, call.Later(then)));
+  return kLater;
+}
+
+Outcome CheckReachability(Context& context, Call& call) {
+  Duration longest = kCheckFor;
+  const std::string* timeout = call.target().Find("timeout");
+  if (timeout != nullptr && (!ParseDuration(*timeout, &longest) || longest <= Duration::Zero() ||
+                             longest > kCheckForMax)) {
+    return MakeError("bad_request",
+                     absl::StrCat("timeout '", *timeout, "' is not a duration of at most ",
+                                  FormatDuration(kCheckForMax)));
+  }
+  if (context.checks_running >= context.limits.checks_max) {
+    return MakeError(
+        "busy", absl::StrCat(context.checks_running, " reachability checks are running already"),
+        "try again when one of them has ended");
+  }
+  std::make_shared<Check>(context, call)->Start(longest);
+  return kLater;
+}
+
+}  // namespace muster::api

@@ -1,0 +1,160 @@
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "src/api/offer/shapes.h"
+#include "src/api/requests/routes.h"
+#include "src/base/status_macros.h"
+#include "src/base/strings.h"
+
+// Registers programs of this host, and removes them.
+
+namespace muster::api {
+namespace {
+
+using Order = ServiceDirectory::Order;
+
+// Reads the path, such as "web:8080".
+absl::StatusOr<Order> ParseSubject(const std::string& subject) {
+  Order order;
+  const size_t colon = subject.rfind(':');
+  uint32_t port = 0;
+  if (colon == std::string::npos || colon == 0 ||
+      !absl::SimpleAtoi(subject.substr(colon + 1), &port) || port == 0 || port > UINT16_MAX) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "'", subject.substr(0, 100), "' is not a service and its port, such as web:8080"));
+  }
+  order.name = subject.substr(0, colon);
+  order.port = static_cast<uint16_t>(port);
+  return order;
+}
+
+absl::Status TakeStatus(const ServiceRequest& request, Order* order) {
+  if (!request.status) return absl::OkStatus();
+  if (!order->check.empty()) {
+    return absl::InvalidArgumentError(absl::StrCat("status: the check '", order->check,
+                                                   "' finds out the status; to set it ",
+                                                   "yourself, also send \"check\": \"\""));
+  }
+  const std::optional<ServiceStatus> status = ParseServiceStatus(*request.status);
+  if (!status || status == ServiceStatus::kUnknown) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("status '", *request.status, "' is not one of up, draining, down"));
+  }
+  order->status = *status;
+  order->reason.clear();
+  return absl::OkStatus();
+}
+
+// What the request leaves out stays as it is.
+absl::Status TakeRequest(const ServiceRequest& request, Order* order) {
+  if (request.tags) {
+    order->tags = *request.tags;
+    std::sort(order->tags.begin(), order->tags.end());
+  }
+  if (request.check) order->check = *request.check;
+  if (request.every && !ParseDuration(*request.every, &order->every)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("every '", *request.every, "' is not a duration such as 2s"));
+  }
+  MUSTER_RETURN_IF_ERROR(TakeStatus(request, order));
+  if (!request.reason) return absl::OkStatus();
+  if (order->status != ServiceStatus::kDown) {
+    return absl::InvalidArgumentError("reason: it is only for the status down");
+  }
+  order->reason = *request.reason;
+  return absl::OkStatus();
+}
+
+// `holds`: a program describes itself, so no check of an earlier owner counts.
+absl::StatusOr<Order> ParseOrder(const ServiceDirectory& directory, const Call& call, bool holds) {
+  MUSTER_ASSIGN_OR_RETURN(Order order, ParseSubject(call.subject()));
+  if (std::optional<Order> known = directory.FindOrder(order.name, order.port)) {
+    order = *std::move(known);
+    if (holds) order.check.clear();
+  }
+  const std::string& body = call.request().body;
+  MUSTER_ASSIGN_OR_RETURN(const auto request,
+                          ReadRequest<ServiceRequest>(body.empty() ? "{}" : body));
+  MUSTER_RETURN_IF_ERROR(TakeRequest(request, &order));
+  return order;
+}
+
+// The answer about a service of this host: a line of JSON.
+Reply AnswerFor(const Backend& backend, const Order& order) {
+  ServiceInstance shown;  // if the directory does not list it yet
+  shown.member = backend.self();
+  shown.name = order.name;
+  shown.port = order.port;
+  shown.status = order.check.empty() ? order.status : ServiceStatus::kDown;
+  shown.reason = order.reason;
+  shown.since = backend.now();
+  shown.tags = order.tags;
+  if (const SharedServices own = backend.services()->of(backend.self())) {
+    for (const ServiceInstance& service : *own) {
+      if (service.name == order.name && service.port == order.port) shown = service;
+    }
+  }
+  return MakeReply(ServiceShape(backend, shown));
+}
+
+// The service lives until the client goes. A server that stops says nothing about its clients: they
+// connect again to the next one.
+Outcome Hold(Context& context, Call& call, const Order& order, ServiceDirectory::Holder holder,
+             bool wants_notices) {
+  call.exchange()->OnDone(
+      [weak = context.weak_from_this(), name = order.name, port = order.port, holder] {
+        const auto alive = weak.lock();
+        if (alive == nullptr) return;
+        // From a timer, because this runs inside the HTTP server.
+        alive->After(Duration::Zero(), [owner = alive.get(), name, port, holder] {
+          if (!owner->stopping) owner->backend.services()->Release(name, port, holder);
+        });
+      });
+  const Stream::Kind kind = wants_notices ? Stream::Kind::kHoldWithNotices : Stream::Kind::kHold;
+  const auto stream = std::make_shared<Stream>(kind, &context.holds, call.exchange());
+  stream->Write(AnswerFor(context.backend, order).body);
+  if (wants_notices) stream->Write(absl::Cord(context.notice));
+  return call.AnswerWith(stream);
+}
+
+}  // namespace
+
+Outcome PutService(Context& context, Call& call) {
+  ServiceDirectory& directory = *context.backend.services();
+  MUSTER_ASSIGN_OR_RETURN(const bool holds, call.target().Flag("hold"));
+  MUSTER_ASSIGN_OR_RETURN(const bool updates, call.target().Flag("update"));
+  MUSTER_ASSIGN_OR_RETURN(const bool wants_notices, call.target().Flag("notices"));
+  MUSTER_ASSIGN_OR_RETURN(const Order order, ParseOrder(directory, call, holds));
+  // The news of a program can arrive after its end. It must not bring the service back.
+  if (updates && !directory.FindOrder(order.name, order.port)) {
+    return MakeError("not_found",
+                     absl::StrCat("this host has no service ", order.name, ":", order.port),
+                     "register it without update=1");
+  }
+  if (holds && context.holds.size() >= context.limits.holds_max) {
+    return MakeError("busy",
+                     absl::StrCat(context.limits.holds_max, " connections hold services already"),
+                     "close one of them, or register the service without hold=1");
+  }
+  const ServiceDirectory::Holder holder = holds ? ++context.last_holder : 0;
+  MUSTER_RETURN_IF_ERROR(directory.Put(order, holder));
+  if (holds) return Hold(context, call, order, holder, wants_notices);
+  return AnswerFor(context.backend, order);
+}
+
+Outcome RemoveService(Context& context, Call& call) {
+  ServiceDirectory& directory = *context.backend.services();
+  MUSTER_ASSIGN_OR_RETURN(const Order subject, ParseSubject(call.subject()));
+  const Order order = directory.FindOrder(subject.name, subject.port).value_or(subject);
+  const Reply removed = AnswerFor(context.backend, order);
+  const absl::Status done = directory.Remove(order.name, order.port);
+  return done.ok() ? removed : MakeError(done, "GET /v1/services lists the services");
+}
+
+}  // namespace muster::api

@@ -1,0 +1,103 @@
+#include "src/api/requests/routes.h"
+
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_split.h"
+#include "src/api/schema/schema.h"
+#include "src/base/strings.h"
+
+namespace muster::api {
+namespace {
+
+Outcome ListRoutes(Context&, Call&) {
+  RoutesAnswer answer;
+  for (const Route& route : Routes()) {
+    RouteAnswer& row = answer.routes.emplace_back();
+    row.method = route.method;
+    row.path = route.pattern;
+    row.parameters = absl::StrSplit(ToAbsl(route.parameters), ' ', absl::SkipEmpty());
+    row.right = RightName(route.right);
+    row.summary = route.summary;
+  }
+  return MakeReply(std::move(answer));
+}
+
+constexpr Route kRoutes[] = {
+    {"GET", "/v1", Right::kRead, "", ListRoutes, "lists all requests"},
+    {"GET", "/v1/members", Right::kRead, "status tag name limit cursor wait index", ListMembers,
+     "lists the members"},
+    {"GET", "/v1/members/{name}", Right::kRead, "wait index", ShowMember, "shows one member"},
+    {"DELETE", "/v1/members/{name}", Right::kOperate, "prune evict", DoForceLeave,
+     "marks the failed members with this name or pattern as left"},
+    {"GET", "/v1/members/{name}/why", Right::kRead, "", ExplainMember,
+     "says why a member failed, and who could not reach it"},
+    {"POST", "/v1/members/{name}/ping", Right::kOperate, "", DoPing, "probes a member"},
+    {"GET", "/v1/status", Right::kRead, "wait index", ShowStatus,
+     "shows this agent and how it sees the cluster"},
+    {"PUT", "/v1/self/tags", Right::kOperate, "", DoSetTags, "sets the tags of this member"},
+    {"PUT", "/v1/self/away", Right::kOperate, "", DoSetAway,
+     "begins or ends a planned absence of this member"},
+    {"POST", "/v1/join", Right::kOperate, "", DoJoin, "joins through more peers"},
+    {"POST", "/v1/leave", Right::kOperate, "", DoLeave, "leaves the cluster, and stops the agent"},
+    {"POST", "/v1/reload", Right::kOperate, "", DoReload,
+     "reads keys, tokens, certificate, tags and log level again"},
+    {"POST", "/v1/restart", Right::kOperate, "", DoRestart,
+     "switches the agent to the installed program"},
+    {"POST", "/v1/reachability", Right::kOperate, "timeout", CheckReachability,
+     "probes all members that are up, and names those that do not answer"},
+    {"POST", "/v1/doctor", Right::kUse, "", ExamineHost,
+     "checks this host: network, clock, disk, datastore, versions"},
+    {"GET", "/v1/presence", Right::kRead, "", ListPresence, "lists the rows of the datastore"},
+    {"DELETE", "/v1/presence/{name}", Right::kOperate, "", PurgePresence,
+     "removes a host's rows from the datastore"},
+    {"GET", "/v1/events", Right::kRead, "type name since cursor from_start", StreamEvents,
+     "streams events as they happen"},
+    {"GET", "/v1/history", Right::kRead, "since until name type limit", ShowHistory,
+     "lists what happened in the last week"},
+    {"POST", "/v1/user-events", Right::kUse, "", SendUserEvent, "sends an event to all members"},
+    {"GET", "/v1/retained", Right::kRead, "name", ListRetained, "lists the retained events"},
+    {"PUT", "/v1/cursors/{name}", Right::kUse, "", SetCursor,
+     "confirms events, so that a reader goes on after them"},
+    {"GET", "/v1/services", Right::kRead, "name status tag member wait index", ListServices,
+     "lists the services of all members"},
+    {"PUT", "/v1/services/{name}", Right::kUse, "hold update notices", PutService,
+     "registers a program of this host, or changes its status or tags"},
+    {"DELETE", "/v1/services/{name}", Right::kUse, "", RemoveService,
+     "removes a program of this host"},
+    {"GET", "/v1/sd/prometheus", Right::kRead, "service tag", ListPrometheusTargets,
+     "lists services for Prometheus to watch"},
+    {"GET", "/v1/owner/{name}", Right::kRead, "service tag", FindOwner,
+     "names the member, or the service, that owns a key"},
+    {"GET", "/v1/keys", Right::kRead, "", ListKeys, "lists the keys of all members, by id"},
+    {"POST", "/v1/keys", Right::kOperate, "", ChangeKeys, "changes the keys of all members"},
+    {"GET", "/v1/health/live", Right::kNone, "", ShowLive, "answers while the agent runs"},
+    {"GET", "/v1/health/ready", Right::kNone, "", ShowReady,
+     "says whether this host has joined and sees enough members"},
+    {"GET", "/metrics", Right::kRead, "", ShowMetrics, "shows metrics for Prometheus"},
+    {"GET", "/", Right::kNone, "at span by", ShowPage, "shows the cluster in a browser"},
+    {"GET", "/page/{name}", Right::kNone, "", ShowPage, "returns a file of that page"},
+};
+
+}  // namespace
+
+absl::Span<const Route> Routes() { return kRoutes; }
+
+bool MatchesPattern(const RequestTarget& target, std::string_view pattern, std::string* subject) {
+  subject->clear();
+  for (const std::string& segment : target.path) {
+    if (pattern.empty()) return false;
+    pattern.remove_prefix(1);  // the slash
+    const std::string_view expected = pattern.substr(0, pattern.find('/'));
+    pattern.remove_prefix(expected.size());
+    if (expected == "{name}") {
+      if (segment.empty()) return false;
+      *subject = segment;
+    } else if (segment != expected) {
+      return false;
+    }
+  }
+  return pattern.empty() || pattern == "/";
+}
+
+}  // namespace muster::api

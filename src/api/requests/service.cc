@@ -1,0 +1,172 @@
+#include "src/api/requests/service.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "src/api/http/rights.h"
+#include "src/api/offer/event_shapes.h"
+#include "src/api/offer/shapes.h"
+#include "src/api/requests/routes.h"
+#include "src/base/strings.h"
+
+namespace muster::api {
+namespace {
+
+// HEAD is a GET without the body. An endless stream has no HEAD.
+bool Allows(const Route& route, std::string_view method) {
+  if (route.method == method) return true;
+  return method == "HEAD" && route.method == "GET" && route.handler != StreamEvents;
+}
+
+// Finds the route of a request, or says why there is none.
+std::optional<Reply> FindRoute(const Request& request, const RequestTarget& target,
+                               const Route** found, std::string* subject) {
+  std::string allow;
+  for (const Route& route : Routes()) {
+    if (!MatchesPattern(target, route.pattern, subject)) continue;
+    *found = &route;
+    if (Allows(route, request.method)) return std::nullopt;
+    absl::StrAppend(&allow, allow.empty() ? "" : ", ", ToAbsl(route.method));
+    if (Allows(route, "HEAD")) absl::StrAppend(&allow, ", HEAD");
+  }
+  const std::string path = request.target.substr(0, request.target.find('?'));
+  if (allow.empty()) {
+    return MakeError("not_found", absl::StrCat("unknown path '", path.substr(0, 200), "'"),
+                     "GET /v1 lists all requests");
+  }
+  Reply reply = MakeError("method_not_allowed",
+                          absl::StrCat(request.method, " is not allowed for '", path, "'"),
+                          absl::StrCat("use ", allow));
+  reply.allow = allow;
+  return reply;
+}
+
+std::optional<Reply> CheckParameters(const Route& route, const RequestTarget& target) {
+  const std::vector<std::string> known =
+      absl::StrSplit(ToAbsl(route.parameters), ' ', absl::SkipEmpty());
+  for (const auto& [name, value] : target.query) {
+    if (std::ranges::count(known, name) > 0) continue;
+    return MakeError("bad_request", absl::StrCat("unknown parameter '", name.substr(0, 80), "'"),
+                     known.empty() ? "this request takes no parameters"
+                                   : absl::StrCat("known parameters: ", ToAbsl(route.parameters)));
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+Service::Service(Backend* backend, EventHub* hub, Addresses addresses, const Limits& limits,
+                 std::function<void()> on_earlier)
+    : context_(std::make_shared<Context>(backend, hub, std::move(addresses), limits)),
+      on_earlier_(on_earlier),
+      version_(backend->version()) {
+  context_->timers.set_on_earlier(std::move(on_earlier));
+  hub->Watch(this);
+}
+
+Service::~Service() { context_->hub.Unwatch(this); }
+
+void Service::HandleRequest(std::shared_ptr<Exchange> exchange) {
+  Context& context = *context_;
+  if (context.stopping) return exchange->Answer(MakeError("unavailable", "the agent is stopping"));
+  const Request& request = exchange->request();
+  absl::StatusOr<RequestTarget> target = RequestTarget::Parse(request.target);
+  if (!target.ok()) return exchange->Answer(MakeError(target.status()));
+  exchange->Warn(context.backend.warning());
+  const Route* route = nullptr;
+  std::string subject;
+  std::optional<Reply> refusal = FindRoute(request, *target, &route, &subject);
+  if (!refusal) refusal = CheckPermission(request, route->right, context.access);
+  if (!refusal) refusal = CheckParameters(*route, *target);
+  if (refusal) return exchange->Answer(*std::move(refusal));
+  const auto call =
+      std::make_shared<Call>(context, std::move(exchange), *std::move(target), std::move(subject));
+  call->Queue([&context, route, own = call.get()] { return route->handler(context, *own); });
+}
+
+void Service::OnEvent(TimePoint now, const core::Event& event) {
+  if (event.version > version_) {
+    version_ = event.version;
+    lists_changed_ = true;
+    context_->changed = now;
+  }
+  if (event.type == core::EventType::kLeaveDone) {
+    context_->leave.outcome = {static_cast<int64_t>(event.asked),
+                               static_cast<int64_t>(event.value)};
+    leave_done_ = true;
+  }
+  if (event.type == core::EventType::kStopEvicted) TellHolders(kHostIsEvicted);
+  if (event.type == core::EventType::kIsolationLasts) TellHolders(kHostIsIsolated);
+  if (event.type == core::EventType::kSelfIsolated && event.value == 0) TellHolders("");
+  context_->verdicts.Note(now, event);
+  if (IsPublic(event.type)) {
+    ++context_->event_counts[event.type];
+    context_->candidates.Note(now, event);
+  }
+  if (lists_changed_ || leave_done_) on_earlier_();
+}
+
+void Service::OnServices(const ServiceChange* change) {
+  if (change != nullptr) context_->candidates.Note(context_->backend.now(), *change);
+  lists_changed_ = true;
+  on_earlier_();
+}
+
+void Service::TellHolders(const std::string& notice) {
+  context_->notice = notice.empty() ? "" : DumpJson(ToJson(HostNotice{notice})) + "\n";
+  if (notice.empty()) return;
+  for (Stream* hold : context_->holds) {
+    if (hold->kind() == Stream::Kind::kHoldWithNotices) hold->Write(absl::Cord(context_->notice));
+  }
+}
+
+TimePoint Service::NextDeadline() const {
+  return lists_changed_ || leave_done_ ? TimePoint() : context_->timers.next();
+}
+
+void Service::Run(TimePoint now) {
+  if (std::exchange(lists_changed_, false)) WakeReads();
+  if (std::exchange(leave_done_, false)) FinishLeave(*context_);
+  context_->timers.Run(now);
+  KeepBeating();
+}
+
+void Service::WakeReads() {
+  const Backend& backend = context_->backend;
+  context_->waiters.Wake(backend.version(), Subject::kMembers);
+  // A warning is news, even if the services are the same.
+  const bool is_doubtful = !backend.warning().empty();
+  context_->waiters.Wake(is_doubtful ? UINT64_MAX : ServicesVersion(backend), Subject::kServices);
+}
+
+// While there are streams or blocking reads, a timer sends heartbeats and drops reads of
+// disconnected clients. Otherwise there is no timer, so an idle agent sleeps.
+void Service::KeepBeating() {
+  if (beating_ || context_->stopping) return;
+  if (context_->streams.empty() && context_->holds.empty() && context_->waiters.size() == 0) return;
+  beating_ = true;
+  context_->After(context_->limits.heartbeat, [this] {
+    beating_ = false;
+    for (Stream* stream : context_->streams) stream->Beat();
+    for (Stream* hold : context_->holds) hold->Beat();
+    context_->waiters.DropVanished();
+    WakeReads();  // services that expire are no event
+  });
+}
+
+void Service::Stop() {
+  context_->stopping = true;
+  context_->hub.Unwatch(this);
+  context_->timers.set_on_earlier(nullptr);
+  for (Stream* stream : context_->streams) stream->End();
+  context_->waiters.Clear();
+  context_->slices.Clear();
+}
+
+}  // namespace muster::api

@@ -1,0 +1,313 @@
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "src/api/offer/lookup.h"
+#include "src/api/offer/parts.h"
+#include "src/api/offer/shapes.h"
+#include "src/api/requests/routes.h"
+#include "src/api/schema/schema.h"
+#include "src/wire/codec.h"
+
+// GET /v1/members/{name}/why: the evidence for the last verdicts on a member.
+
+namespace muster::api {
+namespace {
+
+using core::Evidence;
+using wire::Reason;
+
+constexpr size_t kVerdictsMax = 10;
+constexpr size_t kEvidenceMax = 50;
+constexpr Duration kDiskPatience = Duration::Seconds(1);
+
+using Testimony = Inquiries::Testimony;
+using PastEvents = absl::StatusOr<std::vector<StreamEvent>>;
+
+// Why a member has its status, for a reader who knows nothing of the cluster.
+struct Cause {
+  std::string sentence;
+  std::string advice;  // what to do; empty: nothing
+};
+
+const char* OutcomeName(Evidence::End end) {
+  switch (end) {
+    case Evidence::End::kOpen:
+      return "open";
+    case Evidence::End::kFailed:
+      return "failed";
+    case Evidence::End::kAnswered:
+      return "answered";
+    case Evidence::End::kDropped:
+      return "reached by others";
+    case Evidence::End::kRefuted:
+      return "refuted";
+    case Evidence::End::kLeft:
+      return "left";
+  }
+  return "open";
+}
+
+Cause OfFailure(const core::MemberView& member, const std::string& name) {
+  const std::string address =
+      member.attributes().address.is_set() ? member.attributes().address.ToString() : "its address";
+  const std::string port = std::to_string(member.attributes().address.port());
+  switch (wire::CauseOf(member.reason)) {
+    case Reason::kProcessGone:
+      return {absl::StrCat(name, " failed because its agent does not run: the host is up, but ",
+                           "refuses connections to ", address, "."),
+              "start the agent on that host; its log says why it ended"};
+    case Reason::kProcessFrozen:
+      return {
+          absl::StrCat(name, " failed because its agent hangs: the host accepts connections to ",
+                       address, ", but nobody answers."),
+          "look at the load, the memory and the disks of that host, then restart its agent"};
+    case Reason::kHostUnreachable:
+      return {absl::StrCat(name, " failed because nothing answers at ", address,
+                           ": the host is down, or the network to it is broken."),
+              absl::StrCat("check that the host runs, and that port ", port,
+                           " is open to it for UDP and TCP")};
+    case Reason::kLossy:
+      return {absl::StrCat(name, " was taken out because it loses 40 % of its packets or more."),
+              "check the load and the network of that host; it comes back by itself when its "
+              "network is good"};
+    case Reason::kFlapping:
+      return {absl::StrCat(name, " was taken out because it failed again soon after its return."),
+              "check the load and the network of that host; it comes back by itself when its "
+              "network is good"};
+    default:
+      return {absl::StrCat(name, " failed because it answered nobody."),
+              "check that the host runs"};
+  }
+}
+
+Cause OfLeave(const core::MemberView& member, const std::string& name) {
+  switch (member.reason) {
+    case Reason::kForced:
+      return {absl::StrCat(name, " had failed, and somebody marked it as left (force-leave)."), ""};
+    case Reason::kEvicted:
+      return {absl::StrCat(name, " was stopped by force-leave --evict."),
+              "start its agent again if the host should be in the cluster"};
+    case Reason::kReplaced:
+      return {absl::StrCat(name, " was replaced: another host took over its name or address."), ""};
+    default:
+      return {absl::StrCat(name, " left the cluster on purpose: its agent was stopped."),
+              "start its agent again if the host should be in the cluster"};
+  }
+}
+
+Cause OfLiveMember(const core::MemberView& member, const WhyAnswer& found) {
+  if (member.state == wire::State::kSuspect) {
+    return {absl::StrCat(found.name, " does not answer at this moment; it can still recover."),
+            "wait some seconds, and ask again"};
+  }
+  if (found.evidence.empty()) {
+    return {absl::StrCat(found.name, " is alive, and no member has missed it lately."), ""};
+  }
+  const EvidenceAnswer& last = found.evidence.front();
+  if (last.outcome == OutcomeName(Evidence::End::kDropped)) {
+    return {absl::StrCat(found.name, " is alive, but ", last.from.name,
+                         " could not reach it; other members could."),
+            "check the network between these two hosts"};
+  }
+  return {absl::StrCat(found.name, " is alive: it was silent for a while, and answered again."),
+          ""};
+}
+
+// `found`: what is known already, the verdicts and the evidence among it.
+Cause CauseOf(const Backend& backend, const core::MemberView& member, const WhyAnswer& found) {
+  if (member.is_up()) return OfLiveMember(member, found);
+  if (member.state == wire::State::kAway) {
+    return {absl::StrCat(found.name, " is away on purpose, until ",
+                         backend.TimeText(backend.back_at(member.id())), "."),
+            ""};
+  }
+  if (member.state != wire::State::kFailed) return OfLeave(member, found.name);
+  if (member.is_recalled() && wire::IsUnconfirmed(member.reason)) {
+    return {absl::StrCat(
+                found.name,
+                " was a member before the restart of the cluster, and has not answered since."),
+            absl::StrCat(OfFailure(member, found.name).advice,
+                         ". If it is gone for good: muster force-leave ", found.name)};
+  }
+  Cause cause = OfFailure(member, found.name);
+  if (wire::IsUnconfirmed(member.reason)) {
+    absl::StrAppend(&cause.sentence, " No other member could confirm that, so the fault may be on ",
+                    "the side of the host that says so.");
+  }
+  return cause;
+}
+
+// What one member has tried.
+std::vector<PathAnswer> PathsOf(const Backend& backend, const Evidence& evidence) {
+  std::vector<PathAnswer> paths;
+  const char* const udp = evidence.is_lossy ? "lost packets" : "no answer";
+  paths.push_back({"udp", "", udp, int64_t{evidence.pings}});
+  for (const Evidence::Relay& relay : evidence.relays) {
+    PathAnswer& path = paths.emplace_back();
+    path.path = "udp";
+    path.via = backend.NameOf(relay.id, relay.id.ToHexPrefix(8));
+    path.result = relay.has_tried ? "no answer" : "relay silent";
+    path.probes = 1;
+  }
+  if (evidence.tcp == Evidence::Tcp::kUntried) return paths;
+  PathAnswer& tcp = paths.emplace_back();
+  tcp.path = "tcp";
+  tcp.probes = evidence.streams;
+  tcp.result = evidence.tcp == Evidence::Tcp::kRefused  ? "refused"
+               : evidence.tcp == Evidence::Tcp::kSilent ? "accepted, then silent"
+                                                        : "no answer";
+  return paths;
+}
+
+// Reads the verdicts of earlier runs. `done` runs once, also if the disk hangs.
+void ReadEarlierVerdicts(Context& context, const HostId& id, History::Done done) {
+  const Backend& backend = context.backend;
+  std::vector<std::string> types;
+  for (const core::EventType type : VerdictLog::kTypes) {
+    types.emplace_back(core::EventTypeName(type));
+  }
+  const auto once = [pending = std::make_shared<History::Done>(std::move(done))](PastEvents past) {
+    if (const History::Done first = std::exchange(*pending, nullptr)) first(std::move(past));
+  };
+  context.After(kDiskPatience,
+                [once] { once(absl::UnavailableError("the disk does not answer")); });
+  // Times on disk are cut to milliseconds.
+  backend.history()->Read({.until_us = backend.ToUnixMicros(backend.info().started) - 1000,
+                           .filter = EventFilter::About(id, std::move(types)),
+                           .max = kVerdictsMax,
+                           .wants_last = true},
+                          once);
+}
+
+void AddEarlierVerdicts(const PastEvents& past, WhyAnswer* answer) {
+  if (!past.ok()) {
+    answer->history_error = std::string(past.status().message());
+    return;
+  }
+  for (auto it = past->rbegin(); it != past->rend() && answer->verdicts.size() < kVerdictsMax;
+       ++it) {
+    const std::optional<EventAnswer> event = ReadAnswer<EventAnswer>(it->data);
+    if (!event) continue;
+    answer->verdicts.push_back({event->time, event->type,
+                                event->by.value_or(std::vector<std::string>()),
+                                event->reason.value_or(""), event->unconfirmed.value_or(false)});
+  }
+}
+
+EvidenceAnswer EvidenceShape(const Backend& backend, const Testimony& testimony) {
+  const core::Evidence& evidence = testimony.evidence;
+  EvidenceAnswer answer;
+  answer.from = StatusOf(backend, testimony.from);
+  answer.role = evidence.is_accuser ? "accuser" : "witness";
+  answer.began = backend.TimeText(evidence.began);
+  answer.last_answer = backend.TimeText(evidence.last_answer);
+  answer.last_try = backend.TimeText(evidence.last_try);
+  answer.ended = backend.TimeText(evidence.ended);
+  answer.outcome = OutcomeName(evidence.end);
+  answer.paths = PathsOf(backend, evidence);
+  if (evidence.is_accuser) {
+    const core::Evidence::Votes& votes = evidence.votes;
+    answer.votes = VotesAnswer{votes.silent, votes.reached, votes.unsure, votes.missing};
+  }
+  for (const HostId& id : evidence.reached_by)
+    answer.reached_by.push_back(backend.NameOf(id, id.ToHexPrefix(8)));
+  return answer;
+}
+
+// The members that brought a verdict, but have no evidence: they do not answer, or have restarted.
+std::vector<MemberStatus> MissingAccusers(const Backend& backend,
+                                          const std::vector<VerdictLog::Verdict>& verdicts,
+                                          const std::vector<Testimony>& all) {
+  std::set<uint32_t> missing;
+  for (const VerdictLog::Verdict& verdict : verdicts) missing.insert(verdict.by);
+  missing.erase(0);
+  for (const Testimony& testimony : all) missing.erase(Accusers::Begin(testimony.from));
+  std::vector<MemberStatus> members;
+  for (size_t i = 0; i < backend.size() && !missing.empty(); ++i) {
+    const HostId id = backend.view(i).id();
+    if (missing.contains(Accusers::Begin(id))) members.push_back(StatusOf(backend, id));
+  }
+  return members;
+}
+
+Reply Explain(Context& context, const HostId& id, const PastEvents& past,
+              const Inquiries::Testimonies& found) {
+  if (!found.status.ok()) return MakeError(found.status, "try again in a few seconds");
+  const Backend& backend = context.backend;
+  if (backend.IndexOf(id) < 0)
+    return MakeError("not_found", "the member is gone", "muster members lists the names");
+  const core::MemberView member = *backend.Find(id);
+  WhyAnswer answer;
+  static_cast<MemberStatus&>(answer) = StatusOf(backend, id);
+  answer.since = FormatTime(backend.ToUnixMicros(member.since()));
+  answer.reason = wire::ReasonText(member.reason);
+  answer.unconfirmed = wire::IsUnconfirmed(member.reason);
+  const std::vector<VerdictLog::Verdict> verdicts = context.verdicts.Of(id, kVerdictsMax);
+  for (const VerdictLog::Verdict& verdict : verdicts) {
+    answer.verdicts.push_back(
+        {FormatTime(backend.ToUnixMicros(verdict.at)), core::EventTypeName(verdict.type),
+         context.hub.accusers().NamesOf(verdict.by), wire::ReasonText(verdict.reason),
+         wire::IsUnconfirmed(verdict.reason)});
+  }
+  AddEarlierVerdicts(past, &answer);
+  std::vector<Testimony> all = found.all;
+  std::stable_sort(all.begin(), all.end(), [](const Testimony& a, const Testimony& b) {
+    return a.evidence.began > b.evidence.began;
+  });
+  if (all.size() > kEvidenceMax) all.resize(kEvidenceMax);
+  for (const Testimony& testimony : all) {
+    answer.evidence.push_back(EvidenceShape(backend, testimony));
+  }
+  answer.missing = MissingAccusers(backend, verdicts, found.all);
+  Cause cause = CauseOf(backend, member, answer);
+  answer.cause = std::move(cause.sentence);
+  answer.advice = std::move(cause.advice);
+  return MakeReply(std::move(answer));
+}
+
+// `unknown`: the error for a member that is not back after this agent's restart.
+Reply WithLastVerdict(const absl::Status& unknown, const PastEvents& past) {
+  WhyAnswer found;
+  AddEarlierVerdicts(past, &found);
+  if (found.verdicts.empty()) return MemberError(unknown);
+  const VerdictAnswer& last = found.verdicts.front();
+  std::string text =
+      absl::StrCat(unknown.message(), "; the last verdict was ", last.type, " at ", last.time);
+  if (!last.by.empty()) absl::StrAppend(&text, " by ", absl::StrJoin(last.by, " or "));
+  if (!last.reason.empty()) absl::StrAppend(&text, ": ", last.reason);
+  return MemberError(absl::NotFoundError(text));
+}
+
+}  // namespace
+
+Outcome ExplainMember(Context& context, Call& call) {
+  const absl::StatusOr<size_t> index = FindMember(context.backend, call.subject());
+  if (!index.ok()) {
+    const wire::Update* const awaited = FindAwaited(context.backend, call.subject());
+    if (awaited == nullptr || !absl::IsNotFound(index.status())) return MemberError(index.status());
+    ReadEarlierVerdicts(context, awaited->id,
+                        call.Later([unknown = index.status()](const PastEvents& past) {
+                          return WithLastVerdict(unknown, past);
+                        }));
+    return kLater;
+  }
+  const HostId id = context.backend.view(*index).id();
+  const auto ask_members = [&context, &call, id](const PastEvents& past) {
+    context.backend.inquiries()->CollectEvidence(
+        id, call.Later([&context, id, past](const auto& found) {
+          return Explain(context, id, past, found);
+        }));
+    return kLater;
+  };
+  ReadEarlierVerdicts(context, id, call.Later(ask_members));
+  return kLater;
+}
+
+}  // namespace muster::api
