@@ -252,7 +252,6 @@ void Node::Impl::HandleStreamOpened(StreamId stream, const Address& peer, const 
       return reconciler_.OnStreamOpened(stream);
     case StreamRole::kLeave:
       return leaving_.OnStreamOpened(stream);
-    case StreamRole::kPart:
     case StreamRole::kDetour:
       return;  // the guest's messages are already on their way
   }
@@ -342,7 +341,7 @@ bool Node::Impl::Dispatch(StreamId stream, StreamRole role) {
       leaving_.OnReceipt(stream);
       return true;
     case wire::StreamType::kPart:
-      return (is_inbound || role == StreamRole::kPart) && guests_.OnFrame(stream, frame);
+      return is_inbound && guests_.OnFrame(stream, frame);
     case wire::StreamType::kPacket: {
       if (!is_inbound) return false;
       const Address& peer = streams_.Find(stream)->peer;
@@ -405,14 +404,12 @@ void Node::Impl::HandleStreamClosed(StreamId stream, StreamEnd end, std::string_
   const Streams::Stream* found = streams_.Find(stream);
   if (found == nullptr) return;
   const StreamRole role = found->role;
-  const uint8_t part = found->part;
   if (role == StreamRole::kJoin) {
     if (end == StreamEnd::kRefused) arrivals_.recall.OnRefusal(found->peer);
     return joining_.OnStreamEnded(stream, end, why);
   }
   arrivals_.door.OnStreamEnded(stream);
   streams_.Close(stream);
-  if (part != 0) guests_.OnStreamEnded(part, stream, end);
   switch (role) {
     case StreamRole::kProbe:
       if (const Flight* refused = prober_.OnStreamEnded(stream, end)) judge_.OnRefusal(*refused);

@@ -109,11 +109,6 @@ class Asking : public Guest, public Port {
 
   // ---- Guest ----
   void OnPacket(const Source& source, std::string_view body) override;
-  // A secret comes as a packet on a detour. So this guest has no streams of its own.
-  void OnFrame(StreamId stream, const Source&, std::string_view) override {
-    tools_.streams.Close(stream);
-  }
-  void OnStreamEnded(StreamId, StreamEnd) override {}
   TimePoint next() const override;
   void Run() override;
   void Check() const override;
@@ -140,7 +135,7 @@ class Asking : public Guest, public Port {
   // Adds the members that are new since the last call.
   void AddMembers(Open* open);
   void SendTo(const HostId& id, Duration hop_time, Open* open);
-  // 0: too many streams are open.
+  // A secret travels as a packet on a detour. 0: too many streams are open.
   StreamId StreamTo(const MemberView& to, Open* open);
   void End(size_t index);
 

@@ -149,11 +149,4 @@ bool Outbox::SendFrame(StreamId stream, wire::StreamMessage* frame, std::string_
   return true;
 }
 
-bool Outbox::SendFrame(StreamId stream, uint8_t part, std::string_view body) {
-  wire::StreamMessage& frame = DraftFrame(wire::StreamType::kPart);
-  frame.part = part;
-  frame.body = body;
-  return SendFrame(stream);
-}
-
 }  // namespace muster::core

@@ -77,7 +77,6 @@ class Outbox {
   wire::StreamMessage& DraftFrame(wire::StreamType type);
   // False if the draft does not fit one frame. Then nothing is sent.
   bool SendFrame(StreamId stream);
-  bool SendFrame(StreamId stream, uint8_t part, std::string_view body);
 
   // Opens a stream of our own and returns its odd id.
   StreamId Open(const Address& to, Duration budget);

@@ -12,9 +12,9 @@ constexpr Duration kTimeToSpeak = Duration::Millis(1500);
 
 }  // namespace
 
-StreamId Streams::Open(const Address& to, StreamRole role, Duration budget, uint8_t part) {
+StreamId Streams::Open(const Address& to, StreamRole role, Duration budget) {
   const StreamId stream = turn_.out.Open(to, budget);
-  streams_.Insert(stream, {.role = role, .peer = to, .part = part});
+  streams_.Insert(stream, {.role = role, .peer = to});
   return stream;
 }
 
@@ -40,11 +40,6 @@ bool Streams::MakeRoom() {
 
 void Streams::SetBusy(StreamId stream, bool is_busy) {
   if (Stream* found = streams_.Find(stream)) found->is_busy = is_busy;
-}
-
-void Streams::SetPart(StreamId stream, uint8_t part) {
-  if (Stream* found = streams_.Find(stream)) found->part = part;
-  SetBusy(stream, true);
 }
 
 void Streams::Close(StreamId stream) {

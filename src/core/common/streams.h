@@ -12,16 +12,7 @@
 namespace muster::core {
 
 // What a stream is for. Its first message tells it if another member opened the stream.
-enum class StreamRole : uint8_t {
-  kInbound,
-  kProbe,
-  kJoin,
-  kSync,
-  kLeave,
-  kConflict,
-  kPart,
-  kDetour
-};
+enum class StreamRole : uint8_t { kInbound, kProbe, kJoin, kSync, kLeave, kConflict, kDetour };
 
 // All open streams: what each is for, and where it leads.
 class Streams : public Part {
@@ -30,20 +21,17 @@ class Streams : public Part {
     StreamRole role = StreamRole::kInbound;
     Address peer;
     bool is_busy = false;  // in an exchange, or a joiner that waits: never closed to make room
-    uint8_t part = 0;      // the guest that uses it; 0: none
     HostId proven = {};    // the host that has proved to be the opener; zero: none has
   };
 
   explicit Streams(Turn* turn) : Part(turn) {}
 
-  StreamId Open(const Address& to, StreamRole role, Duration budget, uint8_t part = 0);
+  StreamId Open(const Address& to, StreamRole role, Duration budget);
   // Accepts a stream that another member opened, or closes it if there is no room.
   void Accept(StreamId stream, const Address& peer, const HostId& proven = HostId());
   // Null if there is none. Valid until the next Open, Accept or Close.
   const Stream* Find(StreamId stream) const { return streams_.Find(stream); }
   void SetBusy(StreamId stream, bool is_busy);
-  // A guest uses the stream from now on.
-  void SetPart(StreamId stream, uint8_t part);
   // Does nothing if there is no such stream.
   void Close(StreamId stream);
 

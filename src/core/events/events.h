@@ -40,11 +40,6 @@ class Events : public Guest, public Port {
 
   // ---- Guest ----
   void OnPacket(const Source& source, std::string_view body) override;
-  // This guest uses no streams: it ends them.
-  void OnFrame(StreamId stream, const Source&, std::string_view) override {
-    tools_.streams.Close(stream);
-  }
-  void OnStreamEnded(StreamId, StreamEnd) override {}
   void OnDigest(const Source& source, uint32_t theirs) override {
     checks_.OnDigest(source, theirs);
   }

@@ -35,18 +35,9 @@ bool Guests::OnPacket(const Source& source, const wire::Packet& packet) {
 }
 
 bool Guests::OnFrame(StreamId stream, const wire::StreamMessage& frame) {
-  Guest* guest = Find(frame.part);
-  const Streams::Stream* found = streams_.Find(stream);
-  // A stream belongs to the first guest that uses it.
-  if (guest == nullptr || (found->part != 0 && found->part != frame.part)) return false;
-  const Source source{frame.sender, found->peer};
-  streams_.SetPart(stream, frame.part);
-  guest->OnFrame(stream, source, frame.body);
+  if (Find(frame.part) == nullptr) return false;
+  streams_.Close(stream);
   return true;
-}
-
-void Guests::OnStreamEnded(uint8_t part, StreamId stream, StreamEnd end) {
-  if (Guest* guest = Find(part)) guest->OnStreamEnded(stream, end);
 }
 
 void Guests::OnDigests(const Source& source, const wire::Packet& packet) {

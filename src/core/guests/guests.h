@@ -21,16 +21,14 @@
 
 namespace muster::core {
 
-// A part with its own datagrams and streams. The node passes them on and reads nothing in them. A
-// guest sends with Outbox::SendTo and SendFrame, which take its number.
+// A part with its own datagrams. The node passes them on and reads nothing in them. A guest sends
+// with Outbox::SendTo and SendOver, which take its number.
 class Guest {
  public:
   virtual ~Guest() = default;
 
   // A datagram from a known member.
   virtual void OnPacket(const Source& source, std::string_view body) = 0;
-  virtual void OnFrame(StreamId stream, const Source& source, std::string_view body) = 0;
-  virtual void OnStreamEnded(StreamId stream, StreamEnd end) = 0;
   // What the same guest of a peer has shown in a ping or ack (GuestTools::ShowDigest). 0: nothing.
   virtual void OnDigest(const Source& /*source*/, uint32_t /*theirs*/) {}
 
@@ -99,8 +97,8 @@ class Guests {
 
   // False: no guest has this number.
   bool OnPacket(const Source& source, const wire::Packet& packet);
+  // The same. Guests read only packets, so this ends the stream.
   bool OnFrame(StreamId stream, const wire::StreamMessage& frame);
-  void OnStreamEnded(uint8_t part, StreamId stream, StreamEnd end);
   void OnDigests(const Source& source, const wire::Packet& packet);
 
   TimePoint next() const;

@@ -21,24 +21,15 @@ class Notebook : public Guest {
   explicit Notebook(const GuestTools& tools) : tools_(tools) {}
 
   void OnPacket(const Source& source, std::string_view body) override {
-    Note("packet", source, body);
+    notes_.push_back("packet of " + std::to_string(source.sender.hi - 1) + ": " +
+                     std::string(body));
     tools_.turn.out.SendTo(source.from, tools_.part, "got " + std::string(body));
-  }
-  void OnFrame(StreamId, const Source& source, std::string_view body) override {
-    Note("frame", source, body);
-  }
-  void OnStreamEnded(StreamId stream, StreamEnd) override {
-    notes_.push_back("end of " + std::to_string(stream));
   }
   void OnDigest(const Source&, uint32_t theirs) override { digests_.push_back(theirs); }
   TimePoint next() const override { return wake_at_; }
   void Run() override {
     if (wake_at_ > tools_.turn.now) return;
     wake_at_ = TimePoint::Never();
-    const StreamId stream =
-        tools_.streams.Open(tools_.view.Find(IdOf(1))->attributes().address, StreamRole::kPart,
-                            Duration::Seconds(1), tools_.part);
-    tools_.turn.out.SendFrame(stream, tools_.part, "by stream");
     tools_.Report({.kind = EventReport::Kind::kGap, .sender = IdOf(1)});
     tools_.ShowDigest(77);
   }
@@ -50,11 +41,6 @@ class Notebook : public Guest {
   const std::vector<uint32_t>& digests() const { return digests_; }
 
  private:
-  void Note(const char* what, const Source& source, std::string_view body) {
-    notes_.push_back(std::string(what) + " of " + std::to_string(source.sender.hi - 1) + ": " +
-                     std::string(body));
-  }
-
   GuestTools tools_;
   std::vector<std::string> notes_;
   std::vector<uint32_t> digests_;
@@ -114,7 +100,7 @@ TEST_F(GuestsTest, StrangersAndPacketsForNobodyGetNoAnswer) {
   EXPECT_TRUE(harness_->Packets().empty());
 }
 
-TEST_F(GuestsTest, AStreamBelongsToThePartThatSpeaksOnItFirst) {
+TEST_F(GuestsTest, AFrameForAPartEndsItsStream) {
   harness_->Meet(1);
   wire::StreamMessage frame;
   frame.type = wire::StreamType::kPart;
@@ -122,16 +108,8 @@ TEST_F(GuestsTest, AStreamBelongsToThePartThatSpeaksOnItFirst) {
   frame.body = "hello";
   harness_->Open(2, NodeHarness::AddressOf(1));
   harness_->Stream(2, 1, frame);
-  EXPECT_EQ(guest_->TakeNotes(), std::vector<std::string>{"frame of 1: hello"});
-  harness_->EndStream(2, StreamEnd::kClosed);
-  EXPECT_EQ(guest_->TakeNotes(), std::vector<std::string>{"end of 2"});
-
-  harness_->Open(4, NodeHarness::AddressOf(1));
-  harness_->Stream(4, 1, frame);
-  frame.part = 1;
-  harness_->Stream(4, 1, frame);
-  EXPECT_TRUE(harness_->Closes(4));
-  EXPECT_TRUE(other_->TakeNotes().empty());
+  EXPECT_TRUE(harness_->Closes(2));
+  EXPECT_TRUE(guest_->TakeNotes().empty());
 }
 
 TEST_F(GuestsTest, EachPartComparesItsOwnDigest) {
@@ -154,7 +132,7 @@ TEST_F(GuestsTest, EachPartComparesItsOwnDigest) {
   EXPECT_EQ(other_->digests(), (std::vector<uint32_t>{4, 4}));
 }
 
-TEST_F(GuestsTest, APartWakesAtItsDeadlineOpensStreamsAndReportsToTheHost) {
+TEST_F(GuestsTest, APartWakesAtItsDeadlineAndReportsToTheHost) {
   harness_->Meet(1);
   harness_->Run(Duration::Seconds(1));
   guest_->WakeAt(harness_->now());
@@ -163,11 +141,6 @@ TEST_F(GuestsTest, APartWakesAtItsDeadlineOpensStreamsAndReportsToTheHost) {
   ASSERT_EQ(harness_->effects().event_reports().size(), 1u);
   EXPECT_EQ(harness_->effects().event_reports()[0].sender, IdOf(1));
   EXPECT_EQ(harness_->effects().event_reports()[0].part, kPart);
-  const StreamId stream = harness_->effects().stream_actions().at(0).stream;
-  ASSERT_EQ(harness_->Frames(stream).size(), 1u);
-  EXPECT_EQ(harness_->Frames(stream)[0].body, "by stream");
-  harness_->EndStream(stream, StreamEnd::kRefused);
-  EXPECT_EQ(guest_->TakeNotes(), std::vector<std::string>{"end of " + std::to_string(stream)});
 }
 
 TEST_F(GuestsTest, TheHostCallsAPartWithinACommand) {
