@@ -61,8 +61,8 @@ struct StatusView {
   }
 };
 
-// What the agent offers: views, commands and clocks. Tests replace it with a fake. Use
-// it only on the loop's thread.
+// What the agent offers: views, commands and clocks. Tests replace it with a fake. Use it only on
+// the loop's thread.
 class Backend {
  public:
   Backend(Parts parts, AgentInfo info) : parts_(std::move(parts)), info_(std::move(info)) {}

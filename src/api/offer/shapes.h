@@ -40,8 +40,8 @@ StatusAnswer StatusShape(const Backend& backend, const Addresses& addresses, Tim
 
 StoreAnswer StoreShape(const Backend& backend);
 
-// `refreshed` and `expires` are by this agent's clock, `created` is by the clock
-// of the row's host. `status` is what this agent's member list says of that host.
+// `refreshed` and `expires` are by this agent's clock, `created` is by the clock of the row's host.
+// `status` is what this agent's member list says of that host.
 RowAnswer RowShape(const Backend& backend, const store::PresenceRow& row);
 
 // The status of a host in this agent's member list; "unknown" if it is not there.
