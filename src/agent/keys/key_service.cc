@@ -30,9 +30,7 @@ api::ClusterKeys::Result Refusal(absl::Status status, std::string hint = "") {
 std::vector<HostId> MembersWithout(const std::vector<MemberKeys>& members, seal::KeyId key) {
   std::vector<HostId> without;
   for (const MemberKeys& member : members) {
-    if (std::find(member.keys.begin(), member.keys.end(), key) == member.keys.end()) {
-      without.push_back(member.member);
-    }
+    if (std::ranges::count(member.keys, key) == 0) without.push_back(member.member);
   }
   return without;
 }
@@ -159,7 +157,7 @@ void KeyService::OnQuestion(const core::AskReport& report) {
 
 // ---- What speaks against an order ----
 
-api::ClusterKeys::Result KeyService::Check(const Order& order) const {
+KeyService::Result KeyService::Check(const Order& order) const {
   if (own_.ring().empty() || own_.encryption() == seal::Encryption::kOff) {
     return Refusal(absl::FailedPreconditionError("this agent uses no key: its traffic is plain"),
                    "make a key with 'muster keygen', and start all agents with --key-file");
@@ -182,12 +180,10 @@ api::ClusterKeys::Result KeyService::Check(const Order& order) const {
                  "'muster keys list' shows the ids");
 }
 
-api::ClusterKeys::Result KeyService::CheckMissing(const Answers& answers) const {
+KeyService::Result KeyService::CheckMissing(const Answers& answers) const {
   const std::vector<HostId> failed = members_.failed();
   std::vector<HostId> silent = answers.missing;
-  std::erase_if(silent, [&failed](const HostId& id) {
-    return std::find(failed.begin(), failed.end(), id) != failed.end();
-  });
+  std::erase_if(silent, [&failed](const HostId& id) { return std::ranges::count(failed, id) > 0; });
   if (failed.empty() && silent.empty()) return {};
   std::string text;
   if (!failed.empty()) absl::StrAppend(&text, "failed: ", Names(failed));
@@ -198,8 +194,7 @@ api::ClusterKeys::Result KeyService::CheckMissing(const Answers& answers) const 
                  "start them, or remove them with 'muster force-leave'; --force cuts them off");
 }
 
-api::ClusterKeys::Result KeyService::CheckMembers(const Order& order,
-                                                  const Answers& answers) const {
+KeyService::Result KeyService::CheckMembers(const Order& order, const Answers& answers) const {
   if (order.action == Action::kList || order.action == Action::kAdd) return {};
   if (!order.is_forced) {
     if (Result missing = CheckMissing(answers); !missing.status.ok()) return missing;
@@ -337,7 +332,7 @@ void KeyService::PassGate(int passed, bool is_forced, const Done& done) {
 
 // ---- Results ----
 
-api::ClusterKeys::Result KeyService::ResultOf(const Answers& answers, seal::KeyId key) const {
+KeyService::Result KeyService::ResultOf(const Answers& answers, seal::KeyId key) const {
   Result result;
   if (key != 0) result.key = seal::KeyIdText(key);
   for (const MemberKeys& state : answers.members) {

@@ -106,24 +106,19 @@ void OwnKeys::BeginNext() {
 
 void OwnKeys::WarnIfOff() const {
   if (encryption_ != seal::Encryption::kOff) return;
-  LOG(WARNING) << runtime::LogLine()
-                      .Add("event", "encryption.off")
-                      .Add("detail",
-                           "anybody on the network can control this agent; 'muster keygen' makes a "
-                           "key")
-                      .text();
+  LOG(WARNING) << runtime::DetailLine(
+      "encryption.off",
+      "anybody on the network can control this agent; 'muster keygen' makes a key");
 }
 
 void OwnKeys::Reload(Done done) {
   Change(nullptr, [this, done = std::move(done)](const absl::Status& read) {
     error_ = std::string(read.message());
-    runtime::LogLine line;
     if (!read.ok()) {
-      LOG(ERROR) << line.Add("event", "keys.failed")
-                        .Add("detail", "the old keys stay in use: " + error_)
-                        .text();
+      LOG(ERROR) << runtime::DetailLine("keys.failed", "the old keys stay in use: " + error_);
     } else if (!ring_.empty()) {
       ForbidCoreDumps();
+      runtime::LogLine line;
       line.Add("event", "keys.read").Add("sends_with", seal::KeyIdText(ring_.first().id()));
       line.Add("keys", absl::StrCat(ring_.keys().size()));
       if (encryption_ == seal::Encryption::kOff) line.Add("needs_restart", "encryption");

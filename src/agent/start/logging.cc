@@ -125,10 +125,7 @@ void ReopenLog(const std::string& log_file) {
   file_writer->SwitchTo([log_file] {
     const absl::StatusOr<int> fd = OpenLogFile(log_file);
     if (fd.ok()) return *fd;
-    LOG(WARNING) << runtime::LogLine()
-                        .Add("event", "reload.failed")
-                        .Add("detail", ToStd(fd.status().message()))
-                        .text();
+    LOG(WARNING) << runtime::DetailLine("reload.failed", ToStd(fd.status().message()));
     return -1;
   });
 }

@@ -33,27 +33,22 @@ std::optional<std::string> TextOf(const toml::node& node) {
 
 // False if no flag can take the value.
 bool Fill(const toml::node& node, ConfigItem* item) {
+  const auto add = [item](const std::string& prefix, const toml::node& value) {
+    const std::optional<std::string> text = TextOf(value);
+    if (text) item->values.push_back(prefix + *text);
+    return text.has_value();
+  };
+  item->is_list = node.is_array() || node.is_table();
   if (const toml::array* list = node.as_array()) {
-    item->is_list = true;
     for (const toml::node& element : *list) {
-      std::optional<std::string> text = TextOf(element);
-      if (!text) return false;
-      item->values.push_back(*std::move(text));
+      if (!add("", element)) return false;
     }
-    return true;
-  }
-  if (const toml::table* table = node.as_table()) {
-    item->is_list = true;
+  } else if (const toml::table* table = node.as_table()) {
     for (const auto& [key, value] : *table) {
-      const std::optional<std::string> text = TextOf(value);
-      if (!text) return false;
-      item->values.push_back(std::string(key.str()) + "=" + *text);
+      if (!add(std::string(key.str()) + "=", value)) return false;
     }
-    return true;
   }
-  std::optional<std::string> text = TextOf(node);
-  if (text) item->values.push_back(*std::move(text));
-  return text.has_value();
+  return item->is_list || add("", node);
 }
 
 int LineNumber(const toml::source_region& source) { return static_cast<int>(source.begin.line); }
@@ -220,20 +215,18 @@ std::vector<Slot> SlotsOf(agent::ServiceConfig* service) {
 template <typename T>
 void ReadTables(const std::string& kind, const toml::node& node, const Origin& origin,
                 std::vector<T>* all, ConfigFile* file) {
-  const auto report = [file](const toml::node& at, Failure failure) {
-    file->problems.emplace(LineNumber(at.source()), std::move(failure));
-  };
   const toml::array* const list = node.as_array();
   if (list == nullptr || !list->is_array_of_tables()) {
-    report(node, {ExitCode::kUsage, "'" + kind + "' is not a table",
-                  origin.Where(LineNumber(node.source())),
-                  "begin each " + kind + " with the line [[" + kind + "]]"});
+    const int line = LineNumber(node.source());
+    file->problems.emplace(
+        line, Failure{ExitCode::kUsage, "'" + kind + "' is not a table", origin.Where(line),
+                      "begin each " + kind + " with the line [[" + kind + "]]"});
     return;
   }
   for (const toml::node& element : *list) {
     std::optional<Failure> failure =
         FillSlots(*element.as_table(), SlotsOf(&all->emplace_back()), kind, origin);
-    if (failure) report(element, *std::move(failure));
+    if (failure) file->problems.emplace(LineNumber(element.source()), *std::move(failure));
   }
 }
 

@@ -16,23 +16,17 @@ struct Ran {
   std::string talk;
 };
 
-Output::Writer Into(Ran* ran) {
-  return [ran](Output::Stream stream, std::string_view text) {
+Output Into(Ran* ran, Format format) {
+  return Output({.format = format}, {}, [ran](Output::Stream stream, std::string_view text) {
     (stream == Output::Stream::kData ? ran->data : ran->talk) += text;
     return true;
-  };
-}
-
-OutputOptions As(Format format) {
-  OutputOptions options;
-  options.format = format;
-  return options;
+  });
 }
 
 Ran Simulate(const SimOptions& options, Format format = Format::kTable,
              const ProgressLine& progress = nullptr) {
   Ran ran;
-  Output output(As(format), Terminal{}, Into(&ran));
+  Output output = Into(&ran, format);
   ran.exit = RunSim(output, options, progress);
   return ran;
 }
@@ -40,7 +34,7 @@ Ran Simulate(const SimOptions& options, Format format = Format::kTable,
 Ran Explain(const agent::Config& config, const ExplainOptions& options,
             Format format = Format::kTable) {
   Ran ran;
-  Output output(As(format), Terminal{}, Into(&ran));
+  Output output = Into(&ran, format);
   ran.exit = RunExplain(output, config, options);
   return ran;
 }
