@@ -12,7 +12,7 @@
 #include "src/api/offer/parts.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
-#include "src/core/common/event.h"
+#include "src/core/node.h"
 #include "src/runtime/driver.h"
 #include "src/runtime/loop/timer.h"
 #include "src/store/presence_store.h"

@@ -34,7 +34,7 @@
 #include "src/base/check.h"
 #include "src/base/exit_code.h"
 #include "src/base/time.h"
-#include "src/core/common/event.h"
+#include "src/core/node.h"
 #include "src/runtime/driver.h"
 #include "src/runtime/loop/timer.h"
 

@@ -9,7 +9,6 @@
 #include "absl/strings/str_join.h"
 #include "src/agent/start/logging.h"
 #include "src/base/version.h"
-#include "src/core/common/stats.h"
 #include "src/core/node.h"
 #include "src/runtime/event_log.h"
 #include "src/wire/message.h"

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "src/agent/start/settings.h"
-#include "src/core/common/event.h"
+#include "src/core/node.h"
 #include "src/runtime/driver.h"
 #include "src/runtime/programs/notify_socket.h"
 

@@ -16,7 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/base/check.h"
 #include "src/base/status_macros.h"
-#include "src/core/common/effects.h"
+#include "src/core/node.h"
 #include "src/runtime/event_log.h"
 #include "src/runtime/loop/clock.h"
 #include "src/runtime/loop/drain_timer.h"

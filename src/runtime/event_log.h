@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "src/base/address.h"
-#include "src/core/common/event.h"
+#include "src/core/node.h"
 #include "src/runtime/loop/timer.h"
 
 namespace muster::runtime {

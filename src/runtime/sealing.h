@@ -9,7 +9,6 @@
 #include "absl/status/status.h"
 #include "src/base/address.h"
 #include "src/base/time.h"
-#include "src/core/common/effects.h"
 #include "src/core/node.h"
 #include "src/runtime/udp_socket.h"
 #include "src/seal/cluster_key.h"

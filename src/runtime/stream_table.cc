@@ -14,7 +14,7 @@
 
 #include "src/base/address.h"
 #include "src/base/status_macros.h"
-#include "src/core/common/effects.h"
+#include "src/core/node.h"
 #include "src/runtime/loop/clock.h"
 #include "src/runtime/sockaddr.h"
 #include "src/seal/stream_sealer.h"

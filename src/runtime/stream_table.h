@@ -16,7 +16,7 @@
 #include "src/base/deadline_heap.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
-#include "src/core/common/effects.h"
+#include "src/core/node.h"
 #include "src/runtime/tcp_listener.h"
 #include "src/seal/cluster_key.h"
 

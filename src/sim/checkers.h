@@ -12,8 +12,7 @@
 #include "src/base/lookup_map.h"
 #include "src/base/time.h"
 #include "src/base/user_event.h"
-#include "src/core/common/event_report.h"
-#include "src/core/common/options.h"
+#include "src/core/node.h"
 #include "src/sim/silence_log.h"
 #include "src/wire/message.h"
 

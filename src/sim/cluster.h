@@ -11,7 +11,6 @@
 #include "src/base/address.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
-#include "src/core/common/options.h"
 #include "src/core/node.h"
 #include "src/sim/checkers.h"
 #include "src/sim/host_faults.h"

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "src/core/common/event.h"
+#include "src/core/node.h"
 #include "src/sim/checkers.h"
 #include "src/sim/silence_log.h"
 #include "src/sim/world/world.h"

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "src/base/time.h"
-#include "src/core/common/event.h"
+#include "src/core/node.h"
 #include "src/sim/world/host_table.h"
 #include "src/sim/world/member_process.h"
 #include "src/sim/world/timeline.h"

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "src/base/check.h"
-#include "src/core/members/member_table.h"
+#include "src/core/node.h"
 
 namespace muster::sim {
 namespace {

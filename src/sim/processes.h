@@ -8,8 +8,6 @@
 #include "src/base/address.h"
 #include "src/base/rng.h"
 #include "src/base/time.h"
-#include "src/core/common/effects.h"
-#include "src/core/common/event.h"
 #include "src/core/node.h"
 #include "src/sim/checkers.h"
 #include "src/sim/inspector.h"

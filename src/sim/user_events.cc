@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "src/core/asking/port.h"
+#include "src/core/guest_ports.h"
 
 namespace muster::sim {
 

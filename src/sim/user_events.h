@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "src/core/common/event_report.h"
-#include "src/core/events/port.h"
+#include "src/core/guest_ports.h"
+#include "src/core/node.h"
 #include "src/sim/checkers.h"
 #include "src/sim/processes.h"
 #include "src/sim/world/event_disk.h"

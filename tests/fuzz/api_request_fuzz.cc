@@ -9,8 +9,7 @@
 #include "src/api/offer/pattern.h"
 #include "src/api/schema/schema.h"
 #include "src/base/check.h"
-#include "src/core/common/member_record.h"
-#include "src/core/members/member_table.h"
+#include "src/core/node.h"
 #include "tests/fuzz/fuzz_target.h"
 
 namespace muster::api {

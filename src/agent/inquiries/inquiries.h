@@ -13,7 +13,6 @@
 #include "src/api/offer/parts.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
-#include "src/core/common/event_report.h"
 #include "src/core/node.h"
 #include "src/runtime/driver.h"
 

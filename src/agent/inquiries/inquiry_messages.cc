@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "src/base/strings.h"
-#include "src/core/asking/port.h"
+#include "src/core/guest_ports.h"
 
 // A record is a line of numbers and ids, separated by blanks: the order is that of WriteRecord.
 

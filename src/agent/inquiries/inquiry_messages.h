@@ -8,7 +8,7 @@
 
 #include "src/base/ids.h"
 #include "src/base/time.h"
-#include "src/core/common/evidence.h"
+#include "src/core/node.h"
 
 // What agents ask each other for their users, and what they answer (src/core/asking).
 

@@ -13,8 +13,8 @@
 #include "src/base/ids.h"
 #include "src/base/lookup_map.h"
 #include "src/base/time.h"
-#include "src/core/asking/port.h"
-#include "src/core/common/event_report.h"
+#include "src/core/guest_ports.h"
+#include "src/core/node.h"
 #include "src/runtime/loop/post_queue.h"
 
 namespace muster::agent {

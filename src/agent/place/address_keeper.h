@@ -6,8 +6,7 @@
 
 #include "src/agent/place/address_choice.h"
 #include "src/base/address.h"
-#include "src/core/common/event.h"
-#include "src/core/common/stats.h"
+#include "src/core/node.h"
 #include "src/runtime/driver.h"
 #include "src/runtime/host_addresses.h"
 #include "src/runtime/loop/timer.h"

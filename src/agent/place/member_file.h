@@ -9,7 +9,7 @@
 
 #include "src/agent/common/folder_writer.h"
 #include "src/base/address.h"
-#include "src/core/common/event.h"
+#include "src/core/node.h"
 #include "src/runtime/driver.h"
 #include "src/wire/message.h"
 

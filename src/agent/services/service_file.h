@@ -8,7 +8,7 @@
 #include "src/agent/common/folder_writer.h"
 #include "src/api/offer/service_directory.h"
 #include "src/api/schema/json.h"
-#include "src/core/members/member_table.h"
+#include "src/core/node.h"
 
 // The services in the data folder, for the next run. Reading waits for the disk, so do it before
 // the loop runs.

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/base/strings.h"
-#include "src/core/guests/fields.h"
+#include "src/core/guest_ports.h"
 #include "src/wire/attributes.h"
 #include "src/wire/limits.h"
 

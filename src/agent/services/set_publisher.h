@@ -10,7 +10,7 @@
 #include "src/agent/services/service_set.h"
 #include "src/base/ids.h"
 #include "src/base/user_event.h"
-#include "src/core/events/port.h"
+#include "src/core/guest_ports.h"
 #include "src/runtime/loop/timer.h"
 
 namespace muster::agent {

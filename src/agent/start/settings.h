@@ -17,7 +17,7 @@
 #include "src/api/access/tokens.h"
 #include "src/base/address.h"
 #include "src/base/time.h"
-#include "src/core/common/options.h"
+#include "src/core/node.h"
 #include "src/store/journal/journal_entry.h"
 #include "src/store/presence_store.h"
 #include "src/wire/message.h"

@@ -1,6 +1,5 @@
 #include "src/api/offer/driver_backend.h"
 
-#include "src/core/members/member_table.h"
 #include "src/core/node.h"
 
 namespace muster::api {

@@ -17,7 +17,7 @@
 #include "src/api/schema/schema.h"
 #include "src/base/lookup_map.h"
 #include "src/base/user_event.h"
-#include "src/core/common/event.h"
+#include "src/core/node.h"
 
 namespace muster::api {
 

@@ -9,7 +9,7 @@
 #include "src/api/offer/service_directory.h"
 #include "src/api/schema/schema.h"
 #include "src/base/user_event.h"
-#include "src/core/common/event.h"
+#include "src/core/node.h"
 #include "src/store/journal/journal_entry.h"
 
 // Fills in the events of ../schema/schema.h. They get their id and their time from the EventHub.

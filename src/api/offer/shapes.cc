@@ -9,7 +9,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "src/api/offer/standing.h"
-#include "src/core/members/rtt.h"
+#include "src/core/node.h"
 #include "src/wire/attributes.h"
 #include "src/wire/codec.h"
 

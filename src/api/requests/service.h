@@ -11,7 +11,7 @@
 #include "src/api/offer/event_hub.h"
 #include "src/api/offer/service_directory.h"
 #include "src/base/time.h"
-#include "src/core/common/event.h"
+#include "src/core/node.h"
 
 namespace muster::api {
 

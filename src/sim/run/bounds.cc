@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "src/core/common/member_record.h"
+#include "src/core/node.h"
 #include "src/sim/run/run.h"
 
 namespace muster::sim {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "src/base/time.h"
-#include "src/core/common/options.h"
+#include "src/core/node.h"
 
 namespace muster::sim {
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "src/base/time.h"
-#include "src/core/common/options.h"
+#include "src/core/node.h"
 #include "src/sim/world/network.h"
 
 namespace muster::sim {

@@ -10,7 +10,6 @@
 #include "src/base/address.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
-#include "src/core/common/effects.h"
 #include "src/core/node.h"
 #include "src/sim/world/member_process.h"
 

@@ -12,8 +12,8 @@
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/base/user_event.h"
-#include "src/core/common/event_report.h"
-#include "src/core/events/port.h"
+#include "src/core/guest_ports.h"
+#include "src/core/node.h"
 #include "src/sim/world/timeline.h"
 
 namespace muster::sim {

@@ -8,7 +8,7 @@
 
 #include "src/base/address.h"
 #include "src/base/ids.h"
-#include "src/core/common/effects.h"
+#include "src/core/node.h"
 
 namespace muster::sim {
 

@@ -11,7 +11,6 @@
 #include "src/base/address.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
-#include "src/core/common/effects.h"
 #include "src/core/node.h"
 
 namespace muster::sim {

@@ -10,7 +10,7 @@
 #include "src/base/address.h"
 #include "src/base/lookup_map.h"
 #include "src/base/time.h"
-#include "src/core/common/effects.h"
+#include "src/core/node.h"
 #include "src/sim/world/host_table.h"
 #include "src/sim/world/network.h"
 #include "src/sim/world/timeline.h"

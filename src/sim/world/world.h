@@ -4,7 +4,7 @@
 
 #include "src/base/rng.h"
 #include "src/base/time.h"
-#include "src/core/common/member_record.h"
+#include "src/core/node.h"
 #include "src/sim/world/deadlines.h"
 #include "src/sim/world/event_disk.h"
 #include "src/sim/world/host_table.h"
