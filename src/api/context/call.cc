@@ -4,7 +4,6 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "src/api/offer/shapes.h"
 #include "src/base/check.h"
 
 namespace muster::api {
@@ -80,33 +79,36 @@ Outcome Call::InSteps(Step step) {
   return kLater;
 }
 
-Outcome Call::AfterChange(Subject subject, const Step& answer) {
+Outcome Call::Read(const std::shared_ptr<Topic>& topic) {
   const absl::StatusOr<Wait> wait = ParseWait(target_, context_.limits.wait_max);
   if (!wait.ok()) return MakeError(wait.status(), "use both, for example wait=30s&index=17");
-  const Backend& backend = context_.backend;
-  const uint64_t version =
-      subject == Subject::kServices ? ServicesVersion(backend) : backend.version();
-  if (wait->index < version || wait->longest <= Duration::Zero()) return answer();
+  if (wait->longest <= Duration::Zero() || !context_.topics.IsUpToDate(*topic, wait->index)) {
+    return ReadNow(topic);
+  }
   // One change can wake all waiters, so each answer goes through the queue.
-  const auto wake = [self = shared_from_this(), answer] {
-    self->exchange_->Warn(self->context_.backend.warning());
-    self->Queue(answer);
+  const auto wake = [this, self = shared_from_this(), topic](bool has_news) {
+    Queue([this, topic, has_news]() -> Outcome {
+      exchange_->Warn(context_.backend.warning());
+      return has_news ? topic->latest()->ReplyTo(request()) : ReadNow(topic);
+    });
   };
-  if (context_.waiters.Add(wait->index, backend.now() + wait->longest, exchange_, wake, subject)) {
+  const TimePoint deadline = context_.backend.now() + wait->longest;
+  if (context_.waiters.Add(topic.get(), wait->index, deadline, exchange_, wake)) {
+    context_.topics.Look(topic);
     return kLater;
   }
   return MakeError("busy", absl::StrCat(context_.limits.waiters_max, " reads are waiting already"),
                    "read without `wait`, or use GET /v1/events");
 }
 
-Reply Call::Versioned(uint64_t version, const Digest& tag, Reply reply) const {
-  reply.version = std::to_string(version);
-  reply.etag = absl::StrCat("W/\"", absl::Hex(tag.value()), "\"");
-  // Weak comparison ignores the W/ (RFC 9110, 8.8.3.2).
-  const std::string& known = request().if_none_match;
-  // The server sends no body with a 304, but names its length (RFC 9110, 8.6).
-  if (known == "*" || known.find(reply.etag.substr(2)) != std::string::npos) reply.status = 304;
-  return reply;
+Outcome Call::ReadNow(const std::shared_ptr<Topic>& topic) {
+  const Step step = [this, topic, edition = topic->editor().Current(&request())]() -> Outcome {
+    if (!edition->Step()) return kLater;
+    context_.topics.Publish(*topic, edition);
+    return edition->ReplyTo(request());
+  };
+  Outcome outcome = step();
+  return outcome->has_value() ? std::move(outcome) : InSteps(step);
 }
 
 Outcome Call::AnswerWith(std::shared_ptr<Stream> stream) {
@@ -114,6 +116,14 @@ Outcome Call::AnswerWith(std::shared_ptr<Stream> stream) {
   const bool is_lines = stream->kind() != Stream::Kind::kServerSent;
   exchange_->AnswerStream(is_lines ? "application/jsonl" : "text/event-stream", std::move(stream));
   return kLater;
+}
+
+std::string SelectionOf(const Query& query) {
+  std::string selection;
+  for (const auto& [key, value] : query) {
+    if (key != "wait" && key != "index") absl::StrAppend(&selection, key, value.size(), "=", value);
+  }
+  return selection;
 }
 
 Reply MemberError(const absl::Status& status) {

@@ -12,16 +12,19 @@
 #include "absl/status/statusor.h"
 #include "src/api/access/tokens.h"
 #include "src/api/context/change_logs.h"
+#include "src/api/context/edition.h"
+#include "src/api/context/roster.h"
 #include "src/api/context/schedule.h"
 #include "src/api/context/stream.h"
+#include "src/api/context/topics.h"
 #include "src/api/http/api_limits.h"
 #include "src/api/http/exchange.h"
 #include "src/api/http/long_text.h"
 #include "src/api/http/request_target.h"
 #include "src/api/offer/backend.h"
 #include "src/api/offer/event_hub.h"
+#include "src/api/offer/filter.h"
 #include "src/api/schema/schema.h"
-#include "src/base/hash.h"
 #include "src/base/time.h"
 
 namespace muster::api {
@@ -63,6 +66,8 @@ struct Context : std::enable_shared_from_this<Context> {
   CandidateLog candidates{backend.info().started};  // for the owners of keys
   Waiters waiters{&timers, limits.waiters_max};
   Slices slices{&limits, &timers, [this] { return backend.now(); }};
+  Topics topics{&backend, &timers, &slices, &waiters};
+  std::weak_ptr<Rosters> rosters;  // the topics of member lists own them
   LeaveProgress leave;
   EventCounts event_counts;
   size_t checks_running = 0;
@@ -121,16 +126,16 @@ class Call : public std::enable_shared_from_this<Call> {
       return kLater;
     });
   }
-  // Runs `answer` now. With wait=30s&index=N it waits for a version above N, but at most 30 s.
-  Outcome AfterChange(Subject subject, const Step& answer);
-  // Adds the version of what `reply` shows, and a weak ETag. If the client knows that, it gets 304.
-  Reply Versioned(uint64_t version, const Digest& tag, Reply reply) const;
+  // Answers with the topic as it is now. With wait=30s&index=N it first waits until the topic is
+  // not as it was at version N, but at most 30 s.
+  Outcome Read(const std::shared_ptr<Topic>& topic);
   Outcome AnswerWith(std::shared_ptr<Stream> stream);
   // Counts this call until all its callbacks are gone.
   void CountIn(size_t* counter);
 
  private:
   void Conclude(Outcome outcome);
+  Outcome ReadNow(const std::shared_ptr<Topic>& topic);
 
   Context& context_;
   std::weak_ptr<Context> alive_;  // expired: `context_` is gone
@@ -141,6 +146,9 @@ class Call : public std::enable_shared_from_this<Call> {
   size_t* counter_ = nullptr;  // in the context
   bool is_answered_ = false;
 };
+
+// The parameters that choose what a read shows, as a part of the key of its topic. Empty: all.
+std::string SelectionOf(const Query& query);
 
 // For an error of FindMember.
 Reply MemberError(const absl::Status& status);

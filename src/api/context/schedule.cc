@@ -1,8 +1,8 @@
 #include "src/api/context/schedule.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 
@@ -40,6 +40,7 @@ bool Slices::Work(TimePoint until, Job* job) {
     if (job->step()) return true;
     now = clock_();
   } while (now < until);
+  if (job->exchange == nullptr) return false;
   // Time above one slice mostly went to other processes, so it does not count.
   job->worked += std::min(now - begin, limits_->slice);
   if (job->worked < limits_->work_max) return false;
@@ -78,44 +79,47 @@ void Timers::Run(TimePoint now) {
   }
 }
 
-bool Waiters::Add(uint64_t index, TimePoint deadline, std::shared_ptr<Exchange> exchange,
-                  std::function<void()> answer, Subject subject) {
+bool Waiters::Add(const Topic* topic, uint64_t index, TimePoint deadline,
+                  std::shared_ptr<Exchange> exchange, std::function<void(bool)> answer) {
   if (waiting_.size() >= waiters_max_) return false;
-  const Timers::Id timer = timers_->Set(deadline, [this, key = exchange.get()] { Expire(key); });
-  waiting_.push_back({subject, index, timer, std::move(exchange), std::move(answer)});
+  const auto added =
+      waiting_.emplace(topic, Waiter{index, 0, std::move(exchange), std::move(answer)});
+  added->second.timer =
+      timers_->Set(deadline, [this, added] { waiting_.extract(added).mapped().answer(false); });
   return true;
 }
 
-void Waiters::Wake(uint64_t version, Subject subject) {
-  const auto waits_on = [&](const Waiter& w) { return w.subject != subject || w.index >= version; };
-  const auto due = std::stable_partition(waiting_.begin(), waiting_.end(), waits_on);
-  std::vector<Waiter> woken(std::make_move_iterator(due), std::make_move_iterator(waiting_.end()));
-  waiting_.erase(due, waiting_.end());
-  for (Waiter& waiter : woken) {
+void Waiters::Wake(const Topic* topic, const std::function<bool(uint64_t&)>& is_due) {
+  Answer(topic, true, [&is_due](Waiter& waiter) { return is_due(waiter.index); });
+}
+
+void Waiters::End(const Topic* topic) {
+  Answer(topic, false, [](Waiter&) { return true; });
+}
+
+void Waiters::Answer(const Topic* topic, bool has_news,
+                     const std::function<bool(Waiter&)>& is_due) {
+  std::vector<Waiter> woken;
+  for (auto [each, end] = waiting_.equal_range(topic); each != end;) {
+    const auto at = each++;
+    if (is_due(at->second)) woken.push_back(std::move(waiting_.extract(at).mapped()));
+  }
+  for (const Waiter& waiter : woken) {
     timers_->Cancel(waiter.timer);
-    waiter.answer();
+    waiter.answer(has_news);
   }
 }
 
-void Waiters::Expire(const Exchange* exchange) {
-  const auto at = std::find_if(waiting_.begin(), waiting_.end(),
-                               [&](const Waiter& w) { return w.exchange.get() == exchange; });
-  if (at == waiting_.end()) return;
-  const Waiter waiter = std::move(*at);
-  waiting_.erase(at);
-  waiter.answer();
-}
-
 void Waiters::DropVanished() {
-  std::erase_if(waiting_, [this](const Waiter& waiter) {
-    if (!waiter.exchange->HasVanished()) return false;
-    timers_->Cancel(waiter.timer);
+  std::erase_if(waiting_, [this](const auto& each) {
+    if (!each.second.exchange->HasVanished()) return false;
+    timers_->Cancel(each.second.timer);
     return true;
   });
 }
 
 void Waiters::Clear() {
-  for (const Waiter& waiter : waiting_) timers_->Cancel(waiter.timer);
+  for (const auto& [topic, waiter] : waiting_) timers_->Cancel(waiter.timer);
   waiting_.clear();
 }
 

@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <functional>
 #include <list>
+#include <map>
 #include <memory>
 #include <utility>
-#include <vector>
 
 #include "src/api/http/api_limits.h"
 #include "src/api/http/exchange.h"
@@ -51,7 +51,8 @@ class Slices {
       : limits_(limits), timers_(timers), clock_(std::move(clock)) {}
 
   // `step` first runs after Add has returned. The work ends early if the client disconnects. After
-  // limits.work_max the client gets 503. Time in the queue does not count.
+  // limits.work_max the client gets 503. Time in the queue does not count. Work without an
+  // `exchange` is for many clients, and always runs to its end.
   void Add(std::shared_ptr<Exchange> exchange, Step step);
   // Drops all work without an answer.
   void Clear();
@@ -74,22 +75,24 @@ class Slices {
   Timers::Id next_run_ = 0;
 };
 
-// What a blocking read waits for. Each has its own versions.
-enum class Subject : uint8_t { kMembers, kServices };
+class Topic;
 
-// Blocking reads. Each waits until the version of its subject is above its index, or until its
-// deadline.
+// Blocking reads. Each waits for news of its topic, or until its deadline.
 class Waiters {
  public:
   // `timers` must outlive this object.
   Waiters(Timers* timers, size_t waiters_max) : timers_(timers), waiters_max_(waiters_max) {}
 
   size_t size() const { return waiting_.size(); }
-  // `answer` runs once: on Wake with a version above `index`, or at `deadline`. False if
-  // waiters_max reads are waiting already.
-  bool Add(uint64_t index, TimePoint deadline, std::shared_ptr<Exchange> exchange,
-           std::function<void()> answer, Subject subject);
-  void Wake(uint64_t version, Subject subject);
+  bool Has(const Topic* topic) const { return waiting_.contains(topic); }
+  // `answer` runs once: with true from Wake, otherwise with false. `index` is the version that the
+  // reader has. False if waiters_max reads are waiting already.
+  bool Add(const Topic* topic, uint64_t index, TimePoint deadline,
+           std::shared_ptr<Exchange> exchange, std::function<void(bool has_news)> answer);
+  // `is_due` can raise the index of a reader that goes on waiting.
+  void Wake(const Topic* topic, const std::function<bool(uint64_t& index)>& is_due);
+  // As if the deadline had come for all readers of this topic.
+  void End(const Topic* topic);
   // Drops reads whose client has disconnected.
   void DropVanished();
   // Drops all reads without an answer.
@@ -97,17 +100,16 @@ class Waiters {
 
  private:
   struct Waiter {
-    Subject subject;
     uint64_t index;
     Timers::Id timer;
     std::shared_ptr<Exchange> exchange;
-    std::function<void()> answer;
+    std::function<void(bool)> answer;
   };
-  void Expire(const Exchange* exchange);
+  void Answer(const Topic* topic, bool has_news, const std::function<bool(Waiter&)>& is_due);
 
   Timers* timers_;
   size_t waiters_max_;
-  std::vector<Waiter> waiting_;
+  std::multimap<const Topic*, Waiter> waiting_;
 };
 
 }  // namespace muster::api

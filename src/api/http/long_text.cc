@@ -17,6 +17,13 @@ void ItemList::Add(std::string_view item) {
   if (block_.size() >= kBlockBytes) full_.Append(std::exchange(block_, {}));
 }
 
+void ItemList::AddShared(const absl::Cord& items) {
+  if (items.empty()) return;
+  Add("");
+  full_.Append(std::exchange(block_, {}));
+  full_.Append(items);
+}
+
 Reply ItemList::AsReply() { return {.body = PutAt("[]\n", 1)}; }
 
 absl::Cord ItemList::PutInto(std::string_view frame, std::string_view key) {

@@ -18,6 +18,8 @@ class ItemList {
  public:
   // `item` is the JSON of one item, or of several with commas between them.
   void Add(std::string_view item);
+  // The same without a copy of the text. `items` can be empty.
+  void AddShared(const absl::Cord& items);
   bool empty() const { return full_.empty() && block_.empty(); }
   // The whole list as an answer. Clears the items here.
   Reply AsReply();

@@ -71,6 +71,7 @@ class ServiceFilter {
   bool Matches(const ServiceInstance& service) const;
   bool has_name() const { return name_.has_value(); }
   bool MatchesName(const std::string& name, uint16_t port) const;
+  const std::optional<HostId>& member() const { return member_; }
   const TagFilter& tags() const { return tags_; }
 
  private:

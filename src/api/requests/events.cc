@@ -16,6 +16,7 @@
 #include "src/api/offer/event_shapes.h"
 #include "src/api/offer/lookup.h"
 #include "src/api/offer/shapes.h"
+#include "src/api/requests/member_list.h"
 #include "src/api/requests/routes.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
@@ -155,14 +156,12 @@ Outcome OpenStream(Context& context, Call& call, EventReader::Options reader) {
   reader.after = beginning.after;
   stream->Follow(&context.hub, std::move(reader));
   // `hello` has the id of the beginning: a client that reconnects after it must not miss events.
-  return call.InSteps([&backend, &call, stream, id = beginning.after.ToString(),
+  return call.InSteps([&call, stream, id = beginning.after.ToString(),
                        hello = HelloShape(backend, beginning.after, beginning.has_new_cursor),
-                       members = MemberWalk(backend), items = ItemList()]() mutable -> Outcome {
-    if (!members.Sort()) return kLater;
-    if (const Listed* next = members.Next()) {
-      items.Add(DumpJson(MemberShape(backend, next->member, next->shown)));
-      return kLater;
-    }
+                       members = AllMembers(context)]() -> Outcome {
+    if (!members->Step()) return kLater;
+    ItemList items;
+    items.AddShared(members->items);
     stream->WriteEvent(id, "hello", items.PutInto(DumpJson(hello), "members"));
     return call.AnswerWith(stream);
   });

@@ -1,12 +1,16 @@
+#include <functional>
+#include <memory>
 #include <string>
 #include <utility>
 
 #include "src/api/context/call.h"
-#include "src/api/http/long_text.h"
+#include "src/api/context/edition.h"
+#include "src/api/context/roster.h"
 #include "src/api/offer/filter.h"
 #include "src/api/offer/lookup.h"
 #include "src/api/offer/shapes.h"
 #include "src/api/offer/standing.h"
+#include "src/api/requests/member_list.h"
 #include "src/api/requests/metrics.h"
 #include "src/api/requests/routes.h"
 #include "src/base/hash.h"
@@ -18,65 +22,45 @@
 namespace muster::api {
 namespace {
 
-void AddToTag(const core::MemberView& member, std::string_view shown, Digest* tag) {
-  tag->Add(member.id().hi);
-  tag->Add(member.id().lo);
-  tag->Add(member.incarnation.raw());
-  tag->Add(static_cast<uint64_t>(member.state));
-  tag->Add(static_cast<uint64_t>(member.health));
-  tag->Add(static_cast<uint64_t>(member.srtt_us8 > 0));
-  tag->Add(shown);
-}
-
-// The answer to GET /v1/members, written one member at a time.
-class MemberList {
+// For short answers, which are made anew for each read. Readers that wake together share one.
+class ShortEditor : public Editor {
  public:
-  MemberList(const Backend& backend, const Call& call, MemberFilter filter)
-      : backend_(backend), call_(call), filter_(std::move(filter)) {
-    tag_.Add(frame_.version);
-  }
+  ShortEditor(const Backend& backend, std::function<void(Edition&)> write)
+      : backend_(backend), write_(std::move(write)) {}
 
-  Outcome operator()() {
-    if (!members_.Sort()) return kLater;
-    const Listed* next = members_.Next();
-    if (next != nullptr) {
-      const auto& [member, shown] = *next;
-      if (!filter_.IsAfterCursor(member) || !filter_.Matches(member, shown)) return kLater;
-      if (size_++ < filter_.limit()) {
-        last_ = member;
-        AddToTag(member, shown, &tag_);
-        items_.Add(DumpJson(MemberShape(backend_, member, shown)));
-        return kLater;
-      }
-      frame_.next_cursor = MemberFilter::CursorAfter(last_);
-    }
-    return call_.Versioned(frame_.version, tag_, items_.AsReply(frame_, &MembersAnswer::members));
+  std::shared_ptr<Edition> Current(const Request*) override {
+    auto edition = std::make_shared<Edition>();
+    edition->version = backend_.version();
+    write_(*edition);
+    return edition;
   }
+  size_t bytes() const override { return 0; }
 
  private:
   const Backend& backend_;
-  const Call& call_;
-  MemberFilter filter_;
-  MembersAnswer frame_ = MembersShape(backend_);
-  MemberWalk members_{backend_, filter_.first_name()};
-  Digest tag_;
-  ItemList items_;
-  size_t size_ = 0;
-  core::MemberView last_;
+  std::function<void(Edition&)> write_;
 };
 
-Reply MemberReply(const Backend& backend, const Call& call) {
-  const absl::StatusOr<size_t> index = FindMember(backend, call.subject());
-  if (!index.ok()) return MemberError(index.status());
-  const core::MemberView member = backend.view(*index);
-  const std::string shown = backend.DisplayName(*index);
-  Digest tag;
-  tag.Add(backend.version());
-  AddToTag(member, shown, &tag);
-  return call.Versioned(backend.version(), tag, MakeReply(MemberShape(backend, member, shown)));
+Outcome ReadShort(Context& context, Call& call, const std::string& key,
+                  const std::function<void(Edition&)>& write) {
+  return call.Read(context.topics.Find(key, Subject::kMembers, [&] {
+    return std::make_unique<ShortEditor>(context.backend, write);
+  }));
 }
 
-Reply StatusReply(const Context& context, const Call& call) {
+void WriteMember(const Backend& backend, const std::string& name, Edition& edition) {
+  const absl::StatusOr<size_t> index = FindMember(backend, name);
+  if (!index.ok()) {
+    edition.news = static_cast<uint64_t>(index.status().code());
+    return edition.Finish(MemberError(index.status()), 0);
+  }
+  const core::MemberView member = backend.view(*index);
+  const std::string shown = backend.DisplayName(*index);
+  edition.news = NewsOf(backend, member, shown);
+  edition.Finish(MakeReply(MemberShape(backend, member, shown)), TagOf(edition.news, member));
+}
+
+void WriteStatus(const Context& context, Edition& edition) {
   StatusAnswer status = StatusShape(context.backend, context.addresses, context.changed);
   Reply reply = MakeReply(status);
   status.traffic = {};
@@ -96,7 +80,8 @@ Reply StatusReply(const Context& context, const Call& call) {
   status.store = std::move(store);
   Digest tag;
   tag.Add(DumpJson(ToJson(std::move(status))));
-  return call.Versioned(context.backend.version(), tag, std::move(reply));
+  edition.news = edition.version;  // the status shows it
+  edition.Finish(std::move(reply), tag.value());
 }
 
 }  // namespace
@@ -104,17 +89,16 @@ Reply StatusReply(const Context& context, const Call& call) {
 Outcome ListMembers(Context& context, Call& call) {
   // A bad filter is reported at once, even with `wait`.
   MUSTER_ASSIGN_OR_RETURN(const MemberFilter filter, MemberFilter::Parse(call.target().query));
-  return call.AfterChange(Subject::kMembers, [&context, &call, filter] {
-    return call.InSteps(MemberList(context.backend, call, filter));
-  });
+  return call.Read(MemberTopic(context, call.target().query, filter));
 }
 
 Outcome ShowMember(Context& context, Call& call) {
-  return call.AfterChange(Subject::kMembers, [&] { return MemberReply(context.backend, call); });
+  return ReadShort(context, call, "members/" + call.subject(),
+                   std::bind_front(WriteMember, std::cref(context.backend), call.subject()));
 }
 
 Outcome ShowStatus(Context& context, Call& call) {
-  return call.AfterChange(Subject::kMembers, [&] { return StatusReply(context, call); });
+  return ReadShort(context, call, "status", std::bind_front(WriteStatus, std::cref(context)));
 }
 
 Outcome ShowLive(Context&, Call&) { return MakeReply(LiveAnswer()); }

@@ -131,18 +131,10 @@ TimePoint Service::NextDeadline() const {
 }
 
 void Service::Run(TimePoint now) {
-  if (std::exchange(lists_changed_, false)) WakeReads();
+  if (std::exchange(lists_changed_, false)) context_->topics.LookAtAll(/*is_heartbeat=*/false);
   if (std::exchange(leave_done_, false)) FinishLeave(*context_);
   context_->timers.Run(now);
   KeepBeating();
-}
-
-void Service::WakeReads() {
-  const Backend& backend = context_->backend;
-  context_->waiters.Wake(backend.version(), Subject::kMembers);
-  // A warning is news, even if the services are the same.
-  const bool is_doubtful = !backend.warning().empty();
-  context_->waiters.Wake(is_doubtful ? UINT64_MAX : ServicesVersion(backend), Subject::kServices);
 }
 
 // While there are streams or blocking reads, a timer sends heartbeats and drops reads of
@@ -156,7 +148,7 @@ void Service::KeepBeating() {
     for (Stream* stream : context_->streams) stream->Beat();
     for (Stream* hold : context_->holds) hold->Beat();
     context_->waiters.DropVanished();
-    WakeReads();  // services that expire are no event
+    context_->topics.LookAtAll(/*is_heartbeat=*/true);  // services that expire are no event
   });
 }
 
@@ -167,6 +159,7 @@ void Service::Stop() {
   for (Stream* stream : context_->streams) stream->End();
   context_->waiters.Clear();
   context_->slices.Clear();
+  context_->topics.Clear();
 }
 
 }  // namespace muster::api

@@ -42,7 +42,6 @@ class Service : private EventHub::Watcher {
   // For programs that hold a service, and end with their host: a HostNotice. Empty: all is well
   // again.
   void TellHolders(const std::string& notice);
-  void WakeReads();
   void KeepBeating();
 
   std::shared_ptr<Context> context_;

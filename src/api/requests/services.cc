@@ -1,14 +1,18 @@
-#include <functional>
+#include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "src/api/context/call.h"
+#include "src/api/context/edition.h"
 #include "src/api/http/long_text.h"
 #include "src/api/offer/filter.h"
 #include "src/api/offer/lookup.h"
 #include "src/api/offer/shapes.h"
+#include "src/api/requests/pieces.h"
 #include "src/api/requests/routes.h"
 #include "src/api/services/rendezvous.h"
 #include "src/base/hash.h"
@@ -18,23 +22,6 @@
 
 namespace muster::api {
 namespace {
-
-// Writes the services that a filter selects, one at a time. `finish` gets them, and their digest.
-Outcome WriteServices(const Backend& backend, Call& call, const ServiceFilter& filter,
-                      Json (*shape)(ServiceAnswer),
-                      const std::function<Reply(ItemList& items, Digest& digest)>& finish) {
-  return call.InSteps([&backend, filter, shape, finish, services = ServiceWalk(backend),
-                       items = ItemList(), digest = Digest()]() mutable -> Outcome {
-    const ServiceInstance* const service = services.Next();
-    if (service == nullptr) return finish(items, digest);
-    // Without its member, a program has no address.
-    if (!filter.Matches(*service) || backend.IndexOf(service->member) < 0) return kLater;
-    const std::string json = DumpJson(shape(ServiceShape(backend, *service)));
-    digest.Add(json);
-    items.Add(json);
-    return kLater;
-  });
-}
 
 std::vector<ServiceAnswer> KeptServersOf(const Backend& backend, const ServiceFilter& filter) {
   std::vector<ServiceAnswer> kept;
@@ -49,9 +36,9 @@ Reply KeepTargets(const std::string& warning) {
   return MakeError("unavailable", warning, "GET /v1/services shows the list all the same");
 }
 
-Outcome AnswerServices(const Backend& backend, Call& call, const ServiceFilter& filter) {
+// What an answer says besides the services.
+ServicesAnswer FrameOf(const Backend& backend, const ServiceFilter& filter) {
   ServicesAnswer frame;
-  frame.version = ServicesVersion(backend);
   if (std::string warning = ServicesWarning(backend); !warning.empty()) {
     frame.warning = std::move(warning);
   }
@@ -59,12 +46,135 @@ Outcome AnswerServices(const Backend& backend, Call& call, const ServiceFilter& 
     std::vector<ServiceAnswer> kept = KeptServersOf(backend, filter);
     if (frame.warning || !kept.empty()) frame.kept = std::move(kept);
   }
-  const auto finish = [&call, frame](ItemList& items, Digest& digest) {
-    digest.Add(frame.version);
-    digest.Add(frame.warning.value_or(""));
-    return call.Versioned(frame.version, digest, items.AsReply(frame, &ServicesAnswer::services));
-  };
-  return WriteServices(backend, call, filter, ToJson<ServiceAnswer>, finish);
+  return frame;
+}
+
+// How a list of services is written.
+struct ServiceFormat {
+  const char* name;
+  Json (*shape)(ServiceAnswer);
+  Reply (*reply)(const ServicesAnswer& frame, ItemList& items);
+};
+
+Reply ReplyForUsers(const ServicesAnswer& frame, ItemList& items) {
+  return items.AsReply(frame, &ServicesAnswer::services);
+}
+
+Reply ReplyForPrometheus(const ServicesAnswer& frame, ItemList& items) {
+  if (frame.kept) {
+    for (const ServiceAnswer& server : *frame.kept) items.Add(DumpJson(PrometheusShape(server)));
+  }
+  return items.empty() && frame.warning ? KeepTargets(*frame.warning) : items.AsReply();
+}
+
+constexpr ServiceFormat kForUsers = {"services", ToJson<ServiceAnswer>, ReplyForUsers};
+constexpr ServiceFormat kForPrometheus = {"prometheus", PrometheusShape, ReplyForPrometheus};
+
+// Writes one edition of a list. The services of a member are one piece. A step takes over a piece,
+// or looks at one service.
+struct ServiceListWork {
+  bool operator()(Edition& edition) {
+    if (set < sets.size()) {
+      if (Write(sets[set])) ++set;
+      return false;
+    }
+    const Piece all = writer.Finish();
+    ItemList items;
+    items.AddShared(all.text);
+    edition.news = HashCombine(frame_news, all.news);
+    edition.Finish(format.reply(frame, items), edition.news);
+    return true;
+  }
+
+  // True at the end of these services.
+  bool Write(const SharedServices& services) {
+    if (next == 0) {
+      // Without its member, a program has no address.
+      const int64_t index = backend.IndexOf(services->front().member);
+      if (index < 0) return true;
+      Digest source;
+      source.Add(reinterpret_cast<uintptr_t>(services.get()));
+      source.Add(backend.DisplayName(static_cast<size_t>(index)));
+      source.Add(backend.view(static_cast<size_t>(index)).attributes().address);
+      source.Add(static_cast<uint64_t>(clock));
+      key = source.value();
+      if (writer.Reuse(key)) return true;
+    }
+    const ServiceInstance& service = (*services)[next++];
+    if (filter.Matches(service) && backend.IndexOf(service.member) >= 0) {
+      const std::string json = DumpJson(format.shape(ServiceShape(backend, service)));
+      Digest digest;
+      digest.Add(json);
+      writer.Add(json, digest.value(), 0);
+    }
+    if (next < services->size()) return false;
+    writer.Close(key, services);
+    next = 0;
+    return true;
+  }
+
+  const Backend& backend;
+  const ServiceFormat& format;
+  ServiceFilter filter;
+  PieceWriter writer;
+  std::vector<SharedServices> sets;
+  ServicesAnswer frame;
+  uint64_t frame_news;
+  int64_t clock;  // changes when somebody sets the clock
+  size_t set = 0;
+  size_t next = 0;   // in that set
+  uint64_t key = 0;  // of its piece
+};
+
+class ServiceListEditor : public Editor {
+ public:
+  // `is_whole`: the reader has asked for all, so each version is news.
+  ServiceListEditor(const Backend& backend, const ServiceFormat& format, ServiceFilter filter,
+                    bool is_whole)
+      : backend_(backend), format_(format), filter_(std::move(filter)), is_whole_(is_whole) {}
+
+  std::shared_ptr<Edition> Current(const Request*) override {
+    const uint64_t version = ServicesVersion(backend_);
+    const int64_t clock = backend_.ToUnixMicros(TimePoint());
+    ServicesAnswer frame = FrameOf(backend_, filter_);
+    Digest news;
+    news.Add(DumpJson(ToJson(frame)));
+    news.Add(is_whole_ ? version : 0);
+    frame.version = version;
+    Digest source = news;
+    source.Add(version);
+    source.Add(backend_.version());  // for names and addresses
+    source.Add(static_cast<uint64_t>(clock));
+    if (last_ != nullptr && source_ == source.value()) return last_;
+    source_ = source.value();
+    last_ = std::make_shared<Edition>();
+    last_->version = version;
+    last_->work = ServiceListWork{
+        backend_,         format_,      filter_, PieceWriter(kept_), backend_.services()->all(),
+        std::move(frame), news.value(), clock};
+    return last_;
+  }
+  size_t bytes() const override { return KeptBytes(*kept_, last_.get()); }
+
+ private:
+  const Backend& backend_;
+  const ServiceFormat& format_;
+  ServiceFilter filter_;
+  bool is_whole_;
+  std::shared_ptr<Pieces> kept_ = std::make_shared<Pieces>();
+  std::shared_ptr<Edition> last_;
+  uint64_t source_ = 0;  // a digest of what `last_` is made of
+};
+
+Outcome ReadServices(Context& context, Call& call, const ServiceFormat& format,
+                     const ServiceFilter& filter) {
+  const std::string selection = SelectionOf(call.target().query);
+  // The name of a member can stand for another id later.
+  const std::string member = filter.member() ? filter.member()->ToHex() : "";
+  const std::string key = absl::StrCat(format.name, "/", member, "?", selection);
+  return call.Read(context.topics.Find(key, Subject::kServices, [&] {
+    return std::make_unique<ServiceListEditor>(context.backend, format, filter, selection.empty());
+  }));
 }
 
 Reply FilterError(const absl::Status& status) {
@@ -132,23 +242,16 @@ class OwnerSearch {
 Outcome ListServices(Context& context, Call& call) {
   const auto filter = ServiceFilter::Parse(context.backend, call.target().query);
   if (!filter.ok()) return FilterError(filter.status());
-  return call.AfterChange(Subject::kServices, [&context, &call, filter] {
-    return AnswerServices(context.backend, call, *filter);
-  });
+  return ReadServices(context, call, kForUsers, *filter);
 }
 
 Outcome ListPrometheusTargets(Context& context, Call& call) {
   const Backend& backend = context.backend;
-  const std::string warning = ServicesWarning(backend);
-  if (!backend.services()->is_complete()) return KeepTargets(warning);
+  if (!backend.services()->is_complete()) return KeepTargets(ServicesWarning(backend));
   auto filter = ServiceFilter::Parse(backend, call.target().query);
   if (!filter.ok()) return FilterError(filter.status());
   filter->LeaveOutDown();
-  const auto finish = [warning, kept = KeptServersOf(backend, *filter)](ItemList& items, Digest&) {
-    for (const ServiceAnswer& server : kept) items.Add(DumpJson(PrometheusShape(server)));
-    return items.empty() && !warning.empty() ? KeepTargets(warning) : items.AsReply();
-  };
-  return WriteServices(backend, call, *filter, PrometheusShape, finish);
+  return ReadServices(context, call, kForPrometheus, *filter);
 }
 
 Outcome FindOwner(Context& context, Call& call) {

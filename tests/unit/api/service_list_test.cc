@@ -126,6 +126,7 @@ TEST_F(ServiceLists, AKnownListIsNotSentAgain) {
   again->sent.if_none_match = etag;
   EXPECT_EQ(Send(again)->status(), 304);
   backend.directory.services[0].status = ServiceStatus::kDown;
+  ++backend.directory.version_now;
   EXPECT_NE(Get("/v1/services")->answer->etag, etag);
 }
 

@@ -1,0 +1,129 @@
+#include "src/api/context/topics.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "src/api/offer/shapes.h"
+
+namespace muster::api {
+namespace {
+
+// A topic itself, with its patterns and versions.
+constexpr size_t kTopicBytes = size_t{16} * 1024;
+// Less memory than this is not worth a timer that wakes the agent.
+constexpr size_t kWorthCleaningBytes = size_t{256} * 1024;
+
+size_t BytesOf(Topic& topic) { return kTopicBytes + topic.editor().bytes(); }
+
+// Each reader and each job holds its topic.
+bool IsIdle(const std::shared_ptr<Topic>& topic) { return topic.use_count() == 1; }
+
+}  // namespace
+
+bool Topic::WasTheSameAt(uint64_t version) const {
+  return std::ranges::binary_search(same_at_, version);
+}
+
+uint64_t Topics::VersionOf(Subject subject) const {
+  return subject == Subject::kServices ? ServicesVersion(*backend_) : backend_->version();
+}
+
+std::shared_ptr<Topic> Topics::Find(const std::string& key, Subject subject,
+                                    const std::function<std::unique_ptr<Editor>()>& make) {
+  auto found = topics_.find(key);
+  if (found == topics_.end()) {
+    DropOldest();
+    found = topics_.emplace(key, std::make_shared<Topic>(subject, make())).first;
+  }
+  found->second->used_ = backend_->now();
+  PlanCleaning(*found->second);
+  return found->second;
+}
+
+bool Topics::IsUpToDate(const Topic& topic, uint64_t index) const {
+  return index >= VersionOf(topic.subject_) || topic.WasTheSameAt(index);
+}
+
+void Topics::Publish(Topic& topic, const std::shared_ptr<Edition>& edition) {
+  const uint64_t version = edition->version;
+  if (edition == topic.latest_ || (topic.latest_ && version < topic.latest_->version)) return;
+  const std::shared_ptr<Edition> before = std::exchange(topic.latest_, edition);
+  std::vector<uint64_t>& same_at = topic.same_at_;
+  if (before && before->news != edition->news) same_at.clear();
+  // If one version had two answers, nobody knows which of them a reader has.
+  if (!before || before->version < version) same_at.push_back(version);
+  waiters_->Wake(&topic, [&](uint64_t& index) {
+    if (topic.WasTheSameAt(index)) index = version;
+    return index < version;
+  });
+  if (same_at.size() > Topic::kVersionsMax) same_at.erase(same_at.begin());
+  PlanCleaning(topic);
+}
+
+void Topics::Look(const std::shared_ptr<Topic>& topic) {
+  if (topic->is_looking_ || !waiters_->Has(topic.get())) return;
+  if (topic->latest_ && topic->latest_->version >= VersionOf(topic->subject_)) return;
+  topic->is_looking_ = true;
+  // The first edition begins at once: it must show the version that the reader has.
+  std::shared_ptr<Edition> first = topic->latest_ ? nullptr : topic->editor_->Current(nullptr);
+  slices_->Add(nullptr, [this, topic, edition = std::move(first)]() mutable {
+    if (edition == nullptr) edition = topic->editor_->Current(nullptr);
+    if (!edition->Step()) return false;
+    topic->is_looking_ = false;
+    topic->used_ = backend_->now();
+    Publish(*topic, edition);
+    Look(topic);
+    return true;
+  });
+}
+
+void Topics::LookAtAll(bool is_heartbeat) {
+  const std::string before = std::exchange(warning_, backend_->warning());
+  // A reader can have missed a warning between two reads, because it has no version.
+  const bool warns = !warning_.empty() && (is_heartbeat || warning_ != before);
+  for (const auto& [key, topic] : topics_) {
+    if (IsIdle(topic)) continue;
+    if (warns && topic->subject_ == Subject::kServices) waiters_->End(topic.get());
+    Look(topic);
+  }
+}
+
+void Topics::PlanCleaning(Topic& topic) {
+  if (cleaning_ != 0 || topics_.size() * kTopicBytes + BytesOf(topic) <= kWorthCleaningBytes)
+    return;
+  cleaning_ = timers_->Set(backend_->now() + kIdleFor, [this] { DropUnused(); });
+}
+
+void Topics::DropOldest() {
+  std::vector<decltype(topics_)::iterator> idle;
+  size_t bytes = 0;
+  for (auto each = topics_.begin(); each != topics_.end(); ++each) {
+    if (!IsIdle(each->second)) continue;
+    idle.push_back(each);
+    bytes += BytesOf(*each->second);
+  }
+  if (bytes <= kIdleBytesMax) return;
+  std::ranges::sort(idle, {}, [](const auto& each) { return each->second->used_; });
+  for (size_t i = 0; bytes > kIdleBytesMax / 2; ++i) {
+    bytes -= BytesOf(*idle[i]->second);
+    topics_.erase(idle[i]);
+  }
+}
+
+void Topics::DropUnused() {
+  const TimePoint now = backend_->now();
+  std::erase_if(topics_, [now](const auto& each) {
+    return IsIdle(each.second) && each.second->used_ + kIdleFor <= now;
+  });
+  size_t bytes = 0;
+  for (const auto& [key, topic] : topics_) bytes += BytesOf(*topic);
+  const bool goes_on = bytes > kWorthCleaningBytes;
+  cleaning_ = goes_on ? timers_->Set(now + kIdleFor, [this] { DropUnused(); }) : 0;
+}
+
+void Topics::Clear() {
+  timers_->Cancel(std::exchange(cleaning_, 0));
+  topics_.clear();
+}
+
+}  // namespace muster::api
