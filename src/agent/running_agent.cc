@@ -78,8 +78,10 @@ absl::Status RunningAgent::Start() {
                                         [this](int signal) { HandleSignal(signal); }));
   end_.has_run = true;
   handlers_->Start(&backend_->events());
-  history_->Start(handover_.is_restart(),
-                  [this](const api::SelfEvent& event) { backend_->events().Publish(event); });
+  history_->Start(
+      handover_.is_restart(),
+      [this](const api::SelfEvent& event) { backend_->events().Publish(event); },
+      [this] { return driver_->node().NextDeadline(); });
   http_access_.Start();
   StartJoinLimit();
   report_->TellListening(settings_, server_->urls());

@@ -69,6 +69,12 @@ class LineReader {
     return !line->empty();
   }
   int64_t offset() const { return offset_; }
+  std::vector<std::string> LinesOf(const HistoryIndex::Span& span) {
+    if (span.begin != offset_) file_.seekg(offset_ = span.begin);
+    std::vector<std::string> lines;
+    for (std::string line; offset_ < span.end && Next(&line);) lines.push_back(line);
+    return lines;
+  }
 
  private:
   std::ifstream file_;
@@ -94,6 +100,7 @@ absl::Status HistoryFile::Append(std::string_view lines) {
   const int fd = open(path_.c_str(), O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
   if (fd < 0) return store::FileError("open", path_, errno);
   const store::Descriptor file(fd);
+  CheckIndex(fd);
   const off_t size = lseek(fd, 0, SEEK_END);
   char last = '\n';
   // The last run may have left half a line.
@@ -142,51 +149,76 @@ absl::StatusOr<size_t> HistoryFile::Tidy(int64_t now_us) {
     if (events.size() > kKept) events.erase(events.begin(), events.end() - kKept);
   }
   lines_ = events.size();
-  if (lines_ == lines_before) return damaged;
-  std::string text;
-  for (const api::StreamEvent& event : events) text.append(event.data).push_back('\n');
-  page_after_ = {};
-  page_offset_ = 0;
-  MUSTER_RETURN_IF_ERROR(store::ReplaceDurably(path_, text));
+  index_ = {};
+  if (lines_ != lines_before) {
+    std::string text;
+    for (const api::StreamEvent& event : events) text.append(event.data).push_back('\n');
+    MUSTER_RETURN_IF_ERROR(store::ReplaceDurably(path_, text));
+  }
+  struct stat info {};
+  if (stat(path_.c_str(), &info) != 0) return damaged;
+  indexed_inode_ = info.st_ino;
+  for (const api::StreamEvent& event : events) {
+    index_.Add(index_.end() + std::ssize(event.data) + 1, &event);
+  }
   return damaged;
+}
+
+void HistoryFile::CheckIndex(int fd) {
+  struct stat info {};
+  if (fstat(fd, &info) != 0 || info.st_ino != indexed_inode_ || info.st_size < index_.end()) {
+    index_ = {};
+  }
+  indexed_inode_ = info.st_ino;
 }
 
 absl::Status HistoryFile::Read(HistorySearch* search) {
   const int fd = open(path_.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
   if (fd < 0) return errno == ENOENT ? absl::OkStatus() : store::FileError("read", path_, errno);
+  CheckIndex(fd);
   close(fd);
-  const Sequence after = search->query().after;
-  LineReader lines(path_, page_after_ <= after ? page_offset_ : 0);
-  int64_t line_begin = lines.offset();
-  bool has_begun = !after.is_set();
-  for (std::string line; !search->is_complete() && lines.Next(&line); line_begin = lines.offset()) {
-    if (!has_begun && api::ReadPlace(line) > after) {
-      page_after_ = after;
-      page_offset_ = line_begin;
-      has_begun = true;
-    }
-    search->Take(line);
+  LineReader reader(path_, index_.end());
+  for (std::string line; reader.Next(&line); ++lines_read_) {
+    const std::optional<api::StreamEvent> event = api::ReadStreamEvent(line);
+    index_.Add(reader.offset(), event ? &*event : nullptr);
+  }
+  const bool is_backwards = search->query().wants_last;
+  std::vector<HistoryIndex::Span> spans = index_.Find(search->query());
+  if (is_backwards) std::reverse(spans.begin(), spans.end());
+  for (const HistoryIndex::Span& span : spans) {
+    if (search->is_complete()) break;
+    std::vector<std::string> lines = reader.LinesOf(span);
+    lines_read_ += lines.size();
+    if (is_backwards) std::reverse(lines.begin(), lines.end());
+    for (const std::string& line : lines) search->Take(line);
   }
   return absl::OkStatus();
 }
 
-void HistorySearch::Take(std::string_view line) {
-  if (is_complete() || api::ReadPlace(line) <= query_.after) return;
+std::optional<api::StreamEvent> HistorySearch::Select(std::string_view line) const {
+  if (api::ReadPlace(line) <= query_.after) return std::nullopt;
   std::optional<api::StreamEvent> event = api::ReadStreamEvent(line);
   const bool is_wanted = event && event->place > query_.after &&
                          event->time_us >= query_.since_us && event->time_us <= query_.until_us &&
                          query_.filter.Matches(*event);
-  if (!is_wanted) return;
-  found_.push_back(*std::move(event));
-  if (found_.size() > query_.max) found_.pop_front();
+  if (!is_wanted) return std::nullopt;
+  return event;
+}
+
+void HistorySearch::Take(std::string_view line) {
+  if (is_complete()) return;
+  if (std::optional<api::StreamEvent> event = Select(line)) {
+    found_.insert(query_.wants_last ? found_.begin() : found_.end(), *std::move(event));
+  }
 }
 
 std::vector<api::StreamEvent> HistorySearch::Finish(std::string_view text) {
-  while (!text.empty() && !is_complete()) {
+  while (!text.empty() && (query_.wants_last || !is_complete())) {
     runtime::Worker::GiveWay();
     const std::string_view line = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(text.size(), line.size() + 1));
-    Take(line);
+    if (std::optional<api::StreamEvent> event = Select(line)) found_.push_back(*std::move(event));
+    if (found_.size() > query_.max) found_.pop_front();
   }
   return {std::make_move_iterator(found_.begin()), std::make_move_iterator(found_.end())};
 }

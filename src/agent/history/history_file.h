@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "src/agent/history/history_index.h"
 #include "src/api/offer/event_filter.h"
 #include "src/api/offer/parts.h"
 #include "src/base/time.h"
@@ -23,15 +24,18 @@ class HistorySearch {
  public:
   explicit HistorySearch(api::HistoryQuery query) : query_(std::move(query)) {}
 
-  // Lines come in their order. Skips damaged ones.
+  // Takes the lines of the file: from its end if the query wants the last events, else from its
+  // beginning. Skips damaged ones.
   void Take(std::string_view line);
-  // Later lines cannot change the result.
-  bool is_complete() const { return !query_.wants_last && found_.size() >= query_.max; }
+  // More lines of the file cannot change the result.
+  bool is_complete() const { return found_.size() >= query_.max; }
   const api::HistoryQuery& query() const { return query_; }
-  // Takes the last lines, and returns the result.
+  // Takes the lines that come after the file, and returns the result.
   std::vector<api::StreamEvent> Finish(std::string_view text = {});
 
  private:
+  std::optional<api::StreamEvent> Select(std::string_view line) const;
+
   const api::HistoryQuery query_;
   std::deque<api::StreamEvent> found_;
 };
@@ -66,14 +70,20 @@ class HistoryFile {
   absl::StatusOr<size_t> Tidy(int64_t now_us);
   bool is_full() const { return lines_ > kEntriesMax; }
 
+  // Reads only the parts of the file that the search needs.
   absl::Status Read(HistorySearch* search);
+  // By all calls of Read().
+  uint64_t lines_read() const { return lines_read_; }
 
  private:
+  // Drops the index if the file was replaced or cut, for example by logrotate.
+  void CheckIndex(int fd);
+
   const std::string path_;
-  size_t lines_ = 0;  // known after Tidy()
-  // Events after this place are not before this offset. So a reader of pages reads the file once.
-  Sequence page_after_;
-  int64_t page_offset_ = 0;
+  size_t lines_ = 0;    // known after Tidy()
+  HistoryIndex index_;  // Read() adds the lines that are new
+  uint64_t indexed_inode_ = 0;
+  uint64_t lines_read_ = 0;
 };
 
 }  // namespace muster::agent

@@ -40,16 +40,18 @@ api::SelfEvent RunWatch::Started(const HistoryFile::End& last_run, bool is_resta
   return event;
 }
 
-std::vector<api::SelfEvent> RunWatch::Look(const Clocks& now) {
+std::vector<api::SelfEvent> RunWatch::Look(const Clocks& now, int64_t due_us) {
   const Clocks last = std::exchange(last_, now);
   std::vector<api::SelfEvent> events;
   const int64_t gap_us = now.up_us - last.up_us;
   const int64_t suspended_us = gap_us - (now.running_us - last.running_us);
-  if (gap_us > kPauseUs) {
+  const int64_t slept_us = std::min(due_us, now.running_us) - last.running_us;
+  const int64_t pause_us = gap_us - std::max<int64_t>(slept_us - kSleepCountedUs, 0);
+  if (pause_us > kPauseUs) {
     events.push_back({"self.paused",
                       suspended_us > kPauseUs / 2 ? "the host was suspended"
                                                   : "the process was frozen, or got no CPU time",
-                      now.wall_us - gap_us});
+                      now.wall_us - pause_us});
   }
   const int64_t step_us = now.wall_us - last.wall_us - gap_us;
   if (std::abs(step_us) > kStepUs) {
@@ -68,17 +70,24 @@ HistoryKeeper::HistoryKeeper(FolderWriter* folder)
     : folder_(*folder),
       file_(folder->path()),
       last_run_(file_.ReadEnd()),
-      tick_(folder->loop(), runtime::Timer::kBackground),
+      touch_(folder->loop(), runtime::Timer::kBackground),
       run_watch_(Clocks::Now()) {
   folder_.OnFlush(FolderWriter::kHistory, [this] { Write(); });
 }
 
-void HistoryKeeper::Start(bool is_restart, std::function<void(const api::SelfEvent&)> tell) {
+void HistoryKeeper::Start(bool is_restart, std::function<void(const api::SelfEvent&)> tell,
+                          std::function<TimePoint()> next_deadline) {
+  next_deadline_ = std::move(next_deadline);
   tell_ = std::move(tell);
   tell_(RunWatch::Started(last_run_, is_restart, Clocks::Now()));
   folder_.Run([this] { return Tidy().value_or(0); },
               [this](size_t damaged) { TellOfLoss(damaged, "the file was damaged"); });
-  tick_.Repeat(RunWatch::kLookEveryMs, [this] { Tick(); });
+  touch_.Repeat(kTouchEveryMs, [this] { Write(); });
+  before_sleep_.Open(this, uv_prepare_init, folder_.loop());  // it cannot fail
+  uv_unref(before_sleep_.base());
+  uv_prepare_start(before_sleep_.get(), [](uv_prepare_t* handle) {
+    static_cast<HistoryKeeper*>(handle->data)->LookAtClocks();
+  });
 }
 
 absl::StatusOr<size_t> HistoryKeeper::Tidy() {
@@ -88,9 +97,11 @@ absl::StatusOr<size_t> HistoryKeeper::Tidy() {
   return damaged;
 }
 
-void HistoryKeeper::Tick() {
-  for (const api::SelfEvent& event : run_watch_.Look(Clocks::Now())) tell_(event);
-  if (tick_.now_ms() >= touched_ms_ + kTouchEveryMs) Write();
+void HistoryKeeper::LookAtClocks() {
+  const Clocks now = Clocks::Now();
+  for (const api::SelfEvent& event : run_watch_.Look(now, due_us_)) tell_(event);
+  const auto touch_in_us = static_cast<int64_t>(touch_.due_in_ms()) * 1000;
+  due_us_ = std::min(next_deadline_().micros(), now.running_us + touch_in_us);
 }
 
 void HistoryKeeper::TellOfLoss(size_t events, const std::string& why) {
@@ -112,7 +123,6 @@ void HistoryKeeper::Add(const api::StreamEvent& event) {
 
 void HistoryKeeper::Write() {
   if (std::exchange(is_writing_, true)) return;
-  touched_ms_ = tick_.now_ms();
   writing_ = std::exchange(waiting_, {});
   const auto write = [this] {
     const absl::Status status = writing_.empty() ? file_.Touch() : file_.Append(writing_);

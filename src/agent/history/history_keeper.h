@@ -1,5 +1,7 @@
 #pragma once
 
+#include <uv.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -10,6 +12,8 @@
 #include "src/agent/common/folder_writer.h"
 #include "src/agent/history/history_file.h"
 #include "src/api/offer/parts.h"
+#include "src/base/time.h"
+#include "src/runtime/loop/handle.h"
 #include "src/runtime/loop/timer.h"
 
 namespace muster::agent {
@@ -27,7 +31,8 @@ struct Clocks {
 // notices steps of the wall clock.
 class RunWatch {
  public:
-  static constexpr int64_t kLookEveryMs = 1000;
+  // A pause begins at some time within a planned sleep. So much of that sleep counts as pause.
+  static constexpr int64_t kSleepCountedUs = 1'000'000;
   // A shorter pause harms nobody.
   static constexpr int64_t kPauseUs = 2'500'000;
   static constexpr int64_t kStepUs = 2'000'000;
@@ -37,8 +42,9 @@ class RunWatch {
   // The event "self.started". `is_restart`: the agent has replaced its own program.
   static api::SelfEvent Started(const HistoryFile::End& last_run, bool is_restart,
                                 const Clocks& now);
-  // What has happened since the last call. Call it every kLookEveryMs.
-  std::vector<api::SelfEvent> Look(const Clocks& now);
+  // What has happened since the last call. `due_us`: when the agent had to wake up at the latest,
+  // by the clock `running_us`.
+  std::vector<api::SelfEvent> Look(const Clocks& now, int64_t due_us);
 
  private:
   Clocks last_;
@@ -57,14 +63,17 @@ class HistoryKeeper : public api::History {
   explicit HistoryKeeper(FolderWriter* folder);
 
   // `tell` must show an event to readers, and so give it to Add(). The first one is "self.started".
-  void Start(bool is_restart, std::function<void(const api::SelfEvent&)> tell);
+  // `next_deadline`: when other work wakes the loop at the latest. The keeper looks at the clocks
+  // when the loop is awake anyway, and takes a missed deadline for a pause.
+  void Start(bool is_restart, std::function<void(const api::SelfEvent&)> tell,
+             std::function<TimePoint()> next_deadline);
 
   void Add(const api::StreamEvent& event) override;
   void Read(api::HistoryQuery query, Done done) override;
 
  private:
   absl::StatusOr<size_t> Tidy();  // runs in a job
-  void Tick();
+  void LookAtClocks();
   void Write();
   void EndWrite(const absl::Status& status);
   void TellOfLoss(size_t events, const std::string& why);
@@ -72,15 +81,17 @@ class HistoryKeeper : public api::History {
   FolderWriter& folder_;
   HistoryFile file_;  // only the jobs of the folder use it, after the constructor
   const HistoryFile::End last_run_;
-  runtime::Timer tick_;
+  runtime::Timer touch_;
+  runtime::Handle<uv_prepare_t> before_sleep_;
   RunWatch run_watch_;
+  std::function<TimePoint()> next_deadline_;
+  int64_t due_us_ = 0;
   std::function<void(const api::SelfEvent&)> tell_;
   std::string waiting_;  // lines that are not on disk yet
   std::string writing_;  // the present batch
   bool is_writing_ = false;
   size_t lost_ = 0;  // events that did not fit into waiting_
   absl::Status status_;
-  uint64_t touched_ms_ = 0;
 };
 
 }  // namespace muster::agent

@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 #include <system_error>
+#include <utility>
 #include <vector>
 
 #include "src/agent/history/history_file.h"
@@ -102,6 +103,58 @@ TEST_F(HistoryFileTest, ReadsWhatWasAppended) {
   struct stat info {};
   ASSERT_EQ(stat(path_.c_str(), &info), 0);
   EXPECT_EQ(info.st_mode & 0777, 0600u);
+}
+
+TEST_F(HistoryFileTest, ReadsOnlyWhatTheQuestionNeeds) {
+  std::string text;
+  for (uint64_t i = 1; i <= 1000; ++i) {
+    text += Event(i, kToday + static_cast<int64_t>(i) * kSecond).data + "\n";
+  }
+  Write(text);
+  ASSERT_TRUE(file_.Tidy(kToday).ok());
+  Append(Event(1001, kToday + 1001 * kSecond));
+  const std::pair<api::HistoryQuery, std::string> cases[] = {
+      {{.since_us = kToday + 1000 * kSecond, .wants_last = true}, "1000 1001"},
+      {{.max = 2, .wants_last = true}, "1000 1001"},
+      {{.until_us = kToday + 65 * kSecond, .max = 2, .wants_last = true}, "64 65"},
+      {{.after = {3, 511}, .max = 2}, "512 513"},
+      {{.since_us = kToday + kDay}, ""}};
+  for (const auto& [query, found] : cases) {
+    const uint64_t before = file_.lines_read();
+    EXPECT_EQ(Read(query), found);
+    EXPECT_LE(file_.lines_read() - before, 2u * HistoryIndex::kBlockLines) << found;
+  }
+}
+
+TEST_F(HistoryFileTest, StepsOfTheClockHideNoEvent) {
+  for (uint64_t i = 1; i <= 200; ++i) {
+    Append(Event(i, i == 7 || i == 199 ? kToday + kDay : i == 100 ? 0 : kToday));
+  }
+  for (const bool is_tidied : {false, true}) {
+    if (is_tidied) {
+      ASSERT_TRUE(file_.Tidy(kToday).ok());
+    }
+    EXPECT_EQ(Read({.since_us = kToday + 1, .wants_last = true}), "7 199");
+    EXPECT_EQ(Read({.until_us = kToday - 1, .wants_last = true}), "100");
+  }
+}
+
+TEST_F(HistoryFileTest, AFileThatWasCutOrReplacedIsReadAnew) {
+  Append(Event(1));
+  EXPECT_EQ(Read(), "1");
+  std::filesystem::resize_file(path_, 0);
+  Append(Event(2, kToday + kDay));
+  EXPECT_EQ(Read({.since_us = kToday + 1}), "2");
+  std::filesystem::rename(path_, path_ + ".1");
+  Write(Event(3, kToday + 2 * kDay).data + "\n");
+  EXPECT_EQ(Read({.since_us = kToday + 2 * kDay}), "3");
+}
+
+TEST_F(HistoryFileTest, UnwrittenLinesAreTheLastOnes) {
+  for (uint64_t i = 1; i <= 3; ++i) Append(Event(i));
+  HistorySearch search({.max = 2, .wants_last = true});
+  ASSERT_TRUE(file_.Read(&search).ok());
+  EXPECT_EQ(Numbers(search.Finish(Event(4).data + "\n")), "3 4");
 }
 
 TEST_F(HistoryFileTest, ATornLineHarmsNoOther) {
@@ -223,19 +276,37 @@ TEST(RunWatchTest, SaysHowTheLastRunEnded) {
 
 TEST(RunWatchTest, NoticesPausesAndStepsOfTheClock) {
   RunWatch watch({kToday, 100 * kSecond, 100 * kSecond});
-  EXPECT_TRUE(watch.Look({kToday + kSecond, 101 * kSecond, 101 * kSecond}).empty());
-  const auto frozen = watch.Look({kToday + 11 * kSecond, 111 * kSecond, 111 * kSecond});
+  EXPECT_TRUE(watch.Look({kToday + kSecond, 101 * kSecond, 101 * kSecond}, 101 * kSecond).empty());
+  const auto frozen =
+      watch.Look({kToday + 11 * kSecond, 111 * kSecond, 111 * kSecond}, 102 * kSecond);
   ASSERT_EQ(frozen.size(), 1u);
   EXPECT_EQ(frozen[0].type, "self.paused");
   EXPECT_EQ(frozen[0].last_ran_us, kToday + kSecond);
   EXPECT_NE(frozen[0].reason.find("frozen"), std::string::npos);
-  const auto slept = watch.Look({kToday + 3611 * kSecond, 3711 * kSecond, 112 * kSecond});
+  const auto slept =
+      watch.Look({kToday + 3611 * kSecond, 3711 * kSecond, 112 * kSecond}, 112 * kSecond);
   ASSERT_EQ(slept.size(), 1u);
   EXPECT_EQ(slept[0].reason, "the host was suspended");
-  const auto set_back = watch.Look({kToday + 12 * kSecond, 3712 * kSecond, 113 * kSecond});
+  const auto set_back =
+      watch.Look({kToday + 12 * kSecond, 3712 * kSecond, 113 * kSecond}, 113 * kSecond);
   ASSERT_EQ(set_back.size(), 1u);
   EXPECT_EQ(set_back[0].type, "self.clock");
   EXPECT_EQ(set_back[0].reason, "the clock of the host was set 1h00m back");
+}
+
+TEST(RunWatchTest, APlannedSleepIsNoPause) {
+  const auto at = [](int64_t seconds) {
+    return Clocks{kToday + seconds * kSecond, seconds * kSecond, seconds * kSecond};
+  };
+  RunWatch watch(at(100));
+  EXPECT_TRUE(watch.Look(at(110), 110 * kSecond).empty());
+  EXPECT_TRUE(watch.Look(at(115), 120 * kSecond).empty()) << "input has woken it early";
+  const auto late = watch.Look(at(124), 120 * kSecond);
+  ASSERT_EQ(late.size(), 1u);
+  EXPECT_EQ(late[0].last_ran_us, kToday + 119 * kSecond);
+  const auto suspended = watch.Look({at(130).wall_us, 130 * kSecond, 125 * kSecond}, 134 * kSecond);
+  ASSERT_EQ(suspended.size(), 1u) << "also if no deadline was missed";
+  EXPECT_EQ(suspended[0].reason, "the host was suspended");
 }
 
 class HistoryKeeperTest : public Folder {
@@ -251,10 +322,13 @@ class HistoryKeeperTest : public Folder {
   void TearDown() override { Drain(); }
   void Start(bool is_restart = false) {
     keeper_ = std::make_unique<HistoryKeeper>(&writer_);
-    keeper_->Start(is_restart, [this](const api::SelfEvent& event) {
-      told_.push_back(event.type + ": " + event.reason);
-      keeper_->Add(Event(++number_, TimeNow(), event.type));
-    });
+    keeper_->Start(
+        is_restart,
+        [this](const api::SelfEvent& event) {
+          told_.push_back(event.type + ": " + event.reason);
+          keeper_->Add(Event(++number_, TimeNow(), event.type));
+        },
+        [] { return TimePoint::Never(); });
   }
   // A slow build can need longer for a large batch than a stop would wait.
   void Drain() {
@@ -294,6 +368,20 @@ TEST_F(HistoryKeeperTest, KeepsEventsAcrossRuns) {
   Drain();
   Start(true);
   EXPECT_EQ(told_.back(), "self.started: muster restart");
+}
+
+TEST_F(HistoryKeeperTest, ItsOnlyTimerIsThatOfTheTouch) {
+  Start();
+  std::vector<uint64_t> periods_ms;
+  uv_walk(
+      loop_.get(),
+      [](uv_handle_t* handle, void* periods) {
+        if (handle->type != UV_TIMER || uv_is_active(handle) == 0) return;
+        static_cast<std::vector<uint64_t>*>(periods)->push_back(
+            uv_timer_get_repeat(reinterpret_cast<uv_timer_t*>(handle)));
+      },
+      &periods_ms);
+  EXPECT_EQ(periods_ms, std::vector<uint64_t>{HistoryKeeper::kTouchEveryMs});
 }
 
 TEST_F(HistoryKeeperTest, EventsWaitWhileTheDiskFails) {

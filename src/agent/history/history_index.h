@@ -1,0 +1,43 @@
+#pragma once
+
+#include <cstdint>
+#include <limits>
+#include <vector>
+
+#include "src/api/offer/event_filter.h"
+#include "src/api/offer/parts.h"
+#include "src/base/user_event.h"
+
+namespace muster::agent {
+
+// Knows which parts of the history file can answer a query. The wall clock can jump, so the times
+// of the lines are in no order. Each block of lines therefore has its own range of times.
+class HistoryIndex {
+ public:
+  static constexpr int kBlockLines = 32;
+
+  struct Span {
+    int64_t begin = 0;  // offsets in the file
+    int64_t end = 0;
+  };
+
+  // The next line of the file ends at this offset. `event` is null if the line is damaged.
+  void Add(int64_t line_end, const api::StreamEvent* event);
+  // The lines before this offset are known.
+  int64_t end() const { return blocks_.empty() ? 0 : blocks_.back().span.end; }
+  // The blocks that can have events for the query, in the order of the file.
+  std::vector<Span> Find(const api::HistoryQuery& query) const;
+
+ private:
+  struct Block {
+    Span span;
+    int lines = 0;
+    Sequence last_place = {};
+    int64_t earliest_us = std::numeric_limits<int64_t>::max();
+    int64_t latest_us = std::numeric_limits<int64_t>::min();
+  };
+
+  std::vector<Block> blocks_;
+};
+
+}  // namespace muster::agent
