@@ -418,17 +418,18 @@ std::vector<OptionDef> GlobalDefs(GlobalOptions* g) {
 }
 
 std::vector<CommandDef> CommandDefs() {
-  return {AgentCommand(),        MembersCommand(),       MemberCommand(),     StatusCommand(),
-          JoinCommand(),         LeaveCommand(),         AwayCommand(),       TagsSetCommand(),
-          TagsRemoveCommand(),   PingCommand(),          ReloadCommand(),     RestartCommand(),
-          ForceLeaveCommand(),   WaitCommand(),          ServicesCommand(),   OwnerCommand(),
-          RunProgramCommand(),   WhyCommand(),           DoctorCommand(),     ReachabilityCommand(),
-          EventsCommand(),       HistoryCommand(),       SendCommand(),       RetainedCommand(),
-          FeedCommand(),         PageCommand(),          KeysListCommand(),   KeysAddCommand(),
-          KeysUseCommand(),      KeysRemoveCommand(),    KeysRotateCommand(), KeysReplaceCommand(),
-          PresenceListCommand(), PresencePurgeCommand(), SimCommand(),        ExplainCommand(),
-          KeygenCommand(),       ConfigCheckCommand(),   ConfigShowCommand(), CompletionCommand(),
-          ManCommand(),          VersionCommand()};
+  return {
+      AgentCommand(),       MembersCommand(),       MemberCommand(),       StatusCommand(),
+      JoinCommand(),        LeaveCommand(),         AwayCommand(),         TagsSetCommand(),
+      TagsRemoveCommand(),  PingCommand(),          ReloadCommand(),       RestartCommand(),
+      ForceLeaveCommand(),  WaitCommand(),          ServicesCommand(),     OwnerCommand(),
+      RunProgramCommand(),  WhyCommand(),           DoctorCommand(),       ReachabilityCommand(),
+      EventsCommand(),      HistoryCommand(),       SendCommand(),         RetainedCommand(),
+      CursorsListCommand(), CursorsRemoveCommand(), FeedCommand(),         PageCommand(),
+      KeysListCommand(),    KeysAddCommand(),       KeysUseCommand(),      KeysRemoveCommand(),
+      KeysRotateCommand(),  KeysReplaceCommand(),   PresenceListCommand(), PresencePurgeCommand(),
+      SimCommand(),         ExplainCommand(),       KeygenCommand(),       ConfigCheckCommand(),
+      ConfigShowCommand(),  CompletionCommand(),    ManCommand(),          VersionCommand()};
 }
 
 Parsed ParseCommandLine(const Sources& sources) {

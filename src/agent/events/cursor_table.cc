@@ -7,54 +7,89 @@
 
 namespace muster::agent {
 
-void CursorTable::Restore(store::JournalCursor cursor,
-                          const std::vector<store::JournalEntry>& entries) {
-  const auto unread =
-      std::find_if(entries.begin(), entries.end(), [&cursor](const store::JournalEntry& entry) {
-        return entry.place > cursor.after && entry.event && entry.is_shown;
-      });
-  const std::string name = cursor.name;
-  Position& position = positions_[name];
-  position.cursor = std::move(cursor);
-  if (unread != entries.end()) position.unread_since = unread->event->sent_at;
+void CursorTable::Restore(store::JournalCursor cursor, store::JournalBatch* changes) {
+  Position& position = positions_[cursor.name];
+  position.use->last = std::min(cursor.read_at.value_or(now_()), now_());
+  position.saved = std::move(cursor);
+  Save(&position, position.saved.after, changes);
 }
 
-const store::JournalCursor* CursorTable::Find(const std::string& name, TimePoint now) const {
+TimePoint CursorTable::ReadAt(const Position& position) const {
+  return position.use->readers > 0 ? now_() : position.use->last;
+}
+
+void CursorTable::Save(Position* position, const Sequence& after,
+                       store::JournalBatch* changes) const {
+  store::JournalCursor& saved = position->saved;
+  const TimePoint read_at = ReadAt(*position);
+  if (after == saved.after && saved.read_at && read_at - *saved.read_at < kPrecision) return;
+  saved.after = after;
+  saved.read_at = read_at;
+  changes->cursors.push_back(saved);
+}
+
+const store::JournalCursor* CursorTable::Find(const std::string& name) const {
   const auto found = positions_.find(name);
-  if (found == positions_.end() || found->second.IsExpired(now)) return nullptr;
-  return &found->second.cursor;
+  return found == positions_.end() || IsExpired(found->second) ? nullptr : &found->second.saved;
 }
 
-absl::Status CursorTable::Set(const std::string& name, const Sequence& after, bool has_more,
-                              TimePoint now, store::JournalBatch* changes) {
+std::vector<api::CursorState> CursorTable::List() const {
+  std::vector<api::CursorState> states;
+  for (const auto& [name, position] : positions_) {
+    if (IsExpired(position)) continue;
+    const TimePoint read_at = ReadAt(position);
+    states.push_back(
+        {name, position.saved.after, position.use->readers, read_at, read_at + kUnusedMax});
+  }
+  return states;
+}
+
+absl::Status CursorTable::Set(const std::string& name, const Sequence& after,
+                              store::JournalBatch* changes) {
   if (!IsEventName(name)) {
     return absl::InvalidArgumentError(absl::StrCat("cursor name '", name.substr(0, 100),
                                                    "' is not 1 to ", UserEvent::kNameBytesMax,
                                                    " letters, digits, and -._:/"));
   }
-  const store::JournalCursor* const known = Find(name, now);
-  if (known == nullptr && positions_.size() >= kCursorsMax) {
-    absl::erase_if(positions_, [&](const auto& each) {
-      if (each.second.IsExpired(now)) changes->ended_cursors.push_back(each.first);
-      return each.second.IsExpired(now);
-    });
+  if (Find(name) == nullptr) {
+    if (positions_.size() >= kCursorsMax) Sweep(changes);
     if (positions_.size() >= kCursorsMax) {
-      return absl::ResourceExhaustedError(
-          absl::StrCat("there are ", positions_.size(),
-                       " cursors already; use one of them, or read without a cursor"));
+      return absl::FailedPreconditionError(absl::StrCat(
+          "this agent already has ", positions_.size(),
+          " cursors, and that is the limit; find unused ones with 'muster cursors list', and "
+          "remove them with 'muster cursors remove NAME'"));
     }
+    positions_[name] = {{name, after}};
   }
-  const Sequence place = known == nullptr ? after : std::max(after, known->after);
-  const bool is_changed = known == nullptr || place != known->after;
-  positions_[name] = {{name, place}, has_more ? now : TimePoint::Never()};
-  if (is_changed) changes->cursors.push_back({name, place});
+  Position& position = positions_[name];
+  position.use->last = now_();
+  Save(&position, std::max(after, position.saved.after), changes);
   return absl::OkStatus();
 }
 
-void CursorTable::OnEvent(TimePoint now) {
+std::shared_ptr<void> CursorTable::Hold(const std::string& name) {
+  if (Find(name) == nullptr) return nullptr;
+  const std::shared_ptr<Use>& use = positions_[name].use;
+  ++use->readers;
+  return {use.get(), [use, now = now_](void*) {
+            --use->readers;
+            use->last = now();
+          }};
+}
+
+void CursorTable::Remove(const std::string& name, store::JournalBatch* changes) {
+  if (positions_.erase(name) == 0) return;
+  std::erase_if(changes->cursors, [&name](const auto& cursor) { return cursor.name == name; });
+  changes->ended_cursors.push_back(name);
+}
+
+void CursorTable::Sweep(store::JournalBatch* changes) {
+  std::vector<std::string> expired;
   for (auto& [name, position] : positions_) {
-    position.unread_since = std::min(position.unread_since, now);
+    Save(&position, position.saved.after, changes);
+    if (IsExpired(position)) expired.push_back(name);
   }
+  for (const std::string& name : expired) Remove(name, changes);
 }
 
 }  // namespace muster::agent

@@ -1,43 +1,62 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
+#include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/container/btree_map.h"
 #include "absl/status/status.h"
+#include "src/api/offer/parts.h"
 #include "src/base/time.h"
 #include "src/base/user_event.h"
 #include "src/store/journal/journal_entry.h"
 
 namespace muster::agent {
 
-// The positions of readers that come back. A cursor expires when its reader has left events unread
-// for a week. If nothing happens, no cursor expires.
+// The positions of readers that come back. A cursor expires after kUnusedMax without a reader.
+// Methods add what must be written to `changes`.
 class CursorTable {
  public:
   static constexpr size_t kCursorsMax = 1024;
-  static constexpr Duration kUnreadMax = Duration::Seconds(7 * 24 * 3600);
+  static constexpr Duration kUnusedMax = Duration::Seconds(30 * 24 * 3600);
+  // A smaller change of the time of the last reader is not worth a write.
+  static constexpr Duration kPrecision = Duration::Seconds(60);
 
-  // A cursor of the last run. `entries` are all that is left of the stream.
-  void Restore(store::JournalCursor cursor, const std::vector<store::JournalEntry>& entries);
+  // `now` must work as long as a result of Hold() lives.
+  explicit CursorTable(std::function<TimePoint()> now) : now_(std::move(now)) {}
 
-  // Null: unknown or expired. Valid until the next change.
-  const store::JournalCursor* Find(const std::string& name, TimePoint now) const;
-  // As api::UserEvents::SetCursor. `has_more`: there are events after this place. Adds what must be
-  // written to `changes`.
-  absl::Status Set(const std::string& name, const Sequence& after, bool has_more, TimePoint now,
-                   store::JournalBatch* changes);
-  // Readers can see a new event.
-  void OnEvent(TimePoint now);
+  // A cursor of the last run.
+  void Restore(store::JournalCursor cursor, store::JournalBatch* changes);
+
+  // As the methods for cursors in api::UserEvents.
+  const store::JournalCursor* Find(const std::string& name) const;
+  std::vector<api::CursorState> List() const;
+  absl::Status Set(const std::string& name, const Sequence& after, store::JournalBatch* changes);
+  std::shared_ptr<void> Hold(const std::string& name);
+  void Remove(const std::string& name, store::JournalBatch* changes);
+
+  // Removes expired cursors, and saves when the others last had a reader.
+  void Sweep(store::JournalBatch* changes);
 
  private:
+  // Readers share it, because they can outlive the table.
+  struct Use {
+    size_t readers = 0;
+    TimePoint last;
+  };
   struct Position {
-    store::JournalCursor cursor;
-    TimePoint unread_since = TimePoint::Never();  // never: the reader has seen everything
-    bool IsExpired(TimePoint now) const { return now - unread_since > kUnreadMax; }
+    store::JournalCursor saved;
+    std::shared_ptr<Use> use = std::make_shared<Use>();
   };
 
+  TimePoint ReadAt(const Position& position) const;
+  bool IsExpired(const Position& position) const { return now_() - ReadAt(position) > kUnusedMax; }
+  void Save(Position* position, const Sequence& after, store::JournalBatch* changes) const;
+
+  const std::function<TimePoint()> now_;
   absl::btree_map<std::string, Position> positions_;
 };
 

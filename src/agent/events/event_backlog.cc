@@ -60,6 +60,10 @@ void EventBacklog::EndWrite(bool is_written) {
   Append(&batch.entries, &next_.entries);
   Append(&batch.senders, &next_.senders);
   Append(&batch.retained, &next_.retained);
+  // Within a batch, a cursor outlives its end. But these ends came later.
+  std::erase_if(batch.cursors, [this](const store::JournalCursor& cursor) {
+    return std::ranges::count(next_.ended_cursors, cursor.name) > 0;
+  });
   Append(&batch.cursors, &next_.cursors);
   Append(&batch.ended_cursors, &next_.ended_cursors);
   next_ = std::move(batch);

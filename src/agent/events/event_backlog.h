@@ -66,7 +66,6 @@ class EventStream {
   bool has_listener() const { return listener_ != nullptr; }
 
   const Sequence& newest() const { return newest_; }  // readers have seen all until here
-  const Sequence& newest_entry() const { return shown_entry_; }
   bool is_anybody_waiting() const { return !waiting_.empty(); }
 
  private:

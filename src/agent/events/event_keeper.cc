@@ -19,6 +19,9 @@ using store::JournalEntry;
 
 constexpr Sequence kEnd = {std::numeric_limits<uint64_t>::max(), 0};
 
+// A longer time between two runs comes from a wrong clock, such as 1970 after a boot.
+constexpr Duration kAwayCredibleMax = Duration::Seconds(int64_t{365} * 24 * 3600);
+
 store::JournalTime Now() { return {runtime::UnixMicrosNow(), runtime::MonotonicNow()}; }
 
 }  // namespace
@@ -30,7 +33,8 @@ EventKeeper::EventKeeper(const Options& options)
       folder_(*options.folder),
       journal_(folder_.path(), options.limits),
       timer_(folder_.loop(), runtime::Timer::kBackground),
-      backlog_(options.limits) {
+      backlog_(options.limits),
+      cursors_(runtime::MonotonicNow) {
   posts_.Start(folder_.loop());
   folder_.OnFlush(FolderWriter::kEvents, [this] { Hurry(); });
   start_.events_max = options.limits.events_max;
@@ -55,7 +59,8 @@ void EventKeeper::Load(uint64_t epoch) {
   if (!past.entries.empty()) epoch = std::max(epoch, past.entries.back().place.epoch + 1);
   stream_ = EventStream({epoch, 0});
   for (store::JournalCursor& cursor : past.cursors) {
-    cursors_.Restore(std::move(cursor), past.entries);
+    if (start_.away > kAwayCredibleMax) cursor.read_at.reset();
+    cursors_.Restore(std::move(cursor), &backlog_.next());
   }
   for (const store::JournalSender& sender : past.senders) {
     start_.senders.push_back({sender.sender, sender.last, sender.sent_at});
@@ -75,6 +80,7 @@ void EventKeeper::Close() {
 
 void EventKeeper::Hurry() {
   if (backlog_.is_writing()) return;
+  cursors_.Sweep(&backlog_.next());
   if (backlog_.has_next() && !is_failing_) BeginWrite();
   if (is_closing_) folder_.Run([this] { journal_.Close(); });
 }
@@ -176,7 +182,8 @@ void EventKeeper::Plan() {
     if (has_written_) delay_ms = kLifeSignMs;
   } else if (is_urgent_) {
     delay_ms = 0;
-  } else if (stream_.has_listener() || !backlog_.next().cursors.empty()) {
+  } else if (stream_.has_listener() || !backlog_.next().cursors.empty() ||
+             !backlog_.next().ended_cursors.empty()) {
     delay_ms = std::max(last_write_ms_ + kPauseMs, now_ms) - now_ms;
   }
   if (delay_ms == 0) return BeginWrite();
@@ -203,6 +210,10 @@ void EventKeeper::OnTimer() {
 void EventKeeper::BeginWrite() {
   last_write_ms_ = timer_.now_ms();
   is_urgent_ = false;
+  if (last_write_ms_ >= next_sweep_ms_) {
+    next_sweep_ms_ = last_write_ms_ + kSweepMs;
+    cursors_.Sweep(&backlog_.next());
+  }
   StartTimer(kPatienceMs);
   const store::JournalBatch& batch = backlog_.BeginWrite();
   folder_.Write(
@@ -233,7 +244,6 @@ void EventKeeper::ShowUntil(const Sequence& last) {
   while (const JournalEntry* next = backlog_.After(stream_.newest())) {
     if (next->place > last) break;
     const JournalEntry entry = *next;  // a reader can send an event, which moves the others
-    if (entry.is_shown) cursors_.OnEvent(runtime::MonotonicNow());
     if (entry.sender == self_ && entry.event) own = std::max(own, entry.event->sequence);
     stream_.Show(entry);
   }
@@ -270,7 +280,7 @@ void EventKeeper::Read(const Sequence& after, size_t max, ReadDone done) {
 }
 
 const store::JournalCursor* EventKeeper::FindCursor(const std::string& name) const {
-  return cursors_.Find(name, runtime::MonotonicNow());
+  return cursors_.Find(name);
 }
 
 absl::Status EventKeeper::SetCursor(const std::string& name, const Sequence& after) {
@@ -279,10 +289,14 @@ absl::Status EventKeeper::SetCursor(const std::string& name, const Sequence& aft
                                                    " yet; the newest one is ",
                                                    stream_.newest().ToString()));
   }
-  const absl::Status status = cursors_.Set(name, after, after < stream_.newest_entry(),
-                                           runtime::MonotonicNow(), &backlog_.next());
+  const absl::Status status = cursors_.Set(name, after, &backlog_.next());
   Plan();
   return status;
+}
+
+void EventKeeper::RemoveCursor(const std::string& name) {
+  cursors_.Remove(name, &backlog_.next());
+  Plan();
 }
 
 }  // namespace muster::agent

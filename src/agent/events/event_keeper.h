@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -44,6 +45,8 @@ class EventKeeper : public api::UserEvents {
   static constexpr uint64_t kRetryMs = 5000;
   // How often an idle agent notes that it is there. The next run must know how long it was away.
   static constexpr uint64_t kLifeSignMs = uint64_t{24} * 3600 * 1000;
+  // Cursors are swept with the first batch after this time.
+  static constexpr uint64_t kSweepMs = uint64_t{3600} * 1000;
 
   struct Options {
     FolderWriter* folder = nullptr;
@@ -80,6 +83,9 @@ class EventKeeper : public api::UserEvents {
   void Read(const Sequence& after, size_t max, ReadDone done) override;
   const store::JournalCursor* FindCursor(const std::string& name) const override;
   absl::Status SetCursor(const std::string& name, const Sequence& after) override;
+  std::shared_ptr<void> HoldCursor(const std::string& name) override { return cursors_.Hold(name); }
+  std::vector<api::CursorState> cursors() const override { return cursors_.List(); }
+  void RemoveCursor(const std::string& name) override;
   void Send(core::events::Draft draft, std::function<void(const Sent&)> done) override;
   std::vector<UserEventRef> retained() const override { return node_.port->retained(); }
   core::events::Stats stats() const override { return node_.port->stats(); }
@@ -124,6 +130,7 @@ class EventKeeper : public api::UserEvents {
 
   EventStream stream_{Sequence()};
   CursorTable cursors_;
+  uint64_t next_sweep_ms_ = 0;  // of the cursors
   Sequence released_;
   std::deque<Sending> for_disk_;               // in the order of their sequences
   LookupMap<uint64_t, Sending> for_receipts_;  // by request

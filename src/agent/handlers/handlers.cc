@@ -58,6 +58,7 @@ void Handlers::Stop(std::function<void()> stopped) {
       Confirm(*handler, handler->reader->place());
     }
     handler->reader.reset();
+    handler->cursor_hold.reset();
     handler->process.Kill();
   }
   wake_.Stop();
@@ -151,9 +152,10 @@ void Handlers::Report(Handler& handler, const Sequence& place,
                       .text();
 }
 
-void Handlers::Confirm(const Handler& handler, const Sequence& place) {
+void Handlers::Confirm(Handler& handler, const Sequence& place) {
   if (handler.cursor.empty()) return;
   const absl::Status moved = events_->SetCursor(handler.cursor, place);
+  if (handler.cursor_hold == nullptr) handler.cursor_hold = events_->HoldCursor(handler.cursor);
   if (moved.ok()) return;
   LOG(WARNING)
       << Line("handler.cursor", handler.settings).Add("detail", ToStd(moved.message())).text();

@@ -45,7 +45,8 @@ class Handlers {
  private:
   struct Handler {
     HandlerSettings settings;
-    std::string cursor;                        // empty: it gets no user events
+    std::string cursor;  // empty: it gets no user events
+    std::shared_ptr<void> cursor_hold;
     std::unique_ptr<api::EventReader> reader;  // null: stopped
     runtime::ProgramRun process;
     // What the log has said already. It says each thing once, until it has changed.
@@ -61,7 +62,7 @@ class Handlers {
   void HandleEnd(Handler& handler, const Sequence& place,
                  const runtime::ProgramRun::Result& result);
   void Report(Handler& handler, const Sequence& place, const runtime::ProgramRun::Result& result);
-  void Confirm(const Handler& handler, const Sequence& place);
+  void Confirm(Handler& handler, const Sequence& place);
 
   uv_loop_t* loop_;
   runtime::Timer wake_;  // a reader has an event

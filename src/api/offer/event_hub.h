@@ -109,6 +109,7 @@ class EventReader {
     // destroy a reader within the call.
     std::function<void()> wake;
     int64_t since_us = 0;  // leaves out events on disk that are older (wall clock)
+    std::shared_ptr<void> cursor = nullptr;  // of UserEvents::HoldCursor
   };
   // `hub` must outlive the reader.
   EventReader(EventHub* hub, Options options);

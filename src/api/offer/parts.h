@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <limits>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -40,6 +41,14 @@ struct HandlerStats {
   uint64_t lost = 0;    // events that came too fast
 };
 
+struct CursorState {
+  std::string name;
+  Sequence after;
+  size_t readers = 0;  // streams and handlers that use it now
+  TimePoint read_at;   // when it last had a reader
+  TimePoint ends_at;   // if it has no reader from now on
+};
+
 // User events, and the order of this agent's stream.
 class UserEvents {
  public:
@@ -59,11 +68,15 @@ class UserEvents {
   virtual void Read(const Sequence& after, size_t max, ReadDone done) = 0;
 
   // ---- Cursors ----
-  // Null: unknown.
+  // Null: unknown or expired. Valid until the next change.
   virtual const store::JournalCursor* FindCursor(const std::string& name) const = 0;
   // Creates a cursor or moves it, never backwards. kInvalidArgument: the name is not valid, or
-  // `after` is a place that does not exist. kResourceExhausted: too many cursors.
+  // `after` is a place that does not exist. kFailedPrecondition: too many cursors.
   virtual absl::Status SetCursor(const std::string& name, const Sequence& after) = 0;
+  // The cursor has a reader, and does not expire, as long as the result lives. Null: unknown.
+  virtual std::shared_ptr<void> HoldCursor(const std::string& name) = 0;
+  virtual std::vector<CursorState> cursors() const = 0;  // sorted by name
+  virtual void RemoveCursor(const std::string& name) = 0;
 
   // ---- Sending ----
   struct Sent {

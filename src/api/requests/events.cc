@@ -154,6 +154,9 @@ Outcome OpenStream(Context& context, Call& call, EventReader::Options reader) {
   const auto stream =
       std::make_shared<Stream>(KindFor(call.request().accept), &context.streams, call.exchange());
   reader.after = beginning.after;
+  if (const std::string* const name = call.target().Find("cursor")) {
+    reader.cursor = backend.user_events()->HoldCursor(*name);
+  }
   stream->Follow(&context.hub, std::move(reader));
   // `hello` has the id of the beginning: a client that reconnects after it must not miss events.
   return call.InSteps([&call, stream, id = beginning.after.ToString(),
@@ -210,7 +213,7 @@ Outcome SetCursor(Context& context, Call& call) {
   if (events.FindCursor(call.subject()) == nullptr) {
     return MakeError("not_found",
                      absl::StrCat("there is no cursor '", call.subject().substr(0, 100),
-                                  "'; it never existed, or has expired"),
+                                  "'; it never existed, has expired, or was removed"),
                      "create it: read events with GET /v1/events?cursor=NAME");
   }
   MUSTER_RETURN_IF_ERROR(events.SetCursor(call.subject(), place));

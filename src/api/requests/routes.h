@@ -65,6 +65,10 @@ Outcome StreamEvents(Context& context, Call& call);
 Outcome ShowHistory(Context& context, Call& call);
 Outcome SetCursor(Context& context, Call& call);
 
+// cursors.cc
+Outcome ListCursors(Context& context, Call& call);
+Outcome RemoveCursors(Context& context, Call& call);
+
 // user_events.cc
 Outcome SendUserEvent(Context& context, Call& call);
 Outcome ListRetained(Context& context, Call& call);

@@ -384,6 +384,26 @@ struct CursorPosition {
   MUSTER_JSON_FIELDS(after)
 };
 
+struct CursorAnswer {
+  std::string name, after;
+  int64_t readers = 0;  // streams and handlers that use it now
+  std::string last_read;
+  TextOrNull expires;  // null: it has a reader
+  std::string json;    // the JSON that was read
+  MUSTER_JSON_FIELDS(name, after, readers, last_read, expires)
+};
+
+struct CursorsAnswer {
+  std::vector<CursorAnswer> cursors;
+  MUSTER_JSON_FIELDS(cursors)
+};
+
+struct RemovedCursors {
+  std::vector<std::string> removed;
+  std::vector<std::string> in_use;  // these match, too, but stay
+  MUSTER_JSON_FIELDS(removed, in_use)
+};
+
 // ---- Keys ----
 
 struct KeysMember : MemberStatus {

@@ -33,6 +33,8 @@ CommandDef EventsCommand();
 CommandDef HistoryCommand();
 CommandDef SendCommand();
 CommandDef RetainedCommand();
+CommandDef CursorsListCommand();
+CommandDef CursorsRemoveCommand();
 CommandDef KeygenCommand();
 CommandDef KeysListCommand();
 CommandDef KeysAddCommand();

@@ -191,7 +191,7 @@ A new reader begins with the next event. With --cursor, the agent remembers whic
 has confirmed, also while it is away. Printing confirms an event. With --exec, the exit code 0 does.
 Any other exit code ends 'events' with exit code 1; the event comes again at the next start. So each
 event comes at least once. With a cursor, 'events' connects again if the agent restarts. A cursor is
-removed when events have been waiting for its reader for a week.
+removed after 30 days without a reader, or by 'muster cursors remove'.
 
 With --exec, one command runs at a time. After 30 s, a warning says which event it holds up. If
 'events' ends, the command ends, too, with all that it has started.

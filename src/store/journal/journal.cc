@@ -91,12 +91,18 @@ absl::Status Journal::OpenToRead() {
 absl::Status Journal::ReadAll(const JournalTime& now, Contents* contents) {
   *contents = {};
   clock_.Begin(now);
+  bool notes_readers = false;
   // The clock comes first, because the other rows need it.
   MUSTER_RETURN_IF_ERROR(tables_->VisitState([&](std::string_view key, std::string_view record) {
-    if (key == kLifeSign) contents->away = clock_.Continue(now, record);
+    if (key != kLifeSign) return;
+    contents->away = clock_.Continue(now, record);
+    notes_readers = NotesReaders(record);
   }));
   std::vector<std::string> forgotten;
   MUSTER_RETURN_IF_ERROR(ReadState(now, &contents->state, &forgotten));
+  if (!notes_readers) {
+    for (JournalCursor& cursor : contents->state.cursors) cursor.read_at.reset();
+  }
   return CountRows(&contents->state.entries);
 }
 
@@ -106,7 +112,7 @@ absl::Status Journal::ReadState(const JournalTime& now, JournalBatch* state,
   return tables_->VisitState([&](std::string_view key, std::string_view record) {
     // A later version may have other keys.
     if (key.starts_with(kCursor)) {
-      state->cursors.push_back(DecodeCursor(key.substr(1), record));
+      state->cursors.push_back(DecodeCursor(key.substr(1), record, clock_));
     } else if (key.starts_with(kSender)) {
       const JournalSender sender = DecodeSender(record, clock_);
       if (sender.sent_at < oldest) {
@@ -182,7 +188,7 @@ absl::Status Journal::WriteAll(const JournalBatch& batch, const JournalTime& now
     MUSTER_RETURN_IF_ERROR(tables_->Erase(KeyOf(kCursor, name)));
   }
   for (const JournalCursor& cursor : batch.cursors) {
-    MUSTER_RETURN_IF_ERROR(tables_->Put(KeyOf(kCursor, cursor.name), Encode(cursor)));
+    MUSTER_RETURN_IF_ERROR(tables_->Put(KeyOf(kCursor, cursor.name), Encode(cursor, clock_)));
   }
   MUSTER_RETURN_IF_ERROR(trimmer_->Trim(&*tables_));
   return with_life_sign ? NoteLife(now) : absl::OkStatus();

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -42,6 +43,8 @@ struct JournalSender {
 struct JournalCursor {
   std::string name;
   Sequence after;  // the last event that the reader has confirmed
+  // When it last had a reader. Unset: an older version, which does not note that, ran last.
+  std::optional<TimePoint> read_at = {};
 };
 
 // What is written together. A crash leaves all of it, or nothing.

@@ -55,6 +55,9 @@ constexpr int kNumberBits = 38;
 constexpr uint64_t kNumberMax = (uint64_t{1} << kNumberBits) - 1;
 constexpr uint64_t kEpochMax = (uint64_t{1} << (63 - kNumberBits)) - 1;
 
+// The field `version` of a life sign.
+constexpr uint64_t kNotesReaders = 1;
+
 Record Parse(std::string_view bytes) {
   Record record;
   record.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
@@ -126,6 +129,7 @@ std::string JournalClock::LifeSign(const JournalTime& now) const {
   Record record;
   record.set_wall_us(now.wall_us);
   record.set_clock_us(ToFile(now.monotonic));
+  record.set_version(kNotesReaders);
   return record.SerializeAsString();
 }
 
@@ -186,14 +190,23 @@ JournalSender DecodeSender(std::string_view bytes, const JournalClock& clock) {
   return {SenderOf(record), LastOf(record), clock.FromFile(record.clock_us())};
 }
 
-std::string Encode(const JournalCursor& cursor) {
+std::string Encode(const JournalCursor& cursor, const JournalClock& clock) {
   Record record;
   SetLast(cursor.after, &record);
+  if (cursor.read_at) record.set_clock_us(clock.ToFile(*cursor.read_at));
   return record.SerializeAsString();
 }
 
-JournalCursor DecodeCursor(std::string_view name, std::string_view bytes) {
-  return {std::string(name), LastOf(Parse(bytes))};
+JournalCursor DecodeCursor(std::string_view name, std::string_view bytes,
+                           const JournalClock& clock) {
+  const Record record = Parse(bytes);
+  JournalCursor cursor = {std::string(name), LastOf(record)};
+  if (record.clock_us() != 0) cursor.read_at = clock.FromFile(record.clock_us());
+  return cursor;
+}
+
+bool NotesReaders(std::string_view life_sign) {
+  return Parse(life_sign).version() >= kNotesReaders;
 }
 
 // ---- Keys ----

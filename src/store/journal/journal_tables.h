@@ -46,8 +46,11 @@ UserEventRef DecodeEvent(std::string_view bytes, const JournalClock& clock);
 std::string Encode(const JournalSender& sender, const JournalClock& clock);
 JournalSender DecodeSender(std::string_view bytes, const JournalClock& clock);
 
-std::string Encode(const JournalCursor& cursor);
-JournalCursor DecodeCursor(std::string_view name, std::string_view bytes);
+std::string Encode(const JournalCursor& cursor, const JournalClock& clock);
+JournalCursor DecodeCursor(std::string_view name, std::string_view bytes,
+                           const JournalClock& clock);
+// Whether the run that wrote this life sign kept JournalCursor::read_at up to date.
+bool NotesReaders(std::string_view life_sign);
 
 // A place as one number, in the same order. Places that no agent gives out become the highest
 // numbers.

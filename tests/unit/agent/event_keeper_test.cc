@@ -326,6 +326,37 @@ TEST_F(EventKeeperTest, CursorsOutliveTheAgent) {
   EXPECT_EQ(keeper_->FindCursor("cache")->after, (Sequence{5, 1}));
 }
 
+TEST_F(EventKeeperTest, ARemovedCursorStaysAway) {
+  ASSERT_TRUE(keeper_->SetCursor("written", {}).ok());
+  Stop();
+  Start();
+  for (const char* name : {"unwritten", "again"}) ASSERT_TRUE(keeper_->SetCursor(name, {}).ok());
+  for (const char* name : {"written", "unwritten", "again"}) keeper_->RemoveCursor(name);
+  ASSERT_TRUE(keeper_->SetCursor("again", {}).ok());
+  Stop();
+  Start();
+  ASSERT_EQ(keeper_->cursors().size(), 1u);
+  EXPECT_EQ(keeper_->cursors()[0].name, "again");
+}
+
+TEST_F(EventKeeperTest, TheDaysOfACursorPassAcrossRunsUnlessTheClockWasWrong) {
+  for (const auto& [days_ago, stays] : {std::pair(29, true), {31, false}, {15'000, true}}) {
+    Stop();
+    std::filesystem::remove(folder_ + "/events.db");
+    const store::JournalTime then = {
+        runtime::UnixMicrosNow() - int64_t{days_ago} * 24 * 3600 * 1'000'000,
+        runtime::MonotonicNow()};
+    store::Journal journal(folder_, {});
+    ASSERT_TRUE(journal.Load(then).ok());
+    store::JournalBatch batch;
+    batch.cursors = {{"job", {}, then.monotonic}};
+    ASSERT_TRUE(journal.Write(batch, then).ok());
+    journal.Close();
+    Start();
+    EXPECT_EQ(keeper_->FindCursor("job") != nullptr, stays) << days_ago;
+  }
+}
+
 // ---- Disks that fail ----
 
 TEST_F(EventKeeperTest, EventsGoOnWithoutADisk) {

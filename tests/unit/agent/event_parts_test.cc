@@ -58,7 +58,6 @@ TEST(EventStream, MemberEventsWaitForTheEntriesBeforeThem) {
   EXPECT_EQ(seen.back(), "c3-5");
   EXPECT_EQ(seen.size(), 4u);
   EXPECT_FALSE(stream.is_anybody_waiting());
-  EXPECT_EQ(stream.newest_entry(), (Sequence{3, 4}));
 }
 
 TEST(EventStream, AReaderCanPublishWithinItsCallback) {
@@ -116,6 +115,16 @@ TEST(EventBacklog, AFailedBatchComesBeforeTheNextOne) {
   EXPECT_EQ(backlog.After({}), nullptr);
 }
 
+TEST(EventBacklog, AFailedBatchBringsNoRemovedCursorBack) {
+  EventBacklog backlog({});
+  backlog.next().cursors = {{"a", {3, 1}}, {"b", {3, 1}}};
+  backlog.BeginWrite();
+  backlog.next().ended_cursors = {"a"};
+  backlog.EndWrite(false);
+  ASSERT_EQ(backlog.next().cursors.size(), 1u);
+  EXPECT_EQ(backlog.next().cursors[0].name, "b");
+}
+
 TEST(EventBacklog, GapsTakeThePlaceOfWhatIsTooMuch) {
   EventBacklog backlog({.events_max = 10, .bytes_max = 1000});
   for (uint64_t n = 1; n <= 10; ++n) {
@@ -139,17 +148,17 @@ TEST(EventBacklog, GapsTakeThePlaceOfWhatIsTooMuch) {
 
 class CursorTableTest : public testing::Test {
  protected:
-  absl::Status Set(const std::string& name, const Sequence& after, bool has_more = false) {
-    return table_.Set(name, after, has_more, now_, &changes_);
+  absl::Status Set(const std::string& name, const Sequence& after) {
+    return table_.Set(name, after, &changes_);
   }
   std::string PlaceOf(const std::string& name) {
-    const store::JournalCursor* const cursor = table_.Find(name, now_);
+    const store::JournalCursor* const cursor = table_.Find(name);
     return cursor == nullptr ? "none" : cursor->after.ToString();
   }
 
-  CursorTable table_;
-  JournalBatch changes_;
   TimePoint now_ = kNow;
+  CursorTable table_{[this] { return now_; }};
+  JournalBatch changes_;
 };
 
 TEST_F(CursorTableTest, ACursorNeverMovesBack) {
@@ -174,54 +183,73 @@ TEST_F(CursorTableTest, BadNamesAreRefusedWithTheRule) {
   }
 }
 
-TEST_F(CursorTableTest, AWeekWithUnreadEventsEndsACursor) {
+TEST_F(CursorTableTest, ThirtyDaysWithoutAReaderEndACursor) {
   ASSERT_TRUE(Set("idle", {3, 5}).ok());
-  now_ += CursorTable::kUnreadMax * 10;
-  EXPECT_EQ(PlaceOf("idle"), "3-5") << "there was nothing to read";
-  table_.OnEvent(now_);
-  now_ += CursorTable::kUnreadMax;
-  table_.OnEvent(now_);
-  EXPECT_EQ(PlaceOf("idle"), "3-5");
+  now_ += Duration::Seconds(30 * 24 * 3600);
+  ASSERT_EQ(table_.List().size(), 1u);
+  EXPECT_EQ(table_.List()[0].ends_at, now_);
   now_ += Duration::Micros(1);
   EXPECT_EQ(PlaceOf("idle"), "none");
+  EXPECT_TRUE(table_.List().empty());
   ASSERT_TRUE(Set("idle", {3, 1}).ok()) << "it begins anew";
   EXPECT_EQ(PlaceOf("idle"), "3-1");
 }
 
-TEST_F(CursorTableTest, ASlowReaderKeepsItsCursor) {
-  ASSERT_TRUE(Set("slow", {3, 1}, true).ok());
-  for (uint64_t n = 2; n < 5; ++n) {
-    now_ += CursorTable::kUnreadMax;
-    ASSERT_TRUE(Set("slow", {3, n}, true).ok());
+TEST_F(CursorTableTest, AReaderThatComesBackKeepsItsCursor) {
+  for (size_t n = 1; n < 5; ++n) {
+    ASSERT_TRUE(Set("slow", {3, 1}).ok());
+    EXPECT_EQ(changes_.cursors.size(), n) << "the time is saved";
+    now_ += CursorTable::kUnusedMax;
+    EXPECT_EQ(PlaceOf("slow"), "3-1");
   }
-  EXPECT_EQ(PlaceOf("slow"), "3-4");
+}
+
+TEST_F(CursorTableTest, AReaderThatStaysKeepsItsCursorWithoutEvents) {
+  EXPECT_EQ(table_.Hold("web"), nullptr);
+  ASSERT_TRUE(Set("web", {3, 1}).ok());
+  std::shared_ptr<void> reader = table_.Hold("web");
+  now_ += CursorTable::kUnusedMax * 3;
+  table_.Sweep(&changes_);
+  EXPECT_EQ(changes_.cursors.back().read_at, now_) << "for the run after a crash";
+  EXPECT_EQ(table_.List().at(0).readers, 1u);
+  now_ += CursorTable::kUnusedMax;
+  reader.reset();
+  now_ += CursorTable::kUnusedMax;
+  EXPECT_EQ(PlaceOf("web"), "3-1");
+  now_ += Duration::Micros(1);
+  table_.Sweep(&changes_);
+  EXPECT_EQ(changes_.ended_cursors, Strings{"web"});
+  EXPECT_TRUE(changes_.cursors.empty());
 }
 
 TEST_F(CursorTableTest, ARestartLeavesTheTimeAsItIs) {
-  now_ += CursorTable::kUnreadMax;
-  const std::vector<JournalEntry> entries = {
-      Entry(1), Entry(2), Entry(3, kAda, kNow - Duration::Micros(1)), Entry(4, kAda, kNow)};
-  table_.Restore({"old", {3, 2}}, entries);
-  table_.Restore({"young", {3, 3}}, entries);
-  table_.Restore({"idle", {3, 4}}, entries);
+  now_ += CursorTable::kUnusedMax;
+  table_.Restore({"old", {3, 2}, kNow - Duration::Micros(1)}, &changes_);
+  table_.Restore({"young", {3, 3}, kNow}, &changes_);
+  table_.Restore({"of-older-version", {3, 4}}, &changes_);
   EXPECT_EQ(PlaceOf("old"), "none");
   EXPECT_EQ(PlaceOf("young"), "3-3");
-  now_ += CursorTable::kUnreadMax;
-  EXPECT_EQ(PlaceOf("idle"), "3-4");
+  ASSERT_EQ(changes_.cursors.size(), 1u) << "its time begins now, and not again at the next start";
+  EXPECT_EQ(changes_.cursors[0].read_at, now_);
 }
 
-TEST_F(CursorTableTest, ExpiredCursorsMakeRoom) {
-  ASSERT_TRUE(Set("expires", {3, 1}, true).ok());
-  now_ += CursorTable::kUnreadMax;
+TEST_F(CursorTableTest, ExpiredAndRemovedCursorsMakeRoom) {
+  ASSERT_TRUE(Set("expires", {3, 1}).ok());
+  now_ += CursorTable::kUnusedMax;
   for (size_t n = 1; n < CursorTable::kCursorsMax; ++n) {
     ASSERT_TRUE(Set("c" + std::to_string(n), {3, 1}).ok());
   }
   const absl::Status refused = Set("one-more", {3, 1});
-  EXPECT_EQ(refused.code(), absl::StatusCode::kResourceExhausted) << refused;
+  EXPECT_EQ(refused.code(), absl::StatusCode::kFailedPrecondition) << refused;
+  for (const char* part : {"1024 cursors", "muster cursors list", "muster cursors remove"}) {
+    EXPECT_NE(refused.ToString().find(part), std::string::npos) << refused;
+  }
   EXPECT_TRUE(Set("c1", {3, 2}).ok()) << "known ones still move";
   now_ += Duration::Micros(1);
   EXPECT_TRUE(Set("one-more", {3, 1}).ok());
-  EXPECT_EQ(changes_.ended_cursors, Strings{"expires"});
+  table_.Remove("c1", &changes_);
+  EXPECT_TRUE(Set("another", {3, 1}).ok());
+  EXPECT_EQ(changes_.ended_cursors, (Strings{"expires", "c1"}));
 }
 
 }  // namespace

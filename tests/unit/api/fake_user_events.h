@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -75,20 +76,37 @@ class FakeUserEvents : public UserEvents {
     });
   }
   const store::JournalCursor* FindCursor(const std::string& name) const override {
-    const auto it = std::find_if(cursors.begin(), cursors.end(),
+    const auto it = std::find_if(saved_cursors.begin(), saved_cursors.end(),
                                  [&](const auto& cursor) { return cursor.name == name; });
-    return it == cursors.end() ? nullptr : &*it;
+    return it == saved_cursors.end() ? nullptr : &*it;
   }
   absl::Status SetCursor(const std::string& name, const Sequence& after) override {
     if (!IsEventName(name)) return absl::InvalidArgumentError("bad cursor name '" + name + "'");
-    for (store::JournalCursor& cursor : cursors) {
+    for (store::JournalCursor& cursor : saved_cursors) {
       if (cursor.name != name) continue;
       cursor.after = std::max(cursor.after, after);
       return absl::OkStatus();
     }
-    if (cursors.size() >= cursors_max) return absl::ResourceExhaustedError("too many cursors");
-    cursors.push_back({name, after});
+    if (saved_cursors.size() >= cursors_max)
+      return absl::FailedPreconditionError("too many cursors");
+    saved_cursors.push_back({name, after});
     return absl::OkStatus();
+  }
+  std::shared_ptr<void> HoldCursor(const std::string& name) override {
+    return holds_.try_emplace(name, std::make_shared<int>()).first->second;
+  }
+  std::vector<CursorState> cursors() const override {
+    std::vector<CursorState> states;
+    for (const store::JournalCursor& cursor : saved_cursors) {
+      const auto hold = holds_.find(cursor.name);
+      const auto readers = hold == holds_.end() ? 0 : hold->second.use_count() - 1;
+      states.push_back({cursor.name, cursor.after, static_cast<size_t>(readers),
+                        TimePoint::FromMicros(1'000'000), TimePoint::FromMicros(9'000'000)});
+    }
+    return states;
+  }
+  void RemoveCursor(const std::string& name) override {
+    std::erase_if(saved_cursors, [&](const auto& cursor) { return cursor.name == name; });
   }
   void Send(core::events::Draft draft, std::function<void(const Sent&)> done) override {
     sends.push_back({std::move(draft), std::move(done)});
@@ -97,7 +115,7 @@ class FakeUserEvents : public UserEvents {
   core::events::Stats stats() const override { return numbers; }
 
   std::vector<store::JournalEntry> entries;
-  std::deque<store::JournalCursor> cursors;
+  std::deque<store::JournalCursor> saved_cursors;
   size_t cursors_max = 100;
   Sequence newest_place = {3, 0};
   bool is_writing = false;  // Publish() has to wait
@@ -119,6 +137,8 @@ class FakeUserEvents : public UserEvents {
     entries.push_back(entry);
     if (listener) listener(entry);
   }
+
+  std::map<std::string, std::shared_ptr<int>> holds_;
 };
 
 }  // namespace muster::api

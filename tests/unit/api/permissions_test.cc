@@ -58,6 +58,8 @@ const std::map<std::string, Right> kNeeded = {
     {"GET /v1/history", Right::kRead},
     {"POST /v1/user-events", Right::kUse},
     {"GET /v1/retained", Right::kRead},
+    {"GET /v1/cursors", Right::kRead},
+    {"DELETE /v1/cursors/{name}", Right::kUse},
     {"PUT /v1/cursors/{name}", Right::kUse},
     {"GET /v1/services", Right::kRead},
     {"PUT /v1/services/{name}", Right::kUse},

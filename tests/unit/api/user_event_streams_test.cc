@@ -140,15 +140,38 @@ TEST_F(UserEventStreams, ANewCursorCanBeginElsewhere) {
 TEST_F(UserEventStreams, OverTcpACursorTakesAToken) {
   EXPECT_EQ(OpenEvents("?cursor=web", "", Caller::kLoopback)->status(), 403);
   EXPECT_EQ(Ids(ReadEvents(OpenEvents("?type=user", "", Caller::kLoopback))), "3-0");
-  EXPECT_TRUE(events_.cursors.empty());
+  EXPECT_TRUE(events_.saved_cursors.empty());
   EXPECT_EQ(Ids(ReadEvents(OpenEvents("?cursor=web", "", Caller::kOtherUser))), "3-0");
-  EXPECT_EQ(events_.cursors.size(), 1u);
+  EXPECT_EQ(events_.saved_cursors.size(), 1u);
 }
 
 TEST_F(UserEventStreams, BadCursorsAreErrors) {
   EXPECT_EQ(OpenEvents("?cursor=a%20b")->status(), 400);
   events_.cursors_max = 0;
-  EXPECT_EQ(OpenEvents("?cursor=web")->status(), 429);
+  EXPECT_EQ(OpenEvents("?cursor=web")->status(), 409) << "another try cannot help";
+}
+
+TEST_F(UserEventStreams, CursorsAreListedWithTheirReaders) {
+  const auto stream = OpenEvents("?cursor=web");
+  EXPECT_EQ(Get("/v1/cursors")->body()["cursors"][0]["readers"], 1);
+  EXPECT_TRUE(Get("/v1/cursors")->body()["cursors"][0]["expires"].is_null());
+  stream->source.reset();
+  EXPECT_EQ(DumpJson(Get("/v1/cursors?name=w*")->body()),
+            R"({"cursors":[{"name":"web","after":"3-0","readers":0,)"
+            R"("last_read":"1970-01-01T00:00:01.000Z","expires":"1970-01-01T00:00:09.000Z"}]})");
+  EXPECT_EQ(DumpJson(Get("/v1/cursors?name=db")->body()), R"({"cursors":[]})");
+  EXPECT_EQ(Get("/v1/cursors?name=[a")->status(), 400);
+}
+
+TEST_F(UserEventStreams, OnlyCursorsWithoutAReaderAreRemoved) {
+  for (const char* name : {"job-1", "job-a/b", "web"})
+    ASSERT_TRUE(events_.SetCursor(name, {}).ok());
+  const auto stream = OpenEvents("?cursor=job-3");
+  EXPECT_EQ(DumpJson(Call("DELETE", "/v1/cursors/job-*")->body()),
+            R"({"removed":["job-1","job-a/b"],"in_use":["job-3"]})");
+  EXPECT_EQ(Call("DELETE", "/v1/cursors/job-3")->status(), 409);
+  EXPECT_EQ(Call("DELETE", "/v1/cursors/job-1")->status(), 404);
+  EXPECT_EQ(events_.saved_cursors.size(), 2u);
 }
 
 TEST_F(UserEventStreams, NobodyListensForNobody) {

@@ -124,8 +124,8 @@ export interface SubscribeOptions extends Cancellable {
 
 export interface Subscription extends AsyncGenerator<UserEvent | Gap, never, void> {
   /**
-   * The agent did not know the cursor, so events begin at now. Cursors that nobody reads for a week
-   * are forgotten.
+   * The agent did not know the cursor, so events begin at now. Cursors that nobody reads for 30
+   * days are forgotten.
    */
   readonly hasNewCursor: boolean;
 }
