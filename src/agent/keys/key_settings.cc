@@ -108,7 +108,9 @@ absl::StatusOr<seal::KeyRing> ReadKeyFile(const std::string& path, bool is_defau
   absl::StatusOr<seal::KeyRing> ring = seal::KeyRing::FromText(**text);
   seal::Wipe(&**text);
   if (is_long || (ring.ok() && ring->empty())) {
-    return absl::InvalidArgumentError(absl::StrCat(path, is_long ? " is too long" : " has no key",
+    const std::string fault =
+        is_long ? absl::StrCat(" is too long: the limit is ", kBytesMax, " bytes") : " has no key";
+    return absl::InvalidArgumentError(absl::StrCat(path, fault,
                                                    "; write one key a line, as 'muster keygen' "
                                                    "prints it"));
   }

@@ -232,7 +232,7 @@ absl::Status OwnServices::MakeRoom() {
   const auto gone = std::find_if(services_.begin(), services_.end(),
                                  [](const auto& each) { return each.second.is_gone(); });
   if (gone == services_.end()) {
-    return absl::ResourceExhaustedError(
+    return absl::FailedPreconditionError(
         absl::StrCat("this host already has ", services_.size(),
                      " services, and that is the limit; remove one that no other host needs"));
   }

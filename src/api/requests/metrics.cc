@@ -157,6 +157,12 @@ void AddTraffic(const StatusView& status, Families* families) {
   families->Counter("muster_udp_bytes_total", "Bytes of UDP payload.")
       .Add(status.traffic.udp_bytes_in, in)
       .Add(status.traffic.udp_bytes_out, out);
+  families->Counter("muster_udp_send_errors_total",
+                    "UDP packets that the system refused to send: no route, firewall, too large.",
+                    status.traffic.udp_send_errors);
+  families->Counter("muster_udp_send_dropped_total",
+                    "UDP packets that were dropped, because the send queue was full.",
+                    status.traffic.udp_send_dropped);
   families->Counter("muster_tcp_bytes_total", "Bytes of TCP payload between members.")
       .Add(status.traffic.tcp_bytes_in, in)
       .Add(status.traffic.tcp_bytes_out, out);

@@ -20,7 +20,10 @@ absl::StatusOr<Json> ParseJson(std::string_view text) {
     return !too_deep;
   };
   Json value = Json::parse(text.begin(), text.end(), within_depth, /*allow_exceptions=*/false);
-  if (too_deep) return absl::InvalidArgumentError("the JSON is nested too deeply");
+  if (too_deep) {
+    return absl::InvalidArgumentError(absl::StrCat("the JSON is nested too deeply; at most ",
+                                                   kJsonDepthMax, " levels are allowed"));
+  }
   // The parser takes a zero byte for the end of the text.
   if (value.is_discarded() || text.find('\0') != std::string_view::npos) {
     return absl::InvalidArgumentError(IsUtf8(text) ? "the body is not JSON"

@@ -57,9 +57,16 @@ std::string FormatAbsent(const api::SendAnswer& answer) {
 
 Result<std::string> ReadPayload(Context& context, const SendOptions& options) {
   if (options.payload != "-") return options.payload;
-  // One byte too many is enough for the agent to refuse it. A text shrinks at most to a half.
-  const size_t bytes_max = UserEvent::kPayloadBytesMax + 1;
-  std::string bytes = context.process.ReadInput(options.is_text ? 2 * bytes_max + 8 : bytes_max);
+  // The input can be endless, so its size stays unknown.
+  const std::string limit = std::to_string(UserEvent::kPayloadBytesMax);
+  const Failure too_large = {ExitCode::kError, "the payload has more than " + limit + " bytes",
+                             "at most " + limit + " are allowed",
+                             "store the data elsewhere, and send where it is"};
+  // A text shrinks at most to a half.
+  const size_t bytes_max =
+      options.is_text ? 2 * UserEvent::kPayloadBytesMax + 8 : UserEvent::kPayloadBytesMax;
+  std::string bytes = context.process.ReadInput(bytes_max + 1);
+  if (bytes.size() > bytes_max) return too_large;
   const absl::StatusOr<std::string_view> text = UserText(bytes);
   if (!options.is_text) {
     if (!text.ok() && (bytes.starts_with("\xff\xfe") || bytes.starts_with("\xfe\xff"))) {
@@ -74,7 +81,7 @@ Result<std::string> ReadPayload(Context& context, const SendOptions& options) {
   }
   std::string plain = absl::StrReplaceAll(ToAbsl(*text), {{"\r\n", "\n"}});
   if (plain.ends_with('\n')) plain.pop_back();
-  plain.resize(std::min(plain.size(), bytes_max));
+  if (plain.size() > UserEvent::kPayloadBytesMax) return too_large;
   return plain;
 }
 

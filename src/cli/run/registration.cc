@@ -154,7 +154,7 @@ void Registration::HandleTold(const absl::StatusOr<api::Response>& response) {
   Retry();
 }
 
-// An answer 429 means that there are too many services or requests. That can change soon.
+// An answer 429 means that there are too many connections or requests. That can change soon.
 bool Registration::IsRefusal(const absl::StatusOr<api::Response>& response) const {
   if (!response.ok()) return absl::IsPermissionDenied(response.status());
   const int status = response->status;

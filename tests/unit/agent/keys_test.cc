@@ -93,7 +93,7 @@ TEST_F(KeysTest, AnErrorNamesTheLineAndNotItsContent) {
   Write("# no key yet\n");
   EXPECT_TRUE(absl::StrContains(ErrorOf(path_), path_ + " has no key; write one key"));
   Write(std::string(20'000, '#'));
-  EXPECT_TRUE(absl::StrContains(ErrorOf(path_), path_ + " is too long"));
+  EXPECT_TRUE(absl::StrContains(ErrorOf(path_), path_ + " is too long: the limit is 16384 bytes"));
 }
 
 class OwnKeysTest : public KeysTest {

@@ -53,6 +53,8 @@ TEST_F(Metrics, TheAgentAndItsView) {
   view.traffic.udp_packets_in = 12;
   view.traffic.udp_bytes_out = 123'456'789'012;
   view.traffic.tcp_bytes_in = 7;
+  view.traffic.udp_send_errors = 5;
+  view.traffic.udp_send_dropped = 6;
   view.rejected[static_cast<size_t>(wire::Reject::kChecksum)] = 4;
   const auto samples = Scrape();
   EXPECT_EQ(samples.at(R"(muster_info{version="0.1.0",cluster="blue",profile="lan"})"), "1");
@@ -70,6 +72,8 @@ TEST_F(Metrics, TheAgentAndItsView) {
   EXPECT_EQ(samples.at(R"(muster_udp_packets_total{direction="in"})"), "12");
   EXPECT_EQ(samples.at(R"(muster_udp_bytes_total{direction="out"})"), "123456789012");
   EXPECT_EQ(samples.at(R"(muster_tcp_bytes_total{direction="in"})"), "7");
+  EXPECT_EQ(samples.at("muster_udp_send_errors_total"), "5");
+  EXPECT_EQ(samples.at("muster_udp_send_dropped_total"), "6");
   EXPECT_EQ(samples.at(R"(muster_rejected_total{reason="checksum"})"), "4");
 }
 

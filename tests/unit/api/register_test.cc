@@ -75,9 +75,9 @@ TEST_F(Register, WrongOrdersAreExplained) {
     EXPECT_EQ(call->message().find(each[2]), 0u) << call->message();
   }
   EXPECT_EQ(backend.directory.orders.size(), 1u);
-  backend.directory.refusal = absl::ResourceExhaustedError("64 services are there already");
-  EXPECT_EQ(Put("web:80")->status(), 429);
-  EXPECT_EQ(Hold("web:80")->status(), 429);
+  backend.directory.refusal = absl::FailedPreconditionError("64 services are there already");
+  EXPECT_EQ(Put("web:80")->status(), 409);
+  EXPECT_EQ(Hold("web:80")->status(), 409);
 }
 
 TEST_F(Register, AHeldServiceLivesAsLongAsItsClient) {

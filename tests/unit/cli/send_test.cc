@@ -52,12 +52,18 @@ TEST_F(SendTest, OnlyTextLosesWhatAnEditorHasAdded) {
   EXPECT_EQ(agent_.requests().size(), 2u);
 }
 
-TEST_F(SendTest, EndlessInputIsCutAndRefused) {
-  agent_.On("POST /v1/user-events", Refusal(413, "the payload has 65537 bytes"));
-  process_.input = std::string(10 * UserEvent::kPayloadBytesMax, 'x');
-  EXPECT_EQ(Run("send a -"), ExitCode::kError);
-  EXPECT_LT(agent_.requests().back().size(), UserEvent::kPayloadBytesMax + 100);
-  EXPECT_TRUE(HasPart(err_, "65537 bytes"));
+TEST_F(SendTest, TooMuchInputIsRefusedWithoutAWrongSize) {
+  agent_.On("POST /v1/user-events", kSent);
+  for (const char* command : {"send a -", "send a - --text"}) {
+    for (const size_t size : {UserEvent::kPayloadBytesMax + 1, size_t{5'000'000}}) {
+      process_.input = std::string(size, 'x');
+      EXPECT_EQ(Run(command), ExitCode::kError);
+      EXPECT_TRUE(HasPart(err_, "the payload has more than 65536 bytes"));
+    }
+    process_.input = std::string(UserEvent::kPayloadBytesMax, 'x');
+    EXPECT_EQ(Run(command), ExitCode::kOk);
+  }
+  EXPECT_EQ(agent_.requests().size(), 2u);
 }
 
 TEST_F(SendTest, ReceiptsInWords) {

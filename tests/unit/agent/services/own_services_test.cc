@@ -179,7 +179,7 @@ TEST_F(OwnServicesTest, BadOrdersChangeNothing) {
 
 TEST_F(OwnServicesTest, AHostHasAtMost64) {
   for (uint16_t port = 1; port <= 64; ++port) EXPECT_TRUE(services_->Put(Web(port), port).ok());
-  ExpectError(services_->Put(Web(65), 65), absl::StatusCode::kResourceExhausted, "64 services");
+  ExpectError(services_->Put(Web(65), 65), absl::StatusCode::kFailedPrecondition, "64 services");
   EXPECT_TRUE(services_->Put(Web(64), 0).ok()) << "it is there already";
   services_->Release("web", 9, 9);
   EXPECT_TRUE(services_->Put(Web(65), 65).ok()) << "a program that is gone makes room";
