@@ -12,6 +12,7 @@
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/common/user_file.h"
 #include "src/cli/settings/scenario_file.h"
+#include "src/cli/settings/sim_cost.h"
 #include "src/sim/run/run.h"
 #include "src/sim/run/run_page.h"
 #include "src/sim/scorer.h"
@@ -84,7 +85,7 @@ std::optional<Failure> CheckPlan(const sim::Plan& plan) {
         ExitCode::kUsage, "this run would take too long",
         absl::StrCat(plan.members + plan.joiners(), " members for ", FormatSpan(plan.duration),
                      " are ", work, " member-seconds; the limit is ", sim::kPlanWorkMax,
-                     ", about half an hour of work"),
+                     ", about half an hour of work after the start"),
         "use fewer --members or a shorter --duration"};
   }
   return std::nullopt;
@@ -307,10 +308,16 @@ std::optional<Failure> WriteReport(const Asked& asked, const sim::RunResult& res
 
 }  // namespace
 
-ExitCode RunSim(Output& output, const SimOptions& options, const ProgressLine& progress) {
+ExitCode RunSim(Output& output, const SimOptions& options, const ProgressLine& progress,
+                const MemoryRoom& room) {
   if (output.format() == Format::kName) return output.Fail(HasNoNames("sim"));
   const Result<Asked> asked = PlanOf(options);
   if (!asked.ok()) return output.Fail(asked.failure());
+  if (std::optional<Failure> failure = CheckMemory(asked->plan, room)) return output.Fail(*failure);
+  output.Talk("this run takes " + SimCost::Of(asked->plan).ToText());
+  const OutOfMemoryExit without_memory({ExitCode::kError, "the simulation ran out of memory",
+                                        "it needs more than estimated, or other programs took some",
+                                        "use fewer --members, or a shorter --duration"});
   int64_t percent_before = -1;
   const sim::Progress tell = [&](Duration done, Duration duration) {
     const int64_t percent = 100 * done.micros() / duration.micros();
@@ -402,8 +409,10 @@ period; flags override it. Then it lists events:
   leave       members                          the members leave the cluster
   join        count = 5                        new members join
 
-100 members for 10 minutes take about a second. 10,000 members take some minutes, and some GiB of
-memory. The limit is 60,000,000 member-seconds: members times seconds.
+100 members for 10 minutes take about a second. Memory and the time of the start grow with the
+square of the members. The command first prints an estimate of both on standard error. It refuses a
+run that does not fit into the free memory, or into the limit of a cgroup or of 'ulimit': then the
+exit code is 1. Members times seconds can be at most 60,000,000.
 )"};
 
 CommandDef SimCommand() {
@@ -431,7 +440,7 @@ CommandDef SimCommand() {
           {"--report", "FILE", "also write a web page with the figures and plots", &values->report},
       },
       [](Outside& outside, const SimOptions& options) {
-        return RunSim(outside.output, options, outside.progress);
+        return RunSim(outside.output, options, outside.progress, FindMemoryRoom());
       }};
 }
 

@@ -10,6 +10,7 @@
 #include "src/cli/common/failure.h"
 #include "src/cli/common/output.h"
 #include "src/cli/settings/agent_options.h"
+#include "src/cli/settings/memory_room.h"
 #include "src/cli/settings/scenario_file.h"
 
 // `muster sim` and `muster explain`. They use the simulator, and need no agent.
@@ -29,7 +30,8 @@ struct SimOptions : SimSettings {
   std::string report = {};    // path, can be relative
 };
 
-ExitCode RunSim(Output& output, const SimOptions& options, const ProgressLine& progress);
+ExitCode RunSim(Output& output, const SimOptions& options, const ProgressLine& progress,
+                const MemoryRoom& room);
 
 // Uses the settings that an agent with this `config` would have.
 ExitCode RunExplain(Output& output, const agent::Config& config, const ExplainOptions& options);

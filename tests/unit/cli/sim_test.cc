@@ -24,10 +24,10 @@ Output Into(Ran* ran, Format format) {
 }
 
 Ran Simulate(const SimOptions& options, Format format = Format::kTable,
-             const ProgressLine& progress = nullptr) {
+             const ProgressLine& progress = nullptr, const MemoryRoom& room = {}) {
   Ran ran;
   Output output = Into(&ran, format);
-  ran.exit = RunSim(output, options, progress);
+  ran.exit = RunSim(output, options, progress, room);
   return ran;
 }
 
@@ -113,6 +113,19 @@ TEST(SimTest, BadValuesAreUsageErrorsThatNameThem) {
     EXPECT_TRUE(ran.data.empty());
   }
   EXPECT_EQ(Simulate(Small(), Format::kName).exit, ExitCode::kUsage);
+}
+
+TEST(SimTest, SaysItsCostBesideTheData) {
+  const Ran ran = Simulate(Small(), Format::kJson);
+  EXPECT_TRUE(ran.talk.starts_with("this run takes about 1 s and ")) << ran.talk;
+  EXPECT_TRUE(api::ParseJson(ran.data).ok()) << ran.data;
+}
+
+TEST(SimTest, DoesNotBeginWhatDoesNotFitIntoMemory) {
+  const Ran ran = Simulate(Small(), Format::kTable, nullptr, {1 << 20, "the limit", "raise it"});
+  EXPECT_EQ(ran.exit, ExitCode::kError);
+  EXPECT_TRUE(ran.talk.ends_with("the limit allows 1 MiB\n  try: raise it\n")) << ran.talk;
+  EXPECT_EQ(ran.data, "");
 }
 
 TEST(SimTest, WritesAReportAndSaysSo) {

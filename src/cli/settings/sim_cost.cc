@@ -1,0 +1,68 @@
+#include "src/cli/settings/sim_cost.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+
+namespace muster::cli {
+namespace {
+
+// Fitted to runs of 300 to 6,000 members. Each member has a table of all members, so memory and the
+// work of the start grow with the number of pairs.
+constexpr int64_t kSimBytesAtLeast = int64_t{4} << 20;
+constexpr int64_t kSimBytesPerMember = 94'000;
+constexpr int64_t kSimBytesPerPair = 156;
+constexpr int64_t kSimMicrosPerPair = 12;
+constexpr int64_t kSimMicrosPerMemberSecond = 30;
+
+int64_t SimBytesFor(int64_t members) {
+  return kSimBytesAtLeast + (kSimBytesPerMember + kSimBytesPerPair * members) * members;
+}
+
+std::string RoughSize(int64_t bytes) {
+  const int64_t mib = bytes >> 20;
+  return mib < 1024 ? absl::StrCat(mib, " MiB")
+                    : absl::StrFormat("%.1f GiB", static_cast<double>(mib) / 1024);
+}
+
+std::string RoughTime(Duration time) {
+  const int64_t seconds = std::max<int64_t>(time.seconds(), 1);
+  return seconds < 120 ? absl::StrCat(seconds, " s") : absl::StrCat((seconds + 30) / 60, " min");
+}
+
+}  // namespace
+
+SimCost SimCost::Of(const sim::Plan& plan) {
+  const int64_t first = plan.members;
+  const int64_t all = first + plan.joiners();
+  return {Duration::Micros(kSimMicrosPerPair * first * first),
+          Duration::Micros(kSimMicrosPerPair * all * all +
+                           kSimMicrosPerMemberSecond * all * plan.duration.seconds()),
+          SimBytesFor(all)};
+}
+
+std::string SimCost::ToText() const {
+  const std::string of_start =
+      start.seconds() < 5 ? "" : absl::StrCat(" (", RoughTime(start), " of it for the start)");
+  return absl::StrCat("about ", RoughTime(total), of_start, " and ", RoughSize(bytes),
+                      " of memory");
+}
+
+std::optional<Failure> CheckMemory(const sim::Plan& plan, const MemoryRoom& room) {
+  const SimCost cost = SimCost::Of(plan);
+  if (cost.bytes <= room.bytes) return std::nullopt;
+  // With a reserve, so that the advice still holds when a little less memory is free.
+  const int joiners = plan.joiners();
+  int fitting = plan.members;
+  while (fitting > 0 && SimBytesFor(fitting + joiners) > room.bytes - room.bytes / 10) --fitting;
+  if (fitting > 100) fitting -= fitting % (fitting > 1000 ? 100 : 10);
+  return Failure{ExitCode::kError, "this run does not fit into memory",
+                 absl::StrCat(plan.members + joiners, " members need about ", RoughSize(cost.bytes),
+                              "; ", room.limit, " allows ", RoughSize(room.bytes)),
+                 fitting < sim::kPlanMembersMin
+                     ? room.remedy
+                     : absl::StrCat("use --members ", fitting, ", or ", room.remedy)};
+}
+
+}  // namespace muster::cli
