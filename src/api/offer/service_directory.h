@@ -101,7 +101,7 @@ class ServiceDirectory {
   // Registers a service or changes it. With a holder, it lives until Release(). Without one, a held
   // service keeps its holder, and any other is kept until Remove(), also across restarts.
   // kInvalidArgument: a value is wrong. kAlreadyExists: another connection holds the service, or it
-  // is in the config file, or 64 services are there already.
+  // is in the config file. kFailedPrecondition: 64 services are there already.
   virtual absl::Status Put(const Order& order, Holder holder) = 0;
   // The connection has ended, so the program has, too. Does nothing if the service has another
   // holder now.

@@ -105,12 +105,18 @@ TEST_F(HandlersTest, SeeEventsOfMembersAndTheirTags) {
   HandlerConfig cache = Shell("cat > cache", {"member.failed"});
   cache.tags = {"role=cache"};
   Start({cache, web});
-  EXPECT_TRUE(events_.cursors.empty()) << "only user events are remembered";
+  EXPECT_TRUE(events_.cursors().empty()) << "only user events are remembered";
   Fail(0);
   Fail(1);
   ASSERT_TRUE(UntilEnded(1));
   EXPECT_NE(Read("web").find("\"name\":\"n2\""), std::string::npos) << Read("web");
   EXPECT_FALSE(Exists("cache"));
+}
+
+TEST_F(HandlersTest, AnIdleHandlerIsAReaderOfItsCursor) {
+  Start({Shell("true", {"user"})});
+  ASSERT_EQ(events_.cursors().size(), 1u);
+  EXPECT_EQ(events_.cursors()[0].readers, 1u);
 }
 
 TEST_F(HandlersTest, AHangingGroupIsKilled) {

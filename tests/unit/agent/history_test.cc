@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "src/agent/history/history_file.h"
+#include "src/agent/history/history_index.h"
 #include "src/agent/history/history_keeper.h"
 #include "tests/testing/temp_folder.h"
 #include "tests/unit/agent/test_host.h"

@@ -16,7 +16,8 @@ std::string Nested(int depth) { return std::string(depth, '[') + std::string(dep
 
 TEST(Json, ParsesUpToItsDepth) {
   EXPECT_TRUE(ParseJson(Nested(kJsonDepthMax)).ok());
-  EXPECT_FALSE(ParseJson(Nested(kJsonDepthMax + 1)).ok());
+  EXPECT_EQ(ParseJson(Nested(kJsonDepthMax + 1)).status().message(),
+            "the JSON is nested too deeply; at most 32 levels are allowed");
   EXPECT_FALSE(ParseJson(Nested(100'000)).ok());
 }
 

@@ -41,8 +41,8 @@ TEST(SimCostTest, TheRefusalNamesASizeThatFits) {
   const std::optional<Failure> refusal = CheckMemory(PlanWith(20'000), room);
   ASSERT_TRUE(refusal);
   EXPECT_EQ(refusal->fact, "20000 members need about 59.9 GiB; 'ulimit -v' allows 6.0 GiB");
-  EXPECT_EQ(refusal->remedy, "use --members 5700, or raise it");
-  sim::Plan plan = PlanWith(5700);
+  EXPECT_EQ(refusal->remedy, "use --members 5800, or raise it");
+  sim::Plan plan = PlanWith(5800);
   EXPECT_FALSE(CheckMemory(plan, room));
   plan.actions.emplace_back().deed = sim::Deed::kJoin;
   plan.actions.back().count = 1000;

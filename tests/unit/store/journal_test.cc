@@ -16,6 +16,7 @@
 #include "absl/strings/match.h"
 #include "src/base/rng.h"
 #include "src/store/disk/sqlite_connection.h"
+#include "src/store/disk/sqlite_files.h"
 #include "src/store/journal/journal_tables.h"
 #include "tests/unit/store/journal_place.h"
 
@@ -148,6 +149,24 @@ TEST_F(JournalTest, WhatIsWrittenAgainReplacesTheOldState) {
   EXPECT_EQ(loaded_.state.retained[0]->payload, "2");
   ASSERT_EQ(loaded_.state.cursors.size(), 1u);
   EXPECT_EQ(loaded_.state.cursors[0].after, (Sequence{3, 2}));
+}
+
+TEST_F(JournalTest, TheTimeOfACursorIsUnknownAfterAnOlderVersionRan) {
+  JournalBatch batch;
+  batch.cursors = {{"a", {3, 1}, now().monotonic}};
+  ASSERT_TRUE(Open()->Write(batch, now()).ok());
+  Open();
+  EXPECT_TRUE(loaded_.state.cursors.at(0).read_at);
+  {
+    auto database = OpenSqliteDatabase(folder_ + "/events.db", JournalTables::Schema());
+    ASSERT_TRUE(database.ok());
+    const JournalClock clock;
+    // A sign of life with only the field wall_us.
+    ASSERT_TRUE(JournalTables(&database->connection, &clock).Put("t", "\x50\x01").ok());
+  }
+  Open();
+  EXPECT_FALSE(loaded_.state.cursors.at(0).read_at);
+  EXPECT_EQ(loaded_.state.cursors.at(0).after, (Sequence{3, 1}));
 }
 
 // ---- Reading ----
