@@ -13,7 +13,7 @@ from server import Server
 
 HEADLINE = "document.querySelector('#headline')?.textContent.trim()"
 TRUST = "document.querySelector('#trust')?.textContent.trim()"
-SIZE_MAX = 45_000  # of all files of the page
+SIZE_MAX = 47_000  # of all files of the page
 
 SENTENCES = {
     "well": (r"All 27 members are up\.", r"All 26 members that it hears agree\."),
@@ -137,6 +137,26 @@ class PageTest(unittest.TestCase):
         self.server.story = story
         self.expect(HEADLINE, "db-b2 failed .*")
         self.assertFalse(self.browser.run("document.querySelector('#picture').hidden"))
+
+    def test_it_waits_for_news_and_keeps_a_list_that_is_not_sent_again(self):
+        story = stories.well()
+        story.serve("mail", "db-a1", "down", "exit code 1")
+        self.open(story)
+        self.server.answered.clear()
+        for path in "/v1/services", "/v1/status":
+            self.assertTrue(self.server.wait_for(f"{path}?wait=3000ms&index=1", 304), path)
+        self.expect(HEADLINE, "mail is down everywhere.*")
+        story.services[0].update(status="up", reason="")
+        self.expect(HEADLINE, r"All 27 members are up\.")
+
+    def test_it_goes_on_when_the_agent_has_no_room_for_a_wait(self):
+        story = stories.well()
+        self.server.is_full = True
+        self.addCleanup(setattr, self.server, "is_full", False)
+        self.open(story)
+        self.assertTrue(self.server.wait_for("/v1/status?wait=3000ms&index=1", 429))
+        story.fail(0, "web-c1", "process gone")
+        self.expect(HEADLINE, "web-c1 failed .*")
 
     def test_it_is_live(self):
         story = stories.well()

@@ -14,7 +14,7 @@ TYPES = {"html": "text/html", "css": "text/css", "js": "text/javascript"}
 
 def policy():
     """The security policy that the agent sends."""
-    with open(f"{PAGE}.cc", encoding="ascii") as source:
+    with open(f"{PAGE}/../requests/page.cc", encoding="ascii") as source:
         return "".join(re.findall(r'^    "(.*)"', source.read(), re.MULTILINE))
 
 
@@ -36,8 +36,15 @@ class Handler(http.server.BaseHTTPRequestHandler):
                       "application/json")
             return
         answer = self.server.story.answer(path)
-        if answer is not None:
-            self.send(200, json.dumps(answer).encode(), "application/json")
+        if "wait=" in self.path and self.server.is_full:
+            error = {"error": {"code": "busy", "message": "too many reads are waiting"}}
+            self.send(429, json.dumps(error).encode(), "application/json")
+        elif answer is not None:
+            # A wait ends at once.
+            body = json.dumps(answer).encode()
+            etag = f'W/"{hash(body):x}"'
+            status = 304 if self.headers["If-None-Match"] == etag else 200
+            self.send(status, body, "application/json", {"ETag": etag, "Muster-Version": "1"})
         elif "/" not in name and os.path.exists(file):
             with open(file, "rb") as opened:
                 self.send(200, opened.read(), TYPES[name.rsplit(".", 1)[1]])
@@ -45,13 +52,19 @@ class Handler(http.server.BaseHTTPRequestHandler):
             error = {"error": {"code": "not_found", "message": f"unknown path '{path}'"}}
             self.send(404, json.dumps(error).encode(), "application/json")
 
-    def send(self, status, body, content_type):
+    def send(self, status, body, content_type, fields=None):
         self.send_response(status)
+        for name, value in (fields or {}).items():
+            self.send_header(name, value)
         self.send_header("Content-Type", content_type)
         self.send_header("Content-Length", str(len(body)))
         self.send_header("Content-Security-Policy", policy())
         self.end_headers()
-        self.wfile.write(body)
+        if status != 304:
+            self.wfile.write(body)
+        with self.server.answering:
+            self.server.answered.add((self.path, status))
+            self.server.answering.notify_all()
 
     def log_message(self, *_):
         pass
@@ -64,5 +77,13 @@ class Server(http.server.ThreadingHTTPServer):
     def __init__(self, story, address="127.0.0.1"):
         super().__init__((address, 0), Handler)
         self.story = story
+        self.is_full = False  # it refuses reads that wait
+        self.answered = set()  # of (target, status)
+        self.answering = threading.Condition()
         self.url = f"http://{address}:{self.server_port}/"
         threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def wait_for(self, target, status):
+        """True as soon as it has given this answer."""
+        with self.answering:
+            return self.answering.wait_for(lambda: (target, status) in self.answered, 30)

@@ -75,15 +75,14 @@ const std::shared_ptr<Roster>& Rosters::Current(Need need) {
   return roster_;
 }
 
-// A quick digest of the table without its round trips. The address of a record stands for its
-// content: it never changes, and the roster keeps it alive.
+// A quick digest of the table, without its round trips.
 uint64_t Rosters::Stamp() const {
   uint64_t stamp = ClockOf(backend_);
   for (size_t i = 0, size = backend_.size(); i < size; ++i) {
     const core::MemberView member = backend_.view(i);
     if (member.state == wire::State::kPruned) continue;
-    const auto record = reinterpret_cast<uintptr_t>(&member.attributes());
-    stamp += TagOf(Mix64(record) ^ StandingOf(backend_, member), member);
+    stamp +=
+        TagOf(Mix64(member.id().hi + member.record->hash) ^ StandingOf(backend_, member), member);
   }
   return stamp;
 }

@@ -36,8 +36,6 @@ class MemberFilter {
   bool Matches(const core::MemberView& member, std::string_view shown) const;
   // A list is in the order of (name, id). False for members before this page.
   bool IsAfterCursor(const core::MemberView& member) const;
-  // Members with a lower name are not on this page.
-  std::string_view first_name() const { return cursor_ ? cursor_->first : std::string_view(); }
   size_t limit() const { return limit_; }
 
   static std::string CursorAfter(const core::MemberView& member);

@@ -71,10 +71,9 @@ const wire::Update* FindAwaited(const Backend& backend, std::string_view name) {
   return nullptr;
 }
 
-MemberWalk::MemberWalk(const Backend& backend, std::string_view first_name) {
+MemberWalk::MemberWalk(const Backend& backend) {
   rest_.reserve(backend.size());
   for (size_t i = 0; i < backend.size(); ++i) {
-    if (!first_name.empty() && backend.name(i) < first_name) continue;
     core::MemberView view = backend.view(i);
     if (view.state != wire::State::kPruned) rest_.push_back(std::move(view));
   }

@@ -33,8 +33,7 @@ struct Listed {
 // would block the loop.
 class MemberWalk {
  public:
-  // Skips names before `first_name`.
-  explicit MemberWalk(const Backend& backend, std::string_view first_name = "");
+  explicit MemberWalk(const Backend& backend);
 
   // The members that Next has not returned yet, in no order.
   const std::vector<core::MemberView>& rest() const { return rest_; }

@@ -1,5 +1,5 @@
-// The page of an agent: asks it every second, and shows what it says. Names come from the network,
-// so they only ever become text nodes.
+// The page of an agent: waits for its news, and shows them. Names come from the network, so they
+// only ever become text nodes.
 
 import { drawChart } from './chart.js';
 import { $, fill, h, showMember, showMembers, showRetained } from './panel.js';
@@ -8,6 +8,7 @@ import { Story, clip, headline, join, many, utc } from './story.js';
 const SPANS = { '10m': ['10 minutes', 10], '1h': ['hour', 60], '6h': ['6 hours', 360],
   '1d': ['day', 1440], '7d': ['week', 10_080] };
 const LOST_MS = 5000;
+const WAIT_MS = 3000; // then the agent answers without news, which shows that it runs
 const ROWS = 6; // shown at first
 
 const query = new URLSearchParams(location.search);
@@ -16,7 +17,7 @@ const open = new Set(); // groups that show all their members
 let story = null;
 let status = null;
 let services = [];
-let refusal = null;
+const reads = { status: {}, services: {} }; // what their last answers were
 let skew = 0; // the agent's clock, compared with ours
 let heard = Date.now(); // when the agent answered last, by our clock
 let news = 0; // how often to ask for news: the history can be a moment behind the status
@@ -24,18 +25,38 @@ let found = {}; // the incidents
 let under = () => []; // what is under the mouse
 
 const now = () => Math.max(Date.now() + skew, Date.parse(story?.last?.time ?? 0));
+const pause = (ms) => new Promise((done) => { setTimeout(done, ms); });
 const span = () => SPANS[$('span').value][1] * 60_000;
 
-async function get(path) {
+// With `last`, it sends the ETag of the last answer. It returns null if nothing is new.
+async function get(path, last = {}) {
   const { token } = sessionStorage;
   const headers = token ? { Authorization: `Bearer ${token}` } : {};
-  const answer = await fetch(path, { headers, signal: AbortSignal.timeout(LOST_MS * 2) });
+  if (last.etag) headers['If-None-Match'] = last.etag;
+  const answer = await fetch(path,
+    { headers, cache: 'no-store', signal: AbortSignal.timeout(LOST_MS * 2) });
   const offset = Date.parse(answer.headers.get('Date')) + 500 - Date.now();
   if (Math.abs(offset - skew) > 1500) skew = offset;
-  const json = await answer.json();
+  const json = answer.status === 304 ? null : await answer.json();
   heard = Date.now();
-  if (answer.ok) return json;
-  throw Object.assign(new Error(json.error.message), { refusal: json.error });
+  if (json?.error) throw Object.assign(new Error(json.error.message), { refusal: json.error });
+  last.etag = answer.headers.get('ETag');
+  last.index = answer.headers.get('Muster-Version');
+  return json;
+}
+
+// Waits for news. A hidden tab only pauses: a browser has six connections for all its tabs.
+async function next(name, mayWait = true) {
+  const last = reads[name];
+  if (mayWait && last.index && document.hidden) await pause(1000);
+  else if (mayWait && last.index) {
+    try {
+      return await get(`v1/${name}?wait=${WAIT_MS}ms&index=${last.index}`, last);
+    } catch (error) {
+      if (error.refusal?.code !== 'busy') throw error;
+    }
+  }
+  return get(`v1/${name}`, last);
 }
 
 // The history can be missing, for example when the disk is full. The list still says what is now.
@@ -73,22 +94,32 @@ async function update() {
   story.setMembers((await get('v1/members')).members);
 }
 
-async function poll() {
+async function readServices() {
+  services = (await next('services'))?.services ?? services;
+}
+
+async function readStatus() {
   const digest = () => JSON.stringify([status?.view.version, status?.members, status?.isolated]);
-  try {
-    const before = digest();
-    status = await get('v1/status');
-    if (still === null) ({ services } = await get('v1/services'));
-    if (!story) await load();
-    if (digest() !== before) news = 2;
-    if (news > 0) await update();
-    news -= 1;
-    refusal = null;
-  } catch (error) {
-    refusal = error.refusal;
-  }
-  draw();
-  if (still === null || !story) setTimeout(poll, 1000);
+  const before = digest();
+  status = await next('status', Boolean(story) && news <= 0) ?? status;
+  if (!story) await load();
+  if (digest() !== before) news = 2;
+  if (news > 0) await update();
+  news -= 1;
+}
+
+// Reads at most once a second.
+async function follow(name, read) {
+  do {
+    const second = pause(1000);
+    reads[name].refusal = await read().catch((error) => {
+      reads[name].index = null;
+      return error.refusal;
+    });
+    reads[name].isBegun = true;
+    draw();
+    await second;
+  } while (still === null || !story);
 }
 
 function say({ tone, lead, rest = '', aside = '' }, ...trust) {
@@ -162,6 +193,8 @@ function drawIncidents(all, t) {
 }
 
 function draw() {
+  if (still === null && !reads.services.isBegun && Date.now() - heard <= LOST_MS) return;
+  const refusal = reads.status.refusal ?? reads.services.refusal;
   const isLost = (still === null || !story) && Date.now() - heard > LOST_MS;
   $('picture').hidden = isLost || refusal || !story;
   const wantsToken = /(takes a|know this) token$/.test(refusal?.message);
@@ -234,6 +267,9 @@ if (Number.isNaN(still)) {
   say({ tone: 'lost', lead: `'${clip(query.get('at'))}' is not a time.` },
     'Write it as 2026-12-22T11:09:36Z.');
 } else {
-  poll();
-  if (still === null) setInterval(draw, 1000);
+  follow('status', readStatus);
+  if (still === null) {
+    follow('services', readServices);
+    setInterval(draw, 1000);
+  }
 }

@@ -88,12 +88,14 @@ struct ServiceListWork {
 
   // True at the end of these services.
   bool Write(const SharedServices& services) {
+    const auto address = reinterpret_cast<uintptr_t>(services.get());
     if (next == 0) {
-      // Without its member, a program has no address.
+      // A piece without a match has the address as its key, because its member does not matter.
+      if (writer.Reuse(address)) return true;
       const int64_t index = backend.IndexOf(services->front().member);
-      if (index < 0) return true;
+      if (index < 0) return true;  // without its member, a program has no address
       Digest source;
-      source.Add(reinterpret_cast<uintptr_t>(services.get()));
+      source.Add(address);
       source.Add(backend.DisplayName(static_cast<size_t>(index)));
       source.Add(backend.view(static_cast<size_t>(index)).attributes().address);
       source.Add(static_cast<uint64_t>(clock));
@@ -101,14 +103,16 @@ struct ServiceListWork {
       if (writer.Reuse(key)) return true;
     }
     const ServiceInstance& service = (*services)[next++];
-    if (filter.Matches(service) && backend.IndexOf(service.member) >= 0) {
+    const bool matches = filter.Matches(service);
+    has_match |= matches;
+    if (matches && backend.IndexOf(service.member) >= 0) {
       const std::string json = DumpJson(format.shape(ServiceShape(backend, service)));
       Digest digest;
       digest.Add(json);
       writer.Add(json, digest.value(), 0);
     }
     if (next < services->size()) return false;
-    writer.Close(key, services);
+    writer.Close(std::exchange(has_match, false) ? key : address, services);
     next = 0;
     return true;
   }
@@ -124,6 +128,7 @@ struct ServiceListWork {
   size_t set = 0;
   size_t next = 0;   // in that set
   uint64_t key = 0;  // of its piece
+  bool has_match = false;
 };
 
 class ServiceListEditor : public Editor {

@@ -94,7 +94,7 @@ class Filter : public testing::Test {
     const absl::StatusOr<MemberFilter> filter = Parse(query);
     EXPECT_TRUE(filter.ok()) << query << ": " << filter.status();
     std::string names;
-    MemberWalk members(backend_, filter->first_name());
+    MemberWalk members(backend_);
     while (!members.Sort()) {
     }
     while (const Listed* next = members.Next()) {
