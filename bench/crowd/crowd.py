@@ -1,0 +1,247 @@
+"""The measurements. ../README.md has their method."""
+
+import contextlib
+import ctypes
+import http.client
+import json
+import os
+import re
+import resource
+import socket
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+
+import tomorrow
+from clients import Clients, Failure, Follower, Reader
+from members import Members
+
+AGENT, FIRST_MEMBER = "127.0.0.1", "127.0.0.2"
+CLONE_NEWUSER, CLONE_NEWNET = 0x10000000, 0x40000000
+SERVICES = 47  # that the waiters share
+TAG_CHANGES = 10
+EVENTS = 200
+COMMANDS = (["members"], ["status"], ["services"], ["history"], ["send", "bench.command"])
+CPU_GOAL_MS, MEMORY_GOAL_MIB, EVENT_GOAL_US, LATE_MS = 150, 20, 4, 100
+LIBC = ctypes.CDLL(None, use_errno=True)
+
+
+def enter_own_network():
+    uid, gid = os.getuid(), os.getgid()
+    if LIBC.unshare(CLONE_NEWNET | (CLONE_NEWUSER if uid else 0)) != 0:
+        raise Failure(f"no network of our own: {os.strerror(ctypes.get_errno())}; "
+                      "run this as root, or allow user namespaces")
+    maps = {"setgroups": "deny", "uid_map": f"0 {uid} 1", "gid_map": f"0 {gid} 1"} if uid else {}
+    for name, line in maps.items():
+        with open(f"/proc/self/{name}", "w", encoding="ascii") as file:
+            file.write(line)
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+
+
+class Agent:
+    def __init__(self, binary, folder):
+        self.binary, self.socket = binary, f"{folder}/data/agent.sock"
+        self.log = f"{folder}/log"
+        self.environment = {key: value for key, value in os.environ.items()
+                            if not key.startswith("MUSTER_")}
+        with open(self.log, "wb") as log:
+            self.process = subprocess.Popen(
+                [binary, "agent", "--name=bench", f"--bind={AGENT}", f"--advertise={AGENT}",
+                 f"--data-dir={folder}/data", "--datastore=none"],
+                stdout=log, stderr=log, env=self.environment)
+        self.clock = ctypes.c_int()
+        LIBC.clock_getcpuclockid(self.process.pid, ctypes.byref(self.clock))
+
+    def stop(self):
+        self.process.kill()
+        self.process.wait()
+
+    def is_listening(self):
+        if self.process.poll() is not None:
+            with open(self.log, encoding="utf-8") as log:
+                raise Failure(f"the agent has ended: {log.read()[-500:]}")
+        return os.path.exists(self.socket)
+
+    def ask(self, method, target, body=None):
+        with contextlib.closing(http.client.HTTPConnection("muster")) as connection:
+            connection.sock = socket.socket(socket.AF_UNIX)
+            connection.sock.settimeout(30)
+            connection.sock.connect(self.socket)
+            connection.request(method, target, body and json.dumps(body))
+            answer = connection.getresponse()
+            text = answer.read().decode()
+        if answer.status >= 300:
+            raise Failure(f"{method} {target}: {answer.status} {text}")
+        return text
+
+    def status(self):
+        return json.loads(self.ask("GET", "/v1/status"))
+
+    def command(self, words):
+        return subprocess.Popen([self.binary, *words], stdout=subprocess.DEVNULL,
+                                env=self.environment | {"MUSTER_AGENT": f"unix:{self.socket}"})
+
+    def cpu_ms(self):
+        return time.clock_gettime(self.clock.value) * 1000
+
+    def memory_mib(self, field):
+        with open(f"/proc/{self.process.pid}/status", encoding="ascii") as status:
+            return int(re.search(rf"{field}:\s*(\d+)", status.read())[1]) / 1024
+
+    def forget_peak(self):
+        with open(f"/proc/{self.process.pid}/clear_refs", "w", encoding="ascii") as file:
+            file.write("5")
+
+
+class Crowd:
+    """The agent with all its clients."""
+
+    def __init__(self, settings, agent):
+        self.settings, self.agent = settings, agent
+        self.clients = Clients()
+        self.readers, self.waiters, self.followers = [], [], []
+        self.tags = 0
+        self.rows = []
+
+    def report(self, figure, measured, goal="", is_met=True):
+        verdict = goal and ("met" if is_met else "MISSED")
+        self.rows.append((figure, measured, goal, verdict))
+        print(f"{figure}: {measured}", file=sys.stderr)
+
+    def add_members(self, stack):
+        self.clients.read_until(self.agent.is_listening, "the agent starts")
+        first = tomorrow.Member(FIRST_MEMBER, "first")
+        stack.callback(first.stop)
+        first.join(AGENT)
+        members = Members(AGENT, self.agent.status()["id"], self.settings.members - 2)
+        stack.callback(members.stop)
+        members.introduce(first)
+        count = self.settings.members
+        self.clients.read_until(lambda: self.agent.status()["members"]["alive"] == count,
+                                f"the agent shows {count} members as alive", 20)
+        return members
+
+    def connect(self):
+        path, settings, add = self.agent.socket, self.settings, self.clients.add
+        for i in range(SERVICES):
+            self.agent.ask("PUT", f"/v1/services/s{i}:{8000 + i}", {"status": "up"})
+        time.sleep(1)
+        before = self.agent.memory_mib("RssAnon")
+        for i in range(settings.waiters):
+            self.waiters.append(add(Reader(path, f"/v1/services?name=s{i % SERVICES}&")))
+            self.clients.read_until(lambda: self.waiters[-1].answers, "a list of services")
+        for _ in range(settings.readers):
+            self.readers.append(add(Reader(path, "/v1/members?")))
+            self.clients.read_until(lambda: self.readers[-1].answers, "the list of members")
+        for _ in range(settings.followers):
+            self.followers.append(add(Follower(path)))
+            self.clients.read_until(lambda: self.followers[-1].count(b"hello"), "a stream begins")
+        self.clients.read_for(1)
+        after = self.agent.memory_mib("RssAnon")
+        self.report("private memory without / with the clients", f"{before:.1f} / {after:.1f} MiB")
+
+    def change_tag(self, commands=()):
+        """Returns when all clients know. Runs the commands meanwhile, and returns failed ones."""
+        answers = [reader.answers for reader in self.readers]
+        updates = [follower.count(b"member.updated") for follower in self.followers]
+        self.tags += 1
+        self.agent.ask("PUT", "/v1/self/tags", {"tags": {"round": str(self.tags)}})
+        running = [self.agent.command(words) for words in commands]
+        self.clients.read_until(
+            lambda: all(each.answers > old for each, old in zip(self.readers, answers))
+            and all(each.count(b"member.updated") > old
+                    for each, old in zip(self.followers, updates))
+            and all(each.poll() is not None for each in running), "all know of a changed tag")
+        return [words[0] for words, each in zip(commands, running) if each.returncode != 0]
+
+    def measure_tags(self):
+        cpu, memory = [], []
+        answers = sum(waiter.answers for waiter in self.waiters)
+        for _ in range(TAG_CHANGES):
+            self.agent.forget_peak()
+            cpu_before, memory_before = self.agent.cpu_ms(), self.agent.memory_mib("VmRSS")
+            self.change_tag()
+            self.clients.read_for(1)
+            cpu.append(self.agent.cpu_ms() - cpu_before)
+            memory.append(self.agent.memory_mib("VmHWM") - memory_before)
+        median = statistics.median(cpu)
+        self.report("a changed tag: CPU, least / median / most",
+                    f"{min(cpu):.0f} / {median:.0f} / {max(cpu):.0f} ms",
+                    f"median <= {CPU_GOAL_MS} ms", median <= CPU_GOAL_MS)
+        self.report("a changed tag: more memory, at most", f"{max(memory):.1f} MiB",
+                    f"<= {MEMORY_GOAL_MIB} MiB", max(memory) <= MEMORY_GOAL_MIB)
+        woken = sum(waiter.answers for waiter in self.waiters) - answers
+        self.report("a changed tag: readers of a service that were woken", str(woken), "0",
+                    woken == 0)
+
+    def measure_events(self, how, pause_s):
+        wanted = self.followers[0].count(b"user") + EVENTS
+        before = self.agent.cpu_ms()
+        for _ in range(EVENTS):
+            next_at = time.monotonic() + pause_s
+            self.agent.ask("POST", "/v1/user-events", {"name": "bench", "payload": "x" * 100})
+            self.clients.read_for(next_at - time.monotonic())
+        self.clients.read_until(
+            lambda: all(each.count(b"user") >= wanted for each in self.followers), "all events")
+        cost = (self.agent.cpu_ms() - before) * 1000 / EVENTS / len(self.followers)
+        self.report(f"an event: CPU for each follower, {how}", f"{cost:.1f} us",
+                    f"<= {EVENT_GOAL_US} us", cost <= EVENT_GOAL_US)
+
+    def measure_commands(self):
+        failed = [name for _ in range(3) for name in self.change_tag(COMMANDS)]
+        for target in "/metrics", "/v1/health/live":
+            self.agent.ask("GET", target)
+        return failed
+
+    def report_probes(self, at_rest, loaded):
+        def longest_gap_ms(times):
+            return 1000 * max(after - before for before, after in zip(times, times[1:]))
+        delays, missing, probes = loaded
+        slowest = 1000 * max(delays)
+        self.report("probes of the agent by a member: median / slowest ack",
+                    f"{1000 * statistics.median(delays):.1f} / {slowest:.1f} ms, {missing} missing",
+                    f"<= {LATE_MS} ms, 0 missing", slowest <= LATE_MS and missing == 0)
+        usual, longest = longest_gap_ms(at_rest[2]), longest_gap_ms(probes)
+        self.report("probes by the agent: longest gap without / with the clients",
+                    f"{usual:.0f} / {longest:.0f} ms", f"<= {LATE_MS} ms more",
+                    longest <= usual + LATE_MS)
+        suspected = self.followers[0].count(b"member.suspected")
+        self.report("members suspected", str(suspected), "0", suspected == 0)
+
+    def measure(self, stack):
+        members = self.add_members(stack)
+        members.take_notes()
+        time.sleep(10)
+        at_rest = members.take_notes()
+        self.connect()
+        self.measure_tags()
+        self.measure_events("50 a second", 0.02)
+        self.measure_events("without a pause", 0)
+        failed = self.measure_commands()
+        self.report_probes(at_rest, members.take_notes())
+        if self.agent.command(["leave"]).wait(60) != 0:
+            failed.append("leave")
+        self.report("commands that failed", " ".join(failed) or "none", "none", not failed)
+
+
+def main(settings):
+    try:
+        enter_own_network()
+        with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as stack:
+            # The agent gets the limit of descriptors as it was, and must raise it by itself.
+            agent = Agent(settings.binary, folder)
+            stack.callback(agent.stop)
+            _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
+            resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+            crowd = Crowd(settings, agent)
+            crowd.measure(stack)
+    except (Failure, OSError, subprocess.SubprocessError) as failure:
+        print(f"bench/crowd: {failure}", file=sys.stderr)
+        return 1
+    print(f"{settings.members} members, {settings.readers} readers of the list, "
+          f"{settings.waiters} of a service, {settings.followers} followers\n")
+    for row in [("figure", "measured", "goal", ""), ("---",) * 4, *crowd.rows]:
+        print("|", " | ".join(row), "|")
+    return 1 if any(row[3] == "MISSED" for row in crowd.rows) else 0
