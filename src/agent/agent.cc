@@ -13,12 +13,14 @@
 #include "src/agent/common/config.h"
 #include "src/agent/common/host_facts.h"
 #include "src/agent/common/start_failure.h"
+#include "src/agent/restart/descriptor_limit.h"
 #include "src/agent/restart/handover.h"
 #include "src/agent/running_agent.h"
 #include "src/agent/signals.h"
 #include "src/agent/start/logging.h"
 #include "src/agent/start/preparation.h"
 #include "src/agent/start/settings.h"
+#include "src/api/server.h"
 #include "src/base/version.h"
 #include "src/runtime/event_log.h"
 
@@ -35,6 +37,7 @@ void PrepareProcess() {
   setenv("UV_THREADPOOL_SIZE", "1", 0);
   // If a client disconnects, only the write fails.
   std::signal(SIGPIPE, SIG_IGN);
+  RaiseDescriptorLimit(api::Server::kDescriptors);
   // This must come before the first thread, too.
   Signals::Block();
 }

@@ -261,6 +261,9 @@ absl::Status RunningAgent::StartServer() {
     server = api::Server::Start(std::move(options));
   }
   MUSTER_ASSIGN_OR_RETURN(server_, std::move(server));
+  if (const std::string warning = server_->warning(); !warning.empty()) {
+    LOG(WARNING) << runtime::DetailLine("start.warning", warning);
+  }
   return absl::OkStatus();
 }
 

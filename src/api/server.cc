@@ -1,13 +1,16 @@
 #include "src/api/server.h"
 
+#include <sys/resource.h>
 #include <unistd.h>
 #include <uv.h>
 
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "src/api/http/http_server.h"
 #include "src/api/http/listen.h"
+#include "src/api/http/long_places.h"
 #include "src/api/requests/service.h"
 #include "src/base/status_macros.h"
 
@@ -55,6 +58,10 @@ absl::Status Server::Listen() {
   if (auto reads = UnixListener::Open(read_path, options_.socket_group); reads.ok()) {
     read_listener_ = std::make_unique<UnixListener>(*std::move(reads));
   }
+  if (rlimit files{}; getrlimit(RLIMIT_NOFILE, &files) == 0) {
+    options_.limits = FitToDescriptors(options_.limits, files.rlim_cur, tcp_fd >= 0 ? 3 : 2);
+  }
+  long_places_ = std::make_unique<LongPlaces>(&options_.limits);
   service_ = std::make_unique<Service>(options_.backend, &options_.backend->events(),
                                        Addresses{urls_, read_listener_ ? read_path : ""},
                                        options_.limits, [this] { Arm(); });
@@ -72,7 +79,7 @@ absl::Status Server::Serve(int listen_fd, std::shared_ptr<const Certificate> cer
   const auto handle = std::bind_front(&Service::HandleRequest, service_.get());
   MUSTER_ASSIGN_OR_RETURN(auto listener,
                           HttpServer::Start(options_.backend->loop(), listen_fd, &options_.limits,
-                                            handle, std::move(certificate)));
+                                            long_places_.get(), handle, std::move(certificate)));
   listeners_.push_back(std::move(listener));
   return absl::OkStatus();
 }
@@ -111,6 +118,15 @@ void Server::HandOver(std::function<void(const Sockets&)> done) {
     unix_listener_->KeepFile();
     Close([sockets, done] { done(sockets); });
   });
+}
+
+std::string Server::warning() const {
+  const Limits& limits = options_.limits;
+  if (limits.scarce_descriptors == 0) return "";
+  return absl::StrCat("the agent may open only ", limits.scarce_descriptors, " files, so it takes ",
+                      limits.long_max, " event streams, waits and held services instead of ",
+                      Limits().long_max, "; start it with LimitNOFILE=", kDescriptors,
+                      " or 'ulimit -n ", kDescriptors, "'");
 }
 
 void Server::SetAccess(const HttpAccess& access) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <functional>
 #include <memory>
 #include <string>
@@ -16,6 +17,7 @@
 namespace muster::api {
 
 class HttpServer;
+class LongPlaces;
 class Service;
 class UnixListener;
 
@@ -23,6 +25,9 @@ class UnixListener;
 // TCP. Use it only on the thread of the driver's loop.
 class Server {
  public:
+  // With so many file descriptors, the process has enough for all limits.
+  static constexpr size_t kDescriptors = kDescriptorsWanted;
+
   // Listening sockets; -1: none.
   struct Sockets {
     int unix_socket = -1;
@@ -34,7 +39,7 @@ class Server {
     std::string socket_group;          // name or number; empty: only the agent's user has access
     Address http;                      // unset: no TCP
     HttpAccess access;                 // for `http`
-    Limits limits;
+    Limits limits;                     // lowered if the process may open too few files
     // Tells the agent to stop, after a leave that a client requested. Runs once, on the loop, but
     // not inside a callback of the driver. By then all clients have their answers, or
     // limits.leave_answer_for has passed. Does not run if the agent itself started the leave.
@@ -75,6 +80,8 @@ class Server {
   const std::vector<std::string>& urls() const { return urls_; }
   // The address of the TCP socket, with the real port if `http` has port 0. Unset if TCP is off.
   Address http_address() const { return http_address_; }
+  // Not empty if the process may open too few files for all long connections.
+  std::string warning() const;
 
  private:
   explicit Server(Options options);
@@ -87,6 +94,7 @@ class Server {
   Address http_address_;
   std::unique_ptr<UnixListener> unix_listener_;
   std::unique_ptr<UnixListener> read_listener_;  // for tunnels of browsers; never handed over
+  std::unique_ptr<LongPlaces> long_places_;
   std::unique_ptr<Service> service_;
   // After `service_`, so that they are destroyed first: the service must outlive its exchanges.
   std::vector<std::unique_ptr<HttpServer>> listeners_;

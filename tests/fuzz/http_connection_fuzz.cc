@@ -16,6 +16,7 @@
 
 #include "src/api/http/exchange.h"
 #include "src/api/http/http_server.h"
+#include "src/api/http/long_places.h"
 #include "src/base/check.h"
 #include "tests/fuzz/fuzz_target.h"
 
@@ -35,8 +36,8 @@ class Server {
     MUSTER_CHECK(bind(fd, reinterpret_cast<sockaddr*>(&address_), sizeof(sa_family_t)) == 0);
     MUSTER_CHECK(getsockname(fd, reinterpret_cast<sockaddr*>(&address_), &address_size_) == 0);
     MUSTER_CHECK(listen(fd, 16) == 0);
-    auto server =
-        HttpServer::Start(&loop_, fd, &limits_, [this](const std::shared_ptr<Exchange>& exchange) {
+    auto server = HttpServer::Start(
+        &loop_, fd, &limits_, &places_, [this](const std::shared_ptr<Exchange>& exchange) {
           const Request& request = exchange->request();
           handled_.push_back(request.method + " " + request.target + "\n" + request.host + "\n" +
                              request.accept + "\n" + request.body);
@@ -77,6 +78,7 @@ class Server {
 
   uv_loop_t loop_;
   const Limits limits_;
+  LongPlaces places_{&limits_};
   sockaddr_storage address_ = {};
   socklen_t address_size_ = sizeof address_;
   std::unique_ptr<HttpServer> server_;

@@ -1,6 +1,7 @@
 """Programs and files around an agent, in cases that need root or a real agent."""
 
 import os
+import resource
 import signal
 import socket
 import subprocess
@@ -230,6 +231,8 @@ def test_answers_keep_browsers_and_caches_going(rack):
     unknown = {"Last-Event-ID": "999-1"}
     assert ask(host, "/v1/events", unknown).status == 404
     assert b"\nid:\nevent: reset\n" in ask(host, "/v1/events", browser | unknown).read()
+    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
     streams = []
     while (stream := ask(host, "/v1/events", {})).status == 200 and len(streams) < 2000:
         streams.append(stream)

@@ -22,6 +22,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "src/agent/restart/descriptor_limit.h"
 #include "src/base/strings.h"
 
 namespace muster::agent {
@@ -159,8 +160,11 @@ absl::Status Program::Replace(const Handover& handover) const {
     if (*fd >= 0) *fd = dup(*fd);
   }
   const std::vector<std::string> environment = EnvironmentWith(passed);
-  execve(path.c_str(), PointersTo(arguments).data(), PointersTo(environment).data());
-  const int error = errno;
+  int error = 0;
+  WithFirstDescriptorLimit([&] {
+    execve(path.c_str(), PointersTo(arguments).data(), PointersTo(environment).data());
+    error = errno;
+  });
   for (const int fd : {passed.lock, passed.udp, passed.tcp, passed.api, passed.http}) {
     if (fd >= 0) close(fd);
   }

@@ -4,6 +4,7 @@
 #include <gnutls/x509.h>
 
 #include <algorithm>
+#include <cerrno>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
@@ -85,6 +86,14 @@ std::string Validity::Fault(int64_t now) const {
   if (left <= 0) return "has expired, so clients refuse it";
   if (left >= std::min(kNoticeSeconds, (expires - begins) / 3)) return "";
   return "expires in " + FormatDuration(Duration::Seconds(left)) + ", and then clients refuse it";
+}
+
+ssize_t SendOverTls(void* session, std::string_view bytes) {
+  const ssize_t sent =
+      gnutls_record_send(static_cast<gnutls_session_t>(session), bytes.data(), bytes.size());
+  if (sent >= 0) return sent;
+  errno = sent == GNUTLS_E_AGAIN || sent == GNUTLS_E_INTERRUPTED ? EAGAIN : EPIPE;
+  return -1;
 }
 
 }  // namespace muster::api

@@ -1,8 +1,11 @@
 #pragma once
 
+#include <sys/types.h>
+
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "absl/status/statusor.h"
 
@@ -41,5 +44,8 @@ class Certificate {
   gnutls_certificate_credentials_st* credentials_ = nullptr;
   Validity validity_;
 };
+
+// Like send(), for a gnutls_session_t. After EAGAIN, the next call must have the same bytes.
+ssize_t SendOverTls(void* session, std::string_view bytes);
 
 }  // namespace muster::api

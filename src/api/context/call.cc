@@ -93,12 +93,9 @@ Outcome Call::Read(const std::shared_ptr<Topic>& topic) {
     });
   };
   const TimePoint deadline = context_.backend.now() + wait->longest;
-  if (context_.waiters.Add(topic.get(), wait->index, deadline, exchange_, wake)) {
-    context_.topics.Look(topic);
-    return kLater;
-  }
-  return MakeError("busy", absl::StrCat(context_.limits.waiters_max, " reads are waiting already"),
-                   "read without `wait`, or use GET /v1/events");
+  context_.waiters.Add(topic.get(), wait->index, deadline, exchange_, wake);
+  context_.topics.Look(topic);
+  return kLater;
 }
 
 Outcome Call::ReadNow(const std::shared_ptr<Topic>& topic) {

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -58,13 +59,13 @@ struct Context : std::enable_shared_from_this<Context> {
   Limits limits;
   HttpAccess access;
   Timers timers;
-  std::vector<Stream*> streams;  // of events; their exchanges own them
-  std::vector<Stream*> holds;    // of the programs that hold a service of this host
+  std::list<Stream*> streams;  // of events; their exchanges own them
+  std::list<Stream*> holds;    // of the programs that hold a service of this host
   ServiceDirectory::Holder last_holder = 0;
   std::string notice;  // a line for those programs, also for later ones; empty: none
   VerdictLog verdicts;
   CandidateLog candidates{backend.info().started};  // for the owners of keys
-  Waiters waiters{&timers, limits.waiters_max};
+  Waiters waiters{&timers};
   Slices slices{&limits, &timers, [this] { return backend.now(); }};
   Topics topics{&backend, &timers, &slices, &waiters};
   std::weak_ptr<Rosters> rosters;  // the topics of member lists own them

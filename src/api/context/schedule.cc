@@ -79,14 +79,18 @@ void Timers::Run(TimePoint now) {
   }
 }
 
-bool Waiters::Add(const Topic* topic, uint64_t index, TimePoint deadline,
+void Waiters::Add(const Topic* topic, uint64_t index, TimePoint deadline,
                   std::shared_ptr<Exchange> exchange, std::function<void(bool)> answer) {
-  if (waiting_.size() >= waiters_max_) return false;
   const auto added =
       waiting_.emplace(topic, Waiter{index, 0, std::move(exchange), std::move(answer)});
   added->second.timer =
       timers_->Set(deadline, [this, added] { waiting_.extract(added).mapped().answer(false); });
-  return true;
+  const std::shared_ptr<Exchange> client = added->second.exchange;
+  client->OnDone([this, added, alive = std::weak_ptr(added->second.alive)] {
+    if (alive.expired()) return;
+    timers_->Cancel(added->second.timer);
+    waiting_.erase(added);
+  });
 }
 
 void Waiters::Wake(const Topic* topic, const std::function<bool(uint64_t&)>& is_due) {

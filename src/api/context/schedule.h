@@ -81,13 +81,13 @@ class Topic;
 class Waiters {
  public:
   // `timers` must outlive this object.
-  Waiters(Timers* timers, size_t waiters_max) : timers_(timers), waiters_max_(waiters_max) {}
+  explicit Waiters(Timers* timers) : timers_(timers) {}
 
   size_t size() const { return waiting_.size(); }
   bool Has(const Topic* topic) const { return waiting_.contains(topic); }
   // `answer` runs once: with true from Wake, otherwise with false. `index` is the version that the
-  // reader has. False if waiters_max reads are waiting already.
-  bool Add(const Topic* topic, uint64_t index, TimePoint deadline,
+  // reader has. A read ends without an answer when its exchange is done.
+  void Add(const Topic* topic, uint64_t index, TimePoint deadline,
            std::shared_ptr<Exchange> exchange, std::function<void(bool has_news)> answer);
   // `is_due` can raise the index of a reader that goes on waiting.
   void Wake(const Topic* topic, const std::function<bool(uint64_t& index)>& is_due);
@@ -104,11 +104,11 @@ class Waiters {
     Timers::Id timer;
     std::shared_ptr<Exchange> exchange;
     std::function<void(bool)> answer;
+    std::shared_ptr<bool> alive = std::make_shared<bool>(true);  // for callbacks
   };
   void Answer(const Topic* topic, bool has_news, const std::function<bool(Waiter&)>& is_due);
 
   Timers* timers_;
-  size_t waiters_max_;
   std::multimap<const Topic*, Waiter> waiting_;
 };
 

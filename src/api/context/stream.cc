@@ -2,16 +2,16 @@
 
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "src/api/http/long_text.h"
 #include "src/base/strings.h"
 
 namespace muster::api {
 
-Stream::Stream(Kind kind, std::vector<Stream*>* open, std::weak_ptr<Exchange> exchange)
-    : kind_(kind), open_(open), exchange_(std::move(exchange)) {
-  open_->push_back(this);
-}
+Stream::Stream(Kind kind, std::list<Stream*>* open, std::weak_ptr<Exchange> exchange)
+    : kind_(kind),
+      open_(open),
+      position_(open->insert(open->end(), this)),
+      exchange_(std::move(exchange)) {}
 
 void Stream::Follow(EventHub* hub, EventReader::Options options) {
   options.wake = [this] { WakeIfIdle(); };
@@ -25,9 +25,7 @@ void Stream::Write(absl::Cord text) {
 
 void Stream::WriteEvent(std::string_view id, std::string_view type, absl::Cord data) {
   const bool is_line = kind_ == Kind::kJsonLines;
-  if (!is_line) {
-    pending_.Append(absl::StrCat("id: ", ToAbsl(id), "\nevent: ", ToAbsl(type), "\ndata: "));
-  }
+  if (!is_line) pending_.Append(ServerSentHead(id, type));
   pending_.Append(std::move(data));
   pending_.Append(is_line ? "\n" : "\n\n");
 }
@@ -43,16 +41,30 @@ void Stream::End() {
 }
 
 size_t Stream::Read(char* to, size_t max) {
-  // As many events as fit, because each read costs a turn of the server.
-  size_t size = TakeFront(&pending_, to, max);
+  // As many events as fit, because each read costs a system call.
+  size_t size = pending_.empty() ? 0 : TakeFront(&pending_, to, max);
   while (size < max && reader_ && !ending_) {
-    std::optional<StreamEvent> event = reader_->Next();
-    if (!event) break;
+    const std::shared_ptr<const SharedEvent> event = reader_->NextShared();
+    if (event == nullptr) break;
     ending_ = event->type == "reset";
-    WriteEvent(event->place.ToString(), event->type, absl::Cord(std::move(event->data)));
-    size += TakeFront(&pending_, to + size, max - size);
+    size += CopyEvent(event, to + size, max - size);
   }
-  idle_ = size == 0;
+  idle_ = size < max;
+  return size;
+}
+
+size_t Stream::CopyEvent(const std::shared_ptr<const SharedEvent>& event, char* to, size_t max) {
+  size_t size = 0;
+  const auto add = [&](std::string_view text) {
+    const size_t copied = text.copy(to + size, max - size);
+    size += copied;
+    if (copied == text.size()) return;
+    pending_.Append(absl::MakeCordFromExternal(ToAbsl(text.substr(copied)), [event] {}));
+  };
+  const bool is_line = kind_ == Kind::kJsonLines;
+  if (!is_line) add(event->head);
+  add(event->data);
+  add(is_line ? "\n" : "\n\n");
   return size;
 }
 

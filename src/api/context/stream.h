@@ -2,10 +2,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string_view>
-#include <vector>
 
 #include "absl/strings/cord.h"
 #include "src/api/http/exchange.h"
@@ -25,8 +25,8 @@ class Stream : public ByteSource {
   };
 
   // The stream stands in `open` while it lives, so `open` must outlive it.
-  Stream(Kind kind, std::vector<Stream*>* open, std::weak_ptr<Exchange> exchange);
-  ~Stream() override { std::erase(*open_, this); }
+  Stream(Kind kind, std::list<Stream*>* open, std::weak_ptr<Exchange> exchange);
+  ~Stream() override { open_->erase(position_); }
 
   Kind kind() const { return kind_; }
   // Sends these events after all that is written. `hub` must outlive the stream.
@@ -42,14 +42,17 @@ class Stream : public ByteSource {
   bool finished() const override { return ending_ && pending_.empty(); }
 
  private:
+  // Copies as much of the event as fits, and returns how much. The rest becomes pending.
+  size_t CopyEvent(const std::shared_ptr<const SharedEvent>& event, char* to, size_t max);
   void WakeIfIdle();
 
   const Kind kind_;
-  std::vector<Stream*>* open_;
+  std::list<Stream*>* open_;
+  std::list<Stream*>::iterator position_;  // in `open_`
   std::weak_ptr<Exchange> exchange_;
   std::optional<EventReader> reader_;
   absl::Cord pending_;
-  bool idle_ = false;  // the last read found nothing; the client waits for Exchange::Wake
+  bool idle_ = false;  // the last read took all; the client waits for Exchange::Wake
   bool ending_ = false;
 };
 

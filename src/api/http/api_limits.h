@@ -6,25 +6,29 @@
 
 namespace muster::api {
 
-// Limits for clients of the API. A client that exceeds a limit gets an error at once.
+// Limits for clients of the API.
 struct Limits {
-  // Requests per listener that are answered at the same time. Further requests get 429. Health
-  // checks are always answered.
+  // Short requests per listener that are answered at the same time. Further requests wait in a
+  // queue. Health checks and /metrics never wait.
   size_t requests_max = 128;
   // The same for one IP address. A unix socket has none.
   size_t source_requests_max = 64;
-  // Open connections above these two limits. They keep places for health checks. A further
-  // connection replaces the one that has waited longest without sending a whole request.
-  size_t spare_connections = 32;
+  // Further short requests, only for commands of the agent's user and root.
+  size_t operator_requests = 16;
+  // Time in that queue. Then the request gets 429.
+  Duration queue_for = Duration::Seconds(2);
+  // Open connections per listener above these limits, without the long ones. The queue can take
+  // half of them. A further connection replaces the one that has waited longest without sending a
+  // whole request.
+  size_t spare_connections = 1024;
   // Time to send a whole request, counted from the connection or from the last answer. Then the
   // connection is closed.
   Duration request_for = Duration::Seconds(5);
-  // Event streams of the agent. Further requests get 429.
-  size_t streams_max = 32;
-  // Clients that hold a service of this host. Further requests get 429.
-  size_t holds_max = 64;
-  // Blocking reads (`wait`) of the agent. Further requests get 429.
-  size_t waiters_max = 64;
+  // Long connections of all listeners together: event streams, held services, and requests with
+  // `wait`. Further ones get 429. LongPlaces keeps some of them for the users of the unix socket.
+  size_t long_max = 1200;
+  // If the process may open too few files for these numbers: how many. Otherwise 0.
+  size_t scarce_descriptors = 0;
   // The target and the header fields together, and the body. A larger request gets 413. In JSON,
   // the payload of a user event can have six times its size.
   size_t header_bytes_max = 8 * 1024;
@@ -50,5 +54,11 @@ struct Limits {
   // How long a closing server waits until its last answers are sent.
   Duration close_for = Duration::Millis(500);
 };
+
+// With so many file descriptors, an agent keeps all these limits.
+inline constexpr size_t kDescriptorsWanted = 8192;
+
+// Lowers the numbers of connections, so that the rest of the agent keeps enough of `descriptors`.
+Limits FitToDescriptors(Limits limits, size_t descriptors, size_t listeners);
 
 }  // namespace muster::api

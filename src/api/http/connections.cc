@@ -7,15 +7,22 @@
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
+#include <algorithm>
+#include <iterator>
 #include <string_view>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
 
 namespace muster::api {
 namespace {
 
-// libmicrohttpd sees the end of the connection and closes it.
-void Drop(Connection* connection) {
-  connection->dropped = true;
-  shutdown(connection->fd, SHUT_RDWR);
+// No command has more requests open.
+constexpr std::ptrdiff_t kCommandRequestsMax = 4;
+
+// Its answer is small, and monitoring needs it most when the agent is busy.
+bool IsMonitoring(const Request& request) {
+  return request.target.starts_with("/v1/health/") || request.target == "/metrics";
 }
 
 // libmicrohttpd closes the connection without an answer if the first line is not HTTP at all.
@@ -36,64 +43,172 @@ void AnswerJunk(const Connection& connection) {
 
 }  // namespace
 
-Connection* Connections::Add(int fd, const Address& source, TimePoint now) {
-  size_t open = 0;
-  size_t of_source = 0;
-  for (const auto& other : connections_) {
-    if (other->dropped) continue;
-    ++open;
-    if (source.is_set() && other->source == source) ++of_source;
+Connection* Connections::Add(int fd, const Peer& peer, TimePoint now) {
+  MakeRoom(peer, now);
+  Connection& connection = In(Stage::kWaiting).emplace_back();
+  connection.fd = fd;
+  connection.peer = peer;
+  connection.since = now;
+  connection.position = std::prev(In(Stage::kWaiting).end());
+  Count(connection, true);
+  return &connection;
+}
+
+void Connections::Remove(Connection* connection) {
+  if (connection->stage != Stage::kDropped && !connection->has_completed) AnswerJunk(*connection);
+  Move(connection, Stage::kDropped, connection->since);
+  In(Stage::kDropped).erase(connection->position);
+}
+
+void Connections::BeginAnswer(Connection* connection, const Request& request, TimePoint now) {
+  connection->has_completed = true;
+  const Peer& peer = connection->peer;
+  const bool has_long_place = connection->stage == Stage::kResting;
+  if (IsLong(request)) {
+    if (has_long_place || places_->Take(peer.caller)) return Move(connection, Stage::kLong, now);
+    connection->refusal = places_->Refusal(peer.caller);
+    return Move(connection, Stage::kWaiting, now);
   }
-  const size_t spare = limits_->spare_connections;
-  Connection* oldest = nullptr;
-  if (of_source >= limits_->source_requests_max + spare) oldest = LongestWaiting(&source);
-  if (oldest == nullptr && open >= limits_->requests_max + spare) oldest = LongestWaiting(nullptr);
-  if (oldest != nullptr) Drop(oldest);
-  connections_.push_back(std::make_unique<Connection>(Connection{fd, source, now}));
-  return connections_.back().get();
-}
-
-void Connections::Remove(const Connection* connection) {
-  if (!connection->dropped) AnswerJunk(*connection);
-  std::erase_if(connections_, [&](const auto& other) { return other.get() == connection; });
-}
-
-size_t Connections::BeginAnswer(Connection* connection, bool is_health_check) {
-  size_t answering = 0;
-  size_t of_source = 0;
-  for (const auto& other : connections_) {
-    if (!other->answering) continue;
-    ++answering;
-    if (connection->source.is_set() && other->source == connection->source) ++of_source;
+  if (has_long_place) MakeRoom(peer, now);
+  if (IsMonitoring(request) || HasPlace(peer)) return Move(connection, Stage::kShort, now);
+  const size_t extra = IsOperator(peer) ? limits_->operator_requests : 0;
+  if (extra > 0 && In(Stage::kShort).size() < limits_->requests_max + extra) {
+    return Move(connection, Stage::kShort, now);
   }
-  connection->answering = true;
-  if (is_health_check) return 0;
-  if (answering >= limits_->requests_max) return limits_->requests_max;
-  return of_source >= limits_->source_requests_max ? limits_->source_requests_max : 0;
+  if (In(Stage::kQueued).size() >= limits_->spare_connections / 2 + extra) {
+    return RefuseShort(connection, now);
+  }
+  Move(connection, Stage::kQueued, now);
 }
 
-void Connections::EndAnswer(Connection* connection, TimePoint now) {
-  connection->answering = false;
-  connection->since = now;
+void Connections::EndAnswer(Connection* connection, bool is_error, TimePoint now) {
+  connection->is_sending = false;
+  connection->on_turn = nullptr;
+  const Stage stage = connection->stage;
+  if (stage == Stage::kDropped) return;
+  if (stage == Stage::kLong && !is_error) return Move(connection, Stage::kResting, now);
+  if (stage == Stage::kLong) MakeRoom(connection->peer, now);
+  Move(connection, Stage::kWaiting, now);
+  if (stage == Stage::kShort) AdvanceQueue(now);
 }
 
 void Connections::DropLate(TimePoint now) {
-  while (NextDeadline() <= now) Drop(LongestWaiting(nullptr));
+  for (const Stage stage : {Stage::kWaiting, Stage::kResting}) {
+    while (DeadlineOf(stage) <= now) Drop(&In(stage).front(), now);
+  }
+  while (DeadlineOf(Stage::kQueued) <= now) {
+    Connection* const late = &In(Stage::kQueued).front();
+    if (IsOperator(late->peer) && DropSlowReader(late->since, now)) {
+      Move(late, Stage::kShort, now);
+    } else {
+      RefuseShort(late, now);
+    }
+  }
 }
 
 TimePoint Connections::NextDeadline() const {
-  const Connection* const oldest = LongestWaiting(nullptr);
-  return oldest == nullptr ? TimePoint::Never() : oldest->since + limits_->request_for;
+  return std::min(
+      {DeadlineOf(Stage::kWaiting), DeadlineOf(Stage::kResting), DeadlineOf(Stage::kQueued)});
 }
 
-Connection* Connections::LongestWaiting(const Address* source) const {
-  Connection* oldest = nullptr;
-  for (const auto& other : connections_) {
-    if (other->answering || other->dropped) continue;
-    if (source != nullptr && other->source != *source) continue;
-    if (oldest == nullptr || other->since < oldest->since) oldest = other.get();
+size_t Connections::size() const {
+  size_t all = 0;
+  for (const auto& stage : stages_) all += stage.size();
+  return all;
+}
+
+TimePoint Connections::DeadlineOf(Stage stage) const {
+  if (In(stage).empty()) return TimePoint::Never();
+  return In(stage).front().since +
+         (stage == Stage::kQueued ? limits_->queue_for : limits_->request_for);
+}
+
+void Connections::Move(Connection* connection, Stage stage, TimePoint now) {
+  const auto is_long = [](Stage each) { return each == Stage::kLong || each == Stage::kResting; };
+  if (is_long(connection->stage) && !is_long(stage)) places_->Release();
+  Count(*connection, false);
+  In(stage).splice(In(stage).end(), In(connection->stage), connection->position);
+  connection->stage = stage;
+  connection->since = now;
+  Count(*connection, true);
+  if (connection->on_turn) std::exchange(connection->on_turn, nullptr)();
+}
+
+void Connections::Count(const Connection& connection, bool is_added) {
+  if (!connection.peer.source.is_set() || connection.stage > Stage::kShort) return;
+  Counts& counts = sources_[connection.peer.source];
+  const size_t answering = connection.stage == Stage::kShort ? 1 : 0;
+  counts.answering = is_added ? counts.answering + answering : counts.answering - answering;
+  counts.open = is_added ? counts.open + 1 : counts.open - 1;
+  if (counts.open == 0) sources_.erase(connection.peer.source);
+}
+
+Connections::Counts Connections::CountsOf(const Peer& peer) const {
+  const auto found = sources_.find(peer.source);
+  return found == sources_.end() ? Counts() : found->second;
+}
+
+void Connections::MakeRoom(const Peer& peer, TimePoint now) {
+  std::list<Connection>& waiting = In(Stage::kWaiting);
+  const size_t spare = limits_->spare_connections;
+  if (CountsOf(peer).open >= limits_->source_requests_max + spare) {
+    for (Connection& other : waiting) {
+      if (other.peer.source == peer.source) return Drop(&other, now);
+    }
   }
-  return oldest;
+  const size_t answering = In(Stage::kShort).size();
+  const size_t open = waiting.size() + In(Stage::kQueued).size() + answering;
+  if (open < limits_->requests_max + spare) return;
+  // Only monitoring gets beyond this number. Unread answers must not take all spare connections.
+  const bool is_crowded = answering > limits_->requests_max + limits_->operator_requests;
+  if (is_crowded && DropSlowReader(now - limits_->queue_for, now)) return;
+  if (!waiting.empty()) return Drop(&waiting.front(), now);
+  DropSlowReader(now, now);
+}
+
+// libmicrohttpd sees the end of the connection and closes it.
+void Connections::Drop(Connection* connection, TimePoint now) {
+  Move(connection, Stage::kDropped, now);
+  shutdown(connection->fd, SHUT_RDWR);
+}
+
+bool Connections::DropSlowReader(TimePoint began_before, TimePoint now) {
+  const auto slow = std::ranges::find_if(In(Stage::kShort), &Connection::is_sending);
+  if (slow == In(Stage::kShort).end() || slow->since > began_before) return false;
+  Drop(&*slow, now);
+  return true;
+}
+
+bool Connections::HasPlace(const Peer& peer) const {
+  return In(Stage::kShort).size() < limits_->requests_max &&
+         CountsOf(peer).answering < limits_->source_requests_max;
+}
+
+bool Connections::IsOperator(const Peer& peer) const {
+  const auto is_same = [&peer](const Connection& other) {
+    return other.peer.caller == Caller::kOwner && other.peer.process == peer.process;
+  };
+  return peer.caller == Caller::kOwner &&
+         std::ranges::count_if(In(Stage::kShort), is_same) < kCommandRequestsMax;
+}
+
+void Connections::RefuseShort(Connection* connection, TimePoint now) {
+  const bool is_of_source = CountsOf(connection->peer).answering >= limits_->source_requests_max;
+  connection->refusal =
+      MakeError("busy",
+                absl::StrCat(is_of_source ? limits_->source_requests_max : limits_->requests_max,
+                             is_of_source ? " requests from this address" : " requests",
+                             " are being answered already, and that is the limit"),
+                "try again in a second");
+  connection->refusal->retry_after = "1";
+  Move(connection, Stage::kWaiting, now);
+}
+
+void Connections::AdvanceQueue(TimePoint now) {
+  if (In(Stage::kShort).size() >= limits_->requests_max) return;
+  for (Connection& queued : In(Stage::kQueued)) {
+    if (HasPlace(queued.peer)) return Move(&queued, Stage::kShort, now);
+  }
 }
 
 }  // namespace muster::api

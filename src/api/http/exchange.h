@@ -77,8 +77,8 @@ Reply ResetOfEventSource(const std::string& data);
 class ByteSource {
  public:
   virtual ~ByteSource() = default;
-  // Copies at most `max` bytes, and returns how many. 0 means the end if finished(). Otherwise
-  // Exchange::Wake is called when there is more.
+  // Copies at most `max` bytes, and returns how many. Fewer than `max` mean the end if
+  // finished(). Otherwise Exchange::Wake is called when there is more.
   virtual size_t Read(char* to, size_t max) = 0;
   virtual bool finished() const = 0;
 };
@@ -97,8 +97,9 @@ class Exchange {
   virtual void AnswerStream(std::string content_type, std::shared_ptr<ByteSource> source) = 0;
   // Call it when the source of AnswerStream has more to read, or has finished.
   virtual void Wake() = 0;
-  // True if the client has disconnected. Costs a system call.
-  virtual bool HasVanished() const = 0;
+  // True if the client has disconnected. The exchange then ends without an answer. Costs a system
+  // call.
+  virtual bool HasVanished() = 0;
   // `done` runs once, when the answer has been sent or the client is gone. The client of a stream
   // is gone as soon as it closes its side of the connection.
   virtual void OnDone(std::function<void()> done) = 0;

@@ -20,8 +20,9 @@ namespace {
 // Bytes beyond the body limit that are read and dropped. If the connection closed at the limit, a
 // client that is still sending might never see the 413.
 constexpr size_t kDroppedBytesMax = 16 * 1024 * 1024;
-// Buffer of one event stream.
-constexpr size_t kStreamBlockBytes = 4096;
+// To resume a connection, libmicrohttpd walks through all suspended ones. Most short requests have
+// their answer in the next turn of the loop, so they are suspended only after so many calls.
+constexpr int kCallsBeforeSuspending = 6;
 // CR LF. Some programs do not end a line at a lone LF.
 constexpr size_t kLineEndBytes = 2;
 // Part of an answer that a connection sends in one turn of the loop.
@@ -116,9 +117,33 @@ Address OwnAddress(int fd) {
 
 }  // namespace
 
-HttpExchange::HttpExchange(uv_loop_t* loop, MHD_Connection* connection, std::string target,
-                           const Limits* limits, std::function<void()> kick)
-    : loop_(loop), connection_(connection), limits_(limits), kick_(std::move(kick)) {
+Peer FindPeer(MHD_Connection* connection) {
+  const int fd = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+  const MHD_ConnectionInfo* info =
+      MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
+  const bool named = info != nullptr && info->client_addr != nullptr;
+  const Address address = named ? runtime::FromSockaddr(info->client_addr) : Address();
+  if (address.is_set()) {
+    const bool is_here = address.is_loopback() || address.WithPort(0) == OwnAddress(fd);
+    return {is_here ? Caller::kLoopback : Caller::kRemote, address.WithPort(0)};
+  }
+  if (runtime::UnixPathOf(fd).ends_with(kReadOnlySuffix)) return {Caller::kReader};
+  ucred user{};
+  socklen_t size = sizeof(user);
+  const bool known = getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &user, &size) == 0;
+  const bool is_owner = known && (user.uid == 0 || user.uid == geteuid());
+  return {is_owner ? Caller::kOwner : Caller::kOtherUser, Address(), user.pid};
+}
+
+HttpExchange::HttpExchange(uv_loop_t* loop, MHD_Connection* connection, Caller caller,
+                           std::string target, const Limits* limits, WriteQueue* writes,
+                           std::function<void()> kick)
+    : loop_(loop),
+      connection_(connection),
+      limits_(limits),
+      writes_(writes),
+      kick_(std::move(kick)) {
+  request_.caller = caller;
   request_.target = std::move(target);
   const MHD_ConnectionInfo* info =
       MHD_get_connection_info(connection_, MHD_CONNECTION_INFO_CONNECTION_FD);
@@ -128,22 +153,6 @@ HttpExchange::HttpExchange(uv_loop_t* loop, MHD_Connection* connection, std::str
 std::string HttpExchange::Header(const char* name) const {
   const char* value = MHD_lookup_connection_value(connection_, MHD_HEADER_KIND, name);
   return value == nullptr ? "" : value;
-}
-
-Caller HttpExchange::FindCaller() const {
-  ucred peer{};
-  socklen_t size = sizeof(peer);
-  const MHD_ConnectionInfo* info =
-      MHD_get_connection_info(connection_, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
-  const bool named = info != nullptr && info->client_addr != nullptr;
-  const Address address = named ? runtime::FromSockaddr(info->client_addr) : Address();
-  if (address.is_set()) {
-    const bool is_here = address.is_loopback() || address.WithPort(0) == OwnAddress(fd_);
-    return is_here ? Caller::kLoopback : Caller::kRemote;
-  }
-  if (runtime::UnixPathOf(fd_).ends_with(kReadOnlySuffix)) return Caller::kReader;
-  const bool known = getsockopt(fd_, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0;
-  return known && (peer.uid == 0 || peer.uid == geteuid()) ? Caller::kOwner : Caller::kOtherUser;
 }
 
 MHD_Result HttpExchange::Begin(std::string_view method, std::string_view version) {
@@ -157,7 +166,7 @@ MHD_Result HttpExchange::Begin(std::string_view method, std::string_view version
   request_.accept = Header("Accept");
   request_.if_none_match = Header("If-None-Match");
   request_.last_event_id = Header("Last-Event-ID");
-  request_.caller = FindCaller();
+  is_chunked_ = version != "HTTP/1.0";
   const Fields fields = ReadFields(connection_, method, version);
   const std::string_view fault = IsPlainFirstLine(method, request_.target, version)
                                      ? FindFault(fields, version)
@@ -176,10 +185,9 @@ MHD_Result HttpExchange::Begin(std::string_view method, std::string_view version
   return MHD_YES;
 }
 
-void HttpExchange::Refuse(size_t limit) {
+void HttpExchange::Refuse(Reply reply) {
   dispatched_ = close_after_ = true;
-  reply_ = MakeError("busy", absl::StrCat(limit, " requests are being answered already"),
-                     "close some of these connections");
+  reply_ = std::move(reply);
 }
 
 MHD_Result HttpExchange::Receive(const char* data, size_t size) {
@@ -198,16 +206,37 @@ MHD_Result HttpExchange::Receive(const char* data, size_t size) {
   return MHD_YES;
 }
 
-MHD_Result HttpExchange::Finish(const std::function<void(std::shared_ptr<Exchange>)>& handle) {
+MHD_Result HttpExchange::Finish(const std::function<void(std::shared_ptr<Exchange>)>& handle,
+                                bool is_long) {
+  is_complete_ = true;
+  if (is_abandoned_) return MHD_NO;
   if (!std::exchange(dispatched_, true)) handle(shared_from_this());
   if (has_answer()) return Send();
+  if (!is_long && ++calls_ < kCallsBeforeSuspending) {
+    kick_();
+    return MHD_YES;
+  }
   Suspend();
+  if (is_long) WatchForHangup();
   return MHD_YES;
+}
+
+// If the system cannot watch more descriptors, the next heartbeat finds out.
+void HttpExchange::WatchForHangup() {
+  if (hangup_.is_open() || hangup_.Open(this, uv_poll_init, loop_, fd_) != 0) return;
+  uv_poll_start(hangup_.get(), UV_DISCONNECT, [](uv_poll_t* handle, int, int) {
+    uv_poll_stop(handle);
+    auto* const self = static_cast<HttpExchange*>(handle->data);
+    // A client that has closed only its own side can still read an answer.
+    pollfd connection = {self->fd_, 0, 0};
+    if (poll(&connection, 1, 0) > 0) self->Abandon();
+  });
 }
 
 void HttpExchange::Detach() {
   connection_ = nullptr;
   suspended_ = false;
+  writer_.reset();
   hangup_.Close();  // before the descriptor is closed
   source_.reset();
   if (reply_) reply_->body.Clear();
@@ -225,9 +254,23 @@ void HttpExchange::Resume() {
   kick_();
 }
 
+void HttpExchange::Postpone() {
+  is_complete_ = true;
+  Suspend();
+}
+
+void HttpExchange::Abandon() {
+  is_abandoned_ = true;
+  Resume();
+}
+
 void HttpExchange::EndStream() {
   stream_ended_ = true;
-  if (source_ != nullptr) Resume();
+  if (writer_) writer_->Finish();
+}
+
+void HttpExchange::Wake() {
+  if (writer_) writer_->Wake();
 }
 
 void HttpExchange::Answer(Reply reply) {
@@ -240,21 +283,15 @@ void HttpExchange::AnswerStream(std::string content_type, std::shared_ptr<ByteSo
   if (connection_ == nullptr || has_answer()) return;
   reply_ = Reply{.content_type = std::move(content_type)};
   source_ = std::move(source);
-  // If the system cannot watch more descriptors, the next heartbeat finds out.
-  if (hangup_.Open(this, uv_poll_init, loop_, fd_) == 0) {
-    uv_poll_start(hangup_.get(), UV_DISCONNECT, [](uv_poll_t* poll, int, int) {
-      uv_poll_stop(poll);
-      static_cast<HttpExchange*>(poll->data)->EndStream();
-    });
-  }
   Resume();
 }
 
-bool HttpExchange::HasVanished() const {
+bool HttpExchange::HasVanished() {
   if (connection_ == nullptr) return true;
   // Not recv: a TLS client says goodbye with bytes that stay unread here.
   pollfd connection = {fd_, POLLRDHUP, 0};
-  return poll(&connection, 1, 0) > 0;
+  if (poll(&connection, 1, 0) > 0) Abandon();
+  return is_abandoned_;
 }
 
 void HttpExchange::OnDone(std::function<void()> done) {
@@ -267,12 +304,12 @@ void HttpExchange::OnDone(std::function<void()> done) {
 
 MHD_Result HttpExchange::Send() {
   using Self = std::shared_ptr<HttpExchange>;
+  hangup_.Close();
   reply_ = FitToEventSource(request_, *std::move(reply_));
   const size_t size = reply_->body.size();
   auto* self = new Self(shared_from_this());
   MHD_Response* response = MHD_create_response_from_callback(
-      source_ != nullptr ? MHD_SIZE_UNKNOWN : size,
-      source_ != nullptr ? kStreamBlockBytes : std::clamp<size_t>(size, 1, kBodyBlockBytes),
+      source_ != nullptr ? MHD_SIZE_UNKNOWN : size, std::clamp<size_t>(size, 1, kBodyBlockBytes),
       [](void* cls, uint64_t, char* to, size_t max) {
         return (*static_cast<Self*>(cls))->ReadBody(to, max);
       },
@@ -299,10 +336,20 @@ MHD_Result HttpExchange::Send() {
 
 ssize_t HttpExchange::ReadBody(char* to, size_t max) {
   if (connection_ == nullptr) return MHD_CONTENT_READER_END_OF_STREAM;
+  if (is_abandoned_) return MHD_CONTENT_READER_END_WITH_ERROR;
   if (source_ == nullptr) return static_cast<ssize_t>(TakeFront(&reply_->body, to, max));
-  if (const size_t size = source_->Read(to, max); size > 0) return static_cast<ssize_t>(size);
-  if (source_->finished() || stream_ended_) return MHD_CONTENT_READER_END_OF_STREAM;
+  return writer_ ? MHD_CONTENT_READER_END_OF_STREAM : HandToWriter();
+}
+
+// libmicrohttpd has sent the header. It is resumed only for the end of the stream.
+ssize_t HttpExchange::HandToWriter() {
+  const MHD_ConnectionInfo* const tls =
+      MHD_get_connection_info(connection_, MHD_CONNECTION_INFO_GNUTLS_SESSION);
   Suspend();
+  writer_.emplace(
+      writes_, StreamWriter::Socket{fd_, tls != nullptr ? tls->tls_session : nullptr, is_chunked_},
+      source_, [this](bool is_whole) { is_whole ? Resume() : Abandon(); });
+  if (stream_ended_) writer_->Finish();
   return 0;
 }
 

@@ -12,61 +12,77 @@
 #include <vector>
 
 #include "src/api/http/api_limits.h"
+#include "src/api/http/connections.h"
 #include "src/api/http/exchange.h"
+#include "src/api/http/stream_writer.h"
 #include "src/runtime/loop/handle.h"
 
 namespace muster::api {
+
+// Finds out who has connected.
+Peer FindPeer(MHD_Connection* connection);
 
 // One HTTP request in libmicrohttpd. During MHD_run, the server calls Begin, Receive and Finish, in
 // this order. A connection without an answer is suspended. The answer resumes it.
 class HttpExchange : public Exchange, public std::enable_shared_from_this<HttpExchange> {
  public:
-  // `kick` schedules an MHD_run. `limits` must outlive the connection.
-  HttpExchange(uv_loop_t* loop, MHD_Connection* connection, std::string target,
-               const Limits* limits, std::function<void()> kick);
+  // `kick` schedules an MHD_run. `limits` and `writes` must outlive the connection.
+  HttpExchange(uv_loop_t* loop, MHD_Connection* connection, Caller caller, std::string target,
+               const Limits* limits, WriteQueue* writes, std::function<void()> kick);
 
   // ---- For the server ----
   // The header is complete. If it is wrong, answers 400 and closes the connection.
   MHD_Result Begin(std::string_view method, std::string_view version);
   // Takes a part of the body. MHD_NO closes the connection.
   MHD_Result Receive(const char* data, size_t size);
-  // Makes the answer 429, because `limit` other requests are being answered.
-  void Refuse(size_t limit);
+  // Makes this the answer, and the last one of the connection.
+  void Refuse(Reply reply);
   // The request is complete. Passes it to `handle` unless it has an answer already. Then sends the
   // answer or waits for it.
-  MHD_Result Finish(const std::function<void(std::shared_ptr<Exchange>)>& handle);
+  MHD_Result Finish(const std::function<void(std::shared_ptr<Exchange>)>& handle, bool is_long);
   // The request has ended, or the connection is closed.
   void Detach();
-  bool is_waiting() const { return connection_ != nullptr && dispatched_ && !has_answer(); }
-  // Ends a stream, even while it waits for its source. Also if its client has gone.
+  bool is_waiting() const { return connection_ != nullptr && is_complete_ && !has_answer(); }
+  bool has_answer() const { return reply_.has_value(); }
+  bool has_error() const { return has_answer() && reply_->status >= 400; }
+  // Ends a stream, even while it waits for its source.
   void EndStream();
-  // For the server's stop: libmicrohttpd cannot stop while a connection is suspended.
+  // The request is complete, but its turn has not come. Resume ends the wait.
+  void Postpone();
   void Resume();
+  // Closes the connection without a further byte. libmicrohttpd cannot stop while a connection is
+  // suspended.
+  void Abandon();
 
   // ---- Exchange ----
   const Request& request() const override { return request_; }
   void Warn(std::string warning) override { warning_ = std::move(warning); }
   void Answer(Reply reply) override;
   void AnswerStream(std::string content_type, std::shared_ptr<ByteSource> source) override;
-  void Wake() override { Resume(); }
-  bool HasVanished() const override;
+  void Wake() override;
+  bool HasVanished() override;
   void OnDone(std::function<void()> done) override;
 
  private:
-  bool has_answer() const { return reply_.has_value(); }
   std::string Header(const char* name) const;
-  Caller FindCaller() const;
   MHD_Result Send();
   ssize_t ReadBody(char* to, size_t max);
+  ssize_t HandToWriter();
   void Suspend();
+  void WatchForHangup();
 
   uv_loop_t* loop_;
   MHD_Connection* connection_;  // null after Detach
   int fd_ = -1;
   const Limits* limits_;
+  WriteQueue* writes_;
   std::function<void()> kick_;
   Request request_;
   size_t body_bytes_ = 0;  // received, including dropped bytes
+  int calls_ = 0;          // of Finish
+  bool is_chunked_ = true;
+  bool is_complete_ = false;
+  bool is_abandoned_ = false;
   bool dispatched_ = false;
   bool suspended_ = false;
   bool stream_ended_ = false;
@@ -74,8 +90,9 @@ class HttpExchange : public Exchange, public std::enable_shared_from_this<HttpEx
   std::string warning_;
   std::optional<Reply> reply_;
   std::shared_ptr<ByteSource> source_;
-  // Tells at once when the client of a stream has gone. libmicrohttpd itself notices it only when
-  // it sends something.
+  std::optional<StreamWriter> writer_;  // of `source_`, once the header is sent
+  // Tells when the client of a long request has gone. libmicrohttpd itself notices it only when it
+  // sends something.
   runtime::Handle<uv_poll_t> hangup_;
   std::vector<std::function<void()>> on_done_;
 };

@@ -13,7 +13,6 @@
 #include "src/base/check.h"
 #include "src/base/status_macros.h"
 #include "src/runtime/loop/clock.h"
-#include "src/runtime/sockaddr.h"
 
 namespace muster::api {
 namespace {
@@ -21,8 +20,6 @@ namespace {
 // Room for dropped connections that libmicrohttpd has not closed yet. At its own limit, it stops
 // accepting.
 constexpr size_t kDroppedMax = 32;
-// Memory of an open connection, for header and buffers.
-constexpr size_t kConnectionBytes = 32 * 1024;
 // How often a server without a free descriptor tries to accept clients again.
 constexpr uint64_t kRouseEveryMs = 1000;
 
@@ -41,21 +38,21 @@ int NoCertificate() { return -1; }
 
 }  // namespace
 
-HttpServer::HttpServer(uv_loop_t* loop, const Limits* limits, Handler handler,
+HttpServer::HttpServer(uv_loop_t* loop, const Limits* limits, LongPlaces* places, Handler handler,
                        std::shared_ptr<const Certificate> certificate)
     : loop_(loop),
       limits_(limits),
       handler_(std::move(handler)),
       certificate_(std::move(certificate)),
-      connections_(limits) {}
+      connections_(limits, places) {}
 
 HttpServer::~HttpServer() { MUSTER_CHECK(daemon_ == nullptr); }
 
 absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Start(
-    uv_loop_t* loop, int listen_fd, const Limits* limits, Handler handler,
+    uv_loop_t* loop, int listen_fd, const Limits* limits, LongPlaces* places, Handler handler,
     std::shared_ptr<const Certificate> certificate) {
   std::unique_ptr<HttpServer> server(
-      new HttpServer(loop, limits, std::move(handler), std::move(certificate)));
+      new HttpServer(loop, limits, places, std::move(handler), std::move(certificate)));
   MUSTER_RETURN_IF_ERROR(server->Begin(listen_fd));
   return server;
 }
@@ -74,7 +71,10 @@ absl::Status HttpServer::Begin(int listen_fd) {
     static_cast<HttpServer*>(self)->HandleConnection(connection, context,
                                                      code == MHD_CONNECTION_NOTIFY_STARTED);
   };
-  const size_t connections_max = limits_->requests_max + limits_->spare_connections + kDroppedMax;
+  const size_t connections_max = limits_->requests_max + limits_->operator_requests +
+                                 limits_->spare_connections + limits_->long_max + kDroppedMax;
+  // For the header and the buffers. libmicrohttpd touches all of it, also for an idle connection.
+  const size_t connection_bytes = 2 * limits_->header_bytes_max;
   const bool tls = certificate_ != nullptr;
   // With MHD_USE_TURBO, a socket can still send when libmicrohttpd gives it up; see
   // Connections::Remove.
@@ -85,7 +85,7 @@ absl::Status HttpServer::Begin(int listen_fd) {
       MHD_OPTION_LISTEN_SOCKET, listen_fd,                                                        //
       MHD_OPTION_CONNECTION_LIMIT, static_cast<unsigned int>(connections_max),                    //
       MHD_OPTION_CONNECTION_TIMEOUT, static_cast<unsigned int>(limits_->idle_timeout.seconds()),  //
-      MHD_OPTION_CONNECTION_MEMORY_LIMIT, kConnectionBytes + 2 * limits_->header_bytes_max,       //
+      MHD_OPTION_CONNECTION_MEMORY_LIMIT, connection_bytes,                                       //
       MHD_OPTION_URI_LOG_CALLBACK, +on_target, this,                                              //
       MHD_OPTION_UNESCAPE_CALLBACK, LeaveEscaped, nullptr,                                        //
       MHD_OPTION_NOTIFY_COMPLETED, +on_completed, this,                                           //
@@ -127,16 +127,18 @@ void HttpServer::Run() {
   MHD_UNSIGNED_LONG_LONG milliseconds = 0;
   bool has_timeout = MHD_get_timeout(daemon_, &milliseconds) == MHD_YES;
   deaf_ = IsDeaf();
-  if (deaf_) {
-    milliseconds = has_timeout ? std::min<uint64_t>(milliseconds, kRouseEveryMs) : kRouseEveryMs;
-    has_timeout = true;
+  const auto run_within = [&](uint64_t limit) {
+    milliseconds =
+        std::exchange(has_timeout, true) ? std::min<uint64_t>(milliseconds, limit) : limit;
+  };
+  if (deaf_) run_within(kRouseEveryMs);
+  if (const TimePoint deadline = connections_.NextDeadline(); !deadline.is_never()) {
+    run_within(std::max<int64_t>((deadline - runtime::MonotonicNow()).millis_ceil(), 1));
   }
   if (std::exchange(kicked_, false) || (has_timeout && milliseconds == 0)) {
     Kick();
   } else if (has_timeout) {
-    const Duration left = connections_.NextDeadline() - runtime::MonotonicNow();
-    timer_.Start(std::min<uint64_t>(milliseconds, std::max<int64_t>(left.millis_ceil(), 1)),
-                 [this] { Run(); });
+    timer_.Start(milliseconds, [this] { Run(); });
   } else {
     timer_.Stop();
   }
@@ -177,10 +179,11 @@ void HttpServer::Kick() {
 }
 
 HttpServer::Holder* HttpServer::NewExchange(MHD_Connection* connection, const char* target) {
-  auto* holder = new Holder(
-      std::make_shared<HttpExchange>(loop_, connection, target, limits_, [this] { Kick(); }));
-  exchanges_.push_back(holder->get());
-  Find(connection)->has_asked = true;
+  Connection* const client = Find(connection);
+  client->has_asked = true;
+  auto* holder = new Holder(std::make_shared<HttpExchange>(
+      loop_, connection, client->peer.caller, target, limits_, &writes_, [this] { Kick(); }));
+  exchanges_.insert(holder->get());
   return holder;
 }
 
@@ -201,18 +204,29 @@ MHD_Result HttpServer::HandleAccess(MHD_Connection* connection, const char* meth
     *size = 0;
     return taken;
   }
-  if (Connection* const client = Find(connection); !client->answering) {
-    const bool is_health_check = exchange.request().target.starts_with("/v1/health/");
-    const size_t limit = connections_.BeginAnswer(client, is_health_check);
-    if (limit > 0) exchange.Refuse(limit);
+  using Stage = Connection::Stage;
+  Connection* const client = Find(connection);
+  const bool is_new = client->stage == Stage::kWaiting || client->stage == Stage::kResting;
+  if (is_new && !client->refusal) {
+    connections_.BeginAnswer(client, exchange.request(), runtime::MonotonicNow());
   }
-  return exchange.Finish(handler_);
+  if (client->stage == Stage::kDropped) return MHD_NO;
+  if (client->stage == Stage::kQueued && !exchange.has_answer() && !closing_) {
+    client->on_turn = [&exchange] { exchange.Resume(); };
+    exchange.Postpone();
+    return MHD_YES;
+  }
+  if (client->refusal) exchange.Refuse(*client->refusal);
+  const MHD_Result result = exchange.Finish(handler_, client->stage == Stage::kLong);
+  client->is_sending = exchange.has_answer();
+  return result;
 }
 
 void HttpServer::HandleCompleted(MHD_Connection* connection, Holder* holder) {
-  connections_.EndAnswer(Find(connection), runtime::MonotonicNow());
+  const bool is_error = holder != nullptr && (*holder)->has_error();
+  connections_.EndAnswer(Find(connection), is_error, runtime::MonotonicNow());
   if (holder == nullptr) return;
-  std::erase(exchanges_, holder->get());
+  exchanges_.erase(holder->get());
   (*holder)->Detach();
   delete holder;
 }
@@ -221,10 +235,7 @@ void HttpServer::HandleConnection(MHD_Connection* connection, void** context, bo
   if (started) {
     const int fd =
         MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
-    const sockaddr* address =
-        MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
-    Connection* const client =
-        connections_.Add(fd, runtime::FromSockaddr(address).WithPort(0), runtime::MonotonicNow());
+    Connection* const client = connections_.Add(fd, FindPeer(connection), runtime::MonotonicNow());
     *context = client;
     if (certificate_ == nullptr) return;
     client->certificate = certificate_;
@@ -257,11 +268,12 @@ void HttpServer::Close(std::function<void()> done) {
 }
 
 void HttpServer::StopDaemon() {
-  for (HttpExchange* exchange : exchanges_) exchange->Resume();
+  for (HttpExchange* exchange : exchanges_) exchange->Abandon();
   poll_.Close(std::move(on_closed_));
   MHD_stop_daemon(daemon_);
   daemon_ = nullptr;
   next_turn_.Close();
+  writes_.Close();
   timer_.Stop();
   close_timer_.Stop();
 }

@@ -5,8 +5,8 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 #include <utility>
-#include <vector>
 
 #include "absl/status/statusor.h"
 #include "src/api/access/certificate.h"
@@ -14,6 +14,8 @@
 #include "src/api/http/connections.h"
 #include "src/api/http/exchange.h"
 #include "src/api/http/http_exchange.h"
+#include "src/api/http/long_places.h"
+#include "src/api/http/stream_writer.h"
 #include "src/runtime/loop/handle.h"
 #include "src/runtime/loop/timer.h"
 
@@ -26,10 +28,10 @@ class HttpServer {
  public:
   using Handler = std::function<void(std::shared_ptr<Exchange>)>;
 
-  // Takes ownership of `listen_fd`. `limits` must outlive the server. With a certificate, it speaks
-  // TLS.
+  // Takes ownership of `listen_fd`. `limits` and `places` must outlive the server. With a
+  // certificate, it speaks TLS.
   static absl::StatusOr<std::unique_ptr<HttpServer>> Start(
-      uv_loop_t* loop, int listen_fd, const Limits* limits, Handler handler,
+      uv_loop_t* loop, int listen_fd, const Limits* limits, LongPlaces* places, Handler handler,
       std::shared_ptr<const Certificate> certificate = nullptr);
   ~HttpServer();  // only after `done` of Close has run
   HttpServer(const HttpServer&) = delete;
@@ -46,11 +48,12 @@ class HttpServer {
   void Close(std::function<void()> done);
 
   size_t connections() const { return connections_.size(); }
+  size_t stream_writes() const { return writes_.writes(); }
 
  private:
   using Holder = std::shared_ptr<HttpExchange>;  // libmicrohttpd has a pointer to it
 
-  HttpServer(uv_loop_t* loop, const Limits* limits, Handler handler,
+  HttpServer(uv_loop_t* loop, const Limits* limits, LongPlaces* places, Handler handler,
              std::shared_ptr<const Certificate> certificate);
   absl::Status Begin(int listen_fd);
   void Run();
@@ -78,7 +81,8 @@ class HttpServer {
   runtime::Handle<uv_idle_t> next_turn_;  // runs after the loop has read its sockets
   runtime::Timer timer_{loop_};           // the next timeout of libmicrohttpd or connections_
   runtime::Timer close_timer_{loop_};     // stops the daemon after limits.close_for
-  std::vector<HttpExchange*> exchanges_;
+  std::set<HttpExchange*> exchanges_;
+  WriteQueue writes_{loop_, limits_};
   Connections connections_;
   bool accepting_ = true;
   bool deaf_ = false;  // clients wait, but libmicrohttpd does not accept them; see IsDeaf

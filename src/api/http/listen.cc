@@ -21,7 +21,8 @@
 namespace muster::api {
 namespace {
 
-constexpr int kBacklog = 128;
+// After a restart, all programs connect at once. A full queue would refuse commands, too.
+constexpr int kBacklog = 4096;
 
 constexpr char kOtherPath[] = "check the path, or choose another path with --socket PATH";
 

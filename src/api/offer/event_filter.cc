@@ -63,6 +63,8 @@ absl::StatusOr<EventFilter> EventFilter::Create(std::vector<std::string> types,
     return absl::InvalidArgumentError(absl::StrCat("name: ", pattern.status().message()));
   }
   filter.name_ = *std::move(pattern);
+  filter.name_prefix_ = name.substr(0, name.find_first_of("*?[{\\"));
+  filter.name_rest_ = name.substr(filter.name_prefix_.size());
   return filter;
 }
 
@@ -78,8 +80,15 @@ bool EventFilter::Matches(const StreamEvent& event) const {
   if (!types_.empty() && std::find(types_.begin(), types_.end(), event.type) == types_.end()) {
     return false;
   }
-  if (!name_ || event.type == "gap" || name_->Matches(event.name)) return true;
-  return !event.service.empty() && name_->Matches(event.service);
+  if (!name_ || event.type == "gap" || MatchesName(event.name)) return true;
+  return !event.service.empty() && MatchesName(event.service);
+}
+
+// The two usual forms need no pattern, which costs more than all else that an event does here.
+bool EventFilter::MatchesName(std::string_view name) const {
+  if (!name.starts_with(name_prefix_)) return false;
+  if (name_rest_.empty()) return name.size() == name_prefix_.size();
+  return name_rest_ == "*" || name_->Matches(name);
 }
 
 bool EventFilter::wants_user_events() const {

@@ -43,10 +43,18 @@ class EventFilter {
   bool wants_user_events() const;
   // Whether it selects events of the history: all others.
   bool wants_history() const;
+  // Empty: all.
+  const std::vector<std::string>& types() const { return types_; }
+  // All names that it selects begin with this text.
+  const std::string& name_prefix() const { return name_prefix_; }
 
  private:
+  bool MatchesName(std::string_view name) const;
+
   std::vector<std::string> types_;
   std::optional<Pattern> name_;  // unset: all
+  std::string name_prefix_;
+  std::string name_rest_;  // of the glob
   std::optional<HostId> member_;
 };
 

@@ -4,8 +4,10 @@
 #include <iterator>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "src/api/offer/event_shapes.h"
 #include "src/base/check.h"
+#include "src/base/strings.h"
 
 namespace muster::api {
 namespace {
@@ -23,9 +25,16 @@ std::string KeyOf(const StreamEvent& event) { return event.name + "\n" + event.k
 
 }  // namespace
 
+std::string ServerSentHead(std::string_view id, std::string_view type) {
+  return absl::StrCat("id: ", ToAbsl(id), "\nevent: ", ToAbsl(type), "\ndata: ");
+}
+
+SharedEvent::SharedEvent(StreamEvent event)
+    : StreamEvent(std::move(event)), head(ServerSentHead(place.ToString(), type)) {}
+
 // ---- EventHub ----
 
-EventHub::~EventHub() { MUSTER_CHECK(readers_.empty()); }
+EventHub::~EventHub() { MUSTER_CHECK(readers_ == 0); }
 
 void EventHub::Publish(TimePoint now, const core::Event& event) {
   for (Watcher* watcher : watchers_) watcher->OnEvent(now, event);
@@ -69,99 +78,122 @@ void EventHub::Place(EventAnswer answer, const HostId& member, std::string name)
 }
 
 void EventHub::Keep(StreamEvent event) {
-  if (readers_.empty()) return;
+  std::vector<EventReader*> takers;
+  index_.Find(event, [&](EventReader* reader) {
+    if (reader->Offer(event)) takers.push_back(reader);
+  });
+  last_ = event.place;
+  if (takers.empty()) return;
   bytes_ += BytesOf(event);
-  if (!event.key.empty()) newest_by_key_[KeyOf(event)] = end();
-  log_.push_back(std::move(event));
-  while (log_.size() > backlog_.events_max || bytes_ > backlog_.bytes_max) {
-    DropFirst();
+  if (!event.key.empty()) {
+    const std::string key = KeyOf(event);
+    if (const uint64_t* older = newest_by_key_.Find(key)) log_[*older - first_].is_replaced = true;
+    newest_by_key_[key] = end();
   }
-  for (EventReader* reader : readers_) reader->Wake();
+  log_.push_back({std::make_shared<const SharedEvent>(std::move(event)), takers.size()});
+  while (log_.size() > backlog_.events_max || bytes_ > backlog_.bytes_max) DropFirst();
+  for (EventReader* reader : takers) reader->Wake();
 }
 
 void EventHub::Add(EventReader* reader) {
-  readers_.push_back(reader);
-  if (readers_.size() > 1) return;
+  index_.Add(reader, reader->options_.filter);
+  if (++readers_ > 1) return;
   backend_->user_events()->Listen([this](const store::JournalEntry& entry) {
     if (entry.is_shown) Keep(ToStreamEvent(entry));
   });
 }
 
 void EventHub::Remove(EventReader* reader) {
-  std::erase(readers_, reader);
-  if (readers_.empty()) backend_->user_events()->Listen(nullptr);
-  ForgetRead();
-}
-
-bool EventHub::IsReplaced(uint64_t position) const {
-  const StreamEvent& event = log_[position - first_];
-  return !event.key.empty() && *newest_by_key_.Find(KeyOf(event)) != position;
+  index_.Remove(reader, reader->options_.filter);
+  if (--readers_ == 0) backend_->user_events()->Listen(nullptr);
 }
 
 void EventHub::DropFirst() {
-  const StreamEvent& event = log_.front();
+  const StreamEvent& event = *log_.front().event;
   bytes_ -= BytesOf(event);
-  if (!event.key.empty() && !IsReplaced(first_)) newest_by_key_.Erase(KeyOf(event));
+  if (!event.key.empty() && !log_.front().is_replaced) newest_by_key_.Erase(KeyOf(event));
   log_.pop_front();
   ++first_;
 }
 
 void EventHub::ForgetRead() {
-  uint64_t slowest = end();
-  for (const EventReader* reader : readers_) slowest = std::min(slowest, reader->next_);
-  while (first_ < slowest) DropFirst();
+  while (!log_.empty() && log_.front().unread == 0) DropFirst();
 }
 
 // ---- EventReader ----
 
 EventReader::EventReader(EventHub* hub, Options options)
-    : hub_(hub),
-      options_(std::move(options)),
-      place_(hub->newest()),
-      on_disk_until_(place_),
-      next_(hub->end()) {
+    : hub_(hub), options_(std::move(options)), place_(hub->newest()), on_disk_until_(place_) {
   if (options_.after) place_ = *options_.after;
   hub_->Add(this);
 }
 
-EventReader::~EventReader() { hub_->Remove(this); }
+EventReader::~EventReader() {
+  ForgetUnread();
+  hub_->Remove(this);
+}
+
+Sequence EventReader::place() const {
+  return is_live() && unread_.empty() ? std::max(place_, hub_->last_) : place_;
+}
+
+bool EventReader::Offer(const StreamEvent& event) {
+  const bool has_it = !unread_.empty() && unread_.back() == hub_->end();
+  if (has_it || is_behind() || !options_.filter.Matches(event)) return false;
+  place_ = place();  // if it has to go on from disk, then from here
+  unread_.push_back(hub_->end());
+  return true;
+}
+
+void EventReader::ForgetUnread() {
+  for (const uint64_t position : unread_) {
+    if (position >= hub_->first_) --hub_->log_[position - hub_->first_].unread;
+  }
+  unread_.clear();
+  hub_->ForgetRead();
+}
 
 std::optional<StreamEvent> EventReader::Next() {
+  const std::shared_ptr<const StreamEvent> event = NextShared();
+  return event == nullptr ? std::nullopt : std::optional(*event);
+}
+
+std::shared_ptr<const SharedEvent> EventReader::NextShared() {
   waits_ = false;
-  std::optional<StreamEvent> event = TakeOld();
-  const bool is_live = from_disk_.empty() && place_ >= on_disk_until_;
-  if (!event && is_live) event = TakeNew();
-  hub_->ForgetRead();
-  waits_ = !event;
+  std::shared_ptr<const SharedEvent> event = TakeOld();
+  if (event == nullptr && is_live()) event = TakeNew();
+  waits_ = event == nullptr;
   return event;
 }
 
-std::optional<StreamEvent> EventReader::TakeOld() {
+std::shared_ptr<const SharedEvent> EventReader::TakeOld() {
   while (!from_disk_.empty()) {
     StreamEvent event = std::move(from_disk_.front());
     from_disk_.pop_front();
     place_ = event.place;
     const bool is_wanted = event.time_us >= options_.since_us && options_.filter.Matches(event);
-    if (event.type == "reset" || is_wanted) return event;
+    if (event.type == "reset" || is_wanted) return std::make_shared<SharedEvent>(std::move(event));
   }
   if (place_ < on_disk_until_ && !std::exchange(is_reading_disk_, true)) ReadJournal();
-  return std::nullopt;
+  return nullptr;
 }
 
-std::optional<StreamEvent> EventReader::TakeNew() {
-  if (next_ < hub_->first_) {  // too slow
-    next_ = hub_->end();
+std::shared_ptr<const SharedEvent> EventReader::TakeNew() {
+  if (is_behind()) {
+    ForgetUnread();
     on_disk_until_ = hub_->newest();
     return TakeOld();
   }
-  while (next_ < hub_->end()) {
-    const StreamEvent& event = hub_->log_[next_ - hub_->first_];
-    const bool is_replaced = hub_->IsReplaced(next_);
-    ++next_;
-    place_ = event.place;
-    if (!is_replaced && options_.filter.Matches(event)) return event;
+  std::shared_ptr<const SharedEvent> event;
+  while (event == nullptr && !unread_.empty()) {
+    EventHub::Kept& kept = hub_->log_[unread_.front() - hub_->first_];
+    unread_.pop_front();
+    --kept.unread;
+    place_ = kept.event->place;
+    if (!kept.is_replaced) event = kept.event;
   }
-  return std::nullopt;
+  hub_->ForgetRead();
+  return event;
 }
 
 void EventReader::ReadJournal() {

@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -14,6 +15,7 @@
 #include "src/api/offer/event_filter.h"
 #include "src/api/offer/lookup.h"
 #include "src/api/offer/parts.h"
+#include "src/api/offer/reader_index.h"
 #include "src/api/schema/schema.h"
 #include "src/base/lookup_map.h"
 #include "src/base/user_event.h"
@@ -23,11 +25,21 @@ namespace muster::api {
 
 class EventReader;
 
+// What stands before the data of a Server-Sent Event.
+std::string ServerSentHead(std::string_view id, std::string_view type);
+
+// An event with all its texts. They are made once, for all readers.
+struct SharedEvent : StreamEvent {
+  explicit SharedEvent(StreamEvent event);
+  std::string head;  // see ServerSentHead
+};
+
 // The events of this agent. They go one way: from the core and the agent's parts into the hub, and
 // from there to the history and to any number of readers. User events come from the journal.
 //
-// Each reader reads at its own pace, and a slow reader never delays the others. An event is deleted
-// here when all have read it, or when there are too many.
+// Each reader reads at its own pace, and a slow reader never delays the others. An event reaches
+// only the readers that want it. It is deleted here when they have read it, or when there are too
+// many.
 class EventHub {
  public:
   // How far a reader may fall behind. A slower one continues from disk.
@@ -73,16 +85,21 @@ class EventHub {
 
  private:
   friend class EventReader;
+  struct Kept {
+    std::shared_ptr<const SharedEvent> event;
+    size_t unread = 0;         // by so many readers
+    bool is_replaced = false;  // by a later event with its name and key
+  };
+
   // Gives the event its place when all earlier events are published. `name`: that of the member,
   // if the answer does not have it.
   void Place(EventAnswer answer, const HostId& member = {}, std::string name = "");
-  // Does nothing if there are no readers.
+  // Does nothing if no reader wants the event.
   void Keep(StreamEvent event);
   void Add(EventReader* reader);
   void Remove(EventReader* reader);
   Sequence newest() const { return backend_->user_events()->newest(); }
   uint64_t end() const { return first_ + log_.size(); }
-  bool IsReplaced(uint64_t position) const;
   void DropFirst();
   void ForgetRead();
 
@@ -91,9 +108,11 @@ class EventHub {
   Backlog backlog_;
   bool is_closed_ = false;
   std::vector<Watcher*> watchers_;
-  std::vector<EventReader*> readers_;  // owned by their users
-  std::deque<StreamEvent> log_;
-  uint64_t first_ = 0;  // position of log_.front() in the sequence of all published events
+  size_t readers_ = 0;
+  ReaderIndex index_;  // the readers are owned by their users
+  Sequence last_;      // of the last event that was offered to the readers
+  std::deque<Kept> log_;
+  uint64_t first_ = 0;  // position of log_.front() in the sequence of all kept events
   size_t bytes_ = 0;
   LookupMap<std::string, uint64_t> newest_by_key_;  // positions; by name and key
 };
@@ -119,13 +138,21 @@ class EventReader {
 
   // Nothing: there is no event now.
   std::optional<StreamEvent> Next();
+  // The same without a copy. Null: there is no event now.
+  std::shared_ptr<const SharedEvent> NextShared();
   // All events up to here were read, or are not wanted.
-  const Sequence& place() const { return place_; }
+  Sequence place() const;
 
  private:
   friend class EventHub;
-  std::optional<StreamEvent> TakeOld();
-  std::optional<StreamEvent> TakeNew();
+  // The hub is about to keep this event at its end. False: this reader will not take it from there.
+  bool Offer(const StreamEvent& event);
+  bool is_live() const { return from_disk_.empty() && place_ >= on_disk_until_; }
+  // The hub has dropped an event that this reader wants.
+  bool is_behind() const { return !unread_.empty() && unread_.front() < hub_->first_; }
+  void ForgetUnread();
+  std::shared_ptr<const SharedEvent> TakeOld();
+  std::shared_ptr<const SharedEvent> TakeNew();
   // A page from disk has user events from the journal, and all others from the history.
   void ReadJournal();
   void ReadHistory(std::vector<StreamEvent> user_events);
@@ -138,7 +165,7 @@ class EventReader {
   Sequence on_disk_until_;  // above place_: there is more to read from disk
   std::deque<StreamEvent> from_disk_;
   bool is_reading_disk_ = false;
-  uint64_t next_;  // position in the hub, for the time after from_disk_
+  std::deque<uint64_t> unread_;  // positions in the hub, for the time after from_disk_
   bool waits_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // for callbacks
 };

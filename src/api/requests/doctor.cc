@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "src/api/access/certificate.h"
+#include "src/api/http/api_limits.h"
 #include "src/api/offer/parts.h"
 #include "src/api/offer/standing.h"
 #include "src/api/requests/routes.h"
@@ -150,7 +151,8 @@ CheckAnswer CheckDescriptors(const Patient& subject) {
   const uint64_t open = subject.checkup.descriptors, max = subject.checkup.descriptors_max;
   const std::string text = absl::StrCat(open, " of ", max, " file descriptors are in use");
   if (open + kDescriptorsSpare <= max) return Ok(text);
-  return Wrong(text, "raise the limit to 1024 or more: LimitNOFILE= in the service, or ulimit -n");
+  return Wrong(text, absl::StrCat("raise the limit to ", kDescriptorsWanted,
+                                  " or more: LimitNOFILE= in the service, or ulimit -n"));
 }
 
 CheckAnswer CheckDisk(const Patient& subject) {

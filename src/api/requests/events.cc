@@ -145,11 +145,6 @@ Outcome OpenStream(Context& context, Call& call, EventReader::Options reader) {
         ResetText(backend, "", "the last id comes from another agent or data folder"));
   }
   MUSTER_ASSIGN_OR_RETURN(const Beginning beginning, FindBeginning(context, call, reader.after));
-  if (context.streams.size() >= context.limits.streams_max) {
-    return MakeError("busy",
-                     absl::StrCat(context.limits.streams_max, " event streams are open already"),
-                     "close one of them");
-  }
   // The stream keeps the events that arrive while `hello` is written, one member at a time.
   const auto stream =
       std::make_shared<Stream>(KindFor(call.request().accept), &context.streams, call.exchange());

@@ -137,11 +137,6 @@ Outcome PutService(Context& context, Call& call) {
                      absl::StrCat("this host has no service ", order.name, ":", order.port),
                      "register it without update=1");
   }
-  if (holds && context.holds.size() >= context.limits.holds_max) {
-    return MakeError("busy",
-                     absl::StrCat(context.limits.holds_max, " connections hold services already"),
-                     "close one of them, or register the service without hold=1");
-  }
   const ServiceDirectory::Holder holder = holds ? ++context.last_holder : 0;
   MUSTER_RETURN_IF_ERROR(directory.Put(order, holder));
   if (holds) return Hold(context, call, order, holder, wants_notices);

@@ -2,79 +2,148 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <string>
 #include <vector>
+
+#include "src/api/http/api_limits.h"
+#include "src/api/http/long_places.h"
 
 namespace muster::api {
 namespace {
 
-constexpr Address kNobody;  // unix sockets have no source
-
 class ConnectionsTest : public testing::Test {
  protected:
+  using Stage = Connection::Stage;
+  static constexpr Peer kUser = {Caller::kOtherUser};
+
   ConnectionsTest() {
     limits_.requests_max = 3;
     limits_.source_requests_max = 2;
-    limits_.spare_connections = 1;
+    limits_.operator_requests = 1;
+    limits_.spare_connections = 4;
+    limits_.long_max = 12;
   }
-  // Each connection comes one second after the last. Descriptor -1 is never open.
-  Connection* Add(const Address& source = kNobody) {
-    now_ += Duration::Seconds(1);
-    return connections_.Add(-1, source, now_);
+  // Each connection comes a millisecond after the last. Descriptor -1 is never open.
+  Connection* Add(const Peer& peer = kUser) {
+    now_ += Duration::Millis(1);
+    return connections_.Add(-1, peer, now_);
   }
-  static Address Source(uint32_t number) { return Address::V4(0x0a000000 + number, 0); }
+  Connection* Ask(Connection* connection, const std::string& target = "/v1/members") {
+    Request request;
+    request.method = "GET";
+    request.target = target;
+    connections_.BeginAnswer(connection, request, now_);
+    return connection;
+  }
+  Connection* Follow(Caller caller) { return Ask(Add({caller}), "/v1/events"); }
+  static Peer Source(uint32_t number) {
+    return {Caller::kRemote, Address::V4(0x0a000000 + number, 0)};
+  }
+  static Peer Owner(pid_t process) { return {Caller::kOwner, Address(), process}; }
+  static bool IsRefused(const Connection* connection, const std::string& text) {
+    return connection->refusal && connection->refusal->status == 429 &&
+           std::string(connection->refusal->body).find(text) != std::string::npos;
+  }
 
   Limits limits_;
-  Connections connections_{&limits_};
+  LongPlaces places_{&limits_};
+  Connections connections_{&limits_, &places_};
   TimePoint now_ = TimePoint::FromMicros(1);
 };
 
 TEST_F(ConnectionsTest, ANewConnectionReplacesTheOneThatWaitsLongest) {
-  std::vector<Connection*> all;
-  for (int i = 0; i < 4; ++i) all.push_back(Add());
-  connections_.BeginAnswer(all[0], false);
-  for (const Connection* connection : all) EXPECT_FALSE(connection->dropped);
-  all.push_back(Add());
-  EXPECT_FALSE(all[0]->dropped) << "it is being answered";
-  EXPECT_TRUE(all[1]->dropped);
+  std::vector<Connection*> all(7);
+  for (Connection*& each : all) each = Add();
+  Ask(all[0]);
+  for (const Connection* connection : all) EXPECT_NE(connection->stage, Stage::kDropped);
   Add();
-  EXPECT_TRUE(all[2]->dropped);
-  EXPECT_FALSE(all[3]->dropped);
-  EXPECT_EQ(connections_.size(), 6u) << "libmicrohttpd has closed none of them";
+  EXPECT_EQ(all[0]->stage, Stage::kShort);
+  EXPECT_EQ(all[1]->stage, Stage::kDropped);
+  Add();
+  EXPECT_EQ(all[2]->stage, Stage::kDropped);
+  EXPECT_EQ(all[3]->stage, Stage::kWaiting);
+  EXPECT_EQ(connections_.size(), 9u) << "libmicrohttpd has closed none of them";
   connections_.Remove(all[1]);
-  EXPECT_EQ(connections_.size(), 5u);
+  EXPECT_EQ(connections_.size(), 8u);
 }
 
 TEST_F(ConnectionsTest, ASourceReplacesOnlyItsOwn) {
   const Connection* other = Add(Source(1));
   const Connection* first = Add(Source(2));
-  const Connection* second = Add(Source(2));
+  for (int i = 0; i < 5; ++i) Add(Source(2));
+  EXPECT_EQ(first->stage, Stage::kWaiting);
   Add(Source(2));
-  EXPECT_FALSE(first->dropped);
-  Add(Source(2));
-  EXPECT_FALSE(other->dropped) << "it waits longer";
-  EXPECT_TRUE(first->dropped);
-  EXPECT_FALSE(second->dropped);
+  EXPECT_EQ(other->stage, Stage::kWaiting) << "it waits longer";
+  EXPECT_EQ(first->stage, Stage::kDropped);
 }
 
 TEST_F(ConnectionsTest, ASourceWithoutWaitingConnectionsReplacesOthers) {
-  for (int i = 0; i < 3; ++i) connections_.BeginAnswer(Add(Source(2)), true);
+  for (int i = 0; i < 6; ++i) Ask(Add(Source(2)), "/v1/health/live");
   const Connection* waiting = Add(Source(1));
-  EXPECT_FALSE(waiting->dropped);
   Add(Source(2));
-  EXPECT_TRUE(waiting->dropped);
+  EXPECT_EQ(waiting->stage, Stage::kDropped);
 }
 
-TEST_F(ConnectionsTest, EachSourceAndAllTogetherHaveALimitOfRequests) {
-  EXPECT_EQ(connections_.BeginAnswer(Add(Source(1)), false), 0u);
-  EXPECT_EQ(connections_.BeginAnswer(Add(Source(1)), false), 0u);
-  Connection* const third = Add(Source(1));
-  EXPECT_EQ(connections_.BeginAnswer(third, false), limits_.source_requests_max);
-  connections_.EndAnswer(third, now_);
-  EXPECT_EQ(connections_.BeginAnswer(third, true), 0u) << "a health check";
-  connections_.EndAnswer(third, now_);
-  EXPECT_EQ(connections_.BeginAnswer(Add(), false), 0u);
-  EXPECT_EQ(connections_.BeginAnswer(Add(), false), limits_.requests_max);
-  EXPECT_EQ(connections_.BeginAnswer(Add(Source(2)), true), 0u);
+TEST_F(ConnectionsTest, RequestsBeyondTheLimitsWaitForTheirTurn) {
+  Connection* const first = Ask(Add(Source(1)));
+  Ask(Add(Source(1)));
+  const Connection* const third = Ask(Add(Source(1)));
+  EXPECT_EQ(third->stage, Stage::kQueued);
+  Connection* const other = Ask(Add(Source(2)));
+  Connection* const last = Ask(Add(Source(2)));
+  EXPECT_EQ(last->stage, Stage::kQueued);
+  EXPECT_TRUE(IsRefused(Ask(Add(Source(3))), "3 requests are")) << "the queue is full";
+  EXPECT_EQ(Ask(Add(Source(1)), "/metrics")->stage, Stage::kShort);
+  int turns = 0;
+  last->on_turn = [&turns] { ++turns; };
+  connections_.EndAnswer(other, false, now_);
+  connections_.EndAnswer(first, false, now_);
+  EXPECT_EQ(last->stage, Stage::kShort);
+  EXPECT_EQ(turns, 1);
+  connections_.DropLate(now_ + limits_.queue_for);
+  EXPECT_TRUE(IsRefused(third, "2 requests from this address"));
+}
+
+TEST_F(ConnectionsTest, ACommandPassesProgramsThatDoNotReadTheirAnswers) {
+  limits_.requests_max = 4;
+  std::vector<Connection*> slow(4);
+  for (Connection*& each : slow) (each = Ask(Add(Owner(1))))->is_sending = true;
+  const Connection* const program = Ask(Add(Owner(1)));
+  EXPECT_EQ(program->stage, Stage::kQueued);
+  EXPECT_EQ(Ask(Add(Owner(2)))->stage, Stage::kShort);
+  const Connection* const command = Ask(Add(Owner(3)));
+  connections_.DropLate(now_ + limits_.queue_for);
+  EXPECT_TRUE(IsRefused(program, "4 requests"));
+  EXPECT_EQ(command->stage, Stage::kShort);
+  EXPECT_EQ(slow[0]->stage, Stage::kDropped);
+  EXPECT_EQ(slow[1]->stage, Stage::kShort);
+}
+
+TEST_F(ConnectionsTest, TheLastLongPlacesAreForTheOperator) {
+  for (int i = 0; i < 10; ++i) EXPECT_EQ(Follow(Caller::kLoopback)->stage, Stage::kLong);
+  for (const Caller caller : {Caller::kLoopback, Caller::kRemote, Caller::kReader}) {
+    EXPECT_TRUE(IsRefused(Follow(caller), "the limit is 10 for this client, and 12 for"));
+  }
+  EXPECT_EQ(Follow(Caller::kOtherUser)->stage, Stage::kLong);
+  EXPECT_TRUE(IsRefused(Follow(Caller::kOtherUser), "the limit is 11"));
+  EXPECT_EQ(Follow(Caller::kOwner)->stage, Stage::kLong);
+  EXPECT_TRUE(IsRefused(Follow(Caller::kOwner), "the limit is 12"));
+  EXPECT_EQ(Ask(Add())->stage, Stage::kShort);
+}
+
+TEST_F(ConnectionsTest, AReaderKeepsItsPlaceBetweenTwoWaits) {
+  limits_.long_max = 1;
+  const std::string wait = "/v1/members?wait=1s&index=1";
+  Connection* const reader = Ask(Add(), wait);
+  connections_.EndAnswer(reader, false, now_);
+  EXPECT_TRUE(Ask(Add(), wait)->refusal);
+  EXPECT_EQ(Ask(reader, wait)->stage, Stage::kLong);
+  connections_.EndAnswer(reader, true, now_);
+  EXPECT_EQ(places_.taken(), 0u) << "a client without rights keeps nothing";
+  connections_.EndAnswer(Ask(reader, wait), false, now_);
+  connections_.DropLate(now_ + limits_.request_for);
+  EXPECT_EQ(places_.taken(), 0u);
 }
 
 TEST_F(ConnectionsTest, ARequestHasATimeLimitAnAnswerHasNone) {
@@ -82,17 +151,49 @@ TEST_F(ConnectionsTest, ARequestHasATimeLimitAnAnswerHasNone) {
   Connection* const first = Add();
   const Connection* const second = Add();
   EXPECT_EQ(connections_.NextDeadline(), first->since + limits_.request_for);
-  connections_.BeginAnswer(first, false);
+  Ask(first);
   EXPECT_EQ(connections_.NextDeadline(), second->since + limits_.request_for);
   connections_.DropLate(connections_.NextDeadline() - Duration::Micros(1));
-  EXPECT_FALSE(second->dropped);
+  EXPECT_EQ(second->stage, Stage::kWaiting);
   connections_.DropLate(connections_.NextDeadline());
-  EXPECT_TRUE(second->dropped);
-  EXPECT_FALSE(first->dropped);
+  EXPECT_EQ(second->stage, Stage::kDropped);
+  EXPECT_EQ(first->stage, Stage::kShort);
   EXPECT_TRUE(connections_.NextDeadline().is_never());
   now_ += Duration::Seconds(100);
-  connections_.EndAnswer(first, now_);
+  connections_.EndAnswer(first, false, now_);
   EXPECT_EQ(connections_.NextDeadline(), now_ + limits_.request_for);
+}
+
+TEST(LongRequests, AreThoseWhoseClientDecidesTheirEnd) {
+  const auto is_long = [](const char* method, const char* target, const char* body = "") {
+    Request request;
+    request.method = method;
+    request.target = target;
+    request.body = body;
+    return IsLong(request);
+  };
+  EXPECT_TRUE(is_long("GET", "/v1/%65vents/?type=user"));
+  EXPECT_TRUE(is_long("HEAD", "/v1/status?index=1&wait=1s"));
+  EXPECT_TRUE(is_long("PUT", "/v1/services/web:80?hold"));
+  EXPECT_TRUE(is_long("POST", "/v1/user-events", R"({"name":"a","wait":"all"})"));
+  EXPECT_FALSE(is_long("POST", "/v1/user-events", R"({"name":"a"})"));
+  EXPECT_FALSE(is_long("PUT", "/v1/services/web:80?hold=0"));
+  EXPECT_FALSE(is_long("GET", "/v1/members?name=wait"));
+  EXPECT_FALSE(is_long("GET", "/%zz"));
+}
+
+TEST(DescriptorBudget, TheAgentKeepsItsShareOfAnyLimit) {
+  for (size_t descriptors = 128; descriptors <= kDescriptorsWanted; descriptors += 64) {
+    const Limits fit = FitToDescriptors({}, descriptors, 3);
+    const size_t used =
+        fit.long_max + 3 * (fit.requests_max + fit.operator_requests + fit.spare_connections);
+    EXPECT_LE(used + std::min<size_t>(512, descriptors / 2), descriptors) << descriptors;
+    EXPECT_GT(fit.source_requests_max * fit.operator_requests * fit.long_max, 0u) << descriptors;
+    EXPECT_EQ(fit.scarce_descriptors, fit.long_max < Limits().long_max ? descriptors : 0);
+  }
+  EXPECT_EQ(FitToDescriptors({}, kDescriptorsWanted, 3).spare_connections, 1024u);
+  EXPECT_EQ(FitToDescriptors({}, 4096, 3).long_max, 1200u);
+  EXPECT_EQ(FitToDescriptors({}, 1024, 2).long_max, 326u);
 }
 
 }  // namespace

@@ -99,6 +99,40 @@ TEST_F(Hub, FiltersByTypeAndName) {
   EXPECT_EQ(All(*web), "3-3 3-4") << "a gap can concern every name";
 }
 
+TEST_F(Hub, AReaderHasNoShareInEventsThatItDoesNotWant) {
+  const auto failures = Read({"member.failed"});
+  const auto caches = Read({"user"}, "cache.*");
+  EXPECT_EQ(All(*failures) + All(*caches), "");
+  for (size_t i = 0; i < 3 * kEventsMax; ++i) User("cache");
+  EXPECT_EQ(wakes_, 0);
+  EXPECT_EQ(hub_.kept_events(), 0u);
+  EXPECT_EQ(failures->place(), (Sequence{3, 24})) << "a cursor may pass them";
+  Fail();
+  EXPECT_EQ(failures->place(), (Sequence{3, 24}));
+  EXPECT_EQ(All(*failures), "3-25");
+  EXPECT_EQ(backend_.events.reads, 0) << "it has not fallen behind";
+}
+
+TEST_F(Hub, EachKindOfPatternFindsItsEventsOnce) {
+  std::vector<std::unique_ptr<EventReader>> readers;
+  for (const char* name : {"", "*", "a*", "a.b", "a.?", "a.[bc]", "a\\.b", "*.b"}) {
+    readers.push_back(Read({"user", "user"}, name));
+  }
+  const auto others = {Read({}, "a"), Read({}, "a.bc"), Read({}, "b*")};
+  User("a.b");
+  for (const auto& reader : readers) EXPECT_EQ(All(*reader), "3-1");
+  for (const auto& reader : others) EXPECT_EQ(All(*reader), "");
+}
+
+TEST_F(Hub, AllReadersShareOneText) {
+  const auto first = Read();
+  const auto second = Read({"user"});
+  User();
+  const auto event = first->NextShared();
+  ASSERT_NE(event, nullptr);
+  EXPECT_EQ(second->NextShared(), event);
+}
+
 TEST_F(Hub, WrongFiltersAreNamed) {
   EXPECT_NE(EventFilter::Create({"member.died"}, "").status().ToString().find("'member.died'"),
             std::string::npos);

@@ -291,7 +291,7 @@ class FakeExchange : public Exchange {
     source = std::move(stream);
   }
   void Wake() override { ++wakes; }
-  bool HasVanished() const override { return vanished; }
+  bool HasVanished() override { return vanished; }
   void OnDone(std::function<void()> done) override { on_done.push_back(std::move(done)); }
 
   // The client has read the answer.

@@ -13,6 +13,7 @@
 #include "src/api/client/client.h"
 #include "src/api/http/http_server.h"
 #include "src/api/http/listen.h"
+#include "src/api/http/long_places.h"
 #include "tests/unit/api/client_loop.h"
 #include "tests/unit/api/fakes.h"
 
@@ -39,7 +40,7 @@ class Http : public testing::Test {
     harness_.emplace(limits_);
     harness_->backend.AddMember("n2");
     auto server = HttpServer::Start(
-        loop_.get(), fd, &limits_,
+        loop_.get(), fd, &limits_, &places_,
         [this](std::shared_ptr<Exchange> exchange) {
           harness_->service.HandleRequest(std::move(exchange));
           harness_->Settle();
@@ -129,6 +130,7 @@ class Http : public testing::Test {
   ShortFolder folder_;
   TestLoop loop_;
   Limits limits_;
+  LongPlaces places_{&limits_};
   std::optional<ServiceHarness> harness_;
   std::optional<UnixListener> listener_;
   std::unique_ptr<HttpServer> server_;

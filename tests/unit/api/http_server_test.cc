@@ -115,20 +115,93 @@ TEST_F(Http, HeadersThatNeverEndAreCutOff) {
   EXPECT_FALSE(raw.starts_with("HTTP/1.1 200")) << raw.substr(0, 200);
 }
 
-TEST_F(Http, RequestsHaveALimitButHealthChecksHaveNone) {
+TEST_F(Http, LongConnectionsHaveTheirOwnLimit) {
   Limits limits;
-  limits.requests_max = 2;
+  limits.requests_max = 1;
+  limits.operator_requests = 0;
+  limits.long_max = 2;
   Begin(limits);
-  auto first = OpenStream();
-  const auto second = OpenStream();
-  const std::string refused = Raw("GET /v1/members HTTP/1.1\r\nHost: x\r\n\r\n");
-  EXPECT_TRUE(refused.starts_with("HTTP/1.1 429 ")) << refused;
-  EXPECT_NE(refused.find("\"busy\""), std::string::npos);
-  EXPECT_EQ(Call("GET", "/v1/health/live").status, 200);
-  EXPECT_EQ(Call("GET", "/v1/health/ready").status, 200);
-  first->Hangup();
-  EXPECT_TRUE(loop_.RunUntil([&] { return server_->connections() == 1; }));
+  const auto stream = OpenStream();
+  const auto program = HoldService();
+  for (const char* target : {"/v1/events", "/v1/members?wait=1s&index=99"}) {
+    const Response refused = Call("GET", target);
+    EXPECT_EQ(refused.status, 429);
+    EXPECT_NE(refused.body.find("the limit is 2"), std::string::npos) << refused.body;
+  }
+  EXPECT_EQ(Call("PUT", "/v1/services/db:1?hold=1").status, 429);
+  EXPECT_EQ(harness_->backend.directory.services.size(), 1u);
   EXPECT_EQ(Call("GET", "/v1/members").status, 200);
+  stream->Hangup();
+  EXPECT_TRUE(loop_.RunUntil([&] { return places_.taken() == 1; }));
+  OpenStream();
+}
+
+TEST_F(Http, AShortRequestWaitsForItsTurn) {
+  Limits limits;
+  limits.requests_max = 1;
+  limits.operator_requests = 0;
+  limits.queue_for = Duration::Seconds(600);
+  Begin(limits);
+  FakePresence presence;
+  harness_->backend.set_presence(&presence);
+  const auto first = Connect(), second = Connect(), third = Connect();
+  for (RawClient* client : {first.get(), second.get(), third.get()}) {
+    client->Send("GET /v1/presence HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
+    for (const char* path : {"/metrics", "/v1/health/live"})
+      EXPECT_EQ(Call("GET", path).status, 200);
+  }
+  ASSERT_EQ(presence.lists.size(), 1u);
+  presence.AnswerList();
+  harness_->Settle();
+  ASSERT_TRUE(loop_.RunUntil([&] { return presence.lists.size() == 1; }));
+  End();
+  EXPECT_TRUE(third->ReadAll().starts_with("HTTP/1.1 503 "));
+  presence.FailList(absl::UnavailableError("connection lost"));
+}
+
+TEST_F(Http, TheQueueEndsWithARefusal) {
+  Limits limits;
+  limits.requests_max = limits.operator_requests = 0;
+  limits.queue_for = Duration::Millis(1);
+  Begin(limits);
+  EXPECT_EQ(Call("GET", "/v1/members").status, 429);
+}
+
+TEST_F(Http, EventsOfOneTurnTakeOneWriteForEachFollower) {
+  Begin();
+  const auto first = OpenStream(), second = OpenStream();
+  const size_t before = server_->stream_writes();
+  for (int i = 0; i < 5; ++i) EmitAgreement();
+  loop_.RunClient([&] {
+    for (RawClient* client : {first.get(), second.get()}) {
+      EXPECT_NE(client->ReadUntil("id: 3-5\n").find("id: 3-5\n"), std::string::npos);
+    }
+  });
+  EXPECT_EQ(server_->stream_writes() - before, 2u);
+}
+
+TEST_F(Http, AStreamOfAnOldClientHasNoChunks) {
+  Begin();
+  const auto client = Connect();
+  client->Send("GET /v1/events HTTP/1.0\r\n\r\n");
+  loop_.RunClient([&] { client->ReadUntil("}\n\n"); });
+  EmitAgreement();
+  loop_.RunClient([&] { client->ReadUntil("agreeing"); });
+  End();
+  const std::string text = client->ReadAll();
+  EXPECT_NE(text.find("\r\n\r\nid: 3-0\n"), std::string::npos) << text;
+  EXPECT_NE(text.find("}\n\nid: 3-1\n"), std::string::npos) << text;
+  EXPECT_TRUE(text.ends_with("}\n\n")) << text;
+}
+
+TEST_F(Http, AStreamThatNobodyReadsIsClosed) {
+  Limits limits;
+  limits.idle_timeout = Duration::Seconds(1);
+  Begin(limits);
+  const auto stuck = OpenStream();
+  for (int i = 0; i < 20; ++i) harness_->backend.events.Arrive("big", std::string(60'000, 'x'), "");
+  EXPECT_TRUE(loop_.RunUntil([&] { return server_->connections() == 0; }));
+  EXPECT_EQ(places_.taken(), 0u);
 }
 
 TEST_F(Http, JunkIsRefusedAndHarmsNobody) {
@@ -197,17 +270,23 @@ TEST_F(Http, CloseReleasesNoService) {
   EXPECT_TRUE(program->ReadAll().ends_with("0\r\n\r\n"));
 }
 
-TEST_F(Http, AVanishedWaiterIsForgotten) {
-  Limits limits;
-  limits.waiters_max = 1;
-  Begin(limits);
-  auto client = std::make_unique<RawClient>(folder_.socket());
-  client->Send("GET /v1/members?wait=500s&index=99 HTTP/1.1\r\nHost: x\r\n\r\n");
-  ASSERT_TRUE(loop_.RunUntil([&] { return SomebodyWaits(); }));
-  EXPECT_EQ(Call("GET", "/v1/members?wait=1s&index=99").status, 429);
-  client->Hangup();
-  harness_->Advance(limits_.heartbeat);
-  EXPECT_TRUE(harness_->service.NextDeadline().is_never());
+TEST_F(Http, AVanishedWaiterGivesItsPlaceBack) {
+  for (const bool tcp : {false, true}) {
+    tcp ? BeginTcp() : Begin();
+    const auto client = Connect();
+    client->Send("GET /v1/members?wait=500s&index=99 HTTP/1.1\r\nHost: localhost\r\n\r\n");
+    ASSERT_TRUE(loop_.RunUntil([&] { return SomebodyWaits(); }));
+    EXPECT_EQ(places_.taken(), 1u);
+    client->Hangup();
+    // Over TCP, that looks like a client that only sends no more.
+    EXPECT_TRUE(loop_.RunUntil([&] {
+      if (tcp) harness_->Advance(limits_.heartbeat);
+      return server_->connections() == 0;
+    }));
+    EXPECT_EQ(places_.taken(), 0u);
+    EXPECT_EQ(harness_->service.context().waiters.size(), 0u);
+    End();
+  }
 }
 
 TEST_F(Http, ASlowStreamIsCutOffAndDelaysNobody) {

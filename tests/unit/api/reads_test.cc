@@ -178,21 +178,20 @@ TEST_F(Reads, WaitAndIndexGoTogether) {
   }
 }
 
-TEST(ReadLimits, WaitersBeyondTheLimitAreToldAtOnce) {
-  Limits limits;
-  limits.waiters_max = 2;
-  ServiceHarness harness(limits);
+TEST(ReadLimits, AWaiterIsForgottenWithItsClient) {
+  ServiceHarness harness;
   const std::string target = "/v1/members?wait=30s&index=1000";
-  const auto first = harness.Get(target);
-  const auto second = harness.Get(target);
-  EXPECT_FALSE(second->answered());
-  const auto third = harness.Get(target);
-  EXPECT_EQ(third->status(), 429);
-  EXPECT_EQ(third->code(), "busy");
-  first->vanished = true;
-  harness.Advance(limits.heartbeat);
-  EXPECT_FALSE(harness.Get(target)->answered()) << "the vanished one has made room";
-  harness.service.Stop();
+  const auto closed = harness.Get(target);
+  const auto vanished = harness.Get(target);
+  const Waiters& waiters = harness.service.context().waiters;
+  EXPECT_EQ(waiters.size(), 2u);
+  closed->Deliver();
+  EXPECT_EQ(waiters.size(), 1u);
+  vanished->vanished = true;
+  harness.Advance(Limits().heartbeat);
+  EXPECT_EQ(waiters.size(), 0u);
+  vanished->Deliver();
+  EXPECT_FALSE(closed->answered() || vanished->answered());
 }
 
 TEST_F(Reads, HealthTellsWhyItIsNotReady) {

@@ -144,20 +144,6 @@ TEST_F(Register, AServerThatStopsReleasesNothing) {
   EXPECT_EQ(Find("api")->status, ServiceStatus::kUp);
 }
 
-TEST_F(Register, HoldersHaveTheirOwnLimit) {
-  for (size_t i = 0; i < Limits().holds_max; ++i) {
-    EXPECT_TRUE(Hold("api:" + std::to_string(i + 1))->answered());
-  }
-  const auto refused = Hold("api:9000");
-  EXPECT_EQ(refused->status(), 429);
-  EXPECT_EQ(refused->message(), "64 connections hold services already");
-  EXPECT_EQ(Put("api:9000")->status(), 200);
-  const auto stream = Get("/v1/events");
-  EXPECT_EQ(stream->content_type, "text/event-stream") << "event streams have another limit";
-  streams[0]->source.reset();
-  EXPECT_EQ(Hold("api:9000")->status(), 0) << "there is room again";
-}
-
 TEST_F(Register, AProgramIsRemoved) {
   Put("api:9000");
   const auto call = Call("DELETE", "/v1/services/api:9000");

@@ -127,16 +127,14 @@ TEST_F(Streams, SignsOfLifeOnlyWhileSomebodyListens) {
   EXPECT_TRUE(service.NextDeadline().is_never()) << "an idle agent sleeps";
 }
 
-TEST(StreamLimits, StreamsBeyondTheLimitAreToldAtOnce) {
-  Limits limits;
-  limits.streams_max = 1;
-  ServiceHarness harness(limits);
-  const auto first = harness.Get("/v1/events");
-  EXPECT_NE(first->source, nullptr);
-  EXPECT_EQ(harness.Get("/v1/events")->status(), 429);
-  first->source.reset();
-  const auto next = harness.Get("/v1/events");
-  EXPECT_NE(next->source, nullptr);
+TEST_F(Streams, AreNotWokenByEventsOfOthers) {
+  const auto users = OpenEvents("?type=user");
+  const auto third = OpenEvents("?name=n3");
+  const auto second = OpenEvents("?name=n2");
+  for (const auto& stream : {users, third, second}) stream->Read();
+  Fail(1);
+  EXPECT_EQ(users->wakes + third->wakes, 0);
+  EXPECT_EQ(second->wakes, 1);
 }
 
 TEST(StreamLimits, ABrokenDiskEndsASlowStream) {

@@ -2,11 +2,13 @@
 
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <cstdlib>
 #include <fstream>
 #include <iterator>
 #include <memory>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "src/api/access/certificate.h"
@@ -80,6 +82,28 @@ TEST_F(Tls, StreamsArriveAtOnce) {
       },
       [&] { EmitAgreement(); });
   EXPECT_EQ(lines, 3);
+}
+
+TEST_F(Tls, AStreamGoesOnAfterItsSocketWasFull) {
+  constexpr int kEvents = 200;
+  BeginTcp();
+  harness_->hub.set_backlog({.bytes_max = 64 << 20});
+  const std::string payload(60'000, 'x');
+  std::atomic<int> lines = 0;
+  std::atomic<int> turns = 0;  // since the events
+  const auto take = [&](std::string_view line) {
+    EXPECT_TRUE(lines == 0 || (line.ends_with('}') && line.find(payload) != std::string::npos));
+    ++lines;
+    while (turns < 2000) std::this_thread::yield();
+    return lines <= kEvents;
+  };
+  const auto each_turn = [&] {
+    if (lines == 0 || turns++ > 0) return;
+    for (int i = 0; i < kEvents; ++i) harness_->backend.events.Arrive("big", payload, "");
+  };
+  loop_.RunClient([&] { EXPECT_TRUE(MakeClient().Stream("/v1/events", kPatience * 2, take).ok()); },
+                  each_turn);
+  EXPECT_EQ(lines, kEvents + 1);
 }
 
 TEST_F(Tls, ABlockingReadEndsWithItsClient) {

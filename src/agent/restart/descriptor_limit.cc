@@ -1,0 +1,42 @@
+#include "src/agent/restart/descriptor_limit.h"
+
+#include <pthread.h>
+#include <sys/resource.h>
+
+#include <algorithm>
+
+namespace muster::agent {
+namespace {
+
+// Both are 0 until the limit is raised.
+rlim_t first_limit = 0;
+rlim_t raised_limit = 0;
+
+// Keeps a limit that the operator has set since, with prlimit.
+bool ReplaceSoftLimit(rlim_t from, rlim_t to) {
+  rlimit files{};
+  if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur != from) return false;
+  files.rlim_cur = to;
+  return setrlimit(RLIMIT_NOFILE, &files) == 0;
+}
+
+}  // namespace
+
+void RaiseDescriptorLimit(size_t wanted) {
+  rlimit files{};
+  if (getrlimit(RLIMIT_NOFILE, &files) != 0) return;
+  const rlim_t possible = std::min<rlim_t>(wanted, files.rlim_max);
+  if (possible <= files.rlim_cur || !ReplaceSoftLimit(files.rlim_cur, possible)) return;
+  first_limit = files.rlim_cur;
+  raised_limit = possible;
+  // uv_spawn has no option for limits, but it calls fork().
+  pthread_atfork(nullptr, nullptr, [] { ReplaceSoftLimit(raised_limit, first_limit); });
+}
+
+void WithFirstDescriptorLimit(const std::function<void()>& replace) {
+  const bool is_lowered = ReplaceSoftLimit(raised_limit, first_limit);
+  replace();
+  if (is_lowered) ReplaceSoftLimit(first_limit, raised_limit);
+}
+
+}  // namespace muster::agent

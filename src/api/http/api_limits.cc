@@ -1,0 +1,33 @@
+#include "src/api/http/api_limits.h"
+
+#include <algorithm>
+
+namespace muster::api {
+namespace {
+
+// For gossip, the checks of services, handlers and files.
+constexpr size_t kAgentDescriptors = 512;
+// libmicrohttpd accepts so many connections before it closes those that they have replaced.
+constexpr size_t kAcceptedAtOnce = 11;
+
+}  // namespace
+
+Limits FitToDescriptors(Limits limits, size_t descriptors, size_t listeners) {
+  const size_t kept = std::min(kAgentDescriptors, descriptors / 2) + listeners * kAcceptedAtOnce;
+  const size_t free = descriptors - std::min(descriptors, kept);
+  const size_t wanted = limits.requests_max + limits.operator_requests + limits.spare_connections;
+  if (listeners * wanted + limits.long_max <= free) return limits;
+  if (const size_t fitting = std::max<size_t>(free * 2 / 3, 1); fitting < limits.long_max) {
+    limits.long_max = fitting;
+    limits.scarce_descriptors = descriptors;
+  }
+  const size_t each = std::max<size_t>((free - std::min(free, limits.long_max)) / listeners, 8);
+  limits.requests_max = std::min(limits.requests_max, each * 3 / 8);
+  limits.source_requests_max = std::min(limits.source_requests_max, (limits.requests_max + 1) / 2);
+  limits.operator_requests = std::min(limits.operator_requests, each / 8);
+  limits.spare_connections =
+      std::min(limits.spare_connections, each - limits.requests_max - limits.operator_requests);
+  return limits;
+}
+
+}  // namespace muster::api

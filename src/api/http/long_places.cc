@@ -1,0 +1,55 @@
+#include "src/api/http/long_places.h"
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "src/api/http/request_target.h"
+
+namespace muster::api {
+
+bool IsLong(const Request& request) {
+  const absl::StatusOr<RequestTarget> target = RequestTarget::Parse(request.target);
+  if (!target.ok() || target->path.size() < 2 || target->path[0] != "v1") return false;
+  const std::string& subject = target->path[1];
+  if (request.method == "PUT") return subject == "services" && target->Flag("hold").value_or(false);
+  // The body is not parsed here, because the rights of its sender are not known yet.
+  if (subject == "user-events") return request.body.find("\"wait\"") != std::string::npos;
+  return subject == "events" || target->Find("wait") != nullptr;
+}
+
+size_t LongPlaces::MaxFor(Caller caller) const {
+  const size_t twelfths = caller == Caller::kOwner ? 0 : caller == Caller::kOtherUser ? 1 : 2;
+  return limits_->long_max - twelfths * (limits_->long_max / 12);
+}
+
+bool LongPlaces::Take(Caller caller) {
+  if (taken_ >= MaxFor(caller)) return false;
+  ++taken_;
+  return true;
+}
+
+Reply LongPlaces::Refusal(Caller caller) const {
+  std::string message = absl::StrCat(
+      taken_, " event streams, waits and held services are open already; the limit is ",
+      MaxFor(caller));
+  if (MaxFor(caller) < limits_->long_max) {
+    absl::StrAppend(&message, " for this client, and ", limits_->long_max,
+                    " for the agent's user and root");
+  }
+  std::string hint =
+      "stop a program that follows this agent, such as 'muster events', 'wait' or 'feed', and try "
+      "again";
+  if (limits_->scarce_descriptors > 0) {
+    absl::StrAppend(&message, ", because the agent may open only ", limits_->scarce_descriptors,
+                    " files");
+    absl::StrAppend(&hint, "; or start the agent with LimitNOFILE=", kDescriptorsWanted,
+                    " or 'ulimit -n ", kDescriptorsWanted, "'");
+  }
+  Reply reply = MakeError("busy", message, hint);
+  reply.retry_after = "1";
+  return reply;
+}
+
+}  // namespace muster::api

@@ -1,0 +1,35 @@
+#pragma once
+
+#include <cstddef>
+
+#include "src/api/http/api_limits.h"
+#include "src/api/http/exchange.h"
+
+namespace muster::api {
+
+// Whether the client decides how long this request lasts: an event stream, a held service, or a
+// request with `wait`.
+bool IsLong(const Request& request);
+
+// Counts the long connections of all listeners. The last twelfth of the places is for the agent's
+// user and root. The twelfth before it is also for the other users of the unix socket.
+class LongPlaces {
+ public:
+  // `limits` must outlive this object.
+  explicit LongPlaces(const Limits* limits) : limits_(limits) {}
+
+  // False if there is no place for this caller.
+  bool Take(Caller caller);
+  void Release() { --taken_; }
+  // The answer after Take has failed.
+  Reply Refusal(Caller caller) const;
+  size_t taken() const { return taken_; }
+
+ private:
+  size_t MaxFor(Caller caller) const;
+
+  const Limits* limits_;
+  size_t taken_ = 0;
+};
+
+}  // namespace muster::api

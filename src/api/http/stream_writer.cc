@@ -1,0 +1,148 @@
+#include "src/api/http/stream_writer.h"
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
+#include <cerrno>
+#include <cstdint>
+#include <utility>
+
+#include "src/api/access/certificate.h"
+#include "src/base/time.h"
+#include "src/runtime/loop/clock.h"
+
+namespace muster::api {
+namespace {
+
+// What a stream sends in one write. A client that does not read keeps a copy of at most this size.
+constexpr size_t kChunkBytes = 16 * 1024;
+// Room for the size of a chunk in hexadecimal digits, with CR LF.
+constexpr size_t kChunkHeadBytes = 8;
+constexpr std::string_view kChunkEnd = "\r\n";
+
+}  // namespace
+
+WriteQueue::WriteQueue(uv_loop_t* loop, const Limits* limits) : loop_(loop), limits_(limits) {}
+
+void WriteQueue::Run() {
+  buffer_.resize(kChunkHeadBytes + kChunkBytes + kChunkEnd.size());
+  const TimePoint until = runtime::MonotonicNow() + limits_->slice;
+  while (!ready_.empty()) {
+    ready_.front()->Write();
+    if (runtime::MonotonicNow() >= until) break;
+  }
+  if (ready_.empty()) uv_idle_stop(next_turn_.get());
+}
+
+StreamWriter::StreamWriter(WriteQueue* queue, const Socket& socket,
+                           std::shared_ptr<ByteSource> source, std::function<void(bool)> ended)
+    : queue_(queue),
+      position_(queue->others_.insert(queue->others_.end(), this)),
+      socket_(socket),
+      source_(std::move(source)),
+      ended_(std::move(ended)),
+      stall_(queue->loop_) {
+  // libmicrohttpd holds the header back for the first chunk. A unix socket refuses both options.
+  const int off = 0, on = 1;
+  setsockopt(socket_.fd, IPPROTO_TCP, TCP_CORK, &off, sizeof(off));
+  setsockopt(socket_.fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+  if (poll_.Open(this, uv_poll_init, queue_->loop_, socket_.fd) == 0) Watch(UV_DISCONNECT);
+  SetReady(true);
+}
+
+StreamWriter::~StreamWriter() { (is_ready_ ? queue_->ready_ : queue_->others_).erase(position_); }
+
+void StreamWriter::Wake() {
+  is_drained_ = false;
+  if (ended_ && unsent_.empty()) SetReady(true);
+}
+
+void StreamWriter::Finish() {
+  is_finishing_ = true;
+  Wake();
+}
+
+void StreamWriter::SetReady(bool is_ready) {
+  if (std::exchange(is_ready_, is_ready) == is_ready) return;
+  auto& to = is_ready ? queue_->ready_ : queue_->others_;
+  to.splice(to.end(), is_ready ? queue_->others_ : queue_->ready_, position_);
+  if (!is_ready || to.size() > 1) return;
+  if (!queue_->next_turn_.is_open()) queue_->next_turn_.Open(queue_, uv_idle_init, queue_->loop_);
+  uv_idle_start(queue_->next_turn_.get(),
+                [](uv_idle_t* idle) { static_cast<WriteQueue*>(idle->data)->Run(); });
+}
+
+void StreamWriter::Write() {
+  SetReady(false);
+  const bool was_full = !unsent_.empty();
+  const std::string_view bytes = was_full ? unsent_ : ReadChunk();
+  const std::optional<std::string_view> rest = Send(bytes);
+  // Without a watch, nothing would tell that the socket has room again.
+  if (!rest || (!rest->empty() && !poll_.is_open())) return End(false);
+  if (!rest->empty()) {
+    if (!was_full || rest->size() < bytes.size()) {
+      stall_.Start(static_cast<uint64_t>(queue_->limits_->idle_timeout.millis_ceil()),
+                   [this] { End(false); });
+    }
+    unsent_ = std::string(*rest);
+    SetReady(false);
+    return Watch(is_finishing_ ? UV_WRITABLE : UV_DISCONNECT | UV_WRITABLE);
+  }
+  if (was_full) {
+    std::string().swap(unsent_);
+    stall_.Stop();
+  }
+  if (!is_drained_) return SetReady(true);
+  if (is_finishing_ || source_->finished()) End(true);
+}
+
+std::string_view StreamWriter::ReadChunk() {
+  char* begin = queue_->buffer_.data() + kChunkHeadBytes;
+  const size_t size = source_->Read(begin, kChunkBytes);
+  is_drained_ = size < kChunkBytes;
+  if (size == 0 || !socket_.is_chunked) return {begin, size};
+  const char* const end = begin + size + kChunkEnd.copy(begin + size, kChunkEnd.size());
+  *--begin = '\n';
+  *--begin = '\r';
+  for (size_t digits = size; digits > 0; digits /= 16) *--begin = "0123456789ABCDEF"[digits % 16];
+  return {begin, static_cast<size_t>(end - begin)};
+}
+
+std::optional<std::string_view> StreamWriter::Send(std::string_view bytes) {
+  while (!bytes.empty()) {
+    const ssize_t sent =
+        socket_.tls_session != nullptr
+            ? SendOverTls(socket_.tls_session, bytes)
+            : send(socket_.fd, bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+    if (sent < 0 && (errno == EAGAIN || errno == EINTR || errno == ENOBUFS)) break;
+    if (sent <= 0) return std::nullopt;
+    ++queue_->writes_;
+    bytes.remove_prefix(static_cast<size_t>(sent));
+  }
+  return bytes;
+}
+
+void StreamWriter::Watch(int events) {
+  uv_poll_start(poll_.get(), events, [](uv_poll_t* poll, int status, int seen) {
+    auto* const self = static_cast<StreamWriter*>(poll->data);
+    if (status < 0) return self->End(false);
+    if ((seen & UV_DISCONNECT) != 0) {
+      // A client that has closed only its own side still gets what the source has now.
+      uv_poll_stop(poll);
+      self->is_finishing_ = true;
+    } else {
+      self->Watch(UV_DISCONNECT);
+    }
+    self->SetReady(true);
+  });
+}
+
+void StreamWriter::End(bool is_whole) {
+  SetReady(false);
+  poll_.Close();
+  stall_.Stop();
+  std::exchange(ended_, nullptr)(is_whole);
+}
+
+}  // namespace muster::api
