@@ -64,7 +64,7 @@ class Agent:
                 raise Failure(f"the agent has ended: {log.read()[-500:]}")
         return os.path.exists(self.socket)
 
-    def ask(self, method, target, body=None):
+    def ask(self, method, target, body=None, tries=5):
         with contextlib.closing(http.client.HTTPConnection("muster")) as connection:
             connection.sock = socket.socket(socket.AF_UNIX)
             connection.sock.settimeout(30)
@@ -72,6 +72,9 @@ class Agent:
             connection.request(method, target, body and json.dumps(body))
             answer = connection.getresponse()
             text = answer.read().decode()
+        if answer.status == 429 and answer.getheader("Retry-After") and tries > 1:
+            time.sleep(int(answer.getheader("Retry-After")))  # the disk is behind with events
+            return self.ask(method, target, body, tries - 1)
         if answer.status >= 300:
             raise Failure(f"{method} {target}: {answer.status} {text}")
         return text
@@ -104,11 +107,12 @@ class Crowd:
         self.readers, self.waiters, self.followers = [], [], []
         self.tags = 0
         self.rows = []
+        self.begin = time.monotonic()
 
     def report(self, figure, measured, goal="", is_met=True):
         verdict = goal and ("met" if is_met else "MISSED")
         self.rows.append((figure, measured, goal, verdict))
-        print(f"{figure}: {measured}", file=sys.stderr)
+        print(f"{time.monotonic() - self.begin:3.0f} s  {figure}: {measured}", file=sys.stderr)
 
     def add_members(self, stack):
         self.clients.read_until(self.agent.is_listening, "the agent starts")
@@ -212,6 +216,7 @@ class Crowd:
 
     def measure(self, stack):
         members = self.add_members(stack)
+        self.report("members alive", str(self.settings.members))
         members.take_notes()
         time.sleep(10)
         at_rest = members.take_notes()

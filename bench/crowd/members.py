@@ -9,16 +9,35 @@ import time
 
 import tomorrow
 from clients import Failure
-from tomorrow import ACK, GOSSIP, PING, PULL, fixed, nested, number, parse
+from tomorrow import ACK, GOSSIP, PART, PING, PULL, fixed, nested, number, parse, varint
 
 PORT = 7947  # of all of them; the address says which one is meant
 IP_PKTINFO = 8
 PING_EVERY_S = 0.05
 RECORDS_A_PACKET = 10
+FRAGMENT, HAVE = 1, 2  # kinds of messages about events
+
+
+def flight_of(body):
+    """The number by which a member confirms an event (src/core/events/messages.h), or 0."""
+    kind, rest = body[0], iter(body[17:])  # after the id of the sender
+
+    def read():
+        byte = next(rest)
+        return byte if byte < 128 else byte & 127 | read() << 7
+
+    if kind not in (FRAGMENT, HAVE):
+        return 0
+    read(), read()  # the sequence
+    if kind == FRAGMENT:
+        if not read():
+            read(), read()  # the previous one
+        read()  # the age
+    return read()
 
 
 class Members:
-    """`count` members that answer probes. One of them also probes the agent."""
+    """`count` members that answer probes and events. One of them also probes the agent."""
 
     def __init__(self, agent, agent_id, count):
         self.agent, self.agent_hi = agent, int(agent_id[:16], 16)
@@ -92,6 +111,9 @@ class Members:
                 if packet[1] == PING:
                     probes.append(now)
                     self.send(info[8:12], ACK, number(12, packet[5]))
+                elif packet[1] == PART and (flight := flight_of(packet[24])):
+                    has_it = b"\3" + varint(flight) + b"\1"
+                    self.send(info[8:12], PART, number(23, packet[23]) + nested(24, has_it))
                 elif packet[1] == ACK and packet.get(12) in asked:
                     delays.append(now - asked.pop(packet[12]))
             elif pipe in ready:

@@ -525,9 +525,13 @@ TimePoint Driver::now() const { return MonotonicNow(); }
 // Two readings of the clocks differ by microseconds. The same time must not change from answer to
 // answer, so the first reading stays in use until somebody sets the wall clock, or it has drifted.
 int64_t Driver::ToUnixMicros(TimePoint t) const {
-  const int64_t offset_us = UnixMicrosNow() - MonotonicNow().micros();
-  if (std::abs(offset_us - impl_->wall_offset_us) > kClockStepUs) {
-    impl_->wall_offset_us = offset_us;
+  const auto offset_us = [] { return UnixMicrosNow() - MonotonicNow().micros(); };
+  const auto is_step = [this](int64_t us) {
+    return std::abs(us - impl_->wall_offset_us) > kClockStepUs;
+  };
+  // A pause between the two clocks looks like a step, and would change all times that users see.
+  if (is_step(offset_us())) {
+    if (const int64_t again_us = offset_us(); is_step(again_us)) impl_->wall_offset_us = again_us;
   }
   return t.micros() + impl_->wall_offset_us;
 }
