@@ -106,7 +106,8 @@ class Crowd:
         self.clients = Clients()
         self.readers, self.waiters, self.followers = [], [], []
         self.tags = 0
-        self.rows = []
+        self.rows, self.lags_ms = [], []
+        self.failed = []  # commands
         self.begin = time.monotonic()
 
     def report(self, figure, measured, goal="", is_met=True):
@@ -193,39 +194,35 @@ class Crowd:
         self.report(f"an event: CPU for each follower, {how}", f"{cost:.1f} us",
                     f"<= {EVENT_GOAL_US} us", cost <= EVENT_GOAL_US)
 
-    def measure_commands(self):
-        failed = [name for _ in range(3) for name in self.change_tag(COMMANDS)]
+    def run_commands(self):
+        self.failed = [name for _ in range(3) for name in self.change_tag(COMMANDS)]
         for target in "/metrics", "/v1/health/live":
             self.agent.ask("GET", target)
-        return failed
 
-    def report_probes(self, at_rest, loaded):
-        def longest_gap_ms(times):
-            return 1000 * max(after - before for before, after in zip(times, times[1:]))
-        delays, missing, probes = loaded
+    def report_probes(self, members):
+        delays, missing, probes = members.take_notes()
         slowest = 1000 * max(delays)
         self.report("probes of the agent by a member: median / slowest ack",
                     f"{1000 * statistics.median(delays):.1f} / {slowest:.1f} ms, {missing} missing",
                     f"<= {LATE_MS} ms, 0 missing", slowest <= LATE_MS and missing == 0)
-        usual, longest = longest_gap_ms(at_rest[2]), longest_gap_ms(probes)
-        self.report("probes by the agent: longest gap without / with the clients",
-                    f"{usual:.0f} / {longest:.0f} ms", f"<= {LATE_MS} ms more",
-                    longest <= usual + LATE_MS)
+        lag = max(self.lags_ms)
+        self.report("probes by the agent: lag of its timers, p99",
+                    f"{lag:.1f} ms, {probes} probes", f"<= {LATE_MS} ms", lag <= LATE_MS and probes)
         suspected = self.followers[0].count(b"member.suspected")
         self.report("members suspected", str(suspected), "0", suspected == 0)
 
     def measure(self, stack):
         members = self.add_members(stack)
         self.report("members alive", str(self.settings.members))
+        time.sleep(10)  # the agent passes the news on, and saves its list
         members.take_notes()
-        time.sleep(10)
-        at_rest = members.take_notes()
-        self.connect()
-        self.measure_tags()
-        self.measure_events("50 a second", 0.02)
-        self.measure_events("without a pause", 0)
-        failed = self.measure_commands()
-        self.report_probes(at_rest, members.take_notes())
+        for step in (self.connect, self.measure_tags,
+                     lambda: self.measure_events("50 a second", 0.02),
+                     lambda: self.measure_events("without a pause", 0), self.run_commands):
+            step()
+            self.lags_ms.append(self.agent.status()["loop_lag_ms"]["p99"])
+        self.report_probes(members)
+        failed = self.failed
         if self.agent.command(["leave"]).wait(60) != 0:
             failed.append("leave")
         self.report("commands that failed", " ".join(failed) or "none", "none", not failed)

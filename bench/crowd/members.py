@@ -80,7 +80,7 @@ class Members:
 
     def take_notes(self):
         """Since the last call: how long the agent took for each ack, in seconds, how many acks
-        are missing, and when its own probes came."""
+        are missing, and how many probes it has sent."""
         self.pipe.send(None)
         return self.pipe.recv()
 
@@ -99,7 +99,7 @@ class Members:
     def run(self, pipe):
         self.pipe.close()
         prober = next(iter(self.ids))
-        asked, delays, probes = {}, [], []
+        asked, delays, probes = {}, [], 0
         next_ping = time.monotonic()
         while True:
             ready, _, _ = select.select([self.udp, pipe], [], [],
@@ -109,7 +109,7 @@ class Members:
                 data, [(_, _, info)], _, _ = self.udp.recvmsg(2000, 64)
                 packet = parse(data[6:-8])
                 if packet[1] == PING:
-                    probes.append(now)
+                    probes += 1
                     self.send(info[8:12], ACK, number(12, packet[5]))
                 elif packet[1] == PART and (flight := flight_of(packet[24])):
                     has_it = b"\3" + varint(flight) + b"\1"
@@ -123,7 +123,7 @@ class Members:
                     return
                 pipe.send((delays, sum(now - at > 1 for at in asked.values()), probes))
                 asked = {key: at for key, at in asked.items() if now - at <= 1}
-                delays, probes = [], []
+                delays, probes = [], 0
             if now >= next_ping:
                 self.send(prober, PING, fixed(9, self.agent_hi))
                 asked[self.sequence] = now
