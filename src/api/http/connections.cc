@@ -200,7 +200,8 @@ void Connections::RefuseShort(Connection* connection, TimePoint now) {
                              is_of_source ? " requests from this address" : " requests",
                              " are being answered already, and that is the limit"),
                 "try again in a second");
-  connection->refusal->retry_after = "1";
+  // With the literal "1", GCC 12 warns wrongly of an overlap.
+  connection->refusal->retry_after = std::to_string(1);
   Move(connection, Stage::kWaiting, now);
 }
 
