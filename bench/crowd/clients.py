@@ -4,6 +4,8 @@ import re
 import selectors
 import socket
 import time
+from collections.abc import Callable
+from typing import TypeVar
 
 BUFFER = bytearray(1 << 20)
 
@@ -15,48 +17,48 @@ class Failure(Exception):
 class Client:
     """One connection. A subclass reads the body."""
 
-    def __init__(self, socket_path, target):
+    def __init__(self, socket_path: str, target: str) -> None:
         self.target = target
         self.socket = socket.socket(socket.AF_UNIX)
         self.socket.connect(socket_path)
         self.header = b""
         self.has_header = False
 
-    def ask(self, query=""):
+    def ask(self, query: str = "") -> None:
         self.header, self.has_header = b"", False
         self.socket.sendall(f"GET {self.target}{query} HTTP/1.1\r\nHost: muster\r\n"
                             "Accept: application/jsonl\r\n\r\n".encode())
 
-    def field(self, name):
-        return int(re.search(rb"\r\n%b: (\d+)" % name, self.header)[1])
+    def field(self, name: bytes) -> int:
+        return int(re.findall(rb"\r\n%b: (\d+)" % name, self.header)[0])
 
-    def read(self):
+    def read(self) -> None:
         size = self.socket.recv_into(BUFFER)
         if size == 0:
             raise Failure(f"the agent has closed the connection of GET {self.target}")
-        data = memoryview(BUFFER)[:size]
+        data: bytes | memoryview = memoryview(BUFFER)[:size]
         if not self.has_header:
             self.header, end, data = (self.header + data).partition(b"\r\n\r\n")
             self.has_header = bool(end)
             if not end:
                 return
             if not self.header.startswith(b"HTTP/1.1 200"):
-                raise Failure(f"GET {self.target}: {self.header.splitlines()[0]} {data}")
+                raise Failure(f"GET {self.target}: {self.header.splitlines()[0]!r} {data!r}")
         self.take(data)
 
-    def take(self, data):
+    def take(self, data: bytes | memoryview) -> None:
         raise NotImplementedError
 
 
 class Reader(Client):
     """Reads a list, and then waits for the next one. `target` ends with ? or &."""
 
-    def __init__(self, socket_path, target):
+    def __init__(self, socket_path: str, target: str) -> None:
         super().__init__(socket_path, target)
         self.answers = self.size = 0
         self.ask("wait=0s&index=0")
 
-    def take(self, data):
+    def take(self, data: bytes | memoryview) -> None:
         self.size += len(data)
         if self.size == self.field(b"Content-Length"):
             self.answers += 1
@@ -67,17 +69,17 @@ class Reader(Client):
 class Follower(Client):
     """Follows all events, and counts them by type."""
 
-    def __init__(self, socket_path):
+    def __init__(self, socket_path: str) -> None:
         super().__init__(socket_path, "/v1/events")
-        self.counts = {}
+        self.counts: dict[bytes, int] = {}
         self.chunk_left = 0  # with the CR LF at its end
         self.chunk_head = self.line = b""
         self.ask()
 
-    def count(self, kind):
+    def count(self, kind: bytes) -> int:
         return self.counts.get(kind, 0)
 
-    def take(self, data):
+    def take(self, data: bytes | memoryview) -> None:
         data, at = self.chunk_head + data, 0
         self.chunk_head = b""
         while at < len(data):
@@ -91,7 +93,7 @@ class Follower(Client):
             size = min(self.chunk_left, len(data) - at)
             self.chunk_left, at = self.chunk_left - size, at + size
 
-    def take_text(self, text):
+    def take_text(self, text: bytes) -> None:
         *lines, rest = text.split(b"\n")
         for line in lines:
             if kind := re.search(rb'"type":"([a-z._]+)"', self.line + line[:200]):
@@ -100,15 +102,18 @@ class Follower(Client):
         self.line = (self.line + rest[:200])[:200]  # the type is near the beginning
 
 
+SomeClient = TypeVar("SomeClient", bound=Client)
+
+
 class Clients:
-    def __init__(self):
+    def __init__(self) -> None:
         self.selector = selectors.DefaultSelector()
 
-    def add(self, client):
+    def add(self, client: SomeClient) -> SomeClient:
         self.selector.register(client.socket, selectors.EVENT_READ, client)
         return client
 
-    def read_until(self, is_done, what, budget_s=60):
+    def read_until(self, is_done: Callable[[], object], what: str, budget_s: int = 60) -> None:
         end = time.monotonic() + budget_s
         while not is_done():
             if time.monotonic() > end:
@@ -116,6 +121,6 @@ class Clients:
             for key, _ in self.selector.select(0.005):
                 key.data.read()
 
-    def read_for(self, seconds):
+    def read_for(self, seconds: float) -> None:
         end = time.monotonic() + seconds
         self.read_until(lambda: time.monotonic() >= end, "a pause")

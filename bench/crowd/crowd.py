@@ -1,5 +1,6 @@
 """The measurements. ../README.md has their method."""
 
+import argparse
 import contextlib
 import ctypes
 import http.client
@@ -13,6 +14,8 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Sequence
+from typing import Any
 
 import tomorrow
 from clients import Clients, Failure, Follower, Reader
@@ -28,7 +31,7 @@ CPU_GOAL_MS, MEMORY_GOAL_MIB, EVENT_GOAL_US, LATE_MS = 150, 20, 4, 100
 LIBC = ctypes.CDLL(None, use_errno=True)
 
 
-def enter_own_network():
+def enter_own_network() -> None:
     uid, gid = os.getuid(), os.getgid()
     if LIBC.unshare(CLONE_NEWNET | (CLONE_NEWUSER if uid else 0)) != 0:
         raise Failure(f"no network of our own: {os.strerror(ctypes.get_errno())}; "
@@ -41,7 +44,7 @@ def enter_own_network():
 
 
 class Agent:
-    def __init__(self, binary, folder):
+    def __init__(self, binary: str, folder: str) -> None:
         self.binary, self.socket = binary, f"{folder}/data/agent.sock"
         self.log = f"{folder}/log"
         self.environment = {key: value for key, value in os.environ.items()
@@ -54,46 +57,46 @@ class Agent:
         self.clock = ctypes.c_int()
         LIBC.clock_getcpuclockid(self.process.pid, ctypes.byref(self.clock))
 
-    def stop(self):
+    def stop(self) -> None:
         self.process.kill()
         self.process.wait()
 
-    def is_listening(self):
+    def is_listening(self) -> bool:
         if self.process.poll() is not None:
             with open(self.log, encoding="utf-8") as log:
                 raise Failure(f"the agent has ended: {log.read()[-500:]}")
         return os.path.exists(self.socket)
 
-    def ask(self, method, target, body=None, tries=5):
+    def ask(self, method: str, target: str, body: object = None, tries: int = 5) -> str:
         with contextlib.closing(http.client.HTTPConnection("muster")) as connection:
             connection.sock = socket.socket(socket.AF_UNIX)
             connection.sock.settimeout(30)
             connection.sock.connect(self.socket)
-            connection.request(method, target, body and json.dumps(body))
+            connection.request(method, target, json.dumps(body) if body else None)
             answer = connection.getresponse()
             text = answer.read().decode()
-        if answer.status == 429 and answer.getheader("Retry-After") and tries > 1:
-            time.sleep(int(answer.getheader("Retry-After")))  # the disk is behind with events
+        if answer.status == 429 and (pause := answer.getheader("Retry-After")) and tries > 1:
+            time.sleep(int(pause))  # the disk is behind with events
             return self.ask(method, target, body, tries - 1)
         if answer.status >= 300:
             raise Failure(f"{method} {target}: {answer.status} {text}")
         return text
 
-    def status(self):
+    def status(self) -> dict[str, Any]:
         return json.loads(self.ask("GET", "/v1/status"))
 
-    def command(self, words):
+    def command(self, words: list[str]) -> subprocess.Popen[bytes]:
         return subprocess.Popen([self.binary, *words], stdout=subprocess.DEVNULL,
                                 env=self.environment | {"MUSTER_AGENT": f"unix:{self.socket}"})
 
-    def cpu_ms(self):
+    def cpu_ms(self) -> float:
         return time.clock_gettime(self.clock.value) * 1000
 
-    def memory_mib(self, field):
+    def memory_mib(self, field: str) -> float:
         with open(f"/proc/{self.process.pid}/status", encoding="ascii") as status:
-            return int(re.search(rf"{field}:\s*(\d+)", status.read())[1]) / 1024
+            return int(re.findall(rf"{field}:\s*(\d+)", status.read())[0]) / 1024
 
-    def forget_peak(self):
+    def forget_peak(self) -> None:
         with open(f"/proc/{self.process.pid}/clear_refs", "w", encoding="ascii") as file:
             file.write("5")
 
@@ -101,21 +104,24 @@ class Agent:
 class Crowd:
     """The agent with all its clients."""
 
-    def __init__(self, settings, agent):
+    def __init__(self, settings: argparse.Namespace, agent: Agent) -> None:
         self.settings, self.agent = settings, agent
         self.clients = Clients()
-        self.readers, self.waiters, self.followers = [], [], []
+        self.readers: list[Reader] = []
+        self.waiters: list[Reader] = []
+        self.followers: list[Follower] = []
         self.tags = 0
-        self.rows, self.lags_ms = [], []
-        self.failed = []  # commands
+        self.rows: list[tuple[str, ...]] = []
+        self.lags_ms: list[float] = []
+        self.failed: list[str] = []  # commands
         self.begin = time.monotonic()
 
-    def report(self, figure, measured, goal="", is_met=True):
+    def report(self, figure: str, measured: str, goal: str = "", is_met: object = True) -> None:
         verdict = goal and ("met" if is_met else "MISSED")
         self.rows.append((figure, measured, goal, verdict))
         print(f"{time.monotonic() - self.begin:3.0f} s  {figure}: {measured}", file=sys.stderr)
 
-    def add_members(self, stack):
+    def add_members(self, stack: contextlib.ExitStack) -> Members:
         self.clients.read_until(self.agent.is_listening, "the agent starts")
         first = tomorrow.Member(FIRST_MEMBER, "first")
         stack.callback(first.stop)
@@ -128,7 +134,7 @@ class Crowd:
                                 f"the agent shows {count} members as alive", 20)
         return members
 
-    def connect(self):
+    def connect(self) -> None:
         path, settings, add = self.agent.socket, self.settings, self.clients.add
         for i in range(SERVICES):
             self.agent.ask("PUT", f"/v1/services/s{i}:{8000 + i}", {"status": "up"})
@@ -147,7 +153,7 @@ class Crowd:
         after = self.agent.memory_mib("RssAnon")
         self.report("private memory without / with the clients", f"{before:.1f} / {after:.1f} MiB")
 
-    def change_tag(self, commands=()):
+    def change_tag(self, commands: Sequence[list[str]] = ()) -> list[str]:
         """Returns when all clients know. Runs the commands meanwhile, and returns failed ones."""
         answers = [reader.answers for reader in self.readers]
         updates = [follower.count(b"member.updated") for follower in self.followers]
@@ -161,7 +167,7 @@ class Crowd:
             and all(each.poll() is not None for each in running), "all know of a changed tag")
         return [words[0] for words, each in zip(commands, running) if each.returncode != 0]
 
-    def measure_tags(self):
+    def measure_tags(self) -> None:
         cpu, memory = [], []
         answers = sum(waiter.answers for waiter in self.waiters)
         for _ in range(TAG_CHANGES):
@@ -181,7 +187,7 @@ class Crowd:
         self.report("a changed tag: readers of a service that were woken", str(woken), "0",
                     woken == 0)
 
-    def measure_events(self, how, pause_s):
+    def measure_events(self, how: str, pause_s: float) -> None:
         wanted = self.followers[0].count(b"user") + EVENTS
         before = self.agent.cpu_ms()
         for _ in range(EVENTS):
@@ -194,12 +200,12 @@ class Crowd:
         self.report(f"an event: CPU for each follower, {how}", f"{cost:.1f} us",
                     f"<= {EVENT_GOAL_US} us", cost <= EVENT_GOAL_US)
 
-    def run_commands(self):
+    def run_commands(self) -> None:
         self.failed = [name for _ in range(3) for name in self.change_tag(COMMANDS)]
         for target in "/metrics", "/v1/health/live":
             self.agent.ask("GET", target)
 
-    def report_probes(self, members):
+    def report_probes(self, members: Members) -> None:
         delays, missing, probes = members.take_notes()
         slowest = 1000 * max(delays)
         self.report("probes of the agent by a member: median / slowest ack",
@@ -211,7 +217,7 @@ class Crowd:
         suspected = self.followers[0].count(b"member.suspected")
         self.report("members suspected", str(suspected), "0", suspected == 0)
 
-    def measure(self, stack):
+    def measure(self, stack: contextlib.ExitStack) -> None:
         members = self.add_members(stack)
         self.report("members alive", str(self.settings.members))
         time.sleep(10)  # the agent passes the news on, and saves its list
@@ -228,7 +234,7 @@ class Crowd:
         self.report("commands that failed", " ".join(failed) or "none", "none", not failed)
 
 
-def main(settings):
+def main(settings: argparse.Namespace) -> int:
     try:
         enter_own_network()
         with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as stack:

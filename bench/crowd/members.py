@@ -6,6 +6,7 @@ import select
 import socket
 import struct
 import time
+from multiprocessing.connection import Connection
 
 import tomorrow
 from clients import Failure
@@ -18,11 +19,11 @@ RECORDS_A_PACKET = 10
 FRAGMENT, HAVE = 1, 2  # kinds of messages about events
 
 
-def flight_of(body):
+def flight_of(body: bytes) -> int:
     """The number by which a member confirms an event (src/core/events/messages.h), or 0."""
     kind, rest = body[0], iter(body[17:])  # after the id of the sender
 
-    def read():
+    def read() -> int:
         byte = next(rest)
         return byte if byte < 128 else byte & 127 | read() << 7
 
@@ -39,7 +40,7 @@ def flight_of(body):
 class Members:
     """`count` members that answer probes and events. One of them also probes the agent."""
 
-    def __init__(self, agent, agent_id, count):
+    def __init__(self, agent: str, agent_id: str, count: int) -> None:
         self.agent, self.agent_hi = agent, int(agent_id[:16], 16)
         chance = random.Random(count)
         self.ids = {socket.inet_aton(f"127.1.{i // 250}.{i % 250 + 1}"):
@@ -53,7 +54,7 @@ class Members:
         self.process.start()
         theirs.close()
 
-    def introduce(self, member):
+    def introduce(self, member: tomorrow.Member) -> None:
         """`member` has joined, and tells the agent of all the others."""
         boot = member.boot
         records = []
@@ -66,7 +67,7 @@ class Members:
         for i in range(0, len(records), RECORDS_A_PACKET):
             self.tell(member, b"".join(records[i:i + RECORDS_A_PACKET]))
 
-    def tell(self, member, records):
+    def tell(self, member: tomorrow.Member, records: bytes) -> None:
         """The agent asks back for the records of new members, and believes only the answer."""
         member.heard.clear()
         for turn in range(20_000):
@@ -78,17 +79,17 @@ class Members:
             time.sleep(0.0005)
         raise Failure("the agent does not ask for new members")
 
-    def take_notes(self):
+    def take_notes(self) -> tuple[list[float], int, int]:
         """Since the last call: how long the agent took for each ack, in seconds, how many acks
         are missing, and how many probes it has sent."""
         self.pipe.send(None)
         return self.pipe.recv()
 
-    def stop(self):
+    def stop(self) -> None:
         self.process.terminate()
         self.process.join()
 
-    def send(self, address, kind, fields):
+    def send(self, address: bytes, kind: int, fields: bytes) -> None:
         self.sequence += 1
         high, low = self.ids[address]
         data = (b"\1\0" + tomorrow.checksum(tomorrow.CLUSTER)[:4] + number(1, kind) + fixed(2, high)
@@ -96,10 +97,11 @@ class Members:
         source = (socket.IPPROTO_IP, IP_PKTINFO, struct.pack("i4s4x", 0, address))
         self.udp.sendmsg([data + tomorrow.checksum(data)], [source], 0, (self.agent, tomorrow.PORT))
 
-    def run(self, pipe):
+    def run(self, pipe: Connection) -> None:
         self.pipe.close()
         prober = next(iter(self.ids))
-        asked, delays, probes = {}, [], 0
+        asked: dict[int, float] = {}
+        delays, probes = [], 0
         next_ping = time.monotonic()
         while True:
             ready, _, _ = select.select([self.udp, pipe], [], [],

@@ -24,8 +24,7 @@ void TryRows(std::string_view bytes, const JournalClock& clock) {
   TryRow(bytes, clock, [&](std::string_view row) { return DecodeEntry({3, 17}, row, clock); });
   TryRow(bytes, clock, [&](std::string_view row) { return *DecodeEvent(row, clock); });
   TryRow(bytes, clock, [&](std::string_view row) { return DecodeSender(row, clock); });
-  const std::string cursor = Encode(DecodeCursor("reader", bytes));
-  MUSTER_CHECK(Encode(DecodeCursor("reader", cursor)) == cursor);
+  TryRow(bytes, clock, [&](std::string_view row) { return DecodeCursor("reader", row, clock); });
 }
 
 // As numbers, places have the same order.

@@ -30,7 +30,7 @@ class Handle {
     return 0;
   }
   // Does nothing unless it is open. `closed` runs later, on the loop.
-  void Close(std::function<void()> closed = nullptr) {
+  void Close(std::function<void()> closed = nullptr) {  // NOLINT(performance-*): it is moved
     if (block_ == nullptr) return;
     block_->data = nullptr;
     block_->closed = std::move(closed);
