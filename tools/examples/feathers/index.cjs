@@ -31,7 +31,8 @@ const sync = (options = {}) => (app) => {
   };
 
   const frames = new Frames();
-  const muster = import('muster-client').then(({ Muster }) => new Muster(agent));
+  // package.json says where the client is. The packed file has its own copy.
+  const muster = import('#client').then(({ Muster }) => new Muster(agent));
   const outbox = new Outbox(
     async (payload) => (await muster).send(key, payload, { retry: true, signal }), report);
 

@@ -1,0 +1,127 @@
+// The files of `tools/examples/pack`, installed as a user does it: outside the checkout, with an
+// empty cache. npm knows only a stand-in registry, so the tests see each name that it asks for.
+
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { cp, mkdir, mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, beforeEach, test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+
+import { Cluster } from '../../testing/cluster.js';
+import { Registry } from '../../testing/registry.js';
+
+const TOP = fileURLToPath(new URL('../..', import.meta.url));
+
+let scratch;
+let cluster;
+let registry;
+let packed; // the paths of the files
+
+async function run(cwd, program, ...args) {
+  // Nothing of this machine's settings for npm, and no proxy.
+  const env = {
+    PATH: process.env.PATH,
+    HOME: cwd,
+    MUSTER_AGENT: cluster.address(1),
+    npm_config_globalconfig: join(scratch, 'no-npmrc'),
+    npm_config_registry: registry.url,
+    npm_config_audit: 'false',
+    npm_config_update_notifier: 'false',
+  };
+  return (await promisify(execFile)(program, args, { cwd, env, timeout: 240_000 })).stdout;
+}
+
+async function pack(out) {
+  const [client, feathers] = (await run(scratch, process.env.MUSTER_PACK, out)).trim().split('\n');
+  return { client, feathers };
+}
+
+async function project(name, dependencies = {}) {
+  const folder = join(scratch, name);
+  await mkdir(folder);
+  await writeFile(join(folder, 'package.json'), JSON.stringify({ dependencies }));
+  return folder;
+}
+
+const ourNamesAsked = () => [...registry.asked].filter((name) => name.includes('muster'));
+
+before(async () => {
+  scratch = await mkdtemp(join(tmpdir(), 'muster-packed-'));
+  cluster = await Cluster.start(1);
+  registry = await Registry.start();
+  packed = await pack('out');
+});
+
+beforeEach(() => registry.asked.clear());
+
+after(async () => {
+  registry.stop();
+  await cluster.stop();
+  await rm(scratch, { recursive: true });
+});
+
+test('the stand-in registry sees it when a package depends on one of our names', async () => {
+  const folder = await project('wrong', { 'muster-client': '^0.1.0' });
+  await assert.rejects(run(folder, 'npm', 'install'), /E404/);
+  assert.deepEqual(ourNamesAsked(), ['muster-client']);
+});
+
+test('the packed files are reproducible, with the licence and the version of Muster', async () => {
+  const again = await pack('again');
+  const source = await readFile(join(process.env.MUSTER_PACK, '../../../src/base/version.cc'));
+  for (const [name, path] of Object.entries(packed)) {
+    assert.deepEqual(await readFile(again[name]), await readFile(path));
+    const content = (file) => run(scratch, 'tar', '-xOf', path, `package/${file}`);
+    assert.match(await content('LICENSE'), /Permission is hereby granted/);
+    assert.match(await content('README.md'), /npm install \.\//);
+    assert.ok(source.includes(`"${JSON.parse(await content('package.json')).version}"`));
+  }
+});
+
+test('the client installs alone, asks the registry for nothing, and works', async () => {
+  const folder = await project('client');
+  await run(folder, 'npm', 'install', packed.client);
+  await run(folder, 'npm', 'update');
+  await run(folder, 'npm', 'ci');
+  assert.deepEqual([...registry.asked], []);
+  assert.deepEqual((await readdir(join(folder, 'node_modules'))).sort(),
+    ['.package-lock.json', 'muster-client']);
+
+  const said = await run(folder, 'node', '--input-type=module', '-e', `
+    import { Muster } from 'muster-client';
+    const muster = new Muster();
+    const events = await muster.subscribe({ name: 'hello' });
+    await muster.send('hello', (await muster.members())[0].name);
+    for await (const { payload } of events) { console.log(payload); break; }`);
+  assert.equal(said, 'n1\n');
+});
+
+test('the Feathers package installs alone, asks for none of our names, and works', async () => {
+  const folder = await project('feathers', { '@feathersjs/feathers': '^5' });
+  await run(folder, 'npm', 'install', packed.feathers);
+  await run(folder, 'npm', 'update');
+  assert.ok(registry.asked.has('feathers-sync'));
+  assert.deepEqual(ourNamesAsked(), []);
+
+  const said = await run(folder, 'node', '-e', `
+    const { feathers } = require('@feathersjs/feathers');
+    const sync = require('feathers-sync-muster');
+    const [here, there] = [1, 2].map(() => (
+      feathers().configure(sync()).use('notes', { create: async (note) => note })));
+    there.service('notes').on('created', ({ text }) => { console.log(text); process.exit(); });
+    there.sync.ready.then(() => here.service('notes').create({ text: 'from here' }));`);
+  assert.equal(said, 'from here\n');
+});
+
+test('no folder that is copied out of the checkout asks for one of our names', async () => {
+  const { workspaces } = JSON.parse(await readFile(join(TOP, 'package.json')));
+  for (const name of workspaces) {
+    const folder = join(scratch, 'copies', name, name);
+    await cp(join(TOP, name), folder, { recursive: true });
+    await run(folder, 'npm', 'install', '--package-lock-only');
+  }
+  assert.deepEqual(ourNamesAsked(), []);
+});
