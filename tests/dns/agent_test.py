@@ -46,7 +46,7 @@ def test_the_first_steps_of_the_manual(rack):
     offer(server)
     client.write(CONFIG, manual(CONFIG))
     client.host.says("restart", 0)
-    addresses, ports = (line.split() for line in re.findall(r"^    dig (.*?) +#", MANUAL, re.M))
+    addresses, ports = (line.split() for line in re.findall(r"^dig (.*?) +#", MANUAL, re.M))
     until(lambda: client.dig(*addresses).text, f"{server.ip}\n")
     assert client.dig(*ports).text == "1 1 8080 n2.node.muster.internal.\n"
 

@@ -5,7 +5,6 @@ import os
 import re
 import subprocess
 import sys
-import textwrap
 
 import hosts
 import unpacked
@@ -44,8 +43,8 @@ int main(int count, char** words) {
 
 def manual(title):
     """The code block of the manual that begins with this comment."""
-    block, = re.findall(rf"^    # {re.escape(title)}\n((?:    .*\n)+)", MANUAL, re.MULTILINE)
-    return textwrap.dedent(block)
+    block, = re.findall(rf"^# {re.escape(title)}\n(.*?)^```$", MANUAL, re.MULTILINE | re.DOTALL)
+    return block
 
 
 def ips(some):

@@ -1,4 +1,4 @@
-"""What balancers get while members are missing (src/agent/services/DOUBT.md)."""
+"""What balancers get while members are missing (src/manual/services.md)."""
 
 import re
 import sys

@@ -80,8 +80,9 @@ const CommandText kOwnerText = {
     R"(Every member gives the same answer, as soon as all have the same list. Each member owns about
 as many keys as any other. If a member leaves or fails, only its own keys get new owners.
 
-This is a hint, not a lock. For some seconds after a change, two members can both believe that they
-own a key. So use it to spread work, and only where it does no harm if something is done twice.
+This is a hint, not a lock. A key can have two owners for as long as two agents show different
+lists, for example while the network is split. --settled does not prevent that. So use it to spread
+work, and only where it does no harm if something is done twice.
 
 The command also says how many peers agree, and how long the list has been the same. With --settled
 it waits for that (exit code 4 at --timeout). If there is no owner, the exit code is 3.
