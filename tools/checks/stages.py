@@ -45,6 +45,7 @@ SCRIPTS = {
     "page": ("the page, in Chromium", "tests/page/run"),
     "metrics": ("alerts and metrics (promtool)", "tools/examples/monitoring/test"),
     "dns": ("real programs find services by name", "tests/dns/run"),
+    "manual": ("the commands of the manual, on clean hosts", "tests/manual/run"),
     "compat": ("released programs beside this one", "tests/compat/run"),
 }
 

@@ -4,6 +4,7 @@ They run in namespaces of this machine, so this needs root.
 """
 
 import errno
+import fcntl
 import os
 import shutil
 import signal
@@ -29,6 +30,13 @@ def debian_root():
     """A clean root made by debootstrap, from ~/.cache if it is there."""
     cache = os.path.join(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"),
                          "muster-debian")
+    os.makedirs(os.path.dirname(cache), exist_ok=True)
+    with open(f"{cache}.lock", "w", encoding="utf-8") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # tests run side by side
+        return _root_in(cache)
+
+
+def _root_in(cache):
     root = os.path.join(cache, "root")
     if os.path.isdir(root) and time.time() - os.path.getmtime(cache) < CACHE_DAYS * 86400:
         return root
