@@ -63,7 +63,13 @@ def wait_for(condition, what, seconds=PATIENCE):
 class Host(hosts.Host):
     """Knows the others by name, and has no name server."""
 
+    def power_off(self):
+        """Its kernel is that of this machine, and would go on answering."""
+        hosts.call("ip", "-n", self._network, "link", "set", "eth0", "down")
+        super().power_off()
+
     def start(self):
+        hosts.call("ip", "-n", self._network, "link", "set", "eth0", "up")
         super().start()
         others = "".join(f"{address} {name}\\n" for name, address in blocks.HOSTS.items())
         self.run(f"printf '127.0.0.1 localhost\\n{others}' >/etc/hosts; "
