@@ -87,7 +87,7 @@ TEST_F(Keys, ARotationReplacesTheKeyAndNobodyIsLost) {
   }
 }
 
-// The way by hand, as in src/agent/keys/LEAK.md: the new key never travels under the old
+// The way by hand, as in src/manual/keys.md: the new key never travels under the old
 // one.
 TEST_F(Keys, KeyFilesAndSignalsReplaceTheKeyInThreeRounds) {
   ASSERT_OK(cluster_.WatchAll());

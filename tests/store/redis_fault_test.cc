@@ -332,8 +332,8 @@ TEST_F(RedisFault, APasswordWhereNoneIsAsked) {
   EXPECT_FALSE(absl::StrContains(scan.status().message(), "hunter2")) << scan.status();
 }
 
-// The line that README.md gives to administrators.
-TEST_F(RedisFault, RightsAsTheReadmeGivesThem) {
+// The line that src/manual/datastores.md gives to administrators.
+TEST_F(RedisFault, RightsAsTheManualGivesThem) {
   Run({"ACL", "SETUSER", "muster", "reset", "on", ">pass", "~muster:presence:*", "+@read",
        "+@write", "-@dangerous", "+select", "+eval", "+evalsha", "+time"});
   PresenceStore* store = OpenAsMuster();

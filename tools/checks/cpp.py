@@ -43,6 +43,17 @@ def strip(text):
     return _TOKENS.sub(_blank, text)
 
 
+def texts(text):
+    """The strings of a source, without their quotes. Those that follow each other are joined."""
+    found, end = [], 0
+    for match in _TOKENS.finditer(text):
+        if match[0].startswith('"'):
+            is_continued = found and not text[end:match.start()].strip()
+            found.append((found.pop() if is_continued else "") + match[0][1:-1])
+            end = match.end()
+    return found
+
+
 def line_of(text, offset):
     return text.count("\n", 0, offset) + 1
 

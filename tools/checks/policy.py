@@ -22,7 +22,10 @@ LONG_READMES = {
 }
 
 # The page that explains each option of `muster agent`.
-OPTIONS_MANUAL = "src/agent/README.md"
+OPTIONS_MANUAL = "src/manual/configuration.md"
+
+# The page whose tables quote the messages of the program.
+MESSAGES_MANUAL = "src/manual/trouble.md"
 
 TOP_LEVEL = {"BUILD.bazel", "WORKSPACE", "proto", "src", "tests", "bench", "tools", "README.md",
              "LICENSE"}

@@ -283,3 +283,17 @@ def documented(tree):
         for flag in re.findall(r"`--([a-z][a-z0-9-]+)", cell.group(1)) if cell else []:
             if not re.search(r"--%s(?![\w-])" % flag, options):
                 yield Finding(policy.OPTIONS_MANUAL, number, f"there is no option --{flag}")
+
+
+@rule("messages")
+def messages(tree):
+    """Each message that the manual quotes at the start of a row stands in the texts of one source.
+
+    "..." stands for the parts that vary.
+    """
+    sources = ["\n".join(cpp.texts(text)) for _, text in tree.sources("src/")]
+    for number, line in enumerate(tree.text(policy.MESSAGES_MANUAL).split("\n"), 1):
+        if quoted := re.match(r"\| `(.+?)` \|", line):
+            parts = re.compile(".*".join(map(re.escape, quoted[1].split(" ... "))), re.DOTALL)
+            if not any(map(parts.search, sources)):
+                yield Finding(policy.MESSAGES_MANUAL, number, f"no source says '{quoted[1]}'")

@@ -202,13 +202,20 @@ COMPLETENESS = [
                       "tests/scenario/testdata/b.txt": "join 2\n----\n",
                       "tests/scenario/testdata/c.story": "join 2\n----\nn2 alive\n"}),
     ("documented", 0, {"src/agent/options.cc": 'Add("--join", &join);\nAdd("-c,--config", &c);\n',
-                       "src/agent/README.md": "`--join HOST`, `--config`\n"}),
+                       "src/manual/configuration.md": "`--join HOST`, `--config`\n"}),
     ("documented", 2, {"src/agent/options.cc": 'Add("--join", &join);\nAdd("-c,--config", &c);\n',
-                       "src/agent/README.md": "`--join-timeout`\n"}),
+                       "src/manual/configuration.md": "`--join-timeout`\n"}),
     ("documented", 1, {"src/agent/common/config.h": "std::string join;  // --join HOST\n",
-                       "src/agent/README.md": "| `--join HOST` | | |\n| `--jon` | | |\n"}),
+                       "src/manual/configuration.md": "| `--join HOST` | | |\n| `--jon` | | |\n"}),
     ("documented", 1, {"src/agent/common/config.h": "std::string join;  // --join HOST\n",
                        "README.md": "`--join`\n"}),
+    ("messages", 0, {"src/agent/a.cc": 'Fail("the port ", port, " is "\n  "in use");\n',
+                     "src/manual/trouble.md": "| `the port ... is in use` | `other` | |\n"}),
+    ("messages", 3, {"src/agent/a.cc": 'Fail("the port ", port, " is busy");  // "no port"\n',
+                     "src/agent/b.cc": 'Fail("is in use");\n',
+                     "tests/a_test.cc": 'Expect("no port");\n',
+                     "src/manual/trouble.md": "| `the port ... is in use` |\n| `no port` |\n"
+                                              "| `is busy ... the port` |\n"}),
 ]
 
 GOOD_CASE = '<testcase name="A" status="run" result="completed" classname="S"/>'
