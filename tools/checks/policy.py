@@ -8,6 +8,7 @@ FUNCTION_LINES = 70
 FILE_LINES = 800          # any hand-written file
 SOURCE_LINES = 700        # files below src/
 README_LINES = 90         # about a page
+TOP_README_LINES = 150    # the first page for users
 CLASS_FIELDS = 25         # of a class with private state
 CLASS_METHODS = 45
 
@@ -16,10 +17,18 @@ LONG_SOURCES = {}
 
 # READMEs that may pass README_LINES, with the reason.
 LONG_READMES = {
-    "README.md": "the first page for users; the tables stand with their folders",
     "src/core/README.md": "host contract, state chart and glossary of the whole project",
     "bench/README.md": "holds the tables of results",
 }
+
+# The pages for users. The package installs them without the rest of the repository.
+MANUAL = "src/manual/"
+
+# Pages whose tables name files of the data folder that have no suffix.
+NAME_DATA_FILES = (MANUAL, "src/store/")
+
+# How the files of a release begin. The manual names them, but they are not in the repository.
+RELEASED_FILES = ("muster_", "muster-", "feathers-sync-muster-", "SHA256SUMS")
 
 # The page that explains each option of `muster agent`.
 OPTIONS_MANUAL = "src/manual/configuration.md"

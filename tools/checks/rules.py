@@ -5,6 +5,8 @@ import os
 import re
 
 from checks import cpp
+from checks import markdown
+from checks import pages
 from checks import policy
 from checks.tree import Finding
 from checks.tree import is_script
@@ -87,30 +89,13 @@ def line_length(tree):
 def markdown_width(tree):
     """Markdown is read as text, too. Tables, code and lines that are one link may be longer."""
     for path, text in tree.select(".md"):
-        for number, line in prose(text):
-            if len(line) > policy.LINE_COLUMNS and not ONE_LINK.match(line):
+        for number, line in enumerate(markdown.parse(text).prose.split("\n"), 1):
+            if len(line) > policy.LINE_COLUMNS and not TABLE_OR_LINK.match(line):
                 yield Finding(path, number, f"{len(line)} columns; the limit is "
                               f"{policy.LINE_COLUMNS} outside tables and code")
 
 
-ONE_LINK = re.compile(r"\s*(?:[-*] +)?(?:<?\w+://\S+|!?\[[^\]]*\]\(\S+\))\.?$")
-
-
-def prose(text):
-    """The numbered lines of a Markdown text that belong to no table and no code block."""
-    fence, in_code, after_blank = "", False, True
-    for number, line in enumerate(text.split("\n"), 1):
-        opening = re.match(r" *(```+|~~~+)", line)
-        if fence:
-            fence = "" if line.strip().startswith(fence) else fence
-        elif opening:
-            fence = opening.group(1)
-        elif line.strip():
-            # After a line of text, an indented line continues this text.
-            in_code = line.startswith("    ") and (in_code or after_blank)
-            if not in_code and not line.lstrip().startswith("|"):
-                yield number, line
-        after_blank = not line.strip()
+TABLE_OR_LINK = re.compile(r"\s*\||\s*(?:[-*] +)?(?:<?\w+://\S+|!?\[[^\]]*\]\(\S+\))\.?$")
 
 
 @rule("ascii")
@@ -211,9 +196,15 @@ def folders(tree):
             yield Finding(folder, 1, "no README.md")
     for path, text in tree.select("README.md"):
         lines = text.count("\n")
-        if lines > policy.README_LINES and path not in policy.LONG_READMES:
-            yield Finding(path, lines, f"{lines} lines; a README is about a page, at most "
-                          f"{policy.README_LINES}")
+        limit = policy.TOP_README_LINES if path == "README.md" else policy.README_LINES
+        if lines > limit and path not in policy.LONG_READMES:
+            yield Finding(path, lines, f"{lines} lines; this README has at most {limit}")
+
+
+rule("links")(pages.links)
+rule("reachable")(pages.reachable)
+rule("table-files")(pages.table_files)
+rule("named-pages")(pages.named_pages)
 
 
 @rule("tested")

@@ -218,6 +218,36 @@ COMPLETENESS = [
                                               "| `is busy ... the port` |\n"}),
 ]
 
+TABLE = "| file | purpose |\n|---|---|\n"
+
+PAGES = [
+    ("folders", 0, {"README.md": "x\n" * 150}),
+    ("folders", 1, {"README.md": "x\n" * 151}),
+    ("links", 0, {"a/b.md": "# A `b`: c-d\n# E\n# E\n[x](../c) [x](#a-b-c-d) ![x](../c/d.png)\n"
+                  "[x](b.md#e-1) [x](https://x.org/y) `[x](y)`\n```\n[x](y)\n```\n",
+                  "c/d.png": None}),
+    ("links", 4, {"a/b.md": "[x\ny](c.md) [x](#f) [x](../c.md#g)\n\n[x]: d\n```\n# F\n```\n",
+                  "c.md": "# H\n"}),
+    ("links", 1, {"src/manual/a.md": "[x](b.md) [x](../c.md)", "src/manual/b.md": "",
+                  "src/c.md": "[x](manual/a.md)"}),
+    ("reachable", 0, {"README.md": "[x](a)", "a/README.md": "[x](b.md#c)", "a/b.md": ""}),
+    ("reachable", 2, {"README.md": "`a.md`", "a.md": "[x](b.md)", "b.md": "[x](a.md)"}),
+    ("reachable", 2, {"README.md": "[x](src/manual/README.md) [x](src/manual/b.md)",
+                      "src/manual/README.md": "[x](a.md)", "src/manual/a.md": "",
+                      "src/manual/b.md": ""}),
+    ("table-files", 0, {"src/a/README.md": TABLE + "| `b`, `b.*`, `c/`, `KIND_test.cc` | `e` |\n"
+                        "| `f.db` | `src/a/b.h`, `and/or`, `/etc/g` |\n\n`h.cc`\n",
+                        "src/a/b.h": 'Open("f.db");', "src/a/c/d": "", "src/a/e_test.cc": ""}),
+    ("table-files", 5, {"src/a/README.md": TABLE + "| `c`, `c.*`, `d/` | `b.cc`, `src/b` |\n",
+                        "src/a/b.h": 'Say("c");', "src/c.h": ""}),
+    ("table-files", 1, {"src/manual/a.md": TABLE + "| `keys`, `peers`, `muster_*.deb` | `a.js` |",
+                        "src/a.cc": 'Open("keys");'}),
+    ("named-pages", 0, {"src/a/b.h": '// README.md, "C\n// d"; src/E.md; E.md\nF("g.md");\n',
+                        "src/a/README.md": "## C d\n", "src/E.md": ""}),
+    ("named-pages", 3, {"src/a/b.h": '// (README.md, "C"), D.md\n', "src/a/README.md": "C\n",
+                        "tools/e.py": '"' * 3 + "See\nsrc/f.md." + '"' * 3}),
+]
+
 GOOD_CASE = '<testcase name="A" status="run" result="completed" classname="S"/>'
 BAD_CASE = '<testcase name="B" status="run" classname="S"><failure message="no"/></testcase>'
 SKIPPED = '<testcase name="C" status="run" result="skipped" classname="S"><skipped/></testcase>'
@@ -286,7 +316,7 @@ def formatting():
 
 def run():
     """Returns how many cases came out as expected, and how many did not."""
-    cases = FORM + WORDS + LAYERS + COMPLETENESS
+    cases = FORM + WORDS + LAYERS + COMPLETENESS + PAGES
     results = [(rule, count, hits(rule, files, *more), files)
                for rule, count, files, *more in cases]
     results += [*formatting(), *counting(), *reading_classes(), *lint_test.cases()]
