@@ -155,6 +155,9 @@ testSite('after lost events, a gateway drops everything', ['--event-history-byte
     }
     site.cluster.agent(2).resume();
     const { said } = site.programs.at(-1);
-    await until('a gap at gateway 2', () => said.some((line) => line.includes('the event gap')));
+    const logs = () => [said, ...[1, 2].map((number) => site.cluster.agent(number).said)]
+      .map((lines) => lines.join('\n')).join('\n\n');
+    await until('a gap at gateway 2', () => said.some((line) => line.includes('the event gap')))
+      .catch((error) => assert.fail(`${error.message}; it and the agents said:\n${logs()}`));
     await site.serveFromMemory({ '/one': 'new' });
   });
