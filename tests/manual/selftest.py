@@ -8,6 +8,7 @@ from trial import Trial
 WITHOUT_HOSTS = [
     ("`muster members -o json`, `sudo muster keys list`, `muster COMMAND --help`", None),
     ("`adduser ann muster`, `journalctl -u muster --boot`, `muster 1.2.3`", None),
+    ("`muster.internal`, `muster-feed@web`, `/etc/muster`", None),
     ("`muster -o json members`, `muster run --service a:1 -- b --c`, `muster help`", None),
     ("a\nb `sudo muster\nmembres`", "2: there is no command 'muster membres'"),
     ("| `muster keys lost` |", "1: there is no command 'muster keys lost'"),

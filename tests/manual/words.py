@@ -10,7 +10,7 @@ import tomllib
 import blocks
 
 # The program, and its arguments up to the end of the command.
-CALL = re.compile(r"""(?<![\w./$-])(?:/usr/bin/|/usr/local/bin/|\./)?muster +
+CALL = re.compile(r"""(?<![\w./$-])(?:/usr/bin/|/usr/local/bin/|\./)?muster[ ]+
                       ((?:"[^"\n]*"|'[^'\n]*'|[^|;&)`#\n])*)""", re.VERBOSE)
 # What stands before a word that can only be a program, and not the group, unit or image.
 BEFORE_PROGRAM = re.compile(r"(?:^|[|;&(]|\$ |Exec\w+=)\s*(?:sudo +)?(?:[A-Z_]+=\S* +)*$")
