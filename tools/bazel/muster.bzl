@@ -10,6 +10,8 @@ All flags stand here and not in .bazelrc. So they also hold for generated files 
 that use this one, and code of others is compiled without our warnings.
 """
 
+load("@system//:compiler.bzl", "IS_TESTED_COMPILER")
+
 _FLAGS = [
     "-std=c++20",
     "-Wno-unknown-warning-option",  # clang does not know some of the names below
@@ -34,7 +36,11 @@ _NOT_OPTIMISED_IN = ["compat", "e2e", "fuzz", "scenario", "store", "testing", "u
 def _copts(copts):
     folders = native.package_name().split("/")
     is_quick = folders[0] == "tests" and folders[1] in _NOT_OPTIMISED_IN
-    return _FLAGS + (_NOT_OPTIMISED if is_quick else []) + copts + select({
+
+    # Another compiler, or the flags of another workspace, may bring warnings that we have not seen.
+    is_strict = IS_TESTED_COMPILER and native.repository_name() == "@"
+    flags = [each for each in _FLAGS if is_strict or each != "-Werror"]
+    return flags + (_NOT_OPTIMISED if is_quick else []) + copts + select({
         str(Label("//tools/bazel:with_ablation")): ["-DMUSTER_ABLATION"],
         "//conditions:default": [],
     }) + select({

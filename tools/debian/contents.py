@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Lists the Debian packages whose code is linked into the program.
 
-  contents.py LINKED VERSION FOLDER
+  contents.py LINKED VERSION ARCH FOLDER
 
 LINKED is what Bazel builds from //tools/debian:linked. Writes into FOLDER:
   sbom.cdx.json   the packages with versions and licences, as CycloneDX
@@ -10,47 +10,21 @@ LINKED is what Bazel builds from //tools/debian:linked. Writes into FOLDER:
 
 import json
 import os
+import platform
 import re
+import runpy
 import subprocess
 import sys
 
 TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-THIRD_PARTY = {"@system": "system.BUILD", "@com_google_protobuf": "protobuf.BUILD"}
-ARCHIVES = "/usr/lib/x86_64-linux-gnu"
-
-# Libraries that are only headers, and one of these.
-HEADERS = {
-    "cli11": "/usr/include/CLI/CLI.hpp",
-    "json": "/usr/include/nlohmann/json.hpp",
-    "tomlplusplus": "/usr/include/toml++/toml.h",
-}
 
 
-def linker_options():
-    """The linker options of each library, by its label. BUILD files are Python, too."""
-    options = {}
-    for repository, name in THIRD_PARTY.items():
-        def cc_library(name, linkopts=(), repository=repository, **_):
-            options[f"{repository}//:{name}"] = linkopts
-
-        def ignore(*_, **__):
-            pass
-
-        with open(os.path.join(TOP, "tools/third_party", name), encoding="utf-8") as opened:
-            exec(opened.read(), {"cc_library": cc_library, "alias": ignore, "package": ignore,
-                                 "exports_files": ignore, "proto_lang_toolchain": ignore})
-    return options
-
-
-def files_of(label, options):
-    """Files of a library whose code ends up in the program. None if it is a shared object."""
-    archives = [f"{ARCHIVES}/{option[3:]}" for option in options if option.startswith("-l:")]
-    name = label.rpartition(":")[2]
-    if archives or any(option.startswith("-l") for option in options):
-        return archives
-    if name not in HEADERS:
-        sys.exit(f"contents.py: HEADERS does not know the library {label}")
-    return [HEADERS[name]]
+def contained(labels):
+    """The Debian packages of those libraries whose code ends up in the program."""
+    libraries = runpy.run_path(os.path.join(TOP, "tools/third_party/libraries.bzl"))["LIBRARIES"]
+    linked = [libraries[label.rpartition(":")[2]] for label in labels if label.startswith("@")]
+    return sorted({package for library in linked if "archives" in library or "inline" in library
+                   for package in library["packages"]})
 
 
 def output(*command):
@@ -68,11 +42,19 @@ def licence_of(copyright_text):
     return "see the file copyright"
 
 
-def component(package):
+def component(package, architecture):
     """A package for the SBOM, and its copyright file."""
-    fields = "${Package}\n${Version}\n${source:Package}\n${source:Version}\n${Homepage}"
-    name, version, source, source_version, homepage = output(
-        "dpkg-query", "-W", "-f", fields, package).split("\n")
+    fields = ("${Architecture}\t${Package}\t${Version}\t${source:Package}\t${source:Version}\t"
+              "${Homepage}\n")
+    # It may be installed for several architectures.
+    rows = [line.split("\t") for line in output(
+        "dpkg-query", "-W", "-f", fields, package).splitlines()]
+    rows = [row for row in rows if row[0] in (architecture, "all")]
+    if not rows:
+        sys.exit(f"contents.py: the package {package} is not installed for {architecture}")
+    architecture, name, version, source, source_version, homepage = rows[0]
+    system = platform.freedesktop_os_release()
+    distribution = f"{system['ID']}-{system.get('VERSION_ID') or system.get('VERSION_CODENAME')}"
     with open(f"/usr/share/doc/{name}/copyright", encoding="utf-8") as opened:
         text = opened.read()
     entry = {
@@ -80,7 +62,8 @@ def component(package):
         "name": name,
         "version": version,
         "licenses": [{"license": {"name": licence_of(text)}}],
-        "purl": f"pkg:deb/debian/{name}@{version.replace('+', '%2B')}?arch=amd64&distro=debian-12"
+        "purl": f"pkg:deb/{system['ID']}/{name}@{version.replace('+', '%2B')}"
+                f"?arch={architecture}&distro={distribution}"
                 f"&upstream={source}@{source_version.replace('+', '%2B')}",
     }
     if homepage:
@@ -88,13 +71,9 @@ def component(package):
     return entry, text
 
 
-def main(linked, version, folder):
-    options = linker_options()
+def main(linked, version, architecture, folder):
     with open(linked, encoding="utf-8") as opened:
-        labels = [label for label in opened.read().split() if label in options]
-    files = sorted({file for label in labels for file in files_of(label, options[label])})
-    owners = output("dpkg-query", "-S", *files).splitlines()
-    packages = sorted({line.split(":")[0] for line in owners})
+        packages = contained(opened.read().split())
     if not packages:
         sys.exit(f"contents.py: no library in {linked}")
 
@@ -102,7 +81,7 @@ def main(linked, version, folder):
     with open(os.path.join(TOP, "LICENSE"), encoding="utf-8") as opened:
         texts.append(opened.read())
     for package in packages:
-        entry, text = component(package)
+        entry, text = component(package, architecture)
         components.append(entry)
         texts.append(f"The program contains code of the Debian package {package}:\n\n{text}")
     with open(os.path.join(folder, "copyright"), "w", encoding="utf-8") as opened:
@@ -121,6 +100,6 @@ def main(linked, version, folder):
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 4:
+    if len(sys.argv) != 5:
         sys.exit(__doc__)
     main(*sys.argv[1:])

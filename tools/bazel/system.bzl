@@ -1,0 +1,175 @@
+"""Repositories that are made of what this machine has installed.
+
+They ask the compiler, which is $CC as for Bazel itself. So a cross compiler finds the libraries of
+its own architecture.
+"""
+
+load("//tools/third_party:libraries.bzl", "LIBRARIES")
+
+# The compilers of tools/test. Only their warnings are errors, so a newer one cannot stop a build.
+_TESTED_COMPILERS = ["gcc 12", "clang 14"]
+
+_WHICH_COMPILER = """
+#ifdef __clang__
+compiler clang __clang_major__
+#else
+compiler gcc __GNUC__
+#endif
+"""
+
+_HAS_HEADER = """
+#if !__has_include(<{header}>)
+missing {name}
+#endif
+"""
+
+_LIBRARY = """
+cc_library(
+    name = "{name}",
+    testonly = {testonly},
+    srcs = {srcs},
+    linkopts = {options},
+    deps = {deps},
+    visibility = ["//visibility:public"],
+)
+"""
+
+_MISSING = """
+genrule(name = "{name}_is_missing", outs = ["{name}.h"], cmd = {command})
+"""
+
+# What Bazel's proto rules expect of @com_google_protobuf.
+_PROTOBUF = """
+exports_files(["bin/protoc"])
+
+alias(name = "protoc", actual = "bin/protoc", visibility = ["//visibility:public"])
+
+proto_lang_toolchain(
+    name = "cc_toolchain",
+    command_line = "--cpp_out=lite:$(OUT)",
+    runtime = ":protobuf_lite",
+    visibility = ["//visibility:public"],
+)
+"""
+
+def _ask_compiler(ctx, *arguments):
+    """The output of the compiler. Every search for a header or an archive goes through here."""
+    name = ctx.os.environ.get("CC", "").strip() or "gcc"
+    compiler = name if name.startswith("/") else ctx.which(name)
+    result = ctx.execute([compiler] + list(arguments)) if compiler else None
+    if not result or result.return_code != 0:
+        fail("\nMuster needs a C++ compiler, but '%s' does not work. %s\n" %
+             (name, result.stderr if result else "It is not on the PATH.") +
+             "  try: sudo apt install g++\n")
+    return result.stdout.strip()
+
+def _preprocess(ctx, text):
+    """The lines that the preprocessor leaves of a text."""
+    ctx.file("probe.cc", text, executable = False)
+    return _ask_compiler(ctx, "-E", "-P", "probe.cc").splitlines()
+
+def _find_archive(ctx, names):
+    """The path of the first of these archives that the linker would find, or None."""
+    for name in names:
+        found = _ask_compiler(ctx, "-print-file-name=" + name)
+        if found.startswith("/"):
+            return ctx.path(found).realpath
+    return None
+
+def _linker_options(library, archives):
+    names = [each.basename for each in archives]
+    if "family" in library:
+        names = sorted([
+            each.basename
+            for each in archives[0].dirname.readdir()
+            if each.basename.startswith(library["family"]) and each.basename.endswith(".a") and
+               not each.basename.startswith(library["without"])
+        ])
+    options = ["-l:" + name for name in names]
+    if "family" in library:
+        # They refer to each other in circles.
+        options = ["-Wl,--start-group"] + options + ["-Wl,--end-group"]
+    return options + library.get("options", [])
+
+def _advice(ctx, missing):
+    """What to tell the user. `missing` has the file that was not found for each library."""
+    packages = {each: None for name in missing for each in LIBRARIES[name]["packages"]}
+    return "\n".join([
+        "Muster needs files that the compiler for %s does not find: %s" %
+        (_ask_compiler(ctx, "-dumpmachine"), ", ".join(missing.values())),
+        "  on Debian and Ubuntu, try: sudo apt install " + " ".join(packages.keys()),
+        "  then run: bazel shutdown",
+    ])
+
+def _targets(ctx, names):
+    """The BUILD text of these libraries. One that only tests need may be missing until then."""
+    lines = _preprocess(ctx, "".join([
+        _HAS_HEADER.format(name = name, header = LIBRARIES[name]["header"])
+        for name in names
+    ]))
+    text, needed = "", {}
+    for name in names:
+        library = LIBRARIES[name]
+        wanted = library.get("archives", [])
+        archives = [_find_archive(ctx, each) for each in wanted]
+        missing = [library["header"]] if "missing " + name in lines else []
+        missing += [" or ".join(each) for each, found in zip(wanted, archives) if not found]
+        if missing and not library.get("testonly"):
+            needed[name] = missing[0]
+        elif missing:
+            command = "echo '%s' >&2; false" % _advice(ctx, {name: missing[0]})
+            text += _MISSING.format(name = name, command = repr(command))
+        text += _LIBRARY.format(
+            name = name,
+            testonly = library.get("testonly", False),
+            srcs = [name + ".h"] if missing else [],
+            options = [] if missing else _linker_options(library, archives),
+            deps = library.get("deps", []),
+        )
+    if needed:
+        fail("\n%s\n" % _advice(ctx, needed))
+    return text
+
+def _system_libraries(ctx):
+    ctx.file("BUILD.bazel", _targets(ctx, LIBRARIES.keys()), executable = False)
+    lines = _preprocess(ctx, _WHICH_COMPILER)
+    is_tested = any(["compiler " + each in lines for each in _TESTED_COMPILERS])
+    ctx.file("compiler.bzl", "IS_TESTED_COMPILER = %s\n" % is_tested, executable = False)
+
+def _system_protobuf(ctx):
+    # The one of the distribution fits its library. Another one on the PATH may not.
+    protoc = ctx.path("/usr/bin/protoc")
+    if not protoc.exists:
+        protoc = ctx.which("protoc")
+    if not protoc:
+        fail("\nMuster needs protoc.\n" +
+             "  on Debian and Ubuntu, try: sudo apt install protobuf-compiler\n")
+    ctx.symlink(protoc, "bin/protoc")
+    ctx.file("BUILD.bazel", _targets(ctx, ["protobuf_lite"]) + _PROTOBUF, executable = False)
+
+system_libraries = repository_rule(_system_libraries, environ = ["CC"], local = True)
+
+system_protobuf = repository_rule(_system_protobuf, environ = ["CC"], local = True)
+
+def _copy_of_folder(ctx):
+    for each in ctx.path("%s/%s" % (ctx.path(ctx.attr.beside).dirname, ctx.attr.folder)).readdir():
+        ctx.symlink(each, each.basename)
+
+# Like local_repository, but its path starts at a file of any workspace.
+folder_repository = repository_rule(
+    _copy_of_folder,
+    attrs = {"beside": attr.label(), "folder": attr.string()},
+    local = True,
+)
+
+def _debian_rules(ctx):
+    folder = ctx.path("/usr/share/bazel/rules/" + ctx.attr.language)
+    if not folder.exists:
+        fail("\nMuster needs Bazel's rules in %s.\n" % folder +
+             "  on Debian and Ubuntu, try: sudo apt install bazel-rules-%s\n" % ctx.attr.language +
+             "  elsewhere, declare @%s before muster_repositories()\n" % ctx.name)
+    for each in folder.readdir():
+        ctx.symlink(each, each.basename)
+
+# A rule set that Debian has packaged.
+debian_rules = repository_rule(_debian_rules, attrs = {"language": attr.string()}, local = True)
