@@ -1,0 +1,71 @@
+"""web-3 is the second site. Its link breaks and heals, and then it stands behind a NAT."""
+
+from reader import after, before, wait_for
+
+CUT = """nft 'add table inet cut; add chain inet cut in { type filter hook input priority 0; };
+    add rule inet cut in iif eth0 drop'"""
+NAT = """nft -f - <<END
+table ip outer {
+  chain in {
+    type filter hook prerouting priority raw;
+    ip daddr 192.0.2.7 ip daddr set 10.0.1.13
+  }
+  chain out {
+    type filter hook postrouting priority 0;
+    oif eth0 ip saddr set 192.0.2.7
+  }
+}
+END"""
+OWNER = "muster -q owner job -o name 2>/dev/null"
+VALUE = "muster retained config -o json | jq -r '.events[].payload'"
+
+
+@after("muster members --tag")
+def the_tag_selects_a_site(page):
+    page.web1.expect("muster members --tag zone=ams --expect 1", "web-3")
+
+
+@after("muster feed")
+def only_the_own_site_is_listed(page):
+    assert "server 10.0.1.12:8080" in page.output and "10.0.1.13" not in page.output, page.output
+
+
+@before("muster sim")
+def a_real_split_heals(page):
+    sides = (page.web1, page.web3)
+    page.web3.run(CUT)
+    page.web1.expect("muster members --status failed --expect 1", "web-3")
+    page.web3.expect("muster members --status failed --expect 2")
+    page.web1.expect("muster services web --member web-3 --status down --expect 1")
+    assert page.web1.run(OWNER) != page.web3.run(OWNER)
+    for host in sides:
+        host.run(f"muster send split from-{host.name} && "
+                 f"muster send config {host.name} --key k --retain")
+    page.web3.run("nft delete table inet cut")
+    for host, other in (sides, sides[::-1]):
+        host.expect("muster members --status 'alive!' --expect 3")
+        host.expect("muster services web --status up --expect 2")
+        host.expect("muster events --name split --since 1h --timeout 1s; true",
+                    f"from-{other.name}")
+    for command in (OWNER, VALUE):
+        wait_for(lambda: len({host.run(command) for host in page.hosts}) == 1, command)
+
+
+@after("muster sim")
+def the_simulated_split_heals(page):
+    for line in ("False failures  0 ", "Other failures  400 ", "30 members shown as up"):
+        assert line in page.output, page.output
+
+
+@before("advertise =")
+def a_nat_is_set_up(page):
+    for host in (page.web1, page.web2):
+        host.run("ip route add 192.0.2.7 via 10.0.1.13")
+    page.web3.run(NAT)
+
+
+@after("muster doctor")
+def events_pass_the_nat(page):
+    page.web1.expect("muster members --status 'alive!'", "192.0.2.7:7946")
+    for host in (page.web1, page.web3):
+        host.expect("muster send hello --wait all", "3 of 3")
