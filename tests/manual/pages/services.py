@@ -1,0 +1,79 @@
+"""Requests go through the balancers to the hosts that are up. A split gives a key two owners."""
+
+from reader import after
+from reader import before
+from reader import wait_for
+
+NGINX, HAPROXY = "http://127.0.0.1/", "http://127.0.0.1:8000/"
+OWNER = "muster owner nightly-report --settled 1s --quiet"
+
+
+def answers_come_from(page, url, *names):
+    def answers():
+        return set(page.web1.run(f"for i in 1 2 3 4 5 6; do curl -fsS {url} 2>&1; done",
+                                 check=False).splitlines())
+    wait_for(lambda: answers() == set(names), f"{url} is answered by {names}")
+
+
+@after(f"curl -fsS {NGINX}")
+def nginx_uses_both(page):
+    answers_come_from(page, NGINX, "web-2", "web-3")
+
+
+@before("cat /etc/nginx/web.servers")
+def the_reader_takes_a_moment(page):
+    page.web1.expect("! grep 10.0.1.13 /etc/nginx/web.servers")
+
+
+@after("cat /etc/nginx/web.servers")
+def nginx_uses_the_one_that_is_left(page):
+    assert "server 10.0.1.12:8080;" in page.output, page.output
+    assert page.output.split().count("web-2") == 4, page.output
+
+
+@after("systemctl start web")
+def nginx_uses_it_again(page):
+    answers_come_from(page, NGINX, "web-2", "web-3")
+
+
+@after("--service docs:8081")
+def other_hosts_reach_it(page):
+    address = page.web2.expect("muster services docs --tag v=2 -o address", "10.0.1.11:8081")
+    page.web2.expect(f"curl -fsS http://{address}/", "copyright")
+
+
+@after(f"curl -fsS {HAPROXY}")
+def haproxy_follows_without_a_reload(page):
+    answers_come_from(page, HAPROXY, "web-2", "web-3")
+    workers = page.web1.run("pgrep --newest --exact haproxy")
+    page.web2.run("systemctl stop web")
+    answers_come_from(page, HAPROXY, "web-3")
+    page.web2.run("systemctl start web")
+    answers_come_from(page, HAPROXY, "web-2", "web-3")
+    assert page.web1.run("pgrep --newest --exact haproxy") == workers
+
+
+@after("muster feed prometheus")
+def the_targets_have_labels(page):
+    assert '"__meta_muster_member":"web-2"' in page.output, page.output
+
+
+@after("muster feed hosts")
+def the_hosts_file_has_the_names(page):
+    page.web1.expect("cat /etc/dnsmasq.hosts/web", "10.0.1.12 web-2 web")
+
+
+@after("muster feed /etc/muster/web.template")
+def the_template_is_filled_in(page):
+    assert "server 10.0.1.12:8080 weight=1;  # web-2" in page.output, page.output
+
+
+@after("muster owner nightly-report")
+def one_owner_and_two_in_a_split(page):
+    assert page.output.count("this host makes the report") == 1, page.output
+    name = page.web1.run(OWNER)
+    owner, = (host for host in page.hosts if host.name == name)
+    other = next(host for host in page.hosts if host is not owner)
+    other.run("ip link set eth0 down")
+    other.expect(OWNER, other.name)
+    owner.expect(OWNER, owner.name)
