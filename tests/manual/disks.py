@@ -66,7 +66,8 @@ def kept_layer(root, script, *files):
 def root_with(package, packages):
     """A root with the user, the common programs, what `package` needs, and these of Debian."""
     depends = hosts.call("dpkg-deb", "--field", package, "Depends")
-    needed = [each.split()[0] for each in depends.split(",")]
+    # Of alternatives, the last is the name in Debian 12.
+    needed = [each.split("|")[-1].split()[0] for each in depends.split(",")]
     root = kept_layer(hosts.debian_root(), INSTALL.format(" ".join(sorted({*COMMON, *needed}))))
     more = sorted(set(packages) - set(COMMON))
     if more:
