@@ -90,6 +90,14 @@ def _is_file(page: str, title: str, name: str, paths: set[str]) -> bool:
         "/" in name and not paths.isdisjoint((folder, _beside(page, folder))))
 
 
+def _is_written(name: str, written: set[str]) -> bool:
+    """Whether the program has this name, or puts it together, as in events.db and -wal."""
+    name = name.rstrip("*")
+    return name in written or any(
+        name[at:] in written and fnmatch.filter(written, name[:at])
+        for at, mark in enumerate(name) if mark in ".-" and not _SOURCE.search(name))
+
+
 def table_files(tree: Tree) -> Iterator[Finding]:
     """A file that a table names lies beside the page or at the top, or the program writes it.
 
@@ -107,7 +115,7 @@ def table_files(tree: Tree) -> Iterator[Finding]:
                 if not _is_file(page, title, name, paths):
                     continue
                 can_be_data = page.startswith(policy.NAME_DATA_FILES) or "." in name
-                if can_be_data and name.split("/")[0] in written:
+                if can_be_data and _is_written(name.split("/")[0], written):
                     continue
                 pattern = re.sub(r"\b[A-Z]+(?=[_/-]|\.(?!md|bazel))", "*", name)
                 places = (_beside(page, pattern), posixpath.normpath(pattern))
