@@ -1,5 +1,6 @@
-// Sends each request of src/api/EXAMPLES.md to a real agent, in the order of the page. The answers
-// on the page may leave out fields, but must not invent any.
+// Sends each request of src/manual/api-examples.md to a real agent, in the order of the page. The
+// answers on the page may leave out fields, but must not invent any. The reference must have each
+// field of the real answers, with its type.
 
 #include "tests/testing/api_examples.h"
 
@@ -7,11 +8,16 @@
 #include <sys/stat.h>
 
 #include <fstream>
+#include <map>
 #include <nlohmann/json.hpp>
+#include <optional>
+#include <regex>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "src/api/client/client.h"
@@ -44,6 +50,102 @@ std::string Invented(const Json& shown, const Json& real) {
     if (const std::string found = Invented(value, real[key]); !found.empty()) return found;
   }
   return "";
+}
+
+// The answers in src/manual/api-routes.md, as a reader finds them there.
+class Reference {
+ public:
+  Reference() {
+    const std::regex row(R"(\| `(\S+)` \| (.*?) \|.*)");
+    std::ifstream page("src/manual/api-routes.md");
+    std::string title;
+    bool is_answer = false;
+    for (std::string line; std::getline(page, line);) {
+      std::smatch cells;
+      if (line.starts_with("### ")) {
+        title = line.substr(4);
+        sections_[AnchorOf(title)].title = title;
+      } else if (line.starts_with("The answer is ") && !LinkIn(line).empty()) {
+        sections_[AnchorOf(title)].same_as = LinkIn(line);
+      } else if (line.ends_with("| meaning |")) {
+        is_answer = line.starts_with("| answer field") || line.starts_with("| field");
+      } else if (is_answer && std::regex_match(line, cells, row)) {
+        sections_[AnchorOf(title)].types[cells[1]] = cells[2];
+      }
+    }
+  }
+
+  // The section of a request's route; empty if there is none.
+  std::string SectionOf(const ApiExample& example) const {
+    const std::string route =
+        example.method + " " + example.target.substr(0, example.target.find('?'));
+    for (const auto& [anchor, section] : sections_) {
+      const std::regex pattern(absl::StrReplaceAll(section.title, {{"{name}", "[^/]+"}}));
+      if (std::regex_match(route, pattern)) return section.same_as.value_or(anchor);
+    }
+    return "";
+  }
+
+  // What `real` has and the section lacks; empty if there is nothing. A list stands for its items.
+  std::string Lacking(const std::string& anchor, const Json& real,
+                      const std::string& prefix = "") const {
+    if (!sections_.contains(anchor)) return "the section '" + anchor + "'";
+    std::string lacking;
+    if (real.is_array()) {
+      for (const Json& item : real) lacking += Lacking(anchor, item, prefix);
+    }
+    if (!real.is_object()) return lacking;
+    const std::map<std::string, std::string>& types = sections_.at(anchor).types;
+    for (const auto& [key, value] : real.items()) {
+      const std::string path = prefix + key;
+      const std::string type = types.contains(path) ? types.at(path) : "";
+      if (!Fits(type, value)) {
+        lacking += anchor + ": " + path + " as in " + value.dump() + "\n";
+      } else if (const std::string link = LinkIn(type); !link.empty()) {
+        lacking += Lacking(link, value);
+      } else if (!type.starts_with("map")) {
+        lacking += Lacking(anchor, value, path + (value.is_array() ? "[]." : "."));
+      }
+    }
+    return lacking;
+  }
+
+ private:
+  struct Section {
+    std::string title;
+    std::map<std::string, std::string> types;  // by the path of the field
+    std::optional<std::string> same_as;        // the section that has its fields
+  };
+
+  static std::string AnchorOf(const std::string& title) {
+    return absl::StrReplaceAll(absl::AsciiStrToLower(title),
+                               {{" ", "-"}, {"/", ""}, {"{", ""}, {"}", ""}});
+  }
+  // The target of the first link within the page.
+  static std::string LinkIn(const std::string& text) {
+    const size_t at = text.find("](#");
+    return at == std::string::npos ? "" : text.substr(at + 3, text.find(')', at) - at - 3);
+  }
+  static bool Fits(const std::string& type, const Json& value) {
+    if (value.is_null()) return type.find("or null") != std::string::npos;
+    if (value.is_array()) return type.starts_with("list");
+    if (value.is_object() && (type.starts_with("map") || type.starts_with("["))) return true;
+    return type.starts_with(value.type_name());
+  }
+
+  std::map<std::string, Section> sections_;  // by anchor
+};
+
+TEST(ApiReference, ShowsWhatItLacks) {
+  const Reference reference;
+  const auto lacking = [&reference](const char* answer) {
+    return reference.Lacking(reference.SectionOf({"GET", "/v1/services?name=a", "", ""}),
+                             Json::parse(answer));
+  };
+  EXPECT_EQ(lacking(R"({"services": [{"member": {"address": null}, "tags": {"a": "b"}}]})"), "");
+  EXPECT_EQ(lacking(R"({"services": [{"member": {"new": 1}}]})"), "service: member.new as in 1\n");
+  EXPECT_EQ(lacking(R"({"version": 1})"), "get-v1services: version as in 1\n");
+  EXPECT_EQ(lacking(R"({"version": null})"), "get-v1services: version as in null\n");
 }
 
 // The cluster of the page: web-1, which gets the requests, web-2, and db-2, which has failed.
@@ -118,8 +220,34 @@ class ApiExamples : public testing::Test {
   Cluster cluster_{"local"};
 };
 
+TEST_F(ApiExamples, TheReferenceHasAllFieldsOfEventsAndErrors) {
+  const Reference reference;
+  absl::StatusOr<api::Client> client = api::Client::Create(agent().url());
+  ASSERT_OK(client.status());
+  RealAnswer({"PUT", "/v1/services/web:8080", "{}", ""});
+  RealAnswer({"POST", "/v1/user-events",
+              R"({"name": "a", "key": "b", "retain": true, "payload_base64": "/w=="})", ""});
+  std::set<std::string> types;
+  const auto read = client->Stream("/v1/events?from_start=1", kSoon, [&](std::string_view line) {
+    const Json event = Json::parse(line);
+    const std::string type = event.value("type", "");
+    const char* const section = type == "hello" ? "hello" : type == "user" ? "user-event" : "event";
+    EXPECT_EQ(reference.Lacking(section, event), "");
+    types.insert(type);
+    return !types.contains("user") || !types.contains("service.up");
+  });
+  EXPECT_TRUE(read.ok()) << read.status();
+  EXPECT_TRUE(types.contains("member.failed") && types.contains("user"));
+
+  const absl::StatusOr<api::Response> error = client->Call("GET", "/v1/members/x", "", kSoon);
+  ASSERT_OK(error.status());
+  EXPECT_EQ(error->status, 404);
+  EXPECT_EQ(reference.Lacking("error", Json::parse(error->body)), "");
+}
+
 TEST_F(ApiExamples, AreReal) {
-  const std::vector<ApiExample> examples = ReadApiExamples("src/api/EXAMPLES.md");
+  const std::vector<ApiExample> examples = ReadApiExamples("src/manual/api-examples.md");
+  const Reference reference;
   ASSERT_GT(examples.size(), 20u);
   for (const ApiExample& example : examples) {
     SCOPED_TRACE(example.method + " " + example.target);
@@ -137,6 +265,7 @@ TEST_F(ApiExamples, AreReal) {
     ASSERT_TRUE(shown_json.is_structured()) << example.answer;
     ASSERT_TRUE(real_json.is_structured()) << real;
     EXPECT_EQ(Invented(shown_json, real_json), "");
+    EXPECT_EQ(reference.Lacking(reference.SectionOf(example), real_json), "");
   }
   EXPECT_EQ(agent().WaitExit(kSoon), 0) << "the last request is the leave";
 }

@@ -35,22 +35,16 @@ ApiExample ReadCommand(std::string_view arguments) {
 }  // namespace
 
 std::vector<ApiExample> ReadApiExamples(const std::string& path) {
-  constexpr std::string_view kIndent = "    ";
+  constexpr std::string_view kPrompt = "$ api ";
   std::vector<ApiExample> examples;
   std::ifstream page(path);
-  bool is_answer = false;
-  for (std::string text; std::getline(page, text);) {
-    std::string_view line = text;
-    if (!line.starts_with(kIndent)) {
-      is_answer = false;
-      continue;
-    }
-    line.remove_prefix(kIndent.size());
-    if (line.starts_with("$ ")) line.remove_prefix(2);
-    if (line.starts_with("api ")) {
-      examples.push_back(ReadCommand(line.substr(4, line.find("  #") - 4)));
-      is_answer = true;
-    } else if (is_answer) {
+  bool is_in_block = false;
+  for (std::string line; std::getline(page, line);) {
+    if (line.starts_with("```")) {
+      is_in_block = line == "```http";
+    } else if (is_in_block && line.starts_with(kPrompt)) {
+      examples.push_back(ReadCommand(line.substr(kPrompt.size())));
+    } else if (is_in_block && !examples.empty()) {
       (examples.back().answer += line) += '\n';
     }
   }

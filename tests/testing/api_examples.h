@@ -5,7 +5,7 @@
 
 namespace muster {
 
-// An example of a request, as the pages of src/api show it:
+// An example of a request, as the manual shows it in a block of the kind `http`:
 //     $ api /v1/self/tags -X PUT -d '{"tags": {"role": "web"}}'
 //     {"tags": {"role": "web"}}
 struct ApiExample {

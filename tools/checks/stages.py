@@ -44,6 +44,7 @@ SCRIPTS = {
     "package": ("Debian package on clean hosts", "tools/debian/test"),
     "page": ("the page, in Chromium", "tests/page/run"),
     "metrics": ("alerts and metrics (promtool)", "tools/examples/monitoring/test"),
+    "api": ("the reference of the API fits the sources", "tools/api/test"),
     "dns": ("real programs find services by name", "tests/dns/run"),
     "manual": ("the commands of the manual, on clean hosts", "tests/manual/run"),
     "compat": ("released programs beside this one", "tests/compat/run"),

@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <fstream>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -45,18 +47,25 @@ TEST(RoutesTest, TheApiListsAllItsRoutes) {
 }
 
 // tests/e2e/api_examples_test.cc compares the answers with real ones.
-TEST(RoutesTest, EachPageHasAnExampleOfEachRoute) {
-  for (const std::string page : {"src/api/README.md", "src/api/EXAMPLES.md"}) {
-    const std::vector<ApiExample> examples = ReadApiExamples(page);
-    for (const ApiExample& example : examples) {
-      EXPECT_NE(RouteOf(example), nullptr) << page << ": " << example.method << example.target;
-    }
-    for (const Route& route : Routes()) {
-      const bool is_shown =
-          std::any_of(examples.begin(), examples.end(),
-                      [&](const ApiExample& example) { return RouteOf(example) == &route; });
-      EXPECT_TRUE(is_shown) << page << " has no example of " << NameOf(route);
-    }
+TEST(RoutesTest, TheManualHasAnExampleOfEachRoute) {
+  const std::vector<ApiExample> examples = ReadApiExamples("src/manual/api-examples.md");
+  for (const ApiExample& example : examples) {
+    EXPECT_NE(RouteOf(example), nullptr) << example.method << " " << example.target;
+  }
+  for (const Route& route : Routes()) {
+    const bool is_shown =
+        std::any_of(examples.begin(), examples.end(),
+                    [&](const ApiExample& example) { return RouteOf(example) == &route; });
+    EXPECT_TRUE(is_shown) << "api-examples.md has no example of " << NameOf(route);
+  }
+}
+
+TEST(RoutesTest, TheReferenceHasEachRoute) {
+  std::ifstream page("src/manual/api-routes.md");
+  std::set<std::string> lines;
+  for (std::string line; std::getline(page, line);) lines.insert(line);
+  for (const Route& route : Routes()) {
+    EXPECT_TRUE(lines.contains("### " + NameOf(route))) << NameOf(route) << ": run tools/api/write";
   }
 }
 
