@@ -6,7 +6,7 @@ import re
 from reader import after
 from reader import before
 
-CURL = "curl -sS --unix-socket /var/lib/muster/agent.sock"
+CURL = "curl -sS --unix-socket /run/muster/agent.sock"
 STREAM = "cursor=cache"
 HOLD = "hold=1"
 
@@ -29,7 +29,7 @@ def selects_the_tagged_member(page):
 
 @after("db-9")
 def fails_as_shown(page):
-    error = {"code": "not_found", "message": "no member is named 'db-9'",
+    error = {"code": "not_found", "message": "no member named 'db-9'",
              "hint": "list the names with 'muster members'"}
     assert answers(page) == [{"error": error}], page.output
 

@@ -33,3 +33,20 @@ def finish(page):
     job.expect("web-1 web-2 web-3")
     page.web2.run("muster leave")
     job.expect("web-1 web-3")
+    finds_each_agent(page.web1)
+
+
+def finds_each_agent(host):
+    """One that root starts by hand; then that of the package, which starts after the program."""
+    home = f"/home/{USER}"
+    host.run("systemctl stop muster")
+    host.run("systemd-run --unit by-hand muster agent --config /dev/null --name by-hand "
+             "--cluster other --data-dir /root/by-hand --socket /var/lib/muster/agent.sock")
+    host.expect(f"node {home}/members.mjs", "by-hand alive")
+    host.run("systemctl kill --signal KILL by-hand")
+    host.expect(f"! node {home}/members.mjs 2>&1", "ECONNREFUSED")
+    host.run(f"systemd-run --unit early --uid {USER} --gid muster node {home}/watch.mjs")
+    host.expect("journalctl --unit early", "trying again")
+    host.run("systemctl start muster")
+    host.expect("journalctl --unit early", "web-1 web-3")
+    host.expect(f"test -S /var/lib/muster/agent.sock && node {home}/members.mjs", "web-1 alive")

@@ -1,5 +1,6 @@
 // The client for Node. It reaches an agent by its unix socket, or by HTTP.
 
+import { existsSync } from 'node:fs';
 import http from 'node:http';
 import https from 'node:https';
 
@@ -7,12 +8,38 @@ import { Client, MusterError } from './client.js';
 
 export { MusterError };
 
-const DEFAULT_AGENT = 'unix:/var/lib/muster/agent.sock';
+// The sockets of an agent that root starts by hand, and of the package's agent.
+const BY_HAND = 'unix:/var/lib/muster/agent.sock';
+const PACKAGED = 'unix:/run/muster/agent.sock';
 
 export class Muster extends Client {
-  constructor(agent = process.env.MUSTER_AGENT || DEFAULT_AGENT, options) {
-    super(agent, opener(agent), options);
+  constructor(agent = process.env.MUSTER_AGENT || undefined, options) {
+    const open = agent === undefined ? finder((found) => { this.agent = found; }) : opener(agent);
+    super(agent ?? BY_HAND, open, options);
   }
+}
+
+// The agent can start later than this program, so each request looks for it until one has answered.
+// Then the client stays with that agent, because ids of events are valid at one agent only.
+function finder(onFound) {
+  let found;
+  const openAt = async (agent, request) => {
+    const answer = await opener(agent)(...request);
+    found = agent;
+    onFound(agent);
+    return answer;
+  };
+  return async (...request) => {
+    if (found) return openAt(found, request);
+    if (!existsSync(parse(BY_HAND).socketPath)) return openAt(PACKAGED, request);
+    try {
+      return await openAt(BY_HAND, request);
+    } catch (error) {
+      // A killed agent leaves its socket behind.
+      if (error.code !== 'unreachable' || !existsSync(parse(PACKAGED).socketPath)) throw error;
+      return openAt(PACKAGED, request);
+    }
+  };
 }
 
 function opener(agent) {

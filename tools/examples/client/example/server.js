@@ -5,13 +5,16 @@
 // Browsers talk to this server, and this server talks to the agent. So it decides who may read and
 // write what. This one lets everybody read members and notes, and write notes.
 
+import { existsSync } from 'node:fs';
 import http from 'node:http';
 import { readFile } from 'node:fs/promises';
 import { json } from 'node:stream/consumers';
 
 import { Muster } from 'muster-client';
 
-const [port, socketPath = '/var/lib/muster/agent.sock'] = process.argv.slice(2);
+const USUAL_SOCKETS = ['/var/lib/muster/agent.sock', '/run/muster/agent.sock'];
+const usualSocket = USUAL_SOCKETS.find(existsSync) ?? USUAL_SOCKETS[0];
+const [port, socketPath = usualSocket] = process.argv.slice(2);
 const muster = new Muster(`unix:${socketPath}`);
 
 const FILES = {
