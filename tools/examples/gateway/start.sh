@@ -2,7 +2,7 @@
 # Starts a gateway in the foreground, with Debian's nginx:
 #
 #   start.sh FOLDER PORT ORIGIN AGENT
-#   start.sh /tmp/gateway 8080 http://127.0.0.1:3000 unix:/var/lib/muster/agent.sock
+#   start.sh /tmp/gateway 8080 http://127.0.0.1:3000 unix:/run/muster/agent.sock
 #
 # If the packages libnginx-mod-http-lua and lua-cjson are not installed, they and nginx are unpacked
 # to ~/.cache/muster-nginx. So no service starts.
