@@ -364,6 +364,15 @@ absl::Status TooLong() {
                                                     " KiB in one reply; is that Redis?"));
 }
 
+// Since version 1, hiredis also parses the types of RESP3, and arrays of any depth. We ask for
+// neither, and it frees arrays by recursion.
+bool IsExpected(const redisReadTask* task) {
+  constexpr int kDepthMax = 8;
+  int depth = 0;
+  for (const redisReadTask* each = task->parent; each != nullptr; each = each->parent) ++depth;
+  return task->type <= REDIS_REPLY_ERROR && depth <= kDepthMax;
+}
+
 }  // namespace
 
 absl::Status RedisError(std::string_view reply, std::string_view secret) {
@@ -392,9 +401,10 @@ absl::Status RedisAuthError(std::string_view reply) {
 }
 
 // Creates an object of `bytes` with the function of hiredis. Returns null if the reply is too
-// large. Then hiredis stops with an error.
+// large or not expected. Then hiredis stops with an error.
 template <auto kCreate, typename... Arguments>
 void* RedisReader::Create(size_t bytes, const redisReadTask* task, Arguments... arguments) {
+  if (!IsExpected(task)) return nullptr;
   auto* self = static_cast<RedisReader*>(task->privdata);
   self->taken_ += sizeof(redisReply) + bytes;
   return self->taken_ > kReplyBytesMax ? nullptr : (self->plain_->*kCreate)(task, arguments...);
@@ -408,7 +418,7 @@ RedisReader::RedisReader() : reader_(redisReaderCreate()) {
   functions_.createString = [](const redisReadTask* task, char* text, size_t length) {
     return Create<&Functions::createString>(length, task, text, length);
   };
-  functions_.createArray = [](const redisReadTask* task, int elements) {
+  functions_.createArray = [](const redisReadTask* task, auto elements) {
     const size_t bytes = static_cast<size_t>(elements) * sizeof(redisReply*);
     return Create<&Functions::createArray>(bytes, task, elements);
   };
@@ -418,6 +428,10 @@ RedisReader::RedisReader() : reader_(redisReaderCreate()) {
   functions_.createNil = [](const redisReadTask* task) {
     return Create<&Functions::createNil>(0, task);
   };
+#if HIREDIS_MAJOR >= 1
+  functions_.createDouble = [](auto...) -> void* { return nullptr; };
+  functions_.createBool = [](auto...) -> void* { return nullptr; };
+#endif
   reader_->fn = &functions_;
   reader_->privdata = this;
 }

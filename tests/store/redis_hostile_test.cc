@@ -313,6 +313,19 @@ TEST(RedisReaderTest, AnyBytesAtAll) {
   EXPECT_GT(replies, 5'000u) << "hardly anything was ever parsed";
 }
 
+// Whichever version of hiredis parses them.
+TEST(RedisReaderTest, RefusesResp3AndDeepArrays) {
+  std::string deep;
+  for (int level = 0; level < 9; ++level) deep += "*1\r\n";
+  for (const std::string& reply : {deep + ":1\r\n", std::string(",1.5\r\n"), std::string("#t\r\n"),
+                                   std::string("%1\r\n:1\r\n:2\r\n"), std::string(">0\r\n")}) {
+    RedisReader reader;
+    ASSERT_TRUE(reader.Feed(reply).ok());
+    EXPECT_EQ(reader.Next().status().message(), "the server does not speak the Redis protocol")
+        << reply;
+  }
+}
+
 TEST(RedisReaderTest, RepliesUpToTheLimit) {
   RedisReader reader;
   const std::string largest(RedisReader::kReplyBytesMax - 100, 'x');
