@@ -146,7 +146,7 @@ absl::Status ResolveNames(const Config& config, const HostFacts& host, Settings*
   settings->cluster = config.cluster;
   if (config.cluster.empty() || config.cluster.size() > wire::limits::kClusterBytesMax ||
       std::any_of(config.cluster.begin(), config.cluster.end(),
-                  [](char c) { return c < ' ' || c == 0x7f; })) {
+                  [](char c) { return c < ' ' || c > '~'; })) {
     return UsageError(Quoted("--cluster", config.cluster),
                       absl::StrCat("a cluster's name has 1 to ", wire::limits::kClusterBytesMax,
                                    " printable characters"),

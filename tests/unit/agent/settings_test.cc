@@ -260,6 +260,7 @@ TEST(SettingsTest, ARefusalSaysWhy) {
   ExpectRefusal("--name=" + std::string(129, 'n'), "128 letters");
   ExpectRefusal("--cluster=" + std::string(129, 'c'), "128");
   ExpectRefusal("--cluster=a\x01", "printable");
+  ExpectRefusal("--cluster=caf\xc3\xa9", "printable");  // whether char has a sign or not
   ExpectRefusal("--join=10.0.0.1 --join=10.0.0.300", "'10.0.0.300'");
   ExpectRefusal("--tag=a=1 --tag=b=2 --tag=a=3", "given twice");
   ExpectRefusal("--max-members=5 --min-members=6", "from 1 to 5");
