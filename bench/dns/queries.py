@@ -221,7 +221,7 @@ class Bench:
 def main(settings: argparse.Namespace) -> int:
     try:
         roots = [unpacked.unpack("muster-dns", unpacked.PACKAGES),
-                 unpacked.unpack("muster-dnsperf", ["dnsperf", "libldns3"])]
+                 unpacked.unpack("muster-dnsperf", ["dnsperf"])]
         enter_own_network()
         with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as stack:
             bench = Bench(settings, roots, folder, stack)

@@ -6,14 +6,9 @@ import subprocess
 
 TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-# Each line is a program, with the libraries that tools/setup does not bring.
-PACKAGES = """
-    bind9-dnsutils bind9-libs libfstrm0 libjemalloc2 libjson-c5 liblmdb0 libmaxminddb0
-    dnsmasq-base libnetfilter-conntrack3 libnfnetlink0
-    unbound libevent-2.1-7 libprotobuf-c1 libpython3.11
-    systemd-resolved libsystemd-shared libapparmor1 libip4tc2 libkmod2
-    musl-dev
-    """.split()
+# Two programs need exactly their own version of a library, whichever one is installed.
+PACKAGES = ["bind9-dnsutils", "bind9-libs", "dnsmasq-base", "unbound", "systemd-resolved",
+            "libsystemd-shared", "musl-dev"]
 
 
 def output(*command):

@@ -93,8 +93,13 @@ class DiskFaults : public testing::Test {
 TEST_F(DiskFaults, ARefusedStepIsAnErrorAndLosesNothing) {
   enum Result { kSaved, kRefused, kNoFilter };
   int refused = 0;
-  for (const int call : {SYS_openat, SYS_write, SYS_fsync, SYS_fdatasync, SYS_close, SYS_link,
-                         SYS_linkat, SYS_unlink, SYS_rename}) {
+#ifdef SYS_rename
+  constexpr int kLink = SYS_link, kUnlink = SYS_unlink, kRename = SYS_rename;
+#else  // arm64 has only the newer calls
+  constexpr int kLink = SYS_linkat, kUnlink = SYS_unlinkat, kRename = SYS_renameat;
+#endif
+  for (const int call : {SYS_openat, SYS_write, SYS_fsync, SYS_fdatasync, SYS_close, kLink,
+                         SYS_linkat, kUnlink, kRename}) {
     for (const int error : {ENOSPC, EIO, EROFS}) {
       SCOPED_TRACE(testing::Message() << "system call " << call << ": " << strerror(error));
       const IdentityRecord before = Found();

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -116,8 +117,11 @@ TEST(Handlers, AThousandEventsLeaveNoProcessAndNoFile) {
 
 // libfaketime gives n2 a wall clock of its own, which this test sets. Its monotonic clock is true.
 TEST(Clocks, AWallClockThatJumpsChangesNothing) {
-  constexpr char kLibrary[] = "/usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1";
-  ASSERT_TRUE(std::filesystem::exists(kLibrary)) << "install the package libfaketime";
+  utsname system = {};
+  ASSERT_EQ(uname(&system), 0);
+  const std::string library =
+      std::string("/usr/lib/") + system.machine + "-linux-gnu/faketime/libfaketime.so.1";
+  ASSERT_TRUE(std::filesystem::exists(library)) << "install the package libfaketime";
   e2e::Cluster cluster("local");
   const std::string clock = cluster.folder().path() + "/clock";
   const auto set_clock = [&](const std::string& offset) {
@@ -128,7 +132,7 @@ TEST(Clocks, AWallClockThatJumpsChangesNothing) {
   cluster.Add({});
   cluster.Add({0});
   cluster.Add({0});
-  cluster[1].options().environment = {{"LD_PRELOAD", kLibrary},
+  cluster[1].options().environment = {{"LD_PRELOAD", library},
                                       {"FAKETIME_TIMESTAMP_FILE", clock},
                                       {"FAKETIME_NO_CACHE", "1"},
                                       {"FAKETIME_DONT_FAKE_MONOTONIC", "1"}};

@@ -12,8 +12,7 @@ set -euo pipefail
 here=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")" && pwd)
 
 unpack() {
-  "$here/../unpack" muster-balancer nginx haproxy \
-    liblua5.3-0 libopentracing-c-wrapper0 libopentracing1 libpcre2-8-0
+  "$here/../unpack" muster-balancer nginx haproxy
 }
 if [[ $* == unpack ]]; then
   unpack

@@ -19,8 +19,7 @@ root=
 if [[ ! -e /usr/lib/nginx/modules/ngx_http_lua_module.so ]] ||
   ! compgen -G '/usr/lib/*/lua/5.1/cjson.so' >/dev/null; then
   root=$("$here/../unpack" muster-nginx \
-    nginx libnginx-mod-http-lua libnginx-mod-http-ndk libluajit2-5.1-2 libpcre2-8-0 libpcre3 \
-    lua-cjson lua-resty-core lua-resty-lrucache)
+    nginx libnginx-mod-http-lua libnginx-mod-http-ndk lua-cjson lua-resty-core lua-resty-lrucache)
   libraries=("$root"/usr/lib/*-linux-gnu)
   export LD_LIBRARY_PATH=$libraries LUA_PATH="$root/usr/share/lua/5.1/?.lua;;"
   export LUA_CPATH="$libraries/lua/5.1/?.so;;"
