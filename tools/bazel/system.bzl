@@ -35,7 +35,7 @@ cc_library(
 """
 
 _MISSING = """
-genrule(name = "{name}_is_missing", outs = ["{name}.h"], cmd = {command})
+genrule(name = "{name}_is_missing", outs = ["{name}.cc"], cmd = {command})
 """
 
 # What Bazel's proto rules expect of @com_google_protobuf.
@@ -122,7 +122,7 @@ def _targets(ctx, names):
         text += _LIBRARY.format(
             name = name,
             testonly = library.get("testonly", False),
-            srcs = [name + ".h"] if missing else [],
+            srcs = [name + ".cc"] if missing else [],
             options = [] if missing else _linker_options(library, archives),
             deps = library.get("deps", []),
         )

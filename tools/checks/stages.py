@@ -42,6 +42,7 @@ SCRIPTS = {
     "life": ("small clusters, and what happens to their hosts", "tests/life/run"),
     "examples": ("examples with real agents (Node, nginx)", "tools/examples/test"),
     "package": ("Debian package on clean hosts", "tools/debian/test"),
+    "bazel": ("Muster as a dependency of another workspace", "tools/bazel/test"),
     "page": ("the page, in Chromium", "tests/page/run"),
     "metrics": ("alerts and metrics (promtool)", "tools/examples/monitoring/test"),
     "api": ("the reference of the API fits the sources", "tools/api/test"),

@@ -110,10 +110,10 @@ class Host:
 class Lan:
     """Hosts on one network. Use it with `with`: at the end, nothing of it is left."""
 
-    def __init__(self):
+    def __init__(self, root=None):
         self.prefix = f"muster{os.getpid()}"
         self.folder = None
-        self.root = debian_root()
+        self.root = root or debian_root()
         self._hosts = []
         self._networks = []
 

@@ -3,6 +3,7 @@
 import contextlib
 import dataclasses
 import fcntl
+import functools
 import os
 import shutil
 import subprocess
@@ -73,6 +74,7 @@ def run(root: str, script: str, **environment: str) -> None:
                    env=environment, stdin=subprocess.DEVNULL, stdout=sys.stderr, check=True)
 
 
+@functools.cache
 def _mirror_of_apt(label: str) -> str:
     """Where this machine gets the archive with this label; empty if it does not use it."""
     return output("apt-get", "indextargets", "--format", "$(REPO_URI)",
