@@ -23,7 +23,7 @@ def the_socket_has_the_page(page):
 @before("muster history")
 def a_host_loses_its_power(page):
     page.web3.power_off()
-    page.web1.expect("muster history web-3", "web-3 failed: its host does not answer")
+    page.web1.expect("muster history web-3", "web-3 failed: the host is down")
 
 
 @after("muster history")
