@@ -215,18 +215,24 @@ absl::Status RedisConnection::DialMaster() {
       error = Enter(master_);
       if (error.ok()) error = CheckRole();
       if (error.ok()) return error;
+      std::string cause(error.message());
+      // Another scheme would not fit the sentinel that has just answered.
+      if (cause.find("change redis") != std::string::npos) {
+        cause = cause.substr(0, cause.find("; ")) +
+                "; turn TLS on for both the sentinels and the master, or off for both";
+      }
       error = absl::Status(error.code(), absl::StrCat("the sentinels name ", master_.Shown(),
-                                                      " as the master: ", error.message()));
+                                                      " as the master: ", cause));
     }
   }
   return error;
 }
 
 absl::StatusOr<RedisHost> RedisConnection::AskSentinel() {
+  const RedisHost& host = url_.hosts[turn_ % url_.hosts.size()];
   TimePoint until = thread_->Now() + kSentinelBudget;
   if (!sentinel_.is_open()) {
-    MUSTER_RETURN_IF_ERROR(
-        sentinel_.Open(url_.hosts[turn_ % url_.hosts.size()], url_, kSentinelBudget, until));
+    MUSTER_RETURN_IF_ERROR(sentinel_.Open(host, url_, kSentinelBudget, until));
     until = thread_->Now() + kSentinelBudget;
     const absl::Status login = sentinel_.LogIn(url_.sentinel_login, until);
     if (absl::IsUnauthenticated(login)) {
@@ -239,14 +245,17 @@ absl::StatusOr<RedisHost> RedisConnection::AskSentinel() {
       const RedisReply reply,
       sentinel_.Ask({"SENTINEL", "get-master-addr-by-name", url_.master}, until));
   if (reply->type == REDIS_REPLY_NIL) {
-    return absl::FailedPreconditionError(
-        "it knows no master of this name; list the names with: redis-cli SENTINEL MASTERS");
+    return absl::FailedPreconditionError(absl::StrCat(
+        "it knows no master of this name; list the names with: redis-cli",
+        url_.has_tls ? " --tls" : "", " -h ", host.name, " -p ", host.port, " SENTINEL MASTERS"));
   }
   if (reply->type == REDIS_REPLY_ERROR) {
     const absl::Status error = RedisError(TextOf(*reply), url_.sentinel_login.password);
     // kNotFound would mean a missing script to the caller.
     if (!absl::IsUnauthenticated(error)) return absl::FailedPreconditionError(error.message());
-    return absl::UnauthenticatedError("it demands a login; add sentinel_password=... to the URL");
+    return absl::UnauthenticatedError(
+        "it demands a login; add sentinel_password=... to the URL, and with ACLs also "
+        "sentinel_username=...");
   }
   std::optional<RedisHost> master = ReadRedisMaster(*reply);
   if (!master) return absl::FailedPreconditionError("its reply is no address; is that a sentinel?");

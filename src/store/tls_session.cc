@@ -48,8 +48,8 @@ std::string CertificateFault(unsigned faults, const std::string& host) {
   }
   if ((faults & GNUTLS_CERT_UNEXPECTED_OWNER) != 0) {
     return absl::StrCat("is not for ", host,
-                        "; use a name that the certificate has, or skip this check with "
-                        "sslmode=verify-ca&sslrootcert=FILE");
+                        "; use a name that the certificate has, or skip this check: add "
+                        "sslmode=verify-ca to a URL that has sslrootcert=FILE");
   }
   if ((faults & GNUTLS_CERT_PURPOSE_MISMATCH) != 0) {
     return "is not for servers; issue it with the extended key usage serverAuth";
@@ -178,7 +178,7 @@ absl::Status GnuTlsSession::Handshake(TimePoint until) {
     // Redis without TLS takes the handshake for the start of a command, and waits for the rest.
     return absl::UnavailableError(
         "no answer to the TLS handshake; if this port has no TLS, change rediss to redis in the "
-        "URL, or name the server's TLS port");
+        "URL and remove its ssl parameters, or name the server's TLS port");
   }
   if (!end.ok()) return end.status();
   if (*end == GNUTLS_E_CERTIFICATE_VERIFICATION_ERROR) {
@@ -215,7 +215,7 @@ absl::Status GnuTlsSession::Failure(ssize_t error) const {
     return absl::UnavailableError(absl::StrCat(
         "the TLS handshake failed (", cause,
         "); the port must offer TLS 1.2 or 1.3; if it has no TLS, change rediss to redis in the "
-        "URL"));
+        "URL and remove its ssl parameters"));
   }
   if (error == 0 || error == GNUTLS_E_PREMATURE_TERMINATION) {
     return absl::UnavailableError("the server closed the connection");

@@ -145,6 +145,10 @@ TEST_F(RedisAccess, TheWrongSchemeIsNamed) {
   ExpectFails("redis://" + At(server->tls_port()), Code::kUnavailable, "change redis to rediss");
   ExpectFails("rediss://" + At(server->port()) + "?sslmode=require", Code::kUnavailable,
               "change rediss to redis");
+  const Server plain = Start(
+      {.sentinel = absl::StrCat("sentinel monitor main 127.0.0.1 ", server->tls_port(), " 2\n")});
+  ExpectFails("redis+sentinel://" + At(plain->port()) + "/main", Code::kUnavailable,
+              "; turn TLS on for both the sentinels and the master");
   ExpectFails("redis+sentinel://" + At(server->port()) + "/main", Code::kFailedPrecondition,
               "a server needs redis://HOST");
 }
@@ -200,6 +204,8 @@ TEST_F(RedisAccess, SentinelsThatDoNotHelpAreSkipped) {
 
   ExpectFails(url({&dead}), Code::kUnavailable, "connection refused");
   ExpectFails(url({&dead, &foreign, &dead}), Code::kFailedPrecondition, "knows no master of this");
+  ExpectFails(url({&foreign}), Code::kFailedPrecondition,
+              absl::StrCat("redis-cli -h 127.0.0.1 -p ", foreign->port(), " SENTINEL MASTERS"));
   ExpectFails(url({&wrong, &dead}), Code::kUnavailable, "it is not a master");
   ExpectFails("redis://" + At(good->port()), Code::kFailedPrecondition, "redis+sentinel://");
   good->Kill();

@@ -143,7 +143,8 @@ absl::StatusOr<store::DatastoreUrl> ReadDatastoreFile(const std::string& path) {
   absl::StatusOr<std::string> read = ReadSmallFile(path, kUrlFileBytesMax);
   if (absl::IsNotFound(read.status())) {
     return UsageError(what, std::string(read.status().message()),
-                      "write the URL into this file, or use --datastore URL");
+                      "write the URL into this file, and let the agent's user read it; or use "
+                      "--datastore URL");
   }
   if (!read.ok()) {
     return UsageError(what, ToStd(read.status().message()), "write only the URL into this file");
