@@ -73,7 +73,9 @@ def one_owner_and_two_in_a_split(page):
     assert page.output.count("this host makes the report") == 1, page.output
     name = page.web1.run(OWNER)
     owner, = (host for host in page.hosts if host.name == name)
-    other = next(host for host in page.hosts if host is not owner)
+    other, left = (page.web2, page.web3) if owner is page.web3 else (page.web3, page.web2)
     other.run("ip link set eth0 down")
     other.expect(OWNER, other.name)
     owner.expect(OWNER, owner.name)
+    page.web1.expect(f"! grep {other.address} /etc/nginx/web.servers")
+    answers_come_from(page, NGINX, left.name)
