@@ -19,7 +19,7 @@ struct Route {
   std::string_view summary;  // for users, in GET /v1
 };
 
-// All routes of the API. EXAMPLES.md must have an example of each.
+// All routes of the API. src/manual/api-examples.md must have an example of each.
 absl::Span<const Route> Routes();
 
 // True if the path matches. `subject` gets the segment at {name}, or becomes empty.
