@@ -22,6 +22,7 @@
 #include "src/cli/settings/agent_options.h"
 #include "src/cli/settings/config_file.h"
 #include "src/cli/settings/sim.h"
+#include "src/cli/wrong_words.h"
 #include "src/runtime/peer_target.h"
 
 namespace muster::cli {
@@ -74,6 +75,8 @@ class Parser {
  public:
   explicit Parser(const Sources& sources);
   Parsed Parse();
+  // Whether the arguments alone are a good command line, or ask for a text.
+  bool Accepts();
 
  private:
   // An option and its definition. The pointers stay valid as long as the Parser.
@@ -95,10 +98,12 @@ class Parser {
   Failure UnknownCommand(const std::string& word) const;
   std::vector<std::string> KnownFlags() const;
   std::vector<std::string> Arguments() const;
+  bool IsHelpAMistake() const;
   std::optional<Failure> EmptyValue() const;
   std::optional<Failure> Unknown() const;
   std::optional<Failure> TakeProgram(std::vector<std::string>* program) const;
   Failure FailureOf(const CLI::Error& error) const;
+  Failure Corrected(const Failure& failure) const;
   void NoteFlags();
   void ApplyEnvironment();
   std::vector<Failure> ApplyFile();
@@ -232,10 +237,8 @@ Failure Parser::UnknownCommand(const std::string& word) const {
     if (group.empty() && !command.group().empty()) names.push_back(command.group());
     if (command.group() == group) names.push_back(command.text.name);
   }
-  const bool lists = word == "ps" || word == "ls" || word == "list" || word == "nodes";
   return {ExitCode::kUsage, "unknown command '" + typed + "'", DidYouMean(typed, names),
-          group.empty() && lists ? "'muster members' lists the members"
-                                 : HelpCommand() + " lists all commands"};
+          HelpCommand()};
 }
 
 // The first argument that no option took, if there is one.
@@ -267,6 +270,16 @@ Failure Parser::FailureOf(const CLI::Error& error) const {
             HelpCommand()};
   }
   return {ExitCode::kUsage, error.what(), "", HelpCommand()};
+}
+
+// A better failure, if the arguments have a word that people know from other programs.
+Failure Parser::Corrected(const Failure& failure) const {
+  const auto accepts = [this](const std::vector<std::string>& args) {
+    Sources other = sources_;
+    other.args = args;
+    return Parser(other).Accepts();
+  };
+  return CorrectWrongWords(sources_.args, commands_, globals_, accepts).value_or(failure);
 }
 
 // The command of `muster run`, exactly as it was typed. CLI11 would make a list of "[a,b]".
@@ -373,6 +386,33 @@ std::vector<std::string> Parser::Arguments() const {
   return args;
 }
 
+// For a call for help with unknown arguments: whether they matter. They do if they stand for the
+// command, or if CLI11 has only found the -h of a word such as "-http-addr".
+bool Parser::IsHelpAMistake() const {
+  const std::vector<std::string> args = Arguments();
+  const auto given = [&args](const char* flag) {
+    return std::count(args.begin(), args.end(), flag);
+  };
+  if (given("--help") + given("-help") + given("-h") == 0) return true;
+  const std::vector<std::string> rest = app_.remaining(/*recurse=*/true);
+  return Selected() == nullptr && std::any_of(rest.begin(), rest.end(), [](const std::string& arg) {
+           return !arg.starts_with('-');
+         });
+}
+
+bool Parser::Accepts() {
+  if (EmptyValue()) return false;
+  try {
+    app_.parse(Arguments());
+  } catch (const CLI::Success&) {
+    return !Unknown() || !IsHelpAMistake();
+  } catch (const CLI::Error&) {
+    return false;
+  }
+  if (Selected()->program != nullptr && TakeProgram(Selected()->program)) return false;
+  return !CheckOptions({*Selected(), global_});
+}
+
 Parsed Parser::Parse() {
   if (std::optional<Failure> failure = EmptyValue()) return *failure;
   try {
@@ -389,13 +429,15 @@ Parsed Parser::Parse() {
       settings_->problems = std::move(problems);
     }
   } catch (const CLI::CallForHelp&) {
-    if (const CommandDef* const command = Selected()) return CommandHelp(*command, globals_);
+    const std::optional<Failure> unknown = Unknown();
+    if (unknown && IsHelpAMistake()) return Corrected(*unknown);
+    if (const CommandDef* const command = Selected()) return CommandHelp(*command);
     const std::string group = SelectedGroup();
-    return group.empty() ? ProgramHelp(commands_, globals_) : GroupHelp(group, commands_, globals_);
+    return group.empty() ? ProgramHelp(commands_, globals_) : GroupHelp(group, commands_);
   } catch (const CLI::CallForVersion& version) {
     return std::string(version.what()) + "\n";
   } catch (const CLI::Error& error) {
-    return FailureOf(error);
+    return Corrected(FailureOf(error));
   }
   return CommandLine{*Selected(), global_};
 }
@@ -434,19 +476,44 @@ std::vector<OptionDef> GlobalDefs(GlobalOptions* g) {
 }
 
 std::vector<CommandDef> CommandDefs() {
-  return {
-      AgentCommand(),         MembersCommand(),     MemberCommand(),        StatusCommand(),
-      JoinCommand(),          LeaveCommand(),       AwayCommand(),          TagsSetCommand(),
-      TagsRemoveCommand(),    PingCommand(),        ReloadCommand(),        RestartCommand(),
-      ForceLeaveCommand(),    WaitCommand(),        ServicesCommand(),      DeregisterCommand(),
-      OwnerCommand(),         RunProgramCommand(),  WhyCommand(),           DoctorCommand(),
-      ReachabilityCommand(),  EventsCommand(),      HistoryCommand(),       SendCommand(),
-      RetainedCommand(),      CursorsListCommand(), CursorsRemoveCommand(), FeedCommand(),
-      PageCommand(),          KeysListCommand(),    KeysAddCommand(),       KeysUseCommand(),
-      KeysRemoveCommand(),    KeysRotateCommand(),  KeysReplaceCommand(),   PresenceListCommand(),
-      PresencePurgeCommand(), SimCommand(),         ExplainCommand(),       KeygenCommand(),
-      ConfigCheckCommand(),   ConfigShowCommand(),  CompletionCommand(),    ManCommand(),
-      VersionCommand()};
+  std::vector<CommandDef> all;
+  const char* topic = "See the cluster";
+  const auto add = [&](const char* page, std::vector<CommandDef> commands) {
+    for (CommandDef& command : commands) {
+      command.topic = topic;
+      command.page = page;
+      all.push_back(std::move(command));
+    }
+  };
+  add("commands.md", {MembersCommand(), MemberCommand(), StatusCommand(), WaitCommand()});
+  add("monitoring.md", {PageCommand()});
+  topic = "Run the agent of this host";
+  add("configuration.md", {AgentCommand()});
+  add("start.md", {JoinCommand()});
+  add("configuration.md", {TagsSetCommand(), TagsRemoveCommand(), ReloadCommand()});
+  add("upgrading.md", {RestartCommand()});
+  add("operating.md", {AwayCommand(), LeaveCommand()});
+  topic = "Find the cause of a problem";
+  add("trouble.md",
+      {DoctorCommand(), WhyCommand(), HistoryCommand(), PingCommand(), ReachabilityCommand()});
+  topic = "Services and load balancers";
+  add("services.md",
+      {ServicesCommand(), RunProgramCommand(), DeregisterCommand(), FeedCommand(), OwnerCommand()});
+  topic = "Events";
+  add("events.md", {EventsCommand(), SendCommand(), RetainedCommand(), CursorsListCommand(),
+                    CursorsRemoveCommand()});
+  topic = "Clean up after hosts that are gone";
+  add("operating.md", {ForceLeaveCommand()});
+  add("datastores.md", {PresenceListCommand(), PresencePurgeCommand()});
+  topic = "Encryption keys";
+  add("keys.md", {KeysListCommand(), KeysAddCommand(), KeysUseCommand(), KeysRemoveCommand(),
+                  KeysRotateCommand(), KeysReplaceCommand(), KeygenCommand()});
+  topic = "Check and try settings";
+  add("configuration.md", {ConfigCheckCommand(), ConfigShowCommand()});
+  add("simulating.md", {ExplainCommand(), SimCommand()});
+  topic = "This program";
+  add("commands.md", {CompletionCommand(), ManCommand(), VersionCommand()});
+  return all;
 }
 
 Parsed ParseCommandLine(const Sources& sources) {

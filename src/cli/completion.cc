@@ -1,53 +1,43 @@
+// The scripts for the shells, and suggestions in the form that each script reads. Names from the
+// cluster are data: zsh and fish quote them when they insert them, and for bash this file does.
+
 #include <algorithm>
-#include <functional>
 #include <iterator>
+#include <memory>
+#include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_replace.h"
-#include "absl/strings/str_split.h"
-#include "src/cli/command_line.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/help.h"
+#include "src/cli/suggestions.h"
 
 namespace muster::cli {
 namespace {
 
 struct CompletionOptions {
   std::string shell;               // bash, zsh, fish
-  std::vector<std::string> words;  // the command line so far; empty: print the script
+  std::vector<std::string> words;  // the command line so far
+  std::string line;                // the same as bash has it, up to the cursor
+  std::string breaks;              // COMP_WORDBREAKS
 };
 
-// What a word of the command line can become.
-struct Suggestion {
-  std::string word;
-  std::string description;  // can be empty
-};
-
-// Values that the help text of a flag lists, by the name of the value.
-constexpr std::pair<std::string_view, const char*> kValues[] = {
-    {"FORMAT", "table wide json jsonl name address"},
-    {"KIND", "nginx haproxy prometheus hosts"},
-    {"LEVEL", "debug info warning error"},
-    {"LIST", "alive alive! suspect away failed leaving left"},
-    {"MODE", "on accept off"},
-    {"ORDER", "status name address since rtt"},
-    {"PROFILE", "local lan wan"},
-    {"REACTION", "report exit"},
-    {"SHELL", "bash zsh fish"},
-    {"STATES", "up draining down"},
-    {"STYLE", "text json"},
-    {"WHEN", "auto always never"},
-    {"WHO", "host token anyone"},
-};
-
-// Their first argument is the name of a member.
-constexpr std::string_view kAskForMember[] = {"member", "members", "force-leave"};
+// In all scripts, an empty line means: there is no suggestion, and file names make no sense.
 
 constexpr char kBashScript[] = R"(# Completion of muster for bash, from 'muster completion bash'.
 _muster() {
-  mapfile -t COMPREPLY < <(
-    muster completion bash -- "${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null)
+  mapfile -t COMPREPLY < <(muster completion bash --line="${COMP_LINE:0:COMP_POINT}" \
+    --breaks=" ${COMP_WORDBREAKS-}" 2>/dev/null)
+  if [[ ${#COMPREPLY[@]} == 1 && -z ${COMPREPLY[0]} ]]; then
+    COMPREPLY=()
+    compopt +o default 2>/dev/null
+  elif [[ ${COMPREPLY[0]-} == *= ]]; then
+    compopt -o nospace 2>/dev/null
+  fi
+  return 0
 }
 complete -o default -F _muster muster
 )";
@@ -55,9 +45,15 @@ complete -o default -F _muster muster
 constexpr char kZshScript[] = R"(#compdef muster
 # Completion of muster for zsh, from 'muster completion zsh'.
 _muster() {
-  local -a found
-  found=("${(@f)$(muster completion zsh -- "${(@)words[2,CURRENT]}" 2>/dev/null)}")
-  if [[ -n $found ]]; then _describe muster found; else _files; fi
+  local -a found open whole
+  local last=$PREFIX
+  [[ -n $compstate[quote] ]] || last=${(Q)PREFIX}
+  muster completion zsh -- "${(@Q)words[2,CURRENT-1]}" "$last" 2>/dev/null |
+    while IFS= read -r last; do found+=("$last"); done
+  (( $#found )) || { _files; return }
+  open=(${(M)found:#*=})
+  whole=(${found:|open})
+  _describe muster whole -- open -S ''
 }
 if [[ $funcstack[1] == _muster ]]; then _muster "$@"; else compdef _muster muster; fi
 )";
@@ -65,12 +61,13 @@ if [[ $funcstack[1] == _muster ]]; then _muster "$@"; else compdef _muster muste
 constexpr char kFishScript[] = R"(# Completion of muster for fish, from 'muster completion fish'.
 function __muster_complete
     set -l words (commandline -opc)
-    set -l last (commandline -ct)
+    set -l typed (commandline -ct)
+    set -l last (string unescape -- "$typed")
     set -l found (muster completion fish -- $words[2..] "$last" 2>/dev/null)
     if test (count $found) -gt 0
-        printf '%s\n' $found
+        string match -v -- '' $found
     else
-        __fish_complete_path "$last"
+        __fish_complete_path "$typed"
     end
 end
 complete -c muster -f -a '(__muster_complete)'
@@ -79,133 +76,73 @@ complete -c muster -f -a '(__muster_complete)'
 constexpr std::pair<std::string_view, const char*> kScripts[] = {
     {"bash", kBashScript}, {"zsh", kZshScript}, {"fish", kFishScript}};
 
-class Completer {
- public:
-  explicit Completer(const MemberNames& names) : names_(names) {}
-
-  // What the last of `words` can become. The words are a command line without the program's name.
-  // If there is no suggestion, the shell completes file names.
-  std::vector<Suggestion> Complete(const std::vector<std::string>& words);
-
- private:
-  void Pass(const std::string& word);
-  const OptionDef* FindFlag(std::string_view flag) const;
-  void Add(std::string word, std::string_view help);
-  void AddFlags();
-  void AddCommands();
-  void AddValues(const std::string& value_name, const std::string& prefix);
-  void AddArguments();
-
-  const MemberNames& names_;
-  GlobalOptions unused_;
-  std::vector<OptionDef> flags_ = GlobalDefs(&unused_);  // those of `command_` come before these
-  const std::vector<CommandDef> commands_ = CommandDefs();
-
-  // What the words before the last one say.
-  std::string named_;                    // "keys list", or "keys"
-  const CommandDef* command_ = nullptr;  // null: its name is not complete
-  const OptionDef* flag_ = nullptr;      // set: its value follows
-  bool has_no_more_flags_ = false;       // after "--"
-
-  std::string last_;
-  std::vector<Suggestion> found_;
+// A command line as bash reads it. Nothing in it is expanded.
+struct BashLine {
+  std::vector<std::string> words = {""};  // without quotes and backslashes
+  char quote = '\0';                      // the one that is still open
+  // Bash replaces only the end of the last word: after the open quote, or else after the last of
+  // COMP_WORDBREAKS. So many bytes of the word stay.
+  size_t kept = 0;
 };
 
-void Completer::Pass(const std::string& word) {
-  if (flag_ != nullptr) {
-    if (word != "=") flag_ = nullptr;  // bash makes three words of "--flag=value"
-  } else if (word == "--") {
-    has_no_more_flags_ = true;
-  } else if (word.starts_with('-') && !has_no_more_flags_) {
-    const OptionDef* const flag = FindFlag(word);
-    if (flag != nullptr && !flag->value.empty()) flag_ = flag;
-  } else if (command_ == nullptr && !(named_.empty() && word == "help")) {
-    named_ += (named_.empty() ? "" : " ") + word;
-    const auto it = std::find_if(commands_.begin(), commands_.end(),
-                                 [this](const CommandDef& def) { return def.text.name == named_; });
-    if (it == commands_.end()) return;
-    command_ = &*it;
-    flags_.insert(flags_.begin(), it->options.begin(), it->options.end());
-    std::erase_if(flags_, std::mem_fn(&OptionDef::is_positional));
-  }
-}
-
-const OptionDef* Completer::FindFlag(std::string_view flag) const {
-  for (const OptionDef& def : flags_) {
-    if (def.flag() == flag || def.flags.substr(0, 2) == flag) return &def;
-  }
-  return nullptr;
-}
-
-// The description is the help text up to its first semicolon.
-void Completer::Add(std::string word, std::string_view help) {
-  if (!word.starts_with(last_)) return;
-  found_.push_back({std::move(word), std::string(help.substr(0, help.find(';')))});
-}
-
-void Completer::AddFlags() {
-  for (const OptionDef& def : flags_) Add(def.flag(), def.help);
-  Add("--help", "show the help text");
-}
-
-void Completer::AddCommands() {
-  for (const CommandDef& def : commands_) {
-    if (def.group() == named_) {
-      Add(def.word(), def.text.summary);
-    } else if (named_.empty() && (found_.empty() || found_.back().word != def.group())) {
-      Add(def.group(), "has commands of its own");
+BashLine ReadBashLine(std::string_view text, std::string_view breaks) {
+  BashLine line;
+  size_t before_quote = 0;
+  for (size_t i = 0; i < text.size(); ++i) {
+    const char c = text[i];
+    std::string& word = line.words.back();
+    const bool escapes = c == '\\' && line.quote != '\'' && i + 1 < text.size() &&
+                         (line.quote == '\0' ||
+                          std::string_view("$`\"\\").find(text[i + 1]) != std::string_view::npos);
+    if (escapes) {
+      word += text[++i];
+    } else if (line.quote != '\0' && c == line.quote) {
+      line.quote = '\0';
+    } else if (line.quote != '\0') {
+      word += c;
+    } else if (c == '\'' || c == '"') {
+      line.quote = c;
+      before_quote = word.size();
+    } else if (absl::ascii_isspace(static_cast<unsigned char>(c))) {
+      if (!word.empty()) line.words.emplace_back();
+      line.kept = 0;
+    } else if (c != '\\') {
+      word += c;
+      // '@' is a part of what bash replaces.
+      if (breaks.find(c) != std::string_view::npos) line.kept = word.size() - (c == '@' ? 1 : 0);
     }
   }
+  if (line.quote != '\0') line.kept = before_quote;
+  return line;
 }
 
-void Completer::AddValues(const std::string& value_name, const std::string& prefix) {
-  for (const auto& [name, values] : kValues) {
-    if (name != value_name) continue;
-    for (const auto value : absl::StrSplit(values, ' ')) Add(prefix + std::string(value), "");
-  }
-}
-
-void Completer::AddArguments() {
-  if (std::count(std::begin(kAskForMember), std::end(kAskForMember), named_) > 0) {
-    for (std::string& name : names_()) Add(std::move(name), "");
-  }
-  for (const OptionDef& def : command_->options) {
-    if (def.is_positional()) AddValues(def.flags, "");
-  }
-  if (named_ == "man") {
-    named_.clear();
-    AddCommands();
-  }
-  if (found_.empty() && last_.empty() && !has_no_more_flags_) AddFlags();
-}
-
-std::vector<Suggestion> Completer::Complete(const std::vector<std::string>& words) {
-  for (auto it = words.begin(); it + 1 != words.end(); ++it) Pass(*it);
-  last_ = flag_ != nullptr && words.back() == "=" ? "" : words.back();
-  const size_t equals = last_.find('=');
-  if (flag_ != nullptr) {
-    AddValues(flag_->value, "");
-  } else if (last_.starts_with('-') && !has_no_more_flags_) {
-    const OptionDef* const flag =
-        equals == std::string::npos ? nullptr : FindFlag(last_.substr(0, equals));
-    if (flag != nullptr) {
-      AddValues(flag->value, last_.substr(0, equals + 1));
-    } else {
-      AddFlags();
+// Bash inserts a suggestion as it is, and then closes an open quote.
+std::string QuotedForBash(const std::string& text, char quote) {
+  std::string quoted;
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    const auto is_in = [c](std::string_view set) { return set.find(c) != std::string_view::npos; };
+    if (quote != '\0' && (c == '\'' ? quote == c : c == '!' && quote == '"')) {
+      quoted += {quote, '\\', c, quote};
+      continue;
     }
-  } else if (command_ == nullptr) {
-    AddCommands();
-  } else {
-    AddArguments();
+    const bool is_plain = byte > 0x7f || absl::ascii_isalnum(byte) || is_in("-_./:=,%+");
+    if (quote == '\0' ? !is_plain : quote == '"' && is_in("$`\"\\")) quoted += '\\';
+    quoted += c;
   }
-  return std::move(found_);
+  // Bash takes a quote at the start for the one that opens, and at the end for the one that closes.
+  if (quote != '\0' && quoted.starts_with(quote)) quoted.insert(0, 1, quote);
+  if (quote != '\0' && quoted.ends_with(quote)) quoted += quote;
+  return quoted;
 }
 
 // A line of what the shell's script reads.
-std::string LineFor(std::string_view shell, const Suggestion& suggestion) {
-  if (shell == "bash" || suggestion.description.empty()) return suggestion.word;
-  if (shell == "fish") return suggestion.word + "\t" + suggestion.description;
-  return absl::StrReplaceAll(suggestion.word, {{":", "\\:"}}) + ":" + suggestion.description;
+std::string LineFor(std::string_view shell, const Suggestion& suggestion, const BashLine& line) {
+  if (shell == "bash") return QuotedForBash(suggestion.word.substr(line.kept), line.quote);
+  const std::string& help = suggestion.description;
+  if (shell == "fish") return suggestion.word + (help.empty() ? "" : "\t" + help);
+  return absl::StrReplaceAll(suggestion.word, {{":", "\\:"}, {"\\", "\\\\"}}) +
+         (help.empty() ? "" : ":" + help);
 }
 
 // Prints the script for a shell. It calls this command again at each completion, so it never gets
@@ -219,12 +156,24 @@ Outcome RunCompletion(Outside& outside, const CompletionOptions& options) {
                    DidYouMean(options.shell, {"bash", "zsh", "fish"}),
                    "muster completion bash, zsh or fish"};
   }
-  if (options.words.empty()) {
+  if (options.words.empty() && options.line.empty()) {
     outside.output.Data(script->second);
     return ExitCode::kOk;
   }
-  for (const Suggestion& each : Completer(outside.member_names).Complete(options.words)) {
-    outside.output.DataLine(LineFor(options.shell, each));
+  BashLine line = {options.words};
+  if (!options.line.empty()) {
+    line = ReadBashLine(options.line, options.breaks);
+    line.words.erase(line.words.begin());  // the program
+    if (line.words.empty()) return ExitCode::kOk;
+  }
+  const Suggestions suggestions = Suggest(line.words, outside.peek);
+  for (const Suggestion& each : suggestions.found) {
+    outside.output.DataLine(LineFor(options.shell, each, line));
+  }
+  // A script for bash that passes words would insert the empty line.
+  const bool knows_empty_line = options.shell != "bash" || !options.line.empty();
+  if (suggestions.found.empty() && !suggestions.takes_file && knows_empty_line) {
+    outside.output.DataLine("");
   }
   return ExitCode::kOk;
 }
@@ -237,6 +186,9 @@ const CommandText kCompletionText = {"completion", "SHELL",
 )",
                                      R"(The Debian package installs it for all three shells.
 
+It offers commands, flags and their values. If an agent answers within half a second, it also offers
+members, services, tags, cursors and retained events.
+
 With '--' and the words of a command line, it prints what the last word can become.
 )"};
 
@@ -246,7 +198,12 @@ CommandDef CompletionCommand() {
   const auto values = std::make_shared<CompletionOptions>();
   return {kCompletionText,
           values,
-          {Required("SHELL", &values->shell), {"WORD", "", "", &values->words}},
+          {Required("SHELL", &values->shell),
+           {"WORD", "", "", &values->words},
+           {"--line", "TEXT", "for the script of bash: the command line up to the cursor",
+            &values->line},
+           {"--breaks", "TEXT", "for the script of bash: the characters that part words",
+            &values->breaks}},
           RunCompletion};
 }
 

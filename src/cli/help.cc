@@ -6,6 +6,7 @@
 #include <fstream>
 #include <map>
 #include <string_view>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
@@ -37,24 +38,31 @@ const CommandText kProgramText = {
   5 cannot reach the agent; 6 not permitted; 130 interrupted
 )"};
 
-constexpr size_t kColumn = 34;  // where descriptions begin
+constexpr char kManualFolder[] = "/usr/share/doc/muster/manual/";
+constexpr char kGlobalsPointer[] =
+    "\nGlobal flags, such as --agent, -o and --timeout: see 'muster --help'.\n";
+
+// Where descriptions begin.
+constexpr size_t kFlagColumn = 34;
+constexpr size_t kCommandColumn = 18;
 constexpr size_t kWidth = 100;
 
 // "  LEFT    description"; a long description is wrapped within its column.
-std::string Line(const std::string& left, const std::string& description) {
+std::string Line(const std::string& left, const std::string& description,
+                 size_t column = kFlagColumn) {
   std::string text = "  " + left;
   size_t width = text.size();
-  if (width + 2 > kColumn) {
+  if (width + 2 > column) {
     text += '\n';
     width = 0;
   }
-  text.append(kColumn - width, ' ');
-  width = kColumn;
+  text.append(column - width, ' ');
+  width = column;
   for (const absl::string_view word : absl::StrSplit(description, ' ')) {
-    if (width > kColumn && width + 1 + word.size() > kWidth) {
-      text += '\n' + std::string(kColumn, ' ');
-      width = kColumn;
-    } else if (width > kColumn) {
+    if (width > column && width + 1 + word.size() > kWidth) {
+      text += '\n' + std::string(column, ' ');
+      width = column;
+    } else if (width > column) {
       text += ' ';
       ++width;
     }
@@ -86,6 +94,10 @@ std::string GlobalLines(const std::vector<OptionDef>& globals) {
 
 std::string Details(const CommandText& text) {
   return *text.details == '\0' ? std::string() : std::string("\n") + text.details;
+}
+
+std::string ManualLine(const char* page) {
+  return std::string("Manual: ") + kManualFolder + page + "\n";
 }
 
 // Text as roff shows it unchanged. Without the backslash, '-' becomes a typographic hyphen.
@@ -145,13 +157,17 @@ std::string Flags(const char* title, const std::vector<OptionDef>& options) {
 std::string ProgramManPage(const std::vector<CommandDef>& commands,
                            const std::vector<OptionDef>& globals) {
   std::string list;
+  std::string_view topic;
   for (const CommandDef& command : commands) {
+    if (std::exchange(topic, command.topic) != command.topic)
+      list += ".SS " + Escaped(topic) + "\n";
     list += ".TP\n.BR " + Escaped(PageName(command.text.name)) + " (1)\n" +
             Escaped(command.text.summary) + "\n";
   }
   return Head("", kProgramText.summary) + ".SH SYNOPSIS\n\\fBmuster\\fR COMMAND [flags]\n" +
          Section("EXAMPLES", kProgramText.examples) + ".SH COMMANDS\n" + list +
-         Flags("GLOBAL FLAGS", globals) + Section("EXIT STATUS", kProgramText.details);
+         Flags("GLOBAL FLAGS", globals) + Section("EXIT STATUS", kProgramText.details) +
+         Section("SEE ALSO", ManualLine("README.md"));
 }
 
 struct ManOptions {
@@ -173,7 +189,7 @@ Outcome RunMan(Outside& outside, const ManOptions& options) {
     const std::string wanted = absl::StrJoin(options.command, " ");
     if (!pages.contains(wanted)) {
       return Failure{ExitCode::kUsage, "unknown command '" + wanted + "'",
-                     DidYouMean(wanted, names), "muster --help lists all commands"};
+                     DidYouMean(wanted, names), "muster --help"};
     }
     outside.output.Data(pages[wanted]);
     return ExitCode::kOk;
@@ -214,33 +230,38 @@ std::string ProgramHelp(const std::vector<CommandDef>& commands,
                      "\nmuster: " + kProgramText.summary +
                      "\n\nUsage: muster COMMAND [flags]\n\n"
                      "Commands (for details: 'muster COMMAND --help'):\n";
+  std::string_view topic;
   for (const CommandDef& command : commands) {
-    text += Line(command.text.name, command.text.summary);
+    if (std::exchange(topic, command.topic) != command.topic) {
+      text += std::string("\n") + command.topic + ":\n";
+    }
+    text += Line(command.text.name, command.text.summary, kCommandColumn);
   }
-  return text + GlobalLines(globals) + Details(kProgramText);
+  return text + GlobalLines(globals) + Details(kProgramText) + "\n" + ManualLine("README.md");
 }
 
-std::string GroupHelp(const std::string& group, const std::vector<CommandDef>& commands,
-                      const std::vector<OptionDef>& globals) {
+std::string GroupHelp(const std::string& group, const std::vector<CommandDef>& commands) {
+  const char* page = "";
   std::string examples;
   std::string lines;
   for (const CommandDef& command : commands) {
     if (command.group() != group) continue;
     examples += command.text.examples;
-    lines += Line(command.text.name, command.text.summary);
+    lines += Line(command.text.name, command.text.summary, kCommandColumn);
+    page = command.page;
   }
   return "Examples:\n" + examples + "\nUsage: muster " + group + " COMMAND [flags]\n\n" +
          "Commands (for details: 'muster " + group + " COMMAND --help'):\n" + lines +
-         GlobalLines(globals);
+         kGlobalsPointer + ManualLine(page);
 }
 
-std::string CommandHelp(const CommandDef& command, const std::vector<OptionDef>& globals) {
+std::string CommandHelp(const CommandDef& command) {
   const CommandText& text = command.text;
   const std::string name = std::string("muster ") + text.name;
   const std::string arguments = *text.arguments == '\0' ? "" : std::string(" ") + text.arguments;
   return std::string("Examples:\n") + text.examples + "\n" + name + ": " + text.summary +
          "\n\nUsage: " + name + arguments + " [flags]\n" + FlagLines("Flags", command.options) +
-         GlobalLines(globals) + Details(text);
+         Details(text) + kGlobalsPointer + ManualLine(command.page);
 }
 
 std::string ManPage(const CommandDef& command, const std::vector<OptionDef>& globals) {
@@ -250,7 +271,7 @@ std::string ManPage(const CommandDef& command, const std::vector<OptionDef>& glo
          Escaped(std::string("muster ") + text.name) + "\\fR " + Escaped(arguments) + "[flags]\n" +
          Section("EXAMPLES", text.examples) + Section("DESCRIPTION", text.details) +
          Flags("FLAGS", command.options) + Flags("GLOBAL FLAGS", globals) +
-         ".SH SEE ALSO\n.BR muster (1)\n";
+         ".SH SEE ALSO\n.BR muster (1)\n.PP\n" + Escaped(ManualLine(command.page));
 }
 
 CommandDef ManCommand() {

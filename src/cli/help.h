@@ -13,10 +13,9 @@ namespace muster::cli {
 std::string ProgramHelp(const std::vector<CommandDef>& commands,
                         const std::vector<OptionDef>& globals);
 // `muster GROUP --help`
-std::string GroupHelp(const std::string& group, const std::vector<CommandDef>& commands,
-                      const std::vector<OptionDef>& globals);
+std::string GroupHelp(const std::string& group, const std::vector<CommandDef>& commands);
 // `muster COMMAND --help`
-std::string CommandHelp(const CommandDef& command, const std::vector<OptionDef>& globals);
+std::string CommandHelp(const CommandDef& command);
 
 // The manual page of a command, for man(1), in section 1.
 std::string ManPage(const CommandDef& command, const std::vector<OptionDef>& globals);

@@ -9,6 +9,7 @@
 #include <chrono>
 #include <csignal>
 #include <cstdlib>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <sstream>
@@ -18,12 +19,10 @@
 #include <variant>
 #include <vector>
 
-#include "absl/strings/str_split.h"
 #include "src/agent/agent.h"
 #include "src/agent/common/config.h"
 #include "src/api/client/client.h"
 #include "src/base/strings.h"
-#include "src/cli/ask/commands.h"
 #include "src/cli/command_line.h"
 #include "src/cli/common/command_context.h"
 #include "src/cli/common/terminal_text.h"
@@ -121,9 +120,10 @@ Terminal DescribeTerminal() {
   terminal.window = [] {
     winsize size{};
     Window window;
-    if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_row > 0 && size.ws_col > 0) {
-      window = {size.ws_row, size.ws_col};
-    }
+    if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0) size = {};
+    if (size.ws_row > 0) window.rows = size.ws_row;
+    if (size.ws_col > 0) window.columns = size.ws_col;
+    window.is_guess = size.ws_col == 0;
     return window;
   };
   return terminal;
@@ -195,20 +195,17 @@ ExitCode RunClient(const CommandLine& line, Output& output) {
   return line.command.ask(context);
 }
 
-// The names of all members, for completion.
-std::vector<std::string> ReadMemberNames() {
-  CommandLine line{MembersCommand(), {}};
-  line.global.output.format = Format::kName;
-  line.global.timeout = Duration::Millis(500);
-  line.global.agent = GetEnv("MUSTER_AGENT").value_or("");
-  line.global.token_file = GetEnv("MUSTER_TOKEN_FILE").value_or("");
-  std::string text;
-  Output output(line.global.output, {}, [&text](Output::Stream stream, std::string_view part) {
-    if (stream == Output::Stream::kData) text += part;
-    return true;
-  });
-  RunClient(line, output);
-  return absl::StrSplit(text, '\n', absl::SkipEmpty());
+// A Peek.
+std::string PeekAtAgent(GlobalOptions global, const std::string& agent,
+                        const std::string& token_file, const std::string& path) {
+  constexpr Duration kPatience = Duration::Millis(500);
+  if (!agent.empty()) global.agent = agent;
+  if (!token_file.empty()) global.token_file = token_file;
+  Output silent({}, {}, [](Output::Stream, std::string_view) { return true; });
+  Result<api::Client> client = ClientFor(global, &silent);
+  if (!client.ok()) return "";
+  const absl::StatusOr<api::Response> response = client->Call("GET", path, "", kPatience);
+  return response.ok() && response->status == 200 ? response->body : "";
 }
 
 ExitCode RunCommandLine(const CommandLine& line) {
@@ -216,7 +213,8 @@ ExitCode RunCommandLine(const CommandLine& line) {
   if (const std::optional<Failure> failure = CheckOptions(line)) return output.Fail(*failure);
   if (!line.command.keeps_signals) ExitOnInterrupt();
   const bool shows = isatty(STDERR_FILENO) == 1 && !line.global.output.quiet;
-  Outside outside{output, [&] { return ClientFor(line.global, &output); }, ReadMemberNames,
+  Outside outside{output, [&] { return ClientFor(line.global, &output); },
+                  std::bind_front(PeekAtAgent, line.global),
                   shows ? ProgressLine(ShowProgress) : nullptr, agent::Run};
   const ExitCode exit = line.command.run ? line.command.run(outside) : RunClient(line, output);
   if (output.data_written()) return exit;

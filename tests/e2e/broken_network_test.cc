@@ -69,7 +69,7 @@ TEST(NoUdp, AgentsMeetSayWhatIsWrongAndStillFindACrash) {
 
 // The first address refuses packets, the second one swallows them, as a firewall does.
 TEST(WrongAdvertise, StopsTheAgentWithTheReasonAndNobodyListsIt) {
-  constexpr int kTimedOut = 4;  // ExitCode, as src/cli/README.md documents it
+  constexpr int kTimedOut = 4;  // ExitCode, as src/manual/commands.md documents it
   const std::vector<std::string> wrong = {"127.0.7.99", "127.0.9.1"};
   PacketFilter filter;
   ASSERT_OK(filter.Blackhole({wrong[1]}));

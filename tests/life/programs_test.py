@@ -3,6 +3,7 @@
 import json
 import os
 import resource
+import shlex
 import signal
 import socket
 import subprocess
@@ -317,3 +318,26 @@ def test_a_cursor_outlives_a_killed_agent(rack):
     host.says("leave", 0)
     assert (reader.wait(60), everything.wait(60)) == (5, 5)
     assert host.log().count("the agent is gone") == 2
+
+
+def test_bash_completes_a_tag_and_runs_nothing_of_it(rack):
+    host, = rack.start(1)
+    tag = f"note='$(touch {rack.folder}/ran)' `id`; \"a\"! b:c"
+    subprocess.run([*host.command("tags set"), tag], check=True, capture_output=True, timeout=60)
+    # Sourced by a real bash on a terminal. `muster` prints its arguments, unless it completes.
+    start = write(f"{rack.folder}/start", f"""
+        muster() {{
+          if [[ $1 == completion ]]; then {shlex.join(host.command(""))} "$@"
+          else printf '%s\\n' "$3" >>{rack.folder}/words; fi
+        }}
+        HISTFILE=
+        source <(muster completion bash)""")
+    keyboard, terminal = os.openpty()
+    rack.processes.append(subprocess.Popen(["setsid", "--ctty", "bash", "--rcfile", start],
+                                           stdin=terminal, stdout=terminal, stderr=terminal))
+    for typed in ("no\t\t", "note='\t", '"note=\t'):
+        os.write(keyboard, f"muster tags set {typed}\n".encode())
+    until(lambda: read(f"{rack.folder}/words"), f"{tag}\n" * 3)
+    assert not os.path.exists(f"{rack.folder}/ran")
+    os.close(keyboard)
+    os.close(terminal)

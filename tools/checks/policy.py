@@ -98,6 +98,7 @@ TESTED_BY = {
     "src/store/disk/durable_file.cc": "tests/unit/store/identity_file_test.cc",
     "src/store/postgresql_store.cc": "tests/store/postgresql_contract_test.cc",
     "src/store/tls_session.cc": "tests/store/redis_access_test.cc",
+    "src/cli/suggestions.cc": "tests/unit/cli/completion_test.cc",
 }
 
 _PURE_STD = """

@@ -21,7 +21,7 @@ std::string RenderCursors(const api::CursorsAnswer& answer, int64_t now_us, cons
                   cursor.readers > 0 ? "now" : FormatAgo(cursor.last_read, now_us),
                   FormatUntil(cursor.expires, now_us)});
   }
-  return table.Render(output, Counted(std::ssize(answer.cursors), "cursor"));
+  return table.Render(output, Counted(std::ssize(answer.cursors), "cursor"), Table::Fit::kList);
 }
 
 Outcome RunCursorsList(Context& context, const std::string& glob) {

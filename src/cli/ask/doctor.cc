@@ -17,6 +17,7 @@ Paint PaintOfCheck(const std::string& result) {
 std::string RenderChecks(const api::DoctorAnswer& answer, const Output& output) {
   Table table = {"CHECK", "RESULT", "FINDING"};
   int64_t wrong = 0;
+  std::string remedies;  // on a terminal they stand below: a wrapped command cannot be copied
   for (const api::CheckAnswer& check : answer.checks) {
     table.AddRow({check.name, {check.result, PaintOfCheck(check.result)}, check.finding});
     if (check.result != "wrong") continue;
@@ -24,10 +25,16 @@ std::string RenderChecks(const api::DoctorAnswer& answer, const Output& output) 
     // Later lines are the content of a file.
     const std::vector<std::string> lines = absl::StrSplit(check.remedy, '\n');
     for (size_t i = 0; i < lines.size(); ++i) {
-      table.AddRow({"", "", (i == 0 ? "try: " : "  ") + lines[i]});
+      const std::string line = (i == 0 ? "try: " : "  ") + lines[i];
+      if (output.is_terminal()) {
+        remedies += TerminalSafe(i == 0 ? check.name + ": " + line : line) + "\n";
+      } else {
+        table.AddRow({"", "", line});
+      }
     }
   }
-  return table.Render(output, wrong == 0 ? "no problem found" : Counted(wrong, "problem"));
+  return table.Render(output, wrong == 0 ? "no problem found" : Counted(wrong, "problem")) +
+         remedies;
 }
 
 Outcome RunDoctor(Context& context) {

@@ -64,17 +64,30 @@ std::string RenderHistory(const std::vector<Incident>& incidents, int64_t now_us
   return table.Render(output);
 }
 
+Result<Answer<std::vector<api::EventAnswer>>> AskForHistory(Context& context,
+                                                            const HistoryOptions& options) {
+  const auto ask = [&](const std::string& name) {
+    return Ask<std::vector<api::EventAnswer>>(
+        context, "GET",
+        WithQuery("/v1/history",
+                  {{"name", name}, {"since", options.since}, {"until", options.until}}));
+  };
+  // The history also knows names that the list of members has lost, so it is asked first.
+  auto events = ask(options.name);
+  if (!events.ok() || !events->empty() || options.name.empty()) return events;
+  const Result<MemberWord> word = ResolveMember(context, options.name, "muster history ");
+  if (!word.ok()) return word.failure();
+  if (word->name != options.name) return ask(word->name);
+  // The name may be wrong.
+  const auto member = Call(context, "GET", MemberPath(options.name));
+  if (!member.ok()) return member.failure();
+  return events;
+}
+
 Outcome RunHistory(Context& context, const HistoryOptions& options) {
   Output& output = context.output;
-  const std::string path = WithQuery(
-      "/v1/history", {{"name", options.name}, {"since", options.since}, {"until", options.until}});
-  const auto events = Ask<std::vector<api::EventAnswer>>(context, "GET", path);
+  const auto events = AskForHistory(context, options);
   if (!events.ok()) return events.failure();
-  if (events->empty() && !options.name.empty()) {
-    // The name may be wrong.
-    const auto member = Call(context, "GET", MemberPath(options.name));
-    if (!member.ok()) return member.failure();
-  }
   if (output.format() == Format::kJson) {
     output.DataLine(events->body);
     return ExitCode::kOk;

@@ -29,12 +29,27 @@ Outcome RunLeave(Context& context) {
   return ExitCode::kOk;
 }
 
+// An address can pass to another host, so it never chooses the member to remove.
+Failure ExplainRefusal(Context& context, const ForceLeaveOptions& options, const Failure& failure) {
+  if (failure.exit != ExitCode::kNoMatch || !IsAddress(options.name)) return failure;
+  const std::string command = absl::StrCat("muster force-leave ", options.prune ? "--prune " : "",
+                                           options.evict ? "--evict " : "");
+  const Result<MemberWord> word = ResolveMember(context, options.name, command);
+  Failure refusal = word.ok() ? Failure{failure.exit, "", "the member there is " + word->name,
+                                        command + word->key}
+                              : word.failure();
+  if (word.ok() ? word->name == options.name : refusal.exit != ExitCode::kError) return failure;
+  refusal.exit = failure.exit;
+  refusal.what = "force-leave takes a name, not the address " + options.name;
+  return refusal;
+}
+
 Outcome RunForceLeave(Context& context, const ForceLeaveOptions& options) {
   const std::string path =
       WithQuery(MemberPath(options.name),
                 {{"prune", options.prune ? "1" : ""}, {"evict", options.evict ? "1" : ""}});
   const Result<api::Response> response = Call(context, "DELETE", path);
-  if (!response.ok()) return response.failure();
+  if (!response.ok()) return ExplainRefusal(context, options, response.failure());
   const auto answer =
       api::ReadAnswer<api::ForceLeaveAnswer>(response->body).value_or(api::ForceLeaveAnswer());
   std::vector<api::MemberReference> members =

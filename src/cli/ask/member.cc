@@ -39,8 +39,10 @@ std::string RenderMember(const Member& member, const std::vector<api::EventAnswe
   return table.Render(output);
 }
 
-Outcome RunMember(Context& context, const std::string& name) {
-  const auto member = Ask<Member>(context, "GET", MemberPath(name));
+Outcome RunMember(Context& context, const std::string& text) {
+  const Result<MemberWord> word = ResolveMember(context, text, "muster member ");
+  if (!word.ok()) return word.failure();
+  const auto member = Ask<Member>(context, "GET", MemberPath(word->key));
   if (!member.ok()) return member.failure();
   if (!context.output.is_table()) {
     PrintAnswer(context.output, member->body, member->name, nullptr);
@@ -56,11 +58,12 @@ Outcome RunMember(Context& context, const std::string& name) {
 const CommandText kMemberText = {
     "member", "NAME", "show all details of one member",
     R"(  muster member web-1
+  muster member 10.0.1.11                           find it by its address: IP or IP:PORT
   muster member 0f3a5c77e1d24b6f8a90b1c2d3e4f506    find it by its host id
   muster member web-1 -o json
 )",
-    R"(If no member has this name, the exit code is 3. If two live members have it, the exit code is
-1, and the error lists their ids.
+    R"(If no member has this name or address, the exit code is 3. If several members have it, the
+exit code is 1, and the error lists them.
 )"};
 
 }  // namespace

@@ -139,8 +139,10 @@ void PrintMembers(Context& context, const MembersOptions& options, const Answer<
   if (options.count) return output.DataLine(std::to_string(answer.members.size()));
   const std::vector<Member> rows = Sorted(answer.members, *ReadOrder(options.sort));
   const bool sorts_json = output.format() == Format::kJson && !options.sort.empty();
-  PrintList(output, sorts_json ? WithMembers(answer.body, rows) : answer.body, rows, &Member::name,
-            [&] { output.Data(TableOf(context, rows).Render(output, SummaryOf(answer))); });
+  PrintList(
+      output, sorts_json ? WithMembers(answer.body, rows) : answer.body, rows, &Member::name, [&] {
+        output.Data(TableOf(context, rows).Render(output, SummaryOf(answer), Table::Fit::kList));
+      });
 }
 
 // What makes two answers about one member different facts.
@@ -195,7 +197,7 @@ Outcome WatchMembers(Context& context, const MembersOptions& options, const std:
   const Order order = options.sort.empty() ? Order::kProblems : *ReadOrder(options.sort);
   return WatchOnTerminal<Members>(context, path, [&](const Members& now) {
     const auto table = [&, rows = Sorted(now.members, order)](size_t shown) {
-      return TableOf(context, std::span(rows).first(shown)).Render(output);
+      return TableOf(context, std::span(rows).first(shown)).Render(output, "", Table::Fit::kScreen);
     };
     return WatchScreen{SummaryOf(now), "member", now.members.size(), table};
   });
@@ -237,6 +239,7 @@ Outcome RunMembers(Context& context, const MembersOptions& options) {
     NoteWhoIsUp(context.output, *members);
   }
   const int64_t rows = std::ssize(members->members);
+  if (rows == 0) NoteIfVerb(context.output, "members", options.glob);
   if (options.expect.value_or(rows) == rows) return ExitCode::kOk;
   return Failure{ExitCode::kNoMatch,
                  absl::StrCat("expected ", *options.expect, " members, found ", rows), "",

@@ -32,7 +32,9 @@ std::optional<Failure> CheckPing(const PingOptions& options) {
 }
 
 Outcome RunPing(Context& context, const PingOptions& options) {
-  const std::string path = MemberPath(options.name) + "/ping";
+  const Result<MemberWord> word = ResolveMember(context, options.name, "muster ping ");
+  if (!word.ok()) return word.failure();
+  const std::string path = MemberPath(word->key) + "/ping";
   const int64_t count = options.count.value_or(1);
   int64_t answered = 0;
   double least = 0;
@@ -40,8 +42,8 @@ Outcome RunPing(Context& context, const PingOptions& options) {
   for (int64_t i = 0; i < count; ++i) {
     const auto answer = Ask<api::PingAnswer>(context, "POST", path);
     if (!answer.ok()) return answer.failure();
-    PrintAnswer(context.output, answer->body, answer->answered ? options.name : "",
-                [&] { context.output.DataLine(RenderPing(options.name, *answer)); });
+    PrintAnswer(context.output, answer->body, answer->answered ? word->name : "",
+                [&] { context.output.DataLine(RenderPing(word->name, *answer)); });
     if (!answer->answered) continue;
     const double rtt = answer->rtt_ms.value_or(0);
     least = answered++ == 0 ? rtt : std::min(least, rtt);
@@ -59,6 +61,7 @@ const CommandText kPingText = {
     "ping", "NAME", "probe a member now, and print the round trip",
     R"(  muster ping web-2
   muster ping web-2 --count 5
+  muster ping 10.0.1.12        the member at this address: IP or IP:PORT
 )",
     R"(If the member does not answer over UDP at once, the agent asks other members to probe it, and
 connects over TCP. The command prints which of these paths brought no answer.

@@ -34,9 +34,10 @@ std::string RenderPresence(const api::PresenceAnswer& answer, int64_t now_us,
                   row.id,
                   FormatTags(row.tags)});
   }
-  return table.Render(output, Counted(std::ssize(answer.rows), "row") + " in " +
-                                  FormatStore(answer.store, now_us) +
-                                  (has_self ? "     * this agent" : ""));
+  return table.Render(output,
+                      Counted(std::ssize(answer.rows), "row") + " in " +
+                          FormatStore(answer.store, now_us) + (has_self ? "     * this agent" : ""),
+                      Table::Fit::kList);
 }
 
 Outcome RunPresenceList(Context& context) {

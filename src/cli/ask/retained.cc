@@ -14,7 +14,8 @@ std::string RenderRetained(const api::RetainedAnswer& answer, int64_t now_us,
     table.AddRow({event.name.value_or(""), event.key.value_or(""), FormatSince(event.time, now_us),
                   event.from.name, FormatPayload(event)});
   }
-  return table.Render(output, Counted(std::ssize(answer.events), "retained event"));
+  return table.Render(output, Counted(std::ssize(answer.events), "retained event"),
+                      Table::Fit::kList);
 }
 
 Outcome RunRetained(Context& context, const std::string& glob) {

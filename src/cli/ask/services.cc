@@ -20,7 +20,7 @@ struct ServicesOptions {
   std::string glob;               // NAME-GLOB; empty: all
   std::string status;             // --status up,draining; empty: all
   std::vector<std::string> tags;  // --tag k=regex; all must match
-  std::string member;             // name or host id
+  std::string member;             // name, host id or address
   bool count = false;
   std::optional<int64_t> expect;
   bool watch = false;
@@ -80,8 +80,9 @@ void PrintServices(Context& context, const Answer<Services>& answer) {
     const std::string& word = output.addresses() ? row.address : row.service;
     return printed.insert(word).second ? std::optional(word) : std::nullopt;
   };
-  PrintList(output, answer.body, rows, word_of,
-            [&] { output.Data(TableOf(context, rows).Render(output, SummaryOf(answer))); });
+  PrintList(output, answer.body, rows, word_of, [&] {
+    output.Data(TableOf(context, rows).Render(output, SummaryOf(answer), Table::Fit::kList));
+  });
 }
 
 std::set<std::string> LinesOf(const Services& services) {
@@ -114,7 +115,7 @@ Outcome WatchServices(Context& context, const std::string& path) {
   }
   return WatchOnTerminal<Services>(context, path, [&](const Services& now) {
     const auto table = [&, rows = Sorted(now.services)](size_t shown) {
-      return TableOf(context, std::span(rows).first(shown)).Render(output);
+      return TableOf(context, std::span(rows).first(shown)).Render(output, "", Table::Fit::kScreen);
     };
     return WatchScreen{SummaryOf(now), "service", now.services.size(), table};
   });
@@ -132,8 +133,10 @@ Outcome RunServices(Context& context, const ServicesOptions& options) {
   Output& output = context.output;
   // Nobody wants to connect to a program that is down.
   const std::string status = output.addresses() && options.status.empty() ? "up" : options.status;
+  const auto member = ResolveMember(context, options.member, "muster services --member ");
+  if (!member.ok()) return member.failure();
   const std::string path = WithQuery(
-      kServicesPath, {{"name", options.glob}, {"status", status}, {"member", options.member}},
+      kServicesPath, {{"name", options.glob}, {"status", status}, {"member", member->key}},
       options.tags);
   if (options.watch) return WatchServices(context, path);
   const auto services = Ask<Services>(context, "GET", path);
@@ -144,6 +147,7 @@ Outcome RunServices(Context& context, const ServicesOptions& options) {
   } else {
     PrintServices(context, *services);
   }
+  if (count == 0) NoteIfVerb(output, "services", options.glob);
   if (options.expect.value_or(count) == count) return ExitCode::kOk;
   return Failure{ExitCode::kNoMatch,
                  absl::StrCat("expected ", *options.expect, " services, found ", count), "",
@@ -209,7 +213,8 @@ CommandDef ServicesCommand() {
        {"--tag", "K=REGEX",
         "only services whose tag K matches REGEX completely; if you repeat it, all must match",
         &values->tags},
-       {"--member", "NAME", "only services on this member", &values->member},
+       {"--member", "NAME", "only services on the member with this name or address",
+        &values->member},
        {"--count", "", "print only the number of services", &values->count},
        {"--expect", "N", "exit code 3 unless exactly N services are listed",
         CountSetter(&values->expect)},

@@ -17,7 +17,7 @@ struct Condition {
   std::string comparison;  // kCount, kService: >=, <=, ==, =, >, <
   int64_t count = 0;
   std::string status;  // kMember: alive, failed, left
-  std::string name;    // kMember: name or host id; kService: its name
+  std::string name;    // kMember: name, host id or address; kService: its name
 };
 
 std::optional<Condition> ReadCount(const std::string& text) {
@@ -128,7 +128,9 @@ Failure Conflict(const std::string& name, const Member& a, const Member& b) {
 // several former members, the latest counts. Fails if it is useless to wait longer.
 Result<WaitState> FindMember(const Condition& condition, const Members& members) {
   WaitState finding;
-  const Member* found = nullptr;
+  const auto at = MemberAt(members, condition.name, "muster wait --for " + condition.status + "=");
+  if (!at.ok()) return at.failure();
+  const Member* found = *at;
   for (const Member& member : members.members) {
     if (!IsCalled(member, condition.name)) continue;
     if (found != nullptr && IsPresent(*found) && IsPresent(member)) {
@@ -278,7 +280,8 @@ const CommandText kWaitText = {"wait", "--for CONDITION", "wait until a conditio
   left=NAME         the member left; if the name is unknown, the exit code is 3
   agree             all peers that the agent hears from have the same list of members
 Write a condition with > or < in quotes. Otherwise the shell takes the rest for the name of a file.
-NAME can be a host id. If the condition does not hold within --timeout (10s), the exit code is 4.
+The NAME of a member can be its host id or its address.
+If the condition does not hold within --timeout (10s), the exit code is 4.
 
 The command also waits for an agent that does not run yet, restarts or was killed. If no agent
 answers at the end of --timeout, the exit code is 5.

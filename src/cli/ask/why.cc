@@ -114,8 +114,10 @@ void PrintVerdict(Output& output, const api::WhyAnswer& why) {
   }
 }
 
-Outcome RunWhy(Context& context, const std::string& name) {
-  const std::string path = MemberPath(name) + "/why";
+Outcome RunWhy(Context& context, const std::string& text) {
+  const Result<MemberWord> word = ResolveMember(context, text, "muster why ");
+  if (!word.ok()) return word.failure();
+  const std::string path = MemberPath(word->key) + "/why";
   const auto why = Ask<api::WhyAnswer>(context, "GET", path);
   if (!why.ok()) return why.failure();
   PrintAnswer(context.output, why->body, why->name, [&] { PrintVerdict(context.output, *why); });
@@ -127,6 +129,7 @@ const CommandText kWhyText = {
     R"(  muster why db-2
   muster why db-2 -o wide      also earlier silences
   muster why db-2 -o json
+  muster why 10.0.2.22         the member at this address: IP or IP:PORT
 )",
     R"(The first line says the cause. Then come the last changes, and what each member has tried:
   TRIED BY        a member that could not reach it

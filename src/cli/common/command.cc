@@ -42,6 +42,11 @@ Result<api::StringMap> ReadTagWords(const std::vector<std::string>& words) {
   return tags;
 }
 
+void NoteIfVerb(Output& output, const std::string& command, const std::string& glob) {
+  if (glob != "list" && glob != "ls" && glob != "show" && glob != "all") return;
+  output.Talk("note: '" + glob + "' is taken as a name; 'muster " + command + "' lists all");
+}
+
 ExitCode Conclude(Output& output, const Outcome& outcome) {
   return outcome.ok() ? *outcome : output.Fail(outcome.failure());
 }

@@ -43,6 +43,9 @@ Setter CountSetter(std::optional<int64_t>* out);
 // Reads tags that the user typed as KEY=VALUE, each key once.
 Result<api::StringMap> ReadTagWords(const std::vector<std::string>& words);
 
+// For a list that is empty: `muster members list` is valid, but means the members named 'list'.
+void NoteIfVerb(Output& output, const std::string& command, const std::string& glob);
+
 // Where a value can come from, besides the command line.
 enum class Layers { kNone, kEnvironment, kEnvironmentAndFile };
 
@@ -72,8 +75,10 @@ OptionDef Required(const char* name, Target* target) {
 
 // Finds the agent.
 using Connect = std::function<Result<api::Client>()>;
-// The names of the cluster's members; empty if no agent answers.
-using MemberNames = std::function<std::vector<std::string>()>;
+// The answer to a GET, for completion. It is empty unless the agent answers at once. `agent` and
+// `token_file` override the global flags, unless they are empty.
+using Peek = std::function<std::string(const std::string& agent, const std::string& token_file,
+                                       const std::string& path)>;
 // Shows the progress on a terminal. Each line replaces the previous one; the last one is empty. Can
 // be null.
 using ProgressLine = std::function<void(std::string_view line)>;
@@ -82,7 +87,7 @@ using ProgressLine = std::function<void(std::string_view line)>;
 struct Outside {
   Output& output;
   Connect connect;
-  MemberNames member_names;
+  Peek peek;
   ProgressLine progress;
   std::function<ExitCode(const agent::Config& config)> run_agent;
 };
@@ -132,6 +137,8 @@ struct CommandDef {
   std::string word() const;  // "list"
 
   CommandText text;
+  const char* topic = "";  // its heading in `muster --help`
+  const char* page = "";   // of the manual
   std::vector<OptionDef> options;
   std::any values;
   // Finds wrong options without an agent. Can be null.

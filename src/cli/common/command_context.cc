@@ -6,9 +6,11 @@
 #include <cerrno>
 #include <fstream>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_replace.h"
+#include "src/base/address.h"
 #include "src/base/strings.h"
 #include "src/cli/common/terminal_text.h"
 
@@ -121,6 +123,18 @@ std::string Disagreement(const api::StatusAnswer& status) {
   return text;
 }
 
+bool HasEnded(const Member& member) { return member.status == "failed" || member.status == "left"; }
+
+// Members with the same name can be listed as NAME~ID.
+std::string PlainName(const Member& member) { return member.name.substr(0, member.name.find('~')); }
+
+MemberWord WordOf(const Members& members, const Member& member) {
+  const std::string name = PlainName(member);
+  const auto namesakes = std::count_if(members.members.begin(), members.members.end(),
+                                       [&](const Member& each) { return PlainName(each) == name; });
+  return {name, namesakes > 1 ? member.id : name};
+}
+
 }  // namespace
 
 std::string DescribeLastEnd(const std::string& folder) {
@@ -212,6 +226,52 @@ std::string WithQuery(std::string path, api::StringMap parameters,
 
 std::string MemberPath(std::string_view name) {
   return "/v1/members/" + api::Client::EscapePath(name);
+}
+
+bool IsAddress(std::string_view text) { return Address::Parse(text).ok(); }
+
+Result<const Member*> MemberAt(const Members& members, const std::string& text,
+                               const std::string& command) {
+  constexpr size_t kChoicesShown = 8;
+  if (!IsAddress(text)) return nullptr;
+  std::vector<const Member*> found;
+  std::set<std::string> live;  // addresses
+  for (const Member& member : members.members) {
+    if (PlainName(member) == text) return nullptr;
+    const absl::StatusOr<Address> address = Address::Parse(member.address);
+    // Without a port, `text` gets that of the member.
+    if (!address.ok() || *Address::Parse(text, address->port()) != *address) continue;
+    found.push_back(&member);
+    if (!HasEnded(member)) live.insert(member.address);
+  }
+  std::erase_if(
+      found, [&](const Member* each) { return HasEnded(*each) && live.contains(each->address); });
+  if (found.size() < 2) return found.empty() ? nullptr : found[0];
+  // This agent cannot ping itself, so the example is another member.
+  const Member& example = *found[found[0]->self ? 1 : 0];
+  Failure failure{ExitCode::kError, std::to_string(found.size()) + " members are at " + text, "",
+                  command + WordOf(members, example).key};
+  for (size_t i = 0; i < std::min(found.size(), kChoicesShown); ++i) {
+    failure.fact += (i == 0 ? "name one of them: " : ", ") + found[i]->name + " (" +
+                    found[i]->address + ", " + found[i]->status + ")";
+  }
+  if (found.size() > kChoicesShown) failure.fact += ", ...";
+  return failure;
+}
+
+Result<MemberWord> ResolveMember(Context& context, const std::string& text,
+                                 const std::string& command) {
+  if (!IsAddress(text)) return MemberWord{text, text};
+  const auto members = Ask<Members>(context, "GET", kMembersPath);
+  if (!members.ok()) return members.failure();
+  const Result<const Member*> member = MemberAt(*members, text, command);
+  if (!member.ok()) return member.failure();
+  if (*member != nullptr) return WordOf(*members, **member);
+  for (const Member& each : members->members) {
+    if (PlainName(each) == text) return MemberWord{text, text};
+  }
+  return Failure{ExitCode::kNoMatch, "no member has the name or address '" + text + "'", "",
+                 "muster members --sort address"};
 }
 
 LongPoll::LongPoll(Context& context, std::string path, Duration limit, Duration longest_wait)

@@ -156,6 +156,25 @@ std::string WithQuery(std::string path, api::StringMap parameters,
 // "/v1/members/NAME", escaped.
 std::string MemberPath(std::string_view name);
 
+// Whether `text` is IP, IP:PORT or [IP]:PORT.
+bool IsAddress(std::string_view text);
+
+// The member at the address `text`. Null if there is none, if `text` is no address, or if it is the
+// name of a member. A member that failed or left gives way to a live one with the same IP and port.
+// If several members remain, the failure lists them, and its remedy is `command` with a name.
+Result<const Member*> MemberAt(const Members& members, const std::string& text,
+                               const std::string& command);
+
+struct MemberWord {
+  std::string name;
+  std::string key;  // what the agent takes for it: the name, or the id if the name is not unique
+};
+
+// The member that the user means by a name, an id or an address. Only an address costs a request.
+// Agents know no addresses in their routes.
+Result<MemberWord> ResolveMember(Context& context, const std::string& text,
+                                 const std::string& command);
+
 // Reads `path` again at each change. The agent answers the first request at once. Each later one
 // (`?wait=&index=`) waits at the agent until the version is above that of the last Seen(), but at
 // most for `longest_wait`.

@@ -30,6 +30,7 @@ struct OutputOptions {
 struct Window {
   size_t rows = 24;
   size_t columns = 80;
+  bool is_guess = false;  // the terminal does not tell its width: often a program reads it
 };
 
 struct Terminal {
@@ -84,9 +85,17 @@ class Output {
   bool data_written_ = true;
 };
 
-// Aligns cells in columns, two spaces apart. The last column is not padded.
+// Aligns cells in columns, two spaces apart. The last column is not padded. On a terminal, no line
+// is wider than the window.
 class Table {
  public:
+  // What happens to a table that is too wide.
+  enum class Fit {
+    kWrap,    // cells get more lines; if that is not enough, each row becomes a block of fields
+    kList,    // each row stays one line, and a note says that it is cut; with -o wide as kWrap
+    kScreen,  // the same, also with -o wide
+  };
+
   struct Cell {
     template <std::convertible_to<std::string_view> Text>
     Cell(const Text& text_in, Paint paint_in = Paint::kNone)  // NOLINT: implicit on purpose
@@ -111,7 +120,8 @@ class Table {
     AddRow({{title, Paint::kBold}, {text, paint}});
   }
   // The titles if there are rows, the rows, and the summary. With --no-headers, only the rows.
-  std::string Render(const Output& output, const std::string& summary = "") const;
+  std::string Render(const Output& output, const std::string& summary = "",
+                     Fit fit = Fit::kWrap) const;
 
  private:
   std::vector<Column> columns_;

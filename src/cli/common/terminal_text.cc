@@ -12,6 +12,9 @@
 namespace muster::cli {
 namespace {
 
+constexpr char kCutMark[] = "...";  // not every terminal has U+2026
+constexpr size_t kCutMarkWidth = 3;
+
 bool IsMisleading(uint32_t c) {
   return c == 0xad || c == 0x61c || c == 0x180e || (c >= 0x200b && c <= 0x200f) ||
          (c >= 0x2028 && c <= 0x202e) || (c >= 0x2060 && c <= 0x206f) || c == 0xfeff ||
@@ -146,6 +149,36 @@ std::string CutToWidth(std::string_view line, size_t columns) {
     cut += glyph.bytes;
   }
   return cut;
+}
+
+std::string Shortened(std::string_view text, size_t columns) {
+  if (WidthOf(text) <= columns || columns < kCutMarkWidth) return CutToWidth(text, columns);
+  return CutToWidth(text, columns - kCutMarkWidth) + kCutMark;
+}
+
+std::string ShortenedInMiddle(std::string_view text, size_t columns) {
+  size_t width = WidthOf(text);
+  if (width <= columns || columns < kCutMarkWidth) return CutToWidth(text, columns);
+  const std::string head = CutToWidth(text, (columns - kCutMarkWidth + 1) / 2) + kCutMark;
+  const size_t room = columns - WidthOf(head);
+  while (width > room) width -= TakeGlyph(&text).width;
+  return head + std::string(text);
+}
+
+std::vector<std::string> Wrapped(std::string_view text, size_t columns) {
+  std::vector<std::string> lines;
+  columns = std::max<size_t>(columns, 2);  // the widest character
+  do {
+    size_t end = CutToWidth(text, columns).size();
+    if (end < text.size() && text[end] != ' ') {
+      const size_t gap = text.find_last_of(" ,", end - 1);
+      if (gap != std::string_view::npos && gap > text.find_first_not_of(' ')) end = gap + 1;
+    }
+    std::string& line = lines.emplace_back(text.substr(0, end));
+    while (line.ends_with(' ')) line.pop_back();
+    text.remove_prefix(std::min(text.find_first_not_of(' ', end), text.size()));
+  } while (!text.empty());
+  return lines;
 }
 
 bool NaturalLess(std::string_view a, std::string_view b) {

@@ -22,6 +22,12 @@ std::string TerminalSafeJson(std::string_view json);
 size_t WidthOf(std::string_view text);
 // The beginning of `line` that fits into so many columns. Ends its colour.
 std::string CutToWidth(std::string_view line, size_t columns);
+// `text` if it fits. Else "..." stands for its end, or for its middle. The second is for names and
+// addresses, which differ at both ends. It takes text without colours.
+std::string Shortened(std::string_view text, size_t columns);
+std::string ShortenedInMiddle(std::string_view text, size_t columns);
+// A line without colours, broken into lines that fit: at a blank or after a comma, if it has one.
+std::vector<std::string> Wrapped(std::string_view text, size_t columns);
 
 // Natural sort order: web-2 comes before web-10. A total order: web-01 and web-1 are ordered byte
 // by byte.

@@ -22,7 +22,7 @@ class Screen {
   void AddLines(std::string_view lines) {
     while (!lines.empty() && left_ > 0) {
       const size_t end = std::min(lines.find('\n'), lines.size());
-      const std::string line = CutToWidth(lines.substr(0, end), columns_);
+      const std::string line = Shortened(lines.substr(0, end), columns_);
       text_ += line;
       // Behind a full line, some terminals would clear its last character.
       if (WidthOf(line) < columns_) text_ += kClearRestOfLine;
@@ -47,10 +47,15 @@ std::string RenderScreen(const WatchScreen& screen, const Output& output) {
     text.AddLines(output.Painted(Paint::kWarning, "warning: " + TerminalSafe(screen.warning)));
   }
   if (output.headers()) text.AddLines(screen.summary);
-  const size_t header = output.headers() ? 1 : 0;
-  const size_t room = text.left() - std::min(text.left(), header);
-  const size_t shown = screen.rows <= room ? screen.rows : room - std::min<size_t>(room, 1);
-  text.AddLines(screen.table(shown));
+  // The table can have a header and a note, and one more line counts the rows that are left out.
+  size_t shown = std::min(screen.rows, text.left());
+  std::string table = screen.table(shown);
+  const auto lines = [&] {
+    return static_cast<size_t>(std::count(table.begin(), table.end(), '\n') +
+                               (shown < screen.rows));
+  };
+  while (shown > 0 && lines() > text.left()) table = screen.table(--shown);
+  text.AddLines(table);
   if (const size_t more = screen.rows - shown; more > 0) {
     text.AddLines("... " + Counted(more, "more " + screen.noun));
   }

@@ -460,7 +460,7 @@ TEST_F(CommandLineTest, ErrorsSuggestTheMostSimilarName) {
            Mistake{
                {"memebers", "--status", "alive"}, "unknown command 'memebers'", "'members'", ""},
            Mistake{{"force-leav", "n1"}, "unknown command 'force-leav'", "'force-leave'", ""},
-           Mistake{{"status", "now"}, "unexpected argument 'now'", "", "muster status --help"},
+           Mistake{{"doctor", "now"}, "unexpected argument 'now'", "", "muster doctor --help"},
            Mistake{{"member", "a", "b"}, "unexpected argument 'b'", "", "muster member --help"},
            Mistake{{"agent", "redis://:hunter2@h"},
                    "unexpected argument 'redis://...'",
@@ -530,16 +530,11 @@ TEST_F(CommandLineTest, Version) {
 }
 
 TEST_F(CommandLineTest, OnlyNearMissesAreSuggested) {
-  for (const char* word : {"ps", "ls", "list", "nodes"}) {
-    ExpectMistake({{word}, std::string("unknown command '") + word + "'", "", "'muster members'"});
-    EXPECT_EQ(Bad({word}).fact, "");
-  }
+  EXPECT_EQ(Bad({"xyz"}).fact, "");
   EXPECT_EQ(Bad({"members", "--xyz"}).fact, "");
 }
 
 TEST_F(CommandLineTest, HelpHasExamplesFirstAndEveryFlag) {
-  GlobalOptions global;
-  const std::vector<OptionDef> globals = GlobalDefs(&global);
   for (const CommandDef& command : CommandDefs()) {
     const std::string name = command.text.name;
     Strings words;
@@ -549,7 +544,7 @@ TEST_F(CommandLineTest, HelpHasExamplesFirstAndEveryFlag) {
       Strings args = words;
       args.push_back(flag);
       const std::string help = Text(args);
-      EXPECT_EQ(help, CommandHelp(command, globals));
+      EXPECT_EQ(help, CommandHelp(command));
       args.pop_back();
       args.insert(args.begin(), "help");
       EXPECT_EQ(help, Text(args));
@@ -558,13 +553,13 @@ TEST_F(CommandLineTest, HelpHasExamplesFirstAndEveryFlag) {
     words.push_back("-h");
     const std::string help = Text(words);
     EXPECT_NE(help.find("Usage: muster " + name), std::string::npos);
-    for (const std::vector<OptionDef>& defs : {command.options, globals}) {
-      for (const OptionDef& def : defs) {
-        if (def.is_positional()) continue;
-        EXPECT_NE(help.find(def.flag()), std::string::npos) << name << def.flag();
-        EXPECT_FALSE(def.help.empty()) << def.flag();
-      }
+    for (const OptionDef& def : command.options) {
+      if (def.is_positional()) continue;
+      EXPECT_NE(help.find(def.flag()), std::string::npos) << name << def.flag();
+      EXPECT_FALSE(def.help.empty()) << def.flag();
     }
+    EXPECT_EQ(help.find("--no-headers"), std::string::npos) << "a global flag";
+    EXPECT_NE(help.find("'muster --help'.\nManual: /usr/share/doc/muster/manual/"), help.npos);
     size_t start = 0;
     for (size_t end; (end = help.find('\n', start)) != std::string::npos; start = end + 1) {
       EXPECT_LE(end - start, 100u) << help.substr(start, end - start);
@@ -611,6 +606,12 @@ TEST_F(CommandLineTest, HelpOfTheProgramListsTheCommands) {
     EXPECT_NE(help.find(command.text.summary), std::string::npos);
   }
   EXPECT_NE(help.find("130 interrupted"), std::string::npos);
+  EXPECT_NE(help.find("\n\nEvents:\n  events "), std::string::npos);
+  EXPECT_TRUE(help.ends_with("Manual: /usr/share/doc/muster/manual/README.md\n"));
+  GlobalOptions global;
+  for (const OptionDef& def : GlobalDefs(&global)) {
+    EXPECT_NE(help.find(" " + def.flag() + " "), std::string::npos) << def.flag();
+  }
 }
 
 TEST_F(CommandLineTest, SimTakesItsFlags) {

@@ -93,11 +93,11 @@ ExitCode CommandTest::Run(const CommandLine& line) {
                 });
   if (const std::optional<Failure> failure = CheckOptions(line)) return output.Fail(*failure);
   Context context{agent_, output, clock_, process_, line.global.timeout, line.global.timeout_given};
-  Outside outside{output, nullptr,
-                  [] {
-                    return Words{"web-1", "web-2", "db-1"};
-                  },
-                  nullptr, nullptr};
+  const Peek peek = [this](const std::string& agent, const std::string&, const std::string& path) {
+    const auto response = agent_.Call("GET", path, agent, Duration::Seconds(1));
+    return response.ok() ? response->body : "";
+  };
+  Outside outside{output, nullptr, peek, nullptr, nullptr};
   return line.command.ask ? line.command.ask(context) : line.command.run(outside);
 }
 

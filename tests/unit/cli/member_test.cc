@@ -38,5 +38,68 @@ TEST_F(MemberTest, JsonLinesPutsItOnOneLine) {
   EXPECT_EQ(OutputOf("member n1 -o jsonl"), "{\"name\":\"n1\",\"status\":\"alive\"}\n");
 }
 
+class MemberByAddressTest : public CommandTest {
+ protected:
+  MemberByAddressTest() {
+    const auto at = [](const char* name, const char* status, const char* address, char id) {
+      MemberJson member{name, status};
+      member.address = address;
+      member.id = std::string(32, id);
+      return member;
+    };
+    agent_.On("GET /v1/members", MembersJson(1, {at("new", "alive", "10.0.0.1:7946", '1'),
+                                                 at("old", "failed", "10.0.0.1:7946", '2'),
+                                                 at("a", "alive", "10.0.0.2:7946", '3'),
+                                                 at("b", "failed", "10.0.0.2:7947", '4'),
+                                                 at("six", "alive", "[fd00::6]:7000", '5'),
+                                                 at("10.0.0.3", "alive", "10.0.0.4:7946", '6'),
+                                                 at("twin", "alive", "10.0.0.3:7946", '7'),
+                                                 at("twin~8888", "left", "10.0.0.8:7946", '8')}));
+  }
+};
+
+TEST_F(MemberByAddressTest, EachFormFindsItsMember) {
+  const std::pair<std::string, std::string> cases[] = {
+      {"10.0.0.1", "new"},       {"10.0.0.2:7947", "b"},   {"fd00:0::6", "six"},
+      {"[fd00::6]:7000", "six"}, {"10.0.0.3", "10.0.0.3"}, {"10.0.0.8", std::string(32, '8')}};
+  for (const auto& [address, key] : cases) {
+    agent_.On("GET /v1/members/" + key, MemberJson{key}.Text());
+    EXPECT_EQ(OutputOf("member -o name " + address), key + "\n");
+  }
+}
+
+TEST_F(MemberByAddressTest, OtherCommandsTakeItToo) {
+  agent_.On("POST /v1/members/six/ping", R"({"answered":true,"rtt_ms":0.4,"tried":[]})");
+  EXPECT_EQ(OutputOf("ping fd00::6"), "six answered in 0.4ms\n");
+  agent_.On("GET /v1/members/b/why", R"({"name":"b","cause":"b failed"})");
+  EXPECT_EQ(OutputOf("why 10.0.0.2:7947"), "b failed\n");
+  agent_.On("GET /v1/services?member=new", R"({"services":[]})");
+  EXPECT_EQ(OutputOf("services --member 10.0.0.1"), "0 services\n");
+  EXPECT_EQ(OutputOf("wait --for failed=10.0.0.2:7947 -o name"), "b\n");
+  agent_.On("GET /v1/history", "[]");
+  EXPECT_EQ(OutputOf("history 10.0.0.1 -o json"), "[]\n");
+  EXPECT_EQ(agent_.requests().back(), "GET /v1/history?name=new");
+}
+
+TEST_F(MemberByAddressTest, SeveralMembersAtOneIpAreAChoice) {
+  EXPECT_EQ(Run("ping 10.0.0.2"), ExitCode::kError);
+  EXPECT_EQ(err_,
+            "error: 2 members are at 10.0.0.2\n"
+            "  name one of them: a (10.0.0.2:7946, alive), b (10.0.0.2:7947, failed)\n"
+            "  try: muster ping a\n");
+}
+
+TEST_F(MemberByAddressTest, AnUnknownAddressIsNamed) {
+  EXPECT_EQ(Run("member 10.0.0.1:1"), ExitCode::kNoMatch);
+  EXPECT_TRUE(HasPart(err_, "no member has the name or address '10.0.0.1:1'"));
+}
+
+TEST_F(MemberByAddressTest, ForceLeaveOnlyNamesTheMember) {
+  agent_.On("DELETE /v1/members/10.0.0.1", Refusal(404, "no member named '10.0.0.1'"));
+  EXPECT_EQ(Run("force-leave 10.0.0.1 --evict"), ExitCode::kNoMatch);
+  EXPECT_TRUE(HasPart(err_, "try: muster force-leave --evict new\n"));
+  EXPECT_EQ(agent_.requests().back(), "GET /v1/members");
+}
+
 }  // namespace
 }  // namespace muster::cli

@@ -263,15 +263,26 @@ TEST_F(WatchTest, RedrawsATerminalEachSecond) {
 
 TEST_F(WatchTest, FollowsTheSizeOfTheWindow) {
   terminal_.stdout_is_terminal = true;
-  int redraws = 0;
-  terminal_.window = [&redraws] { return ++redraws == 1 ? Window{4, 12} : Window{24, 80}; };
+  terminal_.window = [this] {
+    return agent_.requests().size() == 1 ? Window{5, 45} : Window{24, 80};
+  };
   EXPECT_EQ(Run("members --watch --sort=name --color=never"), ExitCode::kUnreachable);
   const std::string first = out_.substr(0, out_.find("\x1b[J"));
   EXPECT_EQ(first,
-            "\x1b[H\x1b[2J\x1b[?25l\x1b[H3 members: 1\n"
-            "... 3 more m\n")
+            "\x1b[H\x1b[2J\x1b[?25l\x1b[H3 members: 1 alive, 1 suspect, 1 failed   ...\n"
+            "... 3 more members\x1b[K\n")
       << "the last row is for the cursor";
   EXPECT_TRUE(HasPart(out_, "\nweb-1 *  alive    10.0.1.11:7946"));
+}
+
+TEST_F(WatchTest, ANarrowScreenHasOneLineForEachMemberAndANote) {
+  terminal_.stdout_is_terminal = true;
+  terminal_.window = [] { return Window{7, 60}; };
+  EXPECT_EQ(Run("members --watch -o wide --color=never"), ExitCode::kUnreachable);
+  const std::string first = out_.substr(0, out_.find("\x1b[J"));
+  EXPECT_EQ(CountOf(first, "\n"), 6u) << first;
+  EXPECT_TRUE(HasPart(first, "\nweb-1 *  alive "));
+  EXPECT_TRUE(HasPart(first, "\nCut to fit the window; -o wide without --watch shows all."));
 }
 
 TEST_F(WatchTest, JsonLinesAreTheMembersThatChanged) {

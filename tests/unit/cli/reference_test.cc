@@ -16,20 +16,17 @@ namespace {
 
 using Strings = std::vector<std::string>;
 
-constexpr char kPage[] = "src/cli/README.md";
+constexpr char kPage[] = "src/manual/commands.md";
 
-// The table below a title, row by row, each as its first cell and the others.
-std::vector<std::pair<std::string, std::string>> ReadTable(const std::string& title) {
+// The tables of a section, row by row, each as its first cell and the others.
+std::vector<std::pair<std::string, std::string>> ReadTables(const std::string& title) {
   std::vector<std::pair<std::string, std::string>> rows;
   std::ifstream lines(kPage);
   EXPECT_TRUE(lines.good()) << kPage;
   bool is_below = false;
   for (std::string line; std::getline(lines, line);) {
-    is_below = is_below || line.starts_with(title);
-    if (!is_below || !line.starts_with("| `")) {
-      if (rows.empty()) continue;
-      break;
-    }
+    if (line.starts_with("## ")) is_below = line == title;
+    if (!is_below || !line.starts_with("| `")) continue;
     const size_t end = line.find(" | ");
     rows.emplace_back(line.substr(2, end - 2), line.substr(end));
   }
@@ -56,12 +53,10 @@ std::string FlagOf(const std::string& code) {
 TEST(ReferenceTest, ThePageOfTheCommandsHasEachCommandAndNoOtherFlag) {
   GlobalOptions global;
   const std::vector<CommandDef> commands = CommandDefs();
-  // The text above the table explains these.
   std::set<std::string> missing;
   for (const CommandDef& command : commands) missing.insert(command.text.name);
-  for (const char* const name : {"agent", "sim", "explain"}) EXPECT_EQ(missing.erase(name), 1u);
 
-  for (const auto& [names, text] : ReadTable("## Commands")) {
+  for (const auto& [names, text] : ReadTables("## Commands")) {
     std::set<std::string> flags;
     for (const OptionDef& def : GlobalDefs(&global)) flags.insert(def.flag());
     for (const std::string& code : CodeIn(names)) {
@@ -80,6 +75,24 @@ TEST(ReferenceTest, ThePageOfTheCommandsHasEachCommandAndNoOtherFlag) {
     }
   }
   EXPECT_EQ(missing, std::set<std::string>()) << "not in " << kPage;
+}
+
+TEST(ReferenceTest, ThePageHasEachGlobalFlag) {
+  GlobalOptions global;
+  std::set<std::string> flags, listed;
+  for (const OptionDef& def : GlobalDefs(&global)) flags.insert(def.flag());
+  for (const auto& [names, text] : ReadTables("## Global flags")) {
+    listed.insert(FlagOf(CodeIn(names).back()));
+  }
+  EXPECT_EQ(listed, flags);
+}
+
+TEST(ReferenceTest, EachCommandNamesAPageOfTheManual) {
+  for (const CommandDef& command : CommandDefs()) {
+    std::string title;
+    std::getline(std::ifstream(std::string("src/manual/") + command.page), title);
+    EXPECT_TRUE(title.starts_with("# ")) << command.text.name << ": " << command.page;
+  }
 }
 
 }  // namespace
