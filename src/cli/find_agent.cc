@@ -87,7 +87,7 @@ Result<std::string> CheckGiven(const AgentPlaces& places) {
   if (path.empty()) {
     return Failure{ExitCode::kUsage, "this is not the address of an agent: '" + given + "'",
                    "--agent and MUSTER_AGENT take the path of a socket, HOST:PORT or a URL",
-                   "--agent /var/lib/muster/agent.sock, or --agent 127.0.0.1:7980"};
+                   "--agent /run/muster/agent.sock, or --agent 127.0.0.1:7980"};
   }
   path = places.from_user_folder(path);
   if (Feel(path) == Pulse::kForbidden) return ClosedAgent(path);

@@ -135,6 +135,13 @@ Outcome RunJoin(Context& context, const JoinOptions& options) {
     failure.remedy = failure.fact.substr(split + 2);
     failure.fact.resize(split);
   }
+  // The agent's words are for its own start, but it runs already.
+  if (failure.remedy == "start it with --key-file") {
+    failure.remedy = "copy the cluster's key to this host, then: muster join " +
+                     answer->results[0].address + " --key-file FILE";
+  } else if (failure.fact.ends_with("this is the agent's own address")) {
+    failure.remedy = "name another host; the first host of a cluster joins nobody";
+  }
   return failure;
 }
 

@@ -46,11 +46,13 @@ std::string RefusalText(const wire::StreamMessage& answer, const Identity& self)
       return "the cluster is full: it has reached --max-members of " + other +
              "; restart all agents with a higher --max-members, or run 'muster leave' on a member "
              "that is up";
-    case wire::JoinVerdict::kUnreachable:
-      return "you advertise " + own.address.IpToString() + "; I see you as " +
-             answer.seen_as.IpToString() + " and nothing answers at " + own.address.ToString() +
-             "; set --advertise " + answer.seen_as.IpToString() +
-             ", or let UDP and TCP through to that port";
+    case wire::JoinVerdict::kUnreachable: {
+      const std::string ip = own.address.IpToString(), seen = answer.seen_as.IpToString();
+      return "you advertise " + ip + "; I see you as " + seen + " and nothing answers at " +
+             own.address.ToString() + "; " +
+             (seen == ip ? "" : "set --advertise " + seen + ", or ") +
+             "let UDP and TCP through to that port";
+    }
     case wire::JoinVerdict::kOther:
       return "refused for a reason that this version does not know; upgrade this agent";
     case wire::JoinVerdict::kRetry:

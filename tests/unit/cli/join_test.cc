@@ -49,6 +49,18 @@ TEST_F(JoinTest, ARemedyInTheErrorIsSaidAsSuch) {
   EXPECT_TRUE(err_.ends_with("\n  you advertise a; I see b\n  try: set --advertise b\n")) << err_;
 }
 
+TEST_F(JoinTest, TheRemedyFitsAnAgentThatRuns) {
+  const auto refused = [this](const std::string& error) {
+    agent_.On("POST /v1/join",
+              R"({"joined":0,"results":[{"address":"x:1","ok":false,"error":")" + error + "\"}]}");
+    EXPECT_EQ(Run("join x:1"), ExitCode::kError);
+    return err_;
+  };
+  EXPECT_TRUE(HasPart(refused("x:1: " + seal::MismatchText({}, 1)),
+                      "then: muster join x:1 --key-file FILE\n"));
+  EXPECT_TRUE(HasPart(refused("x:1: this is the agent's own address"), "try: name another host"));
+}
+
 TEST_F(JoinTest, ACommandRunsHereAndTheAgentGetsOnlyAddresses) {
   agent_.On("POST /v1/join", kOne);
   process_.output = "10.0.0.7\nexec:reboot\n";

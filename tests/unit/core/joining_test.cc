@@ -130,6 +130,17 @@ TEST_F(JoiningTest, TheTextOfAFullClusterStopsTheAgentAndEndsWithItsRemedy) {
             "10.0.0.1:7946: the limit is 4 (both run muster 0.8.0); raise it");
 }
 
+TEST_F(JoiningTest, AJoinerThatAdvertisesTheRightAddressIsSentToItsFirewall) {
+  ASSERT_TRUE(joining_.Join({h_.AddressOf(2)}).ok());
+  StreamMessage answer;
+  answer.verdict = JoinVerdict::kUnreachable;
+  answer.seen_as = h_.turn.identity.attributes.address;
+  EXPECT_FALSE(joining_.OnAnswer(h_.Streamed(Effects::StreamVerb::kOpen).at(0), answer));
+  ASSERT_EQ(Tried().size(), 1u);
+  EXPECT_TRUE(Tried()[0].detail.ends_with("; let UDP and TCP through to that port"))
+      << Tried()[0].detail;
+}
+
 TEST_F(JoiningTest, ASilentPeerIsNamed) {
   ASSERT_TRUE(joining_.Join({h_.AddressOf(2)}).ok());
   joining_.OnStreamEnded(h_.Streamed(Effects::StreamVerb::kOpen).at(0), StreamEnd::kTimedOut);
