@@ -1,6 +1,8 @@
 #include "src/cli/wrong_words.h"
 
 #include <algorithm>
+#include <functional>
+#include <iterator>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -328,6 +330,7 @@ struct Reading {
 std::vector<Reading> ReadingsOf(std::span<const std::string> args,
                                 const std::vector<CommandDef>& commands) {
   std::vector<Reading> readings;
+  readings.reserve(commands.size() + std::size(kWrongCommands));
   for (const CommandDef& command : commands) {
     readings.push_back({MatchPhrase(args, command.text.name), &command});
   }
