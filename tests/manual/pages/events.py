@@ -19,6 +19,13 @@ def the_handler_ran_once_on_each_host(page):
         assert host.expect(DROPPED, "\n") == "web-1 says: drop user:7"
 
 
+@after("cat /var/lib/muster/failed.log")
+def the_handler_names_the_failed_host(page):
+    page.web1.expect("cat /var/lib/muster/failed.log", "web-3 failed: process frozen")
+    for host in page.hosts:
+        host.expect("muster members --status 'alive!' --expect 3")
+
+
 @after("sudo muster events\n")
 def the_reader_gets_the_next_event(page):
     reader = page.job("sudo muster events\n")
