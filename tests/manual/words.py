@@ -26,6 +26,8 @@ def help_of(program, *words):
     text = subprocess.run([program, *words, "--help"], stdin=subprocess.DEVNULL, text=True,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT).stdout
     usage = re.search(r"^Usage: muster((?: [a-z][a-z-]*)*)( COMMAND)?", text, re.MULTILINE)
+    if words and not usage:
+        return help_of(program, *words[:-1])
     flags = {}
     for names, value in re.findall(r"^ {2,4}(-[\w-]+(?:, -[\w-]+)*)( \S)?", text, re.MULTILINE):
         flags.update(dict.fromkeys(names.split(", "), bool(value)))
