@@ -45,11 +45,16 @@ def other_hosts_reach_it(page):
 @after(f"curl -fsS {HAPROXY}")
 def haproxy_follows_without_a_reload(page):
     answers_come_from(page, HAPROXY, "web-2", "web-3")
+
+    def restart_web_2():
+        page.web2.run("systemctl stop web")
+        answers_come_from(page, HAPROXY, "web-3")
+        page.web2.run("systemctl start web")
+        answers_come_from(page, HAPROXY, "web-2", "web-3")
+
+    restart_web_2()  # by then, the reload at the start of the feed is over
     workers = page.web1.run("pgrep --newest --exact haproxy")
-    page.web2.run("systemctl stop web")
-    answers_come_from(page, HAPROXY, "web-3")
-    page.web2.run("systemctl start web")
-    answers_come_from(page, HAPROXY, "web-2", "web-3")
+    restart_web_2()
     assert page.web1.run("pgrep --newest --exact haproxy") == workers
 
 
