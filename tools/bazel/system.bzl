@@ -2,6 +2,8 @@
 
 They ask the compiler, which is $CC as for Bazel itself. So a cross compiler finds the libraries of
 its own architecture.
+
+With $MUSTER_PREFIX, protoc and shared libraries come from that folder. tools/releasing sets it.
 """
 
 load("//tools/third_party:libraries.bzl", "LIBRARIES")
@@ -76,20 +78,35 @@ def _find_archive(ctx, names):
             return ctx.path(found).realpath
     return None
 
+def _family(library, folder, suffix):
+    return sorted([
+        each.basename
+        for each in folder.readdir()
+        if each.basename.startswith(library["family"]) and each.basename.endswith(suffix) and
+           not each.basename.startswith(library["without"])
+    ])
+
 def _linker_options(library, archives):
     names = [each.basename for each in archives]
     if "family" in library:
-        names = sorted([
-            each.basename
-            for each in archives[0].dirname.readdir()
-            if each.basename.startswith(library["family"]) and each.basename.endswith(".a") and
-               not each.basename.startswith(library["without"])
-        ])
+        names = _family(library, archives[0].dirname, ".a")
     options = ["-l:" + name for name in names]
     if "family" in library:
         # They refer to each other in circles.
         options = ["-Wl,--start-group"] + options + ["-Wl,--end-group"]
     return options + library.get("options", [])
+
+def _prefix_options(prefix, library):
+    """Each archive is a shared library there. These name by themselves what else they need."""
+    names = [each[-1][:-len(".a")] + ".so" for each in library.get("archives", [])]
+    if "family" in library:
+        names = _family(library, prefix.get_child("lib"), ".so")
+    options = [each for each in library.get("options", []) if each != "-lunwind"]
+    return ["-L%s/lib" % prefix] + ["-l:" + name for name in names] + options
+
+def _prefix(ctx):
+    folder = ctx.os.environ.get("MUSTER_PREFIX")
+    return ctx.path(folder) if folder else None
 
 def _advice(ctx, missing):
     """What to tell the user. `missing` has the file that was not found for each library."""
@@ -107,9 +124,12 @@ def _targets(ctx, names):
         _HAS_HEADER.format(name = name, header = LIBRARIES[name]["header"])
         for name in names
     ]))
-    text, needed = "", {}
+    text, needed, prefix = "", {}, _prefix(ctx)
     for name in names:
         library = LIBRARIES[name]
+        if prefix:
+            library = dict(library, options = _prefix_options(prefix, library), archives = [])
+            library.pop("family", None)
         wanted = library.get("archives", [])
         archives = [_find_archive(ctx, each) for each in wanted]
         missing = [library["header"]] if "missing " + name in lines else []
@@ -138,7 +158,7 @@ def _system_libraries(ctx):
 
 def _system_protobuf(ctx):
     # The one of the distribution fits its library. Another one on the PATH may not.
-    protoc = ctx.path("/usr/bin/protoc")
+    protoc = ctx.path("%s/bin/protoc" % (_prefix(ctx) or "/usr"))
     if not protoc.exists:
         protoc = ctx.which("protoc")
     if not protoc:
@@ -147,9 +167,11 @@ def _system_protobuf(ctx):
     ctx.symlink(protoc, "bin/protoc")
     ctx.file("BUILD.bazel", _targets(ctx, ["protobuf_lite"]) + _PROTOBUF, executable = False)
 
-system_libraries = repository_rule(_system_libraries, environ = ["CC"], local = True)
+_VARIABLES = ["CC", "MUSTER_PREFIX"]
 
-system_protobuf = repository_rule(_system_protobuf, environ = ["CC"], local = True)
+system_libraries = repository_rule(_system_libraries, environ = _VARIABLES, local = True)
+
+system_protobuf = repository_rule(_system_protobuf, environ = _VARIABLES, local = True)
 
 def _copy_of_folder(ctx):
     for each in ctx.path("%s/%s" % (ctx.path(ctx.attr.beside).dirname, ctx.attr.folder)).readdir():

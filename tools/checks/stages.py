@@ -139,10 +139,13 @@ class Suite:
         self.stage("each file by itself (clang, layers)", lambda: self.bazel(
             "build", "--config=files", *self.targets(["//src/..."])))
 
+    def release(self):
+        self.stage("each kind of package", lambda: self.script("tools/releasing/test"))
+
 
 # `life` runs alone: its agents forgive only a second of silence.
 STAGES = ("tidy", "unit", "life", "e2e", *(name for name in SCRIPTS if name != "life"), "checked")
-ON_DEMAND = ("files",)
+ON_DEMAND = ("files", "release")
 
 
 def main(arguments):
@@ -150,7 +153,7 @@ def main(arguments):
     patterns = [each for each in arguments if each.lstrip("-").startswith("//")]
     stages = [each for each in arguments if each not in patterns]
     if stages == ["all"]:
-        stages = [*STAGES, *ON_DEMAND]
+        stages = [*STAGES, "files"]  # `release` takes many whole builds
     unknown = [each for each in stages if each not in STAGES + ON_DEMAND]
     if unknown:
         print(f"tools/test: unknown stage '{unknown[0]}'; the stages are"

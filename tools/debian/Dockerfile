@@ -1,13 +1,20 @@
-# An image with the Debian package:
+# An image with the Debian package, for the architecture of the builder. 'podman' works alike.
 #
 #   tools/package image && docker build --file tools/debian/Dockerfile --tag muster image
 #   docker run --network host --volume muster:/var/lib/muster muster
-FROM debian:12-slim
-COPY muster_*_amd64.deb /tmp/
-RUN apt-get update && apt-get install --yes --no-install-recommends /tmp/muster_*_amd64.deb && \
+#
+# For a package of another distribution, name its image: --build-arg BASE=ubuntu:24.04
+ARG BASE=debian:12-slim
+FROM $BASE
+COPY muster_*.deb /tmp/
+# Datastores need the authorities for TLS, and the client of PostgreSQL.
+RUN apt-get update && \
+    DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
+      /tmp/muster_*_"$(dpkg --print-architecture)".deb ca-certificates libpq5 && \
     install --directory --owner muster --group muster /var/lib/muster && \
-    rm -rf /var/lib/apt/lists/* /tmp/muster_*
+    apt-get clean && rm -rf /var/lib/apt/lists/* /tmp/muster_*
 ENV XDG_STATE_HOME=/var/lib
 VOLUME /var/lib/muster
+EXPOSE 7946/tcp 7946/udp
 USER muster
 CMD ["muster", "agent"]
