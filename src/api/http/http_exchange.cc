@@ -47,7 +47,7 @@ struct Fields {
 };
 
 // Another program could take a lone CR as the end of the line.
-bool IsControl(char c) { return (c >= 0 && c < ' ' && c != '\t') || c == 0x7f; }
+bool IsControl(char c) { return (static_cast<unsigned char>(c) < ' ' && c != '\t') || c == 0x7f; }
 
 // libmicrohttpd leaves the header where it was received, and ends each part with zero bytes. So the
 // fields lie side by side, unless it reads a line in its own way: it ends the header at a line that
