@@ -12,6 +12,7 @@
 #include <variant>
 
 #include "absl/status/status.h"
+#include "absl/strings/str_replace.h"
 #include "src/base/strings.h"
 #include "src/base/version.h"
 #include "src/cli/ask/commands.h"
@@ -69,6 +70,11 @@ std::vector<std::string> SplitVariable(const OptionDef& def, std::string_view te
     at = end + 1;
   }
   return SplitAtCommas(text);
+}
+
+// Since version 2.4, CLI11 refuses ':' and '=' in the name of a positional argument.
+std::string NameForParser(const OptionDef& def) {
+  return absl::StrReplaceAll(def.flags, {{":", "_"}, {"=", "_"}});
 }
 
 class Parser {
@@ -155,7 +161,7 @@ void Parser::Bind(CLI::App* app, const OptionDef& def, const CommandDef* command
   if (auto* const flag = std::get_if<bool*>(&def.target)) {
     option = app->add_flag(def.flags, **flag);
   } else if (auto* const list = std::get_if<std::vector<std::string>*>(&def.target)) {
-    option = app->add_option(def.flags, **list);
+    option = app->add_option(NameForParser(def), **list);
     if (!def.is_positional()) option->allow_extra_args(false);
   } else {
     const auto set = [&def](const std::string& text) {
@@ -167,7 +173,7 @@ void Parser::Bind(CLI::App* app, const OptionDef& def, const CommandDef* command
       const std::string problem = std::get<Setter>(def.target)(text);
       if (!problem.empty()) throw CLI::ValidationError(def.flag(), problem);
     };
-    option = app->add_option_function<std::string>(def.flags, set);
+    option = app->add_option_function<std::string>(NameForParser(def), set);
     option->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
   }
   option->required(def.required);
@@ -269,7 +275,11 @@ Failure Parser::FailureOf(const CLI::Error& error) const {
             group.empty() ? "no command given" : "'" + group + "' needs a command", "",
             HelpCommand()};
   }
-  return {ExitCode::kUsage, error.what(), "", HelpCommand()};
+  std::string what = error.what();
+  for (const OptionDef& def : Selected()->options) {
+    if (what.starts_with(NameForParser(def))) what.replace(0, def.flags.size(), def.flags);
+  }
+  return {ExitCode::kUsage, what, "", HelpCommand()};
 }
 
 // A better failure, if the arguments have a word that people know from other programs.

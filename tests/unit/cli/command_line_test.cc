@@ -471,6 +471,7 @@ TEST_F(CommandLineTest, ErrorsSuggestTheMostSimilarName) {
            Mistake{{"member"}, "NAME is required", "", "muster member --help"},
            Mistake{{"member", ""}, "NAME is required", "", "muster member --help"},
            Mistake{{"join"}, "ADDR is required", "", "muster join --help"},
+           Mistake{{"deregister"}, "NAME:PORT is required", "", "muster deregister --help"},
            Mistake{{"send", ""}, "NAME is required", "", "muster send --help"},
            Mistake{{"wait", "--for", ""}, "--for has an empty value", "", ""},
            Mistake{{"wait"}, "--for is required", "", "muster wait --help"},
