@@ -19,6 +19,7 @@
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/feed/feed.h"
 #include "src/cli/help.h"
+#include "src/cli/retype.h"
 #include "src/cli/run/supervisor.h"
 #include "src/cli/settings/agent_options.h"
 #include "src/cli/settings/config_file.h"
@@ -371,7 +372,9 @@ std::vector<Failure> Parser::ApplyFile() {
     }
   }
   Result<ConfigFile> file = ReadConfigFile(path, settings);
-  if (!file.ok()) return {file.failure()};
+  settings_->is_file_unread = !file.ok();
+  if (!file.ok()) return {WithSudo(file.failure(), global_.output.sudo)};
+  settings_->unread_tables = file->unread_tables;
   settings_->agent.warnings = file->warnings;
   for (const ConfigItem& item : file->items) {
     if (item.key == "tag") settings_->agent.has_tags_in_file = true;
@@ -431,6 +434,7 @@ Parsed Parser::Parse() {
       if (std::optional<Failure> failure = TakeProgram(Selected()->program)) return *failure;
     }
     settings_ = Selected()->ValuesAs<SettingsOptions>();
+    global_.output.sudo = SudoFor(*Selected(), globals_, sources_);
     NoteFlags();
     ApplyEnvironment();
     if (settings_ != nullptr) {

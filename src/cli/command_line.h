@@ -45,6 +45,7 @@ struct Sources {
   std::function<std::string(const std::string& path)> from_user_folder;
   // The config file of an agent without --config, empty if it has none. Can be unset.
   std::function<std::string(const agent::Config& config)> default_config_file = nullptr;
+  std::string program = "muster";  // as the user has typed it
 };
 
 // A text (--help, --version) is to be printed on standard output.

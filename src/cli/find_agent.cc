@@ -196,22 +196,22 @@ Failure ClosedAgent(const std::string& path) {
   const std::string user = agent::NameOfUser(geteuid());
   const std::string where =
       is_socket ? "the agent's socket " + closed : "an agent may run in " + closed + ", which";
-  Failure failure{ExitCode::kNotPermitted, "not permitted; join the group " + group, "", ""};
+  Failure failure{ExitCode::kNotPermitted, "not permitted to talk to the agent", "", kSameWithSudo};
+  failure.root_may = true;
+  failure.note = "to do without sudo: ";
   if (!admits_group) {
     failure.fact = where + " is open to the user " + agent::NameOfUser(info.st_uid) + " only";
-    failure.remedy = "restart that agent with --socket-group " + group +
-                     ", or run this command as " + agent::NameOfUser(info.st_uid);
+    failure.note += "restart that agent with --socket-group " + group + ", and join that group";
   } else if (IsListed(geteuid(), info.st_gid)) {
-    failure.what = "not permitted; log in again";
     failure.fact = where + " is open to the group " + group + "; you joined it after your login";
-    failure.remedy = "newgrp " + group;
+    failure.note += "log in again, or run: newgrp " + group;
   } else {
-    failure.fact = where + " is open to this group only";
+    failure.fact = where + " is open to the group " + group + " only";
     // Elsewhere, adduser cannot add to a group.
     const bool is_debian = access("/etc/adduser.conf", F_OK) == 0;
-    failure.remedy = (is_debian ? "sudo adduser " + user + " " + group
-                                : "sudo usermod -aG " + group + " " + user) +
-                     ", then log in again";
+    failure.note += (is_debian ? "sudo adduser " + user + " " + group
+                               : "sudo usermod -aG " + group + " " + user) +
+                    ", then log in again";
   }
   return failure;
 }
@@ -219,7 +219,7 @@ Failure ClosedAgent(const std::string& path) {
 Result<std::string> ReadToken(const std::string& path) {
   const Result<std::string> bytes =
       ReadUserFile({"token file", path, kTokenBytesMax, ExitCode::kError,
-                    "check --token-file (or MUSTER_TOKEN_FILE) and the file's permissions"});
+                    "check --token-file (or MUSTER_TOKEN_FILE)"});
   if (!bytes.ok()) return bytes.failure();
   const absl::StatusOr<std::string_view> token = OnlyValue(*bytes);
   const std::string what = "cannot read the token file " + path;

@@ -29,8 +29,8 @@ struct AgentPlaces {
 //   kNotPermitted  the agent is closed to this user, see ClosedAgent()
 Result<std::string> FindAgent(const AgentPlaces& places);
 
-// Why this user may not talk to the agent with the API socket `path`, and which group to join. If
-// the user cannot even see the socket, it says that an agent may run there.
+// Why this user may not talk to the agent with the API socket `path`, and the ways in. If the
+// user cannot even see the socket, it says that an agent may run there.
 Failure ClosedAgent(const std::string& path);
 
 // The token in this file, without blanks and comments. kError if there is none.

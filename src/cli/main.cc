@@ -221,9 +221,9 @@ ExitCode RunCommandLine(const CommandLine& line) {
   return output.Fail({ExitCode::kError, "cannot write to standard output", "", ""});
 }
 
-int Main(std::vector<std::string> args) {
-  Parsed parsed =
-      ParseCommandLine({std::move(args), GetEnv, agent::FromUserFolder, DefaultConfigFile});
+int Main(const char* program, std::vector<std::string> args) {
+  Parsed parsed = ParseCommandLine(
+      {std::move(args), GetEnv, agent::FromUserFolder, DefaultConfigFile, program});
   if (const auto* failure = std::get_if<Failure>(&parsed)) {
     WriteAll(Output::Stream::kTalk, FormatFailure(*failure));
     return static_cast<int>(failure->exit);
@@ -239,5 +239,6 @@ int Main(std::vector<std::string> args) {
 }  // namespace muster::cli
 
 int main(int argc, char** argv) {
-  return muster::cli::Main(std::vector<std::string>(argv + (argc > 0 ? 1 : 0), argv + argc));
+  return muster::cli::Main(argc > 0 ? argv[0] : "muster",
+                           std::vector<std::string>(argv + (argc > 0 ? 1 : 0), argv + argc));
 }

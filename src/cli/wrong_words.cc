@@ -7,12 +7,11 @@
 #include <string_view>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "src/base/strings.h"
+#include "src/cli/retype.h"
 
 namespace muster::cli {
 namespace {
@@ -197,19 +196,6 @@ const OptionDef* FlagIn(const std::vector<OptionDef>& defs, std::string_view fla
   return nullptr;
 }
 
-std::string AsTyped(const Args& args) {
-  std::string line = "muster";
-  for (const std::string& arg : args) {
-    const bool is_plain = !arg.empty() && std::all_of(arg.begin(), arg.end(), [](char c) {
-      return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
-             std::string_view("-_./:=,@%+").find(c) != std::string_view::npos;
-    });
-    absl::StrAppend(&line, " ",
-                    is_plain ? arg : "'" + absl::StrReplaceAll(arg, {{"'", "'\\''"}}) + "'");
-  }
-  return line;
-}
-
 // Translates the arguments that are not the name of the command.
 class Translation {
  public:
@@ -357,11 +343,7 @@ std::optional<Failure> CorrectWrongWords(const Args& args, const std::vector<Com
     words.emplace_back("--help");
   }
   const auto at = words.begin() + static_cast<ptrdiff_t>(PlaceOfCommand(words, globals));
-  // The URL of a datastore can have a password, and errors end up in logs.
-  const bool has_secret = std::any_of(words.begin(), words.end(), [](const std::string& word) {
-    const size_t scheme = word.find("://");
-    return scheme != std::string::npos && word.find_first_of("@?", scheme) != std::string::npos;
-  });
+  const bool has_secret = std::any_of(words.begin(), words.end(), IsSecretUrl);
   std::optional<Failure> fallback;
   for (const Reading& reading : ReadingsOf({at, words.end()}, commands)) {
     const auto end = at + static_cast<ptrdiff_t>(reading.length);
@@ -391,7 +373,7 @@ std::optional<Failure> CorrectWrongWords(const Args& args, const std::vector<Com
     }
     line.insert(line.end(), translation.result().begin(), translation.result().end());
     if (has_secret || !accepts(line)) continue;
-    failure.remedy = AsTyped(line);
+    failure.remedy = "muster " + AsTyped(line);
     return failure;
   }
   return fallback;

@@ -374,7 +374,8 @@ std::string KeyService::Names(const std::vector<HostId>& members) const {
     absl::StrAppend(&text, i == 0 ? "" : ", ", members_.name_of(members[i]));
   }
   if (members.size() > kNamesMax) {
-    absl::StrAppend(&text, " and ", members.size() - kNamesMax, " others");
+    absl::StrAppend(&text, " and ", members.size() - kNamesMax,
+                    members.size() == kNamesMax + 1 ? " other" : " others");
   }
   return text;
 }

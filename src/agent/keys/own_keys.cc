@@ -162,10 +162,10 @@ absl::Status OwnKeys::CheckInstall(const seal::ClusterKey& first) const {
   const bool is_known = !ring_.empty() && ring_.first().id() == first.id();
   const size_t others = other_members();
   if (is_known || others == 0) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      absl::StrCat("this agent is in a cluster with ", others,
-                   " other members, and would lose those that do not have this key; 'muster leave' "
-                   "first, or give the key to all members"));
+  return absl::FailedPreconditionError(absl::StrCat(
+      "this agent is in a cluster with ", others, others == 1 ? " other member" : " other members",
+      ", and would lose those that do not have this key; 'muster leave' "
+      "first, or give the key to all members"));
 }
 
 void OwnKeys::Install(const std::vector<std::string>& keys, Installed done) {

@@ -239,7 +239,8 @@ CheckAnswer CheckEncryption(const Patient& subject) {
                  last.advice);
   }
   if (state.mode != "off" && state.plain_members > 0) {
-    return Wrong(absl::StrCat(Count(state.plain_members, "member"), " do not encrypt"),
+    return Wrong(absl::StrCat(Count(state.plain_members, "member"),
+                              state.plain_members == 1 ? " does not encrypt" : " do not encrypt"),
                  "'muster keys list' names them; give them the key file, and restart them");
   }
   if (state.mode == "off") return Ok("off; anybody on the network can control this agent");

@@ -80,7 +80,9 @@ Outcome Purge(const Backend& backend, Call& call, Rows rows, PurgeAnswer answer)
                done = std::move(answer)](const absl::StatusOr<bool>& removed) mutable -> Outcome {
     if (!removed.ok()) {
       const std::string before =
-          done.removed == 0 ? "" : absl::StrCat("removed ", done.removed, " rows, then: ");
+          done.removed == 0 ? ""
+                            : absl::StrCat("removed ", done.removed,
+                                           done.removed == 1 ? " row" : " rows", ", then: ");
       return StoreError(
           absl::Status(removed.status().code(), absl::StrCat(before, removed.status().message())));
     }

@@ -242,7 +242,8 @@ Outcome RunMembers(Context& context, const MembersOptions& options) {
   if (rows == 0) NoteIfVerb(context.output, "members", options.glob);
   if (options.expect.value_or(rows) == rows) return ExitCode::kOk;
   return Failure{ExitCode::kNoMatch,
-                 absl::StrCat("expected ", *options.expect, " members, found ", rows), "",
+                 absl::StrCat("expected ", Counted(*options.expect, "member"), ", found ", rows),
+                 "",
                  absl::StrCat("muster wait --for 'count>=", *options.expect, "' --timeout 30s")};
 }
 

@@ -1,3 +1,6 @@
+#include <cstdlib>
+#include <string>
+
 #include "src/api/schema/schema.h"
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/terminal_text.h"
@@ -24,10 +27,58 @@ Result<Answer<api::StatusAnswer>> StatusAfter(Context& context, const api::Statu
                  end.empty() ? "its log says why" : end, "remove the cause, then start it again"};
 }
 
+// The agent quotes the error of the new program within one line. That error matters, so it leads.
+Failure ExplainFailedStart(Failure failure) {
+  const std::string text = failure.what;
+  constexpr std::string_view kQuote = ": error: ", kTry = "; try: ";
+  const size_t program_end = text.find(" does not start with the options of this agent");
+  const size_t quote = text.find(kQuote, program_end);
+  const size_t remedy = text.find(kTry, quote);
+  if (quote == std::string::npos) return failure;
+  const std::string error = text.substr(0, remedy).substr(quote + kQuote.size());
+  const size_t fact = error.find("; ");
+  failure.what = error.substr(0, fact);
+  failure.fact = fact == std::string::npos ? "" : error.substr(fact + 2);
+  failure.remedy = remedy == std::string::npos ? "" : text.substr(remedy + kTry.size());
+  failure.note = text.substr(0, program_end) + " did not start, so the old agent runs on";
+  return failure;
+}
+
+// The address of another member, of a live one if possible. "ADDRESS" if none is known.
+std::string AddressOfPeer(Context& context, const api::StatusAnswer& status) {
+  int64_t known = 0;
+  for (const auto& [name, count] : status.members) known = Duration::SaturatingAdd(known, count);
+  if (known < 2) return "ADDRESS";
+  const std::string path = WithQuery(
+      kMembersPath, {{"status", status.members_up() > 1 ? "alive,suspect" : ""}, {"limit", "2"}});
+  const auto members = Ask<Members>(context, "GET", path);
+  if (!members.ok()) return "ADDRESS";
+  for (const Member& member : members->members) {
+    if (!member.self) return member.address;
+  }
+  return "ADDRESS";
+}
+
+void TellOfNewCluster(Output& output, const api::StatusAnswer& before,
+                      const api::StatusAnswer& after, const std::string& peer) {
+  output.Talk(TerminalSafe("note: the name of the cluster has changed from '" + before.cluster +
+                           "' to '" + after.cluster + "'"));
+  if (after.join.state == "joined") return;
+  if (after.join.state == "joining") {
+    output.Talk("  the agent looks for its peers by itself; they need the new name, too");
+    return;
+  }
+  const std::string sudo = std::getenv("SUDO_USER") != nullptr ? "sudo " : "";
+  output.Talk("  this agent is alone now; when another host has the new name, too, join it");
+  output.Talk("  try: " + sudo + "muster join " + TerminalSafe(peer));
+}
+
 Result<Answer<api::RestartAnswer>> ReplaceProgram(Context& context, const api::StatusAnswer& before,
                                                   bool awaits_cluster) {
+  // An agent with a new cluster has forgotten its peers, so ask now.
+  const std::string peer = AddressOfPeer(context, before);
   auto answer = Ask<api::RestartAnswer>(context, "POST", "/v1/restart");
-  if (!answer.ok()) return answer.failure();
+  if (!answer.ok()) return ExplainFailedStart(answer.failure());
   const TimePoint deadline = context.clock.Now() + kBackWithin;
   for (;; context.clock.Pause(kLookForReturnEvery)) {
     const auto after = StatusAfter(context, before);
@@ -35,6 +86,10 @@ Result<Answer<api::RestartAnswer>> ReplaceProgram(Context& context, const api::S
     if (after->started == before.started) {
       return Failure{ExitCode::kError, "the agent could not start the new program",
                      "the old program runs on", "the agent's log has the reason"};
+    }
+    if (after->cluster != before.cluster) {
+      TellOfNewCluster(context.output, before, *after, peer);
+      return answer;
     }
     if (!awaits_cluster || after->join.state == "joined") return answer;
     if (context.clock.Now() < deadline) continue;
@@ -91,7 +146,7 @@ The new program first checks the settings. If it does not start, the old program
 the exit code is 1. Programs that read events from this agent must connect again.
 
 The command waits up to 10 s for the agent to be back in its cluster, and warns if it is not. If
-the agent has ended, the exit code is 1.
+the agent has ended, the exit code is 1. After a change of 'cluster', it does not wait.
 )"};
 
 }  // namespace

@@ -42,7 +42,7 @@ std::string FormatReceipts(const api::SendAnswer& answer) {
             " (" + member.status + ")";
   }
   if (missing.size() <= kNamesMax) return text;
-  return text + " and " + std::to_string(missing.size() - kNamesMax) + " others";
+  return text + " and " + Counted(static_cast<int64_t>(missing.size() - kNamesMax), "other");
 }
 
 // "; 2 failed members get it when they return: n4, n5".

@@ -150,8 +150,8 @@ Outcome RunServices(Context& context, const ServicesOptions& options) {
   if (count == 0) NoteIfVerb(output, "services", options.glob);
   if (options.expect.value_or(count) == count) return ExitCode::kOk;
   return Failure{ExitCode::kNoMatch,
-                 absl::StrCat("expected ", *options.expect, " services, found ", count), "",
-                 "muster wait --for 'service=NAME>=N' waits for them"};
+                 absl::StrCat("expected ", Counted(*options.expect, "service"), ", found ", count),
+                 "", "muster wait --for 'service=NAME>=N' waits for them"};
 }
 
 const CommandText kServicesText = {

@@ -71,6 +71,8 @@ Failure FailureOfStatus(const absl::Status& status, const std::string& url, Dura
       failure.exit = ExitCode::kNotPermitted;
       failure.what = "not permitted to talk to the agent at " + url;
       failure.remedy = "run as the agent's user, or as a member of its --socket-group";
+      failure.root_may = url.starts_with("unix:");
+      if (failure.root_may) failure.note = "to do without sudo: join the agent's --socket-group";
       break;
     case absl::StatusCode::kDeadlineExceeded:
       failure.exit = ExitCode::kTimedOut;
@@ -103,6 +105,7 @@ Failure FailureOfResponse(const api::Response& response, const std::string& url)
   const api::ErrorText& error = answer->error;
   failure.what = error.message.empty() ? error.code : error.message;
   failure.remedy = error.hint.value_or("");
+  failure.root_may = response.status == 403 && failure.remedy.starts_with("run this with sudo");
   failure.is_agent_gone =
       response.status == 503 && error.message.starts_with("the agent is stopping");
   return failure;

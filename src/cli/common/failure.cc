@@ -18,10 +18,18 @@ Failure FailureOf(const absl::Status& status) {
   return failure;
 }
 
+Failure WithSudo(Failure failure, const Sudo& sudo) {
+  if (!failure.root_may || sudo.line.empty()) return failure;
+  failure.remedy = sudo.line;
+  if (!sudo.group_suffices) failure.note.clear();
+  return failure;
+}
+
 std::string FormatFailure(const Failure& failure) {
   std::string text = "error: " + TerminalSafe(failure.what) + "\n";
   if (!failure.fact.empty()) text += "  " + TerminalSafe(failure.fact) + "\n";
   if (!failure.remedy.empty()) text += "  try: " + TerminalSafe(failure.remedy) + "\n";
+  if (!failure.note.empty()) text += "  " + TerminalSafe(failure.note) + "\n";
   return text;
 }
 

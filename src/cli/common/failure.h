@@ -9,8 +9,8 @@
 
 namespace muster::cli {
 
-// An error, as up to three lines for the user. `fact` and `remedy` can be empty. FormatFailure
-// escapes text from outside.
+// An error, as up to four lines for the user. Only `what` must be set. FormatFailure escapes text
+// from outside.
 struct Failure {
   ExitCode exit = ExitCode::kError;
   std::string what;    // what failed
@@ -18,13 +18,26 @@ struct Failure {
   std::string remedy;  // what to try
   // The agent does not run, or is stopping. The same request can work when it is back.
   bool is_agent_gone = false;
+  bool root_may = false;  // only the rights of this user stand in the way; see WithSudo()
+  std::string note = {};  // a last line; with `root_may`, the way through the socket's group
 };
+
+inline constexpr char kSameWithSudo[] = "the same command with sudo";
+
+// How the user can repeat the command as root.
+struct Sudo {
+  std::string line;            // empty: sudo is no remedy for this command
+  bool group_suffices = true;  // the group of the agent's socket may run it, too
+};
+
+// If root may do what has failed, the remedy becomes `sudo.line`.
+Failure WithSudo(Failure failure, const Sudo& sudo);
 
 // An error of src/agent: its lines are WHAT, FACT and REMEDY. The exit code is kUsage.
 Failure FailureOf(const absl::Status& status);
 
-// "error: WHAT", "  FACT" and "  try: REMEDY", one line each, escaped for a terminal. Empty parts
-// are left out.
+// "error: WHAT", "  FACT", "  try: REMEDY" and "  NOTE", one line each, escaped for a terminal.
+// Empty parts are left out.
 std::string FormatFailure(const Failure& failure);
 
 // A value, or the failure that prevented it.

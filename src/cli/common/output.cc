@@ -155,10 +155,10 @@ TableRows FoldRows(TableRows rows, const std::vector<Table::Cell>& titles, bool 
 }  // namespace
 
 Output::Output(OutputOptions options, Terminal terminal, Writer writer)
-    : options_(options), terminal_(std::move(terminal)), writer_(std::move(writer)) {
+    : options_(std::move(options)), terminal_(std::move(terminal)), writer_(std::move(writer)) {
   color_ =
-      options.color == ColorMode::kAlways ||
-      (options.color == ColorMode::kAuto && terminal_.stdout_is_terminal && !terminal_.no_color);
+      options_.color == ColorMode::kAlways ||
+      (options_.color == ColorMode::kAuto && terminal_.stdout_is_terminal && !terminal_.no_color);
 }
 
 void Output::Data(std::string_view text) {
@@ -185,7 +185,7 @@ void Output::Warn(std::string_view warning) {
 }
 
 ExitCode Output::Fail(const Failure& failure) {
-  writer_(Stream::kTalk, FormatFailure(failure));
+  writer_(Stream::kTalk, FormatFailure(WithSudo(failure, options_.sudo)));
   return failure.exit;
 }
 

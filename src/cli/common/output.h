@@ -17,7 +17,7 @@ namespace muster::cli {
 enum class Format { kTable, kWide, kJson, kJsonl, kName };
 enum class ColorMode { kAuto, kAlways, kNever };
 
-// From the global flags.
+// From the command line.
 struct OutputOptions {
   Format format = Format::kTable;
   bool addresses = false;   // -o address: as kName, but with addresses
@@ -25,6 +25,7 @@ struct OutputOptions {
   ColorMode color = ColorMode::kAuto;
   bool quiet = false;    // only errors on standard error
   bool verbose = false;  // details on standard error
+  Sudo sudo = {};
 };
 
 struct Window {

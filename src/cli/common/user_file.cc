@@ -1,5 +1,8 @@
 #include "src/cli/common/user_file.h"
 
+#include <pwd.h>
+#include <unistd.h>
+
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -17,11 +20,21 @@ std::string SizeText(size_t bytes) {
                            : std::to_string(bytes) + " bytes";
 }
 
+Failure ClosedFile(ExitCode exit, const std::string& what) {
+  const passwd* const entry = getpwuid(geteuid());
+  const std::string user = entry != nullptr ? entry->pw_name : std::to_string(geteuid());
+  Failure failure{exit, what, std::strerror(EACCES),
+                  "let the user " + user + " read this file, and enter its folders"};
+  failure.root_may = geteuid() != 0;
+  return failure;
+}
+
 }  // namespace
 
 Result<std::string> ReadUserFile(const UserFile& file) {
   const std::string what = "cannot read the " + file.kind + " " + file.path;
   std::FILE* const opened = std::fopen(file.path.c_str(), "rbe");
+  if (opened == nullptr && errno == EACCES) return ClosedFile(file.exit, what);
   if (opened == nullptr) return Failure{file.exit, what, std::strerror(errno), file.remedy};
   std::string bytes;
   char buffer[4096];

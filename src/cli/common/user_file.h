@@ -15,7 +15,7 @@ struct UserFile {
   std::string path;  // also a pipe
   size_t bytes_max = 0;
   ExitCode exit = ExitCode::kUsage;
-  std::string remedy;  // if it cannot be opened
+  std::string remedy;  // if it cannot be opened, unless permissions are the cause
 };
 
 // Its text, as UserText() gives it.

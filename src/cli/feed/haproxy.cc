@@ -238,8 +238,8 @@ std::optional<Failure> HaproxySocket::Update(const std::string& backend,
   }
   if (plan.homeless == 0) return std::nullopt;
   return Failure{ExitCode::kError,
-                 "HAProxy has no server left for " + std::to_string(plan.homeless) +
-                     " instances of " + backend,
+                 "HAProxy has no server left for " +
+                     Counted(static_cast<int64_t>(plan.homeless), "instance") + " of " + backend,
                  "the backend has " + std::to_string(slots.size()),
                  "raise the number of its 'server-template', and reload HAProxy"};
 }

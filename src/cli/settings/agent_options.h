@@ -28,7 +28,9 @@ struct SettingsOptions {
   std::string file = {};  // of `config check`
   // `config check` gets the mistakes of the file here. They stop all other commands.
   std::optional<std::vector<Failure>> problems = {};
-  bool origin = false;  // `config show --origin`
+  bool is_file_unread = false;                  // it cannot be read, or is not TOML
+  std::vector<std::string> unread_tables = {};  // as in ConfigFile
+  bool origin = false;                          // `config show --origin`
   ExplainOptions explain = {};
 };
 

@@ -169,12 +169,24 @@ agent::Preparation PrepareForOwner(const agent::Config& config, const agent::Hos
   return prepared;
 }
 
+// Judges only what was read from the config file. Else each mistake there brings false ones.
+agent::Preparation JudgeWhatWasRead(const SettingsOptions& options, const agent::HostFacts& host) {
+  if (options.is_file_unread) return {};
+  agent::Preparation prepared = PrepareForOwner(AsTheServiceSeesIt(options.agent), host);
+  for (const std::string& table : options.unread_tables) {
+    std::erase_if(prepared.problems, [&table](const absl::Status& problem) {
+      return absl::StartsWith(problem.message(), "bad " + table + " ");
+    });
+  }
+  return prepared;
+}
+
 }  // namespace
 
 ExitCode RunConfigCheck(Output& output, const SettingsOptions& options,
                         const agent::HostFacts& host) {
   const agent::Config& config = options.agent;
-  const agent::Preparation prepared = PrepareForOwner(AsTheServiceSeesIt(config), host);
+  const agent::Preparation prepared = JudgeWhatWasRead(options, host);
   std::vector<Failure> problems = options.problems.value_or(std::vector<Failure>());
   for (const absl::Status& problem : prepared.problems) problems.push_back(FailureOf(problem));
   const ExitCode exit = problems.empty() ? ExitCode::kOk : ExitCode::kError;

@@ -147,12 +147,16 @@ struct Slot {
   std::vector<Slot> table = {};
 };
 
-// `kind`: such as "handler", of a [[handler]].
-std::optional<Failure> FillSlots(const toml::table& table, const std::vector<Slot>& slots,
-                                 const std::string& kind, const Origin& origin) {
+// `kind`: such as "handler", of a [[handler]]. False: a value that was meant for a slot is lost.
+bool FillSlots(const toml::table& table, const std::vector<Slot>& slots, const std::string& kind,
+               const Origin& origin, ConfigFile* file) {
+  bool is_whole = true;
   for (const auto& [key, node] : table) {
     const std::string name(key.str());
-    const std::string where = origin.Where(LineNumber(key.source()));
+    const int line = LineNumber(key.source());
+    const auto report = [&](const std::string& what, const std::string& remedy) {
+      file->problems.emplace(line, Failure{ExitCode::kUsage, what, origin.Where(line), remedy});
+    };
     std::string known;
     const Slot* found = nullptr;
     for (const Slot& slot : slots) {
@@ -160,13 +164,15 @@ std::optional<Failure> FillSlots(const toml::table& table, const std::vector<Slo
       if (slot.key == name) found = &slot;
     }
     if (found == nullptr) {
-      return Failure{ExitCode::kUsage, "unknown key '" + name + "' in a [[" + kind + "]]", where,
-                     origin.settings.contains(name) ? kMoveUp : "use " + known};
+      const bool is_setting = origin.settings.contains(name);
+      report("unknown key '" + name + "' in a [[" + kind + "]]",
+             is_setting ? kMoveUp : "use " + known);
+      if (!is_setting) is_whole = false;
+      continue;
     }
     const toml::table* const inner = !found->table.empty() ? node.as_table() : nullptr;
     if (inner != nullptr) {
-      std::optional<Failure> failure = FillSlots(*inner, found->table, kind, origin);
-      if (failure) return failure;
+      if (!FillSlots(*inner, found->table, kind, origin, file)) is_whole = false;
       continue;
     }
     ConfigItem item;
@@ -176,16 +182,15 @@ std::optional<Failure> FillSlots(const toml::table& table, const std::vector<Slo
       const char* const example = found->list != nullptr   ? " = [\"...\"]"
                                   : found->text != nullptr ? " = \"...\""
                                                            : " = { ... }";
-      return Failure{ExitCode::kUsage, "bad value for '" + name + "' in a [[" + kind + "]]", where,
-                     "write " + name + example};
-    }
-    if (found->list != nullptr) {
+      report("bad value for '" + name + "' in a [[" + kind + "]]", "write " + name + example);
+      is_whole = false;
+    } else if (found->list != nullptr) {
       *found->list = std::move(item.values);
     } else {
       *found->text = std::move(item.values[0]);
     }
   }
-  return std::nullopt;
+  return is_whole;
 }
 
 // Without flags, each character that could disturb a terminal is escaped.
@@ -224,9 +229,8 @@ void ReadTables(const std::string& kind, const toml::node& node, const Origin& o
     return;
   }
   for (const toml::node& element : *list) {
-    std::optional<Failure> failure =
-        FillSlots(*element.as_table(), SlotsOf(&all->emplace_back()), kind, origin);
-    if (failure) file->problems.emplace(LineNumber(element.source()), *std::move(failure));
+    if (FillSlots(*element.as_table(), SlotsOf(&all->emplace_back()), kind, origin, file)) continue;
+    file->unread_tables.push_back("[[" + kind + "]], number " + std::to_string(all->size()));
   }
 }
 
@@ -242,7 +246,7 @@ bool IsBesideAnother(const agent::Config& config) {
 Result<ConfigFile> ReadConfigFile(const std::string& path, const std::set<std::string>& settings) {
   const Result<std::string> text =
       ReadUserFile({"config file", path, kFileBytesMax, ExitCode::kUsage,
-                    "check --config (or MUSTER_CONFIG) and the file's permissions"});
+                    "check the path that you gave, or that of MUSTER_CONFIG"});
   if (!text.ok()) return text.failure();
   const Result<toml::table> parsed = ParseToml(*text, path, "name = \"web-1\"");
   if (!parsed.ok()) return parsed.failure();

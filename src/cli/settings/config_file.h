@@ -23,6 +23,8 @@ struct ConfigFile {
   std::vector<agent::HandlerConfig> handlers;
   std::vector<agent::ServiceConfig> services;
   std::multimap<int, Failure> problems;  // by line
+  // Tables that lack a value because of a problem, such as "[[handler]], number 2".
+  std::vector<std::string> unread_tables;
   std::vector<std::string> warnings;
 };
 

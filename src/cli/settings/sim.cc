@@ -38,9 +38,8 @@ Result<ScenarioFile> ReadScenario(const SimOptions& options) {
   if (options.scenario.empty()) return ScenarioFile{SimSettings(options)};
   const std::string path = agent::FromUserFolder(options.scenario);
   constexpr size_t kScenarioBytesMax = size_t{64} << 20;
-  const Result<std::string> text =
-      ReadUserFile({"scenario", path, kScenarioBytesMax, ExitCode::kUsage,
-                    "check --scenario and the file's permissions"});
+  const Result<std::string> text = ReadUserFile(
+      {"scenario", path, kScenarioBytesMax, ExitCode::kUsage, "check the path after --scenario"});
   if (!text.ok()) return text.failure();
   return ParseScenario(*text, path, options);
 }
@@ -232,8 +231,9 @@ std::string RenderRun(const Asked& asked, const sim::RunResult& result, const Ou
                      ? "not within the run"
                      : "all views equal " + Time(result.converged) + " after the last event",
                  result.converged < 0 ? Paint::kWarning : Paint::kGood);
-  table.AddField("At the end", std::to_string(result.up_at_end) + " members shown as up, " +
-                                   std::to_string(result.running_at_end) + " running");
+  table.AddField("At the end", Counted(static_cast<int64_t>(result.up_at_end), "member") +
+                                   " shown as up, " + std::to_string(result.running_at_end) +
+                                   " running");
   table.AddField("List sizes", Sizes(result.sizes));
   std::string text = table.Render(output);
   if (!result.spreads.empty()) text += EventRows(result, output);

@@ -158,6 +158,8 @@ TEST_F(DiagnosisTest, Encryption) {
   state.mode = "accept";
   state.plain_members = 2;
   ExpectWrong("encryption", "2 members do not encrypt", "muster keys list");
+  state.plain_members = 1;
+  ExpectWrong("encryption", "1 member does not encrypt", "muster keys list");
   state.strangers.push_back({"10.0.0.9", "", "give it the key", {}, 1});
   ExpectWrong("encryption", "10.0.0.9 has no key in common", "give it the key");
   state.error = "the key file is empty";

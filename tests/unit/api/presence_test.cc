@@ -172,7 +172,7 @@ TEST_F(PresenceApi, AStoreThatFailsHalfWaySaysHowFarItCame) {
   Purged(true);
   Purged(absl::UnavailableError("connection lost"));
   EXPECT_EQ(call->status(), 503);
-  EXPECT_EQ(call->message(), "removed 1 rows, then: connection lost");
+  EXPECT_EQ(call->message(), "removed 1 row, then: connection lost");
 }
 
 TEST_F(PresenceApi, ASilentStoreIsAnsweredForAndItsLateResultsAreHarmless) {

@@ -58,7 +58,10 @@ TEST_F(CallTest, SilenceIsExitCodeFour) {
 TEST_F(CallTest, ClosedSocketIsExitCodeSix) {
   EXPECT_EQ(CallOnce({.error = absl::PermissionDeniedError("Permission denied")}),
             ExitCode::kNotPermitted);
-  EXPECT_TRUE(HasPart(err_, "--socket-group"));
+  EXPECT_TRUE(err_.ends_with("try: sudo muster force-leave x\n")) << err_;
+  agent_.On("GET /v1/status", Reply{.error = absl::PermissionDeniedError("Permission denied")});
+  EXPECT_EQ(Run("status"), ExitCode::kNotPermitted);
+  EXPECT_TRUE(HasPart(err_, "try: sudo muster status\n  to do without sudo: join"));
 }
 
 TEST_F(CallTest, SignalIsExitCode130) {

@@ -10,6 +10,7 @@
 #include "src/base/version.h"
 #include "src/cli/feed/feed.h"
 #include "src/cli/help.h"
+#include "src/cli/retype.h"
 #include "src/cli/run/plan.h"
 #include "src/cli/settings/config_file.h"
 #include "src/cli/settings/sim.h"
@@ -668,6 +669,44 @@ TEST(ConfigFileTest, OtherAgentsDoNotReadTheConfigFileOfTheHost) {
     EXPECT_EQ(DefaultConfigFile(config), "") << address;
     config.bind = "";
   }
+}
+
+TEST_F(CommandLineTest, TheLineWithSudoWorksAsTyped) {
+  const auto line = [this](const Strings& args) { return Good(args).global.output.sudo.line; };
+  EXPECT_EQ(line({"join", "10.0.1.11"}), "sudo muster join 10.0.1.11");
+  EXPECT_EQ(line({"members", "web-*"}), "sudo muster members 'web-*'");
+  EXPECT_EQ(line({"agent"}), "");
+  env_["MUSTER_AGENT"] = "/run/a.sock";
+  EXPECT_EQ(line({"restart"}), "sudo env MUSTER_AGENT=/run/a.sock muster restart");
+}
+
+TEST_F(CommandLineTest, TheLineWithSudoRepeatsNoSecret) {
+  for (const Strings& args :
+       std::vector<Strings>{{"keys", "add", "secret"},
+                            {"keys", "replace", "secret"},
+                            {"send", "name", "secret"},
+                            {"run", "--service=a:1", "--", "a", "secret"},
+                            {"join", "exec:peers --token secret"},
+                            {"config", "show", "--datastore=redis://:secret@a"}}) {
+    EXPECT_EQ(Good(args).global.output.sudo.line, kSameWithSudo) << args[0];
+  }
+  env_["MUSTER_DATASTORE"] = "redis://:secret@a";
+  EXPECT_EQ(Good({"config", "show"}).global.output.sudo.line, kSameWithSudo);
+}
+
+TEST_F(CommandLineTest, TheGroupIsOfferedOnlyForCommandsThatItMayRun) {
+  Failure closed{ExitCode::kNotPermitted, "closed", "", ""};
+  closed.root_may = true;
+  closed.note = "join the group";
+  const Sources sources{{}, [](const std::string&) { return std::nullopt; }, nullptr};
+  std::string refused;
+  for (const CommandDef& command : CommandDefs()) {
+    if (!WithSudo(closed, SudoFor(command, {}, sources)).note.empty()) continue;
+    refused += std::string(command.text.name) + ",";
+  }
+  EXPECT_EQ(refused,
+            "join,tags set,tags rm,reload,restart,away,leave,ping,reachability,force-leave,"
+            "presence purge,keys add,keys use,keys remove,keys rotate,keys replace,");
 }
 
 }  // namespace

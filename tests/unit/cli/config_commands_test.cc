@@ -107,6 +107,35 @@ TEST_F(ConfigCommandsTest, ASettingBelowATableIsNoticed) {
   }
 }
 
+TEST_F(ConfigCommandsTest, AMistakeInATableBringsNoFalseOne) {
+  const std::string handler = "[[handler]]\nrun = [\"/bin/true\"]\n";
+  const std::string service = "[[service]]\nname = \"web\"\nport = 80\n";
+  const std::string http = "http = \"127.0.0.1:7980\"\n";
+  for (const auto& [text, errors] : std::vector<std::pair<std::string, std::vector<std::string>>>{
+           {handler + handler + http, {"unknown key 'http'"}},
+           {service + http + "cluster = \"a\"\n", {"unknown key 'http'", "unknown key 'cluster'"}},
+           {handler + "match = { typ = \"user\" }\n", {"unknown key 'typ'"}},
+           {"[[service]]\nname = \"web\"\nport = [80]\n", {"bad value for 'port'"}},
+           {"[[handler]]\nrn = [\"/bin/true\"]\n[[handler]]\n",
+            {"unknown key 'rn'", "bad [[handler]], number 2"}},
+           {handler + "timeout = \"x\"\n" + http,
+            {"unknown key 'http'", "bad [[handler]], number 1"}}}) {
+    EXPECT_EQ(Run({"config", "check", folder_.Write("c.toml", text)}), ExitCode::kError);
+    size_t at = 0;
+    for (const std::string& error : errors) {
+      at = err_.find("error: ", at);
+      ASSERT_EQ(err_.find("error: " + error), at) << text << err_;
+      ASSERT_NE(at++, std::string::npos) << text << err_;
+    }
+    EXPECT_EQ(err_.find("error: ", at), std::string::npos) << text << err_;
+  }
+}
+
+TEST_F(ConfigCommandsTest, AFileThatCannotBeReadIsTheOnlyProblem) {
+  EXPECT_EQ(Run({"config", "check", folder_ / "none", "--http-read=anyone"}), ExitCode::kError);
+  EXPECT_EQ(err_.rfind("error: "), 0u) << err_;
+}
+
 TEST_F(ConfigCommandsTest, ProgramsThatCannotRunAreRefused) {
   const std::string script = folder_.Write("script", "#!/bin/sh\r\n", 0700);
   const std::string service = "[[service]]\nname = \"a\"\nport = 1\nfailures = 1\ncheck = ";

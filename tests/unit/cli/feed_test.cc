@@ -394,7 +394,7 @@ TEST_F(HaproxyFeedTest, WithoutAFreeServerItIsReloaded) {
   FakeHaproxy haproxy(feed_.haproxy_socket, "web", 1);
   Say(ServicesJson(7, {InstanceAt("10.0.0.1:80"), InstanceAt("10.0.0.2:80")}));
   EXPECT_EQ(Feed(), ExitCode::kTimedOut);
-  EXPECT_EQ(CountOf(err_, "HAProxy has no server left for 1 instances of web"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "HAProxy has no server left for 1 instance of web"), 1u) << err_;
   EXPECT_EQ(process_.runs.size(), 1u);
 }
 

@@ -14,6 +14,9 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <functional>
+
+#include "src/cli/command_line.h"
 
 namespace muster::cli {
 namespace {
@@ -66,6 +69,9 @@ class FindAgentTest : public testing::Test {
   }
   // The error of the same search by a user who is not root.
   std::string FailAsOrdinaryUser(const std::string& given = "") const {
+    return AsOrdinaryUser([&] { return Find(given); });
+  }
+  static std::string AsOrdinaryUser(const std::function<Result<std::string>()>& work) {
     int ends[2] = {-1, -1};
     EXPECT_EQ(pipe(ends), 0);
     const pid_t child = fork();
@@ -74,7 +80,7 @@ class FindAgentTest : public testing::Test {
           (setgroups(0, nullptr) != 0 || setgid(kNobody) != 0 || setuid(kNobody) != 0)) {
         _exit(1);
       }
-      const Result<std::string> result = Find(given);
+      const Result<std::string> result = work();
       const std::string text = result.ok()
                                    ? "found " + *result
                                    : std::to_string(static_cast<int>(result.failure().exit)) + " " +
@@ -144,8 +150,9 @@ TEST_F(FindAgentTest, AClosedSocketNamesItsGroup) {
   const std::string name = owner->gr_name;
   const bool is_outsider = geteuid() == 0;
   const std::string found = FailAsOrdinaryUser();
-  EXPECT_TRUE(found.starts_with(is_outsider ? "6 error: not permitted; join the group " + name
-                                            : "6 error: not permitted; log in again"))
+  EXPECT_TRUE(found.starts_with("6 error: not permitted to talk to the agent\n")) << found;
+  EXPECT_NE(found.find("try: the same command with sudo\n  to do without sudo: "),
+            std::string::npos)
       << found;
   EXPECT_NE(found.find("the agent's socket " + path + " is open to "), std::string::npos) << found;
   const char* const join =
@@ -154,13 +161,30 @@ TEST_F(FindAgentTest, AClosedSocketNamesItsGroup) {
   EXPECT_EQ(FailAsOrdinaryUser(path), found) << "the same with --agent";
 }
 
+TEST_F(FindAgentTest, AClosedConfigFileNeedsSudoButNotForAnAgent) {
+  const std::string path = base_ + "/muster.toml";
+  std::ofstream(path) << "";
+  ASSERT_EQ(chmod(path.c_str(), 0), 0);
+  const auto parse = [](const std::vector<std::string>& args) {
+    return AsOrdinaryUser([&]() -> Result<std::string> {
+      return std::get<Failure>(
+          ParseCommandLine({args, [](const std::string&) { return std::nullopt; },
+                            [](const std::string& file) { return file; }}));
+    });
+  };
+  const std::string shown = parse({"config", "show", "--config", path});
+  EXPECT_TRUE(shown.ends_with("try: sudo muster config show --config " + path + "\n")) << shown;
+  const std::string started = parse({"agent", "--config", path});
+  EXPECT_NE(started.find("try: let the user "), std::string::npos) << started;
+}
+
 // An agent that was started without --socket-group.
 TEST_F(FindAgentTest, AClosedFolderSaysThatAnAgentMayRunThere) {
   service_bases_ = {Service("var"), "/nowhere"};
   Socket(service_bases_[0], true);
   ASSERT_EQ(chmod(service_bases_[0].c_str(), 0), 0);
   const std::string found = FailAsOrdinaryUser();
-  EXPECT_EQ(found.find("6 error: not permitted; join the group muster\n"), 0u) << found;
+  EXPECT_EQ(found.find("6 error: not permitted to talk to the agent\n"), 0u) << found;
   EXPECT_NE(found.find("an agent may run in " + service_bases_[0] + ", which is open to the user "),
             std::string::npos)
       << found;
