@@ -101,7 +101,8 @@ def _sources(suite: Suite, architecture: str) -> str:
         print(f"apt has no source of Debian's security updates here, so {suite.name} gets only"
               " those of its last point release", file=sys.stderr)
     components = "main" if is_debian else "main universe"
-    return "".join(f"deb [arch={architecture}] {uri} {suite.name}{pocket} {components}\n"
+    options = f"arch={architecture}" + ("" if architecture == native() else " arch-=all")
+    return "".join(f"deb [{options}] {uri} {suite.name}{pocket} {components}\n"
                    for uri, pocket in ((mirror, ""), (mirror, "-updates"), (security, "-security"))
                    if uri)
 
