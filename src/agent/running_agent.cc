@@ -268,6 +268,7 @@ absl::Status RunningAgent::StartServer() {
   options.on_left = [this] { Stop(ExitCode::kOk); };
   options.on_reload = [this](api::Reloaded done) { Reload(std::move(done)); };
   options.on_restart = [this](const api::ProgramTried& tried) { TryProgram(tried); };
+  options.on_examine = [this] { return handlers_->Examine(); };
   options.taken_over = {handover_.api, handover_.http};
   absl::StatusOr<std::unique_ptr<api::Server>> server = api::Server::Start(options);
   if (!server.ok() && !identity_->saved.ok() && !spare.empty()) {
@@ -314,8 +315,12 @@ void RunningAgent::OnEvent(const core::Event& event) {
       break;
     case core::EventType::kLeaveDone:
       end_.is_goodbye = driver_->node().members().self().state != wire::State::kAway;
-      // If the API asked for the leave, the server first answers, then calls on_left.
-      if (end_.is_leaving || restart_.is_handing_over()) Stop(ExitCode::kOk);
+      if (restart_.after_leave) {
+        std::exchange(restart_.after_leave, nullptr)();
+      } else if (end_.is_leaving || restart_.is_handing_over()) {
+        // If the API asked for the leave, the server first answers, then calls on_left.
+        Stop(ExitCode::kOk);
+      }
       break;
     case core::EventType::kStopEvicted:
       end_.is_goodbye = true;
@@ -441,11 +446,26 @@ void RunningAgent::HandOver() {
   server_->HandOver([this](const api::Server::Sockets& sockets) {
     // Mostly their programs have ended meanwhile. The new program could not wait for them.
     handlers_->Stop([this, sockets] {
-      // A connection that is accepted now would end before its query is read.
-      if (dns_ != nullptr) dns_->SetPaused(true);
-      folder_.Flush([this, sockets](bool) { Replace(sockets); });
+      LeaveOldCluster([this, sockets] {
+        // A connection that is accepted now would end before its query is read.
+        if (dns_ != nullptr) dns_->SetPaused(true);
+        folder_.Flush([this, sockets](bool) { Replace(sockets); });
+      });
     });
   });
+}
+
+// An agent with another cluster answers none of its present peers, so they would call it failed.
+void RunningAgent::LeaveOldCluster(const std::function<void()>& then) {
+  if (is_ending() || !config_.reload) return then();
+  const absl::StatusOr<Config> fresh = config_.reload();
+  if (!fresh.ok() || fresh->cluster == settings_.cluster) return then();
+  LOG(INFO) << runtime::DetailLine(
+      "leaving", absl::StrCat("the restart changes the cluster from '", settings_.cluster, "' to '",
+                              fresh->cluster, "'"));
+  restart_.leaves_cluster = true;
+  restart_.after_leave = then;
+  if (!backend_->Leave().ok()) std::exchange(restart_.after_leave, nullptr)();
 }
 
 void RunningAgent::Replace(const api::Server::Sockets& sockets) {
@@ -464,6 +484,8 @@ void RunningAgent::Replace(const api::Server::Sockets& sockets) {
     const absl::Status failed = restart_.program.Replace(handover.Only(restart_.trial.taken()));
     LOG(ERROR) << runtime::DetailLine("restart.failed", ToStd(failed.message()));
   }
+  // An agent that has left cannot run on.
+  if (restart_.leaves_cluster) Stop(end_.is_leaving ? ExitCode::kOk : ExitCode::kError);
   restart_.step = Restart::Step::kNone;
   RunOn(handover);
 }

@@ -3,6 +3,7 @@
 #include <uv.h>
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -82,10 +83,14 @@ class RunningAgent {
   absl::Status TryNewDns();
   void DecideRestart(absl::StatusOr<std::string> version);
   void HandOver();
+  void LeaveOldCluster(const std::function<void()>& then);
   void Replace(const api::Server::Sockets& sockets);
   // The program was not replaced, or the agent leaves: opens the API again, on these sockets.
   void RunOn(const Handover& sockets);
-  bool is_ending() const { return end_.has_begun || driver_->node().own_state().is_leaving; }
+  bool is_ending() const {
+    return end_.has_begun || end_.is_leaving ||
+           (driver_->node().own_state().is_leaving && !restart_.leaves_cluster);
+  }
 
   // Stop() calls these in this order.
   void CloseServer();
@@ -105,6 +110,8 @@ class RunningAgent {
     api::ProgramTried tried;
     Program program;
     Trial trial;
+    bool leaves_cluster = false;  // because the new program has another one
+    std::function<void()> after_leave;
     // The server is closing, or has closed.
     bool is_handing_over() const { return step == Step::kHandingOver; }
   };

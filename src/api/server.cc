@@ -72,6 +72,7 @@ absl::Status Server::Listen() {
   context.on_left = options_.on_left;
   context.on_restart = options_.on_restart;
   context.on_reload = options_.on_reload;
+  context.on_examine = options_.on_examine;
   MUSTER_RETURN_IF_ERROR(Serve(unix_listener_->ReleaseFd(), nullptr));
   if (tcp_fd >= 0) MUSTER_RETURN_IF_ERROR(Serve(tcp_fd, options_.access.certificate));
   return read_listener_ ? Serve(read_listener_->ReleaseFd(), nullptr) : absl::OkStatus();

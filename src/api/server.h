@@ -47,6 +47,8 @@ class Server {
     // For POST /v1/restart. After a version, call HandOver at once.
     RestartProgram on_restart;
     ReloadFiles on_reload;
+    // Further checks for POST /v1/doctor.
+    std::function<std::vector<Dns::Check>()> on_examine;
     // Left open by the previous program of this process. Used if they have the right address. The
     // server closes the others, also if it does not start.
     Sockets taken_over;

@@ -103,6 +103,104 @@ def test_restart_says_if_the_agent_is_not_back_or_has_ended(rack):
     assert re.match("1 .*has ended after its restart.*choose another --name", said), said
 
 
+def configure(host, text):
+    with open(f"{host.data}.toml", "w", encoding="utf-8") as file:
+        file.write(text)
+
+
+def start_with_file(rack, text="", joins=True):
+    host = rack.add()
+    configure(host, text)
+    host.flags = [f"--config={host.data}.toml", *(host.flags if joins else [])]
+    host.start()
+    return host
+
+
+def test_a_restart_into_another_cluster_leaves_the_old_one(rack):
+    [first], moved, absent = rack.start(1), start_with_file(rack), start_with_file(rack)
+    meet(rack.hosts)
+    moved.says("restart", 0)
+    first.says("history", 0, "n2 restarted")
+    assert "n2 left" not in first.said, "the name was the same"
+    absent.says("away --for 5m", 0)
+    for host in (moved, absent):
+        configure(host, 'cluster = "shop"')
+        assert host.muster("restart").startswith("0 ")
+        host.says("status", 0, "shop")
+        assert host.agent.poll() is None
+    until(lambda: first.members("left"), places([moved, absent]))
+    stays(lambda: first.members("left"), places([moved, absent]))
+    moved.says(f"join {absent.ip}", 0)
+    meet([moved, absent])
+
+
+def test_a_refused_restart_does_not_leave(rack):
+    rack.start(1)
+    host = start_with_file(rack)
+    meet(rack.hosts)
+    configure(host, 'cluster = "shop"\ntolerance = "soon"')
+    host.says("restart", 1)
+    stays(rack.hosts[0].members, places(rack.hosts), seconds=1)
+
+
+def test_doctor_names_a_refused_join_while_the_agent_is_alone(rack):
+    [first], host = rack.start(1), start_with_file(rack, 'cluster = "shop"', joins=False)
+    assert "connection refused" in host.muster(f"join {first.ip}:1")
+    host.says("doctor", 0)
+    assert "belongs to cluster" in host.muster(f"join {first.ip}")
+    host.says("doctor", 3, "its last join was refused", "set the same 'cluster' on both hosts")
+    friend = start_with_file(rack, 'cluster = "shop"', joins=False)
+    friend.says(f"join {host.ip}", 0)
+    meet([host, friend])
+    assert "belongs to cluster" in host.muster(f"join {first.ip}")
+    host.says("doctor", 0)
+    friend.stop()
+    host.says("doctor", 0, "the only live member")
+    assert "belongs to cluster" in host.muster(f"join {first.ip}")
+    host.says("doctor", 3, "its last join was refused")
+    host.says("restart", 0)
+    assert "last join was refused" not in host.muster("doctor")
+
+
+def test_doctor_names_a_handler_until_it_is_mended(rack):
+    program, switch = f"{rack.folder}/handler", f"{rack.folder}/works"
+    sh(f"printf '#!/bin/sh\\ntest -e {switch}\\n' > {program}")
+    host = start_with_file(rack, f'[[handler]]\nmatch.type = "user"\nrun = ["{program}"]')
+    host.says("doctor", 3, f"[[handler]] number 1 cannot run: {program} is not executable")
+    remedy = re.search("try: sudo (chmod .*')", host.said)[1]
+    host.says("send hello", 0)
+    until(lambda: "handler.failed" in host.log())
+    sh(remedy)
+    host.says("doctor", 0, "handlers ok 1 handler can run")
+    host.says("send hello", 0)
+    host.says("doctor", 3, f"the last run of [[handler]] number 1 ({program}) failed: exit code 1")
+    sh(f"echo >> {program}")
+    host.says("doctor", 0, "has not run since its program was changed")
+    host.says("send hello", 0)
+    host.says("doctor", 3, "exit code 1")
+    sh(f"touch {switch}")
+    host.says("send hello", 0)
+    assert "has not run" not in host.says("doctor", 0, "handlers ok")
+    configure(host, "")
+    host.says("restart", 0)
+    assert "handlers" not in host.says("doctor", 0)
+
+
+def test_doctor_names_a_peer_behind_a_nat_that_changes_ports(rack):
+    [first], host = rack.start(1), rack.add()
+    host.sh("nft 'table ip nat { chain out { type filter hook postrouting priority 0; "
+            "udp sport 7946 udp sport set 40000; }; "
+            "chain in { type filter hook prerouting priority raw; "
+            "udp dport 40000 udp dport set 7946; }; }'")
+    host.start()
+    meet(rack.hosts)
+    for one, other in ((first, host), (host, first)):
+        one.says("doctor", 3, f"by {other.name}: too busy, or a NAT", "events do not pass",
+                 "1 problem")
+    host.sh("nft flush ruleset")
+    first.says("doctor", 0, "udp ok")
+
+
 def test_history_shows_planned_absences(rack):
     first, second = rack.start(2)
     second.says("away --for 5m", 0, "away until")

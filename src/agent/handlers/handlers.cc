@@ -1,14 +1,18 @@
 #include "src/agent/handlers/handlers.h"
 
 #include <glog/logging.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <optional>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "src/base/check.h"
 #include "src/base/strings.h"
 #include "src/runtime/event_log.h"
+#include "src/runtime/programs/program_check.h"
 
 namespace muster::agent {
 namespace {
@@ -19,6 +23,14 @@ runtime::LogLine Line(const char* event, const HandlerSettings& handler) {
   runtime::LogLine line;
   line.Add("event", event).Add("run", handler.config.run[0]);
   return line;
+}
+
+// It changes when somebody repairs the program.
+std::string StateOfProgram(const std::string& path) {
+  if (const auto fault = runtime::FindProgramFault(path)) return fault->fact;
+  struct stat info {};
+  if (stat(path.c_str(), &info) != 0) return "";
+  return absl::StrCat(info.st_ino, " ", info.st_ctim.tv_sec, " ", info.st_ctim.tv_nsec);
 }
 
 }  // namespace
@@ -64,6 +76,43 @@ void Handlers::Stop(std::function<void()> stopped) {
   wake_.Stop();
   stopped_ = std::move(stopped);
   if (running_ == 0) std::exchange(stopped_, nullptr)();
+}
+
+std::vector<api::Dns::Check> Handlers::Examine() const {
+  if (handlers_.empty()) return {};
+  std::vector<std::string> faults, remedies;
+  std::string notes;
+  bool has_failed_run = false;
+  for (size_t i = 0; i < handlers_.size(); ++i) {
+    const Handler& handler = *handlers_[i];
+    const std::string& path = handler.settings.config.run[0];
+    const std::string name = absl::StrCat("[[handler]] number ", i + 1);
+    if (const auto fault = runtime::FindProgramFault(path)) {
+      faults.push_back(absl::StrCat(name, " cannot run: ", fault->fact));
+      const std::string remedy =
+          absl::StrCat(fault->remedy.starts_with("chmod ") ? "sudo " : "", fault->remedy);
+      if (std::ranges::count(remedies, remedy) == 0) remedies.push_back(remedy);
+    } else if (handler.problem.empty()) {
+      continue;
+    } else if (handler.failed_program == StateOfProgram(path)) {
+      faults.push_back(
+          absl::StrCat("the last run of ", name, " (", path, ") failed: ", handler.problem));
+      has_failed_run = true;
+    } else {
+      absl::StrAppend(&notes, "; note: ", name, " has not run since its program was changed");
+    }
+  }
+  if (has_failed_run) {
+    remedies.emplace_back(
+        "read its output in the agent's log ('sudo journalctl -u muster | grep handler.failed'), "
+        "and mend it; a good run, a change of the program, or 'muster restart' ends this finding");
+  }
+  if (!faults.empty()) {
+    return {{"handlers", absl::StrJoin(faults, "; "), absl::StrJoin(remedies, "; ")}};
+  }
+  const size_t count = handlers_.size();
+  return {
+      {"handlers", absl::StrCat(count, count == 1 ? " handler" : " handlers", " can run", notes)}};
 }
 
 void Handlers::Continue() {
@@ -125,6 +174,9 @@ void Handlers::HandleEnd(Handler& handler, const Sequence& place,
     return;
   }
   ++(result.problem.empty() ? stats_.succeeded : stats_.failed);
+  if (!result.problem.empty()) {
+    handler.failed_program = StateOfProgram(handler.settings.config.run[0]);
+  }
   Report(handler, place, result);
   Confirm(handler, place);
   Continue();

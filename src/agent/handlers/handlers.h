@@ -41,6 +41,8 @@ class Handlers {
   void Stop(std::function<void()> stopped);
 
   const api::HandlerStats& stats() const { return stats_; }
+  // For `muster doctor`: one check, or none without handlers. It looks at the programs' files.
+  std::vector<api::Dns::Check> Examine() const;
 
  private:
   struct Handler {
@@ -49,6 +51,7 @@ class Handlers {
     std::shared_ptr<void> cursor_hold;
     std::unique_ptr<api::EventReader> reader;  // null: stopped
     runtime::ProgramRun process;
+    std::string failed_program;  // the state of its file at the last failure
     // What the log has said already. It says each thing once, until it has changed.
     std::string problem;
     bool is_too_slow = false;

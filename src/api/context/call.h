@@ -70,6 +70,7 @@ struct Context : std::enable_shared_from_this<Context> {
   Topics topics{&backend, &timers, &slices, &waiters};
   std::weak_ptr<Rosters> rosters;  // the topics of member lists own them
   LeaveProgress leave;
+  std::string refused_join;  // why a peer refused `muster join`; until another member changes
   EventCounts event_counts;
   size_t checks_running = 0;
   size_t presence_calls = 0;                   // requests that wait for the datastore
@@ -78,6 +79,7 @@ struct Context : std::enable_shared_from_this<Context> {
   std::function<void()> on_left;
   RestartProgram on_restart;
   ReloadFiles on_reload;
+  std::function<std::vector<Dns::Check>()> on_examine;
 };
 
 // What a handler says: a reply, an error that becomes one, or kLater.

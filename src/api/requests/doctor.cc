@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "src/api/access/certificate.h"
@@ -40,6 +41,7 @@ struct Patient {
   const Checkup& checkup;
   StatusView status;
   Validity certificate;
+  std::string refused_join;
 
   std::string NameOf(const HostId& id) const { return backend.NameOf(id, id.ToHexPrefix(8)); }
   // The names of the peers for which this holds.
@@ -49,6 +51,11 @@ struct Patient {
       if (holds(peer)) names.push_back(NameOf(peer.id));
     }
     return names;
+  }
+  // Its silence to the question of the checkup proves nothing.
+  bool IsOlder(const Peer& peer) const {
+    const std::optional<core::MemberView> member = backend.Find(peer.id);
+    return !member || member->level() < wire::kOwnLevel;
   }
 };
 
@@ -69,6 +76,20 @@ std::string List(std::vector<std::string> names) {
                       more > 0 ? absl::StrCat(" and ", more, " more") : "");
 }
 
+CheckAnswer RefusedJoin(const std::string& refusal) {
+  // Some refusals end with a remedy of their own.
+  const size_t split = refusal.rfind("; ");
+  std::string remedy = "remove that cause";
+  if (split != std::string::npos) {
+    remedy = refusal.substr(split + 2);
+  } else if (absl::StrContains(refusal, "belongs to cluster")) {
+    remedy = "set the same 'cluster' on both hosts, and apply it with 'muster restart'";
+  }
+  return Wrong(absl::StrCat("this agent is alone, and its last join was refused: ",
+                            refusal.substr(0, split)),
+               absl::StrCat(remedy, "; then join again, or run 'muster restart' to stay alone"));
+}
+
 CheckAnswer CheckJoin(const Patient& subject) {
   const StatusView& status = subject.status;
   if (const auto fault = FindFault(subject.backend, status))
@@ -76,6 +97,7 @@ CheckAnswer CheckJoin(const Patient& subject) {
   const std::string remark = RemarkOnOthers(subject.backend, status);
   const size_t alive = status.count(wire::State::kAlive);
   const size_t others = status.away ? alive : alive - std::min<size_t>(alive, 1);
+  if (others == 0 && !subject.refused_join.empty()) return RefusedJoin(subject.refused_join);
   if (others == 0 && !remark.empty()) return Ok(remark);
   return Ok(absl::StrCat("this agent sees ", Count(others, "other live member"),
                          remark.empty() ? "" : "; note: ", remark));
@@ -101,6 +123,25 @@ CheckAnswer CheckClock(const Patient& subject) {
       "logs and events do not fit together");
 }
 
+// For peers that answer probes, but not the question. Like user events, questions and answers count
+// only if they come from the advertised address and port. Probes count from anywhere.
+CheckAnswer SilentPeers(const Patient& subject, const std::string& found, bool is_udp) {
+  const std::string finding =
+      absl::StrCat(found, "; probes are answered, but not the question of this check, by ",
+                   List(subject.Names([](const Peer& p) { return !p.has_answered; })));
+  if (!is_udp) return Skipped(finding);
+  const auto current =
+      subject.Names([&subject](const Peer& p) { return !p.has_answered && !subject.IsOlder(p); });
+  const std::string causes = absl::StrCat(
+      finding, ": too busy", current.empty() ? ", too old" : "",
+      ", or a NAT on either side changes the source port of UDP, and then user events do not pass");
+  if (current.empty()) return Skipped(causes);
+  return Wrong(
+      causes,
+      "run this again; if it stays, let the NAT keep the source port, or connect the hosts "
+      "by a VPN; 'muster send test --wait all' shows whether events pass");
+}
+
 // `gets`: the peer answers us over this transport. `reaches`: we answer the peer.
 CheckAnswer CheckPath(const Patient& subject, const char* transport, bool Peer::*gets,
                       bool Peer::*reaches) {
@@ -111,8 +152,9 @@ CheckAnswer CheckPath(const Patient& subject, const char* transport, bool Peer::
       subject.Names([reaches](const Peer& p) { return p.has_answered && !(p.*reaches); });
   const size_t answered = subject.Names([](const Peer& p) { return p.has_answered; }).size();
   if (deaf.empty() && cut.empty()) {
-    return Ok(absl::StrCat(Count(asked, "member"), " answered, and ", answered,
-                           " of them reached this agent"));
+    const std::string found = absl::StrCat(Count(asked, "member"), " answered, and ", answered,
+                                           " of them reached this agent");
+    return answered == asked ? Ok(found) : SilentPeers(subject, found, gets == &Peer::gets_udp);
   }
   std::vector<std::string> faults;
   if (!deaf.empty()) faults.push_back(absl::StrCat("no answer from ", List(deaf)));
@@ -131,10 +173,14 @@ CheckAnswer CheckAddress(const Patient& subject) {
   if (!reached.empty()) {
     return Ok(absl::StrCat(Count(reached.size(), "member"), " reached this agent at ", text));
   }
-  const size_t answered =
-      subject.Names([](const Peer& p) { return p.has_answered || p.gets_udp || p.gets_tcp; })
-          .size();
-  if (is_own && answered == 0) return Ok(absl::StrCat(text, " belongs to this host"));
+  const bool has_answer = std::ranges::any_of(subject.checkup.peers, &Peer::has_answered);
+  const auto probed = subject.Names([](const Peer& p) { return p.gets_udp || p.gets_tcp; });
+  if (!has_answer && !probed.empty()) {
+    // The check of UDP says what this can mean.
+    return Skipped(absl::StrCat("no member said whether it reaches this agent at ", text,
+                                is_own ? "" : ", which is no address of this host"));
+  }
+  if (is_own && !has_answer) return Ok(absl::StrCat(text, " belongs to this host"));
   std::vector<std::string> candidates;
   for (const Address& candidate : own) {
     if (!candidate.is_loopback()) candidates.push_back(candidate.IpToString());
@@ -283,9 +329,18 @@ std::string WeakerMembers(const Backend& backend) {
       "begun there, and a snapshot can repeat nonces; upgrade them");
 }
 
+void NoteRefusedJoin(const core::Event& event, const HostId& self, std::string* refusal) {
+  if (event.batch != 0 && event.member != self) refusal->clear();
+  if (event.type != core::EventType::kJoinTried || event.request == 0) return;
+  // The error names versions if a peer has answered.
+  const bool is_refusal = absl::StrContains(event.detail, " (both run muster ") ||
+                          absl::StrContains(event.detail, " (this agent runs muster ");
+  if (is_refusal || event.value == 1) *refusal = event.detail;
+}
+
 DoctorAnswer Diagnose(const Backend& backend, const Checkup& checkup, const Validity& certificate,
-                      const std::vector<Dns::Check>& dns) {
-  const Patient subject{backend, checkup, backend.status(), certificate};
+                      const std::vector<Dns::Check>& more, const std::string& refused_join) {
+  const Patient subject{backend, checkup, backend.status(), certificate, refused_join};
   const std::pair<const char*, CheckAnswer> checks[] = {
       {"cluster", CheckJoin(subject)},
       {"udp", CheckPath(subject, "UDP", &Peer::gets_udp, &Peer::reaches_udp)},
@@ -306,7 +361,7 @@ DoctorAnswer Diagnose(const Backend& backend, const Checkup& checkup, const Vali
     answer.checks.back().name = name;
     answer.ok = answer.ok && check.result != "wrong";
   }
-  for (const Dns::Check& check : dns) {
+  for (const Dns::Check& check : more) {
     answer.checks.push_back(check.remedy.empty() ? Ok(check.finding)
                                                  : Wrong(check.finding, check.remedy));
     answer.checks.back().name = check.name;
@@ -321,7 +376,11 @@ Outcome ExamineHost(Context& context, Call& call) {
   using DnsChecks = std::vector<Dns::Check>;
   auto answer = call.Later([&context](const Checkup& checkup, const DnsChecks& dns) {
     if (!checkup.status.ok()) return MakeError(checkup.status, "try again in a few seconds");
-    return MakeReply(Diagnose(context.backend, checkup, context.certificate(), dns));
+    std::vector<Dns::Check> more;
+    if (context.on_examine) more = context.on_examine();
+    more.insert(more.end(), dns.begin(), dns.end());
+    return MakeReply(
+        Diagnose(context.backend, checkup, context.certificate(), more, context.refused_join));
   });
   // Both run at once, because each can take seconds. The later one answers.
   const auto results =

@@ -12,6 +12,7 @@
 #include "src/api/http/rights.h"
 #include "src/api/offer/event_shapes.h"
 #include "src/api/offer/shapes.h"
+#include "src/api/requests/doctor.h"
 #include "src/api/requests/routes.h"
 #include "src/base/strings.h"
 
@@ -104,6 +105,7 @@ void Service::OnEvent(TimePoint now, const core::Event& event) {
   if (event.type == core::EventType::kStopEvicted) TellHolders(kHostIsEvicted);
   if (event.type == core::EventType::kIsolationLasts) TellHolders(kHostIsIsolated);
   if (event.type == core::EventType::kSelfIsolated && event.value == 0) TellHolders("");
+  NoteRefusedJoin(event, context_->backend.self(), &context_->refused_join);
   context_->verdicts.Note(now, event);
   if (IsPublic(event.type)) {
     ++context_->event_counts[event.type];

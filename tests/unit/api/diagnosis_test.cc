@@ -106,6 +106,15 @@ TEST_F(DiagnosisTest, UdpAndTcpBothWays) {
   ExpectWrong("tcp", "this agent is not reached by n3", "let TCP port 7946 through");
 }
 
+TEST_F(DiagnosisTest, APeerThatAnswersOnlyProbesIsNamed) {
+  for (Inquiries::Peer& peer : checkup_.peers) peer = {peer.id, true, true};
+  for (const char* name : {"udp", "tcp", "address"}) EXPECT_EQ(Of(name).result, "skipped") << name;
+  EXPECT_NE(Of("udp").finding.find("by n2, n3: too busy, too old, or a NAT"), std::string::npos);
+  EXPECT_TRUE(Diagnose(backend_, checkup_, certificate_).ok) << "they run an older version";
+  backend_.members[1].agent = "0.9.0";
+  ExpectWrong("udp", "by n2, n3: too busy, or a NAT", "keep the source port");
+}
+
 TEST_F(DiagnosisTest, Address) {
   for (Inquiries::Peer& peer : checkup_.peers) peer.reaches_udp = peer.reaches_tcp = false;
   ExpectWrong("address", "no member reaches this agent at 10.0.0.1:7946", "through to this host");
