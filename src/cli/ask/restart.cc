@@ -140,7 +140,7 @@ const CommandText kRestartText = {
   muster restart && muster wait --for agree    on one host after the other, after an upgrade
 )",
     R"(The agent keeps its process id, its identity and its open ports, so no other member sees it
-leave. It uses the same flags as before, and reads the config file again.
+leave, unless its cluster has a new name. It uses the same flags, and reads the config file again.
 
 The new program first checks the settings. If it does not start, the old program runs on, and
 the exit code is 1. Programs that read events from this agent must connect again.
