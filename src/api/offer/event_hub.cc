@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/api/offer/event_shapes.h"
+#include "src/api/schema/json.h"
 #include "src/base/check.h"
 #include "src/base/strings.h"
 
@@ -40,8 +41,10 @@ EventHub::~EventHub() { MUSTER_CHECK(readers_ == 0); }
 void EventHub::Publish(TimePoint now, const core::Event& event) {
   for (Watcher* watcher : watchers_) watcher->OnEvent(now, event);
   if (!IsPublic(event.type)) return;
-  Place(EventShape(*backend_, event, accusers_.NamesOf(event.by)), event.member,
-        event.record ? event.record->attributes.name : "");
+  EventAnswer answer = EventShape(*backend_, event, accusers_.NamesOf(event.by));
+  // The member list and `why` show this time, too.
+  answer.time = FormatTime(backend_->ToUnixMicros(now));
+  Place(std::move(answer), event.member, event.record ? event.record->attributes.name : "");
 }
 
 void EventHub::Publish(StoreEvent event, const std::string& detail) {
@@ -66,7 +69,7 @@ void EventHub::Place(EventAnswer answer, const HostId& member, std::string name)
   event.member = member;
   event.name = name.empty() && answer.member ? answer.member->name : std::move(name);
   if (answer.service) event.service = answer.service->name;
-  event.time_us = backend_->now_us();
+  event.time_us = ParseTime(answer.time).value_or(backend_->now_us());
   answer.time = FormatTime(event.time_us);
   backend_->user_events()->Publish(
       [this, event = std::move(event), answer = std::move(answer)](const Sequence& place) mutable {

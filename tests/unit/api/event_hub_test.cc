@@ -64,6 +64,15 @@ TEST_F(Hub, ReadersBeginAtNow) {
   EXPECT_EQ(backend_.events.reads, 0);
 }
 
+TEST_F(Hub, AnEventHasTheTimeOfItsVerdict) {
+  core::Event event;
+  event.type = core::EventType::kMemberFailed;
+  event.member = backend_.AddMember("n2").id;
+  hub_.Publish(backend_.time - Duration::Millis(7), event);
+  ASSERT_EQ(backend_.past.events.size(), 1u);
+  EXPECT_EQ(backend_.past.events[0].time_us, backend_.now_us() - 7'000);
+}
+
 TEST_F(Hub, TheHistoryNeedsNoReaderAndEndsWithTheRun) {
   Fail();
   hub_.Publish(SelfEvent{"self.stopped", "it was stopped"});
