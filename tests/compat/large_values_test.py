@@ -148,10 +148,17 @@ class LargeValues(unittest.TestCase):
         self.assertEqual(glob.glob(f"{self.cluster.folder.name}/*/data/*.damaged*"), [])
 
 
+def reads_large_values(program: str) -> bool:
+    version = subprocess.check_output([program, "--version"], text=True).split()[1]
+    return tuple(int(part) for part in version.split(".")) >= (0, 8, 0)
+
+
 def all_tests(releases: dict[str, str], program: str) -> unittest.TestSuite:
-    """`releases`: the released programs by name. Each is tried plain and sealed."""
+    """`releases`: the released programs by name. Each older one is tried plain and sealed."""
     suite = unittest.TestSuite()
     for release, released_program in releases.items():
+        if reads_large_values(released_program):
+            continue
         for kind in ("plain", "sealed"):
             case = type(f"large_{kind}_with_{release}", (LargeValues,), {
                 "old": released_program, "new": program, "is_sealed": kind == "sealed"})
