@@ -223,7 +223,7 @@ Reject ReadBody(std::string_view body, Reject (*check)(std::string_view), std::s
 Reject ReadStreamMessage(std::string_view body, StreamMessage* message) {
   // Frames are rare and large, so their parsed form is freed at once.
   google::protobuf::Arena arena;
-  auto* parsed = google::protobuf::Arena::CreateMessage<proto::StreamMessage>(&arena);
+  auto* parsed = proto::StreamMessage::default_instance().New(&arena);
   std::string scratch;
   return ReadBody(body, CheckStreamShape, &scratch, parsed, message);
 }
@@ -300,7 +300,7 @@ Reject Codec::DecodePacket(std::string_view bytes, Packet* packet) {
 size_t Codec::EncodeFrame(const StreamMessage& message, std::string_view encoded_updates,
                           std::string* out) {
   google::protobuf::Arena arena;
-  auto* filled = google::protobuf::Arena::CreateMessage<proto::StreamMessage>(&arena);
+  auto* filled = proto::StreamMessage::default_instance().New(&arena);
   ToProto(message, filled);
   const size_t message_bytes = filled->ByteSizeLong();
   const size_t body_bytes = kEnvelopeBytes + message_bytes + encoded_updates.size();

@@ -99,7 +99,7 @@ absl::Status StartLogging(LogLevel level, LogFormat format, const std::string& l
   FLAGS_alsologtostderr = false;
   FLAGS_stderrthreshold = kNoSeverity;
   for (int severity = 0; severity < google::NUM_SEVERITIES; ++severity) {
-    google::SetLogDestination(severity, "");
+    google::SetLogDestination(static_cast<google::LogSeverity>(severity), "");
   }
   google::AddLogSink(new Sink(file_writer != nullptr ? file_writer : &LogWriter::StandardError()));
   SetCheckPrinter([](std::string_view line) { LogWriter::StandardError().Write(line); });
