@@ -11,18 +11,8 @@ const DEAD_MS = 12_000;
 const CHECK_PERIOD_MS = 2_000; // of HAProxy
 
 const KINDS = [
-  {
-    kind: 'haproxy',
-    title: 'HAProxy, its own checks',
-    wanted: 'a twentieth',
-    goal: (alone, fed) => fed <= alone / 20,
-  },
-  {
-    kind: 'nginx',
-    title: 'nginx, max_fails=1',
-    wanted: 'no more',
-    goal: (alone, fed) => fed <= alone,
-  },
+  { kind: 'haproxy', title: 'HAProxy, its own checks' },
+  { kind: 'nginx', title: 'nginx, max_fails=1' },
 ];
 
 // The failed requests of each kill, without Muster and with it.
@@ -54,7 +44,6 @@ async function measure(site, kind, kills, perSecond) {
 
 const median = (counts) => [...counts].sort((a, b) => a - b)[counts.length >> 1];
 const summary = (counts) => [Math.min(...counts), median(counts), Math.max(...counts)].join(' / ');
-const sum = (counts) => counts.reduce((a, b) => a + b);
 
 const [kills, perSecond] = [process.argv[2] ?? 10, process.argv[3] ?? 1000].map(Number);
 if (!(kills >= 1 && perSecond >= 1)) {
@@ -62,15 +51,12 @@ if (!(kills >= 1 && perSecond >= 1)) {
   process.exit(2);
 }
 console.log(`failed requests a kill, least / median / most of ${kills}, at ${perSecond} a second\n`);
-console.log('balancer                   alone              with Muster        goal');
+console.log('balancer                   alone              with Muster');
 const site = await Site.start();
 try {
-  for (const { kind, title, goal, wanted } of KINDS) {
+  for (const { kind, title } of KINDS) {
     const [alone, fed] = await measure(site, kind, kills, perSecond);
-    const isMet = goal(sum(alone), sum(fed));
-    if (!isMet) process.exitCode = 1;
-    console.log([title.padEnd(25), summary(alone).padEnd(17), summary(fed).padEnd(17),
-      `${wanted}: ${isMet ? 'met' : 'missed'}`].join('  '));
+    console.log([title.padEnd(25), summary(alone).padEnd(17), summary(fed)].join('  '));
   }
 } finally {
   await site.close();

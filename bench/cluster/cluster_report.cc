@@ -40,7 +40,7 @@ void Report::AddFailure(const std::string& figure, const absl::Status& why) {
 }
 
 void Report::Print() const {
-  std::string table = absl::StrCat("| figure | to reach | measured | verdict | ", beside_,
+  std::string table = absl::StrCat("| figure | must hold | measured | verdict | ", beside_,
                                    " |\n|---|---|---|---|---|\n");
   for (const Row& row : rows_) absl::StrAppend(&table, Line(row));
   std::fputs(table.c_str(), stdout);

@@ -12,7 +12,7 @@ namespace muster::bench {
 struct Row {
   enum class Verdict { kMet, kMissed, kNoTarget, kFailed };
   std::string figure;
-  std::string target;
+  std::string target;  // what must hold; empty if the figure is only reported
   std::string measured;
   std::string beside;  // the value to compare with
   Verdict verdict = Verdict::kNoTarget;

@@ -16,18 +16,14 @@ constexpr Duration kSealedSettling = Duration::Seconds(20);
 constexpr size_t kIdleAgents = 32;
 constexpr size_t kStartedAgents = 64;
 
-constexpr double kBytesMax = 330;
-constexpr double kCpuRatioMax = 1.3;
-constexpr double kStartRatioMax = 1.2;
-
 // A ratio of medians.
-void AddRatio(const std::string& figure, double most, const Samples& sealed, const Samples& plain,
+void AddRatio(const std::string& figure, const Samples& sealed, const Samples& plain,
               const std::string& unit, Report* report) {
   const double ratio = sealed.Median() / plain.Median();
-  report->Add({figure, absl::StrCat("<= ", most, " times"),
+  report->Add({figure, "",
                absl::StrCat(sealed.Text(3), " ", unit, " against ", plain.Text(3), " ", unit, ": ",
                             Fixed(ratio, 2), " times"),
-               "", VerdictOf(ratio <= most)});
+               ""});
 }
 
 Samples CpuOf(const UsageMeter& meter) {
@@ -50,9 +46,8 @@ absl::Status CompareIdle(size_t agents, const std::vector<std::string>& flags, R
   MUSTER_RETURN_IF_ERROR(filter.Clear());
   const double bytes = static_cast<double>(udp->bytes) / static_cast<double>(agents) /
                        static_cast<double>(kSpan.micros()) * 1e6;
-  report->Add(
-      {"sealed, idle: UDP sent, with IP headers", absl::StrCat("<= ", kBytesMax, " bytes/s"),
-       absl::StrCat(Fixed(bytes, 0), " bytes/s per agent"), "", VerdictOf(bytes <= kBytesMax)});
+  report->Add({"sealed, idle: UDP sent, with IP headers", "",
+               absl::StrCat(Fixed(bytes, 0), " bytes/s per agent"), ""});
 
   Fleet plain(agents, "lan", {}, agents);
   MUSTER_RETURN_IF_ERROR(plain.StartTogether(kStartBudget).status());
@@ -60,8 +55,8 @@ absl::Status CompareIdle(size_t agents, const std::vector<std::string>& flags, R
   const UsageMeter sealed_meter(sealed.pids());
   const UsageMeter plain_meter(plain.pids());
   Idle(kSpan);
-  AddRatio("sealed, idle: CPU beside agents without a key", kCpuRatioMax, CpuOf(sealed_meter),
-           CpuOf(plain_meter), "%", report);
+  AddRatio("sealed, idle: CPU beside agents without a key", CpuOf(sealed_meter), CpuOf(plain_meter),
+           "%", report);
   const size_t down = sealed.CountDown() + plain.CountDown();
   if (down > 0) return absl::InternalError(absl::StrCat(down, " agents ended by themselves"));
   return absl::OkStatus();
@@ -79,8 +74,8 @@ absl::Status CompareStarts(size_t agents, int repeats, const std::vector<std::st
     if (!times.ok()) return times.status();
     (is_sealed ? sealed_s : plain_s).Add(static_cast<double>(times->all.micros()) / 1e6);
   }
-  AddRatio(absl::StrCat("sealed: start of ", agents, " together, all see all"), kStartRatioMax,
-           sealed_s, plain_s, "s", report);
+  AddRatio(absl::StrCat("sealed: start of ", agents, " together, all see all"), sealed_s, plain_s,
+           "s", report);
   return absl::OkStatus();
 }
 

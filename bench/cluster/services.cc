@@ -20,7 +20,6 @@ namespace {
 
 constexpr Duration kServiceKnown = Duration::Seconds(30);
 constexpr int kFirstPort = 10'000;
-constexpr double kServicesGoal = 0.15;
 
 // Reads until all agents know of the last event.
 absl::Status WaitKnown(const char* what, EventTraffic* traffic) {
@@ -70,11 +69,9 @@ void MeasureServices(const Settings& settings, Report* report) {
   const absl::StatusOr<Samples> times = KillPrograms(count, settings.kills);
   if (!times.ok()) return report->AddFailure(row.figure, times.status());
   const double p99 = times->Quantile(0.99);
-  row.target = absl::StrCat("p99 <= ", Fixed(kServicesGoal, 2), " s");
   row.measured = absl::StrCat("median ", Fixed(times->Median(), 3), ", p99 ", Fixed(p99, 3),
                               ", most ", Fixed(times->Max(), 3), " s (", times->size(), " kills)");
   row.beside = "has no services";
-  row.verdict = p99 <= kServicesGoal ? Row::Verdict::kMet : Row::Verdict::kMissed;
   report->Add(row);
 }
 

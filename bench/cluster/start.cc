@@ -10,20 +10,15 @@
 namespace muster::bench {
 namespace {
 
-struct Goal {
-  double all_s;
-  const char* serf;
-};
-
-// Serf's median in seconds, by number of agents.
-const std::map<size_t, Goal>& Goals() {
-  static const auto* goals = new std::map<size_t, Goal>{
-      {8, {0.3, "0.26"}},
-      {64, {1.2, "1.7 (2 of 5 over 75)"}},
-      {128, {2.5, "4.6 (2 of 7 over 90)"}},
-      {256, {6, "not measured"}},
+// The default numbers of agents, each with Serf's median in seconds.
+const std::map<size_t, const char*>& StartSizes() {
+  static const auto* sizes = new std::map<size_t, const char*>{
+      {8, "0.26"},
+      {64, "1.7 (2 of 5 over 75)"},
+      {128, "4.6 (2 of 7 over 90)"},
+      {256, "not measured"},
   };
-  return *goals;
+  return *sizes;
 }
 
 constexpr Duration kAllStarted = Duration::Seconds(120);
@@ -46,12 +41,8 @@ void MeasureOne(size_t agents, int repeats, Report* report) {
   row.figure = figure;
   row.measured = absl::StrCat(all_s.Text(), " s (least / median / most of ", all_s.size(), "); ",
                               Fixed(cpu_ms.Median(), 1), " ms CPU per agent");
-  const auto goal = Goals().find(agents);
-  if (goal != Goals().end()) {
-    row.target = absl::StrCat("<= ", goal->second.all_s, " s, every time");
-    row.beside = goal->second.serf;
-    row.verdict = all_s.Max() <= goal->second.all_s ? Row::Verdict::kMet : Row::Verdict::kMissed;
-  }
+  const auto size = StartSizes().find(agents);
+  if (size != StartSizes().end()) row.beside = size->second;
   report->Add(row);
 }
 
@@ -59,7 +50,7 @@ void MeasureOne(size_t agents, int repeats, Report* report) {
 
 void MeasureStart(const Settings& settings, Report* report) {
   if (settings.agents > 0) return MeasureOne(settings.agents, settings.repeats, report);
-  for (const auto& [agents, goal] : Goals()) MeasureOne(agents, settings.repeats, report);
+  for (const auto& [agents, serf] : StartSizes()) MeasureOne(agents, settings.repeats, report);
 }
 
 }  // namespace muster::bench

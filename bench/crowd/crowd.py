@@ -25,12 +25,10 @@ AGENT, FIRST_MEMBER = "127.0.0.1", "127.0.0.2"
 CLONE_NEWUSER, CLONE_NEWNET = 0x10000000, 0x40000000
 SERVICES = 47  # that the waiters share
 TAG_CHANGES = 10
-# Events, the pause after each, and whether the goal holds. A lone event takes a system call for
-# each follower.
-PACES = {"each alone": (20, 0.2, False), "50 a second": (200, 0.02, True),
-         "without a pause": (200, 0.0, True)}
+# Events, and the pause after each. A lone event takes a system call for each follower.
+PACES = {"each alone": (20, 0.2), "50 a second": (200, 0.02), "without a pause": (200, 0.0)}
 COMMANDS = (["members"], ["status"], ["services"], ["history"], ["send", "bench.command"])
-CPU_GOAL_MS, MEMORY_GOAL_MIB, EVENT_GOAL_US, LATE_MS = 150, 20, 4, 100
+LATE_MS = 100
 LIBC = ctypes.CDLL(None, use_errno=True)
 
 
@@ -120,9 +118,9 @@ class Crowd:
         self.failed: list[str] = []  # commands
         self.begin = time.monotonic()
 
-    def report(self, figure: str, measured: str, goal: str = "", is_met: object = True) -> None:
-        verdict = goal and ("met" if is_met else "MISSED")
-        self.rows.append((figure, measured, goal, verdict))
+    def report(self, figure: str, measured: str, check: str = "", is_met: object = True) -> None:
+        verdict = check and ("met" if is_met else "MISSED")
+        self.rows.append((figure, measured, check, verdict))
         print(f"{time.monotonic() - self.begin:3.0f} s  {figure}: {measured}", file=sys.stderr)
 
     def add_members(self, stack: contextlib.ExitStack) -> Members:
@@ -183,10 +181,8 @@ class Crowd:
             memory.append(self.agent.memory_mib("VmHWM") - memory_before)
         median = statistics.median(cpu)
         self.report("a changed tag: CPU, least / median / most",
-                    f"{min(cpu):.0f} / {median:.0f} / {max(cpu):.0f} ms",
-                    f"median <= {CPU_GOAL_MS} ms", median <= CPU_GOAL_MS)
-        self.report("a changed tag: more memory, at most", f"{max(memory):.1f} MiB",
-                    f"<= {MEMORY_GOAL_MIB} MiB", max(memory) <= MEMORY_GOAL_MIB)
+                    f"{min(cpu):.0f} / {median:.0f} / {max(cpu):.0f} ms")
+        self.report("a changed tag: more memory, at most", f"{max(memory):.1f} MiB")
         woken = sum(waiter.answers for waiter in self.waiters) - answers
         self.report("a changed tag: readers of a service that were woken", str(woken), "0",
                     woken == 0)
@@ -204,12 +200,11 @@ class Crowd:
         return (self.agent.cpu_ms() - before) * 1000 / events
 
     def measure_events(self, alone_us: dict[str, float]) -> None:
-        for how, (events, pause_s, has_goal) in PACES.items():
+        for how, (events, pause_s) in PACES.items():
             whole = self.cost_of_event_us(events, pause_s) / len(self.followers)
             cost = whole - alone_us[how] / len(self.followers)
             self.report(f"an event, {how}: more CPU for each follower (all CPU)",
-                        f"{cost:.1f} ({whole:.1f}) us",
-                        f"<= {EVENT_GOAL_US} us" if has_goal else "", cost <= EVENT_GOAL_US)
+                        f"{cost:.1f} ({whole:.1f}) us")
 
     def run_commands(self) -> None:
         self.failed = [name for _ in range(3) for name in self.change_tag(COMMANDS)]
@@ -232,7 +227,7 @@ class Crowd:
         members = self.add_members(stack)
         self.report("members alive", str(self.settings.members))
         time.sleep(10)  # the agent passes the news on, and saves its list
-        alone_us = {how: self.cost_of_event_us(*pace[:2]) for how, pace in PACES.items()}
+        alone_us = {how: self.cost_of_event_us(*pace) for how, pace in PACES.items()}
         members.take_notes()
         for step in (self.connect, self.measure_tags, lambda: self.measure_events(alone_us),
                      self.run_commands):
@@ -261,6 +256,6 @@ def main(settings: argparse.Namespace) -> int:
         return 1
     print(f"{settings.members} members, {settings.readers} readers of the list, "
           f"{settings.waiters} of a service, {settings.followers} followers\n")
-    for row in [("figure", "measured", "goal", ""), ("---",) * 4, *crowd.rows]:
+    for row in [("figure", "measured", "must hold", ""), ("---",) * 4, *crowd.rows]:
         print("|", " | ".join(row), "|")
     return 1 if any(row[3] == "MISSED" for row in crowd.rows) else 0

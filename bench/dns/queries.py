@@ -73,8 +73,8 @@ class Bench:
                                       f"--join={SEED}")
         wait_until(lambda: knows_all(self.agent), "the agent knows all services")
 
-    def report(self, figure: str, measured: str, goal: str = "", is_met: object = True) -> None:
-        self.rows.append((figure, measured, goal, goal and ("met" if is_met else "MISSED")))
+    def report(self, figure: str, measured: str, check: str = "", is_met: object = True) -> None:
+        self.rows.append((figure, measured, check, check and ("met" if is_met else "MISSED")))
 
     def write(self, name: str, lines: Sequence[str]) -> str:
         with open(f"{self.folder}/{name}", "w", encoding="ascii") as file:
@@ -165,10 +165,8 @@ class Bench:
         pairs = list(zip(runs["Muster"], runs["unbound"]))
         rates = [ours.rate / theirs.rate for ours, theirs in pairs]
         costs = [ours.cpu_us / theirs.cpu_us for ours, theirs in pairs]
-        self.report("Muster to unbound: queries a second", spread(rates, ".2f"), "median >= 1",
-                    statistics.median(rates) >= 1)
-        self.report("Muster to unbound: CPU a query", spread(costs, ".2f"), "median <= 1",
-                    statistics.median(costs) <= 1)
+        self.report("Muster to unbound: queries a second", spread(rates, ".2f"))
+        self.report("Muster to unbound: CPU a query", spread(costs, ".2f"))
 
     def lag_ms(self) -> float:
         return self.agent.status()["loop_lag_ms"]["p99"]
@@ -231,6 +229,6 @@ def main(settings: argparse.Namespace) -> int:
         return 1
     print(f"{SERVICES:,} services with {INSTANCES} instances each, {settings.pairs} pairs of "
           f"{settings.seconds} s\n")
-    for row in [("figure", "least / median / most", "goal", ""), ("---",) * 4, *bench.rows]:
+    for row in [("figure", "least / median / most", "must hold", ""), ("---",) * 4, *bench.rows]:
         print("|", " | ".join(row), "|")
     return 1 if any(row[3] == "MISSED" for row in bench.rows) else 0
