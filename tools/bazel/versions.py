@@ -1,0 +1,58 @@
+"""The versions of Bazel that the tests try. Those of conda-forge are kept in ~/.cache."""
+
+import dataclasses
+import fcntl
+import os
+import shutil
+import subprocess
+from pathlib import Path
+
+CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "muster-bazel-versions"
+NO_MICROMAMBA = """micromamba is missing; it installs Bazel {version} from conda-forge
+  install it as mamba.readthedocs.io says under 'Micromamba Installation', and put it on the PATH
+  with conda, try: conda install --channel conda-forge micromamba"""
+
+
+class NotInstalled(Exception):
+    """A version of Bazel is missing. The message names the remedy."""
+
+
+@dataclasses.dataclass(frozen=True)
+class Bazel:
+    program: Path
+    install_base: Path  # the files that Bazel has unpacked of itself
+    startup: tuple[str, ...] = ()  # options before the command
+
+
+def version_4() -> Bazel:
+    """Debian's Bazel, whatever `bazel` on the PATH is. Without it, conda-forge's stands in."""
+    program = shutil.which("bazel-4")
+    return Bazel(Path(program), Path("/usr/share/bazel")) if program else from_conda("4.2.2")
+
+
+def from_conda(version: str) -> Bazel:
+    """Installs this version unless it is there."""
+    prefix = CACHE / version
+    CACHE.mkdir(parents=True, exist_ok=True)
+    with open(CACHE / "lock", "w", encoding="utf-8") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not (prefix / "complete").exists():
+            _install(version, prefix)
+    # Only the package's own install base finds its libraries. Its wrapper `bazel` splits arguments
+    # at spaces.
+    base = next(prefix.glob("share/bazel/install/*/A-server.jar")).parent
+    return Bazel(prefix / "bin/bazel-real", base,
+                 ("--nosystem_rc", f"--install_base={base}", f"--server_javabase={prefix}/lib/jvm"))
+
+
+def _install(version: str, prefix: Path) -> None:
+    if not shutil.which("micromamba"):
+        raise NotInstalled(NO_MICROMAMBA.format(version=version))
+    shutil.rmtree(prefix, ignore_errors=True)
+    done = subprocess.run(["micromamba", "create", "--yes", "--quiet", "--prefix", str(prefix),
+                           "--override-channels", "--channel", "conda-forge", f"bazel={version}"],
+                          stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT, text=True)
+    if done.returncode != 0:
+        raise NotInstalled(f"micromamba cannot install Bazel {version}\n{done.stdout}")
+    (prefix / "complete").touch()
