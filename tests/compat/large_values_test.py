@@ -161,6 +161,7 @@ def all_tests(releases: dict[str, str], program: str) -> unittest.TestSuite:
             continue
         for kind in ("plain", "sealed"):
             case = type(f"large_{kind}_with_{release}", (LargeValues,), {
-                "old": released_program, "new": program, "is_sealed": kind == "sealed"})
+                "release": release, "old": released_program, "new": program,
+                "is_sealed": kind == "sealed"})
             suite.addTests(unittest.defaultTestLoader.loadTestsFromTestCase(case))
     return suite

@@ -9,32 +9,25 @@ import tempfile
 TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 CACHE = os.path.expanduser("~/.cache/muster-releases")
 
-# The first commit with each version of the formats on the network and on disk.
-COMMITS = ("e9d5b1d",)
+# A released commit for each version of the formats on the network and on disk.
+COMMITS = {1: "e9d5b1d", 2: "3912bce5", 3: "bcd92e3a"}
 
 
 class MissingError(Exception):
     """There is no released program, and none can be built. The text names the remedy."""
 
 
-def programs(folder):
-    """The program of each release in this folder, by commit."""
-    found = {name: os.path.join(folder, name, "muster") for name in sorted(os.listdir(folder))}
-    return {name: program for name, program in found.items() if os.access(program, os.X_OK)}
-
-
-def folder():
-    """The folder with the released programs."""
+def program(commit):
+    """The program of a release. It is built if neither MUSTER_RELEASES nor CACHE has it."""
     given = os.environ.get("MUSTER_RELEASES")
-    if given:
-        if not os.path.isdir(given) or not programs(given):
-            raise MissingError(f"MUSTER_RELEASES is {given}, but there is no program {given}/"
-                               "COMMIT/muster: correct it, or unset it to build the releases")
-        return os.path.abspath(given)
-    for commit in COMMITS:
-        if not os.path.exists(f"{CACHE}/{commit}/muster"):
-            build_release(commit)
-    return CACHE
+    if given and not os.path.isdir(given):
+        raise MissingError(f"MUSTER_RELEASES is {given}, but there is no such folder: correct it, "
+                           "or unset it to build the releases")
+    if given and os.access(f"{given}/{commit}/muster", os.X_OK):
+        return os.path.abspath(f"{given}/{commit}/muster")
+    if not os.path.exists(f"{CACHE}/{commit}/muster"):
+        build_release(commit)
+    return f"{CACHE}/{commit}/muster"
 
 
 def build(source, target="src/cli:muster"):
@@ -55,11 +48,15 @@ def build_release(commit):
             f"cannot build the release {commit}, because this copy of the repository lacks that "
             "commit: run 'git fetch --unshallow', or let MUSTER_RELEASES name a folder with the "
             f"program {commit}/muster")
+    if not subprocess.getoutput("bazel --version").startswith("bazel 4."):
+        raise MissingError(
+            f"cannot build the release {commit}, because it needs Bazel 4: put Debian's first on "
+            f"the PATH, or let MUSTER_RELEASES name a folder with the program {commit}/muster")
     print(f"building the release {commit}, which takes about 10 minutes", flush=True)
     with unpacked(commit) as source:
-        program = build(source)
+        built = build(source)
         os.makedirs(f"{CACHE}/{commit}", exist_ok=True)
-        shutil.copy(program, f"{CACHE}/{commit}/muster.new")
+        shutil.copy(built, f"{CACHE}/{commit}/muster.new")
         os.replace(f"{CACHE}/{commit}/muster.new", f"{CACHE}/{commit}/muster")
 
 

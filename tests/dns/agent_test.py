@@ -5,7 +5,6 @@ import re
 import subprocess
 import sys
 
-import releases
 from client import CONFIG
 from client import MANUAL
 from client import PATIENT
@@ -124,7 +123,7 @@ def test_a_restart_loses_no_query(rack):
     assert set(lines) == {"rcode 0 records 2"}, {line: lines.count(line) for line in set(lines)}
 
 
-def test_after_a_rollback_nobody_waits_for_an_answer(rack):
+def test_after_a_rollback_nobody_waits_for_an_answer(rack, first_release):
     """The first release would keep a socket that it does not know, and never read it."""
     client = Client(rack)
     host = client.host
@@ -138,7 +137,7 @@ def test_after_a_rollback_nobody_waits_for_an_answer(rack):
     host.start()
     offer(host)
     client.finds([host.ip], WEB)
-    install(releases.programs(os.environ["RELEASES"])[releases.COMMITS[0]])
+    install(first_release)
     said = host.muster("restart")
     assert not said.startswith("0 ") and "dns" in said, said
     assert client.dig(WEB).records() == [host.ip]

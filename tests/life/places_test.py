@@ -3,7 +3,6 @@
 import os
 import subprocess
 
-import releases
 from rack import TOP
 from rack import meet
 from rack import save
@@ -143,9 +142,9 @@ def test_a_host_that_nobody_told_to_join_stays_out(rack):
     stays(second.members, ["n2 10.22.0.2"])
 
 
-def test_a_move_and_an_outage_beside_the_first_release(rack):
+def test_a_move_and_an_outage_beside_the_first_release(rack, first_release):
     old, moved, gone = rack.add(), rack.add(), rack.add()
-    old.program = releases.programs(os.environ["RELEASES"])[releases.COMMITS[0]]
+    old.program = first_release
     for host in rack.hosts:
         host.start()
     meet(rack.hosts)

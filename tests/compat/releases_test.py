@@ -1,0 +1,14 @@
+"""No format version is left without a program that runs beside this one."""
+
+import os
+import unittest
+
+import releases
+
+
+class Releases(unittest.TestCase):
+    def test_each_format_has_a_released_program(self):
+        here = os.path.dirname(os.path.abspath(__file__))
+        formats = sorted(int(name) for name in os.listdir(here) if name.isdigit())
+        # The newest format can be this program's own, which is not released yet.
+        self.assertIn(list(releases.COMMITS), (formats, formats[:-1]))
