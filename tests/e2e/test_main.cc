@@ -1,6 +1,9 @@
 #include <gtest/gtest.h>
 
 #include <cstdio>
+#include <cstdlib>
+#include <string>
+#include <string_view>
 
 #include "tests/e2e/harness/agent_process.h"
 #include "tests/e2e/harness/child_process.h"
@@ -21,12 +24,29 @@ class CrashListener : public testing::EmptyTestEventListener {
   int seen_ = 0;
 };
 
+// Adds to the filter that the caller gave: it leaves out each case whose file ends differently.
+void KeepCasesOf(std::string_view file) {
+  std::string filter = GTEST_FLAG_GET(filter);
+  if (filter.find('-') == std::string::npos) filter += '-';
+  const testing::UnitTest& all = *testing::UnitTest::GetInstance();
+  for (int i = 0; i < all.total_test_suite_count(); ++i) {
+    const testing::TestSuite& suite = *all.GetTestSuite(i);
+    for (int j = 0; j < suite.total_test_count(); ++j) {
+      const testing::TestInfo& test = *suite.GetTestInfo(j);
+      if (std::string_view(test.file()).ends_with(file)) continue;
+      filter += std::string(":") + suite.name() + "." + test.name();
+    }
+  }
+  GTEST_FLAG_SET(filter, filter);
+}
+
 }  // namespace
 
 // Each test program runs in its own network namespace. So all can use the same addresses and the
 // default port, and do not disturb the machine.
 int main(int argc, char** argv) {
   testing::InitGoogleTest(&argc, argv);
+  if (const char* file = std::getenv("CASES_OF")) KeepCasesOf(file);
   const absl::Status entered = muster::e2e::EnterOwnNetwork();
   if (!entered.ok()) {
     std::fprintf(stderr, "no network of our own: %s\n", entered.ToString().c_str());
