@@ -20,7 +20,8 @@ TOP = os.path.dirname(os.path.dirname(HERE))
 OLDER_FILES = "tools/checks/older_files.txt"
 
 # The program that each linter needs.
-PROGRAMS = {"clang-tidy": "clang-tidy", "flake8": "flake8", "mypy": "mypy", "eslint": "npm"}
+PROGRAMS = {"clang-tidy": "clang-tidy", "flake8": "flake8", "mypy": "mypy", "eslint": "npm",
+            "shellcheck": "shellcheck"}
 
 _JAVASCRIPT = (".js", ".mjs", ".cjs", ".ts", ".mts", ".cts")
 _TEST = re.compile(r"(?:^|/)tests?(?:/|$)|_test(?:\.py)?$")
@@ -61,11 +62,13 @@ def linter_of(path: str, text: str) -> str | None:
         return "flake8"
     if path.endswith(_JAVASCRIPT) or "node" in interpreter:
         return "eslint"
+    if path.endswith(".sh") or interpreter.endswith("sh"):
+        return "shellcheck"
     return None
 
 
-def new_files(tree: Tree) -> dict[str, list[str]]:
-    """The files for each linter."""
+def new_files(tree: Tree, changed: set[str] | None) -> dict[str, list[str]]:
+    """The files for each linter. clang-tidy is slow, so it gets only those that have `changed`."""
     older = {path for _, path in older_files(tree)}
     files: dict[str, list[str]] = {name: [] for name in PROGRAMS}
     for path, text in tree.select():
@@ -73,6 +76,8 @@ def new_files(tree: Tree) -> dict[str, list[str]]:
         if linter:
             files[linter].append(path)
     files["mypy"] = [path for path in files["flake8"] if not _TEST.search(path)]
+    if changed is not None:
+        files["clang-tidy"] = [path for path in files["clang-tidy"] if path in changed]
     return files
 
 
@@ -152,6 +157,10 @@ def eslint(paths: list[str]) -> Iterator[Run]:
     yield Run([os.path.join(HERE, "eslint", "run"), *paths], paths[0])
 
 
+def shellcheck(paths: list[str]) -> Iterator[Run]:
+    yield Run(["shellcheck", "--norc", "--external-sources", "--format=gcc", *paths], paths[0])
+
+
 # ---- all together ----
 
 def lint(run: Run, top: str) -> list[Finding]:
@@ -162,7 +171,8 @@ def lint(run: Run, top: str) -> list[Finding]:
     found = []
     for path, line, note, message in _FINDING.findall(done.stdout):
         path = os.path.relpath(os.path.realpath(os.path.join(top, path)), top)
-        if not note:
+        # Other linters' notes explain a finding. Those of shellcheck are findings.
+        if not note or run.command[0] == "shellcheck":
             found.append(Finding(path, int(line), message.replace(",-warnings-as-errors", "")))
     if done.returncode != 0 and not found:
         said = " ".join((done.stdout + done.stderr).split()[-60:])
@@ -174,7 +184,7 @@ def lint(run: Run, top: str) -> list[Finding]:
     return found
 
 
-def check(tree: Tree, top: str) -> dict[str, list[Finding]]:
+def check(tree: Tree, top: str, changed: set[str] | None = None) -> dict[str, list[Finding]]:
     """What each linter finds in the tree, whose files lie in the folder `top`."""
     top = os.path.realpath(top)
     found = {"older-files": gone(tree)}
@@ -182,8 +192,8 @@ def check(tree: Tree, top: str) -> dict[str, list[Finding]]:
     with (tempfile.TemporaryDirectory() as generated,
           concurrent.futures.ThreadPoolExecutor(os.cpu_count() or 1) as pool):
         linters = {"clang-tidy": lambda paths: ClangTidy(tree, top, generated).runs(paths),
-                   "flake8": flake8, "mypy": mypy, "eslint": eslint}
-        for name, paths in new_files(tree).items():
+                   "flake8": flake8, "mypy": mypy, "eslint": eslint, "shellcheck": shellcheck}
+        for name, paths in new_files(tree, changed).items():
             found[name] = []
             if paths and not shutil.which(PROGRAMS[name]):
                 found[name] = [Finding(paths[0], 1, f"{PROGRAMS[name]} is missing, which checks "

@@ -8,14 +8,16 @@ from checks.tree import Tree
 
 NULL = "inline int* Find() { return 0; }\n"
 UNTYPED = "#!/usr/bin/env python3\ndef size(text):\n    return len(text)\n"
+UNQUOTED = "#!/bin/sh\nrm $1\n"
 BROWSER = "document.title = 'Muster';\n"
 
 OLDER = {"src/older.h": "#pragma once\n" + NULL.replace("Find", "Seek"), "src/older.cc": NULL,
-         "tools/older.py": UNTYPED, "tools/older.js": BROWSER}
+         "tools/older.py": UNTYPED, "tools/older.js": BROWSER, "tools/older.sh": UNQUOTED}
 GOOD = {
     "src/good.cc": '#include "src/bad.h"\n#include "src/older.h"\n',
     "src/good.js": BROWSER,
     "tools/good.py": "def size(text: str) -> int:\n    return len(text)\n",
+    "tools/good.sh": '#!/bin/sh\nrm "$1"\n',
     "tests/good_test.py": "import os\n\n\ndef ids():\n    return os.getpid()\n",
 }
 # The linter that has one finding in each bad file.
@@ -24,19 +26,20 @@ BAD = {
     "tests/bad_test.cc": ("clang-tidy", NULL),
     "tests/bad_test.py": ("flake8", "import os\n"),
     "tools/bad": ("mypy", UNTYPED.replace("\ndef", "\n\n\ndef")),
+    "tools/bad-script": ("shellcheck", UNQUOTED),
     "tools/bad.test.js": ("eslint", BROWSER),
     "tools/bad.ts": ("eslint", "export const size: any = 1;\n"),
 }
 
 
-def check(files):
+def check(files, changed=None):
     """The paths that each linter complains about."""
     with tempfile.TemporaryDirectory() as top:
         for path, text in files.items():
             os.makedirs(os.path.join(top, os.path.dirname(path)), exist_ok=True)
             with open(os.path.join(top, path), "w", encoding="utf-8") as opened:
                 opened.write(text)
-        found = lint.check(Tree(files), top)
+        found = lint.check(Tree(files), top, changed)
     return {name: sorted(each.path for each in findings) for name, findings in found.items()}
 
 
@@ -48,6 +51,10 @@ def cases():
     yield "older-files", [lint.OLDER_FILES], found["older-files"], files
     for name in lint.PROGRAMS:
         yield name, [path for path, (each, _) in BAD.items() if each == name], found[name], files
+
+    changed = {"tests/bad_test.cc", "src/older.cc"}
+    sources = {path: text for path, text in files.items() if path.endswith((".cc", ".h", ".txt"))}
+    yield "clang-tidy", ["tests/bad_test.cc"], check(sources, changed)["clang-tidy"], changed
 
     # A linter that is not installed must not pass.
     programs, lint.PROGRAMS = lint.PROGRAMS, dict.fromkeys(lint.PROGRAMS, "no-such-program")

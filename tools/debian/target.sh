@@ -1,3 +1,4 @@
+# shellcheck shell=bash disable=SC2034  # its callers use the variables
 # For tools/setup, tools/build and tools/package: the architecture to build for. Sets:
 #
 #   native          Debian's name for the architecture of this machine

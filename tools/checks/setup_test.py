@@ -1,0 +1,57 @@
+"""What tools/setup asks for, on made-up systems. It installs nothing here."""
+
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+TOP = Path(__file__).resolve().parents[2]
+
+
+class Setup(unittest.TestCase):
+    def setUp(self):
+        self.path = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for name in "bash", "dirname", "readlink", "mktemp", "rm", "awk":
+            (self.path / name).symlink_to(shutil.which(name))
+
+    def has(self, *programs, script="exit 0"):
+        for name in programs:
+            (self.path / name).write_text(f"#!/bin/sh\n{script}\n")
+            (self.path / name).chmod(0o755)
+
+    def is_empty_debian(self):
+        self.has("apt-get", "apt-cache", "dpkg-query")
+        self.has("dpkg", script="echo amd64")
+
+    def check(self, *words, code=1):
+        done = subprocess.run([TOP / "tools/setup", *words, "--check"], text=True,
+                              env={"PATH": str(self.path)}, stderr=subprocess.PIPE)
+        self.assertEqual(done.returncode, code, done.stderr)
+        return done.stderr
+
+    def test_it_installs_bazel_only_if_there_is_none(self):
+        self.is_empty_debian()
+        self.assertIn("bazel-bootstrap", self.check("build"))
+        self.has("bazel")
+        said = self.check("build")
+        self.assertNotIn("bazel-bootstrap", said)
+        self.assertIn('(sudo env "PATH=$PATH" tools/setup build)', said)
+
+    def test_each_word_adds_packages(self):
+        self.is_empty_debian()
+        some = {"libuv1-dev", "libgtest-dev", "redis-tools", "clang", "chromium", "debootstrap"}
+        self.assertEqual(some & set(self.check("build").split()), {"libuv1-dev"})
+        self.assertEqual(some & set(self.check("test").split()),
+                         {"libuv1-dev", "libgtest-dev", "redis-tools"})
+        self.assertLessEqual(some, set(self.check().split()))
+
+    def test_without_apt_it_says_what_to_do(self):
+        self.has("g++", "python3")
+        said = self.check("build")
+        for words in "not on the PATH: bazel protoc\n", "libuv1-dev", "src/manual/install.md":
+            self.assertIn(words, said)
+
+    def test_without_apt_it_lets_a_prepared_system_build(self):
+        self.has("g++", "python3", "bazel", "protoc")
+        self.assertIn("nothing is installed", self.check("build", code=0))

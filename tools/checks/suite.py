@@ -1,0 +1,171 @@
+"""Runs stages of tools/test, and adds up what they found; see there for the arguments."""
+
+import concurrent.futures
+import itertools
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import time
+
+from checks import changes
+from checks import needs
+from checks import stages
+from checks.progress import Progress
+from checks.results import Count
+from checks.results import count_events
+from checks.stages import STAGES
+from checks.stages import Bazel
+from checks.stages import Scripts
+
+TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+# Few lines, no moving display, and only failures.
+BAZEL_OUTPUT = ["--curses=no", "--show_progress_rate_limit=30", "--noshow_loading_progress",
+                "--test_summary=none", "--keep_going"]
+NO_TESTS_FOUND = 4  # an exit code of Bazel
+
+
+class Suite:
+    """`patterns` replace the targets of each stage that is run by Bazel."""
+
+    def __init__(self, patterns: list[str]) -> None:
+        self.total = Count()
+        self.left_out: list[str] = []
+        self._patterns = patterns
+        self._lines: list[str] = []
+        self._progress = Progress()
+        self._program: dict[str, str] | None = None
+
+    def set_up(self, names: list[str]) -> bool:
+        """Installs what is missing. Without root, only the packages of the build must be there."""
+        group = ["test"] if set(names) <= set(stages.DEFAULT) else []
+        with self._progress.running("tools/setup"):
+            if subprocess.run([f"{TOP}/tools/setup", *group]).returncode == 0:
+                return True
+        return not needs.ROOT.is_met() and subprocess.run(
+            [f"{TOP}/tools/setup", "build", "--check"], stderr=subprocess.DEVNULL).returncode == 0
+
+    def run(self, names: list[str]) -> None:
+        possible = [name for name in names if self._can_run(name, STAGES[name].needs)]
+        for _, group in itertools.groupby(possible, _company):
+            together = list(group)
+            print("== " + ", ".join(STAGES[name].title for name in together), flush=True)
+            if any(isinstance(work := STAGES[name].work, Scripts) and work.uses_program
+                   for name in together) and not self._build_program():
+                self._add("build", Count(0, ["//:muster (does not build)"]), 0)
+                continue
+            with concurrent.futures.ThreadPoolExecutor(len(together)) as pool:
+                list(pool.map(self._run_stage, together))
+
+    def report(self) -> None:
+        for title, lines in (("failed:", self.total.failures), ("left out:", self.left_out),
+                             (f"after {self._progress.clock()}:", self._lines)):
+            if lines:
+                print("\n  ".join([f"\n{title}", *lines]))
+        print(f"{self.total.passed} passed, {self.total.failed} failed", flush=True)
+
+    def _can_run(self, what: str, needed: tuple[needs.Need, ...]) -> bool:
+        missing = needs.unmet(needed)
+        line = f"{what} (needs {', '.join(missing)})"
+        if missing and line not in self.left_out:
+            self.left_out.append(line)
+            print(f"== left out: {line}", flush=True)
+        return not missing
+
+    def _run_stage(self, name: str) -> None:
+        work, start = STAGES[name].work, time.monotonic()
+        with self._progress.running(name):
+            count = self._bazel(work) if isinstance(work, Bazel) else self._scripts(work)
+        self._add(name, count, time.monotonic() - start)
+
+    def _add(self, name: str, count: Count, seconds: float) -> None:
+        line = f"{name}: {count.passed} passed, {count.failed} failed in {seconds:.0f} s"
+        print(f"== {line}", flush=True)
+        self._lines.append(line)
+        self.total.add(count)
+
+    def _targets(self, work: Bazel) -> list[str]:
+        if self._patterns:
+            return self._patterns
+        if work.only_changed and (changed := changes.since_release(TOP)) is not None:
+            return [f"//{package}:all" for package in changes.packages(TOP, changed)]
+        return [*work.targets, *(f"-{pattern}" for pattern, needed in work.optional.items()
+                                 if not self._can_run(pattern, needed))]
+
+    def _bazel(self, work: Bazel) -> Count:
+        targets = self._targets(work)
+        if not targets:
+            return Count()
+        options = [*BAZEL_OUTPUT, *work.options]
+        if work.as_root and not needs.ROOT.is_met():
+            options.append("--run_under=unshare --map-root-user")
+        with tempfile.NamedTemporaryFile("r", suffix=".json") as events:
+            code = subprocess.run(
+                ["bazel", work.command, *options, f"--build_event_json_file={events.name}", "--",
+                 *targets], cwd=TOP, stdin=subprocess.DEVNULL).returncode
+            count = count_events(events.read().splitlines(), code)
+        if code == NO_TESTS_FOUND:
+            count.failures = ["no test in " + " ".join(targets)]
+        return count
+
+    def _build_program(self) -> bool:
+        if self._program is None:
+            with self._progress.running("the build"):
+                done = subprocess.run([f"{TOP}/tools/build", "//:muster", "//tools/debian:linked"],
+                                      stdout=subprocess.PIPE, text=True)
+            folder = done.stdout.strip()
+            self._program = {} if done.returncode != 0 else {
+                "BAZEL_BIN": folder, "MUSTER_PROGRAM": f"{folder}/src/cli/muster"}
+        return bool(self._program)
+
+    def _scripts(self, work: Scripts) -> Count:
+        total = Count()
+        for command in work.commands:
+            program, *arguments = command.split()
+            done = subprocess.run([f"{TOP}/{program}", *arguments], stdin=subprocess.DEVNULL,
+                                  env={**os.environ, **(self._program or {})}, text=True,
+                                  errors="replace", stdout=subprocess.PIPE,
+                                  stderr=subprocess.STDOUT)
+            print(done.stdout, end="", flush=True)
+            total.add(count_script(command, done.stdout, done.returncode))
+        return total
+
+
+def count_script(command: str, output: str, exit_code: int) -> Count:
+    """A script that does not close on 'N passed, N failed' has failed."""
+    found = re.search(r"(\d+) passed, (\d+) failed\n\Z", output)
+    passed, failed = map(int, found.groups()) if found else (0, 1)
+    return Count(passed, [f"{command} {n + 1}" for n in range(max(failed, int(exit_code != 0)))])
+
+
+def _company(name: str) -> str:
+    """Neighbours for which this is equal run side by side."""
+    work = STAGES[name].work
+    return "" if isinstance(work, Scripts) and not work.alone else name
+
+
+def main(arguments: list[str]) -> int:
+    patterns = [each for each in arguments if each.lstrip("-").startswith("//")]
+    words = [each for each in arguments if each not in patterns]
+    if unknown := [each for each in words if each not in ("all", *STAGES)]:
+        print(f"tools/test: unknown stage '{unknown[0]}'; the stages are all {' '.join(STAGES)},"
+              " a target pattern begins with //", file=sys.stderr)
+        return 2
+    names = [name for word in words for name in (stages.ALL if word == "all" else [word])]
+    names = names or (["unit"] if patterns else stages.DEFAULT)
+
+    suite = Suite(patterns)
+    if suite.set_up(names):
+        suite.run(names)
+    else:
+        suite.total.failures.append("tools/setup")
+    if words or not suite.total.passed:  # a stage that the caller has named must run whole
+        suite.total.failures += [f"left out: {line}" for line in suite.left_out]
+    suite.report()
+    return 1 if suite.total.failures else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))

@@ -1,0 +1,118 @@
+"""What tools/test runs, leaves out and counts, with made-up stages."""
+
+import contextlib
+import io
+import os
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+from unittest import mock
+
+from checks import changes
+from checks import policy
+from checks import stages
+from checks import suite
+from checks.needs import Need
+from checks.progress import Progress
+from checks.stages import Scripts
+from checks.stages import Stage
+
+TOP = Path(suite.TOP)
+SCRIPTS = {
+    "tools/setup": 'echo "setup $*" >> "$0.calls"',
+    "good": "echo 2 passed, 0 failed",
+    "bad": "echo 1 passed, 1 failed; exit 1",
+    "mute": "exit 0",
+    "dying": "echo 1 passed, 0 failed; exit 9",
+}
+
+
+class Stages(unittest.TestCase):
+    def setUp(self):
+        self.top = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (self.top / "tools").mkdir()
+        for name, text in SCRIPTS.items():
+            (self.top / name).write_text(f"#!/bin/sh\n{text}\n")
+            (self.top / name).chmod(0o755)
+        made_up = {name: Stage(name, Scripts([name], uses_program=False)) for name in SCRIPTS}
+        made_up["hosts"] = Stage("hosts", made_up["good"].work, (Need("root", lambda: False),))
+        self.enterContext(mock.patch.object(suite, "TOP", str(self.top)))
+        self.enterContext(mock.patch.object(suite, "STAGES", made_up))
+        self.enterContext(mock.patch.object(stages, "DEFAULT", ["good", "hosts"]))
+        self.enterContext(mock.patch.object(stages, "ALL", ["good", "hosts", "bad"]))
+
+    def expect(self, arguments, code, last_line):
+        with contextlib.redirect_stdout(io.StringIO()) as output:
+            self.assertEqual(suite.main(arguments), code)
+        self.assertEqual(output.getvalue().splitlines()[-1], last_line)
+        return output.getvalue()
+
+    def test_by_default_it_names_what_it_left_out(self):
+        self.assertIn("left out:\n  hosts (needs root)\n", self.expect([], 0, "2 passed, 0 failed"))
+
+    def test_a_stage_that_was_asked_for_must_run(self):
+        self.expect(["good", "hosts"], 1, "2 passed, 1 failed")
+        self.expect(["all"], 1, "3 passed, 2 failed")
+
+    def test_nothing_run_is_no_success(self):
+        with mock.patch.object(stages, "DEFAULT", ["hosts"]):
+            self.expect([], 1, "0 passed, 1 failed")
+
+    def test_a_script_needs_a_count_and_a_good_exit_code(self):
+        self.expect(["mute"], 1, "0 passed, 1 failed")
+        self.expect(["dying"], 1, "1 passed, 1 failed")
+
+    def test_only_other_stages_install_everything(self):
+        self.expect(["good"], 0, "2 passed, 0 failed")
+        self.expect(["bad"], 1, "1 passed, 1 failed")
+        self.assertEqual((self.top / "tools/setup.calls").read_text(), "setup test\nsetup \n")
+
+
+class Table(unittest.TestCase):
+    def test_all_runs_what_the_unit_stage_leaves_to_others(self):
+        targets = {target for name in stages.ALL if name not in ("checked", "files")
+                   for target in getattr(stages.STAGES[name].work, "targets", [])}
+        self.assertIn("//...", targets)
+        self.assertLessEqual({target[1:] for target in targets if target[0] == "-"}, targets)
+
+    def test_the_help_names_each_stage(self):
+        said = subprocess.check_output([TOP / "tools/test", "--help"], text=True)
+        for name in stages.STAGES:
+            self.assertIn(f"\n    {name} ", said)
+
+
+class Silence(unittest.TestCase):
+    def test_a_line_says_what_is_running(self):
+        reading, writing = os.pipe()
+        with open(reading) as lines, open(writing, "w") as end, contextlib.redirect_stdout(end):
+            with Progress(interval_s=0.01).running("unit"):
+                self.assertRegex(lines.readline(), r"^-- \d+:\d\d running: unit\n")
+
+
+class Changes(unittest.TestCase):
+    def setUp(self):
+        self.top = self.enterContext(tempfile.TemporaryDirectory())
+        self.enterContext(mock.patch.dict(os.environ, MUSTER_ALL_FILES=""))
+        self.enterContext(mock.patch.object(policy, "LAST_RELEASE", "release"))
+        self.sh("git init -q; mkdir -p src/a/inner src/b src/c; git config user.name test\n"
+                "git config user.email test@localhost\n"
+                "touch rules src/a/BUILD.bazel src/b/BUILD.bazel src/c/BUILD.bazel src/b/b.cc\n"
+                "git add .; git commit -qm first; git tag release")
+
+    def sh(self, script):
+        subprocess.run(["sh", "-ec", script], cwd=self.top, check=True)
+
+    def test_committed_and_new_files_count(self):
+        self.sh("echo 1 > src/b/b.cc; git commit -qam second; touch src/a/inner/a.h src/c/c.md")
+        changed = changes.since_release(self.top, ["rules"])
+        self.assertEqual(changed, {"src/b/b.cc", "src/a/inner/a.h", "src/c/c.md"})
+        self.assertEqual(changes.packages(self.top, changed), ["src/a", "src/b"])
+
+    def test_new_rules_are_checked_on_all_files(self):
+        self.sh("echo 1 > rules")
+        self.assertIsNone(changes.since_release(self.top, ["rules"]))
+
+    def test_without_the_release_all_files_are_checked(self):
+        self.sh("git tag -d release >/dev/null")
+        self.assertIsNone(changes.since_release(self.top))
