@@ -200,8 +200,10 @@ void Trial::Start(uv_loop_t* loop, const Program& program, Done done) {
   options.stdio = streams;
   options.exit_cb = OnExit;
   process_.data = this;
+  // It fails only for lack of descriptors. The time limit holds all the same.
+  lifeline_.Open(SIGKILL);
   // If there is no pipe, this fails as well.
-  if (const int spawned = uv_spawn(loop, &process_, &options); error == 0) error = spawned;
+  if (const int spawned = lifeline_.Spawn(loop, &process_, options); error == 0) error = spawned;
   if (pipe[1] >= 0) close(pipe[1]);
   if (error != 0) {
     return Finish(absl::FailedPreconditionError(
@@ -246,6 +248,7 @@ void Trial::OnExit(uv_process_t* process, int64_t exit_status, int signal) {
 
 void Trial::Finish(absl::StatusOr<std::string> result) {
   result_ = std::move(result);
+  lifeline_.Release();
   if (output_fd_ >= 0) close(std::exchange(output_fd_, -1));
   uv_close(reinterpret_cast<uv_handle_t*>(&process_), OnClosed);
   limit_.reset();

@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "src/runtime/loop/timer.h"
+#include "src/runtime/programs/lifeline.h"
 
 namespace muster::agent {
 
@@ -54,7 +55,8 @@ struct Program {
 };
 
 // Runs the installed program once, to see whether it starts with the options of this agent. That
-// run checks all settings and exits. It opens no socket, and writes no file.
+// run checks all settings and exits. It opens no socket, and writes no file. It is killed if the
+// agent ends first.
 class Trial {
  public:
   static constexpr uint64_t kLimitMs = 5000;
@@ -82,6 +84,7 @@ class Trial {
 
   uv_process_t process_;
   std::optional<runtime::Timer> limit_;
+  runtime::Lifeline lifeline_;
   int output_fd_ = -1;
   std::string path_;
   std::string taken_;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <sys/types.h>
+#include <uv.h>
 
 namespace muster::runtime {
 
@@ -18,9 +19,12 @@ class Lifeline {
 
   // Call it before the child is made. Returns 0, or the system's error number.
   int Open(int signal);
-  // `target`: a process, or a process group as a negative number. The child can call this itself,
-  // between fork and exec.
+  // `target`: a process, or a process group as a negative number. The child must call this itself,
+  // between fork and exec: the parent can be killed before it gets that far.
   void Tie(pid_t target) const;
+  // uv_spawn() for a child that is tied before its program begins. With UV_PROCESS_DETACHED, its
+  // whole group is tied. Call Open() first.
+  int Spawn(uv_loop_t* loop, uv_process_t* process, const uv_process_options_t& options) const;
   // No signal is sent any more.
   void Release();
 

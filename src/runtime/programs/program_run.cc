@@ -78,8 +78,7 @@ int ProgramRun::Spawn(uv_loop_t* loop, const std::vector<std::string>& run, int 
   // It fails only for lack of descriptors. The time limit holds all the same.
   lifeline_.Open(SIGKILL);
   // Without a pipe or an input, this fails as well.
-  if (const int spawned = uv_spawn(loop, &process_, &options); error == 0) error = spawned;
-  if (error == 0) lifeline_.Tie(-process_.pid);
+  if (const int spawned = lifeline_.Spawn(loop, &process_, options); error == 0) error = spawned;
   for (const int fd : {pipe[1], data[1], input}) {
     if (fd >= 0) close(fd);
   }

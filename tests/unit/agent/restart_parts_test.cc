@@ -19,6 +19,7 @@
 #include "src/agent/restart/handover.h"
 #include "tests/testing/temp_folder.h"
 #include "tests/unit/runtime/loop.h"
+#include "tests/unit/runtime/orphan.h"
 
 namespace muster::agent {
 namespace {
@@ -171,6 +172,12 @@ TEST_F(ProgramTest, AnEmptyOrMissingFileIsNoProgram) {
   EXPECT_NE(Try(Script("")).find("does not start"), std::string::npos);
   const std::string text = Try({folder_ + "/none", {"muster"}});
   EXPECT_NE(text.find("no such file"), std::string::npos) << text;
+}
+
+TEST_F(ProgramTest, ATrialEndsWithItsAgent) {
+  const Program program = Script("#!/bin/sh\nexec sleep 20\n");
+  EXPECT_TRUE(runtime::EndsWithParentKilledAtFork(
+      [&](uv_loop_t* loop) { trial_.Start(loop, program, [](const auto&) {}); }));
 }
 
 TEST_F(ProgramTest, ACancelledTrialSaysNothing) {

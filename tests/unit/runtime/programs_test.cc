@@ -21,6 +21,7 @@
 #include "src/runtime/programs/program_check.h"
 #include "src/runtime/programs/program_run.h"
 #include "tests/unit/runtime/loop.h"
+#include "tests/unit/runtime/orphan.h"
 
 namespace muster::runtime {
 namespace {
@@ -47,6 +48,14 @@ int FateOfChild(bool releases) {
 TEST(LifelineTest, SignalsOnlyWhileItIsTied) {
   EXPECT_EQ(FateOfChild(false), SIGUSR1);
   EXPECT_EQ(FateOfChild(true), SIGTERM);
+}
+
+TEST(ProgramRunTest, EndsWithAParentThatIsKilledWhileItStarts) {
+  ProgramRun run;
+  EXPECT_TRUE(EndsWithParentKilledAtFork([&](uv_loop_t* loop) {
+    run.Start(loop, {"/bin/sh", "-c", "sleep 20; true"}, OpenMemoryFile(""), Duration::Seconds(60),
+              [](const ProgramRun::Result&) {});
+  }));
 }
 
 TEST(ProgramRunTest, RemindsOnceOfASlowProgram) {
