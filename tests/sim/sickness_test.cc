@@ -84,20 +84,27 @@ TEST_F(SicknessTest, AMemberThatLosesMostPacketsIsKeptOutUntilItIsWell) {
 
 // Its verdicts reach the larger side when the network is whole again.
 TEST_F(SicknessTest, TheSmallerSideOfASplitBarsNobody) {
-  cluster_.faults().Pause(kSick);
+  // Many members, so that one of them gets one of the last verdicts of the smaller side.
+  constexpr int kEnd = kSick + 10;
+  for (int host = kSick; host < kEnd; ++host) cluster_.faults().Pause(host);
   cluster_.RunFor(Duration::Seconds(10));
-  cluster_.faults().Resume(kSick);
+  for (int host = kSick; host < kEnd; ++host) cluster_.faults().Resume(host);
   cluster_.RunFor(Duration::Seconds(10));
-  EXPECT_TRUE(cluster_.Agreed()) << "it failed once, and returned";
+  EXPECT_TRUE(cluster_.Agreed()) << "they failed once, and returned";
 
   cluster_.network().Partition(
       {{0, 1, 2, 3}, {4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23}});
   cluster_.RunFor(Duration::Seconds(20));
   EXPECT_TRUE(IsOutAt(0));
   cluster_.network().HealAll();
+  const auto is_any_on_probation = [this] {
+    for (int host = kSick; host < kEnd; ++host) {
+      if (cluster_.node(host).own_state().is_on_probation) return true;
+    }
+    return false;
+  };
   EXPECT_FALSE(
-      cluster_.RunUntil([this] { return cluster_.node(kSick).own_state().is_on_probation; },
-                        Duration::Seconds(15), Duration::Millis(100)));
+      cluster_.RunUntil(is_any_on_probation, Duration::Seconds(15), Duration::Millis(100)));
   EXPECT_FALSE(IsOutAt(0));
 }
 

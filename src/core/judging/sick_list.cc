@@ -79,13 +79,16 @@ void SickList::Bar(const HostId& id, wire::Reason reason) {
 }
 
 bool SickList::IsFlapping(const HostId& id) const {
-  // If most members are silent, this may be the smaller side of a split network. A bar would reach
-  // the larger side when the network is whole again.
-  const MemberTable& table = view_.table();
-  if (table.count(wire::State::kSuspect) > table.count(wire::State::kAlive)) return false;
   const TimePoint* returned = returned_at_.Find(id);
-  return returned != nullptr && turn_.now - *returned < kFlapWindow &&
-         !Without(Mechanism::kDamping);
+  if (returned == nullptr || turn_.now - *returned >= kFlapWindow) return false;
+  // If most members are silent, this may be the smaller side of a split network. A bar would reach
+  // the larger side when the network is whole again. Some of them have their verdict already.
+  const MemberTable& table = view_.table();
+  size_t silent = table.count(wire::State::kSuspect);
+  for (const MemberView& member : table.all()) {
+    if (member.state == wire::State::kFailed && member.since() >= *returned) ++silent;
+  }
+  return silent <= table.count(wire::State::kAlive) && !Without(Mechanism::kDamping);
 }
 
 void SickList::OnChange(const Change& change) {
