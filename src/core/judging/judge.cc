@@ -21,6 +21,8 @@ constexpr Duration kVotesAgain = Duration::Seconds(1);
 // This many suspicions, if they are also 1 % of the members, are a mass failure.
 constexpr size_t kManySuspects = 4;
 constexpr size_t kManySuspectsShare = 100;
+// Up to this many members, a single suspect observes a large share of the others.
+constexpr size_t kSmallCluster = 32;
 constexpr Duration kProbeAllWithin = Duration::Millis(100);
 // If evidence is missing, the next last look comes after this time.
 constexpr Duration kLookAgain = Duration::Millis(250);
@@ -73,11 +75,15 @@ bool Judge::AreManySuspected() const {
 bool Judge::IsVerdictExpected(Duration within) const {
   for (const Suspicion& suspicion : suspicions_.all()) {
     // Another accuser may give its verdict earlier than we do: one tolerance after the silence
-    // began. A verdict that is long overdue is no longer expected.
-    const TimePoint at =
-        std::min(suspicion.window_end, suspicion.began + ToleranceOf(suspicion.subject)) +
-        kVerdictAfterWindow;
-    if (at - turn_.now <= within && turn_.now - at <= within) return true;
+    // began.
+    const TimePoint end =
+        std::min(suspicion.window_end, suspicion.began + ToleranceOf(suspicion.subject));
+    // Witnesses probe after the accuser's probe has failed. So for them, and for the members that
+    // they tell, the silence began that much later.
+    const TimePoint earliest = end - turn_.options.relay_patience();
+    // A verdict that is long overdue is no longer expected.
+    const TimePoint latest = end + kVerdictAfterWindow;
+    if (earliest - turn_.now <= within && turn_.now - latest <= within) return true;
   }
   return false;
 }
@@ -199,12 +205,21 @@ void Judge::OnSuspicionOfOthers(const HostId& id, const wire::Update& claim) {
 }
 
 // When many members are suspected, more have probably died, and some of their observers too. So
-// probe all our targets now, not when their turn comes.
+// probe all our targets now, not when their turn comes. In a small cluster one suspect is enough:
+// each turn that it misses as an observer hides another crash for a period.
 void Judge::ProbeAllSoon() {
-  if (!AreManySuspected() || turn_.now - last_mass_probe_ < turn_.options.period) return;
+  const bool is_small = view_.table().up_count() <= kSmallCluster;
+  if (!is_small && !AreManySuspected()) return;
+  if (turn_.now - last_mass_probe_ < turn_.options.period) return;
   last_mass_probe_ = turn_.now;
   for (const Rings::Target& target : rounds_.targets()) {
-    if (suspicions_.Find(target.id) == nullptr) rounds_.ProbeWithin(target.id, kProbeAllWithin);
+    if (suspicions_.Find(target.id) != nullptr) continue;
+    if (is_small) {
+      // An extra probe, so the observers keep their turns.
+      rounds_.ReprobeAfter(target.id, Duration::Zero());
+    } else {
+      rounds_.ProbeWithin(target.id, kProbeAllWithin);
+    }
   }
 }
 

@@ -128,8 +128,17 @@ TEST_F(JudgeTest, AfterEachRefutationTheAccuserWaitsLonger) {
   EXPECT_EQ(h_.turn.stats.suspicions, 3u);
 }
 
-TEST_F(JudgeTest, ManySuspicionsMakeItProbeAllOthersAtOnce) {
+TEST_F(JudgeTest, InASmallClusterOneSuspicionMakesItProbeAllOthersAtOnce) {
   h_.Meet(9);
+  h_.Merge(Short(1, kFirst, State::kSuspect));
+  h_.RunProber(Duration::Millis(1));
+  std::set<uint64_t> probed;
+  for (const PartHarness::Sent& ping : h_.Packets(PacketType::kPing)) probed.insert(ping.to);
+  for (uint64_t n = 2; n <= 9; ++n) EXPECT_TRUE(probed.contains(n)) << n;
+}
+
+TEST_F(JudgeTest, ManySuspicionsMakeItProbeAllOthersAtOnce) {
+  h_.Meet(40);
   for (uint64_t n = 1; n <= 3; ++n) h_.Merge(Short(n, kFirst, State::kSuspect));
   EXPECT_FALSE(h_.judge.AreManySuspected());
   h_.Merge(Short(4, kFirst, State::kSuspect));
@@ -137,7 +146,9 @@ TEST_F(JudgeTest, ManySuspicionsMakeItProbeAllOthersAtOnce) {
   h_.RunProber(Duration::Millis(100));
   std::set<uint64_t> probed;
   for (const PartHarness::Sent& ping : h_.Packets(PacketType::kPing)) probed.insert(ping.to);
-  for (uint64_t n = 5; n <= 9; ++n) EXPECT_TRUE(probed.contains(n)) << n;
+  for (uint64_t n = 5; n <= 40; ++n) {
+    EXPECT_TRUE(probed.contains(n) || !h_.rounds.Observes(IdOf(n))) << n;
+  }
 }
 
 // ---- It ends ----
