@@ -38,11 +38,12 @@ def from_conda(version: str) -> Bazel:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not (prefix / "complete").exists():
             _install(version, prefix)
-    # Only the package's own install base finds its libraries. Its wrapper `bazel` splits arguments
-    # at spaces.
     base = next(prefix.glob("share/bazel/install/*/A-server.jar")).parent
-    return Bazel(prefix / "bin/bazel-real", base,
-                 ("--nosystem_rc", f"--install_base={base}", f"--server_javabase={prefix}/lib/jvm"))
+    startup = ["--nosystem_rc", f"--server_javabase={prefix}/lib/jvm"]
+    # Bazel 9 finds its libraries only from the package's install base. Bazel 4 calls that corrupt.
+    if not version.startswith("4."):
+        startup.append(f"--install_base={base}")
+    return Bazel(prefix / "bin/bazel-real", base, tuple(startup))  # `bazel` splits at spaces
 
 
 def _install(version: str, prefix: Path) -> None:
