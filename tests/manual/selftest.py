@@ -1,5 +1,7 @@
 """Proof that the test of the manual finds faults: made-up pages, and what it must say."""
 
+import contextlib
+import signal
 import tempfile
 
 from trial import Trial
@@ -41,6 +43,7 @@ c
 ```sh on=web-3
 test "$name $(cat ~/a/b)" = 'web-3 c'
 yes | head -n 1
+grep -E 'SigIgn:\\s+0+$' /proc/self/status
 ssh web-1 sudo muster members --expect 3
 ```
 ```sh exit=3
@@ -54,9 +57,19 @@ true
 """
 FAULTS_WITH_HOSTS = [
     "1: on web-1, in the background: exit code 7",
-    "21: on web-2: exit code 1, not 0\n$ { echo why; false; } | cat && true\nwhy"]
+    "22: on web-2: exit code 1, not 0\n$ { echo why; false; } | cat && true\nwhy"]
 
 
+@contextlib.contextmanager
+def as_under_nohup():
+    """Ignores the signals that `nohup ... &` ignores. The hosts must not inherit that."""
+    with contextlib.ExitStack() as restore:
+        for number in (signal.SIGHUP, signal.SIGINT, signal.SIGQUIT):
+            restore.callback(signal.signal, number, signal.signal(number, signal.SIG_IGN))
+        yield
+
+
+@as_under_nohup()
 def run(program, package):
     """What is not as expected."""
     cases = [(page, "", [fault] if fault else []) for page, fault in WITHOUT_HOSTS]

@@ -15,6 +15,8 @@ import time
 HERE = os.path.dirname(os.path.abspath(__file__))
 MIRROR = "http://deb.debian.org/debian"
 CACHE_DAYS = 30  # later, Debian can have newer packages
+# Ignored signals are inherited: SIGHUP from nohup, and SIGINT and SIGQUIT from `&` in a script.
+AS_AFTER_LOGIN = ("env", "--default-signal")
 
 
 def call(*command, **options):
@@ -92,7 +94,7 @@ class Host:
         spaces = ["--mount", "--uts", "--ipc", "--pid", "--cgroup"] + ([] if online else ["--net"])
         done = subprocess.run(
             ["nsenter", "--target", self._pid, *spaces, "--wd", "setpriv", "--reset-env",
-             "--init-groups", f"--reuid={user}", f"--regid={user}",
+             "--init-groups", f"--reuid={user}", f"--regid={user}", *AS_AFTER_LOGIN,
              "sh", "-c", f"cd; export DEBIAN_FRONTEND=noninteractive; {command}"],
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         if check and done.returncode != 0:
