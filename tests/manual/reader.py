@@ -6,6 +6,7 @@ import shlex
 import time
 
 import blocks
+import checkout
 import hosts
 from blocks import Fault
 from disks import USER
@@ -119,7 +120,8 @@ class Job:
     def __init__(self, host, block):
         self.host, self.block = host, block
         self._files = f"/dev/shm/job-{block.line}"
-        script = shlex.quote(f"echo $$ >{self._files}.pid\n{TERMINAL}{block.text}")
+        command = checkout.for_host(block.text, host)
+        script = shlex.quote(f"echo $$ >{self._files}.pid\n{TERMINAL}{command}")
         watch = f"setsid -w bash -c {script}; echo $? >{self._files}.code"
         host.run(f"setsid -f sh -c {shlex.quote(watch)} >{self._files}.out 2>&1", user=USER)
         host.expect(f"test -s {self._files}.pid")
@@ -153,7 +155,8 @@ class Page:
     def __init__(self, lan, is_verbose):
         self.hosts = [Host(lan, name, address) for name, address in blocks.HOSTS.items()]
         self.web1, self.web2, self.web3 = self.hosts
-        self.output = ""  # of the last block
+        self.block = None  # where the reader is
+        self.output = ""  # of the last block that ran
         self.jobs = []
         self._is_verbose = is_verbose
 
@@ -192,13 +195,14 @@ class Page:
 
     def _type(self, host, line, command, expected=0):
         end = time.monotonic() + (PATIENCE if LOOKS.match(command) else 0)
-        code, output = host.type(command)
+        typed = checkout.for_host(command, host)
+        code, output = host.type(typed)
         if re.match(r"sudo (?:systemctl )?reboot\b", command):
             host.start_after_reboot()
             return
         while code != expected and code not in (2, 127) and time.monotonic() < end:
             time.sleep(1)
-            code, output = host.type(command)
+            code, output = host.type(typed)
         self.output += output + "\n"
         if self._is_verbose:
             print(f"{host.name}$ {command}\n{output}".rstrip(), flush=True)

@@ -119,7 +119,7 @@ class Trial:
 
         call("prepare")
         for block in found:
-            self.line = block.line
+            self.line, page.block = block.line, block
             call(("before", block.line))
             if block.needs_hosts:
                 page.follow(block)
