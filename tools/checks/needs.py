@@ -13,10 +13,11 @@ from collections.abc import Iterable
 class Need:
     name: str
     is_met: Callable[[], bool]
+    is_optional: bool = False  # not even root can get it from tools/setup
 
 
-def unmet(needs: Iterable[Need]) -> list[str]:
-    return [need.name for need in needs if not need.is_met()]
+def unmet(needs: Iterable[Need]) -> list[Need]:
+    return [need for need in needs if not need.is_met()]
 
 
 def programs(*names: str) -> tuple[Need, ...]:
@@ -45,5 +46,6 @@ NETWORK_TOOLS = programs("ip", "nft")
 GOOGLETEST = _library("libgmock.a")
 RAPIDCHECK = _library("librapidcheck.a")
 BENCHMARK = _library("libbenchmark.so")
+MICROMAMBA = Need("micromamba", lambda: shutil.which("micromamba") is not None, is_optional=True)
 SERVERS = (Need("Redis", lambda: shutil.which("redis-check-rdb") is not None),
            Need("PostgreSQL", lambda: bool(glob.glob("/usr/lib/postgresql/*/bin/postgres"))))

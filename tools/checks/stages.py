@@ -85,7 +85,10 @@ STAGES = {
     "compat": Stage("released programs beside this one", Scripts(
         ["tests/compat/run", "tests/life/run --released", "tests/dns/run --released"],
         alone=True), HOSTS),
-    "bazel": Stage("other Bazels, and Muster as a dependency", Scripts(["tools/bazel/test"])),
+    "bazel": Stage("Muster as a dependency of another workspace", Scripts(
+        ["tools/bazel/test Bazel4Test"], uses_program=False)),
+    "modules": Stage("Bazel 7 and 9, and Muster as a module", Scripts(
+        ["tools/bazel/test Bazel7Test Bazel9Test"], uses_program=False), (needs.MICROMAMBA,)),
     "sweeps": Stage("many seeds of the simulator", Bazel(SWEEPS), (needs.GOOGLETEST,)),
     "checked": Stage("tests with sanitizers (clang)", Bazel(
         SANITIZED, ("--config=clang", SANITIZED_TIMEOUTS), as_root=True),

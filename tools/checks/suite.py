@@ -32,7 +32,7 @@ class Suite:
 
     def __init__(self, patterns: list[str]) -> None:
         self.total = Count()
-        self.left_out: list[str] = []
+        self.left_out: dict[str, bool] = {}  # true if it lacks only what is optional
         self._patterns = patterns
         self._lines: list[str] = []
         self._progress = Progress()
@@ -60,7 +60,8 @@ class Suite:
                 list(pool.map(self._run_stage, together))
 
     def report(self) -> None:
-        for title, lines in (("failed:", self.total.failures), ("left out:", self.left_out),
+        for title, lines in (("failed:", self.total.failures),
+                             ("left out:", list(self.left_out)),
                              (f"after {self._progress.clock()}:", self._lines)):
             if lines:
                 print("\n  ".join([f"\n{title}", *lines]))
@@ -68,9 +69,9 @@ class Suite:
 
     def _can_run(self, what: str, needed: tuple[needs.Need, ...]) -> bool:
         missing = needs.unmet(needed)
-        line = f"{what} (needs {', '.join(missing)})"
+        line = f"{what} (needs {', '.join(need.name for need in missing)})"
         if missing and line not in self.left_out:
-            self.left_out.append(line)
+            self.left_out[line] = all(need.is_optional for need in missing)
             print(f"== left out: {line}", flush=True)
         return not missing
 
@@ -161,8 +162,9 @@ def main(arguments: list[str]) -> int:
         suite.run(names)
     else:
         suite.total.failures.append("tools/setup")
-    if words or not suite.total.passed:  # a stage that the caller has named must run whole
-        suite.total.failures += [f"left out: {line}" for line in suite.left_out]
+    # What the caller has asked for must run, and a run without any test is no success.
+    suite.total.failures += [f"left out: {line}" for line, is_optional in suite.left_out.items()
+                             if not suite.total.passed or (words and not is_optional)]
     suite.report()
     return 1 if suite.total.failures else 0
 

@@ -37,6 +37,7 @@ class Stages(unittest.TestCase):
             (self.top / name).chmod(0o755)
         made_up = {name: Stage(name, Scripts([name], uses_program=False)) for name in SCRIPTS}
         made_up["hosts"] = Stage("hosts", made_up["good"].work, (Need("root", lambda: False),))
+        made_up["extra"] = Stage("extra", made_up["good"].work, (Need("x", lambda: False, True),))
         self.enterContext(mock.patch.object(suite, "TOP", str(self.top)))
         self.enterContext(mock.patch.object(suite, "STAGES", made_up))
         self.enterContext(mock.patch.object(stages, "DEFAULT", ["good", "hosts"]))
@@ -54,6 +55,10 @@ class Stages(unittest.TestCase):
     def test_a_stage_that_was_asked_for_must_run(self):
         self.expect(["good", "hosts"], 1, "2 passed, 1 failed")
         self.expect(["all"], 1, "3 passed, 2 failed")
+
+    def test_what_no_package_brings_is_only_named(self):
+        self.assertIn("extra (needs x)", self.expect(["good", "extra"], 0, "2 passed, 0 failed"))
+        self.expect(["extra"], 1, "0 passed, 1 failed")
 
     def test_nothing_run_is_no_success(self):
         with mock.patch.object(stages, "DEFAULT", ["hosts"]):
