@@ -38,10 +38,11 @@ def _without(patterns: list[str]) -> list[str]:
 
 
 # Tests that mostly wait, for real agents or real servers. So more run at once than there are cores.
-WAITING = ["//tests/e2e/...", "//tests/hardening/...", "//tests/store/...", "//bench/store/..."]
+WAITING = ["//tests/e2e/...", "//tests/hardening/...", "//tests/store/..."]
 AT_ONCE = ("--jobs=8", "--local_test_jobs=8")
 
-SWEEPS = ["//tests/sim:swarm_of_seeds_test", "//bench/gauntlet:smoke_test"]
+SWEEPS = ["//tests/sim:swarm_of_seeds_test"]
+BENCHMARKS = ["//bench/..."]
 
 # Sanitizers watch code that reads bytes from outside, or talks to the system. The core and the
 # simulator are slow under sanitizers, so only the scenarios and the swarm reach their code here.
@@ -51,10 +52,9 @@ SANITIZED = ["//tests/sim:swarm_test", *(f"//tests/{folder}/..." for folder in (
 # Sanitizers make tests about three times slower. In seconds, for small to enormous tests.
 SANITIZED_TIMEOUTS = "--test_timeout=180,600,1800,3600"
 
-WITH_LIBRARIES: dict[str, tuple[Need, ...]] = {
-    "//bench/micro/...": (needs.BENCHMARK,), "//tests/property/...": (needs.RAPIDCHECK,)}
+WITH_RAPIDCHECK: dict[str, tuple[Need, ...]] = {"//tests/property/...": (needs.RAPIDCHECK,)}
 WITH_SERVERS: dict[str, tuple[Need, ...]] = dict.fromkeys([
-    "//tests/store/...", "//bench/store/...", "//tests/e2e:soak_test",
+    "//tests/store/...", "//tests/e2e:soak_test",
     *(f"//tests/e2e:presence{part}_test" for part in ("", "_damage", "_faults", "_rows"))],
     needs.SERVERS)
 HOSTS = (needs.ROOT, *needs.NETWORK_TOOLS)
@@ -65,7 +65,8 @@ STAGES = {
         ["tools/tidy --selftest", "tools/tidy", "tools/checks/test"], uses_program=False,
         alone=True)),
     "unit": Stage("build, unit tests and simulator", Bazel(
-        ["//...", *_without(WAITING + SWEEPS)], optional=WITH_LIBRARIES), (needs.GOOGLETEST,)),
+        ["//...", *_without(WAITING + SWEEPS + BENCHMARKS)], optional=WITH_RAPIDCHECK),
+        (needs.GOOGLETEST,)),
     "e2e": Stage("real agents and datastores", Bazel(
         WAITING, AT_ONCE, as_root=True, optional=WITH_SERVERS),
         (needs.GOOGLETEST, needs.NAMESPACES, *needs.NETWORK_TOOLS)),
@@ -90,6 +91,8 @@ STAGES = {
     "modules": Stage("Bazel 7 and 9, and Muster as a module", Scripts(
         ["tools/bazel/test Bazel7Test Bazel9Test"], uses_program=False), (needs.MICROMAMBA,)),
     "sweeps": Stage("many seeds of the simulator", Bazel(SWEEPS), (needs.GOOGLETEST,)),
+    "bench": Stage("the benchmarks build, and their short forms run", Bazel(BENCHMARKS),
+                   (needs.GOOGLETEST, needs.BENCHMARK, *needs.SERVERS)),
     "checked": Stage("tests with sanitizers (clang)", Bazel(
         SANITIZED, ("--config=clang", SANITIZED_TIMEOUTS), as_root=True),
         (needs.GOOGLETEST, needs.NAMESPACES, *needs.programs("clang"))),
