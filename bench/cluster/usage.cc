@@ -5,7 +5,6 @@
 
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <string>
 #include <system_error>
 
@@ -50,10 +49,15 @@ int64_t ReadPrivateKib(pid_t pid) {
   return SumOf(absl::StrCat("/proc/", pid, "/smaps_rollup"), {"Private_Clean", "Private_Dirty"});
 }
 
-int CountDescriptors(pid_t pid) {
-  std::error_code ignored;
-  const std::filesystem::directory_iterator open(absl::StrCat("/proc/", pid, "/fd"), ignored);
-  return static_cast<int>(std::distance(begin(open), end(open)));
+std::set<std::string> ListDescriptors(pid_t pid) {
+  std::set<std::string> open;
+  std::error_code error;
+  const std::string folder = absl::StrCat("/proc/", pid, "/fd");
+  for (const auto& entry : std::filesystem::directory_iterator(folder, error)) {
+    const std::filesystem::path target = std::filesystem::read_symlink(entry.path(), error);
+    if (!error) open.insert(absl::StrCat(entry.path().filename().string(), " ", target.string()));
+  }
+  return open;
 }
 
 int64_t ReadMachineBusyNs() {

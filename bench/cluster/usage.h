@@ -3,6 +3,8 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <set>
+#include <string>
 #include <vector>
 
 namespace muster::bench {
@@ -17,8 +19,8 @@ Usage ReadUsage(pid_t pid);
 // Private pages in KiB (USS): Private_Clean + Private_Dirty of smaps_rollup.
 int64_t ReadPrivateKib(pid_t pid);
 
-// Open descriptors.
-int CountDescriptors(pid_t pid);
+// Open descriptors, each with its number and its target, such as "7 socket:[4711]".
+std::set<std::string> ListDescriptors(pid_t pid);
 
 // The CPU time of all cores since boot.
 int64_t ReadMachineBusyNs();

@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
+#include <string>
+
 #include "bench/soak/trend.h"
 #include "bench/soak/usage_log.h"
 
@@ -24,15 +27,24 @@ TEST(Trend, EvensOutNoise) {
   EXPECT_NEAR(trend.Slope(), 2, 0.01);
 }
 
+// The first `lasting` descriptors are the same at each look. The others are open only at this one.
+std::set<std::string> Open(int lasting, int passing = 0, int look = 0) {
+  std::set<std::string> open;
+  for (int fd = 0; fd < lasting + passing; ++fd) {
+    open.insert(std::to_string(fd) + " socket " + (fd < lasting ? "" : std::to_string(look)));
+  }
+  return open;
+}
+
 // The use of two agents in half an hour, in which the second one grows.
 absl::Status GrowBy(double kib, double descriptors) {
   UsageLog log("", 2);
   for (int i = 0; i <= 30; ++i) {
-    const AgentUse use = {.seconds = 60.0 * i, .private_kib = 1000, .descriptors = 20};
+    const AgentUse use = {.seconds = 60.0 * i, .private_kib = 1000, .descriptors = Open(20)};
     log.Add(0, "n1", use, true);
     AgentUse growing = use;
     growing.private_kib += static_cast<int64_t>(kib * i / 30);
-    growing.descriptors += static_cast<int>(descriptors * i / 30);
+    growing.descriptors = Open(20 + static_cast<int>(descriptors * i / 30));
     log.Add(1, "n2", growing, true);
   }
   return log.CheckTrends();
@@ -51,10 +63,20 @@ TEST(UsageLog, NamesAgentsThatGrow) {
 TEST(UsageLog, AStepInAShortRunIsNoTrend) {
   UsageLog log("", 1);
   for (int i = 0; i <= 6; ++i) {
-    log.Add(0, "n1", {.seconds = 10.0 * i, .private_kib = i < 3 ? 1000 : 1190, .descriptors = 20},
-            true);
+    log.Add(0, "n1", {.seconds = 10.0 * i, .private_kib = i < 3 ? 1000 : 1190}, true);
   }
   EXPECT_TRUE(log.CheckTrends().ok());
+}
+
+TEST(UsageLog, CountsOnlyDescriptorsThatStayOpen) {
+  UsageLog log("", 2);
+  for (int i = 0; i < 6; ++i) {
+    log.Add(0, "busy", {.seconds = 10.0 * i, .descriptors = Open(21, i < 3 ? 0 : 3, i)}, true);
+    log.Add(1, "leaky", {.seconds = 10.0 * i, .descriptors = Open(21 + i, 5 - i, i)}, true);
+  }
+  const std::string growing(log.CheckTrends().message());
+  EXPECT_EQ(growing.find("busy"), std::string::npos) << growing;
+  EXPECT_NE(growing.find("leaky: open descriptors rise"), std::string::npos) << growing;
 }
 
 }  // namespace

@@ -215,7 +215,7 @@ void Soak::Sample() {
     usage_.Add(i, agent.name(),
                {.seconds = Seconds(),
                 .private_kib = ReadPrivateKib(agent.pid()),
-                .descriptors = CountDescriptors(agent.pid()),
+                .descriptors = ListDescriptors(agent.pid()),
                 .loop_lag_ms = status->loop_lag_ms.p99,
                 .peers = status->agreement.peers,
                 .agreeing = status->agreement.agreeing},

@@ -1,5 +1,8 @@
 #include "bench/soak/usage_log.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "absl/strings/str_cat.h"
 
 namespace muster::bench {
@@ -12,18 +15,22 @@ UsageLog::UsageLog(const std::string& path, size_t agents) : trends_(agents) {
 
 void UsageLog::Add(size_t agent, const std::string& name, const AgentUse& use, bool counts) {
   file_ << absl::StrCat(Fixed(use.seconds, 1), ",", name, ",", use.private_kib, ",",
-                        use.descriptors, ",", Fixed(use.loop_lag_ms, 3), ",", use.agreeing, ",",
-                        use.peers, "\n")
+                        use.descriptors.size(), ",", Fixed(use.loop_lag_ms, 3), ",", use.agreeing,
+                        ",", use.peers, "\n")
         << std::flush;
   loop_lag_ms_.Add(use.loop_lag_ms);
+  Trends& trends = trends_[agent];
+  const std::set<std::string> before = std::exchange(trends.last_open, use.descriptors);
   if (!counts) return;
   memory_kib_.Add(static_cast<double>(use.private_kib));
-  descriptors_.Add(use.descriptors);
-  Trends& trends = trends_[agent];
+  descriptors_.Add(static_cast<double>(use.descriptors.size()));
   trends.name = name;
   const double hours = use.seconds / 3600;
   trends.memory_kib.Add(hours, static_cast<double>(use.private_kib));
-  trends.descriptors.Add(hours, use.descriptors);
+  if (before.empty()) return;  // the first look
+  const auto lasting = std::ranges::count_if(
+      use.descriptors, [&before](const std::string& open) { return before.contains(open); });
+  trends.descriptors.Add(hours, static_cast<double>(lasting));
 }
 
 absl::Status UsageLog::CheckTrends() const {

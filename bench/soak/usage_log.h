@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <fstream>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -16,13 +17,16 @@ namespace muster::bench {
 struct AgentUse {
   double seconds = 0;  // since the start of the soak
   int64_t private_kib = 0;
-  int descriptors = 0;
-  double loop_lag_ms = 0;  // p99 of the last timers
+  std::set<std::string> descriptors = {};  // as ListDescriptors() names them
+  double loop_lag_ms = 0;                  // p99 of the last timers
   int64_t peers = 0;
   int64_t agreeing = 0;
 };
 
 // Writes what agents use to a CSV file, and finds those that use more and more.
+//
+// A descriptor counts for the trend if the same one was open at the agent's previous look. A leaked
+// descriptor stays. Those of TCP probes, table exchanges and requests come and go.
 class UsageLog {
  public:
   // 1 MiB an hour is what an agent may grow in a day of churn.
@@ -45,6 +49,7 @@ class UsageLog {
     std::string name;
     Trend memory_kib;
     Trend descriptors;
+    std::set<std::string> last_open;
   };
 
   std::ofstream file_;
