@@ -30,12 +30,16 @@ class Batching : public testing::Test {
     cluster_.Add({}, more);
     ASSERT_OK(cluster_.StartAgent(0));
     ASSERT_OK(cluster_.Watch(0));
-    for (size_t i = 0; i < count; ++i) {
-      ASSERT_OK(cluster_[cluster_.Add({0}, more)].Start());
-    }
+    // A busy machine starts them one by one. Their joins wait in the socket of the first agent.
+    cluster_[0].Pause();
+    for (size_t i = 0; i < count; ++i) ASSERT_OK(cluster_[cluster_.Add({0}, more)].Start());
+    for (size_t i = 1; i <= count; ++i) ASSERT_TRUE(cluster_[i].WaitReady());
+    cluster_[0].Resume();
     ASSERT_TRUE(cluster_.WaitWhole(Duration::Seconds(20))) << cluster_.Describe();
   }
   void KillAll(const std::vector<size_t>& agents) {
+    // Kill() waits for the end of the process, so first all fall silent.
+    for (const size_t agent : agents) cluster_[agent].Pause();
     for (const size_t agent : agents) cluster_[agent].Kill();
   }
 
