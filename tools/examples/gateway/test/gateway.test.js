@@ -144,11 +144,13 @@ testSite('no entity is stale after agents were killed amid 1,000 changes', [], a
 
 testSite('after lost events, a gateway drops everything', ['--event-history-bytes=1MiB'],
   async (site) => {
-    await site.change('/one', 'old');
-    await site.serveFromMemory({ '/one': 'old' });
+    // A short event would wait in the socket of agent 2. A long one is only offered to it.
+    const path = `/${'long'.repeat(250)}`;
+    await site.change(path, 'old');
+    await site.serveFromMemory({ [path]: 'old' });
     // Agent 2 stands still until agent 1 no longer has the event of this change.
     site.cluster.agent(2).pause();
-    await site.change('/one', 'new');
+    await site.change(path, 'new');
     const muster = new Muster(site.cluster.address(1), { onRetry() {} });
     for (let count = 0; count < 6; count += 1) {
       await muster.send('large', 'x'.repeat(60_000), { retry: true });
@@ -159,5 +161,5 @@ testSite('after lost events, a gateway drops everything', ['--event-history-byte
       .map((lines) => lines.join('\n')).join('\n\n');
     await until('a gap at gateway 2', () => said.some((line) => line.includes('the event gap')))
       .catch((error) => assert.fail(`${error.message}; it and the agents said:\n${logs()}`));
-    await site.serveFromMemory({ '/one': 'new' });
+    await site.serveFromMemory({ [path]: 'new' });
   });
