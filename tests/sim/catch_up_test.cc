@@ -12,7 +12,7 @@
 namespace muster::sim {
 namespace {
 
-class CatchUpTest : public testing::Test {
+class CatchUpTest : public ::testing::Test {
  protected:
   void Start(int members) {
     members_ = members;

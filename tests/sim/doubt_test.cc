@@ -115,7 +115,7 @@ TEST(Doubt, PairTheOtherIsSilent) {
   EXPECT_FALSE(scene.WouldExit());
 }
 
-class DoubtAmong : public testing::TestWithParam<int> {
+class DoubtAmong : public ::testing::TestWithParam<int> {
  protected:
   const int size_ = GetParam();
   const int others_ = size_ - 1;
@@ -125,7 +125,7 @@ class DoubtAmong : public testing::TestWithParam<int> {
     return std::to_string(others_) + " of " + std::to_string(size_) + " members failed at once (";
   }
 };
-INSTANTIATE_TEST_SUITE_P(Members, DoubtAmong, testing::Values(3, 5, 12));
+INSTANTIATE_TEST_SUITE_P(Members, DoubtAmong, ::testing::Values(3, 5, 12));
 
 TEST_P(DoubtAmong, AllRefuse) {
   scene_.Lose(1, others_);

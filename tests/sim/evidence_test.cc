@@ -16,7 +16,7 @@ using core::Evidence;
 constexpr int kMembers = 6;
 constexpr int kVictim = 4;
 
-class EvidenceTest : public testing::Test {
+class EvidenceTest : public ::testing::Test {
  protected:
   EvidenceTest() : cluster_(ClusterConfig()) {
     for (int host = 0; host < kMembers; ++host) {

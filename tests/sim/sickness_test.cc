@@ -10,7 +10,7 @@ namespace {
 constexpr int kMembers = 24;
 constexpr int kSick = 5;
 
-class SicknessTest : public testing::Test {
+class SicknessTest : public ::testing::Test {
  protected:
   SicknessTest() : cluster_(Config()) {
     for (int host = 0; host < kMembers; ++host) {
