@@ -23,7 +23,6 @@ class Scripts:
     """Commands of ours that close on 'N passed, N failed'."""
     commands: list[str]
     uses_program: bool = True
-    alone: bool = False  # else it runs beside the scripts before and after it
 
 
 @dataclasses.dataclass(frozen=True)
@@ -43,12 +42,14 @@ AT_ONCE = ("--jobs=8", "--local_test_jobs=8")
 
 SWEEPS = ["//tests/sim:swarm_of_seeds_test"]
 BENCHMARKS = ["//bench/..."]
+# The inputs of the fuzzers look for memory errors, which only the sanitizers show.
+FUZZERS = ["//tests/fuzz/..."]
 
 # Sanitizers watch code that reads bytes from outside, or talks to the system. The core and the
 # simulator are slow under sanitizers, so only the scenarios and the swarm reach their code here.
-SANITIZED = ["//tests/sim:swarm_test", *(f"//tests/{folder}/..." for folder in (
+SANITIZED = ["//tests/sim:swarm_test", *FUZZERS, *(f"//tests/{folder}/..." for folder in (
     "unit/agent", "unit/api", "unit/base", "unit/cli", "unit/dns", "unit/runtime", "unit/store",
-    "unit/wire", "fuzz", "scenario", "store"))]
+    "unit/wire", "scenario", "store"))]
 # Sanitizers make tests about three times slower. In seconds, for small to enormous tests.
 SANITIZED_TIMEOUTS = "--test_timeout=180,600,1800,3600"
 
@@ -62,17 +63,15 @@ HOSTS = (needs.ROOT, *needs.NETWORK_TOOLS)
 # In the order in which they run.
 STAGES = {
     "tidy": Stage("house rules and linters", Scripts(
-        ["tools/tidy --selftest", "tools/tidy", "tools/checks/test"], uses_program=False,
-        alone=True)),
+        ["tools/tidy --selftest", "tools/tidy", "tools/checks/test"], uses_program=False)),
     "unit": Stage("build, unit tests and simulator", Bazel(
-        ["//...", *_without(WAITING + SWEEPS + BENCHMARKS)], optional=WITH_RAPIDCHECK),
-        (needs.GOOGLETEST,)),
+        ["//...", *_without(WAITING + SWEEPS + BENCHMARKS + FUZZERS)],
+        optional=WITH_RAPIDCHECK), (needs.GOOGLETEST,)),
+    "life": Stage("small clusters, and what happens to their hosts", Scripts(
+        ["tests/life/run"]), HOSTS),
     "e2e": Stage("real agents and datastores", Bazel(
         WAITING, AT_ONCE, as_root=True, optional=WITH_SERVERS),
         (needs.GOOGLETEST, needs.NAMESPACES, *needs.NETWORK_TOOLS)),
-    # Its agents forgive only a second of silence.
-    "life": Stage("small clusters, and what happens to their hosts", Scripts(
-        ["tests/life/run"], alone=True), HOSTS),
     "examples": Stage("examples with real agents (Node, nginx)", Scripts(
         ["tools/examples/test"]), needs.programs("node", "npm")),
     "metrics": Stage("alerts and metrics (promtool)", Scripts(
@@ -84,8 +83,7 @@ STAGES = {
     "manual": Stage("the commands of the manual, on clean hosts", Scripts(
         ["tests/manual/run"]), HOSTS),
     "compat": Stage("released programs beside this one", Scripts(
-        ["tests/compat/run", "tests/life/run --released", "tests/dns/run --released"],
-        alone=True), HOSTS),
+        ["tests/compat/run", "tests/life/run --released", "tests/dns/run --released"]), HOSTS),
     "bazel": Stage("Muster as a dependency of another workspace", Scripts(
         ["tools/bazel/test Bazel4Test"], uses_program=False)),
     "modules": Stage("Bazel 7 and 9, and Muster as a module", Scripts(
@@ -100,10 +98,15 @@ STAGES = {
         ["//src/..."], ("--config=files", "--output_groups=compilation_outputs"), "build",
         only_changed=True), needs.programs("clang")),
     "release": Stage("each kind of package", Scripts(
-        ["tools/releasing/test"], uses_program=False, alone=True), (needs.ROOT,)),
+        ["tools/releasing/test"], uses_program=False), (needs.ROOT,)),
 }
 
+# These mostly wait, so they run side by side. `life` does not: its agents forgive only a second of
+# silence.
+SIDE_BY_SIDE = [("e2e", "examples", "metrics", "api", "dns"), ("package", "page", "manual"),
+                ("bazel", "modules")]
+
 # What `tools/test` runs: today's behaviour. `tools/setup test` installs what these need.
-DEFAULT = ["unit", "e2e", "life", "examples", "metrics", "api", "dns"]
+DEFAULT = ["unit", "life", "e2e", "examples", "metrics", "api", "dns"]
 # What `tools/test all` runs. The stage `release` takes eight whole builds.
 ALL = [name for name in STAGES if name != "release"]

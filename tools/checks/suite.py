@@ -141,10 +141,8 @@ def count_script(command: str, output: str, exit_code: int) -> Count:
     return Count(passed, [f"{command} {n + 1}" for n in range(max(failed, int(exit_code != 0)))])
 
 
-def _company(name: str) -> str:
-    """Neighbours for which this is equal run side by side."""
-    work = STAGES[name].work
-    return "" if isinstance(work, Scripts) and not work.alone else name
+def _company(name: str) -> tuple[str, ...]:
+    return next((names for names in stages.SIDE_BY_SIDE if name in names), (name,))
 
 
 def main(arguments: list[str]) -> int:

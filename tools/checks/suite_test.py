@@ -76,7 +76,7 @@ class Stages(unittest.TestCase):
 
 class Table(unittest.TestCase):
     def test_all_runs_what_the_unit_stage_leaves_to_others(self):
-        targets = {target for name in stages.ALL if name not in ("checked", "files")
+        targets = {target for name in stages.ALL
                    for target in getattr(stages.STAGES[name].work, "targets", [])}
         self.assertIn("//...", targets)
         self.assertLessEqual({target[1:] for target in targets if target[0] == "-"}, targets)
