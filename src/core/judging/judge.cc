@@ -164,7 +164,9 @@ void Judge::Accuse(const Flight& flight) {
 }
 
 void Judge::Witness(const Flight& flight) {
-  if (view_.Find(flight.target) == nullptr || !turn_.MayAccuse()) return;
+  // The probe for a vote can end after the verdict.
+  const MemberView* member = view_.Find(flight.target);
+  if (member == nullptr || !member->is_up() || !turn_.MayAccuse()) return;
   const Duration tolerance = ToleranceOf(flight.target);
   const TimePoint began = SilenceBegan(flight);
   const TimePoint window_end = began + std::min(tolerance * 2, tolerance + kWitnessLag);

@@ -344,6 +344,14 @@ TEST_F(JudgeOfStrangersTest, AWitnessJudgesSooner) {
   ExpectVerdictAfter(tolerance_ + Duration::Millis(1500));
 }
 
+TEST_F(JudgeOfStrangersTest, AVoteThatEndsAfterTheVerdictOpensNoSuspicion) {
+  const Flight vote = h_.Unanswered(subject_);
+  h_.Merge(Short(subject_, kFirst, State::kFailed));
+  h_.judge.Witness(vote);
+  EXPECT_TRUE(h_.judge.next().is_never());
+  h_.judge.Check();
+}
+
 TEST_F(JudgeOfStrangersTest, AWitnessCountsNoSilenceFromBeforeTheAnnouncedOne) {
   h_.judge.Witness(h_.Unanswered(subject_));
   h_.Run(Duration::Seconds(2));
