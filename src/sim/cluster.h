@@ -62,6 +62,7 @@ class Cluster {
   size_t size() const { return world_.hosts.size(); }
   const SimHost& host(int host) const { return world_.hosts[host]; }
   HostConfig& config(int host) { return world_.hosts[host].config(); }
+  Disk& disk(int host) { return world_.hosts[host].disk(); }
   // The host must run a core::Node.
   const core::Node& node(int host) const { return world_.hosts.NodeAt(host); }
   void Start(int host) { processes_.Start(host); }

@@ -1,0 +1,97 @@
+#include "tests/referee/event_referee.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "src/base/rng.h"
+
+namespace muster::referee {
+
+EventReferee::EventReferee(uint64_t seed, sim::Cluster* cluster, const GroundTruth& truth,
+                           const Lists& lists, Findings* findings)
+    : seed_(seed),
+      cluster_(*cluster),
+      truth_(truth),
+      lists_(lists),
+      findings_(*findings),
+      gaps_(static_cast<size_t>(truth.members())) {
+  cluster_.events().SetListener([this](int host, const core::EventReport& report) {
+    if (host >= truth_.members() || report.part != core::kUserEventsPart) return;
+    if (report.kind == core::EventReport::Kind::kGap) gaps_[host].push_back(report);
+    if (report.event) sent_[std::stoul(report.event->payload)].got_at[host] = truth_.Now();
+  });
+}
+
+void EventReferee::SendSome(int tick) {
+  const int members = truth_.members();
+  for (int host = 0; host < members; ++host) {
+    // The draws of one host and tick depend on no others, so a minimised history keeps its events.
+    Rng rng(seed_ << 32 | (static_cast<uint64_t>(tick) * 64 + static_cast<uint64_t>(host)));
+    if (!rng.Chance(1, static_cast<uint64_t>(std::max(30, 4 * members)))) continue;
+    if (!truth_.Runs(host) || truth_.host(host).is_leaving) continue;
+    core::events::Draft draft;
+    draft.name = "e";
+    draft.is_retained = rng.Chance(1, 3);
+    draft.key = absl::StrCat("k", rng.Below(3));
+    draft.payload = absl::StrCat(sent_.size());
+    sent_.push_back({host, truth_.Now(), {}, std::vector<double>(gaps_.size(), -1)});
+    sent_.back().sequence = cluster_.events().Send(host, std::move(draft)).sequence;
+  }
+}
+
+void EventReferee::Judge() {
+  for (const Sent& sent : sent_) {
+    if (sent.sequence.is_set()) JudgeEvent(sent);
+  }
+  JudgeValues();
+}
+
+bool EventReferee::AreTogether(int a, int b) const {
+  return truth_.Runs(a) && truth_.Runs(b) && lists_.entry(a, b).state == wire::State::kAlive &&
+         lists_.entry(b, a).state == wire::State::kAlive;
+}
+
+bool EventReferee::IsInAGap(int host, const Sent& sent) const {
+  return std::ranges::any_of(gaps_[host], [&](const core::EventReport& gap) {
+    return gap.sender == cluster_.disk(sent.host).id && gap.first <= sent.sequence &&
+           sent.sequence <= gap.last;
+  });
+}
+
+void EventReferee::JudgeEvent(const Sent& sent) {
+  const bool is_restored = truth_.host(sent.host).restores > 0;
+  for (int host = 0; host < truth_.members(); ++host) {
+    if (sent.got_at[host] >= 0 || IsInAGap(host, sent)) continue;
+    for (int other = 0; other < truth_.members(); ++other) {
+      if (sent.got_at[other] <= truth_.host(other).restored_at) continue;
+      if (!AreTogether(host, other)) continue;
+      findings_.Add(truth_.Now(),
+                    is_restored ? "4 events: lost, sender restored" : "4 events: lost",
+                    absl::StrCat(HostName(host), " lacks ", sent.sequence.ToString(), " of ",
+                                 HostName(sent.host), ", sent at ", static_cast<int>(sent.at),
+                                 " s; ", HostName(other), " has it"));
+    }
+  }
+}
+
+void EventReferee::JudgeValues() {
+  std::vector<std::string> values(gaps_.size());
+  for (int a = 0; a < truth_.members(); ++a) {
+    if (!truth_.Runs(a)) continue;
+    for (const UserEventRef& value : cluster_.events().port(a).retained()) {
+      absl::StrAppend(&values[a], " ", value->key, "=", value->payload);
+    }
+    for (int b = 0; b < a; ++b) {
+      if (!AreTogether(a, b) || values[a] == values[b]) continue;
+      const std::string text = absl::StrCat(HostName(a), values[a], ", ", HostName(b), values[b]);
+      findings_.Add(truth_.Now(), "4 events: values differ", text);
+      if (lists_.SaysAllIsWell(a) && lists_.SaysAllIsWell(b)) {
+        findings_.Add(truth_.Now(), "5 honest: values", text);
+      }
+    }
+  }
+}
+
+}  // namespace muster::referee

@@ -1,0 +1,158 @@
+#include "tests/referee/generator.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <numeric>
+#include <optional>
+#include <utility>
+
+#include "src/base/rng.h"
+
+namespace muster::referee {
+namespace {
+
+// The order of the draws decides what a seed means. So a new kind of trouble needs new seeds.
+class Generator {
+ public:
+  explicit Generator(int seed) : rng_(static_cast<uint64_t>(seed) * 7919 + 1) {
+    history_.seed = seed;
+  }
+
+  History Run(const std::vector<Kind>& only) && {
+    using enum Kind;
+    const std::vector<Kind> usual = {kCut, kCut, kCut,   kSemi,   kPause,   kLoss,
+                                     kOff, kOff, kLeave, kRemove, kRestore, kChurn};
+    const std::vector<Kind>& kinds = only.empty() ? usual : only;
+    DrawCluster();
+    for (int count = In(1, 5); count > 0; --count) AddTrouble(kinds[rng_.Below(kinds.size())]);
+    if (history_.members >= 5 && only.empty() && In(0, 9) == 0) BeginWithASickHost();
+    if (history_.forget_after == kDay && history_.members <= 7 && In(0, 3) == 0) {
+      history_.dead = In(200, 600);
+      Delay(60);
+    }
+    std::ranges::stable_sort(history_.troubles, {}, &Trouble::at);
+    return std::move(history_);
+  }
+
+ private:
+  int In(int low, int high) { return static_cast<int>(rng_.Between(low, high)); }
+  int AnyHost() { return In(0, history_.members - 1); }
+  std::vector<int> OneHost() { return {In(0, 2) == 0 ? unlucky_ : AnyHost()}; }
+  int Length() {
+    const int scale = In(0, 9);
+    return scale < 2 ? In(1, 7) : scale < 7 ? In(8, 25) : scale < 8 ? In(26, 70) : In(71, 130);
+  }
+  // Two hosts always stay.
+  bool MayOneMoreGo() { return ++gone_ <= history_.members - 2; }
+  void Delay(int seconds) {
+    for (Trouble& trouble : history_.troubles) trouble.at += seconds;
+  }
+
+  void DrawCluster() {
+    const int size = In(0, 9);
+    history_.members = size < 5 ? In(3, 7) : size < 9 ? In(8, 14) : In(15, 30);
+    history_.forget_after = In(0, 1) == 0 ? kDay : In(60, 90);
+    history_.has_seeds = In(0, 1);
+    history_.is_sealed = In(0, 3) == 0 ? 1 : 0;
+    history_.loss_ppm = In(0, 1) * 1000;
+    all_.resize(static_cast<size_t>(history_.members));
+    std::iota(all_.begin(), all_.end(), 0);
+    rack_ = all_;
+    rng_.Shuffle(&rack_);
+    rack_.resize(static_cast<size_t>(In(2, std::max(2, history_.members / 2))));
+    std::ranges::sort(rack_);
+    unlucky_ = AnyHost();
+  }
+
+  void AddTrouble(Kind kind) {
+    Trouble trouble{.kind = kind, .at = In(10, 90), .length = Length(), .hosts = OneHost()};
+    if ((kind == Kind::kCut || kind == Kind::kPause) && trouble.length <= 25 && In(0, 1) == 0) {
+      trouble.times = In(2, 4);
+      trouble.gap = In(3, 25);
+    }
+    switch (kind) {
+      case Kind::kCut:
+        if (In(0, 1) == 0) trouble.hosts = rack_;
+        trouble.how = In(0, 2) == 0 ? In(1, 3) : 0;
+        break;
+      case Kind::kSemi:
+        trouble.hosts.push_back((trouble.hosts[0] + In(1, history_.members - 1)) %
+                                history_.members);
+        trouble.how = In(0, 1);
+        break;
+      case Kind::kPause:
+        break;
+      case Kind::kLoss:
+        trouble.how = In(50, 85);
+        break;
+      case Kind::kOff:
+        ShapeOutage(&trouble);
+        break;
+      case Kind::kLeave:
+        if (In(0, 3) != 0 && MayOneMoreGo()) trouble.length = kForGood;
+        break;
+      case Kind::kRemove:
+        if (!MayOneMoreGo()) return;
+        trouble.length = In(8, 30);
+        trouble.how = In(0, 1);
+        break;
+      case Kind::kRestore:
+        trouble.how = In(0, 1);
+        trouble.gap = In(0, 1);
+        trouble.gap *= In(3, 30);
+        break;
+      case Kind::kChurn:
+        ShapeChurn(&trouble);
+        break;
+    }
+    history_.troubles.push_back(std::move(trouble));
+  }
+
+  void ShapeOutage(Trouble* trouble) {
+    const int who = In(0, 2);
+    if (who > 0) trouble->hosts = who == 1 ? rack_ : all_;
+    rng_.Shuffle(&trouble->hosts);
+    trouble->how = In(0, 1);
+    trouble->gap = In(0, 1);
+    trouble->gap *= In(0, 40 / history_.members);
+    if (who == 0 && In(0, 2) == 0 && MayOneMoreGo()) trouble->length = kForGood;
+  }
+
+  void ShapeChurn(Trouble* trouble) {
+    trouble->hosts.clear();
+    const bool is_wave = In(0, 1) == 0;
+    trouble->how = is_wave ? In(15, 30) : In(1, 4);
+    trouble->times = is_wave ? In(1, 5) : In(5, 20);
+    trouble->length = In(2, 4);
+    trouble->gap = In(2, 5);
+    if (is_wave) trouble->at = In(10, 30);
+  }
+
+  // For the property "damping": at first one host is sick, and nothing else happens.
+  void BeginWithASickHost() {
+    Trouble trouble{
+        .kind = Kind::kLoss, .at = 10, .length = 60, .how = In(70, 85), .hosts = OneHost()};
+    if (In(0, 1) == 0) {
+      trouble.kind = In(0, 1) == 0 ? Kind::kCut : Kind::kPause;
+      trouble.length = In(10, 20);
+      trouble.times = 3;
+      trouble.gap = In(5, 20);
+      trouble.how = trouble.kind == Kind::kCut ? In(0, 2) : 0;
+    }
+    Delay(trouble.End() - 9);
+    history_.troubles.push_back(std::move(trouble));
+  }
+
+  Rng rng_;
+  History history_;
+  std::vector<int> all_;
+  std::vector<int> rack_;
+  int unlucky_ = 0;  // a third of the troubles of one host meet here
+  int gone_ = 0;
+};
+
+}  // namespace
+
+History Generate(int seed, const std::vector<Kind>& only) { return Generator(seed).Run(only); }
+
+}  // namespace muster::referee
