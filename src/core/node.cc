@@ -25,14 +25,14 @@ Node::Impl::Impl(const Options& options, Identity identity, uint64_t seed, TimeP
       rounds_(&turn_, view_),
       relaying_(&turn_, view_, &hearing_),
       prober_(&turn_, &view_, &gossip_, &streams_, &hearing_, &rounds_, this, this),
-      links_(&turn_, view_, &prober_),
+      links_{Links(&turn_, view_, &prober_), BestLink(&turn_, view_, &prober_)},
       comparer_(&turn_, view_, &peers_, &gossip_, &prober_, &shown_),
       sick_(&turn_, view_, &rounds_, prober_.losses(), this),
       judge_(&turn_, &view_, hearing_, &rounds_, &prober_, &sick_, peers_, this),
       voter_(&turn_, view_, hearing_, &prober_, &judge_),
       challenger_(&turn_, view_, this),
       reconciler_(&turn_, view_, &peers_, &gossip_, &streams_, &comparer_, judge_, this),
-      self_(&turn_, &view_, prober_.losses(), &gossip_, &streams_, this),
+      self_(&turn_, &view_, links_.best, &gossip_, &streams_, this),
       leaving_(&turn_, view_, &gossip_, &streams_, this),
       joining_(&turn_, view_, &streams_),
       arrivals_{Healer(&turn_, view_, &joining_, &prober_),
@@ -47,9 +47,9 @@ Node::Impl::Impl(const Options& options, Identity identity, uint64_t seed, TimeP
 
 void Node::Impl::Check() const {
   const auto check = [](const auto&... parts) { (parts.Check(), ...); };
-  check(view_, shown_, gossip_, streams_, detours_, hearing_, rounds_, relaying_, prober_, links_,
-        comparer_, sick_, judge_, voter_, challenger_, reconciler_, self_, leaving_, joining_,
-        arrivals_.healer, arrivals_.recall, arrivals_.door, guests_);
+  check(view_, shown_, gossip_, streams_, detours_, hearing_, rounds_, relaying_, prober_,
+        links_.broken, comparer_, sick_, judge_, voter_, challenger_, reconciler_, self_, leaving_,
+        joining_, arrivals_.healer, arrivals_.recall, arrivals_.door, guests_);
 }
 
 Node::Node(const Options& options, Identity identity, uint64_t seed, TimePoint now,

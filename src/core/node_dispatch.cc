@@ -91,10 +91,12 @@ void Node::Impl::NoteStall(Duration stall) {
   challenger_.OnStall(kLateHost);
   prober_.OnStall();
   hearing_.OnStall(stall);
+  links_.best.OnStall(stall);
 }
 
 void Node::Impl::End() {
-  self_.SetNotes(links_.notes());
+  links_.best.NoteLosses();
+  self_.SetNotes(links_.broken.notes());
   gossip_.Flush();
   shown_.SetCutOff(hearing_.is_deaf(), hearing_.deaf_since());
   ShowDue();
@@ -155,6 +157,7 @@ void Node::Impl::HandlePacket(const Address& from, std::string_view bytes, bool 
   const bool is_from_member = hearing_.OnMessage(packet.sender);
   if (is_from_member) shown_.NoteHeard(packet.sender);
   if (source.known) {
+    if (!is_on_stream) links_.best.OnDatagram(packet.sender);
     if (is_from_member) prober_.OnSignOfLife(packet.sender);
     view_.NoteHealth(packet.sender, packet.health);
   }
@@ -175,7 +178,12 @@ void Node::Impl::AnswerStale(Source source, size_t bytes) {
   source.is_misled = true;
   packet.ring = 0;
   prober_.OnPing(source, packet, bytes);
-  if (!source.known) joining_.OnStranger(source.from);
+  if (!source.known) OnPingOfStranger(source);
+}
+
+void Node::Impl::OnPingOfStranger(const Source& source) {
+  if (in_.packet.target_prefix != 0) joining_.OnPingById(source.sender, source.from);
+  joining_.OnStranger(source.from);
 }
 
 void Node::Impl::Dispatch(const Source& source, size_t bytes) {
@@ -183,7 +191,7 @@ void Node::Impl::Dispatch(const Source& source, size_t bytes) {
   switch (packet.type) {
     case wire::PacketType::kPing:
       prober_.OnPing(source, packet, bytes);
-      if (!source.known) return joining_.OnStranger(source.from);
+      if (!source.known) return OnPingOfStranger(source);
       gossip_.WantMore(packet.sender);
       if (packet.view.has_value()) CompareCells(packet.sender, *packet.view, false);
       if (packet.tombstones.has_value()) reconciler_.OnTombstoneCell(source, *packet.tombstones);
@@ -480,6 +488,9 @@ void Node::Impl::Accept(const wire::Update& claim, const HostId& source) {
 
 bool Node::Impl::Merge(const wire::Update& claim, const Source& source,
                        std::vector<RecordToSend>* untold, bool is_full) {
+  if (const std::optional<wire::Update> left = arrivals_.recall.Overrule(claim)) {
+    return Merge(*left, {.sender = turn_.identity.id});
+  }
   Change change = view_.Merge(claim, source);
   if (change.evicted) Forget(change.evicted->id);
   if (!change.is_news()) return change.wants_attributes;
@@ -492,7 +503,7 @@ bool Node::Impl::Merge(const wire::Update& claim, const Source& source,
   hearing_.OnChange();
   arrivals_.recall.OnChange(change);
   arrivals_.successors.OnChange(change, claim);
-  links_.OnChange(change);
+  links_.broken.OnChange(change);
   detours_.OnChange(change);
   shown_.Changed(change, claim);
   if (!gossip_.TellChange(change, claim, source.sender, untold)) reconciler_.OnMass();
@@ -519,6 +530,7 @@ void Node::Impl::Forget(const HostId& id) {
 
 void Node::Impl::Expired(const MemberView& tombstone) {
   Forget(tombstone.id());
+  joining_.OnForgotten(tombstone);
   hearing_.OnChange();
   if (tombstone.state != wire::State::kPruned) shown_.Reaped(tombstone);
 }
@@ -526,7 +538,8 @@ void Node::Impl::Expired(const MemberView& tombstone) {
 // ---- Probes ----
 
 void Node::Impl::Answered(const Flight& flight, AnswerPath path) {
-  links_.OnAnswer(flight, path);
+  links_.broken.OnAnswer(flight, path);
+  links_.best.OnAnswer(flight, path);
   const bool is_own_path = path == AnswerPath::kDatagram || path == AnswerPath::kStream;
   if (is_own_path) judge_.OnRoundTrip(flight.sent);
   if (!IsForDoor(flight.kind)) judge_.OnAnswer(flight.target);

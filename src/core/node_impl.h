@@ -22,6 +22,7 @@
 #include "src/core/members/peer_cells.h"
 #include "src/core/members/view.h"
 #include "src/core/node.h"
+#include "src/core/probing/best_link.h"
 #include "src/core/probing/hearing.h"
 #include "src/core/probing/links.h"
 #include "src/core/probing/prober.h"
@@ -71,6 +72,7 @@ class Node::Impl : private Claims, private ProbeResults {
   void HandleStreamMessage(StreamId stream, std::string_view body);
   void HandleStreamClosed(StreamId stream, StreamEnd end, std::string_view why = {});
   void Dispatch(const Source& source, size_t bytes);
+  void OnPingOfStranger(const Source& source);
   void AnswerStale(Source source, size_t bytes);
   bool Dispatch(StreamId stream, StreamRole role);
   bool OnJoin(StreamId stream);
@@ -97,9 +99,9 @@ class Node::Impl : private Claims, private ProbeResults {
 
   // The parts with deadlines, in the order in which they run.
   auto timed() {
-    return std::tie(joining_, prober_, links_, relaying_, judge_, challenger_, view_, shown_,
-                    comparer_, arrivals_.healer, arrivals_.recall, arrivals_.successors, self_,
-                    gossip_, leaving_, hearing_, guests_);
+    return std::tie(joining_, prober_, links_.broken, links_.best, relaying_, judge_, challenger_,
+                    view_, shown_, comparer_, arrivals_.healer, arrivals_.recall,
+                    arrivals_.successors, self_, gossip_, leaving_, hearing_, guests_);
   }
 
   Turn turn_;
@@ -118,7 +120,10 @@ class Node::Impl : private Claims, private ProbeResults {
   Rounds rounds_;
   Relaying relaying_;
   Prober prober_;
-  Links links_;
+  struct {
+    Links broken;
+    BestLink best;
+  } links_;  // of this host
   PeerCells peers_;
   Comparer comparer_;
   SickList sick_;

@@ -69,9 +69,34 @@ TEST_P(Histories, BreakNoPropertyAndNoInvariant) {
   EXPECT_EQ(Broken(findings), "") << Describe(*history, findings);
 }
 
-INSTANTIATE_TEST_SUITE_P(Hard, Histories,
-                         testing::Values(std::pair("NothingHappens", "n=5 join=1")),
-                         [](const auto& parameter) { return parameter.param.first; });
+INSTANTIATE_TEST_SUITE_P(
+    Hard, Histories,
+    testing::Values(
+        std::pair("NothingHappens", "n=5 join=1"),
+        std::pair("ALinkBetweenTwoRacksBreaksTwice",
+                  "n=6 join=1; cut at=10 len=12 times=2 gap=10 hosts=1,2,3"),
+        std::pair("ASmallRackIsCutOffThreeTimes",
+                  "n=12 join=1; cut at=10 len=14 times=3 gap=10 hosts=1,2,3"),
+        std::pair("AHostIsForgotten", "n=4 forget=60 join=1; cut at=10 len=120 hosts=3"),
+        std::pair(
+            "AHostIsForgottenOnProbation",
+            "seed=670 n=8 forget=87 join=1 ppm=1000; cut at=72 len=16 times=4 gap=16 hosts=7"),
+        std::pair("HalvesForgetEachOther", "n=4 forget=60 join=1; cut at=10 len=80 hosts=1,4"),
+        std::pair("HalvesWithoutSeedsForgetEachOther",
+                  "seed=904 n=7 forget=71; cut at=46 len=84 hosts=1,4,7"),
+        std::pair("ASplitAmongManyDeadMembers", "n=4 dead=600; cut at=70 len=14 hosts=1,2"),
+        std::pair("AHostFreezesAgainAndAgain",
+                  "n=5 join=1; pause at=10 len=15 times=4 gap=10 hosts=4"),
+        std::pair("VotersDieOrCannotHear",
+                  "seed=330 n=3 join=1; cut at=34 len=121 hosts=2; churn at=76 len=3 times=5 gap=2 "
+                  "how=2"),
+        std::pair("AMemberMissesARemoval",
+                  "seed=351 n=6 join=1; remove at=10 len=26 how=1 hosts=5; loss at=35 len=10 "
+                  "how=73 hosts=4"),
+        std::pair("AVoteEndsAfterTheVerdict",
+                  "seed=70541 n=5 forget=64 join=0 ppm=1000; loss at=37 len=22 how=74 hosts=4; "
+                  "semi at=43 len=19 hosts=4,2; loss at=65 len=64 how=79 hosts=4")),
+    [](const auto& parameter) { return parameter.param.first; });
 
 TEST(HistoryText, EachHistoryIsReadAsItWasPrinted) {
   for (int seed = 1; seed <= kSeeds; ++seed) {

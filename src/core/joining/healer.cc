@@ -1,6 +1,9 @@
 #include "src/core/joining/healer.h"
 
 #include <algorithm>
+#include <bit>
+#include <cstddef>
+#include <utility>
 #include <vector>
 
 #include "src/base/check.h"
@@ -12,13 +15,15 @@ namespace {
 // In a cluster of n, each member tries with probability kTriesPerSecond/n.
 constexpr Duration kTryEvery = Duration::Seconds(1);
 constexpr uint64_t kTriesPerSecond = 3;  // by the whole cluster
+// With more failed members than this, two of three tries go to the most promising ones.
+constexpr size_t kFewFailed = 8;
+constexpr uint64_t kPromisingMin = 4;
 
 }  // namespace
 
 bool Healer::IsNeeded() const {
   if (turn_.is_leaving() || HasBug(SeededBug::kNeverHeals)) return false;
-  return view_.table().count(wire::State::kFailed) > 0 ||
-         (joining_.has_joined() && joining_.HasAddresses());
+  return view_.table().count(wire::State::kFailed) > 0 || joining_.HasAddresses();
 }
 
 void Healer::Consider(Duration wait) {
@@ -35,23 +40,44 @@ void Healer::Run() {
   if (next() > turn_.now) return;
   try_at_ = TimePoint::Never();
   if (!IsNeeded()) return;
-  const std::vector<Address> lost =
-      joining_.has_joined() ? joining_.LostAddresses() : std::vector<Address>();
+  // Until then the joiner dials. A member that others have joined through has never joined itself.
+  const bool is_in = joining_.state() != JoinState::kJoining;
+  const std::vector<Address> lost = is_in ? joining_.LostAddresses() : std::vector<Address>();
   const size_t failed = view_.table().count(wire::State::kFailed);
-  // Nobody is lost. The next change of the table checks again.
-  if (failed == 0 && lost.empty()) return;
+  const size_t all = failed + lost.size();
+  // Nobody is lost, and no attempt can still fail. The next change of the table checks again.
+  if (all == 0 && is_in && !joining_.is_dialling()) return;
   try_at_ = turn_.now + kTryEvery;
   const uint64_t n = std::max<uint64_t>(1, view_.table().up_count());
-  if (n > kTriesPerSecond && !turn_.rng.Chance(kTriesPerSecond, n)) return;
-  const uint64_t pick = turn_.rng.Below(failed + lost.size());
-  if (pick >= failed) return joining_.Try(lost[pick - failed], 0);
-  uint64_t skip = pick;
-  for (const MemberView& member : view_.table().all()) {
-    if (member.state != wire::State::kFailed || skip-- != 0) continue;
-    if (member.attributes().name.empty()) return;
-    prober_.Probe(member, {.kind = ProbeKind::kHeal, .paths = Prober::Paths::kDirect});
-    return;
+  if (all == 0 || (n > kTriesPerSecond && !turn_.rng.Chance(kTriesPerSecond, n))) return;
+  const bool is_choosy = failed > kFewFailed && turn_.rng.Chance(2, 3);
+  // Each doubling of the rank gets an equal share of the choosy tries.
+  const uint64_t among =
+      is_choosy ? std::max(kPromisingMin, failed >> turn_.rng.Below(std::bit_width(failed))) : all;
+  const uint64_t rank = turn_.rng.Below(among);
+  if (rank >= failed) return joining_.Try(lost[rank - failed], 0);
+  const MemberView& member = FailedOfRank(rank);
+  if (member.attributes().name.empty()) return;
+  prober_.Probe(member, {.kind = ProbeKind::kHeal, .paths = Prober::Paths::kDirect});
+}
+
+// A member behind a split has failed lately, and has run for longer than a short-lived host. Either
+// order is used half of the time.
+const MemberView& Healer::FailedOfRank(size_t rank) {
+  const bool is_by_run_time = turn_.rng.Chance(1, 2);
+  std::vector<std::pair<int64_t, uint32_t>> order;
+  const MemberTable& table = view_.table();
+  for (uint32_t i = 1; i < table.size(); ++i) {
+    const MemberView& member = table[i];
+    if (member.state != wire::State::kFailed) continue;
+    // The start of a recalled member is unknown, so it comes last.
+    const uint64_t boot = member.is_recalled() ? UINT64_MAX / 4 : member.attributes().boot;
+    const uint64_t start = is_by_run_time ? std::min(boot, UINT64_MAX / 4) : 0;
+    order.emplace_back(static_cast<int64_t>(start) - member.since().micros(), i);
   }
+  const auto chosen = order.begin() + static_cast<ptrdiff_t>(rank);
+  std::nth_element(order.begin(), chosen, order.end());
+  return table[chosen->second];
 }
 
 }  // namespace muster::core

@@ -24,6 +24,7 @@ class Healer : public Part {
 
  private:
   bool IsNeeded() const;
+  const MemberView& FailedOfRank(size_t rank);
 
   const View& view_;
   Joining& joining_;

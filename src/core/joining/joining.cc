@@ -15,6 +15,8 @@ constexpr Duration kStrangerEvery = Duration::Seconds(1);
 // After a move, so many members are dialled so often, until one has taken the new address.
 constexpr size_t kRejoinThrough = 3;
 constexpr Duration kRejoinEvery = Duration::Seconds(1);
+// Addresses of forgotten members that are still dialled: half are the first ones, half the last.
+constexpr size_t kForgottenMax = 16;
 
 // Names the versions in a refusal, before its remedy. Agents before 0.3.0 do not say theirs.
 std::string WithVersions(std::string text, const Identity& self, const std::string& theirs = "") {
@@ -147,6 +149,29 @@ void Joining::OnStranger(const Address& address) {
   Try(address, turn_.next_request++);
 }
 
+void Joining::OnPingById(const HostId& id, const Address& address) {
+  if (turn_.is_leaving() || view_.Find(id) != nullptr) return;
+  if (!strangers_.Insists(turn_.now, id, turn_.options.period)) return;
+  if (turn_.now < next_stranger_) return;
+  next_stranger_ = turn_.now + kStrangerEvery;
+  strangers_.Forget(id);
+  Start({.address = address, .request = turn_.next_request++, .target = id},
+        turn_.options.stream_budget);
+}
+
+void Joining::OnForgotten(const MemberView& tombstone) {
+  if (tombstone.state != wire::State::kFailed || tombstone.is_nameless()) return;
+  const Address& address = tombstone.attributes().address;
+  former_[address] = tombstone.id();
+  if (absl::c_linear_search(forgotten_, address)) return;
+  if (forgotten_.size() == kForgottenMax) {
+    const auto middle = forgotten_.begin() + kForgottenMax / 2;
+    if (!absl::c_linear_search(joiner_.remembered(), *middle)) former_.erase(*middle);
+    forgotten_.erase(middle);
+  }
+  forgotten_.push_back(address);
+}
+
 void Joining::Start(Joiner::Attempt attempt, Duration budget) {
   attempt.stream = streams_.Open(attempt.address, StreamRole::kJoin, budget);
   joiner_.Started(attempt);
@@ -274,6 +299,7 @@ JoinState Joining::state() const {
 std::vector<Address> Joining::LostAddresses() const {
   std::vector<Address> lost = joiner_.configured();
   lost.insert(lost.end(), hints_.addresses().begin(), hints_.addresses().end());
+  lost.insert(lost.end(), forgotten_.begin(), forgotten_.end());
   if (turn_.now < remembers_until_) {
     lost.insert(lost.end(), joiner_.remembered().begin(), joiner_.remembered().end());
   }

@@ -15,6 +15,7 @@
 #include "src/core/common/streams.h"
 #include "src/core/common/turn.h"
 #include "src/core/joining/joiner.h"
+#include "src/core/joining/strangers.h"
 #include "src/core/members/view.h"
 #include "src/wire/message.h"
 
@@ -42,6 +43,10 @@ class Joining : public Part {
   // An unknown member pings us. It must know us from an earlier run. If we know nobody, we join
   // through it.
   void OnStranger(const Address& address);
+  // An unknown member pings us by our id. If it goes on, we join through it, whoever else we know.
+  void OnPingById(const HostId& id, const Address& address);
+  // A tombstone has ended. If its member had failed, it may only be behind a long split.
+  void OnForgotten(const MemberView& tombstone);
   // Our address is new. Members believe that only if we join again.
   void OnMove();
   // We have joined without an attempt (Node::AdoptTable).
@@ -59,7 +64,10 @@ class Joining : public Part {
   JoinState state() const;
   bool has_joined() const { return joiner_.joined(); }
   const std::string& last_error() const { return joiner_.last_error(); }
-  bool HasAddresses() const { return joiner_.has_seeds() || !hints_.addresses().empty(); }
+  bool HasAddresses() const {
+    return joiner_.has_seeds() || !hints_.addresses().empty() || !forgotten_.empty();
+  }
+  bool is_dialling() const { return !joiner_.attempts().empty(); }
   // Known addresses that no member has and that are not being tried.
   std::vector<Address> LostAddresses() const;
 
@@ -80,6 +88,8 @@ class Joining : public Part {
   Joiner joiner_;
   Hints hints_;
   std::map<Address, HostId> former_;
+  std::vector<Address> forgotten_;  // their ids are in former_
+  Strangers strangers_;
   const TimePoint remembers_until_;  // later, the healer pings former members as failed ones
   TimePoint rejoin_at_ = TimePoint::Never();
   TimePoint next_stranger_;  // anybody can send such a ping, so we seldom believe it

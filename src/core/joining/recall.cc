@@ -74,7 +74,7 @@ std::vector<wire::Update> Recall::Memory(size_t max) const {
   std::vector<wire::Update> memory;
   const MemberTable& table = view_.table();
   for (uint32_t i = 1; i < table.size() && memory.size() < max; ++i) {
-    if (table[i].state == wire::State::kPruned || table[i].is_nameless()) continue;
+    if (table[i].is_nameless()) continue;
     memory.push_back(view_.Told(table[i], false));
     memory.back().attributes = table[i].attributes();
   }
@@ -103,6 +103,23 @@ bool Recall::IsMissed(const wire::Update& member) {
 uint64_t Recall::EpochOf(const HostId& id) const {
   const auto found = former_.find(id);
   return found == former_.end() ? 0 : std::max<uint64_t>(found->second.incarnation.epoch(), 1);
+}
+
+std::optional<wire::Update> Recall::Overrule(const wire::Update& claim) const {
+  if (claim.state != wire::State::kFailed) return std::nullopt;
+  wire::Update known;
+  if (const MemberView* member = view_.Find(claim.id)) {
+    if (claim.incarnation <= member->incarnation) return std::nullopt;  // it loses anyway
+    known = member->ToUpdate(false);
+  } else if (const auto found = former_.find(claim.id); found != former_.end()) {
+    known = found->second;
+  }
+  if (known.state < wire::State::kLeft) return std::nullopt;
+  if (claim.incarnation.epoch() > known.incarnation.epoch()) return std::nullopt;
+  wire::Update left = claim;
+  left.state = known.state;
+  left.reason = known.reason;
+  return left;
 }
 
 // ---- News ----

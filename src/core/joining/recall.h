@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "src/base/address.h"
@@ -37,6 +38,10 @@ class Recall : public Part {
   uint64_t EpochOf(const HostId& id) const;
   // Whether it is a member, in this run or in the last one.
   bool Knows(const HostId& id) const { return view_.Find(id) != nullptr || former_.contains(id); }
+
+  // For a claim `failed` on a run that has left, as the table or the last run knows: the `left`
+  // that outranks it. So a list that is older than ours cannot bring the failure back.
+  std::optional<wire::Update> Overrule(const wire::Update& claim) const;
 
   void OnChange(const Change& change);
   // A peer has admitted us. Call it before the claims of the answer are merged.

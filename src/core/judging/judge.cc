@@ -416,7 +416,9 @@ bool Judge::HasEnoughVotes(const Suspicion& suspicion) const {
 bool Judge::DoVotesAllowVerdict(const Suspicion& suspicion) const {
   // The member is not silent: a voter has reached it lately.
   if (turn_.now - suspicion.reached_at < ToleranceOf(suspicion.subject)) return false;
-  return HasEnoughVotes(suspicion) && suspicion.ballot.HasQuorum();
+  // Members that were heard may have died since, or may not hear us.
+  const bool is_overdue = turn_.now - suspicion.began > ToleranceOf(suspicion.subject) * 2;
+  return (is_overdue || HasEnoughVotes(suspicion)) && suspicion.ballot.HasQuorum();
 }
 
 void Judge::ConsiderAnnouncing(const Suspicion& suspicion) {

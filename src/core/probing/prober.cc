@@ -13,7 +13,7 @@ namespace muster::core {
 namespace {
 
 // One ping in this many carries the tombstone cell.
-constexpr uint64_t kTombstoneCellEvery = 64;
+constexpr uint64_t kTombstoneCellEvery = 4;
 // Shortest time between two questions about high epochs.
 constexpr Duration kEpochQuestionEvery = Duration::Millis(10);
 // A member whose round trip was never measured gets this many times the usual timeout.

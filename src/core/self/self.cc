@@ -22,11 +22,11 @@ constexpr Duration kLongAgo = Duration::Seconds(3600);
 
 }  // namespace
 
-Self::Self(Turn* turn, View* view, const LossHistory& losses, Gossip* gossip, Streams* streams,
+Self::Self(Turn* turn, View* view, const BestLink& best_link, Gossip* gossip, Streams* streams,
            Claims* claims)
     : Part(turn),
       view_(*view),
-      losses_(losses),
+      best_link_(best_link),
       gossip_(*gossip),
       streams_(*streams),
       claims_(*claims),
@@ -77,7 +77,11 @@ void Self::OnClaim(const wire::Update& claim, const Source& source) {
              claim.state == wire::State::kAlive) {
     gossip_.WantRecord(turn_.identity.id, source);  // find out which run has those attributes
   }
-  if (claim.incarnation.is_barred() && is_of_this_epoch && claim.state == wire::State::kFailed) {
+  // A bar that is false from the start is a claim like any other, and lengthens no later one.
+  const bool was_sick =
+      probation_.on() || turn_.now - best_link_.well_since() < turn_.options.probation_min;
+  if (was_sick && claim.incarnation.is_barred() && is_of_this_epoch &&
+      claim.state == wire::State::kFailed) {
     if (!probation_.Begin(turn_.now)) return;
     back_at_ = TimePoint::Never();
     turn_.mode = Turn::Mode::kOnProbation;
@@ -208,7 +212,7 @@ absl::Status Self::SetAway(Duration length) {
 
 TimePoint Self::next() const {
   if (turn_.is_leaving()) return TimePoint::Never();
-  return std::min({back_at_, renew_at_, probation_.EndsAt(losses_.well_since())});
+  return std::min({back_at_, renew_at_, probation_.EndsAt(best_link_.well_since())});
 }
 
 void Self::Run() {

@@ -10,7 +10,7 @@
 #include "src/core/common/turn.h"
 #include "src/core/gossip/gossip.h"
 #include "src/core/members/view.h"
-#include "src/core/probing/loss_history.h"
+#include "src/core/probing/best_link.h"
 #include "src/wire/message.h"
 
 namespace muster::core {
@@ -51,8 +51,8 @@ class Probation {
 // Speaks for this member: refutes false claims about us, raises our incarnation, and ends a bar.
 class Self : public Part {
  public:
-  // `losses` tells when this member itself is well.
-  Self(Turn* turn, View* view, const LossHistory& losses, Gossip* gossip, Streams* streams,
+  // `best_link` tells when this member itself is well.
+  Self(Turn* turn, View* view, const BestLink& best_link, Gossip* gossip, Streams* streams,
        Claims* claims);
 
   void BeginCall();
@@ -91,7 +91,7 @@ class Self : public Part {
   void AskWhoHasOurId(const Address& address);
 
   View& view_;
-  const LossHistory& losses_;
+  const BestLink& best_link_;
   Gossip& gossip_;
   Streams& streams_;
   Claims& claims_;

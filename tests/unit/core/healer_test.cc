@@ -49,15 +49,16 @@ TEST_F(HealerTest, AFailedMemberIsPingedUntilItReturns) {
 }
 
 TEST_F(HealerTest, AnAddressThatNoMemberHasIsDialled) {
-  h_.Meet(1);
   joining_.SetSeeds({h_.AddressOf(1), h_.AddressOf(9)}, {});
   healer_.Consider(Duration::Zero());
-  EXPECT_TRUE(healer_.next().is_never()) << "before the first join, rounds do that";
-  joining_.SetJoined();
-  healer_.Consider(Duration::Zero());
   RunAfter(Duration::Zero());
+  EXPECT_TRUE(h_.effects.stream_actions().empty()) << "while it is alone, rounds do that";
+  h_.Meet(1);  // which has joined through this node
+  RunAfter(Duration::Seconds(1));
   ASSERT_EQ(h_.effects.stream_actions().size(), 1u);
   EXPECT_EQ(h_.effects.stream_actions()[0].to, h_.AddressOf(9));
+  RunAfter(Duration::Seconds(1));
+  EXPECT_FALSE(healer_.next().is_never()) << "the attempt can still fail";
 }
 
 TEST_F(HealerTest, TheWholeClusterTriesThreeTimesASecond) {

@@ -223,14 +223,24 @@ TEST_F(JudgeTest, WithoutAQuorumNobodyFailsHoweverLongItLasts) {
   EXPECT_EQ(h_.StateOf(kSubject), State::kSuspect);
 }
 
-TEST_F(JudgeTest, WithoutVotesThereIsNoVerdict) {
+TEST_F(JudgeTest, TheVerdictWaitsForVotes) {
   h_.Meet(9);
   h_.vote_of = [](uint64_t) { return Vote::kNone; };
   Accuse();
-  h_.Run(tolerance_ * 3);
+  h_.Run(tolerance_ + Duration::Seconds(1));
   EXPECT_EQ(h_.StateOf(kSubject), State::kAlive);
   EXPECT_GT(h_.turn.stats.verdicts_delayed, 0u);
   h_.vote_of = [](uint64_t) { return Vote::kFor; };
+  h_.Run(tolerance_ - Duration::Millis(1100));
+  EXPECT_EQ(h_.StateOf(kSubject), State::kFailed);
+}
+
+TEST_F(JudgeTest, MissingVotesDelayTheVerdictForTwoTolerancesAtMost) {
+  h_.Meet(9);
+  h_.vote_of = [](uint64_t) { return Vote::kNone; };
+  Accuse();
+  h_.Run(tolerance_ * 2 - Duration::Seconds(1));
+  EXPECT_EQ(h_.StateOf(kSubject), State::kAlive);
   h_.Run(Duration::Seconds(3));
   EXPECT_EQ(h_.StateOf(kSubject), State::kFailed);
 }

@@ -129,8 +129,13 @@ TEST_F(NodeHintsTest, ANodeThatKnowsNobodyJoinsThroughAMemberThatPingsIt) {
   EXPECT_TRUE(Opened().empty()) << "once a second: anybody can send such a ping";
   h_.Join(7);
   h_.SkipTo(h_.now() + Duration::Seconds(2));
-  h_.Receive(5, ping);
-  EXPECT_TRUE(Opened().empty()) << "it has company";
+  h_.Receive(8, ping);
+  EXPECT_TRUE(Opened().empty()) << "it has company, and this may be a newcomer";
+  h_.SkipTo(h_.now() + Duration::Seconds(1));
+  h_.Receive(8, ping);
+  const auto opened = Opened();
+  ASSERT_EQ(opened.size(), 1u) << "no news of it has come, so it was forgotten";
+  EXPECT_EQ(opened[0].to, NodeHarness::AddressOf(8));
 }
 
 }  // namespace

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
-#include "src/core/probing/loss_history.h"
+#include "src/core/probing/best_link.h"
 #include "tests/unit/core/claims.h"
 #include "tests/unit/core/part_harness.h"
 
@@ -27,14 +27,11 @@ class SelfTest : public testing::Test {
   }
   Incarnation own() const { return h_.view.table().self().incarnation; }
   wire::Update Bar() const { return Short(0, own().Barred().raw(), State::kFailed); }
-  // Many of our latest probes had no answer, so our own health is bad.
-  void LoseProbes() {
-    for (int i = 0; i < LossWindow::kLossy; ++i) losses_.NotInTime(h_.turn.now);
-  }
+  void LoseAllLinks() { best_link_.OnStall(h_.turn.options.tolerance); }
 
   ProbingHarness h_;
-  LossHistory losses_{h_.turn.now};
-  Self self_{&h_.turn, &h_.view, losses_, &h_.gossip, &h_.streams, &h_};
+  BestLink best_link_{&h_.turn, h_.view, &h_.prober};
+  Self self_{&h_.turn, &h_.view, best_link_, &h_.gossip, &h_.streams, &h_};
 };
 
 // ---- Refutations ----
@@ -140,12 +137,12 @@ TEST_F(SelfTest, ABarredMemberThatIsWellReturnsAtOnceInANewEpoch) {
 TEST_F(SelfTest, ABarredMemberThatIsNotWellStaysAwayUntilItIs) {
   const Duration length = h_.turn.options.probation_min;
   h_.Pass(length);
-  LoseProbes();
+  LoseAllLinks();
   Hear(Bar());
   EXPECT_EQ(h_.turn.mode, Turn::Mode::kOnProbation);
   EXPECT_EQ(own().raw(), kFirst) << "nothing is refuted";
   h_.Pass(Duration::Seconds(10));
-  LoseProbes();
+  LoseAllLinks();
   EXPECT_EQ(self_.next(), h_.turn.now + length) << "it counts from the last loss";
   h_.Pass(length - Duration::Millis(1));
   self_.Run();
@@ -156,10 +153,21 @@ TEST_F(SelfTest, ABarredMemberThatIsNotWellStaysAwayUntilItIs) {
   EXPECT_EQ(own(), Incarnation::Of(2, 0));
 }
 
-TEST_F(SelfTest, TheNextProbationIsTwiceAsLong) {
-  HearAfter(h_.turn.options.probation_min, Bar());
+TEST_F(SelfTest, AFalseBarLengthensNoLaterProbation) {
+  Hear(Bar());
   ASSERT_FALSE(self_.is_on_probation());
-  LoseProbes();
+  LoseAllLinks();
+  Hear(Bar());
+  EXPECT_EQ(self_.next(), h_.turn.now + h_.turn.options.probation_min);
+}
+
+TEST_F(SelfTest, TheNextProbationIsTwiceAsLong) {
+  LoseAllLinks();
+  Hear(Bar());
+  h_.Pass(h_.turn.options.probation_min);
+  self_.Run();
+  ASSERT_FALSE(self_.is_on_probation());
+  LoseAllLinks();
   Hear(Bar());
   EXPECT_EQ(self_.next(), h_.turn.now + h_.turn.options.probation_min * 2);
 }
@@ -214,7 +222,7 @@ TEST_F(SelfTest, AnAbsenceLastsADayAtMost) {
 }
 
 TEST_F(SelfTest, ABarEndsTheAbsence) {
-  LoseProbes();
+  LoseAllLinks();
   ASSERT_TRUE(self_.SetAway(Duration::Seconds(300)).ok());
   Hear(Bar());
   EXPECT_EQ(h_.turn.mode, Turn::Mode::kOnProbation);

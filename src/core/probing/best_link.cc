@@ -1,0 +1,61 @@
+#include "src/core/probing/best_link.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace muster::core {
+namespace {
+
+// A good link answers so many pings in a row. A host that loses 70 % of its packets has none.
+constexpr int kGoodAnswers = 6;
+// Until the link is good. Then one ping a period is enough.
+constexpr int64_t kPingsPerPeriod = 5;
+// Time for two rows of pings, so one lost packet does not make the host sick.
+constexpr int64_t kPeriodsForAGoodLink = 3;
+
+}  // namespace
+
+BestLink::BestLink(Turn* turn, const View& view, Prober* prober)
+    : Part(turn),
+      view_(view),
+      prober_(*prober),
+      lossy_at_(prober->losses().well_since()),
+      well_since_(turn->now - turn->options.probation_max) {}
+
+void BestLink::OnAnswer(const Flight& flight, AnswerPath path) {
+  if (path != AnswerPath::kDatagram || flight.done) return;
+  last_answerer_ = flight.target;
+  is_answered_ |= flight.target == peer_ && flight.kind == ProbeKind::kOwnPath;
+}
+
+void BestLink::OnStall(Duration stall) {
+  if (stall * 2 >= turn_.options.tolerance) well_since_ = turn_.now;
+}
+
+void BestLink::NoteLosses() {
+  const TimePoint lossy_at = prober_.losses().well_since();
+  if (std::exchange(lossy_at_, lossy_at) == lossy_at || !ping_at_.is_never()) return;
+  ping_at_ = good_at_ = turn_.now;
+  answers_in_a_row_ = 0;
+}
+
+void BestLink::Run() {
+  if (next() > turn_.now) return;
+  // The host must know that it is sick before the others bar it, also with a short tolerance.
+  const Duration period = std::min(turn_.options.period, turn_.options.tolerance / 4);
+  answers_in_a_row_ = std::exchange(is_answered_, false) ? answers_in_a_row_ + 1 : 0;
+  const bool is_good = answers_in_a_row_ >= kGoodAnswers;
+  if (is_good) good_at_ = turn_.now;
+  if (turn_.now - good_at_ > period * kPeriodsForAGoodLink)
+    well_since_ = std::max(well_since_, lossy_at_);
+  ping_at_ = TimePoint::Never();
+  if (turn_.now - lossy_at_ > period * (kPeriodsForAGoodLink + 1)) return;
+  ping_at_ = turn_.now + (is_good ? period : period / kPingsPerPeriod);
+  if (answers_in_a_row_ == 0) peer_ = last_answerer_.is_zero() ? last_heard_ : last_answerer_;
+  last_answerer_ = HostId();
+  if (const MemberView* member = view_.FindOther(peer_)) {
+    prober_.Probe(*member, {.kind = ProbeKind::kOwnPath, .paths = Prober::Paths::kDirect});
+  }
+}
+
+}  // namespace muster::core

@@ -1,0 +1,47 @@
+#pragma once
+
+#include "src/base/ids.h"
+#include "src/base/time.h"
+#include "src/core/common/ports.h"
+#include "src/core/common/turn.h"
+#include "src/core/members/view.h"
+#include "src/core/probing/prober.h"
+
+namespace muster::core {
+
+// Finds out whether this host itself is well. Lost probes do not tell, because their targets may be
+// dead, or behind a broken link. So while probes are lost, it pings one member that it still hears.
+// The host is sick only while it has no good link at all.
+class BestLink : public Part {
+ public:
+  BestLink(Turn* turn, const View& view, Prober* prober);
+
+  // Since when the host has always had a good link.
+  TimePoint well_since() const { return well_since_; }
+
+  void OnDatagram(const HostId& sender) { last_heard_ = sender; }
+  void OnAnswer(const Flight& flight, AnswerPath path);
+  // A host that stands still has no link.
+  void OnStall(Duration stall);
+  // At the end of each call: begins to ping if probes were lost.
+  void NoteLosses();
+
+  TimePoint next() const { return turn_.is_leaving() ? TimePoint::Never() : ping_at_; }
+  void Run();
+
+ private:
+  const View& view_;
+  Prober& prober_;
+  // These three may have left the table.
+  HostId peer_;  // the other end of the link that is tried
+  HostId last_heard_;
+  HostId last_answerer_;  // since the last ping
+  int answers_in_a_row_ = 0;
+  bool is_answered_ = false;
+  TimePoint lossy_at_;  // the last time at which many probes were lost
+  TimePoint good_at_;   // the last time at which the link was good
+  TimePoint well_since_;
+  TimePoint ping_at_ = TimePoint::Never();
+};
+
+}  // namespace muster::core
