@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/base/check.h"
 #include "src/core/common/lists.h"
+#include "src/wire/level.h"
 
 namespace muster::core {
 namespace {
@@ -200,7 +201,8 @@ void Joining::OnStreamOpened(StreamId stream) {
   wire::StreamMessage& join = turn_.out.DraftFrame(wire::StreamType::kJoin);
   join.cluster = turn_.identity.cluster;
   join.target = joiner_.Find(stream)->target;
-  view_.AppendTold(view_.table().self(), true, &turn_.out.pieces());
+  // A join needs the whole record, also if the table has a member that cannot read all of it.
+  view_.AppendFor(wire::kOwnLevel, view_.table().self(), true, &turn_.out.pieces());
   turn_.out.SendFrame(stream);
 }
 
