@@ -152,8 +152,9 @@ TEST_F(UserEvents, ACommandConfirmsByItsExitCode) {
   SendToAll(0, "a", "bad");
   SendToAll(0, "a", "last");
   const std::string log = Path("ran");
+  // The whole word, because a host id can have the digits "bad", too.
   const std::string command = absl::StrCat("cat >> ", log, "; ! tail -n 1 ", log,
-                                           " | grep -q bad || test -e ", Path("repaired"));
+                                           " | grep -qw bad || test -e ", Path("repaired"));
   const std::vector<std::string> arguments = {"events", "--type=user",   "--from-start", "--cursor",
                                               "c",      "--timeout=10s", "--exec",       command};
   const CommandResult failed = Run(1, arguments);
