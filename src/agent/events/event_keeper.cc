@@ -156,6 +156,7 @@ void EventKeeper::Take(const EventReport& report) {
       entry.first = report.first;
       entry.last = report.last;
       AddEntry(std::move(entry), runtime::MonotonicNow());
+      if (report.is_bypassed) return;
       [[fallthrough]];
     case EventReport::Kind::kBegin:
       next.senders.push_back({report.sender, report.last, report.sent_at});

@@ -29,6 +29,8 @@ struct EventReport {
   // kEvent: false if a newer value of its key is there already. Users do not see the event, but
   // other members may still need it.
   bool is_shown = true;
+  // kGap: later events of the sender have come already, so `last` is not its last one.
+  bool is_bypassed = false;
   HostId sender = HostId();
   Sequence first = Sequence();
   Sequence last = Sequence();

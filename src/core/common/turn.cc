@@ -19,6 +19,7 @@ Identity WithTolerance(Identity identity, const Options& options) {
 
 Turn::Turn(const Options& settings, Identity who, uint64_t seed, TimePoint start)
     : options(settings),
+      started(start),
       identity(WithTolerance(std::move(who), settings)),
       rng(seed),
       out(identity.id, identity.attributes.boot, identity.cluster, &stats),

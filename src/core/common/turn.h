@@ -67,6 +67,7 @@ struct Turn {
   void Reject(wire::Reject reason) { ++stats.rejected[static_cast<size_t>(reason)]; }
 
   const Options options;
+  const TimePoint started;
   Identity identity;  // changed by Self alone
   Stats stats;
   Rng rng;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "src/core/events/forks.h"
 #include "src/core/events/patches.h"
 #include "src/wire/level.h"
 #include "src/wire/message.h"
@@ -174,10 +175,15 @@ void Events::OnHave(const Source& source, const Have& have) {
 void Events::OnMarks(const Source& source, const MarkList& list) {
   bool is_news = false;
   for (const Mark& mark : list.marks) {
-    if (marks_.LatestOf(mark.subject) >= mark.latest) continue;
+    if (LatestOf(mark.subject) >= mark.latest) continue;
     // Others will forget this sender soon.
     const bool is_old = mark.sent_at < turn_.now - kMemory;
     if (!mark.is_value && (only_values_ || is_old)) continue;
+    const std::optional<Fork> fork = ForkOf(mark.subject);
+    if (fork && !mark.is_value && tools_.view.Find(mark.subject) == nullptr) {
+      is_news |= TakeBranch(*fork, mark);
+      continue;
+    }
     is_news = true;
     if (!mark.is_value && IsBeforeUs(mark.subject, mark.sent_at)) {
       PassOver(EventReport::Kind::kBegin, mark.subject, mark.latest, mark.sent_at);
@@ -189,7 +195,7 @@ void Events::OnMarks(const Source& source, const MarkList& list) {
 }
 
 void Events::OnNone(const Source& source, const None& none) {
-  const Sequence latest = marks_.LatestOf(none.subject);
+  const Sequence latest = LatestOf(none.subject);
   if (none.lost > latest && IsBeforeUs(none.subject, none.since)) {
     return PassOver(EventReport::Kind::kBegin, none.subject, none.lost, none.since);
   }
@@ -203,6 +209,11 @@ void Events::OnNone(const Source& source, const None& none) {
 }
 
 // ---- Delivery ----
+
+Sequence Events::LatestOf(const HostId& subject) const {
+  const Sequence latest = marks_.LatestOf(subject);
+  return subject == turn_.identity.id ? std::max(latest, outgoing_.last()) : latest;
+}
 
 bool Events::IsBeforeUs(const HostId& sender, TimePoint sent_at) const {
   if (sent_at >= begins_) return false;
@@ -218,7 +229,7 @@ void Events::Take(const UserEventRef& event, const Source& source) {
   }
   const bool is_old = event->sent_at < turn_.now - kMemory;
   if (!is_old) history_.Add(event);
-  const Sequence latest = marks_.LatestOf(sender);
+  const Sequence latest = LatestOf(sender);
   if (only_values_ || event->sequence <= latest || is_old || IsBeforeUs(sender, event->sent_at)) {
     // Only its value counts, if it has one.
     TakeValueAlone(event);
@@ -243,17 +254,17 @@ void Events::Deliver(const UserEventRef& event) {
                    .first = event->sequence,
                    .last = event->sequence,
                    .sent_at = event->sent_at});
-    return Move(event->sender, event->sequence, event->sent_at);
+    return Move(*event);
   }
   const bool is_shown = !event->is_retained() || TakeValue(event);
   ++stats_.delivered;
   tools_.Report({.event = event, .is_shown = is_shown});
-  Move(event->sender, event->sequence, event->sent_at);
+  Move(*event);
 }
 
 void Events::DeliverHeld(const HostId& sender) {
   while (true) {
-    const Sequence latest = marks_.LatestOf(sender);
+    const Sequence latest = LatestOf(sender);
     const UserEventRef next = history_.After(sender, latest);
     if (next == nullptr || !next->Follows(latest)) return;
     Deliver(next);
@@ -289,13 +300,15 @@ void Events::TakePatches(const HostId& subject) {
 void Events::PassOver(EventReport::Kind kind, const HostId& sender, const Sequence& last,
                       TimePoint sent_at) {
   if (only_values_) return;
-  const Sequence latest = marks_.LatestOf(sender);
+  const Sequence latest = LatestOf(sender);
   EventReport report{.kind = kind, .sender = sender, .last = last, .sent_at = sent_at};
   if (kind == EventReport::Kind::kGap) {
     report.first = latest.is_set() ? latest.Next() : Sequence{last.epoch, 1};
     ++stats_.lost;
   }
   tools_.Report(std::move(report));
+  // A lost run has sent higher numbers than this one, so the others take none of ours.
+  if (sender == turn_.identity.id && outgoing_.has_sent()) KeepBranch(sender, last.epoch);
   // The values of these events still count.
   for (UserEventRef event = history_.After(sender, latest); event && event->sequence <= last;
        event = history_.After(sender, event->sequence)) {
@@ -305,9 +318,57 @@ void Events::PassOver(EventReport::Kind kind, const HostId& sender, const Sequen
   DeliverHeld(sender);
 }
 
+// ---- Forks (RESTORES.md) ----
+
+void Events::KeepBranch(const HostId& sender, uint64_t epoch) {
+  const Mark* end = marks_.Find(sender);
+  if (end == nullptr) return;
+  MarkBranch({SubjectOf({sender.hi, epoch}), false, end->latest, end->sent_at});
+}
+
+void Events::MarkBranch(const Mark& branch) {
+  if (branch.latest <= marks_.LatestOf(branch.subject)) return;
+  tools_.Report({.kind = EventReport::Kind::kBegin,
+                 .sender = branch.subject,
+                 .last = branch.latest,
+                 .sent_at = branch.sent_at});
+  SetMark(branch);
+}
+
+bool Events::TakeBranch(const Fork& fork, const Mark& branch) {
+  const Mark* sender = marks_.FindSender(fork.sender_half);
+  if (sender == nullptr || sender->latest.epoch < fork.epoch) return false;
+  if (!IsBeforeUs(branch.subject, branch.sent_at)) {
+    // What we had last: on the branch, or else before the fork.
+    Sequence had = marks_.LatestOf(branch.subject);
+    const UserEventRef bypass = history_.After(sender->subject, {fork.epoch, 0});
+    if (bypass != nullptr && bypass->previous < branch.latest)
+      had = std::max(had, bypass->previous);
+    ++stats_.lost;
+    tools_.Report({.kind = EventReport::Kind::kGap,
+                   .is_bypassed = true,
+                   .sender = sender->subject,
+                   .first = had.is_set() ? had.Next() : Sequence{1, 1},
+                   .last = branch.latest,
+                   .sent_at = branch.sent_at});
+  }
+  MarkBranch(branch);
+  return true;
+}
+
+// ---- Marks ----
+
+void Events::Move(const UserEvent& event) {
+  const Sequence latest = marks_.LatestOf(event.sender);
+  if (event.previous < latest && latest < event.sequence) {
+    KeepBranch(event.sender, event.sequence.epoch);
+  }
+  Move(event.sender, event.sequence, event.sent_at);
+}
+
 void Events::Move(const HostId& sender, const Sequence& latest, TimePoint sent_at) {
-  if (only_values_) return;
   const Mark* old = marks_.Find(sender);
+  if (only_values_ || (old != nullptr && latest < old->latest)) return;
   SetMark({sender, false, latest, old == nullptr ? sent_at : std::max(old->sent_at, sent_at)});
   if (sender == turn_.identity.id) outgoing_.SetLast(latest, sent_at);
   pulls_.OnProgress(sender, latest);
@@ -411,7 +472,9 @@ SendResult Events::Send(Draft draft) {
     return result;
   }
 
-  if (draft.is_retained) draft_event->version = retained_.NextVersion(subject);
+  if (draft.is_retained) {
+    draft_event->version = outgoing_.VersionAfter(retained_.Find(subject).get());
+  }
   const auto patch = draft.receipts == 0 ? PatchFor(*draft_event, draft.change) : nullptr;
   if (patch != nullptr) outgoing_.Stamp(patch.get());
   outgoing_.Stamp(draft_event.get());
@@ -451,7 +514,7 @@ void Events::Pump() {
   while (spreader_.HasRoom()) {
     const UserEventRef event = outgoing_.Take();
     if (event == nullptr) break;
-    Move(event->sender, event->sequence, event->sent_at);
+    Move(*event);
     spreader_.Cover(event, Range(), false);
     if (tools_.view.others_up() == 0) untold_ = event;
     receipts_.Left(event->sequence, mailer_.hop_time() * 2);

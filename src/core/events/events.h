@@ -12,6 +12,7 @@
 #include "src/core/common/effects.h"
 #include "src/core/common/ports.h"
 #include "src/core/events/checks.h"
+#include "src/core/events/forks.h"
 #include "src/core/events/history.h"
 #include "src/core/events/mailer.h"
 #include "src/core/events/mark_table.h"
@@ -76,12 +77,21 @@ class Events : public Guest, public Port {
   void TakePatches(const HostId& subject);
   // The patch that may travel in place of our next value. Null: the value itself travels.
   std::shared_ptr<UserEvent> PatchFor(const UserEvent& value, std::string_view change) const;
+  // Of this member, also an event that has not left yet.
+  Sequence LatestOf(const HostId& subject) const;
   // Whether we skip what the sender sent at that time: it was before we were new.
   bool IsBeforeUs(const HostId& sender, TimePoint sent_at) const;
   // Passes over all events up to `last`: kBegin or kGap.
   void PassOver(EventReport::Kind kind, const HostId& sender, const Sequence& last,
                 TimePoint sent_at);
-  void Move(const HostId& sender, const Sequence& latest, TimePoint sent_at);  // its mark
+  // An event of this epoch bypasses the last ones that we have had of the sender.
+  void KeepBranch(const HostId& sender, uint64_t epoch);
+  void MarkBranch(const Mark& branch);
+  // Another member has had more of a branch than we. False: we have not passed the fork yet.
+  bool TakeBranch(const Fork& fork, const Mark& branch);
+  // Moves the mark of a sender.
+  void Move(const UserEvent& event);
+  void Move(const HostId& sender, const Sequence& latest, TimePoint sent_at);
   void SetMark(const Mark& mark);
   // Lets own events and questions for receipts leave, as far as there is room. Ends every call.
   void Pump();

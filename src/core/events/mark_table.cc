@@ -23,6 +23,11 @@ const Mark* MarkTable::Find(const HostId& subject) const {
   return found == marks_.end() ? nullptr : &found->second;
 }
 
+const Mark* MarkTable::FindSender(uint64_t half) const {
+  const auto found = marks_.lower_bound({half, 0});
+  return found == marks_.end() || found->first.hi != half ? nullptr : &found->second;
+}
+
 Sequence MarkTable::LatestOf(const HostId& subject) const {
   const Mark* mark = Find(subject);
   return mark == nullptr ? Sequence() : mark->latest;

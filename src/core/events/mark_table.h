@@ -23,6 +23,8 @@ class MarkTable {
  public:
   // Null if there is none. Valid until the next change.
   const Mark* Find(const HostId& subject) const;
+  // The same for a sender, by the first half of its id.
+  const Mark* FindSender(uint64_t half) const;
   // Unset if there is no mark.
   Sequence LatestOf(const HostId& subject) const;
   // Replaces the mark of this subject.

@@ -11,6 +11,14 @@ void Outgoing::SetLast(const Sequence& sequence, TimePoint sent_at) {
   last_sent_at_ = sent_at;
 }
 
+uint64_t Outgoing::VersionAfter(const UserEvent* old) const {
+  const uint64_t version = old == nullptr ? 0 : old->version;
+  const bool is_of_this_run = old != nullptr && old->sender == turn_.identity.id &&
+                              first_stamped_ <= old->sequence && old->sequence <= last_stamped_;
+  if (!is_of_this_run && !numbers_.is_first_run()) return numbers_.Above(version);
+  return std::min(version + 1, Incarnation::kEpochMax);  // a version is also the epoch of a mark
+}
+
 Duration Outgoing::WaitFor(size_t bytes) const {
   if (!line_.empty() && turn_.now - line_.front()->sent_at > kWaitMax) return kWaitMax;
   return std::max(history_.RoomAt(turn_.identity.id, bytes) - turn_.now, Duration());
@@ -20,9 +28,13 @@ void Outgoing::Stamp(UserEvent* event) {
   event->sender = turn_.identity.id;
   event->sent_at = turn_.now;
   event->sequence = Sequence{std::max(turn_.identity.epoch, last_.epoch), 1};
+  if (!numbers_.is_first_run() && (!has_sent() || last_ != last_stamped_)) {
+    first_stamped_ = event->sequence = {numbers_.Above(event->sequence.epoch), 1};
+  }
   if (last_.epoch == event->sequence.epoch) event->sequence = last_.Next();
+  if (!has_sent()) first_stamped_ = event->sequence;
   if (turn_.now - last_sent_at_ < kMemory) event->previous = last_;
-  last_ = event->sequence;
+  last_ = last_stamped_ = event->sequence;
   last_sent_at_ = turn_.now;
 }
 

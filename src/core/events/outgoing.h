@@ -13,6 +13,7 @@
 #include "src/core/common/turn.h"
 #include "src/core/events/history.h"
 #include "src/core/events/messages.h"
+#include "src/core/events/unique_numbers.h"
 #include "src/core/guests/guests.h"
 
 namespace muster::core::events {
@@ -25,10 +26,14 @@ class Outgoing {
   // If the first event in the line waits longer, the network cannot take more.
   static constexpr Duration kWaitMax = Duration::Seconds(1);
 
-  Outgoing(Turn* turn, const History& history) : turn_(*turn), history_(history) {}
+  Outgoing(Turn* turn, const History& history) : turn_(*turn), history_(history), numbers_(*turn) {}
 
   // The newest own event that is known.
   void SetLast(const Sequence& sequence, TimePoint sent_at);
+  const Sequence& last() const { return last_; }
+  bool has_sent() const { return first_stamped_.is_set(); }  // in this run
+  // The version of a value that replaces `old`, which may be null.
+  uint64_t VersionAfter(const UserEvent* old) const;
   // How long until an event of this size can be accepted. Zero: now. It depends on this member's
   // share of the history, and on the line here.
   Duration WaitFor(size_t bytes) const;
@@ -48,7 +53,10 @@ class Outgoing {
  private:
   Turn& turn_;
   const History& history_;
+  const UniqueNumbers numbers_;
   std::deque<UserEventRef> line_;
+  Sequence first_stamped_;
+  Sequence last_stamped_;
   Sequence last_;
   TimePoint last_sent_at_;
   Sequence written_;

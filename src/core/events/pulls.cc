@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "src/base/check.h"
+#include "src/core/events/forks.h"
 
 namespace muster::core::events {
 namespace {
@@ -215,6 +216,11 @@ UserEventRef Supplier::FindNext(const Pull& pull, None* none) const {
   if (history.DroppedOf(pull.subject) > pull.after) {
     none->lost = history.DroppedOf(pull.subject);
     none->since = history.horizon();
+  }
+  // An older member takes a branch for a sender.
+  const Mark* branch = ForkOf(pull.subject) ? stores_.marks.Find(pull.subject) : nullptr;
+  if (branch != nullptr && branch->latest > pull.after) {
+    *none = {pull.subject, branch->latest, branch->sent_at};
   }
   return nullptr;
 }

@@ -42,12 +42,6 @@ absl::Status Retained::CheckRoom(std::string_view name, std::string_view key, si
   return absl::OkStatus();
 }
 
-uint64_t Retained::NextVersion(const HostId& subject) const {
-  const UserEventRef event = Find(subject);
-  // A version is also the epoch of a mark.
-  return event == nullptr ? 1 : std::min(event->version + 1, Incarnation::kEpochMax);
-}
-
 void Retained::Count(const UserEvent& event, bool is_there) {
   if (event.is_removal()) return;
   keys_ += is_there ? 1 : -size_t{1};

@@ -34,8 +34,6 @@ class Retained {
   // kFailedPrecondition, with the limit and the remedy, if the set is full. Only for own events:
   // those of others are always taken, because all members must end with the same set.
   absl::Status CheckRoom(std::string_view name, std::string_view key, size_t bytes) const;
-  // Above all versions of the key that are known here.
-  uint64_t NextVersion(const HostId& subject) const;
   // True: the event is now the value of its key. False: the set has a newer one, or this very one.
   bool Merge(const UserEventRef& event);
   // Null if there is none. It may be a removal.

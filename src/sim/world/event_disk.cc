@@ -12,7 +12,8 @@ void EventDisk::Write(const core::EventReport& report, const Limits& limits) {
   const UserEventRef& event = report.event;
   if (report.kind == WrittenKind::kEvent) {
     senders_[event->sender] = {event->sequence, event->sent_at, true};
-  } else if (report.kind == WrittenKind::kGap || report.kind == WrittenKind::kBegin) {
+  } else if (report.kind == WrittenKind::kBegin ||
+             (report.kind == WrittenKind::kGap && !report.is_bypassed)) {
     senders_[report.sender] = {report.last, report.sent_at, report.kind == WrittenKind::kGap};
   }
   if (event != nullptr && event->is_retained() && report.is_shown) {

@@ -16,6 +16,7 @@ void LostEvents::Add(const JournalEntry& entry) {
   JournalEntry& gap = gaps_[*index_.Find(entry.sender)];
   gap.place = entry.place;
   gap.time_us = entry.time_us;
+  gap.first = std::min(gap.first, entry.event ? entry.event->sequence : entry.first);
   gap.last = std::max(gap.last, entry.event ? entry.event->sequence : entry.last);
   gap.event = nullptr;
 }

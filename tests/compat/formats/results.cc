@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "src/api/services/rendezvous.h"
+#include "src/core/events/forks.h"
 #include "src/core/events/mark_table.h"
 #include "src/core/events/retained.h"
 #include "src/core/freshness/freshness.h"
@@ -77,6 +78,7 @@ void AddMarks(Results& results) {
   results["marks/digest"] = absl::StrCat(marks.digest());
   results["marks/sums"] = absl::StrJoin(marks.Sums().sums, ",");
   results["retained/subject"] = core::events::Retained::SubjectOf("config", "dark").ToHex();
+  results["marks/fork"] = core::events::SubjectOf({Id(1).hi, 179'000'000'000}).ToHex();
   UserEvent event;
   event.sender = Id(1), event.sequence = {3, 4}, event.version = 5;
   results["retained/rank"] = event.rank().ToString();

@@ -40,10 +40,10 @@ TEST(RetainedTest, ARemovalStaysKnownForAWhile) {
   EXPECT_FALSE(retained.Merge(Value(1, 1, "late")));
   EXPECT_EQ(retained.keys(), 0u);
   const HostId subject = Retained::SubjectOf("name", "k");
-  EXPECT_EQ(retained.NextVersion(subject), 3u);
+  EXPECT_EQ(retained.Find(subject)->version, 2u);
   EXPECT_EQ(retained.Forget(At(0)).size(), 0u);
   EXPECT_EQ(retained.Forget(At(1)), std::vector<HostId>{subject});
-  EXPECT_EQ(retained.NextVersion(subject), 1u);
+  EXPECT_EQ(retained.Find(subject), nullptr);
 }
 
 TEST(RetainedTest, AFullSetTakesNoNewKeyButNewValues) {

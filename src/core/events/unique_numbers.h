@@ -1,0 +1,40 @@
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+
+#include "src/base/ids.h"
+#include "src/base/time.h"
+#include "src/core/common/turn.h"
+
+namespace muster::core::events {
+
+// Epochs of events and versions of values that no earlier run of this member has used, whatever its
+// disk remembers (RESTORES.md). They are the time of day, in steps of 10 ms since 1970.
+class UniqueNumbers {
+ public:
+  explicit UniqueNumbers(const Turn& turn) : turn_(turn), is_first_run_(turn.identity.epoch <= 1) {}
+
+  // There is no earlier run, so plain counts are unique.
+  bool is_first_run() const { return is_first_run_; }
+
+  uint64_t Above(uint64_t known) const {
+    const uint64_t boot = turn_.identity.attributes.boot;
+    const uint64_t time =
+        (boot + static_cast<uint64_t>((turn_.now - turn_.started).micros())) / kStepUs;
+    // If the clock is behind, the microseconds of the start tell two runs apart.
+    const uint64_t skipped = known + 1 + boot % kSkipMax;
+    return std::min(time > known && time < kTimeMax ? time : skipped, Incarnation::kEpochMax);
+  }
+
+ private:
+  static constexpr uint64_t kStepUs = 10'000;
+  static constexpr uint64_t kSkipMax = 10'000;
+  // The year 2144. A clock that is far ahead must not use up all numbers.
+  static constexpr uint64_t kTimeMax = Incarnation::kEpochMax / 2;
+
+  const Turn& turn_;
+  const bool is_first_run_;
+};
+
+}  // namespace muster::core::events
