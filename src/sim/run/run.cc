@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/base/rng.h"
 #include "src/sim/cluster.h"
+#include "src/sim/run/good_links.h"
 #include "src/sim/scorer.h"
 
 namespace muster::sim {
@@ -46,6 +47,7 @@ class Runner {
         rng_(Rng(plan.seed).Fork(0x72756e)),
         disturbed_(DisturbedOf(plan)),
         scorer_(static_cast<int>(disturbed_.size()), Unsteady()),
+        links_(disturbed_.size(), plan.options),
         stopped_(disturbed_.size(), false),
         leavers_(disturbed_.size(), false),
         windows_(kBuckets, 0),
@@ -60,6 +62,7 @@ class Runner {
   void AddMember();
   void Meet();
   void Listen(const Sighting& sighting);
+  void CountFailure(const Sighting& sighting);
   void RunTo(TimePoint end);
   void Tick();
   void CloseSecond();
@@ -77,6 +80,7 @@ class Runner {
   Rng rng_;
   std::vector<bool> disturbed_;
   Scorer scorer_;
+  GoodLinks links_;
   std::vector<bool> stopped_;  // members that do not run now, so that failed events are right
   std::vector<bool> leavers_;
   std::vector<uint64_t> windows_;  // histogram: bytes that one member sent in one second
@@ -132,17 +136,22 @@ void Runner::Meet() {
 
 void Runner::Listen(const Sighting& sighting) {
   if (sighting.subject < 0) return;
-  const auto subject = static_cast<size_t>(sighting.subject);
   if (sighting.sight == Sight::kSuspected) ++result_.suspicions;
-  if (sighting.sight == Sight::kFailed && disturbed_[subject] && !stopped_[subject]) {
-    ++result_.disturbed_failures;
-  }
-  if (sighting.sight == Sight::kFailed && leavers_[subject] && !disturbed_[subject]) {
-    ++result_.false_failures;
-  }
+  if (sighting.sight == Sight::kFailed) CountFailure(sighting);
   const bool counts = sighting.sight == Sight::kFailed || sighting.sight == Sight::kLeft ||
                       sighting.sight == Sight::kJoined;
   if (counts) scorer_.Add(sighting);
+}
+
+void Runner::CountFailure(const Sighting& sighting) {
+  const auto subject = static_cast<size_t>(sighting.subject);
+  const bool has_only_left = leavers_[subject] && !disturbed_[subject];
+  if (has_only_left || links_.IsFalseFailure(cluster_.now(), sighting.observer, sighting.subject)) {
+    ++result_.false_failures;
+    if (!disturbed_[static_cast<size_t>(sighting.observer)]) ++result_.false_failures_at_healthy;
+  } else if (!stopped_[subject]) {
+    ++result_.disturbed_failures;
+  }
 }
 
 // Whether all views are equal and show all running members. Blocked and paused members are not
@@ -224,6 +233,7 @@ void Runner::DoTo(const Action& action, int member) {
                                                 " cannot do this now: ", DeedName(action.deed)));
     return;
   }
+  links_.Note(cluster_.now(), action, member);
   switch (action.deed) {
     case Deed::kCrash:
       Stop(member);
@@ -264,6 +274,7 @@ void Runner::DoTo(const Action& action, int member) {
 }
 
 void Runner::Do(const Action& action) {
+  links_.NoteNetwork(cluster_.now(), action);
   switch (action.deed) {
     case Deed::kCut:
       cluster_.network().Cut(action.groups[0], action.groups[1], action.transports);
@@ -327,10 +338,6 @@ void Runner::Finish() {
     result_.converged = InSeconds(std::max(last_unequal_ + tick_, calm) - calm);
     if (last_unequal_ < calm) result_.converged = 0;
   }
-  // False verdicts about leaving members are counted in Listen, because the scorer sees them as
-  // disturbed.
-  result_.false_failures += scorer_.FalsePositives();
-  result_.false_failures_at_healthy = scorer_.FalsePositivesHealthy();
   const std::vector<Violation>& violations = cluster_.checkers().violations();
   result_.broken_rules = cluster_.checkers().violation_count();
   if (!violations.empty()) {

@@ -24,8 +24,8 @@ struct RunResult {
   bool met = false;    // all members knew each other within two minutes of the start
   double meeting = 0;  // how long that took, or two minutes
   std::vector<Spread> spreads;
-  // Failed events at any member. `false_failures`: about members without faults, leaving ones
-  // included. `disturbed_failures`: about members with faults that were not stopped for good.
+  // Failed events at any member. `false_failures`: over a good link (GoodLinks), or about a member
+  // that has only left. `disturbed_failures`: the others, unless the member was stopped.
   uint64_t false_failures = 0;
   uint64_t false_failures_at_healthy = 0;  // at members without faults
   uint64_t disturbed_failures = 0;
