@@ -25,6 +25,11 @@ class DeadlineHeap {
     return position == nullptr ? TimePoint::Never() : heap_[*position].at;
   }
 
+  template <typename Test>
+  bool All(const Test& test) const {
+    return position_.All(test);
+  }
+
   // Sets or moves the deadline of `key`.
   void Set(const Key& key, TimePoint at) {
     if (const size_t* position = position_.Find(key)) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <utility>
@@ -36,6 +37,17 @@ class LookupMap {
   Value& operator[](const Key& key) { return map_[key]; }
   bool Insert(const Key& key, Value value) { return map_.emplace(key, std::move(value)).second; }
   bool Erase(const Key& key) { return map_.erase(key) != 0; }
+
+  // These walk the map, so `test(key, value)` must have no effect.
+  template <typename Test>
+  bool All(const Test& test) const {
+    return std::all_of(map_.begin(), map_.end(),
+                       [&test](const auto& entry) { return test(entry.first, entry.second); });
+  }
+  template <typename Test>
+  void EraseIf(const Test& test) {
+    absl::erase_if(map_, [&test](const auto& entry) { return test(entry.first, entry.second); });
+  }
 
  private:
   absl::flat_hash_map<Key, Value, Hash, Eq> map_;

@@ -48,8 +48,9 @@ Node::Impl::Impl(const Options& options, Identity identity, uint64_t seed, TimeP
 void Node::Impl::Check() const {
   const auto check = [](const auto&... parts) { (parts.Check(), ...); };
   check(view_, shown_, gossip_, streams_, detours_, hearing_, rounds_, relaying_, prober_,
-        links_.broken, comparer_, sick_, judge_, voter_, challenger_, reconciler_, self_, leaving_,
-        joining_, arrivals_.healer, arrivals_.recall, arrivals_.door, guests_);
+        links_.broken, links_.best, freshness_, comparer_, sick_, judge_, voter_, challenger_,
+        reconciler_, self_, leaving_, joining_, arrivals_.healer, arrivals_.recall, arrivals_.door,
+        guests_);
 }
 
 Node::Node(const Options& options, Identity identity, uint64_t seed, TimePoint now,
@@ -155,6 +156,9 @@ TimePoint Node::NextDeadline() const { return impl_->NextDeadline(); }
 const MemberTable& Node::members() const { return impl_->view_.table(); }
 const MemberView* Node::member(const HostId& id) const { return impl_->view_.Find(id); }
 const std::vector<Evidence>& Node::evidence() const { return impl_->judge_.evidence().all(); }
+uint16_t Node::detail(const MemberView& member) const {
+  return impl_->view_.Told(member, false).detail;
+}
 const Stats& Node::stats() const { return impl_->turn_.stats; }
 const Options& Node::options() const { return impl_->turn_.options; }
 const Identity& Node::identity() const { return impl_->turn_.identity; }
@@ -177,7 +181,10 @@ OwnState Node::own_state() const {
 }
 JoinState Node::join_state() const { return impl_->joining_.state(); }
 const std::string& Node::last_join_error() const { return impl_->joining_.last_error(); }
-Agreement Node::agreement(TimePoint now) const { return impl_->comparer_.agreement(now); }
+Agreement Node::agreement(TimePoint now) const {
+  if (impl_->hearing_.HearsNobody(now)) return {.differing = {}, .hears_nobody = true};
+  return impl_->comparer_.agreement(now);
+}
 size_t Node::queue_depth() const { return impl_->gossip_.size(); }
 uint64_t Node::digest() const { return impl_->turn_.out.digest().value(); }
 

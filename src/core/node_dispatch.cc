@@ -21,6 +21,15 @@ constexpr size_t kKeptUpdates = 64;
 // not burden one seed. Below, it compares with the peer that admitted it.
 constexpr uint32_t kCompareWithSeedBelow = 64;
 
+// Whether this ping looks for a member that its sender holds failed. If nothing else comes in, the
+// answers of that member get lost: it is cut off, although it hears.
+bool IsSearchFor(const HostId& id, const wire::Packet& packet) {
+  return packet.type == wire::PacketType::kPing &&
+         std::ranges::any_of(packet.updates, [&id](const wire::Update& claim) {
+           return claim.id.hi == id.hi && claim.state == wire::State::kFailed;
+         });
+}
+
 }  // namespace
 
 // ---- Inputs ----
@@ -154,7 +163,8 @@ void Node::Impl::HandlePacket(const Address& from, std::string_view bytes, bool 
   Source source{packet.sender, from, view_.IsAt(packet.sender, from)};
   if (!is_on_stream && !freshness_.OnDatagram(from, packet))
     return AnswerStale(source, bytes.size());
-  const bool is_from_member = hearing_.OnMessage(packet.sender);
+  const bool is_from_member =
+      !IsSearchFor(turn_.identity.id, packet) && hearing_.OnMessage(packet.sender);
   if (is_from_member) shown_.NoteHeard(packet.sender);
   if (source.known) {
     if (!is_on_stream) links_.best.OnDatagram(packet.sender);
@@ -397,8 +407,8 @@ void Node::Impl::OnWelcome(StreamId stream) {
   joining_.Finish(stream);
   const wire::ViewCell ours = view_.table().view_cell();
   if (answer.view.has_value()) {
-    peers_.Note(turn_.now, answer.sender, *answer.view, ours);
     const MemberView* peer = view_.Find(answer.sender);
+    if (peer != nullptr) peers_.Note(turn_.now, answer.sender, *answer.view, ours);
     if (answer.view->count > kCompareWithSeedBelow) {
       if (const MemberView* other = view_.DrawOne(answer.sender)) peer = other;
     }
@@ -521,11 +531,9 @@ bool Node::Impl::Merge(const wire::Update& claim, const Source& source,
 }
 
 void Node::Impl::Forget(const HostId& id) {
-  prober_.Forget(id);
-  judge_.Forget(id);
-  sick_.Forget(id);
-  gossip_.Forget(id);
-  shown_.Forget(id);
+  const auto forget = [&id](auto&... parts) { (parts.Forget(id), ...); };
+  forget(shown_, gossip_, freshness_, hearing_, rounds_, relaying_, prober_, links_.best, peers_,
+         sick_, judge_, voter_, challenger_, arrivals_.recall);
 }
 
 void Node::Impl::Expired(const MemberView& tombstone) {

@@ -543,6 +543,7 @@ Reject FromProto(const proto::Packet& from, Packet* to) {
 void ToProto(const StreamMessage& from, proto::StreamMessage* to) {
   WriteHead(from, to);
   to->set_boot(from.boot);
+  if (from.type == StreamType::kAck) to->set_running_ms(from.running_ms);
   if (HasCluster(from.type)) to->set_cluster(from.cluster);
   if (from.type == StreamType::kJoinAnswer) WriteJoinAnswer(from, to);
   if (CanRefuse(from.type)) {
@@ -595,6 +596,7 @@ Reject FromProto(const proto::StreamMessage& from, StreamMessage* to) {
   if (from.epoch() > Incarnation::kEpochMax) return Reject::kMalformed;
   to->epoch = from.epoch();
   to->boot = from.boot();
+  if (to->type == StreamType::kAck) to->running_ms = from.running_ms();
   if (CanRefuse(to->type)) {
     to->version = Printable(from.version(), limits::kAgentBytesMax);
     to->text = Printable(from.text(), limits::kRefusalBytesMax);

@@ -66,6 +66,8 @@ constexpr Reason CauseOf(Reason reason) {
   return IsUnconfirmed(reason) ? static_cast<Reason>(static_cast<int>(reason) - kUnconfirmedShift)
                                : reason;
 }
+// Update::detail beside kHostUnreachable: another program or member listens at the address.
+inline constexpr uint16_t kForeignListener = 1;
 // Of a failed member: the accuser may have been cut off itself.
 constexpr bool MayStillRun(Reason reason) {
   return IsUnconfirmed(reason) && CauseOf(reason) != Reason::kProcessGone;
@@ -115,7 +117,7 @@ struct Update {
   uint32_t attributes_hash = 0;  // AttributesHash(); 0 if the sender does not know it
   std::optional<Attributes> attributes;
   Reason reason = Reason::kNone;
-  uint16_t detail = 0;      // the reason of a later version, passed on unread
+  uint16_t detail = 0;      // more about the reason; unknown values are passed on
   uint32_t by = 0;          // first 32 bits of the accuser's host id; 0: nobody
   uint32_t elapsed_ms = 0;  // suspect: time since the silence began; 0: unknown
   uint32_t age_s = 0;       // failed, left: time since the verdict
@@ -270,8 +272,9 @@ struct StreamMessage {
   StreamType type = StreamType::kPing;
   HostId sender;
   uint64_t epoch = 0;
-  uint64_t boot = 0;    // the sender's; reveals a clone at a known address
-  std::string cluster;  // kJoin: the joiner's cluster; kWrongCluster: the sender's
+  uint64_t boot = 0;        // the sender's; reveals a clone at a known address
+  uint64_t running_ms = 0;  // kAck: for how long the sender has run; 0: it does not say
+  std::string cluster;      // kJoin: the joiner's cluster; kWrongCluster: the sender's
   // kJoin: updates[0] is the joiner's own full record.
   JoinVerdict verdict = JoinVerdict::kRetry;
   uint64_t epoch_known = 0;  // highest epoch that the sender knows of the joiner's id

@@ -159,6 +159,30 @@ TEST_P(DoubtAmong, OneRefusesTheOthersAreSilent) {
   EXPECT_TRUE(scene_.Warning().starts_with(AllLost() + "1 refuses connections, "))
       << scene_.Warning();
   EXPECT_FALSE(scene_.WasCutOff());
+  EXPECT_TRUE(scene_.n1().agreement(scene_.cluster.LocalTime(0)).hears_nobody);
+}
+
+TEST_P(DoubtAmong, AJoinerThatRefusesIsNoSignOfLife) {
+  const int joiner = scene_.cluster.AddHost("joiner");
+  const int elsewhere = scene_.cluster.AddHost("elsewhere");
+  scene_.cluster.config(joiner).seeds = {DefaultAddress(0)};
+  scene_.cluster.config(joiner).advertise = DefaultAddress(elsewhere);
+  scene_.cluster.Start(joiner);
+  scene_.At(50);
+  scene_.Lose(1, 0);
+  scene_.At(200);
+  EXPECT_TRUE(scene_.n1().own_state().is_isolated);
+  EXPECT_EQ(scene_.n1().agreement(scene_.cluster.LocalTime(0)).agreeing, 0u);
+}
+
+TEST_P(DoubtAmong, ItHearsButNobodyHearsIt) {
+  for (int host = 1; host < size_; ++host) scene_.cluster.network().Cut({0}, {host}, kBoth);
+  scene_.At(500);
+  EXPECT_EQ(scene_.Shown(State::kFailed), others_);
+  EXPECT_TRUE(scene_.n1().own_state().is_isolated);
+  scene_.cluster.network().HealAll();
+  scene_.At(600);
+  EXPECT_EQ(scene_.Shown(State::kAlive), size_);
 }
 
 TEST(Doubt, MostGoneSomeAnswer) {

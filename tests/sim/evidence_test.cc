@@ -108,5 +108,18 @@ TEST_F(EvidenceTest, AShortSilenceEndsWithAnAnswer) {
   }
 }
 
+TEST_F(EvidenceTest, AnotherClusterAtTheAddressIsNoFrozenAgent) {
+  cluster_.faults().PowerOff(kVictim);
+  HostConfig stranger;
+  stranger.name = "stranger";
+  stranger.cluster = "other";
+  stranger.address = DefaultAddress(kVictim);
+  cluster_.Start(cluster_.AddHost(stranger));
+  cluster_.RunFor(Duration::Seconds(10));
+  const core::MemberView& member = *cluster_.node(0).member(victim_);
+  EXPECT_EQ(member.reason, wire::Reason::kHostUnreachable);
+  EXPECT_EQ(cluster_.node(0).detail(member), wire::kForeignListener);
+}
+
 }  // namespace
 }  // namespace muster::sim

@@ -35,6 +35,7 @@ const char* JoinStateName(core::JoinState state) {
 
 AgreementStatus AgreementOf(const Backend& backend, const StatusView& status) {
   AgreementStatus agreement{static_cast<int64_t>(status.agreement.peers), status.agreeing(), {}};
+  if (status.agreement.hears_nobody) agreement.hears_nobody = true;
   for (const core::Differing& peer : status.agreement.differing) {
     agreement.differing.push_back(
         {backend.NameOf(peer.id, peer.id.ToHex()), FormatTime(backend.ToUnixMicros(peer.since))});

@@ -207,6 +207,7 @@ class OwnerSearch {
     const StatusView status = backend.status();
     answer_.peers = static_cast<int64_t>(status.agreement.peers);
     answer_.agreeing = status.agreeing();
+    if (status.agreement.hears_nobody) answer_.hears_nobody = true;
     answer_.settled_ms = (backend.now() - context_.candidates.LastChange(filter_)).millis();
     std::string warning = services_ ? ServicesWarning(backend) : backend.warning();
     if (!warning.empty()) answer_.warning = std::move(warning);

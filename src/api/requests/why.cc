@@ -87,6 +87,14 @@ Cause OfFailure(const core::MemberView& member, const std::string& name) {
   }
 }
 
+Cause OfForeignListener(const core::MemberView& member, const std::string& name) {
+  return {absl::StrCat(name, " failed because something else listens at ",
+                       member.attributes().address.ToString(),
+                       ": another program, or an agent with another cluster, key or id."),
+          absl::StrCat("find out which host has this address now. If ", name,
+                       " is gone for good: muster force-leave ", name)};
+}
+
 Cause OfLeave(const core::MemberView& member, const std::string& name) {
   switch (member.reason) {
     case Reason::kForced:
@@ -136,7 +144,8 @@ Cause CauseOf(const Backend& backend, const core::MemberView& member, const WhyA
             absl::StrCat(OfFailure(member, found.name).advice,
                          ". If it is gone for good: muster force-leave ", found.name)};
   }
-  Cause cause = OfFailure(member, found.name);
+  Cause cause = backend.HasForeignListener(member) ? OfForeignListener(member, found.name)
+                                                   : OfFailure(member, found.name);
   if (wire::IsUnconfirmed(member.reason)) {
     absl::StrAppend(&cause.sentence, " No other member could confirm that, so the fault may be on ",
                     "the side of the host that says so.");

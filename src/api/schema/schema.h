@@ -181,7 +181,8 @@ struct AgreementStatus {
   int64_t peers = 0;                     // heard from lately
   int64_t agreeing = 0;                  // all but those whose list has differed for 15 s
   std::vector<DifferingPeer> differing;  // all whose list differs now, even if only for a moment
-  MUSTER_JSON_FIELDS(peers, agreeing, differing)
+  IfSet<bool> hears_nobody = {};         // although members are missed; then nobody agrees
+  MUSTER_JSON_FIELDS(peers, agreeing, differing, hears_nobody)
 };
 
 struct JoinStatus {
@@ -284,7 +285,7 @@ struct StatusAnswer {
   // At this moment, all peers have this agent's member list, and the agent is not joining.
   bool agrees() const {
     return agreement.agreeing >= agreement.peers && agreement.differing.empty() &&
-           join.state != "joining" && !isolated;
+           !agreement.hears_nobody.value_or(false) && join.state != "joining" && !isolated;
   }
 };
 
@@ -594,8 +595,10 @@ struct OwnerAnswer {
   int64_t candidates = 0;
   int64_t peers = 0, agreeing = 0;  // as in the status
   int64_t settled_ms = 0;           // since the last change of the candidates
+  IfSet<bool> hears_nobody = {};    // as in the status
   IfSet<std::string> warning;
-  MUSTER_JSON_FIELDS(key, member, address, candidates, peers, agreeing, settled_ms, warning)
+  MUSTER_JSON_FIELDS(key, member, address, candidates, peers, agreeing, settled_ms, hears_nobody,
+                     warning)
 };
 
 // Requests and answers about this agent's own member: /v1/self/...

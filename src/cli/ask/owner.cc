@@ -18,14 +18,18 @@ using Owner = Answer<api::OwnerAnswer>;
 
 // How sure the answer is.
 std::string Certainty(const api::OwnerAnswer& owner) {
-  return std::to_string(owner.agreeing) + " of " + std::to_string(owner.peers) +
-         " peers agree; the " + std::to_string(owner.candidates) +
+  const std::string agreement =
+      owner.hears_nobody.value_or(false)
+          ? kHearsNobody
+          : std::to_string(owner.agreeing) + " of " + std::to_string(owner.peers) + " peers agree";
+  return agreement + "; the " + std::to_string(owner.candidates) +
          (owner.candidates == 1 ? " candidate has" : " candidates have") + " not changed for " +
          FormatAge(Duration::Millis(owner.settled_ms));
 }
 
 bool IsSettled(const api::OwnerAnswer& owner, Duration settled) {
-  return owner.agreeing >= owner.peers && Duration::Millis(owner.settled_ms) >= settled;
+  return owner.agreeing >= owner.peers && !owner.hears_nobody.value_or(false) &&
+         Duration::Millis(owner.settled_ms) >= settled;
 }
 
 Result<Owner> AskUntilSettled(Context& context, const std::string& path, Duration settled) {

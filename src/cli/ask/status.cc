@@ -15,6 +15,7 @@ namespace {
 
 // "2 of 4 peers agree; these do not: n2 (3s), n5 (1s)".
 std::string Agreement(const api::AgreementStatus& agreement, int64_t now_us) {
+  if (agreement.hears_nobody.value_or(false)) return kHearsNobody;
   std::string text = std::to_string(agreement.agreeing) + " of " + std::to_string(agreement.peers) +
                      " peers agree";
   if (agreement.agreeing >= agreement.peers) return text;  // the others just wait for news
@@ -134,9 +135,10 @@ std::string RenderStatus(const api::StatusAnswer& status, int64_t now_us, const 
   table.AddField("View", "version " + std::to_string(status.view.version) + ", digest " +
                              status.view.digest + ", changed " +
                              FormatAgo(status.view.changed, now_us));
-  table.AddField(
-      "Agreement", Agreement(status.agreement, now_us),
-      status.agreement.agreeing >= status.agreement.peers ? Paint::kGood : Paint::kWarning);
+  const bool do_all_agree = status.agreement.agreeing >= status.agreement.peers &&
+                            !status.agreement.hears_nobody.value_or(false);
+  table.AddField("Agreement", Agreement(status.agreement, now_us),
+                 do_all_agree ? Paint::kGood : Paint::kWarning);
   table.AddField(
       "Join",
       status.join.state + (status.join.last_error.empty() ? "" : ": " + status.join.last_error),

@@ -116,6 +116,7 @@ std::string Disagreement(const api::StatusAnswer& status) {
     return "the agent has not joined yet" +
            (status.join.last_error.empty() ? "" : ": " + status.join.last_error);
   }
+  if (status.agreement.hears_nobody.value_or(false)) return kHearsNobody;
   const std::vector<api::DifferingPeer>& differing = status.agreement.differing;
   std::string text =
       std::to_string(status.agreement.peers - static_cast<int64_t>(differing.size())) + " of " +

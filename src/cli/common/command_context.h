@@ -18,6 +18,9 @@
 
 namespace muster::cli {
 
+// In place of "2 of 2 peers agree".
+inline constexpr char kHearsNobody[] = "no other member is heard, so none can agree";
+
 // Routes that several commands read.
 inline constexpr char kMembersPath[] = "/v1/members";
 inline constexpr char kServicesPath[] = "/v1/services";

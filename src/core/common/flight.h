@@ -38,6 +38,12 @@ constexpr bool IsForDoor(ProbeKind kind) {
   return kind == ProbeKind::kDoor || kind == ProbeKind::kJoiner;
 }
 
+// Probes whose target may be in no table: a joiner, a member of the last run, or one that is
+// forgotten while a user waits for the result.
+constexpr bool MayBeOfStranger(ProbeKind kind) {
+  return IsForDoor(kind) || kind == ProbeKind::kOwnPath || kind == ProbeKind::kUser;
+}
+
 // The result of a probe.
 struct ProbeAnswer {
   bool answered = false;
@@ -83,7 +89,8 @@ struct Flight {
   StreamId stream = 0;
   bool stream_refused = false;
   bool stream_accepted = false;
-  uint64_t request = 0;  // kUser: the command's id; kDoor, kJoiner: the joiner's stream
+  bool stream_foreign = false;  // it was closed, or answered by another program or member
+  uint64_t request = 0;         // kUser: the command's id; kDoor, kJoiner: the joiner's stream
 
   // Ends the probe now, without further questions.
   void Hasten(TimePoint now) {

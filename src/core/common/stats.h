@@ -55,6 +55,7 @@ struct Agreement {
   size_t peers = 0;
   size_t agreeing = 0;
   std::vector<Differing> differing;
+  bool hears_nobody = false;  // although members are missed; then no peer counts
 };
 
 // Why the list that users see may be wrong. Both texts are empty if nothing speaks against it.

@@ -41,6 +41,9 @@ void Detours::OnChange(const Change& change) {
   at_[member.attributes().address] = member.id();
 }
 
-void Detours::Check() const { MUSTER_CHECK(at_.size() <= without_udp_.size()); }
+void Detours::Check() const {
+  MUSTER_CHECK(at_.size() <= without_udp_.size() && view_.HasAll(without_udp_));
+  MUSTER_CHECK(at_.All([this](const Address&, const HostId& id) { return view_.Has(id); }));
+}
 
 }  // namespace muster::core

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "src/base/check.h"
 #include "src/base/hash.h"
 
 namespace muster::core {
@@ -44,6 +45,14 @@ void Freshness::OnChange(const Change& change) {
   if (replays_ == Replays::kIgnore || member.state != wire::State::kAlive) return;
   if (holders_.size() > 2 * view_.table().size()) holders_ = LookupMap<Address, HostId>();
   holders_[member.attributes().address] = member.id();
+}
+
+void Freshness::Forget(const HostId& id) {
+  holders_.EraseIf([&id](const Address&, const HostId& holder) { return holder == id; });
+}
+
+void Freshness::Check() const {
+  MUSTER_CHECK(holders_.All([this](const Address&, const HostId& id) { return view_.Has(id); }));
 }
 
 // A live member goes before one that had the address earlier.

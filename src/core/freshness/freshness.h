@@ -26,6 +26,8 @@ class Freshness : public RunLabels {
   // False: nothing in the datagram may be believed.
   bool OnDatagram(const Address& from, const wire::Packet& packet);
   void OnChange(const Change& change);
+  void Forget(const HostId& id);
+  void Check() const;
   void Label(const Address* to, wire::Packet* packet) override;
 
  private:

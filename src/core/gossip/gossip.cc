@@ -228,8 +228,13 @@ void Gossip::Correct(const Source& source, uint64_t its_epoch, size_t request_by
 
 void Gossip::Check() const {
   MUSTER_CHECK(pulls_.size() <= kPullsMax);
-  // At most one rumour about each member.
-  MUSTER_CHECK(rumours_.size() <= view_.table().size());
+  for (const HostId& id : of_second_level_) MUSTER_CHECK(view_.Has(id));
+  // Each rumour is about another member of the table.
+  const auto has_rumour = [this](const MemberView& member) {
+    return rumours_.contains(member.id());
+  };
+  MUSTER_CHECK(
+      std::cmp_equal(std::ranges::count_if(view_.table().all(), has_rumour), rumours_.size()));
 }
 
 }  // namespace muster::core

@@ -53,6 +53,7 @@ class RumourQueue {
   size_t Fill(size_t budget, size_t max_pieces, const HostId& to, std::string* out);
 
   size_t size() const { return by_subject_.size(); }
+  bool contains(const HostId& subject) const { return by_subject_.Find(subject) != nullptr; }
   bool empty() const { return by_subject_.empty(); }
 
  private:

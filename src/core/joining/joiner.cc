@@ -16,32 +16,48 @@ void Joiner::SetSeeds(TimePoint now, std::vector<Address> configured,
   std::erase(configured, self_);
   std::erase(remembered, self_);
   std::erase_if(remembered, [&](const Address& a) { return absl::c_linear_search(configured, a); });
-  bool has_new = false;
-  for (const Address& address : configured) has_new |= !absl::c_linear_search(configured_, address);
+  std::vector<Address> added;
+  for (const Address& address : configured) {
+    if (!absl::c_linear_search(configured_, address)) added.push_back(address);
+  }
+  bool has_new = !added.empty();
   for (const Address& address : remembered) has_new |= !absl::c_linear_search(remembered_, address);
   configured_ = std::move(configured);
   remembered_ = std::move(remembered);
-  if (has_new && !joined_) next_round_ = now;
+  if (is_in_round()) {
+    waiting_.insert(waiting_.begin(), added.begin(), added.end());
+  } else if (has_new && !joined_) {
+    next_round_ = now;
+  }
 }
 
-std::vector<Address> Joiner::StartRound(TimePoint now, Rng& rng) {
-  std::vector<Address> round = configured_;
-  // Of a long list, the next part gets its turn after each failed round.
-  if (round.size() > kParallelMax) {
-    const size_t first = static_cast<size_t>(failed_rounds_) * kParallelMax % round.size();
-    std::rotate(round.begin(), round.begin() + static_cast<std::ptrdiff_t>(first), round.end());
-  }
+void Joiner::StartRound(Rng& rng) {
   std::vector<Address> others = remembered_;
   rng.Shuffle(&others);
-  round.insert(round.end(), others.begin(), others.end());
-  if (round.size() > kParallelMax) round.resize(kParallelMax);
-  std::erase_if(round, [this](const Address& address) { return IsTrying(address); });
+  if (std::exchange(has_had_round_, true)) others.resize(std::min(others.size(), kParallelMax));
+  waiting_.assign(configured_.begin(), configured_.end());
+  waiting_.insert(waiting_.end(), others.begin(), others.end());
+  is_hurried_ = !is_hurried_ && waiting_.size() > Hints::kInFlightMax;
+}
+
+std::vector<Address> Joiner::TakeWave(TimePoint now, Rng& rng) {
+  if (!is_in_round()) StartRound(rng);
+  std::vector<Address> wave;
+  while (is_in_round() && wave.size() < kParallelMax &&
+         attempts_.size() + wave.size() < Hints::kInFlightMax) {
+    if (!IsTrying(waiting_.front())) wave.push_back(waiting_.front());
+    waiting_.pop_front();
+  }
+  if (is_in_round()) {
+    next_round_ = now + Hints::kWaveEvery;
+    return wave;
+  }
   // Add up to a quarter of the back-off, so that hosts that start together spread out.
   next_round_ = now + backoff_ +
                 Duration::Micros(static_cast<int64_t>(
                     rng.Below(static_cast<uint64_t>(backoff_.micros() / 4) + 1)));
   backoff_ = std::min(backoff_ * 2, retry_max_);
-  return round;
+  return wave;
 }
 
 void Joiner::RetrySoon(TimePoint now) {
@@ -66,7 +82,8 @@ Joiner::Attempt Joiner::Finish(StreamId stream, const std::string& error) {
   attempts_.erase(attempts_.begin() + (found - attempts_.data()));
   if (!error.empty() && !joined_) {
     last_error_ = error;
-    const bool does_round_go_on = FindBy(attempts_, &Attempt::request, 0u) != nullptr;
+    const bool does_round_go_on =
+        is_in_round() || FindBy(attempts_, &Attempt::request, 0u) != nullptr;
     if (attempt.request == 0 && !does_round_go_on) ++failed_rounds_;
   }
   return attempt;
@@ -74,6 +91,7 @@ Joiner::Attempt Joiner::Finish(StreamId stream, const std::string& error) {
 
 void Joiner::Joined() {
   joined_ = true;
+  waiting_.clear();
   next_round_ = TimePoint::Never();
   last_error_.clear();
 }

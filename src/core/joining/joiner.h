@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <set>
 #include <string>
 #include <vector>
@@ -18,7 +19,7 @@ namespace muster::core {
 // each attempt ended. `Joining` opens the streams.
 class Joiner {
  public:
-  static constexpr size_t kParallelMax = 16;  // seeds tried at once
+  static constexpr size_t kParallelMax = 16;  // seeds in a wave
 
   struct Attempt {
     StreamId stream = 0;
@@ -38,11 +39,15 @@ class Joiner {
   const std::vector<Address>& configured() const { return configured_; }
   const std::vector<Address>& remembered() const { return remembered_; }
 
-  // When the next round of attempts is due. Never, if we have joined.
+  // When the next wave of attempts is due. Never, if we have joined.
   TimePoint next_round() const { return next_round_; }
-  // The addresses of the round that is due, at most kParallelMax: configured ones first, then
-  // remembered ones in random order. Plans the next round.
-  std::vector<Address> StartRound(TimePoint now, Rng& rng);
+  // The addresses that are due, at most kParallelMax. A *round* has the configured ones, then the
+  // remembered ones in random order. Its waves do not wait for answers; only rounds back off.
+  std::vector<Address> TakeWave(TimePoint now, Rng& rng);
+  bool is_in_round() const { return !waiting_.empty(); }
+  // The round has more addresses than can be tried at once, so silent ones must make room soon.
+  // Every second such round takes its time, for a slow link.
+  bool is_hurried() const { return is_hurried_; }
   // A member was busy or undecided. The next round comes soon.
   void RetrySoon(TimePoint now);
 
@@ -60,10 +65,15 @@ class Joiner {
   const std::string& last_error() const { return last_error_; }
 
  private:
+  void StartRound(Rng& rng);
+
   Address self_;
   Duration retry_max_;
   std::vector<Address> configured_;
   std::vector<Address> remembered_;
+  std::deque<Address> waiting_;  // the rest of the round
+  bool has_had_round_ = false;   // later ones have only some of the remembered addresses
+  bool is_hurried_ = false;
   std::vector<Attempt> attempts_;
   TimePoint next_round_ = TimePoint::Never();
   Duration backoff_ = kFirstRetry;

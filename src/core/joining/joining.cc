@@ -113,7 +113,9 @@ void Joining::Try(const Address& address, uint64_t request) {
   const bool is_wanted = request != 0 || absl::c_linear_search(joiner_.configured(), address) ||
                          absl::c_linear_search(hints_.addresses(), address);
   const HostId target = is_wanted ? HostId() : RememberedAt(address);
-  Start({.address = address, .request = request, .target = target}, turn_.options.stream_budget);
+  const bool must_hurry = request == 0 && !joiner_.joined() && joiner_.is_hurried();
+  Start({.address = address, .request = request, .target = target},
+        must_hurry ? Hints::kAttemptBudget : turn_.options.stream_budget);
 }
 
 void Joining::OnMove() {
@@ -181,10 +183,11 @@ void Joining::Start(Joiner::Attempt attempt, Duration budget) {
 void Joining::Run() {
   if (rejoin_at_ <= turn_.now) Rejoin();
   if (joiner_.next_round() <= turn_.now) {
-    const std::vector<Address> round = joiner_.StartRound(turn_.now, turn_.rng);
+    const bool is_new_round = !joiner_.is_in_round();
+    const std::vector<Address> wave = joiner_.TakeWave(turn_.now, turn_.rng);
     if (!turn_.is_leaving()) {
-      turn_.out.effects().AddEvent(EventType::kSeedsWanted);
-      for (const Address& address : round) Try(address, 0);
+      if (is_new_round) turn_.out.effects().AddEvent(EventType::kSeedsWanted);
+      for (const Address& address : wave) Try(address, 0);
     }
   }
   if (hints_.next_wave() > turn_.now) return;

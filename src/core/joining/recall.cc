@@ -106,7 +106,8 @@ uint64_t Recall::EpochOf(const HostId& id) const {
 }
 
 std::optional<wire::Update> Recall::Overrule(const wire::Update& claim) const {
-  if (claim.state != wire::State::kFailed) return std::nullopt;
+  const bool is_verdict = claim.state == wire::State::kFailed;
+  if (claim.state > wire::State::kFailed || (!is_verdict && former_.empty())) return std::nullopt;
   wire::Update known;
   if (const MemberView* member = view_.Find(claim.id)) {
     if (claim.incarnation <= member->incarnation) return std::nullopt;  // it loses anyway
@@ -115,10 +116,17 @@ std::optional<wire::Update> Recall::Overrule(const wire::Update& claim) const {
     known = found->second;
   }
   if (known.state < wire::State::kLeft) return std::nullopt;
-  if (claim.incarnation.epoch() > known.incarnation.epoch()) return std::nullopt;
+  // Only the member itself can have gone above its leave with another state.
+  if (!is_verdict && claim.incarnation > known.incarnation) return std::nullopt;
+  // An operator also means a run that we never saw, if it had failed before the command.
+  const TimePoint* removed_at = removed_at_.Find(claim.id);
+  const bool was_meant =
+      removed_at != nullptr && turn_.now - Duration::Seconds(claim.age_s) <= *removed_at;
+  if (claim.incarnation.epoch() > known.incarnation.epoch() && !was_meant) return std::nullopt;
   wire::Update left = claim;
   left.state = known.state;
   left.reason = known.reason;
+  left.elapsed_ms = left.away_ms = 0;
   return left;
 }
 
@@ -130,9 +138,13 @@ void Recall::Count(const wire::Update& member, int sign) {
   hearing_.SetAwaiting(missed_ > 0);
 }
 
-// The cluster ran on without us, so its list is newer than ours.
-void Recall::ForgetAll() {
-  for (const auto& [id, member] : std::exchange(former_, {})) Count(member, -1);
+// The cluster ran on without us, so its list is newer than ours. But it may have missed a leave.
+void Recall::ForgetAwaited() {
+  std::erase_if(former_, [this](const auto& entry) {
+    if (IsAwaited(entry.second)) Count(entry.second, -1);
+    return IsAwaited(entry.second);
+  });
+  is_cluster_newer_ = true;
 }
 
 void Recall::OnChange(const Change& change) {
@@ -144,7 +156,7 @@ void Recall::OnChange(const Change& change) {
   }
   const auto patience = static_cast<uint64_t>(turn_.options.recall_patience().micros());
   const bool is_elder = member.attributes().boot + patience < turn_.identity.attributes.boot;
-  if (member.is_up() && !member.is_recalled() && is_elder) ForgetAll();
+  if (member.is_up() && !member.is_recalled() && is_elder && !is_cluster_newer_) ForgetAwaited();
 }
 
 // A member that we remember has forgotten us. Agents of the first level remember nobody.
@@ -154,7 +166,7 @@ void Recall::OnWelcome(const wire::StreamMessage& answer) {
   for (const wire::Update& now : answer.updates) {
     if (now.id != answer.sender || !now.attributes) continue;
     if (std::min(wire::LevelOf(then), wire::LevelOf(*now.attributes)) > wire::Level::kFirst) {
-      return ForgetAll();
+      return ForgetAwaited();
     }
   }
 }
@@ -190,8 +202,10 @@ void Recall::State(const wire::Update& member, wire::State state, wire::Reason r
 
 void Recall::GiveUp(const HostId& id) {
   const auto found = former_.find(id);
-  if (found == former_.end() || !IsAwaited(found->second)) return;
-  State(found->second, wire::State::kFailed, found->second.reason);
+  if (found != former_.end() && IsAwaited(found->second)) {
+    State(found->second, wire::State::kFailed, found->second.reason);
+  }
+  if (view_.Has(id)) removed_at_[id] = turn_.now;
 }
 
 void Recall::StateReplaced() {
@@ -240,7 +254,7 @@ void Recall::Check() const {
     not_back += WasLive(member) ? 1 : 0;
     missed += IsMissed(member) ? 1 : 0;
   }
-  MUSTER_CHECK(not_back == not_back_ && missed == missed_);
+  MUSTER_CHECK(not_back == not_back_ && missed == missed_ && view_.HasAll(removed_at_));
 }
 
 }  // namespace muster::core

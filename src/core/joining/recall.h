@@ -8,6 +8,7 @@
 
 #include "src/base/address.h"
 #include "src/base/ids.h"
+#include "src/base/lookup_map.h"
 #include "src/base/time.h"
 #include "src/core/common/ports.h"
 #include "src/core/common/turn.h"
@@ -39,7 +40,7 @@ class Recall : public Part {
   // Whether it is a member, in this run or in the last one.
   bool Knows(const HostId& id) const { return view_.Find(id) != nullptr || former_.contains(id); }
 
-  // For a claim `failed` on a run that has left, as the table or the last run knows: the `left`
+  // For an outdated claim on a run that has left, as the table or the last run knows: the `left`
   // that outranks it. So a list that is older than ours cannot bring the failure back.
   std::optional<wire::Update> Overrule(const wire::Update& claim) const;
 
@@ -50,6 +51,7 @@ class Recall : public Part {
   void OnRefusal(const Address& address);
   // Ends the wait for one member, if it is awaited.
   void GiveUp(const HostId& id);
+  void Forget(const HostId& id) { removed_at_.Erase(id); }
 
   TimePoint next() const { return turn_.is_leaving() ? TimePoint::Never() : look_at_; }
   void Run();
@@ -57,7 +59,7 @@ class Recall : public Part {
 
  private:
   void Count(const wire::Update& member, int sign);
-  void ForgetAll();
+  void ForgetAwaited();
   uint32_t AgeOf(const wire::Update& member) const;
   void State(const wire::Update& member, wire::State state, wire::Reason reason);
   void StateReplaced();
@@ -68,7 +70,9 @@ class Recall : public Part {
   Joining& joining_;
   Claims& claims_;
   const TimePoint started_;
-  std::map<HostId, wire::Update> former_;  // `reason` is the one to state
+  std::map<HostId, wire::Update> former_;    // `reason` is the one to state
+  LookupMap<HostId, TimePoint> removed_at_;  // by an operator at this agent
+  bool is_cluster_newer_ = false;
   size_t not_back_ = 0;
   size_t missed_ = 0;
   TimePoint look_at_ = TimePoint::Never();

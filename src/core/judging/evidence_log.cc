@@ -9,7 +9,8 @@ namespace {
 
 Evidence::Tcp ResultOf(const Flight& flight) {
   if (flight.stream_refused) return Evidence::Tcp::kRefused;
-  return flight.stream_accepted ? Evidence::Tcp::kSilent : Evidence::Tcp::kNoAnswer;
+  return flight.stream_accepted && !flight.stream_foreign ? Evidence::Tcp::kSilent
+                                                          : Evidence::Tcp::kNoAnswer;
 }
 
 void AddRelay(const Flight::Relay& relay, std::vector<Evidence::Relay>* relays) {

@@ -24,6 +24,10 @@ constexpr size_t kManySuspectsShare = 100;
 // Up to this many members, a single suspect observes a large share of the others.
 constexpr size_t kSmallCluster = 32;
 constexpr Duration kProbeAllWithin = Duration::Millis(100);
+// Then so many other members are probed in each period. A larger cluster has enough survivors to
+// share this work, and each suspect costs its accuser four pings a second.
+constexpr size_t kSweptAtOnce = 32;
+constexpr size_t kSweptMax = 128;
 // If evidence is missing, the next last look comes after this time.
 constexpr Duration kLookAgain = Duration::Millis(250);
 // Unanswered probes on all paths that a lonely observer needs for a verdict.
@@ -129,7 +133,6 @@ void Judge::OnSilence(const Flight& flight) {
     case ProbeKind::kSuspicion:
       if (Suspicion* suspicion = suspicions_.Find(flight.target)) {
         if (!flight.IsLate() && !flight.direct_only) ++suspicion->punctual_unanswered;
-        suspicion->is_accepted |= flight.stream_accepted;
         Testify(flight);
       }
       return;
@@ -155,7 +158,6 @@ void Judge::Accuse(const Flight& flight) {
       suspicions_.Open(turn_.now, flight.target, true, began, began + WindowFor(flight));
   view_.NoteSilence(flight.target, began);
   suspicion.path_proven |= flight.stream_refused;
-  suspicion.is_accepted |= flight.stream_accepted;
   suspicion.punctual_unanswered = flight.IsLate() ? 0 : 1;
   Testify(flight);
   Poll(flight.target);
@@ -181,7 +183,6 @@ void Judge::Witness(const Flight& flight) {
   }
   open->witness = true;
   open->path_proven |= flight.stream_refused;
-  open->is_accepted |= flight.stream_accepted;
   open->punctual_unanswered = std::max(open->punctual_unanswered, 1);
   Testify(flight);
 }
@@ -223,6 +224,21 @@ void Judge::ProbeAllSoon() {
       rounds_.ProbeWithin(target.id, kProbeAllWithin);
     }
   }
+  ProbeUnobserved();
+}
+
+// If most of our targets are silent, so are all observers of many other members.
+void Judge::ProbeUnobserved() {
+  const auto is_suspected = [this](const Rings::Target& target) {
+    return suspicions_.Find(target.id) != nullptr;
+  };
+  const auto suspected =
+      static_cast<size_t>(std::ranges::count_if(rounds_.targets(), is_suspected));
+  if (view_.others_up() > kSweptMax || suspected * 3 < rounds_.targets().size() * 2) return;
+  for (const MemberView* member : view_.Draw(kSweptAtOnce, HostId())) {
+    if (rounds_.Observes(member->id()) || suspicions_.Find(member->id()) != nullptr) continue;
+    prober_.Probe(*member, {.kind = ProbeKind::kExtra});
+  }
 }
 
 // ---- It lasts ----
@@ -260,7 +276,10 @@ void Judge::ProbeAgain(Suspicion& suspicion) {
 
 // Pings other members. Their answers prove that our own path works.
 void Judge::PingOthers() {
-  for (const MemberView* member : view_.Draw(3, HostId())) {
+  std::vector<const MemberView*> members = view_.Draw(3, HostId());
+  const MemberView* sure = hearing_.SureHelper(HostId());
+  if (sure != nullptr && std::ranges::count(members, sure) == 0) members.back() = sure;
+  for (const MemberView* member : members) {
     if (member->state != wire::State::kAlive) continue;
     prober_.Probe(*member, {.kind = ProbeKind::kOwnPath, .paths = Prober::Paths::kDirect});
   }
@@ -294,7 +313,7 @@ void Judge::BeginSilenceAnew(Suspicion& suspicion, TimePoint began) {
   suspicion.began = began;
   view_.NoteSilence(suspicion.subject, began);
   suspicion.path_proven = false;
-  suspicion.is_accepted = false;
+  suspicion.listener = Suspicion::Listener::kNone;
   suspicion.punctual_unanswered = 0;
   suspicion.looking = false;
   Duration window = tolerance * 2;
@@ -341,7 +360,6 @@ void Judge::EndLastLook(const Flight& look) {
   if (suspicion == nullptr || !suspicion->looking) return;
   Testify(look);
   suspicion->path_proven |= look.stream_refused;
-  suspicion->is_accepted |= look.stream_accepted;
   if (!look.IsLate()) ++suspicion->punctual_unanswered;
   const bool needs_votes = !Without(Mechanism::kVotes) && !hearing_.IsLonely();
   if (needs_votes && suspicion->electors == 0) {
@@ -372,7 +390,13 @@ void Judge::Pronounce(const HostId& subject, wire::Reason reason) {
   if (sick_.IsFlapping(subject)) return sick_.Bar(subject, wire::Reason::kFlapping);
   const MemberView* member = view_.FindOther(subject);
   MUSTER_CHECK(member != nullptr);
-  claims_.State(view_.ClaimOn(*member, wire::State::kFailed, reason));
+  wire::Update verdict = view_.ClaimOn(*member, wire::State::kFailed, reason);
+  verdict.detail = suspicions_.Find(subject)->Detail();
+  // The member may have left in all that time. Our tombstone must not outlive that one.
+  if (hearing_.HasBeenLonelyFor(Hearing::kLonelyAfter)) {
+    verdict.age_s = static_cast<uint32_t>((turn_.now - hearing_.last_heard()).seconds());
+  }
+  claims_.State(verdict);
 }
 
 void Judge::OnChange(const Change& change, const wire::Update& claim) {
@@ -392,6 +416,7 @@ void Judge::OnChange(const Change& change, const wire::Update& claim) {
 }
 
 void Judge::Check() const {
+  MUSTER_CHECK(view_.HasAll(backoff_));
   for (const Suspicion& suspicion : suspicions_.all()) {
     const MemberView* member = view_.Find(suspicion.subject);
     MUSTER_CHECK(member != nullptr && member->is_up());
@@ -515,7 +540,8 @@ void Judge::OnVote(const Source& source, const wire::Packet& vote) {
 // ---- Evidence ----
 
 void Judge::Testify(const Flight& flight) {
-  const Suspicion* const suspicion = suspicions_.Find(flight.target);
+  Suspicion* const suspicion = suspicions_.Find(flight.target);
+  suspicion->NoteListener(flight);
   Evidence& evidence = evidence_.Note(flight, hearing_.LastAnswerOf(flight.target));
   evidence.is_accuser = suspicion->accuser;
 }

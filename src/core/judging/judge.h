@@ -76,6 +76,7 @@ class Judge : public Part {
   void TestifyIfLossy(const MemberView& member);
   void OnSuspicionOfOthers(const HostId& id, const wire::Update& claim);
   void ProbeAllSoon();
+  void ProbeUnobserved();
   // The member was heard since, so its silence now counts from `began`.
   void BeginSilenceAnew(Suspicion& suspicion, TimePoint began);
 

@@ -47,6 +47,7 @@ void SickList::TellObservers(const HostId& id) {
 }
 
 void SickList::OnLossyVote(const HostId& subject, const HostId& voter) {
+  if (!view_.Has(subject) || !view_.Has(voter)) return;
   votes_.Note(turn_.now, subject, voter);
   ConsiderBar(subject);
 }
@@ -104,7 +105,13 @@ void SickList::OnChange(const Change& change) {
   told_at_.Erase(id);
 }
 
+void SickList::Forget(const HostId& id) {
+  votes_.Forget(id);
+  returned_at_.Erase(id);
+}
+
 void SickList::Check() const {
+  MUSTER_CHECK(view_.HasAll(votes_) && view_.HasAll(told_at_) && view_.HasAll(returned_at_));
   MUSTER_CHECK(returned_at_.size() <= kReturnsMax);
   for (const MemberView& member : view_.table().all()) {
     if (member.is_tombstone()) MUSTER_CHECK(!told_at_.contains(member.id()));

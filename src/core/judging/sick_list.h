@@ -24,7 +24,7 @@ class SickList : public Part {
   // Another observer says that a member loses many packets.
   void OnLossyVote(const HostId& subject, const HostId& voter);
   void OnChange(const Change& change);
-  void Forget(const HostId& id) { returned_at_.Erase(id); }
+  void Forget(const HostId& id);
 
   // Whether the member returned so lately that another failure means flapping.
   bool IsFlapping(const HostId& id) const;

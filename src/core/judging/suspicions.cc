@@ -14,7 +14,17 @@ bool Suspicion::GateMet(TimePoint now, Duration period) const {
 
 wire::Reason Suspicion::Cause() const {
   if (path_proven) return wire::Reason::kProcessGone;
-  return is_accepted ? wire::Reason::kProcessFrozen : wire::Reason::kHostUnreachable;
+  return listener == Listener::kSilent ? wire::Reason::kProcessFrozen
+                                       : wire::Reason::kHostUnreachable;
+}
+
+uint16_t Suspicion::Detail() const {
+  return !path_proven && listener == Listener::kForeign ? wire::kForeignListener : 0;
+}
+
+void Suspicion::NoteListener(const Flight& flight) {
+  if (flight.stream_accepted) listener = std::max(listener, Listener::kSilent);
+  if (flight.stream_foreign) listener = Listener::kForeign;
 }
 
 Suspicion& Suspicions::Open(TimePoint now, const HostId& subject, bool accuser, TimePoint began,
@@ -122,7 +132,7 @@ void Suspicions::Extend(Duration by) {
     suspicion.looking = false;
     suspicion.has_trip = false;
     suspicion.path_proven = false;
-    suspicion.is_accepted = false;
+    suspicion.listener = Suspicion::Listener::kNone;
     suspicion.punctual_unanswered = 0;
     deadlines_.Set(suspicion.subject, std::min(suspicion.next_poll, suspicion.window_end));
   }

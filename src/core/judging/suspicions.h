@@ -8,6 +8,7 @@
 #include "src/base/ids.h"
 #include "src/base/lookup_map.h"
 #include "src/base/time.h"
+#include "src/core/common/flight.h"
 #include "src/core/judging/votes.h"
 
 namespace muster::core {
@@ -36,7 +37,9 @@ struct Suspicion {
   TimePoint last_trip_done;
   bool has_trip = false;
   bool path_proven = false;  // the subject's host refused a connection: it is up, the agent is not
-  bool is_accepted = false;  // the subject's host accepted a connection, but nobody answered
+  // What has accepted connections at the subject's address. The highest value counts.
+  enum class Listener : uint8_t { kNone, kSilent, kForeign };
+  Listener listener = Listener::kNone;
   int punctual_unanswered = 0;  // probes on all paths that left in time and got no answer
 
   // Whether our own path works: the host refused, or two round trips began kTripsApart apart and
@@ -44,6 +47,8 @@ struct Suspicion {
   bool GateMet(TimePoint now, Duration period) const;
   // Why the subject is silent: what its host did with our connections.
   wire::Reason Cause() const;
+  uint16_t Detail() const;
+  void NoteListener(const Flight& flight);
 };
 
 // What to do when the deadline of a suspicion has come.
@@ -107,6 +112,10 @@ class AccusationBackoff {
   void Refuted(TimePoint now, const HostId& subject);
   void Answered(TimePoint now, const HostId& subject);
   void Forget(const HostId& subject) { waits_.Erase(subject); }
+  template <typename Test>
+  bool All(const Test& test) const {
+    return waits_.All(test);
+  }
 
  private:
   static constexpr int kStepsMax = 6;

@@ -42,7 +42,7 @@ void Voter::OnProbeEnded(const Flight& flight, const ProbeAnswer& answer) {
 void Voter::Check() const {
   MUSTER_CHECK(duties_.all().size() <= VoteDuties::kMax);
   for (const VoteDuties::Duty& duty : duties_.all()) {
-    MUSTER_CHECK(duty.subject != turn_.identity.id);
+    MUSTER_CHECK(duty.subject != turn_.identity.id && view_.Has(duty.subject));
   }
 }
 
@@ -106,7 +106,7 @@ void Challenger::Check() const {
   MUSTER_CHECK(all_.size() <= kMax);
   for (const Open& open : all_) {
     MUSTER_CHECK(open.claim.state == wire::State::kFailed && open.tries <= kTries);
-    MUSTER_CHECK(open.claim.id != turn_.identity.id);
+    MUSTER_CHECK(open.claim.id != turn_.identity.id && view_.Has(open.claim.id));
   }
 }
 

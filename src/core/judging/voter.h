@@ -23,6 +23,7 @@ class Voter : public Part {
 
   void OnRequest(const Source& source, const wire::Packet& request);
   void OnProbeEnded(const Flight& flight, const ProbeAnswer& answer);
+  void Forget(const HostId& id) { Send(id, wire::Vote::kVoid); }
   void Check() const;
 
  private:
@@ -45,6 +46,9 @@ class Challenger : public Part {
   void Challenge(const wire::Update& claim, const Source& source);
   // Waits longer for answers that could not be read while the host stood still.
   void OnStall(Duration patience);
+  void Forget(const HostId& id) {
+    std::erase_if(all_, [&id](const Open& open) { return open.claim.id == id; });
+  }
 
   TimePoint next() const;
   void Run();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -79,7 +80,14 @@ class LossyVotes {
 
   void Note(TimePoint now, const HostId& subject, const HostId& voter);
   bool Has(TimePoint now, const HostId& subject, const HostId& voter) const;
-  void Forget(const HostId& subject);
+  // Drops the votes on a member, and those by it.
+  void Forget(const HostId& id);
+  template <typename Test>
+  bool All(const Test& test) const {
+    return std::ranges::all_of(entries_, [&test](const Entry& entry) {
+      return test(entry.subject, entry.at) && test(entry.voter, entry.at);
+    });
+  }
 
  private:
   struct Entry {

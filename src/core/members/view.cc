@@ -329,6 +329,7 @@ void View::Check() const {
     MUSTER_CHECK(tombstones_.contains(member.id()) == member.is_tombstone());
   }
   MUSTER_CHECK(ending_.size() == ending && tombstones_.size() == tombstones);
+  MUSTER_CHECK(HasAll(verdicts_) && HasAll(silent_since_));
 }
 
 }  // namespace muster::core

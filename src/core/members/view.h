@@ -28,6 +28,16 @@ class View : public Part {
   const MemberView* Find(const HostId& id) const { return table_.Find(id); }
   // The same, but null for this member.
   const MemberView* FindOther(const HostId& id) const;
+  bool Has(const HostId& id) const { return Find(id) != nullptr; }
+  // For invariants: whether all keys of a map, or all these fields of a list, are in the table.
+  template <typename Map>
+  bool HasAll(const Map& map) const {
+    return map.All([this](const HostId& id, const auto&) { return Has(id); });
+  }
+  template <typename Item>
+  bool HasAll(const std::vector<Item>& list, HostId Item::*id) const {
+    return std::ranges::all_of(list, [&](const Item& item) { return Has(item.*id); });
+  }
   size_t others_up() const { return table_.up_count() - (table_.self().is_up() ? 1 : 0); }
   // Whether the member is known and has that address.
   bool IsAt(const HostId& id, const Address& address) const;

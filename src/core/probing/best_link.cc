@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "src/base/check.h"
+
 namespace muster::core {
 namespace {
 
@@ -23,7 +25,7 @@ BestLink::BestLink(Turn* turn, const View& view, Prober* prober)
       well_since_(turn->now - turn->options.probation_max) {}
 
 void BestLink::OnAnswer(const Flight& flight, AnswerPath path) {
-  if (path != AnswerPath::kDatagram || flight.done) return;
+  if (path != AnswerPath::kDatagram || flight.done || !view_.Has(flight.target)) return;
   last_answerer_ = flight.target;
   is_answered_ |= flight.target == peer_ && flight.kind == ProbeKind::kOwnPath;
 }
@@ -37,6 +39,18 @@ void BestLink::NoteLosses() {
   if (std::exchange(lossy_at_, lossy_at) == lossy_at || !ping_at_.is_never()) return;
   ping_at_ = good_at_ = turn_.now;
   answers_in_a_row_ = 0;
+}
+
+void BestLink::Forget(const HostId& id) {
+  for (HostId* held : {&peer_, &last_heard_, &last_answerer_}) {
+    if (*held == id) *held = HostId();
+  }
+}
+
+void BestLink::Check() const {
+  for (const HostId& id : {peer_, last_heard_, last_answerer_}) {
+    MUSTER_CHECK(id.is_zero() || view_.Has(id));
+  }
 }
 
 void BestLink::Run() {

@@ -25,14 +25,15 @@ class BestLink : public Part {
   void OnStall(Duration stall);
   // At the end of each call: begins to ping if probes were lost.
   void NoteLosses();
+  void Forget(const HostId& id);
 
   TimePoint next() const { return turn_.is_leaving() ? TimePoint::Never() : ping_at_; }
   void Run();
+  void Check() const;
 
  private:
   const View& view_;
   Prober& prober_;
-  // These three may have left the table.
   HostId peer_;  // the other end of the link that is tried
   HostId last_heard_;
   HostId last_answerer_;  // since the last ping

@@ -70,10 +70,22 @@ void Flights::Sweep(TimePoint now) {
 }
 
 std::vector<StreamId> Flights::VoidAll() {
+  // Users and joiners wait for these results, so these probes go on.
+  return Void([](const Flight& flight) {
+    return flight.kind != ProbeKind::kUser && flight.kind != ProbeKind::kDoor;
+  });
+}
+
+std::vector<StreamId> Flights::VoidOf(const HostId& target) {
+  return Void([&target](const Flight& flight) {
+    return flight.target == target && !MayBeOfStranger(flight.kind);
+  });
+}
+
+std::vector<StreamId> Flights::Void(absl::FunctionRef<bool(const Flight&)> is_void) {
   std::vector<StreamId> streams;
-  std::erase_if(flights_, [&streams](const Flight& flight) {
-    // Users and joiners wait for these results, so these probes go on.
-    if (flight.kind == ProbeKind::kUser || flight.kind == ProbeKind::kDoor) return false;
+  std::erase_if(flights_, [&](const Flight& flight) {
+    if (!is_void(flight)) return false;
     if (!flight.done && flight.stream != 0) streams.push_back(flight.stream);
     return true;
   });

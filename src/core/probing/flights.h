@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/core/common/effects.h"
@@ -35,10 +36,14 @@ class Flights {
   // Ends all probes without a result, because after a stall of the host they prove nothing. Returns
   // the streams to close.
   std::vector<StreamId> VoidAll();
+  // The same for the probes of a member that is forgotten.
+  std::vector<StreamId> VoidOf(const HostId& target);
   const std::vector<Flight>& all() const { return flights_; }
   size_t size() const { return flights_.size(); }
 
  private:
+  std::vector<StreamId> Void(absl::FunctionRef<bool(const Flight&)> is_void);
+
   std::vector<Flight> flights_;
 };
 

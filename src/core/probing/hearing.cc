@@ -64,6 +64,12 @@ void Hearing::OnStall(Duration stall) {
   }
 }
 
+const MemberView* Hearing::SureHelper(const HostId& avoid) const {
+  if (turn_.health.score() == 0) return nullptr;
+  const MemberView* member = view_.FindOther(last_answers_.Newest(avoid));
+  return member != nullptr && member->state == wire::State::kAlive ? member : nullptr;
+}
+
 // ---- Who is missed ----
 
 bool Hearing::IsMissed(const MemberView& member) const {
@@ -176,6 +182,7 @@ void Hearing::Run() {
 void Hearing::Check() const {
   MUSTER_CHECK(messages_.last <= turn_.now);
   MUSTER_CHECK(misses_others_ == MissesOthers());
+  MUSTER_CHECK(last_answers_.AreAllIn(view_));
 }
 
 void LastAnswers::Note(TimePoint now, const HostId& id) {
@@ -187,6 +194,14 @@ void LastAnswers::Note(TimePoint now, const HostId& id) {
     *std::min_element(answers_.begin(), answers_.end(),
                       [](const Answer& a, const Answer& b) { return a.at < b.at; }) = {id, now};
   }
+}
+
+HostId LastAnswers::Newest(const HostId& avoid) const {
+  Answer newest;
+  for (const Answer& answer : answers_) {
+    if (answer.id != avoid && answer.at > newest.at) newest = answer;
+  }
+  return newest.id;
 }
 
 TimePoint LastAnswers::Of(const HostId& id) const {

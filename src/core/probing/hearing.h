@@ -21,6 +21,12 @@ class LastAnswers {
   void Note(TimePoint now, const HostId& id);
   // Zero if unknown.
   TimePoint Of(const HostId& id) const;
+  // Zero if there is none.
+  HostId Newest(const HostId& avoid) const;
+  void Forget(const HostId& id) {
+    std::erase_if(answers_, [&id](const Answer& answer) { return answer.id == id; });
+  }
+  bool AreAllIn(const View& view) const { return view.HasAll(answers_, &Answer::id); }
 
  private:
   struct Answer {
@@ -55,9 +61,16 @@ class Hearing : public Part {
   void NoteRefusal(const HostId& id, const Address& address);
 
   // A member answered a probe of ours, or a ping that we relayed.
-  void NoteAnswer(const HostId& id) { last_answers_.Note(turn_.now, id); }
+  void NoteAnswer(const HostId& id) {
+    if (view_.Has(id)) last_answers_.Note(turn_.now, id);
+  }
+  void Forget(const HostId& id) { last_answers_.Forget(id); }
   // Zero if unknown.
   TimePoint LastAnswerOf(const HostId& id) const { return last_answers_.Of(id); }
+
+  // Random members stay silent if most members are dead. Then this one is a better helper: the last
+  // to answer, other than `avoid`. Null while our own health is good.
+  const MemberView* SureHelper(const HostId& avoid) const;
 
   TimePoint last_heard() const { return messages_.last; }
   // Whether at most one other member is up, or nobody was heard for long. Then there is nobody to
@@ -71,6 +84,10 @@ class Hearing : public Part {
   TimePoint isolated_since() const { return Begin(signs_); }
   // Members are missed, and there was no sign of life in this run.
   bool awaits_first_sign() const { return misses_others_ && !has_had_sign_; }
+  // Members are missed, and no message came for a tolerance, whatever else showed a sign of life.
+  bool HearsNobody(TimePoint now) const {
+    return misses_others_ && now - last_heard() >= turn_.options.tolerance;
+  }
   // Members are up, and no message came for a tolerance.
   bool is_deaf() const { return is_deaf_; }
   TimePoint deaf_since() const { return Begin(messages_); }

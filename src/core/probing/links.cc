@@ -149,6 +149,7 @@ void Links::Run() {
 void Links::OnChange(const Change& change) {
   const MemberView& member = view_.table()[change.index];
   if (!member.is_tombstone()) return;
+  if (sound_ == member.id()) sound_ = HostId();
   std::erase_if(broken_, [&](const Broken& broken) { return broken.id == member.id(); });
   if (broken_.empty()) is_partly_reachable_ = false;
 }
@@ -156,6 +157,7 @@ void Links::OnChange(const Change& change) {
 void Links::Check() const {
   MUSTER_CHECK(broken_.size() <= kMax);
   MUSTER_CHECK(!is_partly_reachable_ || !broken_.empty());
+  MUSTER_CHECK(view_.HasAll(broken_, &Broken::id) && (sound_.is_zero() || view_.Has(sound_)));
 }
 
 }  // namespace muster::core

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -53,6 +54,10 @@ class LossHistory {
   // The last probe noted as lost was answered late.
   void Forgive(const HostId& id);
   void Forget(const HostId& id);
+  template <typename Test>
+  bool All(const Test& test) const {
+    return std::ranges::all_of(peers_, test, &Peer::id);
+  }
 
   // Whether this member is lossy: at least kLossy probes were lost, one of them lately, while most
   // other members lost none.

@@ -319,7 +319,16 @@ void Prober::OnChange(const Change& change) {
   if (change.index == 0) return;
   // The state or incarnation is new, so the old silence is over.
   if (member.state == wire::State::kAlive) losses_.Spoke(member.id());
-  if (member.is_tombstone()) losses_.Forget(member.id());
+  // A member without UDP loses no packets: it has said why they are missing.
+  const bool lacks_udp = (member.attributes().notes & wire::kNoUdp) != 0;
+  if (member.is_tombstone() || lacks_udp) losses_.Forget(member.id());
+}
+
+void Prober::Forget(const HostId& id) {
+  for (const StreamId stream : flights_.VoidOf(id)) streams_.Close(stream);
+  losses_.Forget(id);
+  last_relay_.EraseIf(
+      [&id](const HostId& subject, const HostId& relay) { return subject == id || relay == id; });
 }
 
 void Prober::OnStall() {
@@ -334,7 +343,12 @@ void Prober::OnLateSend(TimePoint sent_at, uint32_t sequence) {
 
 void Prober::Check() const {
   MUSTER_CHECK(flights_.size() <= Flights::kMax);
+  MUSTER_CHECK(losses_.All([this](const HostId& id) { return view_.Has(id); }));
+  MUSTER_CHECK(last_relay_.All([this](const HostId& subject, const HostId& relay) {
+    return view_.Has(subject) && view_.Has(relay);
+  }));
   for (const Flight& flight : flights_.all()) {
+    MUSTER_CHECK(view_.Has(flight.target) || MayBeOfStranger(flight.kind));
     MUSTER_CHECK(flight.relay_count <= Flight::kRelaysMax);
     if (flight.stream == 0) continue;
     const Streams::Stream* stream = streams_.Find(flight.stream);
@@ -371,13 +385,15 @@ void Prober::AskRelays(Flight& flight, int count) {
   const auto consider = [&](const MemberView* relay) {
     const bool has_room = static_cast<int>(relays.size()) < count &&
                           flight.relay_count + relays.size() < Flight::kRelaysMax;
-    if (!has_room || relay->state != wire::State::kAlive || is_asked(relay)) return;
+    // One that is away is never drawn. But it may still run, and be the only way.
+    if (!has_room || relay->state > wire::State::kAway || is_asked(relay)) return;
     if (std::find(relays.begin(), relays.end(), relay) == relays.end()) relays.push_back(relay);
   };
   // Prefer the relay that reached this target last. Unhealthy members are poor relays.
   if (const HostId* last = last_relay_.Find(flight.target)) {
     if (const MemberView* relay = view_.Find(*last)) consider(relay);
   }
+  if (const MemberView* relay = hearing_.SureHelper(flight.target)) consider(relay);
   for (const MemberView* relay : view_.Draw(kRelayCandidates, flight.target)) {
     if (relay->health <= kHealthyEnough) consider(relay);
   }
@@ -483,7 +499,9 @@ bool Prober::OnAck(const Source& source, const wire::Packet& ack) {
   if (is_of_target && ack.pace_ms != 0) {
     rounds_.OnPace(source.sender, Duration::Millis(ack.pace_ms));
   }
-  if (is_of_relay) last_relay_[flight->target] = source.sender;
+  if (is_of_relay && view_.Has(flight->target) && view_.Has(source.sender)) {
+    last_relay_[flight->target] = source.sender;
+  }
   if (is_of_relay || flight->IsRepeat(ack.answers)) {
     AnswerOtherwise(*flight, is_of_relay ? AnswerPath::kRelay : AnswerPath::kRepeated);
     return false;
@@ -519,7 +537,11 @@ void Prober::OnStreamOpened(StreamId stream) {
 }
 
 void Prober::OnStreamPing(StreamId stream, const Source& source) {
-  turn_.out.DraftFrame(wire::StreamType::kAck).view = view_.table().view_cell();
+  wire::StreamMessage& ack = turn_.out.DraftFrame(wire::StreamType::kAck);
+  ack.view = view_.table().view_cell();
+  if (source.sender == turn_.identity.id) {
+    ack.running_ms = static_cast<uint64_t>((turn_.now - turn_.started).millis()) + 1;
+  }
   if (source.is_misled) view_.AppendTold(view_.table().self(), false, &turn_.out.pieces());
   view_.AppendAccusation(source.sender, &turn_.out.pieces(), true);
   turn_.out.SendFrame(stream);
@@ -535,6 +557,7 @@ bool Prober::OnStreamAck(StreamId stream, wire::StreamMessage* ack) {
   if (flight->kind != ProbeKind::kDoor && ack->sender != flight->target) {
     turn_.Reject(wire::Reject::kNotForUs);
     flight->stream = 0;
+    flight->stream_foreign = true;
     streams_.Close(stream);
     return false;
   }
@@ -553,10 +576,13 @@ const Flight* Prober::OnStreamEnded(StreamId stream, StreamEnd end) {
   Flight* flight = flights_.FindByStream(stream);
   if (flight == nullptr) return nullptr;
   flight->stream = 0;
+  // A frozen process closes nothing.
+  flight->stream_foreign = end != StreamEnd::kRefused && end != StreamEnd::kUnreachable &&
+                           end != StreamEnd::kTimedOut && end != StreamEnd::kSilent;
   if (end != StreamEnd::kRefused) return nullptr;
   // The host refused the connection. So our path works, and the agent is not running.
   flight->stream_refused = true;
-  hearing_.NoteRefusal(flight->target, flight->address);
+  if (flight->kind != ProbeKind::kJoiner) hearing_.NoteRefusal(flight->target, flight->address);
   ++answers_heard_;
   // No other path leads to an agent that does not run. Do not wait for them if time matters.
   const MemberView* member = view_.Find(flight->target);
@@ -581,6 +607,7 @@ std::string TriedPaths(const Flight& flight, const AnswerPath* answered_on,
   if (flight.relay_count > 0) text += ": no answer";
   if (answered_on != nullptr) return text;
   return text + (flight.stream_refused    ? "; tcp: refused"
+                 : flight.stream_foreign  ? "; tcp: something else listens there"
                  : flight.stream_accepted ? "; tcp: connected, but no answer"
                                           : "; tcp: no connection");
 }

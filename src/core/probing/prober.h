@@ -75,7 +75,7 @@ class Prober : public Part {
 
   // ---- Told by the node ----
   void OnChange(const Change& change);
-  void Forget(const HostId& id) { last_relay_.Erase(id); }
+  void Forget(const HostId& id);
   // After a stall of the host, probes under way prove nothing.
   void OnStall();
 

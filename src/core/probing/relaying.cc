@@ -48,7 +48,7 @@ bool Relaying::OnAck(const Source& source, const wire::Packet& ack) {
 void Relaying::Check() const {
   MUSTER_CHECK(relays_.all().size() <= Relays::kMax);
   for (const Relays::Duty& duty : relays_.all()) {
-    MUSTER_CHECK(duty.subject != turn_.identity.id);
+    MUSTER_CHECK(duty.subject != turn_.identity.id && view_.Has(duty.subject));
     MUSTER_CHECK(duty.nack_at.is_never() || duty.nack_at < duty.forget_at);
   }
 }

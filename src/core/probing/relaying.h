@@ -31,6 +31,9 @@ class Relays {
   };
 
   bool full() const { return duties_.size() >= kMax; }
+  void Forget(const HostId& subject) {
+    std::erase_if(duties_, [&subject](const Duty& duty) { return duty.subject == subject; });
+  }
   const std::vector<Duty>& all() const { return duties_; }
   void Add(const Duty& duty) { duties_.push_back(duty); }
   // Removes the duty with this ping sequence and subject; false if there is none.
@@ -53,6 +56,7 @@ class Relaying : public Part {
   void OnRequest(const Source& source, const wire::Packet& request);
   // Passes an ack on to the member that asked for it. False: the ack answers no relayed ping.
   bool OnAck(const Source& source, const wire::Packet& ack);
+  void Forget(const HostId& id) { relays_.Forget(id); }
 
   TimePoint next() const { return relays_.next(); }
   // Sends nacks for pings without an answer.

@@ -84,6 +84,8 @@ TimePoint Rounds::next() const {
 }
 
 void Rounds::Check() const {
+  MUSTER_CHECK(view_.HasAll(doubtful_) && pacer_.AreAllIn(view_));
+  MUSTER_CHECK(schedule_.size() == rings_.targets().size());
   for (const Rings::Target& target : rings_.targets()) {
     MUSTER_CHECK(schedule_.contains(target.id));
     const MemberView* member = view_.Find(target.id);

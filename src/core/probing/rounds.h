@@ -30,6 +30,10 @@ class Pacer {
   Duration NextProbe(TimePoint now, const HostId& observer);
   // Observers heard within 2 K P before the last ping.
   size_t observers() const { return slots_.size(); }
+  void Forget(const HostId& id) {
+    std::erase_if(slots_, [&id](const Slot& slot) { return slot.observer == id; });
+  }
+  bool AreAllIn(const View& view) const { return view.HasAll(slots_, &Slot::observer); }
 
  private:
   struct Slot {
@@ -52,6 +56,7 @@ class ProbeSchedule {
   void SetTargets(const std::vector<Rings::Target>& targets, TimePoint now, Duration spread,
                   Rng* rng);
   bool contains(const HostId& id) const { return due_.contains(id); }
+  size_t size() const { return due_.size(); }
   TimePoint next() const { return due_.next(); }
 
   // Takes the earliest target that is due; false if there is none. The target is due again at
@@ -108,6 +113,10 @@ class Rounds : public Part {
   Duration PaceFor(const HostId& observer) { return pacer_.NextProbe(turn_.now, observer); }
 
   void OnChange(const Change& change);
+  void Forget(const HostId& id) {
+    pacer_.Forget(id);
+    doubtful_.Clear(id);
+  }
   void Rebuild();
 
   TimePoint next() const;

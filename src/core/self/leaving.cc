@@ -98,7 +98,8 @@ absl::Status Leaving::ForceLeave(const HostId& id, bool prune, bool evict, bool 
   claim.reason = evict ? wire::Reason::kEvicted : wire::Reason::kForced;
   claim.detail = 0;
   if (evict) claim.incarnation = claim.incarnation.Evicted();
-  if (was_up) claim.age_s = 0;
+  // Others may learn of the failure later than we did. Their tombstones must not outlive this one.
+  if (!member->has_left()) claim.age_s = 0;
   claims_.State(claim);
   if (was_up && evict && address.is_set()) {
     // Tell the evicted agent now, before the others stop talking to it.

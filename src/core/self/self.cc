@@ -1,6 +1,7 @@
 #include "src/core/self/self.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <string>
 #include <utility>
 
@@ -17,6 +18,7 @@ constexpr Duration kEpochForcedEvery = Duration::Millis(200);
 // cause.
 constexpr Duration kConflictProbeEvery = Duration::Seconds(1);
 constexpr Duration kConflictBudget = Duration::Seconds(3);
+constexpr Duration kCloseRace = Duration::Seconds(1);
 constexpr Duration kRenewEvery = Duration::Seconds(24 * 3600);
 constexpr Duration kLongAgo = Duration::Seconds(3600);
 
@@ -31,6 +33,7 @@ Self::Self(Turn* turn, View* view, const BestLink& best_link, Gossip* gossip, St
       streams_(*streams),
       claims_(*claims),
       probation_(turn->options.probation_min, turn->options.probation_max),
+      comebacks_(turn->options.tolerance),
       last_conflict_probe_(turn->now - kLongAgo),
       last_epoch_forced_(turn->now - kLongAgo) {
   if (turn->options.replays == Replays::kIgnore) return;
@@ -44,10 +47,16 @@ void Self::BeginCall() {
   has_refuted_ = false;
 }
 
+bool Self::WasSick() const {
+  return probation_.on() || turn_.now - best_link_.well_since() < turn_.options.probation_min;
+}
+
 void Self::OnClaim(const wire::Update& claim, const Source& source) {
   const MemberView& self = view_.table().self();
   const Incarnation own = self.incarnation;
   if (claim.incarnation < own) {
+    // Our refutation has not got through, and we may have become sick since.
+    if (claim.state == wire::State::kFailed && WasSick()) comebacks_.Note(turn_.now);
     is_misheld_ = true;
     return;
   }
@@ -78,9 +87,11 @@ void Self::OnClaim(const wire::Update& claim, const Source& source) {
     gossip_.WantRecord(turn_.identity.id, source);  // find out which run has those attributes
   }
   // A bar that is false from the start is a claim like any other, and lengthens no later one.
-  const bool was_sick =
-      probation_.on() || turn_.now - best_link_.well_since() < turn_.options.probation_min;
-  if (was_sick && claim.incarnation.is_barred() && is_of_this_epoch &&
+  const bool was_sick = WasSick();
+  const bool is_due =
+      probation_.on() || claim.reason != wire::Reason::kFlapping || comebacks_.IsRelapse(turn_.now);
+  if (was_sick && claim.state >= wire::State::kSuspect) comebacks_.Note(turn_.now);
+  if (was_sick && is_due && claim.incarnation.is_barred() && is_of_this_epoch &&
       claim.state == wire::State::kFailed) {
     if (!probation_.Begin(turn_.now)) return;
     back_at_ = TimePoint::Never();
@@ -180,7 +191,11 @@ absl::Status Self::ChangeAttributes(wire::Attributes attributes) {
 
 absl::StatusOr<Incarnation> Self::NextIncarnation() const {
   const Incarnation own = view_.table().self().incarnation;
-  if (own.Refuted() > own) return own.Refuted();
+  return own.Refuted() > own ? own.Refuted() : NextEpoch();
+}
+
+absl::StatusOr<Incarnation> Self::NextEpoch() const {
+  const Incarnation own = view_.table().self().incarnation;
   if (own.epoch() + 1 >= Incarnation::kEpochMax) {
     return absl::ResourceExhaustedError("no incarnation is left; restart with a new --data-dir");
   }
@@ -201,7 +216,8 @@ absl::Status Self::SetAway(Duration length) {
     return absl::FailedPreconditionError(
         "the other members hold this agent failed, because it loses packets or fails often");
   }
-  const absl::StatusOr<Incarnation> next = NextIncarnation();
+  // Members behind a split may have barred this epoch. Once we are off, we cannot refute that.
+  const absl::StatusOr<Incarnation> next = ends ? NextIncarnation() : NextEpoch();
   back_at_ = ends ? TimePoint::Never() : turn_.now + length;
   turn_.mode = ends || !next.ok() ? Turn::Mode::kMember : Turn::Mode::kAway;
   if (next.ok()) Raise(*next, false);
@@ -244,6 +260,15 @@ void Self::OnStreamOpened(StreamId stream) {
   turn_.out.SendFrame(stream);
 }
 
+// The clocks of two hosts can be far apart, so the time that each has run decides. Both must come
+// to the same result, although the answer was under way. So the clocks decide a close race.
+bool Self::HasStartedAfter(const wire::StreamMessage& ack) const {
+  const int64_t ours = (turn_.now - turn_.started).millis();
+  const auto theirs = static_cast<int64_t>(std::min<uint64_t>(ack.running_ms, INT64_MAX / 2));
+  if (theirs != 0 && std::abs(ours - theirs) > kCloseRace.millis()) return ours < theirs;
+  return turn_.identity.attributes.boot > ack.boot;
+}
+
 void Self::OnStreamAck(StreamId stream, const wire::StreamMessage& ack) {
   conflict_stream_ = 0;
   const Address where = streams_.Find(stream)->peer;
@@ -254,7 +279,7 @@ void Self::OnStreamAck(StreamId stream, const wire::StreamMessage& ack) {
   event.member = turn_.identity.id;
   event.address = where;
   event.detail = "this host id also runs at " + where.ToString();
-  if (our_boot <= ack.boot) return;
+  if (!HasStartedAfter(ack)) return;
   Event& stop = turn_.out.effects().AddEvent(EventType::kStopConflict);
   stop.address = where;
   stop.detail = "host id " + turn_.identity.id.ToHex() + " also runs at " + where.ToString() +

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <optional>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -48,6 +49,33 @@ class Probation {
   bool on_ = false;
 };
 
+// When this member came back after it was sick. Others also count its returns after a split, in
+// which it was well. So only this member knows whether it really flaps.
+class Comebacks {
+ public:
+  // Comebacks less than `apart` from each other are one.
+  explicit Comebacks(Duration apart) : apart_(apart) {}
+
+  void Note(TimePoint now) {
+    earlier_ = Before(now);
+    last_ = now;
+  }
+  // Whether there was one lately, other than the present one.
+  bool IsRelapse(TimePoint now) const { return Before(now) && now - *Before(now) < kMemory; }
+
+ private:
+  // Twice the time in which others count a second failure as flapping.
+  static constexpr Duration kMemory = Duration::Seconds(180);
+
+  std::optional<TimePoint> Before(TimePoint now) const {
+    return last_ && now - *last_ >= apart_ ? last_ : earlier_;
+  }
+
+  Duration apart_;
+  std::optional<TimePoint> last_;
+  std::optional<TimePoint> earlier_;
+};
+
 // Speaks for this member: refutes false claims about us, raises our incarnation, and ends a bar.
 class Self : public Part {
  public:
@@ -84,11 +112,14 @@ class Self : public Part {
   void Check() const;
 
  private:
+  bool WasSick() const;  // lately
   absl::Status ChangeAttributes(wire::Attributes attributes);
   absl::StatusOr<Incarnation> NextIncarnation() const;
+  absl::StatusOr<Incarnation> NextEpoch() const;
   void Raise(Incarnation incarnation, bool is_full);
   void Refute(const wire::Update& claim);
   void AskWhoHasOurId(const Address& address);
+  bool HasStartedAfter(const wire::StreamMessage& ack) const;
 
   View& view_;
   const BestLink& best_link_;
@@ -96,6 +127,7 @@ class Self : public Part {
   Streams& streams_;
   Claims& claims_;
   Probation probation_;
+  Comebacks comebacks_;
   TimePoint back_at_ = TimePoint::Never();  // the end of our absence
   StreamId conflict_stream_ = 0;            // 0: none
   TimePoint renew_at_ = TimePoint::Never();

@@ -100,6 +100,7 @@ Agreement Comparer::agreement(TimePoint now) const {
 
 void Comparer::Check() const {
   peers_.Check();
+  MUSTER_CHECK(view_.HasAll(peers_.all(), &PeerCells::Peer::id));
   MUSTER_CHECK(!is_comparing() || !ask_at_.is_never());
 }
 

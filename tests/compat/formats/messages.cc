@@ -250,6 +250,9 @@ void AddSecond(Messages& messages) {
   refusal.verdict = wire::JoinVerdict::kOther, refusal.version = "0.5.0", refusal.text = "why";
   messages["second/refusal"] = Frame(refusal);
   messages["second/varied_nonce"] = SealedDatagram(Datagram(ping).bytes, true);
+  wire::StreamMessage ack = FullFrame(static_cast<int>(wire::StreamType::kAck));
+  ack.running_ms = 86'400'000;
+  messages["fourth/ack"] = Frame(ack);
 }
 
 void AddAgent(Messages& messages) {

@@ -147,6 +147,13 @@ TEST_F(WaitTest, Agree) {
   EXPECT_EQ(OutputOf("wait --for agree -o name"), "n1\n");
 }
 
+TEST_F(WaitTest, AnAgentThatHearsNobodyDoesNotAgree) {
+  agent_.On("GET /v1/status", R"({"name":"n1","view":{"version":"3"},"join":{"state":"joined"},)"
+                              R"("agreement":{"peers":0,"agreeing":0,"hears_nobody":true}})");
+  EXPECT_EQ(Run("wait --for agree --timeout 1s"), ExitCode::kTimedOut);
+  EXPECT_NE(err_.find("no other member is heard"), std::string::npos) << err_;
+}
+
 const Reply kGone = {.error = absl::UnavailableError("Connection refused")};
 
 TEST_F(WaitTest, WaitsForAnAgentThatStartsStopsAndDies) {

@@ -15,7 +15,7 @@ class JoinerTest : public testing::Test {
  protected:
   // Lets all attempts of the next round fail. Returns the addresses that it tried.
   std::vector<Address> FailRound(TimePoint now) {
-    const std::vector<Address> round = joiner_.StartRound(now, rng_);
+    const std::vector<Address> round = joiner_.TakeWave(now, rng_);
     for (const Address& address : round) joiner_.Started({next_, address, 0, false}), next_ += 2;
     for (size_t i = 0; i < round.size(); ++i) {
       joiner_.Finish(next_ - 2 * (i + 1), "connection refused");
@@ -34,7 +34,7 @@ TEST_F(JoinerTest, NewSeedsAreDueAtOnceAndOneselfIsNoSeed) {
   EXPECT_TRUE(joiner_.next_round().is_never());
   joiner_.SetSeeds(At(0), {Ip(1), Ip(2)}, {Ip(2), Ip(3)});
   EXPECT_EQ(joiner_.next_round(), At(0));
-  const std::vector<Address> round = joiner_.StartRound(At(0), rng_);
+  const std::vector<Address> round = joiner_.TakeWave(At(0), rng_);
   EXPECT_EQ(round, (std::vector<Address>{Ip(2), Ip(3)})) << "configured first, each once";
   joiner_.SetSeeds(At(1), {Ip(2)}, {Ip(3)});
   EXPECT_GT(joiner_.next_round(), At(1)) << "nothing new in these";
@@ -58,7 +58,7 @@ TEST_F(JoinerTest, RoundsBackOffFromFiftyMillisecondsToTheLimit) {
 TEST_F(JoinerTest, AnAddressBeingTriedIsNotTriedTwice) {
   joiner_.SetSeeds(At(0), {Ip(2), Ip(3)}, {});
   joiner_.Started({1, Ip(2), 0, false});
-  EXPECT_EQ(joiner_.StartRound(At(0), rng_), std::vector<Address>{Ip(3)});
+  EXPECT_EQ(joiner_.TakeWave(At(0), rng_), std::vector<Address>{Ip(3)});
   EXPECT_TRUE(joiner_.IsTrying(Ip(2)));
   joiner_.Started({3, Ip(3), 7, false});
   EXPECT_FALSE(joiner_.IsTrying(Ip(3))) << "a command's attempt is its own affair";
@@ -89,19 +89,44 @@ TEST_F(JoinerTest, ARoundIsBoundedAndKeepsTheConfiguredOnes) {
   std::vector<Address> remembered;
   for (uint32_t i = 10; i < 74; ++i) remembered.push_back(Ip(i));
   joiner_.SetSeeds(At(0), {Ip(2)}, remembered);
-  const std::vector<Address> round = joiner_.StartRound(At(0), rng_);
+  const std::vector<Address> round = joiner_.TakeWave(At(0), rng_);
   EXPECT_EQ(round.size(), Joiner::kParallelMax);
   EXPECT_EQ(round.front(), Ip(2));
 }
 
-TEST_F(JoinerTest, ALongListOfSeedsIsTriedPartByPart) {
+TEST_F(JoinerTest, SilentAddressesDoNotHoldBackTheRestOfTheList) {
+  std::vector<Address> seeds, remembered;
+  for (uint32_t i = 10; i < 110; ++i) (i < 70 ? seeds : remembered).push_back(Ip(i));
+  joiner_.SetSeeds(At(0), seeds, remembered);
+  std::vector<Address> tried;
+  while (joiner_.next_round() <= At(300)) {
+    for (const Address& address : joiner_.TakeWave(joiner_.next_round(), rng_)) {
+      joiner_.Started({next_ += 2, address, 0, false});
+      tried.push_back(address);
+    }
+  }
+  ASSERT_EQ(tried.size(), 100u);
+  EXPECT_TRUE(std::equal(seeds.begin(), seeds.end(), tried.begin()));
+  EXPECT_FALSE(joiner_.is_hurried());
+}
+
+TEST_F(JoinerTest, AVeryLongListWaitsForRoomAndIsHurriedEverySecondTime) {
   std::vector<Address> seeds;
-  for (uint32_t i = 10; i < 30; ++i) seeds.push_back(Ip(i));
+  for (uint32_t i = 10; i < 210; ++i) seeds.push_back(Ip(i));
   joiner_.SetSeeds(At(0), seeds, {});
-  EXPECT_EQ(joiner_.StartRound(At(0), rng_).front(), Ip(10));
-  joiner_.Started({99, Ip(10), 0, false});
-  joiner_.Finish(99, "refused");
-  EXPECT_EQ(joiner_.StartRound(At(0), rng_).front(), Ip(26));
+  for (int wave = 0; wave < 20; ++wave) {
+    for (const Address& address : joiner_.TakeWave(At(wave), rng_)) {
+      joiner_.Started({next_ += 2, address, 0, false});
+    }
+  }
+  EXPECT_EQ(joiner_.attempts().size(), Hints::kInFlightMax);
+  EXPECT_TRUE(joiner_.is_hurried());
+  while (!joiner_.attempts().empty()) joiner_.Finish(joiner_.attempts()[0].stream, "silent");
+  EXPECT_FALSE(joiner_.HasFailedRound());
+  EXPECT_EQ(FailRound(At(20)).back(), Ip(209));
+  EXPECT_TRUE(joiner_.HasFailedRound());
+  EXPECT_EQ(FailRound(At(21)).front(), Ip(10));
+  EXPECT_FALSE(joiner_.is_hurried());
 }
 
 }  // namespace

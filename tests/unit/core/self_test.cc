@@ -178,14 +178,14 @@ TEST_F(SelfTest, AnAbsenceIsAnnouncedWithItsLengthAndEndsInTime) {
   ASSERT_TRUE(self_.SetAway(Duration::Seconds(300)).ok());
   ASSERT_EQ(h_.stated.size(), 1u);
   EXPECT_EQ(h_.stated[0].state, State::kAway);
-  EXPECT_EQ(h_.stated[0].incarnation.raw(), kFirst + 1) << "nothing said before outlives it";
+  EXPECT_EQ(h_.stated[0].incarnation, Incarnation::Of(2, 0)) << "no bar from before outlives it";
   EXPECT_EQ(h_.stated[0].away_ms, 300'000u);
   EXPECT_FALSE(h_.turn.MayAccuse());
   EXPECT_EQ(self_.next(), h_.turn.now + Duration::Seconds(300));
   h_.Pass(Duration::Seconds(300));
   self_.Run();
   EXPECT_EQ(h_.StateOf(0), State::kAlive);
-  EXPECT_EQ(own().raw(), kFirst + 2);
+  EXPECT_EQ(own(), Incarnation::Of(2, 1));
   EXPECT_TRUE(h_.turn.MayAccuse());
   EXPECT_TRUE(self_.next().is_never());
 }
@@ -205,10 +205,10 @@ TEST_F(SelfTest, AnAbsenceCanBeChangedAndEndedEarly) {
 TEST_F(SelfTest, AMemberThatIsAwayRefutesOnlyThatItHasFailed) {
   ASSERT_TRUE(self_.SetAway(Duration::Seconds(300)).ok());
   Hear(Short(0, own().raw(), State::kAway));
-  EXPECT_EQ(own().raw(), kFirst + 1);
+  EXPECT_EQ(own(), Incarnation::Of(2, 0));
   h_.Pass(Duration::Seconds(100));
   Hear(Short(0, own().raw(), State::kFailed));
-  EXPECT_EQ(own().raw(), kFirst + 2);
+  EXPECT_EQ(own(), Incarnation::Of(2, 1));
   EXPECT_EQ(h_.stated.back().state, State::kAway);
   EXPECT_EQ(h_.stated.back().away_ms, 200'000u);
 }
@@ -244,12 +244,13 @@ class SelfConflictTest : public SelfTest {
     claim.attributes_hash = wire::AttributesHash(*claim.attributes);
     HearAfter(Duration::Zero(), claim);
   }
-  void Answer(const HostId& id, uint64_t boot) {
+  void Answer(const HostId& id, uint64_t boot, uint64_t running_ms = 0) {
     const std::vector<StreamId> opened = h_.Streamed(Effects::StreamVerb::kOpen);
     ASSERT_EQ(opened.size(), 1u);
     wire::StreamMessage ack;
     ack.sender = id;
     ack.boot = boot;
+    ack.running_ms = running_ms;
     self_.OnStreamAck(opened[0], ack);
   }
   size_t Count(EventType type) const { return h_.Events(type).size(); }
@@ -285,6 +286,17 @@ TEST_F(SelfConflictTest, TheAgentThatStartedEarlierStays) {
   Answer(IdOf(0), 2);
   EXPECT_EQ(Count(EventType::kConflict), 1u);
   EXPECT_EQ(Count(EventType::kStopConflict), 0u);
+}
+
+TEST_F(SelfConflictTest, ACopyWhoseClockIsBehindDoesNotStopTheOriginal) {
+  h_.turn.now += Duration::Seconds(60);
+  Answer(IdOf(0), 0, 5'000);
+  EXPECT_EQ(Count(EventType::kStopConflict), 0u);
+}
+
+TEST_F(SelfConflictTest, ACopyStopsAlsoIfItsClockIsBehind) {
+  Answer(IdOf(0), 2, 60'000);
+  EXPECT_EQ(Count(EventType::kStopConflict), 1u);
 }
 
 TEST_F(SelfConflictTest, AnotherIdAtThatAddressIsNoConflict) {
