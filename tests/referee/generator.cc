@@ -34,6 +34,22 @@ class Generator {
     return std::move(history_);
   }
 
+  History RunWide(const std::vector<Kind>& only) && {
+    using enum Kind;
+    const std::vector<Kind> usual = {kCut,    kCut,     kCut,   kSemi, kPause, kLoss, kOff, kLeave,
+                                     kRemove, kRestore, kChurn, kMove, kMove,  kAway, kAway};
+    const std::vector<Kind>& kinds = only.empty() ? usual : only;
+    rng_ = rng_.Fork(0x77696465);
+    DrawCluster();
+    history_.has_changes = 1;
+    history_.profile = In(0, 2);
+    for (int count = In(1, 5); count > 0; --count) AddTrouble(kinds[rng_.Below(kinds.size())]);
+    if (history_.profile != 0 && In(0, 1) == 0) SplitIntoZones();
+    if (history_.profile == 2) Stretch(3);
+    std::ranges::stable_sort(history_.troubles, {}, &Trouble::at);
+    return std::move(history_);
+  }
+
  private:
   int In(int low, int high) { return static_cast<int>(rng_.Between(low, high)); }
   int AnyHost() { return In(0, history_.members - 1); }
@@ -46,6 +62,26 @@ class Generator {
   bool MayOneMoreGo() { return ++gone_ <= history_.members - 2; }
   void Delay(int seconds) {
     for (Trouble& trouble : history_.troubles) trouble.at += seconds;
+  }
+
+  // The same history for a longer tolerance.
+  void Stretch(int factor) {
+    if (history_.forget_after != kDay) history_.forget_after *= factor;
+    for (Trouble& trouble : history_.troubles) {
+      trouble.at *= factor;
+      trouble.gap *= factor;
+      if (trouble.length != kForGood) trouble.length *= factor;
+    }
+  }
+
+  void SplitIntoZones() {
+    history_.zone = rack_;
+    history_.rtt_ms = In(20, 300);
+    history_.troubles.push_back({.at = In(10, 90),
+                                 .length = In(5, 25),
+                                 .times = In(1, 3),
+                                 .gap = In(3, 25),
+                                 .hosts = rack_});
   }
 
   void DrawCluster() {
@@ -104,6 +140,12 @@ class Generator {
       case Kind::kChurn:
         ShapeChurn(&trouble);
         break;
+      case Kind::kMove:
+        trouble.how = In(0, 1);
+        break;
+      case Kind::kAway:
+        trouble.how = In(0, 2);
+        break;
     }
     history_.troubles.push_back(std::move(trouble));
   }
@@ -154,5 +196,9 @@ class Generator {
 }  // namespace
 
 History Generate(int seed, const std::vector<Kind>& only) { return Generator(seed).Run(only); }
+
+History GenerateWide(int seed, const std::vector<Kind>& only) {
+  return Generator(seed).RunWide(only);
+}
 
 }  // namespace muster::referee

@@ -10,4 +10,8 @@ namespace muster::referee {
 // no known fault. If `only` has kinds, the history has no others.
 History Generate(int seed, const std::vector<Kind>& only = {});
 
+// Other histories. They also have tags and services, new addresses, absences, each profile, and two
+// zones with a slow link.
+History GenerateWide(int seed, const std::vector<Kind>& only = {});
+
 }  // namespace muster::referee

@@ -36,6 +36,12 @@ void GroundTruth::OnStart(int host) {
   ++truth.starts;
   truth.healthy_since = Now();
   truth.damped_until = 0;  // a new start ends a probation
+  truth.away_until = std::min(truth.away_until, Now());
+  OnMove(host);
+}
+
+// Links to an address that is new are new, too.
+void GroundTruth::OnMove(int host) {
   for (std::vector<Link>& links : links_) links[host].is_good = false;
   if (host >= members_) return;
   for (Link& link : links_[host]) link.is_good = false;
@@ -49,6 +55,11 @@ void GroundTruth::OnStop(int host) {
 void GroundTruth::OnLeave(int host) {
   OnStop(host);
   hosts_[host].is_leaving = true;
+}
+
+void GroundTruth::OnAway(int host, double length) {
+  hosts_[host].away_from = Now();
+  hosts_[host].away_until = Now() + length;
 }
 
 void GroundTruth::OnRestore(int host, double copied_at) {

@@ -26,6 +26,9 @@ class GroundTruth {
     double ran_at = -1;        // last
     double ended_at = 0;
     double restored_at = -1;
+    // Its last planned absence. A new start ends it.
+    double away_from = 0;
+    double away_until = 0;
     // The one allowance: until then, the host may be kept out because it was sick.
     double damped_until = 0;
     int spells = 0;  // recent troubles of its own
@@ -56,6 +59,8 @@ class GroundTruth {
   void OnStart(int host);
   void OnStop(int host);
   void OnLeave(int host);
+  void OnMove(int host);
+  void OnAway(int host, double length);
   void OnRestore(int host, double copied_at);
   void OnLoss(int host, bool begins) { hosts_[host].losses += begins ? 1 : -1; }
   void OnOwnExit(int host);

@@ -14,8 +14,8 @@ namespace muster::referee {
 namespace {
 
 // In the order of Kind.
-constexpr std::array<std::string_view, 9> kKindNames = {"cut",   "semi",   "pause",   "loss", "off",
-                                                        "leave", "remove", "restore", "churn"};
+constexpr std::array<std::string_view, 11> kKindNames = {
+    "cut", "semi", "pause", "loss", "off", "leave", "remove", "restore", "churn", "move", "away"};
 constexpr int kMembersMax = 64;
 
 absl::Status Refuse(const std::string& what, const std::string& why) {
@@ -30,20 +30,25 @@ absl::Status ReadWord(const std::string& word, History* history, Trouble* troubl
                                               {"key", &history->is_sealed},
                                               {"ppm", &history->loss_ppm},
                                               {"dead", &history->dead},
+                                              {"profile", &history->profile},
+                                              {"changes", &history->has_changes},
+                                              {"rtt", &history->rtt_ms},
                                               {"at", &trouble->at},
                                               {"len", &trouble->length},
                                               {"times", &trouble->times},
                                               {"gap", &trouble->gap},
                                               {"how", &trouble->how}};
   const std::pair<std::string, std::string> pair = absl::StrSplit(word, absl::MaxSplits('=', 1));
-  if (pair.first != "hosts" && !fields.contains(pair.first)) {
+  const std::map<std::string, std::vector<int>*> lists = {{"hosts", &trouble->hosts},
+                                                          {"zone", &history->zone}};
+  if (!lists.contains(pair.first) && !fields.contains(pair.first)) {
     return Refuse(word, "is no kind of trouble, and no field");
   }
   for (const absl::string_view text : absl::StrSplit(pair.second, ',')) {
     int number = 0;
     if (!absl::SimpleAtoi(text, &number) || number < 0) return Refuse(word, "needs a number");
-    if (pair.first == "hosts") {
-      trouble->hosts.push_back(number - 1);
+    if (lists.contains(pair.first)) {
+      lists.at(pair.first)->push_back(number - 1);
     } else {
       *fields.at(pair.first) = number;
     }
@@ -55,9 +60,14 @@ absl::Status CheckHosts(const History& history) {
   if (history.members < 2 || history.members > kMembersMax) {
     return Refuse(absl::StrCat("n=", history.members), absl::StrCat("is not 2 to ", kMembersMax));
   }
+  if (history.profile > 2)
+    return Refuse(absl::StrCat("profile=", history.profile), "is not 0 to 2");
+  const auto is_known = [&](int host) { return host >= 0 && host < history.members; };
+  if (!std::ranges::all_of(history.zone, is_known)) {
+    return Refuse("zone", absl::StrCat("needs hosts of 1 to ", history.members));
+  }
   for (const Trouble& trouble : history.troubles) {
     const size_t needed = trouble.kind == Kind::kChurn ? 0 : trouble.kind == Kind::kSemi ? 2 : 1;
-    const auto is_known = [&](int host) { return host >= 0 && host < history.members; };
     if (trouble.hosts.size() < needed || !std::ranges::all_of(trouble.hosts, is_known)) {
       return Refuse(std::string(KindName(trouble.kind)),
                     absl::StrCat("needs at least ", needed, " hosts, of 1 to ", history.members));
@@ -78,8 +88,23 @@ std::optional<Kind> KindOf(std::string_view name) {
 
 int Trouble::End() const {
   if (length == kForGood) return at + 10;
+  if (kind == Kind::kAway) return at + length + 12;
   if (kind == Kind::kOff) return at + length + gap * static_cast<int>(hosts.size());
   return at + (length + gap) * times;
+}
+
+core::Options History::Options() const {
+  return core::Options::For(static_cast<core::Profile>(profile));
+}
+
+double History::Tolerance() const {
+  return static_cast<double>(Options().tolerance.millis()) / 1000;
+}
+
+bool History::IsWide() const {
+  return profile != 1 || has_changes != 0 || rtt_ms != 0 ||
+         std::ranges::any_of(troubles,
+                             [](const Trouble& each) { return each.kind > Kind::kChurn; });
 }
 
 int History::AllHosts() const {
@@ -96,18 +121,24 @@ std::string ToText(const History& history) {
   const auto add = [&text](const char* name, int value, int usual) {
     if (value != usual) absl::StrAppend(&text, " ", name, "=", value);
   };
+  const auto add_hosts = [&text](const char* name, const std::vector<int>& hosts) {
+    for (size_t i = 0; i < hosts.size(); ++i)
+      absl::StrAppend(&text, i == 0 ? name : ",", hosts[i] + 1);
+  };
   add("key", history.is_sealed, 0);
   add("ppm", history.loss_ppm, 0);
   add("dead", history.dead, 0);
+  add("profile", history.profile, 1);
+  add("changes", history.has_changes, 0);
+  add("rtt", history.rtt_ms, 0);
+  add_hosts(" zone=", history.zone);
   for (const Trouble& trouble : history.troubles) {
     absl::StrAppend(&text, "; ", std::string(KindName(trouble.kind)), " at=", trouble.at,
                     " len=", trouble.length);
     add("times", trouble.times, 1);
     add("gap", trouble.gap, 0);
     add("how", trouble.how, 0);
-    for (size_t i = 0; i < trouble.hosts.size(); ++i) {
-      absl::StrAppend(&text, i == 0 ? " hosts=" : ",", trouble.hosts[i] + 1);
-    }
+    add_hosts(" hosts=", trouble.hosts);
   }
   return text;
 }

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "src/core/node.h"
 
 namespace muster::referee {
 
@@ -14,7 +15,19 @@ inline constexpr int kForGood = 9999;  // the length of a trouble that never end
 inline constexpr int kDay = 86400;
 
 // README.md says what `hosts` and `how` mean for each kind.
-enum class Kind { kCut, kSemi, kPause, kLoss, kOff, kLeave, kRemove, kRestore, kChurn };
+enum class Kind {
+  kCut,
+  kSemi,
+  kPause,
+  kLoss,
+  kOff,
+  kLeave,
+  kRemove,
+  kRestore,
+  kChurn,
+  kMove,
+  kAway
+};
 
 std::string_view KindName(Kind kind);
 std::optional<Kind> KindOf(std::string_view name);
@@ -41,9 +54,17 @@ struct History {
   int has_seeds = 0;  // 1: all have n1 and n2 as seeds; 0: they were joined by hand
   int is_sealed = 0;
   int loss_ppm = 0;
-  int dead = 0;  // members that failed two hours ago; they are in the lists after 15 T
+  int dead = 0;         // members that failed two hours ago; they are in the lists after 15 T
+  int profile = 1;      // 0: local; 1: lan; 2: wan
+  int has_changes = 0;  // 1: members change their tags and services
+  int rtt_ms = 0;       // of the link between the hosts of `zone` and the others
+  std::vector<int> zone;
   std::vector<Trouble> troubles;
 
+  core::Options Options() const;
+  double Tolerance() const;
+  // Whether it has anything that the seeds of Generate() never have.
+  bool IsWide() const;
   int AllHosts() const;
   bool operator==(const History&) const = default;
 };

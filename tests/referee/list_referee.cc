@@ -4,7 +4,6 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
-#include "tests/referee/bounds.h"
 
 namespace muster::referee {
 
@@ -13,6 +12,7 @@ using wire::State;
 ListReferee::ListReferee(const History& history, const GroundTruth& truth, const Lists& lists,
                          Findings* findings)
     : history_(history),
+      bounds_(history.Tolerance()),
       truth_(truth),
       lists_(lists),
       findings_(*findings),
@@ -25,9 +25,10 @@ void ListReferee::OnEvent(int observer, int subject, const core::Event& event) {
   if (event.type != core::EventType::kMemberFailed || !link.is_good) return;
   // A sick host may be kept out only by members that have lately missed it themselves.
   const GroundTruth::Host& host = truth_.host(subject);
-  const bool has_missed_it = link.good_since > 0 && truth_.Now() < host.damped_until + kInFlight;
+  const bool has_missed_it =
+      link.good_since > 0 && truth_.Now() < host.damped_until + bounds_.in_flight;
   const double good_for = truth_.Now() - link.good_since;
-  if (good_for <= kInFlight + (has_missed_it ? host.probation() : 0)) return;
+  if (good_for <= bounds_.in_flight + (has_missed_it ? host.probation() : 0)) return;
   Wrong("1 neighbour: " + FailureWord(event.reason),
         absl::StrCat(HostName(observer), " shows ", HostName(subject),
                      " as failed, after a good link for ", static_cast<int>(good_for), " s"));
@@ -39,6 +40,7 @@ void ListReferee::Judge() {
     for (int subject = 0; subject < truth_.all_hosts(); ++subject) {
       if (subject == observer) continue;
       JudgeLeft(observer, subject);
+      JudgeAway(observer, subject);
       JudgeTruth(observer, subject);
     }
   }
@@ -50,17 +52,23 @@ void ListReferee::JudgeTruth(int observer, int subject) {
   const GroundTruth::Host& host = truth_.host(subject);
   Pair& pair = pairs_[observer][subject];
   const bool must_live = link.is_good && subject < truth_.members() && truth_.Runs(subject);
-  if (must_live ? entry.state == State::kAlive : truth_.Runs(subject) || !entry.IsUp()) {
+  const bool is_away = truth_.Now() < host.away_until;
+  const bool is_shown_away = entry.state == State::kAway;
+  const bool is_right =
+      must_live ? entry.state == (is_away ? State::kAway : State::kAlive)
+                : truth_.Runs(subject) || !(entry.IsUp() || (is_shown_away && !is_away));
+  if (is_right) {
     pair.right_at = truth_.Now();
     return;
   }
   const double due_from = must_live ? std::max(link.good_since, host.damped_until)
                                     : std::max(host.ran_at, truth_.host(observer).healthy_since);
-  const double wrong_for = truth_.Now() - std::max(due_from, pair.right_at);
-  if (wrong_for > kWrongFor && wrong_for <= kWrongFor + kTick) {
+  const double changed_at = is_away ? host.away_from : 0;
+  const double wrong_for = truth_.Now() - std::max({due_from, pair.right_at, changed_at});
+  if (wrong_for > bounds_.wrong_for && wrong_for <= bounds_.wrong_for + kTick) {
     Wrong("2 truth: " + WrongKind(observer, subject, must_live), Shows(observer, subject));
   }
-  if (wrong_for > kWrongFor + kUnaware && !findings_.Has("5 honest: list") &&
+  if (wrong_for > bounds_.wrong_for + kUnaware && !findings_.Has("5 honest: list") &&
       lists_.SaysAllIsWell(observer)) {
     Wrong("5 honest: list", Shows(observer, subject) + ", and says that all is well");
   }
@@ -80,7 +88,8 @@ void ListReferee::JudgeLeft(int observer, int subject) {
     return Wrong(is_forgotten ? "3 left: forgotten, then failed" : "3 left: failed again",
                  Shows(observer, subject));
   }
-  if (now - std::max(pair.not_failed_at, truth_.host(observer).healthy_since) <= kWrongFor) return;
+  if (now - std::max(pair.not_failed_at, truth_.host(observer).healthy_since) <= bounds_.wrong_for)
+    return;
   const int remembered_by_all = history_.forget_after / 2;
   if (now - host.ended_at > remembered_by_all) return;
   for (int other = 0; other < truth_.members(); ++other) {
@@ -90,17 +99,36 @@ void ListReferee::JudgeLeft(int observer, int subject) {
     const double due_from =
         std::max({*saw_left_at, truth_.link(observer, other).good_since,
                   truth_.host(observer).damped_until, truth_.host(other).damped_until});
-    if (now - due_from <= kWrongFor) continue;
+    if (now - due_from <= bounds_.wrong_for) continue;
     return Wrong("3 left: not told", absl::StrCat(Shows(observer, subject), "; ", HostName(other),
                                                   " knows that it left"));
+  }
+}
+
+void ListReferee::JudgeAway(int observer, int subject) {
+  const GroundTruth::Host& host = truth_.host(subject);
+  if (truth_.Now() >= host.away_until) return;
+  const Lists::Entry& entry = lists_.entry(observer, subject);
+  Pair& pair = pairs_[observer][subject];
+  if (entry.state == State::kAway) {
+    pair.away_at = truth_.Now();
+    pair.away_in_run = truth_.host(observer).starts;
+  }
+  const bool has_known =
+      pair.away_at > host.away_from && pair.away_in_run == truth_.host(observer).starts;
+  if (has_known && entry.state == State::kFailed) {
+    Wrong("3 left: away, then failed", Shows(observer, subject));
   }
 }
 
 bool ListReferee::MustBeDamped(const Trouble& trouble) const {
   const bool is_silent =
       trouble.kind == Kind::kPause || (trouble.kind == Kind::kCut && trouble.how != 3);
-  const bool flaps = is_silent && trouble.times >= 3 && trouble.length >= 10 && trouble.gap <= 20;
-  const bool loses = trouble.kind == Kind::kLoss && trouble.how >= 70 && trouble.length >= 60;
+  const bool flaps = is_silent && trouble.times >= 3 &&
+                     trouble.length >= std::max(10.0, 2.5 * history_.Tolerance()) &&
+                     trouble.gap <= 20;
+  const bool loses = trouble.kind == Kind::kLoss && trouble.how >= 70 &&
+                     trouble.length >= std::max(60.0, 15 * history_.Tolerance());
   return (flaps || loses) && trouble.hosts.size() == 1 && truth_.members() >= 5 &&
          std::ranges::all_of(history_.troubles, [&](const Trouble& other) {
            return &other == &trouble || other.at > trouble.End();

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "src/core/common/event.h"
+#include "tests/referee/bounds.h"
 #include "tests/referee/findings.h"
 #include "tests/referee/ground_truth.h"
 #include "tests/referee/history.h"
@@ -31,10 +32,13 @@ class ListReferee {
     double right_at = 0;  // last
     double not_failed_at = 0;
     int returns = 0;
+    double away_at = 0;   // last
+    int away_in_run = 0;  // of the observer
   };
 
   void JudgeTruth(int observer, int subject);
   void JudgeLeft(int observer, int subject);
+  void JudgeAway(int observer, int subject);
   std::string WrongKind(int observer, int subject, bool must_live) const;
   std::string Shows(int observer, int subject) const;
   void Wrong(const std::string& kind, const std::string& text) {
@@ -42,6 +46,7 @@ class ListReferee {
   }
 
   const History& history_;
+  const Bounds bounds_;
   const GroundTruth& truth_;
   const Lists& lists_;
   Findings& findings_;

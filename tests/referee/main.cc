@@ -31,6 +31,7 @@ struct Request {
   std::string history;
   std::string minimise;
   std::vector<std::string> only;
+  bool is_wide = false;
   bool lists = false;
   bool logs = false;
   bool checks = false;
@@ -50,6 +51,10 @@ Findings PlayNamed(const History& history, const PlayOptions& options) {
   return Play(history, options);
 }
 
+History HistoryOf(int seed, const Request& request, const std::vector<Kind>& only) {
+  return request.is_wide ? GenerateWide(seed, only) : Generate(seed, only);
+}
+
 int ShowOne(History history, const Request& request) {
   const auto is_wrong = [&request](const History& each) {
     return PlayNamed(each, {.checks_cores = request.checks}).Has(request.minimise);
@@ -67,7 +72,7 @@ int Sweep(const Request& request, const std::vector<Kind>& only) {
   std::map<std::string, std::vector<int>> seeds;  // by kind, and by property
   int wrong = 0;
   for (int seed = request.seeds.front(); seed <= request.seeds.back(); ++seed) {
-    const History history = Generate(seed, only);
+    const History history = HistoryOf(seed, request, only);
     const Findings findings = PlayNamed(history, {.checks_cores = request.checks});
     std::set<std::string> kinds;
     for (const auto& [kind, text] : findings.all()) {
@@ -103,7 +108,7 @@ int Run(const Request& request) {
     only.push_back(*KindOf(name));
   }
   const int first = request.seeds.front();
-  if (first == request.seeds.back()) return ShowOne(Generate(first, only), request);
+  if (first == request.seeds.back()) return ShowOne(HistoryOf(first, request, only), request);
   if (first > request.seeds.back()) return Refuse("--seeds: the smaller number comes first");
   if (request.logs || !request.minimise.empty())
     return Refuse("--log and --minimise take one seed");
@@ -120,6 +125,8 @@ int main(int argc, char** argv) {
   app.add_option("--history", request.history, "one history, as it was printed");
   app.add_option("--minimise", request.minimise, "find a small history with this kind of finding");
   app.add_option("--only", request.only, "only these kinds of trouble")->delimiter(',');
+  app.add_flag("--wide", request.is_wide,
+               "the seeds with tags, services, moves, absences and zones");
   app.add_flag("--list", request.lists, "print each finding");
   app.add_flag("--log", request.logs, "print the events of the members");
   app.add_flag("--check", request.checks, "check the invariants of each core after each input");

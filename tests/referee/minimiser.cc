@@ -15,6 +15,8 @@ constexpr int kMembersMin = 3;
 History WithoutHost(const History& history, int host) {
   History less = history;
   --less.members;
+  std::erase(less.zone, host);
+  for (int& each : less.zone) each -= each > host ? 1 : 0;
   for (Trouble& trouble : less.troubles) {
     const bool was_hit = std::erase(trouble.hosts, host) != 0;
     if (was_hit && (trouble.hosts.empty() || trouble.kind == Kind::kSemi)) return history;
@@ -36,6 +38,9 @@ std::vector<History> Simpler(const History& history) {
   copy().loss_ppm = 0;
   copy().has_seeds = 1;
   copy().dead = 0;
+  copy().has_changes = 0;
+  copy().rtt_ms = 0;
+  if (history.rtt_ms == 0) copy().zone.clear();
   for (int host = history.members - 1; host >= 0 && history.members > kMembersMin; --host) {
     all.push_back(WithoutHost(history, host));
   }

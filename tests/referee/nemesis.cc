@@ -8,7 +8,8 @@ namespace muster::referee {
 namespace {
 
 constexpr int kNobody = -1;
-constexpr int kLeaveTakes = 6;  // seconds, at most
+constexpr int kLeaveTakes = 6;           // seconds, at most
+constexpr int kSpareAddresses = 20'000;  // from this number on
 constexpr size_t kMembersOnDisk = 64;
 
 }  // namespace
@@ -48,6 +49,10 @@ void Nemesis::Begin(const Trouble& trouble) {
       return Restore(trouble);
     case Kind::kChurn:
       return Churn(trouble);
+    case Kind::kMove:
+      return Move(trouble);
+    case Kind::kAway:
+      return GoAway(trouble);
   }
 }
 
@@ -144,6 +149,29 @@ void Nemesis::Churn(const Trouble& trouble) {
   }
 }
 
+void Nemesis::Move(const Trouble& trouble) {
+  const int host = trouble.hosts[0];
+  if (!truth_.Runs(host) || !truth_.host(host).should_run) return;
+  const Address address = sim::DefaultAddress(kSpareAddresses + moves_++);
+  if (trouble.how == 1) {
+    Stop(host, true);
+    After(trouble.length, [this, host, address] { Start(host, address); });
+  } else {
+    cluster_.faults().Move(host, address);
+    truth_.OnMove(host);
+  }
+}
+
+void Nemesis::GoAway(const Trouble& trouble) {
+  const int host = trouble.hosts[0];
+  const bool is_late = trouble.how == 1;
+  const int announced = is_late ? (trouble.length + 1) / 2 : trouble.length + 2 * kLeaveTakes;
+  if (!truth_.Runs(host) || !truth_.host(host).should_run) return;
+  if (!cluster_.SetAway(host, Duration::Seconds(announced)).ok()) return;
+  truth_.OnAway(host, announced);
+  if (trouble.how != 2) Leave(trouble);
+}
+
 bool Nemesis::Stop(int host, bool loses_power) {
   if (!truth_.host(host).should_run || truth_.IsStopped(host)) return false;
   loses_power ? cluster_.faults().PowerOff(host) : cluster_.faults().Crash(host);
@@ -151,14 +179,14 @@ bool Nemesis::Stop(int host, bool loses_power) {
   return true;
 }
 
-void Nemesis::Start(int host) {
+void Nemesis::Start(int host, const Address& address) {
   if (!truth_.IsStopped(host)) return;
   // The agent knows by the wall clock how old its saved tombstones are.
   const auto off_for = static_cast<uint32_t>(truth_.Now() - truth_.host(host).ended_at);
   for (wire::Update& member : cluster_.disk(host).members) {
     if (member.state >= wire::State::kFailed) member.age_s += off_for;
   }
-  cluster_.faults().Restart(host, {});
+  cluster_.faults().Restart(host, {.address = address});
   truth_.OnStart(host);
 }
 

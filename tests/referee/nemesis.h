@@ -32,13 +32,15 @@ class Nemesis {
   void Remove(const Trouble& trouble);
   void Restore(const Trouble& trouble);
   void Churn(const Trouble& trouble);
+  void Move(const Trouble& trouble);
+  void GoAway(const Trouble& trouble);
 
   void After(double seconds, std::function<void()> action) {
     At(truth_.Now() + seconds, std::move(action));
   }
   // False if the agent does not run.
   bool Stop(int host, bool loses_power);
-  void Start(int host);
+  void Start(int host, const Address& address = Address());
   // The first member from `from` on that runs; -1: none.
   int FirstRunning(int from) const;
 
@@ -46,6 +48,7 @@ class Nemesis {
   GroundTruth& truth_;
   std::multimap<double, std::function<void()>> due_;
   int next_newcomer_;
+  int moves_ = 0;
 };
 
 }  // namespace muster::referee

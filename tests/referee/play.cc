@@ -15,6 +15,7 @@
 #include "tests/referee/list_referee.h"
 #include "tests/referee/lists.h"
 #include "tests/referee/nemesis.h"
+#include "tests/referee/record_referee.h"
 
 namespace muster::referee {
 namespace {
@@ -26,6 +27,7 @@ constexpr int kEventsAfter = 10;
 sim::ClusterConfig ConfigOf(const History& history, const PlayOptions& options) {
   sim::ClusterConfig config;
   config.seed = static_cast<uint64_t>(history.seed);
+  config.options = history.Options();
   config.options.tombstone_for = Duration::Seconds(history.forget_after);
   config.options.tombstone_quiet = Duration::Seconds(std::min(3600, history.forget_after / 4));
   config.options.probation_min = Duration::Seconds(kProbation);
@@ -60,19 +62,24 @@ class Match {
   Findings Play() && {
     AddHosts();
     const int end = PlanTroubles();
+    const double calm = std::max<double>(kCalm, 25 * history_.Tolerance());
     cluster_.journal().SetListener([this](const sim::Recorded& each) { OnEvent(each); });
     for (int host = 0; host < history_.members; ++host) cluster_.Start(host);
     for (int host = 1; host < history_.members && history_.has_seeds == 0; ++host) {
       MUSTER_CHECK(cluster_.Join(host, {sim::DefaultAddress(0)}).ok());
     }
-    for (int tick = 0; tick * kTick < end + kCalm; ++tick) {
+    for (int tick = 0; tick * kTick < end + calm; ++tick) {
       nemesis_.RunDue();
       truth_.Update();
-      if (truth_.Now() >= kEventsFrom && truth_.Now() < end + kEventsAfter) events_.SendSome(tick);
+      if (truth_.Now() >= kEventsFrom && truth_.Now() < end + kEventsAfter) {
+        events_.SendSome(tick);
+        records_.ChangeSome(tick);
+      }
       cluster_.RunFor(Duration::Millis(static_cast<int64_t>(kTick * 1000)));
       lists_.Read();
       FindOwnExits();
       list_referee_.Judge();
+      records_.Judge();
     }
     events_.Judge();
     return std::move(findings_);
@@ -86,6 +93,7 @@ class Match {
       if (history_.has_seeds == 0) continue;
       cluster_.config(host).seeds = {sim::DefaultAddress(0), sim::DefaultAddress(1)};
     }
+    cluster_.network().SetFarSide(history_.zone, Duration::Millis(history_.rtt_ms) / 2);
     for (int i = 0; i < history_.dead; ++i) {
       const wire::Update dead = LongDead(i, rng);
       for (int host = 0; host < history_.members; ++host)
@@ -143,6 +151,7 @@ class Match {
   Lists lists_{cluster_, truth_};
   ListReferee list_referee_{history_, truth_, lists_, &findings_};
   EventReferee events_{static_cast<uint64_t>(history_.seed), &cluster_, truth_, lists_, &findings_};
+  RecordReferee records_{history_, &cluster_, truth_, lists_, &findings_};
 };
 
 }  // namespace

@@ -17,6 +17,7 @@ namespace muster::referee {
 namespace {
 
 constexpr int kSeeds = 300;
+constexpr int kWideSeeds = 100;
 constexpr int kSeedsInACase = 25;
 
 // The properties that are broken, such as "2 5". Empty if none is.
@@ -33,9 +34,9 @@ std::string Describe(const History& history, const Findings& findings) {
          absl::StrJoin(findings.all(), "\n", absl::PairFormatter(" | "));
 }
 
-std::map<int, std::string> KnownWrong() {
+std::map<int, std::string> KnownWrong(const std::string& list) {
   std::map<int, std::string> known;
-  std::ifstream file("tests/referee/known_wrong.txt");
+  std::ifstream file("tests/referee/" + list);
   EXPECT_TRUE(file.is_open());
   for (std::string line; std::getline(file, line);) {
     if (line.starts_with('#')) continue;
@@ -45,19 +46,30 @@ std::map<int, std::string> KnownWrong() {
   return known;
 }
 
-class Seeds : public testing::TestWithParam<int> {};
-
 // A seed that has become right must leave the list, so that it cannot go wrong again unseen.
-TEST_P(Seeds, OnlyTheKnownOnesAreWrong) {
-  std::map<int, std::string> known = KnownWrong();
-  for (int seed = GetParam(); seed < GetParam() + kSeedsInACase; ++seed) {
-    const History history = Generate(seed);
+void ExpectOnlyKnownWrong(decltype(Generate) generate, const std::string& list, int first) {
+  std::map<int, std::string> known = KnownWrong(list);
+  for (int seed = first; seed < first + kSeedsInACase; ++seed) {
+    const History history = generate(seed, {});
     const Findings findings = Play(history);
     EXPECT_EQ(Broken(findings), known[seed]) << Describe(history, findings);
   }
 }
 
+class Seeds : public testing::TestWithParam<int> {};
+class WideSeeds : public Seeds {};
+
+TEST_P(Seeds, OnlyTheKnownOnesAreWrong) {
+  ExpectOnlyKnownWrong(Generate, "known_wrong.txt", GetParam());
+}
+
+TEST_P(WideSeeds, OnlyTheKnownOnesAreWrong) {
+  ExpectOnlyKnownWrong(GenerateWide, "known_wrong_wide.txt", GetParam());
+}
+
 INSTANTIATE_TEST_SUITE_P(From, Seeds, testing::Range(1, kSeeds, kSeedsInACase),
+                         testing::PrintToStringParamName());
+INSTANTIATE_TEST_SUITE_P(From, WideSeeds, testing::Range(1, kWideSeeds, kSeedsInACase),
                          testing::PrintToStringParamName());
 
 class Histories : public testing::TestWithParam<std::pair<const char*, const char*>> {};
@@ -87,12 +99,42 @@ INSTANTIATE_TEST_SUITE_P(
         std::pair("ASplitAmongManyDeadMembers", "n=4 dead=600; cut at=70 len=14 hosts=1,2"),
         std::pair("AHostFreezesAgainAndAgain",
                   "n=5 join=1; pause at=10 len=15 times=4 gap=10 hosts=4"),
+        std::pair("AMuteHostFlaps",
+                  "seed=56 n=5 join=1; cut at=70 len=14 times=3 gap=14 how=2 hosts=4"),
         std::pair("VotersDieOrCannotHear",
                   "seed=330 n=3 join=1; cut at=34 len=121 hosts=2; churn at=76 len=3 times=5 gap=2 "
                   "how=2"),
         std::pair("AMemberMissesARemoval",
                   "seed=351 n=6 join=1; remove at=10 len=26 how=1 hosts=5; loss at=35 len=10 "
                   "how=73 hosts=4"),
+        std::pair(
+            "ARestoreHidesEarlierEvents",
+            "seed=8 n=4 join=1; off at=53 len=107 hosts=1; restore at=63 len=14 gap=19 hosts=4"),
+        std::pair("MostMembersDieAgainAndAgain",
+                  "seed=100061 n=3 join=1; churn at=21 len=2 times=4 gap=2 how=29"),
+        std::pair(
+            "UdpComesBack",
+            "seed=100198 n=3 join=1; cut at=11 len=77 how=3 hosts=3; restore at=26 len=18 hosts=3"),
+        std::pair("ARemovalMeansARunThatWasNotSeen",
+                  "seed=173 n=3 join=1; restore at=26 len=21 gap=6 hosts=2; cut at=48 len=115 "
+                  "hosts=1; remove at=68 len=20 hosts=2"),
+        std::pair("OnlyADiskKnowsOfARemoval",
+                  "seed=101753 n=3 join=1; cut at=30 len=20 hosts=1,3; remove at=34 len=10 "
+                  "hosts=3; off at=49 len=24 gap=13 how=1 hosts=1,3"),
+        std::pair("AHostIsCutOffUntilALeaveIsForgotten",
+                  "seed=100820 n=3 forget=60 join=1; cut at=22 len=76 hosts=2; leave at=31 "
+                  "len=9999 hosts=1"),
+        std::pair("AHostFreezesOnceAfterASplit",
+                  "seed=265 n=9 join=1 rtt=42 zone=2,9; cut at=24 len=20 hosts=2,9; pause at=84 "
+                  "len=7 hosts=8"),
+        std::pair("ADeafHostChangesItsTags",
+                  "seed=388 n=4 join=1 changes=1; cut at=29 len=45 how=1 hosts=4"),
+        std::pair("AMuteHostMissesACrash",
+                  "seed=805 n=5 join=1; cut at=23 len=94 how=2 hosts=2; off at=57 len=9999 how=1 "
+                  "hosts=3"),
+        std::pair("AHostGoesAwayDuringASecondSplit",
+                  "seed=672 n=11 join=1 rtt=94 zone=1,11; cut at=25 len=19 times=2 gap=7 "
+                  "hosts=1,11; away at=57 len=112 hosts=4"),
         std::pair("AVoteEndsAfterTheVerdict",
                   "seed=70541 n=5 forget=64 join=0 ppm=1000; loss at=37 len=22 how=74 hosts=4; "
                   "semi at=43 len=19 hosts=4,2; loss at=65 len=64 how=79 hosts=4")),
@@ -100,9 +142,11 @@ INSTANTIATE_TEST_SUITE_P(
 
 TEST(HistoryText, EachHistoryIsReadAsItWasPrinted) {
   for (int seed = 1; seed <= kSeeds; ++seed) {
-    const absl::StatusOr<History> read = ParseHistory(ToText(Generate(seed)));
-    ASSERT_TRUE(read.ok()) << read.status();
-    EXPECT_TRUE(*read == Generate(seed)) << ToText(*read);
+    for (const History& history : {Generate(seed), GenerateWide(seed)}) {
+      const absl::StatusOr<History> read = ParseHistory(ToText(history));
+      ASSERT_TRUE(read.ok()) << read.status();
+      EXPECT_TRUE(*read == history) << ToText(*read);
+    }
   }
 }
 
@@ -124,6 +168,10 @@ TEST(Generator, ASeedKeepsItsHistory) {
       ToText(Generate(3)),
       "seed=3 n=13 forget=69 join=0 key=1; off at=29 len=15 hosts=7,1,5,8,3; pause at=35 len=24 "
       "times=4 gap=9 hosts=3; cut at=55 len=18 times=4 gap=14 hosts=3; pause at=57 len=97 hosts=3");
+  EXPECT_EQ(ToText(GenerateWide(3)),
+            "seed=3 n=3 forget=77 join=1 changes=1; pause at=10 len=23 times=2 gap=15 hosts=2; "
+            "move at=20 len=11 hosts=3; restore at=26 len=8 gap=4 hosts=3; cut at=28 len=1 times=3 "
+            "gap=12 hosts=2,3; cut at=87 len=84 hosts=1");
 }
 
 TEST(Minimiser, KeepsOnlyWhatMakesTheHistoryWrong) {

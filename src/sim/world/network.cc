@@ -127,6 +127,11 @@ void Network::SetHostDelay(int host, Duration egress, Duration ingress) {
   has_slow_lines_ = true;
 }
 
+void Network::SetFarSide(const std::vector<int>& hosts, Duration delay) {
+  for (const int host : hosts) hosts_.at(static_cast<size_t>(host)).is_far = true;
+  far_delay_ = delay;
+}
+
 void Network::SetHostRate(int host, const LinkRate& egress, const LinkRate& ingress) {
   Host& faults = hosts_.at(static_cast<size_t>(host));
   faults.egress.rate = egress;
@@ -268,13 +273,13 @@ Network::Fate Network::DatagramFate(TimePoint now, int from, int to, std::string
     ++counts_.lost;
     return fate;
   }
-  fate.delay[0] = Latency();
+  fate.delay[0] = Latency(from, to);
   if (!PassLines(now, from, to, bytes.size(), &fate.delay[0])) return fate;
   fate.copies = 1;
   if (config_.duplicate_ppm > 0 && duplicate_rng_.Chance(config_.duplicate_ppm, kPpm)) {
     ++counts_.duplicated;
     fate.copies = 2;
-    fate.delay[1] = Latency();
+    fate.delay[1] = Latency(from, to);
   }
   if (config_.reorder_ppm > 0 && reorder_rng_.Chance(config_.reorder_ppm, kPpm)) {
     ++counts_.held_back;
@@ -307,7 +312,7 @@ bool Network::SegmentPasses(TimePoint now, int from, int to, std::string_view by
     ++counts_.segments_lost;
     return false;
   }
-  *delay = Latency();
+  *delay = Latency(from, to);
   return PassLines(now, from, to, bytes.size(), delay);
 }
 

@@ -111,6 +111,8 @@ class Network {
   void SetHostLoss(int host, uint32_t egress_ppm, uint32_t ingress_ppm);
   // Adds a delay to each packet that the host sends or receives.
   void SetHostDelay(int host, Duration egress, Duration ingress);
+  // Adds a delay to each packet between one of these hosts and another host.
+  void SetFarSide(const std::vector<int>& hosts, Duration delay);
   // Limits the host's own line, each way. Packets queue in the order of sending.
   void SetHostRate(int host, const LinkRate& egress, const LinkRate& ingress);
   void SetNoise(uint32_t duplicate_ppm, uint32_t corrupt_ppm, uint32_t reorder_ppm);
@@ -166,6 +168,7 @@ class Network {
     TimePoint busy_until;
   };
   struct Host {
+    bool is_far = false;
     bool in_burst = false;
     uint32_t lost_in_row = 0;  // packets lost in a row
     TimePoint lost_from;       // when the first of these was sent
@@ -178,7 +181,11 @@ class Network {
   bool DrawLoss(int from, int to);
   static bool IsMute(const Host& host, TimePoint until);
   bool IsLostInBurst(Host* sender);
-  Duration Latency() { return config_.latency.Draw(&latency_rng_); }
+  Duration Latency(int from, int to) {
+    const Duration latency = config_.latency.Draw(&latency_rng_);
+    return far_delay_ == Duration() || At(from).is_far == At(to).is_far ? latency
+                                                                        : latency + far_delay_;
+  }
   // Adds the delays of the two hosts' own lines. False if a queue is full.
   bool PassLines(TimePoint now, int from, int to, size_t bytes, Duration* delay);
   bool PassLine(TimePoint at, size_t bytes, Line* line, Duration* delay);
@@ -193,6 +200,7 @@ class Network {
   std::deque<Mute> mutes_;        // mutes that have ended
   bool has_lossy_hosts_ = false;  // some host has had its own loss
   bool has_slow_lines_ = false;   // some host has had a delay or a rate
+  Duration far_delay_;
   std::vector<CutSet> cuts_;
   Filter filter_;
   CutId next_cut_ = 1;
