@@ -72,7 +72,7 @@ void SelfReport::TellNotes(const wire::Attributes& own) {
     LOG(WARNING) << ReportLine(
         "note.began", "partly reachable",
         "some members cannot reach this host directly; 'muster reachability' "
-        "names them");
+        "on this host names them");
   }
   if ((ended & wire::kNoUdp) != 0)
     LOG(INFO) << ReportLine("note.ended", "no udp", "UDP works again");

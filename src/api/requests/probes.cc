@@ -1,3 +1,4 @@
+#include <deque>
 #include <memory>
 #include <string>
 #include <utility>
@@ -24,6 +25,8 @@ constexpr Duration kCheckFor = Duration::Seconds(8);
 constexpr Duration kCheckForMax = Duration::Seconds(60);
 // A probe ends by itself when all paths have failed. This is only a safety net.
 constexpr Duration kPingFor = Duration::Seconds(30);
+// A link counts as broken after this many probes without a direct answer. One can be a lost packet.
+constexpr int kDirectTries = 3;
 
 // One reachability check. It runs up to limits.reachability_parallel probes at a time, until all
 // have ended or the time is up. Its probes, its timer and its answer own it.
@@ -32,8 +35,9 @@ class Check : public std::enable_shared_from_this<Check> {
   Check(Context& context, Call& call)
       : context_(context), call_(call.shared_from_this()), members_(context.backend) {
     for (const core::MemberView& member : members_.rest()) {
-      if (IsAsked(member)) asked_.push_back(member.id());
+      if (IsAsked(member)) probes_.push_back({member.id()});
     }
+    asked_ = probes_.size();
     ++context.checks_running;
   }
 
@@ -43,6 +47,11 @@ class Check : public std::enable_shared_from_this<Check> {
   }
 
  private:
+  struct Probe {
+    HostId id;
+    int number = 1;  // of the probes to this member
+  };
+
   bool IsAsked(const core::MemberView& member) const {
     return member.is_up() && member.id() != context_.backend.self();
   }
@@ -56,22 +65,29 @@ class Check : public std::enable_shared_from_this<Check> {
   void Continue() {
     continuing_ = false;
     if (finished_) return;
-    while (next_ < asked_.size() && on_the_way_ < context_.limits.reachability_parallel) {
-      const HostId id = asked_[next_++];
+    while (!probes_.empty() && on_the_way_ < context_.limits.reachability_parallel) {
+      const Probe probe = probes_.front();
+      probes_.pop_front();
       ++on_the_way_;
-      const absl::Status sent = context_.backend.Ping(
-          id, [self = shared_from_this(), id](bool answered, Duration, const std::string&) {
-            self->Ended(id, answered);
-          });
-      if (!sent.ok()) --on_the_way_;  // the member is gone and counts as missing
+      const auto ended = [self = shared_from_this(), probe](bool answered, Duration,
+                                                            const std::string& tried_in_vain) {
+        self->Ended(probe, answered, answered && tried_in_vain.empty());
+      };
+      // If that fails, the member is gone and counts as missing.
+      if (!context_.backend.Ping(probe.id, ended).ok()) --on_the_way_;
     }
-    if (next_ == asked_.size() && on_the_way_ == 0) Finish();
+    if (probes_.empty() && on_the_way_ == 0) Finish();
   }
 
-  void Ended(const HostId& id, bool answered) {
+  void Ended(const Probe& probe, bool answered, bool is_direct) {
     if (finished_ || !call_->is_open()) return;
     --on_the_way_;
-    if (answered) answered_.Insert(id);
+    if (answered) answered_.Insert(probe.id);
+    if (is_direct) {
+      direct_.Insert(probe.id);
+    } else if (answered_.contains(probe.id) && probe.number < kDirectTries) {
+      probes_.push_back({probe.id, probe.number + 1});
+    }
     ContinueSoon();
   }
 
@@ -82,29 +98,33 @@ class Check : public std::enable_shared_from_this<Check> {
     call_->InSteps([self = shared_from_this()] { return self->Write(); }).IgnoreError();
   }
 
-  // Checks one member, and writes it if it is missing.
+  // Checks one member, and writes it unless it has answered directly.
   Outcome Write() {
     if (!members_.Sort()) return kLater;
     const Listed* const next = members_.Next();
     if (next == nullptr) {
       const ReachabilityAnswer frame{
-          static_cast<int64_t>(asked_.size()), static_cast<int64_t>(answered_.size()), {}};
-      return missing_.AsReply(frame, &ReachabilityAnswer::missing);
+          static_cast<int64_t>(asked_), static_cast<int64_t>(answered_.size()), {}, {}};
+      const std::string rest(indirect_.AsReply(frame, &ReachabilityAnswer::indirect).body);
+      return Reply{.body = missing_.PutInto(rest, KeyOf(&ReachabilityAnswer::missing))};
     }
     const core::MemberView& member = next->member;
-    if (!IsAsked(member) || answered_.contains(member.id())) return kLater;
+    if (!IsAsked(member) || direct_.contains(member.id())) return kLater;
     const MemberReference who = Refer(next->shown, member.id(), member.attributes().address);
-    missing_.Add(DumpJson(ToJson(MemberStatus{who, wire::StateName(member.state), {}})));
+    ItemList& list = answered_.contains(member.id()) ? indirect_ : missing_;
+    list.Add(DumpJson(ToJson(MemberStatus{who, wire::StateName(member.state), {}})));
     return kLater;
   }
 
   Context& context_;
   std::shared_ptr<Call> call_;
   MemberWalk members_;  // as they were at the start
-  std::vector<HostId> asked_;
+  size_t asked_ = 0;
+  std::deque<Probe> probes_;  // still to be sent
   LookupSet<HostId> answered_;
+  LookupSet<HostId> direct_;  // those that have answered a ping over UDP themselves
   ItemList missing_;
-  size_t next_ = 0;
+  ItemList indirect_;
   size_t on_the_way_ = 0;
   Timers::Id timer_ = 0;
   bool continuing_ = false;

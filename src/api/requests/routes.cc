@@ -45,7 +45,7 @@ constexpr Route kRoutes[] = {
     {"POST", "/v1/restart", Right::kOperate, "", DoRestart,
      "switches the agent to the installed program"},
     {"POST", "/v1/reachability", Right::kOperate, "timeout", CheckReachability,
-     "probes all members that are up, and names those that do not answer"},
+     "probes all members that are up, and names those that do not answer directly"},
     {"POST", "/v1/doctor", Right::kUse, "", ExamineHost,
      "checks this host: network, clock, disk, datastore, versions"},
     {"GET", "/v1/presence", Right::kRead, "", ListPresence, "lists the rows of the datastore"},

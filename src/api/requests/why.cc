@@ -115,6 +115,17 @@ Cause OfLiveMember(const core::MemberView& member, const WhyAnswer& found) {
     return {absl::StrCat(found.name, " does not answer at this moment; it can still recover."),
             "wait some seconds, and ask again"};
   }
+  const uint32_t notes = member.attributes().notes;
+  if ((notes & wire::kNoUdp) != 0) {
+    return {absl::StrCat(found.name, " is alive, but answers only over TCP: its UDP is blocked."),
+            absl::StrCat("let UDP port ", member.attributes().address.port(),
+                         " through on that host, in both directions")};
+  }
+  if ((notes & wire::kPartlyReachable) != 0) {
+    return {absl::StrCat(found.name, " is alive, but only partly reachable: some members cannot ",
+                         "reach it directly."),
+            absl::StrCat("run 'muster reachability' on ", found.name, "; it names them")};
+  }
   if (found.evidence.empty()) {
     return {absl::StrCat(found.name, " is alive, and no member has missed it lately."), ""};
   }

@@ -114,8 +114,8 @@ struct PingAnswer {
 
 struct ReachabilityAnswer {
   int64_t asked = 0, answered = 0;
-  std::vector<MemberStatus> missing;
-  MUSTER_JSON_FIELDS(asked, answered, missing)
+  std::vector<MemberStatus> missing, indirect;
+  MUSTER_JSON_FIELDS(asked, answered, missing, indirect)
 };
 
 // ---- The datastore ----

@@ -1,3 +1,6 @@
+#include <string>
+#include <vector>
+
 #include "absl/strings/str_cat.h"
 #include "src/api/schema/schema.h"
 #include "src/cli/ask/commands.h"
@@ -17,15 +20,23 @@ const char* Advice(const api::MemberStatus& member) {
 }
 
 std::string RenderMissing(const api::ReachabilityAnswer& answer, const Output& output) {
-  Table table = {"NO ANSWER", "STATUS", "ADDRESS", "ADVICE"};
-  for (const api::MemberStatus& member : answer.missing) {
-    table.AddRow({member.name,
-                  {member.status, PaintOfStatus(member.status)},
-                  member.address,
-                  Advice(member)});
+  Table table = {answer.indirect.empty() ? "NO ANSWER" : "NO DIRECT ANSWER", "STATUS", "ADDRESS",
+                 "ADVICE"};
+  const auto add = [&table](const api::MemberStatus& member, const char* advice) {
+    table.AddRow(
+        {member.name, {member.status, PaintOfStatus(member.status)}, member.address, advice});
+  };
+  for (const api::MemberStatus& member : answer.missing) add(member, Advice(member));
+  for (const api::MemberStatus& member : answer.indirect) {
+    add(member, "let UDP through between it and this agent, in both directions");
   }
-  return table.Render(
-      output, absl::StrCat(answer.answered, " of ", answer.asked, " live members answered"));
+  std::string summary =
+      absl::StrCat(answer.answered, " of ", answer.asked, " live members answered");
+  if (!answer.indirect.empty()) {
+    absl::StrAppend(&summary, ", ", answer.indirect.size(),
+                    " of them only through other members or over TCP");
+  }
+  return table.Render(output, summary);
 }
 
 Outcome RunReachability(Context& context) {
@@ -36,18 +47,22 @@ Outcome RunReachability(Context& context) {
       context, kReachabilityPath,
       Call(context, "POST", path, {}, context.timeout + Duration::Seconds(1)));
   if (!answer.ok()) return answer.failure();
-  PrintList(context.output, answer->body, answer->missing, &api::MemberStatus::name,
+  std::vector<api::MemberStatus> rows = answer->missing;
+  rows.insert(rows.end(), answer->indirect.begin(), answer->indirect.end());
+  PrintList(context.output, answer->body, rows, &api::MemberStatus::name,
             [&] { context.output.Data(RenderMissing(*answer, context.output)); });
-  return answer->missing.empty() && answer->answered >= answer->asked ? ExitCode::kOk
-                                                                      : ExitCode::kNoMatch;
+  return rows.empty() && answer->answered >= answer->asked ? ExitCode::kOk : ExitCode::kNoMatch;
 }
 
-const CommandText kReachabilityText = {"reachability", "",
-                                       "probe every live member, and list those that do not answer",
-                                       R"(  muster reachability
-  muster reachability -o name     print only the names of the members that do not answer
+const CommandText kReachabilityText = {
+    "reachability", "", "probe every live member, and list those that do not answer",
+    R"(  muster reachability
+  muster reachability -o name     print only the names of the members in the list
 )",
-                                       R"(If a member does not answer, the exit code is 3.
+    R"(The list also has the members that answer only through other members or over TCP: their UDP
+link to this host is broken. Links between two other hosts are not tested.
+
+If a member is in the list, the exit code is 3.
 )"};
 
 }  // namespace

@@ -140,8 +140,10 @@ Outcome RunSend(Context& context, const SendOptions& options) {
   if (!answer->enough) return ExitCode::kOk;
   const std::string receipts = FormatReceipts(*answer) + FormatAbsent(*answer);
   if (!*answer->enough) {
-    return Failure{ExitCode::kTimedOut, receipts, "members that answer later still get the event",
-                   "use a longer --timeout, or look at 'muster reachability'"};
+    return Failure{ExitCode::kTimedOut, receipts,
+                   "a member without a receipt may have the event, or get it later",
+                   "use a longer --timeout; 'muster reachability' names broken links, and 'muster "
+                   "doctor' finds a NAT or mixed IP versions"};
   }
   context.output.Talk(TerminalSafe(receipts));
   return ExitCode::kOk;

@@ -201,6 +201,23 @@ std::string Problems(const api::StatusAnswer& status, int64_t now_us) {
   return absl::StrJoin(problems, "; ");
 }
 
+// For the first of the problems. A command that it names must be able to see that problem.
+std::string RemedyOf(const api::StatusAnswer& status) {
+  if (status.fault) return status.fault->remedy;
+  if (status.isolated) return "check the network of this host; 'muster doctor' tests it";
+  if (status.probation) {
+    return "check the load and the network of this host; on another host, 'muster why " +
+           status.name + "' has the evidence";
+  }
+  if (!status.notes.empty()) return "'muster reachability' on this host names the broken links";
+  if (!status.ready) {
+    return "look at 'muster members': fewer than --min-members are up, or this one is away or "
+           "leaving";
+  }
+  if (status.join.state == "joining") return "check that the host in --join runs";
+  return "compare 'muster members' on this host and on the peers that do not agree";
+}
+
 std::string Standing(const api::StatusAnswer& status, int64_t now_us) {
   if (!status.remark) return Agreement(status.agreement, now_us);
   const std::string remark = TerminalSafe(*status.remark);
@@ -240,10 +257,8 @@ Outcome RunStatus(Context& context, bool checks) {
     }
   });
   if (!checks || problems.empty()) return ExitCode::kOk;
-  return Failure{
-      ExitCode::kNoMatch, "the agent '" + status->name + "' has a problem",
-      problems + Notes(*status, now_us),
-      status->fault ? status->fault->remedy : "look at 'muster status' and 'muster reachability'"};
+  return Failure{ExitCode::kNoMatch, "the agent '" + status->name + "' has a problem",
+                 problems + Notes(*status, now_us), RemedyOf(*status)};
 }
 
 const CommandText kStatusText = {"status", "",

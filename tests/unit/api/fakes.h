@@ -38,6 +38,7 @@ struct FakeMember {
   int health = 0;
   wire::Reason reason = wire::Reason::kNone;
   std::string agent = "0.1.0";
+  uint32_t notes = 0;
 };
 
 // A datastore that answers when the test says so.
@@ -177,6 +178,7 @@ class FakeBackend : public Backend {
     attributes.address = from.address;
     attributes.tags = from.tags;
     attributes.agent = from.agent;
+    attributes.notes = from.notes;
     attributes.boot = 1;
     core::MemberView view;
     view.record = records.Intern(from.id, attributes);

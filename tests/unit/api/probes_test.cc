@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
 
 #include "tests/unit/api/fakes.h"
@@ -74,6 +75,23 @@ TEST_F(Probes, ReachabilityAsksEveryLiveMemberAFewAtATime) {
             R"("address":"10.0.0.6:7946","status":"suspect"}])");
 }
 
+TEST_F(Probes, ALinkIsBrokenAfterThreeProbesWithoutADirectAnswer) {
+  const auto call = Call("POST", "/v1/reachability");
+  int to_n2 = 0;
+  for (size_t i = 0; i < std::min<size_t>(backend.pings.size(), 10); ++i) {
+    const HostId id = backend.pings[i].first;
+    const bool is_direct =
+        id == backend.members[2].id || (id == backend.members[1].id && ++to_n2 == 2);
+    backend.pings[i].second(true, Duration::Micros(300), is_direct ? "" : "udp: no answer");
+    Settle();
+  }
+  EXPECT_EQ(backend.pings.size(), 6u) << "two to n2, one to n3, three to n4";
+  EXPECT_EQ(call->body()["answered"], 3);
+  EXPECT_EQ(call->body()["missing"].size(), 0u);
+  ASSERT_EQ(call->body()["indirect"].size(), 1u);
+  EXPECT_EQ(call->body()["indirect"][0]["name"], "n4");
+}
+
 TEST_F(Probes, AResultAsksForARun) {
   Call("POST", "/v1/reachability");
   const int before = earlier;
@@ -108,7 +126,7 @@ TEST_F(Probes, AMemberThatGoesMeanwhileIsMissing) {
 TEST(Reachability, AloneThereIsNobodyToAsk) {
   ServiceHarness harness;
   EXPECT_EQ(DumpJson(harness.Call("POST", "/v1/reachability")->body()),
-            R"({"asked":0,"answered":0,"missing":[]})");
+            R"({"asked":0,"answered":0,"missing":[],"indirect":[]})");
 }
 
 TEST_F(Probes, ReachabilityChecksHaveALimit) {

@@ -246,7 +246,7 @@ TEST_F(ServerTest, CommandsReachTheNode) {
   const Response live = Call(0, "DELETE", "/v1/members/n2");
   EXPECT_EQ(live.status, 409) << live.body;
   const Json reached = *ParseJson(Call(0, "POST", "/v1/reachability").body);
-  EXPECT_EQ(DumpJson(reached), R"({"asked":1,"answered":1,"missing":[]})");
+  EXPECT_EQ(DumpJson(reached), R"({"asked":1,"answered":1,"missing":[],"indirect":[]})");
   const Json ping = *ParseJson(Call(0, "POST", "/v1/members/n2/ping").body);
   EXPECT_EQ(ping["answered"], true);
   EXPECT_GT(ping["rtt_ms"].get<double>(), 0);

@@ -217,6 +217,13 @@ TEST_F(WhyRequests, ALiveMemberCanHaveAPastToo) {
             "n2 is alive, but n3 could not reach it; other members could.");
 }
 
+TEST_F(WhyRequests, TheNoteOfALiveMemberIsTold) {
+  backend.members[1].notes = wire::kPartlyReachable;
+  EXPECT_EQ(Ask({}, "n2")["advice"], "run 'muster reachability' on n2; it names them");
+  backend.members[1].notes = wire::kNoUdp;
+  EXPECT_EQ(Ask({}, "n2")["advice"], "let UDP port 7946 through on that host, in both directions");
+}
+
 TEST(VerdictLogTest, KeepsTheNewestAndLeavesOutJoins) {
   VerdictLog log;
   core::Event event;

@@ -27,6 +27,18 @@ TEST_F(ReachabilityTest, NamesTheSilentOnesWithAdvice) {
   EXPECT_TRUE(out_.ends_with("\n2 of 4 live members answered\n")) << out_;
 }
 
+TEST_F(ReachabilityTest, NamesBrokenLinks) {
+  agent_.On("POST /v1/reachability",
+            R"({"asked":2,"answered":2,"missing":[],"indirect":[)"
+            R"({"name":"n3","id":"33","address":"10.0.0.3:7946","status":"alive"}]})");
+  EXPECT_EQ(Run("reachability"), ExitCode::kNoMatch);
+  EXPECT_EQ(out_,
+            "NO DIRECT ANSWER  STATUS  ADDRESS        ADVICE\n"
+            "n3                alive   10.0.0.3:7946  let UDP through between it and this agent, "
+            "in both directions\n"
+            "2 of 2 live members answered, 1 of them only through other members or over TCP\n");
+}
+
 TEST_F(ReachabilityTest, Formats) {
   agent_.On("POST /v1/reachability", kMissing);
   EXPECT_EQ(Run("reachability -o name"), ExitCode::kNoMatch);

@@ -153,7 +153,7 @@ TEST_F(StatusTest, CheckNamesAllThatIsWrong) {
             "error: the agent 'n1' has a problem\n"
             "  isolated: no other member answers; not ready; still joining: "
             "10.0.0.9:7946: connection refused; 3 of 4 peers agree; these do not: n\\x1b2 (3s)\n"
-            "  try: look at 'muster status' and 'muster reachability'\n");
+            "  try: check the network of this host; 'muster doctor' tests it\n");
   EXPECT_EQ(Run("status"), ExitCode::kOk) << "only --check judges";
 }
 
