@@ -53,6 +53,7 @@ bool HasSecrets(const Preparation& prepared) {
 ExitCode CheckAndRun(const Config& config) {
   const Handover handover = Handover::Take();
   Preparation prepared = Prepare(config, ReadHostFacts());
+  prepared.Note(prepared.settings.no_address);
   if (!prepared.problems.empty()) {
     PrintFailure(prepared.problems[0]);
     return absl::IsInvalidArgument(prepared.problems[0]) ? ExitCode::kUsage : ExitCode::kError;

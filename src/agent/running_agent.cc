@@ -26,6 +26,7 @@
 #include "src/dns/server.h"
 #include "src/dns/settings.h"
 #include "src/runtime/event_log.h"
+#include "src/runtime/host_addresses.h"
 #include "src/runtime/loop/clock.h"
 #include "src/runtime/sockaddr.h"
 #include "src/store/presence_factory.h"
@@ -48,6 +49,13 @@ void MakeFoldersOf(const std::string& socket_path) {
   for (const std::filesystem::path& each : {folder.parent_path(), folder}) {
     mkdir(each.c_str(), 0755);
   }
+}
+
+// A socket that stays at its address is handed over, even if the host has lost that address.
+absl::Status TryNewListener(const char* flag, const Address& wanted, const Address& running) {
+  const bool is_new = wanted.is_set() && wanted != running;
+  if (!is_new || runtime::CanListenAt(wanted)) return absl::OkStatus();
+  return runtime::BindError("TCP", wanted, UV_EADDRNOTAVAIL, flag);
 }
 
 // Calls `then` when the part is closed, or at once if it was never started.
@@ -108,15 +116,15 @@ absl::Status RunningAgent::TakeIdentity() {
   return identity_->saved.ok() ? admitted : absl::OkStatus();
 }
 
-runtime::Driver::Config RunningAgent::ConfigureDriver() {
+absl::StatusOr<runtime::Driver::Config> RunningAgent::ConfigureDriver() {
   const std::vector<Address>& former_peers = identity_->record.peers;
-  std::vector<Address> peers = SeedAddresses(settings_.seeds);
-  peers.insert(peers.end(), former_peers.begin(), former_peers.end());
-  address_ = std::make_unique<AddressKeeper>(settings_.address_rule, std::move(peers));
-  settings_.advertise = address_->ChooseFirst(settings_.advertise);
+  address_ = std::make_unique<AddressKeeper>(settings_.address_rule, SeedAddresses(settings_.seeds),
+                                             former_peers);
+  MUSTER_ASSIGN_OR_RETURN(settings_.advertise, address_->ChooseFirst(settings_.advertise));
   FormerMembers former = ReadFormerMembers(settings_.data_dir, former_peers);
   runtime::Driver::Config config;
   config.bind = settings_.bind;
+  config.adds_ipv6 = settings_.adds_ipv6;
   config.taken_over = {handover_.udp, handover_.tcp};
   config.seeds = settings_.seeds;
   config.remembered = std::move(former.other_peers);
@@ -136,7 +144,7 @@ runtime::Driver::Config RunningAgent::ConfigureDriver() {
 }
 
 absl::Status RunningAgent::StartDriver(TimePoint started) {
-  runtime::Driver::Config config = ConfigureDriver();
+  MUSTER_ASSIGN_OR_RETURN(runtime::Driver::Config config, ConfigureDriver());
   events_ = std::make_unique<EventKeeper>(EventKeeper::Options{
       &folder_, settings_.event_limits, identity_->record.id(), identity_->record.epoch});
   history_ = std::make_unique<HistoryKeeper>(&folder_);
@@ -412,7 +420,7 @@ void RunningAgent::TryProgram(const api::ProgramTried& tried) {
   restart_.program = *std::move(program);
   restart_.trial.Start(&loop_, restart_.program, [this](const auto& version) {
     if (!version.ok()) return DecideRestart(version);
-    if (const absl::Status dns = TryNewDns(); !dns.ok()) return DecideRestart(dns);
+    if (const absl::Status usable = TryNewAddresses(); !usable.ok()) return DecideRestart(usable);
     // The new program needs the epoch and the peers. Without them the others could miss it.
     members_->Save();
     folder_.Flush([this, version](bool) {
@@ -423,12 +431,20 @@ void RunningAgent::TryProgram(const api::ProgramTried& tried) {
   });
 }
 
-absl::Status RunningAgent::TryNewDns() {
+absl::Status RunningAgent::TryNewAddresses() {
   // The installed program has accepted the file. It may know options that this one does not.
   const absl::StatusOr<Config> fresh = config_.reload ? config_.reload() : config_;
   if (!fresh.ok()) return absl::OkStatus();
-  const dns::Settings wanted = CheckSettings(*fresh, ReadHostFacts()).settings.dns;
-  const absl::Status tried = TryDnsAddress(&loop_, wanted, settings_.dns.address);
+  const HostFacts host = ReadHostFacts();
+  const Settings wanted = CheckSettings(*fresh, host).settings;
+  absl::Status tried = TryDnsAddress(&loop_, wanted.dns, settings_.dns.address);
+  tried.Update(TryNewListener("--bind", wanted.bind, settings_.bind));
+  tried.Update(TryNewListener("--http", wanted.http.address, settings_.http.address));
+  if (wanted.address_rule && wanted.cluster == settings_.cluster) {
+    tried.Update(ChooseAddress(host, *wanted.address_rule, SeedAddresses(wanted.seeds),
+                               identity_->record.peers)
+                     .status());
+  }
   if (tried.ok()) return tried;
   return absl::FailedPreconditionError(absl::StrReplaceAll(tried.message(), {{"\n", "; "}}));
 }

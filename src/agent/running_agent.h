@@ -61,7 +61,7 @@ class RunningAgent {
 
  private:
   absl::Status TakeIdentity();
-  runtime::Driver::Config ConfigureDriver();
+  absl::StatusOr<runtime::Driver::Config> ConfigureDriver();
   absl::Status StartDriver(TimePoint started);
   void StartBackend(TimePoint started);
   absl::Status StartPresence();
@@ -80,7 +80,7 @@ class RunningAgent {
   // The steps of POST /v1/restart, in their order (restart/README.md). If one fails, the agent runs
   // on.
   void TryProgram(const api::ProgramTried& tried);
-  absl::Status TryNewDns();
+  absl::Status TryNewAddresses();
   void DecideRestart(absl::StatusOr<std::string> version);
   void HandOver();
   void LeaveOldCluster(const std::function<void()>& then);

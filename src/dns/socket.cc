@@ -86,7 +86,8 @@ absl::Status ListenError(Transport transport, const Address& address, int error)
     case UV_EAFNOSUPPORT:
       return absl::InvalidArgumentError(
           absl::StrCat(first, "no interface of this host has the address\n",
-                       "name one that `ip address show lo` shows with --dns IP:PORT"));
+                       "wait until lo is up, or name one that `ip address show lo` shows ",
+                       "with --dns IP:PORT"));
     default:
       return absl::UnavailableError(absl::StrCat(
           first, uv_strerror(error), "\ncheck the limits of the process, or start without --dns"));

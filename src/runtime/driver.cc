@@ -1,5 +1,6 @@
 #include "src/runtime/driver.h"
 
+#include <glog/logging.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -14,6 +15,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "src/base/check.h"
 #include "src/base/status_macros.h"
 #include "src/core/node.h"
@@ -39,6 +41,26 @@ constexpr uint64_t kLookupEverySeconds = 30;
 constexpr int kFreePortTries = 16;
 
 absl::Status Closed() { return absl::FailedPreconditionError("the agent is stopping"); }
+
+Address AllInterfaces(bool with_ipv6, uint16_t port) {
+  return with_ipv6 ? Address::V6({}, port) : Address::V4(0, port);
+}
+
+bool HasIpv6(const std::vector<Address>& addresses) {
+  return !std::ranges::all_of(addresses, &Address::is_v4);
+}
+
+// The peers that are known without a look-up.
+std::vector<Address> FirstPeers(const Driver::Config& config, const SeedBook& seeds) {
+  std::vector<Address> peers = seeds.addresses();
+  peers.insert(peers.end(), config.remembered.begin(), config.remembered.end());
+  for (const wire::Update& member : config.start.former) {
+    if (member.attributes && member.state < wire::State::kLeft) {
+      peers.push_back(member.attributes->address);
+    }
+  }
+  return peers;
+}
 
 // One Join command, shared by all its attempts. Reports each result, and the end of the last
 // attempt.
@@ -68,7 +90,15 @@ struct Driver::Impl : StreamTable::Handler {
   Impl(uv_loop_t* uv_loop, Config settings);
 
   absl::Status Open();
-  absl::Status OpenSockets();
+
+  // Sockets.
+  absl::Status Bind(const Address& bind);
+  absl::Status BindAllInterfaces(const Address& advertised);
+  void FitSockets();
+  void AddIpv6();
+  void AddIpv6ForMember(const Address& to);
+  void PrepareDialling(const std::vector<Address>& addresses);
+  std::string ExplainJoinError(const std::string& error) const;
 
   // Inputs.
   void OnPacket(const Address& from, std::string_view bytes);
@@ -123,7 +153,12 @@ struct Driver::Impl : StreamTable::Handler {
   Timer lookup_retry{loop};  // active if a seed has a name
   uint64_t lookup_retry_ms = 0;
   bool was_member = false;
-  std::function<void(const std::vector<Address>&)> before_dialling = [](const auto&) {};
+  struct {
+    std::function<void(const std::vector<Address>&)> before = [](const auto&) {};
+    std::function<void(const Address&)> in_vain = [](const auto&) {};
+    bool has_ipv6_peer = false;
+    std::string ipv6_error;  // why the sockets could not move to [::]
+  } dialling;
   LagMeter lag;
   // By the type of the event that answers, and its Event::request.
   std::map<std::pair<core::EventType, uint64_t>, Request> requests;
@@ -149,17 +184,68 @@ Driver::Impl::Impl(uv_loop_t* uv_loop, Config settings)
   posts.Start(loop);
 }
 
-absl::Status Driver::Impl::OpenSockets() {
+// Opens the sockets, or replaces them.
+absl::Status Driver::Impl::Bind(const Address& bind) {
+  Sockets& old = config.taken_over;
+  MUSTER_RETURN_IF_ERROR(
+      udp.Open(loop, bind, TakeOverSocket(std::exchange(old.udp, -1), SOCK_DGRAM, bind)));
+  const int tcp = TakeOverSocket(std::exchange(old.tcp, -1), SOCK_STREAM, udp.bound());
+  if (node != nullptr) return streams.Rebind(udp.bound(), tcp);
   StreamTable::Limits limits;
   // One more than the node keeps. When the extra stream arrives, the node decides which one to
   // close. Otherwise it would wait in the backlog until the budget of some stream ends.
   limits.inbound_max = static_cast<size_t>(config.options.streams_max) + 1;
   limits.inbound_budget = config.options.stream_budget;
-  const Sockets old = std::exchange(config.taken_over, {});
-  MUSTER_RETURN_IF_ERROR(
-      udp.Open(loop, config.bind, TakeOverSocket(old.udp, SOCK_DGRAM, config.bind)));
-  return streams.Listen(loop, udp.bound(), limits, this, config.credentials,
-                        TakeOverSocket(old.tcp, SOCK_STREAM, udp.bound()));
+  return streams.Listen(loop, udp.bound(), limits, this, config.credentials, tcp);
+}
+
+absl::Status Driver::Impl::BindAllInterfaces(const Address& advertised) {
+  const uint16_t port = node != nullptr ? udp.bound().port() : config.bind.port();
+  const bool with_ipv6 = dialling.has_ipv6_peer || !advertised.is_v4();
+  absl::Status bound = Bind(AllInterfaces(with_ipv6, port));
+  if (bound.ok() || !with_ipv6 || (node == nullptr && !advertised.is_v4())) return bound;
+  // The host may have no IPv6, or another program has that port. The IPv4 peers must not suffer.
+  MUSTER_RETURN_IF_ERROR(Bind(AllInterfaces(false, port)));
+  const std::string text(bound.message());
+  dialling.ipv6_error =
+      absl::StrCat(absl::StrReplaceAll(text.substr(0, text.rfind('\n')), {{"\n", ": "}}),
+                   "; remove that cause, then run: muster restart");
+  LOG(WARNING) << DetailLine("ipv6.failed", dialling.ipv6_error);
+  return absl::OkStatus();
+}
+
+void Driver::Impl::FitSockets() {
+  if (!config.adds_ipv6 || closing) return;
+  const Address& advertised = node->identity().attributes.address;
+  resolver.set_prefers_ipv4(advertised.is_v4());
+  const bool with_ipv6 = dialling.has_ipv6_peer || !advertised.is_v4();
+  if (with_ipv6 != udp.bound().is_v4() || !dialling.ipv6_error.empty()) return;
+  // It fails only if another program takes the port between two system calls.
+  MUSTER_CHECK(BindAllInterfaces(advertised).ok());
+  LOG(INFO) << DetailLine("sockets.moved", "listening on " + udp.bound().ToString());
+}
+
+void Driver::Impl::AddIpv6() {
+  if (!std::exchange(dialling.has_ipv6_peer, true)) FitSockets();
+}
+
+// A stranger that only claims an IPv6 address is no reason to listen there.
+void Driver::Impl::AddIpv6ForMember(const Address& to) {
+  if (to.is_v4() || dialling.has_ipv6_peer) return;
+  if (!node->members().FindByAddress(to).empty()) AddIpv6();
+}
+
+void Driver::Impl::PrepareDialling(const std::vector<Address>& addresses) {
+  if (HasIpv6(addresses)) AddIpv6();
+  dialling.before(addresses);
+}
+
+// The core's errors begin with the peer's address. It does not know what the sockets can reach.
+std::string Driver::Impl::ExplainJoinError(const std::string& error) const {
+  const absl::StatusOr<Address> peer = Address::Parse(error.substr(0, error.find(": ")));
+  if (!peer.ok() || CanReach(udp.bound(), *peer)) return error;
+  return absl::StrCat(peer->ToString(), ": ",
+                      config.adds_ipv6 ? dialling.ipv6_error : OtherVersionError(udp.bound()));
 }
 
 absl::Status Driver::Impl::Open() {
@@ -170,10 +256,12 @@ absl::Status Driver::Impl::Open() {
   for (const std::string& text : config.seeds) {
     MUSTER_ASSIGN_OR_RETURN(targets.emplace_back(), PeerTarget::ParseSetting(text));
   }
-  MUSTER_RETURN_IF_ERROR(OpenSockets());
-  resolver.Start(loop, udp.bound());
   seeds = std::make_unique<SeedBook>(&resolver, std::move(targets));
+  dialling.has_ipv6_peer = HasIpv6(FirstPeers(config, *seeds));
   Address& advertised = config.identity.attributes.address;
+  MUSTER_RETURN_IF_ERROR(config.adds_ipv6 ? BindAllInterfaces(advertised) : Bind(config.bind));
+  resolver.Start(loop, config.adds_ipv6 ? AllInterfaces(true, 0) : udp.bound());
+  resolver.set_prefers_ipv4(config.adds_ipv6 && advertised.is_v4());
   if (advertised.port() == 0) advertised = advertised.WithPort(udp.bound().port());
   was_member = !config.start.former.empty();
   node = std::make_unique<core::Node>(config.options, config.identity, config.seed, MonotonicNow(),
@@ -260,11 +348,13 @@ void Driver::Impl::CarryOut() {
     sealing.set_level(node->members().level());
   }
   for (const core::Effects::Datagram& datagram : effects.datagrams()) {
+    AddIpv6ForMember(datagram.to);
     sealing.Send(datagram, effects.bytes(datagram), &udp);
   }
   for (const core::Effects::StreamAction& action : effects.stream_actions()) {
     switch (action.verb) {
       case core::Effects::StreamVerb::kOpen:
+        AddIpv6ForMember(action.to);
         streams.Open(action.stream, action.to, action.budget);
         break;
       case core::Effects::StreamVerb::kSend:
@@ -319,7 +409,7 @@ void Driver::Impl::Tell(TimePoint at, const core::Event& event) {
 }
 
 void Driver::Impl::SetSeeds() {
-  before_dialling(seeds->addresses());
+  PrepareDialling(seeds->addresses());
   node->SetSeeds(MonotonicNow(), seeds->addresses(), config.remembered, effects);
   Flush();
 }
@@ -354,7 +444,7 @@ core::JoinState Driver::Impl::join_state() const {
 std::string Driver::Impl::last_join_error() const {
   if (node->join_state() == core::JoinState::kJoined) return "";
   const std::string& own = node->last_join_error();
-  return own.empty() ? seeds->error() : own;
+  return own.empty() ? seeds->error() : ExplainJoinError(own);
 }
 
 std::string Driver::Impl::JoinFailure() const {
@@ -374,11 +464,13 @@ void Driver::Impl::JoinAddresses(const std::string& target, const std::vector<Ad
                                  const std::shared_ptr<JoinBatch>& batch) {
   std::string failure = error;
   if (failure.empty()) {
-    before_dialling(addresses);
+    PrepareDialling(addresses);
     const absl::StatusOr<uint64_t> request = node->Join(MonotonicNow(), addresses, effects);
     if (request.ok()) {
-      const auto on_tried = [batch, target](const core::Event& tried) {
-        batch->Result(target, tried.address, tried.detail);  // empty after a success
+      const auto on_tried = [this, batch, target](const core::Event& tried) {
+        const std::string& why_not = tried.detail;  // empty after a success
+        if (!why_not.empty()) dialling.in_vain(tried.address);
+        batch->Result(target, tried.address, ExplainJoinError(why_not));
         batch->End();
       };
       batch->open += addresses.size();
@@ -471,7 +563,9 @@ absl::Status Driver::SetTags(wire::Tags tags) {
 }
 
 absl::Status Driver::SetAddress(const Address& address) {
-  return impl_->Call(&core::Node::SetAddress, address);
+  MUSTER_RETURN_IF_ERROR(impl_->Call(&core::Node::SetAddress, address));
+  impl_->FitSockets();
+  return absl::OkStatus();
 }
 
 void Driver::SetSource(const Address& source) {
@@ -480,8 +574,10 @@ void Driver::SetSource(const Address& source) {
   impl_->streams.set_source(source);
 }
 
-void Driver::BeforeDialling(std::function<void(const std::vector<Address>&)> hook) {
-  impl_->before_dialling = std::move(hook);
+void Driver::WatchDialling(std::function<void(const std::vector<Address>&)> before,
+                           std::function<void(const Address&)> in_vain) {
+  impl_->dialling.before = std::move(before);
+  impl_->dialling.in_vain = std::move(in_vain);
 }
 
 absl::Status Driver::SetAway(Duration length) { return impl_->Call(&core::Node::SetAway, length); }
@@ -500,7 +596,7 @@ absl::Status Driver::Ping(const HostId& id, PingResult on_result, core::PingPath
 
 void Driver::SetHints(std::vector<Address> addresses) {
   if (impl_->closing) return;
-  impl_->before_dialling(addresses);
+  impl_->PrepareDialling(addresses);
   impl_->node->SetHints(MonotonicNow(), std::move(addresses), impl_->effects);
   impl_->Flush();
 }

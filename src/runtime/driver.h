@@ -52,6 +52,9 @@ class Driver {
     // The IP may be unspecified (0.0.0.0, ::). Port 0 takes any free port. That port also replaces
     // a port 0 in the advertised address.
     Address bind;
+    // Ignores the IP of `bind`, and listens on 0.0.0.0. Listens on [::] instead once a peer has an
+    // IPv6 address, and while the advertised one is IPv6.
+    bool adds_ipv6 = false;
     // Left open by the previous program of this process. Used if they are bound to `bind`.
     Sockets taken_over;
     std::vector<std::string> seeds;   // HOST[:PORT], IP or DNS name; resolved again and again
@@ -98,8 +101,10 @@ class Driver {
   absl::Status SetAddress(const Address& address);
   // Packets and connections leave from this IP of the host. Unset: the kernel chooses.
   void SetSource(const Address& source);
-  // `hook` gets addresses that are new to the node, before it dials them. It may call the driver.
-  void BeforeDialling(std::function<void(const std::vector<Address>&)> hook);
+  // `before` gets addresses that are new to the node, before it dials them. `in_vain` gets each
+  // address of a Join that has failed. Both may call the driver.
+  void WatchDialling(std::function<void(const std::vector<Address>&)> before,
+                     std::function<void(const Address&)> in_vain);
   absl::Status SetAway(Duration length);
   // `tried`: the paths that were tried in vain, as in core::EventType::kPingDone.
   using PingResult = std::function<void(bool answered, Duration rtt, const std::string& tried)>;

@@ -5,7 +5,12 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
+#include <charconv>
+#include <fstream>
+#include <iterator>
+#include <sstream>
 #include <utility>
 
 #include "src/runtime/sockaddr.h"
@@ -15,6 +20,14 @@ namespace {
 
 // A router can change thousands of routes at once. The loop has other work, too.
 constexpr int kKernelMessagesAtOnce = 256;
+
+Lifetime LifetimeOf(unsigned flags) {
+  if ((flags & IFA_F_DADFAILED) != 0) return Lifetime::kDuplicate;
+  if ((flags & IFA_F_TENTATIVE) != 0) return Lifetime::kTentative;
+  if ((flags & IFA_F_DEPRECATED) != 0) return Lifetime::kDeprecated;
+  if ((flags & IFA_F_TEMPORARY) != 0) return Lifetime::kTemporary;
+  return (flags & IFA_F_PERMANENT) != 0 ? Lifetime::kFixed : Lifetime::kLeased;
+}
 
 }  // namespace
 
@@ -28,6 +41,34 @@ bool HostHas(const Address& address) {
   }
   freeifaddrs(list);
   return has;
+}
+
+bool CanListenAt(const Address& address) {
+  const int fd = OpenClientSocket(address, !address.is_v4());
+  if (fd >= 0) close(fd);
+  return fd != -EADDRNOTAVAIL;
+}
+
+std::map<Address, Lifetime> ParseLifetimes(const std::string& table) {
+  std::map<Address, Lifetime> lifetimes;
+  std::istringstream fields(table);
+  std::string digits, index, prefix, scope, interface;
+  unsigned flags = 0;
+  while (fields >> digits >> index >> prefix >> scope >> std::hex >> flags >> interface) {
+    std::array<uint8_t, 16> ip{};
+    if (digits.size() != 2 * ip.size()) continue;
+    for (size_t i = 0; i < ip.size(); ++i) {
+      std::from_chars(digits.data() + 2 * i, digits.data() + 2 * i + 2, ip[i], 16);
+    }
+    lifetimes[Address::V6(ip, 0)] = LifetimeOf(flags);
+  }
+  return lifetimes;
+}
+
+std::map<Address, Lifetime> ReadLifetimes() {
+  // With ProcSubset=pid, there is no /proc/net.
+  std::ifstream file("/proc/self/net/if_inet6");
+  return ParseLifetimes({std::istreambuf_iterator<char>(file), {}});
 }
 
 Address SourceTowards(const Address& peer) {

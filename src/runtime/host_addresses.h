@@ -2,7 +2,10 @@
 
 #include <uv.h>
 
+#include <cstdint>
 #include <functional>
+#include <map>
+#include <string>
 
 #include "absl/status/status.h"
 #include "src/base/address.h"
@@ -14,6 +17,23 @@ namespace muster::runtime {
 
 // Whether an interface has this IP, even if its link is down.
 bool HostHas(const Address& address);
+
+// False if no socket can listen at this IP now, because the host lacks it.
+bool CanListenAt(const Address& address);
+
+// How long an address of this host is likely to stay, the longest first. Only IPv6 tells.
+enum class Lifetime : uint8_t {
+  kFixed,
+  kLeased,      // from a router or DHCP, which renews it
+  kTemporary,   // privacy extensions (RFC 8981)
+  kDeprecated,  // about to end, or marked so that programs do not choose it
+  kTentative,   // the kernel still looks for a duplicate
+  kDuplicate,   // another host has it
+};
+
+// By IP, with port 0. `table` is the text of /proc/net/if_inet6.
+std::map<Address, Lifetime> ParseLifetimes(const std::string& table);
+std::map<Address, Lifetime> ReadLifetimes();
 
 // The IP from which packets to `peer` would leave, with port 0. Unset: there is no route.
 Address SourceTowards(const Address& peer);

@@ -65,8 +65,7 @@ void Resolver::Resolve(const PeerTarget& target, Done done) {
     if (CanReach(local_, target.address)) {
       done({target.address}, "");
     } else {
-      done({}, absl::StrCat("this agent is bound to ", local_.IpToString(),
-                            " and cannot reach the other IP version"));
+      done({}, OtherVersionError(local_));
     }
     return;
   }
@@ -121,12 +120,14 @@ void Resolver::TakeAnswers() {
     for (const Address& ip : answer.addresses) {
       if (CanReach(local_, ip)) AddOnce(ip.WithPort(lookup.mapped().port), &usable);
     }
+    if (prefers_ipv4_ && std::ranges::any_of(usable, &Address::is_v4)) {
+      std::erase_if(usable, [](const Address& address) { return !address.is_v4(); });
+    }
     std::string error;
     if (answer.error != 0) {
       error = absl::StrCat("name does not resolve: ", gai_strerror(answer.error));
     } else if (usable.empty()) {
-      error = absl::StrCat("name has no address that an agent bound to ", local_.IpToString(),
-                           " can reach");
+      error = OtherVersionError(local_);
     }
     lookup.mapped().done(std::move(usable), error);
   }

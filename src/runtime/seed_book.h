@@ -27,6 +27,8 @@ class Resolver {
 
   ~Resolver() { Close(); }
   void Start(uv_loop_t* loop, const Address& local);
+  // A name with addresses of both IP versions then gives only those of IPv4.
+  void set_prefers_ipv4(bool prefers) { prefers_ipv4_ = prefers; }
   // Never calls back after Close().
   void Resolve(const PeerTarget& target, Done done);
   // Does not wait for what is being looked up.
@@ -44,6 +46,7 @@ class Resolver {
 
   uv_loop_t* loop_ = nullptr;
   Address local_;
+  bool prefers_ipv4_ = false;
   std::shared_ptr<Desk> desk_;   // null until the first name
   Handle<uv_async_t> answered_;  // open while there is a desk
   std::map<uint64_t, Lookup> lookups_;

@@ -50,6 +50,13 @@ bool CanReach(const Address& local, const Address& remote) {
   return local.is_unspecified() || !remote.is_v4();
 }
 
+std::string OtherVersionError(const Address& local) {
+  return absl::StrCat("this agent is bound to ", local.IpToString(),
+                      " and cannot reach the other IP version; ",
+                      local.is_loopback() ? "" : "start it without --bind, or ",
+                      "name a peer that has an ", local.is_v4() ? "IPv4" : "IPv6", " address");
+}
+
 int OpenClientSocket(const Address& local, bool ipv6) {
   const int fd = socket(ipv6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (fd < 0) return -errno;
@@ -103,7 +110,8 @@ absl::Status BindError(const char* what, const Address& address, int uv_error, c
     case UV_EADDRNOTAVAIL:
       return absl::InvalidArgumentError(
           absl::StrCat("cannot listen on ", where, "\nno interface of this host has the address\n",
-                       "name one that `ip address` shows with ", flag, ", or 0.0.0.0 for all"));
+                       "wait until its interface is up, or name one that `ip address` shows with ",
+                       flag, ", or 0.0.0.0 for all"));
     default:
       return absl::UnavailableError(absl::StrCat("cannot listen on ", where, "\n",
                                                  uv_strerror(uv_error), "\n",

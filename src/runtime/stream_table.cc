@@ -108,12 +108,17 @@ absl::Status StreamTable::Listen(uv_loop_t* loop, const Address& bind, const Lim
                                  Handler* handler, const seal::Credentials& credentials,
                                  int taken_over) {
   loop_ = loop;
-  bind_ = bind;
   limits_ = limits;
   handler_ = handler;
   credentials_ = credentials;
   silent_ = SilentStreams(limits.silent_max);
-  MUSTER_RETURN_IF_ERROR(listener_.Open(loop, bind, taken_over,
+  return Rebind(bind, taken_over);
+}
+
+absl::Status StreamTable::Rebind(const Address& bind, int taken_over) {
+  bind_ = bind;
+  listener_.Close();
+  MUSTER_RETURN_IF_ERROR(listener_.Open(loop_, bind, taken_over,
                                         [this](int fd, const Address& peer) { Accept(fd, peer); }));
   LimitSegments(listener_.fd());
   return absl::OkStatus();

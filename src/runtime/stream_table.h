@@ -92,6 +92,8 @@ class StreamTable {
   // `taken_over`, if not -1, is a socket that is already bound to `bind`.
   absl::Status Listen(uv_loop_t* loop, const Address& bind, const Limits& limits, Handler* handler,
                       const seal::Credentials& credentials = {}, int taken_over = -1);
+  // Listens at `bind` instead. Open streams go on.
+  absl::Status Rebind(const Address& bind, int taken_over = -1);
 
   // Connections are made from this IP, if the kernel allows it. Unset: the kernel chooses.
   void set_source(const Address& source) { source_ = source; }

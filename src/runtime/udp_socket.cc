@@ -50,19 +50,30 @@ struct UdpSocket::QueuedSend {
   std::string bytes;
 };
 
-absl::Status UdpSocket::Open(uv_loop_t* loop, const Address& bind, int taken_over) {
-  handle_.Open(this, uv_udp_init, loop);
+int UdpSocket::Bind(uv_loop_t* loop, const Address& bind, int taken_over) {
+  const unsigned family = taken_over >= 0 ? AF_UNSPEC : bind.is_v4() ? AF_INET : AF_INET6;
+  if (const int error = handle_.Open(this, uv_udp_init_ex, loop, family); error != 0) return error;
+  if (taken_over >= 0) return uv_udp_open(handle_.get(), taken_over);
+  // [::] means both IP versions, whatever net.ipv6.bindv6only says.
+  const int off = 0;
+  uv_fileno(handle_.base(), &fd_);
+  if (!bind.is_v4()) setsockopt(fd_, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
   const sockaddr_storage local = ToSockaddr(bind, !bind.is_v4());
-  const int error = taken_over >= 0
-                        ? uv_udp_open(handle_.get(), taken_over)
-                        : uv_udp_bind(handle_.get(), reinterpret_cast<const sockaddr*>(&local), 0);
-  if (error != 0) return BindError("UDP", bind, error);
+  return uv_udp_bind(handle_.get(), reinterpret_cast<const sockaddr*>(&local), 0);
+}
+
+absl::Status UdpSocket::Open(uv_loop_t* loop, const Address& bind, int taken_over) {
+  Close();
+  queued_ = 0;
+  if (const int error = Bind(loop, bind, taken_over); error != 0) {
+    return BindError("UDP", bind, error);
+  }
   sockaddr_storage actual{};
   int size = sizeof actual;
   uv_udp_getsockname(handle_.get(), reinterpret_cast<sockaddr*>(&actual), &size);
   bound_ = bind.WithPort(FromSockaddr(reinterpret_cast<const sockaddr*>(&actual)).port());
   Configure();
-  return absl::OkStatus();
+  return on_packet_ ? Read() : absl::OkStatus();
 }
 
 void UdpSocket::Configure() {
@@ -87,6 +98,10 @@ void UdpSocket::Configure() {
 absl::Status UdpSocket::StartReading(OnPacket on_packet, OnLateSend on_late_send) {
   on_packet_ = std::move(on_packet);
   on_late_send_ = std::move(on_late_send);
+  return Read();
+}
+
+absl::Status UdpSocket::Read() {
   if (const int error = uv_udp_recv_start(handle_.get(), OnAllocate, OnReceive); error != 0) {
     return absl::UnavailableError(
         absl::StrCat("cannot read from UDP ", bound_.ToString(), "\n", uv_strerror(error)));

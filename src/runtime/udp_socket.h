@@ -38,7 +38,8 @@ class UdpSocket {
   // A queued ping has just been sent.
   using OnLateSend = std::function<void(uint32_t probe_sequence)>;
 
-  // Port 0 takes any free port. `taken_over`, if not -1, is already bound to `bind`.
+  // Port 0 takes any free port. `taken_over`, if not -1, is already bound to `bind`. A second
+  // call replaces the socket, and drops the packets that wait.
   absl::Status Open(uv_loop_t* loop, const Address& bind, int taken_over = -1);
   absl::Status StartReading(OnPacket on_packet, OnLateSend on_late_send);
   void Send(const Address& to, std::string_view bytes, uint32_t probe_sequence);
@@ -62,7 +63,9 @@ class UdpSocket {
   static void OnReceive(uv_udp_t* handle, ssize_t size, const uv_buf_t* buffer,
                         const sockaddr* from, unsigned flags);
   static void OnSent(uv_udp_send_t* request, int status);
+  int Bind(uv_loop_t* loop, const Address& bind, int taken_over);
   void Configure();
+  absl::Status Read();
   void Queue(const sockaddr* to, std::string_view bytes, uint32_t probe_sequence);
 
   Handle<uv_udp_t> handle_;

@@ -94,6 +94,35 @@ def test_an_interface_is_followed_and_a_given_address_is_not(rack):
     assert "event=address.gone" in fixed.log()
 
 
+def test_an_interface_that_is_missing_is_no_mistake(rack):
+    host, config = rack.add(), f"{rack.folder}/muster.toml"
+    host.flags = [f"--config={config}"]
+    sh(f"""echo 'advertise = "wg0"' > {config}""")
+    assert host.launch().wait(30) == 1
+    assert "does not exist yet: 'wg0'" in host.log()
+    add_interface(host, "wg0", "10.45.0.1/24")
+    host.start()
+    host.sh("ip link set wg0 down")
+    host.says("doctor", 3, "the interface with the address 10.45.0.1 is down")
+    host.sh("ip link del wg0")
+    assert "warning" not in host.says("reload", 0)
+    host.says("restart", 1, "does not exist yet", "the old agent runs on")
+    add_interface(host, "wg0", "10.45.0.1/24")
+    sh(f"""echo 'http = "10.46.0.1:7980"' >> {config}""")
+    host.says("restart", 1, "no interface of this host has the address")
+    add_interface(host, "wg1", "10.46.0.1/24")
+    host.says("restart", 0)
+
+
+def test_the_hints_for_broken_links_lead_to_them(rack):
+    n1, n2, n3, n4 = rack.start(4)
+    n4.drop(f"ip saddr {n1.ip}", f"ip saddr {n2.ip}")
+    n4.says("status --check", 3, "partly reachable", "try: 'muster reachability' on this host")
+    n3.says("why n4", 0, "partly reachable", "run 'muster reachability' on n4")
+    until(lambda: n4.muster("reachability -o name"), "3 n1 n2")
+    n3.says("reachability", 0)
+
+
 def test_packets_leave_from_the_advertised_address(rack):
     [first], host = rack.start(1), rack.add("--advertise=10.22.0.22")
     first.drop(f"ip saddr {host.ip}")

@@ -96,6 +96,15 @@ class Host:
         self.sh(f"ip address del {self.ip}/24 dev eth0; ip address add {ip}/24 dev eth0")
         self.ip = ip
 
+    def add_ipv6(self, is_only=False):
+        """Returns the new address. With `is_only`, the host loses IPv4."""
+        ip = f"fd22::{self.name[1:]}"
+        self.sh(f"ip address add {ip}/64 dev eth0 nodad")
+        if is_only:
+            self.sh(f"ip address del {self.ip}/24 dev eth0")
+            self.ip = ip
+        return ip
+
     # ---- the agent ----
 
     def launch(self, *variables):
@@ -157,7 +166,8 @@ class Host:
     def members(self, status="alive"):
         """Such as ["n1 10.22.0.1"]."""
         found = self.get(f"/v1/members?status={status}").get("members", [])
-        return sorted(f"{each['name']} {each['address'].split(':')[0]}" for each in found)
+        return sorted(f"{each['name']} {each['address'].rpartition(':')[0].strip('[]')}"
+                      for each in found)
 
 
 def places(some):

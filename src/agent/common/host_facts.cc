@@ -29,6 +29,11 @@ HostFacts ReadHostFacts() {
     }
     uv_free_interface_addresses(list, count);
   }
+  const auto lifetimes = runtime::ReadLifetimes();
+  for (InterfaceAddress& own : facts.addresses) {
+    const auto found = lifetimes.find(own.address);
+    if (found != lifetimes.end()) own.lifetime = found->second;
+  }
   if (struct if_nameindex* const names = if_nameindex()) {
     for (const auto* each = names; each->if_index != 0; ++each)
       facts.interfaces.push_back(each->if_name);

@@ -8,12 +8,17 @@
 #include <vector>
 
 #include "src/base/address.h"
+#include "src/runtime/host_addresses.h"
 
 namespace muster::agent {
 
 struct InterfaceAddress {
   std::string interface;  // "eth0"
   Address address;        // port 0
+  runtime::Lifetime lifetime = runtime::Lifetime::kFixed;
+
+  // It will go, or is not there yet, so it is no address at which to be found.
+  bool is_passing() const { return lifetime > runtime::Lifetime::kLeased; }
 };
 
 // The facts about this host that the default settings need. Tests make up their own.

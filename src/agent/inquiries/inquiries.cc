@@ -12,6 +12,7 @@
 
 #include "src/agent/common/host_facts.h"
 #include "src/core/node.h"
+#include "src/runtime/host_addresses.h"
 #include "src/runtime/loop/clock.h"
 
 namespace muster::agent {
@@ -131,6 +132,9 @@ void Inquiries::Examine(std::function<void(const Checkup&)> done) {
   for (const InterfaceAddress& own : ReadHostFacts().addresses) {
     result.own_addresses.push_back(own.address);
   }
+  const Address advertised = driver_->node().identity().attributes.address.WithPort(0);
+  result.is_link_down =
+      runtime::HostHas(advertised) && std::ranges::count(result.own_addresses, advertised) == 0;
   rlimit limit{};
   if (getrlimit(RLIMIT_NOFILE, &limit) == 0) result.descriptors_max = limit.rlim_cur;
   result.descriptors = CountDescriptors();

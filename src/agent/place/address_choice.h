@@ -12,7 +12,9 @@ namespace muster::agent {
 
 // How to find the address to advertise, if the user gives none.
 struct AddressRule {
-  bool is_ipv4_only = true;    // the sockets are on 0.0.0.0
+  // kByPeers: IPv4, unless the host has none, or its cluster uses IPv6.
+  enum class Versions : uint8_t { kIpv4, kIpv6, kBoth, kByPeers };
+  Versions versions = Versions::kIpv4;
   std::string interface = {};  // empty: any
 
   friend bool operator==(const AddressRule&, const AddressRule&) = default;
@@ -20,13 +22,15 @@ struct AddressRule {
 
 struct AddressChoice {
   enum class Basis : uint8_t { kInterface, kPeer, kDefaultRoute, kGuess };
-  Address address;  // port 0
+  InterfaceAddress own;
   Basis basis = Basis::kGuess;
   std::string why;  // for the log
 };
 
-// README.md has the rules. kFailedPrecondition lists the host's addresses.
+// README.md has the rules. kFailedPrecondition lists the host's addresses. `peers`: those
+// that it dials. `members`: the present ones, or else those of the last run.
 absl::StatusOr<AddressChoice> ChooseAddress(const HostFacts& host, const AddressRule& rule,
-                                            const std::vector<Address>& peers);
+                                            std::vector<Address> peers,
+                                            const std::vector<Address>& members = {});
 
 }  // namespace muster::agent

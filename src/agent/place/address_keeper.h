@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/statusor.h"
+#include "src/agent/common/host_facts.h"
 #include "src/agent/place/address_choice.h"
 #include "src/base/address.h"
 #include "src/core/node.h"
@@ -17,12 +19,13 @@ namespace muster::agent {
 // that it cannot (README.md).
 class AddressKeeper {
  public:
-  // `rule`: unset if the user has given the address. `peers`: the seeds, then former members.
-  AddressKeeper(std::optional<AddressRule> rule, std::vector<Address> peers)
-      : rule_(std::move(rule)), peers_(std::move(peers)) {}
+  // `rule`: unset if the user has given the address. `former`: the members of the last run.
+  AddressKeeper(std::optional<AddressRule> rule, std::vector<Address> seeds,
+                std::vector<Address> former)
+      : rule_(std::move(rule)), peers_(std::move(seeds)), former_(std::move(former)) {}
 
   // The address to start with. `configured` was chosen without the former members.
-  Address ChooseFirst(const Address& configured);
+  absl::StatusOr<Address> ChooseFirst(const Address& configured);
   // `driver` must outlive Close().
   void Start(runtime::Driver* driver);
   void OnEvent(const core::Event& event);
@@ -35,11 +38,16 @@ class AddressKeeper {
   const Address& advertised() const { return driver_->node().identity().attributes.address; }
   void LookSoon();
   void Look();
+  std::vector<Address> MemberAddresses() const;
+  bool IsOfOtherVersion() const;
+  bool IsMakeshift(const HostFacts& host) const;
+  AddressRule RuleNow(const std::vector<Address>& members) const;
   void ChooseAgain();
   void NoteWhetherGone(bool is_gone);
 
   const std::optional<AddressRule> rule_;
-  std::vector<Address> peers_;
+  std::vector<Address> peers_;  // that were dialled, the latest first
+  const std::vector<Address> former_;
   runtime::Driver* driver_ = nullptr;  // null: nothing is watched
   runtime::AddressWatch watch_;
   std::optional<runtime::Timer> timer_;

@@ -20,8 +20,7 @@ std::string TextOfSize(size_t bytes) {
 // An address that was chosen by a rule can move while the agent runs.
 std::string AdvertiseOf(const Settings& settings) {
   if (!settings.address_rule) return settings.advertise.ToString();
-  return (settings.address_rule->is_ipv4_only ? "IPv4 of " : "any of ") +
-         settings.address_rule->interface;
+  return "chosen from " + settings.address_rule->interface;
 }
 
 std::string ReadersOf(const Settings& settings) {
@@ -36,7 +35,9 @@ constexpr Option kOptions[] = {
     {"--cluster", "NAME", &Config::cluster,
      "name of the cluster; clusters with different names never merge; default: 'default'",
      [](const Settings& s) { return s.cluster; }},
-    {"--bind", "IP[:PORT]", &Config::bind, "where to listen, UDP and TCP; default: 0.0.0.0:7946",
+    {"--bind", "IP[:PORT]", &Config::bind,
+     "where to listen, UDP and TCP; default: 0.0.0.0:7946, and [::]:7946 once the agent has an "
+     "IPv6 peer or address",
      [](const Settings& s) { return s.bind.ToString(); }, Option::kInUse},
     {"--advertise", "IP[:PORT]", &Config::advertise,
      "where other members reach this one, or an interface such as eth0; default: the --bind "
@@ -177,6 +178,7 @@ Config EffectiveConfig(const Config& config, const Settings& settings) {
   // These do not follow from their value in use alone.
   const bool is_interface = settings.address_rule && !config.advertise.empty();
   if (!is_interface) full.advertise = settings.advertise.ToString();
+  if (!settings.no_address.ok()) full.advertise = config.advertise;
   if (config.forget_after.empty()) full.forget_after = "24h";
   if (config.restart_grace.empty()) full.restart_grace = full.tolerance;
   full.datastore = settings.datastore_file.empty() ? settings.datastore.shown : "";
@@ -194,6 +196,11 @@ std::vector<std::string> FixedDifferences(const Settings& running, const Setting
   for (const Option& option : kOptions) {
     if (option.in_use == nullptr || option.in_use(running) == option.in_use(wanted)) continue;
     names.emplace_back(std::string_view(option.flag).substr(2));
+  }
+  // What follows from the host's present addresses is no change of the settings.
+  if (running.adds_ipv6 && wanted.adds_ipv6) std::erase(names, "bind");
+  if (!running.address_rule && !wanted.address_rule && !wanted.no_address.ok()) {
+    std::erase(names, "advertise");
   }
   const auto place = [](const std::string& name) { return std::ranges::find(kNamedFirst, name); };
   std::stable_sort(names.begin(), names.end(),

@@ -129,6 +129,8 @@ Preparation Prepare(const Config& config, const HostFacts& host) {
   prepared.Take(ReadKeys(settings.keys), &prepared.keys);
   prepared.Take(ReadHttpAccess(settings.http), &prepared.access);
   for (absl::Status& problem : prepared.problems) problem = Located(problem, config);
+  absl::Status& no_address = prepared.settings.no_address;
+  if (!no_address.ok()) no_address = Located(no_address, config);
   if (!prepared.problems.empty()) return prepared;
   for (std::string& warning : HttpAccessWarnings(settings.http, prepared.access)) {
     prepared.warnings.push_back(std::move(warning));

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -35,6 +36,9 @@ constexpr Duration kDnsTtlMax = Duration::Seconds(24 * 3600);
 // The longest path that fits into a unix socket address.
 constexpr size_t kSocketPathBytesMax = 107;
 
+// IFNAMSIZ without the final zero.
+constexpr size_t kInterfaceBytesMax = 15;
+
 constexpr size_t kEventsMin = 1'000;
 constexpr size_t kEventsMax = 1'000'000;
 constexpr size_t kMiB = size_t{1024} * 1024;
@@ -60,20 +64,40 @@ absl::StatusOr<Duration> ParseTime(const char* flag, const std::string& value) {
                     "write a number and a unit, for example 500ms, 4s, 2m or 1h");
 }
 
-// Leaves the address unset if it is that of --bind.
+// Whether the text is meant as an interface, such as "wg0" or "eth0.100", and not as a host name or
+// a mistyped IP.
+bool LooksLikeInterface(const std::string& text) {
+  if (text.size() > kInterfaceBytesMax || text == "localhost") return false;
+  if (text.find_first_of("/:[], \t\n") != std::string::npos) return false;
+  const size_t dot = text.rfind('.');
+  if (dot == std::string::npos) return !std::ranges::all_of(text, absl::ascii_isdigit);
+  return absl::ascii_isalpha(static_cast<unsigned char>(text[0])) &&
+         !std::ranges::all_of(text.substr(dot + 1), absl::ascii_isalpha);
+}
+
+void ChooseAdvertise(const Config& config, const HostFacts& host, uint16_t port,
+                     Settings* settings) {
+  using Versions = AddressRule::Versions;
+  AddressRule rule{Versions::kByPeers, config.advertise};
+  if (!config.bind.empty()) {
+    rule.versions = settings->bind.is_v4() ? Versions::kIpv4 : Versions::kBoth;
+  }
+  // Sockets that are bound to one address cannot follow to another.
+  if (config.bind.empty() || settings->bind.is_unspecified()) settings->address_rule = rule;
+  const auto choice = ChooseAddress(host, rule, SeedAddresses(config.join));
+  settings->no_address = choice.status();
+  if (choice.ok()) settings->advertise = choice->own.address.WithPort(port);
+}
+
+// Leaves the address unset if it is that of --bind, or if the host has none now.
 absl::Status ResolveAdvertise(const Config& config, const HostFacts& host, Settings* settings) {
   const std::string& given = config.advertise;
   const bool has_bind = !config.bind.empty();
   const uint16_t port = has_bind ? settings->bind.port() : kDefaultPort;
   if (given.empty() && has_bind && !settings->bind.is_unspecified()) return absl::OkStatus();
-  if (given.empty() || std::count(host.interfaces.begin(), host.interfaces.end(), given) > 0) {
-    AddressRule rule{has_bind ? settings->bind.is_v4() : given.empty(), given};
-    MUSTER_ASSIGN_OR_RETURN(const AddressChoice choice,
-                            ChooseAddress(host, rule, SeedAddresses(config.join)));
-    settings->advertise = choice.address.WithPort(port);
-    if (!has_bind) rule.is_ipv4_only = settings->advertise.is_v4();
-    // Sockets that are bound to one address cannot follow to another.
-    if (!has_bind || settings->bind.is_unspecified()) settings->address_rule = rule;
+  if (given.empty() || LooksLikeInterface(given) ||
+      std::ranges::count(host.interfaces, given) > 0) {
+    ChooseAdvertise(config, host, port, settings);
     return absl::OkStatus();
   }
   const absl::StatusOr<Address> advertise = ParseAddress("--advertise", given, port);
@@ -98,6 +122,7 @@ absl::Status ResolveAddresses(const Config& config, const HostFacts& host, Setti
   }
   MUSTER_RETURN_IF_ERROR(ResolveAdvertise(config, host, settings));
   if (config.bind.empty()) {
+    settings->adds_ipv6 = !settings->advertise.is_loopback();
     if (settings->advertise.is_loopback()) {
       settings->bind = settings->advertise;
     } else if (settings->advertise.is_set() && !settings->advertise.is_v4()) {
@@ -106,6 +131,7 @@ absl::Status ResolveAddresses(const Config& config, const HostFacts& host, Setti
       settings->bind = Address::V4(0, kDefaultPort);
     }
   }
+  if (!settings->no_address.ok()) return absl::OkStatus();
   if (!settings->advertise.is_set()) settings->advertise = settings->bind;
   if (settings->bind.is_v4() && !settings->advertise.is_v4()) {
     return UsageError(absl::StrCat("cannot advertise ", settings->advertise.ToString()),
@@ -273,7 +299,8 @@ absl::Status ResolveTags(const Config& config, Settings* settings) {
 absl::Status CheckAttributes(const Settings& settings) {
   wire::Attributes attributes;
   attributes.name = settings.name;
-  attributes.address = settings.advertise;
+  // Any address will do to check the rest.
+  attributes.address = settings.no_address.ok() ? settings.advertise : *Address::Parse("127.0.0.1");
   attributes.tags = settings.tags;
   attributes.boot = 1;
   attributes.tolerance_ms = static_cast<uint32_t>(settings.options.tolerance.millis());

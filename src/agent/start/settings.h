@@ -42,7 +42,10 @@ struct Settings {
   std::string name;
   std::string cluster;
   Address bind;
+  bool adds_ipv6 = false;  // no --bind: see runtime::Driver::Config
   Address advertise;
+  // Why `advertise` is unset. This state of the host can pass, so it is no mistake in the settings.
+  absl::Status no_address;
   std::optional<AddressRule> address_rule;  // unset: the user has given the address
   std::vector<std::string> seeds;           // each a valid runtime::PeerTarget
   std::optional<Duration> join_timeout;     // unset: keep trying

@@ -245,6 +245,7 @@ class Inquiries {
     absl::Status status;  // an error: no member was asked
     std::vector<Peer> peers;
     std::vector<Address> own_addresses;  // of this host, without ports
+    bool is_link_down = false;           // of the interface that has the advertised address
     uint64_t descriptors = 0;            // open in this process
     uint64_t descriptors_max = 0;
     uint64_t disk_free = 0;  // bytes, on the disk of the data folder

@@ -25,6 +25,8 @@ FaultAnswer JoinFault(const StatusView& status) {
     fault.remedy = "start the agent on that host, or correct --join";
   } else if (says("belongs to cluster")) {
     fault.remedy = "correct --cluster or --join, and start this agent again";
+  } else if (error.ends_with(": unreachable")) {
+    fault.remedy = "check the network of this host, and that the host in --join runs";
   } else if (says(": name ")) {
     fault.remedy = "check the DNS of this host, or correct the name in --join";
   } else {

@@ -52,6 +52,10 @@ struct Patient {
     }
     return names;
   }
+  bool HasOtherIpVersion(const Peer& peer) const {
+    const std::optional<core::MemberView> member = backend.Find(peer.id);
+    return member && member->attributes().address.is_v4() != status.address.is_v4();
+  }
   // Its silence to the question of the checkup proves nothing.
   bool IsOlder(const Peer& peer) const {
     const std::optional<core::MemberView> member = backend.Find(peer.id);
@@ -130,6 +134,13 @@ CheckAnswer SilentPeers(const Patient& subject, const std::string& found, bool i
       absl::StrCat(found, "; probes are answered, but not the question of this check, by ",
                    List(subject.Names([](const Peer& p) { return !p.has_answered; })));
   if (!is_udp) return Skipped(finding);
+  const auto foreign = subject.Names(
+      [&subject](const Peer& p) { return !p.has_answered && subject.HasOtherIpVersion(p); });
+  if (!foreign.empty()) {
+    return Wrong(absl::StrCat("user events do not pass to ",
+                              "members that advertise the other IP version: ", List(foreign)),
+                 "set --advertise so that all members have IPv4 addresses, or all IPv6");
+  }
   const auto current =
       subject.Names([&subject](const Peer& p) { return !p.has_answered && !subject.IsOlder(p); });
   const std::string causes = absl::StrCat(
@@ -154,6 +165,11 @@ CheckAnswer CheckPath(const Patient& subject, const char* transport, bool Peer::
   if (deaf.empty() && cut.empty()) {
     const std::string found = absl::StrCat(Count(asked, "member"), " answered, and ", answered,
                                            " of them reached this agent");
+    // Only a few members were asked.
+    if (gets == &Peer::gets_udp && (subject.status.notes & wire::kPartlyReachable) != 0) {
+      return Wrong(absl::StrCat(found, ", but others cannot reach it directly"),
+                   "'muster reachability' on this host names them");
+    }
     return answered == asked ? Ok(found) : SilentPeers(subject, found, gets == &Peer::gets_udp);
   }
   std::vector<std::string> faults;
@@ -173,6 +189,14 @@ CheckAnswer CheckAddress(const Patient& subject) {
   if (!reached.empty()) {
     return Ok(absl::StrCat(Count(reached.size(), "member"), " reached this agent at ", text));
   }
+  if (subject.checkup.is_link_down) {
+    return Wrong(absl::StrCat("the interface with the address ", address.IpToString(), " is down"),
+                 "check its cable or tunnel, and bring it up; 'ip address' shows its state");
+  }
+  if (subject.backend.is_address_gone()) {
+    const core::Doubt gone = subject.backend.doubt();
+    return Wrong(gone.finding, gone.remedy);
+  }
   const bool has_answer = std::ranges::any_of(subject.checkup.peers, &Peer::has_answered);
   const auto probed = subject.Names([](const Peer& p) { return p.gets_udp || p.gets_tcp; });
   if (!has_answer && !probed.empty()) {
@@ -183,14 +207,15 @@ CheckAnswer CheckAddress(const Patient& subject) {
   if (is_own && !has_answer) return Ok(absl::StrCat(text, " belongs to this host"));
   std::vector<std::string> candidates;
   for (const Address& candidate : own) {
-    if (!candidate.is_loopback()) candidates.push_back(candidate.IpToString());
+    if (candidate.is_loopback() || candidate.is_link_local()) continue;
+    candidates.push_back(candidate.IpToString());
   }
   if (!is_own) {
     return Wrong(
         absl::StrCat("other members are told to use ", text, ", which is no address of this host"),
-        candidates.empty() ? "start the agent again with the right --advertise"
-                           : absl::StrCat("start the agent again with --advertise=",
-                                          absl::StrJoin(candidates, " or ")));
+        absl::StrCat("bring up its interface, or start the agent again with ",
+                     candidates.empty() ? "the right --advertise" : "--advertise=",
+                     absl::StrJoin(candidates, " or ")));
   }
   return Wrong(absl::StrCat("no member reaches this agent at ", text),
                absl::StrCat("let UDP and TCP port ", address.port(),

@@ -141,6 +141,10 @@ Outcome RunJoin(Context& context, const JoinOptions& options) {
                      answer->results[0].address + " --key-file FILE";
   } else if (failure.fact.ends_with("this is the agent's own address")) {
     failure.remedy = "name another host; the first host of a cluster joins nobody";
+  } else if (failure.fact.ends_with(": unreachable")) {
+    failure.remedy = "check that the network of this host is up, and that the address is right";
+  } else if (failure.fact.find("name does not resolve") != std::string::npos) {
+    failure.remedy = "check the network and the DNS of this host, or correct the name";
   }
   return failure;
 }

@@ -65,7 +65,8 @@ std::vector<Address> ListenersOn(uint16_t port) {
 
 bool AnyTakes(const std::vector<Address>& listeners, const Address& where) {
   return std::any_of(listeners.begin(), listeners.end(), [&](const Address& listener) {
-    return listener.is_unspecified() || listener.WithPort(where.port()) == where;
+    const bool takes_all = listener.is_unspecified() && (where.is_v4() || !listener.is_v4());
+    return takes_all || listener.WithPort(where.port()) == where;
   });
 }
 
@@ -125,7 +126,8 @@ std::string ReasonOfSilence(const std::vector<Address>& listeners, const Address
   if (AnyTakes(listeners, where)) return "";
   if (listeners.empty()) return "no program listens on port " + std::to_string(where.port());
   return "the program listens on " + listeners[0].ToString() + ", where other hosts cannot reach " +
-         "it: let it listen on " + where.IpToString() + " or on 0.0.0.0";
+         "it: let it listen on " + where.IpToString() + " or on " +
+         (where.is_v4() ? "0.0.0.0" : "[::]");
 }
 
 }  // namespace muster::cli

@@ -210,7 +210,7 @@ Checks:
   http:/PATH     it answers with a status from 200 to 399
   exec:COMMAND   this shell command ends with exit code 0
 tcp and http connect to the address of this host that its agent advertises. So the program must
-listen there, or on 0.0.0.0.
+listen there, or on 0.0.0.0 (IPv6: [::]).
 
 Signals:
   SIGTERM, SIGINT   the service is 'draining'; after --drain, the program gets the signal, or its

@@ -159,6 +159,10 @@ agent::Preparation PrepareForOwner(const agent::Config& config, const agent::Hos
   agent::Preparation prepared = agent::Prepare(config, host);
   prepared.problems.insert(prepared.problems.end(), prepared.broken_programs.begin(),
                            prepared.broken_programs.end());
+  if (const absl::Status& no_address = prepared.settings.no_address; !no_address.ok()) {
+    const Failure state = FailureOf(no_address);
+    prepared.warnings.push_back("an agent cannot start now: " + state.what + "; " + state.fact);
+  }
   const auto is_closed = [](const absl::Status& problem) {
     return absl::StrContains(problem.message(), std::strerror(EACCES));
   };
@@ -237,6 +241,8 @@ code is then 1. The agent's flags and environment variables count, too.
 The check also reads the files that are named there: keys, tokens and certificates. It refuses
 programs of handlers and checks that are missing or cannot run; the agent only warns of these. So
 run it as the agent's user, or as root.
+
+An interface or a network that is not up yet is no mistake. It only gives a warning.
 )"};
 
 CommandDef ConfigCheckCommand() {

@@ -9,6 +9,11 @@
 namespace muster::agent {
 namespace {
 
+using runtime::Lifetime;
+using Versions = AddressRule::Versions;
+
+Address Ip(const char* text) { return Address::Parse(text)->WithPort(0); }
+
 // Each IPv4 address leads to its /24. `default_route` leads to all others.
 HostFacts HostWith(std::vector<std::pair<const char*, const char*>> entries,
                    const char* default_route = "") {
@@ -38,8 +43,8 @@ TEST(AddressChoiceTest, Rules) {
       {{}, "198.51.100.7", "127.0.0.2", "198.51.100.7 eth0: it has the default route"},
       {{}, "198.51.100.7", "172.26.64.1", "198.51.100.7 eth0: it has the default route"},
       {{}, "169.254.7.7", "10.9.9.9", "172.26.64.1 nomad: the first address of this host"},
-      {{false, "eth1"}, "198.51.100.7", "10.9.9.9", "10.0.0.5 eth1: its first address"},
-      {{false, "wg0"}, "", "10.0.0.9", "fd00::2 wg0: its first address"},
+      {{Versions::kBoth, "eth1"}, "198.51.100.7", "10.9.9.9", "10.0.0.5 eth1: its first address"},
+      {{Versions::kBoth, "wg0"}, "", "10.0.0.9", "fd00::2 wg0: its first address"},
   };
   for (const auto& row : rows) {
     const HostFacts host = HostWith({{"lo", "127.0.0.1"},
@@ -52,8 +57,56 @@ TEST(AddressChoiceTest, Rules) {
                                     row.default_route);
     const auto choice = ChooseAddress(host, row.rule, {*Address::Parse(row.peer)});
     ASSERT_TRUE(choice.ok()) << choice.status();
-    EXPECT_EQ(choice->address.IpToString() + " " + choice->why, row.chosen);
+    EXPECT_EQ(choice->own.address.IpToString() + " " + choice->why, row.chosen);
   }
+}
+
+std::string ChosenIp(const HostFacts& host, const std::vector<Address>& peers,
+                     const std::vector<Address>& members = {}, const std::string& interface = "") {
+  const auto choice = ChooseAddress(host, {Versions::kByPeers, interface}, peers, members);
+  return choice.ok() ? choice->own.address.IpToString() : "none";
+}
+
+TEST(AddressChoiceTest, ThePeersDecideTheIpVersion) {
+  const Address v4 = Ip("10.0.0.9"), v6 = Ip("fd00::9");
+  const HostFacts both = HostWith({{"eth0", "fd00::5"}, {"eth0", "10.0.0.5"}}, "fd00::5");
+  EXPECT_EQ(ChosenIp(both, {}), "10.0.0.5") << "although only IPv6 has a default route";
+  EXPECT_EQ(ChosenIp(both, {v6}), "fd00::5");
+  EXPECT_EQ(ChosenIp(both, {v6}, {}, "eth0"), "fd00::5");
+  EXPECT_EQ(ChosenIp(both, {v6, v4}), "10.0.0.5");
+  EXPECT_EQ(ChosenIp(both, {v6}, {v4}), "10.0.0.5");
+  EXPECT_EQ(ChosenIp(both, {v4}, {v6}), "fd00::5");
+  EXPECT_EQ(ChosenIp(both, {}, {v4, v6, Ip("fd00::8")}), "fd00::5");
+  EXPECT_EQ(ChosenIp(both, {}, {v6, v4}), "10.0.0.5");
+  EXPECT_EQ(ChosenIp(HostWith({{"eth0", "fd00::5"}, {"eth0", "10.0.0.5"}}), {v6}), "10.0.0.5")
+      << "no route leads to that peer";
+
+  const HostFacts only = HostWith({{"eth0", "fd00::5"}}, "fd00::5");
+  EXPECT_EQ(ChosenIp(only, {}), "fd00::5");
+  EXPECT_EQ(ChosenIp(only, {v6}, {v4}), "fd00::5");
+  EXPECT_EQ(ChosenIp(only, {v4}), "none");
+  EXPECT_EQ(ChosenIp(only, {}, {v4}), "none");
+}
+
+TEST(AddressChoiceTest, AnAddressThatStaysComesFirst) {
+  for (const Lifetime lifetime : {Lifetime::kLeased, Lifetime::kTemporary, Lifetime::kDeprecated,
+                                  Lifetime::kTentative, Lifetime::kDuplicate}) {
+    HostFacts host = HostWith({{"eth0", "fd00::abcd"}, {"eth0", "fd00::5"}}, "fd00::abcd");
+    host.addresses[0].lifetime = lifetime;
+    EXPECT_EQ(ChosenIp(host, {Ip("fd00::9")}), "fd00::5");
+    EXPECT_EQ(ChosenIp(host, {}), "fd00::5");
+    EXPECT_EQ(ChosenIp(host, {}, {}, "eth0"), "fd00::5");
+    host.addresses.pop_back();
+    EXPECT_EQ(ChosenIp(host, {}), lifetime == Lifetime::kDuplicate ? "none" : "fd00::abcd");
+  }
+}
+
+TEST(AddressChoiceTest, APrivateAddressDoesNotStandInForAGlobalOne) {
+  HostFacts host =
+      HostWith({{"eth0", "2001:db8::abcd"}, {"eth0", "fd00::5"}, {"eth0", "2001:db8:1::5"}},
+               "2001:db8::abcd");
+  host.addresses[0].lifetime = Lifetime::kTemporary;
+  EXPECT_EQ(ChosenIp(host, {}), "2001:db8:1::5");
 }
 
 TEST(AddressChoiceTest, NothingUsableListsTheCandidates) {

@@ -254,7 +254,7 @@ TEST(SettingsTest, ABadValueIsNamedWithItsFlag) {
 }
 
 TEST(SettingsTest, ARefusalSaysWhy) {
-  ExpectRefusal("--advertise=myhost", "a host name is not allowed here");
+  ExpectRefusal("--advertise=myhost.example", "a host name is not allowed here");
   ExpectRefusal("--bind=10.0.0.5 --advertise=2001:db8::1", "[2001:db8::1]:7946");
   ExpectRefusal("--name=..", "'.' and '..' are not names");
   ExpectRefusal("--name=" + std::string(129, 'n'), "128 letters");
@@ -317,7 +317,7 @@ TEST(SettingsTest, AMissingFactOfTheHostIsNotAUsageError) {
   EXPECT_EQ(ErrorOf("", host).code(), absl::StatusCode::kFailedPrecondition);
   host = Host();
   host.addresses.pop_back();
-  EXPECT_EQ(ErrorOf("", host).code(), absl::StatusCode::kFailedPrecondition);
+  EXPECT_EQ(Resolved("", host).no_address.code(), absl::StatusCode::kFailedPrecondition);
 }
 
 TEST(SettingsTest, ABadHostNameAsksForAName) {
@@ -345,9 +345,35 @@ TEST(SettingsTest, AnInterfaceCanBeAdvertised) {
   HostFacts host = Host();
   host.interfaces = {"lo", "eth0"};
   EXPECT_EQ(Resolved("--advertise=eth0", host).advertise.ToString(), "10.0.0.5:7946");
-  EXPECT_EQ(Resolved("--advertise=eth0", host).address_rule, (AddressRule{true, "eth0"}));
-  const std::string error(ErrorOf("--advertise=eth7", host).message());
-  EXPECT_TRUE(error.ends_with("or name an interface: lo, eth0")) << error;
+  EXPECT_EQ(Resolved("--advertise=eth0", host).address_rule,
+            (AddressRule{AddressRule::Versions::kByPeers, "eth0"}));
+  for (const std::string wrong : {"localhost", "web-1.example", "10.0.0.256", "10.0.0.0/24", "7946",
+                                  "eth0:7946", "sixteen-letters-"}) {
+    const absl::Status error = ErrorOf("--advertise=" + wrong, host);
+    EXPECT_TRUE(absl::IsInvalidArgument(error)) << wrong;
+    EXPECT_TRUE(std::string(error.message()).ends_with("or name an interface: lo, eth0")) << error;
+  }
+}
+
+TEST(SettingsTest, AMissingInterfaceIsNoMistake) {
+  for (const std::string name : {"wg0", "eth0.100", "br-lan"}) {
+    const absl::Status state = Resolved("--advertise=" + name).no_address;
+    EXPECT_TRUE(absl::IsFailedPrecondition(state)) << name;
+    EXPECT_NE(state.message().find("does not exist yet: '" + name), std::string::npos) << state;
+  }
+  EXPECT_TRUE(absl::IsInvalidArgument(ErrorOf("--advertise=wg0 --tolerance=4")));
+}
+
+TEST(SettingsTest, TheStateOfTheHostIsNoChangeOfTheSettings) {
+  HostFacts ipv6_only = Host(), offline = Host();
+  ipv6_only.addresses[1].address = Address::Parse("fd00::5")->WithPort(0);
+  offline.addresses.pop_back();
+  EXPECT_EQ(Resolved("", ipv6_only).bind.ToString(), "[::]:7946");
+  for (const char* flags : {"", "--advertise=eth0", "--advertise=eth0 --bind=10.0.0.5"}) {
+    for (const HostFacts& host : {ipv6_only, offline}) {
+      EXPECT_EQ(FixedDifferences(Resolved(flags), Resolved(flags, host)), Strings{}) << flags;
+    }
+  }
 }
 
 }  // namespace

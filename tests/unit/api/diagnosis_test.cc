@@ -115,10 +115,21 @@ TEST_F(DiagnosisTest, APeerThatAnswersOnlyProbesIsNamed) {
   ExpectWrong("udp", "by n2, n3: too busy, or a NAT", "keep the source port");
 }
 
+TEST_F(DiagnosisTest, MixedIpVersionsAreNotBlamedOnANat) {
+  backend_.members[1].address = *Address::Parse("fd00::2");
+  checkup_.peers[0].has_answered = false;
+  ExpectWrong("udp", "the other IP version: n2", "--advertise");
+}
+
+TEST_F(DiagnosisTest, BrokenLinksToMembersThatWereNotAsked) {
+  backend_.status_view.notes = wire::kPartlyReachable;
+  ExpectWrong("udp", "others cannot reach it directly", "'muster reachability'");
+}
+
 TEST_F(DiagnosisTest, Address) {
   for (Inquiries::Peer& peer : checkup_.peers) peer.reaches_udp = peer.reaches_tcp = false;
   ExpectWrong("address", "no member reaches this agent at 10.0.0.1:7946", "through to this host");
-  checkup_.own_addresses = {Address::V4(0x0a000109, 0)};
+  checkup_.own_addresses = {*Address::Parse("fe80::1"), Address::V4(0x0a000109, 0)};
   ExpectWrong("address", "10.0.0.1:7946, which is no address of this host", "--advertise=10.0.1.9");
   checkup_.peers[0].reaches_tcp = true;
   EXPECT_EQ(Of("address").result, "ok") << "address translation";

@@ -58,6 +58,14 @@ TEST_F(ConfigCommandsTest, AGoodFileIsOneLine) {
   EXPECT_EQ(out_, "the settings are valid\n");
 }
 
+TEST_F(ConfigCommandsTest, AMissingInterfaceIsOnlyAWarning) {
+  const std::string file = folder_.Write("vpn.toml", "advertise = \"wg0\"\n");
+  EXPECT_EQ(Run({"config", "check", file}), ExitCode::kOk);
+  EXPECT_TRUE(err_.starts_with("warning: an agent cannot start now: the interface")) << err_;
+  EXPECT_EQ(Run({"config", "show", "--config", file}), ExitCode::kOk);
+  EXPECT_NE(out_.find("advertise = \"wg0\"\n"), std::string::npos) << out_;
+}
+
 TEST_F(ConfigCommandsTest, AFileCanBeSavedAndBrokenIntoLinesAsPeopleDo) {
   const std::string file =
       folder_.Write("c.toml",

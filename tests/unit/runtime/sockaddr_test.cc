@@ -11,6 +11,8 @@
 #include <string>
 #include <utility>
 
+#include "src/runtime/host_addresses.h"
+
 namespace muster::runtime {
 namespace {
 
@@ -43,6 +45,22 @@ TEST(SockaddrTest, WhoReachesWhom) {
         Row{"fd00::2", "fd00::1", true}, Row{"fd00::2", "10.0.0.1", false}}) {
     EXPECT_EQ(CanReach(Parse(row.local), Parse(row.remote)), row.reaches)
         << row.local << " to " << row.remote;
+  }
+}
+
+TEST(HostAddressesTest, TheFlagsOfTheKernelGiveTheLifetime) {
+  for (const auto& [flags, lifetime] : {std::pair{"80", Lifetime::kFixed},
+                                        {"00", Lifetime::kLeased},
+                                        {"01", Lifetime::kTemporary},
+                                        {"a0", Lifetime::kDeprecated},
+                                        {"c0", Lifetime::kTentative},
+                                        {"c8", Lifetime::kDuplicate}}) {
+    const auto found =
+        ParseLifetimes(std::string("00000000000000000000000000000001 01 80 10 80       lo\n"
+                                   "fd0000000000000000000000000000ab 1f 40 00 ") +
+                       flags + "     eth0\n");
+    ASSERT_EQ(found.size(), 2u);
+    EXPECT_EQ(found.at(Parse("fd00::ab").WithPort(0)), lifetime) << flags;
   }
 }
 

@@ -39,6 +39,8 @@ TEST(ListenersTest, SayWhyNobodyReachesAProgram) {
   for (const char* const good : {"10.0.1.11:8080", "0.0.0.0:8080", "[::]:8080"}) {
     EXPECT_EQ(ReasonOfSilence({*Address::Parse(good)}, where), "") << good;
   }
+  EXPECT_TRUE(ReasonOfSilence({*Address::Parse("0.0.0.0:8080")}, *Address::Parse("[fd00::1]:8080"))
+                  .ends_with("let it listen on fd00::1 or on [::]"));
 }
 
 TEST(PlanTest, Defaults) {
