@@ -21,15 +21,6 @@ constexpr size_t kKeptUpdates = 64;
 // not burden one seed. Below, it compares with the peer that admitted it.
 constexpr uint32_t kCompareWithSeedBelow = 64;
 
-// Whether this ping looks for a member that its sender holds failed. If nothing else comes in, the
-// answers of that member get lost: it is cut off, although it hears.
-bool IsSearchFor(const HostId& id, const wire::Packet& packet) {
-  return packet.type == wire::PacketType::kPing &&
-         std::ranges::any_of(packet.updates, [&id](const wire::Update& claim) {
-           return claim.id.hi == id.hi && claim.state == wire::State::kFailed;
-         });
-}
-
 }  // namespace
 
 // ---- Inputs ----
@@ -164,7 +155,7 @@ void Node::Impl::HandlePacket(const Address& from, std::string_view bytes, bool 
   if (!is_on_stream && !freshness_.OnDatagram(from, packet))
     return AnswerStale(source, bytes.size());
   const bool is_from_member =
-      !IsSearchFor(turn_.identity.id, packet) && hearing_.OnMessage(packet.sender);
+      prober_.IsHeardBy(source, packet) && hearing_.OnMessage(packet.sender);
   if (is_from_member) shown_.NoteHeard(packet.sender);
   if (source.known) {
     if (!is_on_stream) links_.best.OnDatagram(packet.sender);

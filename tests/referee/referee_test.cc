@@ -101,6 +101,15 @@ INSTANTIATE_TEST_SUITE_P(
                   "n=5 join=1; pause at=10 len=15 times=4 gap=10 hosts=4"),
         std::pair("AMuteHostFlaps",
                   "seed=56 n=5 join=1; cut at=70 len=14 times=3 gap=14 how=2 hosts=4"),
+        std::pair("ChurnDoesNotHideAForgottenHost",
+                  "seed=200745 n=3 forget=83; churn at=18 len=2 times=2 gap=3 how=26; cut at=25 "
+                  "len=104 hosts=2"),
+        std::pair("AMuteHostIsNotAccused",
+                  "seed=209087 n=3 join=1; cut at=59 len=129 how=2 hosts=1,3; off at=63 len=9999 "
+                  "how=1 hosts=3"),
+        std::pair("AllRestartDuringALongSplit",
+                  "seed=208534 n=4 forget=80; cut at=57 len=126 hosts=2,4; off at=89 len=24 how=1 "
+                  "hosts=3,2,4,1"),
         std::pair("VotersDieOrCannotHear",
                   "seed=330 n=3 join=1; cut at=34 len=121 hosts=2; churn at=76 len=3 times=5 gap=2 "
                   "how=2"),

@@ -73,6 +73,8 @@ class Events : public Guest, public Port {
   bool TakeValue(const UserEventRef& event);
   // The same for an event that readers do not get in its order. They hear of the new value.
   void TakeValueAlone(const UserEventRef& event);
+  // The values of events that are here, but will never be delivered.
+  void TakeHeldValues(const HostId& sender, const Sequence& after, const Sequence& last);
   // Applies the patches that are here already and follow the value of this key.
   void TakePatches(const HostId& subject);
   // The patch that may travel in place of our next value. Null: the value itself travels.

@@ -16,8 +16,10 @@ constexpr Duration kStrangerEvery = Duration::Seconds(1);
 // After a move, so many members are dialled so often, until one has taken the new address.
 constexpr size_t kRejoinThrough = 3;
 constexpr Duration kRejoinEvery = Duration::Seconds(1);
-// Addresses of forgotten members that are still dialled: half are the first ones, half the last.
+// Addresses of forgotten members that are still dialled: the first ones, the last ones, and those
+// that ran longest. So short-lived hosts do not push out the other side of a split.
 constexpr size_t kForgottenMax = 16;
+constexpr ptrdiff_t kForgottenAtEachEnd = 4;
 
 // Names the versions in a refusal, before its remedy. Agents before 0.3.0 do not say theirs.
 std::string WithVersions(std::string text, const Identity& self, const std::string& theirs = "") {
@@ -166,13 +168,18 @@ void Joining::OnForgotten(const MemberView& tombstone) {
   if (tombstone.state != wire::State::kFailed || tombstone.is_nameless()) return;
   const Address& address = tombstone.attributes().address;
   former_[address] = tombstone.id();
-  if (absl::c_linear_search(forgotten_, address)) return;
-  if (forgotten_.size() == kForgottenMax) {
-    const auto middle = forgotten_.begin() + kForgottenMax / 2;
-    if (!absl::c_linear_search(joiner_.remembered(), *middle)) former_.erase(*middle);
-    forgotten_.erase(middle);
-  }
-  forgotten_.push_back(address);
+  if (FindBy(forgotten_, &Forgotten::address, address) != nullptr) return;
+  // The two clocks differ by the same for all members. The start of a recalled one is unknown.
+  const auto boot = static_cast<int64_t>(std::min(tombstone.attributes().boot, UINT64_MAX / 4));
+  forgotten_.push_back(
+      {address, tombstone.is_recalled() ? INT64_MIN : tombstone.since().micros() - boot});
+  if (forgotten_.size() <= kForgottenMax) return;
+  const auto shortest =
+      std::ranges::min_element(forgotten_.begin() + kForgottenAtEachEnd,
+                               forgotten_.end() - kForgottenAtEachEnd, {}, &Forgotten::ran);
+  if (!absl::c_linear_search(joiner_.remembered(), shortest->address))
+    former_.erase(shortest->address);
+  forgotten_.erase(shortest);
 }
 
 void Joining::Start(Joiner::Attempt attempt, Duration budget) {
@@ -304,7 +311,7 @@ JoinState Joining::state() const {
 std::vector<Address> Joining::LostAddresses() const {
   std::vector<Address> lost = joiner_.configured();
   lost.insert(lost.end(), hints_.addresses().begin(), hints_.addresses().end());
-  lost.insert(lost.end(), forgotten_.begin(), forgotten_.end());
+  for (const Forgotten& member : forgotten_) lost.push_back(member.address);
   if (turn_.now < remembers_until_) {
     lost.insert(lost.end(), joiner_.remembered().begin(), joiner_.remembered().end());
   }

@@ -78,6 +78,10 @@ class Joining : public Part {
   void Check() const;
 
  private:
+  struct Forgotten {
+    Address address;
+    int64_t ran = 0;  // higher if it ran longer
+  };
   void Start(Joiner::Attempt attempt, Duration budget);
   void Rejoin();
   void EndAttempt(StreamId stream, const std::string& error, const HostId& holder = HostId(),
@@ -88,7 +92,7 @@ class Joining : public Part {
   Joiner joiner_;
   Hints hints_;
   std::map<Address, HostId> former_;
-  std::vector<Address> forgotten_;  // their ids are in former_
+  std::vector<Forgotten> forgotten_;  // their ids are in former_
   Strangers strangers_;
   const TimePoint remembers_until_;  // later, the healer pings former members as failed ones
   TimePoint rejoin_at_ = TimePoint::Never();

@@ -195,7 +195,13 @@ void Recall::State(const wire::Update& member, wire::State state, wire::Reason r
   claim.attributes = member.attributes;
   claim.attributes->boot = 0;
   claim.attributes_hash = wire::AttributesHash(*claim.attributes);
-  if (Duration::Seconds(claim.age_s) < turn_.options.tombstone_for) claims_.State(claim);
+  if (Duration::Seconds(claim.age_s) < turn_.options.tombstone_for) {
+    claims_.State(claim);
+  } else {
+    MemberView forgotten = view_.Entry(claim);
+    forgotten.state = state;
+    joining_.OnForgotten(forgotten);
+  }
   // The table did not take it.
   if (const auto rest = former_.extract(claim.id)) Count(rest.mapped(), -1);
 }

@@ -38,6 +38,7 @@ void Hearing::OnWelcome() {
 }
 
 void Hearing::NoteProbe() {
+  no_echo_since_ = std::min(no_echo_since_, turn_.now);
   for (Silence* silence : {&messages_, &signs_}) {
     silence->asked = std::min(silence->asked, turn_.now);
   }
@@ -58,6 +59,7 @@ void Hearing::NoteRefusal(const HostId& id, const Address& address) {
 }
 
 void Hearing::OnStall(Duration stall) {
+  NoteEcho();
   for (Silence* silence : {&messages_, &signs_}) {
     silence->last += stall;
     if (!silence->asked.is_never()) silence->asked += stall;

@@ -57,11 +57,17 @@ class Hearing : public Part {
   void SetAwaiting(bool is_awaiting);
   // We asked a member for an answer.
   void NoteProbe();
+  // Something has come back, so others hear us.
+  void NoteEcho() { no_echo_since_ = TimePoint::Never(); }
+  bool IsMute() const {
+    return !no_echo_since_.is_never() && turn_.now - no_echo_since_ >= turn_.options.tolerance;
+  }
   // The host of a member refused a connection. So its agent does not run.
   void NoteRefusal(const HostId& id, const Address& address);
 
   // A member answered a probe of ours, or a ping that we relayed.
   void NoteAnswer(const HostId& id) {
+    NoteEcho();
     if (view_.Has(id)) last_answers_.Note(turn_.now, id);
   }
   void Forget(const HostId& id) { last_answers_.Forget(id); }
@@ -124,6 +130,7 @@ class Hearing : public Part {
   HostId last_refuser_;
   Address last_refusers_address_;
   TimePoint called_at_;
+  TimePoint no_echo_since_ = TimePoint::Never();
   TimePoint look_again_;  // input waited when the silence was long enough
   size_t silenced_ = 0;   // others that were up at the last message
   int questions_ = 0;     // asked in this silence

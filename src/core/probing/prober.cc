@@ -510,6 +510,18 @@ bool Prober::OnAck(const Source& source, const wire::Packet& ack) {
   return true;
 }
 
+bool Prober::IsHeardBy(const Source& source, const wire::Packet& packet) {
+  const bool is_answer =
+      packet.type == wire::PacketType::kAck || packet.type == wire::PacketType::kNack;
+  if (is_answer && source.known) hearing_.NoteEcho();
+  if (!hearing_.IsMute()) return true;
+  const MemberView* sender = view_.Find(source.sender);
+  if (source.known && sender->is_up() && !IsProbing(source.sender, ProbeKind::kOwnPath)) {
+    Probe(*sender, {.kind = ProbeKind::kOwnPath, .paths = Paths::kDirectFirst});
+  }
+  return false;
+}
+
 void Prober::OnNack(const Source& source, const wire::Packet& nack) {
   int relay = -1;
   Flight* flight = flights_.FindBySequence(nack.answers, &relay);

@@ -59,6 +59,9 @@ class Prober : public Part {
   bool IsAnswer(const Source& source, const wire::Packet& ack);
   // True if the ack shows the sender's present state: it answers our first ping and came directly.
   bool OnAck(const Source& source, const wire::Packet& ack);
+  // Whether a packet counts as a sign of life. While none of our probes is answered, only an answer
+  // does: we may hear, but not be heard. Then the sender is asked for one.
+  bool IsHeardBy(const Source& source, const wire::Packet& packet);
   void OnNack(const Source& source, const wire::Packet& nack);
   // Any packet shows that its sender is alive.
   void OnSignOfLife(const HostId& id) { flights_.HeardFrom(id, turn_.now); }
