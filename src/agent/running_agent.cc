@@ -184,6 +184,8 @@ absl::Status RunningAgent::StartDriver(TimePoint started) {
                      const int64_t index = members.IndexOf(id);
                      return index < 0 ? "" : members.DisplayName(static_cast<size_t>(index));
                    }});
+  for (const HandlerSettings& each : settings_.handlers)
+    events_->ReserveForHandler(each.CursorName());
   handlers_ = std::make_unique<Handlers>(
       &loop_, settings_.handlers, events_.get(), [this](const HostId& id) -> const wire::Tags* {
         const core::MemberView* const member = driver_->node().members().Find(id);
@@ -211,6 +213,12 @@ void RunningAgent::StartBackend(TimePoint started) {
   parts.address_fault = &address_->fault();
   parts.change_tags = [this](const auto& set, const auto& remove) {
     return keeper_->ChangeTags(set, remove, settings_.tags);
+  };
+  parts.save = [this](api::Stored what, FolderWriter::Done done) {
+    // In the order of Stored.
+    constexpr FolderWriter::File kFiles[] = {FolderWriter::kIdentity, FolderWriter::kServices,
+                                             FolderWriter::kEvents};
+    folder_.Save(kFiles[static_cast<size_t>(what)], std::move(done));
   };
   api::AgentInfo info;
   info.version = kVersion;

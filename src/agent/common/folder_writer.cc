@@ -20,13 +20,50 @@ FolderWriter::FolderWriter(uv_loop_t* loop, std::string path)
   state_.path = std::move(path);
 }
 
+runtime::Worker::Rank FolderWriter::RankOf(File file) {
+  const bool is_urgent = file == kIdentity || file == kEvents || file == kServices;
+  return is_urgent ? runtime::Worker::kUrgent : runtime::Worker::kNormal;
+}
+
 void FolderWriter::Write(File file, Job write, Done done) {
-  const bool is_urgent = file == kIdentity || file == kEvents;
   const auto end = [this, file, done = std::move(done)](const absl::Status& written) {
     Note(file, written);
     done(written);
   };
-  Run(std::move(write), end, is_urgent ? runtime::Worker::kUrgent : runtime::Worker::kNormal);
+  Run(std::move(write), end, RankOf(file));
+}
+
+void FolderWriter::Save(File file, Done done) {
+  savers_.push_back(
+      std::make_shared<Saver>(Saver{file, late_saves_.now_ms() + kSaveMs, std::move(done)}));
+  // A file that is being written takes its next batch only in the second round.
+  Hurry(savers_.back(), 2);
+  if (savers_.size() == 1) EndLateSaves();
+}
+
+void FolderWriter::Hurry(const std::shared_ptr<Saver>& saver, int rounds) {
+  if (hurry_[saver->file]) hurry_[saver->file]();
+  const auto go_on = [this, saver, rounds] {
+    if (saver->done == nullptr) return;
+    if (rounds > 1) return Hurry(saver, rounds - 1);
+    std::exchange(saver->done, nullptr)(outcomes_[saver->file]);
+    EndLateSaves();
+  };
+  worker_.Push([] {}, go_on, RankOf(saver->file));
+}
+
+void FolderWriter::EndLateSaves() {
+  while (!savers_.empty()) {
+    const std::shared_ptr<Saver> saver = savers_.front();
+    const uint64_t now_ms = late_saves_.now_ms();
+    if (saver->done != nullptr && now_ms < saver->until_ms) {
+      return late_saves_.Start(saver->until_ms - now_ms, [this] { EndLateSaves(); });
+    }
+    savers_.pop_front();
+    if (saver->done == nullptr) continue;
+    std::exchange(saver->done, nullptr)(absl::DeadlineExceededError("the disk does not answer"));
+  }
+  late_saves_.Stop();
 }
 
 void FolderWriter::Note(File file, const absl::Status& written) {

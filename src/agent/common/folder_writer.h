@@ -5,6 +5,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -21,8 +22,9 @@
 namespace muster::agent {
 
 // The one way to the data folder while the agent runs. One thread does all jobs, so the loop never
-// waits for the disk, and a disk that hangs holds up nothing else. Writes of the identity and of
-// user events are urgent: they wait for no other job that waits, and long jobs give way to them.
+// waits for the disk, and a disk that hangs holds up nothing else. Writes of the identity, of
+// services and of user events are urgent: they wait for no other job that waits, and long jobs give
+// way to them.
 //
 // It knows the last outcome of each file. The log has one line when the first file begins to fail,
 // and one when all of them work again.
@@ -33,6 +35,8 @@ class FolderWriter {
   enum File : uint8_t { kIdentity, kEvents, kHistory, kServices, kMembers, kServers, kFiles };
   // So long Flush() waits for each job.
   static constexpr uint64_t kPatienceMs = 1000;
+
+  static constexpr uint64_t kSaveMs = 2000;
 
   using Job = std::function<absl::Status()>;  // runs on the thread
   using Done = std::function<void(const absl::Status& written)>;
@@ -62,13 +66,25 @@ class FolderWriter {
   // For an outcome that is not that of Write().
   void Note(File file, const absl::Status& written);
 
-  // In each Flush(), `hurry` begins to write what waits for this file.
+  // Writes what waits for this file. `done` runs later, on the loop, at most after kSaveMs.
+  void Save(File file, Done done);
+  const absl::Status& outcome(File file) const { return outcomes_[file]; }
+
+  // In each Flush() and Save(), `hurry` begins to write what waits for this file.
   void OnFlush(File file, std::function<void()> hurry) { hurry_[file] = std::move(hurry); }
   // Writes all that waits, for a restart or a stop. `flushed` runs later, on the loop, unless
   // another Flush() begins first. clean == false: the disk hangs, so the loop will not end.
   void Flush(std::function<void(bool clean)> flushed);
 
  private:
+  struct Saver {
+    File file;
+    uint64_t until_ms;
+    Done done;  // null: it has run
+  };
+  static runtime::Worker::Rank RankOf(File file);
+  void Hurry(const std::shared_ptr<Saver>& saver, int rounds);
+  void EndLateSaves();
   void HurryAll(int rounds);
   void WaitForDisk();
 
@@ -80,6 +96,8 @@ class FolderWriter {
   uint64_t flushes_ = 0;
   std::function<void(bool clean)> flushed_;
   runtime::Timer patience_;
+  std::deque<std::shared_ptr<Saver>> savers_;  // oldest first
+  runtime::Timer late_saves_{loop_, runtime::Timer::kBackground};
 };
 
 // Keeps one file of the data folder up to date, a whole version at a time. After an error, it tries

@@ -14,6 +14,12 @@ void CursorTable::Restore(store::JournalCursor cursor, store::JournalBatch* chan
   Save(&position, position.saved.after, changes);
 }
 
+size_t CursorTable::CountOfPrograms() const {
+  size_t count = positions_.size();
+  for (const std::string& name : of_handlers_) count -= positions_.count(name);
+  return count;
+}
+
 TimePoint CursorTable::ReadAt(const Position& position) const {
   return position.use->readers > 0 ? now_() : position.use->last;
 }
@@ -38,8 +44,8 @@ std::vector<api::CursorState> CursorTable::List() const {
   for (const auto& [name, position] : positions_) {
     if (IsExpired(position)) continue;
     const TimePoint read_at = ReadAt(position);
-    states.push_back(
-        {name, position.saved.after, position.use->readers, read_at, read_at + kUnusedMax});
+    states.push_back({name, position.saved.after, position.use->readers, read_at,
+                      read_at + kUnusedMax, IsOfHandler(name)});
   }
   return states;
 }
@@ -52,10 +58,10 @@ absl::Status CursorTable::Set(const std::string& name, const Sequence& after,
                                                    " letters, digits, and -._:/"));
   }
   if (Find(name) == nullptr) {
-    if (positions_.size() >= kCursorsMax) Sweep(changes);
-    if (positions_.size() >= kCursorsMax) {
+    if (CountOfPrograms() >= kCursorsMax) Sweep(changes);
+    if (CountOfPrograms() >= kCursorsMax && !IsOfHandler(name)) {
       return absl::FailedPreconditionError(absl::StrCat(
-          "this agent already has ", positions_.size(),
+          "this agent already has ", CountOfPrograms(),
           " cursors, and that is the limit; find unused ones with 'muster cursors list', and "
           "remove them with 'muster cursors remove NAME'"));
     }

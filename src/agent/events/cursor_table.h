@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -20,7 +21,7 @@ namespace muster::agent {
 // Methods add what must be written to `changes`.
 class CursorTable {
  public:
-  static constexpr size_t kCursorsMax = 1024;
+  static constexpr size_t kCursorsMax = api::UserEvents::kCursorsMax;
   static constexpr Duration kUnusedMax = Duration::Seconds(30 * 24 * 3600);
   // A smaller change of the time of the last reader is not worth a write.
   static constexpr Duration kPrecision = Duration::Seconds(60);
@@ -28,6 +29,9 @@ class CursorTable {
   // `now` must work as long as a result of Hold() lives.
   explicit CursorTable(std::function<TimePoint()> now) : now_(std::move(now)) {}
 
+  // This one does not count for the limit, so no program can take its place.
+  void ReserveForHandler(const std::string& name) { of_handlers_.insert(name); }
+  bool IsOfHandler(const std::string& name) const { return of_handlers_.contains(name); }
   // A cursor of the last run.
   void Restore(store::JournalCursor cursor, store::JournalBatch* changes);
 
@@ -52,12 +56,14 @@ class CursorTable {
     std::shared_ptr<Use> use = std::make_shared<Use>();
   };
 
+  size_t CountOfPrograms() const;
   TimePoint ReadAt(const Position& position) const;
   bool IsExpired(const Position& position) const { return now_() - ReadAt(position) > kUnusedMax; }
   void Save(Position* position, const Sequence& after, store::JournalBatch* changes) const;
 
   const std::function<TimePoint()> now_;
   absl::btree_map<std::string, Position> positions_;
+  std::set<std::string> of_handlers_;
 };
 
 }  // namespace muster::agent

@@ -101,12 +101,16 @@ void EventKeeper::Send(core::events::Draft draft, std::function<void(const Sent&
   }
 }
 
+std::string EventKeeper::Unsaved() const {
+  return std::string(folder_.outcome(FolderWriter::kEvents).message());
+}
+
 void EventKeeper::TakeReceipts(const EventReport& report) {
   Sending* const found = for_receipts_.Find(report.request);
   if (found == nullptr) return;
   const Sending sending = std::move(*found);
   for_receipts_.Erase(report.request);
-  sending.done({sending.result, report.expected, report.missing});
+  sending.done({sending.result, report.expected, report.missing, Unsaved()});
 }
 
 void EventKeeper::Release(const Sequence& last) {
@@ -118,7 +122,7 @@ void EventKeeper::Release(const Sequence& last) {
   while (!for_disk_.empty() && for_disk_.front().result.sequence <= released_) {
     const Sending sending = std::move(for_disk_.front());
     for_disk_.pop_front();
-    sending.done({sending.result, 0, {}});
+    sending.done({sending.result, 0, {}, Unsaved()});
   }
 }
 

@@ -72,6 +72,8 @@ class EventKeeper : public api::UserEvents {
   // For the driver's configuration. Calls neither the driver nor a reader.
   void OnReports(const std::vector<core::EventReport>& reports);
 
+  void ReserveForHandler(const std::string& cursor) { cursors_.ReserveForHandler(cursor); }
+
   // Shows what waits. The next Flush() of the folder writes it, and closes the file. The keeper
   // must live until the loop has ended.
   void Close();
@@ -81,6 +83,7 @@ class EventKeeper : public api::UserEvents {
   void Publish(std::function<void(const Sequence& place)> publish) override;
   void Listen(std::function<void(const store::JournalEntry&)> listener) override;
   void Read(const Sequence& after, size_t max, ReadDone done) override;
+  bool IsOfHandler(const std::string& name) const override { return cursors_.IsOfHandler(name); }
   const store::JournalCursor* FindCursor(const std::string& name) const override;
   absl::Status SetCursor(const std::string& name, const Sequence& after) override;
   std::shared_ptr<void> HoldCursor(const std::string& name) override { return cursors_.Hold(name); }
@@ -108,6 +111,7 @@ class EventKeeper : public api::UserEvents {
   void ShowUntil(const Sequence& last);
   void ShowAll();
   void Hurry();
+  std::string Unsaved() const;
   void TakeReceipts(const core::EventReport& report);
   // Own events up to `last` are on disk, or will not be. So they may leave. Do not call it within a
   // report.

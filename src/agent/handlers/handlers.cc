@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "src/base/check.h"
+#include "src/base/secret_text.h"
 #include "src/base/strings.h"
 #include "src/runtime/event_log.h"
 #include "src/runtime/programs/program_check.h"
@@ -19,9 +20,14 @@ namespace {
 
 constexpr Duration kSlow = Duration::Seconds(30);
 
+// What is no program may be a whole command line.
+std::string ShownPath(const std::string& path) {
+  return runtime::FindProgramFault(path) ? WithoutSecrets(path) : path;
+}
+
 runtime::LogLine Line(const char* event, const HandlerSettings& handler) {
   runtime::LogLine line;
-  line.Add("event", event).Add("run", handler.config.run[0]);
+  line.Add("event", event).Add("run", ShownPath(handler.config.run[0]));
   return line;
 }
 

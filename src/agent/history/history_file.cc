@@ -87,6 +87,7 @@ HistoryFile::End HistoryFile::ReadEnd() const {
   End end;
   struct stat info {};
   if (stat(path_.c_str(), &info) != 0) return end;
+  end.is_empty = info.st_size == 0;
   end.touched_us = info.st_mtim.tv_sec * int64_t{1'000'000} + info.st_mtim.tv_nsec / 1000;
   LineReader lines(path_, std::max<int64_t>(0, info.st_size - static_cast<int64_t>(kLineMax)));
   for (std::string line; lines.Next(&line);) {

@@ -56,6 +56,7 @@ class HistoryFile {
   struct End {
     std::optional<api::StreamEvent> event;  // the last one
     int64_t touched_us = 0;                 // wall clock of the last Append() or Touch()
+    bool is_empty = false;                  // but it exists
   };
   End ReadEnd() const;
 

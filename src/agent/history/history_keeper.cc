@@ -80,6 +80,8 @@ void HistoryKeeper::Start(bool is_restart, std::function<void(const api::SelfEve
   next_deadline_ = std::move(next_deadline);
   tell_ = std::move(tell);
   tell_(RunWatch::Started(last_run_, is_restart, Clocks::Now()));
+  if (last_run_.is_empty)
+    tell_({"history.lost", "events are missing here: history.jsonl was empty", 0});
   folder_.Run([this] { return Tidy().value_or(0); },
               [this](size_t damaged) { TellOfLoss(damaged, "the file was damaged"); });
   touch_.Repeat(kTouchEveryMs, [this] { Write(); });

@@ -124,6 +124,7 @@ FormerMembers ReadFormerMembers(const std::string& folder, const std::vector<Add
     WarnOfLostMembers(std::string(saved.status().message()));
     return former;
   }
+  if (saved->lines.empty() && saved->saved_us != 0) WarnOfLostMembers(path + " is empty");
   for (const std::string& line : saved->lines) {
     std::optional<wire::Update> member = ReadMemberLine(line, saved->saved_us);
     if (!member || !member->attributes) continue;

@@ -86,6 +86,8 @@ void OwnServices::Restore(const SavedServices::Entry& entry, bool is_same_run) {
   const bool is_program = owner == static_cast<size_t>(Owner::kProgram);
   if (is_program && !is_same_run) return;
   if (owner == static_cast<size_t>(Owner::kConfig) && !is_configured) return;
+  // What a caller of the API has said of it is nothing to a service of the config file.
+  if (is_configured && owner != static_cast<size_t>(Owner::kConfig)) return;
   if (is_configured && known->second.order.check != entry.check) return;
   if (!is_configured && entry.check.starts_with("exec:")) {
     return LogDropped(TextOf(order),
@@ -171,7 +173,9 @@ std::optional<OwnServices::Order> OwnServices::FindOrder(const std::string& name
                                                          uint16_t port) const {
   const auto found = services_.find({name, port});
   if (found == services_.end() || found->second.is_gone()) return std::nullopt;
-  return found->second.order;
+  Order order = found->second.order;
+  if (found->second.owner == Owner::kConfig) order.check.clear();  // it can hold a password
+  return order;
 }
 
 absl::Status OwnServices::Put(const Order& order, Holder holder) {

@@ -160,7 +160,8 @@ std::string FormatLogLine(LogFormat format, std::optional<int64_t> unix_us, std:
   nlohmann::ordered_json object;
   const auto pairs = runtime::ReadLogLine(line);
   for (const auto& [key, value] : *pairs) object[key] = value;
-  return object.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + '\n';
+  // Only ASCII, because some other characters steer a terminal.
+  return object.dump(-1, ' ', true, nlohmann::ordered_json::error_handler_t::replace) + '\n';
 }
 
 }  // namespace muster::agent

@@ -11,8 +11,10 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "src/agent/common/start_failure.h"
 #include "src/agent/place/address_choice.h"
+#include "src/base/secret_text.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
 #include "src/base/version.h"
@@ -185,7 +187,9 @@ absl::Status ResolveJoin(const Config& config, Settings* settings) {
   for (const std::string& peer : config.join) {
     const absl::StatusOr<runtime::PeerTarget> target = runtime::PeerTarget::ParseSetting(peer);
     if (!target.ok()) {
-      return UsageError(Quoted("--join", peer), ToStd(target.status().message()),
+      const std::string shown = WithoutSecrets(peer);
+      return UsageError(Quoted("--join", shown),
+                        absl::StrReplaceAll(target.status().message(), {{peer, shown}}),
                         "write a peer's IP, IP:PORT, NAME or NAME:PORT, or exec:COMMAND");
     }
     settings->seeds.push_back(peer);

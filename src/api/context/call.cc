@@ -2,9 +2,11 @@
 
 #include <algorithm>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "src/base/check.h"
+#include "src/base/strings.h"
 
 namespace muster::api {
 namespace {
@@ -113,6 +115,26 @@ Outcome Call::AnswerWith(std::shared_ptr<Stream> stream) {
   const bool is_lines = stream->kind() != Stream::Kind::kServerSent;
   exchange_->AnswerStream(is_lines ? "application/jsonl" : "text/event-stream", std::move(stream));
   return kLater;
+}
+
+Outcome Call::WhenSaved(Stored what, Step then) {
+  const auto& save = context_.backend.parts().save;
+  if (save == nullptr) return then();
+  save(what, Later([this, then = std::move(then)](const absl::Status& saved) {
+         if (!saved.ok()) WarnOfUnsaved(ToStd(saved.message()));
+         return then();
+       }));
+  return kLater;
+}
+
+void Call::WarnOfUnsaved(std::string_view why) {
+  const std::string doubt = context_.backend.warning();
+  std::string text =
+      absl::StrCat(doubt, doubt.empty() ? "" : "; ",
+                   "this change is in memory only, until the disk works again: ", ToAbsl(why));
+  // It travels as one line of the header.
+  std::ranges::replace_if(text, absl::ascii_iscntrl, ' ');
+  exchange_->Warn(std::move(text));
 }
 
 std::string SelectionOf(const Query& query) {

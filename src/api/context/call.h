@@ -59,6 +59,7 @@ struct Context : std::enable_shared_from_this<Context> {
   Limits limits;
   HttpAccess access;
   Timers timers;
+  SharedBlocks blocks;
   std::list<Stream*> streams;  // of events; their exchanges own them
   std::list<Stream*> holds;    // of the programs that hold a service of this host
   ServiceDirectory::Holder last_holder = 0;
@@ -123,7 +124,7 @@ class Call : public std::enable_shared_from_this<Call> {
   template <typename Thing, typename Answer, typename Field>
   Outcome List(std::vector<Thing> things, auto shape, Answer frame, Field Answer::*list) {
     return InSteps([things = std::move(things), shape, frame = std::move(frame), list,
-                    items = ItemList(), next = size_t{0}]() mutable -> Outcome {
+                    items = ItemList(&context_.blocks), next = size_t{0}]() mutable -> Outcome {
       if (next == things.size()) return items.AsReply(frame, list);
       items.Add(DumpJson(ToJson(shape(things[next++]))));
       return kLater;
@@ -133,6 +134,9 @@ class Call : public std::enable_shared_from_this<Call> {
   // not as it was at version N, but at most 30 s.
   Outcome Read(const std::shared_ptr<Topic>& topic);
   Outcome AnswerWith(std::shared_ptr<Stream> stream);
+  // Runs `then` when the changes of this kind are on disk. If the disk fails, the answer warns.
+  Outcome WhenSaved(Stored what, Step then);
+  void WarnOfUnsaved(std::string_view why);
   // Counts this call until all its callbacks are gone.
   void CountIn(size_t* counter);
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -14,7 +15,14 @@ namespace muster::api {
 void ItemList::Add(std::string_view item) {
   if (!empty()) block_.push_back(',');
   block_.append(item);
-  if (block_.size() >= kBlockBytes) full_.Append(std::exchange(block_, {}));
+  if (shared_ == nullptr) {
+    if (block_.size() >= kBlockBytes) full_.Append(std::exchange(block_, {}));
+    return;
+  }
+  // An item ends its block by its own bytes, so lists that differ in some items share the rest.
+  if (std::hash<std::string_view>()(item) % kBlockBytes < item.size()) {
+    full_.Append(shared_->Share(std::exchange(block_, {})));
+  }
 }
 
 void ItemList::AddShared(const absl::Cord& items) {

@@ -6,6 +6,7 @@
 
 #include "absl/strings/cord.h"
 #include "src/api/http/exchange.h"
+#include "src/api/http/shared_blocks.h"
 #include "src/api/schema/json.h"
 
 // Builds and sends long texts in small pieces. A growing std::string copies all its content at
@@ -16,6 +17,10 @@ namespace muster::api {
 // The items of a JSON list.
 class ItemList {
  public:
+  ItemList() = default;
+  // For a list that each reader gets by itself. `shared` must outlive this object.
+  explicit ItemList(SharedBlocks* shared) : shared_(shared) {}
+
   // `item` is the JSON of one item, or of several with commas between them.
   void Add(std::string_view item);
   // The same without a copy of the text. `items` can be empty.
@@ -39,6 +44,7 @@ class ItemList {
   // The system takes back blocks of this size one by one (see mallopt in src/agent/agent.cc).
   // Smaller blocks take longer to free.
   static constexpr size_t kBlockBytes = 64 * 1024;
+  SharedBlocks* shared_ = nullptr;
   absl::Cord full_;
   std::string block_;
 };

@@ -39,6 +39,7 @@ struct StatusView {
   std::array<size_t, wire::kStateCount> counts{};
   size_t held = 0;      // changes that wait for their batch
   uint64_t digest = 0;  // hash of the view cell
+  size_t tombstones = 0, tombstones_max = 0, members_max = 0;
   core::Agreement agreement;
   core::OwnState own;
   int health = 0;
@@ -102,6 +103,7 @@ class Backend {
   virtual core::Awaited awaited() const = 0;
 
   // ---- Parts ----
+  const Parts& parts() const { return parts_; }
   UserEvents* user_events() const { return parts_.user_events; }
   History* history() const { return parts_.history; }
   ServiceDirectory* services() const { return parts_.services; }
@@ -135,7 +137,6 @@ class Backend {
 
  protected:
   virtual core::Doubt node_doubt() const = 0;
-  const Parts& parts() const { return parts_; }
 
  private:
   Parts parts_;

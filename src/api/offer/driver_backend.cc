@@ -23,6 +23,9 @@ StatusView DriverBackend::status() const {
   }
   status.held = node.showing().held_changes;
   status.digest = members.view_cell().hash;
+  status.tombstones = members.tombstone_count();
+  status.tombstones_max = static_cast<size_t>(node.options().tombstones_max);
+  status.members_max = static_cast<size_t>(node.options().members_max);
   status.agreement = node.agreement(driver_->now());
   status.own = node.own_state();
   status.health = members.self().health;

@@ -48,6 +48,7 @@ struct CursorState {
   size_t readers = 0;  // streams and handlers that use it now
   TimePoint read_at;   // when it last had a reader
   TimePoint ends_at;   // if it has no reader from now on
+  bool is_of_handler = false;
 };
 
 // User events, and the order of this agent's stream.
@@ -69,6 +70,9 @@ class UserEvents {
   virtual void Read(const Sequence& after, size_t max, ReadDone done) = 0;
 
   // ---- Cursors ----
+  static constexpr size_t kCursorsMax = 1024;  // beside those of handlers
+  // Whether a [[handler]] of the config file keeps its position there.
+  virtual bool IsOfHandler(const std::string&) const { return false; }
   // Null: unknown or expired. Valid until the next change.
   virtual const store::JournalCursor* FindCursor(const std::string& name) const = 0;
   // Creates a cursor or moves it, never backwards. kInvalidArgument: the name is not valid, or
@@ -84,6 +88,7 @@ class UserEvents {
     core::events::SendResult result;  // with the error, if it was refused
     size_t expected = 0;              // members; 0: no receipts were wanted
     std::vector<HostId> missing;      // of these
+    std::string unsaved = {};         // why the event is not on disk; empty: it is
   };
   // `done` runs when the event is on disk, or when its receipts are there.
   virtual void Send(core::events::Draft draft, std::function<void(const Sent&)> done) = 0;
@@ -279,6 +284,9 @@ class Dns {
   virtual void Examine(Examined done) = 0;
 };
 
+// What callers can change, and the agent keeps on disk.
+enum class Stored : uint8_t { kTags, kServices, kCursors };
+
 // All parts. They must outlive the backend.
 struct Parts {
   UserEvents* user_events = nullptr;
@@ -295,6 +303,8 @@ struct Parts {
   std::function<absl::Status(const wire::Tags& set, const std::vector<std::string>& remove)>
       change_tags = nullptr;
   Dns* dns = nullptr;  // null: off
+  // `done` runs when all changes of this kind are on disk, or with the reason why they are not.
+  std::function<void(Stored what, std::function<void(const absl::Status&)> done)> save = nullptr;
 };
 
 }  // namespace muster::api

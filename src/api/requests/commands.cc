@@ -28,6 +28,7 @@ absl::StatusOr<JoinRequest> ParseJoin(const std::string& body) {
   if (!request.ok()) {
     // The error text quotes the body, which can hold a key.
     if (body.find("keys") == std::string::npos) return request.status();
+    MUSTER_RETURN_IF_ERROR(ParseJson(body, kRequestValuesMax).status());
     return absl::InvalidArgumentError("the body should be {\"addresses\": [...], \"keys\": [...]}");
   }
   std::vector<std::string>& addresses = request->addresses;
@@ -131,7 +132,8 @@ Outcome DoSetTags(Context& context, Call& call) {
   Backend& backend = context.backend;
   MUSTER_RETURN_IF_ERROR(backend.ChangeTags(request.tags.value_or(StringMap()),
                                             request.remove.value_or(std::vector<std::string>())));
-  return MakeReply(TagsAnswer{backend.Find(backend.self())->attributes().tags});
+  const TagsAnswer answer{backend.Find(backend.self())->attributes().tags};
+  return call.WhenSaved(Stored::kTags, [answer] { return MakeReply(answer); });
 }
 
 Outcome DoSetAway(Context& context, Call& call) {

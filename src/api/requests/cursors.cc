@@ -56,10 +56,13 @@ Outcome RemoveCursors(Context& context, Call& call) {
   }
   RemovedCursors answer;
   for (const CursorState& cursor : cursors) {
-    (cursor.readers > 0 ? answer.in_use : answer.removed).push_back(cursor.name);
-    if (cursor.readers == 0) context.backend.user_events()->RemoveCursor(cursor.name);
+    const bool is_in_use = cursor.readers > 0 || cursor.is_of_handler;
+    (is_in_use ? answer.in_use : answer.removed).push_back(cursor.name);
+    if (!is_in_use) context.backend.user_events()->RemoveCursor(cursor.name);
   }
-  if (!answer.removed.empty()) return MakeReply(std::move(answer));
+  if (!answer.removed.empty()) {
+    return call.WhenSaved(Stored::kCursors, [answer] { return MakeReply(answer); });
+  }
   return MakeError("conflict", absl::StrCat("the cursor '", cursors[0].name, "' has a reader"),
                    "first stop the program or remove the [[handler]] that reads it");
 }

@@ -16,6 +16,7 @@
 #include "src/api/http/api_limits.h"
 #include "src/api/offer/parts.h"
 #include "src/api/offer/standing.h"
+#include "src/api/requests/limit_use.h"
 #include "src/api/requests/routes.h"
 #include "src/base/user_event.h"
 #include "src/store/presence_store.h"
@@ -403,6 +404,7 @@ Outcome ExamineHost(Context& context, Call& call) {
     if (!checkup.status.ok()) return MakeError(checkup.status, "try again in a few seconds");
     std::vector<Dns::Check> more;
     if (context.on_examine) more = context.on_examine();
+    more.insert(more.begin(), CheckLimitUses(LimitUses(context)));
     more.insert(more.end(), dns.begin(), dns.end());
     return MakeReply(
         Diagnose(context.backend, checkup, context.certificate(), more, context.refused_join));

@@ -100,6 +100,14 @@ Outcome ReadHistory(Context& context, Call& call, HistoryQuery query,
   return kLater;
 }
 
+std::optional<Reply> RefuseHandlersCursor(const Context& context, const std::string& name) {
+  if (!context.backend.user_events()->IsOfHandler(name)) return std::nullopt;
+  return MakeError(
+      "conflict",
+      absl::StrCat("the cursor '", name, "' belongs to a [[handler]] in the config file"),
+      "give your reader a cursor with another name");
+}
+
 // Where a stream begins.
 struct Beginning {
   Sequence after;
@@ -136,15 +144,9 @@ Stream::Kind KindFor(const std::string& accept) {
   return Stream::Kind::kServerSent;
 }
 
-// `reader.after`: where the stream begins without a cursor and without Last-Event-ID.
-Outcome OpenStream(Context& context, Call& call, EventReader::Options reader) {
+Outcome OpenStreamAt(Context& context, Call& call, EventReader::Options reader,
+                     const Beginning& beginning) {
   const Backend& backend = context.backend;
-  if (const std::string& id = call.request().last_event_id;
-      !id.empty() && IsEventSource(call.request()) && !ParsePlace(context, id).ok()) {
-    return ResetOfEventSource(
-        ResetText(backend, "", "the last id comes from another agent or data folder"));
-  }
-  MUSTER_ASSIGN_OR_RETURN(const Beginning beginning, FindBeginning(context, call, reader.after));
   // The stream keeps the events that arrive while `hello` is written, one member at a time.
   const auto stream =
       std::make_shared<Stream>(KindFor(call.request().accept), &context.streams, call.exchange());
@@ -165,6 +167,21 @@ Outcome OpenStream(Context& context, Call& call, EventReader::Options reader) {
   });
 }
 
+// `reader.after`: where the stream begins without a cursor and without Last-Event-ID.
+Outcome OpenStream(Context& context, Call& call, EventReader::Options reader) {
+  const Backend& backend = context.backend;
+  if (const std::string& id = call.request().last_event_id;
+      !id.empty() && IsEventSource(call.request()) && !ParsePlace(context, id).ok()) {
+    return ResetOfEventSource(
+        ResetText(backend, "", "the last id comes from another agent or data folder"));
+  }
+  MUSTER_ASSIGN_OR_RETURN(const Beginning beginning, FindBeginning(context, call, reader.after));
+  const auto open = [&context, &call, reader, beginning] {
+    return OpenStreamAt(context, call, reader, beginning);
+  };
+  return call.target().Find("cursor") == nullptr ? open() : call.WhenSaved(Stored::kCursors, open);
+}
+
 }  // namespace
 
 Outcome StreamEvents(Context& context, Call& call) {
@@ -172,6 +189,7 @@ Outcome StreamEvents(Context& context, Call& call) {
   const bool has_cursor = call.target().Find("cursor") != nullptr;
   if (has_cursor) {
     if (auto refusal = CheckPermission(call.request(), Right::kUse, context.access)) return refusal;
+    if (auto refusal = RefuseHandlersCursor(context, *call.target().Find("cursor"))) return refusal;
   }
   EventReader::Options reader;
   MUSTER_ASSIGN_OR_RETURN(reader.filter, ParseEventFilter(call.target()));
@@ -191,18 +209,20 @@ Outcome StreamEvents(Context& context, Call& call) {
 
 Outcome ShowHistory(Context& context, Call& call) {
   MUSTER_ASSIGN_OR_RETURN(HistoryQuery query, ParseQuery(context, call.target()));
-  return ReadHistory(context, call, std::move(query), [&call](std::vector<StreamEvent> found) {
-    return call.InSteps(
-        [events = std::move(found), items = ItemList(), next = size_t{0}]() mutable -> Outcome {
+  return ReadHistory(
+      context, call, std::move(query), [&context, &call](std::vector<StreamEvent> found) {
+        return call.InSteps([events = std::move(found), items = ItemList(&context.blocks),
+                             next = size_t{0}]() mutable -> Outcome {
           if (next == events.size()) return items.AsReply();
           items.Add(std::exchange(events[next++].data, {}));
           return kLater;
         });
-  });
+      });
 }
 
 Outcome SetCursor(Context& context, Call& call) {
   UserEvents& events = *context.backend.user_events();
+  if (auto refusal = RefuseHandlersCursor(context, call.subject())) return refusal;
   MUSTER_ASSIGN_OR_RETURN(const auto request, ReadRequest<CursorPosition>(call.request().body));
   MUSTER_ASSIGN_OR_RETURN(const Sequence place, ParsePlace(context, request.after));
   if (events.FindCursor(call.subject()) == nullptr) {
@@ -212,7 +232,8 @@ Outcome SetCursor(Context& context, Call& call) {
                      "create it: read events with GET /v1/events?cursor=NAME");
   }
   MUSTER_RETURN_IF_ERROR(events.SetCursor(call.subject(), place));
-  return MakeReply(CursorPosition{events.FindCursor(call.subject())->after.ToString()});
+  const CursorPosition answer{events.FindCursor(call.subject())->after.ToString()};
+  return call.WhenSaved(Stored::kCursors, [answer] { return MakeReply(answer); });
 }
 
 }  // namespace muster::api

@@ -237,6 +237,13 @@ void AddUserEvents(const core::events::Stats& stats, Families* families) {
                   stats.retained_bytes);
 }
 
+void AddLimits(const std::vector<LimitUse>& limits, Families* families) {
+  families->Gauge("muster_limit_used", "How much of a limit is taken.");
+  for (const LimitUse& limit : limits) families->Add(limit.used, {{"limit", limit.name}});
+  families->Gauge("muster_limit_max", "The value of that limit.");
+  for (const LimitUse& limit : limits) families->Add(limit.max, {{"limit", limit.name}});
+}
+
 void AddHandlers(const HandlerStats& stats, Families* families) {
   families->Counter("muster_handler_runs_total", "Ended runs of handlers, by result.")
       .Add(stats.succeeded, {{"result", "ok"}})
@@ -257,7 +264,7 @@ void AddDns(const Dns::State& dns, Families* families) {
 }  // namespace
 
 std::string MetricsText(const Backend& backend, const EventCounts& events,
-                        const Validity& certificate) {
+                        const Validity& certificate, const std::vector<LimitUse>& limits) {
   const StatusView status = backend.status();
   Families families;
   AddAgent(backend, status, certificate, &families);
@@ -269,6 +276,7 @@ std::string MetricsText(const Backend& backend, const EventCounts& events,
   AddEncryption(backend.encryption_state(), &families);
   AddUserEvents(backend.user_events()->stats(), &families);
   AddHandlers(backend.handlers(), &families);
+  AddLimits(limits, &families);
   if (backend.dns() != nullptr) AddDns(backend.dns()->state(), &families);
   const Presence* presence = backend.presence();
   if (presence != nullptr && presence->status().state != store::PresenceStatus::State::kOff) {

@@ -1,10 +1,12 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "src/api/access/certificate.h"
 #include "src/api/context/change_logs.h"
 #include "src/api/offer/backend.h"
+#include "src/api/requests/limit_use.h"
 
 namespace muster::api {
 
@@ -14,6 +16,6 @@ inline constexpr char kMetricsContentType[] = "text/plain; version=0.0.4; charse
 // label names a member, so the number of series does not grow with the cluster. Without a datastore
 // there are no `muster_store_*` metrics.
 std::string MetricsText(const Backend& backend, const EventCounts& events,
-                        const Validity& certificate);
+                        const Validity& certificate, const std::vector<LimitUse>& limits = {});
 
 }  // namespace muster::api

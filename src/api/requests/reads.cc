@@ -112,7 +112,7 @@ Outcome ShowReady(Context& context, Call&) {
 
 Outcome ShowMetrics(Context& context, Call&) {
   const std::string text =
-      MetricsText(context.backend, context.event_counts, context.certificate());
+      MetricsText(context.backend, context.event_counts, context.certificate(), LimitUses(context));
   return Reply{.body = absl::Cord(text), .content_type = kMetricsContentType};
 }
 

@@ -140,7 +140,8 @@ Outcome PutService(Context& context, Call& call) {
   const ServiceDirectory::Holder holder = holds ? ++context.last_holder : 0;
   MUSTER_RETURN_IF_ERROR(directory.Put(order, holder));
   if (holds) return Hold(context, call, order, holder, wants_notices);
-  return AnswerFor(context.backend, order);
+  return call.WhenSaved(Stored::kServices,
+                        [reply = AnswerFor(context.backend, order)] { return reply; });
 }
 
 Outcome RemoveService(Context& context, Call& call) {
@@ -149,7 +150,8 @@ Outcome RemoveService(Context& context, Call& call) {
   const Order order = directory.FindOrder(subject.name, subject.port).value_or(subject);
   const Reply removed = AnswerFor(context.backend, order);
   const absl::Status done = directory.Remove(order.name, order.port);
-  return done.ok() ? removed : MakeError(done, "GET /v1/services lists the services");
+  if (!done.ok()) return MakeError(done, "GET /v1/services lists the services");
+  return call.WhenSaved(Stored::kServices, [removed] { return removed; });
 }
 
 }  // namespace muster::api

@@ -118,6 +118,7 @@ std::vector<MemberStatus> Absent(const Backend& backend, const UserEvents::Sent&
 Outcome AnswerSent(const Backend& backend, Call& call, const std::optional<Wanted>& wanted,
                    const UserEvents::Sent& sent) {
   if (!sent.result.status.ok()) return Refusal(sent.result);
+  if (!sent.unsaved.empty()) call.WarnOfUnsaved(sent.unsaved);
   SendAnswer answer;
   answer.id = absl::StrCat(backend.self().ToHex(), ":", sent.result.sequence.ToString());
   if (!wanted) return MakeReply(std::move(answer));
@@ -157,7 +158,7 @@ Outcome ListRetained(Context& context, Call& call) {
     MUSTER_ASSIGN_OR_RETURN(name, Pattern::Glob(*glob));
   }
   return call.InSteps([&context, name, events = context.backend.user_events()->retained(),
-                       items = ItemList(), next = size_t{0}]() mutable -> Outcome {
+                       items = ItemList(&context.blocks), next = size_t{0}]() mutable -> Outcome {
     if (next == events.size()) return items.AsReply(RetainedAnswer(), &RetainedAnswer::events);
     const UserEvent& event = *events[next++];
     if (name && !name->Matches(event.name)) return kLater;

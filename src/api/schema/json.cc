@@ -10,20 +10,41 @@
 
 namespace muster::api {
 
-absl::StatusOr<Json> ParseJson(std::string_view text) {
-  // If a callback returns false, the parser skips the value and reports no error.
-  bool too_deep = false;
-  const auto within_depth = [&too_deep](int depth, Json::parse_event_t event, Json&) {
-    const bool opens =
-        event == Json::parse_event_t::array_start || event == Json::parse_event_t::object_start;
-    too_deep = too_deep || (opens && depth >= kJsonDepthMax);  // depth: enclosing values
-    return !too_deep;
-  };
-  Json value = Json::parse(text.begin(), text.end(), within_depth, /*allow_exceptions=*/false);
-  if (too_deep) {
-    return absl::InvalidArgumentError(absl::StrCat("the JSON is nested too deeply; at most ",
-                                                   kJsonDepthMax, " levels are allowed"));
+namespace {
+
+// Looks only at brackets and commas, and stops at a limit. The parser needs time by the square of
+// the keys in an object.
+absl::Status CheckShape(std::string_view text, size_t values_max) {
+  int depth = 0;
+  size_t values = 1;
+  bool is_in_string = false;
+  for (size_t i = 0; i < text.size(); ++i) {
+    const char c = text[i];
+    if (c == '"') is_in_string = !is_in_string;
+    if (is_in_string) {
+      i += c == '\\' ? 1 : 0;
+      continue;
+    }
+    const bool opens = c == '[' || c == '{';
+    if (c == ']' || c == '}') --depth;
+    if (opens && ++depth > kJsonDepthMax) {
+      return absl::InvalidArgumentError(absl::StrCat("the JSON is nested too deeply; at most ",
+                                                     kJsonDepthMax, " levels are allowed"));
+    }
+    if ((opens || c == ',') && ++values > values_max) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("the JSON has too many values; at most ", values_max,
+                       " are allowed, so send a payload as one string"));
+    }
   }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<Json> ParseJson(std::string_view text, size_t values_max) {
+  if (absl::Status shape = CheckShape(text, values_max); !shape.ok()) return shape;
+  Json value = Json::parse(text.begin(), text.end(), nullptr, /*allow_exceptions=*/false);
   // The parser takes a zero byte for the end of the text.
   if (value.is_discarded() || text.find('\0') != std::string_view::npos) {
     return absl::InvalidArgumentError(IsUtf8(text) ? "the body is not JSON"

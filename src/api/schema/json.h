@@ -38,10 +38,11 @@ namespace muster::api {
 // Keeps the order of fields, because people read the answers too.
 using Json = nlohmann::ordered_json;
 
-inline constexpr int kJsonDepthMax = 32;  // nested arrays and objects
+inline constexpr int kJsonDepthMax = 32;           // nested arrays and objects
+inline constexpr size_t kRequestValuesMax = 1024;  // no valid request has half as many
 
-// kInvalidArgument: not JSON, or nested deeper than kJsonDepthMax. Never throws.
-absl::StatusOr<Json> ParseJson(std::string_view text);
+// kInvalidArgument: not JSON, nested deeper than kJsonDepthMax, or too many values. Never throws.
+absl::StatusOr<Json> ParseJson(std::string_view text, size_t values_max = SIZE_MAX);
 
 // Compact JSON. Invalid UTF-8 becomes U+FFFD, so one bad tag cannot spoil a whole answer.
 std::string DumpJson(const Json& value);
@@ -195,7 +196,7 @@ absl::Status CheckUnderstood(const Json& sent, const Json& understood);
 // half of a request.
 template <typename T>
 absl::StatusOr<T> ReadRequest(std::string_view text) {
-  const absl::StatusOr<Json> json = ParseJson(text);
+  const absl::StatusOr<Json> json = ParseJson(text, kRequestValuesMax);
   if (!json.ok()) return json.status();
   T request;
   ReadJson(*json, &request);

@@ -246,6 +246,10 @@ void Events::Take(const UserEventRef& event, const Source& source) {
 }
 
 void Events::Deliver(const UserEventRef& event) {
+  if (event->previous.epoch != event->sequence.epoch) {
+    // It can bypass events of a lost run that wait here for an earlier one.
+    TakeHeldValues(event->sender, LatestOf(event->sender), {event->sequence.epoch, 0});
+  }
   if (!event->is_readable()) {
     // A later version sent it. Readers learn that they miss it, and others get it from here.
     ++stats_.lost;
@@ -309,13 +313,16 @@ void Events::PassOver(EventReport::Kind kind, const HostId& sender, const Sequen
   tools_.Report(std::move(report));
   // A lost run has sent higher numbers than this one, so the others take none of ours.
   if (sender == turn_.identity.id && outgoing_.has_sent()) KeepBranch(sender, last.epoch);
-  // The values of these events still count.
-  for (UserEventRef event = history_.After(sender, latest); event && event->sequence <= last;
+  TakeHeldValues(sender, latest, last);
+  Move(sender, last, sent_at);
+  DeliverHeld(sender);
+}
+
+void Events::TakeHeldValues(const HostId& sender, const Sequence& after, const Sequence& last) {
+  for (UserEventRef event = history_.After(sender, after); event && event->sequence <= last;
        event = history_.After(sender, event->sequence)) {
     TakeValueAlone(event);
   }
-  Move(sender, last, sent_at);
-  DeliverHeld(sender);
 }
 
 // ---- Forks (RESTORES.md) ----
@@ -455,7 +462,7 @@ SendResult Events::Send(Draft draft) {
     const UserEventRef old = retained_.Find(subject);
     draft.is_retained = old != nullptr && !old->is_removal();
   } else if (draft.is_retained) {
-    result.status = retained_.CheckRoom(draft.name, draft.key, bytes);
+    result.status = retained_.CheckRoom(turn_.now, draft.name, draft.key, bytes);
     if (!result.status.ok()) return result;
   }
   auto draft_event = std::make_shared<UserEvent>();
@@ -531,8 +538,7 @@ Stats Events::stats() const {
   stats.waiting = outgoing_.size();
   stats.history_events = history_.size();
   stats.history_bytes = history_.bytes();
-  stats.retained_keys = retained_.keys();
-  stats.retained_bytes = retained_.bytes();
+  retained_.AddTo(&stats);
   return stats;
 }
 

@@ -82,7 +82,7 @@ struct SendResult {
   uint64_t request = 0;  // of the receipts; 0: none
 };
 
-// Counters only rise. The last five are present values.
+// Counters only rise. From `waiting` on, they are present values.
 struct Stats {
   uint64_t sent = 0;       // by this member
   uint64_t refused = 0;    // for lack of room
@@ -94,6 +94,8 @@ struct Stats {
   size_t history_bytes = 0;
   size_t retained_keys = 0;
   size_t retained_bytes = 0;
+  size_t removed_keys = 0;
+  size_t keys_max = 0, retained_bytes_max = 0, removed_keys_max = 0;
 };
 
 class Port {

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/base/check.h"
 #include "src/base/hash.h"
+#include "src/core/events/messages.h"
 
 namespace muster::core::events {
 
@@ -18,7 +19,8 @@ HostId Retained::SubjectOf(std::string_view name, std::string_view key) {
   return {hi, digest.value() | 1};  // a whole id
 }
 
-absl::Status Retained::CheckRoom(std::string_view name, std::string_view key, size_t bytes) const {
+absl::Status Retained::CheckRoom(TimePoint now, std::string_view name, std::string_view key,
+                                 size_t bytes) const {
   const UserEventRef old = Find(SubjectOf(name, key));
   const bool is_new = old == nullptr || old->is_removal();
   const size_t freed = is_new ? 0 : old->bytes();
@@ -35,11 +37,27 @@ absl::Status Retained::CheckRoom(std::string_view name, std::string_view key, si
                      " bytes together, and the limit is ", limits_.bytes_max, "; ", words.remedy));
   }
   if (old == nullptr && values_.size() - keys_ >= kRemovedPerKey * limits_.keys_max) {
+    TimePoint oldest = now;
+    for (const auto& [subject, event] : values_) {
+      if (event->is_removal()) oldest = std::min(oldest, event->sent_at);
+    }
+    // A removal goes an hour after kMemory, at the next hourly look.
+    const int64_t hours = std::max<int64_t>((oldest + kMemory - now).seconds() / 3600 + 3, 1);
     return absl::FailedPreconditionError(absl::StrCat(
         "the cluster has removed ", values_.size() - keys_, " ", words.entries,
-        " within a week, and remembers no more; use one of these again, or try again tomorrow"));
+        " within a week, and remembers no more; use one of these again, or try again in ", hours,
+        " hours"));
   }
   return absl::OkStatus();
+}
+
+void Retained::AddTo(Stats* stats) const {
+  stats->retained_keys = keys_;
+  stats->retained_bytes = bytes_;
+  stats->removed_keys = values_.size() - keys_;
+  stats->keys_max = limits_.keys_max;
+  stats->retained_bytes_max = limits_.bytes_max;
+  stats->removed_keys_max = kRemovedPerKey * limits_.keys_max;
 }
 
 void Retained::Count(const UserEvent& event, bool is_there) {

@@ -33,7 +33,8 @@ class Retained {
   static HostId SubjectOf(const UserEvent& event) { return SubjectOf(event.name, event.key); }
   // kFailedPrecondition, with the limit and the remedy, if the set is full. Only for own events:
   // those of others are always taken, because all members must end with the same set.
-  absl::Status CheckRoom(std::string_view name, std::string_view key, size_t bytes) const;
+  absl::Status CheckRoom(TimePoint now, std::string_view name, std::string_view key,
+                         size_t bytes) const;
   // True: the event is now the value of its key. False: the set has a newer one, or this very one.
   bool Merge(const UserEventRef& event);
   // Null if there is none. It may be a removal.
@@ -44,6 +45,7 @@ class Retained {
   std::vector<UserEventRef> all() const;  // by name and key, without removals
   size_t keys() const { return keys_; }   // without removals
   size_t bytes() const { return bytes_; }
+  void AddTo(Stats* stats) const;
   void Check() const;
 
  private:

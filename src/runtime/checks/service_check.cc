@@ -7,6 +7,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "src/base/secret_text.h"
 #include "src/base/strings.h"
 
 namespace muster::runtime {
@@ -41,7 +42,7 @@ absl::StatusOr<CheckTarget> ParseCheck(std::string_view text) {
   if (text.starts_with(kExec) && text.size() > kExec.size()) {
     return CheckTarget{CheckTarget::Kind::kExec, std::string(text.substr(kExec.size()))};
   }
-  return absl::InvalidArgumentError(absl::StrCat("'", ToAbsl(text), "' is not a check",
+  return absl::InvalidArgumentError(absl::StrCat("'", WithoutSecrets(text), "' is not a check",
                                                  "; write tcp, http:/PATH or exec:COMMAND"));
 }
 

@@ -9,6 +9,7 @@
 #include <fstream>
 #include <string_view>
 
+#include "src/base/secret_text.h"
 #include "src/base/user_text.h"
 
 namespace muster::runtime {
@@ -24,11 +25,11 @@ ProgramFault FaultOfMissing(const std::string& path, int error) {
   }
   const size_t blank = path.find(' ');
   if (blank != std::string::npos && MayExecute(path.substr(0, blank))) {
-    return {"there is no program '" + path + "': it is a whole command line",
+    return {"there is no program '" + WithoutSecrets(path) + "': it is a whole command line",
             "give the program and each argument by itself: [\"" + path.substr(0, blank) +
                 "\", \"...\"]"};
   }
-  return {"there is no program " + path, "install it, or correct its path"};
+  return {"there is no program " + WithoutSecrets(path), "install it, or correct its path"};
 }
 
 // The kernel reads the first line of a script itself, and forgives nothing in it.

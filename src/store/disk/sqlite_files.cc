@@ -248,8 +248,13 @@ absl::StatusOr<SqliteDatabase> OpenSqliteDatabase(const std::string& path,
 absl::StatusOr<SqliteDatabase> OpenOrReplaceSqliteDatabase(const std::string& path,
                                                            const SqliteSchema& schema,
                                                            std::vector<std::string>* notices) {
+  struct stat info {};
+  const bool was_empty = stat(path.c_str(), &info) == 0 && info.st_size == 0;
   MUSTER_RETURN_IF_ERROR(CreateSqliteFile(path));
   absl::StatusOr<SqliteDatabase> database = OpenSqliteDatabase(path, schema);
+  if (was_empty && database.ok()) {
+    notices->push_back(absl::StrCat(path, " was empty; what it held before is lost"));
+  }
   if (!absl::IsDataLoss(database.status())) return database;
   MUSTER_RETURN_IF_ERROR(SetAsideSqliteFile(path, database.status(), notices));
   MUSTER_RETURN_IF_ERROR(CreateSqliteFile(path));

@@ -51,11 +51,11 @@ TEST(RetainedTest, AFullSetTakesNoNewKeyButNewValues) {
   for (size_t i = 0; i < kLimits.keys_max; ++i) {
     (void)retained.Merge(Value(1, 1, "x", std::to_string(i)));
   }
-  EXPECT_EQ(retained.CheckRoom("name", "more", 10),
+  EXPECT_EQ(retained.CheckRoom(At(0), "name", "more", 10),
             absl::FailedPreconditionError(
                 "the cluster already has 20 things, and the limit is 20; remove a thing"));
-  EXPECT_TRUE(retained.CheckRoom("name", "7", 10).ok());
-  const absl::Status full = retained.CheckRoom("name", "7", kLimits.bytes_max);
+  EXPECT_TRUE(retained.CheckRoom(At(0), "name", "7", 10).ok());
+  const absl::Status full = retained.CheckRoom(At(0), "name", "7", kLimits.bytes_max);
   EXPECT_EQ(full.code(), absl::StatusCode::kFailedPrecondition);
   EXPECT_NE(full.message().find("the limit is 1000; remove a thing"), std::string::npos) << full;
 }

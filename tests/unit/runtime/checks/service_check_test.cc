@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "src/base/address.h"
+#include "src/base/secret_text.h"
 #include "src/runtime/checks/port_probe.h"
 #include "src/runtime/sockaddr.h"
 #include "tests/unit/runtime/loop.h"
@@ -259,7 +260,8 @@ TEST(ParseCheckTest, MistakesAreNamed) {
                                  "http:/a b", "http:/a\r\nX: y", "exec:", "tcp:80"}) {
     const absl::Status status = ParseCheck(text).status();
     EXPECT_EQ(status.code(), absl::StatusCode::kInvalidArgument) << text;
-    EXPECT_NE(status.ToString().find("'" + text + "' is not a check; write tcp"), std::string::npos)
+    EXPECT_NE(status.ToString().find("'" + WithoutSecrets(text) + "' is not a check; write tcp"),
+              std::string::npos)
         << status;
   }
 }
