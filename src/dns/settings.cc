@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/base/strings.h"
 #include "src/dns/packet.h"
+#include "src/dns/reserved_names.h"
 
 namespace muster::dns {
 namespace {
@@ -66,7 +67,8 @@ absl::StatusOr<std::string> ParseDomain(std::string_view text) {
 }
 
 bool CanCarryService(std::string_view name, std::string_view domain) {
-  return CanCarry(name, ".service.", domain);
+  return CanCarry(name, ".service.", domain) &&
+         !IsReservedName(absl::AsciiStrToLower(ToAbsl(name)));
 }
 
 bool CanCarryMember(std::string_view name, std::string_view domain) {

@@ -27,6 +27,7 @@ absl::StatusOr<std::string> ParseDomain(std::string_view text);
 
 // Whether DNS can carry the name of a service or member in front of ".service.DOMAIN" or
 // ".node.DOMAIN". It cannot if a label is empty or above 63 bytes, or the whole is too long.
+// A service cannot have a reserved name either.
 bool CanCarryService(std::string_view name, std::string_view domain);
 bool CanCarryMember(std::string_view name, std::string_view domain);
 

@@ -6,6 +6,8 @@
 #include <optional>
 #include <string>
 
+#include "src/dns/reserved_names.h"
+
 namespace muster::dns {
 namespace {
 
@@ -106,7 +108,8 @@ Zone::Node Zone::Find(std::string_view labels) {
   if (kind != "service" && kind != "node" && kind != "addr") return {};
   if (dot == kNoDot) return {.found = kBranch};
   const std::string_view front = labels.substr(0, dot);
-  if (kind == "service") return {FindService(front), true};
+  // With `search service.DOMAIN`, a program that looks up "localhost" can end up here.
+  if (kind == "service") return {IsReservedName(front) ? kBranch : FindService(front), true};
   return {.found = kind == "node" ? names_->FindMember(front) : FindAddress(front)};
 }
 

@@ -230,7 +230,7 @@ DnsCheck CheckNames(std::vector<std::string> names) {
           absl::StrCat("DNS cannot carry: ", absl::StrJoin(names, ", "),
                        more > 0 ? absl::StrCat(" and ", more, " more") : ""),
           "rename them: each part between dots needs 1 to 63 characters, and the name with its "
-          "domain can have 253"};
+          "domain can have 253; a service cannot have a reserved name, such as localhost"};
 }
 
 // ---- Queries ----

@@ -1,9 +1,12 @@
 #include "src/cli/feed/feed.h"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <climits>
 #include <filesystem>
+#include <functional>
 #include <optional>
-#include <set>
 #include <system_error>
 #include <utility>
 
@@ -15,6 +18,7 @@
 #include "src/cli/feed/feed_template.h"
 #include "src/cli/feed/flap_filter.h"
 #include "src/cli/feed/formats.h"
+#include "src/cli/feed/host_names.h"
 
 namespace muster::cli {
 namespace {
@@ -67,6 +71,7 @@ class Feed {
   std::optional<Failure> Deliver(const api::ServicesAnswer& answer);
   void WarnOfKept(const api::ServicesAnswer& answer);
   Result<std::string> Render(const std::vector<Instance>& up);
+  Result<std::string> RenderHosts(const std::vector<Instance>& up);
   void WarnOnce(const std::string& warning) {
     if (std::exchange(warning_, warning) == warning || warning.empty()) return;
     context_.output.Talk("warning: " + TerminalSafe(warning));
@@ -87,6 +92,7 @@ class Feed {
   LastingProblem problem_;
   LastingProblem wait_problem_;  // the agent answers, but does not let us wait
   std::string warning_;
+  std::string own_id_;  // of the agent; it is asked when a member has the name of this host
   ptrdiff_t kept_ = 0;  // servers in the last list that only count because they accept connections
 };
 
@@ -199,15 +205,7 @@ Result<std::string> Feed::Render(const std::vector<Instance>& up) {
     return std::move(rendering.text);
   }
   if (options_.kind == "nginx") return NginxServers(up);
-  if (options_.kind == "hosts") {
-    std::set<std::string> left_out;
-    std::string text = HostsLines(up, options_.allow_dots ? nullptr : &left_out);
-    WarnOnce(left_out.empty() ? ""
-                              : "names such as '" + *left_out.begin() +
-                                    "' are left out, because they could be those of other hosts; "
-                                    "--allow-dots writes them");
-    return text;
-  }
+  if (options_.kind == "hosts") return RenderHosts(up);
   if (options_.kind == "haproxy") {
     return HaproxyBackend(options_.service, up, !options_.haproxy_socket.empty());
   }
@@ -220,6 +218,24 @@ Result<std::string> Feed::Render(const std::vector<Instance>& up) {
   // The last instance can have ended since the agent's last answer.
   if (list == "[]" && !options_.allow_empty) return NobodyIsUp();
   return list + "\n";
+}
+
+Result<std::string> Feed::RenderHosts(const std::vector<Instance>& up) {
+  char own_name[HOST_NAME_MAX + 1] = {};
+  gethostname(own_name, HOST_NAME_MAX);
+  const HostNames known(own_name, own_id_, options_.allow_dots);
+  if (std::ranges::any_of(up, [&](const Instance& each) {
+        return each.member_id != own_id_ &&
+               (known.IsOwnName(each.member) || known.IsOwnName(each.service));
+      })) {
+    const auto status = Ask<api::StatusAnswer>(context_, "GET", kStatusPath);
+    if (!status.ok()) return status.failure();
+    own_id_ = status->id;
+  }
+  HostNames names(own_name, own_id_, options_.allow_dots);
+  std::string text = HostsLines(up, std::bind_front(&HostNames::Admit, &names));
+  WarnOnce(names.Warning());
+  return text;
 }
 
 std::optional<Failure> CheckFeed(const FeedOptions& options) {
@@ -309,7 +325,8 @@ prometheus: targets for 'file_sd_configs', with labels. 'http_sd_configs' needs 
 agent: http://AGENT/v1/sd/prometheus?service=web
 
 hosts: lines with IP, member and service, in a marked block. All other lines of the file stay, so it
-can be /etc/hosts. dnsmasq follows such a file if its folder is named in --hostsdir.
+can be /etc/hosts. dnsmasq follows such a file if its folder is named in --hostsdir. Reserved
+names such as localhost are left out. No other member gets the name of this host.
 
 A template is any other text file. KIND is its path, with a '/' or a '.' in it. The part between
 {{each}} and {{end}} is repeated for each instance. {{each ,}} puts a comma between them.
@@ -346,7 +363,7 @@ CommandDef FeedCommand() {
         &values->haproxy_socket},
        {"--allow-empty", "", "also write a list without instances", &values->allow_empty},
        {"--allow-dots", "",
-        "for hosts: also write names with a dot; any member can then claim any name",
+        "for hosts: also write names with a dot; any member can then claim a name on the internet",
         &values->allow_dots},
        {"--once", "", "write the file, run --exec, and stop; for the first start of a server",
         &values->once}},

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -13,10 +14,11 @@ namespace {
 constexpr char kHead[] = "# Written by 'muster feed', which overwrites changes.\n";
 constexpr size_t kSpareSlotsMin = 8;
 
-// HAProxy allows fewer characters in names than Muster.
-std::string HaproxyName(const Instance& instance) {
+// HAProxy allows fewer characters in names than Muster, and no name twice.
+std::string HaproxyName(const Instance& instance, std::set<std::string>* taken) {
   std::string name = instance.member + ":" + std::to_string(instance.address.port());
   std::replace(name.begin(), name.end(), '~', '_');
+  if (!taken->insert(name).second) name += ":" + instance.member_id;
   return name;
 }
 
@@ -36,8 +38,8 @@ std::vector<Instance> ReadInstances(const api::ServicesAnswer& answer) {
     const bool is_draining = service.status == "draining";
     if (!address.ok() || !IsPlain(service.service) || !IsPlain(service.member.name)) continue;
     if (!is_draining && service.status != "up") continue;
-    instances.push_back(
-        {service.service, service.member.name, *address, is_draining, service.tags});
+    instances.push_back({service.service, service.member.name, *address, is_draining, service.tags,
+                         service.member.id});
   }
   return instances;
 }
@@ -54,9 +56,11 @@ std::string HaproxyBackend(const std::string& service, const std::vector<Instanc
                            bool has_slots) {
   std::string text = kHead + ("backend " + service) + "\n";
   size_t count = 0;
+  std::set<std::string> names;
   for (const Instance& each : instances) {
     ++count;
-    text += "  server " + (has_slots ? service + std::to_string(count) : HaproxyName(each)) + " " +
+    text += "  server " +
+            (has_slots ? service + std::to_string(count) : HaproxyName(each, &names)) + " " +
             each.address.ToString() + "\n";
   }
   if (has_slots) {
@@ -66,14 +70,13 @@ std::string HaproxyBackend(const std::string& service, const std::vector<Instanc
   return text;
 }
 
-std::string HostsLines(const std::vector<Instance>& instances, std::set<std::string>* left_out) {
+std::string HostsLines(
+    const std::vector<Instance>& instances,
+    const std::function<bool(const std::string& name, const Instance& instance)>& admit) {
   std::map<Address, std::vector<std::string>> hosts;
   for (const Instance& each : instances) {
     for (const std::string& name : {each.member, each.service}) {
-      if (left_out != nullptr && (name.find('.') != std::string::npos || name == "localhost")) {
-        left_out->insert(name);
-        continue;
-      }
+      if (!admit(name, each)) continue;
       std::vector<std::string>& names = hosts[each.address.WithPort(0)];
       if (std::find(names.begin(), names.end(), name) == names.end()) names.push_back(name);
     }

@@ -1,7 +1,7 @@
 #pragma once
 
+#include <functional>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,6 +19,7 @@ struct Instance {
   Address address;  // of the program
   bool is_draining = false;
   api::StringMap tags = {};  // not checked
+  std::string member_id = {};
 };
 
 // Whether a text from another host cannot be misread in a config file: letters, digits and
@@ -39,10 +40,10 @@ std::string NginxServers(const std::vector<Instance>& instances);
 std::string HaproxyBackend(const std::string& service, const std::vector<Instance>& instances,
                            bool has_slots);
 
-// "IP MEMBER SERVICE..." for each address. Names with a dot go to `left_out`, unless it is null: a
-// member must not take the name of a host on the internet.
-std::string HostsLines(const std::vector<Instance>& instances,
-                       std::set<std::string>* left_out = nullptr);
+// "IP MEMBER SERVICE..." for each address, with the names that `admit` accepts.
+std::string HostsLines(
+    const std::vector<Instance>& instances,
+    const std::function<bool(const std::string& name, const Instance& instance)>& admit);
 
 // Whether one of the functions above has made this file.
 bool HasHeadOfFeed(std::string_view file);

@@ -3,12 +3,16 @@
 
 #include <array>
 #include <filesystem>
+#include <functional>
+#include <sstream>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "src/cli/feed/feed_template.h"
 #include "src/cli/feed/flap_filter.h"
 #include "src/cli/feed/formats.h"
 #include "src/cli/feed/haproxy.h"
+#include "src/cli/feed/host_names.h"
 #include "src/cli/feed/target_file.h"
 #include "tests/testing/temp_folder.h"
 
@@ -24,6 +28,8 @@ Instance At(const std::string& address, const std::string& member = "n1",
 }
 
 const std::vector<Instance> kTwo = {At("10.0.0.1:80"), At("[fd00::2]:81", "n2~1a2b")};
+
+bool AnyName(const std::string&, const Instance&) { return true; }
 
 // ---- Instances ----
 
@@ -68,8 +74,15 @@ TEST(FormatsTest, HaproxyNamesServersAfterMembersUnlessTheyAreSlots) {
   EXPECT_TRUE(HaproxyBackend("web", {}, false).ends_with("\nbackend web\n"));
 }
 
+TEST(FormatsTest, HaproxyGetsNoNameTwice) {
+  Instance lookalike = At("10.0.0.3:81", "n2_1a2b");
+  lookalike.member_id = "0f";
+  EXPECT_TRUE(HaproxyBackend("web", {kTwo[1], lookalike}, false)
+                  .ends_with(" n2_1a2b:81 [fd00::2]:81\n  server n2_1a2b:81:0f 10.0.0.3:81\n"));
+}
+
 TEST(FormatsTest, HostsHaveALineForEachAddress) {
-  EXPECT_TRUE(HostsLines({At("10.0.0.2:80", "n2"), At("10.0.0.1:80"), At("10.0.0.1:81")})
+  EXPECT_TRUE(HostsLines({At("10.0.0.2:80", "n2"), At("10.0.0.1:80"), At("10.0.0.1:81")}, AnyName)
                   .ends_with("overwrites changes.\n10.0.0.1 n1 web\n10.0.0.2 n2 web\n"));
 }
 
@@ -267,7 +280,7 @@ TEST_F(FlapFilterTest, RestartsNowAndThenAreNoFlapping) {
 // ---- The file ----
 
 TEST(HostsBlockTest, OtherLinesStay) {
-  const std::string lines = HostsLines({At("10.0.0.1:80")});
+  const std::string lines = HostsLines({At("10.0.0.1:80")}, AnyName);
   const std::string block = "# BEGIN muster feed web\n10.0.0.1 n1 web\n# END muster feed web\n";
   const std::string other = "# BEGIN muster feed web2\n10.0.0.7 n7\n# END muster feed web2\n";
   EXPECT_EQ(WithHostsBlock("", "web", lines), block);
@@ -276,7 +289,8 @@ TEST(HostsBlockTest, OtherLinesStay) {
   EXPECT_EQ(WithHostsBlock("a\r\n# BEGIN muster feed web\r\nold\r\n# END muster feed web\r\nb\r\n",
                            "web", lines),
             "a\r\n" + block + "b\r\n");
-  EXPECT_EQ(WithHostsBlock(HostsLines(kTwo), "web", lines), lines) << "it is wholly the feed's";
+  EXPECT_EQ(WithHostsBlock(HostsLines(kTwo, AnyName), "web", lines), lines)
+      << "it is wholly the feed's";
   for (const std::string& damaged :
        {block + block, std::string("# BEGIN muster feed web\nmine\n"),
         std::string("# END muster feed web\n# BEGIN muster feed web\n")}) {
@@ -318,11 +332,61 @@ TEST(TargetFileTest, KeepsModeAndLink) {
       << "nothing is left";
 }
 
-TEST(HostsLinesTest, AMemberCannotTakeTheNameOfAForeignHost) {
-  std::set<std::string> left_out;
-  EXPECT_TRUE(HostsLines({At("10.0.0.2:80", "mirror.example.org")}, &left_out)
-                  .ends_with("\n10.0.0.2 web\n"));
-  EXPECT_EQ(left_out, std::set<std::string>{"mirror.example.org"});
+// ---- Names in a hosts file ----
+
+// The line of another member with this name and service.
+std::string LineOf(const std::string& member, const std::string& service, HostNames* names) {
+  const Instance other{service, member, *Address::Parse("10.0.0.2:80"), false, {}, "other"};
+  const std::string text = HostsLines({other}, std::bind_front(&HostNames::Admit, names));
+  return text.substr(text.find('\n') + 1);
+}
+
+TEST(HostNamesTest, AMemberCannotTakeTheNameOfAForeignHost) {
+  HostNames names("web-1", "own", false);
+  EXPECT_EQ(LineOf("mirror.example.org", "web", &names), "10.0.0.2 web\n");
+  EXPECT_TRUE(names.Warning().starts_with("names such as 'mirror.example.org' are left out"));
+}
+
+TEST(HostNamesTest, NoOtherMemberGetsAReservedNameInAnySpelling) {
+  std::istringstream all(
+      "localhost x.localhost a.b.localhost localhost.localdomain x.localhost.localdomain "
+      "localhost.example.com localhost4 localhost6 localhost4.localdomain4 localhost6.localdomain6 "
+      "ip6-localhost ip6-loopback ip6-localnet ip6-mcastprefix ip6-allnodes ip6-allrouters "
+      "ip6-allhosts ipv6-localhost ipv6-allnodes ip6-loopback.lan broadcasthost _gateway _outbound "
+      "_localdnsstub _localdnsproxy host.docker.internal gateway.docker.internal "
+      "host.containers.internal .localhost ... 127.0.0.1 127.1 2130706433 0x7f000001 0177.0.0.1 "
+      "::1 web-1 web-1.localdomain web-1.local web-1.example.com");
+  for (std::string name; all >> name;) {
+    for (const std::string& spelling : {name, absl::AsciiStrToUpper(name), name + "."}) {
+      for (const bool allows_dots : {false, true}) {
+        HostNames names("Web-1", "own", allows_dots);
+        EXPECT_EQ(LineOf(spelling, "web", &names), "10.0.0.2 web\n");
+        EXPECT_EQ(LineOf("n2", spelling, &names), "10.0.0.2 n2\n");
+        EXPECT_EQ(LineOf(spelling, spelling, &names), "");
+        EXPECT_NE(names.Warning().find("are left out: '" + spelling + "';"), std::string::npos)
+            << names.Warning();
+      }
+    }
+  }
+}
+
+TEST(HostNamesTest, SimilarNamesStay) {
+  HostNames names("web-1.us.example.com", "own", true);
+  for (const std::string name : {"localhost-2", "mylocalhost", "gateway", "ip6-proxy", "1a", "1-2",
+                                 "web-10", "db.localdomain", "web-1.eu.example.com"}) {
+    EXPECT_EQ(LineOf(name, "web", &names), "10.0.0.2 " + name + " web\n");
+  }
+  EXPECT_EQ(names.Warning(), "");
+  EXPECT_EQ(LineOf("web-1", "web-1.us.example.com", &names), "");
+}
+
+TEST(HostNamesTest, AWarningNamesFiveAndCountsTheRest) {
+  HostNames names("web-1", "own", false);
+  for (const char* name : {"1", "2", "3", "4", "5", "6", "a.b"}) LineOf(name, "web", &names);
+  EXPECT_NE(names.Warning().find("'4', '5' and 1 more; rename these members or services. Also, "
+                                 "names such as 'a.b'"),
+            std::string::npos)
+      << names.Warning();
 }
 
 }  // namespace

@@ -16,6 +16,7 @@
 
 #include "src/base/rng.h"
 #include "src/dns/packet.h"
+#include "src/dns/reserved_names.h"
 #include "src/dns/settings.h"
 #include "tests/unit/dns/messages.h"
 
@@ -86,6 +87,17 @@ TEST_F(ZoneTest, Detail1ATypeWithoutRecordsIsEmptyAndNotMissing) {
   EXPECT_EQ(Outcome("six.service"), "empty");
   EXPECT_EQ(Outcome("six.service", ns_t_aaaa), "fd00::1");
   EXPECT_EQ(Outcome("web-1.node", ns_t_srv), "empty");
+}
+
+TEST_F(ZoneTest, AServiceCannotTakeAReservedNameThroughTheSearchDomain) {
+  for (const std::string name :
+       {"localhost", "localhost.localdomain", "a.localhost", "ip6-localhost", "_gateway"}) {
+    table_.services[name] = {At("", "10.0.0.1:80")};
+    EXPECT_TRUE(IsReservedName(name)) << name;
+    EXPECT_EQ(Outcome(name + ".service"), "empty") << name;
+    EXPECT_FALSE(CanCarryService(name, "muster.internal")) << name;
+  }
+  EXPECT_EQ(Outcome("LocalHost.service"), "empty");
 }
 
 TEST_F(ZoneTest, Detail2EachNameAboveAnExistingOneExists) {
