@@ -115,7 +115,9 @@ Result<bool> Delivery::Write() {
 Result<bool> Delivery::UpdateFile() {
   const Result<std::optional<std::string>> old = ReadTarget(options_.to);
   if (!old.ok()) return old.failure();
-  const Result<std::string> content = ContentFor(old->value_or(""));
+  const std::string nothing;
+  const std::string& old_text = old->has_value() ? **old : nothing;
+  const Result<std::string> content = ContentFor(old_text);
   if (!content.ok()) return content.failure();
   if (*old == *content) {
     written_ = text_;
@@ -134,7 +136,7 @@ Result<bool> Delivery::UpdateFile() {
                      ""};
     };
   }
-  if (std::optional<Failure> failure = Rescue(old->value_or(""))) return *failure;
+  if (std::optional<Failure> failure = Rescue(old_text)) return *failure;
   if (std::optional<Failure> failure = ReplaceFile(options_.to, replacement)) return *failure;
   if (written_ == text_) {
     context_.output.Talk("warning: somebody had " + std::string(*old ? "changed " : "removed ") +

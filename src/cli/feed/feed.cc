@@ -200,9 +200,10 @@ std::vector<Instance> Feed::WithoutFlapping(std::vector<Instance> up) {
 
 Result<std::string> Feed::Render(const std::vector<Instance>& up) {
   if (template_) {
-    FeedTemplate::Rendering rendering = template_->Render(up);
-    WarnOnce(rendering.warning);
-    return std::move(rendering.text);
+    Result<FeedTemplate::Rendering> rendering = template_->Render(up);
+    if (!rendering.ok()) return rendering.failure();
+    WarnOnce(rendering->warning);
+    return std::move(rendering->text);
   }
   if (options_.kind == "nginx") return NginxServers(up);
   if (options_.kind == "hosts") return RenderHosts(up);

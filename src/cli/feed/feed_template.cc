@@ -1,15 +1,21 @@
 #include "src/cli/feed/feed_template.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <optional>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "src/cli/common/terminal_text.h"
+#include "src/cli/feed/target_file.h"
 
 namespace muster::cli {
 namespace {
 
 constexpr std::string_view kTag = "tag.";
+constexpr size_t kBracesMax = 100'000;  // words in braces
+// A field can be empty, so the size of the text does not limit the work.
+constexpr size_t kFilledFieldsMax = 20'000'000;
 
 struct Field {
   std::string_view name;
@@ -34,9 +40,13 @@ class FeedTemplate::Parser {
 
   Result<FeedTemplate> Parse() {
     size_t begin = 0;
-    while ((begin = text_.find("{{", at_)) != text_.npos) {
+    for (size_t count = 1; (begin = text_.find("{{", at_)) != text_.npos; ++count) {
+      if (count > kBracesMax) {
+        return Wrong(begin, absl::StrCat("it has more than ", kBracesMax, " words in braces"),
+                     "split it into several templates, each with a feed of its own");
+      }
       const size_t end = text_.find("}}", begin);
-      if (end >= std::min(text_.find('\n', begin), text_.size())) {
+      if (end == text_.npos || text_.substr(begin, end - begin).find('\n') != text_.npos) {
         return Wrong(begin, "'{{' has no '}}' on the same line", "add '}}'");
       }
       std::optional<Failure> failure = Take(begin, end + 2);
@@ -125,62 +135,132 @@ Result<FeedTemplate> FeedTemplate::Parse(const std::string& path, std::string_vi
   return Parser(path, text).Parse();
 }
 
-FeedTemplate::Rendering FeedTemplate::Render(const std::vector<Instance>& instances) const {
-  Rendering rendering;
+Result<FeedTemplate::Rendering> FeedTemplate::Render(const std::vector<Instance>& instances) const {
+  const auto too_large = [&instances](const std::string& fact) {
+    return Failure{ExitCode::kError,
+                   absl::StrCat("the template is too large for ", instances.size(), " instances"),
+                   fact, "shorten the part after '{{each}}', or choose fewer instances with --tag"};
+  };
+  size_t fields = 0;
   for (const Section& section : sections_) {
-    const size_t times = section.is_repeated ? instances.size() : 1;
-    for (size_t i = 0; i < times; ++i) {
-      if (i > 0) rendering.text += section.separator;
-      for (const Piece& piece : section.pieces) {
-        rendering.text +=
-            section.is_repeated ? Write(piece, instances[i], &rendering.warning) : piece.text;
-      }
-    }
+    // Texts and fields alternate. A part without a field counts as one.
+    if (section.is_repeated) fields += std::max<size_t>(section.pieces.size() / 2, 1);
   }
+  if (fields * instances.size() > kFilledFieldsMax) {
+    return too_large(absl::StrCat("it would fill in ", fields * instances.size(),
+                                  " fields; the limit is ", kFilledFieldsMax));
+  }
+  Rendering rendering;
+  size_t bytes = 0;
+  WriteAll(instances, &rendering.warning, [&bytes](std::string_view text) {
+    bytes += text.size();
+    return bytes <= kTargetBytesMax;
+  });
+  if (bytes > kTargetBytesMax) {
+    return too_large(absl::StrCat("its text would be larger than ", kTargetBytesMax >> 20, " MiB"));
+  }
+  rendering.text.reserve(bytes);
+  WriteAll(instances, &rendering.warning, [&rendering](std::string_view text) {
+    rendering.text += text;
+    return true;
+  });
   return rendering;
 }
 
-bool FeedTemplate::CouldHaveMade(std::string_view text) const {
-  std::set<size_t> places = {0};  // where the next section can begin
+void FeedTemplate::WriteAll(const std::vector<Instance>& instances, std::string* warning,
+                            const std::function<bool(std::string_view)>& take) const {
   for (const Section& section : sections_) {
-    if (!section.is_repeated) {
-      places = After(section.pieces, text, std::move(places));
-      continue;
-    }
-    const std::vector<Piece> separator = {{section.separator}};
-    std::set<size_t> ends = After(section.pieces, text, places);
-    while (true) {
-      std::erase_if(ends, [&places](size_t end) { return !places.insert(end).second; });
-      if (ends.empty()) break;
-      ends = After(section.pieces, text, After(separator, text, std::move(ends)));
+    const size_t times = section.is_repeated ? instances.size() : 1;
+    for (size_t i = 0; i < times; ++i) {
+      if (i > 0 && !take(section.separator)) return;
+      for (const Piece& piece : section.pieces) {
+        if (!take(piece.is_value() ? Write(piece, instances[i], warning) : piece.text)) return;
+      }
     }
   }
-  return places.contains(text.size());
 }
 
-std::set<size_t> FeedTemplate::After(const std::vector<Piece>& pieces, std::string_view text,
-                                     std::set<size_t> places) {
-  for (const Piece& piece : pieces) {
-    const bool is_value = piece.field != nullptr || !piece.tag.empty();
-    std::set<size_t> next;
-    for (const size_t at : places) {
-      if (piece.field == nullptr && text.substr(at).starts_with(piece.text)) {
-        next.insert(at + piece.text.size());
+// Follows all ways in which a template can have made a text.
+class FeedTemplate::Matcher {
+ public:
+  using Offsets = std::vector<uint32_t>;  // in the text; sorted, and none twice
+
+  explicit Matcher(std::string_view text) : text_(text) {}
+
+  // Where the section can end, if it begins at one of the offsets.
+  Offsets After(const Section& section, Offsets offsets) {
+    if (!section.is_repeated) return After(section.pieces, std::move(offsets));
+    if (!Spend(text_.size() / kBytesPerStep)) return {};
+    std::vector<bool> is_repeated_at(text_.size() + 1);
+    const Piece separator{section.separator};
+    Offsets ends = After(section.pieces, offsets);
+    while (true) {
+      std::erase_if(ends, [&](uint32_t end) { return is_repeated_at[end]; });
+      if (ends.empty()) break;
+      for (const uint32_t end : ends) is_repeated_at[end] = true;
+      offsets.insert(offsets.end(), ends.begin(), ends.end());
+      ends = After(section.pieces, After(separator, ends));
+    }
+    return Sorted(std::move(offsets));
+  }
+
+ private:
+  // A usual template needs about 100 steps for each instance.
+  static constexpr size_t kStepsMax = 10'000'000;
+  static constexpr size_t kBytesPerStep = 64;
+
+  static Offsets Sorted(Offsets offsets) {
+    if (!std::ranges::is_sorted(offsets)) std::ranges::stable_sort(offsets);
+    offsets.erase(std::unique(offsets.begin(), offsets.end()), offsets.end());
+    return offsets;
+  }
+
+  bool Spend(size_t steps) {
+    steps_ += steps;
+    return steps_ <= kStepsMax;
+  }
+
+  Offsets After(const std::vector<Piece>& pieces, Offsets offsets) {
+    for (const Piece& piece : pieces) offsets = After(piece, offsets);
+    return offsets;
+  }
+
+  Offsets After(const Piece& piece, const Offsets& offsets) {
+    Offsets next;
+    uint32_t end = 0;  // values that end up to here are known
+    for (const uint32_t at : offsets) {
+      const std::string_view rest = text_.substr(at);
+      const auto same =
+          static_cast<size_t>(std::ranges::mismatch(rest, piece.text).in1 - rest.begin());
+      if (!Spend(1 + same / kBytesPerStep)) return {};
+      if (piece.field == nullptr && same == piece.text.size()) {
+        next.push_back(at + static_cast<uint32_t>(same));
       }
-      if (!piece.tag.empty()) next.insert(at);
-      for (size_t end = at; is_value && end < text.size() && IsOfValue(text[end]);) {
-        next.insert(++end);
+      if (!piece.tag.empty()) next.push_back(at);
+      end = std::max(end, at);
+      while (piece.is_value() && end < text_.size() && IsOfValue(text_[end])) {
+        if (!Spend(1)) return {};
+        next.push_back(++end);
       }
     }
-    places = std::move(next);
+    return Sorted(std::move(next));
   }
-  return places;
+
+  const std::string_view text_;
+  size_t steps_ = 0;
+};
+
+bool FeedTemplate::CouldHaveMade(std::string_view text) const {
+  if (text.size() > kTargetBytesMax) return false;
+  Matcher matcher(text);
+  Matcher::Offsets offsets = {0};
+  for (const Section& section : sections_) offsets = matcher.After(section, std::move(offsets));
+  return !offsets.empty() && offsets.back() == text.size();
 }
 
 std::string FeedTemplate::Write(const Piece& piece, const Instance& instance,
                                 std::string* warning) {
   if (piece.field != nullptr) return piece.field(instance);
-  if (piece.tag.empty()) return piece.text;
   for (const auto& [key, value] : instance.tags) {
     if (key != piece.tag) continue;
     if (IsPlain(value)) return value;

@@ -1,7 +1,7 @@
 #pragma once
 
 #include <cstddef>
-#include <set>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -25,8 +25,9 @@ class FeedTemplate {
     std::string text;
     std::string warning;  // which tag was not used, and why
   };
-  Rendering Render(const std::vector<Instance>& instances) const;
-  // Whether Render() gives this text for some instances.
+  // Fails if the text would pass a limit.
+  Result<Rendering> Render(const std::vector<Instance>& instances) const;
+  // Whether Render() gives this text for some instances. Also false if that takes too long to tell.
   bool CouldHaveMade(std::string_view text) const;
 
  private:
@@ -35,6 +36,8 @@ class FeedTemplate {
     std::string text;  // of a tag: what stands there without it
     std::string (*field)(const Instance&) = nullptr;
     std::string tag = {};
+
+    bool is_value() const { return field != nullptr || !tag.empty(); }
   };
   struct Section {
     bool is_repeated = false;  // for each instance
@@ -42,10 +45,11 @@ class FeedTemplate {
     std::vector<Piece> pieces = {};
   };
   class Parser;
+  class Matcher;
 
-  // Where in the text these pieces can end, if they begin at one of the places.
-  static std::set<size_t> After(const std::vector<Piece>& pieces, std::string_view text,
-                                std::set<size_t> places);
+  // Gives the text to `take`, piece by piece, while that returns true.
+  void WriteAll(const std::vector<Instance>& instances, std::string* warning,
+                const std::function<bool(std::string_view)>& take) const;
   static std::string Write(const Piece& piece, const Instance& instance, std::string* warning);
 
   std::vector<Section> sections_{Section()};

@@ -112,12 +112,15 @@ std::optional<std::string> WithHostsBlock(std::string_view file, const std::stri
     if (line == last) ends.push_back(next);
     at = next;
   }
-  std::string text(file);
+  std::string text;
+  text.reserve(file.size() + block.size() + 1);
+  text = file;
   if (begins.empty() && ends.empty()) {
-    return text + (file.empty() || file.ends_with('\n') ? "" : "\n") + block;
+    return std::move(text) + (file.empty() || file.ends_with('\n') ? "" : "\n") + block;
   }
   if (begins.size() != 1 || ends.size() != 1 || ends[0] <= begins[0]) return std::nullopt;
-  return text.replace(begins[0], ends[0] - begins[0], block);
+  text.replace(begins[0], ends[0] - begins[0], block);
+  return text;
 }
 
 }  // namespace muster::cli

@@ -9,10 +9,11 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
-#include <sstream>
 #include <system_error>
+#include <utility>
 
 #include "absl/cleanup/cleanup.h"
+#include "absl/strings/str_cat.h"
 
 namespace muster::cli {
 namespace {
@@ -48,6 +49,12 @@ std::string HiddenBeside(const std::filesystem::path& target, const std::string&
 
 Failure CannotWrite(const std::string& path, int error, const std::string& remedy) {
   return {ExitCode::kError, "cannot write " + path, std::strerror(error), remedy};
+}
+
+Failure TooLargeFile(const std::string& path, size_t bytes) {
+  return {ExitCode::kError, "cannot write " + path,
+          absl::StrCat("it has ", bytes, " bytes; the limit is ", kTargetBytesMax >> 20, " MiB"),
+          "check the path after --to, or give this feed a file of its own"};
 }
 
 bool IsForbidden(int error) { return error == EACCES || error == EPERM || error == EROFS; }
@@ -121,14 +128,23 @@ Result<std::optional<std::string>> ReadTarget(const std::string& path) {
     return Failure{ExitCode::kError, "cannot write " + path, "it is not a regular file",
                    "choose another name; '-' is standard output"};
   }
+  const auto size = static_cast<size_t>(info.st_size);
+  if (size > kTargetBytesMax) return TooLargeFile(path, size);
   std::ifstream file(path, std::ios::binary);
   if (!file) return CannotWrite(path, errno, "run this command as root, or as the file's owner");
-  std::ostringstream text;
-  text << file.rdbuf();
-  return std::optional<std::string>(text.str());
+  // Not only `size` bytes: another feed can have replaced the file meanwhile.
+  std::string text;
+  text.reserve(size);
+  char buffer[16 * 1024];
+  while (file.read(buffer, sizeof buffer).gcount() > 0) {
+    text.append(buffer, static_cast<size_t>(file.gcount()));
+    if (text.size() > kTargetBytesMax) return TooLargeFile(path, text.size());
+  }
+  return std::optional<std::string>(std::move(text));
 }
 
 std::optional<Failure> ReplaceFile(const std::string& path, const Replacement& replacement) {
+  if (replacement.text.size() > kTargetBytesMax) return TooLargeFile(path, replacement.text.size());
   struct stat old {};
   const bool exists = stat(path.c_str(), &old) == 0;
   const std::filesystem::path target = TargetOf(path);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <functional>
 #include <optional>
 #include <string>
@@ -8,6 +9,9 @@
 #include "src/cli/common/failure.h"
 
 namespace muster::cli {
+
+// The largest file that a feed reads or writes. Hosts files with block lists reach 100 MB.
+inline constexpr size_t kTargetBytesMax = size_t{256} << 20;
 
 // The content of a file that may be replaced. Unset: it does not exist.
 Result<std::optional<std::string>> ReadTarget(const std::string& path);

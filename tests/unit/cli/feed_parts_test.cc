@@ -90,7 +90,7 @@ TEST(FormatsTest, HostsHaveALineForEachAddress) {
 
 std::string Rendered(const std::string& text, const std::vector<Instance>& instances = kTwo) {
   const auto own = FeedTemplate::Parse("t", text);
-  return own.ok() ? own->Render(instances).text : FormatFailure(own.failure());
+  return own.ok() ? own->Render(instances)->text : FormatFailure(own.failure());
 }
 
 TEST(FeedTemplateTest, RepeatsAPartForEachInstance) {
@@ -113,10 +113,21 @@ TEST(FeedTemplateTest, KnowsItsOwnResults) {
   const auto own = FeedTemplate::Parse(
       "t", "a [{{each ,}}{{ip}}:{{port}} {{address}} w={{tag.w|a b}}{{end}}]\n");
   ASSERT_TRUE(own.ok());
-  EXPECT_TRUE(own->CouldHaveMade(own->Render({}).text));
-  EXPECT_TRUE(own->CouldHaveMade(own->Render(kTwo).text));
-  EXPECT_FALSE(own->CouldHaveMade(own->Render(kTwo).text + "# mine\n"));
+  EXPECT_TRUE(own->CouldHaveMade(own->Render({})->text));
+  EXPECT_TRUE(own->CouldHaveMade(own->Render(kTwo)->text));
+  EXPECT_FALSE(own->CouldHaveMade(own->Render(kTwo)->text + "# mine\n"));
   EXPECT_FALSE(own->CouldHaveMade("a [mine]\n"));
+}
+
+// It gives up after a number of steps, so these fail if the steps grow with the square of the text.
+TEST(FeedTemplateTest, KnowsItsResultsForALargeCluster) {
+  const std::vector<Instance> many(20'000, At("10.0.0.1:80"));
+  for (const char* text : {"{{each ,}}{{address}}{{end}}", "{{each}}{{member}}{{ip}}{{end}}",
+                           "{{each}}server {{address}} w={{tag.w|1}}; # {{member}}\n{{end}}"}) {
+    const auto own = FeedTemplate::Parse("t", text);
+    ASSERT_TRUE(own.ok());
+    EXPECT_TRUE(own->CouldHaveMade(own->Render(many)->text)) << text;
+  }
 }
 
 TEST(FeedTemplateTest, ATagCannotChangeTheMeaningOfTheFile) {
@@ -125,11 +136,11 @@ TEST(FeedTemplateTest, ATagCannotChangeTheMeaningOfTheFile) {
   const auto own =
       FeedTemplate::Parse("t", "{{each}}{{tag.weight|1}} {{tag.zone|-}} {{tag.none | 7}}{{end}}");
   ASSERT_TRUE(own.ok());
-  const FeedTemplate::Rendering rendering = own->Render({instance});
+  const FeedTemplate::Rendering rendering = *own->Render({instance});
   EXPECT_EQ(rendering.text, "5 - 7");
   EXPECT_TRUE(rendering.warning.starts_with("the tag zone of web at n1 is not used"))
       << rendering.warning;
-  EXPECT_EQ(own->Render({At("10.0.0.1:80")}).warning, "");
+  EXPECT_EQ(own->Render({At("10.0.0.1:80")})->warning, "");
 }
 
 TEST(FeedTemplateTest, ErrorsNameTheLine) {
