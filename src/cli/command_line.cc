@@ -4,6 +4,8 @@
 
 #include "src/cli/command_line.h"
 
+#include <sys/stat.h>
+
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <map>
@@ -535,7 +537,13 @@ Parsed ParseCommandLine(const Sources& sources) {
   const auto* const line = std::get_if<CommandLine>(&parsed);
   auto* const settings = line != nullptr ? line->command.ValuesAs<SettingsOptions>() : nullptr;
   if (settings != nullptr && !settings->agent.config_file.empty()) {
-    settings->agent.reload = [sources]() -> absl::StatusOr<agent::Config> {
+    const std::string path = sources.from_user_folder(settings->agent.config_file);
+    settings->agent.reload = [sources, path]() -> absl::StatusOr<agent::Config> {
+      // The agent's loop would wait for a writer.
+      if (struct stat info{}; stat(path.c_str(), &info) == 0 && S_ISFIFO(info.st_mode)) {
+        return absl::InvalidArgumentError("cannot read the config file " + path +
+                                          " again: it is a pipe, not a regular file");
+      }
       const Parsed again = ParseCommandLine(sources);
       if (const auto* const fresh = std::get_if<CommandLine>(&again)) {
         return std::move(fresh->command.ValuesAs<SettingsOptions>()->agent);

@@ -93,7 +93,12 @@ Outcome ChangeKeys(Context& context, api::KeysRequest request, const std::string
 }
 
 Result<std::string> ReadKeyInput(Context& context) {
-  const std::string bytes = context.process.ReadInput(kKeyBytesMax);
+  const std::string bytes = context.process.ReadInput(kKeyBytesMax + 1);
+  if (bytes.size() > kKeyBytesMax) {
+    return Failure{ExitCode::kUsage, "cannot read the key",
+                   "standard input has more than " + std::to_string(kKeyBytesMax) + " bytes",
+                   "give only the key, as 'muster keygen' prints it"};
+  }
   const absl::StatusOr<std::string_view> text = UserText(bytes);
   if (!text.ok()) return FailureOfText(ExitCode::kUsage, "cannot read the key", text.status(), "");
   // The agent says what else is wrong with it.

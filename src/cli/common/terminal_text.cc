@@ -236,6 +236,7 @@ std::string Nearest(std::string_view typed, const std::vector<std::string>& cand
   const std::string* nearest = nullptr;
   size_t best = EditsMax(typed) + 1;
   for (const std::string& candidate : candidates) {
+    if (typed.size() >= candidate.size() + best) continue;
     size_t distance = EditDistance(typed, candidate);
     if (distance > 1 && candidate.starts_with(typed)) distance = 1;
     if (distance >= best) continue;

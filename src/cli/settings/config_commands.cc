@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <set>
 #include <string>
 #include <utility>
 #include <variant>
@@ -177,11 +178,12 @@ agent::Preparation PrepareForOwner(const agent::Config& config, const agent::Hos
 agent::Preparation JudgeWhatWasRead(const SettingsOptions& options, const agent::HostFacts& host) {
   if (options.is_file_unread) return {};
   agent::Preparation prepared = PrepareForOwner(AsTheServiceSeesIt(options.agent), host);
-  for (const std::string& table : options.unread_tables) {
-    std::erase_if(prepared.problems, [&table](const absl::Status& problem) {
-      return absl::StartsWith(problem.message(), "bad " + table + " ");
-    });
-  }
+  std::set<std::string> unread;
+  for (const std::string& table : options.unread_tables) unread.insert("bad " + table);
+  std::erase_if(prepared.problems, [&unread](const absl::Status& problem) {
+    const absl::string_view message = problem.message();
+    return unread.contains(std::string(message.substr(0, message.find(" in the config file"))));
+  });
   return prepared;
 }
 

@@ -16,6 +16,10 @@ using sim::Action;
 using sim::Deed;
 
 constexpr size_t kEventsMax = 100'000;
+// In all events together. A short range names thousands of members.
+constexpr size_t kNamedMembersMax = 10'000'000;
+// In all partitions together. The run keeps a record for each pair.
+constexpr size_t kGroupPairsMax = 1'000'000;
 
 // The keys of an event besides `at` and `do`. The first `required` of them must be given.
 struct Shape {
@@ -134,6 +138,12 @@ class ScenarioReader {
                    "members are called n0, n1, n2 ...",
                    "write \"n3\" for one member, \"n10-n14\" for five");
     }
+    named_members_ += static_cast<size_t>(last - first) + 1;
+    if (named_members_ > kNamedMembersMax) {
+      return Wrong(node, absl::StrCat("the events name too many members: ", named_members_),
+                   absl::StrCat("the limit is ", kNamedMembersMax, " in all events together"),
+                   "use fewer events, or shorter ranges");
+    }
     for (int member = first; member <= last; ++member) members->push_back(member);
     return true;
   }
@@ -153,6 +163,13 @@ class ScenarioReader {
     const char* const remedy = "groups = [[\"n0-n9\"], [\"n10-n19\"]]";
     if (list == nullptr || list->size() < 2) {
       return Wrong(node, "'groups' must be two or more lists of members", "", remedy);
+    }
+    group_pairs_ += list->size() * (list->size() - 1) / 2;
+    if (group_pairs_ > kGroupPairsMax) {
+      return Wrong(node,
+                   absl::StrCat("the partitions have too many pairs of groups: ", group_pairs_),
+                   absl::StrCat("the limit is ", kGroupPairsMax, " in all events together"),
+                   "use fewer groups");
     }
     std::vector<int> all;
     for (const toml::node& element : *list) {
@@ -324,6 +341,8 @@ class ScenarioReader {
     const toml::node* node;
   };
   std::vector<Placed> placed_;
+  size_t named_members_ = 0;
+  size_t group_pairs_ = 0;
   std::optional<Failure> failure_;
 };
 

@@ -26,6 +26,20 @@ int64_t SimBytesFor(int64_t members) {
   return kSimBytesAtLeast + each * members;
 }
 
+// The run keeps a record of most things that it does to a member, and of each pair of groups.
+int64_t SimBytesOfActions(const sim::Plan& plan) {
+  constexpr size_t kBytesPerRecord = 120;
+  const auto all = static_cast<size_t>(plan.members + plan.joiners());
+  size_t bytes = 0;
+  for (const sim::Action& action : plan.actions) {
+    const bool has_records = action.deed != sim::Deed::kLoss && action.deed != sim::Deed::kCpu;
+    bytes += action.members.size() * (has_records ? kBytesPerRecord : sizeof(int));
+    const size_t groups = action.groups.size();
+    if (groups > 1) bytes += groups * (groups - 1) / 2 * (2 * kBytesPerRecord + all / 4);
+  }
+  return static_cast<int64_t>(bytes);
+}
+
 std::string RoughSize(int64_t bytes) {
   const int64_t mib = bytes >> 20;
   return mib < 1024 ? absl::StrCat(mib, " MiB")
@@ -45,7 +59,7 @@ SimCost SimCost::Of(const sim::Plan& plan) {
   return {Duration::Micros(kSimMicrosPerPair * first * first),
           Duration::Micros(kSimMicrosPerPair * all * all +
                            kSimMicrosPerMemberSecond * all * plan.duration.seconds()),
-          SimBytesFor(all)};
+          SimBytesFor(all) + SimBytesOfActions(plan)};
 }
 
 std::string SimCost::ToText() const {
@@ -61,7 +75,8 @@ std::optional<Failure> CheckMemory(const sim::Plan& plan, const MemoryRoom& room
   // With a reserve, so that the advice still holds when a little less memory is free.
   const int joiners = plan.joiners();
   int fitting = plan.members;
-  while (fitting > 0 && SimBytesFor(fitting + joiners) > room.bytes - room.bytes / 10) --fitting;
+  const int64_t left = room.bytes - room.bytes / 10 - SimBytesOfActions(plan);
+  while (fitting > 0 && SimBytesFor(fitting + joiners) > left) --fitting;
   if (fitting > 100) fitting -= fitting % (fitting > 1000 ? 100 : 10);
   return Failure{ExitCode::kError, "this run does not fit into memory",
                  absl::StrCat(plan.members + joiners, " members need about ", RoughSize(cost.bytes),

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <initializer_list>
+#include <optional>
 #include <utility>
 
 #include "src/base/strings.h"
 #include "src/cli/common/terminal_text.h"
+#include "src/cli/settings/toml_limits.h"
 
 namespace muster::cli {
 namespace {
@@ -50,7 +52,6 @@ std::string RemedyOfForm(std::string_view text, std::string_view line, const std
 
 std::string RemedyOfSyntax(std::string_view says, const std::string& example) {
   if (HasAny(says, {"redefine", "cannot insert"})) return "keep only one of the two";
-  if (HasAny(says, {"nested value depth"})) return "remove the extra '[' and '{'";
   if (HasAny(says, {"escape sequence", "unicode scalar"})) {
     return "write each backslash twice, or put the text in single quotes";
   }
@@ -73,6 +74,7 @@ std::string RemedyOfSyntax(std::string_view says, const std::string& example) {
 
 Result<toml::table> ParseToml(std::string_view text, const std::string& path,
                               const std::string& example) {
+  if (std::optional<Failure> failure = CheckTomlLimits(text, path)) return *std::move(failure);
   toml::parse_result parsed = toml::parse(text, std::string_view(path));
   if (parsed) return std::move(parsed).table();
   const size_t line = parsed.error().source().begin.line;
