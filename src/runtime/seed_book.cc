@@ -9,6 +9,7 @@
 #include <deque>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -243,8 +244,11 @@ void SeedBook::CloseIfIdle() {
 
 std::vector<Address> SeedBook::addresses() const {
   std::vector<Address> all;
+  std::set<Address> known;
   for (const Seed& seed : seeds_) {
-    for (const Address& address : seed.addresses) AddOnce(address, &all);
+    for (const Address& address : seed.addresses) {
+      if (known.insert(address).second) all.push_back(address);
+    }
   }
   return all;
 }

@@ -1,7 +1,9 @@
 #include "src/agent/handlers/handler_settings.h"
 
 #include <algorithm>
+#include <set>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "src/agent/common/start_failure.h"
 #include "src/base/hash.h"
@@ -12,9 +14,15 @@ namespace {
 
 constexpr char kRunExample[] = "run = [\"/usr/local/bin/on-event\", \"web\"]";
 
-}  // namespace
+constexpr size_t kHandlersMax = 10'000;
+// Each needs one of the agent's cursors.
+constexpr size_t kHandlersOfUserEventsMax = 1'024;
+// Of all patterns for tags, in RE2's program size. A usual pattern has 10 to 30.
+constexpr size_t kPatternStepsMax = 500'000;
 
-absl::StatusOr<HandlerSettings> ResolveHandler(const HandlerConfig& config, size_t number) {
+// `number` is its place in the config file, from 1. Adds the size of its patterns to `steps`.
+absl::StatusOr<HandlerSettings> ResolveHandler(const HandlerConfig& config, size_t number,
+                                               size_t* steps) {
   const std::string what = absl::StrCat("bad [[handler]], number ", number, " in the config file");
   HandlerSettings settings;
   settings.config = config;
@@ -44,6 +52,14 @@ absl::StatusOr<HandlerSettings> ResolveHandler(const HandlerConfig& config, size
     if (!pattern.ok()) {
       return Explained(what, pattern.status(), "match = { tags = { role = \"web|db\" } }");
     }
+    *steps += pattern->program_size();
+    if (*steps > kPatternStepsMax) {
+      return UsageError(
+          absl::StrCat("the patterns for tags are too large, from [[handler]] number ", number,
+                       " on"),
+          absl::StrCat("together they compile to more than ", kPatternStepsMax, " steps"),
+          "use fewer patterns, or smaller counts in braces");
+    }
     settings.tags.emplace_back(tag.substr(0, equals),
                                std::make_shared<const api::Pattern>(*std::move(pattern)));
   }
@@ -52,6 +68,37 @@ absl::StatusOr<HandlerSettings> ResolveHandler(const HandlerConfig& config, size
                       "write a number and a unit, for example timeout = \"30s\"");
   }
   return settings;
+}
+
+}  // namespace
+
+std::vector<HandlerSettings> ResolveHandlers(const std::vector<HandlerConfig>& configs,
+                                             std::vector<absl::Status>* problems) {
+  const auto refuse = [problems](const char* what, size_t count, size_t limit) {
+    problems->push_back(UsageError(absl::StrCat("too many ", what, " in the config file: ", count),
+                                   absl::StrCat("the limit is ", limit),
+                                   "let one program handle several kinds of events"));
+  };
+  if (configs.size() > kHandlersMax) {
+    refuse("handlers", configs.size(), kHandlersMax);
+    return {};
+  }
+  std::vector<HandlerSettings> handlers;
+  std::set<std::string> cursors;
+  size_t steps = 0;
+  for (size_t i = 0; i < configs.size() && steps <= kPatternStepsMax; ++i) {
+    absl::StatusOr<HandlerSettings> handler = ResolveHandler(configs[i], i + 1, &steps);
+    if (!handler.ok()) {
+      problems->push_back(handler.status());
+      continue;
+    }
+    if (handler->filter.wants_user_events()) cursors.insert(handler->CursorName());
+    handlers.push_back(*std::move(handler));
+  }
+  if (cursors.size() > kHandlersOfUserEventsMax) {
+    refuse("handlers for user events", cursors.size(), kHandlersOfUserEventsMax);
+  }
+  return handlers;
 }
 
 bool HandlerSettings::MatchesTags(const wire::Tags& of_member) const {

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "absl/status/statusor.h"
+#include "absl/status/status.h"
 #include "src/agent/common/config.h"
 #include "src/api/offer/event_filter.h"
 #include "src/api/offer/pattern.h"
@@ -26,8 +26,9 @@ struct HandlerSettings {
   std::string CursorName() const;
 };
 
-// `number` is its place in the config file, from 1. kInvalidArgument: a value is wrong. Errors have
-// three lines, see ../common/start_failure.h.
-absl::StatusOr<HandlerSettings> ResolveHandler(const HandlerConfig& config, size_t number);
+// The handlers that are right. Each mistake adds to `problems` a kInvalidArgument with three lines,
+// see ../common/start_failure.h.
+std::vector<HandlerSettings> ResolveHandlers(const std::vector<HandlerConfig>& configs,
+                                             std::vector<absl::Status>* problems);
 
 }  // namespace muster::agent

@@ -6,8 +6,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <fstream>
-#include <iterator>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -28,6 +26,7 @@
 namespace muster::agent {
 namespace {
 
+constexpr size_t kConfigFileBytesMax = size_t{1} << 20;
 constexpr size_t kUrlFileBytesMax = 4096;
 constexpr size_t kTokenFileBytesMax = 64 * 1024;
 
@@ -48,9 +47,7 @@ absl::Status Located(const absl::Status& problem, const Config& config) {
 }
 
 bool HoldsText(const std::string& path, const std::string& text) {
-  std::ifstream file(path);
-  const std::string all(std::istreambuf_iterator<char>(file), {});
-  return absl::StrContains(all, text);
+  return absl::StrContains(ReadSmallFile(path, kConfigFileBytesMax).value_or(""), text);
 }
 
 // The group of the socket may list hosts. That must not give it a secret.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <iterator>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -41,6 +42,11 @@ constexpr size_t kSocketPathBytesMax = 107;
 // IFNAMSIZ without the final zero.
 constexpr size_t kInterfaceBytesMax = 15;
 
+// Of --join and of --dns-domain.
+constexpr size_t kListEntriesMax = 10'000;
+// They all run at once, and each may print 1 MiB.
+constexpr size_t kJoinCommandsMax = 256;
+
 constexpr size_t kEventsMin = 1'000;
 constexpr size_t kEventsMax = 1'000'000;
 constexpr size_t kMiB = size_t{1024} * 1024;
@@ -50,6 +56,12 @@ constexpr size_t kBytesMax = 1024 * kMiB;
 
 std::string Quoted(const char* flag, const std::string& value) {
   return absl::StrCat("bad value for ", flag, ": '", value, "'");
+}
+
+absl::Status CheckCount(const char* what, size_t count, size_t limit, const char* remedy) {
+  if (count <= limit) return absl::OkStatus();
+  return UsageError(absl::StrCat("too many ", what, ": ", count),
+                    absl::StrCat("the limit is ", limit), remedy);
 }
 
 absl::StatusOr<Address> ParseAddress(const char* flag, const std::string& value,
@@ -184,6 +196,12 @@ absl::Status ResolveNames(const Config& config, const HostFacts& host, Settings*
 }
 
 absl::Status ResolveJoin(const Config& config, Settings* settings) {
+  constexpr char kRemedy[] = "keep only a few: one peer that answers is enough";
+  const auto commands = std::ranges::count_if(config.join, runtime::PeerTarget::IsCommand);
+  MUSTER_RETURN_IF_ERROR(
+      CheckCount("values of --join", config.join.size(), kListEntriesMax, kRemedy));
+  MUSTER_RETURN_IF_ERROR(
+      CheckCount("commands in --join", static_cast<size_t>(commands), kJoinCommandsMax, kRemedy));
   for (const std::string& peer : config.join) {
     const absl::StatusOr<runtime::PeerTarget> target = runtime::PeerTarget::ParseSetting(peer);
     if (!target.ok()) {
@@ -497,7 +515,10 @@ absl::StatusOr<dns::Settings> ResolveDns(const Config& config) {
                       absl::StrCat("use 127.0.0.1:", settings.address.port(),
                                    "; containers and other hosts ask a resolver of this host"));
   }
+  MUSTER_RETURN_IF_ERROR(CheckCount("values of --dns-domain", config.dns_domains.size(),
+                                    kListEntriesMax, "keep only the domains that programs use"));
   if (!config.dns_domains.empty()) settings.domains.clear();
+  std::set<std::string> known;
   for (const std::string& text : config.dns_domains) {
     const absl::StatusOr<std::string> domain = dns::ParseDomain(text);
     if (!domain.ok()) {
@@ -506,7 +527,7 @@ absl::StatusOr<dns::Settings> ResolveDns(const Config& config) {
       return absl::InvalidArgumentError(
           absl::StrCat(Quoted("--dns-domain", text), lines.substr(lines.find('\n'))));
     }
-    if (std::ranges::count(settings.domains, *domain) == 0) settings.domains.push_back(*domain);
+    if (known.insert(*domain).second) settings.domains.push_back(*domain);
   }
   Duration& ttl = settings.ttl;
   if (!config.dns_ttl.empty() && (!ParseDuration(config.dns_ttl, &ttl) || ttl > kDnsTtlMax ||
@@ -556,10 +577,7 @@ CheckedSettings CheckSettings(const Config& config, const HostFacts& host) {
   checked.Take(ResolveHttp(config), &settings.http);
   checked.Take(ResolveDns(config), &settings.dns);
   checked.Note(ResolveLogging(config, &settings));
-  settings.handlers.resize(config.handlers.size());
-  for (size_t i = 0; i < config.handlers.size(); ++i) {
-    checked.Take(ResolveHandler(config.handlers[i], i + 1), &settings.handlers[i]);
-  }
+  settings.handlers = ResolveHandlers(config.handlers, &checked.problems);
   settings.services = ResolveServices(config.services, &checked.problems);
   return checked;
 }

@@ -34,12 +34,9 @@ class HandlersTest : public testing::Test {
     return config;
   }
   void Start(const std::vector<HandlerConfig>& configs) {
-    std::vector<HandlerSettings> settings;
-    for (const HandlerConfig& config : configs) {
-      auto one = ResolveHandler(config, settings.size() + 1);
-      ASSERT_TRUE(one.ok()) << one.status();
-      settings.push_back(*std::move(one));
-    }
+    std::vector<absl::Status> problems;
+    std::vector<HandlerSettings> settings = ResolveHandlers(configs, &problems);
+    ASSERT_TRUE(problems.empty()) << problems[0];
     handlers_ = std::make_unique<Handlers>(
         loop_.get(), std::move(settings), &events_, [this](const HostId& id) {
           const int64_t index = agent_.backend.IndexOf(id);
@@ -290,7 +287,10 @@ TEST(HandlerSettingsTest, MistakesAreNamed) {
         Case{{{"hello"}, "", {}, run, "30s"}, "'hello'"}, Case{{{}, "[a", {}, run, "30s"}, "[a"},
         Case{{{}, "", {"role=("}, run, "30s"}, "("}, Case{{{}, "", {}, run, "soon"}, "'soon'"},
         Case{{{}, "", {}, run, "0s"}, "'0s'"}}) {
-    const absl::Status status = ResolveHandler(c.config, 1).status();
+    std::vector<absl::Status> problems;
+    EXPECT_TRUE(ResolveHandlers({c.config}, &problems).empty()) << c.part;
+    ASSERT_EQ(problems.size(), 1U) << c.part;
+    const absl::Status& status = problems[0];
     EXPECT_EQ(status.code(), absl::StatusCode::kInvalidArgument) << c.part;
     EXPECT_NE(status.ToString().find(c.part), std::string::npos) << status;
     EXPECT_NE(status.ToString().find("number 1"), std::string::npos) << status;
