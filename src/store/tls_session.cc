@@ -23,12 +23,19 @@ namespace muster::store {
 namespace {
 
 constexpr size_t kTlsRecordBytesMax = 16'384;
+// GnuTLS reads a whole file into memory. The CA certificates of a system have 0.2 MiB.
+constexpr off_t kTlsFileBytesMax = 16 << 20;
 
 // GnuTLS does not say why it cannot read a file, and it would wait for ever on a pipe.
 absl::Status CheckTlsFile(const char* parameter, const std::string& path) {
   struct stat facts = {};
   const bool is_readable = stat(path.c_str(), &facts) == 0 && access(path.c_str(), R_OK) == 0;
-  if (is_readable && S_ISREG(facts.st_mode)) return absl::OkStatus();
+  if (is_readable && S_ISREG(facts.st_mode)) {
+    if (facts.st_size <= kTlsFileBytesMax) return absl::OkStatus();
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the file of ", parameter, " has ", facts.st_size, " bytes, and the limit is ",
+        kTlsFileBytesMax >> 20, " MiB; name a PEM file with only what the server needs"));
+  }
   const std::string cause = is_readable ? "not a regular file" : std::strerror(errno);
   return absl::FailedPreconditionError(
       absl::StrCat("cannot read the file of ", parameter, ": ", absl::AsciiStrToLower(cause),
