@@ -3,6 +3,7 @@
 #include <sodium.h>
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -26,6 +27,7 @@ bool IsTokenCharacter(char c) { return c > ' ' && c < 0x7f; }
 
 absl::StatusOr<Tokens> Tokens::Parse(std::string_view text) {
   Tokens tokens;
+  std::map<Hash, size_t> indexes;  // in entries_; Find() would compare with all of them
   const absl::StatusOr<std::string_view> plain = UserText(text);
   if (!plain.ok()) return plain.status();
   for (const UserLine& row : ContentLines(*plain)) {
@@ -50,9 +52,10 @@ absl::StatusOr<Tokens> Tokens::Parse(std::string_view text) {
       return BadLine(line, "has a token that HTTP cannot carry", "use letters, digits and -._~+/=");
     }
     const Hash hash = HashOf(token);
-    if (const Entry* const earlier = tokens.Find(hash)) {
-      return BadLine(line, absl::StrCat("has the same token as line ", earlier->line),
-                     "keep one of the two lines");
+    if (const auto [earlier, is_new] = indexes.emplace(hash, indexes.size()); !is_new) {
+      return BadLine(
+          line, absl::StrCat("has the same token as line ", tokens.entries_[earlier->second].line),
+          "keep one of the two lines");
     }
     tokens.entries_.push_back({hash, *right, line});
   }
