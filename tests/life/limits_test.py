@@ -1,0 +1,196 @@
+"""Input past a limit is refused (src/manual/configuration.md, "Limits of files")."""
+
+import base64
+import os
+import subprocess
+import sys
+
+import hosts
+from rack import meet
+from rack import read
+from rack import until
+
+MANUAL = f"{os.path.dirname(os.path.abspath(__file__))}/../../src/manual/configuration.md"
+CAPS = "ulimit -v 400000; ulimit -t 5"  # KiB, and seconds of CPU time
+MIB = 1 << 20
+
+CHECK = "config check --data-dir=none"
+CONFIG = f"{CHECK} input"
+HTTP = f"{CHECK} --http=127.0.0.1:7980"
+SIM = "sim --scenario input"
+TEMPLATE = "feed ./input --service web --to out --once"
+HANDLER = '[[handler]]\nrun = ["/bin/true", "#"]\n'
+SERVICE = '[[service]]\nname = "s#"\nport = 1\n'
+EVENT = '[[event]]\nat = "1s"\n'
+SPARSE = object()  # a file of 8 GiB that takes no room
+
+
+def many(text, count):
+    """The text again and again, each time with another number for its '#'."""
+    return "".join(text.replace("#", str(number)) for number in range(count))
+
+
+# The rows of the manual's table. A case is: the file `input`, a command, and words of its error.
+def rows_of_the_config_file():
+    tags = "tags = [" + many('"t#=1",', 33) + "]"
+    long_tag = f'tags = ["t={"x" * 512}"]'
+    return {
+        "config file | 1 MiB": [
+            (SPARSE, CONFIG, "1 MiB"), ("", f"{CHECK} /dev/zero", "1 MiB"),
+            ("", f"{CHECK} <(yes)", "1 MiB")],
+        "nesting in a config file or scenario: brackets, and dots in a key | 32 levels": [
+            (text, command, "32 levels") for command in (CONFIG, SIM)
+            for text in ("a." * 400000 + "a = 1", "[" + "a." * 400000 + "a]", "a = " + "[" * 400000,
+                         "a = " + "{a = " * 100000)],
+        "tables in such a file; each dot in a key counts as one | 100,000": [
+            ("a.b=1\n" * 100001, CONFIG, "100000 tables"),
+            ("[[event]]\n" * MIB, SIM, "100000 tables")],
+        "values in such a file | 2,000,000": [
+            ("a = [" + "1," * 4 * MIB + "]", SIM, "2000000 values")],
+        "entries of `join` | 10,000": [("join = [" + '"a",' * 10001 + "]", CONFIG, "is 10000")],
+        "`exec:` commands among them | 256": [
+            ("join = [" + '"exec:true",' * 257 + "]", CONFIG, "is 256")],
+        "output of such a command | 1 MiB": [("", "join exec:yes", "1048576 bytes")],
+        "entries of `dns-domain` | 10,000": [
+            ('dns = "127.0.0.1:8600"\ndns-domain = [' + many('"d#",', 10001) + "]", CONFIG,
+             "is 10000")],
+        "tags of a member or service | 32, with 512 bytes": [
+            (tags, CONFIG, "32 tags"), (long_tag, CONFIG, "512 bytes"),
+            (many(SERVICE, 1) + tags, CONFIG, "most 32"),
+            (many(SERVICE, 1) + long_tag, CONFIG, "512")],
+        "`[[service]]` tables | 64": [(many(SERVICE, 65), CONFIG, "have 64")],
+        "`check` of a service | 1,000 bytes": [
+            (many(SERVICE, 1) + f'check = "http:/{"x" * 1000}"', CONFIG, "is 1000")],
+        "`[[handler]]` tables | 10,000": [(many(HANDLER, 10001), CONFIG, "is 10000")],
+        "handlers that get user events; each needs a cursor | 1,024": [
+            (many(HANDLER + 'match.type = "user"\n', 1025), CONFIG, "is 1024")],
+        "a pattern of a handler | 128 bytes": [
+            (HANDLER + f'match.{key} = "{"x" * 129}"', CONFIG, "most 128")
+            for key in ("name", "tags.role")],
+        "all patterns for tags in handlers; a usual one has 10 to 30 steps | 500,000 steps": [
+            (HANDLER + "match.tags = [" + '"a=.{999}",' * 90000 + "]", CONFIG, "500000 steps")],
+    }
+
+
+def rows_of_other_files():
+    keys = "".join(base64.b64encode(bytes([n]) * 32).decode() + "\n" for n in range(1, 10))
+    return {
+        "key file, and a key on standard input | 16 KiB": [
+            (SPARSE, f"{CHECK} --key-file=input", "16384 bytes"),
+            ("", "keys add - </dev/zero", "16384 bytes"),
+            ("", "keys replace - </dev/zero", "16384 bytes")],
+        "keys in a key file | 8": [(keys, f"{CHECK} --key-file=input", "8 keys")],
+        "files of `http-tokens`, `tls-cert` and `tls-key` | 64 KiB each": [
+            (SPARSE, f"{HTTP} {flags}", "65536 bytes")
+            for flags in ("--http-tokens=input", "--tls-cert=input --tls-key=empty",
+                          "--tls-cert=empty --tls-key=input")],
+        "files of `datastore-file` and `--token-file` | 4 KiB each": [
+            (SPARSE, f"{CHECK} --datastore-file=input", "4096 bytes"),
+            (SPARSE, "status --token-file=input", "4096 bytes"),
+            ("", "status --token-file=/dev/zero", "4096 bytes")],
+        # An agent reads these: see the test of Redis below.
+        "certificates and key in a Redis URL | 16 MiB each": [],
+        "payload of `muster send NAME -` | 64 KiB; retained: 1 MiB": [
+            ("", "send a - </dev/zero", "most 65536"),
+            ("", "send a - --key k --retain </dev/zero", "most 1048576")],
+        "template of a feed | 64 MiB": [
+            (SPARSE, TEMPLATE, "64 MiB"), ("", TEMPLATE.replace("./input", "/dev/zero"), "64 MiB")],
+        "words in braces in a template | 100,000": [
+            ("{{each}}{{end}}" * MIB, TEMPLATE, "100000 words")],
+        "fields of a template, times the instances | 20,000,000": [
+            ("{{each}}" + "{{tag.a}}" * 99998 + "{{end}}", TEMPLATE, "is 20000000")],
+        "text that a template makes, and the file that a feed replaces | 256 MiB": [
+            ("{{each}}" + "x" * 2 * MIB + "{{end}}", TEMPLATE, "256 MiB"),
+            *((SPARSE, f"feed {kind} --service web --to input --once", "256 MiB")
+              for kind in ("nginx", "haproxy", "prometheus", "hosts"))],
+        "scenario | 64 MiB": [(SPARSE, SIM, "64 MiB"), ("", "sim --scenario /dev/zero", "64 MiB")],
+        "events of a scenario | 100,000": [("event = [" + "{}," * 100001 + "]", SIM, "is 100000")],
+        "members that these events name together | 10,000,000": [
+            (EVENT + 'do = "crash"\nmembers = [' + '"n0-n999",' * 90000 + "]", SIM, "is 10000000")],
+        "pairs of groups in all partitions of a scenario | 1,000,000": [
+            (EVENT + 'do = "partition"\ngroups = [' + many('"n#",', 1415) + "]", SIM,
+             "is 1000000")],
+    }
+
+
+def write(path, content):
+    with open(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "w") as file:
+        if content is SPARSE:
+            file.truncate(8 << 30)
+        else:
+            file.write(content)
+
+
+def expect_refusal(host, command, words):
+    run = subprocess.run(["bash", "-c", f"{CAPS}; exec {host.program} {command}"],
+                         cwd=host.rack.folder, env={**os.environ, "MUSTER_AGENT": host.socket},
+                         stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60)
+    assert run.returncode in (1, 2) and words in run.stderr and "try: " in run.stderr, (
+        command, words, run.returncode, run.stderr[:1000])
+
+
+def test_each_limit_of_a_file_is_in_the_manual_and_in_its_refusal(rack):
+    table = rows_of_the_config_file() | rows_of_other_files()
+    section = read(MANUAL).partition("## Limits of files")[2].partition("\n## ")[0]
+    assert [line.strip("| ") for line in section.splitlines() if line.startswith("| ")] == [
+        "input | limit", *table]
+    for host in rack.start(4):
+        for port in range(1, 65):
+            assert host.get(f"/v1/services/web:{port}", "PUT", "{}").get("status") == "up"
+    host = rack.hosts[0]
+    until(lambda: len(host.get("/v1/services?status=up")["services"]), 256)
+    write(f"{rack.folder}/empty", "")
+    for cases in table.values():
+        for content, command, words in cases:
+            write(f"{rack.folder}/input", content)
+            expect_refusal(host, command, words)
+
+
+def test_a_limit_holds_for_each_certificate_of_redis(rack):
+    large, small = f"{rack.folder}/large", f"{rack.folder}/small"
+    write(large, SPARSE)
+    write(small, "")
+    for files in (f"sslrootcert={large}", f"sslmode=require&sslcert={large}",
+                  f"sslmode=require&sslcert={small}&sslkey={large}"):
+        host = rack.add(f"--datastore=rediss://127.0.0.1:8080?{files}")
+        host.spawn(sys.executable, hosts.WEB_SERVER, "127.0.0.1:8080")
+        until(lambda: "listening" in host.log())
+        host.start()
+    for host in rack.hosts:
+        until(lambda: "the limit is 16 MiB" in host.log())
+
+
+def test_no_pipe_or_device_passes_a_limit_or_stops_an_agent(rack):
+    pipe = f"{rack.folder}/pipe"
+    os.mkfifo(pipe, 0o600)
+    write(f"{rack.folder}/empty", "")
+    host = rack.add(f"--config={pipe}")
+    # With a password in it, the agent looks at the file a second time.
+    host.spawn("sh", "-c", f"""echo 'datastore = "redis://:secret@127.0.0.1:1"' > {pipe}""")
+    host.start()
+    host.says("reload", 1, "it is a pipe")
+    host.get("/v1/services/web:1", "PUT", "{}")
+    for command in (f"{CHECK} --key-file=#", f"{CHECK} --datastore-file=#",
+                    f"{HTTP} --tls-cert=# --tls-key=empty",
+                    "feed nginx --service web --once --to #"):
+        for path in (pipe, "/dev/zero"):
+            expect_refusal(host, command.replace("#", path), "regular file")
+    for flags in ("--http-tokens=pipe", "--tls-cert=empty --tls-key=pipe"):
+        expect_refusal(host, f"{HTTP} {flags}", "regular file")
+
+
+def test_a_hosts_file_gives_this_hosts_names_to_no_other_member(rack):
+    own, other = rack.add(), rack.add()
+    other.name = "LocalHost"
+    for host, services in ((own, ["web"]), (other, ["web", "N1", "ip6-loopback"])):
+        host.start()
+        for name in services:
+            assert host.get(f"/v1/services/{name}:80", "PUT", "{}").get("status") == "up"
+    meet(rack.hosts)
+    until(lambda: len(own.get("/v1/services?status=up")["services"]), 4)
+    run = subprocess.run(
+        ["unshare", "--uts", "sh", "-ec", 'hostname n1; exec "$@"', "-",
+         *own.command("feed hosts --service '*' --allow-dots --to - --once")],
+        capture_output=True, text=True, timeout=60, check=True)
+    assert run.stdout.splitlines()[1:] == ["10.22.0.1 n1 web", "10.22.0.2 web"], run.stdout
+    assert "left out: 'LocalHost', 'N1', 'ip6-loopback';" in run.stderr, run.stderr
