@@ -23,6 +23,7 @@
 #include "src/api/server.h"
 #include "src/base/version.h"
 #include "src/runtime/event_log.h"
+#include "src/runtime/programs/descriptors.h"
 
 namespace muster::agent {
 namespace {
@@ -52,6 +53,7 @@ bool HasSecrets(const Preparation& prepared) {
 
 ExitCode CheckAndRun(const Config& config) {
   const Handover handover = Handover::Take();
+  runtime::NoteGivenDescriptors();  // again: those that were handed over are our own
   Preparation prepared = Prepare(config, ReadHostFacts());
   prepared.Note(prepared.settings.no_address);
   if (!prepared.problems.empty()) {

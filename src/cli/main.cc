@@ -30,6 +30,7 @@
 #include "src/cli/run/process_one.h"
 #include "src/cli/run/shell_command.h"
 #include "src/cli/settings/config_file.h"
+#include "src/runtime/programs/descriptors.h"
 
 namespace muster::cli {
 namespace {
@@ -222,6 +223,7 @@ ExitCode RunCommandLine(const CommandLine& line) {
 }
 
 int Main(const char* program, std::vector<std::string> args) {
+  runtime::NoteGivenDescriptors();
   Parsed parsed = ParseCommandLine(
       {std::move(args), GetEnv, agent::FromUserFolder, DefaultConfigFile, program});
   if (const auto* failure = std::get_if<Failure>(&parsed)) {

@@ -24,6 +24,7 @@
 #include "absl/strings/str_split.h"
 #include "src/agent/restart/descriptor_limit.h"
 #include "src/base/strings.h"
+#include "src/runtime/programs/descriptors.h"
 
 namespace muster::agent {
 namespace {
@@ -150,9 +151,7 @@ absl::StatusOr<Program> Program::OfThisProcess() {
 }
 
 absl::Status Program::Replace(const Handover& handover) const {
-  // Our own descriptors close by themselves. Those of some libraries need this. Kernels before 5.11
-  // refuse it, and the new program gets a few descriptors that it does not know.
-  close_range(3, ~0U, CLOSE_RANGE_CLOEXEC);
+  runtime::CloseOwnDescriptorsOnExec();
   // A copy stays open in the new program. The original does not, so a failure changes nothing.
   Handover passed = handover;
   for (const auto& [name, descriptor] : kDescriptors) {

@@ -12,6 +12,7 @@
 
 #include "src/base/strings.h"
 #include "src/cli/run/process_one.h"
+#include "src/runtime/programs/descriptors.h"
 
 namespace muster::cli {
 namespace {
@@ -21,6 +22,7 @@ namespace {
   // The handler of libuv writes into a pipe that still belongs to the parent's loop, too.
   signal(SIGCHLD, SIG_DFL);
   sigprocmask(SIG_SETMASK, &blocked, nullptr);
+  runtime::CloseOwnDescriptorsOnExec();
   execvp(arguments[0], arguments);
   const int error = errno;
   // If this fails, the parent sees a program that ends at once.

@@ -9,6 +9,7 @@
 #include <ctime>
 
 #include "src/runtime/loop/clock.h"
+#include "src/runtime/programs/descriptors.h"
 #include "src/runtime/programs/lifeline.h"
 #include "src/runtime/programs/program_run.h"
 
@@ -67,9 +68,10 @@ class TerminalLoan {
                               const sigset_t& blocked, const runtime::Lifeline& lifeline) {
   setpgid(0, 0);
   lifeline.Tie(-getpid());
+  runtime::CloseOwnDescriptorsOnExec();
   dup2(input, STDIN_FILENO);
   if (output >= 0) dup2(output, STDOUT_FILENO);
-  // What the command leaves running must not hold our connection.
+  // What the command leaves running must not hold a pipe or a lock of our caller.
   close_range(STDERR_FILENO + 1, ~0U, 0);
   for (const auto& [name, value] : command.variables) setenv(name.c_str(), value.c_str(), 1);
   // If our parent ignores these, the command would get errors from the terminal, and no loan.

@@ -7,6 +7,8 @@
 #include <cerrno>
 #include <utility>
 
+#include "src/runtime/programs/descriptors.h"
+
 namespace muster::runtime {
 namespace {
 
@@ -16,8 +18,10 @@ thread_local bool spawns_group = false;
 
 // The child has no group of its own yet. It has one when exec closes its ends of the pipe, and no
 // signal comes before that.
-void TieInChild() {
-  if (spawning != nullptr) spawning->Tie(spawns_group ? -getpid() : getpid());
+void PrepareChild() {
+  if (spawning == nullptr) return;
+  spawning->Tie(spawns_group ? -getpid() : getpid());
+  CloseOwnDescriptorsOnExec();
 }
 
 }  // namespace
@@ -39,7 +43,7 @@ void Lifeline::Tie(pid_t target) const {
 int Lifeline::Spawn(uv_loop_t* loop, uv_process_t* process,
                     const uv_process_options_t& options) const {
   // uv_spawn has no hook that runs in the child, but it calls fork().
-  [[maybe_unused]] static const int registered = pthread_atfork(nullptr, nullptr, TieInChild);
+  [[maybe_unused]] static const int registered = pthread_atfork(nullptr, nullptr, PrepareChild);
   spawning = this;
   spawns_group = (options.flags & UV_PROCESS_DETACHED) != 0;
   const int error = uv_spawn(loop, process, &options);

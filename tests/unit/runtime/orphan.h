@@ -9,16 +9,20 @@
 
 #include <functional>
 
+#include "src/runtime/programs/descriptors.h"
+
 namespace muster::runtime {
 
 // Runs `start` in a process that is killed as soon as it has forked. True if the program that it
 // has started ends too. That program must run for more than 10 s by itself.
 inline bool EndsWithParentKilledAtFork(const std::function<void(uv_loop_t* loop)>& start) {
-  // The program and its children inherit the writing end.
+  // The program and its children inherit the writing end, as it is or as standard error.
   int held[2];
   if (pipe(held) != 0) return false;
   const pid_t parent = fork();
   if (parent == 0) {
+    dup2(held[1], STDERR_FILENO);
+    NoteGivenDescriptors();
     pthread_atfork(
         nullptr, [] { raise(SIGKILL); }, nullptr);
     uv_loop_t loop;

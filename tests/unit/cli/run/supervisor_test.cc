@@ -17,10 +17,12 @@
 #include <vector>
 
 #include "src/cli/run/child_program.h"
+#include "src/cli/run/shell_command.h"
 #include "src/runtime/loop/timer.h"
 #include "tests/testing/temp_folder.h"
 #include "tests/unit/cli/run/socket_agent.h"
 #include "tests/unit/runtime/loop.h"
+#include "tests/unit/runtime/orphan.h"
 
 namespace muster::cli {
 namespace {
@@ -340,6 +342,15 @@ TEST_F(SupervisorTest, TheProgramDoesNotOutliveMuster) {
   kill(muster, SIGKILL);
   EXPECT_TRUE(UntilFile("end"));
   EXPECT_EQ(waitpid(muster, nullptr, 0), muster);
+}
+
+TEST_F(SupervisorTest, ProgramsAndCommandsEndWithAParentThatIsKilledWhileTheyStart) {
+  ChildProgram program;
+  EXPECT_TRUE(runtime::EndsWithParentKilledAtFork([&](uv_loop_t* loop) {
+    program.Start(loop, {"sleep", "20"}, signals_, [](const ChildProgram::End&) {});
+  }));
+  EXPECT_TRUE(
+      runtime::EndsWithParentKilledAtFork([](uv_loop_t*) { RunShellCommand({"sleep 20; true"}); }));
 }
 
 TEST_F(SupervisorTest, WrongOptionsStartNothing) {

@@ -1,0 +1,62 @@
+#include "src/runtime/programs/descriptors.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <charconv>
+#include <cstring>
+#include <vector>
+
+namespace muster::runtime {
+namespace {
+
+// Without /proc, each number up to this one is tried. The limit of a container can be a billion.
+constexpr rlim_t kTriedMax = 65'536;
+
+// Never destroyed: a thread can start a program while the process ends.
+std::vector<int>& given = *new std::vector<int>{STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO};
+
+// Visits at least all open descriptors. close_range() cannot list them, and it needs Linux 5.11 to
+// mark them. opendir() allocates, which the child of a process with threads must not do.
+template <typename Visit>
+void ForEachDescriptor(const Visit& visit) {
+  const int folder = open("/proc/self/fd", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (folder < 0) {
+    rlimit files{kTriedMax, kTriedMax};
+    getrlimit(RLIMIT_NOFILE, &files);
+    for (int fd = 0; fd < static_cast<int>(std::min(files.rlim_max, kTriedMax)); ++fd) visit(fd);
+    return;
+  }
+  alignas(dirent64) char entries[4096];
+  for (ssize_t size = 0; (size = getdents64(folder, entries, sizeof entries)) > 0;) {
+    for (ssize_t at = 0; at < size;) {
+      const auto* const entry = reinterpret_cast<const dirent64*>(entries + at);
+      const char* const name = entry->d_name;
+      int fd = -1;
+      std::from_chars(name, name + std::strlen(name), fd);
+      if (fd >= 0) visit(fd);
+      at += entry->d_reclen;
+    }
+  }
+  close(folder);
+}
+
+}  // namespace
+
+void NoteGivenDescriptors() {
+  given.clear();
+  ForEachDescriptor([](int fd) {
+    if (fcntl(fd, F_GETFD) == 0) given.push_back(fd);
+  });
+}
+
+void CloseOwnDescriptorsOnExec() {
+  ForEachDescriptor([](int fd) {
+    if (std::ranges::find(given, fd) == given.end()) fcntl(fd, F_SETFD, FD_CLOEXEC);
+  });
+}
+
+}  // namespace muster::runtime
