@@ -97,7 +97,7 @@ absl::Status RunningAgent::Start() {
   StartJoinLimit();
   report_->TellListening(settings_, server_->urls());
   for (const std::string& note : settings_.notes) LOG(INFO) << runtime::DetailLine("note", note);
-  keys_.WarnIfOff();
+  keys_.WarnIfOpen();
   report_->TellReady();
   return absl::OkStatus();
 }
@@ -140,6 +140,12 @@ absl::StatusOr<runtime::Driver::Config> RunningAgent::ConfigureDriver() {
   config.identity.attributes.agent = kVersion;
   config.seed = RandomBits();
   config.credentials = keys_.Provide(identity_->record.key.get());
+  // After a restart in place, the agent has missed nothing, and must not be silent.
+  if (!handover_.is_restart()) {
+    std::vector<Address> peers = SeedAddresses(settings_.seeds);
+    peers.insert(peers.end(), former_peers.begin(), former_peers.end());
+    keys_.CatchUp(config.credentials.host, settings_.bind, peers);
+  }
   return config;
 }
 

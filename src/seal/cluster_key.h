@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -126,6 +127,9 @@ struct Credentials {
   const KeyRing* keys = nullptr;  // null or empty: only kOff works
   const HostKey* host = nullptr;  // null: streams prove no identity
   Encryption encryption = Encryption::kOff;
+  // Called when a datagram or a stream proves that a peer uses this key, before anybody reads its
+  // content. It may change the ring.
+  std::function<void(KeyId)> on_used = nullptr;
 };
 
 // Why this agent and another one cannot talk, with the remedy: "uses the key 3f9a12bc, ...". The

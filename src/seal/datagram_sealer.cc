@@ -238,6 +238,7 @@ DatagramSealer::Opened DatagramSealer::Open(const Address& from, std::string_vie
   const size_t covered = kHeaderBytes + body_bytes;
   opened_.resize(covered + kChecksumBytes);
   PutChecksum({opened_.data(), covered}, opened_.data() + covered);
+  if (credentials_.on_used) credentials_.on_used(id);
   return {opened_};
 }
 

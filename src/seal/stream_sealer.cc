@@ -196,6 +196,7 @@ void StreamSealer::SendOpening() {
 }
 
 void StreamSealer::Write(std::string_view frames) {
+  if (IsKeyGone()) stage_ = Stage::kFailed;  // a thief who sends nothing must not read on
   if (stage_ == Stage::kFailed) return;
   if (awaits_hello()) {
     waiting_ += frames;
@@ -263,14 +264,12 @@ StreamSealer::Result StreamSealer::Next(std::string_view* body) {
       return Result::kNeedMore;
     }
     if (read == wire::FrameReader::Result::kBadLength || stage_ == Stage::kFinished) break;
-    if (IsKeyGone()) {
-      stage_ = Stage::kFailed;
-      return Result::kKeyGone;
-    }
+    if (IsKeyGone()) break;
     if (stage_ == Stage::kOpening) {
       if (!ReadOpening(frame)) break;
       stage_ = Stage::kFrames;
       handshake_.reset();
+      if (is_sealed() && credentials_.on_used) credentials_.on_used(ciphers_->key);
       continue;
     }
     uint8_t tag = kMessage;
@@ -280,7 +279,7 @@ StreamSealer::Result StreamSealer::Next(std::string_view* body) {
     stage_ = Stage::kFinished;
   }
   stage_ = Stage::kFailed;
-  return Result::kJunk;
+  return IsKeyGone() ? Result::kKeyGone : Result::kJunk;
 }
 
 bool StreamSealer::IsKeyGone() const {

@@ -24,8 +24,8 @@ struct KeyChange {
     kRemove,  // forgets the key `id`
     // The steps after a leak. Only a holder of the key `id` can order them.
     kProve,   // shows that it has the key
-    kSwitch,  // sends with it
-    kKeep,    // forgets all other keys
+    kSwitch,  // sends with it, and forgets all other keys
+    kKeep,    // the same; agents before 0.10.0 forget the other keys only now
   };
   Kind kind = Kind::kList;
   seal::KeyId id = 0;

@@ -314,7 +314,7 @@ void KeyService::PassGate(int passed, bool is_forced, const Done& done) {
     }
     Result result = ResultOf(answers, key->id());
     // Force leaves out only members that do not have the key. One that has both keys would
-    // connect the thief with the cluster.
+    // connect the thief with the cluster, if it is older than 0.10.0.
     bool is_passed = true;
     for (Member& member : result.members) {
       if (member.error.empty()) continue;

@@ -7,9 +7,12 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_split.h"
 #include "src/agent/common/start_failure.h"
+#include "src/base/strings.h"
 #include "src/store/disk/durable_file.h"
 
 namespace muster::agent {
@@ -19,6 +22,8 @@ using seal::Encryption;
 
 // Room for all keys, and for comments.
 constexpr size_t kBytesMax = 16 * 1024;
+// Begins the line of a key that waits to replace a leaked one.
+constexpr std::string_view kReplacementMark = "# replacement ";
 
 // Only for a better error text: no file is ever read through a link.
 bool IsLink(const std::string& path) {
@@ -29,6 +34,19 @@ bool IsLink(const std::string& path) {
 std::string HowToGetKeys(const std::string& path) {
   return absl::StrCat("copy it from another member, or make a key for a new cluster: ",
                       "(umask 077; muster keygen > ", path, ")");
+}
+
+// Adds the replacement in the text of a key file to `ring`, if there is one.
+absl::Status AddReplacement(std::string_view text, seal::KeyRing* ring, seal::KeyId* id) {
+  for (const absl::string_view line : absl::StrSplit(ToAbsl(text), '\n')) {
+    if (!ToStd(line).starts_with(kReplacementMark)) continue;
+    std::optional<seal::ClusterKey> key = seal::ClusterKey::FromText(
+        ToStd(absl::StripAsciiWhitespace(line.substr(kReplacementMark.size()))));
+    if (!key) continue;  // a comment of the user
+    *id = key->id();
+    return ring->Add(*std::move(key));
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -59,7 +77,9 @@ absl::StatusOr<KeySettings> ResolveKeys(const Config& config, const std::string&
 }
 
 absl::StatusOr<StartKeys> ReadKeys(const KeySettings& settings) {
-  absl::StatusOr<seal::KeyRing> ring = ReadKeyFile(settings.file, settings.is_default_file);
+  seal::KeyId replacement = 0;
+  absl::StatusOr<seal::KeyRing> ring =
+      ReadKeyFile(settings.file, settings.is_default_file, &replacement);
   if (!ring.ok()) {
     return Explained("cannot use the key file", ring.status(), "look at --key-file");
   }
@@ -70,7 +90,7 @@ absl::StatusOr<StartKeys> ReadKeys(const KeySettings& settings) {
                       absl::StrCat("there is no file ", settings.file),
                       HowToGetKeys(settings.file));
   }
-  return StartKeys{*std::move(ring), encryption};
+  return StartKeys{*std::move(ring), encryption, replacement};
 }
 
 absl::Status CheckKeyFile(const std::string& path, const struct stat& info, uid_t user) {
@@ -91,7 +111,8 @@ absl::Status CheckKeyFile(const std::string& path, const struct stat& info, uid_
   return absl::OkStatus();
 }
 
-absl::StatusOr<seal::KeyRing> ReadKeyFile(const std::string& path, bool is_default) {
+absl::StatusOr<seal::KeyRing> ReadKeyFile(const std::string& path, bool is_default,
+                                          seal::KeyId* replacement) {
   if (IsLink(path)) {
     return absl::FailedPreconditionError(
         absl::StrCat(path, " is a symbolic link; name the file itself"));
@@ -106,6 +127,11 @@ absl::StatusOr<seal::KeyRing> ReadKeyFile(const std::string& path, bool is_defau
   }
   const bool is_long = (*text)->size() > kBytesMax;
   absl::StatusOr<seal::KeyRing> ring = seal::KeyRing::FromText(**text);
+  if (replacement != nullptr && ring.ok() && !ring->empty()) {
+    if (const absl::Status added = AddReplacement(**text, &*ring, replacement); !added.ok()) {
+      ring = added;
+    }
+  }
   seal::Wipe(&**text);
   if (is_long || (ring.ok() && ring->empty())) {
     const std::string fault =
@@ -121,9 +147,16 @@ absl::StatusOr<seal::KeyRing> ReadKeyFile(const std::string& path, bool is_defau
   return ring;
 }
 
-absl::Status WriteKeyFile(const std::string& path, const seal::KeyRing& ring) {
+absl::Status WriteKeyFile(const std::string& path, const seal::KeyRing& ring,
+                          seal::KeyId replacement) {
   const std::string fresh = path + ".new";
-  std::string text = ring.ToText();
+  std::string text;
+  text.reserve(ring.keys().size() * seal::ClusterKey::kLineBytes + kReplacementMark.size());
+  for (const seal::ClusterKey& key : ring.keys()) {
+    if (key.id() == replacement) text += kReplacementMark;
+    key.AppendTo(&text);
+    text += '\n';
+  }
   const absl::Status written = store::WriteDurably(fresh, text);
   seal::Wipe(&text);
   if (!written.ok()) return written;

@@ -29,6 +29,7 @@ absl::StatusOr<KeySettings> ResolveKeys(const Config& config, const std::string&
 struct StartKeys {
   seal::KeyRing ring;
   seal::Encryption encryption = seal::Encryption::kOff;
+  seal::KeyId replacement = 0;  // the key of `ring` that waits to replace a leaked one; 0: none
 };
 // Reads the key file. Waits for the disk.
 absl::StatusOr<StartKeys> ReadKeys(const KeySettings& settings);
@@ -44,8 +45,13 @@ absl::Status CheckKeyFile(const std::string& path, const struct stat& info, uid_
 //
 // Refuses a file that other users can read or change. Without keys only if the file is missing and
 // `is_default`: nobody has named it.
-absl::StatusOr<seal::KeyRing> ReadKeyFile(const std::string& path, bool is_default = false);
+//
+// A key that waits to replace a leaked one is in a comment, because a version that does not know
+// its rule must not accept both keys. With `replacement`, the ring has that key, too.
+absl::StatusOr<seal::KeyRing> ReadKeyFile(const std::string& path, bool is_default = false,
+                                          seal::KeyId* replacement = nullptr);
 // Replaces the file. A crash leaves the old or the new version.
-absl::Status WriteKeyFile(const std::string& path, const seal::KeyRing& ring);
+absl::Status WriteKeyFile(const std::string& path, const seal::KeyRing& ring,
+                          seal::KeyId replacement = 0);
 
 }  // namespace muster::agent

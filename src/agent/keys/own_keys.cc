@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/agent/common/config.h"
+#include "src/agent/keys/greeting.h"
 #include "src/base/status_macros.h"
 #include "src/runtime/event_log.h"
 
@@ -21,6 +22,14 @@ absl::Status KeepOnly(seal::KeyId id, seal::KeyRing* ring) {
   absl::Status status = ring->Use(id);
   while (status.ok() && ring->keys().size() > 1) status = ring->Remove(ring->keys().back().id());
   return status;
+}
+
+// An agent that sends with a replacement keeps no other key. True: the replacement still waits.
+bool Settle(seal::KeyId replacement, seal::KeyRing* ring) {
+  if (ring->Find(replacement) == nullptr) return false;
+  if (ring->first().id() != replacement) return true;
+  KeepOnly(replacement, ring).IgnoreError();
+  return false;
 }
 
 // The thief may have filled the ring, or added a key with the same id.
@@ -39,11 +48,11 @@ absl::Status MakeChange(const KeyChange& change, seal::KeyRing* ring) {
   switch (change.kind) {
     case Kind::kAdd:
       return ring->Add(std::move(*change.key));
-    case Kind::kSwitch:
     case Kind::kUse:
       return ring->Use(change.id);
     case Kind::kRemove:
       return ring->Remove(change.id);
+    case Kind::kSwitch:
     case Kind::kKeep:
       return KeepOnly(change.id, ring);
     case Kind::kProve:
@@ -60,7 +69,9 @@ OwnKeys::OwnKeys(uv_loop_t* loop, KeySettings settings, StartKeys start, Clock c
       encryption_(start.encryption),
       clock_(std::move(clock)),
       ring_(std::move(start.ring)),
-      worker_(loop) {}
+      worker_(loop),
+      replacement_(start.replacement),
+      is_replacing_(Settle(replacement_, &ring_)) {}
 
 // ---- The ring and its file ----
 
@@ -75,36 +86,92 @@ void OwnKeys::BeginNext() {
   const Request request = std::move(requests_.front());
   requests_.pop_front();
   const bool is_change = request.edit != nullptr;
-  auto next = std::make_shared<absl::StatusOr<seal::KeyRing>>(ring_.Copy());
+  const auto next = std::make_shared<Next>(Next{ring_.Copy(), request.replacement});
+  if (next->replacement == 0 && is_replacing_) next->replacement = replacement_;
   if (is_change) {
-    const absl::Status changed = request.edit(&**next);
-    if (!changed.ok()) *next = changed;
+    const absl::Status changed = request.edit(&*next->ring);
+    if (!changed.ok()) next->ring = changed;
   }
   // Also a refused change takes this way, so that `done` always runs later.
   worker_.Push(
-      [this, is_change, next] {
+      [this, is_change, next, had_keys = !ring_.empty()] {
+        absl::StatusOr<seal::KeyRing>& ring = next->ring;
         if (!is_change) {
-          *next = ReadKeyFile(settings_.file, settings_.is_default_file);
-          if (next->ok() && (*next)->empty() && !ring_.empty()) {
-            *next = absl::NotFoundError(absl::StrCat("there is no file ", settings_.file));
+          ring = ReadKeyFile(settings_.file, settings_.is_default_file, &next->replacement);
+          if (ring.ok() && ring->empty() && had_keys) {
+            ring = absl::NotFoundError(absl::StrCat("there is no file ", settings_.file));
           }
-        } else if (next->ok()) {
-          const absl::Status written = WriteKeyFile(settings_.file, **next);
-          if (!written.ok()) *next = written;
+        } else if (ring.ok()) {
+          const bool waits = Settle(next->replacement, &*ring);
+          const absl::Status written =
+              WriteKeyFile(settings_.file, *ring, waits ? next->replacement : 0);
+          if (!written.ok()) ring = written;
         }
       },
-      [this, next, done = request.done] {
-        const absl::Status status = next->status();
-        if (status.ok()) ring_ = *std::move(*next);
+      [this, request, next, was_replacing = is_replacing_] {
+        // If the agent has switched meanwhile, the result would bring the leaked key back.
+        if (was_replacing && !is_replacing_) {
+          requests_.push_front(request);
+        } else {
+          End(request, std::move(*next));
+        }
         is_busy_ = false;
-        done(status);
         BeginNext();
       });
 }
 
+void OwnKeys::End(const Request& request, Next next) {
+  const absl::Status status = next.ring.status();
+  if (!status.ok()) return request.done(status);
+  ring_ = *std::move(next.ring);
+  if (request.edit != nullptr) {
+    is_switch_unsaved_ = false;
+  } else if (next.replacement != 0 && next.replacement == replacement_ && !is_replacing_) {
+    ring_.Use(replacement_).IgnoreError();  // the file is older than the switch
+  }
+  if (next.replacement != 0) replacement_ = next.replacement;
+  is_replacing_ = Settle(next.replacement, &ring_);
+  request.done(status);
+}
+
+// ---- The switch to a replacement ----
+
+seal::Credentials OwnKeys::Provide(const seal::HostKey* host) {
+  return {&ring_, host, encryption_, [this](seal::KeyId id) { NoteUse(id); }};
+}
+
+void OwnKeys::CatchUp(const seal::HostKey* host, const Address& bind,
+                      const std::vector<Address>& peers) {
+  if (is_replacing_) GreetPeers(Provide(host), bind, peers, replacement_);
+}
+
+// The ring cannot wait for the disk: what the peer has sent is read next.
+void OwnKeys::NoteUse(seal::KeyId id) {
+  if (!is_replacing_ || id != replacement_) return;
+  KeepOnly(id, &ring_).IgnoreError();
+  is_replacing_ = false;
+  is_switch_unsaved_ = true;
+  TakeTurn(HostId());
+  LOG(INFO)
+      << runtime::LogLine().Add("event", "keys.changed").Add("kept", seal::KeyIdText(id)).text();
+  Change([](seal::KeyRing*) { return absl::OkStatus(); },
+         [](const absl::Status& saved) {
+           if (saved.ok()) return;
+           LOG(ERROR) << runtime::DetailLine(
+               "keys.failed",
+               absl::StrCat("the key file still has the leaked key: ", saved.message(),
+                            "; mend that, and run 'muster keys replace - --force < FILE'"));
+         });
+}
+
 // ---- For the user of this host ----
 
-void OwnKeys::WarnIfOff() const {
+void OwnKeys::WarnIfOpen() const {
+  if (is_replacing_) {
+    LOG(WARNING) << runtime::DetailLine(
+        "keys.replacing",
+        "the leaked key works here until a member uses the new one; 'muster keys list' says more");
+  }
   if (encryption_ != seal::Encryption::kOff) return;
   LOG(WARNING) << runtime::DetailLine(
       "encryption.off",
@@ -144,8 +211,8 @@ api::EncryptionState OwnKeys::state() const {
     const Address& address = stranger.address;
     state.strangers.push_back({address.port() == 0 ? address.IpToString() : address.ToString(),
                                stranger.key == 0 ? "" : seal::KeyIdText(stranger.key),
-                               seal::MismatchText(Provide(nullptr), stranger.key), stranger.last,
-                               stranger.count});
+                               seal::MismatchText({&ring_, nullptr, encryption_}, stranger.key),
+                               stranger.last, stranger.count});
   }
   return state;
 }
@@ -175,12 +242,12 @@ void OwnKeys::Install(const std::vector<std::string>& keys, Installed done) {
   for (const std::string& text : keys) given->push_back(seal::ClusterKey::FromText(text));
   const auto install = [this, given](seal::KeyRing* ring) -> absl::Status {
     seal::KeyRing installed;
-    for (std::optional<seal::ClusterKey>& key : *given) {
+    for (const std::optional<seal::ClusterKey>& key : *given) {
       if (!key) {
         return absl::InvalidArgumentError(
             "a key is not valid; send each line of a key file, as 'muster keygen' prints it");
       }
-      MUSTER_RETURN_IF_ERROR(installed.Add(*std::move(key)));
+      MUSTER_RETURN_IF_ERROR(installed.Add(key->Copy()));
     }
     if (installed.empty()) return absl::InvalidArgumentError("there is no key in 'keys'");
     MUSTER_RETURN_IF_ERROR(CheckInstall(installed.first()));
@@ -203,16 +270,18 @@ void OwnKeys::Install(const std::vector<std::string>& keys, Installed done) {
 
 void OwnKeys::TakeReplacement(const seal::ClusterKey& key, Done done) {
   ++taking_;
-  Change([copy = std::make_shared<seal::ClusterKey>(key.Copy())](
-             seal::KeyRing* ring) { return MakeRoomAndAdd(*copy, ring); },
-         [this, id = key.id(), done = std::move(done)](const absl::Status& status) {
-           --taking_;
-           if (status.ok()) {
-             replacement_ = id;
-             is_replacing_ = true;
-           }
-           done(status);
-         });
+  const auto add = [this,
+                    copy = std::make_shared<seal::ClusterKey>(key.Copy())](seal::KeyRing* ring) {
+    // An earlier replacement must not stay as an ordinary key: others may have switched to it.
+    if (is_replacing_) MUSTER_RETURN_IF_ERROR(ring->Remove(replacement_));
+    return MakeRoomAndAdd(*copy, ring);
+  };
+  const auto taken = [this, done = std::move(done)](const absl::Status& status) {
+    --taking_;
+    done(status);
+  };
+  requests_.push_back({add, taken, key.id()});
+  BeginNext();
 }
 
 KeyState OwnKeys::AnswerWith(std::string error) const {
@@ -231,7 +300,9 @@ std::string OwnKeys::WhyNot(const HostId& from, const KeyChange& change) const {
   }
   if (change.is_after_leak()) {
     // A thief can sign with the old key, and with keys that he has added.
-    const seal::ClusterKey* const key = change.id == replacement_ ? replacement() : nullptr;
+    // An agent with only this key has nothing left to do, even if it has restarted since.
+    const bool is_known = change.id == replacement_ || ring_.keys().size() == 1;
+    const seal::ClusterKey* const key = is_known ? ring_.Find(change.id) : nullptr;
     return key != nullptr && key->IsProof(change.proof, change.SignedText())
                ? ""
                : "it has not run this command";
@@ -247,14 +318,14 @@ std::string OwnKeys::WhyNot(const HostId& from, const KeyChange& change) const {
 bool OwnKeys::IsDone(const KeyChange& change) const {
   const seal::ClusterKey* const held = ring_.Find(change.id);
   switch (change.kind) {
+    case Kind::kSwitch:
     case Kind::kKeep:
-      return !is_replacing_ && ring_.keys().size() == 1;
+      return !is_switch_unsaved_ && ring_.keys().size() == 1;
     case Kind::kProve:
     case Kind::kList:
       return true;
     case Kind::kAdd:
       return held != nullptr;
-    case Kind::kSwitch:
     case Kind::kUse:
       return held != nullptr && held == &ring_.first();
     case Kind::kRemove:
@@ -268,9 +339,7 @@ void OwnKeys::Apply(const HostId& from, const KeyChange& change,
   if (change.kind != Kind::kList) {
     const std::string refusal = WhyNot(from, change);
     if (!refusal.empty()) return done(AnswerWith(refusal));
-    // After a leak, the turn is nobody's: an order of the thief may still wait in this agent.
-    changer_ = change.is_after_leak() ? HostId() : from;
-    turn_ends_ = clock_() + kTurn;
+    TakeTurn(change.is_after_leak() ? HostId() : from);
   }
   if (IsDone(change)) return done(AnswerWith(""));
   Change([change](seal::KeyRing* ring) { return MakeChange(change, ring); },
@@ -280,13 +349,17 @@ void OwnKeys::Apply(const HostId& from, const KeyChange& change,
          });
 }
 
+void OwnKeys::TakeTurn(const HostId& member) {
+  changer_ = member;
+  turn_ends_ = clock_() + kTurn;
+}
+
 void OwnKeys::NoteChange(const HostId& from, const KeyChange& change) {
   if (change.kind == Kind::kAdd) {
     newest_ = change.id;
     newest_until_ = clock_() + kNewFor;
   }
-  if (change.kind == Kind::kKeep) is_replacing_ = false;
-  constexpr const char* kWhat[] = {"", "added", "used", "removed", "", "used", "kept"};  // by Kind
+  constexpr const char* kWhat[] = {"", "added", "used", "removed", "", "kept", "kept"};  // by Kind
   LOG(INFO) << runtime::LogLine()
                    .Add("event", "keys.changed")
                    .Add(kWhat[static_cast<size_t>(change.kind)], seal::KeyIdText(change.id))

@@ -8,9 +8,11 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "src/agent/keys/key_messages.h"
 #include "src/agent/keys/key_settings.h"
 #include "src/api/offer/parts.h"
+#include "src/base/address.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/runtime/driver.h"
@@ -28,6 +30,9 @@ namespace muster::agent {
 //   - all changes, unless its encryption is `on`: only then was the request sealed
 //   - a second agent that changes keys at the same time: both together could cut members off
 //   - after a leak, all changes by members that lack the new key
+//
+// The key that replaces a leaked one waits in the ring. Its first use, by this agent or by a peer,
+// removes all other keys. So no agent connects the thief with members that have switched.
 class OwnKeys final : public api::Encryption {
  public:
   // After this time without a packet, the state no longer names a stranger. A host that wants to
@@ -48,11 +53,14 @@ class OwnKeys final : public api::Encryption {
   const seal::KeyRing& ring() const { return ring_; }
   seal::Encryption encryption() const { return encryption_; }
   // `host` must outlive the driver that gets the result.
-  seal::Credentials Provide(const seal::HostKey* host) const { return {&ring_, host, encryption_}; }
+  seal::Credentials Provide(const seal::HostKey* host);
+  // If a replacement waits, finds out whether `peers` have switched to it. Call it before the
+  // driver starts: from then on, the thief is heard. Takes up to kGreetFor.
+  void CatchUp(const seal::HostKey* host, const Address& bind, const std::vector<Address>& peers);
   // From now on, the state shows what `driver` sees.
   void Watch(const runtime::Driver* driver) { driver_ = driver; }
-  // Logs a warning if anybody can control this agent.
-  void WarnIfOff() const;
+  // Logs a warning if anybody can control this agent, or a thief can.
+  void WarnIfOpen() const;
 
   // Reads the key file again, and logs the result. If the file has an error or no key any more, the
   // ring stays as it was.
@@ -72,7 +80,7 @@ class OwnKeys final : public api::Encryption {
   // The key that replaces a leaked one. Null: this run has seen no such replacement.
   const seal::ClusterKey* replacement() const { return ring_.Find(replacement_); }
   // Until the replacement is the only key.
-  bool is_replacing() const { return is_replacing_ && replacement() != nullptr; }
+  bool is_replacing() const { return is_replacing_; }
   // The user of this host gives it the key that replaces a leaked one.
   void TakeReplacement(const seal::ClusterKey& key, Done done);
 
@@ -81,11 +89,20 @@ class OwnKeys final : public api::Encryption {
   struct Request {
     Edit edit;  // null: read the file
     Done done;
+    seal::KeyId replacement = 0;  // that `edit` adds
+  };
+  // What a request makes of the keys.
+  struct Next {
+    absl::StatusOr<seal::KeyRing> ring;
+    seal::KeyId replacement = 0;  // that waits in `ring`, or has just become its only key
   };
   // Changes the ring and writes the key file. `done` runs later, on the loop, when the file is on
   // disk. If that fails, the ring stays as it was.
   void Change(Edit edit, Done done);
   void BeginNext();
+  void End(const Request& request, Next next);
+  // A peer has used this key.
+  void NoteUse(seal::KeyId id);
 
   size_t other_members() const;  // that are up
   absl::Status CheckInstall(const seal::ClusterKey& first) const;
@@ -93,6 +110,8 @@ class OwnKeys final : public api::Encryption {
   std::string WhyNot(const HostId& from, const KeyChange& change) const;
   // Nothing is left to do.
   bool IsDone(const KeyChange& change) const;
+  // `member` is zero after a leak: an order of the thief may still wait in this agent.
+  void TakeTurn(const HostId& member);
   void NoteChange(const HostId& from, const KeyChange& change);
 
   const KeySettings settings_;
@@ -111,7 +130,8 @@ class OwnKeys final : public api::Encryption {
   TimePoint newest_until_;
   seal::KeyId replacement_ = 0;
   bool is_replacing_ = false;
-  int taking_ = 0;  // replacements on their way to the disk
+  bool is_switch_unsaved_ = false;  // the file still has the leaked key
+  int taking_ = 0;                  // replacements on their way to the disk
 };
 
 }  // namespace muster::agent

@@ -115,6 +115,9 @@ std::string ReplacedText(const api::KeysAnswer& answer) {
   return "done: only the key " + TerminalSafe(answer.key.value_or("")) + " works on " + inside +
          "\n" + (outside.empty() ? "" : "cut off: " + outside + "\n") +
          "If one of your hosts is not in the first line, run this command there, with --force.\n"
+         "Until then, the thief may control that host, and it later passes on the thief's events.\n"
+         "If that host runs 0.9.0 or older, it can let the thief back in: stop its agent, and\n"
+         "give it the key file of a member before it starts again.\n"
          "What the thief has sent stays: look at 'muster retained' and 'muster history'.\n";
 }
 
@@ -304,7 +307,9 @@ It never travels between the agents.
 Each call names the members that still need the key, and exits with 3. The call on the last host
 switches all members to the new key, removes all other keys, says 'done', and exits with 0.
 
-An agent that restarts before the end needs the command again.
+A host that has run the command and misses the end switches when it next hears a member. Until
+then, the leaked key works on that host alone. An agent of 0.9.0 or older does not switch, and lets
+the thief back in: give it the key file of a member before it starts again.
 )"};
 
 }  // namespace

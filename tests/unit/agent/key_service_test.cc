@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -11,6 +12,7 @@
 #include <vector>
 
 #include "src/agent/inquiries/questions.h"
+#include "src/store/disk/durable_file.h"
 #include "tests/testing/temp_folder.h"
 #include "tests/unit/runtime/loop.h"
 
@@ -38,6 +40,7 @@ class Agents {
     for (int i = 0; i < count; ++i) Add(i, first_key, encryption);
   }
   ~Agents() {
+    Settle();
     for (const auto& agent : agents_) agent->questions.Close();
   }
 
@@ -71,9 +74,44 @@ class Agents {
   std::string FolderOf(int agent) const { return folder_ / std::to_string(agent); }
   void Pass(Duration span) { now_ += span; }
 
-  std::set<int> failed;  // the others know it
-  std::set<int> silent;  // nobody knows why
-  int thief = -1;        // may lose contact
+  // Whether `to` can open a datagram of `from`. It then hears of the key, as from its driver.
+  bool Carry(int from, int to) {
+    const seal::KeyId key = KeysOf(from).front();
+    if (At(to).keys.ring().Find(key) == nullptr) return false;
+    At(to).keys.Provide(nullptr).on_used(key);
+    return true;
+  }
+  // Lets all writes end.
+  void Settle() {
+    for (const auto& agent : agents_) {
+      bool is_idle = false;  // a refused change waits behind the others
+      agent->keys.Install({}, [&](const auto&) { is_idle = true; });
+      EXPECT_TRUE(loop_.RunUntil([&] { return is_idle; }));
+    }
+  }
+  // The agent starts again, with this text in its key file.
+  void Restart(int agent, const std::string& file) {
+    const KeySettings settings{FolderOf(agent) + "/keys", false, {}};
+    ASSERT_TRUE(store::ReplaceDurably(settings.file, file).ok());
+    At(agent).questions.Close();
+    ended_.push_back(std::move(agents_[static_cast<size_t>(agent)]));
+    agents_[static_cast<size_t>(agent)] =
+        std::make_unique<Agent>(this, agent, *ReadKeys(settings), MembersFor(agent));
+  }
+  std::string FileOf(int agent) const {
+    return store::ReadSmallFile(FolderOf(agent) + "/keys", 1000)->value_or("");
+  }
+  void Reload(int agent, const std::function<void()>& meanwhile) {
+    bool is_read = false;
+    At(agent).keys.Reload([&](const absl::Status& status) { is_read = status.ok(); });
+    meanwhile();
+    EXPECT_TRUE(loop_.RunUntil([&] { return is_read; }));
+  }
+
+  std::set<int> failed;                                 // the others know it
+  std::set<int> silent;                                 // nobody knows why
+  int thief = -1;                                       // may lose contact
+  std::function<void(int agent)> on_step = [](int) {};  // before it reads or sends a message
 
  private:
   // Takes questions to the other agents and answers back, as a node does.
@@ -100,7 +138,8 @@ class Agents {
     Agent(Agents* all, int index, const StartKeys& start, KeyService::Members members)
         : port(all, index),
           keys(all->loop_.get(), {all->FolderOf(index) + "/keys", false, start.encryption},
-               {start.ring.Copy(), start.encryption}, [all] { return all->now_; }),
+               {start.ring.Copy(), start.encryption, start.replacement},
+               [all] { return all->now_; }),
           questions(all->loop_.get(), &port, RunAtOnce),
           service(&questions, &keys, std::move(members)) {}
     Port port;
@@ -114,29 +153,36 @@ class Agents {
     std::vector<HostId> missing;
   };
 
-  void Add(int index, const std::string& key, seal::Encryption encryption) {
-    std::filesystem::create_directory(FolderOf(index));
+  KeyService::Members MembersFor(int index) {
     const auto failed_ids = [this] {
       std::vector<HostId> ids;
       for (const int i : failed) ids.push_back(IdOf(i));
       return ids;
     };
     const auto name_of = [](const HostId& id) { return "n" + std::to_string(id.hi); };
-    agents_.push_back(
-        std::make_unique<Agent>(this, index, StartKeys{*seal::KeyRing::FromText(key), encryption},
-                                KeyService::Members{IdOf(index), failed_ids, name_of}));
+    return {IdOf(index), failed_ids, name_of};
+  }
+  void Add(int index, const std::string& key, seal::Encryption encryption) {
+    std::filesystem::create_directory(FolderOf(index));
+    const StartKeys start{*seal::KeyRing::FromText(key), encryption};
+    EXPECT_TRUE(WriteKeyFile(FolderOf(index) + "/keys", start.ring).ok());
+    agents_.push_back(std::make_unique<Agent>(this, index, start, MembersFor(index)));
   }
   Agent& At(int index) const { return *agents_[static_cast<size_t>(index)]; }
 
   void CheckContact() const {
-    std::vector<const seal::KeyRing*> up;
+    std::vector<const OwnKeys*> up;
     for (size_t i = 0; i < agents_.size(); ++i) {
       const int index = static_cast<int>(i);
       if (failed.contains(index) || silent.contains(index) || index == thief) continue;
-      up.push_back(&agents_[i]->keys.ring());
+      up.push_back(&agents_[i]->keys);
     }
-    for (const seal::KeyRing* from : up) {
-      for (const seal::KeyRing* to : up) ASSERT_NE(to->Find(from->first().id()), nullptr);
+    for (const OwnKeys* from : up) {
+      for (const OwnKeys* to : up) {
+        // `from` switches with the first word of `to`.
+        if (from->is_replacing() && from->replacement()->IsSameAs(to->ring().first())) continue;
+        ASSERT_NE(to->ring().Find(from->ring().first().id()), nullptr);
+      }
     }
   }
 
@@ -144,9 +190,11 @@ class Agents {
     const uint64_t number = ++last_number_;
     Open& open = open_[number];
     open.asker = asker;
+    on_step(asker);
     for (int i = 0; i < static_cast<int>(agents_.size()); ++i) {
       if (i == asker || failed.contains(i)) continue;
-      if (silent.contains(i)) {
+      on_step(i);
+      if (silent.contains(i) || silent.contains(asker) || !Carry(asker, i)) {
         open.missing.push_back(IdOf(i));
       } else {
         open.waiting.insert(i);
@@ -163,8 +211,13 @@ class Agents {
   void Answer(int from, uint64_t number, std::string_view body) {
     Open& open = open_.at(number);
     open.waiting.erase(from);
-    At(open.asker)
-        .questions.OnReport({AskReport::Kind::kAnswer, number, IdOf(from), std::string(body)});
+    on_step(from);
+    if (silent.contains(from) || !Carry(from, open.asker)) {
+      open.missing.push_back(IdOf(from));
+    } else {
+      At(open.asker)
+          .questions.OnReport({AskReport::Kind::kAnswer, number, IdOf(from), std::string(body)});
+    }
     EndIfComplete(number);
   }
   void EndIfComplete(uint64_t number) {
@@ -177,6 +230,7 @@ class Agents {
   TempFolder folder_;
   TimePoint now_ = TimePoint::FromMicros(1'000'000);
   std::vector<std::unique_ptr<Agent>> agents_;
+  std::vector<std::unique_ptr<Agent>> ended_;  // their handles close later
   std::map<uint64_t, Open> open_;
   uint64_t last_number_ = 0;
 };
@@ -313,6 +367,76 @@ TEST(KeyServiceTest, AReplacementLeavesTheThiefOutsideWhateverHeDoes) {
   EXPECT_EQ(agents.Run(2, {Action::kReplace, key.ToText(), true}).gates, 3);
   for (const int i : {0, 1, 2}) EXPECT_EQ(agents.KeysOf(i), std::vector<seal::KeyId>{key.id()});
   EXPECT_NE(agents.KeysOf(3).back(), key.id());
+}
+
+// Agents 0 to 2 run `keys replace` one after the other, and 3 is the thief. The agents in `down`
+// fall silent at step `step` of the first one. False: it has fewer steps.
+bool ReplaceWithout(const std::vector<int>& down, int step) {
+  Agents agents(4);
+  agents.thief = 3;
+  const seal::ClusterKey key = seal::ClusterKey::Make();
+  std::map<int, std::string> disks;
+  agents.on_step = [&](int agent) {
+    if (agent != down[0] || step-- != 0) return;
+    agents.silent.insert(down.begin(), down.end());
+    for (const int i : down) disks[i] = agents.FileOf(i);
+  };
+  const auto replace = [&](int agent, bool is_forced) {
+    if (agents.silent.contains(agent)) return 0;
+    return static_cast<int>(agents.Run(agent, {Action::kReplace, key.ToText(), is_forced}).gates);
+  };
+  for (int i = 0; i < 3; ++i) replace(i, false);
+  replace(2, true);
+  if (disks.empty()) return false;
+  // The operator ends it on a host that has lost its memory of the others.
+  int last = 0;
+  while (agents.silent.contains(last)) ++last;
+  agents.Settle();
+  agents.Restart(last, agents.FileOf(last));
+  EXPECT_EQ(replace(last, true), 3);
+  agents.Settle();
+  for (const auto& [i, disk] : disks) {
+    EXPECT_EQ(seal::KeyRing::FromText(disk)->keys().size(), 1u) << "as an older version reads it";
+    for (const bool has_crashed : {false, true}) {
+      SCOPED_TRACE(testing::PrintToString(std::pair(i, has_crashed)));
+      if (has_crashed) agents.Restart(i, disk);
+      EXPECT_FALSE(agents.Carry(i, last) && agents.Carry(3, i)) << "the thief writes through it";
+      const bool hears = agents.Carry(last, i);
+      EXPECT_FALSE(hears && agents.Carry(i, 3)) << "the thief reads through it";
+      agents.Settle();
+      EXPECT_EQ(agents.FileOf(i) == key.ToText() + "\n", hears);
+    }
+  }
+  return true;
+}
+
+TEST(KeyServiceTest, NoHostThatWasDownAtAnyStepOfAReplacementLetsTheThiefIn) {
+  for (const std::vector<int>& down : {std::vector{0}, {1}, {2}, {2, 0}}) {
+    int step = 0;
+    for (bool has_step = true; has_step && step < 100; ++step) {
+      SCOPED_TRACE(testing::PrintToString(std::pair(down, step)));
+      has_step = ReplaceWithout(down, step);
+    }
+    EXPECT_GT(step, 8) << "each agent takes part in four questions";
+  }
+}
+
+TEST(KeyServiceTest, NeitherAWriteUnderWayNorAnOlderFileUndoesASwitch) {
+  Agents agents(3);
+  agents.thief = 2;
+  const seal::ClusterKey key = seal::ClusterKey::Make();
+  agents.Run(0, {Action::kReplace, seal::ClusterKey::Make().ToText()});
+  agents.Run(0, {Action::kReplace, key.ToText()});
+  EXPECT_EQ(agents.KeysOf(0).size(), 2u) << "the first replacement is gone";
+  const std::string waiting = agents.FileOf(0);
+  agents.Restart(1, key.ToText());
+  agents.silent = {1};
+  agents.Reload(0, [&] { agents.Carry(1, 0); });
+  EXPECT_EQ(agents.KeysOf(0), std::vector<seal::KeyId>{key.id()});
+  agents.Settle();
+  ASSERT_TRUE(store::ReplaceDurably(agents.FolderOf(0) + "/keys", waiting).ok());
+  agents.Reload(0, [] {});
+  EXPECT_EQ(agents.KeysOf(0), std::vector<seal::KeyId>{key.id()});
 }
 
 }  // namespace

@@ -227,6 +227,8 @@ TEST(StreamSealerTest, AStreamEndsWithItsKey) {
   stream.Run();
   EXPECT_EQ(stream.accepter.result, Result::kKeyGone);
   EXPECT_TRUE(stream.accepter.frames.empty());
+  stream.accepter.sealer.Write(Frame("news"));
+  EXPECT_EQ(stream.accepter.sealer.TakeOutput(), "");
 }
 
 }  // namespace
