@@ -6,6 +6,7 @@
 LINKED is what Bazel builds from //tools/debian:linked. Writes into FOLDER:
   sbom.cdx.json   the packages with versions and licences, as CycloneDX
   copyright       our licence, and theirs, which they want to see in each copy
+Prints their source packages, for the control field Static-Built-Using.
 """
 
 import json
@@ -43,7 +44,7 @@ def licence_of(copyright_text):
 
 
 def component(package, architecture):
-    """A package for the SBOM, and its copyright file."""
+    """A package for the SBOM, its copyright file, and its source package."""
     fields = ("${Architecture}\t${Package}\t${Version}\t${source:Package}\t${source:Version}\t"
               "${Homepage}\n")
     # It may be installed for several architectures.
@@ -68,7 +69,7 @@ def component(package, architecture):
     }
     if homepage:
         entry["externalReferences"] = [{"type": "website", "url": homepage}]
-    return entry, text
+    return entry, text, f"{source} (= {source_version})"
 
 
 def main(linked, version, architecture, folder):
@@ -77,11 +78,12 @@ def main(linked, version, architecture, folder):
     if not packages:
         sys.exit(f"contents.py: no library in {linked}")
 
-    components, texts = [], []
+    components, texts, sources = [], [], set()
     with open(os.path.join(TOP, "LICENSE"), encoding="utf-8") as opened:
         texts.append(opened.read())
     for package in packages:
-        entry, text = component(package, architecture)
+        entry, text, source = component(package, architecture)
+        sources.add(source)
         components.append(entry)
         texts.append(f"The program contains code of the Debian package {package}:\n\n{text}")
     with open(os.path.join(folder, "copyright"), "w", encoding="utf-8") as opened:
@@ -97,6 +99,7 @@ def main(linked, version, architecture, folder):
     with open(os.path.join(folder, "sbom.cdx.json"), "w", encoding="utf-8") as opened:
         json.dump(sbom, opened, indent=2)
         opened.write("\n")
+    print(", ".join(sorted(sources)))
 
 
 if __name__ == "__main__":
