@@ -6,22 +6,16 @@ const { core, SYNC } = require('feathers-sync');
 
 const Frames = require('./frames.cjs');
 const Outbox = require('./outbox.cjs');
+const Outgoing = require('./outgoing.cjs');
 
 const CLOSE_MS = 2_000;
 
 const itself = (message) => message;
 
-// The parameters of a call hold cookies and tokens. Only the named ones leave this process.
-function withoutSecrets({ context, ...message }, names) {
-  if (!context) return message;
-  const { arguments: _, params = {}, ...rest } = context;
-  const kept = names.filter((name) => name in params).map((name) => [name, params[name]]);
-  return { ...message, context: { ...rest, params: Object.fromEntries(kept) } };
-}
-
 const sync = (options = {}) => (app) => {
-  const { agent, key = 'feathers-sync', params = [] } = options;
+  const { agent, key = 'feathers-sync' } = options;
   const { serialize = JSON.stringify, deserialize = JSON.parse } = options;
+  const outgoing = new Outgoing(app, options);
   app.configure(core);
 
   const stop = new AbortController();
@@ -67,7 +61,8 @@ const sync = (options = {}) => (app) => {
       // Listeners in this application do not wait for the agent.
       app.emit('sync-in', message);
     } finally {
-      outbox.push(frames.pack(serialize(withoutSecrets(message, params))));
+      const sent = outgoing.of(message);
+      if (sent) outbox.push(frames.pack(serialize(sent)));
     }
   });
 

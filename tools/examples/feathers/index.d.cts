@@ -13,6 +13,11 @@ declare namespace sync {
      * none, because parameters hold cookies and tokens.
      */
     params?: string[];
+    /**
+     * Further fields of the hook context, such as 'data', that other hosts need. They always get
+     * `path`, `method`, `type`, `event` and `id`, and the record as `result` and `dispatch`.
+     */
+    context?: string[];
     /** The default is JSON. */
     serialize?: (message: object) => string | Uint8Array;
     deserialize?: (data: any) => object;

@@ -4,7 +4,7 @@ import { feathers, type HookContext } from '@feathersjs/feathers';
 import sync from 'feathers-sync-muster';
 
 const app = feathers();
-app.configure(sync({ agent: 'unix:/run/agent.sock', params: ['user'] }));
+app.configure(sync({ agent: 'unix:/run/agent.sock', params: ['user'], context: ['tenant'] }));
 app.use('messages', { async create() { return {}; } });
 app.service('messages').hooks({
   after: { create: (context: HookContext) => { context[sync.SYNC] = false; } },

@@ -1,0 +1,104 @@
+'use strict';
+
+// Decides what leaves the process. Every member of the cluster stores it on disk.
+
+const CONTEXT_FIELDS = ['path', 'method', 'type', 'event', 'id'];
+
+const isObject = (value) => typeof value === 'object' && value !== null;
+const pick = (object, names) => Object.fromEntries(
+  names.filter((name) => name in object).map((name) => [name, object[name]]));
+
+// The two services of OAuth hold the authentication service in `service`.
+const isAuthentication = (service) => [service, service?.service, service?.service?.service]
+  .some((each) => typeof each?.createAccessToken === 'function');
+
+// A service of the application can pass on the result of a login.
+const isLogin = (record) => Boolean(record?.accessToken && record.authentication);
+
+function checkNames(option, names) {
+  if (!Array.isArray(names) || names.some((name) => typeof name !== 'string')) {
+    throw new TypeError(`feathers-sync-muster: the option '${option}' is ${JSON.stringify(names)}; `
+      + "use a list of names, such as ['user']");
+  }
+}
+
+// Leaves out the fields with these names at any depth, unless `shown` has them at the same place.
+// A value without such fields stays the same object, so a serializer still sees its class.
+function without(names, value, shown, parents = []) {
+  if (!isObject(value) || value === shown || ArrayBuffer.isView(value)) return value;
+  if (parents.includes(value)) return value;
+  const plain = typeof value.toJSON === 'function' ? value.toJSON() : value;
+  if (!isObject(plain)) return value;
+  const path = [...parents, value];
+  const entries = Object.entries(plain);
+  const kept = entries.filter(([name]) => !names.has(name) || shown?.[name] !== undefined)
+    .map(([name, field]) => [name, without(names, field, shown?.[name], path)]);
+  const isSame = kept.length === entries.length
+    && kept.every(([, field], index) => Object.is(field, entries[index][1]));
+  if (isSame) return value;
+  return Array.isArray(plain) ? kept.map(([, field]) => field) : Object.fromEntries(kept);
+}
+
+module.exports = class Outgoing {
+  #app;
+  #fields;
+  #params;
+  #authentications = [];
+  #bulkCalls = new WeakMap(); // by the call's `dispatch`: its entries, by record and by id
+
+  constructor(app, { context = [], params = [] }) {
+    checkNames('context', context);
+    checkNames('params', params);
+    if (context.includes('params')) {
+      throw new TypeError("feathers-sync-muster: the option 'context' has 'params', which holds "
+        + "cookies and tokens; name single ones in the option 'params', such as ['user']");
+    }
+    this.#app = app;
+    this.#fields = context;
+    this.#params = params;
+    app.mixins.push((service) => {
+      if (isAuthentication(service)) this.#authentications.push(service);
+    });
+  }
+
+  // What other hosts get of a message of feathers-sync; undefined if it stays here.
+  of({ context, ...message }) {
+    const { services } = this.#app;
+    const service = services[message.path];
+    if (isAuthentication(service) || isLogin(message.data)) return undefined;
+    // The id and the dispatch of a login or logout are its token.
+    if (!isObject(context) || isAuthentication(services[context.path])) return message;
+
+    const passwords = this.#passwordFields();
+    const dispatch = this.#dispatchOf(message.data, context, service?.id ?? 'id');
+    const data = without(passwords, message.data, dispatch ?? message.data);
+    const params = pick(context.params ?? {}, this.#params);
+    const named = without(passwords, { ...pick(context, this.#fields), params });
+    // Browsers get `dispatch`, or else `result`. Receivers before 0.10.0 need both in the message.
+    const own = { result: data, ...(dispatch && { dispatch }) };
+    return { ...message, data, context: { ...pick(context, CONTEXT_FIELDS), ...own, ...named } };
+  }
+
+  #passwordFields() {
+    const configured = this.#authentications.flatMap((each) => Object.values(each.strategies ?? {}))
+      .map((strategy) => strategy.configuration?.entityPasswordField);
+    return new Set(['password', ...configured]);
+  }
+
+  // A record as clients may see it; undefined if the application hides nothing.
+  #dispatchOf(record, { result, dispatch }, id) {
+    if (!Array.isArray(dispatch) || !Array.isArray(result) || Array.isArray(record)) {
+      return dispatch || undefined;
+    }
+    // A hook can sort or filter the list, so the position counts only for entries without an id.
+    const keyOf = (each) => (each?.[id] === undefined ? undefined : String(each[id]));
+    if (!this.#bulkCalls.has(dispatch)) {
+      const isParallel = dispatch.length === result.length;
+      this.#bulkCalls.set(dispatch, new Map(dispatch.map((each, index) => (
+        [keyOf(each) ?? (isParallel ? result[index] : each), each]))));
+    }
+    const entries = this.#bulkCalls.get(dispatch);
+    // Without any dispatch, browsers would get the whole record.
+    return entries.get(record) ?? entries.get(keyOf(record)) ?? {};
+  }
+};
