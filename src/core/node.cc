@@ -156,9 +156,6 @@ TimePoint Node::NextDeadline() const { return impl_->NextDeadline(); }
 const MemberTable& Node::members() const { return impl_->view_.table(); }
 const MemberView* Node::member(const HostId& id) const { return impl_->view_.Find(id); }
 const std::vector<Evidence>& Node::evidence() const { return impl_->judge_.evidence().all(); }
-uint16_t Node::detail(const MemberView& member) const {
-  return impl_->view_.Told(member, false).detail;
-}
 const Stats& Node::stats() const { return impl_->turn_.stats; }
 const Options& Node::options() const { return impl_->turn_.options; }
 const Identity& Node::identity() const { return impl_->turn_.identity; }

@@ -165,8 +165,6 @@ class Node {
   const Stats& stats() const;
   // Why this member thought that others are silent: the last 64 silences, the oldest first.
   const std::vector<Evidence>& evidence() const;
-  // wire::Update::detail of the verdict on a member.
-  uint16_t detail(const MemberView& member) const;
   const Options& options() const;
   const Identity& identity() const;
   const HostId& id() const;

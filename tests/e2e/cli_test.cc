@@ -277,11 +277,13 @@ TEST_F(Cli, WatchAndEventsShowAChangeAsItHappens) {
   RunningCommand watch(folder + "/watch", {"members", "--watch", "-o", "jsonl"}, first().socket());
   RunningCommand table(folder + "/table", {"members", "--watch"}, first().socket());
   RunningCommand events(folder + "/events", {"events", "-o", "jsonl"}, first().socket());
-  RunningCommand typed(folder + "/typed", {"events", "-o", "jsonl", "--type", "member.returned"},
+  RunningCommand typed(folder + "/typed",
+                       {"events", "-o", "jsonl", "--type", "hello,member.returned"},
                        first().socket());
   ASSERT_TRUE(watch.WaitOutput("n4")) << watch.Output();
   ASSERT_TRUE(table.WaitOutput("n4")) << table.Output();
   ASSERT_TRUE(events.WaitOutput("hello")) << events.Output();
+  ASSERT_TRUE(typed.WaitOutput("hello")) << typed.Output();
   ASSERT_OK(cluster_->StartAgent(3, /*with_join=*/false));
   EXPECT_TRUE(events.WaitOutput("member.returned")) << events.Output();
   EXPECT_TRUE(typed.WaitOutput("member.returned")) << typed.Output();

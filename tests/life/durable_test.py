@@ -22,9 +22,9 @@ CHANGES = {
     "DELETE /v1/cursors/{name}": ("/v1/cursors/old", "", "/v1/cursors", "!old"),
 }
 # These store nothing in the data folder, or have tests of their own.
-OTHERS = """DELETE /v1/members/{name}, POST /v1/members/{name}/ping, PUT /v1/self/away, POST /v1/join,
-    POST /v1/leave, POST /v1/reload, POST /v1/restart, POST /v1/reachability, POST /v1/doctor,
-    DELETE /v1/presence/{name}, POST /v1/keys"""
+OTHERS = """DELETE /v1/members/{name}, POST /v1/members/{name}/ping, PUT /v1/self/away,
+    POST /v1/join, POST /v1/leave, POST /v1/reload, POST /v1/restart, POST /v1/reachability,
+    POST /v1/doctor, DELETE /v1/presence/{name}, POST /v1/keys"""
 
 
 def prepare(host):
@@ -45,7 +45,8 @@ def test_a_kill_takes_back_no_confirmed_change(rack):
     writes = {each for each in routes.all_routes(host) if not each.startswith("GET")}
     assert writes - set(CHANGES) == set(re.split(r",\s+", OTHERS))
     for route, (_, _, where, shown) in CHANGES.items():
-        assert routes.open_stream(host, *request_of(route)[1:], request_of(route)[0]) == 200, route
+        method, target, body = request_of(route)
+        assert routes.open_stream(host, target, body, method) == 200, route
         host.kill()
         host.start()
         text = routes.ask(host, "GET", where)[2]
@@ -71,9 +72,10 @@ def test_on_a_full_disk_each_change_says_that_it_is_in_memory(rack):
 def test_each_file_that_was_emptied_is_reported(rack):
     host = rack.start(2)[0]
     host.get("/v1/services/web:80", "PUT", "{}")
+    host.get("/v1/user-events", "POST", '{"name": "deploy"}')
     save(rack.hosts)
     host.stop()
-    # The last two hold nothing that must last, and are empty in a healthy folder, too.
+    # A spare copy, which the agent writes again, and files that are empty in a healthy folder, too.
     silent = ("identity.bak", "lock", "presence.db.lock", "servers.jsonl")
     files = [each for each in sorted(os.listdir(host.data))
              if os.path.isfile(f"{host.data}/{each}") and not each.endswith(("-wal", "-shm"))]

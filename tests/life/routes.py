@@ -46,7 +46,8 @@ def walk(host, subjects, bodies, values=("1", "?")):
             for query in queries:
                 for body in bodies if method in ("PUT", "POST") else [""]:
                     text = body if isinstance(body, str) else json.dumps(body)
-                    yield f"{method} {path}{query} {text[:60]}", ask(host, method, path + query, text)
+                    target = path + query
+                    yield f"{method} {target} {text[:60]}", ask(host, method, target, text)
 
 
 def open_stream(host, target, body="", method="GET"):

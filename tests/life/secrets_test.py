@@ -43,6 +43,8 @@ MISTAKES = [
     f'[[handler]]\nrun = ["/bin/true", "{MARK}", 7]',
     f'[[handler]]\nrun = ["/bin/true", "{MARK}"]\ntimeout = "soon"',
 ]
+WRONG_TOKENS = [TOKEN, f"{TOKEN} read", f"read {MARK}", f"read={TOKEN}", f"read {TOKEN} x",
+                f"read {TOKEN}\nuse {TOKEN}"]
 BODIES = ["", "{", {}, {"status": "up"}, {"check": ""}, {"check": "tcp", "every": "1s"},
           {"tags": {"a": "b"}}, {"name": "hello"}, {"reason": "x"}]
 
@@ -85,8 +87,7 @@ def test_no_mistake_in_a_closed_file_shows_its_secret(rack):
     host = start_with_secrets(rack)
     key = read(f"{rack.folder}/keys").strip()
     files = [*(("muster.toml", each) for each in MISTAKES),
-             *(("tokens", each) for each in (TOKEN, f"{TOKEN} read", f"read {MARK}", f"read={TOKEN}",
-                                             f"read {TOKEN} x", f"read {TOKEN}\nuse {TOKEN}")),
+             *(("tokens", each) for each in WRONG_TOKENS),
              *(("keys", each) for each in (key[:-1], key + "x", f"key = {key}", f"{key} {key}"))]
     leaks = []
     for name, text in files:

@@ -118,7 +118,7 @@ TEST_F(EvidenceTest, AnotherClusterAtTheAddressIsNoFrozenAgent) {
   cluster_.RunFor(Duration::Seconds(10));
   const core::MemberView& member = *cluster_.node(0).member(victim_);
   EXPECT_EQ(member.reason, wire::Reason::kHostUnreachable);
-  EXPECT_EQ(cluster_.node(0).detail(member), wire::kForeignListener);
+  EXPECT_TRUE(member.has_foreign_listener);
 }
 
 }  // namespace

@@ -53,6 +53,10 @@ SANITIZED = ["//tests/sim:swarm_test", *FUZZERS, *(f"//tests/{folder}/..." for f
 # Sanitizers make tests about three times slower. In seconds, for small to enormous tests.
 SANITIZED_TIMEOUTS = "--test_timeout=180,600,1800,3600"
 
+# All parts that have threads: the worker, the log, name lookups, the data folder, the datastores.
+THREADED = ["//tests/unit/agent/...", "//tests/unit/runtime:all", "//tests/unit/store/...",
+            "//tests/store/..."]
+
 WITH_RAPIDCHECK: dict[str, tuple[Need, ...]] = {"//tests/property/...": (needs.RAPIDCHECK,)}
 WITH_SERVERS: dict[str, tuple[Need, ...]] = dict.fromkeys([
     "//tests/store/...", "//tests/e2e:soak_test",
@@ -91,6 +95,9 @@ STAGES = {
     "sweeps": Stage("many seeds of the simulator", Bazel(SWEEPS), (needs.GOOGLETEST,)),
     "bench": Stage("the benchmarks build, and their short forms run", Bazel(BENCHMARKS),
                    (needs.GOOGLETEST, needs.BENCHMARK, *needs.SERVERS)),
+    "threads": Stage("parts with threads, under the thread sanitizer", Bazel(
+        THREADED, ("--config=threads", *AT_ONCE), as_root=True),
+        (needs.GOOGLETEST, needs.NAMESPACES, *needs.SERVERS)),
     "checked": Stage("tests with sanitizers (clang)", Bazel(
         SANITIZED, ("--config=clang", SANITIZED_TIMEOUTS), as_root=True),
         (needs.GOOGLETEST, needs.NAMESPACES, *needs.programs("clang"))),

@@ -25,6 +25,7 @@ TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))
 BAZEL_OUTPUT = ["--curses=no", "--show_progress_rate_limit=30", "--noshow_loading_progress",
                 "--test_summary=none", "--keep_going"]
 NO_TESTS_FOUND = 4  # an exit code of Bazel
+FAILURE = re.compile(r"^FAIL(?:ED|:) (.*(?:\n(?!ok |FAIL|\d+ passed).{1,300}$){0,12})", re.MULTILINE)
 
 
 class Suite:
@@ -135,10 +136,15 @@ class Suite:
 
 
 def count_script(command: str, output: str, exit_code: int) -> Count:
-    """A script that does not close on 'N passed, N failed' has failed."""
+    """A script that does not close on 'N passed, N failed' has failed.
+
+    A failure is named by its line 'FAILED ...' and the next ones: a log may keep only its end.
+    """
     found = re.search(r"(\d+) passed, (\d+) failed\n\Z", output)
     passed, failed = map(int, found.groups()) if found else (0, 1)
-    return Count(passed, [f"{command} {n + 1}" for n in range(max(failed, int(exit_code != 0)))])
+    names = [text.replace("\n", "\n      ") for text in FAILURE.findall(output)]
+    return Count(passed, [f"{command} {names[n] if n < len(names) else n + 1}"
+                          for n in range(max(failed, int(exit_code != 0)))])
 
 
 def _company(name: str) -> tuple[str, ...]:

@@ -87,7 +87,8 @@ void OwnServices::Restore(const SavedServices::Entry& entry, bool is_same_run) {
   if (is_program && !is_same_run) return;
   if (owner == static_cast<size_t>(Owner::kConfig) && !is_configured) return;
   // What a caller of the API has said of it is nothing to a service of the config file.
-  if (is_configured && owner != static_cast<size_t>(Owner::kConfig)) return;
+  const bool is_of_file = is_configured && known->second.owner == Owner::kConfig;
+  if (is_of_file && owner != static_cast<size_t>(Owner::kConfig)) return;
   if (is_configured && known->second.order.check != entry.check) return;
   if (!is_configured && entry.check.starts_with("exec:")) {
     return LogDropped(TextOf(order),

@@ -93,8 +93,6 @@ class Backend {
   std::string NameOf(const HostId& id, std::string if_unknown = "") const;
   // When an absent member should be back. Never: it is not away.
   virtual TimePoint back_at(const HostId& id) const = 0;
-  // Whether something else listened at the address of a member that has failed.
-  virtual bool HasForeignListener(const core::MemberView&) const { return false; }
   virtual StatusView status() const = 0;
   // Why the list of members may be wrong; empty if nothing speaks against it.
   core::Doubt doubt() const { return is_address_gone() ? *parts_.address_fault : node_doubt(); }

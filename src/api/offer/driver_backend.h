@@ -43,10 +43,6 @@ class DriverBackend : public Backend {
   TimePoint back_at(const HostId& id) const override {
     return driver_->node().members().BackAt(id);
   }
-  bool HasForeignListener(const core::MemberView& member) const override {
-    return wire::CauseOf(member.reason) == wire::Reason::kHostUnreachable &&
-           driver_->node().detail(member) == wire::kForeignListener;
-  }
   StatusView status() const override;
   core::Awaited awaited() const override { return driver_->node().awaited(); }
 

@@ -155,8 +155,8 @@ Cause CauseOf(const Backend& backend, const core::MemberView& member, const WhyA
             absl::StrCat(OfFailure(member, found.name).advice,
                          ". If it is gone for good: muster force-leave ", found.name)};
   }
-  Cause cause = backend.HasForeignListener(member) ? OfForeignListener(member, found.name)
-                                                   : OfFailure(member, found.name);
+  Cause cause = member.has_foreign_listener ? OfForeignListener(member, found.name)
+                                            : OfFailure(member, found.name);
   if (wire::IsUnconfirmed(member.reason)) {
     absl::StrAppend(&cause.sentence, " No other member could confirm that, so the fault may be on ",
                     "the side of the host that says so.");

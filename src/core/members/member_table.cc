@@ -31,6 +31,11 @@ int64_t VerdictTime(TimePoint now, const wire::Update& update) {
 
 int Sign(std::strong_ordering order) { return order < 0 ? -1 : order > 0 ? 1 : 0; }
 
+bool HasForeignListener(const wire::Update& update) {
+  return wire::CauseOf(update.reason) == wire::Reason::kHostUnreachable &&
+         update.detail == wire::kForeignListener;
+}
+
 }  // namespace
 
 int CompareClaims(const Claim& a, const Claim& b) {
@@ -226,6 +231,7 @@ void MemberTable::Raise(TimePoint now, const wire::Update& update, MemberView* m
   member->incarnation = update.incarnation;
   member->state = update.state;
   member->reason = update.reason;
+  member->has_foreign_listener = HasForeignListener(update);
   NoteAbsence(now, update);
 }
 
@@ -253,6 +259,7 @@ Change MemberTable::Add(TimePoint now, const wire::Update& update) {
   member.incarnation = update.incarnation;
   member.state = update.state;
   member.reason = update.reason;
+  member.has_foreign_listener = HasForeignListener(update);
   change.wants_attributes = !update.attributes.has_value() && update.attributes_hash != 0;
   if (member.is_tombstone()) {
     member.since_us = VerdictTime(now, update);

@@ -44,6 +44,7 @@ struct MemberView {
   // The attributes are from a lower incarnation. The current ones are not known yet.
   uint8_t outdated : 1 = 0;
   wire::Reason reason : 4 = wire::Reason::kNone;  // as stated in the claim
+  uint8_t has_foreign_listener : 1 = 0;           // wire::kForeignListener
   // Users have not seen it arrive, and no list says so. Only ShownView reads and writes this.
   mutable uint8_t is_unlisted_arrival : 1 = 0;
   // The epoch is this far above the last one that is proven (View::Admit).

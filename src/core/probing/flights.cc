@@ -82,7 +82,7 @@ std::vector<StreamId> Flights::VoidOf(const HostId& target) {
   });
 }
 
-std::vector<StreamId> Flights::Void(absl::FunctionRef<bool(const Flight&)> is_void) {
+std::vector<StreamId> Flights::Void(const std::function<bool(const Flight&)>& is_void) {
   std::vector<StreamId> streams;
   std::erase_if(flights_, [&](const Flight& flight) {
     if (!is_void(flight)) return false;

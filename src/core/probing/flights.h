@@ -1,9 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/core/common/effects.h"
@@ -42,7 +42,7 @@ class Flights {
   size_t size() const { return flights_.size(); }
 
  private:
-  std::vector<StreamId> Void(absl::FunctionRef<bool(const Flight&)> is_void);
+  std::vector<StreamId> Void(const std::function<bool(const Flight&)>& is_void);
 
   std::vector<Flight> flights_;
 };

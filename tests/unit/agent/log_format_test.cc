@@ -34,7 +34,7 @@ TEST(LogFormatTest, AnyOtherTextIsAMessage) {
   EXPECT_EQ(FormatLogLine(LogFormat::kText, std::nullopt, "error", "two\nlines"),
             "level=error message=\"two\\nlines\"\n");
   EXPECT_EQ(FormatLogLine(LogFormat::kJson, std::nullopt, "error", "caf\xc3\xa9 \xff"),
-            "{\"level\":\"error\",\"message\":\"caf\xc3\xa9 \xef\xbf\xbd\"}\n");
+            "{\"level\":\"error\",\"message\":\"caf\\u00e9 \\ufffd\"}\n");
 }
 
 TEST(LogFormatTest, DebugLinesBringTheirLevel) {

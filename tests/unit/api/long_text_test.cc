@@ -4,6 +4,8 @@
 
 #include <string>
 
+#include "src/api/http/shared_blocks.h"
+
 namespace muster::api {
 namespace {
 
@@ -15,6 +17,23 @@ TEST(LongText, AFrameTakesItsItems) {
   items.Add("2,3");
   EXPECT_EQ(std::string(items.PutInto(frame, "rows")),
             R"({"odd \"rows\":[]":1,"rows":[{},2,3],"next":"x"})");
+}
+
+TEST(LongText, ListsShareTheBlocksInWhichTheyAreEqual) {
+  SharedBlocks blocks;
+  const auto list_from = [&blocks](int first) {
+    ItemList items(&blocks);
+    for (int i = first; i < 2000; ++i) items.Add(std::to_string(i) + std::string(1000, '0'));
+    return items.AsReply().body;
+  };
+  absl::Cord whole = list_from(0);
+  const size_t of_one = blocks.size();
+  EXPECT_GT(of_one, 10u);
+  absl::Cord again = list_from(0), shorter = list_from(7);
+  EXPECT_EQ(again, whole);
+  EXPECT_LE(blocks.size(), of_one + 1);
+  whole.Clear(), again.Clear(), shorter.Clear();
+  EXPECT_EQ(blocks.size(), 0u);
 }
 
 TEST(LongText, ItemsMayTakeManyBlocks) {

@@ -148,9 +148,11 @@ TEST_F(WaitTest, Agree) {
 }
 
 TEST_F(WaitTest, AnAgentThatHearsNobodyDoesNotAgree) {
-  agent_.On("GET /v1/status", R"({"name":"n1","view":{"version":"3"},"join":{"state":"joined"},)"
-                              R"("agreement":{"peers":0,"agreeing":0,"hears_nobody":true}})");
-  EXPECT_EQ(Run("wait --for agree --timeout 1s"), ExitCode::kTimedOut);
+  agent_.On("GET /v1/status",
+            Reply{.body = R"({"name":"n1","view":{"version":"3"},"join":{"state":"joined"},)"
+                          R"("agreement":{"peers":0,"agreeing":0,"hears_nobody":true}})",
+                  .waits = true});
+  EXPECT_EQ(Run("wait --for agree --timeout 5s"), ExitCode::kTimedOut);
   EXPECT_NE(err_.find("no other member is heard"), std::string::npos) << err_;
 }
 

@@ -120,9 +120,10 @@ TEST_F(SqliteDamageTest, CutAtAHundredPlaces) {
     Overwrite(sound.substr(0, size));
     const auto file = Open();
     ExpectWorks(file.get(), "cut at " + std::to_string(size));
-    // Nothing has to be done for an empty file, nor for one that ends within a free page.
+    // Nothing has to be done for a file that ends within a free page.
     const size_t notices = file->TakeNotices().size();
-    EXPECT_LE(notices, size == 0 ? 0u : 1u) << size;
+    EXPECT_LE(notices, 1u) << size;
+    EXPECT_GE(notices, size == 0 ? 1u : 0u);
     moved += notices;
     if (HasFatalFailure()) return;
   }
