@@ -9,9 +9,9 @@
 #include <uv.h>
 
 #include <algorithm>
-#include <atomic>
 #include <cerrno>
 #include <deque>
+#include <mutex>
 #include <optional>
 #include <utility>
 
@@ -66,6 +66,7 @@ absl::StatusOr<StoreThread::Addresses> Resolve(const std::string& host, int flag
 
 struct StoreThread::Question {
   ~Question() { close(answered); }
+  std::mutex mutex;  // for `answer`; a descriptor orders no memory
   absl::StatusOr<Addresses> answer;
   int answered = eventfd(0, EFD_CLOEXEC);  // readable when `answer` is set
 };
@@ -129,7 +130,9 @@ absl::StatusOr<StoreThread::Addresses> StoreThread::LookUp(const std::string& ho
   if (question_ != nullptr) MUSTER_RETURN_IF_ERROR(Await(question_->answered, POLLIN, until));
   question_ = std::make_shared<Question>();
   const auto ask = [question = question_, host] {
-    question->answer = Resolve(host, 0);
+    absl::StatusOr<Addresses> answer = Resolve(host, 0);
+    const std::lock_guard held(question->mutex);
+    question->answer = std::move(answer);
     eventfd_write(question->answered, 1);
   };
   uv_thread_t asking;
@@ -139,7 +142,9 @@ absl::StatusOr<StoreThread::Addresses> StoreThread::LookUp(const std::string& ho
   }
   pthread_detach(asking);
   MUSTER_RETURN_IF_ERROR(Await(question_->answered, POLLIN, until));
-  return std::exchange(question_, nullptr)->answer;
+  const std::shared_ptr<Question> question = std::exchange(question_, nullptr);
+  const std::lock_guard held(question->mutex);
+  return std::move(question->answer);
 }
 
 namespace {
@@ -153,7 +158,7 @@ class ThreadedStore final : public PresenceStore {
                 PresenceOptions options)
       : options_(std::move(options)),
         idle_max_(back_end.idle_max),
-        url_(std::make_shared<const DatastoreUrl>(url)),
+        url_(url),
         fresh_(std::move(fresh)),
         client_(back_end.make_client({url, [this] { return ReadUrl(); }, options_, &thread_})) {
     turns_.Start(options_.loop);
@@ -169,7 +174,10 @@ class ThreadedStore final : public PresenceStore {
   void Erase(const HostId& id, Incarnation upto, EraseDone done) override {
     Push([this, id, upto] { return client_->Erase(id, upto); }, std::move(done));
   }
-  std::string shown() const override { return url_.load()->shown; }
+  std::string shown() const override {
+    const std::lock_guard held(url_mutex_);
+    return url_.shown;
+  }
   void Close(std::function<void()> closed) override;
 
  private:
@@ -208,7 +216,8 @@ class ThreadedStore final : public PresenceStore {
 
   const PresenceOptions options_;
   const Duration idle_max_;
-  std::atomic<std::shared_ptr<const DatastoreUrl>> url_;  // of the last attempt to connect
+  mutable std::mutex url_mutex_;  // only the thread writes `url_`, so it reads without the lock
+  DatastoreUrl url_;              // of the last attempt to connect
   const UrlSource fresh_;
   StoreThread thread_{options_.loop, options_.monotonic};
   const std::unique_ptr<StoreClient> client_;  // only the thread uses it while a job runs
@@ -338,13 +347,13 @@ void ThreadedStore::Close(std::function<void()> closed) {
 
 // On the thread, before each new connection.
 absl::StatusOr<DatastoreUrl> ThreadedStore::ReadUrl() {
-  const std::shared_ptr<const DatastoreUrl> last = url_.load();
-  absl::StatusOr<DatastoreUrl> url = fresh_ ? fresh_() : *last;
-  if (url.ok() && url->kind != last->kind) {
+  absl::StatusOr<DatastoreUrl> url = fresh_ ? fresh_() : url_;
+  if (url.ok() && url->kind != url_.kind) {
     return absl::FailedPreconditionError(
-        absl::StrCat("the datastore URL is no longer a ", last->kind, " URL; restart the agent"));
+        absl::StrCat("the datastore URL is no longer a ", url_.kind, " URL; restart the agent"));
   }
-  if (url.ok()) url_ = std::make_shared<const DatastoreUrl>(*url);
+  const std::lock_guard held(url_mutex_);
+  if (url.ok()) url_ = *url;
   return url;
 }
 

@@ -14,6 +14,7 @@
 #include <iterator>
 #include <optional>
 #include <string>
+#include <thread>
 
 #include "absl/strings/str_cat.h"
 #include "src/store/presence_store.h"
@@ -69,6 +70,7 @@ TEST_F(SilentNameServer, TakesOneThreadAndTheBudgetAtMost) {
   const auto threads = [] {
     return std::distance(std::filesystem::directory_iterator("/proc/self/task"), {});
   };
+  std::thread([] {}).join();  // the thread sanitizer starts one of its own with the first
   const auto before = threads();
   PresenceStore* store = session_.Open("redis://db.example");
   for (int i = 0; i < 2; ++i) {

@@ -145,6 +145,24 @@ absl::StatusOr<Owner> Prepare(SqliteConnection* connection, const SqliteSchema& 
   return owner;
 }
 
+bool IsEmptyFile(const std::string& path) {
+  struct stat info {};
+  return stat(path.c_str(), &info) == 0 && info.st_size == 0;
+}
+
+absl::StatusOr<SqliteDatabase> OpenOrCreate(const std::string& path, const SqliteSchema& schema,
+                                            std::vector<std::string>* notices) {
+  const bool was_empty = IsEmptyFile(path);
+  MUSTER_RETURN_IF_ERROR(CreateSqliteFile(path));
+  absl::StatusOr<SqliteDatabase> database = OpenSqliteDatabase(path, schema);
+  if (was_empty && database.ok()) {
+    notices->push_back(absl::StrCat(path, " was empty; what it held before is lost"));
+  }
+  // A new file that a full disk has left empty would later look as if it had lost its content.
+  if (!was_empty && !database.ok() && IsEmptyFile(path)) unlink(path.c_str());
+  return database;
+}
+
 }  // namespace
 
 absl::StatusOr<SqliteFileLock> SqliteFileLock::Take(const std::string& path) {
@@ -248,17 +266,10 @@ absl::StatusOr<SqliteDatabase> OpenSqliteDatabase(const std::string& path,
 absl::StatusOr<SqliteDatabase> OpenOrReplaceSqliteDatabase(const std::string& path,
                                                            const SqliteSchema& schema,
                                                            std::vector<std::string>* notices) {
-  struct stat info {};
-  const bool was_empty = stat(path.c_str(), &info) == 0 && info.st_size == 0;
-  MUSTER_RETURN_IF_ERROR(CreateSqliteFile(path));
-  absl::StatusOr<SqliteDatabase> database = OpenSqliteDatabase(path, schema);
-  if (was_empty && database.ok()) {
-    notices->push_back(absl::StrCat(path, " was empty; what it held before is lost"));
-  }
+  absl::StatusOr<SqliteDatabase> database = OpenOrCreate(path, schema, notices);
   if (!absl::IsDataLoss(database.status())) return database;
   MUSTER_RETURN_IF_ERROR(SetAsideSqliteFile(path, database.status(), notices));
-  MUSTER_RETURN_IF_ERROR(CreateSqliteFile(path));
-  return OpenSqliteDatabase(path, schema);
+  return OpenOrCreate(path, schema, notices);
 }
 
 absl::Status SetAsideSqliteFile(const std::string& path, const absl::Status& damage,

@@ -77,7 +77,7 @@ TEST_F(StoreThreadTest, AStoppedJobEndsBeforeTheNextBegins) {
   thread_.Run([&] { story += Wait(TimePoint()).ok() ? "" : " work"; }, [&] { story += " second"; });
   for (int i = 0; i < 3; ++i) uv_run(loop_.get(), UV_RUN_NOWAIT);
   ASSERT_EQ(write(pipe_[1], "x", 1), 1);
-  ASSERT_TRUE(loop_.RunUntil([&] { return story.ends_with("second"); }));
+  ASSERT_TRUE(loop_.RunUntil([&] { return !thread_.has_job(); }));
   EXPECT_EQ(story, "CANCELLED first work second");
 }
 
@@ -90,11 +90,11 @@ TEST_F(StoreThreadTest, WithoutFilesForAThreadOnlyDoneIsCalled) {
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &none), 0);
   run();
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &usual), 0);
-  ASSERT_TRUE(loop_.RunUntil([&] { return !story.empty(); }));
+  ASSERT_TRUE(loop_.RunUntil([&] { return !thread_.has_job(); }));
   EXPECT_EQ(story, "done ");
   run();
-  ASSERT_TRUE(loop_.RunUntil([&] { return story.size() > 5; }));
-  EXPECT_TRUE(loop_.RunUntil([&] { return story == "done work done "; }));
+  ASSERT_TRUE(loop_.RunUntil([&] { return !thread_.has_job(); }));
+  EXPECT_EQ(story, "done work done ");
 }
 
 TEST_F(StoreThreadTest, AddressesAndNames) {
