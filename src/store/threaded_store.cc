@@ -11,13 +11,13 @@
 #include <algorithm>
 #include <cerrno>
 #include <deque>
-#include <mutex>
 #include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "src/base/check.h"
 #include "src/base/status_macros.h"
+#include "src/runtime/loop/guarded.h"
 #include "src/runtime/loop/post_queue.h"
 #include "src/runtime/loop/timer.h"
 
@@ -66,8 +66,7 @@ absl::StatusOr<StoreThread::Addresses> Resolve(const std::string& host, int flag
 
 struct StoreThread::Question {
   ~Question() { close(answered); }
-  std::mutex mutex;  // for `answer`; a descriptor orders no memory
-  absl::StatusOr<Addresses> answer;
+  runtime::Guarded<absl::StatusOr<Addresses>> answer;
   int answered = eventfd(0, EFD_CLOEXEC);  // readable when `answer` is set
 };
 
@@ -130,9 +129,7 @@ absl::StatusOr<StoreThread::Addresses> StoreThread::LookUp(const std::string& ho
   if (question_ != nullptr) MUSTER_RETURN_IF_ERROR(Await(question_->answered, POLLIN, until));
   question_ = std::make_shared<Question>();
   const auto ask = [question = question_, host] {
-    absl::StatusOr<Addresses> answer = Resolve(host, 0);
-    const std::lock_guard held(question->mutex);
-    question->answer = std::move(answer);
+    (void)question->answer.Exchange(Resolve(host, 0));
     eventfd_write(question->answered, 1);
   };
   uv_thread_t asking;
@@ -142,9 +139,7 @@ absl::StatusOr<StoreThread::Addresses> StoreThread::LookUp(const std::string& ho
   }
   pthread_detach(asking);
   MUSTER_RETURN_IF_ERROR(Await(question_->answered, POLLIN, until));
-  const std::shared_ptr<Question> question = std::exchange(question_, nullptr);
-  const std::lock_guard held(question->mutex);
-  return std::move(question->answer);
+  return std::exchange(question_, nullptr)->answer.Exchange(Addresses());
 }
 
 namespace {
@@ -174,10 +169,7 @@ class ThreadedStore final : public PresenceStore {
   void Erase(const HostId& id, Incarnation upto, EraseDone done) override {
     Push([this, id, upto] { return client_->Erase(id, upto); }, std::move(done));
   }
-  std::string shown() const override {
-    const std::lock_guard held(url_mutex_);
-    return url_.shown;
-  }
+  std::string shown() const override { return url_.Get().shown; }
   void Close(std::function<void()> closed) override;
 
  private:
@@ -216,8 +208,7 @@ class ThreadedStore final : public PresenceStore {
 
   const PresenceOptions options_;
   const Duration idle_max_;
-  mutable std::mutex url_mutex_;  // only the thread writes `url_`, so it reads without the lock
-  DatastoreUrl url_;              // of the last attempt to connect
+  runtime::Guarded<DatastoreUrl> url_;  // of the last attempt to connect
   const UrlSource fresh_;
   StoreThread thread_{options_.loop, options_.monotonic};
   const std::unique_ptr<StoreClient> client_;  // only the thread uses it while a job runs
@@ -347,13 +338,13 @@ void ThreadedStore::Close(std::function<void()> closed) {
 
 // On the thread, before each new connection.
 absl::StatusOr<DatastoreUrl> ThreadedStore::ReadUrl() {
-  absl::StatusOr<DatastoreUrl> url = fresh_ ? fresh_() : url_;
-  if (url.ok() && url->kind != url_.kind) {
+  const DatastoreUrl last = url_.Get();
+  absl::StatusOr<DatastoreUrl> url = fresh_ ? fresh_() : last;
+  if (url.ok() && url->kind != last.kind) {
     return absl::FailedPreconditionError(
-        absl::StrCat("the datastore URL is no longer a ", url_.kind, " URL; restart the agent"));
+        absl::StrCat("the datastore URL is no longer a ", last.kind, " URL; restart the agent"));
   }
-  const std::lock_guard held(url_mutex_);
-  if (url.ok()) url_ = *url;
+  if (url.ok()) url_.Exchange(*url);
   return url;
 }
 

@@ -25,7 +25,7 @@ TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))
 BAZEL_OUTPUT = ["--curses=no", "--show_progress_rate_limit=30", "--noshow_loading_progress",
                 "--test_summary=none", "--keep_going"]
 NO_TESTS_FOUND = 4  # an exit code of Bazel
-FAILURE = re.compile(r"^FAIL(?:ED|:) (.*(?:\n(?!ok |FAIL|\d+ passed).{1,300}$){0,12})", re.MULTILINE)
+FAILURE = re.compile(r"(?m)^FAIL(?:ED|:) (.*(?:\n(?!ok |FAIL|\d+ passed).{1,300}$){0,12})")
 
 
 class Suite:

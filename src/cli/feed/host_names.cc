@@ -34,7 +34,7 @@ bool IsReservedOrAddress(std::string_view spelling) {
   const std::string name = AsResolversReadIt(spelling);
   // inet_aton also takes "127.1" and "0x7f000001", as resolvers do.
   in_addr ip{};
-  if (inet_aton(name.c_str(), &ip) != 0 || name.find(':') != name.npos) return true;
+  if (inet_aton(name.c_str(), &ip) != 0 || name.find(':') != std::string::npos) return true;
   // A resolver can add its search domain to a reserved name.
   const std::string_view first = FirstLabel(name);
   return first.empty() || dns::IsReservedName(name) || dns::IsReservedName(first);
@@ -58,7 +58,7 @@ bool HostNames::Admit(const std::string& name, const Instance& instance) {
     reserved_.insert(name);
     return false;
   }
-  if (allows_dots_ || name.find('.') == name.npos) return true;
+  if (allows_dots_ || name.find('.') == std::string::npos) return true;
   dotted_.insert(name);
   return false;
 }

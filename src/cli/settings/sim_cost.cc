@@ -29,7 +29,7 @@ int64_t SimBytesFor(int64_t members) {
 // The run keeps a record of most things that it does to a member, and of each pair of groups.
 int64_t SimBytesOfActions(const sim::Plan& plan) {
   constexpr size_t kBytesPerRecord = 120;
-  const auto all = static_cast<size_t>(plan.members + plan.joiners());
+  const auto all = static_cast<size_t>(plan.members) + static_cast<size_t>(plan.joiners());
   size_t bytes = 0;
   for (const sim::Action& action : plan.actions) {
     const bool has_records = action.deed != sim::Deed::kLoss && action.deed != sim::Deed::kCpu;

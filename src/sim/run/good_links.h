@@ -41,7 +41,7 @@ class GoodLinks {
     }
   };
   static void BeginSpell(TimePoint now, Member* member);
-  void Set(TimePoint now, int member, Fault fault, bool is_on);
+  void Set(TimePoint now, int index, Fault fault, bool is_on);
   void Start(TimePoint now, int member);
   void Cut(TimePoint now, const std::vector<int>& from, const std::vector<int>& to);
   void HealAll(TimePoint now);

@@ -4,6 +4,8 @@
 
 #include <string>
 
+#include "absl/strings/str_cat.h"
+
 namespace muster::cli {
 namespace {
 
@@ -25,9 +27,9 @@ TEST(TomlLimitsTest, StringsAndCommentsEndWhereTomlEndsThem) {
        {R"("X")", R"("\"X")", R"("X\\")", R"('X\')", R"('"X')", R"("'#X")", R"("""X""")",
         R"("""X"""")", R"("""X""""")", R"("""\"""X""")", R"(""""X""X""")", R"('''X\''')",
         R"('''X'''')", R"(["", "X"])", R"(['', 'X'])"}) {
-    for (size_t at = 0; (at = text.find('X')) != text.npos;) text.replace(at, 1, marks);
-    EXPECT_EQ(FactOf("t = {k = " + text + "} # '" + marks), "") << text;
-    EXPECT_EQ(FactOf("# \"\nt = {k = " + text + ", " + deep + "}"),
+    for (size_t at = 0; (at = text.find('X')) != std::string::npos;) text.replace(at, 1, marks);
+    EXPECT_EQ(FactOf(absl::StrCat("t = {k = ", text, "} # '", marks)), "") << text;
+    EXPECT_EQ(FactOf(absl::StrCat("# \"\nt = {k = ", text, ", ", deep, "}")),
               "line 2: it has more than 32 levels of nesting")
         << text;
   }
