@@ -95,6 +95,7 @@ void Node::Impl::NoteStall(Duration stall) {
 }
 
 void Node::Impl::End() {
+  links_.best.NoteSilence(hearing_.no_echo_since());
   links_.best.NoteLosses();
   self_.SetNotes(links_.broken.notes());
   gossip_.Flush();

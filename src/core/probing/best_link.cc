@@ -34,6 +34,13 @@ void BestLink::OnStall(Duration stall) {
   if (stall * 2 >= turn_.options.tolerance) well_since_ = turn_.now;
 }
 
+void BestLink::NoteSilence(TimePoint no_echo_since) {
+  if (turn_.mode != Turn::Mode::kOnProbation || no_echo_since.is_never()) return;
+  if (turn_.now - no_echo_since > turn_.options.period * kPeriodsForAGoodLink) {
+    well_since_ = turn_.now;
+  }
+}
+
 void BestLink::NoteLosses() {
   const TimePoint lossy_at = prober_.losses().well_since();
   if (std::exchange(lossy_at_, lossy_at) == lossy_at || !ping_at_.is_never()) return;

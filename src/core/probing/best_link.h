@@ -23,6 +23,8 @@ class BestLink : public Part {
   void OnAnswer(const Flight& flight, AnswerPath path);
   // A host that stands still has no link.
   void OnStall(Duration stall);
+  // Nor has one whose probes nobody answers. A probation must not end before such losses add up.
+  void NoteSilence(TimePoint no_echo_since);
   // At the end of each call: begins to ping if probes were lost.
   void NoteLosses();
   void Forget(const HostId& id);

@@ -59,6 +59,7 @@ class Hearing : public Part {
   void NoteProbe();
   // Something has come back, so others hear us.
   void NoteEcho() { no_echo_since_ = TimePoint::Never(); }
+  TimePoint no_echo_since() const { return no_echo_since_; }
   bool IsMute() const {
     return !no_echo_since_.is_never() && turn_.now - no_echo_since_ >= turn_.options.tolerance;
   }
