@@ -1,5 +1,6 @@
 #include "src/agent/history/history_keeper.h"
 
+#include <glog/logging.h>
 #include <malloc.h>
 
 #include <algorithm>
@@ -9,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/base/time.h"
+#include "src/runtime/event_log.h"
 #include "src/runtime/loop/clock.h"
 
 namespace muster::agent {
@@ -80,8 +82,11 @@ void HistoryKeeper::Start(bool is_restart, std::function<void(const api::SelfEve
   next_deadline_ = std::move(next_deadline);
   tell_ = std::move(tell);
   tell_(RunWatch::Started(last_run_, is_restart, Clocks::Now()));
-  if (last_run_.is_empty)
-    tell_({"history.lost", "events are missing here: history.jsonl was empty", 0});
+  if (last_run_.is_empty) {
+    const std::string loss = "events are missing here: history.jsonl was empty";
+    LOG(WARNING) << runtime::DetailLine("history.lost", loss);
+    tell_({"history.lost", loss, 0});
+  }
   folder_.Run([this] { return Tidy().value_or(0); },
               [this](size_t damaged) { TellOfLoss(damaged, "the file was damaged"); });
   touch_.Repeat(kTouchEveryMs, [this] { Write(); });
