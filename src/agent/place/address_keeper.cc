@@ -130,15 +130,15 @@ bool AddressKeeper::IsMakeshift(const HostFacts& host) const {
 
 // A host leaves IPv4 only for an IPv6 peer, and only until it has met a member.
 AddressRule AddressKeeper::RuleNow(const std::vector<Address>& members) const {
-  using Versions = AddressRule::Versions;
-  if (rule_->versions != Versions::kByPeers) return *rule_;
+  using enum AddressRule::Versions;
+  if (rule_->versions != kByPeers) return *rule_;
   if (!advertised().is_v4()) {
     const bool stays = home_.is_set() && !IsOfOtherVersion();
-    return {stays ? Versions::kIpv6 : Versions::kByPeers, rule_->interface};
+    return {stays ? kIpv6 : kByPeers, rule_->interface};
   }
   const bool stays = home_.is_set() || (std::ranges::all_of(peers_, &Address::is_v4) &&
                                         std::ranges::all_of(members, &Address::is_v4));
-  return {stays ? Versions::kIpv4 : Versions::kByPeers, rule_->interface};
+  return {stays ? kIpv4 : kByPeers, rule_->interface};
 }
 
 void AddressKeeper::ChooseAgain() {
