@@ -32,4 +32,7 @@ CodePoint DecodeUtf8(std::string_view text);  // not empty
 
 bool IsUtf8(std::string_view text);
 
+// For a remedy that users type: the text as one word of a shell, in quotes if it needs them.
+std::string ShellWord(const std::string& text);
+
 }  // namespace muster

@@ -4,9 +4,7 @@
 #include <optional>
 #include <string_view>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
+#include "src/base/strings.h"
 
 namespace muster::cli {
 namespace {
@@ -29,15 +27,7 @@ bool MayBeSecret(const std::string& word) {
 
 std::string AsTyped(const std::vector<std::string>& words) {
   std::string line;
-  for (const std::string& word : words) {
-    const bool is_plain = !word.empty() && std::all_of(word.begin(), word.end(), [](char c) {
-      return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
-             std::string_view("-_./:=,@%+").find(c) != std::string_view::npos;
-    });
-    absl::StrAppend(
-        &line, line.empty() ? "" : " ",
-        is_plain ? word : absl::StrCat("'", absl::StrReplaceAll(word, {{"'", "'\\''"}}), "'"));
-  }
+  for (const std::string& word : words) line += (line.empty() ? "" : " ") + ShellWord(word);
   return line;
 }
 
