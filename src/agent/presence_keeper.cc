@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "src/base/check.h"
+#include "src/base/error.h"
 #include "src/base/strings.h"
 #include "src/base/version.h"
 #include "src/runtime/event_log.h"
@@ -243,7 +244,7 @@ void PresenceKeeper::List(Listed listed) {
       if (!scan.ok()) plan_.LookBy(options_.driver->now() + PresencePlan::kRetryFirst);
       Arm();
     }
-    if (!scan.ok()) return listed(scan.status());
+    if (!scan.ok()) return listed(Named(scan.status()));
     listed(std::move(scan->rows));
   });
 }
@@ -252,6 +253,7 @@ void PresenceKeeper::Purge(const HostId& id, Incarnation upto, Purged purged) {
   MUSTER_CHECK(store_ != nullptr && !closing_);
   store_->Erase(id, upto, [this, purged = std::move(purged)](const absl::StatusOr<bool>& removed) {
     Erased(removed);
+    if (!removed.ok()) return purged(Named(removed.status()));
     purged(removed);
   });
 }
@@ -266,6 +268,10 @@ const store::PresenceStatus& PresenceKeeper::status() const {
   return status_;
 }
 
+absl::Status PresenceKeeper::Named(const absl::Status& error) const {
+  return status().WithUrl(Error::Of(error));
+}
+
 void PresenceKeeper::NoteOutcome(Part part, const absl::Status& status) {
   using State = store::PresenceStatus::State;
   const bool is_mended = status.ok() && !outcomes_[part].ok();
@@ -274,13 +280,13 @@ void PresenceKeeper::NoteOutcome(Part part, const absl::Status& status) {
   const auto failing = std::find_if(outcomes_.begin(), outcomes_.end(),
                                     [](const absl::Status& outcome) { return !outcome.ok(); });
   const State state = failing == outcomes_.end() ? State::kOk : State::kFailing;
-  status_.error = failing == outcomes_.end() ? "" : std::string(failing->message());
+  status_.error = failing == outcomes_.end() ? Error() : Error::Of(*failing);
   if (state == status_.state) return;
   const State before = status_.state;
   status_.state = state;
   status_.since = options_.driver->now();
   if (state == State::kFailing) {
-    Announce(api::StoreEvent::kFailed, status_.error);
+    Announce(api::StoreEvent::kFailed, this->status().WithUrl(status_.error).Line());
   } else if (before == State::kFailing) {
     Announce(api::StoreEvent::kRecovered, store_->shown());
   }

@@ -70,6 +70,8 @@ class PresenceKeeper : public api::Presence {
   // Errors are kept for each kind of operation: a store that is full can still be read.
   enum Part : uint8_t { kRefresh, kLook, kErase, kParts };
   void NoteOutcome(Part part, const absl::Status& status);
+  // An error for the API, with the URL in front.
+  absl::Status Named(const absl::Status& error) const;
   void Announce(api::StoreEvent event, const std::string& detail);
   store::PresenceRecord OwnRecord();
   PresencePlan::Known Count() const;

@@ -6,20 +6,20 @@
 #include <postgresql/libpq-fe.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstddef>
 #include <deque>
 #include <memory>
 #include <string_view>
 #include <utility>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
 #include "src/store/bytes_received.h"
+#include "src/store/error_codes.h"
+#include "src/store/network_errors.h"
 #include "src/store/presence_store.h"
 #include "src/store/url_text.h"
 
@@ -55,11 +55,6 @@ absl::Status CheckPostgresqlParameters(std::string_view text) {
     text.remove_prefix(std::min(end + 1, text.size()));
   }
   return absl::OkStatus();
-}
-
-bool IsSecretParameter(std::string_view key) {
-  const std::string lower = absl::AsciiStrToLower(ToAbsl(key));
-  return absl::StrContains(lower, "password") || absl::StrContains(lower, "secret");
 }
 
 }  // namespace
@@ -128,10 +123,44 @@ std::vector<std::string> Split(const std::string& text) {
   return absl::StrSplit(text, ',');
 }
 
-absl::Status Unreadable(std::string_view cause) {
-  return absl::FailedPreconditionError(absl::StrCat(
-      "libpq cannot read the postgresql URL: ", std::string(cause),
-      "; write postgresql://user:password@host:port/database, special characters as %XX"));
+absl::Status Unreadable(std::string_view fault, std::string_view remedy) {
+  return InvalidUrl(fault, remedy).WithKind(absl::StatusCode::kFailedPrecondition);
+}
+
+using ParsedOptions = std::unique_ptr<PQconninfoOption, void (*)(PQconninfoOption*)>;
+
+// Null if libpq rejects the URL.
+ParsedOptions ParseWithLibpq(const std::string& url) {
+  char* error = nullptr;
+  ParsedOptions options(PQconninfoParse(url.c_str(), &error), PQconninfoFree);
+  if (error != nullptr) PQfreemem(error);  // it quotes the URL, including secrets
+  return options;
+}
+
+// Gives libpq one parameter at a time, to find the one that it rejects.
+absl::Status WhyRejected(const std::string& url) {
+  const size_t question = url.find('?');
+  const std::string query = question == std::string::npos ? "" : url.substr(question + 1);
+  size_t index = 0;
+  for (const absl::string_view parameter : absl::StrSplit(query, '&')) {
+    if (ParseWithLibpq(absl::StrCat("postgresql://?", parameter)) == nullptr) {
+      return Unreadable(absl::StrCat("has the parameter ", ShownParameter(query, index),
+                                     ", which libpq does not know"),
+                        "remove it if it is for another driver, or correct its name; in a value "
+                        "write %26 for '&'");
+    }
+    ++index;
+  }
+  return Unreadable("has a syntax that libpq cannot read", kPostgresqlForm);
+}
+
+// libpq checks the value only when it connects.
+bool IsSslMode(std::string_view mode) {
+  for (const char* known :
+       {"", "disable", "allow", "prefer", "require", "verify-ca", "verify-full"}) {
+    if (mode == known) return true;
+  }
+  return false;
 }
 
 }  // namespace
@@ -144,20 +173,16 @@ bool PostgresqlHost::NeedsLookup() const {
 }
 
 std::string PostgresqlHost::Shown() const {
-  const std::string& name = host.empty() ? hostaddr : host;
-  return absl::StrCat(name.empty() ? "the default host" : name, ", port ",
-                      port.empty() ? "5432" : port);
+  if (host.empty() && hostaddr.empty()) return "";
+  const std::string name =
+      host.empty() || hostaddr.empty() ? host + hostaddr : absl::StrCat(host, " (", hostaddr, ")");
+  return absl::StrCat(name, ", port ", port.empty() ? "5432" : port);
 }
 
 absl::StatusOr<PostgresqlTarget> PostgresqlTarget::Parse(const std::string& url) {
-  if (PQlibVersion() == 0) {
-    return absl::FailedPreconditionError("cannot load libpq.so.5; install the package libpq5");
-  }
-  char* error = nullptr;
-  const std::unique_ptr<PQconninfoOption, void (*)(PQconninfoOption*)> options(
-      PQconninfoParse(url.c_str(), &error), PQconninfoFree);
-  if (error != nullptr) PQfreemem(error);  // it quotes the URL, including secrets
-  if (options == nullptr) return Unreadable("its syntax or a parameter is wrong");
+  if (PQlibVersion() == 0) return LibraryMissingError("libpq.so.5", "libpq5");
+  const ParsedOptions options = ParseWithLibpq(url);
+  if (options == nullptr) return WhyRejected(url);
   PostgresqlTarget target;
   std::vector<std::string> hosts;
   std::vector<std::string> addresses;
@@ -177,9 +202,17 @@ absl::StatusOr<PostgresqlTarget> PostgresqlTarget::Parse(const std::string& url)
   }
   const size_t count = std::max<size_t>({hosts.size(), addresses.size(), 1});
   if (!hosts.empty() && !addresses.empty() && hosts.size() != addresses.size()) {
-    return Unreadable("it needs one hostaddr for each host");
+    return Unreadable("has different numbers of host and hostaddr",
+                      "write one hostaddr for each host");
   }
-  if (ports.size() > 1 && ports.size() != count) return Unreadable("the number of ports is wrong");
+  if (ports.size() > 1 && ports.size() != count) {
+    return Unreadable("has different numbers of hosts and ports",
+                      "write one port, or one for each host");
+  }
+  if (!IsSslMode(target.Setting("sslmode"))) {
+    return Unreadable("has an sslmode that libpq does not know",
+                      "write disable, allow, prefer, require, verify-ca or verify-full");
+  }
   for (size_t i = 0; i < std::min(count, kHostsMax); ++i) {
     PostgresqlHost host;
     if (!hosts.empty()) host.host = hosts[i];
@@ -193,6 +226,11 @@ absl::StatusOr<PostgresqlTarget> PostgresqlTarget::Parse(const std::string& url)
   SetDefault(&target.settings, "client_encoding", "UTF8");
   SetDefault(&target.settings, "fallback_application_name", "muster");
   return target;
+}
+
+std::string PostgresqlTarget::Setting(std::string_view name) const {
+  const auto found = std::ranges::find(settings, name, &Settings::value_type::first);
+  return found == settings.end() ? "" : found->second;
 }
 
 Settings PostgresqlTarget::Parameters(const PostgresqlHost& host) const {
@@ -209,13 +247,6 @@ constexpr int kBinary = 1;
 
 // Without this, libpq prints the notices of the server.
 void IgnoreNotice(void* /*argument*/, const char* /*text*/) {}
-
-// Removes the connection's password from a text, because a server may send back what it received.
-std::string Cleaned(const PGconn* connection, const char* text) {
-  const char* const password = PQpass(connection);
-  if (password == nullptr || *password == '\0') return text;
-  return absl::StrReplaceAll(text, {{password, "***"}});
-}
 
 bool IsError(const PGresult* result) {
   const ExecStatusType status = PQresultStatus(result);
@@ -244,12 +275,13 @@ absl::Status PostgresqlConnection::Dial() {
   MUSTER_ASSIGN_OR_RETURN(const PostgresqlTarget target, PostgresqlTarget::Parse(url.text));
   const TimePoint deadline = thread_->Now() + PresenceStore::kConnectBudget;
   std::deque<PostgresqlHost> hosts(target.hosts.begin(), target.hosts.end());
-  absl::Status error;
+  HostFailures failures;
   while (!hosts.empty()) {
     const TimePoint now = thread_->Now();
     const TimePoint until = now + (deadline - now) / static_cast<int64_t>(hosts.size());
     const PostgresqlHost host = std::move(hosts.front());
     hosts.pop_front();
+    absl::Status error;
     if (host.NeedsLookup()) {
       const absl::StatusOr<StoreThread::Addresses> ips = thread_->LookUp(host.host, until);
       error = ips.status();
@@ -262,18 +294,31 @@ absl::Status PostgresqlConnection::Dial() {
       if (error.ok()) return error;
       Disconnect();
     }
+    if (error.ok()) continue;
+    failures.Add(host.NeedsLookup() ? "" : host.Shown(), Error::Of(error));
     // Try the next host only if this one cannot be reached or is not suitable; for example, it is
     // read-only. If it refuses the login, do not try the others.
-    if (!error.ok() && !absl::IsUnavailable(error) && !absl::IsDeadlineExceeded(error) &&
-        !absl::IsFailedPrecondition(error)) {
-      return error;
-    }
+    if (!absl::IsUnavailable(error) && !absl::IsDeadlineExceeded(error) &&
+        !absl::IsFailedPrecondition(error))
+      break;
   }
-  return error;
+  if (failures.empty()) return Error(errors::kNameUnknown, "the host has no address");
+  return failures.Sum();
+}
+
+PostgresqlLogin PostgresqlConnection::Login() const {
+  PostgresqlLogin login = login_;
+  if (const char* const password = PQpass(connection_.get())) login.password = password;
+  return login;
 }
 
 absl::Status PostgresqlConnection::Connect(const PostgresqlTarget& target,
                                            const PostgresqlHost& host, TimePoint until) {
+  login_ = {.user = target.Setting("user"),
+            .database = target.Setting("dbname"),
+            .ip = host.hostaddr.empty() ? host.host : host.hostaddr,
+            .is_host_named = !host.Shown().empty()};
+  if (login_.database.empty()) login_.database = login_.user;  // as libpq does
   const auto parameters = target.Parameters(host);
   std::vector<const char*> keywords;
   std::vector<const char*> values;
@@ -291,18 +336,19 @@ absl::Status PostgresqlConnection::Connect(const PostgresqlTarget& target,
       PQstatus(connection) == CONNECTION_BAD ? PGRES_POLLING_FAILED : PGRES_POLLING_WRITING;
   while (state == PGRES_POLLING_READING || state == PGRES_POLLING_WRITING) {
     if (BytesReceived(PQsocket(connection)) > kGreetingBytesMax) {
-      return absl::FailedPreconditionError(
-          absl::StrCat(host.Shown(), " sends too much data before the login; is that PostgreSQL?"));
+      return WrongServerError(
+          "the server sends too much data before the login, so it may not be PostgreSQL");
     }
     const short events = state == PGRES_POLLING_READING ? POLLIN : POLLOUT;
     const absl::Status ready = thread_->Await(PQsocket(connection), events, until);
-    if (!ready.ok()) {
-      return absl::Status(ready.code(), absl::StrCat("no answer from ", host.Shown()));
+    if (absl::IsDeadlineExceeded(ready) && PQstatus(connection) == CONNECTION_STARTED) {
+      return ConnectError(ETIMEDOUT, login_.ip, "").WithKind(ready.code());
     }
+    MUSTER_RETURN_IF_ERROR(ready);
     state = PQconnectPoll(connection);
   }
   if (state != PGRES_POLLING_OK || PQsetnonblocking(connection, 1) != 0) {
-    return PostgresqlConnectError(Cleaned(connection, PQerrorMessage(connection)));
+    return PostgresqlConnectError(PQerrorMessage(connection), Login());
   }
   PQsetErrorVerbosity(connection, PQERRORS_DEFAULT);
   return absl::OkStatus();
@@ -324,7 +370,7 @@ PostgresqlAnswer PostgresqlConnection::Ask(const PostgresqlStatement& statement)
   PostgresqlAnswer answer;
   answer.sqlstate = sqlstate != nullptr ? sqlstate : "";
   answer.status = PostgresqlStatementError(
-      answer.sqlstate, Cleaned(connection, text != nullptr ? text : PQerrorMessage(connection)));
+      answer.sqlstate, text != nullptr ? text : PQerrorMessage(connection), Login());
   return answer;
 }
 
@@ -335,8 +381,8 @@ absl::Status PostgresqlConnection::Receive(PostgresqlResult* result) {
   const uint64_t received_before = BytesReceived(PQsocket(connection));
   while (true) {
     if (BytesReceived(PQsocket(connection)) > received_before + kAnswerBytesMax) {
-      return absl::FailedPreconditionError(
-          "the server sends more data than Muster's table can hold; is that PostgreSQL?");
+      return WrongServerError(
+          "the server sends more data than Muster's table can hold, so it may not be PostgreSQL");
     }
     const int unsent = PQflush(connection);
     // On a lost connection PQgetResult never waits. It returns the error, then null.
@@ -349,140 +395,9 @@ absl::Status PostgresqlConnection::Receive(PostgresqlResult* result) {
         thread_->Await(PQsocket(connection), unsent > 0 ? POLLIN | POLLOUT : POLLIN));
     // This also fails if the connection is lost. Then the loop above reads what arrived before.
     if (PQconsumeInput(connection) == 0 && PQstatus(connection) == CONNECTION_OK) {
-      return PostgresqlStatementError("", Cleaned(connection, PQerrorMessage(connection)));
+      return PostgresqlStatementError("", PQerrorMessage(connection), Login());
     }
   }
-}
-
-namespace {
-
-constexpr size_t kTextMax = 300;
-constexpr size_t kSqlStateLength = 5;
-
-bool Contains(std::string_view text, std::string_view part) {
-  return text.find(part) != std::string_view::npos;
-}
-
-// Returns one line of printable ASCII. A server's message may have any language and encoding, and
-// it goes to logs and JSON.
-std::string OneLine(std::string_view text) {
-  std::string line;
-  for (const char c : text) {
-    const bool is_blank = c == '\n' || c == '\t' || c == ' ' || c == '\r';
-    if (is_blank && (line.empty() || line.back() == ' ')) continue;
-    line.push_back(is_blank ? ' ' : c > ' ' && c < 0x7f ? c : '?');
-    if (line.size() >= kTextMax) break;
-  }
-  while (!line.empty() && (line.back() == ' ' || line.back() == '.')) line.pop_back();
-  return line;
-}
-
-bool IsSqlState(std::string_view text) {
-  return text.size() == kSqlStateLength && std::all_of(text.begin(), text.end(), [](char c) {
-           return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z');
-         });
-}
-
-// Returns the position of "28P01: " in "FATAL:  28P01: password ...", or npos.
-size_t FindSqlState(std::string_view text) {
-  for (size_t at = text.find(":  "); at != std::string_view::npos; at = text.find(":  ", at + 1)) {
-    const std::string_view rest = text.substr(at + 3);
-    if (rest.size() > kSqlStateLength + 1 && IsSqlState(rest.substr(0, kSqlStateLength)) &&
-        rest.substr(kSqlStateLength, 2) == ": ") {
-      return at + 3;
-    }
-  }
-  return std::string_view::npos;
-}
-
-// For errors of libpq before the server has sent one.
-absl::StatusCode CodeOfWords(std::string_view text) {
-  if (Contains(text, "no password supplied")) return absl::StatusCode::kUnauthenticated;
-  for (const std::string_view word : {"read-only", "hot standby", "not in recovery", "certificate",
-                                      "does not support SSL", "invalid "}) {
-    if (Contains(text, word) && !Contains(text, "invalid response")) {
-      return absl::StatusCode::kFailedPrecondition;
-    }
-  }
-  return absl::StatusCode::kUnavailable;
-}
-
-const char* ServerRemedy(std::string_view sqlstate) {
-  const std::string_view kind = sqlstate.substr(0, 2);
-  if (kind == "28") return "; check user and password in the URL, and the server's pg_hba.conf";
-  if (sqlstate == "3D000") return "; create it with CREATE DATABASE, or correct the URL";
-  if (sqlstate == "3F000") return "; create a schema for the table, or set the role's search_path";
-  if (sqlstate == "25006") return "; connect to the primary (target_session_attrs=read-write)";
-  if (sqlstate == "42501") {
-    return "; GRANT the role SELECT, INSERT, UPDATE and DELETE on muster_presence, and CREATE on "
-           "its schema unless the table exists";
-  }
-  if (sqlstate == "53300") return "; raise max_connections or put a pooler in front of the server";
-  if (kind == "42" || kind == "22" || kind == "23") {
-    return "; the table muster_presence is not Muster's: rename it, or give the role "
-           "another schema with ALTER ROLE ... SET search_path";
-  }
-  return "";
-}
-
-}  // namespace
-
-absl::StatusCode PostgresqlCode(std::string_view sqlstate) {
-  using Code = absl::StatusCode;
-  if (sqlstate.size() != kSqlStateLength) return Code::kUnavailable;
-  const std::string_view kind = sqlstate.substr(0, 2);
-  if (sqlstate == "42501") return Code::kPermissionDenied;
-  if (sqlstate == "57014" || sqlstate == "55P03") return Code::kDeadlineExceeded;
-  if (sqlstate == "57P04") return Code::kFailedPrecondition;               // database dropped
-  if (sqlstate == "XX001" || sqlstate == "XX002") return Code::kDataLoss;  // corrupted
-  if (kind == "28") return Code::kUnauthenticated;
-  if (kind == "53" || kind == "54") return Code::kResourceExhausted;
-  // Read-only server, missing database or schema, wrong state of an object, and errors that our own
-  // table never causes.
-  for (const std::string_view precondition :
-       {"0A", "22", "23", "25", "3D", "3F", "42", "44", "55"}) {
-    if (kind == precondition) return Code::kFailedPrecondition;
-  }
-  return Code::kUnavailable;
-}
-
-absl::Status PostgresqlConnectError(std::string_view text) {
-  // The text has one paragraph for each attempt (with TLS, then without). The last one counts.
-  const size_t last = text.rfind("connection to server ");
-  if (last != std::string_view::npos) text.remove_prefix(last);
-  const size_t location = text.find("\nLOCATION:");
-  if (location != std::string_view::npos) text = text.substr(0, location);
-  if (Contains(text, "unsupported startup parameter")) {
-    return absl::FailedPreconditionError(
-        absl::StrCat(OneLine(text),
-                     "; PgBouncer takes no such parameter: remove it from the URL, "
-                     "and set it on the server with ALTER ROLE ... SET"));
-  }
-  const size_t state = FindSqlState(text);
-  if (state == std::string_view::npos) {
-    const char* const remedy =
-        Contains(text, "server does not support SSL")
-            ? "; set ssl = on in postgresql.conf, or remove sslmode from the URL"
-            : "";
-    const std::string line = OneLine(text);
-    return absl::Status(CodeOfWords(text),
-                        absl::StrCat(line.empty() ? "cannot connect" : line, remedy));
-  }
-  const std::string_view sqlstate = text.substr(state, kSqlStateLength);
-  const std::string before = OneLine(text.substr(0, state));
-  const std::string after = OneLine(text.substr(state + kSqlStateLength + 2));
-  return absl::Status(
-      PostgresqlCode(sqlstate),
-      absl::StrCat(before, " ", after, " (", ToAbsl(sqlstate), ")", ServerRemedy(sqlstate)));
-}
-
-absl::Status PostgresqlStatementError(std::string_view sqlstate, std::string_view text) {
-  std::string message = OneLine(text);
-  if (message.empty()) message = "connection lost";
-  if (sqlstate.empty()) return absl::Status(PostgresqlCode(sqlstate), message);
-  return absl::Status(
-      PostgresqlCode(sqlstate),
-      absl::StrCat(message, " (", ToAbsl(OneLine(sqlstate)), ")", ServerRemedy(sqlstate)));
 }
 
 }  // namespace muster::store

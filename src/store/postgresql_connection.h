@@ -13,6 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "src/base/time.h"
+#include "src/store/postgresql_errors.h"
 #include "src/store/presence_store.h"
 #include "src/store/threaded_store.h"
 
@@ -35,6 +36,7 @@ struct PostgresqlHost {
 
   // Whether `host` is a name without an address yet.
   bool NeedsLookup() const;
+  // Empty for the default host.
   std::string Shown() const;
 };
 
@@ -48,10 +50,13 @@ struct PostgresqlTarget {
   // Further hosts are ignored.
   static constexpr size_t kHostsMax = 8;
 
-  // Returns kFailedPrecondition if libpq is missing or cannot parse the URL. Errors never quote the
-  // URL. The first call loads libpq from the disk, so never call this on the loop's thread.
+  // Returns kFailedPrecondition if libpq is missing or cannot parse the URL. Errors quote no
+  // value of the URL. The first call loads libpq from the disk, so never call this on the loop's
+  // thread.
   static absl::StatusOr<PostgresqlTarget> Parse(const std::string& url);
 
+  // The value of one of `settings`; empty if there is none.
+  std::string Setting(std::string_view name) const;
   // Keywords and values for PQconnectStartParams, to connect to `host`.
   std::vector<std::pair<std::string, std::string>> Parameters(const PostgresqlHost& host) const;
 };
@@ -106,21 +111,12 @@ class PostgresqlConnection {
   absl::Status Connect(const PostgresqlTarget& target, const PostgresqlHost& host, TimePoint until);
   PostgresqlAnswer Ask(const PostgresqlStatement& statement);
   absl::Status Receive(PostgresqlResult* result);
+  PostgresqlLogin Login() const;
 
   StoreThread* thread_;
   UrlSource source_;
+  PostgresqlLogin login_;  // of the last attempt to connect; without the password
   std::unique_ptr<PGconn, PostgresqlDeleter> connection_;  // null: not connected
 };
-
-// Converts an SQLSTATE to a code of presence_store.h. Returns kUnavailable for an unknown SQLSTATE,
-// and for an empty one, which means a lost connection.
-absl::StatusCode PostgresqlCode(std::string_view sqlstate);
-
-// Converts libpq's text about a failed connection. The text needs the verbosity PQERRORS_VERBOSE:
-// only then it contains the SQLSTATE. If there is no SQLSTATE, the words of the text decide.
-absl::Status PostgresqlConnectError(std::string_view text);
-
-// Converts the server's error for a statement, and adds a remedy if there is one.
-absl::Status PostgresqlStatementError(std::string_view sqlstate, std::string_view text);
 
 }  // namespace muster::store

@@ -14,6 +14,7 @@
 #include "src/base/ids.h"
 #include "src/base/status_macros.h"
 #include "src/base/time.h"
+#include "src/store/error_codes.h"
 #include "src/store/postgresql_connection.h"
 
 namespace muster::store {
@@ -99,9 +100,8 @@ std::optional<uint64_t> NetworkOrder(std::string_view bytes) {
 bool IsTrue(std::string_view bytes) { return bytes.size() == 1 && bytes[0] != 0; }
 
 absl::Status Unexpected() {
-  return absl::FailedPreconditionError(
-      "the server's answer has unexpected columns; is that PostgreSQL, and is muster_presence "
-      "Muster's table?");
+  return Error(errors::kWrongServer, "the server's answer has unexpected columns",
+               "check that the server is PostgreSQL, and that muster_presence is Muster's table");
 }
 
 constexpr std::string_view kNoTable = "42P01";
@@ -166,9 +166,7 @@ PostgresqlAnswer PostgresqlClient::Run(const PostgresqlStatement& statement) {
     if (answer.status.ok() || IsMadeByAnother(answer.sqlstate) || IsPassing(answer.sqlstate)) {
       continue;
     }
-    answer.status = absl::Status(
-        answer.status.code(),
-        absl::StrCat("cannot create the table muster_presence: ", answer.status.message()));
+    answer.status = Error::Of(answer.status).At("cannot create the table muster_presence");
     return answer;
   }
 }
@@ -178,6 +176,12 @@ absl::StatusOr<DatastoreUrl> ParsePostgresql(std::string_view text,
   MUSTER_RETURN_IF_ERROR(CheckPostgresqlUrl(text));
   return DatastoreUrl{
       .kind = "postgresql", .text = std::string(text), .shown = ShownPostgresqlUrl(text)};
+}
+
+absl::Status CheckWithLibpq(const DatastoreUrl& url) {
+  const Error error = Error::Of(PostgresqlTarget::Parse(url.text).status());
+  if (!error.Is(errors::kBadDatastoreUrl)) return absl::OkStatus();
+  return error.WithKind(absl::StatusCode::kInvalidArgument);
 }
 
 }  // namespace
@@ -191,6 +195,7 @@ constinit const BackEnd kPostgresqlBackEnd = {
           return text.starts_with("postgresql://") || text.starts_with("postgres://");
         },
     .parse = ParsePostgresql,
+    .check = CheckWithLibpq,
     .make_client = [](const ClientParts& parts) -> std::unique_ptr<StoreClient> {
       return std::make_unique<PostgresqlClient>(parts);
     },

@@ -63,17 +63,21 @@ absl::StatusOr<DatastoreUrl> ParseDatastoreUrl(std::string_view text, const Path
     return InvalidUrl(absl::StrCat("is longer than ", kUrlBytesMax, " bytes"), Forms());
   }
   const BackEnd* const back_end = WhichClaims(text);
-  const bool may_hold_blanks = back_end != nullptr && back_end->may_hold_blanks;
-  const auto is_odd = [may_hold_blanks](char c) {
-    return static_cast<uint8_t>(c) < 0x20 || c == 0x7f || (c == ' ' && !may_hold_blanks);
-  };
-  if (std::any_of(text.begin(), text.end(), is_odd)) {
-    return InvalidUrl("contains a space or a control character", "write %20 for a space");
+  if (std::ranges::any_of(text,
+                          [](char c) { return static_cast<uint8_t>(c) < 0x20 || c == 0x7f; })) {
+    return InvalidUrl("contains a control character",
+                      "remove the line break, tab or other invisible character");
   }
-  if (back_end == nullptr) {
-    return InvalidUrl("names an unknown kind of datastore", Forms());
+  if (back_end == nullptr) return InvalidUrl("names an unknown kind of datastore", Forms());
+  if (!back_end->may_hold_blanks && text.find(' ') != std::string_view::npos) {
+    return InvalidUrl("contains a space", "remove it, or write %20 for it");
   }
   return back_end->parse(text, resolve);
+}
+
+absl::Status CheckDatastoreUrl(const DatastoreUrl& url) {
+  const BackEnd* const back_end = WhichClaims(url.text);
+  return back_end->check == nullptr ? absl::OkStatus() : back_end->check(url);
 }
 
 std::unique_ptr<PresenceStore> OpenPresenceStore(const DatastoreUrl& url, UrlSource fresh,

@@ -13,6 +13,7 @@
 
 #include "absl/status/statusor.h"
 #include "src/base/address.h"
+#include "src/base/error.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
 
@@ -81,7 +82,8 @@ struct PresenceScan {
 // Callbacks may call any method. Each operation connects again if it has to, and creates what is
 // missing. The caller decides when to retry.
 //
-// Errors name the server or file, and contain no secrets:
+// Errors are made from an Error, and contain no secrets. They name a file, but not the URL of a
+// server: PresenceStatus::WithUrl adds it. Their kinds are:
 //   kUnavailable        the store cannot be reached, the connection was lost, or a disk failed
 //   kDeadlineExceeded   no answer within the budget
 //   kUnauthenticated    wrong user or password
@@ -147,7 +149,7 @@ struct PresenceStatus {
   State state = State::kOff;
   std::string kind = "none";  // "none", "sqlite", "redis", "postgresql"
   std::string url = "none";   // without secrets
-  std::string error;          // of the last operation, if it failed
+  Error error;                // of the last operation, if it failed; without the URL
   TimePoint since;            // when `state` began
   size_t rows = 0;            // live rows at the last count
   size_t unsealed_rows = 0;   // rows that were ignored at the last look: they have no valid seal
@@ -163,6 +165,11 @@ struct PresenceStatus {
   uint64_t erase_errors = 0;
   uint64_t damaged_rows = 0;
   uint64_t notices = 0;  // damaged files that were replaced
+
+  // Puts the URL in front of an error of this store. The errors of a file name it already.
+  Error WithUrl(const Error& failure) const {
+    return failure.ok() || kind == "sqlite" ? failure : failure.At(url);
+  }
 };
 
 // "off", "starting", "ok", "failing".

@@ -14,59 +14,74 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "src/base/check.h"
 #include "src/base/status_macros.h"
-#include "src/base/strings.h"
+#include "src/base/system_error.h"
+#include "src/store/error_codes.h"
+#include "src/store/network_errors.h"
 #include "src/store/presence_store.h"
+#include "src/store/redis_errors.h"
 #include "src/store/url_text.h"
 
 namespace muster::store {
+namespace {
+
+constexpr char kSameTls[] = "turn TLS on for both the sentinels and the master, or off for both";
+
+}  // namespace
 
 absl::Status RedisLink::Open(const RedisHost& host, const RedisUrl& url, Duration budget,
                              TimePoint until) {
   Close();
+  is_scheme_right_ = to_ == To::kServer && !url.master.empty();
   MUSTER_ASSIGN_OR_RETURN(const StoreThread::Addresses ips, thread_->LookUp(host.name, until));
   // Each address gets an equal share of the remaining time, so that a dead one does not use it all.
   const TimePoint deadline = std::min(until, thread_->Now() + budget);
-  absl::Status status = absl::UnavailableError("the host has no address");
-  for (size_t i = 0; i < ips.size() && !status.ok(); ++i) {
+  if (ips.empty()) return Error(errors::kNameUnknown, "the host has no address");
+  HostFailures failures;
+  for (size_t i = 0; i < ips.size() && !is_open(); ++i) {
     const TimePoint now = thread_->Now();
-    status =
+    const Error error =
         Connect(ips[i], host.port, now + (deadline - now) / static_cast<int64_t>(ips.size() - i));
+    if (error.kind == absl::StatusCode::kCancelled) return error;
+    if (!error.ok()) failures.Add(ips[i], error);
   }
-  if (!status.ok() || !url.has_tls) return status;
+  if (!is_open()) return failures.Sum().At("cannot connect");
+  if (!url.has_tls) return absl::OkStatus();
   auto tls = TlsSession::Start(thread_, socket(), host.name, url.tls, deadline);
   if (!tls.ok()) {
     Close();
-    return tls.status();
+    const Error error = Error::Of(tls.status());
+    return is_scheme_right_ && error.Is(errors::kDatastoreTls) ? error.WithRemedy(kSameTls) : error;
   }
   tls_ = *std::move(tls);
   return absl::OkStatus();
 }
 
-absl::Status RedisLink::Connect(const std::string& ip, uint16_t port, TimePoint until) {
+Error RedisLink::Connect(const std::string& ip, uint16_t port, TimePoint until) {
   context_.reset(redisConnectNonBlock(ip.c_str(), port));
-  if (context_ == nullptr) return absl::ResourceExhaustedError("no memory for hiredis");
-  std::string cause = context_->errstr;
+  if (context_ == nullptr)
+    return SystemError(ENOMEM).WithKind(absl::StatusCode::kResourceExhausted);
+  const std::string words = context_->errstr;
+  int number = ConnectErrnoIn(words);
   if (context_->err == 0) {
-    int error = 0;
-    socklen_t length = sizeof(error);
+    socklen_t length = sizeof(number);
     const absl::Status connected = thread_->Await(context_->fd, POLLOUT, until);
-    getsockopt(context_->fd, SOL_SOCKET, SO_ERROR, &error, &length);
-    if (connected.ok() && error == 0) {
+    getsockopt(context_->fd, SOL_SOCKET, SO_ERROR, &number, &length);
+    if (connected.ok() && number == 0) {
       reader_ = std::make_unique<RedisReader>();
-      return absl::OkStatus();
+      return {};
     }
     if (absl::IsCancelled(connected)) {
       Close();
-      return connected;
+      return Error::Of(connected);
     }
-    cause = connected.ok() ? std::strerror(error) : "does not answer";
+    if (!connected.ok()) number = ETIMEDOUT;
   }
   Close();
-  return absl::UnavailableError(
-      absl::StrCat("cannot connect: ", ip, ": ", absl::AsciiStrToLower(cause)));
+  if (number == 0) return {errors::kSystemError, absl::AsciiStrToLower(words)};
+  return ConnectError(number, ip,
+                      to_ == To::kServer ? "bind in redis.conf" : "bind in sentinel.conf");
 }
 
 // Waits for the answer. Without AUTH, the next command could run as another user.
@@ -76,12 +91,14 @@ absl::Status RedisLink::LogIn(const RedisLogin& login, TimePoint until) {
   if (!login.user.empty()) auth.push_back(login.user);
   auth.push_back(login.password);
   absl::StatusOr<RedisReply> reply = Ask(auth, until);
-  if (login.may_be_user && reply.ok() && (*reply)->type == REDIS_REPLY_ERROR) {
-    reply = Ask({"AUTH", login.password, ""}, until);
-  }
   if (!reply.ok() || (*reply)->type != REDIS_REPLY_ERROR) return reply.status();
+  const Error error = RedisAuthError(TextOf(**reply));
+  if (login.may_be_user && error.Is(errors::kDatastoreLogin)) {
+    reply = Ask({"AUTH", login.password, ""}, until);
+    if (!reply.ok() || (*reply)->type != REDIS_REPLY_ERROR) return reply.status();
+  }
   Close();
-  return RedisAuthError(TextOf(**reply));
+  return to_ == To::kServer ? error : AsSentinelError(error);
 }
 
 // Also closes the link if there is more than one reply. Otherwise the rest would be taken for the
@@ -89,7 +106,7 @@ absl::Status RedisLink::LogIn(const RedisLogin& login, TimePoint until) {
 absl::StatusOr<RedisReply> RedisLink::Ask(const std::vector<std::string>& command,
                                           TimePoint until) {
   if (!is_open()) {
-    return absl::FailedPreconditionError("the server sent more than one reply to a command");
+    return WrongServerError("the server sent more than one reply to a command");
   }
   std::string bytes = absl::StrCat("*", command.size(), "\r\n");
   for (const std::string& word : command) {
@@ -99,12 +116,13 @@ absl::StatusOr<RedisReply> RedisLink::Ask(const std::vector<std::string>& comman
   // A plain server may have said why it closed the connection, such as "too many clients".
   absl::StatusOr<RedisReply> reply = sent.ok() || tls_ == nullptr ? ReadReply(until) : sent;
   // A TLS port closes the connection, or sends an alert.
-  if (!has_replied_ && tls_ == nullptr &&
-      (absl::IsUnavailable(reply.status()) || absl::IsFailedPrecondition(reply.status()))) {
-    reply =
-        absl::Status(reply.status().code(),
-                     absl::StrCat(reply.status().message(),
-                                  "; if this port needs TLS, change redis to rediss in the URL"));
+  if (!has_replied_ && tls_ == nullptr) {
+    const Error error = Error::Of(reply.status());
+    if (error.Is(errors::kDatastoreHungUp) || error.Is(errors::kWrongServer)) {
+      reply = error.WithRemedy(absl::StrCat(
+          is_scheme_right_ ? kSameTls : "if this port needs TLS, change redis to rediss in the URL",
+          "; otherwise ", error.remedy));
+    }
   }
   has_replied_ = true;
   if (!reply.ok() || !sent.ok() || !reader_->empty()) Close();
@@ -116,7 +134,7 @@ absl::Status RedisLink::Send(std::string_view bytes, TimePoint until) {
   while (!bytes.empty()) {
     MUSTER_RETURN_IF_ERROR(thread_->Await(socket(), POLLOUT, until));
     const ssize_t count = send(socket(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
-    if (count < 0 && errno != EAGAIN) return absl::UnavailableError("connection lost");
+    if (count < 0 && errno != EAGAIN) return HungUpError("connection lost");
     if (count > 0) bytes.remove_prefix(static_cast<size_t>(count));
   }
   return absl::OkStatus();
@@ -127,9 +145,9 @@ absl::StatusOr<std::string> RedisLink::Receive(TimePoint until) {
   MUSTER_RETURN_IF_ERROR(thread_->Await(socket(), POLLIN, until));
   std::array<char, 8192> buffer;
   const ssize_t count = recv(socket(), buffer.data(), buffer.size(), 0);
-  if (count == 0) return absl::UnavailableError("the server closed the connection");
+  if (count == 0) return HungUpError("the server closed the connection");
   if (count < 0) {
-    return absl::UnavailableError(absl::StrCat("connection lost: ", std::strerror(errno)));
+    return HungUpError(absl::StrCat("connection lost: ", std::strerror(errno)));
   }
   return std::string(buffer.data(), static_cast<size_t>(count));
 }
@@ -166,7 +184,7 @@ absl::StatusOr<RedisReply> RedisConnection::Run(const std::vector<std::string>& 
     absl::StatusOr<RedisReply> reply = server_.Ask(command);
     bool is_lost = !reply.ok() && !absl::IsCancelled(reply.status());
     if (reply.ok() && (*reply)->type == REDIS_REPLY_ERROR) {
-      const absl::Status error = RedisError(TextOf(**reply), url_.login.password);
+      const absl::Status error = ServerError(**reply);
       // After any error except a missing script, connect again with a fresh URL. The server may
       // have a new password, or may have become a replica.
       if (!absl::IsNotFound(error)) server_.Close();
@@ -183,49 +201,51 @@ void RedisConnection::Disconnect() {
   sentinel_.Close();
 }
 
+Error RedisConnection::ServerError(const redisReply& reply) const {
+  const RedisLogin& login = url_.login;
+  // A lone word may be the user, but it is a secret.
+  const bool is_default = login.user.empty() && !login.may_be_user;
+  return RedisError(TextOf(reply), login.password, is_default ? "default" : login.user);
+}
+
 absl::Status RedisConnection::Dial() {
-  const absl::StatusOr<DatastoreUrl> url = source_();
-  if (!url.ok()) {
-    return absl::FailedPreconditionError(absl::StrCat("cannot connect: ", url.status().message()));
-  }
-  url_ = RedisUrl::Parse(url->text).value();
+  MUSTER_ASSIGN_OR_RETURN(const DatastoreUrl url, source_());
+  url_ = RedisUrl::Parse(url.text).value();
   return url_.master.empty() ? Enter(url_.hosts.front()) : DialMaster();
 }
 
-// Asks the sentinels in turn, until one names a server that is a master. Of the errors, it returns
-// the one that says most: a master's, else that of a sentinel that runs, else the last. If
-// the operation runs out of time, the next one begins with the next sentinel.
+// Asks the sentinels in turn, until one names a server that is a master. The error is about the
+// servers that they have named, or else about the sentinels. If the operation runs out of time, the
+// next one begins with the next sentinel.
 absl::Status RedisConnection::DialMaster() {
-  absl::Status error;
+  HostFailures sentinels;
+  HostFailures masters;
+  // That of the first sentinel that runs.
+  absl::StatusCode kind = absl::StatusCode::kUnavailable;
   std::vector<RedisHost> tried;
-  for (size_t i = 0; i < url_.hosts.size() && !absl::IsCancelled(error); ++i, ++turn_) {
+  for (size_t i = 0; i < url_.hosts.size(); ++i, ++turn_) {
     Disconnect();
     const absl::StatusOr<RedisHost> master = AskSentinel();
-    if (absl::IsCancelled(master.status())) {
-      error = master.status();
-    } else if (!master.ok()) {
-      if (!tried.empty() || !(error.ok() || absl::IsUnavailable(error))) continue;
-      const absl::Status& cause = master.status();
-      error = absl::Status(
-          absl::IsDeadlineExceeded(cause) ? absl::StatusCode::kUnavailable : cause.code(),
-          absl::StrCat("no sentinel names the master: ",
-                       url_.hosts[turn_ % url_.hosts.size()].Shown(), ": ", cause.message()));
+    absl::Status status = master.status();
+    if (!master.ok()) {
+      sentinels.Add(url_.hosts[turn_ % url_.hosts.size()].Shown(), Error::Of(status));
+      if (kind == absl::StatusCode::kUnavailable && !absl::IsDeadlineExceeded(status))
+        kind = status.code();
     } else if (std::find(tried.begin(), tried.end(), *master) == tried.end()) {
       tried.push_back(master_ = *master);
-      error = Enter(master_);
-      if (error.ok()) error = CheckRole();
-      if (error.ok()) return error;
-      std::string cause(error.message());
-      // Another scheme would not fit the sentinel that has just answered.
-      if (cause.find("change redis") != std::string::npos) {
-        cause = cause.substr(0, cause.find("; ")) +
-                "; turn TLS on for both the sentinels and the master, or off for both";
-      }
-      error = absl::Status(error.code(), absl::StrCat("the sentinels name ", master_.Shown(),
-                                                      " as the master: ", cause));
+      status = Enter(master_);
+      if (status.ok()) status = CheckRole();
+      if (status.ok()) return status;
+      masters.Add("", Error::Of(status).At(
+                          absl::StrCat("the sentinels name ", master_.Shown(), " as the master")));
+    }
+    if (absl::IsCancelled(status)) {
+      ++turn_;
+      return status;
     }
   }
-  return error;
+  if (!masters.empty()) return masters.Sum();
+  return sentinels.Sum().At("no sentinel names the master").WithKind(kind);
 }
 
 absl::StatusOr<RedisHost> RedisConnection::AskSentinel() {
@@ -236,8 +256,8 @@ absl::StatusOr<RedisHost> RedisConnection::AskSentinel() {
     until = thread_->Now() + kSentinelBudget;
     const absl::Status login = sentinel_.LogIn(url_.sentinel_login, until);
     if (absl::IsUnauthenticated(login)) {
-      return absl::UnauthenticatedError(
-          "it refused the login; correct sentinel_username and sentinel_password in the URL");
+      return Error(errors::kDatastoreLogin, "it refused the login",
+                   "correct sentinel_username and sentinel_password in the URL");
     }
     MUSTER_RETURN_IF_ERROR(login);
   }
@@ -245,20 +265,22 @@ absl::StatusOr<RedisHost> RedisConnection::AskSentinel() {
       const RedisReply reply,
       sentinel_.Ask({"SENTINEL", "get-master-addr-by-name", url_.master}, until));
   if (reply->type == REDIS_REPLY_NIL) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "it knows no master of this name; list the names with: redis-cli",
-        url_.has_tls ? " --tls" : "", " -h ", host.name, " -p ", host.port, " SENTINEL MASTERS"));
+    return Error(errors::kNoRedisMaster, "it knows no master of this name",
+                 absl::StrCat("list the names with: redis-cli", url_.has_tls ? " --tls" : "",
+                              " -h ", host.name, " -p ", host.port, " SENTINEL MASTERS"));
   }
   if (reply->type == REDIS_REPLY_ERROR) {
-    const absl::Status error = RedisError(TextOf(*reply), url_.sentinel_login.password);
+    const Error error = RedisError(TextOf(*reply), url_.sentinel_login.password);
+    if (error.Is(errors::kDatastoreLogin)) {
+      return Error(
+          errors::kDatastoreLogin, "it demands a login",
+          "add sentinel_password=... to the URL, and with ACLs also sentinel_username=...");
+    }
     // kNotFound would mean a missing script to the caller.
-    if (!absl::IsUnauthenticated(error)) return absl::FailedPreconditionError(error.message());
-    return absl::UnauthenticatedError(
-        "it demands a login; add sentinel_password=... to the URL, and with ACLs also "
-        "sentinel_username=...");
+    return AsSentinelError(error).WithKind(absl::StatusCode::kFailedPrecondition);
   }
   std::optional<RedisHost> master = ReadRedisMaster(*reply);
-  if (!master) return absl::FailedPreconditionError("its reply is no address; is that a sentinel?");
+  if (!master) return WrongServerError("its reply is not an address, so it may not be a sentinel");
   return *std::move(master);
 }
 
@@ -270,7 +292,7 @@ absl::Status RedisConnection::Enter(const RedisHost& host) {
   MUSTER_ASSIGN_OR_RETURN(const RedisReply reply,
                           server_.Ask({"SELECT", absl::StrCat(url_.database)}));
   if (reply->type != REDIS_REPLY_ERROR) return absl::OkStatus();
-  return RedisError(TextOf(*reply), url_.login.password);
+  return ServerError(*reply);
 }
 
 // Every user may call HELLO, but ROLE is in the ACL category @dangerous. Redis 5 has only ROLE.
@@ -278,8 +300,10 @@ absl::Status RedisConnection::CheckRole() {
   absl::StatusOr<RedisReply> reply = server_.Ask({"HELLO", "2"});
   if (reply.ok() && (*reply)->type == REDIS_REPLY_ERROR) reply = server_.Ask({"ROLE"});
   if (!reply.ok() || IsRedisMaster(**reply)) return reply.status();
-  if ((*reply)->type == REDIS_REPLY_ERROR) return RedisError(TextOf(**reply), url_.login.password);
-  return absl::UnavailableError("it is not a master; a failover may be in progress");
+  if ((*reply)->type == REDIS_REPLY_ERROR) return ServerError(**reply);
+  return Error(errors::kNoRedisMaster, "it is not a master",
+               "wait for the end of a failover; if this lasts, see the logs of the sentinels")
+      .WithKind(absl::StatusCode::kUnavailable);
 }
 
 std::optional<RedisHost> ReadRedisMaster(const redisReply& reply) {
@@ -303,74 +327,10 @@ bool IsRedisMaster(const redisReply& reply) {
 
 namespace {
 
-constexpr size_t kTextBytesMax = 200;
-
-struct Meaning {
-  std::string_view sign;
-  absl::StatusCode code;
-};
-
-// Errors that are known by their first word.
-constexpr Meaning kWords[] = {
-    {"NOAUTH", absl::StatusCode::kUnauthenticated},
-    {"WRONGPASS", absl::StatusCode::kUnauthenticated},
-    {"NOPERM", absl::StatusCode::kPermissionDenied},
-    {"DENIED", absl::StatusCode::kPermissionDenied},  // protected mode
-    {"OOM", absl::StatusCode::kResourceExhausted},
-    {"READONLY", absl::StatusCode::kFailedPrecondition},
-    {"MISCONF", absl::StatusCode::kFailedPrecondition},
-    {"NOREPLICAS", absl::StatusCode::kFailedPrecondition},
-    {"MOVED", absl::StatusCode::kFailedPrecondition},
-    {"NOSCRIPT", absl::StatusCode::kNotFound},
-    {"LOADING", absl::StatusCode::kUnavailable},
-    {"BUSY", absl::StatusCode::kUnavailable},
-    {"MASTERDOWN", absl::StatusCode::kUnavailable},
-    {"TRYAGAIN", absl::StatusCode::kUnavailable},
-    {"CLUSTERDOWN", absl::StatusCode::kUnavailable},
-};
-
-// Errors that begin with ERR, and are known by a part of their text.
-constexpr Meaning kTexts[] = {
-    {"invalid password", absl::StatusCode::kUnauthenticated},
-    {"operation not permitted", absl::StatusCode::kUnauthenticated},
-    {"ACL failure in script", absl::StatusCode::kPermissionDenied},
-    {"user executing the script can't", absl::StatusCode::kPermissionDenied},
-    {"max number of clients", absl::StatusCode::kUnavailable},
-};
-
-// Null if the error is not known.
-const Meaning* MeaningOf(std::string_view reply) {
-  const std::string_view first = reply.substr(0, reply.find(' '));
-  for (const Meaning& word : kWords) {
-    if (first == word.sign) return &word;
-  }
-  for (const Meaning& text : kTexts) {
-    if (reply.find(text.sign) != std::string_view::npos) return &text;
-  }
-  // Redis 6 quotes an error within a script: "ERR Error running script (...): -OOM ...".
-  for (const Meaning& word : kWords) {
-    if (reply.find(absl::StrCat("-", ToAbsl(word.sign), " ")) != std::string_view::npos) {
-      return &word;
-    }
-  }
-  return nullptr;
-}
-
-std::string Printable(std::string_view reply, std::string_view secret) {
-  std::string text(reply);
-  // Replace the secret before the text is cut. Otherwise a part of it could remain.
-  if (!secret.empty()) text = absl::StrReplaceAll(text, {{ToAbsl(secret), "***"}});
-  if (text.size() > kTextBytesMax) text = text.substr(0, kTextBytesMax) + "...";
-  for (char& c : text) {
-    if (!absl::ascii_isprint(static_cast<unsigned char>(c))) c = '?';
-  }
-  return text;
-}
-
 absl::Status TooLong() {
-  return absl::FailedPreconditionError(absl::StrCat("the server sent more than ",
-                                                    RedisReader::kReplyBytesMax / 1024,
-                                                    " KiB in one reply; is that Redis?"));
+  return WrongServerError(absl::StrCat("the server sent more than ",
+                                       RedisReader::kReplyBytesMax / 1024,
+                                       " KiB in one reply, so it may not be Redis"));
 }
 
 // Since version 1, hiredis also parses the types of RESP3, and arrays of any depth. We ask for
@@ -383,31 +343,6 @@ bool IsExpected(const redisReadTask* task) {
 }
 
 }  // namespace
-
-absl::Status RedisError(std::string_view reply, std::string_view secret) {
-  const Meaning* const meaning = MeaningOf(reply);
-  const char* remedy = "";
-  if (meaning != nullptr && meaning->sign == "MOVED") {
-    remedy =
-        "; this is a Redis Cluster: write the node that its answer names into the datastore URL";
-  } else if (reply.starts_with("ERR unknown command")) {
-    remedy = "; a sentinel needs redis+sentinel://HOST/MASTER, and a server needs redis://HOST";
-  }
-  return absl::Status(meaning == nullptr ? absl::StatusCode::kFailedPrecondition : meaning->code,
-                      absl::StrCat("the server answered: ", Printable(reply, secret), remedy));
-}
-
-absl::Status RedisAuthError(std::string_view reply) {
-  const Meaning* const meaning = MeaningOf(reply);
-  if (meaning != nullptr && (meaning->code == absl::StatusCode::kUnavailable ||
-                             meaning->code == absl::StatusCode::kPermissionDenied)) {
-    // Loading, too many clients or protected mode. The user and the password may be right.
-    return absl::Status(meaning->code, absl::StrCat("the server does not accept logins now: ",
-                                                    ToAbsl(meaning->sign)));
-  }
-  return absl::UnauthenticatedError(
-      "the server refused the user or the password; correct the datastore URL");
-}
 
 // Creates an object of `bytes` with the function of hiredis. Returns null if the reply is too
 // large or not expected. Then hiredis stops with an error.
@@ -458,7 +393,7 @@ absl::StatusOr<RedisReply> RedisReader::Next() {
   void* reply = nullptr;
   if (redisReaderGetReply(reader_, &reply) != REDIS_OK) {
     if (taken_ > kReplyBytesMax) return TooLong();
-    return absl::FailedPreconditionError("the server does not speak the Redis protocol");
+    return WrongServerError("the server does not speak the Redis protocol");
   }
   if (reply != nullptr) taken_ = 0;
   return RedisReply(static_cast<redisReply*>(reply));

@@ -13,6 +13,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "src/base/error.h"
 #include "src/base/time.h"
 #include "src/store/presence_store.h"
 #include "src/store/redis_url.h"
@@ -65,7 +66,8 @@ class RedisReader {
 // for a whole reply. A call that fails closes the link.
 class RedisLink {
  public:
-  explicit RedisLink(StoreThread* thread) : thread_(thread) {}
+  enum class To : uint8_t { kServer, kSentinel };
+  RedisLink(StoreThread* thread, To to) : thread_(thread), to_(to) {}
 
   // Connects, with TLS if `url` asks for it. That may take `budget` after the look-up of the name,
   // and nothing goes on after `until`.
@@ -83,12 +85,16 @@ class RedisLink {
   struct FreeContext {
     void operator()(redisContext* context) const { redisFree(context); }
   };
-  absl::Status Connect(const std::string& ip, uint16_t port, TimePoint until);
+  // The result is ok() if it has connected.
+  Error Connect(const std::string& ip, uint16_t port, TimePoint until);
   absl::Status Send(std::string_view bytes, TimePoint until);
   absl::StatusOr<std::string> Receive(TimePoint until);
   absl::StatusOr<RedisReply> ReadReply(TimePoint until);
 
   StoreThread* thread_;
+  const To to_;
+  // A sentinel has answered with the scheme of the URL, so another scheme is no remedy.
+  bool is_scheme_right_ = false;
   std::unique_ptr<redisContext, FreeContext> context_;  // null: not connected
   std::unique_ptr<TlsSession> tls_;                     // null: plain text
   std::unique_ptr<RedisReader> reader_;
@@ -107,7 +113,10 @@ class RedisConnection {
 
   // Calls `source` before each new connection.
   RedisConnection(StoreThread* thread, UrlSource source)
-      : thread_(thread), source_(std::move(source)), server_(thread), sentinel_(thread) {}
+      : thread_(thread),
+        source_(std::move(source)),
+        server_(thread, RedisLink::To::kServer),
+        sentinel_(thread, RedisLink::To::kSentinel) {}
 
   // Call this before each operation. It disconnects unless a sentinel still names the connected
   // server: after a failover, the old master may go on accepting writes that nobody reads.
@@ -125,6 +134,7 @@ class RedisConnection {
   absl::StatusOr<RedisHost> AskSentinel();
   absl::Status Enter(const RedisHost& host);
   absl::Status CheckRole();
+  Error ServerError(const redisReply& reply) const;
 
   StoreThread* thread_;
   UrlSource source_;
@@ -140,14 +150,5 @@ std::optional<RedisHost> ReadRedisMaster(const redisReply& reply);
 
 // Whether a reply of HELLO or ROLE says that the server is a master.
 bool IsRedisMaster(const redisReply& reply);
-
-// Converts an error reply of Redis 3 to 7, also from within a script, to a code of
-// presence_store.h. The text is printable, and quotes at most 200 bytes of the reply, with "***" in
-// place of `secret`. kNotFound means that the server does not have the script of an EVALSHA.
-absl::Status RedisError(std::string_view reply, std::string_view secret);
-
-// The same for an error reply to AUTH. It quotes only words that Redis uses in errors, because a
-// server may repeat the password in its reply.
-absl::Status RedisAuthError(std::string_view reply);
 
 }  // namespace muster::store

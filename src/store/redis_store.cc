@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
+#include "src/store/network_errors.h"
 #include "src/store/presence_store.h"
 #include "src/store/redis_connection.h"
 #include "src/store/redis_url.h"
@@ -83,7 +84,7 @@ absl::StatusOr<RedisReply> RedisClient::Run(const Texts& command) {
 // Disconnects, because the next reply could belong to an earlier command.
 absl::Status RedisClient::Strange() {
   Disconnect();
-  return absl::FailedPreconditionError("the server sent an unexpected reply");
+  return WrongServerError("the server sent an unexpected reply");
 }
 
 absl::StatusOr<size_t> RedisClient::Count(const absl::StatusOr<RedisReply>& reply, long long low) {

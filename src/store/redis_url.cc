@@ -91,7 +91,8 @@ auto RedisParameters(Url* url) {
 
 absl::Status ParseRedisParameters(std::string_view text, RedisUrl* url) {
   const auto known = RedisParameters(url);
-  while (!text.empty()) {
+  const std::string_view query = text;
+  for (size_t index = 0; !text.empty(); ++index) {
     std::string_view value = TakeUntil('&', &text);
     const std::string_view name = TakeUntil('=', &value);
     const auto* const found = std::find_if(known.begin(), known.end(),
@@ -99,7 +100,7 @@ absl::Status ParseRedisParameters(std::string_view text, RedisUrl* url) {
     if (found == known.end()) {
       std::string names;
       for (const auto& each : known) absl::StrAppend(&names, names.empty() ? "" : ", ", each.first);
-      return InvalidUrl("has an unknown parameter",
+      return InvalidUrl("has an unknown parameter " + ShownParameter(query, index),
                         absl::StrCat("use ", names, "; in a value write %26 for '&'"));
     }
     if (value.empty() || !found->second->empty()) {
@@ -127,7 +128,7 @@ absl::Status CheckRedisParameters(const RedisUrl& url) {
   }
   if (tls.mode == "verify-ca" && !tls.has_own_authorities()) {
     return InvalidUrl("has sslmode=verify-ca, which would accept the certificate of any web site",
-                      "name your own authority too: sslrootcert=FILE");
+                      "name your own CA certificate too: sslrootcert=FILE");
   }
   if (tls.mode == "require" && tls.authorities == "system") {
     return InvalidUrl("has sslrootcert=system, but sslmode=require checks no certificate",

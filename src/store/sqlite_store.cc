@@ -15,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
+#include "src/store/disk/error_codes.h"
 #include "src/store/disk/sqlite_files.h"
 #include "src/store/sqlite_rows.h"
 #include "src/store/url_text.h"
@@ -136,10 +137,7 @@ void SqliteFile::NoteFile() {
 
 // Replaces the open file after an operation found damage. Another process may have done it already.
 absl::Status SqliteFile::SetAside(const absl::Status& damage) {
-  if (is_foreign_) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        damage.message(), "; it is another program's database: repair it, or name another file"));
-  }
+  if (is_foreign_) return ForeignDamageError(damage, PresenceSchema());
   MUSTER_ASSIGN_OR_RETURN(const SqliteFileLock lock, SqliteFileLock::Take(path_));
   if (!connection_->HasMoved()) {
     // Rename the file before closing it: then SQLite does not touch its logs.
@@ -170,11 +168,13 @@ absl::StatusOr<Result> SqliteFile::Perform(const std::function<absl::StatusOr<Re
     }
   }
   if (result.ok()) {
-    return absl::UnavailableError(
-        absl::StrCat("cannot use ", path_, ": another process keeps replacing it"));
+    return Error(errors::kFileMoved,
+                 absl::StrCat("cannot use ", path_, ": another process keeps replacing it"),
+                 "stop that process, or name another file")
+        .WithKind(absl::StatusCode::kUnavailable);
   }
   if (absl::IsAborted(result.status())) {
-    return absl::UnavailableError(result.status().message());
+    return Error::Of(result.status()).WithKind(absl::StatusCode::kUnavailable);
   }
   return result;
 }

@@ -17,17 +17,64 @@
 #include "absl/strings/str_cat.h"
 #include "src/base/check.h"
 #include "src/base/status_macros.h"
+#include "src/base/system_error.h"
 #include "src/runtime/loop/guarded.h"
 #include "src/runtime/loop/post_queue.h"
 #include "src/runtime/loop/timer.h"
+#include "src/store/error_codes.h"
+#include "src/store/url_text.h"
 
 namespace muster::store {
 namespace {
 
 constexpr Duration kWaitMax = Duration::Seconds(60);  // for one call of poll
 
-// Returns false if the system cannot start a thread.
-bool StartThread(uv_thread_t* thread, std::function<void()> work) {
+// A look-up that takes longer is slow. The next one then waits only this long for a newer answer.
+constexpr Duration kPromptLookUp = Duration::Millis(500);
+// More than a URL can have. Sentinels and new URLs can add names without end.
+constexpr size_t kSlowNamesMax = 32;
+
+Error Stopped(std::string fact) {
+  return Error(errors::kAgentStopping, std::move(fact)).WithKind(absl::StatusCode::kCancelled);
+}
+
+Error NoAnswer(std::string fact) {
+  return {errors::kDatastoreSilent, std::move(fact),
+          "check that the server is not frozen or overloaded, and the network on the way to it"};
+}
+
+Error DiskHangs(const std::string& file, const std::string& fact) {
+  return {errors::kDiskHangs, absl::StrCat("cannot use ", file, ": ", fact),
+          "check that disk and its load; the kernel's log may have details: dmesg"};
+}
+
+Error NoThread(const char* purpose, int number) {
+  Error error = SystemError(number).At(absl::StrCat("cannot start a thread ", purpose));
+  if (number == EAGAIN) {
+    error.remedy =
+        "raise the limit for threads: TasksMax= in the systemd unit, the container's limit for "
+        "processes, or ulimit -u";
+  }
+  return error.WithKind(absl::StatusCode::kResourceExhausted);
+}
+
+Error SilentNameServer(const std::string& fact) {
+  return {errors::kNameServerSilent, fact,
+          "check that each name server in /etc/resolv.conf answers, or write an IP address into "
+          "the URL"};
+}
+
+// `failed` is from getaddrinfo.
+Error LookUpError(int failed) {
+  if (failed == EAI_SYSTEM) return SystemError(errno);
+  if (failed == EAI_MEMORY) return SystemError(ENOMEM);
+  if (failed == EAI_AGAIN || failed == EAI_FAIL) return SilentNameServer(gai_strerror(failed));
+  return {errors::kNameUnknown, gai_strerror(failed),
+          "correct the host name, or add it to DNS or /etc/hosts"};
+}
+
+// Returns 0, or the `errno` if the system cannot start a thread.
+int StartThread(uv_thread_t* thread, std::function<void()> work) {
   // Enough for SQLite, and for libpq with TLS and Kerberos. Unused stack takes no memory.
   constexpr uv_thread_options_t kOptions = {UV_THREAD_HAS_STACK_SIZE, size_t{1024} * 1024};
   auto owned = std::make_unique<std::function<void()>>(std::move(work));
@@ -35,9 +82,9 @@ bool StartThread(uv_thread_t* thread, std::function<void()> work) {
     const std::unique_ptr<std::function<void()>> mine(static_cast<std::function<void()>*>(data));
     (*mine)();
   };
-  if (uv_thread_create_ex(thread, &kOptions, run, owned.get()) != 0) return false;
-  (void)owned.release();
-  return true;
+  const int result = uv_thread_create_ex(thread, &kOptions, run, owned.get());
+  if (result == 0) (void)owned.release();
+  return -result;
 }
 
 absl::StatusOr<StoreThread::Addresses> Resolve(const std::string& host, int flags) {
@@ -46,10 +93,7 @@ absl::StatusOr<StoreThread::Addresses> Resolve(const std::string& host, int flag
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* list = nullptr;
   const int failed = getaddrinfo(host.c_str(), nullptr, &hints, &list);
-  if (failed != 0) {
-    return absl::UnavailableError(
-        absl::StrCat("cannot look up host ", host, ": ", gai_strerror(failed)));
-  }
+  if (failed != 0) return LookUpError(failed).At("cannot look up host " + host);
   const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owned(list, freeaddrinfo);
   StoreThread::Addresses addresses;
   for (const addrinfo* at = list; at != nullptr; at = at->ai_next) {
@@ -88,13 +132,15 @@ void StoreThread::Begin() {
               [](uv_async_t* ended) { static_cast<StoreThread*>(ended->data)->Ended(); });
   // It stays open, so that an open file or connection also works when descriptors run out.
   if (stop_ < 0) stop_ = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+  start_errno_ = stop_ < 0 ? errno : 0;
   eventfd_t earlier_stops = 0;
   eventfd_read(stop_, &earlier_stops);
   const auto run = [ended = ended_.get(), work = std::exchange(next_work_, nullptr)] {
     work();
     uv_async_send(ended);
   };
-  has_thread_ = stop_ >= 0 && StartThread(&thread_, run);
+  if (start_errno_ == 0) start_errno_ = StartThread(&thread_, run);
+  has_thread_ = start_errno_ == 0;
   if (!has_thread_) uv_async_send(ended_.get());
 }
 
@@ -104,6 +150,8 @@ void StoreThread::Ended() {
   std::exchange(done_, nullptr)();
   if (next_work_ != nullptr && !has_job()) Begin();
 }
+
+Error StoreThread::StartError() const { return NoThread("for the datastore", start_errno_); }
 
 void StoreThread::Stop() {
   next_work_ = next_done_ = nullptr;
@@ -115,31 +163,74 @@ absl::Status StoreThread::Await(int socket, short events, TimePoint until) {
     const Duration left = std::clamp(until - now_(), Duration::Zero(), kWaitMax);
     pollfd sockets[] = {{socket, events, 0}, {stop_, POLLIN, 0}};
     const int ready = poll(sockets, 2, static_cast<int>(left.millis_ceil()));
-    if (ready < 0 && errno != EINTR) return absl::ErrnoToStatus(errno, "cannot wait for a socket");
-    if (sockets[1].revents != 0) return absl::CancelledError("the operation was stopped");
-    if (left == Duration::Zero()) return absl::DeadlineExceededError("no answer in time");
+    if (ready < 0 && errno != EINTR) {
+      const int number = errno;
+      return SystemError(number)
+          .At("cannot wait for a socket")
+          .WithKind(absl::ErrnoToStatusCode(number));
+    }
+    if (sockets[1].revents != 0) return Stopped("the operation was stopped");
+    if (left == Duration::Zero()) return NoAnswer("no answer in time");
     if (ready > 0) return absl::OkStatus();
   }
+}
+
+std::optional<absl::StatusOr<StoreThread::Addresses>> StoreThread::SlowName::Collect() {
+  if (question == nullptr) return std::nullopt;
+  pollfd answered = {question->answered, POLLIN, 0};
+  if (poll(&answered, 1, 0) <= 0) return std::nullopt;
+  const absl::StatusOr<Addresses> answer = std::exchange(question, nullptr)->answer.Get();
+  // Other errors say nothing about the host, so the last answer stays.
+  if (answer.ok() || HasCause(answer.status(), errors::kNameUnknown)) last_answer = answer;
+  return answer;
+}
+
+absl::Status StoreThread::Ask(const std::string& host, SlowName* name) {
+  const auto question = std::make_shared<Question>();
+  if (question->answered < 0) return NoThread("to look up a name", errno);
+  const auto ask = [question, host] {
+    (void)question->answer.Exchange(Resolve(host, 0));
+    eventfd_write(question->answered, 1);
+  };
+  uv_thread_t asking;
+  if (const int failed = StartThread(&asking, ask)) return NoThread("to look up a name", failed);
+  pthread_detach(asking);
+  name->question = question;
+  name->asked = now_();
+  return absl::OkStatus();
 }
 
 absl::StatusOr<StoreThread::Addresses> StoreThread::LookUp(const std::string& host,
                                                            TimePoint until) {
   absl::StatusOr<Addresses> numeric = Resolve(host, AI_NUMERICHOST);
   if (numeric.ok()) return numeric;
-  if (question_ != nullptr) MUSTER_RETURN_IF_ERROR(Await(question_->answered, POLLIN, until));
-  question_ = std::make_shared<Question>();
-  const auto ask = [question = question_, host] {
-    (void)question->answer.Exchange(Resolve(host, 0));
-    eventfd_write(question->answered, 1);
-  };
-  uv_thread_t asking;
-  if (question_->answered < 0 || !StartThread(&asking, ask)) {
-    question_ = nullptr;
-    return absl::ResourceExhaustedError("cannot start a thread to look up a name");
+  const Error slow = SilentNameServer(absl::StrCat("the look-up of ", host,
+                                                   " is slow: no name server has answered yet"))
+                         .WithKind(absl::StatusCode::kDeadlineExceeded);
+  for (auto& [other, name] : slow_names_) name.Collect();
+  if (slow_names_.size() >= kSlowNamesMax && !slow_names_.contains(host)) {
+    std::erase_if(slow_names_, [](const auto& each) { return each.second.question == nullptr; });
+    if (slow_names_.size() >= kSlowNamesMax) return slow;
   }
-  pthread_detach(asking);
-  MUSTER_RETURN_IF_ERROR(Await(question_->answered, POLLIN, until));
-  return std::exchange(question_, nullptr)->answer.Exchange(Addresses());
+  SlowName& name = slow_names_[host];
+  if (name.question == nullptr) MUSTER_RETURN_IF_ERROR(Ask(host, &name));
+  if (name.last_answer) {
+    // Leaves time for the connection.
+    const TimePoint now = now_();
+    until = std::min(name.asked + kPromptLookUp, now + (std::min(until, now + kWaitMax) - now) / 2);
+  }
+  slow_look_up_.Exchange(slow);
+  const absl::Status waited = Await(name.question->answered, POLLIN, until);
+  slow_look_up_.Exchange(Error());
+  if (!waited.ok() && !absl::IsDeadlineExceeded(waited)) return waited;
+  const std::optional<absl::StatusOr<Addresses>> answer = name.Collect();
+  if (answer && now_() - name.asked < kPromptLookUp) {
+    slow_names_.erase(host);
+    return *answer;
+  }
+  if (name.last_answer) return *name.last_answer;
+  if (answer) return *answer;
+  return slow;
 }
 
 namespace {
@@ -178,6 +269,7 @@ class ThreadedStore final : public PresenceStore {
     std::function<void(const absl::Status& end)> deliver;
     uint64_t deadline_ms = 0;  // by uv_now()
     bool has_begun = false;
+    bool has_begun_late = false;      // earlier operations used up most of its time
     std::optional<absl::Status> end;  // set if it has ended
   };
 
@@ -195,13 +287,11 @@ class ThreadedStore final : public PresenceStore {
   void TurnSoon();
   void Turn();
   void Begin(const std::shared_ptr<Operation>& operation);
-  void Worked(Operation* operation, const absl::Status& status);
+  void Worked(Operation* operation, const std::optional<absl::Status>& status);
   void Expire(Operation* operation);
   void DeliverFront();
   absl::StatusOr<DatastoreUrl> ReadUrl();
-  absl::Status Named(const absl::Status& error) const {
-    return absl::Status(error.code(), absl::StrCat(shown(), ": ", error.message()));
-  }
+  Error TimeoutError(const Operation& operation) const;
   void Watch();
   void StopWatching();
   void Disconnect();
@@ -213,6 +303,7 @@ class ThreadedStore final : public PresenceStore {
   StoreThread thread_{options_.loop, options_.monotonic};
   const std::unique_ptr<StoreClient> client_;  // only the thread uses it while a job runs
   std::deque<std::shared_ptr<Operation>> operations_;
+  Error last_failure_;  // ok() if the last operation that ran has succeeded
   runtime::PostQueue turns_;
   bool is_turn_due_ = false;
   runtime::Timer deadline_{options_.loop};  // active while an operation runs
@@ -232,10 +323,10 @@ void ThreadedStore::Add(const std::shared_ptr<Operation>& operation) {
     return !each->has_begun && !each->end;
   });
   if (phase_ != Phase::kOpen) {
-    operation->end = Named(absl::CancelledError("closed"));
+    operation->end = Stopped("closed");
   } else if (static_cast<size_t>(waiting) >= kQueueMax) {
-    operation->end = Named(
-        absl::ResourceExhaustedError(absl::StrCat(waiting, " operations are already waiting")));
+    operation->end = Error(errors::kBusy, absl::StrCat(waiting, " operations are already waiting"),
+                           "try again in a few seconds");
   }
   operations_.push_back(operation);
   TurnSoon();
@@ -268,27 +359,31 @@ void ThreadedStore::Turn() {
 void ThreadedStore::Begin(const std::shared_ptr<Operation>& operation) {
   operation->has_begun = true;
   const uint64_t now_ms = uv_now(options_.loop);
+  operation->has_begun_late =
+      now_ms + static_cast<uint64_t>(kConnectBudget.millis()) > operation->deadline_ms;
   if (now_ms >= operation->deadline_ms) {
-    operation->end = Named(absl::DeadlineExceededError(absl::StrCat(
-        "earlier operations used up the time limit of ", FormatDuration(kOperationBudget))));
+    const std::string fact =
+        "earlier operations used up the time limit of " + FormatDuration(kOperationBudget);
+    operation->end = last_failure_.ok() ? Error(errors::kTimedOut, fact) : TimeoutError(*operation);
     return;
   }
   if (thread_.has_job() && !client_->file().empty()) {
-    operation->end = absl::UnavailableError(absl::StrCat(
-        "cannot use ", client_->file(), ": the disk still holds up an earlier operation"));
+    operation->end = DiskHangs(client_->file(), "the disk still holds up an earlier operation")
+                         .WithKind(absl::StatusCode::kUnavailable);
     return;
   }
   StopWatching();
   deadline_.Start(operation->deadline_ms - now_ms, [this, operation] { Expire(operation.get()); });
-  const auto status = std::make_shared<absl::Status>(
-      absl::ResourceExhaustedError("cannot start a thread for the datastore"));
+  const auto status = std::make_shared<std::optional<absl::Status>>();
   thread_.Run([operation, status] { *status = operation->work(); },
               [this, operation, status] { Worked(operation.get(), *status); });
 }
 
-void ThreadedStore::Worked(Operation* operation, const absl::Status& status) {
+// `status` is unset if the work did not run.
+void ThreadedStore::Worked(Operation* operation, const std::optional<absl::Status>& status) {
   if (!operation->end) {
-    operation->end = status.ok() || !client_->file().empty() ? status : Named(status);
+    operation->end = status ? *status : absl::Status(thread_.StartError());
+    last_failure_ = Error::Of(*operation->end);
     deadline_.Stop();
     Watch();
     TurnSoon();
@@ -301,13 +396,21 @@ void ThreadedStore::Worked(Operation* operation, const absl::Status& status) {
   }
 }
 
-void ThreadedStore::Expire(Operation* operation) {
-  thread_.Stop();
+Error ThreadedStore::TimeoutError(const Operation& operation) const {
+  if (operation.has_begun_late && !last_failure_.ok()) {
+    return last_failure_.WithKind(absl::StatusCode::kDeadlineExceeded);
+  }
   const std::string budget = FormatDuration(kOperationBudget);
-  operation->end = absl::DeadlineExceededError(
-      client_->file().empty() ? absl::StrCat(shown(), ": no answer within ", budget)
-                              : absl::StrCat("cannot use ", client_->file(),
-                                             ": no answer from the disk within ", budget));
+  if (!client_->file().empty())
+    return DiskHangs(client_->file(), "no answer from the disk within " + budget);
+  const Error slow = thread_.SlowLookUp();
+  return slow.ok() ? NoAnswer("no answer within " + budget) : slow;
+}
+
+void ThreadedStore::Expire(Operation* operation) {
+  last_failure_ = TimeoutError(*operation);  // before Stop, which ends a look-up
+  operation->end = last_failure_;
+  thread_.Stop();
   TurnSoon();
 }
 
@@ -322,7 +425,7 @@ void ThreadedStore::Close(std::function<void()> closed) {
   phase_ = Phase::kClosing;
   closed_ = std::move(closed);
   for (const std::shared_ptr<Operation>& each : operations_) {
-    if (!each->end) each->end = Named(absl::CancelledError("closed before the operation ended"));
+    if (!each->end) each->end = Stopped("closed before the operation ended");
   }
   deadline_.Stop();
   StopWatching();
@@ -341,10 +444,10 @@ absl::StatusOr<DatastoreUrl> ThreadedStore::ReadUrl() {
   const DatastoreUrl last = url_.Get();
   absl::StatusOr<DatastoreUrl> url = fresh_ ? fresh_() : last;
   if (url.ok() && url->kind != last.kind) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("the datastore URL is no longer a ", last.kind, " URL; restart the agent"));
+    url = InvalidUrl(absl::StrCat("is no longer a ", last.kind, " URL"), "restart the agent");
   }
-  if (url.ok()) url_.Exchange(*url);
+  if (!url.ok()) return Error::Of(url.status()).WithKind(absl::StatusCode::kFailedPrecondition);
+  url_.Exchange(*url);
   return url;
 }
 

@@ -4,7 +4,9 @@
 
 #include <cstddef>
 #include <functional>
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -12,8 +14,10 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "src/base/error.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
+#include "src/runtime/loop/guarded.h"
 #include "src/runtime/loop/handle.h"
 #include "src/store/presence_store.h"
 
@@ -41,6 +45,10 @@ class StoreThread {
   // has not started.
   void Stop();
   bool has_job() const { return ended_.is_open(); }
+  // Why the last job ran only its `done`.
+  Error StartError() const;
+  // The error for the look-up that the job waits for; ok() if it waits for none.
+  Error SlowLookUp() const { return slow_look_up_.Get(); }
 
   // ---- On the thread, for `work` ----
 
@@ -48,12 +56,25 @@ class StoreThread {
   // `until`, and kCancelled after Stop.
   absl::Status Await(int socket, short events, TimePoint until = TimePoint::Never());
   // Returns the IP addresses of a host as text. Fails like Await, or with kUnavailable if the
-  // look-up fails.
+  // look-up fails. While the name server is slow, it returns the last answer for that host, also
+  // one that came too late for its own call.
   absl::StatusOr<Addresses> LookUp(const std::string& host, TimePoint until = TimePoint::Never());
   TimePoint Now() const { return now_(); }
 
  private:
   struct Question;
+  // A host whose last look-up was slow, or still runs.
+  struct SlowName {
+    // getaddrinfo can take half a minute, and nothing can stop it. So it runs on its own thread,
+    // which may outlive the store. A host has at most one.
+    std::shared_ptr<Question> question;
+    TimePoint asked;
+    std::optional<absl::StatusOr<Addresses>> last_answer;
+
+    // Ends the question if it has its answer, and returns that.
+    std::optional<absl::StatusOr<Addresses>> Collect();
+  };
+  absl::Status Ask(const std::string& host, SlowName* name);
   void Begin();
   void Ended();
 
@@ -66,15 +87,14 @@ class StoreThread {
   uv_thread_t thread_{};
   bool has_thread_ = false;
   int stop_ = -1;  // an eventfd; readable from Stop until the next job
-  // The look-up in progress. getaddrinfo can take half a minute, and nothing can stop it. So it
-  // runs on its own thread, which may outlive the store. There is at most one: the next look-up
-  // waits for it.
-  std::shared_ptr<Question> question_;
+  int start_errno_ = 0;
+  std::map<std::string, SlowName> slow_names_;  // only the thread uses it
+  runtime::Guarded<Error> slow_look_up_;
 };
 
 // The operations of a PresenceStore on one server or file, as blocking calls. They wait for a
 // server only in StoreThread::Await and LookUp, so that the store can stop them at any time. Their
-// errors do not name a server, because the store adds its name. They do name a file.
+// errors name a file, but not the URL of a server.
 class StoreClient {
  public:
   virtual ~StoreClient() = default;
@@ -113,6 +133,8 @@ struct BackEnd {
   // control characters. Create errors with InvalidUrl (url_text.h), and never quote the URL: if it
   // is malformed, any part of it may belong to the password. `resolve` is for file paths.
   absl::StatusOr<DatastoreUrl> (*parse)(std::string_view text, const PathResolver& resolve);
+  // For CheckDatastoreUrl. Null if `parse` finds all faults.
+  absl::Status (*check)(const DatastoreUrl& url) = nullptr;
   // Creates the client for a URL from `parse`. Must not open or dial anything yet, so that an agent
   // starts even if its datastore is down.
   std::unique_ptr<StoreClient> (*make_client)(const ClientParts& parts);

@@ -12,12 +12,14 @@
 #include <array>
 #include <cerrno>
 #include <cstddef>
-#include <cstring>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "src/base/status_macros.h"
+#include "src/base/system_error.h"
+#include "src/store/error_codes.h"
+#include "src/store/network_errors.h"
 
 namespace muster::store {
 namespace {
@@ -28,40 +30,70 @@ constexpr off_t kTlsFileBytesMax = 16 << 20;
 
 // GnuTLS does not say why it cannot read a file, and it would wait for ever on a pipe.
 absl::Status CheckTlsFile(const char* parameter, const std::string& path) {
+  const std::string file = absl::StrCat("the file of ", parameter);
   struct stat facts = {};
-  const bool is_readable = stat(path.c_str(), &facts) == 0 && access(path.c_str(), R_OK) == 0;
-  if (is_readable && S_ISREG(facts.st_mode)) {
-    if (facts.st_size <= kTlsFileBytesMax) return absl::OkStatus();
-    return absl::FailedPreconditionError(absl::StrCat(
-        "the file of ", parameter, " has ", facts.st_size, " bytes, and the limit is ",
-        kTlsFileBytesMax >> 20, " MiB; name a PEM file with only what the server needs"));
+  Error error;
+  if (stat(path.c_str(), &facts) != 0 || access(path.c_str(), R_OK) != 0) {
+    error = muster::FileError(errno, path);
+    error.fact = absl::StrCat("cannot read ", file, ": ", absl::AsciiStrToLower(error.fact));
+  } else if (!S_ISREG(facts.st_mode)) {
+    error = {errors::kBadPath, absl::StrCat("cannot read ", file, ": not a regular file"),
+             "name a PEM file"};
+  } else if (facts.st_size > kTlsFileBytesMax) {
+    error = {errors::kFileTooLarge,
+             absl::StrCat(file, " has ", facts.st_size, " bytes, and the limit is ",
+                          kTlsFileBytesMax >> 20, " MiB"),
+             "name a PEM file with only what the server needs"};
   }
-  const std::string cause = is_readable ? "not a regular file" : std::strerror(errno);
-  return absl::FailedPreconditionError(
-      absl::StrCat("cannot read the file of ", parameter, ": ", absl::AsciiStrToLower(cause),
-                   "; name a PEM file that the agent's user can read"));
+  return error.ok() ? absl::OkStatus() : error.WithKind(absl::StatusCode::kFailedPrecondition);
 }
 
 // `faults` has bits of gnutls_certificate_status_t.
-std::string CertificateFault(unsigned faults, const std::string& host) {
+Error CertificateError(unsigned faults, const std::string& host) {
+  const auto error = [](const std::string& fault, const char* remedy) {
+    return Error(errors::kServerCertificate, "the server's certificate " + fault, remedy);
+  };
   if ((faults & GNUTLS_CERT_SIGNER_NOT_FOUND) != 0) {
-    return "is from an unknown authority; name the authority's file in the URL: sslrootcert=FILE";
+    return error("is from an unknown authority",
+                 "name its CA certificate in the URL: sslrootcert=FILE; the server must send any "
+                 "intermediate certificates");
   }
   if ((faults & GNUTLS_CERT_EXPIRED) != 0) {
-    return "has expired; renew it, or correct the clock of this host";
+    return error("has expired",
+                 "renew it or its CA certificate, or correct the clock of this host");
   }
   if ((faults & GNUTLS_CERT_NOT_ACTIVATED) != 0) {
-    return "is not valid yet; correct the clock of this host";
+    return error("is not valid yet",
+                 "correct the clock of this host, or of the host that issued it");
   }
   if ((faults & GNUTLS_CERT_UNEXPECTED_OWNER) != 0) {
-    return absl::StrCat("is not for ", host,
-                        "; use a name that the certificate has, or skip this check: add "
-                        "sslmode=verify-ca to a URL that has sslrootcert=FILE");
+    return error("is not for " + host,
+                 "use a name that the certificate has, or skip this check: add sslmode=verify-ca "
+                 "to a URL that has sslrootcert=FILE");
   }
   if ((faults & GNUTLS_CERT_PURPOSE_MISMATCH) != 0) {
-    return "is not for servers; issue it with the extended key usage serverAuth";
+    return error("is not for servers", "issue it with the extended key usage serverAuth");
   }
-  return "has a wrong or weak signature, or a signer that is no authority; issue it again";
+  return error("has a wrong or weak signature, or a signer that is not a CA", "issue it again");
+}
+
+// `result` is from loading the client certificate and its key.
+const char* ClientCertificateRemedy(int result, const TlsSettings& settings) {
+  if (result == GNUTLS_E_CERTIFICATE_KEY_MISMATCH)
+    return "name the key of this certificate with sslkey";
+  if (result == GNUTLS_E_DECRYPTION_FAILED) {
+    return settings.key_password.empty() ? "an encrypted key needs sslpassword in the URL"
+                                         : "correct sslpassword in the URL";
+  }
+  return "name it with sslcert and its key with sslkey, both PEM; an encrypted key needs "
+         "sslpassword";
+}
+
+// GnuTLS ends its texts with a period.
+std::string TlsWords(const char* text) {
+  std::string words = text == nullptr ? "unknown alert" : text;
+  if (words.ends_with('.')) words.pop_back();
+  return words;
 }
 
 class GnuTlsSession final : public TlsSession {
@@ -117,15 +149,15 @@ class GnuTlsSession final : public TlsSession {
 
 absl::Status GnuTlsSession::Prepare(const TlsSettings& settings) {
   if (gnutls_check_version(nullptr) == nullptr) {
-    return absl::FailedPreconditionError(
-        "cannot load libgnutls.so.30; install the package libgnutls30");
+    return LibraryMissingError("libgnutls.so.30", "libgnutls30");
   }
   constexpr unsigned kFlags =
       GNUTLS_CLIENT | GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL | GNUTLS_FORCE_CLIENT_CERT;
   if (gnutls_certificate_allocate_credentials(&credentials_) < 0 ||
       gnutls_init(&session_, kFlags) < 0 ||
       gnutls_set_default_priority_append(session_, "-VERS-TLS1.0:-VERS-TLS1.1", nullptr, 0) < 0) {
-    return absl::FailedPreconditionError("cannot set up GnuTLS; check /etc/gnutls/config");
+    return Error(errors::kSystemError, "cannot set up GnuTLS", "check /etc/gnutls/config")
+        .WithKind(absl::StatusCode::kFailedPrecondition);
   }
   MUSTER_RETURN_IF_ERROR(Trust(settings));
   MUSTER_RETURN_IF_ERROR(Identify(settings));
@@ -144,15 +176,14 @@ absl::Status GnuTlsSession::Trust(const TlsSettings& settings) {
     MUSTER_RETURN_IF_ERROR(CheckTlsFile("sslrootcert", settings.authorities));
     if (gnutls_certificate_set_x509_trust_file(credentials_, settings.authorities.c_str(),
                                                GNUTLS_X509_FMT_PEM) <= 0) {
-      return absl::FailedPreconditionError(
-          "the file of sslrootcert has no certificate; it must be PEM");
+      return Error(errors::kServerCertificate, "the file of sslrootcert has no certificate",
+                   "name a PEM file; convert a DER file with: openssl x509 -inform der -in FILE");
     }
   } else if (settings.mode == "require") {
     return absl::OkStatus();
   } else if (gnutls_certificate_set_x509_system_trust(credentials_) <= 0) {
-    return absl::FailedPreconditionError(
-        "this host trusts no authority; install the package ca-certificates, or name the "
-        "authority's file in the URL: sslrootcert=FILE");
+    return Error(errors::kServerCertificate, "this host has no CA certificates",
+                 "install the package ca-certificates, or name one in the URL: sslrootcert=FILE");
   }
   const auto bytes = [](const char* text) {
     return reinterpret_cast<unsigned char*>(const_cast<char*>(text));
@@ -173,25 +204,22 @@ absl::Status GnuTlsSession::Identify(const TlsSettings& settings) {
       credentials_, settings.certificate.c_str(), key.c_str(), GNUTLS_X509_FMT_PEM,
       settings.key_password.empty() ? nullptr : settings.key_password.c_str(), 0);
   if (result >= 0) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      "cannot use the client certificate: ", gnutls_strerror(result),
-      " Name it with sslcert and its key with sslkey, both PEM; an encrypted key needs "
-      "sslpassword"));
+  return Error(errors::kClientCertificate,
+               "cannot use the client certificate: " + TlsWords(gnutls_strerror(result)),
+               ClientCertificateRemedy(result, settings));
 }
 
 absl::Status GnuTlsSession::Handshake(TimePoint until) {
   const absl::StatusOr<ssize_t> end = Finish(until, [this] { return gnutls_handshake(session_); });
   if (absl::IsDeadlineExceeded(end.status())) {
     // Redis without TLS takes the handshake for the start of a command, and waits for the rest.
-    return absl::UnavailableError(
-        "no answer to the TLS handshake; if this port has no TLS, change rediss to redis in the "
-        "URL and remove its ssl parameters, or name the server's TLS port");
+    return Error(errors::kDatastoreTls, "no answer to the TLS handshake",
+                 "if this port has no TLS, change rediss to redis in the URL and remove its ssl "
+                 "parameters, or name the server's TLS port");
   }
   if (!end.ok()) return end.status();
   if (*end == GNUTLS_E_CERTIFICATE_VERIFICATION_ERROR) {
-    return absl::FailedPreconditionError(
-        "the server's certificate " +
-        CertificateFault(gnutls_session_get_verify_cert_status(session_), host_));
+    return CertificateError(gnutls_session_get_verify_cert_status(session_), host_);
   }
   if (*end < 0) return Failure(*end);
   is_established_ = true;
@@ -206,28 +234,27 @@ absl::Status GnuTlsSession::Handshake(TimePoint until) {
 
 absl::Status GnuTlsSession::Failure(ssize_t error) const {
   const bool is_alert = error == GNUTLS_E_FATAL_ALERT_RECEIVED;
-  const char* const text = is_alert ? gnutls_alert_get_name(gnutls_alert_get(session_))
-                                    : gnutls_strerror(static_cast<int>(error));
-  std::string cause = text == nullptr ? "unknown alert" : text;
-  if (cause.ends_with('.')) cause.pop_back();
+  const std::string cause = TlsWords(is_alert ? gnutls_alert_get_name(gnutls_alert_get(session_))
+                                              : gnutls_strerror(static_cast<int>(error)));
   // In TLS 1.3, a client learns only after its handshake that the server has refused it.
   if (is_alert && !has_received_ && gnutls_certificate_client_get_request_status(session_) != 0) {
-    return absl::FailedPreconditionError(
-        has_certificate_
-            ? absl::StrCat("the server refused the client certificate (", cause,
-                           "); use a valid one from an authority in the server's tls-ca-cert-file")
-            : "the server demands a client certificate; add sslcert=FILE&sslkey=FILE to the URL");
+    if (!has_certificate_) {
+      return Error(errors::kClientCertificate, "the server demands a client certificate",
+                   "add sslcert=FILE&sslkey=FILE to the URL");
+    }
+    return Error(errors::kClientCertificate,
+                 absl::StrCat("the server refused the client certificate (", cause, ")"),
+                 "use a valid one from a CA in the server's tls-ca-cert-file");
   }
   if (!is_established_) {
-    return absl::UnavailableError(absl::StrCat(
-        "the TLS handshake failed (", cause,
-        "); the port must offer TLS 1.2 or 1.3; if it has no TLS, change rediss to redis in the "
-        "URL and remove its ssl parameters"));
+    return Error(errors::kDatastoreTls, absl::StrCat("the TLS handshake failed (", cause, ")"),
+                 "the port must offer TLS 1.2 or 1.3; if it has no TLS, change rediss to redis in "
+                 "the URL and remove its ssl parameters");
   }
   if (error == 0 || error == GNUTLS_E_PREMATURE_TERMINATION) {
-    return absl::UnavailableError("the server closed the connection");
+    return HungUpError("the server closed the connection");
   }
-  return absl::UnavailableError("connection lost: " + cause);
+  return HungUpError("connection lost: " + cause);
 }
 
 absl::Status GnuTlsSession::Send(std::string_view bytes, TimePoint until) {

@@ -6,10 +6,13 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "src/base/address.h"
 #include "src/base/strings.h"
+#include "src/store/error_codes.h"
 
 namespace muster::store {
 namespace {
@@ -23,9 +26,34 @@ bool IsIpv6(std::string_view text) {
 
 }  // namespace
 
-absl::Status InvalidUrl(std::string_view fault, std::string_view remedy) {
-  return absl::InvalidArgumentError(
-      absl::StrCat("the datastore URL ", ToAbsl(fault), "; ", ToAbsl(remedy)));
+Error InvalidUrl(std::string_view fault, std::string_view remedy) {
+  return {errors::kBadDatastoreUrl, absl::StrCat("the datastore URL ", ToAbsl(fault)),
+          std::string(remedy)};
+}
+
+// Also knows the names that other drivers use, because users copy their URLs.
+bool IsSecretParameter(std::string_view name) {
+  const std::string lower = absl::AsciiStrToLower(ToAbsl(name));
+  for (const char* word : {"password", "passwd", "pwd", "secret", "token"}) {
+    if (absl::StrContains(lower, word)) return true;
+  }
+  return lower == "pass";
+}
+
+std::string ShownParameter(std::string_view query, size_t index) {
+  const auto is_name_byte = [](char c) {
+    return absl::ascii_isalpha(static_cast<uint8_t>(c)) || c == '_' || c == '-';
+  };
+  size_t at = 0;
+  for (const absl::string_view parameter : absl::StrSplit(ToAbsl(query), '&')) {
+    const absl::string_view name = parameter.substr(0, parameter.find('='));
+    if (at++ == index && name != parameter && std::all_of(name.begin(), name.end(), is_name_byte)) {
+      return absl::StrCat("'", name, "'");
+    }
+    // A secret with an unescaped '&' goes on in the next parameters.
+    if (IsSecretParameter(ToStd(name))) break;
+  }
+  return absl::StrCat("number ", index + 1);
 }
 
 bool IsHostByte(char c) {
@@ -88,7 +116,7 @@ absl::Status SplitHostPort(std::string_view text, std::string_view form, std::st
     if (std::count(text.begin(), text.end(), ':') > 1) {
       return InvalidUrl(
           "has too many ':'",
-          absl::StrCat("put an IPv6 address in brackets ([::1]:6379); ", ToAbsl(kHowToEscape)));
+          absl::StrCat("put an IPv6 address in brackets ([::1]:PORT); ", ToAbsl(kHowToEscape)));
     }
   }
   if (rest.empty()) return absl::OkStatus();

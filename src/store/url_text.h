@@ -1,10 +1,12 @@
 #pragma once
 
+#include <cstddef>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "absl/status/status.h"
+#include "src/base/error.h"
 
 namespace muster::store {
 
@@ -18,8 +20,15 @@ inline constexpr std::string_view kHowToEscape =
     "in user and password write %25 for '%', %40 for '@', %3A for ':', %2F for '/', %3F for '?' "
     "and %23 for '#'";
 
-// kInvalidArgument: "the datastore URL <fault>; <remedy>".
-absl::Status InvalidUrl(std::string_view fault, std::string_view remedy);
+// kInvalidArgument. The fact is "the datastore URL <fault>".
+Error InvalidUrl(std::string_view fault, std::string_view remedy);
+
+// Whether the value of a parameter with this name is a secret.
+bool IsSecretParameter(std::string_view name);
+
+// Names a parameter of `query`, which is the text after the '?'. `index` counts from 0. Returns
+// "'NAME'", or "number N" if the name could be a part of a secret.
+std::string ShownParameter(std::string_view query, size_t index);
 
 // A letter, a digit, '-', '.' or '_'.
 bool IsHostByte(char c);

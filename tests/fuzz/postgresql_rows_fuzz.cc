@@ -13,6 +13,7 @@
 
 #include "src/base/check.h"
 #include "src/store/postgresql_connection.h"
+#include "src/store/postgresql_errors.h"
 #include "src/store/postgresql_store.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/unit/store/sample_records.h"

@@ -12,6 +12,7 @@
 #include "src/base/check.h"
 #include "src/base/status_macros.h"
 #include "src/store/redis_connection.h"
+#include "src/store/redis_errors.h"
 #include "src/store/redis_store.h"
 #include "src/store/redis_url.h"
 #include "tests/fuzz/fuzz_target.h"

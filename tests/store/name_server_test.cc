@@ -17,6 +17,7 @@
 #include <thread>
 
 #include "absl/strings/str_cat.h"
+#include "src/store/error_codes.h"
 #include "src/store/presence_store.h"
 #include "tests/store/contract/session.h"
 #include "tests/store/servers/impostor.h"
@@ -43,15 +44,68 @@ class SilentNameServer : public ::testing::Test {
     address.sin_family = AF_INET;
     address.sin_port = htons(53);
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    const int server = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    server_ = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     ifreq loopback = {};
     std::strcpy(loopback.ifr_name, "lo");
     loopback.ifr_flags = IFF_UP;
-    ASSERT_EQ(ioctl(server, SIOCSIFFLAGS, &loopback), 0);
-    ASSERT_EQ(bind(server, reinterpret_cast<sockaddr*>(&address), sizeof(address)), 0);
+    ASSERT_EQ(ioctl(server_, SIOCSIFFLAGS, &loopback), 0);
+    ASSERT_EQ(bind(server_, reinterpret_cast<sockaddr*>(&address), sizeof(address)), 0);
   }
+  // Answers the questions that have arrived about `label`: its only address is 127.0.0.1.
+  static void AnswerLate(const std::string& label) {
+    while (true) {
+      std::string packet(512, '\0');
+      sockaddr_in peer = {};
+      socklen_t length = sizeof(peer);
+      auto* const from = reinterpret_cast<sockaddr*>(&peer);
+      const ssize_t size =
+          recvfrom(server_, packet.data(), packet.size(), MSG_DONTWAIT, from, &length);
+      if (size < 0) return;
+      if (packet.find(label) == std::string::npos) continue;
+      packet.resize(packet.find('\0', 12) + 5);  // the header and the question
+      const bool wants_ipv4 = packet[packet.size() - 3] == 1;
+      packet.replace(2, 10, std::string("\x81\x80\0\1\0\0\0\0\0\0", 10));
+      packet[7] = wants_ipv4 ? 1 : 0;
+      if (wants_ipv4) packet.append("\xc0\x0c\0\1\0\1\0\0\0\5\0\4\x7f\0\0\1", 16);
+      sendto(server_, packet.data(), packet.size(), 0, from, length);
+    }
+  }
+
+  static inline int server_ = -1;
   contract::Session session_;
 };
+
+TEST_F(SilentNameServer, ALateAnswerServesAllLaterTries) {
+  const fixtures::Impostor impostor(session_.loop().get(), [](int, std::string_view bytes) {
+    return std::string(bytes.empty() ? "" : "HTTP/1.1 400 Bad Request\r\n\r\n");
+  });
+  PresenceStore* store =
+      session_.Open(absl::StrCat("postgresql://muster@late.example:", impostor.port(), "/x"));
+  const Error slow = Error::Of(session_.Scan(store).status());
+  EXPECT_TRUE(slow.Is(errors::kNameServerSilent)) << slow.Line();
+  EXPECT_TRUE(slow.fact.starts_with("the look-up of late.example is slow")) << slow.fact;
+  AnswerLate("late");
+  session_.loop().RunFor(Duration::Millis(200));
+  for (int i = 0; i < 2; ++i) {
+    const auto before = impostor.connections();
+    const absl::Status status = session_.Scan(store).status();
+    EXPECT_TRUE(HasCause(status, errors::kWrongServer)) << status;
+    EXPECT_GT(impostor.connections(), before);
+  }
+}
+
+TEST_F(SilentNameServer, AnOperationThatWaitsBehindAnotherNamesItToo) {
+  PresenceStore* store = session_.Open("redis://db.example");
+  int ended = 0;
+  for (int i = 0; i < 2; ++i) {
+    store->Scan([&](const absl::StatusOr<PresenceScan>& scan) {
+      EXPECT_TRUE(HasCause(scan.status(), errors::kNameServerSilent)) << scan.status();
+      ++ended;
+    });
+    session_.loop().RunFor(Duration::Millis(20));
+  }
+  EXPECT_TRUE(session_.loop().RunUntil([&] { return ended == 2; }, Duration::Seconds(7)));
+}
 
 TEST_F(SilentNameServer, ClosingDoesNotWaitForIt) {
   for (const char* url : {"redis://db.example", "postgresql://muster@db.example/x"}) {
@@ -75,7 +129,8 @@ TEST_F(SilentNameServer, TakesOneThreadAndTheBudgetAtMost) {
   PresenceStore* store = session_.Open("redis://db.example");
   for (int i = 0; i < 2; ++i) {
     const TimePoint begin = session_.loop().Now();
-    EXPECT_TRUE(absl::IsDeadlineExceeded(session_.Upsert(store, MakeRecord(1)).status()));
+    EXPECT_TRUE(
+        HasCause(session_.Upsert(store, MakeRecord(1)).status(), errors::kNameServerSilent));
     EXPECT_LT(session_.loop().Now() - begin,
               PresenceStore::kOperationBudget + Duration::Millis(700));
     EXPECT_TRUE(

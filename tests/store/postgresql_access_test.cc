@@ -9,6 +9,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "src/store/error_codes.h"
+#include "src/store/presence_factory.h"
 #include "src/store/presence_store.h"
 #include "tests/e2e/harness/child_process.h"
 #include "tests/store/postgresql_fixture.h"
@@ -34,7 +36,34 @@ class PostgresqlAccessTest : public PostgresqlTest {
         " EXCEPTION WHEN duplicate_object THEN NULL; END $$");
     return absl::StrCat("postgresql://guest:pw-4711@127.0.0.1:", server().port(), "/", database());
   }
+  // Runs the SQL at the end of the remedy, as the superuser.
+  void Follow(const absl::Status& status, const ErrorCode& cause) {
+    const Error error = Error::Of(status);
+    ASSERT_TRUE(error.Is(cause)) << status;
+    const size_t run = error.remedy.find("run: ");
+    ASSERT_NE(run, std::string::npos) << status;
+    Query(error.remedy.substr(run + 5));
+  }
 };
+
+TEST_F(PostgresqlAccessTest, TheRemediesWorkWhenTyped) {
+  PresenceStore* homeless = Open(server().Url("made-by-Remedy"));
+  Follow(session().Scan(homeless).status(), errors::kNoSuchDatabase);
+  ExpectWorks(homeless);
+
+  PresenceStore* guest = Open(GuestUrl());
+  Query("ALTER ROLE guest NOLOGIN CONNECTION LIMIT 0");
+  Query(absl::StrCat("REVOKE CONNECT ON DATABASE ", database(), " FROM public"));
+  // The login, the limit, the database, the schema.
+  for (const ErrorCode& cause : {errors::kDatastoreLogin, errors::kTooManyClients,
+                                 errors::kDatastoreForbidden, errors::kDatastoreForbidden}) {
+    Follow(session().Scan(guest).status(), cause);
+  }
+  ExpectWorks(guest);
+  Query("ALTER TABLE muster_presence OWNER TO muster");
+  Follow(session().Scan(guest).status(), errors::kDatastoreForbidden);
+  ExpectWorks(guest);
+}
 
 TEST_F(PostgresqlAccessTest, NoPasswordAndNoSuchRole) {
   const std::string place = absl::StrCat("@127.0.0.1:", server().port(), "/", database());
@@ -234,15 +263,20 @@ TEST_F(PostgresqlAccessTest, NamesOfHosts) {
 TEST_F(PostgresqlAccessTest, SeveralHosts) {
   ExpectWorks(Open(absl::StrCat("postgresql://muster:pw-4711@127.0.0.1:1,no.such.host.invalid,",
                                 "127.0.0.1:", server().port(), "/", database())));
-  ExpectError(
-      session().Scan(Open("postgresql://muster:pw-4711@127.0.0.1:1,127.0.0.1:2/x")).status(),
-      StatusCode::kUnavailable);
+  const absl::Status both =
+      session().Scan(Open("postgresql://muster:pw-4711@127.0.0.1:1,127.0.0.1:2/x")).status();
+  ExpectError(both, StatusCode::kUnavailable);
+  EXPECT_TRUE(HasCause(both, errors::kDatastoreRefuses));
+  EXPECT_EQ(Error::Of(both).fact,
+            "127.0.0.1, port 1: Connection refused; 127.0.0.1, port 2: Connection refused");
 }
 
 TEST_F(PostgresqlAccessTest, ParametersThatLibpqDoesNotKnow) {
   for (const char* parameters : {"?nonsense=1", "?sslmode=nonsense", "?port=1,2,3"}) {
     ExpectError(session().Scan(Open(Url() + parameters)).status(), StatusCode::kFailedPrecondition);
   }
+  const absl::Status unknown = session().Scan(Open(Url() + "?pgbouncer=true")).status();
+  EXPECT_TRUE(absl::StrContains(unknown.message(), "'pgbouncer'")) << unknown;
   ExpectError(session().Scan(Open(Url() + "?sslmode=require")).status(),
               StatusCode::kFailedPrecondition);
 }
@@ -262,6 +296,7 @@ TEST_F(PostgresqlAccessTest, WithoutLibpq) {
         ExpectError(session().Scan(Open("postgresql://muster:pw-4711@127.0.0.1:1/x")).status(),
                     StatusCode::kFailedPrecondition);
     EXPECT_TRUE(absl::StrContains(text, "libpq5")) << text;
+    EXPECT_TRUE(CheckDatastoreUrl(*ParseDatastoreUrl("postgresql://h?pgbouncer=true")).ok());
     return;
   }
   std::string folder = "/tmp/muster-nopq-XXXXXX";

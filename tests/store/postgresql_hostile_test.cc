@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/base/strings.h"
 #include "src/base/time.h"
+#include "src/store/error_codes.h"
 #include "src/store/postgresql_connection.h"
 #include "src/store/presence_store.h"
 #include "tests/store/contract/session.h"
@@ -70,7 +71,7 @@ std::string Row(const std::vector<std::string>& fields) {
 
 std::string End() { return Message('C', std::string("SELECT 1\0", 9)) + Ready(); }
 
-std::string Error(const std::string& severity, const std::string& text) {
+std::string ErrorResponse(const std::string& severity, const std::string& text) {
   const std::string zero(1, '\0');
   return Message('E', absl::StrCat("S", severity, zero, "V", severity, zero, "CXX000", zero, "M",
                                    text, zero, zero));
@@ -136,7 +137,7 @@ TEST_F(PostgresqlHostile, NoAnswerTakesMoreMemoryThanAnyOfOurs) {
     for (int connection = 1; connection <= 2; ++connection) {
       const absl::Status end = session_.Scan(store).status();
       EXPECT_EQ(end.code(), StatusCode::kFailedPrecondition) << flood[0] << ": " << end;
-      EXPECT_TRUE(absl::StrContains(end.message(), "is that PostgreSQL?")) << end;
+      EXPECT_TRUE(HasCause(end, errors::kWrongServer)) << end;
       EXPECT_EQ(impostor.connections(), connection) << "not worth keeping";
     }
   }
@@ -152,7 +153,7 @@ TEST_F(PostgresqlHostile, NorDoesAGreeting) {
       Duration::Millis(1), size_t{128} * 1024);
   for (const absl::Status& end : AllThree(Open(impostor))) {
     EXPECT_EQ(end.code(), StatusCode::kFailedPrecondition) << end;
-    EXPECT_TRUE(absl::StrContains(end.message(), "is that PostgreSQL?")) << end;
+    EXPECT_TRUE(HasCause(end, errors::kWrongServer)) << end;
   }
 }
 
@@ -188,7 +189,7 @@ TEST_F(PostgresqlHostile, NoErrorRepeatsThePassword) {
   };
   for (const std::string& words : sayings) {
     for (const char* severity : {"ERROR", "FATAL", "PANIC"}) {
-      const std::string error = Error(severity, words);
+      const std::string error = ErrorResponse(severity, words);
       // Asks for the password and says it back: at the door, or after it.
       for (const bool lets_in : {false, true}) {
         const Impostor impostor(session_.loop().get(),

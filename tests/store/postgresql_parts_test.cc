@@ -13,7 +13,9 @@
 
 #include "absl/strings/match.h"
 #include "src/store/bytes_received.h"
+#include "src/store/error_codes.h"
 #include "src/store/postgresql_connection.h"
+#include "src/store/postgresql_errors.h"
 
 namespace muster::store {
 namespace {
@@ -60,16 +62,15 @@ TEST(PostgresqlErrorTest, TheLastTryToConnectCounts) {
 }
 
 TEST(PostgresqlErrorTest, TextsWithoutAStateAreJudgedByTheirWords) {
-  EXPECT_EQ(PostgresqlConnectError("fe_sendauth: no password supplied\n").code(),
+  EXPECT_EQ(PostgresqlConnectError("fe_sendauth: no password supplied\n").kind,
             StatusCode::kUnauthenticated);
-  EXPECT_EQ(PostgresqlConnectError("session is read-only\n").code(),
-            StatusCode::kFailedPrecondition);
-  EXPECT_EQ(PostgresqlConnectError("Connection refused\n\tIs the server running?").message(),
-            "Connection refused Is the server running?");
+  EXPECT_EQ(PostgresqlConnectError("session is read-only\n").kind, StatusCode::kFailedPrecondition);
+  EXPECT_EQ(PostgresqlConnectError("Connection refused\n\tIs the server running?").fact,
+            "Connection refused");
   EXPECT_TRUE(absl::StrContains(
-      PostgresqlConnectError("FATAL:  unsupported startup parameter: options\n").message(),
-      "; PgBouncer takes no such parameter"));
-  EXPECT_EQ(PostgresqlConnectError("").code(), StatusCode::kUnavailable);
+      PostgresqlConnectError("FATAL:  unsupported startup parameter: options\n").remedy,
+      "PgBouncer takes no such parameter"));
+  EXPECT_EQ(PostgresqlConnectError("").kind, StatusCode::kUnavailable);
   const absl::Status no_tls = PostgresqlConnectError(
       "connection to server at \"h\", port 5432 failed: server does not support SSL, but SSL was "
       "required\n");
@@ -78,6 +79,49 @@ TEST(PostgresqlErrorTest, TextsWithoutAStateAreJudgedByTheirWords) {
       absl::EndsWith(no_tls.message(),
                      "required; set ssl = on in postgresql.conf, or remove sslmode from the URL"))
       << no_tls;
+}
+
+TEST(PostgresqlErrorTest, AWrongPasswordOverTlsIsNotBlamedOnPgHba) {
+  const Error error = PostgresqlConnectError(
+      "connection to server at \"h\", port 1 failed: FATAL:  28P01: password authentication "
+      "failed\n"
+      "LOCATION:  auth_failed, auth.c:335\n"
+      "connection to server at \"h\", port 1 failed: FATAL:  28000: no pg_hba.conf entry\n",
+      {.is_host_named = true});
+  EXPECT_TRUE(error.Is(errors::kDatastoreLogin));
+  EXPECT_EQ(error.fact, "FATAL: password authentication failed (28P01)");
+}
+
+TEST(PostgresqlErrorTest, EachCauseOfAFailedLoginHasItsOwnRemedy) {
+  const struct {
+    const char* text;
+    ErrorCode cause;
+    const char* remedy;
+  } cases[] = {
+      {"FATAL:  28000: no pg_hba.conf entry for host \"fd00::7\", user", errors::kPgHbaRejects,
+       R"(`host "shop" "ann" fd00::7/128 scram-sha-256`)"},
+      {"FATAL:  28000: pg_hba.conf rejects connection for host \"10.0.0.7\"", errors::kPgHbaRejects,
+       " 10.0.0.7/32 "},
+      {"FATAL:  28000: Peer authentication failed", errors::kDatastoreLogin, "system user"},
+      {"FATAL:  42501: permission denied for database", errors::kDatastoreForbidden, "CONNECT"},
+      {"FATAL:  42704: unrecognized configuration parameter", errors::kBadDatastoreUrl, "options"},
+      {"FATAL:  53300: too many connections for role \"ann\"", errors::kTooManyClients, "ROLE"},
+      {"FATAL:  53300: sorry, too many clients already", errors::kTooManyClients,
+       "max_connections"},
+      {"FATAL:  57P03: the database system is starting up", errors::kDatastoreNotReady, "wait"},
+      {"fe_sendauth: no password supplied", errors::kDatastoreLogin, "add the password"},
+      {"Connection refused", errors::kDatastoreRefuses, "listen_addresses"},
+      {"No route to host", errors::kDatastoreUnreachable, "host is up"},
+      {"SSL error: certificate verify failed", errors::kServerCertificate, "sslrootcert"},
+  };
+  for (const auto& each : cases) {
+    // Hiding this password must not change the cause.
+    const Error error = PostgresqlConnectError(
+        each.text, {.user = "ann", .database = "shop", .password = "password"});
+    EXPECT_TRUE(error.Is(each.cause)) << each.text;
+    EXPECT_TRUE(absl::StrContains(error.remedy, each.remedy)) << error.Line();
+  }
+  EXPECT_EQ(PostgresqlStatementError("XX000", "something new").remedy, "");
 }
 
 TEST(PostgresqlErrorTest, WhateverAServerSaysBecomesOneLine) {

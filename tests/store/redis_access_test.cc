@@ -11,6 +11,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "src/base/time.h"
 #include "src/store/redis_store.h"
 #include "tests/e2e/harness/waiting.h"
@@ -204,12 +205,40 @@ TEST_F(RedisAccess, SentinelsThatDoNotHelpAreSkipped) {
 
   ExpectFails(url({&dead}), Code::kUnavailable, "connection refused");
   ExpectFails(url({&dead, &foreign, &dead}), Code::kFailedPrecondition, "knows no master of this");
+  ExpectFails(url({&dead, &foreign}), Code::kFailedPrecondition,
+              absl::StrCat(At(dead->port()), ": cannot connect: 127.0.0.1: connection refused; ",
+                           At(foreign->port()), ": it knows no master"));
   ExpectFails(url({&foreign}), Code::kFailedPrecondition,
               absl::StrCat("redis-cli -h 127.0.0.1 -p ", foreign->port(), " SENTINEL MASTERS"));
   ExpectFails(url({&wrong, &dead}), Code::kUnavailable, "it is not a master");
   ExpectFails("redis://" + At(good->port()), Code::kFailedPrecondition, "redis+sentinel://");
   good->Kill();
   EXPECT_FALSE(session_.Scan(store).ok()) << "no sentinel confirms the master";
+}
+
+// Redis answers before the first command, and closes the connection.
+TEST_F(RedisAccess, ProtectedModeIsNamedWithAnyLogin) {
+  fixtures::Impostor server(session_.loop().get(), [](int, std::string_view) {
+    return std::string("-DENIED Redis is running in protected mode\r\n");
+  });
+  server.HangUpAtOnce();
+  for (const char* login : {"", "word@", "ann:word@"}) {
+    ExpectFails(absl::StrCat("redis://", login, At(server.port())), Code::kPermissionDenied,
+                "is in protected mode");
+  }
+}
+
+TEST_F(RedisAccess, TheRemedyForMissingRightsWorksWhenTyped) {
+  const Server server = Start({.arguments = {"--user", "ann", "on", ">word"}});
+  PresenceStore* store = session_.Open("redis://ann:word@" + At(server->port()) + "/1");
+  for (const char* missing : {"+evalsha", "~muster"}) {
+    const std::string remedy = Error::Of(session_.Scan(store).status()).remedy;
+    ASSERT_TRUE(absl::StrContains(remedy, missing)) << remedy;
+    const std::vector<std::string> words =
+        absl::StrSplit(remedy.substr(remedy.find("ACL")), absl::ByAnyChar(" '"), absl::SkipEmpty());
+    ASSERT_TRUE(server->Command(words).ok()) << remedy;
+  }
+  session_.ExpectWorks(store);
 }
 
 TEST_F(RedisAccess, TheRoleOfAServerWithoutHello) {

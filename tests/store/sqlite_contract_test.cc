@@ -94,7 +94,7 @@ class SqlitePlace : public contract::Place {
 const contract::PlaceKind kSqlite = {.name = "Sqlite",
                                      .make = [] { return std::make_unique<SqlitePlace>(); },
                                      .says_gone = "No such file or directory",
-                                     .says_full = "; free space on its disk"};
+                                     .says_full = "; free space or inodes on that disk"};
 INSTANTIATE_TEST_SUITE_P(Sqlite, PresenceContract, testing::Values(kSqlite), contract::PlaceName);
 INSTANTIATE_TEST_SUITE_P(Sqlite, PresenceFaults, testing::Values(kSqlite), contract::PlaceName);
 

@@ -8,7 +8,7 @@
 #include "src/api/offer/parts.h"
 #include "src/api/offer/shapes.h"
 #include "src/api/requests/routes.h"
-#include "src/base/strings.h"
+#include "src/store/error_codes.h"
 
 // Lists and removes rows of the datastore.
 
@@ -18,23 +18,9 @@ namespace {
 // Below the default --timeout of the commands (10 s), above PresenceStore::kOperationBudget (5 s).
 constexpr Duration kStoreFor = Duration::Seconds(9);
 
-const char* HintFor(const absl::Status& status) {
-  switch (status.code()) {
-    case absl::StatusCode::kUnauthenticated:
-    case absl::StatusCode::kPermissionDenied:
-      return "check the user, the password and the user's rights: --datastore, --datastore-file";
-    case absl::StatusCode::kResourceExhausted:
-      return "make room in the datastore, or try again later";
-    case absl::StatusCode::kUnavailable:
-    case absl::StatusCode::kDeadlineExceeded:
-      return "check that the datastore runs and answers; the agent works without it";
-    default:
-      return "see the state of the datastore with 'muster status'";
-  }
-}
-
-Reply StoreError(const absl::Status& status) {
-  return MakeError("unavailable", ToStd(status.message()), HintFor(status));
+// Every failure of the datastore is 503: the request itself was right.
+Reply StoreError(const Error& error) {
+  return MakeError(error.WithKind(absl::StatusCode::kUnavailable));
 }
 
 using Rows = std::vector<store::PresenceRow>;
@@ -43,28 +29,31 @@ using Rows = std::vector<store::PresenceRow>;
 Outcome WithRows(Context& context, Call& call, std::function<Outcome(Rows rows)> then) {
   Presence* const presence = context.backend.presence();
   if (presence == nullptr || presence->status().state == store::PresenceStatus::State::kOff) {
-    return MakeError("conflict", "this agent has no datastore",
-                     "start it with --datastore URL, such as --datastore redis://HOST");
+    return MakeError(Error(errors::kNoDatastore, "this agent has no datastore",
+                           "start it with --datastore URL, such as --datastore redis://HOST, or "
+                           "set datastore in its config file"));
   }
   if (context.presence_calls >= context.limits.presence_calls_max) {
-    return MakeError(
-        "busy",
+    return MakeError(Error(
+        errors::kBusy,
         absl::StrCat(context.presence_calls, " requests are waiting for the datastore already"),
-        "try again when one of them has ended");
+        "try again when one of them has ended"));
   }
   call.CountIn(&context.presence_calls);
   call.SetDeadline(kStoreFor, [] {
-    return StoreError(absl::DeadlineExceededError(
-        absl::StrCat("the datastore did not answer within ", kStoreFor.seconds(), " s")));
+    return StoreError(
+        Error(errors::kDatastoreSilent,
+              absl::StrCat("the datastore did not answer within ", kStoreFor.seconds(), " s"),
+              "see the state of the datastore with 'muster status'"));
   });
   presence->List(call.Later([then = std::move(then)](absl::StatusOr<Rows> rows) {
-    return rows.ok() ? then(*std::move(rows)) : StoreError(rows.status());
+    return rows.ok() ? then(*std::move(rows)) : StoreError(Error::Of(rows.status()));
   }));
   return kLater;
 }
 
 Reply NoRow(const std::string& message) {
-  return MakeError("not_found", message, "list the rows with 'muster presence list'");
+  return MakeError(Error(errors::kNoSuchRow, message, "list the rows with 'muster presence list'"));
 }
 
 // Removes rows one after the other, so that a long list does not fill the store's queue.
@@ -79,12 +68,11 @@ Outcome Purge(const Backend& backend, Call& call, Rows rows, PurgeAnswer answer)
   auto then = [&backend, &call, record, rest = std::move(rows),
                done = std::move(answer)](const absl::StatusOr<bool>& removed) mutable -> Outcome {
     if (!removed.ok()) {
-      const std::string before =
-          done.removed == 0 ? ""
-                            : absl::StrCat("removed ", done.removed,
-                                           done.removed == 1 ? " row" : " rows", ", then: ");
-      return StoreError(
-          absl::Status(removed.status().code(), absl::StrCat(before, removed.status().message())));
+      const std::string before = done.removed == 0
+                                     ? ""
+                                     : absl::StrCat("removed ", done.removed,
+                                                    done.removed == 1 ? " row" : " rows", ", then");
+      return StoreError(Error::Of(removed.status()).At(before));
     }
     if (*removed) {
       ++done.removed;

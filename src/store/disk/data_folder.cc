@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstring>
 #include <filesystem>
 #include <system_error>
 #include <utility>
@@ -15,6 +14,9 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "src/base/status_macros.h"
+#include "src/base/strings.h"
+#include "src/base/system_error.h"
+#include "src/store/disk/error_codes.h"
 
 namespace muster::store {
 namespace {
@@ -22,12 +24,22 @@ namespace {
 constexpr mode_t kFolderMode = 0700;
 constexpr mode_t kParentMode = 0755;
 
-absl::Status Failure(const std::string& what, const std::string& path, int error) {
-  const std::string text =
-      absl::StrCat("cannot ", what, " the data folder ", path, "\n", std::strerror(error), "\n",
-                   "choose a folder that this user may write with --data-dir DIR");
-  if (error == EACCES || error == EPERM || error == EROFS) return absl::PermissionDeniedError(text);
-  return absl::UnavailableError(text);
+Error Failure(const std::string& what, const std::string& path, int error) {
+  Error cause = muster::FileError(error, path);
+  if (cause.Is(errors::kFileForbidden) || cause.Is(errors::kNoSuchFile) ||
+      cause.Is(errors::kBadPath)) {
+    cause.remedy = "choose a folder that this user may write with --data-dir DIR";
+  } else if (error == ENOLCK) {
+    cause.remedy = "choose a folder on a local disk with --data-dir DIR";
+  }
+  const bool is_denied = error == EACCES || error == EPERM || error == EROFS;
+  return cause.During(absl::StrCat("cannot ", what, " the data folder ", path))
+      .WithKind(is_denied ? absl::StatusCode::kPermissionDenied : absl::StatusCode::kUnavailable);
+}
+
+Error Untrusted(const std::string& folder, std::string fact, std::string remedy) {
+  return {errors::kPathNotTrusted, "cannot trust the data folder " + folder, std::move(fact),
+          std::move(remedy)};
 }
 
 // The paths in the folder that belong neither to this user nor to root.
@@ -56,12 +68,11 @@ absl::Status CheckFiles(const std::string& folder) {
     for (const char* name : {"identity", "services.json", "events.db", "presence.db",
                              "history.jsonl", "members.jsonl", "servers.jsonl"}) {
       if (!path.filename().string().starts_with(name)) continue;
-      return absl::PermissionDeniedError(
-          absl::StrCat("cannot trust the data folder ", folder, "\n", path.string(),
-                       " belongs to another user\n",
-                       "choose another folder with --data-dir DIR; only if you put the file there "
+      return Untrusted(
+          folder, path.string() + " belongs to another user",
+          absl::StrCat("choose another folder with --data-dir DIR; only if you put the file there "
                        "yourself, run: chown -h ",
-                       geteuid(), " ", path.string()));
+                       geteuid(), " ", ShellWord(path.string())));
     }
   }
   return absl::OkStatus();
@@ -84,7 +95,11 @@ absl::Status MakeFolder(const std::string& path) {
   if (!S_ISDIR(info.st_mode)) return Failure("use", path, ENOTDIR);
   if ((info.st_mode & 0777) != kFolderMode && IsOurs(path) &&
       chmod(path.c_str(), kFolderMode) != 0 && errno != EROFS) {
-    return Failure("set the mode of", path, errno);
+    const Error failure = Failure("set the mode of", path, errno);
+    if (!failure.Is(errors::kFileForbidden) || info.st_uid == geteuid()) return failure;
+    return failure.WithRemedy(
+        absl::StrCat("choose a folder of this user with --data-dir DIR, or run: chown ", geteuid(),
+                     " ", ShellWord(path)));
   }
   if (stat(path.c_str(), &info) != 0) return Failure("read", path, errno);
   const absl::Status trusted = CheckDataFolder(path, info, geteuid());
@@ -121,49 +136,45 @@ std::string Holder(int fd) {
 }  // namespace
 
 absl::Status CheckDataFolder(const std::string& path, const struct stat& info, uid_t user) {
-  const std::string what = absl::StrCat("cannot trust the data folder ", path, "\n");
   if (info.st_uid != user && info.st_uid != 0) {
-    return absl::PermissionDeniedError(
-        absl::StrCat(what, "user ", info.st_uid, " owns it, and can replace this host's identity\n",
-                     "run: chown ", user, " ", path));
+    return Untrusted(
+        path, absl::StrCat("user ", info.st_uid, " owns it, and can replace this host's identity"),
+        absl::StrCat("start the agent as that user, or run: chown ", user, " ", ShellWord(path)));
   }
   if ((info.st_mode & 0022) != 0 && (info.st_mode & S_ISVTX) != 0) {
-    return absl::PermissionDeniedError(absl::StrCat(
-        what, "other users can put an identity or commands into it\n",
-        "move the agent's files, if there are any, into a folder of its own: --data-dir ", path,
-        "/muster"));
+    return Untrusted(
+        path, "other users can put an identity or commands into it",
+        "move the agent's files, if there are any, into a folder of its own: --data-dir " +
+            ShellWord(path + "/muster"));
   }
   if ((info.st_mode & 0022) != 0) {
-    return absl::PermissionDeniedError(
-        absl::StrCat(what, "other users can write to it, and replace this host's identity\n",
-                     "run: chmod go-w ", path));
+    return Untrusted(path, "other users can write to it, and replace this host's identity",
+                     "run: chmod go-w " + ShellWord(path));
   }
   return absl::OkStatus();
 }
 
 absl::StatusOr<DataFolder> DataFolder::Open(const std::string& path, int taken_over) {
   if (path.empty() || path.front() != '/') {
-    return absl::InvalidArgumentError(
-        absl::StrCat("data folder '", path, "' is not an absolute path"));
+    return Error(errors::kBadValue,
+                 absl::StrCat("data folder '", path, "' is not an absolute path"));
   }
   MUSTER_RETURN_IF_ERROR(MakeFolder(path));
   // The lock of another folder is of no use.
   if (taken_over >= 0 && !IsFile(taken_over, path + "/lock")) close(std::exchange(taken_over, -1));
   const int fd = taken_over >= 0 ? taken_over : OpenLock(path);
   if (fd < 0 && errno == ELOOP) {
-    return absl::FailedPreconditionError(absl::StrCat("cannot lock the data folder ", path, "\n",
-                                                      path, "/lock is a symbolic link\n",
-                                                      "remove this link: no agent created it"));
+    return Error(errors::kBadPath, "cannot lock the data folder " + path,
+                 path + "/lock is a symbolic link", "remove this link: no agent created it");
   }
   if (fd < 0) return Failure("lock", path, errno);
   DataFolder folder(path, fd);
   if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
     const int error = errno;
     if (error != EWOULDBLOCK) return Failure("lock", path, error);
-    return absl::AlreadyExistsError(
-        absl::StrCat("the data folder ", path, " is in use\n", Holder(fd),
-                     " holds it; two agents cannot share an identity\n",
-                     "stop that agent, or give this one its own folder with --data-dir DIR"));
+    return Error(errors::kDataFolderInUse, absl::StrCat("the data folder ", path, " is in use"),
+                 Holder(fd) + " holds it; two agents cannot share an identity",
+                 "stop that agent, or give this one its own folder with --data-dir DIR");
   }
   // This fails on a disk that is full or read-only. The pid is only for error texts.
   const std::string pid = absl::StrCat(getpid(), "\n");
@@ -180,7 +191,9 @@ absl::Status DataFolder::AdmitGroup(uint32_t group_id) const {
                   chmod(path_.c_str(), kMode) == 0)) {
     return absl::OkStatus();
   }
-  return Failure("set the group of", path_, errno);
+  const Error failure = Failure("set the group of", path_, errno);
+  if (!failure.Is(errors::kFileForbidden)) return failure;
+  return failure.WithRemedy("the agent's user must own the folder, and be a member of that group");
 }
 
 }  // namespace muster::store

@@ -5,33 +5,31 @@
 
 #include <cerrno>
 #include <cstdio>
-#include <cstring>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
+#include "src/base/system_error.h"
+#include "src/store/disk/error_codes.h"
 
 namespace muster::store {
 namespace {
 
-const char* FileRemedy(int error) {
+// As presence_store.h promises them.
+absl::StatusCode KindOfFileError(int error) {
   switch (error) {
-    case ENOENT:
-    case ENOTDIR:
-      return "; create its folder";
-    case EACCES:
-    case EPERM:
-      return "; let this agent's user write to its folder";
-    case EROFS:
-      return "; mount its disk for writing";
     case ENOSPC:
     case EDQUOT:
-      return "; free space on its disk";
-    case ELOOP:
-      return "; remove this symbolic link: no agent created it";
+      return absl::StatusCode::kResourceExhausted;
+    case EROFS:
+    case EISDIR:
+      return absl::StatusCode::kFailedPrecondition;
+    case EACCES:
+    case EPERM:
+      return absl::StatusCode::kPermissionDenied;
     default:
-      return "";
+      return absl::StatusCode::kUnavailable;
   }
 }
 
@@ -45,8 +43,10 @@ absl::StatusOr<std::optional<std::string>> ReadSmallFile(const std::string& path
   if (file.get() < 0 || fstat(file.get(), &info) != 0) return FileError("read", path, errno);
   if (check) MUSTER_RETURN_IF_ERROR(check(info));
   if (!IsTrusted(info)) {
-    return absl::PermissionDeniedError(
-        absl::StrCat("cannot trust ", path, ": it belongs to user ", info.st_uid));
+    return Error(errors::kPathNotTrusted,
+                 absl::StrCat("cannot trust ", path, ": it belongs to user ", info.st_uid),
+                 absl::StrCat("only if you put the file there yourself, run: chown ", geteuid(),
+                              " ", ShellWord(path)));
   }
   std::string text(bytes_max + 1, '\0');
   size_t size = 0;
@@ -98,21 +98,14 @@ absl::Status ReplaceDurably(const std::string& path, std::string_view text) {
 }
 
 absl::Status FileError(std::string_view what, const std::string& path, int error) {
-  const std::string text = absl::StrCat("cannot ", ToAbsl(what), " ", path, ": ",
-                                        std::strerror(error), FileRemedy(error));
-  switch (error) {
-    case ENOSPC:
-    case EDQUOT:
-      return absl::ResourceExhaustedError(text);
-    case EROFS:
-    case EISDIR:
-      return absl::FailedPreconditionError(text);
-    case EACCES:
-    case EPERM:
-      return absl::PermissionDeniedError(text);
-    default:
-      return absl::UnavailableError(text);
-  }
+  Error cause = muster::FileError(error, path);
+  // The agent creates these files itself, so no user has chosen their names.
+  if (error == ENOENT) cause.remedy = "create its folder";
+  if (error == ELOOP) cause.remedy = "remove this symbolic link: no agent created it";
+  if (error == EISDIR) cause.remedy = "move this folder away: the agent needs the name for a file";
+  if (error == ENOLCK) cause.remedy = "use a local disk: this file system has no locks";
+  return cause.At(absl::StrCat("cannot ", ToAbsl(what), " ", path))
+      .WithKind(KindOfFileError(error));
 }
 
 }  // namespace muster::store

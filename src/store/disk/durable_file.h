@@ -53,8 +53,7 @@ absl::Status RenameDurably(const std::string& from, const std::string& to);
 // Both steps, by way of PATH.new.
 absl::Status ReplaceDurably(const std::string& path, std::string_view text);
 
-// The error of a file operation: "cannot WHAT PATH: REASON; REMEDY". `error` is from errno. Without
-// a known remedy, the text ends after the reason.
+// The error of a file operation. Its fact is "cannot WHAT PATH: REASON". `error` is from errno.
 absl::Status FileError(std::string_view what, const std::string& path, int error);
 
 // The remedy for a file that a newer version of Muster has written.

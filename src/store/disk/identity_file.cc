@@ -14,6 +14,7 @@
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
 #include "src/store/disk/durable_file.h"
+#include "src/store/disk/error_codes.h"
 
 namespace muster::store {
 namespace {
@@ -29,10 +30,6 @@ constexpr size_t kFileBytesMax = 4 * kOwnBytesMax;  // with the lines of later v
 std::string ChecksumLine(std::string_view body) {
   const uint64_t checksum = XXH3_64bits(body.data(), body.size());
   return absl::StrCat(ToAbsl(kChecksumKey), absl::Hex(checksum, absl::kZeroPad16), "\n");
-}
-
-absl::Status OfAnotherVersion(std::string_view fact, std::string_view remedy) {
-  return absl::FailedPreconditionError(absl::StrCat(ToAbsl(fact), "; ", ToAbsl(remedy)));
 }
 
 // Reads a line "KEY VALUE". False: only a later version understands it.
@@ -75,8 +72,10 @@ absl::StatusOr<IdentityRecord> LoadVersion(const std::string& path) {
   if (!text) return absl::NotFoundError("no such file");
   absl::StatusOr<IdentityRecord> record = DecodeIdentity(*text);
   seal::Wipe(&*text);
-  if (!absl::IsFailedPrecondition(record.status())) return record;
-  return absl::FailedPreconditionError(absl::StrCat(path, " ", record.status().message()));
+  Error error = Error::Of(record.status());
+  if (!error.Is(errors::kUnknownFormat)) return record;
+  error.fact = path + " " + error.fact;
+  return error;
 }
 
 bool IsLost(const absl::Status& read) { return absl::IsNotFound(read) || absl::IsDataLoss(read); }
@@ -118,7 +117,8 @@ absl::StatusOr<IdentityRecord> DecodeIdentity(std::string_view text) {
   // A later format may have another last line. But with ours, and a wrong checksum, a flipped bit
   // only makes the first line look like that of another format.
   if (has_other_format && (is_sound || !last.starts_with(kChecksumKey))) {
-    return OfAnotherVersion("has a newer format than this version of Muster reads", kInstallNewer);
+    return Error(errors::kUnknownFormat, "has a newer format than this version of Muster reads",
+                 kInstallNewer);
   }
   if (!is_sound) {
     return absl::DataLossError(text.find(kChecksumKey) == std::string_view::npos
@@ -136,10 +136,11 @@ absl::StatusOr<IdentityRecord> DecodeIdentity(std::string_view text) {
   if (record.key != nullptr && record.epoch != 0) return record;
   // Before hosts had keys, the second line was their id.
   if (record.more.starts_with("id ")) {
-    return OfAnotherVersion("is of Muster aa407cb or older, which was never released",
-                            "choose another folder with --data-dir DIR");
+    return Error(errors::kUnknownFormat, "is of Muster aa407cb or older, which was never released",
+                 "choose another folder with --data-dir DIR");
   }
-  return OfAnotherVersion("lacks a line that this version of Muster needs", kInstallNewer);
+  return Error(errors::kUnknownFormat, "lacks a line that this version of Muster needs",
+               kInstallNewer);
 }
 
 IdentityFile::IdentityFile(std::string folder)
@@ -156,17 +157,19 @@ absl::StatusOr<IdentityFile::Loaded> IdentityFile::Load() {
   const bool has_previous = !absl::IsNotFound(previous.status());
   if (!has_current && !has_previous) return Loaded();
   const std::string fact =
-      has_current ? absl::StrCat("is damaged: ", current.status().message()) : "is missing";
+      has_current ? "is damaged: " + Error::Of(current.status()).fact : "is missing";
   if (previous.ok()) {
     Loaded loaded{*previous,
                   absl::StrCat(path_, " ", fact, "; using the previous version, ", previous_path)};
     ++loaded.record.epoch;
     return loaded;
   }
-  return absl::DataLossError(absl::StrCat(
-      path_, " ", fact, has_previous ? ", and its previous version is damaged" : "",
-      "\nthis host's identity cannot be read from ", folder_, "\n",
-      "restore the file from a backup, or remove ", path_, "* to start as a new host"));
+  return Error(
+      errors::kIdentityDamaged,
+      absl::StrCat(path_, " ", fact, has_previous ? ", and its previous version is damaged" : ""),
+      "this host's identity cannot be read from " + folder_,
+      absl::StrCat("restore the file from a backup, or remove ", ShellWord(path_),
+                   "* to start as a new host"));
 }
 
 absl::Status IdentityFile::KeepPrevious() const {

@@ -50,7 +50,7 @@ struct IdentityRecord {
 // Lines with other keys come before the checksum. They are kept.
 std::string EncodeIdentity(const IdentityRecord& record);
 //   kDataLoss            the text is damaged
-//   kFailedPrecondition  it is sound, but another version of Muster wrote it: "FACT; REMEDY"
+//   kFailedPrecondition  it is sound, but another version of Muster wrote it
 absl::StatusOr<IdentityRecord> DecodeIdentity(std::string_view text);
 
 // The file "identity" in a data folder, and its previous version "identity.bak". Save writes the

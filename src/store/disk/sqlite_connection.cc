@@ -1,6 +1,7 @@
 #include "src/store/disk/sqlite_connection.h"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <array>
 #include <cerrno>
@@ -9,7 +10,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "src/base/status_macros.h"
+#include "src/base/strings.h"
+#include "src/base/system_error.h"
 #include "src/store/disk/durable_file.h"
+#include "src/store/disk/error_codes.h"
 
 namespace muster::store {
 namespace {
@@ -42,26 +46,32 @@ bool IsSound(const std::array<uint8_t, 100>& header) {
          header[23] == 32 && BigEndian(&header[44]) <= 4 && BigEndian(&header[56]) <= 3;
 }
 
-absl::StatusCode CodeOf(int primary) {
+// `words` are SQLite's own.
+Error SqliteCause(int primary, const std::string& words) {
+  using Kind = absl::StatusCode;
   switch (primary) {
     case SQLITE_CORRUPT:
     case SQLITE_NOTADB:
     case SQLITE_FORMAT:
-      return absl::StatusCode::kDataLoss;
+      return {errors::kDamaged, words};
     case SQLITE_ERROR:
     case SQLITE_SCHEMA:
-      return absl::StatusCode::kAborted;
+      return Error(errors::kSqliteError, words).WithKind(Kind::kAborted);
     case SQLITE_NOMEM:
-      return absl::StatusCode::kResourceExhausted;
+      return SystemError(ENOMEM).WithKind(Kind::kResourceExhausted);
     case SQLITE_READONLY:
+      return Error(errors::kSqliteError, words,
+                   "this user must be able to write the file, its -wal and -shm files, and its "
+                   "folder")
+          .WithKind(Kind::kFailedPrecondition);
     case SQLITE_CONSTRAINT:
     case SQLITE_MISMATCH:
-      return absl::StatusCode::kFailedPrecondition;
+      return Error(errors::kSqliteError, words).WithKind(Kind::kFailedPrecondition);
     case SQLITE_PERM:
     case SQLITE_AUTH:
-      return absl::StatusCode::kPermissionDenied;
+      return {errors::kFileForbidden, words};
     default:
-      return absl::StatusCode::kUnavailable;
+      return {errors::kSqliteError, words};
   }
 }
 
@@ -70,7 +80,10 @@ absl::StatusCode CodeOf(int primary) {
 absl::StatusOr<SqliteConnection> SqliteConnection::Open(const std::string& path) {
   absl::StatusOr<SqliteConnection> connection = OpenName(path, SQLITE_OPEN_READWRITE, path);
   if (connection.ok() && sqlite3_db_readonly(connection->get(), "main") == 1) {
-    return absl::FailedPreconditionError(absl::StrCat("cannot write ", path, ": read-only"));
+    // SQLite does not say whether the disk or the file's mode is the reason.
+    const int error = access(path.c_str(), W_OK) != 0 ? errno : EACCES;
+    return Error::Of(FileError("write", path, error))
+        .WithKind(absl::StatusCode::kFailedPrecondition);
   }
   return connection;
 }
@@ -91,7 +104,7 @@ absl::StatusOr<SqliteConnection> SqliteConnection::OpenName(const std::string& n
   // NOMUTEX is safe: only one thread at a time uses the connection.
   const int result = sqlite3_open_v2(name.c_str(), &database, flags | SQLITE_OPEN_NOMUTEX, nullptr);
   SqliteConnection connection(database, path);
-  if (database == nullptr) return absl::ResourceExhaustedError("no memory for SQLite");
+  if (database == nullptr) return SqliteCause(SQLITE_NOMEM, "").At("cannot use " + path);
   if (result != SQLITE_OK) return connection.ErrorOf(result);
   sqlite3_extended_result_codes(database, 1);
   sqlite3_busy_timeout(database, kBusyMillis);
@@ -166,11 +179,18 @@ absl::Status SqliteConnection::ErrorOf(int result) const {
   const bool is_of_system =
       primary == SQLITE_FULL || primary == SQLITE_CANTOPEN || primary == SQLITE_IOERR;
   if (is_of_system && error != 0) return FileError("use", path_, error);
-  const bool is_locked =
-      primary == SQLITE_BUSY || primary == SQLITE_LOCKED || primary == SQLITE_PROTOCOL;
-  return absl::Status(CodeOf(primary), absl::StrCat("cannot use ", path_, ": ",
-                                                    is_locked ? "another process keeps it locked"
-                                                              : sqlite3_errmsg(get())));
+  if (primary == SQLITE_BUSY || primary == SQLITE_LOCKED || primary == SQLITE_PROTOCOL) {
+    return SqliteLockedError(path_, path_);
+  }
+  return SqliteCause(primary, sqlite3_errmsg(get())).At("cannot use " + path_);
+}
+
+absl::Status SqliteLockedError(const std::string& path, const std::string& locked) {
+  return Error(errors::kFileLocked,
+               absl::StrCat("cannot use ", path, ": ",
+                            locked == path ? "another process keeps it locked"
+                                           : "another process holds " + locked),
+               "if this lasts, end that process; find it with: fuser -v " + ShellWord(locked));
 }
 
 SqliteStatement::SqliteStatement(SqliteConnection* connection, const char* sql)

@@ -66,6 +66,10 @@ class SqliteConnection {
   std::string path_;
 };
 
+// The error if another process keeps `locked`, which is `path` or its lock file, locked for too
+// long.
+absl::Status SqliteLockedError(const std::string& path, const std::string& locked);
+
 // A statement. The connection must outlive it. Parameters count from 1, columns from 0, as in
 // SQLite.
 class SqliteStatement {

@@ -16,6 +16,7 @@
 #include "absl/strings/string_view.h"
 #include "src/base/status_macros.h"
 #include "src/store/disk/durable_file.h"
+#include "src/store/disk/error_codes.h"
 
 namespace muster::store {
 namespace {
@@ -59,7 +60,7 @@ constexpr uint32_t kSchemaVersion = 1;
 constexpr uint32_t kVersionBytes = 0x01010101;
 
 absl::Status DamagedSchema(const std::string& path, absl::string_view why) {
-  return absl::DataLossError(absl::StrCat(path, " is damaged: ", why));
+  return Error(errors::kDamaged, absl::StrCat(path, " is damaged: ", why));
 }
 
 enum class Owner { kNobody, kUs, kAnother };
@@ -115,9 +116,10 @@ absl::Status EnsureTables(SqliteConnection* connection, const SqliteSchema& sche
     const std::string use = absl::StrCat("SELECT ", part.columns, " FROM ", part.name, " LIMIT 0");
     const absl::Status usable = SqliteStatement(connection, use.c_str()).Run();
     if (absl::IsAborted(usable) && owner == Owner::kAnother) {
-      return absl::FailedPreconditionError(absl::StrCat(connection->path(), " has a table ",
-                                                        part.name,
-                                                        " of another program; name another file"));
+      return Error(
+          errors::kForeignData,
+          absl::StrCat(connection->path(), " has a table ", part.name, " of another program"),
+          "name another file");
     }
     MUSTER_RETURN_IF_ERROR(usable);
   }
@@ -132,8 +134,8 @@ absl::StatusOr<Owner> Prepare(SqliteConnection* connection, const SqliteSchema& 
   MUSTER_RETURN_IF_ERROR(connection->Configure());
   MUSTER_ASSIGN_OR_RETURN(const Owner owner, FindOwner(connection));
   if (owner == Owner::kAnother && !schema.may_be_guest) {
-    return absl::FailedPreconditionError(
-        absl::StrCat(connection->path(), " is another program's database; move it elsewhere"));
+    return Error(errors::kForeignData, connection->path() + " is another program's database",
+                 "move it elsewhere");
   }
   if (owner == Owner::kUs) MUSTER_RETURN_IF_ERROR(CheckSqliteVersion(connection));
   if (owner == Owner::kUs) MUSTER_RETURN_IF_ERROR(CheckIntegrity(connection, schema, owner));
@@ -172,10 +174,7 @@ absl::StatusOr<SqliteFileLock> SqliteFileLock::Take(const std::string& path) {
   SqliteFileLock lock(fd);
   for (int waited = 0; flock(fd, LOCK_EX | LOCK_NB) != 0; waited += kRetryMillis) {
     if (errno != EWOULDBLOCK && errno != EINTR) return FileError("lock", name, errno);
-    if (waited >= kWaitMillis) {
-      return absl::UnavailableError(
-          absl::StrCat("cannot use ", path, ": another process holds ", name));
-    }
+    if (waited >= kWaitMillis) return SqliteLockedError(path, name);
     poll(nullptr, 0, kRetryMillis);
   }
   return lock;
@@ -195,8 +194,9 @@ absl::Status CheckSqlitePath(const std::string& path) {
   if (bytes <= 0 || std::string_view(head, static_cast<size_t>(bytes)) == kFileMagic) {
     return absl::OkStatus();
   }
-  return absl::FailedPreconditionError(
-      absl::StrCat("cannot use ", path, ": it is not a SQLite database; name another file"));
+  return Error(errors::kForeignData,
+               absl::StrCat("cannot use ", path, ": it is not a SQLite database"),
+               "name another file");
 }
 
 absl::Status CreateSqliteFile(const std::string& path) {
@@ -213,8 +213,8 @@ absl::Status CreateSqliteFile(const std::string& path) {
   struct stat info {};
   if (stat(path.c_str(), &info) != 0) return FileError("read", path, errno);
   if (S_ISREG(info.st_mode)) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      absl::StrCat("cannot use ", path, ": it is a folder or a device; name a file"));
+  return Error(errors::kBadPath, absl::StrCat("cannot use ", path, ": it is a folder or a device"),
+               "move it away, or name another file");
 }
 
 absl::StatusOr<std::string> MoveAsideSqliteFile(const std::string& path) {
@@ -239,9 +239,10 @@ absl::Status CheckSqliteVersion(SqliteConnection* connection) {
   if (version <= kSchemaVersion || bytes != version * 0x01010101u) {
     return DamagedSchema(connection->path(), "its version number is not valid");
   }
-  return absl::FailedPreconditionError(absl::StrCat(
-      connection->path(), " has format ", version,
-      ", and this version of Muster reads only format ", kSchemaVersion, "; ", kInstallNewer));
+  return Error(errors::kUnknownFormat,
+               absl::StrCat(connection->path(), " has format ", version,
+                            ", and this version of Muster reads only format ", kSchemaVersion),
+               kInstallNewer);
 }
 
 absl::StatusOr<SqliteDatabase> OpenSqliteDatabase(const std::string& path,
@@ -253,12 +254,10 @@ absl::StatusOr<SqliteDatabase> OpenSqliteDatabase(const std::string& path,
     return SqliteDatabase{std::move(connection), *owner == Owner::kAnother};
   }
   // Our SQL is valid for every sound file. So an SQL error means a damaged format or schema.
-  if (absl::IsAborted(owner.status())) owner = DamagedSchema(path, owner.status().message());
+  if (absl::IsAborted(owner.status())) owner = DamagedSchema(path, Error::Of(owner.status()).fact);
   const SqliteConnection::Header header = connection.ReadHeader();
   if (absl::IsDataLoss(owner.status()) && header.is_sound && !IsOurMark(header.application_id)) {
-    return absl::FailedPreconditionError(
-        absl::StrCat(owner.status().message(),
-                     "; it is another program's database: repair it, or name another file"));
+    return ForeignDamageError(owner.status(), schema);
   }
   return owner.status();
 }
@@ -272,11 +271,16 @@ absl::StatusOr<SqliteDatabase> OpenOrReplaceSqliteDatabase(const std::string& pa
   return OpenOrCreate(path, schema, notices);
 }
 
+absl::Status ForeignDamageError(const absl::Status& damage, const SqliteSchema& schema) {
+  return Error(errors::kForeignData, Error::Of(damage).fact + "; it is another program's database",
+               schema.may_be_guest ? "repair it, or name another file" : "move it elsewhere");
+}
+
 absl::Status SetAsideSqliteFile(const std::string& path, const absl::Status& damage,
                                 std::vector<std::string>* notices) {
   MUSTER_ASSIGN_OR_RETURN(const std::string moved, MoveAsideSqliteFile(path));
   notices->push_back(absl::StrCat(path, " was damaged and was renamed to ", moved,
-                                  "; a new file was created (", damage.message(), ")"));
+                                  "; a new file was created (", Error::Of(damage).fact, ")"));
   return absl::OkStatus();
 }
 

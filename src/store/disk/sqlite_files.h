@@ -82,6 +82,9 @@ absl::StatusOr<SqliteDatabase> OpenOrReplaceSqliteDatabase(const std::string& pa
 // kFailedPrecondition: a newer version wrote the file. OpenSqliteDatabase() checks this by itself.
 absl::Status CheckSqliteVersion(SqliteConnection* connection);
 
+// The error for damage in another program's database, which we never rename.
+absl::Status ForeignDamageError(const absl::Status& damage, const SqliteSchema& schema);
+
 // Renames a damaged file, and adds a notice for users.
 absl::Status SetAsideSqliteFile(const std::string& path, const absl::Status& damage,
                                 std::vector<std::string>* notices);

@@ -8,9 +8,9 @@
 #include <string_view>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "src/base/status_macros.h"
 #include "src/store/disk/durable_file.h"
+#include "src/store/disk/error_codes.h"
 #include "src/store/disk/sqlite_files.h"
 
 namespace muster::store {
@@ -86,8 +86,8 @@ absl::StatusOr<Journal::Contents> Journal::Load(const JournalTime& now) {
     }
   }
   if (!unusable_.ok()) {
-    unusable_ = absl::Status(unusable_.code(),
-                             absl::StrCat(unusable_.message(), "; then `muster restart`"));
+    const Error cause = Error::Of(unusable_).OrTry("fix that");
+    unusable_ = cause.WithRemedy(cause.remedy + "; then `muster restart`");
     return unusable_;
   }
   Rest();
@@ -248,12 +248,11 @@ absl::Status Journal::NoteLife(const JournalTime& now) {
 // the state.
 absl::Status Journal::Judge(absl::Status status) {
   if (connection_ && connection_->HasMoved()) {
-    status = absl::DataLossError(absl::StrCat(path_, " was moved or deleted"));
+    status = Error(errors::kFileMoved, path_ + " was moved or deleted");
   }
   if (!absl::IsDataLoss(status)) return status;
   Close();
-  unusable_ =
-      absl::DataLossError(absl::StrCat(status.message(), "; `muster restart` begins a new file"));
+  unusable_ = Error::Of(status).WithRemedy("`muster restart` begins a new file");
   return unusable_;
 }
 

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "proto/journal.pb.h"
+#include "src/base/error_codes.h"
 #include "src/base/status_macros.h"
 
 namespace muster::store {
@@ -45,8 +46,8 @@ bool CanReplace(const JournalEntry& entry) {
 absl::Status CheckSeal(const SqliteConnection& connection, uint64_t key, std::string_view record,
                        int64_t seal) {
   if (SealOf(key, record) == seal) return absl::OkStatus();
-  return absl::DataLossError(
-      absl::StrCat(connection.path(), " is damaged: a row has a wrong checksum"));
+  return Error(errors::kDamaged,
+               absl::StrCat(connection.path(), " is damaged: a row has a wrong checksum"));
 }
 
 using Record = proto::JournalRecord;

@@ -8,6 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "src/store/error_codes.h"
 #include "src/store/presence_factory.h"
 #include "tests/store/contract/contract.h"
 #include "tests/store/servers/impostor.h"
@@ -20,10 +21,10 @@ namespace {
 
 using absl::StatusCode;
 
-// Errors name the store: by its URL, or by the path of its file.
-std::string NameOf(const PresenceStore& store) {
+// Errors name the path of a file. The caller adds the URL of a server.
+bool NamesOnlyAFile(const std::string& text, const PresenceStore& store) {
   const std::string url = store.shown();
-  return url.substr(url.find(':') + 1);
+  return absl::StrContains(text, url.substr(url.find(':') + 1)) == url.starts_with("sqlite:");
 }
 
 // The same URL for another port of this host.
@@ -39,7 +40,7 @@ TEST_P(PresenceFaults, AStoreThatIsGoneFailsAtOnceAndComesBack) {
     const TimePoint begin = Now();
     const std::string text = ExpectError(session_->Scan(store).status(), StatusCode::kUnavailable);
     EXPECT_LT(Now() - begin, Duration::Seconds(1));
-    EXPECT_TRUE(absl::StrContains(text, NameOf(*store))) << text;
+    EXPECT_TRUE(NamesOnlyAFile(text, *store)) << text;
     EXPECT_TRUE(absl::StrContains(text, GetParam().says_gone)) << text;
   }
   place_->BringBack();
@@ -69,7 +70,7 @@ TEST_P(PresenceFaults, AFrozenStoreGetsTheBudgetAndTheLoopGoesOn) {
   EXPECT_LT(longest, Duration::Millis(250));
   const std::string text =
       ExpectError(ended.value_or(absl::OkStatus()), StatusCode::kDeadlineExceeded);
-  EXPECT_TRUE(absl::StrContains(text, NameOf(*store))) << text;
+  EXPECT_TRUE(NamesOnlyAFile(text, *store)) << text;
   // A disk first has to finish the operation that it held up.
   EXPECT_TRUE(
       session_->loop().RunUntil([&] { return session_->Scan(store).ok(); }, Duration::Seconds(10)));
@@ -87,7 +88,7 @@ TEST_P(PresenceFaults, AFullStoreIsReadAllTheSame) {
     refused = session_->Upsert(store, MakeRecord(n)).status();
   }
   const std::string text = ExpectError(refused, StatusCode::kResourceExhausted);
-  EXPECT_TRUE(absl::StrContains(text, NameOf(*store))) << text;
+  EXPECT_TRUE(NamesOnlyAFile(text, *store)) << text;
   EXPECT_TRUE(absl::StrContains(text, GetParam().says_full)) << text;
   EXPECT_FALSE(session_->Scan(store).value().rows.empty());
   place_->Free();
@@ -129,7 +130,10 @@ TEST_P(ServerFaults, AnAddressThatSwallowsPacketsGetsTwoSeconds) {
   const fixtures::BlackHole hole;
   PresenceStore* store = session_->Open(WithPort(place_->Url(), hole.port()));
   const TimePoint begin = Now();
-  ExpectError(session_->Scan(store).status(), GetParam().swallowed);
+  const absl::Status status = session_->Scan(store).status();
+  ExpectError(status, GetParam().swallowed);
+  EXPECT_TRUE(HasCause(status, errors::kDatastoreSilent)) << status;
+  EXPECT_TRUE(absl::StrContains(Error::Of(status).remedy, "firewalls")) << status;
   EXPECT_GT(Now() - begin, PresenceStore::kConnectBudget - Duration::Millis(100));
   EXPECT_LT(Now() - begin, PresenceStore::kConnectBudget + Duration::Millis(500));
 }

@@ -241,15 +241,16 @@ TEST_F(PresenceKeeperTest, AFailingStoreIsToldOnceAndRecoversByItself) {
   ASSERT_TRUE(host.driver->SetTags({{"a", "1"}}).ok());
   ASSERT_TRUE(loop_.RunUntil([&] { return host.keeper->status().refresh_errors >= 2; }));
   EXPECT_EQ(host.keeper->status().state, State::kFailing);
-  EXPECT_EQ(host.keeper->status().error, "the disk is gone");
+  EXPECT_EQ(host.keeper->status().error.fact, "the disk is gone");
   ASSERT_EQ(host.events.size(), 1u);
   EXPECT_EQ(host.events[0].first, api::StoreEvent::kFailed);
+  EXPECT_EQ(host.events[0].second, "memory:: the disk is gone") << "with the URL";
   EXPECT_EQ(host.up(), 2u);
   EXPECT_EQ(other.up(), 2u);
 
   table_.read_error = table_.write_error = absl::OkStatus();
   ASSERT_TRUE(loop_.RunUntil([&] { return host.keeper->status().state == State::kOk; }));
-  EXPECT_EQ(host.keeper->status().error, "");
+  EXPECT_TRUE(host.keeper->status().error.ok());
   ASSERT_EQ(host.events.size(), 2u);
   EXPECT_EQ(host.events[1].first, api::StoreEvent::kRecovered);
 }
@@ -263,7 +264,7 @@ TEST_F(PresenceKeeperTest, AListThatIsAnsweredIsASignOfLifeOfTheStore) {
   const TimePoint listed = runtime::MonotonicNow();
   EXPECT_TRUE(loop_.RunUntil([&] { return host.keeper->status().state == State::kOk; }));
   EXPECT_LT(runtime::MonotonicNow() - listed, Duration::Millis(500)) << "the rest is tried at once";
-  EXPECT_EQ(host.keeper->status().error, "");
+  EXPECT_TRUE(host.keeper->status().error.ok());
 }
 
 // A full disk or a read-only replica can be read, but it is still failing.
@@ -277,7 +278,7 @@ TEST_F(PresenceKeeperTest, AStoreThatIsOnlyReadIsFailingAllTheWhile) {
   for (int i = 0; i < 3; ++i) {
     EXPECT_EQ(Rows(host).size(), 1u);
     EXPECT_EQ(host.keeper->status().state, State::kFailing);
-    EXPECT_EQ(host.keeper->status().error, "the disk is full");
+    EXPECT_EQ(host.keeper->status().error.fact, "the disk is full");
   }
   ASSERT_TRUE(loop_.RunUntil([&] { return host.keeper->status().refresh_errors >= 2; }));
   EXPECT_EQ(host.keeper->status().since, since) << "since when must not move";

@@ -6,6 +6,7 @@
 #include "src/api/offer/event_shapes.h"
 #include "src/api/offer/parts.h"
 #include "src/api/offer/shapes.h"
+#include "src/store/error_codes.h"
 #include "tests/unit/api/fakes.h"
 
 namespace muster::api {
@@ -81,22 +82,16 @@ TEST_F(PresenceApi, AMemberThatWasPrunedIsUnknown) {
   EXPECT_EQ(StatusInView(backend, kGoneId), "unknown");
 }
 
-TEST_F(PresenceApi, AStoreThatFailsIs503WithItsErrorAndAHint) {
-  const std::vector<std::pair<absl::Status, std::string>> cases = {
-      {absl::UnavailableError("10.0.0.9:6379: connection refused"), "runs and answers"},
-      {absl::DeadlineExceededError("10.0.0.9:6379: no answer"), "runs and answers"},
-      {absl::UnauthenticatedError("10.0.0.9:6379: wrong password"), "password"},
-      {absl::PermissionDeniedError("10.0.0.9:6379: NOPERM"), "rights"},
-      {absl::ResourceExhaustedError("10.0.0.9:6379: out of memory"), "make room"},
-      {absl::DataLossError("presence.db: not a database"), "muster status"},
-  };
-  for (const auto& [status, hint] : cases) {
+TEST_F(PresenceApi, AStoreThatFailsIs503WithItsOwnRemedy) {
+  for (const ErrorCode& cause :
+       {errors::kDatastoreRefuses, errors::kDatastoreSilent, errors::kDatastoreLogin,
+        errors::kDatastoreForbidden, errors::kDatastoreFull, errors::kDatastoreReadOnly}) {
     const auto call = Get("/v1/presence");
-    presence_.FailList(status);
-    EXPECT_EQ(call->status(), 503) << status;
-    EXPECT_EQ(call->message(), std::string(status.message()));
-    EXPECT_NE(call->body()["error"]["hint"].get<std::string>().find(hint), std::string::npos)
-        << call->body();
+    presence_.FailList(Error(cause, "the fact", "the remedy"));
+    EXPECT_EQ(call->status(), 503) << cause.name;
+    EXPECT_EQ(call->message(), "the fact");
+    EXPECT_EQ(call->body()["error"]["hint"], "the remedy");
+    EXPECT_EQ(call->body()["error"]["cause"], std::string(cause.name));
   }
   const auto purge = Purge("n2");
   presence_.FailList(absl::UnavailableError("10.0.0.9:6379: connection refused"));
@@ -221,10 +216,10 @@ TEST_F(PresenceApi, StatusSaysHowTheStoreIs) {
             R"("look_errors":"1152921504606846976","erases":"0","erase_errors":"0",)"
             R"("damaged_rows":"0","notices":"0"})");
   state.state = store::PresenceStatus::State::kFailing;
-  state.error = "connection refused";
+  state.error = Error(errors::kDatastoreRefuses, "connection refused");
   const Json failing = Get("/v1/status")->body();
   EXPECT_EQ(failing["store"]["state"], "failing");
-  EXPECT_EQ(failing["store"]["error"], "connection refused");
+  EXPECT_EQ(failing["store"]["error"], state.url + ": connection refused");
   EXPECT_EQ(failing["ready"], true) << "a hint and no more";
 }
 

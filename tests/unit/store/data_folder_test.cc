@@ -8,6 +8,7 @@
 #include <fstream>
 #include <string>
 
+#include "src/store/disk/error_codes.h"
 #include "tests/testing/temp_folder.h"
 
 namespace muster::store {
@@ -82,7 +83,16 @@ TEST_F(DataFolderTest, ASecondHolderIsRefusedWithThePid) {
   EXPECT_EQ(second.status().code(), absl::StatusCode::kAlreadyExists);
   const std::string text(second.status().message());
   EXPECT_NE(text.find("process " + std::to_string(getpid())), std::string::npos) << text;
-  EXPECT_NE(text.find("--data-dir"), std::string::npos) << text;
+  const Error error = Error::Of(second.status());
+  EXPECT_TRUE(error.Is(errors::kDataFolderInUse));
+  EXPECT_EQ(error.what, "the data folder " + base_ + "/d is in use");
+  EXPECT_TRUE(error.remedy.ends_with("--data-dir DIR")) << text;
+}
+
+TEST_F(DataFolderTest, ACommandInARemedyCanBeTyped) {
+  struct stat info {};
+  info.st_mode = S_IFDIR | 0777;
+  EXPECT_EQ(Error::Of(CheckDataFolder("/my data", info, 0)).remedy, "run: chmod go-w '/my data'");
 }
 
 TEST_F(DataFolderTest, TheLockEndsWithItsHolder) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "src/store/error_codes.h"
 #include "src/store/postgresql_connection.h"
 #include "src/store/presence_factory.h"
 #include "src/store/presence_store.h"
@@ -36,7 +37,8 @@ std::string Refused(const std::string& text) {
   const absl::StatusOr<DatastoreUrl> url = ParseDatastoreUrl(text);
   EXPECT_EQ(url.status().code(), absl::StatusCode::kInvalidArgument) << text;
   const std::string message(url.status().message());
-  EXPECT_NE(message.find("; "), std::string::npos) << text << ": " << message;
+  EXPECT_TRUE(HasCause(url.status(), errors::kBadDatastoreUrl)) << text;
+  EXPECT_NE(Error::Of(url.status()).remedy, "") << text << ": " << message;
   EXPECT_EQ(message.find(kSecret), std::string::npos) << text << ": " << message;
   return message;
 }
@@ -59,8 +61,7 @@ TEST(DatastoreUrl, Sqlite) {
   EXPECT_EQ(url.shown, "sqlite:/var/lib/my files/presence.db");
   EXPECT_EQ(Parsed("sqlite:p.db").text, "sqlite:p.db");
   EXPECT_EQ(Parsed("sqlite:///var/p.db").text, "sqlite:/var/p.db");
-  EXPECT_EQ(Refused("sqlite:a\tb"),
-            "the datastore URL contains a space or a control character; write %20 for a space");
+  EXPECT_TRUE(Refused("sqlite:a\tb").starts_with("the datastore URL contains a control character"));
   for (const char* bad : {"sqlite:", "sqlite://", "sqlite://host/p.db", "sqlite:/var/lib/",
                           "sqlite::memory:", "sqlite:/a\nb", "sqlite:///"}) {
     Refused(bad);
@@ -200,7 +201,11 @@ TEST(DatastoreUrl, RedisSettingsThatCannotWork) {
         {"rediss://h?sslkey=k", "add sslcert=FILE"},
         {"rediss://h?sslcert=", "write sslcert=VALUE once"},
         {"rediss://h?sslcert=a&sslcert=b", "write sslcert=VALUE once"},
-        {"rediss://h?ssl_ca_certs=a", "use sslmode, sslrootcert, "},
+        {"rediss://h?ssl_ca_certs=a", "parameter 'ssl_ca_certs'; use sslmode, sslrootcert, "},
+        {"rediss://h?sslpassword=a&rest=b", "unknown parameter number 2;"},
+        {"rediss://h?lone", "unknown parameter number 1;"},
+        {"redis://a b", "write %20"},
+        {"host=h dbname=d", "unknown kind"},
         {"redis://h?sentinel_password=hunter2", "no sentinels"},
         {"redis://a,b", "+sentinel://"},
         {"redis+sentinel://a,b", "no name of a master"},
@@ -242,6 +247,30 @@ TEST(DatastoreUrl, PostgresqlSecretsAreHidden) {
       "postgresql://u:***@h?user=x&sslpassword=***&sslmode=require&password=***");
   EXPECT_EQ(Parsed("postgresql://h?PASSWORD=hunter2&oauth_client_secret=hunter2").shown,
             "postgresql://h?PASSWORD=***&oauth_client_secret=***");
+}
+
+TEST(DatastoreUrl, SecretsUnderTheNamesOfOtherDriversAreHidden) {
+  EXPECT_EQ(Parsed("postgresql://h?pwd=hunter2&pass=hunter2&authToken=hunter2&passfile=/f").shown,
+            "postgresql://h?pwd=***&pass=***&authToken=***&passfile=/f");
+}
+
+TEST(DatastoreUrl, TheFullCheckNamesWhatLibpqRejects) {
+  for (const auto& [query, part] :
+       {std::pair{"sslmode=require&pgbouncer=true", "parameter 'pgbouncer',"},
+        {"pwd=hunter2", "parameter 'pwd',"},
+        {"password=a&rest=hunter2", "parameter number 2,"},
+        {"sslmode=hunter2", "has an sslmode"},
+        {"port=1,2", "hosts and ports"}}) {
+    const Error error =
+        Error::Of(CheckDatastoreUrl(Parsed(std::string("postgresql://u:hunter2@h/d?") + query)));
+    EXPECT_TRUE(error.Is(errors::kBadDatastoreUrl)) << query;
+    EXPECT_EQ(error.kind, absl::StatusCode::kInvalidArgument);
+    EXPECT_NE(error.fact.find(part), std::string::npos) << error.fact;
+    EXPECT_EQ(error.Line().find(kSecret), std::string::npos) << error.Line();
+  }
+  for (const char* text : {"none", "sqlite:p", "redis://h", "postgresql://h/d?ssl=true"}) {
+    EXPECT_TRUE(CheckDatastoreUrl(Parsed(text)).ok()) << text;
+  }
 }
 
 TEST(DatastoreUrl, NothingElse) {

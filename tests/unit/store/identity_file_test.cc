@@ -17,6 +17,7 @@
 
 #include "absl/strings/match.h"
 #include "src/store/disk/durable_file.h"
+#include "src/store/disk/error_codes.h"
 #include "tests/testing/temp_folder.h"
 
 namespace muster::store {
@@ -241,7 +242,8 @@ TEST_F(IdentityFileTest, BothDamagedIsAnErrorWithFileAndRemedy) {
   EXPECT_EQ(status.code(), absl::StatusCode::kDataLoss);
   const std::string text(status.message());
   EXPECT_NE(text.find(Path() + " is damaged"), std::string::npos);
-  EXPECT_NE(text.find("restore the file"), std::string::npos);
+  EXPECT_TRUE(Error::Of(status).remedy.starts_with("restore the file"));
+  EXPECT_TRUE(HasCause(status, errors::kIdentityDamaged));
   std::filesystem::remove(Path(".bak"));
   EXPECT_EQ(Load().status().code(), absl::StatusCode::kDataLoss);
 }
@@ -303,9 +305,13 @@ TEST_F(IdentityFileTest, NoFileIsReadOrWrittenThroughALink) {
 
 TEST(FileErrorTest, NamesReasonAndRemedy) {
   const absl::Status full = FileError("write", "/d/x", ENOSPC);
-  EXPECT_EQ(full.message(), "cannot write /d/x: No space left on device; free space on its disk");
+  EXPECT_EQ(Error::Of(full).fact, "cannot write /d/x: No space left on device");
+  EXPECT_TRUE(HasCause(full, errors::kDiskFull));
+  EXPECT_TRUE(Error::Of(full).remedy.ends_with("df -i /d")) << full;
   EXPECT_EQ(full.code(), absl::StatusCode::kResourceExhausted);
-  EXPECT_EQ(FileError("read", "/d/x", EIO).message(), "cannot read /d/x: Input/output error");
+  EXPECT_TRUE(HasCause(FileError("read", "/d/x", EIO), errors::kDiskError));
+  EXPECT_EQ(FileError("read", "/d/x", EXDEV).message(),
+            "cannot read /d/x: Invalid cross-device link");
 }
 
 TEST_F(IdentityFileTest, SaveIntoAMissingFolderFails) {

@@ -3,7 +3,8 @@
 #include <string>
 
 #include "absl/strings/match.h"
-#include "src/store/redis_connection.h"
+#include "src/store/error_codes.h"
+#include "src/store/redis_errors.h"
 
 namespace muster::store {
 namespace {
@@ -28,8 +29,7 @@ TEST(RedisErrorTest, CodesOfWhatServersAnswer) {
       {"ERR Error running script (call to f_0a1b): @user_script:9: The user executing the script "
        "can't run this command or subcommand",
        absl::StatusCode::kPermissionDenied},
-      {"DENIED Redis is running in protected mode because protected mode is enabled",
-       absl::StatusCode::kPermissionDenied},
+
       {"OOM command not allowed when used memory > 'maxmemory'.",
        absl::StatusCode::kResourceExhausted},
       {"ERR Error running script (call to f_0a1b): @user_script:9: @user_script: 9: -OOM command "
@@ -71,10 +71,10 @@ TEST(RedisErrorTest, AnAuthThatFailsShowsNoneOfTheServersWords) {
     EXPECT_EQ(status.code(), absl::StatusCode::kUnauthenticated) << reply;
     EXPECT_EQ(status.message().find('x'), std::string::npos) << status;
   }
-  EXPECT_EQ(RedisAuthError("LOADING Redis is loading").code(), absl::StatusCode::kUnavailable);
+  EXPECT_EQ(RedisAuthError("LOADING Redis is loading").kind, absl::StatusCode::kUnavailable);
   const absl::Status busy = RedisAuthError("s3cret\x1b ERR max number of clients reached");
   EXPECT_EQ(busy.code(), absl::StatusCode::kUnavailable);
-  EXPECT_EQ(busy.message(), "the server does not accept logins now: max number of clients");
+  EXPECT_EQ(Error::Of(busy).fact, "the server does not accept logins now: max number of clients");
 }
 
 TEST(RedisErrorTest, TextsAreShortPrintableAndWithoutTheSecret) {
@@ -88,8 +88,48 @@ TEST(RedisErrorTest, TextsAreShortPrintableAndWithoutTheSecret) {
 }
 
 TEST(RedisErrorTest, TheWrongNodeOfAClusterHasARemedy) {
-  EXPECT_TRUE(absl::EndsWith(RedisError("MOVED 5718 10.0.0.2:6379", "").message(),
+  EXPECT_TRUE(absl::EndsWith(RedisError("MOVED 5718 10.0.0.2:6379", "").remedy,
                              "write the node that its answer names into the datastore URL"));
+}
+
+TEST(RedisErrorTest, EachCauseHasItsOwnRemedy) {
+  const struct {
+    const char* reply;
+    ErrorCode cause;
+    const char* remedy;
+  } cases[] = {
+      {"NOAUTH Authentication required.", errors::kDatastoreLogin, "add the login"},
+      {"NOPERM no permissions to run the 'eval' command", errors::kDatastoreForbidden,
+       "ann +select"},
+      {"NOPERM No permissions to access a key", errors::kDatastoreForbidden, "ann '~muster:"},
+      {"OOM command not allowed", errors::kDatastoreFull, "maxmemory"},
+      {"READONLY You can't write", errors::kDatastoreReadOnly, "write its master"},
+      {"MISCONF Errors writing to the AOF file", errors::kDatastoreReadOnly, "its disk"},
+      {"NOREPLICAS Not enough", errors::kDatastoreReadOnly, "min-replicas-to-write"},
+      {"LOADING Redis is loading", errors::kDatastoreNotReady, "wait"},
+      {"ERR max number of clients reached", errors::kTooManyClients, "maxclients"},
+      {"ERR DB index is out of range", errors::kNoSuchDatabase, "/0"},
+  };
+  for (const auto& each : cases) {
+    const Error error = RedisError(each.reply, "", "ann");
+    EXPECT_TRUE(error.Is(each.cause)) << each.reply;
+    EXPECT_TRUE(absl::StrContains(error.remedy, each.remedy)) << error.Line();
+  }
+  EXPECT_EQ(RedisError("ERR something new", "").remedy, "");
+  EXPECT_TRUE(RedisAuthError("ERR wrong number of arguments").remedy.starts_with("Redis 5"));
+  EXPECT_TRUE(absl::StrContains(
+      RedisAuthError("ERR Client sent AUTH, but no password is set").remedy, "remove it"));
+}
+
+TEST(RedisErrorTest, ProtectedModeIsNamed) {
+  const char* const reply = "DENIED Redis is running in protected mode because";
+  for (const Error& error : {RedisError(reply, ""), RedisAuthError(reply)}) {
+    EXPECT_TRUE(error.Is(errors::kRedisProtectedMode));
+    EXPECT_EQ(error.kind, absl::StatusCode::kPermissionDenied);
+    EXPECT_TRUE(absl::StrContains(error.fact, "protected mode"));
+    EXPECT_TRUE(absl::StrContains(error.remedy, "CONFIG SET requirepass"));
+    EXPECT_TRUE(absl::StrContains(AsSentinelError(error).remedy, "sentinel.conf"));
+  }
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "src/store/disk/error_codes.h"
 #include "src/store/disk/sqlite_connection.h"
 #include "src/store/disk/sqlite_files.h"
 #include "src/store/sqlite_rows.h"
@@ -55,8 +56,9 @@ TEST_F(SqlitePartsTest, WhatCannotBeCreatedIsNamedWithItsRemedy) {
                 ".lock: Too many levels of symbolic links; remove this symbolic link: no agent "
                 "created it");
   ASSERT_EQ(mkdir(path_.c_str(), 0700), 0);
-  EXPECT_EQ(CreateSqliteFile(path_).message(),
-            "cannot use " + path_ + ": it is a folder or a device; name a file");
+  EXPECT_EQ(
+      CreateSqliteFile(path_).message(),
+      "cannot use " + path_ + ": it is a folder or a device; move it away, or name another file");
 }
 
 TEST_F(SqlitePartsTest, AFileThatNobodyCallsADatabaseIsLeftAlone) {
@@ -95,7 +97,7 @@ TEST_F(SqlitePartsTest, ResultsMeanWhatTheCallersActOn) {
   EXPECT_EQ(connection.ErrorOf(SQLITE_NOTADB).code(), absl::StatusCode::kDataLoss);
   const absl::Status full = connection.ErrorOf(SQLITE_FULL);
   EXPECT_TRUE(absl::IsResourceExhausted(full));
-  EXPECT_TRUE(std::string(full.message()).ends_with("; free space on its disk")) << full;
+  EXPECT_TRUE(HasCause(full, errors::kDiskFull)) << full;
   EXPECT_EQ(connection.ErrorOf(SQLITE_READONLY).code(), absl::StatusCode::kFailedPrecondition);
   EXPECT_EQ(connection.ErrorOf(SQLITE_PERM).code(), absl::StatusCode::kPermissionDenied);
   EXPECT_EQ(connection.ErrorOf(SQLITE_BUSY).code(), absl::StatusCode::kUnavailable);

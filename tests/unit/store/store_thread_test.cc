@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <string>
 
+#include "src/store/error_codes.h"
 #include "src/store/threaded_store.h"
 #include "tests/unit/runtime/loop.h"
 
@@ -92,6 +93,7 @@ TEST_F(StoreThreadTest, WithoutFilesForAThreadOnlyDoneIsCalled) {
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &usual), 0);
   ASSERT_TRUE(loop_.RunUntil([&] { return !thread_.has_job(); }));
   EXPECT_EQ(story, "done ");
+  EXPECT_TRUE(thread_.StartError().Is(errors::kNoDescriptors));
   run();
   ASSERT_TRUE(loop_.RunUntil([&] { return !thread_.has_job(); }));
   EXPECT_EQ(story, "done work done ");

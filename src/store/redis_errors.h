@@ -1,0 +1,23 @@
+#pragma once
+
+#include <string_view>
+
+#include "src/base/error.h"
+
+namespace muster::store {
+
+// The only code that reads the error replies of Redis.
+
+// Converts an error reply of Redis 3 to 8, also from within a script. The texts are printable, and
+// quote at most 200 bytes of the reply, with "***" in place of `secret`. `user` is for remedies;
+// empty if it is not known. kNotFound means that the server does not have the script of an EVALSHA.
+Error RedisError(std::string_view reply, std::string_view secret, std::string_view user = "");
+
+// The same for an error reply to AUTH. It quotes only words that Redis uses in errors, because a
+// server may repeat the password in its reply.
+Error RedisAuthError(std::string_view reply);
+
+// Gives an error of the two functions above the remedy for a sentinel.
+Error AsSentinelError(const Error& error);
+
+}  // namespace muster::store
