@@ -9,7 +9,6 @@
 #include <string>
 #include <utility>
 
-#include "absl/strings/str_replace.h"
 #include "src/agent/common/config.h"
 #include "src/agent/common/host_facts.h"
 #include "src/agent/common/start_failure.h"
@@ -21,6 +20,7 @@
 #include "src/agent/start/preparation.h"
 #include "src/agent/start/settings.h"
 #include "src/api/server.h"
+#include "src/base/error.h"
 #include "src/base/version.h"
 #include "src/runtime/event_log.h"
 #include "src/runtime/programs/descriptors.h"
@@ -73,7 +73,7 @@ ExitCode CheckAndRun(const Config& config) {
     return ExitCode::kError;
   }
   for (const absl::Status& broken : prepared.broken_programs) {
-    prepared.warnings.push_back(absl::StrReplaceAll(broken.message(), {{"\n", "; "}}));
+    prepared.warnings.push_back(Error::Of(broken).Line());
   }
   for (const std::string& warning : prepared.warnings) {
     LOG(WARNING) << runtime::DetailLine("start.warning", warning);

@@ -7,7 +7,6 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "src/runtime/event_log.h"
 
 namespace muster::agent {
@@ -23,8 +22,7 @@ absl::Status HttpAccessKeeper::Reload() {
   absl::StatusOr<api::HttpAccess> fresh = ReadHttpAccess(settings_);
   if (!fresh.ok()) {
     const std::string detail =
-        absl::StrCat("the old tokens and certificate stay valid: ",
-                     absl::StrReplaceAll(fresh.status().message(), {{"\n", "; "}}));
+        absl::StrCat("the old tokens and certificate stay valid: ", fresh.status().message());
     LOG(ERROR) << runtime::DetailLine("reload.failed", detail);
     return fresh.status();
   }

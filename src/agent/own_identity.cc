@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "src/agent/common/error_codes.h"
 #include "src/agent/common/start_failure.h"
 #include "src/base/check.h"
 #include "src/base/status_macros.h"
@@ -40,8 +41,7 @@ absl::StatusOr<OwnIdentity> OpenIdentity(const std::string& folder, const std::s
   absl::StatusOr<store::IdentityFile::Loaded> loaded = file.Load();
   if (absl::IsDataLoss(loaded.status())) return loaded.status();
   if (!loaded.ok()) {
-    return Explained("cannot read this host's identity", loaded.status(),
-                     "check the disk of the data folder");
+    return Error::Of(loaded.status()).During("cannot read this host's identity");
   }
   if (!loaded->warning.empty()) {
     LOG(WARNING) << runtime::DetailLine("identity.recovered", loaded->warning);
@@ -74,8 +74,9 @@ absl::StatusOr<OwnIdentity> OpenIdentity(const std::string& folder, const std::s
   ++record.epoch;
   absl::Status saved = file.Save(record);
   if (!saved.ok() && is_new) {
-    return Explained("cannot save this host's identity", saved,
-                     "choose another folder with --data-dir DIR");
+    return Error::Of(saved)
+        .During("cannot save this host's identity")
+        .OrTry("choose another folder with --data-dir DIR");
   }
   // Earlier runs may have used this epoch without saving it, so take one that is likely to be new.
   // If peers know a higher one, the core goes above that when it joins.
@@ -142,10 +143,11 @@ absl::Status IdentityKeeper::ChangeTags(const wire::Tags& set,
     const bool is_named = std::any_of(named.begin(), named.end(), has_key);
     const bool was_left_over = !is_named && std::erase_if(configured, has_key) > 0;
     if (tags.erase(key) > 0 || was_left_over) continue;
-    return absl::NotFoundError(
-        is_named
-            ? absl::StrCat("tag '", key, "' comes from a flag or the config file; remove it there")
-            : absl::StrCat("this member has no tag '", key, "'; 'muster members' shows its tags"));
+    return is_named ? Error(errors::kNoSuchTag,
+                            absl::StrCat("tag '", key, "' comes from a flag or the config file"),
+                            "remove it there")
+                    : Error(errors::kNoSuchTag, absl::StrCat("this member has no tag '", key, "'"),
+                            "'muster members' shows its tags");
   }
   for (const auto& [key, value] : set) tags[key] = value;
   return SetTags(configured, {tags.begin(), tags.end()});

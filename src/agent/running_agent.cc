@@ -13,12 +13,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
+#include "src/agent/common/error_codes.h"
 #include "src/agent/common/start_failure.h"
 #include "src/agent/keys/sealed_store.h"
 #include "src/agent/start/logging.h"
 #include "src/agent/start/options.h"
 #include "src/agent/start/preparation.h"
+#include "src/base/error_codes.h"
 #include "src/base/exit_code.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
@@ -290,7 +291,11 @@ absl::Status RunningAgent::StartServer() {
   options.on_left = [this] { Stop(ExitCode::kOk); };
   options.on_reload = [this](api::Reloaded done) { Reload(std::move(done)); };
   options.on_restart = [this](const api::ProgramTried& tried) { TryProgram(tried); };
-  options.on_examine = [this] { return handlers_->Examine(); };
+  options.on_examine = [this] {
+    std::vector<api::Dns::Check> checks = handlers_->Examine();
+    for (api::Dns::Check& check : services_->Examine()) checks.push_back(std::move(check));
+    return checks;
+  };
   options.taken_over = {handover_.api, handover_.http};
   absl::StatusOr<std::unique_ptr<api::Server>> server = api::Server::Start(options);
   if (!server.ok() && !identity_->saved.ok() && !spare.empty()) {
@@ -313,11 +318,12 @@ void RunningAgent::StartJoinLimit() {
   const int64_t limit_ms = settings_.join_timeout->millis_ceil();
   end_.join_limit.Start(static_cast<uint64_t>(limit_ms), [this, limit_ms] {
     if (driver_->join_state() == core::JoinState::kJoined) return;
-    const std::string error = driver_->last_join_error();
-    PrintFailure(absl::DeadlineExceededError(absl::StrCat(
-        "could not join within ", limit_ms / 1000.0, "s\n",
-        error.empty() ? "no peer has answered" : error,
-        "\ncheck that a --join peer runs with the same --cluster, and that UDP and TCP reach it")));
+    const Error last = driver_->last_join_error();
+    const Error silence(
+        errors::kPeerSilent, "no peer has answered",
+        "use a longer --join-timeout, or check that UDP and TCP reach a --join peer");
+    PrintFailure((last.ok() ? silence : last)
+                     .During(absl::StrCat("could not join within ", limit_ms / 1000.0, "s")));
     Stop(ExitCode::kTimedOut);
   });
 }
@@ -389,8 +395,9 @@ void RunningAgent::Reload(api::Reloaded done) {
   keys_.Reload([access, fixed, done = std::move(done)](const absl::Status& keys) {
     for (const absl::Status& status : {keys, access, fixed.status()}) {
       if (status.ok()) continue;
-      return done(absl::FailedPreconditionError(absl::StrCat(
-          absl::StrReplaceAll(status.message(), {{"\n", "; "}}), "; the old values stay in use")));
+      Error error = Error::Of(status).WithKind(errors::Kind::kFailedPrecondition);
+      error.fact += "; the old values stay in use";
+      return done(absl::Status(error));
     }
     done(fixed);
   });
@@ -424,7 +431,7 @@ absl::StatusOr<std::vector<std::string>> RunningAgent::ReloadConfig() {
 
 void RunningAgent::TryProgram(const api::ProgramTried& tried) {
   if (restart_.step != Restart::Step::kNone) {
-    return tried(absl::FailedPreconditionError("a restart is already under way"));
+    return tried(Error(errors::kRestartUnderWay, "a restart is already under way"));
   }
   restart_.step = Restart::Step::kPreparing;
   restart_.tried = tried;
@@ -439,7 +446,9 @@ void RunningAgent::TryProgram(const api::ProgramTried& tried) {
     members_->Save();
     folder_.Flush([this, version](bool) {
       keeper_->Save([this, version](const absl::Status& saved) {
-        DecideRestart(saved.ok() ? version : absl::FailedPreconditionError(saved.message()));
+        DecideRestart(saved.ok() ? version
+                                 : absl::Status(Error::Of(saved).WithKind(
+                                       errors::Kind::kFailedPrecondition)));
       });
     });
   });
@@ -459,12 +468,11 @@ absl::Status RunningAgent::TryNewAddresses() {
                                identity_->record.peers)
                      .status());
   }
-  if (tried.ok()) return tried;
-  return absl::FailedPreconditionError(absl::StrReplaceAll(tried.message(), {{"\n", "; "}}));
+  return Error::Of(tried).WithKind(errors::Kind::kFailedPrecondition);
 }
 
 void RunningAgent::DecideRestart(absl::StatusOr<std::string> version) {
-  if (is_ending()) version = absl::FailedPreconditionError("this agent is leaving");
+  if (is_ending()) version = Error(errors::kAgentLeaving, "this agent is leaving");
   restart_.step = version.ok() ? Restart::Step::kHandingOver : Restart::Step::kNone;
   std::exchange(restart_.tried, nullptr)(version);
   if (version.ok()) return HandOver();
@@ -603,26 +611,16 @@ void RunningAgent::CloseFolder() {
 }
 
 absl::Status StopReason(const core::Event& event) {
+  if (event.type == core::EventType::kIsolationLasts) {
+    return Error(errors::kIsolated, "this agent is isolated, so it stops (--on-isolation exit)",
+                 "no other member answers",
+                 "check the network of this host, then start the agent again");
+  }
   const char* what = "this agent was evicted from the cluster";
-  std::string fact = event.detail;
-  std::string remedy = "start it again to rejoin";
-  if (event.type == core::EventType::kStopConflict) {
+  if (event.type == core::EventType::kStopConflict)
     what = "another agent has the same identity as this one";
-    remedy = "give each agent its own data folder, and do not copy it";
-  } else if (event.type == core::EventType::kStopRefused) {
-    what = "the cluster refused this agent";
-    remedy = "remove that cause, then start the agent again";
-  } else if (event.type == core::EventType::kIsolationLasts) {
-    what = "this agent is isolated, so it stops (--on-isolation exit)";
-    fact = "no other member answers";
-    remedy = "check the network of this host, then start the agent again";
-  }
-  // If the core's text has a semicolon, the part after the last one is the remedy.
-  if (const size_t split = fact.rfind("; "); split != std::string::npos) {
-    remedy = fact.substr(split + 2);
-    fact.resize(split);
-  }
-  return absl::AbortedError(absl::StrCat(what, "\n", fact, "\n", remedy));
+  if (event.type == core::EventType::kStopRefused) what = "the cluster refused this agent";
+  return event.error->During(what);
 }
 
 }  // namespace muster::agent

@@ -5,11 +5,10 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstring>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "src/base/check.h"
+#include "src/base/system_error.h"
 
 namespace muster::agent {
 namespace {
@@ -34,9 +33,7 @@ absl::Status Signals::Start(uv_loop_t* loop, uint64_t hold_ms, OnSignal on_signa
   fd_ = signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
   if (fd_ < 0 || uv_poll_init(loop, &poll_, fd_) != 0) {
     fd_ = -1;
-    return absl::ResourceExhaustedError(
-        absl::StrCat("cannot watch for signals\n", std::strerror(errno),
-                     "\nallow this agent more descriptors, for example with `ulimit -n`"));
+    return SystemError(errno).During("cannot watch for signals");
   }
   poll_.data = this;
   hold_.emplace(loop).Start(hold_ms, [this] { Release(); });

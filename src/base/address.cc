@@ -4,10 +4,10 @@
 
 #include <algorithm>
 #include <charconv>
-#include <cstring>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "src/base/error_codes.h"
 #include "src/base/strings.h"
 
 namespace muster {
@@ -16,9 +16,9 @@ namespace {
 constexpr std::array<uint8_t, 12> kMappedPrefix = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
 
 absl::Status Malformed(std::string_view text, std::string_view why) {
-  return absl::InvalidArgumentError(absl::StrCat("'", ToAbsl(text),
-                                                 "' is not an IP address: ", ToAbsl(why),
-                                                 "; write IP, IP:PORT or [IPv6]:PORT"));
+  return Error(errors::kBadAddress,
+               absl::StrCat("'", ToAbsl(text), "' is not an IP address: ", ToAbsl(why)),
+               "write IP, IP:PORT or [IPv6]:PORT");
 }
 
 // Splits "IP", "IP:PORT", "IPv6" and "[IPv6]:PORT". False when brackets do not match.

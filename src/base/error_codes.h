@@ -81,10 +81,12 @@ inline constexpr ErrorCode kNoSuchMember{"no_such_member", Kind::kNotFound};
 inline constexpr ErrorCode kMemberIsUp{"member_is_up", Kind::kFailedPrecondition};
 inline constexpr ErrorCode kIsThisAgent{"is_this_agent", Kind::kFailedPrecondition};
 inline constexpr ErrorCode kNoIncarnation{"no_incarnation", Kind::kResourceExhausted};
+inline constexpr ErrorCode kEvicted{"evicted", Kind::kPermissionDenied};
+inline constexpr ErrorCode kIsolated{"isolated", Kind::kUnavailable};
 
 // Events.
 inline constexpr ErrorCode kBadEvent{"bad_event", Kind::kInvalidArgument};
-inline constexpr ErrorCode kPayloadTooLarge{"payload_too_large", Kind::kInvalidArgument};
+inline constexpr ErrorCode kPayloadTooLarge{"payload_too_large", Kind::kOutOfRange};
 inline constexpr ErrorCode kRetainedFull{"retained_full", Kind::kFailedPrecondition};
 inline constexpr ErrorCode kMemberTooOld{"member_too_old", Kind::kFailedPrecondition};
 inline constexpr ErrorCode kSendingTooFast{"sending_too_fast", Kind::kResourceExhausted};

@@ -5,6 +5,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "src/base/error_codes.h"
 
 namespace muster {
 namespace {
@@ -43,9 +44,9 @@ const char* WideEncodingOf(std::string_view bytes) {
 
 absl::StatusOr<std::string_view> UserText(std::string_view bytes) {
   if (const char* const encoding = WideEncodingOf(bytes)) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("it is saved as ", encoding,
-                     "; save it as UTF-8, or convert it with 'iconv -f ", encoding, " -t UTF-8'"));
+    return Error(
+        errors::kBadEncoding, absl::StrCat("it is saved as ", encoding),
+        absl::StrCat("save it as UTF-8, or convert it with 'iconv -f ", encoding, " -t UTF-8'"));
   }
   if (bytes.starts_with(kByteOrderMark)) bytes.remove_prefix(kByteOrderMark.size());
   return bytes;
@@ -72,15 +73,14 @@ absl::StatusOr<std::string_view> OnlyValue(std::string_view bytes) {
   if (!text.ok()) return text;
   const std::vector<UserLine> lines = ContentLines(*text);
   if (lines.size() > 1) {
-    return absl::InvalidArgumentError(absl::StrCat("line ", lines[1].number,
-                                                   " holds a second value; remove it, or begin it "
-                                                   "with '#'"));
+    return Error(errors::kBadValue, absl::StrCat("line ", lines[1].number, " holds a second value"),
+                 "remove it, or begin it with '#'");
   }
   if (lines.size() == 1) return WithoutComment(lines[0].text);
   // A token can begin with '#'.
   const std::string_view word = WithoutBlanks(text->substr(0, text->find_last_not_of("\r\n") + 1));
   if (word.size() > 1 && word.find_first_of(" \t\r\n") == std::string::npos) return word;
-  return absl::InvalidArgumentError(word.empty() ? "it is empty" : "it holds only comments");
+  return Error(errors::kBadValue, word.empty() ? "it is empty" : "it holds only comments");
 }
 
 }  // namespace muster

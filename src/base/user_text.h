@@ -10,7 +10,7 @@
 namespace muster {
 
 // The text of a file, without its byte order mark. kInvalidArgument: it is UTF-16 or UTF-32. The
-// message is "it is ...; REMEDY".
+// fact begins with "it is".
 absl::StatusOr<std::string_view> UserText(std::string_view bytes);
 
 struct UserLine {

@@ -15,9 +15,11 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_replace.h"
+#include "src/base/error_codes.h"
 #include "src/base/strings.h"
 #include "src/base/version.h"
 #include "src/cli/ask/commands.h"
+#include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/feed/feed.h"
 #include "src/cli/help.h"
@@ -232,7 +234,7 @@ std::optional<Failure> Parser::EmptyValue() const {
       flag = is_flag && arg.find('=') == std::string::npos ? arg : "";
       continue;
     }
-    return Failure{ExitCode::kUsage, flag + " has an empty value", "",
+    return Failure{errors::kBadUsage, flag + " has an empty value", "",
                    "leave the flag out to use its default"};
   }
   return std::nullopt;
@@ -246,7 +248,7 @@ Failure Parser::UnknownCommand(const std::string& word) const {
     if (group.empty() && !command.group().empty()) names.push_back(command.group());
     if (command.group() == group) names.push_back(command.text.name);
   }
-  return {ExitCode::kUsage, "unknown command '" + typed + "'", DidYouMean(typed, names),
+  return {errors::kBadUsage, "unknown command '" + typed + "'", DidYouMean(typed, names),
           HelpCommand()};
 }
 
@@ -263,10 +265,10 @@ std::optional<Failure> Parser::Unknown() const {
     const size_t scheme = rest[0].find("://");
     const std::string shown =
         scheme == std::string::npos ? rest[0] : rest[0].substr(0, scheme) + "://...";
-    return Failure{ExitCode::kUsage, "unexpected argument '" + shown + "'", "", HelpCommand()};
+    return Failure{errors::kBadUsage, "unexpected argument '" + shown + "'", "", HelpCommand()};
   }
   const std::string flag = rest[0].substr(0, rest[0].find('='));
-  return Failure{ExitCode::kUsage, "unknown flag '" + flag + "'", DidYouMean(flag, KnownFlags()),
+  return Failure{errors::kBadUsage, "unknown flag '" + flag + "'", DidYouMean(flag, KnownFlags()),
                  HelpCommand()};
 }
 
@@ -274,15 +276,15 @@ Failure Parser::FailureOf(const CLI::Error& error) const {
   if (std::optional<Failure> unknown = Unknown()) return *unknown;
   if (Selected() == nullptr) {
     const std::string group = SelectedGroup();
-    return {ExitCode::kUsage,
+    return {errors::kBadUsage,
             group.empty() ? "no command given" : "'" + group + "' needs a command", "",
             HelpCommand()};
   }
   std::string what = error.what();
   for (const OptionDef& def : Selected()->options) {
-    if (what.starts_with(NameForParser(def))) what.replace(0, def.flags.size(), def.flags);
+    absl::StrReplaceAll({{NameForParser(def), def.flags}}, &what);
   }
-  return {ExitCode::kUsage, what, "", HelpCommand()};
+  return {errors::kBadUsage, what, "", HelpCommand()};
 }
 
 // A better failure, if the arguments have a word that people know from other programs.
@@ -299,7 +301,7 @@ Failure Parser::Corrected(const Failure& failure) const {
 std::optional<Failure> Parser::TakeProgram(std::vector<std::string>* program) const {
   const auto dashes = std::find(sources_.args.begin(), sources_.args.end(), "--");
   if (dashes == sources_.args.end()) {
-    return Failure{ExitCode::kUsage, "there is no '--' before the command",
+    return Failure{errors::kBadUsage, "there is no '--' before the command",
                    "it separates the flags of the command from those of muster",
                    "muster run --service web:8080 -- ./server"};
   }
@@ -339,12 +341,12 @@ std::optional<Failure> Parser::ApplyItem(const ConfigItem& item, const std::stri
     keys.push_back(bound.def->key());
     if (keys.back() != item.key) continue;
     if (item.is_list && !bound.def->is_list()) {
-      return Failure{ExitCode::kUsage, "'" + item.key + "' takes one value, not a list", where,
-                     item.key + " = \"...\""};
+      return Failure{errors::kBadConfigFile, "'" + item.key + "' takes one value, not a list",
+                     where, item.key + " = \"...\""};
     }
     const bool is_switch = std::holds_alternative<bool*>(bound.def->target);
     if (is_switch && item.values[0] != "true" && item.values[0] != "false") {
-      return Failure{ExitCode::kUsage, "bad value for '" + item.key + "'", where,
+      return Failure{errors::kBadConfigFile, "bad value for '" + item.key + "'", where,
                      item.key + " = true, or false"};
     }
     if (bound.option->count() > 0 || item.values.empty()) return std::nullopt;
@@ -355,7 +357,7 @@ std::optional<Failure> Parser::ApplyItem(const ConfigItem& item, const std::stri
     return std::nullopt;
   }
   const std::string hint = DidYouMean(item.key, keys);
-  return Failure{ExitCode::kUsage, "unknown key '" + item.key + "' in the config file",
+  return Failure{errors::kBadConfigFile, "unknown key '" + item.key + "' in the config file",
                  where + (hint.empty() ? "" : "; ") + hint, "muster agent --help lists all keys"};
 }
 
@@ -541,16 +543,16 @@ Parsed ParseCommandLine(const Sources& sources) {
     settings->agent.reload = [sources, path]() -> absl::StatusOr<agent::Config> {
       // The agent's loop would wait for a writer.
       if (struct stat info{}; stat(path.c_str(), &info) == 0 && S_ISFIFO(info.st_mode)) {
-        return absl::InvalidArgumentError("cannot read the config file " + path +
-                                          " again: it is a pipe, not a regular file");
+        return Error(errors::kBadPath, "cannot read the config file " + path +
+                                           " again: it is a pipe, not a regular file")
+            .WithKind(errors::Kind::kInvalidArgument);
       }
       const Parsed again = ParseCommandLine(sources);
       if (const auto* const fresh = std::get_if<CommandLine>(&again)) {
         return std::move(fresh->command.ValuesAs<SettingsOptions>()->agent);
       }
       const Failure* const failure = std::get_if<Failure>(&again);
-      return absl::InvalidArgumentError(
-          ToAbsl(failure != nullptr ? failure->what + ": " + failure->fact : "not a command line"));
+      return failure != nullptr ? Error(*failure) : Error(errors::kBadUsage, "not a command line");
     };
   }
   return parsed;
@@ -558,7 +560,7 @@ Parsed ParseCommandLine(const Sources& sources) {
 
 std::optional<Failure> CheckOptions(const CommandLine& line) {
   if (line.global.output.addresses && !line.command.has_addresses) {
-    return Failure{ExitCode::kUsage, "this command cannot print addresses",
+    return Failure{errors::kBadUsage, "this command cannot print addresses",
                    "'-o address' is only for 'muster services' and 'muster owner'", "-o wide"};
   }
   return line.command.check ? line.command.check() : std::nullopt;

@@ -11,6 +11,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_replace.h"
+#include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/help.h"
 #include "src/cli/suggestions.h"
@@ -152,7 +153,7 @@ Outcome RunCompletion(Outside& outside, const CompletionOptions& options) {
       std::find_if(std::begin(kScripts), std::end(kScripts),
                    [&options](const auto& entry) { return entry.first == options.shell; });
   if (script == std::end(kScripts)) {
-    return Failure{ExitCode::kUsage, "unknown shell '" + options.shell + "'",
+    return Failure{errors::kBadUsage, "unknown shell '" + options.shell + "'",
                    DidYouMean(options.shell, {"bash", "zsh", "fish"}),
                    "muster completion bash, zsh or fish"};
   }

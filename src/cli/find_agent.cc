@@ -18,8 +18,10 @@
 
 #include "absl/strings/str_join.h"
 #include "src/agent/common/host_facts.h"
+#include "src/api/schema/error_codes.h"
 #include "src/base/user_text.h"
 #include "src/cli/common/command_context.h"
+#include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/common/user_file.h"
 
@@ -85,7 +87,7 @@ Result<std::string> CheckGiven(const AgentPlaces& places) {
     return "http://" + given;
   }
   if (path.empty()) {
-    return Failure{ExitCode::kUsage, "this is not the address of an agent: '" + given + "'",
+    return Failure{errors::kBadUsage, "this is not the address of an agent: '" + given + "'",
                    "--agent and MUSTER_AGENT take the path of a socket, HOST:PORT or a URL",
                    "--agent /run/muster/agent.sock, or --agent 127.0.0.1:7980"};
   }
@@ -141,6 +143,12 @@ std::string FolderOf(const std::string& path) {
   return slash == 0 || slash == std::string::npos ? "/" : path.substr(0, slash);
 }
 
+Failure NoAgent(std::string what, std::string fact, std::string remedy) {
+  Failure failure{errors::kNoAgent, std::move(what), std::move(fact), std::move(remedy)};
+  failure.is_agent_gone = true;
+  return failure;
+}
+
 }  // namespace
 
 Result<std::string> FindAgent(const AgentPlaces& places) {
@@ -159,15 +167,15 @@ Result<std::string> FindAgent(const AgentPlaces& places) {
   const std::vector<std::string>& live = found.live;
   if (live.size() == 1) return live[0];
   if (live.size() > 1) {
-    return Failure{ExitCode::kUsage, std::to_string(live.size()) + " agents run on this host",
+    return Failure{errors::kSeveralAgents, std::to_string(live.size()) + " agents run on this host",
                    absl::StrJoin(live, ", "),
                    "choose one with --agent " + live[0] + ", or set MUSTER_AGENT"};
   }
   if (!found.closed.empty()) return ClosedAgent(found.closed);
   if (base.empty()) {
-    return Failure{ExitCode::kUnreachable, "cannot look for an agent of this user",
+    return NoAgent("cannot look for an agent of this user",
                    "neither XDG_STATE_HOME nor HOME is set",
-                   "set HOME, or choose the agent with --agent PATH", true};
+                   "set HOME, or choose the agent with --agent PATH");
   }
   std::string services;
   for (const std::string& folder : places.service_bases) {
@@ -177,13 +185,12 @@ Result<std::string> FindAgent(const AgentPlaces& places) {
   std::string end = DescribeLastEnd(base);
   if (end.empty() && !places.service_bases.empty()) end = DescribeLastEnd(places.service_bases[0]);
   if (!end.empty()) services += "; " + end;
-  return Failure{ExitCode::kUnreachable, "no agent runs on this host",
+  return NoAgent("no agent runs on this host",
                  "nothing listens on " + base + std::string(kSocketName) + " or " + base + "/*" +
                      std::string(kSocketName) + services,
                  "start one with '" + std::string(geteuid() == 0 ? "" : "sudo ") +
                      "systemctl start muster' or 'muster agent', or choose one with "
-                     "--agent PATH",
-                 true};
+                     "--agent PATH");
 }
 
 Failure ClosedAgent(const std::string& path) {
@@ -196,7 +203,8 @@ Failure ClosedAgent(const std::string& path) {
   const std::string user = agent::NameOfUser(geteuid());
   const std::string where =
       is_socket ? "the agent's socket " + closed : "an agent may run in " + closed + ", which";
-  Failure failure{ExitCode::kNotPermitted, "not permitted to talk to the agent", "", kSameWithSudo};
+  Failure failure{errors::kSocketForbidden, "not permitted to talk to the agent", "",
+                  kSameWithSudo};
   failure.root_may = true;
   failure.note = "to do without sudo: ";
   if (!admits_group) {
@@ -224,9 +232,12 @@ Result<std::string> ReadToken(const std::string& path) {
   const absl::StatusOr<std::string_view> token = OnlyValue(*bytes);
   const std::string what = "cannot read the token file " + path;
   constexpr char kRemedy[] = "write only the token into this file";
-  if (!token.ok()) return FailureOfText(ExitCode::kError, what, token.status(), kRemedy);
+  if (!token.ok())
+    return Failure(ExitCode::kError, Error::Of(token.status()).During(what).OrTry(kRemedy));
   if (token->find_first_of(" \t") != token->npos) {
-    return Failure{ExitCode::kError, what, "it must hold one token and nothing else", kRemedy};
+    return Failure{
+        ExitCode::kError,
+        {errors::kBadTokenFile, what, "it must hold one token and nothing else", kRemedy}};
   }
   return std::string(*token);
 }

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstring>
 #include <fstream>
 #include <map>
 #include <string_view>
@@ -14,8 +13,10 @@
 #include "absl/strings/str_split.h"
 #include "src/agent/common/config.h"
 #include "src/base/strings.h"
+#include "src/base/system_error.h"
 #include "src/base/version.h"
 #include "src/cli/command_line.h"
+#include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 
 namespace muster::cli {
@@ -188,7 +189,7 @@ Outcome RunMan(Outside& outside, const ManOptions& options) {
   if (options.folder.empty()) {
     const std::string wanted = absl::StrJoin(options.command, " ");
     if (!pages.contains(wanted)) {
-      return Failure{ExitCode::kUsage, "unknown command '" + wanted + "'",
+      return Failure{errors::kBadUsage, "unknown command '" + wanted + "'",
                      DidYouMean(wanted, names), "muster --help"};
     }
     outside.output.Data(pages[wanted]);
@@ -201,8 +202,7 @@ Outcome RunMan(Outside& outside, const ManOptions& options) {
     file << page;
     file.close();
     if (file.good()) continue;
-    return Failure{ExitCode::kError, "cannot write " + path, std::strerror(errno),
-                   "name a folder that exists, and that you may write"};
+    return Failure(ExitCode::kError, FileError(errno, path).During("cannot write " + path));
   }
   return ExitCode::kOk;
 }

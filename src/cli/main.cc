@@ -22,6 +22,7 @@
 #include "src/agent/agent.h"
 #include "src/agent/common/config.h"
 #include "src/api/client/client.h"
+#include "src/base/error_codes.h"
 #include "src/base/strings.h"
 #include "src/cli/command_line.h"
 #include "src/cli/common/command_context.h"
@@ -30,6 +31,7 @@
 #include "src/cli/run/process_one.h"
 #include "src/cli/run/shell_command.h"
 #include "src/cli/settings/config_file.h"
+#include "src/cli/time_limit.h"
 #include "src/runtime/programs/descriptors.h"
 
 namespace muster::cli {
@@ -165,15 +167,16 @@ Result<api::Client> ClientFor(const GlobalOptions& global, Output* output) {
   if (!url.ok()) return url.failure();
   absl::StatusOr<api::Client> client = api::Client::Create(*url);
   if (!client.ok()) {
-    return Failure{ExitCode::kUsage, "this is not the address of an agent: '" + *url + "'",
-                   std::string(ToStd(client.status().message())),
-                   "use --agent PATH, HOST:PORT or https://HOST:PORT"};
+    return Failure(ExitCode::kUsage,
+                   Error::Of(client.status())
+                       .During("this is not the address of an agent: '" + *url + "'")
+                       .OrTry("use --agent PATH, HOST:PORT or https://HOST:PORT"));
   }
   if (!global.token_file.empty()) {
     const std::string path = agent::FromUserFolder(global.token_file);
     Result<std::string> token = ReadToken(path);
     if (!token.ok()) return token.failure();
-    const std::string warning = agent::WarnOfOpenSecret(path);
+    const std::string warning = agent::WarnOfOpenSecret(path).Line();
     if (!warning.empty()) output->Talk("warning: " + TerminalSafe(warning));
     client->set_token(*std::move(token));
   }
@@ -193,6 +196,7 @@ ExitCode RunClient(const CommandLine& line, Output& output) {
   SystemProcess process;
   Context context{
       transport, output, clock, process, line.global.timeout, line.global.timeout_given};
+  if (context.timeout_given) context.deadline = clock.Now() + context.timeout;
   return line.command.ask(context);
 }
 
@@ -209,17 +213,36 @@ std::string PeekAtAgent(GlobalOptions global, const std::string& agent,
   return response.ok() && response->status == 200 ? response->body : "";
 }
 
+// `agent` and `run` supervise for as long as they are wanted. They only say so.
+void KeepTimeLimit(const CommandLine& line, Output& output) {
+  if (!line.global.timeout_given) return;
+  if (line.command.keeps_signals) {
+    return output.Talk(
+        "warning: --timeout does not limit this command; to stop it after a time, begin the line "
+        "with: timeout SECONDS");
+  }
+  // After the time that the command itself gives a late answer.
+  constexpr Duration kLastResort = Duration::Seconds(1);
+  std::string words;
+  Output(line.global.output, {}, [&words](Output::Stream, std::string_view text) {
+    words = text;
+    return true;
+  }).Fail(StoppedAfter(line.global.timeout));
+  ExitAfter(line.global.timeout + kLastResort, std::move(words));
+}
+
 ExitCode RunCommandLine(const CommandLine& line) {
   Output output(line.global.output, DescribeTerminal(), WriteAll);
   if (const std::optional<Failure> failure = CheckOptions(line)) return output.Fail(*failure);
   if (!line.command.keeps_signals) ExitOnInterrupt();
+  KeepTimeLimit(line, output);
   const bool shows = isatty(STDERR_FILENO) == 1 && !line.global.output.quiet;
   Outside outside{output, [&] { return ClientFor(line.global, &output); },
                   std::bind_front(PeekAtAgent, line.global),
                   shows ? ProgressLine(ShowProgress) : nullptr, agent::Run};
   const ExitCode exit = line.command.run ? line.command.run(outside) : RunClient(line, output);
   if (output.data_written()) return exit;
-  return output.Fail({ExitCode::kError, "cannot write to standard output", "", ""});
+  return output.Fail({errors::kFailed, "cannot write to standard output", "", ""});
 }
 
 int Main(const char* program, std::vector<std::string> args) {

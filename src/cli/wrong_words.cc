@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "src/base/strings.h"
+#include "src/cli/common/error_codes.h"
 #include "src/cli/retype.h"
 
 namespace muster::cli {
@@ -352,7 +353,7 @@ std::optional<Failure> CorrectWrongWords(const Args& args, const std::vector<Com
     const Translation translation(*reading.command, globals, std::move(others));
     const std::string name = reading.command->text.name;
     const std::string typed = absl::StrJoin(at, end, " ");
-    Failure failure{ExitCode::kUsage, translation.mistake(), "", "muster " + name + " --help"};
+    Failure failure{errors::kBadUsage, translation.mistake(), "", "muster " + name + " --help"};
     Args line = Parts(reading.row != nullptr ? reading.row->meant : name, ' ');
     // A command or group of Muster is only wrong if another one takes the arguments.
     const bool is_own = std::any_of(commands.begin(), commands.end(), [&](const CommandDef& def) {

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/base/check.h"
+#include "src/base/error_codes.h"
 #include "src/core/common/ablation.h"
 #include "src/core/node_impl.h"
 
@@ -130,17 +131,17 @@ absl::StatusOr<uint64_t> Node::Ping(TimePoint now, const HostId& id, Effects& ef
   const Impl::Call call(*impl_, now, effects);
   const MemberView* target = member(id);
   if (target == nullptr || id == identity().id) {
-    return absl::NotFoundError(absl::StrCat("no other member with id ", id.ToHex()));
+    return Error(errors::kNoSuchMember, absl::StrCat("no other member with id ", id.ToHex()));
   }
   if (impl_->prober_.size() >= Flights::kMax / 2) {
-    return absl::ResourceExhaustedError("too many probes in flight; try again");
+    return Error(errors::kBusy, "too many probes in flight", "try again");
   }
   Prober::Order order{.kind = ProbeKind::kUser, .request = impl_->turn_.next_request};
   if (path == PingPath::kDatagram) order.paths = Prober::Paths::kDirect;
   if (path == PingPath::kStream) order.paths = Prober::Paths::kAllAtOnce;
   order.needs_stream = path == PingPath::kStream;
   if (!impl_->prober_.Probe(*target, order)) {
-    return absl::FailedPreconditionError("the address of that member is not known");
+    return Error(errors::kConflict, "the address of that member is not known");
   }
   return impl_->turn_.next_request++;
 }
@@ -177,7 +178,7 @@ OwnState Node::own_state() const {
   return {impl_->hearing_.is_isolated(), impl_->turn_.is_leaving(), impl_->self_.is_on_probation()};
 }
 JoinState Node::join_state() const { return impl_->joining_.state(); }
-const std::string& Node::last_join_error() const { return impl_->joining_.last_error(); }
+const Error& Node::last_join_error() const { return impl_->joining_.last_error(); }
 Agreement Node::agreement(TimePoint now) const {
   if (impl_->hearing_.HearsNobody(now)) return {.differing = {}, .hears_nobody = true};
   return impl_->comparer_.agreement(now);

@@ -17,6 +17,7 @@
 
 // Hosts get the types of the core from this header, and include none of a part.
 // IWYU pragma: begin_exports
+#include "src/base/error.h"
 #include "src/core/common/effects.h"
 #include "src/core/common/event.h"
 #include "src/core/common/event_report.h"
@@ -100,9 +101,9 @@ class Node {
                           const HostId& proven = HostId());
   // One whole frame body, as wire::FrameReader cuts it.
   void HandleStreamMessage(TimePoint now, StreamId stream, std::string_view body, Effects& effects);
-  // `why`: the cause in words, for a user who wants to join. Empty: `end` says enough.
+  // `why`: the cause, for a user who wants to join. None: `end` says enough.
   void HandleStreamClosed(TimePoint now, StreamId stream, StreamEnd end, Effects& effects,
-                          std::string_view why = {});
+                          const Error& why = {});
   // The ping with this probe sequence left late, at `sent_at`.
   void HandleLateSend(TimePoint sent_at, uint32_t probe_sequence);
   // The host dropped input before it reached the node. Counts it with the rest.
@@ -176,7 +177,7 @@ class Node {
   // For NodeStart::former of the next run: at most `max` members.
   std::vector<wire::Update> Memory(size_t max) const;
   JoinState join_state() const;
-  const std::string& last_join_error() const;  // empty once joined
+  const Error& last_join_error() const;  // none once joined
   Agreement agreement(TimePoint now) const;
   // Rumours that wait to be told; at most one per member.
   size_t queue_depth() const;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "src/base/check.h"
+#include "src/base/error.h"
 #include "src/core/common/seeded_bug.h"
 #include "src/core/node_impl.h"
 
@@ -44,7 +45,7 @@ void Node::HandleStreamMessage(TimePoint now, StreamId stream, std::string_view 
 }
 
 void Node::HandleStreamClosed(TimePoint now, StreamId stream, StreamEnd end, Effects& effects,
-                              std::string_view why) {
+                              const Error& why) {
   const Impl::Call call(*impl_, now, effects);
   if (end == StreamEnd::kJunk) NoteRejected(wire::Reject::kMalformed);
   if (end == StreamEnd::kNewer) NoteRejected(wire::Reject::kVersion);
@@ -410,7 +411,7 @@ void Node::Impl::OnWelcome(StreamId stream) {
   if (is_first) comparer_.CompareUntilEqual();
 }
 
-void Node::Impl::HandleStreamClosed(StreamId stream, StreamEnd end, std::string_view why) {
+void Node::Impl::HandleStreamClosed(StreamId stream, StreamEnd end, const Error& why) {
   const Streams::Stream* found = streams_.Find(stream);
   if (found == nullptr) return;
   const StreamRole role = found->role;

@@ -4,6 +4,7 @@
 #include <tuple>
 #include <vector>
 
+#include "src/base/error.h"
 #include "src/core/common/ports.h"
 #include "src/core/common/streams.h"
 #include "src/core/common/turn.h"
@@ -70,7 +71,7 @@ class Node::Impl : private Claims, private ProbeResults {
   void HandlePacket(const Address& from, std::string_view bytes, bool is_on_stream = false);
   void HandleStreamOpened(StreamId stream, const Address& peer, const HostId& proven);
   void HandleStreamMessage(StreamId stream, std::string_view body);
-  void HandleStreamClosed(StreamId stream, StreamEnd end, std::string_view why = {});
+  void HandleStreamClosed(StreamId stream, StreamEnd end, const Error& why = {});
   void Dispatch(const Source& source, size_t bytes);
   void OnPingOfStranger(const Source& source);
   void AnswerStale(Source source, size_t bytes);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "src/base/error_codes.h"
 #include "src/dns/tcp_listener.h"
 #include "src/dns/udp_listener.h"
 #include "src/dns/zone.h"
@@ -30,10 +31,9 @@ absl::Status Server::Open(Sockets taken_over) {
   Address* const at = &parts_->address;
   absl::Status status;
   if (!at->is_loopback()) {
-    status = absl::InvalidArgumentError(
-        absl::StrCat("cannot answer DNS on ", at->ToString(),
-                     "\nonly this host may ask, so it must be a loopback address\n",
-                     "use --dns 127.0.0.1:8600, and let a resolver of this host forward to it"));
+    status = Error(errors::kBadSetting, absl::StrCat("cannot answer DNS on ", at->ToString()),
+                   "only this host may ask, so it must be a loopback address",
+                   "use --dns 127.0.0.1:8600, and let a resolver of this host forward to it");
   }
   if (status.ok()) status = parts_->tcp.Open(at, std::exchange(taken_over.tcp, -1));
   if (status.ok()) status = parts_->udp.Open(at, std::exchange(taken_over.udp, -1));

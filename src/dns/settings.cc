@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "src/base/error_codes.h"
 #include "src/base/strings.h"
 #include "src/dns/packet.h"
 #include "src/dns/reserved_names.h"
@@ -61,9 +62,10 @@ absl::StatusOr<std::string> ParseDomain(std::string_view text) {
   std::string domain = absl::AsciiStrToLower(ToAbsl(bare));
   const std::string_view fault = FaultOf(domain);
   if (fault.empty()) return domain;
-  return absl::InvalidArgumentError(
-      absl::StrCat("cannot use \"", absl::Utf8SafeCHexEscape(ToAbsl(text)), "\" as a DNS domain\n",
-                   ToAbsl(fault), "\nwrite it like --dns-domain ", kDefaultDomain));
+  return Error(
+      errors::kBadSetting,
+      absl::StrCat("cannot use \"", absl::Utf8SafeCHexEscape(ToAbsl(text)), "\" as a DNS domain"),
+      absl::StrCat(ToAbsl(fault)), absl::StrCat("write it like --dns-domain ", kDefaultDomain));
 }
 
 bool CanCarryService(std::string_view name, std::string_view domain) {

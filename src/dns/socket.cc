@@ -12,6 +12,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "src/base/error_codes.h"
+#include "src/base/system_error.h"
 
 namespace muster::dns {
 namespace {
@@ -69,28 +71,29 @@ int Bind(const Address& address, int type) {
 }
 
 absl::Status ListenError(Transport transport, const Address& address, int error) {
-  const std::string first =
-      absl::StrCat("cannot answer DNS on ", transport == Transport::kUdp ? "UDP " : "TCP ",
-                   address.ToString(), "\n");
+  const std::string what = absl::StrCat(
+      "cannot answer DNS on ", transport == Transport::kUdp ? "UDP " : "TCP ", address.ToString());
   switch (error) {
     case UV_EADDRINUSE:
-      return absl::AlreadyExistsError(absl::StrCat(
-          first, "another program holds the port\nstop it, or choose another with --dns IP:PORT"));
+      return Error(
+          errors::kPortInUse, what, "another program holds the port",
+          absl::StrCat(
+              "stop it, or choose another with --dns IP:PORT; to find it: sudo ss -tulpn sport = :",
+              address.port()));
     case UV_EACCES:
     case UV_EPERM:
-      return absl::PermissionDeniedError(
-          absl::StrCat(first, "a port below 1024 needs the capability CAP_NET_BIND_SERVICE\n",
-                       "add it to AmbientCapabilities and CapabilityBoundingSet of the unit, ",
-                       "or use --dns ", address.WithPort(8600).ToString()));
+      return Error(
+          errors::kPortForbidden, what,
+          "a port below 1024 needs the capability CAP_NET_BIND_SERVICE",
+          "add it to AmbientCapabilities and CapabilityBoundingSet of the unit, or use --dns " +
+              address.WithPort(8600).ToString());
     case UV_EADDRNOTAVAIL:
     case UV_EAFNOSUPPORT:
-      return absl::InvalidArgumentError(
-          absl::StrCat(first, "no interface of this host has the address\n",
-                       "wait until lo is up, or name one that `ip address show lo` shows ",
-                       "with --dns IP:PORT"));
+      return Error(
+          errors::kAddressNotLocal, what, "no interface of this host has the address",
+          "wait until lo is up, or name one that `ip address show lo` shows with --dns IP:PORT");
     default:
-      return absl::UnavailableError(absl::StrCat(
-          first, uv_strerror(error), "\ncheck the limits of the process, or start without --dns"));
+      return SystemError(-error).During(what);
   }
 }
 

@@ -14,12 +14,12 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "src/base/check.h"
+#include "src/base/error_codes.h"
 #include "src/base/status_macros.h"
 #include "src/core/node.h"
 #include "src/runtime/event_log.h"
+#include "src/runtime/join_remedy.h"
 #include "src/runtime/loop/clock.h"
 #include "src/runtime/loop/drain_timer.h"
 #include "src/runtime/loop/post_queue.h"
@@ -40,7 +40,10 @@ constexpr uint64_t kLookupEverySeconds = 30;
 // With port 0 the system chooses a UDP port. If that port is busy on TCP, try again this often.
 constexpr int kFreePortTries = 16;
 
-absl::Status Closed() { return absl::FailedPreconditionError("the agent is stopping"); }
+absl::Status Closed() {
+  return Error(errors::kAgentStopping, "the agent is stopping")
+      .WithKind(errors::Kind::kFailedPrecondition);
+}
 
 Address AllInterfaces(bool with_ipv6, uint16_t port) {
   return with_ipv6 ? Address::V6({}, port) : Address::V4(0, port);
@@ -69,7 +72,7 @@ struct JoinBatch {
   std::function<void()> on_done;
   size_t open = 0;  // attempts
 
-  void Result(const std::string& target, const Address& address, const std::string& error) const {
+  void Result(const std::string& target, const Address& address, const Error& error) const {
     if (on_result) on_result(target, address, error);
   }
   void End() {
@@ -98,7 +101,7 @@ struct Driver::Impl : StreamTable::Handler {
   void AddIpv6();
   void AddIpv6ForMember(const Address& to);
   void PrepareDialling(const std::vector<Address>& addresses);
-  std::string ExplainJoinError(const std::string& error) const;
+  Error ExplainJoinError(const Error& error, const Address& peer) const;
 
   // Inputs.
   void OnPacket(const Address& from, std::string_view bytes);
@@ -129,12 +132,12 @@ struct Driver::Impl : StreamTable::Handler {
   void RefreshNames();
   void NamesRefreshed();
   core::JoinState join_state() const;
-  std::string last_join_error() const;
+  Error last_join_error() const;
   std::string JoinFailure() const;
 
   // One target of a Join. `error` is set if it did not resolve.
   void JoinAddresses(const std::string& target, const std::vector<Address>& addresses,
-                     const std::string& error, const std::shared_ptr<JoinBatch>& batch);
+                     const Error& error, const std::shared_ptr<JoinBatch>& batch);
 
   uv_loop_t* loop;
   Config config;
@@ -157,7 +160,8 @@ struct Driver::Impl : StreamTable::Handler {
     std::function<void(const std::vector<Address>&)> before = [](const auto&) {};
     std::function<void(const Address&)> in_vain = [](const auto&) {};
     bool has_ipv6_peer = false;
-    std::string ipv6_error;  // why the sockets could not move to [::]
+    Error ipv6_error;  // why the sockets could not move to [::]
+    Error last_error;  // of an attempt to join, with its remedy
   } dialling;
   LagMeter lag;
   // By the type of the event that answers, and its Event::request.
@@ -206,11 +210,11 @@ absl::Status Driver::Impl::BindAllInterfaces(const Address& advertised) {
   if (bound.ok() || !with_ipv6 || (node == nullptr && !advertised.is_v4())) return bound;
   // The host may have no IPv6, or another program has that port. The IPv4 peers must not suffer.
   MUSTER_RETURN_IF_ERROR(Bind(AllInterfaces(false, port)));
-  const std::string text(bound.message());
+  const Error cause = Error::Of(bound);
   dialling.ipv6_error =
-      absl::StrCat(absl::StrReplaceAll(text.substr(0, text.rfind('\n')), {{"\n", ": "}}),
-                   "; remove that cause, then run: muster restart");
-  LOG(WARNING) << DetailLine("ipv6.failed", dialling.ipv6_error);
+      Error(errors::kNoIpv6, cause.fact, "remove that cause, then run: muster restart")
+          .At(cause.what);
+  LOG(WARNING) << DetailLine("ipv6.failed", dialling.ipv6_error.Line());
   return absl::OkStatus();
 }
 
@@ -219,7 +223,7 @@ void Driver::Impl::FitSockets() {
   const Address& advertised = node->identity().attributes.address;
   resolver.set_prefers_ipv4(advertised.is_v4());
   const bool with_ipv6 = dialling.has_ipv6_peer || !advertised.is_v4();
-  if (with_ipv6 != udp.bound().is_v4() || !dialling.ipv6_error.empty()) return;
+  if (with_ipv6 != udp.bound().is_v4() || !dialling.ipv6_error.ok()) return;
   // It fails only if another program takes the port between two system calls.
   MUSTER_CHECK(BindAllInterfaces(advertised).ok());
   LOG(INFO) << DetailLine("sockets.moved", "listening on " + udp.bound().ToString());
@@ -240,12 +244,11 @@ void Driver::Impl::PrepareDialling(const std::vector<Address>& addresses) {
   dialling.before(addresses);
 }
 
-// The core's errors begin with the peer's address. It does not know what the sockets can reach.
-std::string Driver::Impl::ExplainJoinError(const std::string& error) const {
-  const absl::StatusOr<Address> peer = Address::Parse(error.substr(0, error.find(": ")));
-  if (!peer.ok() || CanReach(udp.bound(), *peer)) return error;
-  return absl::StrCat(peer->ToString(), ": ",
-                      config.adds_ipv6 ? dialling.ipv6_error : OtherVersionError(udp.bound()));
+// The core does not know what the sockets can reach.
+Error Driver::Impl::ExplainJoinError(const Error& error, const Address& peer) const {
+  if (CanReach(udp.bound(), peer)) return WithJoinRemedy(error, peer);
+  const Error other = config.adds_ipv6 ? dialling.ipv6_error : OtherVersionError(udp.bound());
+  return other.ok() ? error : other.At(peer.ToString());
 }
 
 absl::Status Driver::Impl::Open() {
@@ -306,7 +309,7 @@ void Driver::Impl::OnWrongKey(core::StreamId stream, const Address& peer, seal::
   const bool is_ours = stream % 2 != 0;
   sealing.NoteStranger(now, is_ours ? peer : peer.WithPort(0), theirs);
   node->HandleStreamClosed(now, stream, core::StreamEnd::kWrongKey, effects,
-                           seal::MismatchText(config.credentials, theirs));
+                           seal::KeyMismatch(config.credentials, theirs));
   Flush();
 }
 
@@ -371,6 +374,10 @@ void Driver::Impl::CarryOut() {
     events.push_back({now, event});
     if (event.type == core::EventType::kSelfIsolated && node->own_state().is_isolated) {
       events.back().event.detail = node->doubt().ToText();
+    } else if (event.type == core::EventType::kJoinTried && event.error != nullptr) {
+      const Error error = ExplainJoinError(*event.error, event.address);
+      events.back().event.SetError(error);
+      if (*event.error == node->last_join_error()) dialling.last_error = error;
     }
   }
   if (!effects.event_reports().empty() && config.on_event_reports) {
@@ -441,15 +448,14 @@ core::JoinState Driver::Impl::join_state() const {
   return seeds->has_names() && seeds->addresses().empty() ? core::JoinState::kJoining : state;
 }
 
-std::string Driver::Impl::last_join_error() const {
-  if (node->join_state() == core::JoinState::kJoined) return "";
-  const std::string& own = node->last_join_error();
-  return own.empty() ? seeds->error() : ExplainJoinError(own);
+Error Driver::Impl::last_join_error() const {
+  if (node->join_state() == core::JoinState::kJoined) return {};
+  return node->last_join_error().ok() ? seeds->error() : dialling.last_error;
 }
 
 std::string Driver::Impl::JoinFailure() const {
   if (!config.log_events || join_state() != core::JoinState::kJoining) return "";
-  const std::string error = last_join_error();
+  const std::string error = last_join_error().Line();
   if (error.empty()) return "";
   std::vector<std::string> tried = seeds->texts();
   for (const Address& address : config.remembered) tried.push_back(address.ToString());
@@ -460,17 +466,15 @@ std::string Driver::Impl::JoinFailure() const {
 }
 
 void Driver::Impl::JoinAddresses(const std::string& target, const std::vector<Address>& addresses,
-                                 const std::string& error,
-                                 const std::shared_ptr<JoinBatch>& batch) {
-  std::string failure = error;
-  if (failure.empty()) {
+                                 const Error& error, const std::shared_ptr<JoinBatch>& batch) {
+  Error failure = error;
+  if (failure.ok()) {
     PrepareDialling(addresses);
     const absl::StatusOr<uint64_t> request = node->Join(MonotonicNow(), addresses, effects);
     if (request.ok()) {
       const auto on_tried = [this, batch, target](const core::Event& tried) {
-        const std::string& why_not = tried.detail;  // empty after a success
-        if (!why_not.empty()) dialling.in_vain(tried.address);
-        batch->Result(target, tried.address, ExplainJoinError(why_not));
+        if (tried.error != nullptr) dialling.in_vain(tried.address);
+        batch->Result(target, tried.address, tried.error != nullptr ? *tried.error : Error());
         batch->End();
       };
       batch->open += addresses.size();
@@ -479,7 +483,7 @@ void Driver::Impl::JoinAddresses(const std::string& target, const std::vector<Ad
       batch->End();
       return;
     }
-    failure = std::string(request.status().message());
+    failure = Error::Of(request.status());
   }
   posts.Post([target, failure, batch, addresses] {
     if (addresses.empty()) batch->Result(target, Address(), failure);
@@ -540,12 +544,12 @@ void Driver::Join(const std::vector<std::string>& targets, JoinResult on_result,
   for (const std::string& text : targets) {
     const absl::StatusOr<PeerTarget> target = PeerTarget::Parse(text);
     if (!target.ok()) {
-      impl_->JoinAddresses(text, {}, std::string(target.status().message()), batch);
+      impl_->JoinAddresses(text, {}, Error::Of(target.status()), batch);
       continue;
     }
     impl_->resolver.Resolve(*target,
                             [impl = impl_.get(), text, batch](const std::vector<Address>& addresses,
-                                                              const std::string& error) {
+                                                              const Error& error) {
                               impl->JoinAddresses(text, addresses, error, batch);
                             });
   }
@@ -587,7 +591,7 @@ absl::Status Driver::Ping(const HostId& id, PingResult on_result, core::PingPath
   const absl::StatusOr<uint64_t> request =
       impl_->node->Ping(MonotonicNow(), id, impl_->effects, path);
   const auto on_done = [on_result = std::move(on_result)](const core::Event& done) {
-    if (on_result) on_result(done.value != 0, done.elapsed, done.detail);
+    if (on_result) on_result(done.value != 0, done.elapsed, done.paths);
   };
   if (request.ok()) impl_->requests[{core::EventType::kPingDone, *request}] = {1, on_done};
   impl_->Flush();
@@ -610,10 +614,10 @@ absl::Status Driver::Command(const std::function<void()>& command) {
 
 core::JoinState Driver::join_state() const { return impl_->join_state(); }
 
-std::string Driver::last_join_error() const { return impl_->last_join_error(); }
+Error Driver::last_join_error() const { return impl_->last_join_error(); }
 
 bool Driver::joins_only_itself() const {
-  return impl_->seeds->error().empty() &&
+  return impl_->seeds->error().ok() &&
          impl_->seeds->addresses() == std::vector{node().identity().attributes.address};
 }
 

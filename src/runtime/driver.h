@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "src/base/address.h"
+#include "src/base/error.h"
 #include "src/base/time.h"
 #include "src/core/node.h"
 #include "src/runtime/sealing.h"
@@ -88,11 +89,11 @@ class Driver {
 
   // ---- Commands: as in core::Node, but without `now` ----
   // Resolves names first. `on_result` runs once for each address or failed name.
-  // It gets the target as given, its address (unset if the name did not resolve), and the error (""
-  // if none). `on_done`, if given, runs once after the last result. Neither runs before Join has
+  // It gets the target as given, its address (unset if the name did not resolve), and the error, if
+  // any. `on_done`, if given, runs once after the last result. Neither runs before Join has
   // returned.
   using JoinResult =
-      std::function<void(const std::string& target, const Address&, const std::string& error)>;
+      std::function<void(const std::string& target, const Address&, const Error& error)>;
   void Join(const std::vector<std::string>& targets, JoinResult on_result,
             std::function<void()> on_done = nullptr);
   absl::Status Leave();
@@ -107,7 +108,8 @@ class Driver {
                      std::function<void(const Address&)> in_vain);
   absl::Status SetAway(Duration length);
   // `tried`: the paths that were tried in vain, as in core::EventType::kPingDone.
-  using PingResult = std::function<void(bool answered, Duration rtt, const std::string& tried)>;
+  using PingResult =
+      std::function<void(bool answered, Duration rtt, const std::vector<std::string>& tried)>;
   absl::Status Ping(const HostId& id, PingResult on_result,
                     core::PingPath path = core::PingPath::kAny);
   // Addresses from a datastore; as in core::Node.
@@ -120,7 +122,7 @@ class Driver {
   // As in core::Node, but a seed whose name does not resolve yet also counts as joining, and its
   // error as the last one.
   core::JoinState join_state() const;
-  std::string last_join_error() const;
+  Error last_join_error() const;
   // There are seeds, but only this agent itself.
   bool joins_only_itself() const;
   // The last run knew other members.
@@ -131,7 +133,7 @@ class Driver {
   Traffic traffic() const;
   LoopLag loop_lag() const;
   // The last few hosts that have no key in common with this agent; the last one heard is the last.
-  // seal::MismatchText says what to do.
+  // seal::KeyMismatch says what to do.
   const std::vector<Stranger>& strangers() const;
   // Members that are up, and from which no sealed datagram has come. With Encryption::kOn: 0.
   size_t plain_members() const;

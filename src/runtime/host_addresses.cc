@@ -13,6 +13,7 @@
 #include <sstream>
 #include <utility>
 
+#include "src/base/system_error.h"
 #include "src/runtime/sockaddr.h"
 
 namespace muster::runtime {
@@ -89,7 +90,7 @@ absl::Status AddressWatch::Start(uv_loop_t* loop, std::function<void()> changed)
   groups.nl_groups =
       RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR | RTMGRP_IPV4_ROUTE | RTMGRP_IPV6_ROUTE;
   if (fd < 0 || bind(fd, reinterpret_cast<const sockaddr*>(&groups), sizeof groups) != 0) {
-    absl::Status failure = absl::UnavailableError(uv_strerror(-errno));
+    absl::Status failure = SystemError(errno);
     if (fd >= 0) close(fd);
     return failure;
   }
@@ -99,7 +100,7 @@ absl::Status AddressWatch::Start(uv_loop_t* loop, std::function<void()> changed)
   fd_ = fd;
   changed_ = std::move(changed);
   if (const int error = poll_.Open(this, uv_poll_init, loop, fd); error != 0) {
-    return absl::UnavailableError(uv_strerror(error));
+    return SystemError(-error);
   }
   uv_poll_start(poll_.get(), UV_READABLE, [](uv_poll_t* poll, int, int) {
     auto* const self = static_cast<AddressWatch*>(poll->data);

@@ -9,6 +9,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "src/base/error_codes.h"
 #include "src/base/strings.h"
 #include "src/base/user_text.h"
 
@@ -20,8 +21,8 @@ constexpr std::string_view kCommandPrefix = "exec:";
 constexpr size_t kQuotedBytesMax = 60;
 
 absl::Status Malformed(std::string_view text, std::string_view why) {
-  return absl::InvalidArgumentError(
-      absl::StrCat("'", ToAbsl(text), "' is not HOST or HOST:PORT: ", ToAbsl(why)));
+  return Error(errors::kBadAddress,
+               absl::StrCat("'", ToAbsl(text), "' is not HOST or HOST:PORT: ", ToAbsl(why)));
 }
 
 bool IsNameCharacter(char c) {
@@ -59,6 +60,16 @@ std::optional<std::vector<PeerTarget>> ReadPeerLine(std::string_view line) {
   return peers;
 }
 
+Error StrangeLine(const UserLine& line) {
+  const bool is_json = line.text.find_first_of("[{\"") == 0;
+  return {errors::kJoinCommandOutput,
+          absl::StrCat("line ", line.number, " of its output is not HOST[:PORT]: '",
+                       PlainLine(line.text.substr(0, kQuotedBytesMax)), "'"),
+          is_json ? "let the command print plain addresses, not JSON: for a list of strings, add | "
+                    "jq -r '.[]'"
+                  : "let the command print only addresses, one per line"};
+}
+
 }  // namespace
 
 std::string PlainLine(std::string_view text) {
@@ -79,9 +90,7 @@ PrintedPeers PrintedPeers::Read(std::string_view output) {
     if (printed.peers.size() == kPeersMax) break;
     std::optional<std::vector<PeerTarget>> peers = ReadPeerLine(WithoutComment(line.text));
     if (!peers) {
-      if (!printed.problem.empty()) continue;
-      printed.problem = absl::StrCat("line ", line.number, " of its output is not HOST[:PORT]: '",
-                                     PlainLine(line.text.substr(0, kQuotedBytesMax)), "'");
+      if (printed.problem.ok()) printed.problem = StrangeLine(line);
       continue;
     }
     for (PeerTarget& peer : *peers) {
@@ -89,8 +98,17 @@ PrintedPeers PrintedPeers::Read(std::string_view output) {
       if (!peer.is_name() || ++names <= kNamesMax) printed.peers.push_back(std::move(peer));
     }
   }
-  if (printed.peers.empty() && printed.problem.empty()) printed.problem = "it printed no address";
+  if (printed.peers.empty() && printed.problem.ok()) {
+    printed.problem = {errors::kJoinCommandOutput, "it printed no address",
+                       "start the other hosts, or correct the filter of the command"};
+  }
   return printed;
+}
+
+PrintedPeers PrintedPeers::Failed(std::string how) {
+  return {{},
+          {errors::kJoinCommandFailed, std::move(how),
+           "run the command by itself, as the same user: it must print addresses, one per line"}};
 }
 
 bool PeerTarget::IsCommand(std::string_view text) {
@@ -102,7 +120,9 @@ absl::StatusOr<PeerTarget> PeerTarget::ParseSetting(std::string_view text) {
   if (!IsCommand(text) && text != kCommandPrefix) return Parse(text);
   PeerTarget target;
   target.command = ToStd(absl::StripAsciiWhitespace(ToAbsl(text.substr(kCommandPrefix.size()))));
-  if (target.command.empty()) return absl::InvalidArgumentError("no command follows 'exec:'");
+  if (target.command.empty())
+    return Error(errors::kBadAddress, "no command follows 'exec:'",
+                 "write a command that prints addresses, such as 'exec:cat /etc/peers'");
   target.text = ShowCommand(target.command);
   return target;
 }

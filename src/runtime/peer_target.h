@@ -8,6 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "src/base/address.h"
+#include "src/base/error.h"
 #include "src/base/time.h"
 
 namespace muster::runtime {
@@ -39,9 +40,11 @@ struct PrintedPeers {
   static constexpr size_t kNamesMax = 64;
 
   std::vector<PeerTarget> peers;  // without commands and duplicates
-  std::string problem;            // the first line that was skipped, or that there is no peer
+  Error problem;                  // the first line that was skipped, or that there is no peer
 
   static PrintedPeers Read(std::string_view output);
+  // For a command that did not end well, such as "exit code 3".
+  static PrintedPeers Failed(std::string how);
 };
 
 // The text on one line, with printable ASCII only.

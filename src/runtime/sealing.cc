@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "src/base/check.h"
+#include "src/base/error_codes.h"
 #include "src/runtime/event_log.h"
 #include "src/seal/cluster_key.h"
 
@@ -37,9 +38,8 @@ absl::Status Sealing::Start(const seal::Credentials& credentials, const core::Id
                             bool logs) {
   const bool has_key = credentials.keys != nullptr && !credentials.keys->empty();
   if (!has_key && credentials.encryption != Encryption::kOff) {
-    return absl::InvalidArgumentError(
-        "encryption needs a key; copy the key file of a member, or make a new key with 'muster "
-        "keygen'");
+    return Error(errors::kBadSetting, "encryption needs a key",
+                 "copy the key file of a member, or make a new key with 'muster keygen'");
   }
   MUSTER_CHECK(sodium_init() >= 0);
   uint64_t run = 0;
@@ -93,7 +93,7 @@ bool Sealing::Open(TimePoint now, const Address& from, std::string_view* bytes, 
 void Sealing::NoteStranger(TimePoint now, const Address& peer, seal::KeyId theirs) {
   const Stranger& stranger = strangers_.Note(now, peer, theirs);
   if (logs_ && strangers_.IsLogDue(now)) {
-    LogStranger(peer, stranger.count, seal::MismatchText(credentials_, theirs));
+    LogStranger(peer, stranger.count, seal::KeyMismatch(credentials_, theirs).Line());
   }
 }
 

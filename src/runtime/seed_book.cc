@@ -12,8 +12,10 @@
 #include <set>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
+#include "src/base/error.h"
+#include "src/base/system_error.h"
 #include "src/runtime/event_log.h"
+#include "src/runtime/join_remedy.h"
 #include "src/runtime/sockaddr.h"
 
 namespace muster::runtime {
@@ -64,7 +66,7 @@ void Resolver::Start(uv_loop_t* loop, const Address& local) {
 void Resolver::Resolve(const PeerTarget& target, Done done) {
   if (!target.is_name()) {
     if (CanReach(local_, target.address)) {
-      done({target.address}, "");
+      done({target.address}, {});
     } else {
       done({}, OtherVersionError(local_));
     }
@@ -83,7 +85,7 @@ void Resolver::Resolve(const PeerTarget& target, Done done) {
     if (const int error = pthread_create(&thread, nullptr, Work, shared); error != 0) {
       delete shared;
       held.unlock();
-      return done({}, absl::StrCat("cannot look up the name: ", uv_strerror(-error)));
+      return done({}, SystemError(error).At("cannot look up the name"));
     }
     pthread_detach(thread);
     ++desk_->threads;
@@ -124,9 +126,9 @@ void Resolver::TakeAnswers() {
     if (prefers_ipv4_ && std::ranges::any_of(usable, &Address::is_v4)) {
       std::erase_if(usable, [](const Address& address) { return !address.is_v4(); });
     }
-    std::string error;
+    Error error;
     if (answer.error != 0) {
-      error = absl::StrCat("name does not resolve: ", gai_strerror(answer.error));
+      error = LookupError(answer.error);
     } else if (usable.empty()) {
       error = OtherVersionError(local_);
     }
@@ -158,22 +160,21 @@ SeedBook::SeedBook(Resolver* resolver, std::vector<PeerTarget> targets) : resolv
 
 void SeedBook::Refresh(const std::function<void()>& done, const std::function<void()>& changed) {
   if (waiting_ > 0) return;
-  round_error_.clear();
+  round_error_ = {};
   // Start at 1, so that an answer inside the call does not end the round early.
   waiting_ = 1;
   const auto count_down = [this, done] {
     if (--waiting_ > 0) return;
-    error_ = std::move(round_error_);
-    round_error_.clear();
+    error_ = std::exchange(round_error_, {});
     done();
   };
   for (Seed& seed : seeds_) {
     if (!seed.target.is_name() && seed.program == nullptr) continue;
     ++waiting_;
     const auto take = [this, &seed, count_down, changed](std::vector<Address> addresses,
-                                                         const std::string& error) {
+                                                         const Error& error) {
       if (addresses.empty()) {
-        if (round_error_.empty()) round_error_ = absl::StrCat(seed.target.text, ": ", error);
+        if (round_error_.ok()) round_error_ = error.At(seed.target.text);
       } else if (addresses != seed.addresses) {
         seed.addresses = std::move(addresses);
         changed();
@@ -189,13 +190,15 @@ void SeedBook::Run(Seed* seed, const Resolver::Done& done) {
   const auto read = [this, seed, done](const ProgramRun::Result& result) {
     if (closed_) return CloseIfIdle();
     // The output of a command that has failed can end in the middle of an address.
-    const PrintedPeers printed =
-        result.problem.empty() ? PrintedPeers::Read(result.data) : PrintedPeers{{}, result.problem};
+    const PrintedPeers printed = result.problem.empty() ? PrintedPeers::Read(result.data)
+                                                        : PrintedPeers::Failed(result.problem);
+    Error problem = printed.problem;
     const std::string said = PlainLine(result.output);
-    const std::string problem = printed.problem + (said.empty() ? "" : ", and it said: " + said);
+    if (!problem.ok() && !said.empty()) problem.fact += ", and it said: " + said;
     // A member runs it again and again, and no join fails that would report the problem.
-    if (std::exchange(seed->logged, printed.problem) != printed.problem && !seed->logged.empty()) {
-      LOG(WARNING) << DetailLine("join.command", seed->target.text + ": " + problem);
+    const std::string& fact = printed.problem.fact;
+    if (std::exchange(seed->logged, fact) != fact && !fact.empty()) {
+      LOG(WARNING) << DetailLine("join.command", problem.At(seed->target.text).Line());
     }
     printed.peers.empty() ? done({}, problem) : ResolveAll(printed.peers, done);
   };
@@ -207,15 +210,15 @@ void SeedBook::ResolveAll(const std::vector<PeerTarget>& peers, const Resolver::
   struct Answers {
     std::vector<std::vector<Address>> of_peer;
     size_t missing = 0;
-    std::string error;
+    Error error;
   };
   const auto answers = std::make_shared<Answers>();
   answers->of_peer.resize(peers.size());
   answers->missing = peers.size();
   for (size_t i = 0; i < peers.size(); ++i) {
     resolver_->Resolve(peers[i], [answers, i, done, text = peers[i].text](
-                                     std::vector<Address> addresses, const std::string& error) {
-      if (addresses.empty() && answers->error.empty()) answers->error = text + ": " + error;
+                                     std::vector<Address> addresses, const Error& error) {
+      if (addresses.empty() && answers->error.ok()) answers->error = error.At(text);
       answers->of_peer[i] = std::move(addresses);
       if (--answers->missing > 0) return;
       std::vector<Address> all;

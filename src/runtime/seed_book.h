@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "src/base/address.h"
+#include "src/base/error.h"
 #include "src/runtime/loop/handle.h"
 #include "src/runtime/peer_target.h"
 #include "src/runtime/programs/program_run.h"
@@ -23,7 +24,7 @@ class Resolver {
  public:
   // All addresses of the target that a socket bound to `local` can reach, in the system's order. If
   // there are none, `error` has the reason.
-  using Done = std::function<void(std::vector<Address> addresses, const std::string& error)>;
+  using Done = std::function<void(std::vector<Address> addresses, const Error& error)>;
 
   ~Resolver() { Close(); }
   void Start(uv_loop_t* loop, const Address& local);
@@ -76,9 +77,8 @@ class SeedBook {
   std::vector<Address> addresses() const;
   // The peers, as they may be shown.
   std::vector<std::string> texts() const;
-  // "NAME: REASON" for the first name that the last round could not resolve; empty if there is
-  // none.
-  const std::string& error() const { return error_; }
+  // "NAME: REASON" for the first name that the last round could not resolve.
+  const Error& error() const { return error_; }
 
  private:
   struct Seed {
@@ -95,8 +95,8 @@ class SeedBook {
   std::vector<Seed> seeds_;
   bool has_names_ = false;
   size_t waiting_ = 0;
-  std::string error_;
-  std::string round_error_;
+  Error error_;
+  Error round_error_;
   std::function<void()> closed_;
 };
 

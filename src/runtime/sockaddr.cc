@@ -12,6 +12,8 @@
 #include <cstring>
 
 #include "absl/strings/str_cat.h"
+#include "src/base/error_codes.h"
+#include "src/base/system_error.h"
 
 namespace muster::runtime {
 
@@ -50,11 +52,12 @@ bool CanReach(const Address& local, const Address& remote) {
   return local.is_unspecified() || !remote.is_v4();
 }
 
-std::string OtherVersionError(const Address& local) {
-  return absl::StrCat("this agent is bound to ", local.IpToString(),
-                      " and cannot reach the other IP version; ",
-                      local.is_loopback() ? "" : "start it without --bind, or ",
-                      "name a peer that has an ", local.is_v4() ? "IPv4" : "IPv6", " address");
+Error OtherVersionError(const Address& local) {
+  return {errors::kOtherIpVersion,
+          absl::StrCat("this agent is bound to ", local.IpToString(),
+                       " and cannot reach the other IP version"),
+          absl::StrCat(local.is_loopback() ? "" : "start it without --bind, or ",
+                       "name a peer that has an ", local.is_v4() ? "IPv4" : "IPv6", " address")};
 }
 
 int OpenClientSocket(const Address& local, bool ipv6) {
@@ -96,27 +99,32 @@ std::string UnixPathOf(int fd) {
 }
 
 absl::Status BindError(const char* what, const Address& address, int uv_error, const char* flag) {
-  const std::string where = absl::StrCat(what, " ", address.ToString());
+  const std::string failed = absl::StrCat("cannot listen on ", what, " ", address.ToString());
   switch (uv_error) {
     case UV_EADDRINUSE:
-      return absl::AlreadyExistsError(
-          absl::StrCat("cannot listen on ", where, "\nanother program holds the port\n",
-                       "stop it, or choose another with ", flag, " IP:PORT"));
+      return Error(errors::kPortInUse, failed, "another program holds the port",
+                   absl::StrCat("stop it, or choose another with ", flag,
+                                " IP:PORT; to find it: sudo ss -tulpn sport = :", address.port()));
     case UV_EACCES:
     case UV_EPERM:
-      return absl::PermissionDeniedError(
-          absl::StrCat("cannot listen on ", where, "\nthe system does not permit it\n",
-                       "choose a port above 1023 with ", flag, " IP:PORT"));
+      return Error(errors::kPortForbidden, failed, "the system does not permit it",
+                   address.port() < 1024
+                       ? absl::StrCat("choose a port above 1023 with ", flag, " IP:PORT")
+                       : "allow it in the security policy of this process: SELinux, AppArmor, or "
+                         "SocketBindDeny= in systemd");
     case UV_EADDRNOTAVAIL:
-      return absl::InvalidArgumentError(
-          absl::StrCat("cannot listen on ", where, "\nno interface of this host has the address\n",
-                       "wait until its interface is up, or name one that `ip address` shows with ",
-                       flag, ", or 0.0.0.0 for all"));
+      return Error(
+          errors::kAddressNotLocal, failed, "no interface of this host has the address",
+          absl::StrCat("wait until its interface is up, or name one that `ip address` shows with ",
+                       flag, ", or ", address.is_v4() ? "0.0.0.0" : "[::]", " for all"));
+    case UV_EAFNOSUPPORT:
+      if (address.is_v4()) break;
+      return Error(errors::kNoIpv6, failed, "this host has no IPv6",
+                   absl::StrCat("turn on IPv6, or name an IPv4 address with ", flag));
     default:
-      return absl::UnavailableError(absl::StrCat("cannot listen on ", where, "\n",
-                                                 uv_strerror(uv_error), "\n",
-                                                 "check the address with `ip address`"));
+      break;
   }
+  return SystemError(-uv_error).During(failed);
 }
 
 }  // namespace muster::runtime

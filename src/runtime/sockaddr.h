@@ -6,6 +6,7 @@
 
 #include "absl/status/status.h"
 #include "src/base/address.h"
+#include "src/base/error.h"
 
 namespace muster::runtime {
 
@@ -19,8 +20,8 @@ Address FromSockaddr(const sockaddr* address);
 // Whether a socket bound to `local` can send to `remote`. An IPv4 socket reaches only IPv4. A
 // socket bound to one IPv6 address reaches only IPv6. A socket bound to :: reaches both.
 bool CanReach(const Address& local, const Address& remote);
-// The error "FACT; REMEDY" if it cannot.
-std::string OtherVersionError(const Address& local);
+// The error if it cannot.
+Error OtherVersionError(const Address& local);
 
 // A new TCP socket that connects from the IP of `local`. Returns a negated errno if that failed.
 int OpenClientSocket(const Address& local, bool ipv6);

@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
+#include "src/base/system_error.h"
 #include "src/runtime/sockaddr.h"
 
 namespace muster::runtime {
@@ -103,8 +103,7 @@ absl::Status UdpSocket::StartReading(OnPacket on_packet, OnLateSend on_late_send
 
 absl::Status UdpSocket::Read() {
   if (const int error = uv_udp_recv_start(handle_.get(), OnAllocate, OnReceive); error != 0) {
-    return absl::UnavailableError(
-        absl::StrCat("cannot read from UDP ", bound_.ToString(), "\n", uv_strerror(error)));
+    return SystemError(-error).During("cannot read from UDP " + bound_.ToString());
   }
   return absl::OkStatus();
 }

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "src/base/check.h"
+#include "src/base/error_codes.h"
 #include "src/base/status_macros.h"
 #include "src/base/user_text.h"
 
@@ -29,8 +30,8 @@ Secret Derive(const Secret& from, std::string_view label) {
 }
 
 absl::Status Unknown(KeyId id) {
-  return absl::NotFoundError(
-      absl::StrCat("this agent has no key ", KeyIdText(id), "; 'muster keys list' shows its keys"));
+  return Error(errors::kNoSuchKey, absl::StrCat("this agent has no key ", KeyIdText(id)),
+               "'muster keys list' shows its keys");
 }
 
 }  // namespace
@@ -128,8 +129,8 @@ absl::StatusOr<KeyRing> KeyRing::FromText(std::string_view text) {
     const std::string_view word = line.text.substr(0, line.text.find_first_of(" \t"));
     std::optional<ClusterKey> key = ClusterKey::FromText(word);
     if (!key) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("line ", line.number, " is no key; 'muster keygen' prints one"));
+      return Error(errors::kBadKey, absl::StrCat("line ", line.number, " is no key"),
+                   "'muster keygen' prints one");
     }
     MUSTER_RETURN_IF_ERROR(ring.Add(*std::move(key)));
   }
@@ -166,8 +167,8 @@ KeyRing KeyRing::Copy() const {
 absl::Status KeyRing::Add(ClusterKey key) {
   if (Find(key.id()) != nullptr) return absl::OkStatus();
   if (keys_.size() == kKeysMax) {
-    return absl::ResourceExhaustedError(
-        absl::StrCat("there are already ", kKeysMax, " keys; remove one that nobody uses"));
+    return Error(errors::kTooManyKeys, absl::StrCat("there are already ", kKeysMax, " keys"),
+                 "remove one that nobody uses");
   }
   keys_.push_back(std::move(key));
   return absl::OkStatus();
@@ -185,27 +186,32 @@ absl::Status KeyRing::Remove(KeyId id) {
   const ClusterKey* key = Find(id);
   if (key == nullptr) return Unknown(id);
   if (key == keys_.data()) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("this agent sends with the key ", KeyIdText(id), "; use another one first"));
+    return Error(errors::kKeyInUse, absl::StrCat("this agent sends with the key ", KeyIdText(id)),
+                 "use another one first");
   }
   keys_.erase(keys_.begin() + (key - keys_.data()));
   return absl::OkStatus();
 }
 
-std::string MismatchText(const Credentials& ours, KeyId theirs) {
+Error KeyMismatch(const Credentials& ours, KeyId theirs) {
   const bool has_key = ours.keys != nullptr && !ours.keys->empty();
   if (theirs == 0) {
-    return "is not sealed, and this agent is; start it with the key file of this agent, or this "
-           "agent with --encryption=accept";
+    return {errors::kPeerNotSealed, "is not sealed, and this agent is",
+            "start it with the key file of this agent, or this agent with --encryption=accept"};
   }
   if (!has_key) {
-    return "the cluster is sealed, and this agent has no key; start it with --key-file";
+    // `muster join` of 0.9.0 looks for this remedy.
+    return {errors::kKeyMissing, "the cluster is sealed, and this agent has no key",
+            "start it with --key-file"};
   }
   if (ours.encryption == Encryption::kOff) {
-    return "the cluster is sealed, and this agent is not; start it with --encryption=on";
+    return {errors::kEncryptionOff, "the cluster is sealed, and this agent is not",
+            "start it with --encryption=on"};
   }
-  return absl::StrCat("uses the key ", KeyIdText(theirs), ", this agent has ",
-                      KeyIdText(ours.keys->first().id()), "; copy the key file of a member");
+  return {errors::kKeyDiffers,
+          absl::StrCat("uses the key ", KeyIdText(theirs), ", this agent has ",
+                       KeyIdText(ours.keys->first().id())),
+          "copy the key file of a member"};
 }
 
 }  // namespace muster::seal

@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "src/base/error.h"
 
 namespace muster::seal {
 
@@ -135,6 +136,6 @@ struct Credentials {
 // Why this agent and another one cannot talk, with the remedy: "uses the key 3f9a12bc, ...". The
 // text goes behind the address of the other one. `theirs`: the key that it sends with; 0: it is not
 // sealed.
-std::string MismatchText(const Credentials& ours, KeyId theirs);
+Error KeyMismatch(const Credentials& ours, KeyId theirs);
 
 }  // namespace muster::seal

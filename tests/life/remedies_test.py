@@ -167,7 +167,7 @@ def test_doctor_names_a_handler_until_it_is_mended(rack):
     sh(f"printf '#!/bin/sh\\ntest -e {switch}\\n' > {program}")
     host = start_with_file(rack, f'[[handler]]\nmatch.type = "user"\nrun = ["{program}"]')
     host.says("doctor", 3, f"[[handler]] number 1 cannot run: {program} is not executable")
-    remedy = re.search("try: sudo (chmod .*')", host.said)[1]
+    remedy = re.search(r"try: sudo (chmod a\+rx \S+)", host.said)[1]
     host.says("send hello", 0)
     until(lambda: "handler.failed" in host.log())
     sh(remedy)

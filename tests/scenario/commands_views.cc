@@ -351,8 +351,8 @@ void ViewCommands::Self(const Arguments& arguments) {
     line += node.join_state() == core::JoinState::kJoined    ? " joined"
             : node.join_state() == core::JoinState::kJoining ? " joining"
                                                              : " alone";
-    if (arguments.has_word("error") && !node.last_join_error().empty()) {
-      line += ": " + node.last_join_error();
+    if (arguments.has_word("error") && !node.last_join_error().ok()) {
+      line += ": " + node.last_join_error().Line();
     }
     output_.Print(line);
   }

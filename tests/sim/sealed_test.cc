@@ -122,7 +122,7 @@ TEST_F(SealedTest, AHostWithAnotherKeyStaysOutAndLearnsWhy) {
   cluster_.RunFor(Duration::Seconds(20));
   for (int host = 0; host < 4; ++host) EXPECT_EQ(cluster_.UpCount(host), 4u);
   EXPECT_EQ(cluster_.UpCount(4), 1u);
-  const std::string& error = cluster_.node(4).last_join_error();
+  const std::string error = cluster_.node(4).last_join_error().Line();
   EXPECT_NE(error.find("uses another key"), std::string::npos) << error;
 }
 

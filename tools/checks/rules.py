@@ -5,6 +5,7 @@ import os
 import re
 
 from checks import cpp
+from checks import errors
 from checks import markdown
 from checks import pages
 from checks import policy
@@ -288,3 +289,7 @@ def messages(tree):
             parts = re.compile(".*".join(map(re.escape, quoted[1].split(" ... "))), re.DOTALL)
             if not any(map(parts.search, sources)):
                 yield Finding(policy.MESSAGES_MANUAL, number, f"no source says '{quoted[1]}'")
+
+
+rule("error-texts")(errors.texts_are_not_read)
+rule("error-codes")(errors.codes_are_explained)

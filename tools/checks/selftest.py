@@ -216,6 +216,23 @@ COMPLETENESS = [
                      "tests/a_test.cc": 'Expect("no port");\n',
                      "src/manual/trouble.md": "| `the port ... is in use` |\n| `no port` |\n"
                                               "| `is busy ... the port` |\n"}),
+    ("error-texts", 0, {"src/cli/a.cc": 'if (error.Is(errors::kBusy) || path.find("a b")) {}\n',
+                        "src/base/older_errors.cc": 'message.find("; ");\n',
+                        "tests/a_test.cc": 'status.message().find("full");\n'}),
+    ("error-texts", 6, {"src/cli/a.cc": 'absl::StrContains(answer.status().message(), "full");\n'
+                                        'failure.remedy.starts_with("GET ");\n'
+                                        "if (status.message() == strerror(EACCES)) {}\n"
+                                        'if (failure.fact == "no answer") {}\n'
+                                        'text.rfind("; ");\n'
+                                        "last_error.ends_with(kWords);\n"}),
+    ("error-codes", 0, {"src/base/error_codes.h": 'ErrorCode kBusy{"busy", Kind::kUnknown};\n',
+                        "src/cli/a.cc": "errors::kBusy\n",
+                        "src/manual/trouble.md": "| `a` | `busy` | b | c |\n| `d` | | e | f |\n"}),
+    ("error-codes", 4, {"src/base/error_codes.h": 'ErrorCode kBusy{"busy", Kind::kUnknown};\n'
+                                                  'ErrorCode kFull{"busy", Kind::kUnknown};\n'
+                                                  'ErrorCode kSlow{"slow", Kind::kUnknown};\n',
+                        "src/cli/a.cc": "errors::kBusy errors::kFull\n",
+                        "src/manual/trouble.md": "| `a` | `busy`, `gone` | b | c |\n"}),
 ]
 
 TABLE = "| file | purpose |\n|---|---|\n"

@@ -9,12 +9,14 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
-#include <cstring>
 #include <filesystem>
 #include <system_error>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "src/base/error_codes.h"
+#include "src/base/strings.h"
+#include "src/base/system_error.h"
 
 namespace muster::agent {
 namespace {
@@ -58,16 +60,17 @@ std::string FromUserFolder(const std::string& path) {
   return (std::filesystem::path(folder) / path).lexically_normal().string();
 }
 
-std::string WarnOfOpenSecret(const std::string& path) {
+Error WarnOfOpenSecret(const std::string& path) {
   struct stat info {};
-  if (stat(path.c_str(), &info) != 0 || (info.st_mode & (S_IROTH | S_IWOTH)) == 0) return "";
-  return absl::StrCat("every user of this host can read or change the secret in ", path,
-                      "; run: chmod o= ", path);
+  if (stat(path.c_str(), &info) != 0 || (info.st_mode & (S_IROTH | S_IWOTH)) == 0) return {};
+  return {errors::kSecretExposed,
+          "every user of this host can read or change the secret in " + path,
+          "run: chmod o= " + ShellWord(path)};
 }
 
 absl::StatusOr<std::string> ReadSmallFile(const std::string& path, size_t bytes_max) {
   const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-  if (fd < 0) return absl::NotFoundError(std::strerror(errno));
+  if (fd < 0) return FileError(errno, path).WithKind(errors::Kind::kNotFound);
   struct stat info {};
   std::string text(bytes_max + 1, '\0');
   size_t length = 0;
@@ -78,8 +81,10 @@ absl::StatusOr<std::string> ReadSmallFile(const std::string& path, size_t bytes_
   }
   close(fd);
   if (more < 0 || length > bytes_max) {
-    return absl::OutOfRangeError(
-        absl::StrCat("it must be a regular file of at most ", bytes_max, " bytes"));
+    return Error(errors::kFileTooLarge,
+                 absl::StrCat("it must be a regular file of at most ", bytes_max, " bytes"),
+                 "check that this is the right file, or shorten it")
+        .WithKind(errors::Kind::kOutOfRange);
   }
   text.resize(length);
   return text;

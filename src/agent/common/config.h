@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "src/base/error.h"
+#include "src/base/system_error.h"
 
 namespace muster::agent {
 
@@ -113,9 +115,9 @@ std::string FromUserFolder(const std::string& path);
 
 // A warning with its remedy if every user of this host can read or change this file, which holds a
 // secret. Otherwise empty.
-std::string WarnOfOpenSecret(const std::string& path);
+Error WarnOfOpenSecret(const std::string& path);
 
-// Reads a whole file. kNotFound: the file cannot be opened; the text is the system's error.
+// Reads a whole file. kNotFound: the file cannot be opened, with the cause from FileError().
 // kOutOfRange: it is larger than `bytes_max`, or not a regular file. Pipes are refused, because
 // reading one would block until another process writes to it.
 absl::StatusOr<std::string> ReadSmallFile(const std::string& path, size_t bytes_max);

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_split.h"
+#include "src/base/error_codes.h"
 #include "src/base/status_macros.h"
 #include "src/runtime/event_log.h"
 #include "src/runtime/loop/clock.h"
@@ -61,7 +62,7 @@ void FolderWriter::EndLateSaves() {
     }
     savers_.pop_front();
     if (saver->done == nullptr) continue;
-    std::exchange(saver->done, nullptr)(absl::DeadlineExceededError("the disk does not answer"));
+    std::exchange(saver->done, nullptr)(Error(errors::kDiskHangs, "the disk does not answer"));
   }
   late_saves_.Stop();
 }
@@ -69,16 +70,16 @@ void FolderWriter::EndLateSaves() {
 void FolderWriter::Note(File file, const absl::Status& written) {
   outcomes_[file] = written;
   const auto failed = std::ranges::find_if_not(outcomes_, &absl::Status::ok);
-  const bool was_failing = !state_.error.empty();
+  const bool was_failing = !state_.error.ok();
   const bool is_failing = failed != outcomes_.end();
-  state_.error = is_failing ? std::string(failed->message()) : "";
+  state_.error = is_failing ? Error::Of(*failed) : Error();
   if (was_failing == is_failing) return;
   state_.since = runtime::MonotonicNow();
   runtime::LogLine line;
   line.Add("event", is_failing ? "data_folder.failed" : "data_folder.recovered")
       .Add("folder", state_.path);
   if (is_failing) {
-    LOG(WARNING) << line.Add("error", state_.error).text();
+    LOG(WARNING) << line.Add("error", state_.error.Line()).text();
   } else {
     LOG(INFO) << line.text();
   }

@@ -17,6 +17,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "src/agent/common/config.h"
+#include "src/base/error.h"
 #include "src/base/time.h"
 #include "src/runtime/loop/handle.h"
 #include "src/runtime/loop/timer.h"
@@ -336,10 +337,10 @@ void DnsDoctor::AskSystem() {
   Examination& now = *examination_;
   now.resolver.Start(loop_, Address::V6({}, kDnsPort));
   for (size_t i = 0; i < now.names.size(); ++i) {
-    const auto take = [this, i](const std::vector<Address>& found, const std::string& error) {
+    const auto take = [this, i](const std::vector<Address>& found, const Error& error) {
       const Address& own = examination_->patient.own_address;
       const auto is_own = [&own](const Address& each) { return each.bytes() == own.bytes(); };
-      std::string& fault = examination_->system_faults[i].emplace(error);
+      std::string& fault = examination_->system_faults[i].emplace(error.fact);
       if (!found.empty() && std::ranges::none_of(found, is_own)) {
         fault = absl::StrCat("they get ", found[0].IpToString(), ", not ", own.IpToString());
       }

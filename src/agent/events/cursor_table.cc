@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "src/agent/common/error_codes.h"
+#include "src/base/error_codes.h"
 
 namespace muster::agent {
 
@@ -53,17 +55,18 @@ std::vector<api::CursorState> CursorTable::List() const {
 absl::Status CursorTable::Set(const std::string& name, const Sequence& after,
                               store::JournalBatch* changes) {
   if (!IsEventName(name)) {
-    return absl::InvalidArgumentError(absl::StrCat("cursor name '", name.substr(0, 100),
-                                                   "' is not 1 to ", UserEvent::kNameBytesMax,
-                                                   " letters, digits, and -._:/"));
+    return Error(errors::kBadValue,
+                 absl::StrCat("cursor name '", name.substr(0, 100), "' is not 1 to ",
+                              UserEvent::kNameBytesMax, " letters, digits, and -._:/"));
   }
   if (Find(name) == nullptr) {
     if (CountOfPrograms() >= kCursorsMax) Sweep(changes);
     if (CountOfPrograms() >= kCursorsMax && !IsOfHandler(name)) {
-      return absl::FailedPreconditionError(absl::StrCat(
-          "this agent already has ", CountOfPrograms(),
-          " cursors, and that is the limit; find unused ones with 'muster cursors list', and "
-          "remove them with 'muster cursors remove NAME'"));
+      return Error(errors::kTooManyCursors,
+                   absl::StrCat("this agent already has ", CountOfPrograms(),
+                                " cursors, and that is the limit"),
+                   "find unused ones with 'muster cursors list', and remove them with 'muster "
+                   "cursors remove NAME'");
     }
     positions_[name] = {{name, after}};
   }

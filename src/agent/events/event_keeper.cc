@@ -7,6 +7,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "src/api/schema/error_codes.h"
+#include "src/base/error_codes.h"
 #include "src/core/node.h"
 #include "src/runtime/event_log.h"
 #include "src/runtime/loop/clock.h"
@@ -205,7 +207,7 @@ void EventKeeper::OnTimer() {
   // The second time, the disk does not only take a moment.
   if (std::exchange(is_late_, true)) {
     folder_.Note(FolderWriter::kEvents,
-                 absl::DeadlineExceededError("cannot write events.db: the disk does not answer"));
+                 Error(errors::kDiskHangs, "cannot write events.db: the disk does not answer"));
   }
   StartTimer(kRetryMs);
   ShowAll();
@@ -290,9 +292,10 @@ const store::JournalCursor* EventKeeper::FindCursor(const std::string& name) con
 
 absl::Status EventKeeper::SetCursor(const std::string& name, const Sequence& after) {
   if (after > stream_.newest()) {
-    return absl::InvalidArgumentError(absl::StrCat("there is no event ", after.ToString(),
-                                                   " yet; the newest one is ",
-                                                   stream_.newest().ToString()));
+    return Error(errors::kNoSuchEvent,
+                 absl::StrCat("there is no event ", after.ToString(), " yet; the newest one is ",
+                              stream_.newest().ToString()))
+        .WithKind(errors::Kind::kInvalidArgument);
   }
   const absl::Status status = cursors_.Set(name, after, &backlog_.next());
   Plan();

@@ -6,6 +6,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "src/agent/common/start_failure.h"
+#include "src/base/error.h"
 #include "src/base/hash.h"
 #include "src/base/strings.h"
 
@@ -39,10 +40,11 @@ absl::StatusOr<HandlerSettings> ResolveHandler(const HandlerConfig& config, size
   if (std::find(types.begin(), types.end(), "user") != types.end()) types.emplace_back("gap");
   absl::StatusOr<api::EventFilter> filter = api::EventFilter::Create(std::move(types), config.name);
   if (!filter.ok()) {
-    return Explained(
-        what, filter.status(),
-        "match = { type = \"user\", name = \"cache.*\" }; 'muster events --help' lists "
-        "the types");
+    return Error::Of(filter.status())
+        .During(what)
+        .OrTry(
+            "match = { type = \"user\", name = \"cache.*\" }; 'muster events --help' lists the "
+            "types");
   }
   settings.filter = *std::move(filter);
   for (const std::string& tag : config.tags) {
@@ -50,7 +52,9 @@ absl::StatusOr<HandlerSettings> ResolveHandler(const HandlerConfig& config, size
     absl::StatusOr<api::Pattern> pattern =
         api::Pattern::Regex(std::string_view(tag).substr(std::min(equals + 1, tag.size())));
     if (!pattern.ok()) {
-      return Explained(what, pattern.status(), "match = { tags = { role = \"web|db\" } }");
+      return Error::Of(pattern.status())
+          .During(what)
+          .OrTry("match = { tags = { role = \"web|db\" } }");
     }
     *steps += pattern->program_size();
     if (*steps > kPatternStepsMax) {
@@ -89,7 +93,8 @@ std::vector<HandlerSettings> ResolveHandlers(const std::vector<HandlerConfig>& c
   for (size_t i = 0; i < configs.size() && steps <= kPatternStepsMax; ++i) {
     absl::StatusOr<HandlerSettings> handler = ResolveHandler(configs[i], i + 1, &steps);
     if (!handler.ok()) {
-      problems->push_back(handler.status());
+      problems->push_back(
+          Error::Of(handler.status()).WithSetting(absl::StrCat("[[handler]], number ", i + 1)));
       continue;
     }
     if (handler->filter.wants_user_events()) cursors.insert(handler->CursorName());

@@ -95,9 +95,7 @@ std::vector<api::Dns::Check> Handlers::Examine() const {
     const std::string name = absl::StrCat("[[handler]] number ", i + 1);
     if (const auto fault = runtime::FindProgramFault(path)) {
       faults.push_back(absl::StrCat(name, " cannot run: ", fault->fact));
-      const std::string remedy =
-          absl::StrCat(fault->remedy.starts_with("chmod ") ? "sudo " : "", fault->remedy);
-      if (std::ranges::count(remedies, remedy) == 0) remedies.push_back(remedy);
+      if (std::ranges::count(remedies, fault->remedy) == 0) remedies.push_back(fault->remedy);
     } else if (handler.problem.empty()) {
       continue;
     } else if (handler.failed_program == StateOfProgram(path)) {

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "src/agent/common/host_facts.h"
+#include "src/base/error_codes.h"
 #include "src/core/node.h"
 #include "src/runtime/host_addresses.h"
 #include "src/runtime/loop/clock.h"
@@ -66,7 +67,8 @@ void Inquiries::Ask(const std::vector<HostId>* some, const Inquiry& inquiry, Dur
                     Questions::Done done) {
   const auto send = [&](core::asking::Port& port) -> absl::StatusOr<uint64_t> {
     if (open_rounds_ >= kRoundsMax) {
-      return absl::ResourceExhaustedError("this agent asks the other members already");
+      return Error(errors::kBusy, "this agent asks the other members already",
+                   "try again in a few seconds");
     }
     const std::string text = ToText(inquiry);
     absl::StatusOr<uint64_t> number =

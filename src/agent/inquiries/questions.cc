@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "src/base/error_codes.h"
 #include "src/runtime/loop/clock.h"
 
 namespace muster::agent {
@@ -12,7 +13,7 @@ Questions::Questions(uv_loop_t* loop, core::asking::Port* port, Run run)
 }
 
 void Questions::Ask(const Send& send, Done done) {
-  absl::StatusOr<uint64_t> number = absl::UnavailableError("the agent is stopping");
+  absl::StatusOr<uint64_t> number = Error(errors::kAgentStopping, "the agent is stopping");
   run_([&] { number = send(*port_); }).IgnoreError();
   if (number.ok()) {
     rounds_.Insert(*number, Round{{}, std::move(done)});

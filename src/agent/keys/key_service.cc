@@ -10,7 +10,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "src/agent/common/error_codes.h"
 #include "src/agent/keys/key_settings.h"
+#include "src/base/error_codes.h"
 #include "src/base/version.h"
 
 namespace muster::agent {
@@ -19,10 +21,10 @@ namespace {
 // An error names at most this many members.
 constexpr size_t kNamesMax = 10;
 
-api::ClusterKeys::Result Refusal(absl::Status status, std::string hint = "") {
+api::ClusterKeys::Result Refusal(absl::Status status) {
   api::ClusterKeys::Result result;
   result.status = std::move(status);
-  result.hint = std::move(hint);
+
   return result;
 }
 
@@ -159,25 +161,25 @@ void KeyService::OnQuestion(const core::AskReport& report) {
 
 KeyService::Result KeyService::Check(const Order& order) const {
   if (own_.ring().empty() || own_.encryption() == seal::Encryption::kOff) {
-    return Refusal(absl::FailedPreconditionError("this agent uses no key: its traffic is plain"),
-                   "make a key with 'muster keygen', and start all agents with --key-file");
+    return Refusal(Error(errors::kEncryptionOff, "this agent uses no key: its traffic is plain",
+                         "make a key with 'muster keygen', and start all agents with --key-file"));
   }
   if (order.action == Action::kList) return {};
   if (own_.encryption() != seal::Encryption::kOn) {
-    return Refusal(absl::FailedPreconditionError(
-                       "this agent still accepts plain traffic, so its keys cannot be changed"),
-                   "start all agents with --encryption on");
+    return Refusal(Error(errors::kEncryptionOff,
+                         "this agent still accepts plain traffic, so its keys cannot be changed",
+                         "start all agents with --encryption on"));
   }
   // The text can be a key, so no error quotes it.
   if (order.action == Action::kAdd || order.action == Action::kReplace) {
     if ((order.key.empty() && order.action == Action::kAdd) ||
         seal::ClusterKey::FromText(order.key))
       return {};
-    return Refusal(absl::InvalidArgumentError("this is not a key"), "'muster keygen' prints one");
+    return Refusal(Error(errors::kBadKey, "this is not a key", "'muster keygen' prints one"));
   }
   if (ParseKeyId(order.key) || (order.action == Action::kRotate && order.key.empty())) return {};
-  return Refusal(absl::InvalidArgumentError("the id of a key has 8 hex digits"),
-                 "'muster keys list' shows the ids");
+  return Refusal(Error(errors::kBadKey, "the id of a key has 8 hex digits",
+                       "'muster keys list' shows the ids"));
 }
 
 KeyService::Result KeyService::CheckMissing(const Answers& answers) const {
@@ -190,8 +192,9 @@ KeyService::Result KeyService::CheckMissing(const Answers& answers) const {
   if (!silent.empty()) {
     absl::StrAppend(&text, text.empty() ? "" : "; ", "no answer: ", Names(silent));
   }
-  return Refusal(absl::FailedPreconditionError(absl::StrCat("members are missing (", text, ")")),
-                 "start them, or remove them with 'muster force-leave'; --force cuts them off");
+  return Refusal(
+      Error(errors::kMembersMissing, absl::StrCat("members are missing (", text, ")"),
+            "start them, or remove them with 'muster force-leave'; --force cuts them off"));
 }
 
 KeyService::Result KeyService::CheckMembers(const Order& order, const Answers& answers) const {
@@ -203,19 +206,21 @@ KeyService::Result KeyService::CheckMembers(const Order& order, const Answers& a
   const seal::KeyId key = *ParseKeyId(order.key);
   const std::vector<HostId> without = MembersWithout(answers.members, key);
   if (without.size() == answers.members.size()) {
-    return Refusal(absl::NotFoundError(absl::StrCat("no member has the key ", order.key)),
-                   "'muster keys list' shows the keys");
+    return Refusal(Error(errors::kNoSuchKey, absl::StrCat("no member has the key ", order.key),
+                         "'muster keys list' shows the keys"));
   }
   if (order.action == Action::kUse && !without.empty()) {
-    return Refusal(absl::FailedPreconditionError(absl::StrCat("these members lack the key ",
-                                                              order.key, ": ", Names(without))),
-                   "'muster keys rotate' brings all members to one key");
+    return Refusal(
+        Error(errors::kKeyNotEverywhere,
+              absl::StrCat("these members lack the key ", order.key, ": ", Names(without)),
+              "'muster keys rotate' brings all members to one key"));
   }
   const std::vector<HostId> users = MembersThatUse(answers.members, key);
   if (order.action == Action::kRemove && !users.empty()) {
-    return Refusal(absl::FailedPreconditionError(absl::StrCat("these members send with the key ",
-                                                              order.key, ": ", Names(users))),
-                   "choose another key with 'muster keys use'");
+    return Refusal(
+        Error(errors::kKeyInUse,
+              absl::StrCat("these members send with the key ", order.key, ": ", Names(users)),
+              "choose another key with 'muster keys use'"));
   }
   return {};
 }
@@ -285,8 +290,9 @@ void KeyService::Replace(Order order, const Done& done) {
   const seal::ClusterKey& first = own_.ring().first();
   if (first.IsSameAs(key) && own_.replacement() != &first && !order.is_forced) {
     return RefuseLater(
-        done, Refusal(absl::FailedPreconditionError("this agent already sends with this key"),
-                      "make a new key with 'muster keygen'; if this is the new one, add --force"));
+        done,
+        Refusal(Error(errors::kKeyInUse, "this agent already sends with this key",
+                      "make a new key with 'muster keygen'; if this is the new one, add --force")));
   }
   own_.TakeReplacement(key, [this, is_forced = order.is_forced, done](const absl::Status& taken) {
     taken.ok() ? PassGate(0, is_forced, done) : done(Refusal(taken));
@@ -297,8 +303,8 @@ void KeyService::PassGate(int passed, bool is_forced, const Done& done) {
   constexpr KeyChange::Kind kSteps[kGates] = {KeyChange::Kind::kProve, KeyChange::Kind::kSwitch,
                                               KeyChange::Kind::kKeep};
   if (own_.replacement() == nullptr) {
-    return done(
-        Refusal(absl::AbortedError("the key file was changed meanwhile"), "run the command again"));
+    return done(Refusal(Error(errors::kKeyFileChanged, "the key file was changed meanwhile",
+                              "run the command again")));
   }
   const auto key = std::make_shared<seal::ClusterKey>(own_.replacement()->Copy());
   const KeyChange change = KeyChange::AfterLeak(kSteps[passed], *key);

@@ -12,6 +12,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
 #include "src/agent/common/start_failure.h"
+#include "src/base/error_codes.h"
 #include "src/base/strings.h"
 #include "src/store/disk/durable_file.h"
 
@@ -33,7 +34,7 @@ bool IsLink(const std::string& path) {
 
 std::string HowToGetKeys(const std::string& path) {
   return absl::StrCat("copy it from another member, or make a key for a new cluster: ",
-                      "(umask 077; muster keygen > ", path, ")");
+                      "(umask 077; muster keygen > ", ShellWord(path), ")");
 }
 
 // Adds the replacement in the text of a key file to `ring`, if there is one.
@@ -69,8 +70,7 @@ absl::StatusOr<KeySettings> ResolveKeys(const Config& config, const std::string&
   settings.file = settings.is_default_file ? data_dir + "/keys" : FromUserFolder(config.key_file);
   settings.encryption = ParseEncryption(config.encryption);
   if (!config.encryption.empty() && !settings.encryption) {
-    return UsageError(absl::StrCat("bad value for --encryption: '", config.encryption, "'"),
-                      "there is no such mode",
+    return BadSetting("--encryption", config.encryption, "there is no such mode",
                       "use on, off, or accept (talks to members with and without a key)");
   }
   return settings;
@@ -81,32 +81,33 @@ absl::StatusOr<StartKeys> ReadKeys(const KeySettings& settings) {
   absl::StatusOr<seal::KeyRing> ring =
       ReadKeyFile(settings.file, settings.is_default_file, &replacement);
   if (!ring.ok()) {
-    return Explained("cannot use the key file", ring.status(), "look at --key-file");
+    return Error::Of(ring.status()).During("cannot use the key file");
   }
   const Encryption by_key = ring->empty() ? Encryption::kOff : Encryption::kOn;
   const Encryption encryption = settings.encryption.value_or(by_key);
   if (ring->empty() && encryption != Encryption::kOff) {
     return UsageError(absl::StrCat("--encryption ", EncryptionName(encryption), " needs a key"),
-                      absl::StrCat("there is no file ", settings.file),
-                      HowToGetKeys(settings.file));
+                      absl::StrCat("there is no file ", settings.file), HowToGetKeys(settings.file))
+        .WithSetting("--encryption");
   }
   return StartKeys{*std::move(ring), encryption, replacement};
 }
 
 absl::Status CheckKeyFile(const std::string& path, const struct stat& info, uid_t user) {
   if (!S_ISREG(info.st_mode)) {
-    return absl::FailedPreconditionError(
-        absl::StrCat(path, " is not a regular file; name a file that holds the key"));
+    return Error(errors::kBadPath, absl::StrCat(path, " is not a regular file"),
+                 "name a file that holds the key");
   }
   if (info.st_uid != user && info.st_uid != 0) {
-    return absl::PermissionDeniedError(absl::StrCat("user ", info.st_uid, " owns ", path,
-                                                    " and can read the key; run: chown ", user, " ",
-                                                    path));
+    return Error(errors::kSecretExposed,
+                 absl::StrCat("user ", info.st_uid, " owns ", path, " and can read the key"),
+                 absl::StrCat("run: chown ", user, " ", ShellWord(path)));
   }
   if ((info.st_mode & 0077) != 0) {
-    return absl::PermissionDeniedError(
-        absl::StrFormat("other users can read or change %s (mode %04o); run: chmod 600 %s", path,
-                        info.st_mode & 07777, path));
+    return Error(errors::kSecretExposed,
+                 absl::StrFormat("other users can read or change %s (mode %04o)", path,
+                                 info.st_mode & 07777),
+                 "run: chmod 600 " + ShellWord(path));
   }
   return absl::OkStatus();
 }
@@ -114,8 +115,8 @@ absl::Status CheckKeyFile(const std::string& path, const struct stat& info, uid_
 absl::StatusOr<seal::KeyRing> ReadKeyFile(const std::string& path, bool is_default,
                                           seal::KeyId* replacement) {
   if (IsLink(path)) {
-    return absl::FailedPreconditionError(
-        absl::StrCat(path, " is a symbolic link; name the file itself"));
+    return Error(errors::kBadPath, absl::StrCat(path, " is a symbolic link"),
+                 "name the file itself");
   }
   absl::StatusOr<std::optional<std::string>> text = store::ReadSmallFile(
       path, kBytesMax,
@@ -123,7 +124,7 @@ absl::StatusOr<seal::KeyRing> ReadKeyFile(const std::string& path, bool is_defau
   if (!text.ok()) return text.status();
   if (!text->has_value()) {
     if (is_default) return seal::KeyRing();
-    return absl::NotFoundError(absl::StrCat("there is no file ", path, "; ", HowToGetKeys(path)));
+    return Error(errors::kNoSuchFile, "there is no file " + path, HowToGetKeys(path));
   }
   const bool is_long = (*text)->size() > kBytesMax;
   absl::StatusOr<seal::KeyRing> ring = seal::KeyRing::FromText(**text);
@@ -136,13 +137,13 @@ absl::StatusOr<seal::KeyRing> ReadKeyFile(const std::string& path, bool is_defau
   if (is_long || (ring.ok() && ring->empty())) {
     const std::string fault =
         is_long ? absl::StrCat(" is too long: the limit is ", kBytesMax, " bytes") : " has no key";
-    return absl::InvalidArgumentError(absl::StrCat(path, fault,
-                                                   "; write one key a line, as 'muster keygen' "
-                                                   "prints it"));
+    return Error(errors::kBadKey, absl::StrCat(path, fault),
+                 "write one key a line, as 'muster keygen' prints it");
   }
   if (!ring.ok()) {
-    return absl::Status(ring.status().code(),
-                        absl::StrCat("in ", path, ", ", ring.status().message()));
+    Error error = Error::Of(ring.status());
+    error.fact = absl::StrCat("in ", path, ", ", error.fact);
+    return error;
   }
   return ring;
 }

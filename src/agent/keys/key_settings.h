@@ -40,7 +40,7 @@ std::optional<seal::Encryption> ParseEncryption(std::string_view name);
 // An error if anybody but `user` and root can read or change this file.
 absl::Status CheckKeyFile(const std::string& path, const struct stat& info, uid_t user);
 
-// The file that holds the keys of the cluster, one a line. Errors have the form "FACT; REMEDY".
+// The file that holds the keys of the cluster, one a line.
 // They never quote the content. Both functions wait for the disk.
 //
 // Refuses a file that other users can read or change. Without keys only if the file is missing and

@@ -9,7 +9,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/agent/common/config.h"
+#include "src/agent/common/error_codes.h"
 #include "src/agent/keys/greeting.h"
+#include "src/api/schema/error_codes.h"
+#include "src/base/error_codes.h"
 #include "src/base/status_macros.h"
 #include "src/runtime/event_log.h"
 
@@ -99,7 +102,8 @@ void OwnKeys::BeginNext() {
         if (!is_change) {
           ring = ReadKeyFile(settings_.file, settings_.is_default_file, &next->replacement);
           if (ring.ok() && ring->empty() && had_keys) {
-            ring = absl::NotFoundError(absl::StrCat("there is no file ", settings_.file));
+            ring = Error(errors::kNoSuchFile, absl::StrCat("there is no file ", settings_.file),
+                         "put the key file back; to run without a key, restart the agent");
           }
         } else if (ring.ok()) {
           const bool waits = Settle(next->replacement, &*ring);
@@ -130,7 +134,10 @@ void OwnKeys::End(const Request& request, Next next) {
     ring_.Use(replacement_).IgnoreError();  // the file is older than the switch
   }
   if (next.replacement != 0) replacement_ = next.replacement;
+  const size_t keys_in_file = ring_.keys().size();
   is_replacing_ = Settle(next.replacement, &ring_);
+  // A file that a user has written can end the replacement, and still hold the leaked key.
+  if (request.edit == nullptr && ring_.keys().size() < keys_in_file) SaveSwitch();
   request.done(status);
 }
 
@@ -150,17 +157,21 @@ void OwnKeys::NoteUse(seal::KeyId id) {
   if (!is_replacing_ || id != replacement_) return;
   KeepOnly(id, &ring_).IgnoreError();
   is_replacing_ = false;
-  is_switch_unsaved_ = true;
   TakeTurn(HostId());
   LOG(INFO)
       << runtime::LogLine().Add("event", "keys.changed").Add("kept", seal::KeyIdText(id)).text();
+  SaveSwitch();
+}
+
+void OwnKeys::SaveSwitch() {
+  is_switch_unsaved_ = true;
   Change([](seal::KeyRing*) { return absl::OkStatus(); },
          [](const absl::Status& saved) {
            if (saved.ok()) return;
            LOG(ERROR) << runtime::DetailLine(
                "keys.failed",
                absl::StrCat("the key file still has the leaked key: ", saved.message(),
-                            "; mend that, and run 'muster keys replace - --force < FILE'"));
+                            "; fix that, and run 'muster keys replace - --force < FILE'"));
          });
 }
 
@@ -180,9 +191,10 @@ void OwnKeys::WarnIfOpen() const {
 
 void OwnKeys::Reload(Done done) {
   Change(nullptr, [this, done = std::move(done)](const absl::Status& read) {
-    error_ = std::string(read.message());
+    error_ = Error::Of(read);
     if (!read.ok()) {
-      LOG(ERROR) << runtime::DetailLine("keys.failed", "the old keys stay in use: " + error_);
+      LOG(ERROR) << runtime::DetailLine("keys.failed",
+                                        "the old keys stay in use: " + error_.Line());
     } else if (!ring_.empty()) {
       ForbidCoreDumps();
       runtime::LogLine line;
@@ -209,10 +221,11 @@ api::EncryptionState OwnKeys::state() const {
     const bool has_common_key = stranger.key != 0 && ring_.Find(stranger.key) != nullptr;
     if (has_common_key && encryption_ != seal::Encryption::kOff) continue;
     const Address& address = stranger.address;
-    state.strangers.push_back({address.port() == 0 ? address.IpToString() : address.ToString(),
-                               stranger.key == 0 ? "" : seal::KeyIdText(stranger.key),
-                               seal::MismatchText({&ring_, nullptr, encryption_}, stranger.key),
-                               stranger.last, stranger.count});
+    state.strangers.push_back(
+        {address.port() == 0 ? address.IpToString() : address.ToString(),
+         stranger.key == 0 ? "" : seal::KeyIdText(stranger.key),
+         seal::KeyMismatch({&ring_, nullptr, encryption_}, stranger.key).Line(), stranger.last,
+         stranger.count});
   }
   return state;
 }
@@ -223,16 +236,17 @@ size_t OwnKeys::other_members() const {
 
 absl::Status OwnKeys::CheckInstall(const seal::ClusterKey& first) const {
   if (settings_.encryption == seal::Encryption::kOff) {
-    return absl::FailedPreconditionError(
-        "this agent was started with --encryption off; start it without that flag");
+    return Error(errors::kEncryptionOff, "this agent was started with --encryption off",
+                 "start it without that flag");
   }
   const bool is_known = !ring_.empty() && ring_.first().id() == first.id();
   const size_t others = other_members();
   if (is_known || others == 0) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      "this agent is in a cluster with ", others, others == 1 ? " other member" : " other members",
-      ", and would lose those that do not have this key; 'muster leave' "
-      "first, or give the key to all members"));
+  return Error(errors::kWouldLoseMembers,
+               absl::StrCat("this agent is in a cluster with ", others,
+                            others == 1 ? " other member" : " other members",
+                            ", and would lose those that do not have this key"),
+               "'muster leave' first, or give the key to all members");
 }
 
 void OwnKeys::Install(const std::vector<std::string>& keys, Installed done) {
@@ -244,12 +258,12 @@ void OwnKeys::Install(const std::vector<std::string>& keys, Installed done) {
     seal::KeyRing installed;
     for (const std::optional<seal::ClusterKey>& key : *given) {
       if (!key) {
-        return absl::InvalidArgumentError(
-            "a key is not valid; send each line of a key file, as 'muster keygen' prints it");
+        return Error(errors::kBadKey, "a key is not valid",
+                     "send each line of a key file, as 'muster keygen' prints it");
       }
       MUSTER_RETURN_IF_ERROR(installed.Add(key->Copy()));
     }
-    if (installed.empty()) return absl::InvalidArgumentError("there is no key in 'keys'");
+    if (installed.empty()) return Error(errors::kBadField, "there is no key in 'keys'");
     MUSTER_RETURN_IF_ERROR(CheckInstall(installed.first()));
     // An old key may have leaked, so it must not stay beside them. In a cluster, the agent has the
     // first key already, and others may still use its other keys.

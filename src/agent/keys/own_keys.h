@@ -13,6 +13,7 @@
 #include "src/agent/keys/key_settings.h"
 #include "src/api/offer/parts.h"
 #include "src/base/address.h"
+#include "src/base/error.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/runtime/driver.h"
@@ -103,6 +104,7 @@ class OwnKeys final : public api::Encryption {
   void End(const Request& request, Next next);
   // A peer has used this key.
   void NoteUse(seal::KeyId id);
+  void SaveSwitch();
 
   size_t other_members() const;  // that are up
   absl::Status CheckInstall(const seal::ClusterKey& first) const;
@@ -122,7 +124,7 @@ class OwnKeys final : public api::Encryption {
   bool is_busy_ = false;
   runtime::Worker worker_;  // the file can be on another disk than the data folder
   const runtime::Driver* driver_ = nullptr;
-  std::string error_;  // of the last Reload()
+  Error error_;  // of the last Reload()
 
   HostId changer_;  // the member whose turn it is
   TimePoint turn_ends_;

@@ -6,6 +6,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "src/agent/common/error_codes.h"
 
 namespace muster::agent {
 namespace {
@@ -30,10 +31,13 @@ const char* WhyUnusable(const InterfaceAddress& candidate, const AddressRule& ru
 
 absl::Status NoUsableAddress(const HostFacts& host, const AddressRule& rule) {
   if (!rule.interface.empty() && std::ranges::count(host.interfaces, rule.interface) == 0) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "the interface of --advertise does not exist yet: '", rule.interface, "'\nthis host has ",
-        absl::StrJoin(host.interfaces, ", "), "; a host name is not allowed here\n",
-        "wait until it is up, or give --advertise another interface, or an IP"));
+    return Error(errors::kNoAddress,
+                 absl::StrCat("the interface of --advertise does not exist yet: '", rule.interface,
+                              "'"),
+                 absl::StrCat("this host has ", absl::StrJoin(host.interfaces, ", "),
+                              "; a host name is not allowed here"),
+                 "wait until it is up, or give --advertise another interface, or an IP")
+        .WithSetting("--advertise");
   }
   const std::string all =
       absl::StrJoin(host.addresses, ", ", [&rule](std::string* text, const InterfaceAddress& each) {
@@ -41,12 +45,12 @@ absl::Status NoUsableAddress(const HostFacts& host, const AddressRule& rule) {
         absl::StrAppend(text, each.address.IpToString(), " (", each.interface, ", ",
                         why != nullptr ? why : "IPv6, but all peers have IPv4", ")");
       });
-  return absl::FailedPreconditionError(
-      absl::StrCat("found no address where other hosts can reach this one\nthis host has ",
-                   all.empty() ? "no address at all" : all, "\nwait until ",
-                   rule.interface.empty() ? "the network" : rule.interface,
-                   " is up, or choose one with --advertise IP (127.0.0.1 if all agents run on this "
-                   "host)"));
+  return Error(
+      errors::kNoAddress, "found no address where other hosts can reach this one",
+      absl::StrCat("this host has ", all.empty() ? "no address at all" : all),
+      absl::StrCat(
+          "wait until ", rule.interface.empty() ? "the network" : rule.interface,
+          " is up, or choose one with --advertise IP (127.0.0.1 if all agents run on this host)"));
 }
 
 bool IsIpv4Peer(const Address& peer) { return peer.is_v4() && !peer.is_loopback(); }

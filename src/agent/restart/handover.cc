@@ -8,7 +8,6 @@
 #include <cerrno>
 #include <csignal>
 #include <cstdlib>
-#include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -22,8 +21,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "src/agent/common/error_codes.h"
 #include "src/agent/restart/descriptor_limit.h"
+#include "src/base/error_codes.h"
+#include "src/base/older_errors.h"
 #include "src/base/strings.h"
+#include "src/base/system_error.h"
 #include "src/runtime/programs/descriptors.h"
 
 namespace muster::agent {
@@ -145,7 +148,9 @@ absl::StatusOr<Program> Program::OfThisProcess() {
     program.arguments.push_back(argument);
   }
   if (program.path.empty() || program.arguments.empty()) {
-    return absl::UnavailableError("cannot find out how this agent was started: /proc is missing");
+    return Error(errors::kUnavailable,
+                 "cannot find out how this agent was started: /proc is missing",
+                 "mount /proc, or restart the agent through its supervisor");
   }
   return program;
 }
@@ -166,7 +171,7 @@ absl::Status Program::Replace(const Handover& handover) const {
   for (const auto& [name, descriptor] : kDescriptors) {
     if (passed.*descriptor >= 0) close(passed.*descriptor);
   }
-  return absl::UnavailableError(absl::StrCat("cannot start ", path, ": ", std::strerror(error)));
+  return FileError(error, path).At("cannot start " + path);
 }
 
 // ---- Trial ----
@@ -205,8 +210,9 @@ void Trial::Start(uv_loop_t* loop, const Program& program, Done done) {
   if (const int spawned = lifeline_.Spawn(loop, &process_, options); error == 0) error = spawned;
   if (pipe[1] >= 0) close(pipe[1]);
   if (error != 0) {
-    return Finish(absl::FailedPreconditionError(
-        absl::StrCat("cannot start ", path_, ": ", uv_strerror(error))));
+    return Finish(FileError(-error, path_)
+                      .At("cannot start " + path_)
+                      .WithKind(errors::Kind::kFailedPrecondition));
   }
   limit_.emplace(loop).Start(kLimitMs, [this] { uv_process_kill(&process_, SIGKILL); });
 }
@@ -240,9 +246,11 @@ void Trial::OnExit(uv_process_t* process, int64_t exit_status, int signal) {
     ended = absl::StrCat("it did not end within ", kLimitMs / 1000, " s");
   }
   const std::string words = OneLine(output);
-  self->Finish(absl::FailedPreconditionError(
-      absl::StrCat(self->path_, " does not start with the options of this agent: ", ended,
-                   words.empty() ? "" : ": ", words)));
+  // Commands read this sentence: see ReadOlderBrokenProgram().
+  self->Finish(Error(errors::kNewProgramFails,
+                     absl::StrCat(self->path_, " does not start with the options of this agent: ",
+                                  ended, words.empty() ? "" : ": ", words),
+                     "install a program that starts, or correct the agent's settings"));
 }
 
 void Trial::Finish(absl::StatusOr<std::string> result) {

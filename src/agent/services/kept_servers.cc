@@ -106,8 +106,8 @@ void KeptServers::AskNext(runtime::PortProbe* probe) {
   }
   const auto next = unasked_.extract(unasked_.begin());
   probe->Start(loop_, next.mapped(), "", kAnswerWithin,
-               [this, probe, key = next.key()](const std::string& problem) {
-                 answers_[key] = problem.empty();
+               [this, probe, key = next.key()](const runtime::CheckResult& result) {
+                 answers_[key] = result.is_well();
                  AskNext(probe);
                });
 }

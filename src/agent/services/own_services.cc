@@ -7,11 +7,17 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "src/agent/services/error_codes.h"
+#include "src/agent/services/service_doctor.h"
 #include "src/agent/services/service_table.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
+#include "src/runtime/checks/check_cause.h"
+#include "src/runtime/checks/check_command.h"
+#include "src/runtime/checks/error_codes.h"
 #include "src/runtime/event_log.h"
 #include "src/runtime/loop/clock.h"
+#include "src/runtime/peer_target.h"
 
 namespace muster::agent {
 namespace {
@@ -39,6 +45,11 @@ std::string Clean(std::string reason) {
       reason.begin(), reason.end(),
       [](char c) { return static_cast<uint8_t>(c) < ' ' || c == 0x7f; }, '?');
   return reason;
+}
+
+Error InConfigFile(const std::string& service, std::string remedy) {
+  return {errors::kServiceInConfig, service + " is a [[service]] in the config file of this agent",
+          std::move(remedy)};
 }
 
 void LogDropped(const std::string& service, std::string_view why) {
@@ -78,7 +89,7 @@ void OwnServices::Restore(const SavedServices::Entry& entry, bool is_same_run) {
   order.every = Duration::Millis(entry.every_ms);
   absl::Status valid = CheckOrder(order);
   if (order.port != entry.port || owner == kOwnerNames.size()) {
-    valid = absl::InvalidArgumentError("this version of Muster does not understand it");
+    valid = Error(errors::kBadService, "this version of Muster does not understand it");
   }
   const Key key = {order.name, order.port};
   const auto known = services_.find(key);
@@ -137,8 +148,8 @@ void OwnServices::SeekPrograms() {
     if (!own.is_awaited || own.check != nullptr) continue;
     own.check = std::make_unique<runtime::ServiceCheck>(
         options_.loop, runtime::CheckTarget(), options_.address.WithPort(key.second),
-        own.order.every, [this, key = key](const std::string& problem) {
-          if (problem != uv_strerror(UV_ECONNREFUSED)) return;
+        own.order.every, [this, key = key](const runtime::CheckResult& result) {
+          if (result.kind != runtime::CheckResult::Kind::kRefused) return;
           EndProgram(&services_.at(key));
           Changed(false);
         });
@@ -180,30 +191,31 @@ std::optional<OwnServices::Order> OwnServices::FindOrder(const std::string& name
 }
 
 absl::Status OwnServices::Put(const Order& order, Holder holder) {
-  MUSTER_RETURN_IF_ERROR(CheckOrder(order));
   if (order.check.starts_with("exec:")) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "check '", order.check.substr(0, 100),
-        "' is a command, and the agent runs commands only for a [[service]] of its config file; "
-        "write tcp or http:/PATH, or use 'muster run --check'"));
+    return Error(errors::kBadCheck,
+                 absl::StrCat("check '", order.check.substr(0, 100),
+                              "' is a command, and the agent runs commands only for a [[service]] "
+                              "of its config file"),
+                 "write tcp or http:/PATH, or use 'muster run --check'");
   }
+  MUSTER_RETURN_IF_ERROR(CheckOrder(order, false));
   const Key key = {order.name, order.port};
   const auto known = services_.find(key);
   const bool is_known = known != services_.end();
   if (!is_known) {
     MUSTER_RETURN_IF_ERROR(MakeRoom());
   } else if (known->second.owner == Owner::kConfig) {
-    return absl::AlreadyExistsError(
-        absl::StrCat(TextOf(order),
-                     " is a [[service]] in the config file of this agent; change it "
-                     "there, or use another name or port"));
+    return InConfigFile(TextOf(order), "change it there, or use another name or port");
   } else if (const Holder other = known->second.holder;
              holder != 0 && other != 0 && other != holder) {
-    return absl::AlreadyExistsError(
-        absl::StrCat("another program holds ", TextOf(order), ", which is ",
-                     kStatusNames[static_cast<size_t>(known->second.order.status)], " since ",
-                     FormatDuration(runtime::MonotonicNow() - known->second.since),
-                     "; stop that program, or use another name or port"));
+    const ServiceStatus status = known->second.order.status;
+    return Error(errors::kServiceHeld,
+                 absl::StrCat("another program holds ", TextOf(order), ", which is ",
+                              kStatusNames[static_cast<size_t>(status)], " since ",
+                              FormatDuration(runtime::MonotonicNow() - known->second.since)),
+                 status == ServiceStatus::kDraining
+                     ? "wait until that program has ended"
+                     : "stop that program, or use another name or port");
   }
 
   Own& own = services_[key];
@@ -221,12 +233,12 @@ absl::Status OwnServices::Put(const Order& order, Holder holder) {
   own.json.clear();
   own.order.status = before.status;
   own.order.reason = before.reason;
+  if (is_new || has_new_check) BeginCheck(key, &own);
   if (order.check.empty()) {
-    SetStatus(&own, order.status, order.reason);
+    if (SetStatus(&own, order.status, order.reason)) LogStatus(own);
   } else if (is_new) {
     SetStatus(&own, ServiceStatus::kDown, kUnchecked);
   }
-  if (is_new || has_new_check) BeginCheck(key, &own);
   Changed(is_new || own.owner == Owner::kApi);
   return absl::OkStatus();
 }
@@ -237,10 +249,16 @@ absl::Status OwnServices::MakeRoom() {
   const auto gone = std::find_if(services_.begin(), services_.end(),
                                  [](const auto& each) { return each.second.is_gone(); });
   if (gone == services_.end()) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("this host already has ", services_.size(),
-                     " services, and that is the limit; choose one in 'muster services', and stop "
-                     "its program or send DELETE /v1/services/NAME:PORT"));
+    const bool are_all_configured =
+        std::all_of(services_.begin(), services_.end(),
+                    [](const auto& each) { return each.second.owner == Owner::kConfig; });
+    return Error(errors::kTooManyServices,
+                 absl::StrCat("this host already has ", services_.size(),
+                              " services, and that is the limit"),
+                 are_all_configured
+                     ? "remove a [[service]] from the config file, and run 'muster restart'"
+                     : "choose one in 'muster services', and stop its program or run 'muster "
+                       "deregister NAME:PORT'");
   }
   services_.erase(gone);
   return absl::OkStatus();
@@ -258,24 +276,28 @@ void OwnServices::EndProgram(Own* own) {
   own->is_awaited = false;
   EndCheck(own);
   // It may have said why it ends.
-  if (own->order.status != ServiceStatus::kDown) SetStatus(own, ServiceStatus::kDown, kGone);
+  if (own->order.status == ServiceStatus::kDown) return;
+  SetStatus(own, ServiceStatus::kDown, kGone);
+  LogStatus(*own);
 }
 
 absl::Status OwnServices::Remove(const std::string& name, uint16_t port) {
   const auto found = services_.find({name, port});
+  const std::string service = absl::StrCat(name, ":", port);
   if (found == services_.end()) {
-    return absl::NotFoundError(absl::StrCat("this host has no service ", name, ":", port));
+    // The commands of 0.9.0 look for "GET ".
+    return Error(errors::kNoSuchService, "this host has no service " + service,
+                 "GET /v1/services lists the services");
   }
   if (found->second.owner == Owner::kConfig) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        name, ":", port,
-        " is a [[service]] in the config file of this agent; remove it there, and restart the "
-        "agent"));
+    return InConfigFile(service, "remove it there, and run 'muster restart'")
+        .WithKind(errors::Kind::kFailedPrecondition);
   }
   // Otherwise it would run on, and its next word would register it again.
   if (found->second.owner == Owner::kProgram && !found->second.is_gone()) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "a program holds ", name, ":", port, "; stop that program, and its service ends at once"));
+    return Error(errors::kServiceHeld, "a program holds " + service,
+                 "stop that program, and its service ends at once")
+        .WithKind(errors::Kind::kFailedPrecondition);
   }
   EndCheck(&found->second);
   services_.erase(found);
@@ -309,38 +331,103 @@ void OwnServices::BeginCheck(const Key& key, Own* own) {
   target.failures = own->order.failures.value_or(target.failures);
   own->check = std::make_unique<runtime::ServiceCheck>(
       options_.loop, std::move(target), options_.address.WithPort(key.second), own->order.every,
-      [this, key](const std::string& problem) { HandleResult(key, problem); });
+      [this, key](const runtime::CheckResult& result) { HandleResult(key, result); });
 }
 
 void OwnServices::EndCheck(Own* own) {
+  own->result.reset();
   runtime::ServiceCheck* const check = own->check.release();
   if (check != nullptr) check->Close([check] { delete check; });
 }
 
-void OwnServices::HandleResult(const Key& key, const std::string& problem) {
+void OwnServices::HandleResult(const Key& key, const runtime::CheckResult& result) {
   Own& own = services_.at(key);  // its check ends before it does
-  const ServiceStatus status = problem.empty() ? ServiceStatus::kUp : ServiceStatus::kDown;
-  if (own.order.status == status && own.order.reason == Clean(problem)) return;
-  SetStatus(&own, status, problem);
-  Changed(false);
+  const bool has_changed =
+      SetStatus(&own, result.is_well() ? ServiceStatus::kUp : ServiceStatus::kDown, result.reason);
+  if (!has_changed && own.result) return;
+  own.result = result;
+  // A service can be down from the last run on, whose log may be gone.
+  if (has_changed || !result.is_well()) LogStatus(own);
+  if (has_changed) Changed(false);
 }
 
-void OwnServices::SetStatus(Own* own, ServiceStatus status, std::string reason) {
+bool OwnServices::SetStatus(Own* own, ServiceStatus status, std::string reason) {
   reason = status == ServiceStatus::kDown ? Clean(std::move(reason)) : "";
   const bool is_first = own->since == TimePoint();
-  if (!is_first && own->order.status == status && own->order.reason == reason) return;
+  if (!is_first && own->order.status == status && own->order.reason == reason) return false;
   if (is_first || own->order.status != status) own->since = runtime::MonotonicNow();
   own->order.status = status;
   own->order.reason = std::move(reason);
-  if (own->order.reason == kUnchecked) return;
+  return true;
+}
+
+// ---- Why a service is down ----
+
+void OwnServices::LogStatus(const Own& own) {
   runtime::LogLine line;
-  line.Add("event", absl::StrCat("service.", kStatusNames[static_cast<size_t>(status)]))
-      .Add("service", TextOf(own->order));
-  if (status == ServiceStatus::kDown) {
-    LOG(WARNING) << line.Add("reason", own->order.reason).text();
-  } else {
+  line.Add("event", absl::StrCat("service.", kStatusNames[static_cast<size_t>(own.order.status)]))
+      .Add("service", TextOf(own.order));
+  if (own.order.status != ServiceStatus::kDown) {
     LOG(INFO) << line.text();
+    return;
   }
+  line.Add("reason", own.order.reason);
+  // Callers of the API can change a status at any rate, and know their own reasons.
+  if (own.result) {
+    const Error cause = FindCause(own);
+    if (!cause.ok()) line.Add("cause", cause.code).Add("detail", cause.fact);
+    if (!cause.remedy.empty()) line.Add("try", cause.remedy);
+    const std::string output =
+        runtime::PlainLine(runtime::WithoutArguments(own.result->output, own.check->target().text));
+    if (!output.empty()) line.Add("output", output);
+  }
+  LOG(WARNING) << line.text();
+}
+
+Error OwnServices::FindCause(const Own& own) {
+  const Address where = options_.address.WithPort(own.order.port);
+  if (own.result) {
+    return runtime::FindCause(own.check->target(), where, *own.result,
+                              [this] { return CurrentListeners(); });
+  }
+  if (own.is_gone()) {
+    return {errors::kNoListener, "its program has ended",
+            "start the program again, or run 'muster deregister " + TextOf(own.order) + "'"};
+  }
+  // The caller checks it. Its program need not use TCP, so only a listener proves something.
+  Error fault = runtime::FindListenerFault(CurrentListeners(), where, runtime::IsLocalIp(where));
+  return fault.Is(errors::kListensElsewhere) ? fault : Error();
+}
+
+// Many services can go down in one turn of the loop.
+const runtime::Listeners& OwnServices::CurrentListeners() {
+  const uint64_t now_ms = uv_now(options_.loop);
+  if (std::exchange(listeners_ms_, now_ms) != now_ms) listeners_ = runtime::Listeners::OfThisHost();
+  return listeners_;
+}
+
+std::vector<api::Dns::Check> OwnServices::Examine() {
+  const TimePoint oldest = runtime::MonotonicNow() - ServiceTable::kDownFor;
+  std::vector<DownService> named;
+  size_t down = 0, total = 0;
+  for (const auto& [key, own] : services_) {
+    if (own.is_gone() && own.since < oldest) continue;  // no list shows it any more
+    ++total;
+    const bool is_unchecked = own.check != nullptr && !own.order.check.empty() && !own.result;
+    if (own.order.status != ServiceStatus::kDown || is_unchecked) continue;
+    if (++down > kDownServicesNamed) continue;
+    Error cause = FindCause(own);
+    if (own.result && !own.result->output.empty()) {
+      cause = cause.OrTry(
+          "read the check's output in the agent's log: sudo journalctl -u muster | grep "
+          "service.down");
+    } else if (own.holder != 0 && own.order.check.empty()) {
+      cause = cause.OrTry("read the log of the program that registered it, such as 'muster run'");
+    }
+    named.push_back({TextOf(own.order), own.order.reason, std::move(cause)});
+  }
+  if (total == 0) return {};
+  return {ServicesRow(named, down, total)};
 }
 
 void OwnServices::Close() {

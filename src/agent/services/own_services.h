@@ -15,9 +15,13 @@
 #include "src/agent/services/service_file.h"
 #include "src/agent/services/service_set.h"
 #include "src/agent/services/service_settings.h"
+#include "src/api/offer/parts.h"
 #include "src/api/offer/service_directory.h"
 #include "src/base/address.h"
+#include "src/base/error.h"
 #include "src/base/time.h"
+#include "src/runtime/checks/check_result.h"
+#include "src/runtime/checks/listeners.h"
 #include "src/runtime/checks/service_check.h"
 #include "src/runtime/loop/timer.h"
 
@@ -60,6 +64,8 @@ class OwnServices {
 
   ServiceSet set() const;
   SavedServices saved() const;
+  // For `muster doctor`: looks for the causes again. Empty if this host has no services.
+  std::vector<api::Dns::Check> Examine();
 
   // Ends all checks. Call it before the destructor.
   void Close();
@@ -80,6 +86,8 @@ class OwnServices {
     std::string json;         // SavedServices::Entry::json, until the next order
     // The one that the order wants, or that of SeekPrograms().
     std::unique_ptr<runtime::ServiceCheck> check;
+    // Of the order's check: the first result that had the present reason. Unset: none has come.
+    std::optional<runtime::CheckResult> result;
 
     bool is_gone() const { return owner == Owner::kProgram && holder == 0 && !is_awaited; }
   };
@@ -89,8 +97,13 @@ class OwnServices {
   // Starts the check that the order wants, and ends the old one.
   void BeginCheck(const Key& key, Own* own);
   void EndCheck(Own* own);
-  void HandleResult(const Key& key, const std::string& problem);
-  void SetStatus(Own* own, api::ServiceStatus status, std::string reason);
+  void HandleResult(const Key& key, const runtime::CheckResult& result);
+  // False: nothing has changed.
+  static bool SetStatus(Own* own, api::ServiceStatus status, std::string reason);
+  void LogStatus(const Own& own);
+  // Why a service is down, beyond its reason. No error: nothing more is known.
+  Error FindCause(const Own& own);
+  const runtime::Listeners& CurrentListeners();
   // Checks whether awaited programs still listen.
   void SeekPrograms();
   void EndPatience();
@@ -100,6 +113,8 @@ class OwnServices {
   Options options_;
   absl::btree_map<Key, Own> services_;
   std::vector<std::string> unread_;  // as in SavedServices
+  runtime::Listeners listeners_;
+  std::optional<uint64_t> listeners_ms_;  // when they were read, by the loop's clock
   runtime::Timer come_back_{options_.loop};
 };
 

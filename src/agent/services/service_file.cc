@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "src/api/schema/schema.h"
+#include "src/base/error_codes.h"
 #include "src/base/status_macros.h"
 #include "src/runtime/event_log.h"
 #include "src/runtime/loop/clock.h"
@@ -82,7 +83,7 @@ absl::StatusOr<SavedServices> ReadServices(const std::string& folder) {
   if (!text) return SavedServices();
   const std::optional<SavedServices> saved = api::ReadAnswer<SavedServices>(*text);
   if (saved) return *saved;
-  return absl::DataLossError(absl::StrCat(path, " is damaged"));
+  return Error(errors::kDamaged, path + " is damaged", "register these services again");
 }
 
 FolderWriter::Job WriteServices(const std::string& folder, SavedServices services) {

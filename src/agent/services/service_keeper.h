@@ -16,6 +16,7 @@
 #include "src/agent/services/service_settings.h"
 #include "src/agent/services/service_table.h"
 #include "src/agent/services/set_publisher.h"
+#include "src/api/offer/parts.h"
 #include "src/api/offer/service_directory.h"
 #include "src/base/address.h"
 #include "src/base/ids.h"
@@ -60,6 +61,9 @@ class ServiceKeeper : public api::ServiceDirectory {
   };
   // Replaces the watcher, and tells it what there is now. An empty one ends the calls.
   void Watch(Watcher watcher);
+
+  // For `muster doctor`. Empty if this host has no services.
+  std::vector<api::Dns::Check> Examine() { return own_.Examine(); }
 
   // All connections of the API have ended, but not their programs.
   void AwaitHolders() { own_.AwaitHolders(); }

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "src/agent/services/error_codes.h"
 #include "src/base/strings.h"
 #include "src/core/guest_ports.h"
 #include "src/wire/attributes.h"
@@ -100,17 +101,34 @@ bool IsValidSet(const ServiceSet& all) {
          std::all_of(all.begin(), all.end(), IsValid);
 }
 
+const char* RemedyForService(wire::AttributesFault fault) {
+  switch (fault) {
+    case wire::AttributesFault::kNameLength:
+    case wire::AttributesFault::kNameText:
+      return "choose another name";
+    case wire::AttributesFault::kTagCount:
+      return "remove some tags";
+    case wire::AttributesFault::kTagBytes:
+      return "shorten its tags, or remove some";
+    case wire::AttributesFault::kTagOrder:
+      return "give each tag key only once";
+    default:
+      return "correct that tag";
+  }
+}
+
 }  // namespace
 
 absl::Status CheckService(std::string_view name, uint16_t port, const wire::Tags& tags) {
   if (port == 0) {
-    return absl::InvalidArgumentError("port 0 is not a port; write one from 1 to 65535");
+    return Error(errors::kBadService, "port 0 is not a port", "write one from 1 to 65535");
   }
-  const std::string broken = wire::CheckAttributes(AttributesOf(name, port, tags));
-  if (broken.empty()) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      absl::StrCat("service '", ToAbsl(name), "': ", broken,
-                   wire::IsValidName(name) ? "; change its tags" : "; choose another name"));
+  const wire::Attributes attributes = AttributesOf(name, port, tags);
+  const wire::AttributesFault fault = wire::FindFault(attributes);
+  if (fault == wire::AttributesFault::kNone) return absl::OkStatus();
+  return Error(errors::kBadService,
+               absl::StrCat("service '", ToAbsl(name), "': ", wire::CheckAttributes(attributes)),
+               RemedyForService(fault));
 }
 
 std::string EncodeServices(ServiceSet services, TimePoint now) {

@@ -28,8 +28,7 @@ inline constexpr char kWhyUnknown[] =
 // Longer reasons are cut.
 inline constexpr size_t kReasonBytesMax = 100;
 
-// kInvalidArgument: other members would refuse a service with this name, port or tags. The text is
-// "FACT; REMEDY".
+// kBadService: other members would refuse a service with this name, port or tags.
 absl::Status CheckService(std::string_view name, uint16_t port, const wire::Tags& tags);
 
 // The set as it travels. Times travel as ages, so the clocks of the hosts need not agree.

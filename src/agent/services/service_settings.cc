@@ -9,9 +9,11 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "src/agent/common/start_failure.h"
+#include "src/agent/services/error_codes.h"
 #include "src/agent/services/service_set.h"
+#include "src/base/error.h"
 #include "src/base/status_macros.h"
+#include "src/runtime/checks/error_codes.h"
 #include "src/runtime/checks/service_check.h"
 
 namespace muster::agent {
@@ -22,29 +24,29 @@ using Order = api::ServiceDirectory::Order;
 // services.json has room for 64 of them.
 constexpr size_t kCheckBytesMax = 1000;
 
-constexpr char kExample[] = "name = \"web\", port = 8080, check = \"http:/health\", every = \"2s\"";
-
 absl::StatusOr<Order> ReadOrder(const ServiceConfig& config) {
   Order order;
   order.name = config.name;
   uint32_t port = 0;
   if (!absl::SimpleAtoi(config.port, &port) || port == 0 || port > UINT16_MAX) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("port '", config.port, "' is not a number from 1 to 65535"));
+    return Error(errors::kBadService,
+                 absl::StrCat("port '", config.port, "' is not a number from 1 to 65535"),
+                 "write the port on which the program listens, such as port = 8080");
   }
   order.port = static_cast<uint16_t>(port);
   order.check = config.check;
   if (!ParseDuration(config.every, &order.every)) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("every '", config.every, "' is not a duration; write for example 2s"));
+    return Error(errors::kBadCheck, absl::StrCat("every '", config.every, "' is not a duration"),
+                 "write a number and its unit, such as every = \"2s\"");
   }
   if (!config.failures.empty()) {
     int& failures = order.failures.emplace();
     if (!absl::SimpleAtoi(config.failures, &failures) || failures < 1 ||
         failures > runtime::CheckTarget::kFailuresMax) {
-      return absl::InvalidArgumentError(absl::StrCat("failures '", config.failures,
-                                                     "' is not a number from 1 to ",
-                                                     runtime::CheckTarget::kFailuresMax));
+      return Error(errors::kBadCheck,
+                   absl::StrCat("failures '", config.failures, "' is not a number from 1 to ",
+                                runtime::CheckTarget::kFailuresMax),
+                   "write how many checks in a row must fail, such as failures = 3");
     }
   }
   for (const std::string& tag : config.tags) {
@@ -58,19 +60,20 @@ absl::StatusOr<Order> ReadOrder(const ServiceConfig& config) {
 
 }  // namespace
 
-absl::Status CheckOrder(const Order& order) {
+absl::Status CheckOrder(const Order& order, bool offers_exec) {
   MUSTER_RETURN_IF_ERROR(CheckService(order.name, order.port, order.tags));
   if (order.check.empty()) return absl::OkStatus();
   if (order.check.size() > kCheckBytesMax) {
-    return absl::InvalidArgumentError(absl::StrCat("the check has ", order.check.size(),
-                                                   " bytes, and the limit is ", kCheckBytesMax,
-                                                   "; write a shorter one"));
+    return Error(errors::kBadCheck,
+                 absl::StrCat("the check has ", order.check.size(), " bytes, and the limit is ",
+                              kCheckBytesMax),
+                 order.check.starts_with("exec:") ? "move the command into a script"
+                                                  : "write a shorter one");
   }
-  MUSTER_RETURN_IF_ERROR(runtime::ParseCheck(order.check).status());
+  MUSTER_RETURN_IF_ERROR(runtime::ParseCheck(order.check, offers_exec).status());
   if (order.every >= kEveryMin && order.every <= kEveryMax) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat("it cannot be checked every ",
-                                                 FormatDuration(order.every),
-                                                 "; write a time from 100ms to 1h"));
+  return Error(errors::kBadCheck, "it cannot be checked every " + FormatDuration(order.every),
+               "write a time from 100ms to 1h");
 }
 
 std::vector<ServiceSettings> ResolveServices(const std::vector<ServiceConfig>& configs,
@@ -79,28 +82,31 @@ std::vector<ServiceSettings> ResolveServices(const std::vector<ServiceConfig>& c
   std::map<std::pair<std::string, uint16_t>, size_t> numbers;
   for (size_t number = 1; number <= configs.size(); ++number) {
     const ServiceConfig& config = configs[number - 1];
-    const std::string what =
-        absl::StrCat("bad [[service]], number ", number, " in the config file");
+    const std::string table = absl::StrCat("[[service]], number ", number);
+    const std::string what = "bad " + table + " in the config file";
     absl::StatusOr<Order> order = ReadOrder(config);
     if (!order.ok()) {
-      problems->push_back(Explained(what, order.status(), kExample));
+      problems->push_back(Error::Of(order.status()).During(what).WithSetting(table));
       continue;
     }
     const auto [first, is_new] = numbers.try_emplace({order->name, order->port}, number);
     if (!is_new) {
-      problems->push_back(UsageError(what,
-                                     absl::StrCat(order->name, ":", order->port,
-                                                  " is already there, as number ", first->second),
-                                     "remove one of them, or change its name or port"));
+      problems->push_back(Error(errors::kBadService, what,
+                                absl::StrCat(order->name, ":", order->port,
+                                             " is already there, as number ", first->second),
+                                "remove one of them, or change its name or port")
+                              .WithSetting(table));
       continue;
     }
     services.push_back({config, *std::move(order)});
   }
   constexpr size_t kMax = api::ServiceDirectory::kPerHostMax;
   if (services.size() > kMax) {
-    problems->push_back(UsageError(
-        absl::StrCat("too many services in the config file: ", services.size()),
-        absl::StrCat("a host can have ", kMax), "remove those that no other host needs"));
+    problems->push_back(
+        Error(errors::kTooManyServices,
+              absl::StrCat("too many services in the config file: ", services.size()),
+              absl::StrCat("a host can have ", kMax), "remove those that no other host needs")
+            .WithKind(errors::Kind::kInvalidArgument));
   }
   return services;
 }

@@ -19,11 +19,10 @@ struct ServiceSettings {
   api::ServiceDirectory::Order order;
 };
 
-// kInvalidArgument: a value is wrong. The text is "FACT; REMEDY".
-absl::Status CheckOrder(const api::ServiceDirectory::Order& order);
+// kBadService or kBadCheck: a value is wrong. `offers_exec`: as for runtime::ParseCheck().
+absl::Status CheckOrder(const api::ServiceDirectory::Order& order, bool offers_exec = true);
 
-// Adds an error to `problems` for each wrong service. Errors have three lines, see
-// ../common/start_failure.h.
+// Adds an error to `problems` for each wrong service.
 std::vector<ServiceSettings> ResolveServices(const std::vector<ServiceConfig>& configs,
                                              std::vector<absl::Status>* problems);
 

@@ -73,15 +73,15 @@ void SetPublisher::Wait(uint64_t delay_ms) {
 }
 
 void SetPublisher::Report(const absl::Status& status) {
-  std::string problem(status.message());
+  Error problem = Error::Of(status);
   if (problem == problem_) return;
   problem_ = std::move(problem);
-  if (problem_.empty()) {
+  if (problem_.ok()) {
     LOG(INFO)
         << "event=services.sent detail=\"other members know the services of this host again\"";
   } else {
     LOG(WARNING) << runtime::DetailLine(
-        "services.unsent", "other members do not know the services of this host", problem_);
+        "services.unsent", "other members do not know the services of this host", problem_.Line());
   }
 }
 

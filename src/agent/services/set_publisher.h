@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "src/agent/services/service_set.h"
+#include "src/base/error.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/base/user_event.h"
@@ -57,7 +58,7 @@ class SetPublisher {
   ServiceSet sent_;         // the last set that has left
   std::string payload_;     // its bytes; empty: other members hold another set, or none
   TimePoint sent_at_;       // the ages in them count from here
-  std::string problem_;     // that the log has
+  Error problem_;           // that the log has
 };
 
 }  // namespace muster::agent

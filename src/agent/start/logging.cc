@@ -9,17 +9,16 @@
 #include <cerrno>
 #include <csignal>
 #include <cstdlib>
-#include <cstring>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "src/base/check.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
+#include "src/base/system_error.h"
 #include "src/runtime/event_log.h"
 #include "src/runtime/log_writer.h"
 #include "src/runtime/loop/clock.h"
@@ -64,9 +63,9 @@ class Sink : public google::LogSink {
 absl::StatusOr<int> OpenLogFile(const std::string& path) {
   const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
   if (fd >= 0) return fd;
-  return absl::UnavailableError(absl::StrCat("cannot write the log file ", path, "\n",
-                                             std::strerror(errno),
-                                             "\nchoose another file with --log-file FILE"));
+  return FileError(errno, path)
+      .During("cannot write the log file " + path)
+      .OrTry("choose another file with --log-file FILE");
 }
 
 // The lines before a crash say most about it.

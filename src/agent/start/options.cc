@@ -45,7 +45,7 @@ constexpr Option kOptions[] = {
      AdvertiseOf},
     {"--join", "HOST[:PORT]", &Config::join,
      "a member to join through, by IP or DNS name; repeat it for more: one that answers is "
-     "enough; exec:COMMAND runs a shell command that prints members, one a line",
+     "enough; exec:COMMAND runs a shell command that prints members, one per line",
      [](const Settings& s) { return absl::StrJoin(s.seeds, ","); }},
     {"--join-timeout", "DURATION", &Config::join_timeout,
      "stop if no member could be joined in this time; default: keep trying",
@@ -56,7 +56,7 @@ constexpr Option kOptions[] = {
      [](const Settings& s) { return FlagText(s.options.tolerance); }},
     {"--restart-grace", "DURATION", &Config::restart_grace,
      "time for a restart of this agent: while its host refuses connections, it counts as alive "
-     "for so long; 0s reports a killed agent at once; default: the tolerance",
+     "for this long; 0s reports a killed agent at once; default: the tolerance",
      [](const Settings& s) { return FlagText(s.options.restart_grace); }},
     {"--tag", "K=V", &Config::tags,
      "a tag of this member; repeat it for more: at most 32, 512 bytes in total"},
@@ -73,7 +73,7 @@ constexpr Option kOptions[] = {
      "read the datastore's URL from this file, so that its password is not on the command line",
      [](const Settings& s) { return s.datastore_file; }, Option::kInUse},
     {"--key-file", "FILE", &Config::key_file,
-     "the keys of the cluster, one a line; 'muster keygen' makes one; default: keys in the data "
+     "the keys of the cluster, one per line; 'muster keygen' makes one; default: keys in the data "
      "folder",
      [](const Settings& s) { return s.keys.file; }},
     {"--encryption", "MODE", &Config::encryption,
@@ -89,7 +89,7 @@ constexpr Option kOptions[] = {
      "how many user events are kept for members and readers that were away; default: 32768",
      [](const Settings& s) { return absl::StrCat(s.event_limits.events_max); }},
     {"--event-history-bytes", "SIZE", &Config::event_history_bytes,
-     "and how many bytes of them, at most; default: 8MiB",
+     "maximum total size of these events; default: 8MiB",
      [](const Settings& s) { return TextOfSize(s.event_limits.bytes_max); }},
     {"--socket", "PATH", &Config::socket,
      "path of the API socket; default: agent.sock in the data folder",
@@ -104,7 +104,7 @@ constexpr Option kOptions[] = {
      "who may read over TCP without a token: host (this host, default), token (nobody) or anyone",
      ReadersOf},
     {"--http-tokens", "FILE", &Config::http_tokens,
-     "tokens for TCP, one a line: read TOKEN, use TOKEN or operate TOKEN",
+     "tokens for TCP, one per line: read TOKEN, use TOKEN or operate TOKEN",
      [](const Settings& s) { return s.http.tokens_file; }, Option::kInUse},
     {"--tls-cert", "FILE", &Config::tls_cert, "speak TLS on --http, with this certificate (PEM)",
      [](const Settings& s) { return s.http.certificate_file; }, Option::kInUse},

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstring>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,9 +12,10 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "src/agent/common/config.h"
+#include "src/agent/common/error_codes.h"
 #include "src/agent/common/start_failure.h"
+#include "src/base/error_codes.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
 #include "src/base/user_text.h"
@@ -33,17 +33,11 @@ constexpr size_t kTokenFileBytesMax = 64 * 1024;
 // Adds to the first line where the value was set, unless it was a flag: "bad value for --tolerance:
 // '5' (file /etc/muster/muster.toml, line 3)".
 absl::Status Located(const absl::Status& problem, const Config& config) {
-  const std::string_view message = ToStd(problem.message());
-  const size_t end = std::min(message.find('\n'), message.size());
-  const size_t begin = message.substr(0, end).find("--");
-  if (begin == std::string_view::npos) return problem;
-  constexpr std::string_view kFlagLetters = "abcdefghijklmnopqrstuvwxyz-";
-  const size_t after = std::min(message.find_first_not_of(kFlagLetters, begin), end);
-  const auto origin = config.origins.find(std::string(message.substr(begin, after - begin)));
+  Error error = Error::Of(problem);
+  const auto origin = config.origins.find(error.setting);
   if (origin == config.origins.end() || origin->second == "flag") return problem;
-  return absl::Status(problem.code(),
-                      absl::StrCat(ToAbsl(message.substr(0, end)), " (", origin->second, ")",
-                                   ToAbsl(message.substr(end))));
+  absl::StrAppend(&error.what, " (", origin->second, ")");
+  return error;
 }
 
 bool HoldsText(const std::string& path, const std::string& text) {
@@ -52,7 +46,7 @@ bool HoldsText(const std::string& path, const std::string& text) {
 
 // The group of the socket may list hosts. That must not give it a secret.
 std::string WarnOfReaders(const std::string& path, const Settings& settings) {
-  std::string warning = WarnOfOpenSecret(path);
+  std::string warning = WarnOfOpenSecret(path).Line();
   struct stat info {};
   if (!warning.empty() || stat(path.c_str(), &info) != 0) return warning;
   if (info.st_gid != settings.group_id || (info.st_mode & S_IRGRP) == 0) return "";
@@ -73,10 +67,11 @@ std::vector<absl::Status> FindBrokenPrograms(const Config& config) {
   std::vector<absl::Status> broken;
   const auto check = [&broken](const char* table, size_t index, const std::string& path) {
     if (!path.starts_with('/')) return;
-    if (const std::optional<runtime::ProgramFault> fault = runtime::FindProgramFault(path)) {
-      broken.push_back(UsageError(
-          absl::StrCat("the program of [[", table, "]] number ", index + 1, " cannot run"),
-          fault->fact, fault->remedy));
+    if (const std::optional<Error> fault = runtime::FindProgramFault(path)) {
+      broken.push_back(
+          Error(errors::kBadProgram,
+                absl::StrCat("the program of [[", table, "]] number ", index + 1, " cannot run"),
+                fault->fact, fault->remedy));
     }
   };
   for (size_t i = 0; i < config.handlers.size(); ++i) {
@@ -93,27 +88,30 @@ std::vector<absl::Status> FindBrokenPrograms(const Config& config) {
   return broken;
 }
 
-absl::StatusOr<std::string> ReadFileOf(const char* flag, const std::string& path, bool is_secret) {
-  const std::string what = absl::StrCat("cannot use ", flag, " ", path);
-  const std::string warning = is_secret ? WarnOfOpenSecret(path) : "";
-  if (!warning.empty()) return Explained(what, absl::InvalidArgumentError(warning), "");
-  absl::StatusOr<std::string> text = ReadSmallFile(path, kTokenFileBytesMax);
-  if (text.ok()) {
-    const absl::StatusOr<std::string_view> plain = UserText(*text);
-    if (!plain.ok()) return Explained(what, plain.status(), "");
-    return std::string(*plain);
-  }
-  if (text.status().message() == std::strerror(EACCES)) {
+// Any fault of a file that a setting names is a mistake in the settings.
+Error FileMistake(const absl::Status& cause, std::string what, const char* flag,
+                  const std::string& path) {
+  Error error = Error::Of(cause);
+  if (error.Is(errors::kFileForbidden)) {
     const std::string user = NameOfUser(geteuid());
-    return UsageError(
-        what, absl::StrCat(text.status().message(), " for the agent's user, ", user),
+    absl::StrAppend(&error.fact, " for the agent's user, ", user);
+    error.remedy =
         absl::StrCat("keep it in a folder that this user may enter, and run: sudo chown ", user,
-                     " ", path));
+                     " ", ShellWord(path));
   }
-  return UsageError(what, ToStd(text.status().message()),
-                    absl::IsOutOfRange(text.status())
-                        ? "check that this is the right file, or shorten it"
-                        : "check the path and its permissions");
+  return error.During(std::move(what)).WithKind(errors::Kind::kInvalidArgument).WithSetting(flag);
+}
+
+absl::StatusOr<std::string> ReadFileOf(const char* flag, const std::string& path, bool is_secret) {
+  const auto mistake = [&](const absl::Status& cause) {
+    return FileMistake(cause, absl::StrCat("cannot use ", flag, " ", path), flag, path);
+  };
+  if (const Error open = WarnOfOpenSecret(path); is_secret && !open.ok()) return mistake(open);
+  const absl::StatusOr<std::string> text = ReadSmallFile(path, kTokenFileBytesMax);
+  if (!text.ok()) return mistake(text.status());
+  const absl::StatusOr<std::string_view> plain = UserText(*text);
+  if (!plain.ok()) return mistake(plain.status());
+  return std::string(*plain);
 }
 
 }  // namespace
@@ -138,20 +136,22 @@ Preparation Prepare(const Config& config, const HostFacts& host) {
 }
 
 absl::StatusOr<store::DatastoreUrl> ReadDatastoreFile(const std::string& path) {
-  const std::string what = absl::StrCat("cannot read the datastore's URL from ", path);
-  absl::StatusOr<std::string> read = ReadSmallFile(path, kUrlFileBytesMax);
-  if (absl::IsNotFound(read.status())) {
-    return UsageError(what, std::string(read.status().message()),
-                      "write the URL into this file, and let the agent's user read it; or use "
-                      "--datastore URL");
-  }
-  if (!read.ok()) {
-    return UsageError(what, ToStd(read.status().message()), "write only the URL into this file");
+  const auto mistake = [&path](const Error& cause) {
+    return FileMistake(cause.OrTry("write one URL"), "cannot read the datastore's URL from " + path,
+                       "", path);
+  };
+  const absl::StatusOr<std::string> read = ReadSmallFile(path, kUrlFileBytesMax);
+  if (const Error cause = Error::Of(read.status()); !cause.ok()) {
+    if (cause.Is(errors::kFileTooLarge))
+      return mistake(cause.WithRemedy("write only the URL into this file"));
+    if (!cause.Is(errors::kNoSuchFile)) return mistake(cause);
+    return mistake(cause.WithRemedy(
+        "write the URL into this file, and let the agent's user read it; or use --datastore URL"));
   }
   const absl::StatusOr<std::string_view> text = OnlyValue(*read);
-  if (!text.ok()) return Explained(what, text.status(), "write one URL");
+  if (!text.ok()) return mistake(Error::Of(text.status()));
   absl::StatusOr<store::DatastoreUrl> url = store::ParseDatastoreUrl(*text, FromUserFolder);
-  if (!url.ok()) return Explained(what, url.status(), "write one URL");
+  if (!url.ok()) return mistake(Error::Of(url.status()));
   return url;
 }
 
@@ -160,14 +160,20 @@ absl::StatusOr<store::DatastoreUrl> FindDatastore(const Settings& settings) {
   return ReadDatastoreFile(settings.datastore_file);
 }
 
+absl::Status CheckDatastoreParameters(const Settings& settings) {
+  const absl::StatusOr<store::DatastoreUrl> url = FindDatastore(settings);
+  if (!url.ok()) return absl::OkStatus();  // Prepare() reports it
+  const Error error = Error::Of(store::CheckDatastoreUrl(*url));
+  return error.ok() ? error : error.During("bad URL of the datastore");
+}
+
 store::UrlSource DatastoreSource(const Settings& settings) {
   if (settings.datastore_file.empty()) return nullptr;
   return [path = settings.datastore_file]() -> absl::StatusOr<store::DatastoreUrl> {
     absl::StatusOr<store::DatastoreUrl> url = ReadDatastoreFile(path);
     if (url.ok()) return url;
     // While the agent runs, this is the state of the datastore, not a usage error.
-    return absl::FailedPreconditionError(
-        absl::StrReplaceAll(url.status().message(), {{"\n", "; "}}));
+    return Error::Of(url.status()).WithKind(errors::Kind::kFailedPrecondition);
   };
 }
 
@@ -179,8 +185,9 @@ absl::StatusOr<api::HttpAccess> ReadHttpAccess(const HttpSettings& settings) {
                             ReadFileOf("--http-tokens", settings.tokens_file, true));
     absl::StatusOr<api::Tokens> tokens = api::Tokens::Parse(text);
     if (!tokens.ok()) {
-      return Explained(absl::StrCat("cannot use --http-tokens ", settings.tokens_file),
-                       tokens.status(), "");
+      return Error::Of(tokens.status())
+          .During("cannot use --http-tokens " + settings.tokens_file)
+          .WithSetting("--http-tokens");
     }
     access.tokens = *std::move(tokens);
   }
@@ -191,9 +198,10 @@ absl::StatusOr<api::HttpAccess> ReadHttpAccess(const HttpSettings& settings) {
   absl::StatusOr<std::shared_ptr<const api::Certificate>> certificate =
       api::Certificate::Parse(chain, key);
   if (!certificate.ok()) {
-    return Explained(absl::StrCat("cannot use --tls-cert ", settings.certificate_file,
-                                  " with --tls-key ", settings.key_file),
-                     certificate.status(), "");
+    return Error::Of(certificate.status())
+        .During(absl::StrCat("cannot use --tls-cert ", settings.certificate_file,
+                             " with --tls-key ", settings.key_file))
+        .WithSetting("--tls-cert");
   }
   access.certificate = *std::move(certificate);
   return access;
@@ -216,7 +224,7 @@ std::vector<std::string> HttpAccessWarnings(const HttpSettings& settings,
         access.certificate->validity().Fault(runtime::UnixMicrosNow() / 1'000'000);
     if (!fault.empty()) {
       warnings.push_back(absl::StrCat(settings.certificate_file, " ", fault,
-                                      "; replace it and its key, then send SIGHUP"));
+                                      "; replace it and its key, then run 'muster reload'"));
     }
   }
   return warnings;

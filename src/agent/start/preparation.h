@@ -37,6 +37,9 @@ absl::StatusOr<store::DatastoreUrl> ReadDatastoreFile(const std::string& path);
 // The agent's datastore, from --datastore or --datastore-file. kInvalidArgument is a usage error.
 absl::StatusOr<store::DatastoreUrl> FindDatastore(const Settings& settings);
 
+// What only the datastore's library can judge. An agent starts all the same, and reports it.
+absl::Status CheckDatastoreParameters(const Settings& settings);
+
 // Reads --datastore-file again; the store calls it before each new connection. Null without a file.
 store::UrlSource DatastoreSource(const Settings& settings);
 

@@ -15,6 +15,7 @@
 #include "absl/strings/str_replace.h"
 #include "src/agent/common/start_failure.h"
 #include "src/agent/place/address_choice.h"
+#include "src/base/error_codes.h"
 #include "src/base/secret_text.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
@@ -54,27 +55,25 @@ constexpr size_t kMiB = size_t{1024} * 1024;
 constexpr size_t kBytesMin = kMiB;
 constexpr size_t kBytesMax = 1024 * kMiB;
 
-std::string Quoted(const char* flag, const std::string& value) {
-  return absl::StrCat("bad value for ", flag, ": '", value, "'");
-}
-
-absl::Status CheckCount(const char* what, size_t count, size_t limit, const char* remedy) {
+absl::Status CheckCount(const char* what, const char* flag, size_t count, size_t limit,
+                        const char* remedy) {
   if (count <= limit) return absl::OkStatus();
-  return UsageError(absl::StrCat("too many ", what, ": ", count),
-                    absl::StrCat("the limit is ", limit), remedy);
+  return UsageError(absl::StrCat("too many ", what, " ", flag, ": ", count),
+                    absl::StrCat("the limit is ", limit), remedy)
+      .WithSetting(flag);
 }
 
 absl::StatusOr<Address> ParseAddress(const char* flag, const std::string& value,
                                      uint16_t default_port) {
   const absl::StatusOr<Address> address = Address::Parse(value, default_port);
   if (address.ok()) return *address;
-  return Explained(Quoted(flag, value), address.status(), "write IP or IP:PORT");
+  return BadSetting(flag, value, address.status(), "write IP or IP:PORT");
 }
 
 absl::StatusOr<Duration> ParseTime(const char* flag, const std::string& value) {
   Duration parsed;
   if (ParseDuration(value, &parsed) && parsed > Duration::Zero()) return parsed;
-  return UsageError(Quoted(flag, value), "it must be a duration above zero",
+  return BadSetting(flag, value, "it must be a duration above zero",
                     "write a number and a unit, for example 500ms, 4s, 2m or 1h");
 }
 
@@ -117,11 +116,12 @@ absl::Status ResolveAdvertise(const Config& config, const HostFacts& host, Setti
   const absl::StatusOr<Address> advertise = ParseAddress("--advertise", given, port);
   if (!advertise.ok()) {
     const std::string names = absl::StrJoin(host.interfaces, ", ");
-    return absl::InvalidArgumentError(absl::StrCat(
-        advertise.status().message(), names.empty() ? "" : "; or name an interface: ", names));
+    Error error = Error::Of(advertise.status());
+    if (!names.empty()) error.remedy += "; or name an interface: " + names;
+    return error;
   }
   if (advertise->is_unspecified() || advertise->is_link_local()) {
-    return UsageError(Quoted("--advertise", given), "other hosts cannot reach this address",
+    return BadSetting("--advertise", given, "other hosts cannot reach this address",
                       "use an address where other hosts can reach this one");
   }
   settings->advertise = *advertise;
@@ -176,20 +176,21 @@ absl::Status ResolveNames(const Config& config, const HostFacts& host, Settings*
     }
   }
   if (!wire::IsValidName(settings->name)) {
-    return UsageError(
-        config.name.empty()
-            ? absl::StrCat("the host name cannot be the member's name: '", settings->name, "'")
-            : Quoted("--name", config.name),
-        "a name has 1 to 128 letters, digits, '-', '.' and '_'; '.' and '..' are not names",
-        "choose one with --name NAME");
+    constexpr char kRule[] =
+        "a name has 1 to 128 letters, digits, '-', '.' and '_'; '.' and '..' are not names";
+    constexpr char kRemedy[] = "choose one with --name NAME";
+    return config.name.empty()
+               ? UsageError("the host name cannot be the member's name: '" + settings->name + "'",
+                            kRule, kRemedy)
+               : BadSetting("--name", config.name, kRule, kRemedy);
   }
   settings->cluster = config.cluster;
   if (config.cluster.empty() || config.cluster.size() > wire::limits::kClusterBytesMax ||
       std::any_of(config.cluster.begin(), config.cluster.end(),
                   [](char c) { return c < ' ' || c > '~'; })) {
-    return UsageError(Quoted("--cluster", config.cluster),
+    return BadSetting("--cluster", config.cluster,
                       absl::StrCat("a cluster's name has 1 to ", wire::limits::kClusterBytesMax,
-                                   " printable characters"),
+                                   " printable ASCII characters"),
                       "use the same short name on all hosts of the cluster");
   }
   return absl::OkStatus();
@@ -199,15 +200,15 @@ absl::Status ResolveJoin(const Config& config, Settings* settings) {
   constexpr char kRemedy[] = "keep only a few: one peer that answers is enough";
   const auto commands = std::ranges::count_if(config.join, runtime::PeerTarget::IsCommand);
   MUSTER_RETURN_IF_ERROR(
-      CheckCount("values of --join", config.join.size(), kListEntriesMax, kRemedy));
-  MUSTER_RETURN_IF_ERROR(
-      CheckCount("commands in --join", static_cast<size_t>(commands), kJoinCommandsMax, kRemedy));
+      CheckCount("values of", "--join", config.join.size(), kListEntriesMax, kRemedy));
+  MUSTER_RETURN_IF_ERROR(CheckCount("commands in", "--join", static_cast<size_t>(commands),
+                                    kJoinCommandsMax, kRemedy));
   for (const std::string& peer : config.join) {
     const absl::StatusOr<runtime::PeerTarget> target = runtime::PeerTarget::ParseSetting(peer);
     if (!target.ok()) {
       const std::string shown = WithoutSecrets(peer);
-      return UsageError(Quoted("--join", shown),
-                        absl::StrReplaceAll(target.status().message(), {{peer, shown}}),
+      return BadSetting("--join", shown,
+                        absl::StrReplaceAll(Error::Of(target.status()).fact, {{peer, shown}}),
                         "write a peer's IP, IP:PORT, NAME or NAME:PORT, or exec:COMMAND");
     }
     settings->seeds.push_back(peer);
@@ -219,7 +220,7 @@ absl::Status ResolveJoin(const Config& config, Settings* settings) {
 
 absl::Status ResolveTiming(const Config& config, Settings* settings) {
   if (!core::ParseProfile(config.profile, &settings->profile).ok()) {
-    return UsageError(Quoted("--profile", config.profile), "there is no such profile",
+    return BadSetting("--profile", config.profile, "there is no such profile",
                       "use local (one rack), lan (one site) or wan (between sites)");
   }
   core::Options& options = settings->options;
@@ -233,20 +234,20 @@ absl::Status ResolveTiming(const Config& config, Settings* settings) {
   if (!config.restart_grace.empty() &&
       (!ParseDuration(config.restart_grace, &options.restart_grace) ||
        options.restart_grace > options.tolerance)) {
-    return UsageError(Quoted("--restart-grace", config.restart_grace),
+    return BadSetting("--restart-grace", config.restart_grace,
                       "it must be a duration of at most the tolerance",
                       "write for example 0s or 2s, or choose a longer --tolerance");
   }
   options.batching = !config.no_batch;
   if (!config.max_members.empty() && !absl::SimpleAtoi(config.max_members, &options.members_max)) {
-    return UsageError(Quoted("--max-members", config.max_members), "it is not a whole number",
+    return BadSetting("--max-members", config.max_members, "it is not a whole number",
                       "write how many members the cluster can have, for example 20000");
   }
   const bool known_range = options.members_max >= 1 && options.members_max <= 1'000'000;
   if (const absl::Status valid = options.Validate(); !valid.ok()) {
-    return known_range ? UsageError(Quoted("--tolerance", config.tolerance), ToStd(valid.message()),
+    return known_range ? BadSetting("--tolerance", config.tolerance, Error::Of(valid).fact,
                                     "choose a value in that range")
-                       : UsageError(Quoted("--max-members", config.max_members),
+                       : BadSetting("--max-members", config.max_members,
                                     "it must be from 1 to 1000000", "choose a value in that range");
   }
   return absl::OkStatus();
@@ -259,7 +260,7 @@ absl::Status ResolveForgetting(const Config& config, Settings* settings) {
   // Earlier, old news could bring a member back.
   const Duration least = options.recall_patience();
   if (time < least || time > options.tombstone_for) {
-    return UsageError(Quoted("--forget-after", config.forget_after),
+    return BadSetting("--forget-after", config.forget_after,
                       absl::StrCat("it must be from ", least.seconds(), "s (15 tolerances) to 24h"),
                       "choose a value in that range, the same on all hosts");
   }
@@ -273,7 +274,7 @@ absl::Status ResolveCompany(const Config& config, Settings* settings) {
   if (!config.min_members.empty() &&
       (!absl::SimpleAtoi(config.min_members, &settings->min_members) || settings->min_members < 1 ||
        settings->min_members > most)) {
-    return UsageError(Quoted("--min-members", config.min_members),
+    return BadSetting("--min-members", config.min_members,
                       absl::StrCat("it must be a whole number from 1 to ", most),
                       "write how many members this host needs to be ready, for example 3");
   }
@@ -282,7 +283,7 @@ absl::Status ResolveCompany(const Config& config, Settings* settings) {
       config.on_isolation == "report") {
     return absl::OkStatus();
   }
-  return UsageError(Quoted("--on-isolation", config.on_isolation), "there is no such reaction",
+  return BadSetting("--on-isolation", config.on_isolation, "there is no such reaction",
                     "use report (keep running) or exit");
 }
 
@@ -291,7 +292,7 @@ absl::Status ResolveTags(const Config& config, Settings* settings) {
   for (const std::string& tag : config.tags) {
     const size_t equals = tag.find('=');
     if (equals == std::string::npos || equals == 0) {
-      return UsageError(Quoted("--tag", tag), "it does not have the form KEY=VALUE",
+      return BadSetting("--tag", tag, "it does not have the form KEY=VALUE",
                         "write for example --tag role=web");
     }
     bytes += tag.size() - 1;
@@ -303,7 +304,7 @@ absl::Status ResolveTags(const Config& config, Settings* settings) {
   const auto same = std::adjacent_find(
       tags.begin(), tags.end(), [](const auto& a, const auto& b) { return a.first == b.first; });
   if (same != tags.end()) {
-    return UsageError(Quoted("--tag", same->first), "the key is given twice",
+    return BadSetting("--tag", same->first, "the key is given twice",
                       "keep one value for each key");
   }
   if (tags.size() > wire::limits::kTagsMax || bytes > wire::limits::kTagBytesMax) {
@@ -337,9 +338,9 @@ absl::Status ResolvePaths(const Config& config, const HostFacts& host, Settings*
   settings->data_dir = FromUserFolder(config.data_dir);
   if (config.data_dir.empty()) {
     if (host.data_base.empty()) {
-      return absl::FailedPreconditionError(
-          "there is no default data folder\nneither HOME nor XDG_STATE_HOME is set\n"
-          "choose a folder with --data-dir DIR");
+      return Error(errors::kBadSetting, "there is no default data folder",
+                   "neither HOME nor XDG_STATE_HOME is set", "choose a folder with --data-dir DIR")
+          .WithKind(errors::Kind::kFailedPrecondition);
     }
     settings->data_dir = host.data_base;
     if (settings->advertise.is_loopback()) {
@@ -364,8 +365,7 @@ absl::Status ResolvePaths(const Config& config, const HostFacts& host, Settings*
   if (!config.socket_group.empty()) {
     settings->group_id = FindGroup(config.socket_group);
     if (!settings->group_id) {
-      return UsageError(Quoted("--socket-group", config.socket_group),
-                        "this host has no such group",
+      return BadSetting("--socket-group", config.socket_group, "this host has no such group",
                         "see `getent group`, or create it with groupadd");
     }
   }
@@ -376,7 +376,7 @@ absl::Status ResolvePaths(const Config& config, const HostFacts& host, Settings*
 absl::Status ResolveRecordTtl(const Config& config, Settings* settings) {
   MUSTER_ASSIGN_OR_RETURN(settings->record_ttl, ParseTime("--record-ttl", config.record_ttl));
   if (settings->record_ttl < kRecordTtlMin || settings->record_ttl > kRecordTtlMax) {
-    return UsageError(Quoted("--record-ttl", config.record_ttl), "it must be from 60s to 720h",
+    return BadSetting("--record-ttl", config.record_ttl, "it must be from 60s to 720h",
                       "choose a value in that range, for example 1h");
   }
   return absl::OkStatus();
@@ -387,12 +387,14 @@ absl::Status ResolveDatastore(const Config& config, Settings* settings) {
   if (!config.datastore_file.empty()) {
     if (!config.datastore.empty()) {
       return UsageError("both --datastore and --datastore-file are given",
-                        "each of them sets the datastore", "use only one of them");
+                        "each of them sets the datastore", "use only one of them")
+          .WithSetting("--datastore");
     }
     // Do not print the value: it can hold a password.
     if (config.datastore_file.find("://") != std::string::npos) {
       return UsageError("bad value for --datastore-file", "it is a URL, not the name of a file",
-                        "write the URL into a file, or use --datastore URL");
+                        "write the URL into a file, or use --datastore URL")
+          .WithSetting("--datastore-file");
     }
     return absl::OkStatus();
   }
@@ -401,9 +403,11 @@ absl::Status ResolveDatastore(const Config& config, Settings* settings) {
   absl::StatusOr<store::DatastoreUrl> url = store::ParseDatastoreUrl(text, FromUserFolder);
   if (!url.ok()) {
     // The value can hold a password. The parser's text is safe to print.
-    return Explained(
-        "bad value for --datastore", url.status(),
-        "write sqlite:PATH, redis[s]://..., redis[s]+sentinel://..., postgresql://... or none");
+    return Error::Of(url.status())
+        .During("bad value for --datastore")
+        .WithSetting("--datastore")
+        .OrTry(
+            "write sqlite:PATH, redis[s]://..., redis[s]+sentinel://..., postgresql://... or none");
   }
   settings->datastore = *std::move(url);
   return absl::OkStatus();
@@ -429,15 +433,15 @@ absl::StatusOr<store::JournalLimits> ResolveEventLimits(const Config& config) {
   const std::string& events = config.event_history;
   if (!events.empty() && (!absl::SimpleAtoi(events, &limits.events_max) ||
                           limits.events_max < kEventsMin || limits.events_max > kEventsMax)) {
-    return UsageError(
-        Quoted("--event-history", events),
+    return BadSetting(
+        "--event-history", events,
         absl::StrCat("it must be a whole number from ", kEventsMin, " to ", kEventsMax),
         "write how many events are kept, for example 32768");
   }
   const std::string& bytes = config.event_history_bytes;
   if (!bytes.empty() && (!ParseSize(bytes, &limits.bytes_max) || limits.bytes_max < kBytesMin ||
                          limits.bytes_max > kBytesMax)) {
-    return UsageError(Quoted("--event-history-bytes", bytes), "it must be a size from 1MiB to 1GiB",
+    return BadSetting("--event-history-bytes", bytes, "it must be a size from 1MiB to 1GiB",
                       "write a number and a unit, for example 8MiB");
   }
   return limits;
@@ -445,23 +449,21 @@ absl::StatusOr<store::JournalLimits> ResolveEventLimits(const Config& config) {
 
 absl::StatusOr<Address> ParseListener(const char* flag, const std::string& value,
                                       const char* example) {
-  const std::string what = Quoted(flag, value);
   const std::string remedy = absl::StrCat("write IP:PORT, for example ", example);
   constexpr std::string_view kLocal = "localhost:";
   const absl::StatusOr<Address> address = Address::Parse(
       value.starts_with(kLocal) ? "127.0.0.1:" + value.substr(kLocal.size()) : value, 0);
   if (address.ok() && address->port() != 0) return *address;
-  if (address.ok()) return UsageError(what, "it has no port", remedy);
+  if (address.ok()) return BadSetting(flag, value, "it has no port", remedy);
   // The advice of Address::Parse allows an IP without a port.
-  const std::string_view why = ToStd(address.status().message());
-  return Explained(what, absl::InvalidArgumentError(ToAbsl(why.substr(0, why.find("; ")))), remedy);
+  return BadSetting(flag, value, Error::Of(address.status()).fact, remedy);
 }
 
 absl::StatusOr<api::FreeReads> ParseFreeReads(const std::string& value) {
   if (value.empty() || value == "host") return api::FreeReads::kHost;
   if (value == "token") return api::FreeReads::kNobody;
   if (value == "anyone") return api::FreeReads::kAnyone;
-  return UsageError(Quoted("--http-read", value), "there is no such group of readers",
+  return BadSetting("--http-read", value, "there is no such group of readers",
                     "use host (this host only), token (who sends a token) or anyone");
 }
 
@@ -475,15 +477,18 @@ absl::Status CheckHttpCompany(const Config& config) {
   for (const auto& [flag, value] : options) {
     if (value->empty() || !config.http.empty()) continue;
     return UsageError(absl::StrCat(flag, " has no effect without --http"),
-                      "the API listens only on its unix socket", "add --http IP:PORT");
+                      "the API listens only on its unix socket", "add --http IP:PORT")
+        .WithSetting(flag);
   }
   if (config.tls_cert.empty() != config.tls_key.empty()) {
     return UsageError("--tls-cert and --tls-key need each other", "only one of them is given",
-                      "give both, or none for plain HTTP");
+                      "give both, or none for plain HTTP")
+        .WithSetting("--tls-cert");
   }
   if (config.http_read == "token" && config.http_tokens.empty()) {
     return UsageError("--http-read token needs --http-tokens", "without tokens, nobody could read",
-                      "add --http-tokens FILE");
+                      "add --http-tokens FILE")
+        .WithSetting("--http-read");
   }
   return absl::OkStatus();
 }
@@ -507,32 +512,28 @@ absl::StatusOr<dns::Settings> ResolveDns(const Config& config) {
     if (config.dns_domains.empty() && config.dns_ttl.empty()) return settings;
     return UsageError(absl::StrCat(config.dns_domains.empty() ? "--dns-ttl" : "--dns-domain",
                                    " has no effect without --dns"),
-                      "the agent does not answer DNS", "add --dns 127.0.0.1:8600");
+                      "the agent does not answer DNS", "add --dns 127.0.0.1:8600")
+        .WithSetting(config.dns_domains.empty() ? "--dns-ttl" : "--dns-domain");
   }
   MUSTER_ASSIGN_OR_RETURN(settings.address, ParseListener("--dns", config.dns, "127.0.0.1:8600"));
   if (!settings.address.is_loopback()) {
-    return UsageError(Quoted("--dns", config.dns), "it is not a loopback address",
+    return BadSetting("--dns", config.dns, "it is not a loopback address",
                       absl::StrCat("use 127.0.0.1:", settings.address.port(),
                                    "; containers and other hosts ask a resolver of this host"));
   }
-  MUSTER_RETURN_IF_ERROR(CheckCount("values of --dns-domain", config.dns_domains.size(),
+  MUSTER_RETURN_IF_ERROR(CheckCount("values of", "--dns-domain", config.dns_domains.size(),
                                     kListEntriesMax, "keep only the domains that programs use"));
   if (!config.dns_domains.empty()) settings.domains.clear();
   std::set<std::string> known;
   for (const std::string& text : config.dns_domains) {
     const absl::StatusOr<std::string> domain = dns::ParseDomain(text);
-    if (!domain.ok()) {
-      // With the flag in the first line, the error gets its place in the config file.
-      const absl::string_view lines = domain.status().message();
-      return absl::InvalidArgumentError(
-          absl::StrCat(Quoted("--dns-domain", text), lines.substr(lines.find('\n'))));
-    }
+    if (!domain.ok()) return BadSetting("--dns-domain", text, domain.status(), "");
     if (known.insert(*domain).second) settings.domains.push_back(*domain);
   }
   Duration& ttl = settings.ttl;
   if (!config.dns_ttl.empty() && (!ParseDuration(config.dns_ttl, &ttl) || ttl > kDnsTtlMax ||
                                   ttl != Duration::Seconds(ttl.seconds()))) {
-    return UsageError(Quoted("--dns-ttl", config.dns_ttl),
+    return BadSetting("--dns-ttl", config.dns_ttl,
                       "it must be a duration of whole seconds, from 0s to 24h",
                       "write a number and a unit, for example 0s or 5s");
   }
@@ -543,7 +544,7 @@ absl::Status ResolveLogging(const Config& config, Settings* settings) {
   constexpr std::string_view kLevels[] = {"debug", "info", "warning", "error"};  // by LogLevel
   const auto* const level = std::ranges::find(kLevels, config.log_level);
   if (level == std::end(kLevels)) {
-    return UsageError(Quoted("--log-level", config.log_level), "there is no such level",
+    return BadSetting("--log-level", config.log_level, "there is no such level",
                       "use debug, info, warning or error");
   }
   settings->log_level = static_cast<LogLevel>(level - kLevels);
@@ -551,7 +552,7 @@ absl::Status ResolveLogging(const Config& config, Settings* settings) {
   if (config.log_format.empty() || config.log_format == "json" || config.log_format == "text") {
     return absl::OkStatus();
   }
-  return UsageError(Quoted("--log-format", config.log_format), "there is no such format",
+  return BadSetting("--log-format", config.log_format, "there is no such format",
                     "use text or json");
 }
 

@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "src/api/schema/error_codes.h"
 #include "src/base/time.h"
 
 namespace muster::api {
@@ -37,15 +38,15 @@ bool ReadValidity(const gnutls_datum_t& chain, Validity* validity) {
 absl::StatusOr<std::shared_ptr<const Certificate>> Certificate::Parse(const std::string& chain,
                                                                       const std::string& key) {
   if (gnutls_check_version(nullptr) == nullptr) {
-    return absl::FailedPreconditionError(
-        "this host has no libgnutls.so.30; install the package libgnutls30");
+    return Error(errors::kTlsLibraryMissing, "this host has no libgnutls.so.30",
+                 "install the package libgnutls30");
   }
   const gnutls_datum_t chain_datum = DatumOf(chain);
   const gnutls_datum_t key_datum = DatumOf(key);
   std::shared_ptr<Certificate> certificate(new Certificate());
   if (!ReadValidity(chain_datum, &certificate->validity_)) {
-    return absl::InvalidArgumentError(
-        "the file of --tls-cert has no certificate; it must be PEM, with the agent's own first");
+    return Error(errors::kBadCertificate, "the file of --tls-cert has no certificate",
+                 "it must be PEM, with the agent's own first");
   }
   int result = gnutls_certificate_allocate_credentials(&certificate->credentials_);
   if (result == GNUTLS_E_SUCCESS) {
@@ -53,13 +54,14 @@ absl::StatusOr<std::shared_ptr<const Certificate>> Certificate::Parse(const std:
                                                  &key_datum, GNUTLS_X509_FMT_PEM);
   }
   if (result == GNUTLS_E_CERTIFICATE_KEY_MISMATCH) {
-    return absl::InvalidArgumentError(
-        "the key does not belong to the certificate; use the key that it was made with");
+    return Error(errors::kBadCertificate, "the key does not belong to the certificate",
+                 "use the key that it was made with");
   }
   if (result < 0) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("the certificate or its key cannot be used: ", gnutls_strerror(result),
-                     "; write both as PEM, and the key without a password"));
+    return Error(
+        errors::kBadCertificate,
+        absl::StrCat("the certificate or its key cannot be used: ", gnutls_strerror(result)),
+        "write both as PEM, and the key without a password");
   }
   return certificate;
 }

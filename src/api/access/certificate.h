@@ -26,8 +26,8 @@ struct Validity {
 // A server's certificate and its key, for TLS connections.
 class Certificate {
  public:
-  // Both texts are PEM. `chain` begins with the server's own certificate. Errors are
-  // "FACT; REMEDY". kFailedPrecondition: this host has no GnuTLS, which the first call loads.
+  // Both texts are PEM. `chain` begins with the server's own certificate.
+  // kFailedPrecondition: this host has no GnuTLS, which the first call loads.
   static absl::StatusOr<std::shared_ptr<const Certificate>> Parse(const std::string& chain,
                                                                   const std::string& key);
   Certificate(const Certificate&) = delete;

@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "src/api/schema/error_codes.h"
 #include "src/base/strings.h"
 #include "src/base/user_text.h"
 
@@ -17,8 +18,8 @@ namespace muster::api {
 namespace {
 
 absl::Status BadLine(size_t line, std::string_view fact, std::string_view remedy) {
-  return absl::InvalidArgumentError(
-      absl::StrCat("line ", line, " ", ToAbsl(fact), "; ", ToAbsl(remedy)));
+  return Error(errors::kBadTokenFile, absl::StrCat("line ", line, " ", ToAbsl(fact)),
+               std::string(remedy));
 }
 
 bool IsTokenCharacter(char c) { return c > ' ' && c < 0x7f; }

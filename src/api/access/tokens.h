@@ -43,8 +43,8 @@ class Tokens {
   // A shorter token could be guessed.
   static constexpr size_t kBytesMin = 16;
 
-  // Reads lines "RIGHT TOKEN". Empty lines, and lines that begin with '#', are skipped. Errors are
-  // "FACT; REMEDY". They name the line, never its text, which can be a token.
+  // Reads lines "RIGHT TOKEN". Empty lines, and lines that begin with '#', are skipped. Errors
+  // name the line, never its text, which can be a token.
   static absl::StatusOr<Tokens> Parse(std::string_view text);
 
   // kNone if the token is unknown. The time does not depend on how much of it is right.

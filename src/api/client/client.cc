@@ -15,6 +15,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "src/api/client/transfer_error.h"
+#include "src/api/schema/error_codes.h"
+#include "src/base/error_codes.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
 #include "src/runtime/loop/handle.h"
@@ -204,37 +207,13 @@ size_t Transfer::Take(std::string_view data) {
 }
 
 absl::Status Transfer::Explain(CURLcode code) const {
+  if (too_long_) return Error(errors::kAgentHungUp, "its answer is too long");
+  if (code == CURLE_OPERATION_TIMEDOUT) {
+    return Error(errors::kAgentSilent, "no complete answer within " + FormatDuration(timeout_));
+  }
   long system_error = 0;  // NOLINT: libcurl's own type
   curl_easy_getinfo(easy_, CURLINFO_OS_ERRNO, &system_error);
-  const std::string at = absl::StrCat("the agent at ", url_, ": ");
-  if (too_long_) return absl::UnavailableError(at + "its answer is too long");
-  switch (code) {
-    case CURLE_OPERATION_TIMEDOUT:
-      return absl::DeadlineExceededError(
-          absl::StrCat(at, "no complete answer within ", FormatDuration(timeout_)));
-    case CURLE_COULDNT_CONNECT:
-      if (system_error == EACCES || system_error == EPERM) {
-        return absl::PermissionDeniedError(at + std::strerror(static_cast<int>(system_error)));
-      }
-      return absl::UnavailableError(at + (system_error != 0
-                                              ? std::strerror(static_cast<int>(system_error))
-                                              : curl_easy_strerror(code)));
-    case CURLE_GOT_NOTHING:
-    case CURLE_RECV_ERROR:
-    case CURLE_SEND_ERROR:
-    case CURLE_PARTIAL_FILE:
-      return absl::UnavailableError(at + "it closed the connection before the answer was complete");
-    case CURLE_PEER_FAILED_VERIFICATION:
-    case CURLE_SSL_CACERT_BADFILE:
-      return absl::UnauthenticatedError(absl::StrCat(at, detail_));
-    case CURLE_SSL_CONNECT_ERROR:
-      return absl::UnavailableError(absl::StrCat(at, "no TLS connection: ", detail_));
-    case CURLE_UNSUPPORTED_PROTOCOL:
-    case CURLE_WEIRD_SERVER_REPLY:
-      return absl::UnavailableError(at + "the program there does not speak HTTP");
-    default:
-      return absl::UnavailableError(at + curl_easy_strerror(code));
-  }
+  return TransferError(code, static_cast<int>(system_error), detail_);
 }
 
 absl::StatusOr<Response> Transfer::Finish(CURLcode result) {
@@ -258,9 +237,10 @@ absl::StatusOr<Client> Client::Create(std::string_view url) {
     target.socket_path = url.substr(kUnix.size());
     target.base = "http://localhost";
     if (target.socket_path.size() > kUnixPathBytesMax) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("the path in '", ToAbsl(url), "' has ", target.socket_path.size(),
-                       " bytes; a unix socket takes ", kUnixPathBytesMax));
+      return Error(errors::kBadAddress,
+                   absl::StrCat("the path in '", ToAbsl(url), "' has ", target.socket_path.size(),
+                                " bytes; a unix socket takes ", kUnixPathBytesMax),
+                   "start the agent with a shorter --socket PATH");
     }
     return Client(std::move(target));
   }
@@ -268,8 +248,9 @@ absl::StatusOr<Client> Client::Create(std::string_view url) {
   if (rest.starts_with(scheme)) rest.remove_prefix(scheme.size());
   if (rest.ends_with('/')) rest.remove_suffix(1);
   if (!url.starts_with(scheme) || !IsHostAndPort(rest)) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "'", ToAbsl(url), "' is not unix:PATH, http://HOST:PORT or https://HOST:PORT"));
+    return Error(errors::kBadAddress,
+                 absl::StrCat("'", ToAbsl(url),
+                              "' is not unix:PATH, http://HOST:PORT or https://HOST:PORT"));
   }
   target.base = absl::StrCat(ToAbsl(scheme), ToAbsl(rest));
   return Client(std::move(target));
@@ -292,7 +273,7 @@ absl::StatusOr<Response> Client::Run(Transfer* transfer) {
     }
     errno = 0;
     curl_multi_poll(multi_.get(), nullptr, 0, kLongestWaitMs, nullptr);
-    if (errno == EINTR) return absl::CancelledError("interrupted by a signal");
+    if (errno == EINTR) return Error(errors::kInterrupted, "interrupted by a signal");
   }
 }
 

@@ -5,6 +5,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "src/api/schema/error_codes.h"
 #include "src/base/check.h"
 #include "src/base/strings.h"
 
@@ -17,17 +18,21 @@ struct Wait {
 };
 
 absl::StatusOr<Wait> ParseWait(const RequestTarget& target, Duration wait_max) {
+  constexpr char kBoth[] = "use both, for example wait=30s&index=17";
   const std::string* wait = target.Find("wait");
   const std::string* index = target.Find("index");
   Wait parsed;
   if (wait == nullptr && index == nullptr) return parsed;
   if (index == nullptr || !absl::SimpleAtoi(*index, &parsed.index)) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("index '", index == nullptr ? "" : *index, "' is not a version"));
+    return Error(errors::kBadParameter,
+                 absl::StrCat("index '", index == nullptr ? "" : *index, "' is not a version"),
+                 kBoth);
   }
   if (wait == nullptr || !ParseDuration(*wait, &parsed.longest)) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("wait '", wait == nullptr ? "" : *wait, "' is not a duration such as 30s"));
+    return Error(
+        errors::kBadParameter,
+        absl::StrCat("wait '", wait == nullptr ? "" : *wait, "' is not a duration such as 30s"),
+        kBoth);
   }
   parsed.longest = std::min(parsed.longest, wait_max);
   return parsed;
@@ -83,7 +88,7 @@ Outcome Call::InSteps(Step step) {
 
 Outcome Call::Read(const std::shared_ptr<Topic>& topic) {
   const absl::StatusOr<Wait> wait = ParseWait(target_, context_.limits.wait_max);
-  if (!wait.ok()) return MakeError(wait.status(), "use both, for example wait=30s&index=17");
+  if (!wait.ok()) return wait.status();
   if (wait->longest <= Duration::Zero() || !context_.topics.IsUpToDate(*topic, wait->index)) {
     return ReadNow(topic);
   }
@@ -146,9 +151,7 @@ std::string SelectionOf(const Query& query) {
 }
 
 Reply MemberError(const absl::Status& status) {
-  const bool shared = status.code() == absl::StatusCode::kFailedPrecondition;
-  return MakeError(status, shared ? "use the host id, or rename one of the members"
-                                  : "list the names with 'muster members'");
+  return MakeError(Error::Of(status).OrTry("list the names with 'muster members'"));
 }
 
 }  // namespace muster::api

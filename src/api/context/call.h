@@ -26,6 +26,7 @@
 #include "src/api/offer/event_hub.h"
 #include "src/api/offer/filter.h"
 #include "src/api/schema/schema.h"
+#include "src/base/error.h"
 #include "src/base/time.h"
 
 namespace muster::api {
@@ -71,7 +72,7 @@ struct Context : std::enable_shared_from_this<Context> {
   Topics topics{&backend, &timers, &slices, &waiters};
   std::weak_ptr<Rosters> rosters;  // the topics of member lists own them
   LeaveProgress leave;
-  std::string refused_join;  // why a peer refused `muster join`; until another member changes
+  Error refused_join;  // why a peer refused `muster join`; until another member changes
   EventCounts event_counts;
   size_t checks_running = 0;
   size_t presence_calls = 0;                   // requests that wait for the datastore

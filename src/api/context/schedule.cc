@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "src/api/schema/error_codes.h"
 
 namespace muster::api {
 
@@ -45,9 +46,9 @@ bool Slices::Work(TimePoint until, Job* job) {
   job->worked += std::min(now - begin, limits_->slice);
   if (job->worked < limits_->work_max) return false;
   job->exchange->Answer(MakeError(
-      "unavailable",
-      absl::StrCat("the request needs more than ", FormatDuration(limits_->work_max), " of work"),
-      "ask for less: use limit=, or fewer and simpler patterns"));
+      {errors::kTooMuchWork,
+       absl::StrCat("the request needs more than ", FormatDuration(limits_->work_max), " of work"),
+       "ask for less: use limit=, or fewer and simpler patterns"}));
   return true;
 }
 

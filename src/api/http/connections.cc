@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "src/api/schema/error_codes.h"
 
 namespace muster::api {
 namespace {
@@ -195,11 +196,11 @@ bool Connections::IsOperator(const Peer& peer) const {
 void Connections::RefuseShort(Connection* connection, TimePoint now) {
   const bool is_of_source = CountsOf(connection->peer).answering >= limits_->source_requests_max;
   connection->refusal =
-      MakeError("busy",
-                absl::StrCat(is_of_source ? limits_->source_requests_max : limits_->requests_max,
-                             is_of_source ? " requests from this address" : " requests",
-                             " are being answered already, and that is the limit"),
-                "try again in a second");
+      MakeError({errors::kTooManyRequests,
+                 absl::StrCat(is_of_source ? limits_->source_requests_max : limits_->requests_max,
+                              is_of_source ? " requests from this address" : " requests",
+                              " are being answered already, and that is the limit"),
+                 "try again in a second"});
   // With the literal "1", GCC 12 warns wrongly of an overlap.
   connection->refusal->retry_after = std::to_string(1);
   Move(connection, Stage::kWaiting, now);

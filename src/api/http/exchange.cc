@@ -1,13 +1,9 @@
 #include "src/api/http/exchange.h"
 
-#include <algorithm>
-#include <iterator>
-
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "src/api/schema/schema.h"
-#include "src/base/check.h"
-#include "src/base/strings.h"
+#include "src/base/error.h"
 
 namespace muster::api {
 namespace {
@@ -22,30 +18,30 @@ Reply ShortStream(absl::string_view fields, absl::string_view data) {
   return reply;
 }
 
-struct Code {
-  std::string_view name;
+struct HttpCode {
+  const char* name;
   int status;
 };
-constexpr Code kCodes[] = {{"bad_request", 400}, {"forbidden", 403},          {"not_found", 404},
-                           {"conflict", 409},    {"method_not_allowed", 405}, {"too_large", 413},
-                           {"busy", 429},        {"unavailable", 503}};
 
-std::string_view CodeOf(const absl::Status& status) {
-  switch (status.code()) {
+HttpCode HttpCodeOf(absl::StatusCode kind) {
+  switch (kind) {
     case absl::StatusCode::kInvalidArgument:
-    case absl::StatusCode::kOutOfRange:
-      return "bad_request";
+      return {"bad_request", 400};
+    case absl::StatusCode::kPermissionDenied:
+      return {"forbidden", 403};
     case absl::StatusCode::kNotFound:
-      return "not_found";
+      return {"not_found", 404};
+    case absl::StatusCode::kUnimplemented:
+      return {"method_not_allowed", 405};
     case absl::StatusCode::kFailedPrecondition:
     case absl::StatusCode::kAlreadyExists:
-      return "conflict";
-    case absl::StatusCode::kPermissionDenied:
-      return "forbidden";
+      return {"conflict", 409};
+    case absl::StatusCode::kOutOfRange:
+      return {"too_large", 413};
     case absl::StatusCode::kResourceExhausted:
-      return "busy";
+      return {"busy", 429};
     default:
-      return "unavailable";
+      return {"unavailable", 503};
   }
 }
 
@@ -53,18 +49,13 @@ std::string_view CodeOf(const absl::Status& status) {
 
 Reply MakeReply(const Json& json) { return {.body = absl::Cord(DumpJson(json) + "\n")}; }
 
-Reply MakeError(std::string_view code, std::string_view message, std::string_view hint) {
-  ErrorAnswer answer{{std::string(code), std::string(message), {}}};
-  if (!hint.empty()) answer.error.hint = std::string(hint);
-  const Code* const known = std::ranges::find(kCodes, code, &Code::name);
-  MUSTER_CHECK(known != std::end(kCodes));
+Reply MakeError(const Error& error) {
+  const HttpCode http = HttpCodeOf(error.kind);
+  ErrorAnswer answer{{http.name, error.Summary(), {}, error.code}};
+  if (!error.remedy.empty()) answer.error.hint = error.remedy;
   Reply reply = MakeReply(std::move(answer));
-  reply.status = known->status;
+  reply.status = http.status;
   return reply;
-}
-
-Reply MakeError(const absl::Status& status, std::string_view hint) {
-  return MakeError(CodeOf(status), ToStd(status.message()), hint);
 }
 
 bool IsEventSource(const Request& request) {

@@ -10,6 +10,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/cord.h"
+#include "src/api/schema/error_codes.h"
 #include "src/api/schema/json.h"
 
 namespace muster::api {
@@ -59,9 +60,9 @@ template <HasFields Answer>
 Reply MakeReply(Answer answer) {
   return MakeReply(ToJson(std::move(answer)));
 }
-// The HTTP status follows from `code`: "not_found" gives 404.
-Reply MakeError(std::string_view code, std::string_view message, std::string_view hint = "");
-Reply MakeError(const absl::Status& status, std::string_view hint = "");
+// The HTTP status follows from the error's kind: kNotFound gives 404.
+Reply MakeError(const Error& error);
+inline Reply MakeError(const absl::Status& status) { return MakeError(Error::Of(status)); }
 
 // The EventSource of a browser connects again when its stream ends. After any status but 200, it
 // gives up for ever (WHATWG HTML, "Server-sent events"). So it gets errors that pass as a short

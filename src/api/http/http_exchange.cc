@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/api/http/exchange.h"
 #include "src/api/http/long_text.h"
+#include "src/api/schema/error_codes.h"
 #include "src/base/address.h"
 #include "src/runtime/sockaddr.h"
 
@@ -173,13 +174,14 @@ MHD_Result HttpExchange::Begin(std::string_view method, std::string_view version
                                      : "the first line must be a method, a target and a version";
   if (!fault.empty()) {
     dispatched_ = close_after_ = true;
-    reply_ = MakeError("bad_request", fault);
+    reply_ = MakeError({errors::kBadHttp, std::string(fault)});
     return Send();  // at once, because the end of the body is not known
   }
   const size_t bytes = request_.method.size() + request_.target.size() + fields.bytes;
   if (bytes > limits_->header_bytes_max) {
-    reply_ = MakeError("too_large", absl::StrCat("the header has ", bytes, " bytes; at most ",
-                                                 limits_->header_bytes_max, " are allowed"));
+    reply_ = MakeError(
+        {errors::kRequestTooLarge, absl::StrCat("the header has ", bytes, " bytes; at most ",
+                                                limits_->header_bytes_max, " are allowed")});
   }
   dispatched_ = reply_.has_value();
   return MHD_YES;
@@ -200,7 +202,8 @@ MHD_Result HttpExchange::Receive(const char* data, size_t size) {
   std::string().swap(request_.body);
   if (body_bytes_ > max + kDroppedBytesMax) return MHD_NO;
   if (!reply_) {
-    reply_ = MakeError("too_large", absl::StrCat("the body has more than ", max, " bytes"));
+    reply_ = MakeError(
+        {errors::kRequestTooLarge, absl::StrCat("the body has more than ", max, " bytes")});
   }
   dispatched_ = true;
   return MHD_YES;

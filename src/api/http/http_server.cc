@@ -10,8 +10,11 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "src/api/schema/error_codes.h"
 #include "src/base/check.h"
+#include "src/base/error_codes.h"
 #include "src/base/status_macros.h"
+#include "src/base/system_error.h"
 #include "src/runtime/loop/clock.h"
 
 namespace muster::api {
@@ -96,8 +99,9 @@ absl::Status HttpServer::Begin(int listen_fd) {
       MHD_OPTION_END);
   if (daemon_ == nullptr) {
     close(listen_fd);
-    return absl::UnavailableError(
-        "cannot start the HTTP server: not enough file descriptors or memory");
+    return Error(errors::kNoDescriptors,
+                 "cannot start the HTTP server: not enough file descriptors or memory",
+                 SystemError(EMFILE).remedy);
   }
   listen_fd_ = listen_fd;
   const MHD_DaemonInfo* info = MHD_get_daemon_info(daemon_, MHD_DAEMON_INFO_EPOLL_FD);
@@ -228,8 +232,9 @@ void HttpServer::MakeRoom(HttpExchange& exchange) {
   if (may_be_large_ && may_be_large_(exchange.request(), &refusal)) {
     const auto large = std::ranges::count_if(exchanges_, &HttpExchange::has_large_body);
     if (std::cmp_less(large, limits_->large_bodies_max)) return exchange.AllowLargeBody();
-    refusal = MakeError("busy", "the agent is receiving " + std::to_string(large) + " large values",
-                        "send the event again after 1 s");
+    refusal = MakeError({errors::kTooManyRequests,
+                         "the agent is receiving " + std::to_string(large) + " large values",
+                         "send the event again after 1 s"});
     refusal->retry_after = std::to_string(1);
   }
   if (refusal) exchange.Refuse(*std::move(refusal));
@@ -271,7 +276,7 @@ void HttpServer::Close(std::function<void()> done) {
   if (listen_fd >= 0) close(listen_fd);
   for (HttpExchange* exchange : exchanges_) {
     if (exchange->is_waiting()) {
-      exchange->Answer(MakeError("unavailable", "the agent is stopping"));
+      exchange->Answer(MakeError({errors::kAgentStopping, "the agent is stopping"}));
     }
     exchange->EndStream();
   }

@@ -15,7 +15,10 @@
 #include "absl/status/status.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "src/api/schema/error_codes.h"
+#include "src/base/error_codes.h"
 #include "src/base/status_macros.h"
+#include "src/base/system_error.h"
 #include "src/runtime/sockaddr.h"
 
 namespace muster::api {
@@ -24,23 +27,14 @@ namespace {
 // After a restart, all programs connect at once. A full queue would refuse commands, too.
 constexpr int kBacklog = 4096;
 
-constexpr char kOtherPath[] = "check the path, or choose another path with --socket PATH";
+constexpr char kCannotCreate[] = "cannot create the socket";
 
-absl::Status SystemError(int error, const std::string& what, const char* remedy = kOtherPath) {
-  const std::string text = absl::StrCat(what, "\n", std::strerror(error), "\n", remedy);
-  switch (error) {
-    case EACCES:
-    case EPERM:
-      return absl::PermissionDeniedError(text);
-    case EADDRINUSE:
-      return absl::AlreadyExistsError(text);
-    case EADDRNOTAVAIL:
-    case ENOENT:
-    case ENOTDIR:
-      return absl::InvalidArgumentError(text);
-    default:
-      return absl::UnavailableError(text);
-  }
+Error SocketFileError(int number, const char* what, const std::string& path) {
+  const Error cause = FileError(number, path).During(absl::StrCat(what, " ", path));
+  const std::string other = "choose another path with --socket PATH";
+  const bool is_mistake = number == ENOENT || number == ENOTDIR;
+  return cause.WithRemedy(cause.remedy.empty() ? other : cause.remedy + "; or " + other)
+      .WithKind(is_mistake ? errors::Kind::kInvalidArgument : cause.kind);
 }
 
 sockaddr_un UnixAddress(const std::string& path) {
@@ -71,21 +65,20 @@ absl::Status RemoveStale(const std::string& path) {
   struct stat info {};
   if (lstat(path.c_str(), &info) != 0) return absl::OkStatus();
   if (!S_ISSOCK(info.st_mode)) {
-    return absl::AlreadyExistsError(absl::StrCat(
-        "cannot create the socket ", path, "\na file that is not a socket has this name\n",
-        "remove the file, or choose another path with --socket PATH"));
+    return Error(errors::kSocketInUse, absl::StrCat("cannot create the socket ", path),
+                 "a file that is not a socket has this name",
+                 "remove the file, or choose another path with --socket PATH");
   }
   const Fd probe(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   const sockaddr_un address = UnixAddress(path);
   const int connected =
       connect(probe.get(), reinterpret_cast<const sockaddr*>(&address), sizeof(address));
   if (connected == 0 || errno == EAGAIN) {
-    return absl::AlreadyExistsError(
-        absl::StrCat("cannot create the socket ", path, "\nanother agent uses it\n",
-                     "stop that agent, or choose another path with --socket PATH"));
+    return Error(errors::kSocketInUse, absl::StrCat("cannot create the socket ", path),
+                 "another agent uses it",
+                 "stop that agent, or choose another path with --socket PATH");
   }
-  if (errno != ECONNREFUSED)
-    return SystemError(errno, absl::StrCat("cannot check the socket ", path));
+  if (errno != ECONNREFUSED) return SocketFileError(errno, "cannot check the socket", path);
   unlink(path.c_str());
   return absl::OkStatus();
 }
@@ -100,7 +93,7 @@ absl::StatusOr<int> BindUnix(const std::string& path) {
   const int bound = bind(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof(address));
   const int error = errno;
   umask(mask);
-  if (bound != 0) return SystemError(error, absl::StrCat("cannot create the socket ", path));
+  if (bound != 0) return SocketFileError(error, kCannotCreate, path);
   return fd.Take();
 }
 
@@ -123,8 +116,8 @@ absl::StatusOr<gid_t> FindGroup(const std::string& name) {
   group entry{};
   group* found = nullptr;
   if (getgrnam_r(name.c_str(), &entry, room.data(), room.size(), &found) != 0 || found == nullptr) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("there is no group '", name, "' on this host\n\ncheck --socket-group"));
+    return Error(errors::kBadSetting, absl::StrCat("there is no group '", name, "' on this host"),
+                 "", "check --socket-group");
   }
   return found->gr_gid;
 }
@@ -148,9 +141,10 @@ absl::StatusOr<UnixListener> UnixListener::Open(const std::string& path, const s
                                                 int taken_over) {
   Fd old(TakeOverUnix(taken_over, path));
   if (path.size() > kPathBytesMax) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "the path ", path, " is too long\nit has ", path.size(), " bytes; a unix socket takes ",
-        kPathBytesMax, "\nchoose a shorter path with --socket PATH"));
+    return Error(
+        errors::kBadSetting, absl::StrCat("the path ", path, " is too long"),
+        absl::StrCat("it has ", path.size(), " bytes; a unix socket takes ", kPathBytesMax),
+        "choose a shorter path with --socket PATH");
   }
   gid_t gid = static_cast<gid_t>(-1);
   if (!group.empty()) {
@@ -159,12 +153,11 @@ absl::StatusOr<UnixListener> UnixListener::Open(const std::string& path, const s
   const absl::StatusOr<int> bound = old.get() >= 0 ? old.Take() : BindUnix(path);
   if (!bound.ok()) return bound.status();
   Fd fd(*bound);
-  const std::string what = absl::StrCat("cannot create the socket ", path);
 
   UnixListener listener;
   listener.path_ = path;
   struct stat info {};
-  if (lstat(path.c_str(), &info) != 0) return SystemError(errno, what);
+  if (lstat(path.c_str(), &info) != 0) return SocketFileError(errno, kCannotCreate, path);
   listener.device_ = info.st_dev;
   listener.inode_ = info.st_ino;
   // A socket that was taken over may need no change, and the disk may be read-only by now.
@@ -172,10 +165,14 @@ absl::StatusOr<UnixListener> UnixListener::Open(const std::string& path, const s
   const bool is_done = (info.st_mode & 0777) == mode && (group.empty() || info.st_gid == gid);
   if (!is_done &&
       (chown(path.c_str(), static_cast<uid_t>(-1), gid) != 0 || chmod(path.c_str(), mode) != 0)) {
-    return SystemError(errno, absl::StrCat("cannot give the socket ", path, " to group ", group),
-                       "choose a group that the agent's user belongs to with --socket-group GROUP");
+    const Error cause =
+        FileError(errno, path)
+            .During(absl::StrCat("cannot give the socket ", path, " to group ", group));
+    if (!cause.Is(errors::kFileForbidden)) return cause;
+    return cause.WithRemedy(
+        "choose a group that the agent's user belongs to with --socket-group GROUP");
   }
-  if (listen(fd.get(), kBacklog) != 0) return SystemError(errno, what);
+  if (listen(fd.get(), kBacklog) != 0) return SocketFileError(errno, kCannotCreate, path);
   listener.fd_ = fd.Take();
   return listener;
 }

@@ -6,6 +6,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "src/api/http/request_target.h"
+#include "src/api/schema/error_codes.h"
 
 namespace muster::api {
 
@@ -47,7 +48,7 @@ Reply LongPlaces::Refusal(Caller caller) const {
     absl::StrAppend(&hint, "; or start the agent with LimitNOFILE=", kDescriptorsWanted,
                     " or 'ulimit -n ", kDescriptorsWanted, "'");
   }
-  Reply reply = MakeError("busy", message, hint);
+  Reply reply = MakeError({errors::kTooManyRequests, message, hint});
   reply.retry_after = "1";
   return reply;
 }

@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "src/api/schema/error_codes.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
 
@@ -34,8 +35,9 @@ std::optional<std::string> Decode(std::string_view text, bool plus_is_blank) {
 }
 
 absl::Status Bad(std::string_view part) {
-  return absl::InvalidArgumentError(
-      absl::StrCat("'", ToAbsl(part.substr(0, 200)), "' is not a valid part of a URL"));
+  return Error(errors::kBadHttp,
+               absl::StrCat("'", ToAbsl(part.substr(0, 200)), "' is not a valid part of a URL"),
+               "write each % as %25, and leave out %00");
 }
 
 absl::Status ParsePath(std::string_view text, RequestTarget* target) {
@@ -58,7 +60,8 @@ absl::Status ParseQuery(std::string_view text, RequestTarget* target) {
     text.remove_prefix(std::min(text.size(), parameter.size() + 1));
     if (parameter.empty()) continue;
     if (target->query.size() == RequestTarget::kParametersMax) {
-      return absl::InvalidArgumentError(
+      return Error(
+          errors::kBadParameter,
           absl::StrCat("the URL has more than ", RequestTarget::kParametersMax, " parameters"));
     }
     const size_t equals = parameter.find('=');
@@ -84,7 +87,8 @@ absl::StatusOr<bool> RequestTarget::Flag(std::string_view key) const {
   const std::string* text = Find(key);
   if (text == nullptr || *text == "0" || *text == "false") return false;
   if (text->empty() || *text == "1" || *text == "true") return true;
-  return absl::InvalidArgumentError(absl::StrCat(ToAbsl(key), " '", *text, "' is neither 0 nor 1"));
+  return Error(errors::kBadParameter,
+               absl::StrCat(ToAbsl(key), " '", *text, "' is neither 0 nor 1"));
 }
 
 absl::StatusOr<RequestTarget> RequestTarget::Parse(std::string_view text) {

@@ -5,7 +5,9 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "src/api/schema/error_codes.h"
 #include "src/base/address.h"
+#include "src/base/error_codes.h"
 #include "src/base/strings.h"
 
 namespace muster::api {
@@ -28,12 +30,14 @@ absl::StatusOr<Right> RightOfToken(const Request& request, const Tokens& tokens)
   if (token.empty()) return Right::kNone;
   constexpr absl::string_view kScheme = "Bearer ";
   if (!absl::StartsWithIgnoreCase(token, kScheme)) {
-    return absl::PermissionDeniedError("the Authorization header must be 'Bearer TOKEN'");
+    return Error(errors::kBadToken, "the Authorization header must be 'Bearer TOKEN'");
   }
   token.remove_prefix(kScheme.size());
   const Right right = tokens.RightOf(ToStd(token));
   if (right != Right::kNone) return right;
-  return absl::PermissionDeniedError("the agent does not know this token");
+  return Error(errors::kBadToken, "the agent does not know this token",
+               "check the token, and the agent's file of --http-tokens; after a change of that "
+               "file, run 'muster reload' there");
 }
 
 bool ReadsFreely(Caller caller, FreeReads free_reads) {
@@ -41,21 +45,22 @@ bool ReadsFreely(Caller caller, FreeReads free_reads) {
   return free_reads == FreeReads::kAnyone;
 }
 
-Reply Lacks(Right needed, std::string_view has, std::string_view hint) {
-  return MakeError("forbidden",
-                   absl::StrCat("this needs the right ", Quoted(needed), "; ", ToAbsl(has)), hint);
+Reply Lacks(Right needed, std::string_view has, std::string remedy,
+            const ErrorCode& code = errors::kNeedsRight) {
+  return MakeError({code, absl::StrCat("this needs the right ", Quoted(needed), "; ", ToAbsl(has)),
+                    std::move(remedy)});
 }
 
 Reply ForeignPage() {
-  return MakeError("forbidden", "web pages of other sites may not use this API",
-                   "open the page from the agent itself");
+  return MakeError({errors::kForeignOrigin, "web pages of other sites may not use this API",
+                    "open the page from the agent itself"});
 }
 
 Reply ForeignHost(const Request& request) {
-  return MakeError("forbidden",
-                   absl::StrCat("the Host header must be an IP address or localhost, not '",
-                                request.host.substr(0, 200), "'"),
-                   "use an IP address or localhost in the URL");
+  return MakeError({errors::kBadHostHeader,
+                    absl::StrCat("the Host header must be an IP address or localhost, not '",
+                                 request.host.substr(0, 200), "'"),
+                    "use an IP address or localhost in the URL"});
 }
 
 // Programs may send any name without a dot as the host. A browser can get here through `ssh -L`, so
@@ -70,8 +75,9 @@ std::optional<Reply> CheckUser(const Request& request, Right needed) {
     return Lacks(needed, "this socket only reads", "run a muster command on the agent's host");
   }
   if (request.caller == Caller::kOwner || Includes(Right::kUse, needed)) return std::nullopt;
+  // Commands of 0.9.0 look for the first words of this remedy.
   return Lacks(needed, "only the agent's user and root have it",
-               "run this with sudo, or as the agent's user");
+               "run this with sudo, or as the agent's user", errors::kNeedsSudo);
 }
 
 }  // namespace
@@ -94,10 +100,7 @@ std::optional<Reply> CheckPermission(const Request& request, Right needed,
   if (!is_safe && !IsTrustedHost(request.host)) return ForeignHost(request);
   if (needed == Right::kNone) return std::nullopt;
   if (IsForForeignPage(request)) return ForeignPage();
-  if (!sent.ok()) {
-    return MakeError("forbidden", ToStd(sent.status().message()),
-                     "check the token, and the agent's file of --http-tokens");
-  }
+  if (!sent.ok()) return MakeError(sent.status());
   const Right free = ReadsFreely(request.caller, access.free_reads) ? Right::kRead : Right::kNone;
   if (Includes(std::min(*sent, free), needed)) return std::nullopt;
   if (*sent != Right::kNone) {

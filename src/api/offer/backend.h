@@ -15,6 +15,7 @@
 #include "absl/status/statusor.h"
 #include "src/api/offer/parts.h"
 #include "src/base/address.h"
+#include "src/base/error.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/core/node.h"
@@ -46,7 +47,7 @@ struct StatusView {
   bool away = false;   // a planned absence has begun
   uint32_t notes = 0;  // bits of wire::Note, of this agent
   core::JoinState join = core::JoinState::kAlone;
-  std::string last_join_error;
+  Error last_join_error;
   bool was_member = false;  // in its last run
   bool joins_only_itself = false;
   std::array<uint64_t, wire::kRejectCount> rejected{};
@@ -119,7 +120,7 @@ class Backend {
   // ---- Commands: as in runtime::Driver ----
   // Gets the target as given, its address (unset if the name did not resolve), and the error ("" if
   // none).
-  using JoinResult = std::function<void(const std::string&, const Address&, const std::string&)>;
+  using JoinResult = std::function<void(const std::string&, const Address&, const Error&)>;
   virtual void Join(const std::vector<std::string>& targets, JoinResult on_result,
                     std::function<void()> on_done) = 0;
   virtual absl::Status Leave() = 0;  // ends with a kLeaveDone event, and any absence
@@ -130,7 +131,8 @@ class Backend {
   virtual absl::Status ChangeTags(const wire::Tags& set,
                                   const std::vector<std::string>& remove) = 0;
   virtual absl::Status SetAway(Duration length) = 0;
-  using PingResult = std::function<void(bool answered, Duration rtt, const std::string& tried)>;
+  using PingResult =
+      std::function<void(bool answered, Duration rtt, const std::vector<std::string>& tried)>;
   virtual absl::Status Ping(const HostId& id, PingResult on_result) = 0;
 
  protected:

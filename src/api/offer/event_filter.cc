@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "src/api/schema/error_codes.h"
 #include "src/api/schema/schema.h"
 #include "src/base/strings.h"
 
@@ -53,14 +54,14 @@ absl::StatusOr<EventFilter> EventFilter::Create(std::vector<std::string> types,
   EventFilter filter;
   for (const std::string& type : types) {
     if (std::find(std::begin(kTypes), std::end(kTypes), type) != std::end(kTypes)) continue;
-    return absl::InvalidArgumentError(absl::StrCat(
-        "unknown event type '", type, "'; write whole types, such as member.failed,service.down"));
+    return Error(errors::kBadParameter, absl::StrCat("unknown event type '", type, "'"),
+                 "write whole types, such as member.failed,service.down");
   }
   filter.types_ = std::move(types);
   if (name.empty()) return filter;
   absl::StatusOr<Pattern> pattern = Pattern::Glob(name);
   if (!pattern.ok()) {
-    return absl::InvalidArgumentError(absl::StrCat("name: ", pattern.status().message()));
+    return Error::Of(pattern.status()).At("name");
   }
   filter.name_ = *std::move(pattern);
   filter.name_prefix_ = name.substr(0, name.find_first_of("*?[{\\"));

@@ -7,6 +7,7 @@
 #include "absl/strings/str_split.h"
 #include "src/api/offer/lookup.h"
 #include "src/api/offer/shapes.h"
+#include "src/api/schema/error_codes.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
 #include "src/wire/codec.h"
@@ -34,8 +35,10 @@ absl::Status MemberFilter::ParseStatus(std::string_view text) {
   for (const absl::string_view word : absl::StrSplit(ToAbsl(text), ',')) {
     const uint32_t states = StatesOf(ToStd(word));
     if (states == 0) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "status '", word, "' is not one of alive, alive!, suspect, away, failed, leaving, left"));
+      return Error(
+          errors::kBadParameter,
+          absl::StrCat("status '", word,
+                       "' is not one of alive, alive!, suspect, away, failed, leaving, left"));
     }
     states_ |= states;
   }
@@ -45,8 +48,8 @@ absl::Status MemberFilter::ParseStatus(std::string_view text) {
 absl::Status MemberFilter::ParseLimit(std::string_view text) {
   uint64_t limit = 0;
   if (!absl::SimpleAtoi(ToAbsl(text), &limit) || limit == 0 || limit > kLimitMax) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("limit '", ToAbsl(text), "' is not a number from 1 to ", kLimitMax));
+    return Error(errors::kBadParameter,
+                 absl::StrCat("limit '", ToAbsl(text), "' is not a number from 1 to ", kLimitMax));
   }
   limit_ = limit;
   return absl::OkStatus();
@@ -57,8 +60,8 @@ absl::Status MemberFilter::ParseCursor(std::string_view text) {
   std::optional<HostId> id;
   if (comma != std::string_view::npos) id = HostId::FromHex(text.substr(comma + 1));
   if (!id) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("cursor '", ToAbsl(text), "' does not come from a previous page"));
+    return Error(errors::kBadParameter,
+                 absl::StrCat("cursor '", ToAbsl(text), "' does not come from a previous page"));
   }
   cursor_.emplace(text.substr(0, comma), *id);
   return absl::OkStatus();
@@ -101,8 +104,8 @@ absl::Status ServiceFilter::ParseStatus(std::string_view text) {
   for (const absl::string_view word : absl::StrSplit(ToAbsl(text), ',')) {
     const std::optional<ServiceStatus> status = ParseServiceStatus(ToStd(word));
     if (!status) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("status '", word, "' is not one of up, draining, down, unknown"));
+      return Error(errors::kBadParameter,
+                   absl::StrCat("status '", word, "' is not one of up, draining, down, unknown"));
     }
     statuses_ |= Bit(*status);
   }

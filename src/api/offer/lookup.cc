@@ -8,6 +8,8 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "src/api/schema/error_codes.h"
+#include "src/base/error_codes.h"
 #include "src/base/strings.h"
 
 namespace muster::api {
@@ -21,8 +23,9 @@ absl::Status Ambiguous(const Backend& backend, std::string_view text,
   for (const size_t index : live) {
     absl::StrAppend(&ids, ids.empty() ? "" : " and ", backend.view(index).id().ToHex());
   }
-  return absl::FailedPreconditionError(
-      absl::StrCat(live.size(), " live members are named '", ToAbsl(text), "': ", ids));
+  return Error(errors::kAmbiguousMember,
+               absl::StrCat(live.size(), " live members are named '", ToAbsl(text), "': ", ids),
+               "use the host id, or rename one of the members");
 }
 
 bool IsAfter(const core::MemberView& a, const core::MemberView& b) {
@@ -58,10 +61,13 @@ absl::StatusOr<size_t> FindMember(const Backend& backend, std::string_view text)
   if (live.size() == 1) return live[0];
   if (gone) return *gone;
   if (FindAwaited(backend, text) != nullptr) {
-    return absl::NotFoundError(absl::StrCat(
-        "'", ToAbsl(text), "' was a member before this agent's restart, and is not back yet"));
+    return Error(errors::kMemberNotBack,
+                 absl::StrCat("'", ToAbsl(text),
+                              "' was a member before this agent's restart, and is not back yet"),
+                 "wait until it is back, or start its agent");
   }
-  return absl::NotFoundError(absl::StrCat("no member named '", ToAbsl(text.substr(0, 200)), "'"));
+  return Error(errors::kNoSuchMember,
+               absl::StrCat("no member named '", ToAbsl(text.substr(0, 200)), "'"));
 }
 
 const wire::Update* FindAwaited(const Backend& backend, std::string_view name) {

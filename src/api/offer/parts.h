@@ -14,6 +14,7 @@
 #include "src/api/offer/event_filter.h"
 #include "src/api/offer/service_directory.h"
 #include "src/base/address.h"
+#include "src/base/error.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/base/user_event.h"
@@ -31,8 +32,8 @@ namespace muster::api {
 // Whether the agent can write its data folder.
 struct DataFolderState {
   std::string path;
-  std::string error;  // of the last write, with its remedy; empty: it worked
-  TimePoint since;    // when writing began to fail
+  Error error;      // of the last write
+  TimePoint since;  // when writing began to fail
 };
 
 // What the handlers of the config file have done in this run.
@@ -173,9 +174,9 @@ class ClusterKeys {
   };
   struct Result {
     absl::Status status;  // an error: nothing was changed
-    std::string hint;     // what to do about it
-    std::string key;      // the id of the key that was added, used or removed
-    int gates = 0;        // kRotate, kReplace: how many of the three gates are passed
+
+    std::string key;  // the id of the key that was added, used or removed
+    int gates = 0;    // kRotate, kReplace: how many of the three gates are passed
     std::vector<Member> members;
     std::vector<std::string> open = {};  // what keeps the cluster from having just one key
   };
@@ -199,7 +200,7 @@ struct EncryptionState {
   std::string key;                  // id of the key that this agent sends with; empty: it has none
   size_t keys = 0;                  // all that it has
   size_t plain_members = 0;         // members that are up and not sealed
-  std::string error;                // of the key file, when it was last read again; empty: none
+  Error error;                      // of the key file, when it was last read again
   std::vector<Stranger> strangers;  // the last few
 };
 
@@ -278,7 +279,8 @@ class Dns {
   struct Check {
     std::string name;
     std::string finding;
-    std::string remedy = {};  // empty: nothing is wrong; later lines are the content of a file
+    std::string remedy = {};  // set: something is wrong; later lines are the content of a file
+    bool is_wrong = false;    // also without a remedy
   };
   using Examined = std::function<void(const std::vector<Check>& checks)>;
   virtual void Examine(Examined done) = 0;

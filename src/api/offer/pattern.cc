@@ -5,6 +5,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "src/api/schema/error_codes.h"
 #include "src/base/strings.h"
 
 namespace muster::api {
@@ -71,14 +72,14 @@ std::string GlobToRegex(std::string_view glob) {
 
 absl::StatusOr<Pattern> Pattern::Compile(std::string_view text, std::string_view regex) {
   if (text.size() > kBytesMax) {
-    return absl::InvalidArgumentError(absl::StrCat("the pattern has ", text.size(),
+    return Error(errors::kBadPattern, absl::StrCat("the pattern has ", text.size(),
                                                    " bytes; at most ", kBytesMax, " are allowed"));
   }
   auto compiled = std::make_unique<re2::RE2>(ToRe2(regex), Options());
   if (compiled->ok()) return Pattern(std::move(compiled));
-  return absl::InvalidArgumentError(absl::StrCat("bad pattern '", ToAbsl(text),
-                                                 "': ", compiled->error(), "; ",
-                                                 Remedy(compiled->error_code())));
+  return Error(errors::kBadPattern,
+               absl::StrCat("bad pattern '", ToAbsl(text), "': ", compiled->error()),
+               absl::StrCat(Remedy(compiled->error_code())));
 }
 
 absl::StatusOr<Pattern> Pattern::Regex(std::string_view text) { return Compile(text, text); }
@@ -95,13 +96,14 @@ bool Pattern::Matches(std::string_view text) const {
 absl::Status PatternBudget::Take(std::string_view key, absl::StatusOr<Pattern> pattern,
                                  std::optional<Pattern>* to) {
   if (!pattern.ok()) {
-    return absl::InvalidArgumentError(absl::StrCat(ToAbsl(key), ": ", pattern.status().message()));
+    return Error::Of(pattern.status()).At(key);
   }
   programs_ += pattern->program_size();
   if (programs_ > kProgramsMax) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("the patterns compile to ", programs_, " steps; at most ", kProgramsMax,
-                     " are allowed: use fewer patterns, or smaller counts in braces"));
+    return Error(errors::kBadPattern,
+                 absl::StrCat("the patterns compile to ", programs_, " steps; at most ",
+                              kProgramsMax, " are allowed"),
+                 "use fewer patterns, or smaller counts in braces");
   }
   *to = *std::move(pattern);
   return absl::OkStatus();
@@ -110,7 +112,7 @@ absl::Status PatternBudget::Take(std::string_view key, absl::StatusOr<Pattern> p
 absl::Status TagFilter::Add(std::string_view text, PatternBudget* budget) {
   const size_t equals = text.find('=');
   const std::string key(text.substr(0, equals));
-  if (key.empty()) return absl::InvalidArgumentError("tag: write tag=KEY=PATTERN or tag=KEY");
+  if (key.empty()) return Error(errors::kBadParameter, "tag: write tag=KEY=PATTERN or tag=KEY");
   auto& [tag, pattern] = tags_.emplace_back(key, std::nullopt);
   if (equals == std::string_view::npos) return absl::OkStatus();
   return budget->Take("tag", Pattern::Regex(text.substr(equals + 1)), &pattern);

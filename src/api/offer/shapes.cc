@@ -50,7 +50,7 @@ EncryptionAnswer EncryptionOf(const Backend& backend) {
   answer.key = state.key;
   answer.keys = static_cast<int64_t>(state.keys);
   answer.plain_members = static_cast<int64_t>(state.plain_members);
-  answer.error = state.error;
+  answer.error = state.error.Line();
   for (const EncryptionState::Stranger& stranger : state.strangers) {
     answer.strangers.push_back({stranger.address, stranger.key, stranger.advice,
                                 FormatTime(backend.ToUnixMicros(stranger.last)), stranger.count});
@@ -131,7 +131,8 @@ StatusAnswer StatusShape(const Backend& backend, const Addresses& addresses, Tim
   answer.ready = Readiness(backend, status).ready;
   answer.notes = wire::NoteNames(status.notes);
   answer.warning = backend.warning();
-  answer.join = {JoinStateName(status.join), status.last_join_error};
+  answer.join = {JoinStateName(status.join), status.last_join_error.Line()};
+  answer.join.problem = Problem::Of(status.last_join_error);
   if (status.was_member) answer.join.was_member = true;
   if (std::optional<FaultAnswer> fault = FindFault(backend, status)) {
     answer.fault = *std::move(fault);
@@ -148,9 +149,8 @@ StatusAnswer StatusShape(const Backend& backend, const Addresses& addresses, Tim
                     traffic.udp_bytes_in,    traffic.tcp_bytes_out,  traffic.tcp_bytes_in};
   answer.encryption = EncryptionOf(backend);
   const DataFolderState folder = backend.folder();
-  answer.data_folder = {folder.path, folder.error, ""};
-  if (!folder.error.empty())
-    answer.data_folder.since = FormatTime(backend.ToUnixMicros(folder.since));
+  answer.data_folder = {folder.path, folder.error.Line(), ""};
+  if (!folder.error.ok()) answer.data_folder.since = FormatTime(backend.ToUnixMicros(folder.since));
   answer.store = StoreShape(backend);
   if (backend.dns() != nullptr) {
     const Dns::State dns = backend.dns()->state();
@@ -168,7 +168,8 @@ StoreAnswer StoreShape(const Backend& backend) {
   answer.kind = status.kind;
   answer.url = status.url;
   answer.state = store::PresenceStateName(status.state);
-  answer.error = status.error;
+  if (!status.error.ok()) answer.error = status.WithUrl(status.error).Line();
+  answer.problem = Problem::Of(status.error);
   answer.since = backend.TimeText(status.since);
   answer.rows = static_cast<int64_t>(status.rows);
   answer.unsealed_rows = static_cast<int64_t>(status.unsealed_rows);

@@ -3,8 +3,8 @@
 #include <cstddef>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "src/base/error.h"
 #include "src/base/time.h"
 #include "src/wire/codec.h"
 
@@ -12,27 +12,10 @@ namespace muster::api {
 namespace {
 
 FaultAnswer JoinFault(const StatusView& status) {
-  const std::string& error = status.last_join_error;
-  const auto says = [&error](const char* words) { return absl::StrContains(error, words); };
-  // Some errors end with a remedy of their own.
-  const size_t split = error.rfind("; ");
-  FaultAnswer fault;
-  fault.finding =
-      absl::StrCat("this agent has not joined", error.empty() ? "" : ": ", error.substr(0, split));
-  if (split != std::string::npos) {
-    fault.remedy = error.substr(split + 2);
-  } else if (says("connection refused")) {
-    fault.remedy = "start the agent on that host, or correct --join";
-  } else if (says("belongs to cluster")) {
-    fault.remedy = "correct --cluster or --join, and start this agent again";
-  } else if (error.ends_with(": unreachable")) {
-    fault.remedy = "check the network of this host, and that the host in --join runs";
-  } else if (says(": name ")) {
-    fault.remedy = "check the DNS of this host, or correct the name in --join";
-  } else {
-    fault.remedy = "check that the host in --join runs, and that UDP and TCP reach its port";
-  }
-  return fault;
+  const Error& error = status.last_join_error;
+  if (error.ok())
+    return {"this agent has not joined", "wait a few seconds: its first try has not ended"};
+  return {"this agent has not joined: " + error.Summary(), error.remedy};
 }
 
 // Empty unless exactly one member is failed.
@@ -78,8 +61,8 @@ std::optional<FaultAnswer> FindFault(const Backend& backend, const StatusView& s
     absl::StrAppend(
         &fault.finding, "; silent for ",
         silence.seconds() < 60 ? absl::StrCat(silence.seconds(), "s") : FormatDuration(silence));
-    if (!status.last_join_error.empty())
-      absl::StrAppend(&fault.finding, " (", status.last_join_error, ")");
+    if (!status.last_join_error.ok())
+      absl::StrAppend(&fault.finding, " (", status.last_join_error.Summary(), ")");
     return fault;
   }
   if (status.join == core::JoinState::kJoining && !status.was_member) return JoinFault(status);
@@ -95,7 +78,7 @@ std::string RemarkOnOthers(const Backend& backend, const StatusView& status) {
   if (status.joins_only_itself && backend.size() == 1) {
     return "the first host: --join names only this agent (normal if all hosts share one config)";
   }
-  const std::string& error = status.last_join_error;
+  const std::string error = status.last_join_error.Line();
   return absl::StrCat("this agent is the only live member", OneFailure(backend, status),
                       error.empty() ? "" : "; ", error);
 }

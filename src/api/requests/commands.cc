@@ -9,7 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "src/api/offer/backend.h"
 #include "src/api/requests/routes.h"
+#include "src/api/schema/error_codes.h"
 #include "src/api/schema/schema.h"
+#include "src/base/error_codes.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
 #include "src/runtime/peer_target.h"
@@ -25,23 +27,37 @@ constexpr Duration kJoinFor = Duration::Seconds(9);
 
 absl::StatusOr<JoinRequest> ParseJoin(const std::string& body) {
   absl::StatusOr<JoinRequest> request = ReadRequest<JoinRequest>(body);
-  if (!request.ok()) {
-    // The error text quotes the body, which can hold a key.
-    if (body.find("keys") == std::string::npos) return request.status();
-    MUSTER_RETURN_IF_ERROR(ParseJson(body, kRequestValuesMax).status());
-    return absl::InvalidArgumentError("the body should be {\"addresses\": [...], \"keys\": [...]}");
-  }
+  if (!request.ok()) return request;
   std::vector<std::string>& addresses = request->addresses;
-  if (addresses.empty()) return absl::InvalidArgumentError("no address to join");
+  if (addresses.empty()) return Error(errors::kBadField, "addresses: no address to join");
   if (addresses.size() > kJoinTargetsMax) {
-    return absl::InvalidArgumentError(absl::StrCat(addresses.size(), " addresses given; at most ",
-                                                   kJoinTargetsMax, " are allowed"));
+    return Error(errors::kBadField, absl::StrCat(addresses.size(), " addresses given; at most ",
+                                                 kJoinTargetsMax, " are allowed"));
   }
   for (std::string& address : addresses) {
-    MUSTER_ASSIGN_OR_RETURN(const runtime::PeerTarget target, runtime::PeerTarget::Parse(address));
-    address = target.text;
+    const absl::StatusOr<runtime::PeerTarget> target = runtime::PeerTarget::Parse(address);
+    if (!target.ok()) return target.status();
+    address = target->text;
   }
   return request;
+}
+
+JoinResult ResultOfJoin(const std::string& target, const Address& address, const Error& error) {
+  return {address.is_set() ? address.ToString() : target,
+          error.ok(),
+          error.Line(),
+          target,
+          {},
+          Problem::Of(error)};
+}
+
+// An attempt ends before kJoinFor, unless the look-up of a name has taken time.
+Error Silence(const std::string& target) {
+  const std::string fact = absl::StrCat("no answer within ", FormatDuration(kJoinFor));
+  if (Address::Parse(target).ok()) return {errors::kPeerSilent, fact, "check that the host runs"};
+  return {errors::kNameServerSilent, fact,
+          "the look-up of the name is slow: use the IP address, or check the name servers in "
+          "/etc/resolv.conf"};
 }
 
 // Answers after the last result, or after kJoinFor.
@@ -49,18 +65,15 @@ Outcome Join(Backend& backend, Call& call, const std::vector<std::string>& targe
   const auto answer = std::make_shared<JoinAnswer>();
   const auto finish = [answer, targets] {
     JoinAnswer whole = *answer;
-    const std::string silence = absl::StrCat("no answer within ", FormatDuration(kJoinFor));
     for (const std::string& target : targets) {
       if (std::ranges::count(answer->results, target, &JoinResult::target) > 0) continue;
-      whole.results.push_back({target, false, silence, target, {}});
+      whole.results.push_back(ResultOfJoin(target, Address(), Silence(target)));
     }
     return MakeReply(std::move(whole));
   };
-  const auto add = [answer](const std::string& target, const Address& address,
-                            const std::string& error) {
-    answer->joined += error.empty() ? 1 : 0;
-    answer->results.push_back(
-        {address.is_set() ? address.ToString() : target, error.empty(), error, target, {}});
+  const auto add = [answer](const std::string& target, const Address& address, const Error& error) {
+    answer->joined += error.ok() ? 1 : 0;
+    answer->results.push_back(ResultOfJoin(target, address, error));
   };
   call.SetDeadline(kJoinFor, finish);
   backend.Join(targets, add, call.Later(finish));
@@ -82,8 +95,8 @@ Outcome DoJoin(Context& context, Call& call) {
   Backend& backend = context.backend;
   if (!request.keys) return Join(backend, call, request.addresses);
   if (call.request().caller != Caller::kOwner || backend.encryption() == nullptr) {
-    return MakeError("forbidden", "only the agent's user may give it a key",
-                     "use the agent's unix socket, as the agent's user");
+    return MakeError({errors::kNeedsRight, "only the agent's user may give it a key",
+                      "use the agent's unix socket, as the agent's user"});
   }
   const auto then = [&backend, &call, targets = request.addresses](
                         const absl::StatusOr<bool>& needs_restart) -> Outcome {
@@ -127,7 +140,7 @@ void FinishLeave(Context& context) {
 Outcome DoSetTags(Context& context, Call& call) {
   MUSTER_ASSIGN_OR_RETURN(const auto request, ReadRequest<TagsRequest>(call.request().body));
   if (!request.tags && !request.remove) {
-    return absl::InvalidArgumentError("the body has neither 'tags' nor 'remove'");
+    return Error(errors::kBadField, "the body has neither 'tags' nor 'remove'");
   }
   Backend& backend = context.backend;
   MUSTER_RETURN_IF_ERROR(backend.ChangeTags(request.tags.value_or(StringMap()),
@@ -140,21 +153,21 @@ Outcome DoSetAway(Context& context, Call& call) {
   MUSTER_ASSIGN_OR_RETURN(const auto request, ReadRequest<AwayRequest>(call.request().body));
   Duration length;
   if (!ParseDuration(request.duration, &length)) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("'", request.duration, "' is not a duration, such as 5m or 1h"));
+    return Error(errors::kBadField, absl::StrCat("duration '", request.duration.substr(0, 100),
+                                                 "' is not a duration, such as 5m or 1h"));
   }
   Backend& backend = context.backend;
   if (const absl::Status done = backend.SetAway(length); !done.ok()) {
     if (length <= core::MemberTable::kAwayMax) return done;
-    return MakeError("bad_request", absl::StrCat("'", request.duration, "': ", done.message()),
-                     "use 'muster leave', and start the agent again when it is back");
+    return MakeError(Error::Of(done).At(absl::StrCat("duration '", request.duration, "'")));
   }
   const TimePoint back_at = backend.back_at(backend.self());
   return MakeReply(AwayAnswer{back_at.is_never() ? "" : backend.TimeText(back_at)});
 }
 
 Outcome DoReload(Context& context, Call& call) {
-  if (!context.on_reload) return MakeError("unavailable", "this agent has no files to read");
+  if (!context.on_reload)
+    return MakeError({errors::kUnavailable, "this agent has no files to read"});
   context.on_reload(call.Later([](const absl::StatusOr<std::vector<std::string>>& needs_restart) {
     return needs_restart.ok() ? MakeReply(ReloadAnswer{*needs_restart})
                               : MakeError(needs_restart.status());
@@ -165,10 +178,10 @@ Outcome DoReload(Context& context, Call& call) {
 Outcome DoRestart(Context& context, Call& call) {
   context.on_restart(call.Later([&context](const absl::StatusOr<std::string>& version) {
     if (!version.ok()) {
-      return MakeError(
-          version.status(),
-          absl::StrCat("the old program runs on (muster ", context.backend.info().version,
-                       "); install a program that starts, or correct the agent's settings"));
+      const Error error = Error::Of(version.status());
+      return MakeError(error.WithRemedy(
+          absl::StrCat("the old program runs on (muster ", context.backend.info().version, ")",
+                       error.remedy.empty() ? "" : "; ", error.remedy)));
     }
     Reply reply = MakeReply(RestartAnswer{*version, getpid()});
     // The client's next request must come over a new connection, which the new program accepts.

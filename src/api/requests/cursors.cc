@@ -10,6 +10,7 @@
 #include "src/api/offer/parts.h"
 #include "src/api/offer/pattern.h"
 #include "src/api/requests/routes.h"
+#include "src/api/schema/error_codes.h"
 #include "src/api/schema/schema.h"
 #include "src/base/status_macros.h"
 
@@ -51,8 +52,9 @@ Outcome ListCursors(Context& context, Call& call) {
 Outcome RemoveCursors(Context& context, Call& call) {
   MUSTER_ASSIGN_OR_RETURN(const auto cursors, CursorsNamed(context.backend, call.subject()));
   if (cursors.empty()) {
-    return MakeError("not_found", absl::StrCat("there is no cursor '", call.subject(), "'"),
-                     "'muster cursors list' shows the cursors");
+    return MakeError({errors::kNoSuchCursor,
+                      absl::StrCat("there is no cursor '", call.subject(), "'"),
+                      "'muster cursors list' shows the cursors"});
   }
   RemovedCursors answer;
   for (const CursorState& cursor : cursors) {
@@ -63,8 +65,9 @@ Outcome RemoveCursors(Context& context, Call& call) {
   if (!answer.removed.empty()) {
     return call.WhenSaved(Stored::kCursors, [answer] { return MakeReply(answer); });
   }
-  return MakeError("conflict", absl::StrCat("the cursor '", cursors[0].name, "' has a reader"),
-                   "first stop the program or remove the [[handler]] that reads it");
+  return MakeError({errors::kCursorInUse,
+                    absl::StrCat("the cursor '", cursors[0].name, "' has a reader"),
+                    "first stop the program or remove the [[handler]] that reads it"});
 }
 
 }  // namespace muster::api

@@ -9,7 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "src/api/access/certificate.h"
@@ -18,6 +17,7 @@
 #include "src/api/offer/standing.h"
 #include "src/api/requests/limit_use.h"
 #include "src/api/requests/routes.h"
+#include "src/base/error_codes.h"
 #include "src/base/user_event.h"
 #include "src/store/presence_store.h"
 #include "src/wire/attributes.h"
@@ -42,7 +42,7 @@ struct Patient {
   const Checkup& checkup;
   StatusView status;
   Validity certificate;
-  std::string refused_join;
+  Error refused_join;
 
   std::string NameOf(const HostId& id) const { return backend.NameOf(id, id.ToHexPrefix(8)); }
   // The names of the peers for which this holds.
@@ -81,18 +81,10 @@ std::string List(std::vector<std::string> names) {
                       more > 0 ? absl::StrCat(" and ", more, " more") : "");
 }
 
-CheckAnswer RefusedJoin(const std::string& refusal) {
-  // Some refusals end with a remedy of their own.
-  const size_t split = refusal.rfind("; ");
-  std::string remedy = "remove that cause";
-  if (split != std::string::npos) {
-    remedy = refusal.substr(split + 2);
-  } else if (absl::StrContains(refusal, "belongs to cluster")) {
-    remedy = "set the same 'cluster' on both hosts, and apply it with 'muster restart'";
-  }
-  return Wrong(absl::StrCat("this agent is alone, and its last join was refused: ",
-                            refusal.substr(0, split)),
-               absl::StrCat(remedy, "; then join again, or run 'muster restart' to stay alone"));
+CheckAnswer RefusedJoin(const Error& refusal) {
+  return Wrong("this agent is alone, and its last join was refused: " + refusal.Summary(),
+               absl::StrCat(refusal.remedy, refusal.remedy.empty() ? "" : "; then ",
+                            "join again, or run 'muster restart' to stay alone"));
 }
 
 CheckAnswer CheckJoin(const Patient& subject) {
@@ -102,7 +94,7 @@ CheckAnswer CheckJoin(const Patient& subject) {
   const std::string remark = RemarkOnOthers(subject.backend, status);
   const size_t alive = status.count(wire::State::kAlive);
   const size_t others = status.away ? alive : alive - std::min<size_t>(alive, 1);
-  if (others == 0 && !subject.refused_join.empty()) return RefusedJoin(subject.refused_join);
+  if (others == 0 && !subject.refused_join.ok()) return RefusedJoin(subject.refused_join);
   if (others == 0 && !remark.empty()) return Ok(remark);
   return Ok(absl::StrCat("this agent sees ", Count(others, "other live member"),
                          remark.empty() ? "" : "; note: ", remark));
@@ -233,9 +225,10 @@ CheckAnswer CheckDescriptors(const Patient& subject) {
 
 CheckAnswer CheckDisk(const Patient& subject) {
   const DataFolderState folder = subject.backend.folder();
-  if (!folder.error.empty()) {
-    return Wrong(absl::StrCat("the data folder cannot be written: ", folder.error),
-                 "the agent runs on, but forgets what is new when it restarts");
+  if (!folder.error.ok()) {
+    return Wrong(absl::StrCat("the data folder cannot be written: ", folder.error.Summary(),
+                              "; the agent runs on, but forgets what is new when it restarts"),
+                 folder.error.remedy);
   }
   if (!subject.checkup.is_disk_known)
     return Skipped("the system does not say how full the disk is");
@@ -250,11 +243,10 @@ CheckAnswer CheckDatastore(const Patient& subject) {
   if (presence == nullptr) return Ok("none is used");
   const store::PresenceStatus& status = presence->status();
   if (status.state == store::PresenceStatus::State::kFailing) {
-    // The errors of a server begin with its URL.
-    const size_t named = status.error.starts_with(status.url + ": ") ? status.url.size() + 2 : 0;
-    return Wrong(absl::StrCat(status.url, " fails: ", status.error.substr(named)),
-                 "members do not need it to see each other, but new hosts may not find them; check "
-                 "that it runs, and its address, password and TLS settings");
+    return Wrong(
+        absl::StrCat(status.url, " fails: ", status.error.Summary(),
+                     "; members do not need it to see each other, but new hosts may not find them"),
+        status.error.remedy);
   }
   return Ok(absl::StrCat(status.kind, " ", store::PresenceStateName(status.state)));
 }
@@ -301,9 +293,9 @@ CheckAnswer CheckVersions(const Patient& subject) {
 
 CheckAnswer CheckEncryption(const Patient& subject) {
   const EncryptionState state = subject.backend.encryption_state();
-  if (!state.error.empty()) {
-    return Wrong(absl::StrCat("the key file cannot be used: ", state.error),
-                 "correct it, then reload the agent with SIGHUP");
+  if (!state.error.ok()) {
+    return Wrong("the key file cannot be used: " + state.error.Summary(),
+                 state.error.OrTry("correct it").remedy + "; then run 'muster reload'");
   }
   if (!state.strangers.empty()) {
     const EncryptionState::Stranger& last = state.strangers.back();
@@ -330,9 +322,8 @@ CheckAnswer CheckCertificate(const Patient& subject) {
   const int64_t now = subject.backend.now_us() / 1'000'000;
   const std::string fault = certificate.Fault(now);
   if (!fault.empty()) {
-    return Wrong(
-        absl::StrCat("the certificate of the API ", fault),
-        "replace the files of --tls-cert and --tls-key, then reload the agent with SIGHUP");
+    return Wrong(absl::StrCat("the certificate of the API ", fault),
+                 "replace the files of --tls-cert and --tls-key, then run 'muster reload'");
   }
   const Duration left = Duration::Seconds(certificate.expires - now);
   return Ok(absl::StrCat("the certificate of the API is valid for ", FormatDuration(left)));
@@ -355,17 +346,22 @@ std::string WeakerMembers(const Backend& backend) {
       "begun there, and a snapshot can repeat nonces; upgrade them");
 }
 
-void NoteRefusedJoin(const core::Event& event, const HostId& self, std::string* refusal) {
-  if (event.batch != 0 && event.member != self) refusal->clear();
+void NoteRefusedJoin(const core::Event& event, const HostId& self, Error* refusal) {
+  if (event.batch != 0 && event.member != self) *refusal = {};
   if (event.type != core::EventType::kJoinTried || event.request == 0) return;
-  // The error names versions if a peer has answered.
-  const bool is_refusal = absl::StrContains(event.detail, " (both run muster ") ||
-                          absl::StrContains(event.detail, " (this agent runs muster ");
-  if (is_refusal || event.value == 1) *refusal = event.detail;
+  if (event.error == nullptr) {
+    *refusal = {};
+    return;
+  }
+  constexpr ErrorCode kWithoutAnswer[] = {
+      errors::kPeerRefuses,  errors::kPeerUnreachable, errors::kPeerSilent, errors::kOwnAddress,
+      errors::kAgentLeaving, errors::kOtherIpVersion,  errors::kNoIpv6};
+  if (std::ranges::count(kWithoutAnswer, event.error->code, &ErrorCode::name) == 0)
+    *refusal = *event.error;
 }
 
 DoctorAnswer Diagnose(const Backend& backend, const Checkup& checkup, const Validity& certificate,
-                      const std::vector<Dns::Check>& more, const std::string& refused_join) {
+                      const std::vector<Dns::Check>& more, const Error& refused_join) {
   const Patient subject{backend, checkup, backend.status(), certificate, refused_join};
   const std::pair<const char*, CheckAnswer> checks[] = {
       {"cluster", CheckJoin(subject)},
@@ -388,10 +384,10 @@ DoctorAnswer Diagnose(const Backend& backend, const Checkup& checkup, const Vali
     answer.ok = answer.ok && check.result != "wrong";
   }
   for (const Dns::Check& check : more) {
-    answer.checks.push_back(check.remedy.empty() ? Ok(check.finding)
-                                                 : Wrong(check.finding, check.remedy));
+    const bool is_wrong = check.is_wrong || !check.remedy.empty();
+    answer.checks.push_back(is_wrong ? Wrong(check.finding, check.remedy) : Ok(check.finding));
     answer.checks.back().name = check.name;
-    answer.ok = answer.ok && check.remedy.empty();
+    answer.ok = answer.ok && !is_wrong;
   }
   return answer;
 }
@@ -401,7 +397,7 @@ DoctorAnswer Diagnose(const Backend& backend, const Checkup& checkup, const Vali
 Outcome ExamineHost(Context& context, Call& call) {
   using DnsChecks = std::vector<Dns::Check>;
   auto answer = call.Later([&context](const Checkup& checkup, const DnsChecks& dns) {
-    if (!checkup.status.ok()) return MakeError(checkup.status, "try again in a few seconds");
+    if (!checkup.status.ok()) return MakeError(checkup.status);
     std::vector<Dns::Check> more;
     if (context.on_examine) more = context.on_examine();
     more.insert(more.begin(), CheckLimitUses(LimitUses(context)));

@@ -7,6 +7,7 @@
 #include "src/api/offer/backend.h"
 #include "src/api/offer/parts.h"
 #include "src/api/schema/schema.h"
+#include "src/base/error.h"
 
 namespace muster::api {
 
@@ -14,10 +15,10 @@ namespace muster::api {
 // agent have made. `refused_join`: from NoteRefusedJoin.
 DoctorAnswer Diagnose(const Backend& backend, const Inquiries::Checkup& checkup,
                       const Validity& certificate, const std::vector<Dns::Check>& more = {},
-                      const std::string& refused_join = "");
+                      const Error& refused_join = {});
 
 // Keeps in `refusal` why a peer has refused a join that a user asked for. Must get every event.
-void NoteRefusedJoin(const core::Event& event, const HostId& self, std::string* refusal);
+void NoteRefusedJoin(const core::Event& event, const HostId& self, Error* refusal);
 
 // What a key cannot protect because of older members, and the remedy. Empty: there are none.
 std::string WeakerMembers(const Backend& backend);

@@ -18,6 +18,8 @@
 #include "src/api/offer/shapes.h"
 #include "src/api/requests/member_list.h"
 #include "src/api/requests/routes.h"
+#include "src/api/schema/error_codes.h"
+#include "src/base/error_codes.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
 
@@ -50,31 +52,34 @@ absl::StatusOr<std::optional<int64_t>> ParseMoment(const Context& context,
   if (const std::optional<int64_t> time = ParseTime(*text)) return time;
   Duration age;
   if (ParseDuration(*text, &age)) return context.backend.now_us() - age.micros();
-  return absl::InvalidArgumentError(
+  return Error(
+      errors::kBadParameter,
       absl::StrCat(ToAbsl(key), " '", text->substr(0, 100),
                    "' is neither a duration such as 1h, nor a time such as 2026-12-22T18:00:00Z"));
 }
 
 // Reads the id of an event in this agent's stream. kInvalidArgument: it is none. kNotFound: there
 // is no such event yet.
-absl::StatusOr<Sequence> ParsePlace(const Context& context, const std::string& text) {
+absl::StatusOr<Sequence> ParsePlace(const Context& context, const char* subject,
+                                    const std::string& text) {
   const std::optional<Sequence> place = Sequence::FromString(text);
   if (!place) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("'", text.substr(0, 100), "' is not the id of an event, such as 3-118"));
+    return Error(errors::kBadValue, absl::StrCat(subject, " '", text.substr(0, 100),
+                                                 "' is not the id of an event, such as 3-118"));
   }
   if (*place <= context.backend.user_events()->newest()) return *place;
-  return absl::NotFoundError(absl::StrCat("this agent has no event '", text,
-                                          "': it comes from another agent, or the data folder is "
-                                          "new; begin without an id"));
+  return Error(errors::kNoSuchEvent,
+               absl::StrCat("this agent has no event '", text,
+                            "': it comes from another agent, or the data folder is new"),
+               "begin without an id");
 }
 
 absl::StatusOr<HistoryQuery> ParseQuery(const Context& context, const RequestTarget& target) {
   HistoryQuery query;
   MUSTER_ASSIGN_OR_RETURN(query.filter, ParseEventFilter(target));
   if (!query.filter.wants_history()) {
-    return absl::InvalidArgumentError(
-        "the history has no events of users: read them with GET /v1/events");
+    return Error(errors::kBadParameter,
+                 "the history has no events of users: read them with GET /v1/events");
   }
   for (const auto& [key, field] :
        {std::pair("since", &query.since_us), std::pair("until", &query.until_us)}) {
@@ -83,8 +88,8 @@ absl::StatusOr<HistoryQuery> ParseQuery(const Context& context, const RequestTar
   }
   const std::string* const limit = target.Find("limit");
   if (limit != nullptr && (!absl::SimpleAtoi(*limit, &query.max) || query.max == 0)) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("limit '", limit->substr(0, 100), "' is not a number from 1"));
+    return Error(errors::kBadParameter,
+                 absl::StrCat("limit '", limit->substr(0, 100), "' is not a number from 1"));
   }
   query.wants_last = true;
   return query;
@@ -94,7 +99,8 @@ Outcome ReadHistory(Context& context, Call& call, HistoryQuery query,
                     std::function<Outcome(std::vector<StreamEvent>)> then) {
   context.backend.history()->Read(
       std::move(query), call.Later([then = std::move(then)](auto events) -> Outcome {
-        if (!events.ok()) return MakeError("unavailable", ToStd(events.status().message()));
+        if (!events.ok())
+          return MakeError(Error::Of(events.status()).WithKind(errors::Kind::kUnavailable));
         return then(*std::move(events));
       }));
   return kLater;
@@ -103,9 +109,9 @@ Outcome ReadHistory(Context& context, Call& call, HistoryQuery query,
 std::optional<Reply> RefuseHandlersCursor(const Context& context, const std::string& name) {
   if (!context.backend.user_events()->IsOfHandler(name)) return std::nullopt;
   return MakeError(
-      "conflict",
-      absl::StrCat("the cursor '", name, "' belongs to a [[handler]] in the config file"),
-      "give your reader a cursor with another name");
+      {errors::kCursorInUse,
+       absl::StrCat("the cursor '", name, "' belongs to a [[handler]] in the config file"),
+       "give your reader a cursor with another name"});
 }
 
 // Where a stream begins.
@@ -126,7 +132,7 @@ absl::StatusOr<Beginning> FindBeginning(const Context& context, const Call& call
   const store::JournalCursor* const cursor = name == nullptr ? nullptr : events.FindCursor(*name);
   if (cursor != nullptr) beginning.after = cursor->after;
   if (const std::string& id = call.request().last_event_id; !id.empty()) {
-    MUSTER_ASSIGN_OR_RETURN(const Sequence place, ParsePlace(context, id));
+    MUSTER_ASSIGN_OR_RETURN(const Sequence place, ParsePlace(context, "Last-Event-ID", id));
     // A cursor never moves back.
     beginning.after = cursor == nullptr ? place : std::max(place, cursor->after);
   }
@@ -171,7 +177,8 @@ Outcome OpenStreamAt(Context& context, Call& call, EventReader::Options reader,
 Outcome OpenStream(Context& context, Call& call, EventReader::Options reader) {
   const Backend& backend = context.backend;
   if (const std::string& id = call.request().last_event_id;
-      !id.empty() && IsEventSource(call.request()) && !ParsePlace(context, id).ok()) {
+      !id.empty() && IsEventSource(call.request()) &&
+      !ParsePlace(context, "Last-Event-ID", id).ok()) {
     return ResetOfEventSource(
         ResetText(backend, "", "the last id comes from another agent or data folder"));
   }
@@ -195,7 +202,7 @@ Outcome StreamEvents(Context& context, Call& call) {
   MUSTER_ASSIGN_OR_RETURN(reader.filter, ParseEventFilter(call.target()));
   MUSTER_ASSIGN_OR_RETURN(const auto since, ParseMoment(context, call.target(), "since"));
   if (since && has_cursor)
-    return absl::InvalidArgumentError("use either since or cursor, not both");
+    return Error(errors::kBadParameter, "use either since or cursor, not both");
   // A client that reconnects wants all that it has missed.
   if (!since || !call.request().last_event_id.empty()) return OpenStream(context, call, reader);
   // The stream begins after the last event before that time.
@@ -224,12 +231,12 @@ Outcome SetCursor(Context& context, Call& call) {
   UserEvents& events = *context.backend.user_events();
   if (auto refusal = RefuseHandlersCursor(context, call.subject())) return refusal;
   MUSTER_ASSIGN_OR_RETURN(const auto request, ReadRequest<CursorPosition>(call.request().body));
-  MUSTER_ASSIGN_OR_RETURN(const Sequence place, ParsePlace(context, request.after));
+  MUSTER_ASSIGN_OR_RETURN(const Sequence place, ParsePlace(context, "after", request.after));
   if (events.FindCursor(call.subject()) == nullptr) {
-    return MakeError("not_found",
-                     absl::StrCat("there is no cursor '", call.subject().substr(0, 100),
-                                  "'; it never existed, has expired, or was removed"),
-                     "create it: read events with GET /v1/events?cursor=NAME");
+    return MakeError({errors::kNoSuchCursor,
+                      absl::StrCat("there is no cursor '", call.subject().substr(0, 100),
+                                   "'; it never existed, has expired, or was removed"),
+                      "create it: read events with GET /v1/events?cursor=NAME"});
   }
   MUSTER_RETURN_IF_ERROR(events.SetCursor(call.subject(), place));
   const CursorPosition answer{events.FindCursor(call.subject())->after.ToString()};

@@ -8,6 +8,8 @@
 #include "src/api/offer/pattern.h"
 #include "src/api/offer/shapes.h"
 #include "src/api/requests/routes.h"
+#include "src/api/schema/error_codes.h"
+#include "src/base/error_codes.h"
 #include "src/base/status_macros.h"
 
 // DELETE /v1/members/{name}. A name or a pattern means dead members, if there are any.
@@ -59,10 +61,7 @@ struct Expulsion {
     std::vector<MemberReference> others;
     for (const Namesake& member : meant) {
       if (const absl::Status done = backend.ForceLeave(member.id, prune, evict); !done.ok()) {
-        return MakeError(done,
-                         member.id == backend.self()
-                             ? "for this agent, use 'muster leave'"
-                             : "stop its agent first, or use --evict (evict=1) to force it out");
+        return MakeError(done);
       }
       if (member.id != meant[0].id) others.push_back(member.shown);
     }
@@ -76,14 +75,15 @@ struct Expulsion {
     const absl::StatusOr<Pattern> pattern = Pattern::Glob(text);
     if (!pattern.ok()) return MakeError(pattern.status());
     if (evict) {
-      return MakeError("bad_request", absl::StrCat("the pattern '", text, "' cannot evict"),
-                       "leave out --evict (evict=1), or name one member");
+      return MakeError({errors::kBadParameter,
+                        absl::StrCat("the pattern '", text, "' cannot evict"),
+                        "leave out --evict (evict=1), or name one member"});
     }
     Namesakes found = FindNamesakes(backend, *pattern);
     if (prune) found.failed.insert(found.failed.end(), found.left.begin(), found.left.end());
     if (!found.failed.empty()) return Run(found.failed);
-    return MakeError("not_found", absl::StrCat("no failed member matches '", text, "'"),
-                     "muster members --status failed");
+    return MakeError({errors::kNoSuchMember, absl::StrCat("no failed member matches '", text, "'"),
+                      "muster members --status failed"});
   }
 
   Reply ByName(const std::string& text) const {
@@ -93,10 +93,10 @@ struct Expulsion {
     if (!found.left.empty()) {
       if (!evict || found.live.empty()) return Run(found.left, found.live);
       return MakeError(
-          absl::FailedPreconditionError(absl::StrCat(
-              "the former '", text, "' has left already, and a live member has its name")),
-          absl::StrCat("only if you mean the live one: muster force-leave --evict ",
-                       found.live[0].shown.id));
+          {errors::kMemberIsUp,
+           absl::StrCat("the former '", text, "' has left already, and a live member has its name"),
+           absl::StrCat("only if you mean the live one: muster force-leave --evict ",
+                        found.live[0].shown.id)});
     }
     const absl::StatusOr<size_t> index = FindMember(backend, text);
     return index.ok() ? Run({NamesakeAt(backend, *index)}) : MemberError(index.status());

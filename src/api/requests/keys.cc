@@ -7,6 +7,7 @@
 #include "src/api/offer/shapes.h"
 #include "src/api/requests/doctor.h"
 #include "src/api/requests/routes.h"
+#include "src/api/schema/error_codes.h"
 
 // Lists and changes the keys of the cluster. Answers and errors hold ids of keys, never keys.
 
@@ -24,7 +25,7 @@ constexpr std::array<std::pair<std::string_view, Action>, 5> kActions = {
 
 Outcome AnswerKeys(const Backend& backend, Call& call, bool is_rotation,
                    ClusterKeys::Result result) {
-  if (!result.status.ok()) return MakeError(result.status, result.hint);
+  if (!result.status.ok()) return MakeError(result.status);
   if (std::string older = WeakerMembers(backend); !older.empty())
     result.open.push_back(std::move(older));
   KeysAnswer frame;
@@ -59,13 +60,13 @@ Outcome ChangeKeys(Context& context, Call& call) {
       std::ranges::find(kActions, name, [](const auto& known) { return known.first; });
   if (action == kActions.end()) {
     // The usual error quotes the body, which can hold a key.
-    return MakeError("bad_request", "the body does not say how to change the keys",
-                     "send an action (add, use, remove or rotate), and the id of "
-                     "a key");
+    return MakeError({errors::kBadField, "the body does not say how to change the keys",
+                      "send an action (add, use, remove or rotate), and the id of "
+                      "a key"});
   }
   if (action->second == Action::kReplace && call.request().caller != Caller::kOwner) {
-    return MakeError("forbidden", "only the agent's user may replace a leaked key",
-                     "run this on the agent's host, with sudo");
+    return MakeError({errors::kNeedsRight, "only the agent's user may replace a leaked key",
+                      "run this on the agent's host, with sudo"});
   }
   return RunOrder(
       context.backend, call,

@@ -76,7 +76,7 @@ void AddAgent(const Backend& backend, const StatusView& status, const Validity& 
   families->Gauge("muster_health", "Health of this agent, from 0 (good) to 8 (bad).",
                   status.health);
   families->Gauge("muster_data_folder_writable", "1 while the agent can write its data folder.",
-                  backend.folder().error.empty());
+                  backend.folder().error.ok());
   if (certificate.expires != 0) {
     families->Gauge("muster_certificate_expiry_seconds",
                     "Unix time when the TLS certificate of the API expires.", certificate.expires);

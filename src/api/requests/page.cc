@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/api/page/page_files.h"
 #include "src/api/requests/routes.h"
+#include "src/api/schema/error_codes.h"
 #include "src/base/strings.h"
 
 // The page for browsers. It has no data of its own: it reads the API like any other client.
@@ -32,8 +33,9 @@ Outcome ShowPage(Context&, Call& call) {
                  .content_type = TypeOf(name),
                  .security_policy = kPolicy};
   }
-  return MakeError("not_found", absl::StrCat("the page has no file '", call.subject(), "'"),
-                   "GET / shows the page");
+  return MakeError({errors::kUnknownPath,
+                    absl::StrCat("the page has no file '", call.subject(), "'"),
+                    "GET / shows the page"});
 }
 
 }  // namespace muster::api

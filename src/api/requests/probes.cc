@@ -10,6 +10,8 @@
 #include "src/api/offer/lookup.h"
 #include "src/api/offer/shapes.h"
 #include "src/api/requests/routes.h"
+#include "src/api/schema/error_codes.h"
+#include "src/base/error_codes.h"
 #include "src/base/lookup_map.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
@@ -69,8 +71,9 @@ class Check : public std::enable_shared_from_this<Check> {
       const Probe probe = probes_.front();
       probes_.pop_front();
       ++on_the_way_;
-      const auto ended = [self = shared_from_this(), probe](bool answered, Duration,
-                                                            const std::string& tried_in_vain) {
+      const auto ended = [self = shared_from_this(), probe](
+                             bool answered, Duration,
+                             const std::vector<std::string>& tried_in_vain) {
         self->Ended(probe, answered, answered && tried_in_vain.empty());
       };
       // If that fails, the member is gone and counts as missing.
@@ -139,15 +142,16 @@ Outcome DoPing(Context& context, Call& call) {
   if (!index.ok()) return MemberError(index.status());
   const HostId id = backend.view(*index).id();
   if (id == backend.self()) {
-    return MakeError("bad_request", absl::StrCat("'", call.subject(), "' is this agent itself"),
-                     "ping another member, or send the request to another agent");
+    return MakeError(Error(errors::kIsThisAgent,
+                           absl::StrCat("'", call.subject(), "' is this agent itself"),
+                           "ping another member, or send the request to another agent")
+                         .WithKind(errors::Kind::kInvalidArgument));
   }
   call.SetDeadline(kPingFor, [] {
-    return MakeError("unavailable", "the probe did not end", "check the agent's log");
+    return MakeError({errors::kUnavailable, "the probe did not end", ""});
   });
-  const auto then = [](bool answered, Duration rtt, const std::string& tried) {
-    return MakeReply(PingAnswer{answered, answered ? RttMillis(rtt) : std::nullopt,
-                                absl::StrSplit(tried, "; ", absl::SkipEmpty())});
+  const auto then = [](bool answered, Duration rtt, const std::vector<std::string>& tried) {
+    return MakeReply(PingAnswer{answered, answered ? RttMillis(rtt) : std::nullopt, tried});
   };
   MUSTER_RETURN_IF_ERROR(backend.Ping(id, call.Later(then)));
   return kLater;
@@ -158,14 +162,15 @@ Outcome CheckReachability(Context& context, Call& call) {
   const std::string* timeout = call.target().Find("timeout");
   if (timeout != nullptr && (!ParseDuration(*timeout, &longest) || longest <= Duration::Zero() ||
                              longest > kCheckForMax)) {
-    return MakeError("bad_request",
-                     absl::StrCat("timeout '", *timeout, "' is not a duration of at most ",
-                                  FormatDuration(kCheckForMax)));
+    return MakeError({errors::kBadParameter,
+                      absl::StrCat("timeout '", *timeout, "' is not a duration of at most ",
+                                   FormatDuration(kCheckForMax))});
   }
   if (context.checks_running >= context.limits.checks_max) {
     return MakeError(
-        "busy", absl::StrCat(context.checks_running, " reachability checks are running already"),
-        "try again when one of them has ended");
+        {errors::kTooManyRequests,
+         absl::StrCat(context.checks_running, " reachability checks are running already"),
+         "try again when one of them has ended"});
   }
   std::make_shared<Check>(context, call)->Start(longest);
   return kLater;

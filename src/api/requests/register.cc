@@ -9,6 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "src/api/offer/shapes.h"
 #include "src/api/requests/routes.h"
+#include "src/api/schema/error_codes.h"
+#include "src/base/error_codes.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
 
@@ -26,8 +28,9 @@ absl::StatusOr<Order> ParseSubject(const std::string& subject) {
   uint32_t port = 0;
   if (colon == std::string::npos || colon == 0 ||
       !absl::SimpleAtoi(subject.substr(colon + 1), &port) || port == 0 || port > UINT16_MAX) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "'", subject.substr(0, 100), "' is not a service and its port, such as web:8080"));
+    return Error(errors::kBadValue,
+                 absl::StrCat("'", subject.substr(0, 100),
+                              "' is not a service and its port, such as web:8080"));
   }
   order.name = subject.substr(0, colon);
   order.port = static_cast<uint16_t>(port);
@@ -37,14 +40,14 @@ absl::StatusOr<Order> ParseSubject(const std::string& subject) {
 absl::Status TakeStatus(const ServiceRequest& request, Order* order) {
   if (!request.status) return absl::OkStatus();
   if (!order->check.empty()) {
-    return absl::InvalidArgumentError(absl::StrCat("status: the check '", order->check,
-                                                   "' finds out the status; to set it ",
-                                                   "yourself, also send \"check\": \"\""));
+    return Error(errors::kBadField,
+                 absl::StrCat("status: the check '", order->check, "' finds out the status"),
+                 absl::StrCat("to set it ", "yourself, also send \"check\": \"\""));
   }
   const std::optional<ServiceStatus> status = ParseServiceStatus(*request.status);
   if (!status || status == ServiceStatus::kUnknown) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("status '", *request.status, "' is not one of up, draining, down"));
+    return Error(errors::kBadField,
+                 absl::StrCat("status '", *request.status, "' is not one of up, draining, down"));
   }
   order->status = *status;
   order->reason.clear();
@@ -59,13 +62,13 @@ absl::Status TakeRequest(const ServiceRequest& request, Order* order) {
   }
   if (request.check) order->check = *request.check;
   if (request.every && !ParseDuration(*request.every, &order->every)) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("every '", *request.every, "' is not a duration such as 2s"));
+    return Error(errors::kBadField,
+                 absl::StrCat("every '", *request.every, "' is not a duration such as 2s"));
   }
   MUSTER_RETURN_IF_ERROR(TakeStatus(request, order));
   if (!request.reason) return absl::OkStatus();
   if (order->status != ServiceStatus::kDown) {
-    return absl::InvalidArgumentError("reason: it is only for the status down");
+    return Error(errors::kBadField, "reason: it is only for the status down");
   }
   order->reason = *request.reason;
   return absl::OkStatus();
@@ -133,9 +136,9 @@ Outcome PutService(Context& context, Call& call) {
   MUSTER_ASSIGN_OR_RETURN(const Order order, ParseOrder(directory, call, holds));
   // The news of a program can arrive after its end. It must not bring the service back.
   if (updates && !directory.FindOrder(order.name, order.port)) {
-    return MakeError("not_found",
-                     absl::StrCat("this host has no service ", order.name, ":", order.port),
-                     "register it without update=1");
+    return MakeError({errors::kNoSuchService,
+                      absl::StrCat("this host has no service ", order.name, ":", order.port),
+                      "register it without update=1"});
   }
   const ServiceDirectory::Holder holder = holds ? ++context.last_holder : 0;
   MUSTER_RETURN_IF_ERROR(directory.Put(order, holder));
@@ -150,7 +153,7 @@ Outcome RemoveService(Context& context, Call& call) {
   const Order order = directory.FindOrder(subject.name, subject.port).value_or(subject);
   const Reply removed = AnswerFor(context.backend, order);
   const absl::Status done = directory.Remove(order.name, order.port);
-  if (!done.ok()) return MakeError(done, "GET /v1/services lists the services");
+  if (!done.ok()) return MakeError(done);
   return call.WhenSaved(Stored::kServices, [removed] { return removed; });
 }
 

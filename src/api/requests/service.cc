@@ -14,6 +14,8 @@
 #include "src/api/offer/shapes.h"
 #include "src/api/requests/doctor.h"
 #include "src/api/requests/routes.h"
+#include "src/api/schema/error_codes.h"
+#include "src/base/error_codes.h"
 #include "src/base/strings.h"
 
 namespace muster::api {
@@ -38,12 +40,13 @@ std::optional<Reply> FindRoute(const Request& request, const RequestTarget& targ
   }
   const std::string path = request.target.substr(0, request.target.find('?'));
   if (allow.empty()) {
-    return MakeError("not_found", absl::StrCat("unknown path '", path.substr(0, 200), "'"),
-                     "GET /v1 lists all requests");
+    return MakeError({errors::kUnknownPath,
+                      absl::StrCat("unknown path '", path.substr(0, 200), "'"),
+                      "GET /v1 lists all requests"});
   }
-  Reply reply = MakeError("method_not_allowed",
-                          absl::StrCat(request.method, " is not allowed for '", path, "'"),
-                          absl::StrCat("use ", allow));
+  Reply reply = MakeError({errors::kWrongMethod,
+                           absl::StrCat(request.method, " is not allowed for '", path, "'"),
+                           absl::StrCat("use ", allow)});
   reply.allow = allow;
   return reply;
 }
@@ -53,9 +56,10 @@ std::optional<Reply> CheckParameters(const Route& route, const RequestTarget& ta
       absl::StrSplit(ToAbsl(route.parameters), ' ', absl::SkipEmpty());
   for (const auto& [name, value] : target.query) {
     if (std::ranges::count(known, name) > 0) continue;
-    return MakeError("bad_request", absl::StrCat("unknown parameter '", name.substr(0, 80), "'"),
-                     known.empty() ? "this request takes no parameters"
-                                   : absl::StrCat("known parameters: ", ToAbsl(route.parameters)));
+    return MakeError(
+        {errors::kBadParameter, absl::StrCat("unknown parameter '", name.substr(0, 80), "'"),
+         known.empty() ? "this request takes no parameters"
+                       : absl::StrCat("known parameters: ", ToAbsl(route.parameters))});
   }
   return std::nullopt;
 }
@@ -75,7 +79,8 @@ Service::~Service() { context_->hub.Unwatch(this); }
 
 void Service::HandleRequest(std::shared_ptr<Exchange> exchange) {
   Context& context = *context_;
-  if (context.stopping) return exchange->Answer(MakeError("unavailable", "the agent is stopping"));
+  if (context.stopping)
+    return exchange->Answer(MakeError({errors::kAgentStopping, "the agent is stopping"}));
   const Request& request = exchange->request();
   absl::StatusOr<RequestTarget> target = RequestTarget::Parse(request.target);
   if (!target.ok()) return exchange->Answer(MakeError(target.status()));

@@ -14,6 +14,7 @@
 #include "src/api/offer/shapes.h"
 #include "src/api/requests/pieces.h"
 #include "src/api/requests/routes.h"
+#include "src/api/schema/error_codes.h"
 #include "src/api/services/rendezvous.h"
 #include "src/base/hash.h"
 #include "src/base/status_macros.h"
@@ -33,7 +34,7 @@ std::vector<ServiceAnswer> KeptServersOf(const Backend& backend, const ServiceFi
 
 // After an error, Prometheus keeps the targets that it has.
 Reply KeepTargets(const std::string& warning) {
-  return MakeError("unavailable", warning, "GET /v1/services shows the list all the same");
+  return MakeError({errors::kListInDoubt, warning, "GET /v1/services shows the list all the same"});
 }
 
 // What an answer says besides the services.

@@ -14,6 +14,8 @@
 #include "src/api/offer/pattern.h"
 #include "src/api/offer/shapes.h"
 #include "src/api/requests/routes.h"
+#include "src/api/schema/error_codes.h"
+#include "src/base/error_codes.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
 
@@ -40,7 +42,8 @@ struct Wanted {
         (!wanted.is_share || wanted.number <= 100)) {
       return wanted;
     }
-    return absl::InvalidArgumentError(
+    return Error(
+        errors::kBadField,
         absl::StrCat("wait '", text, "' is not all, a number such as 3, or a share such as 90%"));
   }
 };
@@ -54,7 +57,7 @@ struct Sending {
 absl::Status ReadWait(const Context& context, const SendRequest& request, Sending* order) {
   if (!request.wait) {
     if (!request.timeout) return absl::OkStatus();
-    return absl::InvalidArgumentError("timeout needs wait: without it, the answer comes at once");
+    return Error(errors::kBadField, "timeout needs wait: without it, the answer comes at once");
   }
   MUSTER_ASSIGN_OR_RETURN(order->wanted, Wanted::Parse(*request.wait));
   Duration& patience = order->draft.patience;
@@ -62,8 +65,9 @@ absl::Status ReadWait(const Context& context, const SendRequest& request, Sendin
   const Duration longest = context.limits.wait_max;
   if (request.timeout && (!ParseDuration(*request.timeout, &patience) ||
                           patience <= Duration::Zero() || patience > longest)) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "timeout '", *request.timeout, "' is not a duration of at most ", FormatDuration(longest)));
+    return Error(errors::kBadField,
+                 absl::StrCat("timeout '", *request.timeout, "' is not a duration of at most ",
+                              FormatDuration(longest)));
   }
   const size_t up = context.backend.status().up();
   // Nobody can wait for more members than there are.
@@ -74,12 +78,12 @@ absl::Status ReadWait(const Context& context, const SendRequest& request, Sendin
 absl::StatusOr<Sending> ParseSending(const Context& context, const std::string& body) {
   MUSTER_ASSIGN_OR_RETURN(auto request, ReadRequest<SendRequest>(body));
   if (!IsEventName(request.name)) {
-    return absl::InvalidArgumentError(absl::StrCat("event name '", request.name.substr(0, 100),
-                                                   "' is not 1 to ", UserEvent::kNameBytesMax,
-                                                   " letters, digits, and -._:/"));
+    return Error(errors::kBadEvent,
+                 absl::StrCat("event name '", request.name.substr(0, 100), "' is not 1 to ",
+                              UserEvent::kNameBytesMax, " letters, digits, and -._:/"));
   }
   if (request.payload && request.payload_base64) {
-    return absl::InvalidArgumentError("send either payload or payload_base64, not both");
+    return Error(errors::kBadField, "send either payload or payload_base64, not both");
   }
   Sending order;
   core::events::Draft& draft = order.draft;
@@ -88,7 +92,7 @@ absl::StatusOr<Sending> ParseSending(const Context& context, const std::string& 
   draft.is_retained = request.retain.value_or(false);
   draft.payload = std::move(request.payload).value_or("");
   if (request.payload_base64 && !absl::Base64Unescape(*request.payload_base64, &draft.payload)) {
-    return absl::InvalidArgumentError("payload_base64 is not base64");
+    return Error(errors::kBadField, "payload_base64 is not base64");
   }
   MUSTER_RETURN_IF_ERROR(ReadWait(context, request, &order));
   return order;
@@ -98,7 +102,8 @@ Reply Refusal(const core::events::SendResult& result) {
   if (result.status.code() != absl::StatusCode::kResourceExhausted) return MakeError(result.status);
   const int64_t seconds = std::max<int64_t>(1, (result.retry_after.millis_ceil() + 999) / 1000);
   Reply reply =
-      MakeError(result.status, absl::StrCat("send the event again after ", seconds, " s"));
+      MakeError(Error::Of(result.status)
+                    .WithRemedy(absl::StrCat("send the event again after ", seconds, " s")));
   reply.retry_after = std::to_string(seconds);
   return reply;
 }
@@ -139,11 +144,11 @@ Outcome SendUserEvent(Context& context, Call& call) {
   const size_t max = UserEvent::PayloadBytesMax(order.draft.is_retained);
   if (const size_t size = order.draft.payload.size(); size > max) {
     return MakeError(
-        "too_large",
-        absl::StrCat("the payload has ", size, " bytes; at most ", max, " are allowed"),
-        size <= UserEvent::kValueBytesMax
-            ? "a retained value may have 1 MiB: send it with a key, and retain it"
-            : "store the data elsewhere, and send where it is");
+        {errors::kPayloadTooLarge,
+         absl::StrCat("the payload has ", size, " bytes; at most ", max, " are allowed"),
+         size <= UserEvent::kValueBytesMax
+             ? "a retained value may have 1 MiB: send it with a key, and retain it"
+             : "store the data elsewhere, and send where it is"});
   }
   const auto then = [&context, &call, wanted = order.wanted](const UserEvents::Sent& sent) {
     return AnswerSent(context.backend, call, wanted, sent);

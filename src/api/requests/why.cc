@@ -13,6 +13,7 @@
 #include "src/api/offer/shapes.h"
 #include "src/api/requests/routes.h"
 #include "src/api/schema/schema.h"
+#include "src/base/error_codes.h"
 #include "src/wire/codec.h"
 
 // GET /v1/members/{name}/why: the evidence for the last verdicts on a member.
@@ -196,8 +197,10 @@ void ReadEarlierVerdicts(Context& context, const HostId& id, History::Done done)
   const auto once = [pending = std::make_shared<History::Done>(std::move(done))](PastEvents past) {
     if (const History::Done first = std::exchange(*pending, nullptr)) first(std::move(past));
   };
-  context.After(kDiskPatience,
-                [once] { once(absl::UnavailableError("the disk does not answer")); });
+  context.After(kDiskPatience, [once] {
+    once(
+        Error(errors::kDiskHangs, "the disk does not answer").WithKind(errors::Kind::kUnavailable));
+  });
   // Times on disk are cut to milliseconds.
   backend.history()->Read({.until_us = backend.ToUnixMicros(backend.info().started) - 1000,
                            .filter = EventFilter::About(id, std::move(types)),
@@ -259,10 +262,11 @@ std::vector<MemberStatus> MissingAccusers(const Backend& backend,
 
 Reply Explain(Context& context, const HostId& id, const PastEvents& past,
               const Inquiries::Testimonies& found) {
-  if (!found.status.ok()) return MakeError(found.status, "try again in a few seconds");
+  if (!found.status.ok()) return MakeError(found.status);
   const Backend& backend = context.backend;
   if (backend.IndexOf(id) < 0)
-    return MakeError("not_found", "the member is gone", "muster members lists the names");
+    return MakeError(
+        {errors::kNoSuchMember, "the member is gone", "muster members lists the names"});
   const core::MemberView member = *backend.Find(id);
   WhyAnswer answer;
   static_cast<MemberStatus&>(answer) = StatusOf(backend, id);
@@ -298,11 +302,11 @@ Reply WithLastVerdict(const absl::Status& unknown, const PastEvents& past) {
   AddEarlierVerdicts(past, &found);
   if (found.verdicts.empty()) return MemberError(unknown);
   const VerdictAnswer& last = found.verdicts.front();
-  std::string text =
-      absl::StrCat(unknown.message(), "; the last verdict was ", last.type, " at ", last.time);
-  if (!last.by.empty()) absl::StrAppend(&text, " by ", absl::StrJoin(last.by, " or "));
-  if (!last.reason.empty()) absl::StrAppend(&text, ": ", last.reason);
-  return MemberError(absl::NotFoundError(text));
+  Error error = Error::Of(unknown);
+  absl::StrAppend(&error.fact, "; the last verdict was ", last.type, " at ", last.time);
+  if (!last.by.empty()) absl::StrAppend(&error.fact, " by ", absl::StrJoin(last.by, " or "));
+  if (!last.reason.empty()) absl::StrAppend(&error.fact, ": ", last.reason);
+  return MemberError(error.WithKind(errors::Kind::kNotFound));
 }
 
 }  // namespace

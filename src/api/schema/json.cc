@@ -6,6 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "src/api/schema/error_codes.h"
 #include "src/base/strings.h"
 
 namespace muster::api {
@@ -28,16 +29,25 @@ absl::Status CheckShape(std::string_view text, size_t values_max) {
     const bool opens = c == '[' || c == '{';
     if (c == ']' || c == '}') --depth;
     if (opens && ++depth > kJsonDepthMax) {
-      return absl::InvalidArgumentError(absl::StrCat("the JSON is nested too deeply; at most ",
-                                                     kJsonDepthMax, " levels are allowed"));
+      return Error(errors::kBadJson, absl::StrCat("the JSON is nested too deeply; at most ",
+                                                  kJsonDepthMax, " levels are allowed"));
     }
     if ((opens || c == ',') && ++values > values_max) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("the JSON has too many values; at most ", values_max,
-                       " are allowed, so send a payload as one string"));
+      return Error(
+          errors::kBadJson,
+          absl::StrCat("the JSON has too many values; at most ", values_max, " are allowed"),
+          "send a payload as one string");
     }
   }
   return absl::OkStatus();
+}
+
+constexpr size_t kQuotedNameBytesMax = 80;
+
+std::string ListFields(const FieldTypes& types) {
+  std::string text = "known fields:";
+  for (const auto& [name, type] : types) text += (text.back() == ':' ? " " : ", ") + name;
+  return text;
 }
 
 }  // namespace
@@ -47,8 +57,8 @@ absl::StatusOr<Json> ParseJson(std::string_view text, size_t values_max) {
   Json value = Json::parse(text.begin(), text.end(), nullptr, /*allow_exceptions=*/false);
   // The parser takes a zero byte for the end of the text.
   if (value.is_discarded() || text.find('\0') != std::string_view::npos) {
-    return absl::InvalidArgumentError(IsUtf8(text) ? "the body is not JSON"
-                                                   : "the body is not valid UTF-8");
+    return Error(errors::kBadJson,
+                 IsUtf8(text) ? "the body is not JSON" : "the body is not valid UTF-8");
   }
   return value;
 }
@@ -84,12 +94,31 @@ bool ReadText(const Json& json, std::string* text) {
   return json.is_string() || json.is_number();
 }
 
-absl::Status CheckUnderstood(const Json& sent, const Json& understood) {
-  // nlohmann::json ignores the order of fields. Json does not.
-  if (nlohmann::json(sent) == nlohmann::json(understood)) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat(
-      "a field of the body is missing, unknown or of the wrong type; the body should look like ",
-      DumpJson(understood).substr(0, 200)));
+absl::Status CheckUnderstood(const Json& sent, const Json& understood, const FieldTypes& types) {
+  if (!sent.is_object()) {
+    return Error(errors::kBadJson, absl::StrCat("the body is a JSON ", sent.type_name()),
+                 "send an object; " + ListFields(types));
+  }
+  for (const auto& [name, value] : sent.items()) {
+    const auto type = std::ranges::find(types, name, &FieldTypes::value_type::first);
+    if (type == types.end()) {
+      return Error(errors::kBadField,
+                   absl::StrCat("unknown field '", name.substr(0, kQuotedNameBytesMax), "'"),
+                   ListFields(types));
+    }
+    // nlohmann::json ignores the order of fields. Json does not.
+    if (understood.contains(name) && nlohmann::json(value) == nlohmann::json(understood[name]))
+      continue;
+    return Error(
+        errors::kBadField, absl::StrCat("the field '", name, "' must be ", type->second),
+        value.is_null() && !understood.contains(name) ? "leave it out, instead of null" : "");
+  }
+  for (const auto& [name, type] : types) {
+    if (!understood.contains(name) || sent.contains(name)) continue;
+    return Error(errors::kBadField, absl::StrCat("the field '", name, "' is missing"),
+                 "send it as " + type);
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace muster::api

@@ -189,8 +189,31 @@ std::optional<T> ReadAnswer(std::string_view text) {
   return answer;
 }
 
-// kInvalidArgument unless both have the same fields and values, in any order.
-absl::Status CheckUnderstood(const Json& sent, const Json& understood);
+// The JSON type of a field in words, such as "a string".
+template <typename T>
+std::string TypeInWords() {
+  if constexpr (IsOptional<T>) {
+    return TypeInWords<typename T::value_type>();
+  } else if constexpr (std::is_same_v<T, bool>) {
+    return "true or false";
+  } else if constexpr (std::is_same_v<T, uint64_t> || std::is_base_of_v<std::string, T>) {
+    return "a string";
+  } else if constexpr (std::is_arithmetic_v<T>) {
+    return std::is_integral_v<T> ? "a whole number" : "a number";
+  } else if constexpr (HasFields<T>) {
+    return "an object";
+  } else if constexpr (IsMap<T>) {
+    return "an object, and each value " + TypeInWords<typename T::value_type::second_type>();
+  } else {
+    return "an array, and each item " + TypeInWords<typename T::value_type>();
+  }
+}
+
+using FieldTypes = StringMap;  // by name, from TypeInWords()
+
+// kInvalidArgument unless both have the same fields and values, in any order. The error names the
+// first field that differs. It quotes no value, because that can be a secret.
+absl::Status CheckUnderstood(const Json& sent, const Json& understood, const FieldTypes& types);
 
 // Reads a request of a client. kInvalidArgument unless every field matches, so the agent never does
 // half of a request.
@@ -200,7 +223,11 @@ absl::StatusOr<T> ReadRequest(std::string_view text) {
   if (!json.ok()) return json.status();
   T request;
   ReadJson(*json, &request);
-  const absl::Status understood = CheckUnderstood(*json, ToJson(request));
+  FieldTypes types;
+  request.VisitFields([&types]<typename Field>(std::string_view key, Field&) {
+    types.emplace_back(key, TypeInWords<Field>());
+  });
+  const absl::Status understood = CheckUnderstood(*json, ToJson(request), types);
   if (!understood.ok()) return understood;
   return request;
 }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "src/api/schema/json.h"
+#include "src/base/error.h"
 #include "src/base/time.h"
 
 // The events of this agent, in streams and in the history.
@@ -120,6 +121,17 @@ struct ReachabilityAnswer {
 
 // ---- The datastore ----
 
+// An error inside an answer that has succeeded. Agents before 0.10.0 send only its text.
+struct Problem {
+  std::string cause, message;
+  TextOrNull hint;
+  MUSTER_JSON_FIELDS(cause, message, hint)
+
+  static IfSet<Problem> Of(const Error& error) {
+    return error.ok() ? IfSet<Problem>() : Problem{error.code, error.Summary(), error.remedy};
+  }
+};
+
 struct StoreAnswer {
   std::string kind;   // none, sqlite, redis, postgresql
   std::string url;    // without secrets
@@ -130,7 +142,8 @@ struct StoreAnswer {
   TextOrNull last_refresh, next_refresh, last_look;
   uint64_t refreshes = 0, refresh_errors = 0, looks = 0, look_errors = 0;
   uint64_t erases = 0, erase_errors = 0, damaged_rows = 0, notices = 0;
-  MUSTER_JSON_FIELDS(kind, url, state, error, since, rows, unsealed_rows, last_refresh,
+  IfSet<Problem> problem = {};
+  MUSTER_JSON_FIELDS(kind, url, state, error, problem, since, rows, unsealed_rows, last_refresh,
                      next_refresh, last_look, refreshes, refresh_errors, looks, look_errors, erases,
                      erase_errors, damaged_rows, notices)
 
@@ -189,7 +202,8 @@ struct JoinStatus {
   std::string state;  // joined, joining, alone
   TextOrNull last_error;
   IfSet<bool> was_member = {};  // then `joining` is no fault
-  MUSTER_JSON_FIELDS(state, last_error, was_member)
+  IfSet<Problem> problem = {};
+  MUSTER_JSON_FIELDS(state, last_error, problem, was_member)
 };
 
 // Why this agent has no place in its cluster.
@@ -312,9 +326,10 @@ struct JoinResult {
   std::string address;
   bool ok = false;
   TextOrNull error;
-  std::string target;  // as in the request
-  std::string json;    // the JSON that was read
-  MUSTER_JSON_FIELDS(address, ok, error, target)
+  std::string target;           // as in the request
+  std::string json;             // the JSON that was read
+  IfSet<Problem> problem = {};  // `error` in its parts
+  MUSTER_JSON_FIELDS(address, ok, error, target, problem)
 };
 
 struct JoinAnswer {
@@ -460,7 +475,8 @@ struct RoutesAnswer {
 struct ErrorText {
   std::string code, message;
   IfSet<std::string> hint;
-  MUSTER_JSON_FIELDS(code, message, hint)
+  std::string cause = {};  // ErrorCode::name; empty from agents before 0.10.0
+  MUSTER_JSON_FIELDS(code, cause, message, hint)
 };
 
 struct ErrorAnswer {

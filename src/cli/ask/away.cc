@@ -3,6 +3,7 @@
 
 #include "src/api/schema/schema.h"
 #include "src/cli/ask/commands.h"
+#include "src/cli/common/error_codes.h"
 #include "src/cli/show/cells.h"
 
 namespace muster::cli {
@@ -14,7 +15,7 @@ struct AwayOptions {
 };
 
 std::optional<Failure> CheckAway(const AwayOptions& options) {
-  Failure failure{ExitCode::kUsage, "", "", "muster away --for 5m"};
+  Failure failure{errors::kBadUsage, "", "", "muster away --for 5m"};
   Duration length;
   if (options.length.empty() && !options.end) {
     failure.what = "--for or --end is missing";

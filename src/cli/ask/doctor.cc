@@ -22,6 +22,7 @@ std::string RenderChecks(const api::DoctorAnswer& answer, const Output& output) 
     table.AddRow({check.name, {check.result, PaintOfCheck(check.result)}, check.finding});
     if (check.result != "wrong") continue;
     ++wrong;
+    if (check.remedy.empty()) continue;
     // Later lines are the content of a file.
     const std::vector<std::string> lines = absl::StrSplit(check.remedy, '\n');
     for (size_t i = 0; i < lines.size(); ++i) {
@@ -51,13 +52,14 @@ Outcome RunDoctor(Context& context) {
 }
 
 const CommandText kDoctorText = {
-    "doctor", "", "check this host: network, clock, disk, datastore, versions",
+    "doctor", "", "check this host: network, clock, disk, datastore, services",
     R"(  muster doctor
   muster doctor -o json
   muster doctor && echo fine
 )",
     R"(The agent and up to five other members probe each other over UDP and TCP. If a check finds a
-problem, it names a remedy, and the exit code is 3.
+problem, it names a remedy, and the exit code is 3. A service of this host that is down counts as
+one.
 
 An agent with --dns also looks up the name of this host: at its own port, and as programs do. If
 programs do not find it, the remedy is the file for this host's resolver.

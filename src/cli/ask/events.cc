@@ -6,6 +6,7 @@
 #include "src/api/schema/schema.h"
 #include "src/base/user_event.h"
 #include "src/cli/ask/commands.h"
+#include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/show/event_text.h"
 
@@ -74,7 +75,7 @@ std::optional<Failure> EventReader::Read(Duration limit) {
   std::optional<Failure> failure =
       Stream(context_, Path(), limit, [this](std::string_view line) { return Take(line); });
   if (!continues || !failure || failure->exit != ExitCode::kNoMatch) return failure;
-  return Failure{ExitCode::kUnreachable, "the agent is back, but without its events",
+  return Failure{errors::kEventsLost, "the agent is back, but without its events",
                  "it does not have the event " + last_id_ + ": its data folder is new",
                  "run this command again; the events in between are lost"};
 }
@@ -144,7 +145,11 @@ void EventReader::Print(const api::EventAnswer& event, std::string_view line) {
 
 bool EventReader::RunCommand(const api::EventAnswer& event, std::string_view line) {
   const Duration limit = options_.exec_timeout.value_or(Duration::Max());
-  ShellCommand command{options_.exec, std::string(line) + "\n", limit};
+  if (context_.clock.Now() >= context_.deadline) {
+    failure_ = StoppedAfter(context_.timeout);
+    return false;
+  }
+  ShellCommand command{options_.exec, std::string(line) + "\n", context_.WithinDeadline(limit)};
   command.on_slow = [&] {
     output_.Talk("warning: the command for the event " + TerminalSafe(event.id) +
                  " still runs after " + FormatSpan(command.slow) +
@@ -153,7 +158,12 @@ bool EventReader::RunCommand(const api::EventAnswer& event, std::string_view lin
   };
   const std::optional<int> exit_code = context_.process.RunShell(command);
   if (exit_code == 0) return true;
-  failure_ = Failure{ExitCode::kError,
+  if (!exit_code && command.limit < limit) {
+    failure_ = StoppedAfter(context_.timeout);
+    failure_->fact = "the command for the event " + event.id + " was killed";
+    return false;
+  }
+  failure_ = Failure{errors::kCommandFailed,
                      exit_code ? "the command failed for the event " + event.id +
                                      " with exit code " + std::to_string(*exit_code)
                                : "the command for the event " + event.id + " did not end within " +
@@ -177,7 +187,8 @@ bool EventReader::Confirm() {
 
 std::optional<Failure> CheckEvents(const EventsOptions& options) {
   if (!options.exec_timeout || !options.exec.empty()) return std::nullopt;
-  return Failure{ExitCode::kUsage, "--exec-timeout needs --exec", "it limits each run of a command",
+  return Failure{errors::kBadUsage, "--exec-timeout needs --exec",
+                 "it limits each run of a command",
                  "--timeout limits the time of 'muster events' itself"};
 }
 

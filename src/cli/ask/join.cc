@@ -7,7 +7,11 @@
 #include "src/agent/common/host_facts.h"
 #include "src/agent/keys/key_settings.h"
 #include "src/api/schema/schema.h"
+#include "src/base/error_codes.h"
+#include "src/base/older_errors.h"
+#include "src/base/strings.h"
 #include "src/cli/ask/commands.h"
+#include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/common/user_file.h"
 #include "src/runtime/peer_target.h"
@@ -23,6 +27,12 @@ struct JoinOptions {
 constexpr char kJoinPath[] = "/v1/join";
 constexpr size_t kJoinAddressesMax = 64;  // of one request
 
+Error ErrorOfResult(const api::JoinResult& result) {
+  if (!result.problem) return ReadOlderJoinError(result.error);
+  const api::Problem& problem = *result.problem;
+  return {{problem.cause, errors::Kind::kUnknown}, problem.message, problem.hint};
+}
+
 void PrintJoined(Output& output, const Answer<api::JoinAnswer>& answer) {
   const auto if_joined = [](const api::JoinResult& result) {
     return result.ok ? std::optional(result.address) : std::nullopt;
@@ -30,9 +40,10 @@ void PrintJoined(Output& output, const Answer<api::JoinAnswer>& answer) {
   PrintList(output, answer.body, answer.results, if_joined, [&] {
     Table table;
     for (const api::JoinResult& result : answer.results) {
-      table.AddRow({result.address,
-                    {result.ok ? "joined" : "failed", result.ok ? Paint::kGood : Paint::kBad},
-                    result.error});
+      table.AddRow(
+          {result.address,
+           {result.ok ? "joined" : "failed", result.ok ? Paint::kGood : Paint::kBad},
+           result.problem && answer.results.size() == 1 ? result.problem->message : result.error});
     }
     output.Data(table.Render(output));
   });
@@ -41,7 +52,7 @@ void PrintJoined(Output& output, const Answer<api::JoinAnswer>& answer) {
 // The keys in the file, each as the agent wants it.
 Result<std::vector<std::string>> ReadKeys(const Context& context, const std::string& file) {
   if (!context.transport.url().starts_with("unix:")) {
-    return Failure{ExitCode::kUsage, "--key-file works only over the agent's unix socket",
+    return Failure{errors::kBadUsage, "--key-file works only over the agent's unix socket",
                    "this agent is at " + context.transport.url(),
                    "run this on the agent's host, with --agent unix:PATH"};
   }
@@ -49,7 +60,7 @@ Result<std::vector<std::string>> ReadKeys(const Context& context, const std::str
   const agent::ActingAsOwner owner(path);  // with sudo, the file is still that of the user
   const absl::StatusOr<seal::KeyRing> ring = agent::ReadKeyFile(path);
   if (!ring.ok()) {
-    return FailureOfText(ExitCode::kUsage, "cannot use the key file", ring.status(), "");
+    return Failure(ExitCode::kUsage, Error::Of(ring.status()).During("cannot use the key file"));
   }
   std::vector<std::string> keys;
   for (const seal::ClusterKey& key : ring->keys()) keys.push_back(key.ToText());
@@ -61,31 +72,35 @@ Result<std::vector<runtime::PeerTarget>> AskCommand(Context& context, const std:
   using runtime::PrintedPeers;
   const auto target = runtime::PeerTarget::ParseSetting(text);
   if (!target.ok()) {
-    return Failure{ExitCode::kUsage, std::string(target.status().message()), "",
-                   "muster join 'exec:cat /etc/peers'"};
+    return Failure(ExitCode::kUsage,
+                   Error::Of(target.status()).WithRemedy("muster join 'exec:cat /etc/peers'"));
   }
   std::string output;
   const Duration limit = context.TimeoutOr(PrintedPeers::kTimeMax);
   const std::optional<int> exit_code =
       context.process.RunShell({.text = target->command,
-                                .limit = limit,
+                                .limit = context.WithinDeadline(limit),
                                 .output = &output,
                                 .output_max = PrintedPeers::kBytesMax});
   PrintedPeers printed;
   if (exit_code == 0) {
     printed = PrintedPeers::Read(output);
   } else if (output.size() > PrintedPeers::kBytesMax) {
-    printed.problem = "it printed more than " + std::to_string(PrintedPeers::kBytesMax) + " bytes";
+    printed = PrintedPeers::Failed("it printed more than " +
+                                   std::to_string(PrintedPeers::kBytesMax) + " bytes");
+  } else if (exit_code) {
+    printed = PrintedPeers::Failed("exit code " + std::to_string(*exit_code));
   } else {
-    printed.problem = exit_code ? "exit code " + std::to_string(*exit_code)
-                                : "it did not end within " + FormatSpan(limit) + " and was killed";
+    printed.problem = {
+        errors::kJoinCommandFailed,
+        "it did not end within " + FormatSpan(limit) + " and was killed",
+        "use a longer --timeout, or run the command by itself to see what it waits for"};
   }
   if (printed.peers.empty()) {
-    return Failure{ExitCode::kError, "got no address from " + target->text, printed.problem,
-                   "run the command by itself: it must print addresses, one a line"};
+    return Failure(ExitCode::kError, printed.problem.During("got no address from " + target->text));
   }
-  if (!printed.problem.empty()) {
-    context.output.Talk("warning: " + TerminalSafe(target->text + ": " + printed.problem));
+  if (!printed.problem.ok()) {
+    context.output.Talk("warning: " + TerminalSafe(printed.problem.At(target->text).Summary()));
   }
   return std::move(printed.peers);
 }
@@ -125,26 +140,14 @@ Outcome RunJoin(Context& context, const JoinOptions& options) {
   if (!answer.ok()) return answer.failure();
   PrintJoined(context.output, *answer);
   if (answer->joined > 0) return ExitCode::kOk;
-  Failure failure{
-      ExitCode::kError,
-      "could not join; addresses tried: " + std::to_string(answer->results.size()),
-      answer->results.empty() ? "" : answer->results[0].error,
-      "check that an agent with the same --cluster runs there, and that UDP and TCP reach it"};
-  // Some errors end with a remedy of their own.
-  if (const size_t split = failure.fact.rfind("; "); split != std::string::npos) {
-    failure.remedy = failure.fact.substr(split + 2);
-    failure.fact.resize(split);
-  }
-  // The agent's words are for its own start, but it runs already.
-  if (failure.remedy == "start it with --key-file") {
+  const std::string what =
+      "could not join; addresses tried: " + std::to_string(answer->results.size());
+  if (answer->results.empty()) return Failure{errors::kFailed, what, "", ""};
+  Failure failure(ExitCode::kError, ErrorOfResult(answer->results[0]).During(what));
+  // The agent's remedy is for its own start, but it runs already.
+  if (failure.Is(errors::kKeyMissing)) {
     failure.remedy = "copy the cluster's key to this host, then: muster join " +
-                     answer->results[0].address + " --key-file FILE";
-  } else if (failure.fact.ends_with("this is the agent's own address")) {
-    failure.remedy = "name another host; the first host of a cluster joins nobody";
-  } else if (failure.fact.ends_with(": unreachable")) {
-    failure.remedy = "check that the network of this host is up, and that the address is right";
-  } else if (failure.fact.find("name does not resolve") != std::string::npos) {
-    failure.remedy = "check the network and the DNS of this host, or correct the name";
+                     ShellWord(answer->results[0].address) + " --key-file FILE";
   }
   return failure;
 }

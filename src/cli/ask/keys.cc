@@ -7,8 +7,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "src/api/schema/schema.h"
+#include "src/base/error_codes.h"
 #include "src/base/user_text.h"
 #include "src/cli/ask/commands.h"
+#include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/common/user_file.h"
 #include "src/seal/cluster_key.h"
@@ -44,7 +46,10 @@ std::string RenderKeys(const api::KeysAnswer& answer, const Output& output) {
   for (const api::KeysMember& member : answer.members) {
     const std::string name = member.name.empty() ? member.id : member.name;
     if (member.keys.empty()) {
-      table.AddRow({name, "-", {"no answer (" + member.status + ")", Paint::kWarning}});
+      table.AddRow({name,
+                    "-",
+                    {member.encryption == "off" ? "no key" : "no answer (" + member.status + ")",
+                     Paint::kWarning}});
     } else {
       table.AddRow({name, member.sends_with, absl::StrJoin(member.keys, " ")});
       ++answers;
@@ -88,19 +93,20 @@ Outcome ChangeKeys(Context& context, api::KeysRequest request, const std::string
   });
   if (is_forced) WarnOfCutOff(context.output, *answer);
   if (laggards.empty()) return ExitCode::kOk;
-  return Failure{ExitCode::kError, "some members have not done it", laggards,
-                 "mend them, and run the command again"};
+  return Failure{errors::kKeysUnfinished, "some members have not done it", laggards,
+                 "fix them, and run the command again"};
 }
 
 Result<std::string> ReadKeyInput(Context& context) {
   const std::string bytes = context.process.ReadInput(kKeyBytesMax + 1);
   if (bytes.size() > kKeyBytesMax) {
-    return Failure{ExitCode::kUsage, "cannot read the key",
+    return Failure{errors::kBadKey, "cannot read the key",
                    "standard input has more than " + std::to_string(kKeyBytesMax) + " bytes",
                    "give only the key, as 'muster keygen' prints it"};
   }
   const absl::StatusOr<std::string_view> text = UserText(bytes);
-  if (!text.ok()) return FailureOfText(ExitCode::kUsage, "cannot read the key", text.status(), "");
+  if (!text.ok())
+    return Failure(ExitCode::kUsage, Error::Of(text.status()).During("cannot read the key"));
   // The agent says what else is wrong with it.
   return std::string(OnlyValue(*text).value_or(Trim(*text)));
 }
@@ -143,7 +149,7 @@ Outcome RunKeysList(Context& context) {
 std::optional<Failure> CheckKeysAdd(const KeysOptions& options) {
   if (options.key.empty() || options.key == "-") return std::nullopt;
   // Other users of the host see arguments. This one can be a key, so the error does not quote it.
-  return Failure{ExitCode::kUsage, "a key must not be an argument",
+  return Failure{errors::kBadUsage, "a key must not be an argument",
                  "every user of this host can see the arguments of a program",
                  "muster keys add - < FILE"};
 }
@@ -188,12 +194,12 @@ Outcome RunKeysRotate(Context& context, const KeysOptions& options) {
       return ExitCode::kOk;
     }
     if (const std::string laggards = Laggards(*answer, options.force); !laggards.empty()) {
-      return Failure{ExitCode::kError,
+      return Failure{errors::kKeysUnfinished,
                      "the rotation waits for members; all of them still understand each other",
-                     laggards, "mend them, and run 'muster keys rotate' again"};
+                     laggards, "fix them, and run 'muster keys rotate' again"};
     }
   }
-  return Failure{ExitCode::kError, "the rotation does not end", "members join all the time",
+  return Failure{errors::kKeysUnfinished, "the rotation does not end", "members join all the time",
                  "run 'muster keys rotate' again"};
 }
 
@@ -207,7 +213,7 @@ Outcome RunKeysReplace(Context& context, const KeysOptions& options) {
   Output& output = context.output;
   // The agent refuses it over TCP, but the key would have travelled by then.
   if (!context.transport.url().starts_with("unix:")) {
-    return Failure{ExitCode::kUsage, "the new key must not travel to another host", "",
+    return Failure{errors::kBadUsage, "the new key must not travel to another host", "",
                    "run this command on the agent's host, with its unix socket"};
   }
   const Result<std::string> key = ReadKeyInput(context);
@@ -220,7 +226,7 @@ Outcome RunKeysReplace(Context& context, const KeysOptions& options) {
   });
   if (is_done) return ExitCode::kOk;
   return Failure{
-      ExitCode::kNoMatch, "this agent has the new key, but the leaked key still works",
+      errors::kLeakedKeyWorks, "this agent has the new key, but the leaked key still works",
       Laggards(*answer, false),
       "run this command on these hosts; if none of them is yours and runs, add --force here"};
 }

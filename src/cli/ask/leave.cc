@@ -3,6 +3,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/api/schema/schema.h"
+#include "src/base/error_codes.h"
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/terminal_text.h"
 
@@ -35,8 +36,8 @@ Failure ExplainRefusal(Context& context, const ForceLeaveOptions& options, const
   const std::string command = absl::StrCat("muster force-leave ", options.prune ? "--prune " : "",
                                            options.evict ? "--evict " : "");
   const Result<MemberWord> word = ResolveMember(context, options.name, command);
-  Failure refusal = word.ok() ? Failure{failure.exit, "", "the member there is " + word->name,
-                                        command + word->key}
+  Failure refusal = word.ok() ? Failure{errors::kNoSuchMember, "",
+                                        "the member there is " + word->name, command + word->key}
                               : word.failure();
   if (word.ok() ? word->name == options.name : refusal.exit != ExitCode::kError) return failure;
   refusal.exit = failure.exit;

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "src/cli/ask/commands.h"
+#include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/show/cells.h"
 #include "src/cli/show/watch_screen.h"
@@ -38,8 +39,8 @@ Result<Order> ReadOrder(const std::string& text) {
   if (text.empty()) return Order::kStatus;
   const auto it = std::find(kNames.begin(), kNames.end(), text);
   if (it != kNames.end()) return static_cast<Order>(it - kNames.begin());
-  return Failure{ExitCode::kUsage, "bad value for --sort: '" + text + "'", DidYouMean(text, kNames),
-                 "use one of " + absl::StrJoin(kNames, ", ")};
+  return Failure{errors::kBadUsage, "bad value for --sort: '" + text + "'",
+                 DidYouMean(text, kNames), "use one of " + absl::StrJoin(kNames, ", ")};
 }
 
 // The position of a status in the table. An unknown status comes last.
@@ -215,7 +216,7 @@ void NoteWhoIsUp(Output& output, const Members& members) {
 std::optional<Failure> CheckMembers(const MembersOptions& options) {
   if (const Result<Order> order = ReadOrder(options.sort); !order.ok()) return order.failure();
   if (options.watch && options.expect) {
-    return Failure{ExitCode::kUsage, "--watch and --expect cannot be used together",
+    return Failure{errors::kBadUsage, "--watch and --expect cannot be used together",
                    "--watch runs until it is stopped, and --expect checks one list",
                    "muster wait --for 'count>=" + std::to_string(*options.expect) + "'"};
   }
@@ -241,7 +242,7 @@ Outcome RunMembers(Context& context, const MembersOptions& options) {
   const int64_t rows = std::ssize(members->members);
   if (rows == 0) NoteIfVerb(context.output, "members", options.glob);
   if (options.expect.value_or(rows) == rows) return ExitCode::kOk;
-  return Failure{ExitCode::kNoMatch,
+  return Failure{errors::kNotAsExpected,
                  absl::StrCat("expected ", Counted(*options.expect, "member"), ", found ", rows),
                  "",
                  absl::StrCat("muster wait --for 'count>=", *options.expect, "' --timeout 30s")};

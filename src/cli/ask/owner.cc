@@ -1,7 +1,9 @@
 #include <string>
 
 #include "src/api/schema/schema.h"
+#include "src/base/error_codes.h"
 #include "src/cli/ask/commands.h"
+#include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 
 namespace muster::cli {
@@ -45,7 +47,7 @@ Result<Owner> AskUntilSettled(Context& context, const std::string& path, Duratio
         if (!owner.ok()) return owner.failure();
         return IsSettled(*owner, settled) ? "" : Certainty(*owner);
       },
-      {ExitCode::kTimedOut, "the candidates have not settled within " + FormatSpan(limit), "",
+      {errors::kTimedOut, "the candidates have not settled within " + FormatSpan(limit), "",
        "use a longer --timeout, or look at 'muster status'"});
   return status.ok() ? owner : status.failure();
 }
@@ -59,7 +61,7 @@ Outcome RunOwner(Context& context, const OwnerOptions& options) {
   if (!owner.ok()) return owner.failure();
   if (!owner->member) {
     return Failure{
-        ExitCode::kNoMatch, "nobody can own '" + options.key + "'",
+        errors::kNotAsExpected, "nobody can own '" + options.key + "'",
         options.service.empty() ? "no member fits" : "no service '" + options.service + "' is up",
         options.service.empty() ? "see 'muster members'" : "see 'muster services'"};
   }

@@ -2,6 +2,7 @@
 #include <string_view>
 
 #include "src/api/schema/schema.h"
+#include "src/base/error_codes.h"
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/terminal_text.h"
 
@@ -32,7 +33,7 @@ Outcome RunPage(Context& context) {
   if (!url.empty()) output.DataLine(TerminalSafe(url));
   if (!status->read_socket) {
     if (!url.empty()) return ExitCode::kOk;
-    return Failure{ExitCode::kError, "this agent has no socket that only reads",
+    return Failure{errors::kConflict, "this agent has no socket that only reads",
                    "it runs an older version, or the path of its socket is too long",
                    "start the agent with --http 127.0.0.1:7980"};
   }

@@ -2,6 +2,7 @@
 
 #include "src/api/schema/schema.h"
 #include "src/cli/ask/commands.h"
+#include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/show/cells.h"
 
@@ -27,7 +28,7 @@ std::string RenderPing(const std::string& name, const api::PingAnswer& answer) {
 std::optional<Failure> CheckPing(const PingOptions& options) {
   const int64_t count = options.count.value_or(1);
   if (count >= 1 && count <= kCountMax) return std::nullopt;
-  return Failure{ExitCode::kUsage, "bad value for --count: '" + std::to_string(count) + "'", "",
+  return Failure{errors::kBadUsage, "bad value for --count: '" + std::to_string(count) + "'", "",
                  "use a number from 1 to " + std::to_string(kCountMax)};
 }
 

@@ -2,7 +2,9 @@
 #include <string>
 
 #include "src/api/schema/schema.h"
+#include "src/base/older_errors.h"
 #include "src/cli/ask/commands.h"
+#include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 
 namespace muster::cli {
@@ -23,25 +25,19 @@ Result<Answer<api::StatusAnswer>> StatusAfter(Context& context, const api::Statu
   context.clock.Pause(kLookForReturnEvery * 4);
   const bool is_here = context.transport.url().starts_with("unix:");
   const std::string end = is_here ? DescribeLastEnd(before.data_folder.path) : "";
-  return Failure{ExitCode::kError, "the agent has ended after its restart",
+  return Failure{errors::kAgentEnded, "the agent has ended after its restart",
                  end.empty() ? "its log says why" : end, "remove the cause, then start it again"};
 }
 
 // The agent quotes the error of the new program within one line. That error matters, so it leads.
-Failure ExplainFailedStart(Failure failure) {
-  const std::string text = failure.what;
-  constexpr std::string_view kQuote = ": error: ", kTry = "; try: ";
-  const size_t program_end = text.find(" does not start with the options of this agent");
-  const size_t quote = text.find(kQuote, program_end);
-  const size_t remedy = text.find(kTry, quote);
-  if (quote == std::string::npos) return failure;
-  const std::string error = text.substr(0, remedy).substr(quote + kQuote.size());
-  const size_t fact = error.find("; ");
-  failure.what = error.substr(0, fact);
-  failure.fact = fact == std::string::npos ? "" : error.substr(fact + 2);
-  failure.remedy = remedy == std::string::npos ? "" : text.substr(remedy + kTry.size());
-  failure.note = text.substr(0, program_end) + " did not start, so the old agent runs on";
-  return failure;
+Failure ExplainFailedStart(const Failure& failure) {
+  const std::string program = ReadOlderBrokenProgram(failure.what);
+  Error quoted = ReadOlderStartError(failure.what);
+  if (program.empty() || quoted.ok()) return failure;
+  quoted.code = failure.code;
+  Failure explained(failure.exit, quoted);
+  explained.note = program + " did not start, so the old agent runs on";
+  return explained;
 }
 
 // The address of another member, of a live one if possible. "ADDRESS" if none is known.
@@ -84,7 +80,7 @@ Result<Answer<api::RestartAnswer>> ReplaceProgram(Context& context, const api::S
     const auto after = StatusAfter(context, before);
     if (!after.ok()) return after.failure();
     if (after->started == before.started) {
-      return Failure{ExitCode::kError, "the agent could not start the new program",
+      return Failure{errors::kAgentEnded, "the agent could not start the new program",
                      "the old program runs on", "the agent's log has the reason"};
     }
     if (after->cluster != before.cluster) {

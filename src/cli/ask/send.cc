@@ -4,10 +4,12 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_replace.h"
 #include "src/api/schema/schema.h"
+#include "src/base/error_codes.h"
 #include "src/base/strings.h"
 #include "src/base/user_event.h"
 #include "src/base/user_text.h"
 #include "src/cli/ask/commands.h"
+#include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/common/user_file.h"
 
@@ -60,7 +62,8 @@ std::string FormatAbsent(const api::SendAnswer& answer) {
 // `size`: a number of bytes, or "more than" one.
 Failure TooLarge(const SendOptions& options, const std::string& size, bool fits_a_value) {
   const std::string max = std::to_string(UserEvent::PayloadBytesMax(options.retain));
-  return {ExitCode::kError, "the payload has " + size + " bytes", "at most " + max + " are allowed",
+  return {errors::kPayloadTooLarge, "the payload has " + size + " bytes",
+          "at most " + max + " are allowed",
           fits_a_value ? "a retained value may have 1 MiB: add --key KEY --retain"
                        : "store the data elsewhere, and send where it is"};
 }
@@ -96,7 +99,8 @@ Result<std::string> ReadPayload(Context& context, const SendOptions& options) {
     return bytes;
   }
   if (!text.ok()) {
-    return FailureOfText(ExitCode::kUsage, "cannot read the payload as text", text.status(), "");
+    return Failure(ExitCode::kUsage,
+                   Error::Of(text.status()).During("cannot read the payload as text"));
   }
   std::string plain = absl::StrReplaceAll(ToAbsl(*text), {{"\r\n", "\n"}});
   if (plain.ends_with('\n')) plain.pop_back();
@@ -105,7 +109,7 @@ Result<std::string> ReadPayload(Context& context, const SendOptions& options) {
 
 std::optional<Failure> CheckSend(const SendOptions& options) {
   if (IsEventName(options.name)) return std::nullopt;
-  return Failure{ExitCode::kUsage, "bad event name '" + options.name + "'",
+  return Failure{errors::kBadEvent, "bad event name '" + options.name + "'",
                  "it must have 1 to 64 letters, digits, and -._:/",
                  "muster send cache.drop '{\"id\": 7}'"};
 }
@@ -140,7 +144,7 @@ Outcome RunSend(Context& context, const SendOptions& options) {
   if (!answer->enough) return ExitCode::kOk;
   const std::string receipts = FormatReceipts(*answer) + FormatAbsent(*answer);
   if (!*answer->enough) {
-    return Failure{ExitCode::kTimedOut, receipts,
+    return Failure{errors::kNoReceipts, receipts,
                    "a member without a receipt may have the event, or get it later",
                    "use a longer --timeout; 'muster reachability' names broken links, and 'muster "
                    "doctor' finds a NAT or mixed IP versions"};

@@ -8,7 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "src/api/client/client.h"
 #include "src/api/schema/schema.h"
+#include "src/base/error_codes.h"
 #include "src/cli/ask/commands.h"
+#include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/show/cells.h"
 #include "src/cli/show/watch_screen.h"
@@ -123,7 +125,7 @@ Outcome WatchServices(Context& context, const std::string& path) {
 
 std::optional<Failure> CheckServices(const ServicesOptions& options) {
   if (!options.watch || (!options.expect && !options.count)) return std::nullopt;
-  return Failure{ExitCode::kUsage,
+  return Failure{errors::kBadUsage,
                  std::string("--watch and ") + (options.expect ? "--expect" : "--count") +
                      " cannot be used together",
                  "--watch runs until it is stopped", "muster wait --for 'service=web>=2'"};
@@ -149,7 +151,7 @@ Outcome RunServices(Context& context, const ServicesOptions& options) {
   }
   if (count == 0) NoteIfVerb(output, "services", options.glob);
   if (options.expect.value_or(count) == count) return ExitCode::kOk;
-  return Failure{ExitCode::kNoMatch,
+  return Failure{errors::kNotAsExpected,
                  absl::StrCat("expected ", Counted(*options.expect, "service"), ", found ", count),
                  "", "muster wait --for 'service=NAME>=N' waits for them"};
 }
@@ -179,7 +181,7 @@ Outcome RunDeregister(Context& context, const std::string& service) {
       context, "DELETE", std::string(kServicesPath) + "/" + api::Client::EscapePath(service));
   if (!answer.ok()) {
     Failure failure = answer.failure();
-    if (failure.remedy.starts_with("GET ")) failure.remedy = "'muster services' lists the services";
+    if (failure.Is(errors::kNoSuchService)) failure.remedy = "'muster services' lists the services";
     return failure;
   }
   PrintAnswer(context.output, answer->body, answer->service,

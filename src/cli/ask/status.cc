@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "src/api/schema/schema.h"
 #include "src/cli/ask/commands.h"
+#include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/show/cells.h"
 
@@ -214,7 +215,10 @@ std::string RemedyOf(const api::StatusAnswer& status) {
     return "look at 'muster members': fewer than --min-members are up, or this one is away or "
            "leaving";
   }
-  if (status.join.state == "joining") return "check that the host in --join runs";
+  if (status.join.state == "joining") {
+    return status.join.problem ? std::string(status.join.problem->hint)
+                               : std::string("'muster doctor' says why it has not joined");
+  }
   return "compare 'muster members' on this host and on the peers that do not agree";
 }
 
@@ -257,7 +261,7 @@ Outcome RunStatus(Context& context, bool checks) {
     }
   });
   if (!checks || problems.empty()) return ExitCode::kOk;
-  return Failure{ExitCode::kNoMatch, "the agent '" + status->name + "' has a problem",
+  return Failure{errors::kAgentHasProblem, "the agent '" + status->name + "' has a problem",
                  problems + Notes(*status, now_us), RemedyOf(*status)};
 }
 

@@ -3,8 +3,11 @@
 #include <functional>
 #include <utility>
 
+#include "src/api/schema/error_codes.h"
 #include "src/api/schema/schema.h"
+#include "src/base/error_codes.h"
 #include "src/cli/ask/commands.h"
+#include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/show/cells.h"
 
@@ -120,7 +123,7 @@ bool IsCalled(const Member& member, const std::string& name) {
 
 // A condition cannot say which of two members with the same name is meant.
 Failure Conflict(const std::string& name, const Member& a, const Member& b) {
-  return {ExitCode::kError, "two members are named '" + name + "'",
+  return {errors::kAmbiguousMember, "two members are named '" + name + "'",
           "their ids are " + a.id + " and " + b.id, "use the id instead of the name"};
 }
 
@@ -149,7 +152,7 @@ Result<WaitState> FindMember(const Condition& condition, const Members& members)
   finding.fact = "no member is named '" + condition.name + "'";
   if (condition.status != "alive") {
     // An unknown member can still join, but it cannot fail or leave.
-    return Failure{ExitCode::kNoMatch, finding.fact, "", "see 'muster members' for the names"};
+    return Failure{errors::kNoSuchMember, finding.fact, "", "see 'muster members' for the names"};
   }
   return finding;
 }
@@ -159,9 +162,8 @@ Duration TimeLeft(Context& context, TimePoint start) {
 }
 
 Failure TimedOut(const Context& context, const std::string& text, const std::string& command) {
-  return {ExitCode::kTimedOut,
-          "'" + text + "' did not happen within " + FormatSpan(context.timeout), "",
-          "use a longer --timeout, or look at 'muster " + command + "'"};
+  return {errors::kTimedOut, "'" + text + "' did not happen within " + FormatSpan(context.timeout),
+          "", "use a longer --timeout, or look at 'muster " + command + "'"};
 }
 
 // Asks for `path` at each change, until `find` says that the condition holds.
@@ -200,7 +202,7 @@ Outcome WaitForView(Context& context, TimePoint start) {
 
 std::optional<Failure> CheckWait(const std::string& text) {
   if (ReadCondition(text)) return std::nullopt;
-  return Failure{ExitCode::kUsage, "bad value for --for: '" + text + "'",
+  return Failure{errors::kBadUsage, "bad value for --for: '" + text + "'",
                  "the conditions are count>=N (also <=, ==, >, <), service=NAME>=N, alive=NAME, "
                  "failed=NAME, left=NAME, agree",
                  "muster wait --for 'count>=3', with the quotes, because a shell reads > itself"};

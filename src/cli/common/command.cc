@@ -5,6 +5,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_replace.h"
+#include "src/cli/common/error_codes.h"
 
 namespace muster::cli {
 
@@ -29,12 +30,12 @@ Result<api::StringMap> ReadTagWords(const std::vector<std::string>& words) {
   for (const std::string& word : words) {
     const size_t equals = word.find('=');
     if (equals == 0 || equals == std::string::npos) {
-      return Failure{ExitCode::kUsage, "'" + word + "' is not a tag", "a tag is KEY=VALUE",
+      return Failure{errors::kBadUsage, "'" + word + "' is not a tag", "a tag is KEY=VALUE",
                      "write it as role=web"};
     }
     const std::string key = word.substr(0, equals);
     if (std::any_of(tags.begin(), tags.end(), [&](const auto& tag) { return tag.first == key; })) {
-      return Failure{ExitCode::kUsage, "the tag '" + key + "' is given twice", "",
+      return Failure{errors::kBadUsage, "the tag '" + key + "' is given twice", "",
                      "keep one value for each key"};
     }
     tags.emplace_back(key, word.substr(equals + 1));

@@ -10,8 +10,12 @@
 #include <utility>
 
 #include "absl/strings/str_replace.h"
+#include "src/api/schema/error_codes.h"
 #include "src/base/address.h"
+#include "src/base/error_codes.h"
+#include "src/base/older_errors.h"
 #include "src/base/strings.h"
+#include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 
 namespace muster::cli {
@@ -27,87 +31,84 @@ constexpr Duration kGrace = Duration::Millis(500);
 constexpr Duration kLook = Duration::Millis(250);
 constexpr Duration kLookForAgent = Duration::Millis(100);
 
-ExitCode ExitOfHttp(int status) {
+// The exit code for an HTTP status, and the code of an error that names no cause.
+std::pair<ExitCode, ErrorCode> MeaningOfHttp(int status) {
   switch (status) {
     case 400:
-      return ExitCode::kUsage;
+      return {ExitCode::kUsage, errors::kBadValue};
     case 401:
     case 403:
-      return ExitCode::kNotPermitted;
+      return {ExitCode::kNotPermitted, errors::kForbidden};
     case 404:
-      return ExitCode::kNoMatch;
+      return {ExitCode::kNoMatch, errors::kNotFound};
     default:
-      return ExitCode::kError;
+      return {ExitCode::kError, errors::kFailed};
   }
 }
 
-Failure FailureOfStatus(const absl::Status& status, const std::string& url, Duration timeout) {
-  Failure failure;
-  std::string_view fact = ToStd(status.message());
-  const std::string prefix = "the agent at " + url + ": ";
-  if (fact.starts_with(prefix)) fact.remove_prefix(prefix.size());
-  failure.fact = fact;
-  switch (status.code()) {
-    case absl::StatusCode::kUnavailable:
-    case absl::StatusCode::kNotFound:
-      failure.exit = ExitCode::kUnreachable;
-      failure.what = "cannot reach the agent at " + url;
-      if (url.starts_with("unix:/")) {
-        const size_t begin = url.find('/');
-        const std::string end = DescribeLastEnd(url.substr(begin, url.rfind('/') - begin));
-        if (!end.empty()) failure.fact += "; " + end;
-      }
-      // Another program at that address stays there.
-      failure.is_agent_gone = fact.find("does not speak HTTP") == fact.npos &&
-                              fact.find("wrong version number") == fact.npos;
-      failure.remedy = "start it with 'muster agent', or choose another agent with --agent";
-      break;
-    case absl::StatusCode::kUnauthenticated:
-      failure.exit = ExitCode::kUnreachable;
-      failure.what = "the certificate of the agent at " + url + " is not valid";
-      failure.remedy = "set SSL_CERT_FILE to a file with the authority that signed it";
-      break;
-    case absl::StatusCode::kPermissionDenied:
-      failure.exit = ExitCode::kNotPermitted;
-      failure.what = "not permitted to talk to the agent at " + url;
-      failure.remedy = "run as the agent's user, or as a member of its --socket-group";
-      failure.root_may = url.starts_with("unix:");
-      if (failure.root_may) failure.note = "to do without sudo: join the agent's --socket-group";
-      break;
-    case absl::StatusCode::kDeadlineExceeded:
-      failure.exit = ExitCode::kTimedOut;
-      failure.what = "no answer from the agent at " + url + " within " + FormatSpan(timeout);
-      failure.remedy = "use a longer --timeout, or look at the agent's log";
-      break;
-    case absl::StatusCode::kCancelled:
-      failure.exit = ExitCode::kInterrupted;
-      failure.what = "interrupted";
-      failure.fact.clear();
-      break;
-    default:
-      failure.what = "the request to the agent at " + url + " failed";
-      break;
+Failure CannotReach(const Error& cause, const std::string& url) {
+  Failure failure(ExitCode::kUnreachable, cause.During("cannot reach the agent at " + url));
+  // Another program at that address stays there.
+  failure.is_agent_gone = !cause.Is(errors::kNotAnAgent);
+  if (url.starts_with("unix:/")) {
+    const size_t begin = url.find('/');
+    const std::string end = DescribeLastEnd(url.substr(begin, url.rfind('/') - begin));
+    if (!end.empty()) failure.fact += "; " + end;
   }
   return failure;
 }
 
+Failure NotPermitted(const Error& cause, const std::string& url) {
+  Failure failure(ExitCode::kNotPermitted,
+                  cause.During("not permitted to talk to the agent at " + url));
+  failure.root_may = url.starts_with("unix:");
+  failure.remedy =
+      failure.root_may
+          ? "run as the agent's user, or as a member of its --socket-group"
+          : "allow this connection in the firewall or the security policy of this host";
+  if (failure.root_may) failure.note = "to do without sudo: join the agent's --socket-group";
+  return failure;
+}
+
+Failure FailureOfStatus(const absl::Status& status, const std::string& url, Duration timeout) {
+  const Error cause = Error::Of(status);
+  switch (cause.kind) {
+    case absl::StatusCode::kUnavailable:
+    case absl::StatusCode::kNotFound:
+      return CannotReach(cause, url);
+    case absl::StatusCode::kUnauthenticated:
+      return {ExitCode::kUnreachable,
+              cause.During("the certificate of the agent at " + url + " is not valid")};
+    case absl::StatusCode::kPermissionDenied:
+      return NotPermitted(cause, url);
+    case absl::StatusCode::kDeadlineExceeded:
+      return {ExitCode::kTimedOut,
+              cause.During("no answer from the agent at " + url + " within " + FormatSpan(timeout))
+                  .OrTry("use a longer --timeout, or look at the agent's log")};
+    case absl::StatusCode::kCancelled:
+      return {errors::kInterrupted, "interrupted", "", ""};
+    default:
+      return {ExitCode::kError, cause.During("the request to the agent at " + url + " failed")};
+  }
+}
+
 Failure FailureOfResponse(const api::Response& response, const std::string& url) {
-  Failure failure;
-  failure.exit = ExitOfHttp(response.status);
-  const std::string source = "the agent at " + url + " answered " + std::to_string(response.status);
+  const auto [exit, general] = MeaningOfHttp(response.status);
   const auto answer = api::ReadAnswer<api::ErrorAnswer>(response.body);
   if (!answer) {
-    failure.what = source;
-    failure.remedy =
-        "check that --agent is the address of a muster agent; with TLS, it is https://HOST:PORT";
-    return failure;
+    return {
+        exit,
+        {errors::kNotAnAgent,
+         "the agent at " + url + " answered " + std::to_string(response.status),
+         "check that --agent is the address of a muster agent; with TLS, it is https://HOST:PORT"}};
   }
-  const api::ErrorText& error = answer->error;
-  failure.what = error.message.empty() ? error.code : error.message;
-  failure.remedy = error.hint.value_or("");
-  failure.root_may = response.status == 403 && failure.remedy.starts_with("run this with sudo");
-  failure.is_agent_gone =
-      response.status == 503 && error.message.starts_with("the agent is stopping");
+  const api::ErrorText& sent = answer->error;
+  const std::string& text = sent.message.empty() ? sent.code : sent.message;
+  const std::string hint = sent.hint.value_or("");
+  Failure failure(exit, sent.cause.empty() ? ReadOlderApiError(general, text, hint)
+                                           : Error({sent.cause, general.kind}, text, hint));
+  failure.root_may = failure.Is(errors::kNeedsSudo);
+  failure.is_agent_gone = failure.Is(errors::kAgentStopping);
   return failure;
 }
 
@@ -141,6 +142,10 @@ MemberWord WordOf(const Members& members, const Member& member) {
 
 }  // namespace
 
+Failure StoppedAfter(Duration timeout) {
+  return {errors::kTimedOut, "stopped after " + FormatSpan(timeout), "", ""};
+}
+
 std::string DescribeLastEnd(const std::string& folder) {
   const std::string path = folder + "/history.jsonl";
   struct stat info {};
@@ -157,6 +162,7 @@ std::string DescribeLastEnd(const std::string& folder) {
   if (last.type != "self.stopped") {
     return std::string("the last agent was killed, or could not go on; ") + kSeeLog;
   }
+  // Agents before 0.10.0 wrote several lines.
   return "the last agent ended at " + last.time + ": " +
          absl::StrReplaceAll(last.reason.value_or(""), {{"\n", "; "}});
 }
@@ -171,11 +177,18 @@ std::optional<Failure> FailureOfAnswer(const absl::StatusOr<api::Response>& resp
 Result<api::Response> Call(Context& context, std::string_view method, std::string_view path,
                            std::string_view body, std::optional<Duration> timeout) {
   const std::string& url = context.transport.url();
-  const Duration limit = timeout.value_or(context.timeout);
+  Duration limit = timeout.value_or(context.timeout);
+  const Duration left = context.deadline + kGrace - context.clock.Now();
+  const bool is_cut = !context.deadline.is_never() && left < limit;
+  if (is_cut && left < Duration::Millis(1)) return StoppedAfter(context.timeout);
+  if (is_cut) limit = left;
   context.output.Detail(std::string(method) + " " + std::string(path) + " at " + url);
   absl::StatusOr<api::Response> response = context.transport.Call(method, path, body, limit);
   if (response.ok()) context.output.Warn(response->warning);
-  if (std::optional<Failure> failure = FailureOfAnswer(response, url, limit)) return *failure;
+  if (std::optional<Failure> failure =
+          FailureOfAnswer(response, url, is_cut ? context.timeout : limit)) {
+    return *failure;
+  }
   return *std::move(response);
 }
 
@@ -194,12 +207,12 @@ std::optional<Failure> Stream(Context& context, std::string_view path, Duration 
     Failure failure = FailureOfStatus(response.status(), url, timeout);
     if (failure.exit == ExitCode::kTimedOut) {
       // The stream ended at --timeout. This is not an error of the agent.
-      failure = {failure.exit, "stopped after " + FormatSpan(timeout), "", ""};
+      failure = StoppedAfter(timeout);
     }
     return failure;
   }
   if (response->status != 200) return FailureOfResponse(*response, url);
-  return Failure{ExitCode::kUnreachable, "the agent at " + url + " closed the stream",
+  return Failure{errors::kStreamClosed, "the agent at " + url + " closed the stream",
                  "the agent is stopping, or this command read too slowly",
                  "check the agent with 'muster status', then run this command again"};
 }
@@ -212,7 +225,7 @@ bool PauseForAgent(Context& context, TimePoint end) {
 }
 
 Failure StrangeAnswer(const Context& context, std::string_view path) {
-  return {ExitCode::kError, "cannot read the answer to " + std::string(path),
+  return {errors::kStrangeAnswer, "cannot read the answer to " + std::string(path),
           "the answer from " + context.transport.url() + " has an unknown format",
           "check that --agent is a muster agent of the same version ('muster --version')"};
 }
@@ -253,7 +266,8 @@ Result<const Member*> MemberAt(const Members& members, const std::string& text,
   if (found.size() < 2) return found.empty() ? nullptr : found[0];
   // This agent cannot ping itself, so the example is another member.
   const Member& example = *found[found[0]->self ? 1 : 0];
-  Failure failure{ExitCode::kError, std::to_string(found.size()) + " members are at " + text, "",
+  Failure failure{errors::kAmbiguousMember,
+                  std::to_string(found.size()) + " members are at " + text, "",
                   command + WordOf(members, example).key};
   for (size_t i = 0; i < std::min(found.size(), kChoicesShown); ++i) {
     failure.fact += (i == 0 ? "name one of them: " : ", ") + found[i]->name + " (" +
@@ -274,7 +288,7 @@ Result<MemberWord> ResolveMember(Context& context, const std::string& text,
   for (const Member& each : members->members) {
     if (PlainName(each) == text) return MemberWord{text, text};
   }
-  return Failure{ExitCode::kNoMatch, "no member has the name or address '" + text + "'", "",
+  return Failure{errors::kNoSuchMember, "no member has the name or address '" + text + "'", "",
                  "muster members --sort address"};
 }
 
@@ -288,12 +302,11 @@ LongPoll::LongPoll(Context& context, std::string path, Duration limit, Duration 
 Result<api::Response> LongPoll::Next() {
   const Duration left = deadline_ - context_.clock.Now();
   if (left < Duration::Millis(1)) {
-    return Failure{ExitCode::kTimedOut, "timed out after " + FormatSpan(deadline_ - start_), "",
-                   ""};
+    return Failure{errors::kTimedOut, "timed out after " + FormatSpan(deadline_ - start_), "", ""};
   }
   if (stuck_) {
     // More requests would come without a pause.
-    return Failure{ExitCode::kError,
+    return Failure{errors::kStrangeAnswer,
                    "the agent at " + context_.transport.url() + " does not wait for changes",
                    "it answered at once, although nothing had changed",
                    "check that --agent is a muster agent of the same version ('muster --version')"};
@@ -321,7 +334,7 @@ Result<Answer<api::StatusAnswer>> WaitForAgreement(Context& context, Duration li
   LongPoll poll(context, kStatusPath, limit - spent, kLook);
   return poll.Until<api::StatusAnswer>(
       [](const api::StatusAnswer& status) { return status.agrees() ? "" : Disagreement(status); },
-      {ExitCode::kTimedOut, "the peers did not agree within " + FormatSpan(limit), "",
+      {errors::kTimedOut, "the peers did not agree within " + FormatSpan(limit), "",
        "wait longer, or look at 'muster status'"});
 }
 

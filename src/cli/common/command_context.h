@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -92,10 +93,19 @@ struct Context {
   Process& process;
   Duration timeout = Duration::Seconds(10);  // --timeout
   bool timeout_given = false;                // then it also limits streams and --watch
+  TimePoint deadline = TimePoint::Never();   // of the whole command, if the user gave --timeout
 
   // --timeout, if the user gave it.
   Duration TimeoutOr(Duration otherwise) const { return timeout_given ? timeout : otherwise; }
+  // The same or a shorter time, which ends at the deadline.
+  Duration WithinDeadline(Duration limit) const {
+    return deadline.is_never() ? limit
+                               : std::clamp(deadline - clock.Now(), Duration::Zero(), limit);
+  }
 };
+
+// The end of a command at its --timeout.
+Failure StoppedAfter(Duration timeout);
 
 // Why the last agent of this data folder ended, by its history; or where that stands. Empty if no
 // agent has run there. The text is not escaped.
@@ -106,7 +116,8 @@ std::optional<Failure> FailureOfAnswer(const absl::StatusOr<api::Response>& resp
                                        const std::string& url, Duration timeout);
 
 // Sends one request. An HTTP error, a missing answer and an interruption become a Failure with the
-// documented exit code. Without `timeout`, that of the context holds.
+// documented exit code. Without `timeout`, that of the context holds. No request lasts much
+// longer than the deadline of the context.
 Result<api::Response> Call(Context& context, std::string_view method, std::string_view path,
                            std::string_view body = {}, std::optional<Duration> timeout = {});
 

@@ -1,22 +1,43 @@
 #include "src/cli/common/failure.h"
 
-#include "src/base/strings.h"
+#include "src/api/schema/json.h"
+#include "src/base/error.h"
 #include "src/cli/common/terminal_text.h"
 
 namespace muster::cli {
+namespace {
 
-Failure FailureOf(const absl::Status& status) {
-  Failure failure;
-  failure.exit = ExitCode::kUsage;
-  std::string* const lines[] = {&failure.what, &failure.fact, &failure.remedy};
-  std::string text(ToStd(status.message()));
-  for (std::string* const line : lines) {
-    const size_t end = text.find('\n');
-    *line = text.substr(0, end);
-    text = end == std::string::npos ? "" : text.substr(end + 1);
+ExitCode ExitOfKind(absl::StatusCode kind) {
+  switch (kind) {
+    case absl::StatusCode::kInvalidArgument:
+      return ExitCode::kUsage;
+    case absl::StatusCode::kNotFound:
+      return ExitCode::kNoMatch;
+    case absl::StatusCode::kDeadlineExceeded:
+      return ExitCode::kTimedOut;
+    case absl::StatusCode::kUnavailable:
+      return ExitCode::kUnreachable;
+    case absl::StatusCode::kPermissionDenied:
+      return ExitCode::kNotPermitted;
+    case absl::StatusCode::kCancelled:
+      return ExitCode::kInterrupted;
+    default:
+      return ExitCode::kError;
   }
-  return failure;
 }
+
+}  // namespace
+
+Failure::Failure(const ErrorCode& cause, std::string what_text, std::string fact_text,
+                 std::string remedy_text)
+    : Error(cause, std::move(what_text), std::move(fact_text), std::move(remedy_text)),
+      exit(ExitOfKind(cause.kind)) {}
+
+Failure::Failure(ExitCode exit_code, Error error) : Error(std::move(error)), exit(exit_code) {
+  if (what.empty()) what.swap(fact);
+}
+
+Failure FailureOf(const absl::Status& status) { return {ExitCode::kUsage, Error::Of(status)}; }
 
 Failure WithSudo(Failure failure, const Sudo& sudo) {
   if (!failure.root_may || sudo.line.empty()) return failure;
@@ -31,6 +52,14 @@ std::string FormatFailure(const Failure& failure) {
   if (!failure.remedy.empty()) text += "  try: " + TerminalSafe(failure.remedy) + "\n";
   if (!failure.note.empty()) text += "  " + TerminalSafe(failure.note) + "\n";
   return text;
+}
+
+std::string FailureJson(const Failure& failure) {
+  return api::DumpJson({{"error",
+                         {{"cause", failure.code},
+                          {"message", failure.what},
+                          {"fact", failure.fact},
+                          {"hint", failure.remedy}}}});
 }
 
 }  // namespace muster::cli

@@ -6,16 +6,20 @@
 
 #include "absl/status/status.h"
 #include "src/base/exit_code.h"
+#include "src/cli/common/error_codes.h"
 
 namespace muster::cli {
 
-// An error, as up to four lines for the user. Only `what` must be set. FormatFailure escapes text
-// from outside.
-struct Failure {
+// An error that ends a command, as up to four lines for the user. `what` is always set.
+// FormatFailure escapes text from outside.
+struct Failure : Error {
+  Failure() = default;
+  // The exit code follows from the kind of the code.
+  Failure(const ErrorCode& cause, std::string what_text, std::string fact_text,
+          std::string remedy_text);
+  Failure(ExitCode exit_code, Error error);
+
   ExitCode exit = ExitCode::kError;
-  std::string what;    // what failed
-  std::string fact;    // the fact behind it
-  std::string remedy;  // what to try
   // The agent does not run, or is stopping. The same request can work when it is back.
   bool is_agent_gone = false;
   bool root_may = false;  // only the rights of this user stand in the way; see WithSudo()
@@ -33,12 +37,15 @@ struct Sudo {
 // If root may do what has failed, the remedy becomes `sudo.line`.
 Failure WithSudo(Failure failure, const Sudo& sudo);
 
-// An error of src/agent: its lines are WHAT, FACT and REMEDY. The exit code is kUsage.
+// For a mistake in the agent's settings. The exit code is kUsage.
 Failure FailureOf(const absl::Status& status);
 
 // "error: WHAT", "  FACT", "  try: REMEDY" and "  NOTE", one line each, escaped for a terminal.
 // Empty parts are left out.
 std::string FormatFailure(const Failure& failure);
+
+// The same as one line of JSON, without its end: {"error": {"cause", "message", "fact", "hint"}}.
+std::string FailureJson(const Failure& failure);
 
 // A value, or the failure that prevented it.
 template <typename T>

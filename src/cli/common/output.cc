@@ -185,7 +185,9 @@ void Output::Warn(std::string_view warning) {
 }
 
 ExitCode Output::Fail(const Failure& failure) {
-  writer_(Stream::kTalk, FormatFailure(WithSudo(failure, options_.sudo)));
+  const Failure shown = WithSudo(failure, options_.sudo);
+  const bool is_json = options_.format == Format::kJson || options_.format == Format::kJsonl;
+  writer_(Stream::kTalk, FormatFailure(shown) + (is_json ? FailureJson(shown) + "\n" : ""));
   return failure.exit;
 }
 

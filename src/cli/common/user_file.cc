@@ -5,10 +5,11 @@
 
 #include <cerrno>
 #include <cstdio>
-#include <cstring>
 #include <string_view>
 #include <utility>
 
+#include "src/base/error_codes.h"
+#include "src/base/system_error.h"
 #include "src/base/user_text.h"
 
 namespace muster::cli {
@@ -20,11 +21,13 @@ std::string SizeText(size_t bytes) {
                            : std::to_string(bytes) + " bytes";
 }
 
-Failure ClosedFile(ExitCode exit, const std::string& what) {
+Failure Unreadable(const UserFile& file, const std::string& what, int number) {
+  Failure failure(file.exit, FileError(number, file.path).During(what));
+  if (number == ENOENT && !file.remedy.empty()) failure.remedy = file.remedy;
+  if (number != EACCES) return failure;
   const passwd* const entry = getpwuid(geteuid());
   const std::string user = entry != nullptr ? entry->pw_name : std::to_string(geteuid());
-  Failure failure{exit, what, std::strerror(EACCES),
-                  "let the user " + user + " read this file, and enter its folders"};
+  failure.remedy = "let the user " + user + " read this file, and enter its folders";
   failure.root_may = geteuid() != 0;
   return failure;
 }
@@ -34,8 +37,8 @@ Failure ClosedFile(ExitCode exit, const std::string& what) {
 Result<std::string> ReadUserFile(const UserFile& file) {
   const std::string what = "cannot read the " + file.kind + " " + file.path;
   std::FILE* const opened = std::fopen(file.path.c_str(), "rbe");
-  if (opened == nullptr && errno == EACCES) return ClosedFile(file.exit, what);
-  if (opened == nullptr) return Failure{file.exit, what, std::strerror(errno), file.remedy};
+
+  if (opened == nullptr) return Unreadable(file, what, errno);
   std::string bytes;
   char buffer[4096];
   size_t got = 0;
@@ -45,22 +48,15 @@ Result<std::string> ReadUserFile(const UserFile& file) {
   }
   const int error = std::ferror(opened) != 0 ? errno : 0;
   std::fclose(opened);
-  if (error != 0) return Failure{file.exit, what, std::strerror(error), file.remedy};
+  if (error != 0) return Unreadable(file, what, error);
   if (bytes.size() > file.bytes_max) {
-    return Failure{file.exit, what, "it is larger than " + SizeText(file.bytes_max),
-                   "check that this is the right file, or shorten it"};
+    return Failure{file.exit,
+                   {errors::kFileTooLarge, what, "it is larger than " + SizeText(file.bytes_max),
+                    "check that this is the right file, or shorten it"}};
   }
   const absl::StatusOr<std::string_view> text = UserText(bytes);
-  if (!text.ok()) return FailureOfText(file.exit, what, text.status(), "");
+  if (!text.ok()) return Failure(file.exit, Error::Of(text.status()).During(what));
   return std::string(*text);
-}
-
-Failure FailureOfText(ExitCode exit, std::string what, const absl::Status& error,
-                      const std::string& remedy) {
-  const std::string text(error.message());
-  const size_t split = text.find("; ");
-  return {exit, std::move(what), text.substr(0, split),
-          split == std::string::npos ? remedy : text.substr(split + 2)};
 }
 
 }  // namespace muster::cli

@@ -3,7 +3,6 @@
 #include <cstddef>
 #include <string>
 
-#include "absl/status/status.h"
 #include "src/base/exit_code.h"
 #include "src/cli/common/failure.h"
 
@@ -15,14 +14,10 @@ struct UserFile {
   std::string path;  // also a pipe
   size_t bytes_max = 0;
   ExitCode exit = ExitCode::kUsage;
-  std::string remedy;  // if it cannot be opened, unless permissions are the cause
+  std::string remedy;  // if there is no such file
 };
 
 // Its text, as UserText() gives it.
 Result<std::string> ReadUserFile(const UserFile& file);
-
-// `error` is "FACT; REMEDY", or only a fact. Then `remedy` is used.
-Failure FailureOfText(ExitCode exit, std::string what, const absl::Status& error,
-                      const std::string& remedy);
 
 }  // namespace muster::cli

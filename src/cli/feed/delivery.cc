@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "src/api/client/client.h"
+#include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/feed/target_file.h"
 
@@ -132,7 +133,7 @@ Result<bool> Delivery::UpdateFile() {
       if (std::optional<Failure> failure = Check(path, *content)) return failure;
       const Result<std::optional<std::string>> now = ReadTarget(options_.to);
       if (now.ok() && *now == *old) return std::nullopt;
-      return Failure{ExitCode::kError, "somebody changed " + options_.to + " during the check", "",
+      return Failure{errors::kFeedFile, "somebody changed " + options_.to + " during the check", "",
                      ""};
     };
   }
@@ -151,17 +152,19 @@ Result<std::string> Delivery::ContentFor(const std::string& old) const {
   if (std::optional<std::string> content = WithHostsBlock(old, options_.service, text_)) {
     return *std::move(content);
   }
-  return Failure{ExitCode::kError, "cannot find the block of this feed in " + options_.to,
+  return Failure{errors::kFeedFile, "cannot find the block of this feed in " + options_.to,
                  "it needs one line '" + MarkOfBlock("BEGIN", options_.service) +
                      "', and then one line '" + MarkOfBlock("END", options_.service) + "'",
                  "add the missing line, or remove the whole block"};
 }
 
 std::optional<Failure> Delivery::Check(const std::string& path, const std::string& content) {
-  const std::optional<int> exit_code =
-      context_.process.RunShell({options_.check, content, kCommandLimit, {{"NEW_FILE", path}}});
+  const std::optional<int> exit_code = context_.process.RunShell(
+      {options_.check, content, context_.WithinDeadline(kCommandLimit), {{"NEW_FILE", path}}});
   if (exit_code == 0) return std::nullopt;
-  return Failure{ExitCode::kError,
+  if (!exit_code && context_.clock.Now() >= context_.deadline)
+    return StoppedAfter(context_.timeout);
+  return Failure{errors::kCommandFailed,
                  "the check of the new file " + DescribeEnd(exit_code) + ", so " + options_.to +
                      " stays as it is",
                  options_.check, "to see the new file, run this feed with --to - --once"};
@@ -188,13 +191,14 @@ void Delivery::WantCommand() {
 bool Delivery::RunCommand() {
   if (UntilCommand() > Duration::Zero()) return !wants_command_;
   const std::optional<int> exit_code =
-      context_.process.RunShell({options_.exec, "", kCommandLimit});
+      context_.process.RunShell({options_.exec, "", context_.WithinDeadline(kCommandLimit)});
+  if (!exit_code && context_.clock.Now() >= context_.deadline) return false;
   last_run_ = context_.clock.Now();
   wants_command_ = exit_code != 0;
   if (!wants_command_) return command_problem_.Note(std::nullopt);
   pause_ = std::clamp(pause_ * 2, kPauseAfterFailure, kLongestPause);
   return command_problem_.Note(
-      Failure{ExitCode::kError, "the command " + DescribeEnd(exit_code), options_.exec, ""});
+      Failure{errors::kCommandFailed, "the command " + DescribeEnd(exit_code), options_.exec, ""});
 }
 
 Duration Delivery::UntilCommand() const {

@@ -10,8 +10,11 @@
 #include <system_error>
 #include <utility>
 
+#include "src/api/schema/error_codes.h"
 #include "src/api/schema/schema.h"
+#include "src/base/error_codes.h"
 #include "src/cli/common/command_context.h"
+#include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/common/user_file.h"
 #include "src/cli/feed/delivery.h"
@@ -77,7 +80,7 @@ class Feed {
     context_.output.Talk("warning: " + TerminalSafe(warning));
   }
   Failure NobodyIsUp() const {
-    return {ExitCode::kNoMatch, "no instance of '" + options_.service + "' is up", "",
+    return {errors::kNotAsExpected, "no instance of '" + options_.service + "' is up", "",
             "see 'muster services'; --allow-empty accepts an empty list"};
   }
 
@@ -102,7 +105,7 @@ Outcome Feed::Run() {
   while (context_.output.data_written()) {
     const Duration left = start + limit - context_.clock.Now();
     if (left < Duration::Millis(1)) {
-      return Failure{ExitCode::kTimedOut, "stopped after " + FormatSpan(limit), "", ""};
+      return StoppedAfter(limit);
     }
     // If that time has passed, the agent gave no list.
     const TimePoint now = context_.clock.Now();
@@ -115,6 +118,7 @@ Outcome Feed::Run() {
     if (failure && (is_final || options_.once)) return *failure;
     problem_.Note(failure);
     const bool is_done = delivery_.Run();
+    if (!is_done && context_.clock.Now() >= context_.deadline) return StoppedAfter(limit);
     if (options_.once) return is_done ? ExitCode::kOk : ExitCode::kError;
   }
   return ExitCode::kError;
@@ -156,7 +160,9 @@ Result<Answer<api::ServicesAnswer>> Feed::Read(Duration longest) {
                      [](const auto& a, const auto& b) { return a.member.id < b.member.id; });
   }
   if (is_doubtful_ && (!answer->kept || services.empty())) {
-    return Failure{ExitCode::kError, "the list of services may be wrong", *answer->warning, ""};
+    return Failure{
+        ExitCode::kError,
+        {errors::kListInDoubt, "the list of services may be wrong", *answer->warning, ""}};
   }
   return answer;
 }
@@ -248,30 +254,30 @@ std::optional<Failure> CheckFeed(const FeedOptions& options) {
       if (const auto own = ReadTemplate(kind); !own.ok()) return own.failure();
     }
     if (std::filesystem::equivalent(kind, options.to, error)) {
-      return Failure{ExitCode::kUsage, "--to names the template itself: " + options.to,
+      return Failure{errors::kBadUsage, "--to names the template itself: " + options.to,
                      "the list would overwrite it", "write the list to another file"};
     }
   } else if (std::find(kKinds.begin(), kKinds.end(), kind) == kKinds.end()) {
-    return Failure{ExitCode::kUsage, "unknown kind of file: '" + kind + "'",
+    return Failure{errors::kBadUsage, "unknown kind of file: '" + kind + "'",
                    DidYouMean(kind, kKinds),
                    "use nginx, haproxy, prometheus, hosts, or the path of a template"};
   }
   if (kind == "haproxy" && options.service.find_first_of("*?[") != std::string::npos) {
-    return Failure{ExitCode::kUsage, "haproxy needs the name of one service",
+    return Failure{errors::kBadUsage, "haproxy needs the name of one service",
                    "its backend gets this name", "run 'muster feed' for each service"};
   }
   if (!options.haproxy_socket.empty() && kind != "haproxy") {
-    return Failure{ExitCode::kUsage, "--haproxy-socket is only for haproxy", "",
+    return Failure{errors::kBadUsage, "--haproxy-socket is only for haproxy", "",
                    "muster feed haproxy --service " + options.service + " --haproxy-socket " +
                        options.haproxy_socket};
   }
   if (options.to.empty() && (options.haproxy_socket.empty() || options.once)) {
-    return Failure{ExitCode::kUsage, "--to is missing", "it names the file to write",
+    return Failure{errors::kBadUsage, "--to is missing", "it names the file to write",
                    "--to FILE, or --to - for standard output"};
   }
   if (!options.check.empty() && (options.to.empty() || options.to == "-")) {
-    return Failure{ExitCode::kUsage, "--check needs a file", "it runs before that file is replaced",
-                   "--to FILE"};
+    return Failure{errors::kBadUsage, "--check needs a file",
+                   "it runs before that file is replaced", "--to FILE"};
   }
   return std::nullopt;
 }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/feed/target_file.h"
 
@@ -57,7 +58,7 @@ class FeedTemplate::Parser {
       return Wrong(each_at_, "'{{each}}' has no '{{end}}'", "write '{{end}}' after the part");
     }
     if (result_.sections_.size() == 1) {
-      return Failure{ExitCode::kUsage, "the template " + path_ + " lists no instance",
+      return Failure{errors::kBadTemplate, "the template " + path_ + " lists no instance",
                      Trim(text_).empty() ? "it is empty" : "it has no '{{each}}'",
                      "write '{{each}}', the part for an instance, and '{{end}}'"};
     }
@@ -70,8 +71,8 @@ class FeedTemplate::Parser {
   Failure Wrong(size_t at, const std::string& fact, const std::string& remedy) const {
     const std::string_view before = text_.substr(0, at);
     const auto line = std::count(before.begin(), before.end(), '\n') + 1;
-    return {ExitCode::kUsage, "the template " + path_ + " is wrong in line " + std::to_string(line),
-            fact, remedy};
+    return {errors::kBadTemplate,
+            "the template " + path_ + " is wrong in line " + std::to_string(line), fact, remedy};
   }
 
   // Adds the text up to a word in braces, and what the word means.
@@ -137,9 +138,11 @@ Result<FeedTemplate> FeedTemplate::Parse(const std::string& path, std::string_vi
 
 Result<FeedTemplate::Rendering> FeedTemplate::Render(const std::vector<Instance>& instances) const {
   const auto too_large = [&instances](const std::string& fact) {
-    return Failure{ExitCode::kError,
-                   absl::StrCat("the template is too large for ", instances.size(), " instances"),
-                   fact, "shorten the part after '{{each}}', or choose fewer instances with --tag"};
+    return Failure{
+        ExitCode::kError,
+        {errors::kBadTemplate,
+         absl::StrCat("the template is too large for ", instances.size(), " instances"), fact,
+         "shorten the part after '{{each}}', or choose fewer instances with --tag"}};
   };
   size_t fields = 0;
   for (const Section& section : sections_) {

@@ -13,6 +13,8 @@
 #include <sstream>
 
 #include "absl/cleanup/cleanup.h"
+#include "src/base/system_error.h"
+#include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 
 namespace muster::cli {
@@ -178,8 +180,17 @@ HaproxyPlan PlanSlots(const std::string& backend, const std::vector<HaproxyServe
 
 Result<std::string> HaproxySocket::Ask(const std::string& command) const {
   const auto failed = [this] {
-    return Failure{ExitCode::kError, "cannot talk to HAProxy at " + path_, std::strerror(errno),
-                   "check that HAProxy runs with 'stats socket " + path_ + " level admin'"};
+    const int number = errno;
+    std::string remedy = SystemError(number).remedy;
+    if (number == EACCES) {
+      remedy =
+          "run this as a user who may write to that socket, or add 'group NAME mode 660' to "
+          "HAProxy's 'stats socket'";
+    } else if (number == ENOENT || number == ECONNREFUSED) {
+      remedy = "check that HAProxy runs with 'stats socket " + path_ + " level admin'";
+    }
+    return Failure{errors::kHaproxyUnreachable, "cannot talk to HAProxy at " + path_,
+                   std::strerror(number), remedy};
   };
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
@@ -217,7 +228,7 @@ std::optional<Failure> HaproxySocket::Update(const std::string& backend,
     // An answer with a table begins with the version of its format.
     const bool is_table = state->starts_with("1\n");
     return Failure{
-        ExitCode::kError, "HAProxy has no servers for the service " + backend,
+        errors::kHaproxyRefuses, "HAProxy has no servers for the service " + backend,
         is_table ? "they need names such as " + backend + "1" : std::string(Trim(*state)),
         "give it a backend '" + backend + "' with 'server-template " + backend +
             " 1-20 0.0.0.0:80 disabled'"};
@@ -233,11 +244,11 @@ std::optional<Failure> HaproxySocket::Update(const std::string& backend,
     if (answer.ok() && IsDone(Trim(*answer))) continue;
     holds_.Disown(SlotOf(command));
     if (!answer.ok()) return answer.failure();
-    return Failure{ExitCode::kError, "HAProxy refused '" + command + "'",
+    return Failure{errors::kHaproxyRefuses, "HAProxy refused '" + command + "'",
                    std::string(Trim(*answer)), RemedyFor(*answer, backend)};
   }
   if (plan.homeless == 0) return std::nullopt;
-  return Failure{ExitCode::kError,
+  return Failure{errors::kHaproxyRefuses,
                  "HAProxy has no server left for " +
                      Counted(static_cast<int64_t>(plan.homeless), "instance") + " of " + backend,
                  "the backend has " + std::to_string(slots.size()),

@@ -6,7 +6,6 @@
 
 #include <cerrno>
 #include <cstdlib>
-#include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <system_error>
@@ -14,6 +13,9 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
+#include "src/base/error_codes.h"
+#include "src/base/system_error.h"
+#include "src/cli/common/error_codes.h"
 
 namespace muster::cli {
 namespace {
@@ -47,12 +49,17 @@ std::string HiddenBeside(const std::filesystem::path& target, const std::string&
   return target.parent_path() / ("." + target.filename().string() + suffix);
 }
 
-Failure CannotWrite(const std::string& path, int error, const std::string& remedy) {
-  return {ExitCode::kError, "cannot write " + path, std::strerror(error), remedy};
+// `if_forbidden` is the remedy if permissions are the cause.
+Failure CannotWrite(
+    const std::string& path, int error,
+    const std::string& if_forbidden = "run this command as root, or as the file's owner") {
+  Failure failure(ExitCode::kError, FileError(error, path).During("cannot write " + path));
+  if (failure.Is(errors::kFileForbidden)) failure.remedy = if_forbidden;
+  return failure;
 }
 
 Failure TooLargeFile(const std::string& path, size_t bytes) {
-  return {ExitCode::kError, "cannot write " + path,
+  return {errors::kFeedFile, "cannot write " + path,
           absl::StrCat("it has ", bytes, " bytes; the limit is ", kTargetBytesMax >> 20, " MiB"),
           "check the path after --to, or give this feed a file of its own"};
 }
@@ -103,11 +110,7 @@ bool Rename(const std::string& spare, const std::filesystem::path& target, const
 // The file is never empty, and a full disk is noticed before the first byte changes.
 std::optional<Failure> Overwrite(const std::string& path, std::string_view text) {
   const int fd = open(path.c_str(), O_WRONLY | O_CLOEXEC);
-  if (fd < 0) {
-    return CannotWrite(path, errno,
-                       errno == EROFS ? "mount it so that it can be written"
-                                      : "run this command as root, or as the file's owner");
-  }
+  if (fd < 0) return CannotWrite(path, errno);
   const absl::Cleanup close_it = [fd] { close(fd); };
   const auto size = static_cast<off_t>(text.size());
   const bool is_full =
@@ -115,7 +118,7 @@ std::optional<Failure> Overwrite(const std::string& path, std::string_view text)
   if (!is_full && WriteFully(fd, text) && ftruncate(fd, size) == 0 && fsync(fd) == 0) {
     return std::nullopt;
   }
-  return CannotWrite(path, errno, "check the disk of this file");
+  return CannotWrite(path, errno);
 }
 
 }  // namespace
@@ -125,13 +128,13 @@ Result<std::optional<std::string>> ReadTarget(const std::string& path) {
   if (stat(path.c_str(), &info) != 0) return std::optional<std::string>();
   // A new file would take the place of a device such as /dev/null, for all programs of this host.
   if (!S_ISREG(info.st_mode)) {
-    return Failure{ExitCode::kError, "cannot write " + path, "it is not a regular file",
+    return Failure{errors::kBadPath, "cannot write " + path, "it is not a regular file",
                    "choose another name; '-' is standard output"};
   }
   const auto size = static_cast<size_t>(info.st_size);
   if (size > kTargetBytesMax) return TooLargeFile(path, size);
   std::ifstream file(path, std::ios::binary);
-  if (!file) return CannotWrite(path, errno, "run this command as root, or as the file's owner");
+  if (!file) return CannotWrite(path, errno);
   // Not only `size` bytes: another feed can have replaced the file meanwhile.
   std::string text;
   text.reserve(size);
@@ -158,7 +161,7 @@ std::optional<Failure> ReplaceFile(const std::string& path, const Replacement& r
   const bool can_do_without = exists && IsForbidden(error) && !replacement.check;
   if (error != 0 ? !can_do_without : !exists && !is_beside) {
     return CannotWrite(path, error != 0 ? error : EACCES,
-                       "check that " + target.parent_path().string() + " exists and is writable");
+                       "let this user write to " + target.parent_path().string());
   }
   if (replacement.check) {
     if (std::optional<Failure> failure = replacement.check(spare)) return failure;
@@ -168,7 +171,7 @@ std::optional<Failure> ReplaceFile(const std::string& path, const Replacement& r
     // EBUSY: the file is a mount point. EINVAL: its owner has no id in our user namespace.
     const bool must_stay =
         IsForbidden(errno) || errno == EBUSY || errno == EXDEV || errno == EINVAL;
-    if (!exists || !must_stay) return CannotWrite(path, errno, "check the disk of this file");
+    if (!exists || !must_stay) return CannotWrite(path, errno);
   }
   return Overwrite(path, replacement.text);
 }
@@ -184,8 +187,7 @@ Result<std::string> KeepCopy(const std::string& path, std::string_view text) {
   }
   const int error = MakeFile(&copy, kCopyMode, text);
   if (error == 0) return copy;
-  return Failure{ExitCode::kError, "cannot keep a copy of " + path, std::strerror(error),
-                 "make its folder writable, or empty the file if you do not need its content"};
+  return Failure(ExitCode::kError, FileError(error, copy).During("cannot keep a copy of " + path));
 }
 
 }  // namespace muster::cli

@@ -5,24 +5,15 @@
 #include <cstdint>
 #include <functional>
 #include <string>
-#include <string_view>
-#include <vector>
 
 #include "src/base/address.h"
+#include "src/base/error.h"
 #include "src/cli/common/output.h"
 #include "src/cli/run/plan.h"
+#include "src/runtime/checks/check_result.h"
 #include "src/runtime/checks/service_check.h"
 
 namespace muster::cli {
-
-// Where the programs of this host listen on a TCP port. Empty if the system does not tell.
-std::vector<Address> ListenersOn(uint16_t port);
-
-// The same, from the text of /proc/net/tcp or /proc/net/tcp6.
-std::vector<Address> ReadListeners(std::string_view table, uint16_t port);
-
-// Whether one of them accepts connections to this address.
-bool AnyTakes(const std::vector<Address>& listeners, const Address& where);
 
 // Checks whether the program answers at the address where other hosts reach it. Tells the user of
 // problems and of their end.
@@ -47,24 +38,23 @@ class Health {
 
  private:
   void StopCheck();
-  void Take(const std::string& problem);
-  void WarnOfSilence(const std::string& problem);
+  void Take(const runtime::CheckResult& result);
+  void WarnOfSilence(const runtime::CheckResult& result);
+  Error FindCause(const runtime::CheckResult& result) const;
+  void Warn(const std::string& warning, const Error& cause, const runtime::CheckResult& result);
 
   uv_loop_t* loop_;
   const Plan* plan_;
   Output* output_;
   std::function<void(const std::string& problem)> changed_;
   Address where_;
-  uint64_t began_ms_ = 0;
+  uint64_t looked_ms_ = 0;  // when the checks began, or when it last looked for a cause
   runtime::ServiceCheck* check_ = nullptr;  // owned; deleted when it is closed
   bool has_answered_ = false;
   bool has_warned_ = false;
+  bool awaits_listener_ = false;  // the warning said that there is none
   bool is_well_ = false;
   bool is_closed_ = false;
 };
-
-// Why nobody can reach a program that should listen at `where`, as far as its listeners show.
-// Empty: they show no reason.
-std::string ReasonOfSilence(const std::vector<Address>& listeners, const Address& where);
 
 }  // namespace muster::cli

@@ -12,6 +12,7 @@
 #include "src/agent/services/service_set.h"
 #include "src/base/strings.h"
 #include "src/cli/common/command.h"
+#include "src/cli/common/error_codes.h"
 
 namespace muster::cli {
 namespace {
@@ -45,19 +46,20 @@ int SignalNamed(const std::string& text) {
 std::optional<Failure> ReadEnds(const RunOptions& options, Plan* plan) {
   const int64_t failures = options.failures.value_or(runtime::CheckTarget::kFailures);
   if (failures < 1 || failures > runtime::CheckTarget::kFailuresMax) {
-    return Failure{ExitCode::kUsage, "bad value for --failures: " + std::to_string(failures), "",
+    return Failure{errors::kBadUsage, "bad value for --failures: " + std::to_string(failures), "",
                    "use a number from 1 to " + std::to_string(runtime::CheckTarget::kFailuresMax)};
   }
   plan->check.failures = static_cast<int>(failures);
   plan->stop_signal = SignalNamed(options.stop_signal);
   if (!options.stop_signal.empty() && plan->stop_signal == 0) {
-    return Failure{ExitCode::kUsage, "bad value for --stop-signal: '" + options.stop_signal + "'",
+    return Failure{errors::kBadUsage, "bad value for --stop-signal: '" + options.stop_signal + "'",
                    "", "use TERM, INT, QUIT, HUP, USR1, USR2, WINCH or KILL"};
   }
   plan->ends_with_host = options.on_isolation == "exit";
   if (!plan->ends_with_host && !options.on_isolation.empty() && options.on_isolation != "report") {
-    return Failure{ExitCode::kUsage, "bad value for --on-isolation: '" + options.on_isolation + "'",
-                   "", "use report or exit"};
+    return Failure{errors::kBadUsage,
+                   "bad value for --on-isolation: '" + options.on_isolation + "'", "",
+                   "use report or exit"};
   }
   return std::nullopt;
 }
@@ -69,7 +71,7 @@ Result<Plan> ReadPlan(const RunOptions& options) {
   plan.service = options.service;
   plan.port = PortOf(options.service);
   if (plan.port == 0) {
-    return Failure{ExitCode::kUsage, "bad value for --service: '" + options.service + "'",
+    return Failure{errors::kBadUsage, "bad value for --service: '" + options.service + "'",
                    "it needs a name, and the port where the program listens", kExample};
   }
   Result<api::StringMap> tags = ReadTagWords(options.tags);
@@ -78,19 +80,18 @@ Result<Plan> ReadPlan(const RunOptions& options) {
   std::sort(plan.tags.begin(), plan.tags.end());
   const std::string name = plan.service.substr(0, plan.service.rfind(':'));
   if (const absl::Status valid = agent::CheckService(name, plan.port, plan.tags); !valid.ok()) {
-    return Failure{ExitCode::kUsage, "'" + plan.service + "' cannot be a service",
-                   std::string(ToStd(valid.message())), kExample};
+    return Failure(ExitCode::kUsage,
+                   Error::Of(valid).During("'" + plan.service + "' cannot be a service"));
   }
   plan.check_text = options.check.empty() ? "tcp" : options.check;
   absl::StatusOr<runtime::CheckTarget> check = runtime::ParseCheck(plan.check_text);
   if (!check.ok()) {
-    return Failure{ExitCode::kUsage, "bad value for --check",
-                   std::string(ToStd(check.status().message())), "--check http:/health"};
+    return Failure(ExitCode::kUsage, Error::Of(check.status()).During("bad value for --check"));
   }
   plan.check = *std::move(check);
   plan.every = options.every.value_or(kEvery);
   if (plan.every < kEveryMin) {
-    return Failure{ExitCode::kUsage, "bad value for --every: " + FormatDuration(plan.every), "",
+    return Failure{errors::kBadUsage, "bad value for --every: " + FormatDuration(plan.every), "",
                    "use 100ms or more"};
   }
   plan.drain = options.drain.value_or(kDrain);

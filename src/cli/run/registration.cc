@@ -3,7 +3,9 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "src/api/schema/error_codes.h"
 #include "src/api/schema/schema.h"
+#include "src/base/error_codes.h"
 #include "src/cli/common/command_context.h"
 #include "src/cli/common/terminal_text.h"
 
@@ -68,7 +70,7 @@ void Registration::TakeStatus(const absl::StatusOr<api::Response>& response) {
   const auto status = api::ReadAnswer<api::StatusAnswer>(response->body);
   const absl::StatusOr<Address> host = Address::Parse(status ? std::string(status->address) : "");
   if (!host.ok()) {
-    return Miss({ExitCode::kUnreachable, "the agent at " + url_ + " does not tell its address", "",
+    return Miss({errors::kNotAnAgent, "the agent at " + url_ + " does not tell its address", "",
                  "check that --agent is the address of a muster agent"},
                 false);
   }
@@ -120,7 +122,7 @@ void Registration::HandleLoss(const absl::StatusOr<api::Response>& response) {
   is_held_ = false;
   client_->Cancel(std::exchange(update_, 0));
   const std::optional<Failure> failure = FailureOfAnswer(response, url_, kAnswerFor);
-  const Failure closed = {ExitCode::kUnreachable, "the agent at " + url_ + " has stopped", "", ""};
+  const Failure closed = {errors::kAgentStopping, "the agent at " + url_ + " has stopped", "", ""};
   Miss(failure.value_or(closed), IsRefusal(response));
 }
 

@@ -9,20 +9,39 @@
 #include <cstring>
 #include <utility>
 
+#include "src/api/schema/error_codes.h"
 #include "src/api/schema/schema.h"
 #include "src/base/check.h"
+#include "src/base/error_codes.h"
+#include "src/base/system_error.h"
+#include "src/cli/common/error_codes.h"
 #include "src/cli/run/health.h"
 #include "src/cli/run/plan.h"
+#include "src/runtime/checks/listeners.h"
 #include "src/runtime/programs/program_check.h"
 
 namespace muster::cli {
 namespace {
 
-// What a shell returns for a command that it cannot find, and for one that it cannot run.
-constexpr int kNotFound = 127;
-constexpr int kNotRunnable = 126;
-
 constexpr int kError = static_cast<int>(ExitCode::kError);
+
+// `number`: the errno of the try to start it.
+Error WhyNotStarted(const std::string& program, int number) {
+  if (number != ENOENT && number != EACCES && number != ENOTDIR && number != ELOOP) {
+    return runtime::SpawnError(number);
+  }
+  const std::optional<Error> fault = runtime::FindCommandFault(program);
+  if (!fault) {
+    if (number != ENOENT) return runtime::SpawnError(number);
+    return {errors::kNoSuchFile, "the program exists, but its dynamic loader does not",
+            "use a build for the C library and the processor of this system"};
+  }
+  if (access(program.c_str(), F_OK) == 0) return *fault;
+  const size_t mark = program.find_first_of("= ");
+  if (mark == program.npos) return *fault;
+  if (program[mark] == '=') return fault->WithRemedy("to set a variable, write 'env' before it");
+  return fault->WithRemedy("correct the path; if it is a whole command line, remove its quotes");
+}
 
 }  // namespace
 
@@ -44,9 +63,7 @@ void Supervisor::Start() {
   const int error =
       signals_.Start(loop_, [this](const SignalInbox::Signal& signal) { HandleSignal(signal); });
   if (error != 0) {
-    Fail({ExitCode::kError, "cannot watch for signals", std::strerror(error),
-          "allow more open files, for example with 'ulimit -n'"},
-         kError);
+    Fail({ExitCode::kError, SystemError(error).During("cannot watch for signals")}, kError);
   }
 }
 
@@ -58,14 +75,14 @@ void Supervisor::HandleTry(const Result<Address>& host) {
 }
 
 void Supervisor::Launch(const Result<Address>& host) {
-  const std::vector<Address> others = ListenersOn(plan_.port);
+  const std::vector<Address> others = runtime::Listeners::OfThisHost().On(plan_.port);
   was_port_free_ = others.empty();
   // Otherwise the checks would find the other program, and take it for ours.
-  if (host.ok() && AnyTakes(others, host->WithPort(plan_.port)) &&
+  if (host.ok() && runtime::AnyTakes(others, host->WithPort(plan_.port)) &&
       !AnyHasPort(sockets_, plan_.port)) {
-    return Fail({ExitCode::kError, "cannot start " + plan_.service,
+    return Fail({errors::kPortInUse, "cannot start " + plan_.service,
                  "another program listens on port " + std::to_string(plan_.port) + " already",
-                 "stop it first, or choose another port"},
+                 "stop it first, or choose another port; 'sudo ss -tlpn' names it"},
                 kError);
   }
   program_.set_notify_socket(notifications_.Open());
@@ -74,19 +91,10 @@ void Supervisor::Launch(const Result<Address>& host) {
   notifications_.Trust(program_.id());
   // Commands of checks must not get them.
   for (const int fd : sockets_) fcntl(fd, F_SETFD, FD_CLOEXEC);
-  if (error != 0) Fail(FailureOfStart(error), error == ENOENT ? kNotFound : kNotRunnable);
-}
-
-Failure Supervisor::FailureOfStart(int error) const {
-  const std::string& path = plan_.command[0];
-  Failure failure{ExitCode::kError, "cannot start '" + path + "'", std::strerror(error),
-                  "check the command after '--'"};
-  if (path.find('/') == path.npos || access(path.c_str(), F_OK) != 0) return failure;
-  if (const std::optional<runtime::ProgramFault> fault = runtime::FindProgramFault(path)) {
-    failure.fact = fault->fact;
-    failure.remedy = fault->remedy;
-  }
-  return failure;
+  if (error == 0) return;
+  const std::string& name = plan_.command[0];
+  Fail({ExitCode::kError, WhyNotStarted(name, error).During("cannot start '" + name + "'")},
+       error == ENOENT ? runtime::kProgramNotFound : runtime::kProgramNotRunnable);
 }
 
 // A program that nobody can find is of no use, and its user should learn of it at once.
@@ -104,14 +112,13 @@ void Supervisor::HandleRefusal(const Failure& failure) {
 void Supervisor::HandleNotice(const std::string& notice) {
   if (is_stopping_) return;
   if (notice == api::kHostIsIsolated) {
-    own_exit_ = output_->Fail({ExitCode::kUnreachable, "this host is isolated, so the program ends",
+    own_exit_ = output_->Fail({errors::kIsolated, "this host is isolated, so the program ends",
                                "no other member answers (--on-isolation exit)",
                                "check the network of this host, then start the program again"});
   } else if (notice == api::kHostIsEvicted) {
-    own_exit_ =
-        output_->Fail({ExitCode::kNotPermitted, "this host was evicted, so the program ends",
-                       "somebody has run 'muster force-leave --evict' for it",
-                       "start the agent again to rejoin, then the program"});
+    own_exit_ = output_->Fail({errors::kEvicted, "this host was evicted, so the program ends",
+                               "somebody has run 'muster force-leave --evict' for it",
+                               "start the agent again to rejoin, then the program"});
   }
   if (own_exit_) Drain(StopSignal(SIGTERM));
 }
@@ -125,7 +132,7 @@ void Supervisor::HandleSignal(const SignalInbox::Signal& signal) {
   if (!program_.is_running()) {
     // It has not started yet. Only a new size of the window does not matter.
     if (signal.number == SIGWINCH) return;
-    return Fail({ExitCode::kInterrupted, "interrupted", "", ""}, 128 + signal.number);
+    return Fail({errors::kInterrupted, "interrupted", "", ""}, 128 + signal.number);
   }
   const bool has_it_already = signal.is_key && program_.SharesTerminal();
   const bool asks_to_stop = signal.number == SIGTERM || signal.number == SIGINT;
@@ -155,9 +162,9 @@ void Supervisor::HandleEnd(const ChildProgram::End& end) {
   constexpr char kStayInFront[] =
       "start it in the foreground, for example nginx with -g 'daemon off;'";
   if (end.exit_code == 0 && !is_stopping_) {
-    if (was_port_free_ && !ListenersOn(plan_.port).empty()) {
+    if (was_port_free_ && !runtime::Listeners::OfThisHost().On(plan_.port).empty()) {
       exit_code_ = static_cast<int>(output_->Fail(
-          {ExitCode::kError, "the program of " + plan_.service + " went to the background",
+          {errors::kCommandFailed, "the program of " + plan_.service + " went to the background",
            "it still listens on its port, but it is no service of the cluster",
            std::string("stop it, and ") + kStayInFront}));
     } else if (!health_.has_answered()) {

@@ -44,7 +44,6 @@ class Supervisor {
   void HandleSignal(const SignalInbox::Signal& signal);
   void HandleEnd(const ChildProgram::End& end);
   void Launch(const Result<Address>& host);
-  Failure FailureOfStart(int error) const;
   // `asked`: the signal that would end the program without --stop-signal.
   int StopSignal(int asked) const { return plan_.stop_signal != 0 ? plan_.stop_signal : asked; }
   void Drain(int signal);

@@ -1,18 +1,17 @@
 #include <algorithm>
 #include <cerrno>
-#include <cstring>
 #include <set>
 #include <string>
 #include <utility>
 #include <variant>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
 #include "src/agent/start/options.h"
 #include "src/agent/start/preparation.h"
 #include "src/agent/start/settings.h"
 #include "src/api/schema/json.h"
+#include "src/base/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/settings/agent_options.h"
 #include "src/cli/settings/config_file.h"
@@ -160,12 +159,12 @@ agent::Preparation PrepareForOwner(const agent::Config& config, const agent::Hos
   agent::Preparation prepared = agent::Prepare(config, host);
   prepared.problems.insert(prepared.problems.end(), prepared.broken_programs.begin(),
                            prepared.broken_programs.end());
+  prepared.Note(agent::CheckDatastoreParameters(prepared.settings));
   if (const absl::Status& no_address = prepared.settings.no_address; !no_address.ok()) {
-    const Failure state = FailureOf(no_address);
-    prepared.warnings.push_back("an agent cannot start now: " + state.what + "; " + state.fact);
+    prepared.warnings.push_back("an agent cannot start now: " + Error::Of(no_address).Summary());
   }
   const auto is_closed = [](const absl::Status& problem) {
-    return absl::StrContains(problem.message(), std::strerror(EACCES));
+    return HasCause(problem, errors::kFileForbidden);
   };
   if (owner.has_failed() && std::erase_if(prepared.problems, is_closed) > 0) {
     prepared.warnings.emplace_back(
@@ -178,11 +177,8 @@ agent::Preparation PrepareForOwner(const agent::Config& config, const agent::Hos
 agent::Preparation JudgeWhatWasRead(const SettingsOptions& options, const agent::HostFacts& host) {
   if (options.is_file_unread) return {};
   agent::Preparation prepared = PrepareForOwner(AsTheServiceSeesIt(options.agent), host);
-  std::set<std::string> unread;
-  for (const std::string& table : options.unread_tables) unread.insert("bad " + table);
-  std::erase_if(prepared.problems, [&unread](const absl::Status& problem) {
-    const absl::string_view message = problem.message();
-    return unread.contains(std::string(message.substr(0, message.find(" in the config file"))));
+  std::erase_if(prepared.problems, [&options](const absl::Status& problem) {
+    return std::ranges::count(options.unread_tables, Error::Of(problem).setting) > 0;
   });
   return prepared;
 }
@@ -199,7 +195,10 @@ ExitCode RunConfigCheck(Output& output, const SettingsOptions& options,
   if (IsJson(output)) {
     Json list = Json::array();
     for (const Failure& problem : problems) {
-      list.push_back({{"message", problem.what}, {"fact", problem.fact}, {"hint", problem.remedy}});
+      list.push_back({{"cause", problem.code},
+                      {"message", problem.what},
+                      {"fact", problem.fact},
+                      {"hint", problem.remedy}});
     }
     output.DataLine(api::DumpJson(
         {{"valid", problems.empty()}, {"problems", list}, {"warnings", prepared.warnings}}));

@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_format.h"
 #include "src/base/address.h"
+#include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/common/user_file.h"
 #include "src/cli/settings/toml.h"
@@ -89,7 +90,8 @@ class TagReader {
 
  private:
   void Report(int line, const std::string& what, const std::string& remedy) {
-    file_->problems.emplace(line, Failure{ExitCode::kUsage, what, origin_.Where(line), remedy});
+    file_->problems.emplace(line,
+                            Failure{errors::kBadConfigFile, what, origin_.Where(line), remedy});
   }
   // role = "web"
   void ReadEntry(const toml::key& key, const toml::node& value, bool is_like_setting) {
@@ -155,7 +157,8 @@ bool FillSlots(const toml::table& table, const std::vector<Slot>& slots, const s
     const std::string name(key.str());
     const int line = LineNumber(key.source());
     const auto report = [&](const std::string& what, const std::string& remedy) {
-      file->problems.emplace(line, Failure{ExitCode::kUsage, what, origin.Where(line), remedy});
+      file->problems.emplace(line,
+                             Failure{errors::kBadConfigFile, what, origin.Where(line), remedy});
     };
     std::string known;
     const Slot* found = nullptr;
@@ -224,7 +227,7 @@ void ReadTables(const std::string& kind, const toml::node& node, const Origin& o
   if (list == nullptr || !list->is_array_of_tables()) {
     const int line = LineNumber(node.source());
     file->problems.emplace(
-        line, Failure{ExitCode::kUsage, "'" + kind + "' is not a table", origin.Where(line),
+        line, Failure{errors::kBadConfigFile, "'" + kind + "' is not a table", origin.Where(line),
                       "begin each " + kind + " with the line [[" + kind + "]]"});
     return;
   }
@@ -264,15 +267,15 @@ Result<ConfigFile> ReadConfigFile(const std::string& path, const std::set<std::s
       ReadTables("service", node, origin, &file.services, &file);
     } else if (node.is_table() || node.is_array_of_tables()) {
       const std::string hint = DidYouMean(item.key, {"tags", "handler", "service"});
-      file.problems.emplace(
-          line, Failure{ExitCode::kUsage, "unknown table '" + item.key + "' in the config file",
-                        origin.Where(line) + (hint.empty() ? "" : "; ") + hint,
-                        "use [tags], [[handler]] or [[service]]"});
+      file.problems.emplace(line, Failure{errors::kBadConfigFile,
+                                          "unknown table '" + item.key + "' in the config file",
+                                          origin.Where(line) + (hint.empty() ? "" : "; ") + hint,
+                                          "use [tags], [[handler]] or [[service]]"});
     } else if (Fill(node, &item)) {
       file.items.push_back(std::move(item));
     } else {
       file.problems.emplace(
-          line, Failure{ExitCode::kUsage, "bad value for '" + item.key + "' in " + path,
+          line, Failure{errors::kBadConfigFile, "bad value for '" + item.key + "' in " + path,
                         "line " + std::to_string(line) + " holds a date or a nested value",
                         item.key + " = \"...\""});
     }

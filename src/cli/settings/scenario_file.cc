@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/settings/toml.h"
 
@@ -73,7 +74,7 @@ class ScenarioReader {
   // Stores the error. Always returns false.
   bool Wrong(const toml::node& node, const std::string& what, const std::string& fact,
              const std::string& remedy) {
-    failure_ = Failure{ExitCode::kUsage, what,
+    failure_ = Failure{errors::kBadScenario, what,
                        "line " + std::to_string(node.source().begin.line) + " of " + path_ +
                            (fact.empty() ? "" : ": " + fact),
                        remedy};

@@ -9,6 +9,9 @@
 #include "absl/strings/str_format.h"
 #include "src/agent/start/options.h"
 #include "src/api/schema/json.h"
+#include "src/base/error_codes.h"
+#include "src/base/system_error.h"
+#include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/common/user_file.h"
 #include "src/cli/settings/scenario_file.h"
@@ -57,8 +60,7 @@ Result<agent::Settings> ProtocolOf(const SimSettings& given) {
   }
   // Only the period can be wrong: the other values are checked.
   if (const absl::Status valid = settings->options.Validate(); !valid.ok()) {
-    return BadValue("--period", period, std::string(valid.message()),
-                    "choose a value in that range");
+    return BadValue("--period", period, Error::Of(valid).fact, "choose a value in that range");
   }
   return *std::move(settings);
 }
@@ -81,7 +83,7 @@ std::optional<Failure> CheckPlan(const sim::Plan& plan) {
   const int64_t work = (plan.members + plan.joiners()) * plan.duration.seconds();
   if (work > sim::kPlanWorkMax) {
     return Failure{
-        ExitCode::kUsage, "this run would take too long",
+        errors::kSimulationTooLarge, "this run would take too long",
         absl::StrCat(plan.members + plan.joiners(), " members for ", FormatSpan(plan.duration),
                      " are ", work, " member-seconds; the limit is ", sim::kPlanWorkMax,
                      ", about half an hour of work after the start"),
@@ -132,7 +134,7 @@ Result<Asked> PlanOf(const SimOptions& options) {
   if (slow > plan.members || crash > plan.members ||
       !sim::AddRandomFaults(static_cast<int>(slow), static_cast<int>(crash), &plan)) {
     return Failure{
-        ExitCode::kUsage,
+        errors::kBadUsage,
         absl::StrCat("cannot choose ", slow, " slow members and ", crash, " that crash"),
         absl::StrCat("there are ", plan.members,
                      " members; the first three and those in the scenario cannot be chosen"),
@@ -302,8 +304,8 @@ std::optional<Failure> WriteReport(const Asked& asked, const sim::RunResult& res
   file << sim::PageOf(asked.plan, result, asked.command);
   file.close();
   if (file) return std::nullopt;
-  return Failure{ExitCode::kError, "cannot write the report " + path, "",
-                 "check --report, the folder's permissions and the free disk space"};
+  return Failure(ExitCode::kError,
+                 FileError(errno, path).During("cannot write the report " + path));
 }
 
 }  // namespace
@@ -315,7 +317,7 @@ ExitCode RunSim(Output& output, const SimOptions& options, const ProgressLine& p
   if (!asked.ok()) return output.Fail(asked.failure());
   if (std::optional<Failure> failure = CheckMemory(asked->plan, room)) return output.Fail(*failure);
   output.Talk("this run takes " + SimCost::Of(asked->plan).ToText());
-  const OutOfMemoryExit without_memory({ExitCode::kError, "the simulation ran out of memory",
+  const OutOfMemoryExit without_memory({errors::kFailed, "the simulation ran out of memory",
                                         "it needs more than estimated, or other programs took some",
                                         "use fewer --members, or a shorter --duration"});
   int64_t percent_before = -1;
@@ -349,12 +351,12 @@ ExitCode RunSim(Output& output, const SimOptions& options, const ProgressLine& p
 
 Failure BadValue(const char* flag, const std::string& value, const std::string& fact,
                  const std::string& remedy) {
-  return {ExitCode::kUsage, "bad value for " + std::string(flag) + ": '" + value + "'", fact,
+  return {errors::kBadUsage, "bad value for " + std::string(flag) + ": '" + value + "'", fact,
           remedy};
 }
 
 Failure HasNoNames(const std::string& command) {
-  return {ExitCode::kUsage, "'muster " + command + "' has no names to print with -o name", "",
+  return {errors::kBadUsage, "'muster " + command + "' has no names to print with -o name", "",
           "use -o table, wide, json or jsonl"};
 }
 

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "src/cli/common/error_codes.h"
 
 namespace muster::cli {
 namespace {
@@ -78,12 +79,14 @@ std::optional<Failure> CheckMemory(const sim::Plan& plan, const MemoryRoom& room
   const int64_t left = room.bytes - room.bytes / 10 - SimBytesOfActions(plan);
   while (fitting > 0 && SimBytesFor(fitting + joiners) > left) --fitting;
   if (fitting > 100) fitting -= fitting % (fitting > 1000 ? 100 : 10);
-  return Failure{ExitCode::kError, "this run does not fit into memory",
-                 absl::StrCat(plan.members + joiners, " members need about ", RoughSize(cost.bytes),
-                              "; ", room.limit, " allows ", RoughSize(room.bytes)),
-                 fitting < sim::kPlanMembersMin
-                     ? room.remedy
-                     : absl::StrCat("use --members ", fitting, ", or ", room.remedy)};
+  return Failure{
+      ExitCode::kError,
+      {errors::kSimulationTooLarge, "this run does not fit into memory",
+       absl::StrCat(plan.members + joiners, " members need about ", RoughSize(cost.bytes), "; ",
+                    room.limit, " allows ", RoughSize(room.bytes)),
+       fitting < sim::kPlanMembersMin
+           ? room.remedy
+           : absl::StrCat("use --members ", fitting, ", or ", room.remedy)}};
 }
 
 }  // namespace muster::cli

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "src/base/strings.h"
+#include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/settings/toml_limits.h"
 
@@ -81,7 +82,7 @@ Result<toml::table> ParseToml(std::string_view text, const std::string& path,
   const std::string says(parsed.error().description());
   std::string remedy = RemedyOfForm(text, LineAt(text, line), example);
   if (remedy.empty()) remedy = RemedyOfSyntax(says, example);
-  return Failure{ExitCode::kUsage, "this file is not valid TOML: " + path,
+  return Failure{errors::kBadConfigFile, "this file is not valid TOML: " + path,
                  "line " + std::to_string(line) + ": " + says, remedy};
 }
 

@@ -5,6 +5,8 @@
 #include <optional>
 
 #include "absl/strings/str_replace.h"
+#include "src/base/error_codes.h"
+#include "src/base/older_errors.h"
 #include "src/cli/common/terminal_text.h"
 
 namespace muster::cli {
@@ -76,9 +78,9 @@ std::string FormatStore(const api::StoreAnswer& store, int64_t now_us) {
   std::string text = TerminalSafe(store.url.empty() ? store.kind : store.url);
   if (!store.state.empty()) text += ": " + TerminalSafe(store.state);
   if (!store.since.empty()) text += " for " + FormatSince(store.since, now_us);
-  // Most errors begin with the URL, which is already in `text`.
-  std::string_view error = store.error;
-  if (error.starts_with(store.url + ": ")) error.remove_prefix(store.url.size() + 2);
+  const std::string error =
+      store.problem ? Error(errors::kFailed, store.problem->message, store.problem->hint).Line()
+                    : std::string(WithoutDatastoreUrl(store.error, store.url));
   if (!error.empty()) text += ": " + TerminalSafe(error);
   return text;
 }

@@ -164,6 +164,7 @@ void Finder::Fail(const EventAnswer& event, const std::string& what) {
   trouble.failure = Find(what + why, trouble.begin_us, what, why);
   Incident& incident = found_[*trouble.failure];
   incident.end = Incident::End::kOpen;
+  incident.does_host_answer = event.reason == "process gone" || event.reason == "process frozen";
   AddOnce(event.member->name, &incident.members);
   AddOnce(event.member->name, &incident.missing);
   for (const std::string& name : event.by.value_or(std::vector<std::string>())) {
@@ -369,8 +370,8 @@ std::vector<Incident> Finder::Finish() {
     if (incident.missing.size() == incident.members.size()) incident.missing.clear();
     if (incident.what != "failed" || incident.members.size() == 1) continue;
     incident.what = "failed together";
-    const bool do_hosts_answer = incident.why.starts_with("its agent");
-    if (incident.members.size() * 2 > cluster_size_ && !do_hosts_answer) {
+
+    if (incident.members.size() * 2 > cluster_size_ && !incident.does_host_answer) {
       incident.why += "; this agent was probably on the smaller side of a split network";
     }
   }

@@ -24,7 +24,8 @@ struct Incident {
   std::vector<std::string> missing;  // of these, if others are back
   std::string what;                  // such as "failed"
   std::string why;
-  std::vector<std::string> by;  // members that noticed it
+  bool does_host_answer = false;  // of a member that has failed
+  std::vector<std::string> by;    // members that noticed it
 };
 
 // Finds the incidents in the changes of a history, in order. `cluster_size` is the number of all

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "src/base/check.h"
+#include "src/base/error_codes.h"
 #include "src/core/common/event_report.h"
 #include "src/wire/message.h"
 
@@ -73,8 +74,8 @@ absl::StatusOr<uint64_t> Asking::Begin(const std::vector<HostId>* some, std::str
                                        Duration patience, bool is_secret) {
   MUSTER_CHECK(body.size() <= kBodyBytesMax);
   if (open_.size() == kOpenMax) {
-    return absl::ResourceExhaustedError(
-        "this agent asks the other members too many things at once; try again in a few seconds");
+    return Error(errors::kBusy, "this agent asks the other members too many things at once",
+                 "try again in a few seconds");
   }
   Turn& turn = tools_.turn;
   Open open;

@@ -1,6 +1,13 @@
 #include "src/core/common/event.h"
 
+#include "src/base/error.h"
+
 namespace muster::core {
+
+void Event::SetError(const Error& cause) {
+  error = std::make_shared<const Error>(cause);
+  detail = cause.Line();
+}
 
 void Event::AddTo(Digest* digest) const {
   digest->Add(static_cast<uint64_t>(type));

@@ -1,9 +1,12 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
+#include <vector>
 
 #include "src/base/address.h"
+#include "src/base/error.h"
 #include "src/base/hash.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
@@ -68,7 +71,12 @@ struct Event {
   uint64_t request = 0;  // the id that the command returned
   Address address;
   Duration elapsed;
-  std::string detail;  // empty on events that packets cause
+  std::string detail;                  // empty on events that packets cause
+  std::shared_ptr<const Error> error;  // of a join that has failed, or the reason to stop
+  std::vector<std::string> paths;      // of kPingDone: the parts of `detail`
+
+  // Sets `detail`, too.
+  void SetError(const Error& cause);
 
   void AddTo(Digest* digest) const;  // every field, so that equal digests mean equal events
 };

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "src/base/error_codes.h"
 #include "src/core/events/forks.h"
 #include "src/core/events/patches.h"
 #include "src/wire/level.h"
@@ -24,21 +25,24 @@ bool ReadMessage(TimePoint now, std::string_view body, const Handler& handle) {
 
 absl::Status CheckLimits(const Draft& draft) {
   if (!IsEventName(draft.name)) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("a name has 1 to ", UserEvent::kNameBytesMax,
-                     " letters, digits and -._:/; this one does not: '", draft.name, "'"));
+    return Error(errors::kBadEvent,
+                 absl::StrCat("a name has 1 to ", UserEvent::kNameBytesMax,
+                              " letters, digits and -._:/; this one does not: '", draft.name, "'"));
   }
   if (draft.key.size() > UserEvent::kKeyBytesMax) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "the key has ", draft.key.size(), " bytes, and the limit is ", UserEvent::kKeyBytesMax));
+    return Error(errors::kBadEvent,
+                 absl::StrCat("the key has ", draft.key.size(), " bytes, and the limit is ",
+                              UserEvent::kKeyBytesMax),
+                 "use a shorter key");
   }
   if (const size_t max = UserEvent::PayloadBytesMax(draft.is_retained);
       draft.payload.size() > max) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("the payload has ", draft.payload.size(), " bytes, and the limit is ", max));
+    return Error(errors::kBadEvent, absl::StrCat("the payload has ", draft.payload.size(),
+                                                 " bytes, and the limit is ", max));
   }
   if (draft.is_retained && draft.key.empty()) {
-    return absl::InvalidArgumentError("a retained event needs a key");
+    return Error(errors::kBadEvent, "a retained event needs a key",
+                 "add a key, such as --key default");
   }
   return absl::OkStatus();
 }
@@ -48,11 +52,11 @@ absl::Status CheckReaders(const Draft& draft, const MemberTable& table) {
   const int64_t older = table.IndexBelow(wire::Level::kThird);
   if (older < 0) return absl::OkStatus();
   const std::string name = table.DisplayName(static_cast<size_t>(older));
-  return absl::FailedPreconditionError(
+  return Error(
+      errors::kMemberTooOld,
       absl::StrCat("the value has ", draft.payload.size(), " bytes, but the member ", name,
-                   " reads at most ", UserEvent::kPayloadBytesMax,
-                   "; upgrade it to 0.8.0 or later; if it is gone for good, run "
-                   "'muster force-leave ",
+                   " reads at most ", UserEvent::kPayloadBytesMax),
+      absl::StrCat("upgrade it to 0.8.0 or later; if it is gone for good, run 'muster force-leave ",
                    name, "'"));
 }
 
@@ -452,7 +456,7 @@ SendResult Events::Send(Draft draft) {
   if (result.status.ok()) result.status = CheckReaders(draft, tools_.view.table());
   if (!result.status.ok()) return result;
   if (turn_.is_leaving()) {
-    result.status = absl::FailedPreconditionError("this agent is leaving the cluster");
+    result.status = Error(errors::kAgentLeaving, "this agent is leaving the cluster");
     return result;
   }
   const size_t bytes = draft.name.size() + draft.key.size() + draft.payload.size();
@@ -473,9 +477,9 @@ SendResult Events::Send(Draft draft) {
   if (draft.receipts > 0 && receipts_.is_full()) result.retry_after = Outgoing::kWaitMax;
   if (result.retry_after > Duration()) {
     ++stats_.refused;
-    result.status = absl::ResourceExhaustedError(
-        absl::StrCat("this agent sends more than the cluster can keep; try again in ",
-                     FormatDuration(result.retry_after)));
+    result.status =
+        Error(errors::kSendingTooFast, "this agent sends more than the cluster can keep",
+              absl::StrCat("try again in ", FormatDuration(result.retry_after)));
     return result;
   }
 

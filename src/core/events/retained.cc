@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/base/check.h"
+#include "src/base/error_codes.h"
 #include "src/base/hash.h"
 #include "src/core/events/messages.h"
 
@@ -26,15 +27,17 @@ absl::Status Retained::CheckRoom(TimePoint now, std::string_view name, std::stri
   const size_t freed = is_new ? 0 : old->bytes();
   const RetainedWords& words = limits_.words;
   if (is_new && keys_ >= limits_.keys_max) {
-    return absl::FailedPreconditionError(absl::StrCat("the cluster already has ", keys_, " ",
-                                                      words.entries, ", and the limit is ",
-                                                      limits_.keys_max, "; ", words.remedy));
+    return Error(errors::kRetainedFull,
+                 absl::StrCat("the cluster already has ", keys_, " ", words.entries,
+                              ", and the limit is ", limits_.keys_max),
+                 absl::StrCat(words.remedy));
   }
   // Members that send at the same time can pass the limit. Values may then still shrink.
   if (bytes > freed && bytes_ - freed + bytes > limits_.bytes_max) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("all ", words.entries, " would take ", bytes_ - freed + bytes,
-                     " bytes together, and the limit is ", limits_.bytes_max, "; ", words.remedy));
+    return Error(errors::kRetainedFull,
+                 absl::StrCat("all ", words.entries, " would take ", bytes_ - freed + bytes,
+                              " bytes together, and the limit is ", limits_.bytes_max),
+                 absl::StrCat(words.remedy));
   }
   if (old == nullptr && values_.size() - keys_ >= kRemovedPerKey * limits_.keys_max) {
     TimePoint oldest = now;
@@ -43,10 +46,10 @@ absl::Status Retained::CheckRoom(TimePoint now, std::string_view name, std::stri
     }
     // A removal goes an hour after kMemory, at the next hourly look.
     const int64_t hours = std::max<int64_t>((oldest + kMemory - now).seconds() / 3600 + 3, 1);
-    return absl::FailedPreconditionError(absl::StrCat(
-        "the cluster has removed ", values_.size() - keys_, " ", words.entries,
-        " within a week, and remembers no more; use one of these again, or try again in ", hours,
-        " hours"));
+    return Error(errors::kRetainedFull,
+                 absl::StrCat("the cluster has removed ", values_.size() - keys_, " ",
+                              words.entries, " within a week, and remembers no more"),
+                 absl::StrCat("use one of these again, or try again in ", hours, " hours"));
   }
   return absl::OkStatus();
 }

@@ -8,6 +8,7 @@
 
 #include "absl/algorithm/container.h"
 #include "src/base/check.h"
+#include "src/base/error.h"
 
 namespace muster::core {
 
@@ -75,13 +76,14 @@ size_t Joiner::hint_attempts() const {
                                            [](const Attempt& attempt) { return attempt.hint; }));
 }
 
-Joiner::Attempt Joiner::Finish(StreamId stream, const std::string& error) {
+Joiner::Attempt Joiner::Finish(StreamId stream, const Error& error) {
   const Attempt* found = Find(stream);
   MUSTER_CHECK(found != nullptr);
   const Attempt attempt = *found;
   attempts_.erase(attempts_.begin() + (found - attempts_.data()));
-  if (!error.empty() && !joined_) {
+  if (!error.ok() && !joined_) {
     last_error_ = error;
+
     const bool does_round_go_on =
         is_in_round() || FindBy(attempts_, &Attempt::request, 0u) != nullptr;
     if (attempt.request == 0 && !does_round_go_on) ++failed_rounds_;
@@ -93,7 +95,7 @@ void Joiner::Joined() {
   joined_ = true;
   waiting_.clear();
   next_round_ = TimePoint::Never();
-  last_error_.clear();
+  last_error_ = {};
 }
 
 void Hints::Set(TimePoint now, std::vector<Address> addresses, size_t members_up) {

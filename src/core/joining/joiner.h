@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "src/base/address.h"
+#include "src/base/error.h"
 #include "src/base/rng.h"
 #include "src/base/time.h"
 #include "src/core/common/effects.h"
@@ -57,12 +58,12 @@ class Joiner {
   bool IsTrying(const Address& address) const;
   size_t hint_attempts() const;
   // Ends the attempt on this stream, which must exist, and returns it.
-  Attempt Finish(StreamId stream, const std::string& error);
+  Attempt Finish(StreamId stream, const Error& error);
   void Joined();
   bool joined() const { return joined_; }
   // Whether at least one whole round has failed.
   bool HasFailedRound() const { return failed_rounds_ > 0; }
-  const std::string& last_error() const { return last_error_; }
+  const Error& last_error() const { return last_error_; }
 
  private:
   void StartRound(Rng& rng);
@@ -79,7 +80,7 @@ class Joiner {
   Duration backoff_ = kFirstRetry;
   int failed_rounds_ = 0;
   bool joined_ = false;
-  std::string last_error_;
+  Error last_error_;
 
   static constexpr Duration kFirstRetry = Duration::Millis(50);
   static constexpr Duration kSoon = Duration::Millis(200);  // after a busy member

@@ -6,7 +6,9 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "src/base/check.h"
+#include "src/base/error_codes.h"
 #include "src/core/common/lists.h"
+#include "src/core/joining/join_errors.h"
 #include "src/wire/level.h"
 
 namespace muster::core {
@@ -20,52 +22,6 @@ constexpr Duration kRejoinEvery = Duration::Seconds(1);
 // that ran longest. So short-lived hosts do not push out the other side of a split.
 constexpr size_t kForgottenMax = 16;
 constexpr ptrdiff_t kForgottenAtEachEnd = 4;
-
-// Names the versions in a refusal, before its remedy. Agents before 0.3.0 do not say theirs.
-std::string WithVersions(std::string text, const Identity& self, const std::string& theirs = "") {
-  const std::string ours(wire::VersionOf(self.attributes));
-  const std::string versions = theirs == ours ? "both run muster " + ours
-                                              : "this agent runs muster " + ours +
-                                                    (theirs.empty() ? "" : ", the peer " + theirs);
-  return text.insert(std::min(text.rfind("; "), text.size()), " (" + versions + ")");
-}
-
-std::string RefusalText(const wire::StreamMessage& answer, const Identity& self) {
-  if (!answer.text.empty()) return answer.text;
-  const wire::Attributes& own = self.attributes;
-  const std::string other = "'" + answer.other_name + "' (id " + answer.other_id.ToHex() + ") at " +
-                            answer.other_address.ToString();
-  const std::string us =
-      "this agent is '" + own.name + "' (id " + self.id.ToHex() + ") at " + own.address.ToString();
-  switch (answer.verdict) {
-    case wire::JoinVerdict::kNameTaken:
-      return "the name '" + own.name + "' is held by a live member " + other + "; " + us +
-             "; choose another --name";
-    case wire::JoinVerdict::kAddressTaken:
-      return "the address " + own.address.ToString() + " is held by a live member " + other + "; " +
-             us + "; choose another --advertise";
-    case wire::JoinVerdict::kCloned:
-      return "this host id already runs as " + other + "; " + us +
-             "; a data folder was copied: start with an empty --data-dir";
-    case wire::JoinVerdict::kFull:  // agents before 0.8.0 do not say their limit
-      return "the cluster is full: it has reached --max-members of " + other +
-             "; restart all agents with a higher --max-members, or run 'muster leave' on a member "
-             "that is up";
-    case wire::JoinVerdict::kUnreachable: {
-      const std::string ip = own.address.IpToString(), seen = answer.seen_as.IpToString();
-      return "you advertise " + ip + "; I see you as " + seen + " and nothing answers at " +
-             own.address.ToString() + "; " +
-             (seen == ip ? "" : "set --advertise " + seen + ", or ") +
-             "let UDP and TCP through to that port";
-    }
-    case wire::JoinVerdict::kOther:
-      return "refused for a reason that this version does not know; upgrade this agent";
-    case wire::JoinVerdict::kRetry:
-    case wire::JoinVerdict::kAccepted:
-      break;
-  }
-  return "busy or undecided";
-}
 
 }  // namespace
 
@@ -88,10 +44,10 @@ void Joining::SetHints(std::vector<Address> addresses) {
 absl::StatusOr<uint64_t> Joining::Join(absl::Span<const Address> addresses) {
   if (addresses.empty()) return absl::InvalidArgumentError("no address to join");
   if (addresses.size() > Joiner::kParallelMax) {
-    return absl::InvalidArgumentError(absl::StrCat(addresses.size(), " addresses to join; at most ",
-                                                   Joiner::kParallelMax, " at once"));
+    return Error(errors::kBadValue, absl::StrCat(addresses.size(), " addresses to join; at most ",
+                                                 Joiner::kParallelMax, " at once"));
   }
-  if (turn_.is_leaving()) return absl::FailedPreconditionError("this agent is leaving");
+  if (turn_.is_leaving()) return Error(errors::kAgentLeaving, "this agent is leaving");
   for (const Address& address : addresses) {
     if (!address.is_set() || address.port() == 0) {
       return absl::InvalidArgumentError("an address to join is not set");
@@ -106,7 +62,8 @@ absl::StatusOr<uint64_t> Joining::Join(absl::Span<const Address> addresses) {
     Event& event = turn_.out.effects().AddEvent(EventType::kJoinTried);
     event.address = address;
     event.request = request;
-    event.detail = address.ToString() + ": this is the agent's own address";
+    event.SetError(
+        Error(errors::kOwnAddress, "this is the agent's own address").At(address.ToString()));
   }
   return request;
 }
@@ -207,7 +164,8 @@ void Joining::Run() {
 // ---- Attempts ----
 
 void Joining::OnStreamOpened(StreamId stream) {
-  if (turn_.is_leaving()) return EndAttempt(stream, "this agent is leaving");
+  if (turn_.is_leaving())
+    return EndAttempt(stream, {errors::kAgentLeaving, "this agent is leaving"});
   wire::StreamMessage& join = turn_.out.DraftFrame(wire::StreamType::kJoin);
   join.cluster = turn_.identity.cluster;
   join.target = joiner_.Find(stream)->target;
@@ -230,10 +188,7 @@ bool Joining::OnAnswer(StreamId stream, const wire::StreamMessage& answer) {
   const bool is_final = !is_busy && answer.verdict != wire::JoinVerdict::kUnreachable &&
                         answer.verdict != wire::JoinVerdict::kOther;
   const std::string who = streams_.Find(stream)->peer.ToString();
-  EndAttempt(stream,
-             who + ": " +
-                 WithVersions(RefusalText(answer, turn_.identity), turn_.identity, answer.version),
-             answer.other_id, is_final);
+  EndAttempt(stream, RefusalError(answer, turn_.identity).At(who), answer.other_id, is_final);
   return false;
 }
 
@@ -254,45 +209,29 @@ void Joining::NoteMerge(StreamId stream, const wire::StreamMessage& answer) {
 
 void Joining::OnWrongCluster(StreamId stream, const wire::StreamMessage& answer) {
   EndAttempt(stream,
-             WithVersions(streams_.Find(stream)->peer.ToString() + ": belongs to cluster '" +
-                              answer.cluster + "', this agent to '" + turn_.identity.cluster + "'",
-                          turn_.identity, answer.version));
+             OtherClusterError(answer, turn_.identity).At(streams_.Find(stream)->peer.ToString()));
 }
 
-void Joining::OnStreamEnded(StreamId stream, StreamEnd end, std::string_view why) {
-  static constexpr const char* kEnds[] = {"closed without an answer",
-                                          "connection refused",
-                                          "unreachable",
-                                          "no answer in time",
-                                          "connection broken",
-                                          "answered with junk",
-                                          "no message in time",
-                                          "uses another key",
-                                          "speaks a newer protocol; upgrade this agent"};
-  if (why.empty()) why = kEnds[static_cast<size_t>(end)];
-  std::string error = streams_.Find(stream)->peer.ToString() + ": " + std::string(why);
-  const bool has_met_peer =
-      end != StreamEnd::kRefused && end != StreamEnd::kUnreachable && end != StreamEnd::kTimedOut;
-  if (has_met_peer) error = WithVersions(error, turn_.identity);
-  EndAttempt(stream, error);
+void Joining::OnStreamEnded(StreamId stream, StreamEnd end, const Error& why) {
+  EndAttempt(stream,
+             StreamEndError(end, why, turn_.identity).At(streams_.Find(stream)->peer.ToString()));
 }
 
-// An empty `error` means success. `is_final`: trying again would not help.
-void Joining::EndAttempt(StreamId stream, const std::string& error, const HostId& holder,
-                         bool is_final) {
+// No `error` means success. `is_final`: trying again would not help.
+void Joining::EndAttempt(StreamId stream, const Error& error, const HostId& holder, bool is_final) {
   const Joiner::Attempt attempt = joiner_.Finish(stream, error);
   streams_.Close(stream);
   Event& event = turn_.out.effects().AddEvent(EventType::kJoinTried);
   event.address = attempt.address;
   event.request = attempt.request;
-  event.value = error.empty() ? 1 : 0;
-  event.detail = error;
+  event.value = error.ok() ? 1 : 0;
+  if (!error.ok()) event.SetError(error);
   // A final refusal stops an agent that has not joined yet. Other agents only report it.
   if (!is_final || attempt.request != 0 || joiner_.joined()) return;
   Event& stop = turn_.out.effects().AddEvent(EventType::kStopRefused);
   stop.address = attempt.address;
   stop.member = holder;
-  stop.detail = error;
+  stop.SetError(error);
 }
 
 // ---- Questions ----

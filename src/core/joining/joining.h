@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
 #include "src/base/address.h"
+#include "src/base/error.h"
 #include "src/base/time.h"
 #include "src/core/common/stats.h"
 #include "src/core/common/streams.h"
@@ -58,12 +59,12 @@ class Joining : public Part {
   // Tells users if the answer shows a group of members that is new to ours.
   void NoteMerge(StreamId stream, const wire::StreamMessage& answer);
   void OnWrongCluster(StreamId stream, const wire::StreamMessage& answer);
-  void OnStreamEnded(StreamId stream, StreamEnd end, std::string_view why = {});
-  void Finish(StreamId stream) { EndAttempt(stream, ""); }
+  void OnStreamEnded(StreamId stream, StreamEnd end, const Error& why = {});
+  void Finish(StreamId stream) { EndAttempt(stream, {}); }
 
   JoinState state() const;
   bool has_joined() const { return joiner_.joined(); }
-  const std::string& last_error() const { return joiner_.last_error(); }
+  const Error& last_error() const { return joiner_.last_error(); }
   bool HasAddresses() const {
     return joiner_.has_seeds() || !hints_.addresses().empty() || !forgotten_.empty();
   }
@@ -84,7 +85,7 @@ class Joining : public Part {
   };
   void Start(Joiner::Attempt attempt, Duration budget);
   void Rejoin();
-  void EndAttempt(StreamId stream, const std::string& error, const HostId& holder = HostId(),
+  void EndAttempt(StreamId stream, const Error& error, const HostId& holder = HostId(),
                   bool is_final = false);
 
   const View& view_;

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "src/base/check.h"
 #include "src/core/common/ablation.h"
 #include "src/core/members/rtt.h"
@@ -188,7 +188,8 @@ void Prober::TellUser(const Flight& flight, const AnswerPath* path) {
   Event& event = turn_.out.effects().AddEvent(EventType::kPingDone);
   event.member = flight.target;
   event.request = flight.request;
-  event.detail = TriedPaths(flight, path, view_.table());
+  event.paths = TriedPaths(flight, path, view_.table());
+  event.detail = absl::StrJoin(event.paths, "; ");
   if (path == nullptr) return;
   event.value = 1;
   event.elapsed = turn_.now - flight.sent;
@@ -602,26 +603,26 @@ const Flight* Prober::OnStreamEnded(StreamId stream, StreamEnd end) {
   return flight;
 }
 
-std::string TriedPaths(const Flight& flight, const AnswerPath* answered_on,
-                       const MemberTable& members) {
-  if (answered_on != nullptr && *answered_on == AnswerPath::kDatagram) return "";
-  std::string text = "udp: no answer";
+std::vector<std::string> TriedPaths(const Flight& flight, const AnswerPath* answered_on,
+                                    const MemberTable& members) {
+  if (answered_on != nullptr && *answered_on == AnswerPath::kDatagram) return {};
+  std::vector<std::string> paths = {"udp: no answer"};
   if (!flight.indirect || (answered_on != nullptr && *answered_on == AnswerPath::kRelay)) {
-    return text;
+    return paths;
   }
-  const char* separator = "; udp through ";
+  std::vector<std::string> relays;
   for (int i = 0; i < flight.relay_count; ++i) {
     const int64_t index = members.IndexOf(flight.relays[static_cast<size_t>(i)].id);
-    if (index < 0) continue;
-    absl::StrAppend(&text, std::exchange(separator, ", "),
-                    members.DisplayName(static_cast<size_t>(index)));
+    if (index >= 0) relays.push_back(members.DisplayName(static_cast<size_t>(index)));
   }
-  if (flight.relay_count > 0) text += ": no answer";
-  if (answered_on != nullptr) return text;
-  return text + (flight.stream_refused    ? "; tcp: refused"
-                 : flight.stream_foreign  ? "; tcp: something else listens there"
-                 : flight.stream_accepted ? "; tcp: connected, but no answer"
-                                          : "; tcp: no connection");
+  if (!relays.empty())
+    paths.push_back("udp through " + absl::StrJoin(relays, ", ") + ": no answer");
+  if (answered_on != nullptr) return paths;
+  paths.emplace_back(flight.stream_refused    ? "tcp: refused"
+                     : flight.stream_foreign  ? "tcp: something else listens there"
+                     : flight.stream_accepted ? "tcp: connected, but no answer"
+                                              : "tcp: no connection");
+  return paths;
 }
 
 }  // namespace muster::core

@@ -133,7 +133,7 @@ class Prober : public Part {
 
 // The paths on which a probe got no answer, for users: "udp: no answer; udp through n2, n3: no
 // answer; tcp: refused". `answered_on`: the path that brought the answer; null: none did.
-std::string TriedPaths(const Flight& flight, const AnswerPath* answered_on,
-                       const MemberTable& members);
+std::vector<std::string> TriedPaths(const Flight& flight, const AnswerPath* answered_on,
+                                    const MemberTable& members);
 
 }  // namespace muster::core

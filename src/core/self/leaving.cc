@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/base/check.h"
+#include "src/base/error_codes.h"
 
 namespace muster::core {
 namespace {
@@ -16,7 +17,7 @@ constexpr size_t kCandidates = 16;
 }  // namespace
 
 absl::Status Leaving::Leave() {
-  if (turn_.is_leaving()) return absl::FailedPreconditionError("this agent is already leaving");
+  if (turn_.is_leaving()) return Error(errors::kAgentLeaving, "this agent is already leaving");
   const bool stays_away = turn_.mode == Turn::Mode::kAway;
   // Our claim must be above that of the others, even if they have barred us.
   const Incarnation held = view_.table().self().incarnation;
@@ -80,16 +81,19 @@ void Leaving::Finish() {
 
 absl::Status Leaving::ForceLeave(const HostId& id, bool prune, bool evict, bool looks_failed) {
   if (id == turn_.identity.id) {
-    return absl::FailedPreconditionError("that is this agent itself; use leave");
+    return Error(errors::kIsThisAgent, "that is this agent itself; use leave",
+                 "for this agent, use 'muster leave'");
   }
   const MemberView* member = view_.FindOther(id);
   if (member == nullptr || member->state == wire::State::kPruned) {
-    return absl::NotFoundError(absl::StrCat("no member with id ", id.ToHex()));
+    return Error(errors::kNoSuchMember, absl::StrCat("no member with id ", id.ToHex()));
   }
   const bool was_up = member->is_up();
   if (was_up && !evict && !looks_failed) {
-    return absl::FailedPreconditionError(absl::StrCat("member '", member->attributes().name,
-                                                      "' is ", wire::StateName(member->state)));
+    return Error(errors::kMemberIsUp,
+                 absl::StrCat("member '", member->attributes().name, "' is ",
+                              wire::StateName(member->state)),
+                 "stop its agent first, or use --evict (evict=1) to force it out");
   }
   wire::Update claim = view_.Told(*member, false);
   const Address address = member->attributes().address;

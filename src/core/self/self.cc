@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "src/base/check.h"
+#include "src/base/error_codes.h"
 #include "src/base/strings.h"
 #include "src/core/common/seeded_bug.h"
 
@@ -67,7 +68,8 @@ void Self::OnClaim(const wire::Update& claim, const Source& source) {
   if (claim.incarnation.is_top() && claim.state >= wire::State::kLeft && is_of_this_epoch) {
     Event& event = turn_.out.effects().AddEvent(EventType::kStopEvicted);
     event.by = claim.by;
-    event.detail = "an operator evicted this agent (force-leave --evict); restart it to rejoin";
+    event.SetError({errors::kEvicted, "an operator evicted this agent (force-leave --evict)",
+                    "restart it to rejoin"});
     turn_.mode = Turn::Mode::kLeaving;
     return;
   }
@@ -155,17 +157,17 @@ void Self::RenewEpoch() {
 }
 
 absl::Status Self::SetTags(wire::Tags tags) {
-  if (turn_.is_leaving()) return absl::FailedPreconditionError("this agent is leaving");
+  if (turn_.is_leaving()) return Error(errors::kAgentLeaving, "this agent is leaving");
   std::sort(tags.begin(), tags.end());
   wire::Attributes attributes = turn_.identity.attributes;
   attributes.tags = std::move(tags);
   const std::string broken = wire::CheckAttributes(attributes);
-  if (!broken.empty()) return absl::InvalidArgumentError(ToAbsl(broken));
+  if (!broken.empty()) return Error(errors::kBadValue, broken);
   return ChangeAttributes(std::move(attributes));
 }
 
 absl::Status Self::SetAddress(const Address& address) {
-  if (turn_.is_leaving()) return absl::FailedPreconditionError("this agent is leaving");
+  if (turn_.is_leaving()) return Error(errors::kAgentLeaving, "this agent is leaving");
   wire::Attributes attributes = turn_.identity.attributes;
   attributes.address = address;
   return ChangeAttributes(std::move(attributes));
@@ -197,7 +199,7 @@ absl::StatusOr<Incarnation> Self::NextIncarnation() const {
 absl::StatusOr<Incarnation> Self::NextEpoch() const {
   const Incarnation own = view_.table().self().incarnation;
   if (own.epoch() + 1 >= Incarnation::kEpochMax) {
-    return absl::ResourceExhaustedError("no incarnation is left; restart with a new --data-dir");
+    return Error(errors::kNoIncarnation, "no incarnation is left", "restart with a new --data-dir");
   }
   return Incarnation::Of(own.epoch() + 1, 0);
 }
@@ -205,16 +207,19 @@ absl::StatusOr<Incarnation> Self::NextEpoch() const {
 // ---- Planned absences ----
 
 absl::Status Self::SetAway(Duration length) {
-  if (turn_.is_leaving()) return absl::FailedPreconditionError("this agent is leaving");
+  if (turn_.is_leaving()) return Error(errors::kAgentLeaving, "this agent is leaving");
   if (length < Duration::Zero() || length > MemberTable::kAwayMax) {
-    return absl::InvalidArgumentError("an absence lasts at most 24h");
+    return Error(errors::kBadValue, "an absence lasts at most 24h",
+                 "use 'muster leave', and start the agent again when it is back");
   }
   const bool is_away = turn_.mode == Turn::Mode::kAway;
   const bool ends = length == Duration::Zero();
   if (ends && !is_away) return absl::OkStatus();
   if (turn_.mode == Turn::Mode::kOnProbation) {
-    return absl::FailedPreconditionError(
-        "the other members hold this agent failed, because it loses packets or fails often");
+    return Error(
+        errors::kOnProbation,
+        "the other members hold this agent failed, because it loses packets or fails often",
+        "repair its network, or use 'muster leave'");
   }
   // Members behind a split may have barred this epoch. Once we are off, we cannot refute that.
   const absl::StatusOr<Incarnation> next = ends ? NextIncarnation() : NextEpoch();
@@ -282,8 +287,10 @@ void Self::OnStreamAck(StreamId stream, const wire::StreamMessage& ack) {
   if (!HasStartedAfter(ack)) return;
   Event& stop = turn_.out.effects().AddEvent(EventType::kStopConflict);
   stop.address = where;
-  stop.detail = "host id " + turn_.identity.id.ToHex() + " also runs at " + where.ToString() +
-                " and started earlier; give this agent a data folder of its own";
+  stop.SetError({errors::kIdTaken,
+                 "host id " + turn_.identity.id.ToHex() + " also runs at " + where.ToString() +
+                     " and started earlier",
+                 "give this agent a data folder of its own"});
 }
 
 void Self::Check() const {

@@ -2,6 +2,7 @@
 
 #include <sys/socket.h>
 
+#include <charconv>
 #include <string_view>
 #include <utility>
 
@@ -34,12 +35,22 @@ bool IsInterim(std::string_view answer) {
          answer.substr(8, 2) == " 1" && answer.substr(9, 3) != "101";
 }
 
-// The problem that the beginning of an answer shows.
-std::string ProblemOf(std::string_view answer) {
-  if (!answer.starts_with("HTTP/1.") || answer[8] != ' ') return "the answer is not HTTP";
-  const std::string_view status = answer.substr(9, 3);
-  return status[0] == '2' || status[0] == '3' ? ""
-                                              : absl::StrCat("HTTP status ", std::string(status));
+CheckResult NotHttp() { return {CheckResult::Kind::kNotHttp, "the answer is not HTTP"}; }
+
+// What the beginning of an answer shows.
+CheckResult ResultOfAnswer(std::string_view answer) {
+  if (!answer.starts_with("HTTP/1.") || answer[8] != ' ') return NotHttp();
+  const std::string status(answer.substr(9, 3));
+  if (status[0] == '2' || status[0] == '3') return {};
+  int number = 0;
+  std::from_chars(status.data(), status.data() + status.size(), number);
+  return {CheckResult::Kind::kHttpStatus, "HTTP status " + status, number};
+}
+
+CheckResult ResultOfError(int uv_error) {
+  const bool is_refused = uv_error == UV_ECONNREFUSED;
+  return {is_refused ? CheckResult::Kind::kRefused : CheckResult::Kind::kSystemError,
+          uv_strerror(uv_error), -uv_error};
 }
 
 }  // namespace
@@ -56,20 +67,21 @@ void PortProbe::Start(uv_loop_t* loop, const Address& where, const std::string& 
   socket_.data = connect_.data = this;
   uv_tcp_init(loop, &socket_);
   limit_.emplace(loop).Start(static_cast<uint64_t>(timeout.millis_ceil()), [this, timeout] {
-    Finish(absl::StrCat("no answer within ", FormatDuration(timeout)));
+    Finish(
+        {CheckResult::Kind::kTimedOut, absl::StrCat("no answer within ", FormatDuration(timeout))});
   });
   const sockaddr_storage target = ToSockaddr(where, !where.is_v4());
   const int error = uv_tcp_connect(
       &connect_, &socket_, reinterpret_cast<const sockaddr*>(&target),
       [](uv_connect_t* request, int status) { Self(request->data)->HandleConnected(status); });
-  if (error != 0) Finish(uv_strerror(error));
+  if (error != 0) Finish(ResultOfError(error));
 }
 
 void PortProbe::HandleConnected(int error) {
   if (!limit_) return;
-  if (error != 0) return Finish(uv_strerror(error));
-  if (IsConnectedToItself(socket_)) return Finish(uv_strerror(UV_ECONNREFUSED));
-  if (request_.empty()) return Finish("");
+  if (error != 0) return Finish(ResultOfError(error));
+  if (IsConnectedToItself(socket_)) return Finish(ResultOfError(UV_ECONNREFUSED));
+  if (request_.empty()) return Finish({});
   auto* const stream = reinterpret_cast<uv_stream_t*>(&socket_);
   uv_buf_t request = uv_buf_init(request_.data(), static_cast<unsigned>(request_.size()));
   // If this fails, the read does, too.
@@ -84,30 +96,32 @@ void PortProbe::HandleConnected(int error) {
 }
 
 void PortProbe::Read(ssize_t size) {
-  if (size == UV_EOF) return Finish("it closed the connection without an answer");
-  if (size < 0) return Finish(uv_strerror(static_cast<int>(size)));
+  if (size == UV_EOF) {
+    return Finish({CheckResult::Kind::kOther, "it closed the connection without an answer"});
+  }
+  if (size < 0) return Finish({CheckResult::Kind::kOther, uv_strerror(static_cast<int>(size))});
   answer_.append(buffer_, static_cast<size_t>(size));
   // Answers such as "103 Early Hints" come before the real one (RFC 9110, 15.2).
   while (IsInterim(answer_)) {
     const size_t end = answer_.find("\r\n\r\n");
     if (end == answer_.npos) {
-      if (answer_.size() > kInterimBytesMax) Finish("the answer is not HTTP");
+      if (answer_.size() > kInterimBytesMax) Finish(NotHttp());
       return;
     }
     answer_.erase(0, end + 4);
   }
-  if (answer_.size() >= kStatusBytes) Finish(ProblemOf(answer_));
+  if (answer_.size() >= kStatusBytes) Finish(ResultOfAnswer(answer_));
 }
 
-void PortProbe::Finish(std::string problem) {
+void PortProbe::Finish(CheckResult result) {
   if (!limit_) return;
   limit_.reset();
-  problem_ = std::move(problem);
+  result_ = std::move(result);
   uv_close(reinterpret_cast<uv_handle_t*>(&socket_), [](uv_handle_t* handle) {
     PortProbe* const self = Self(handle->data);
     // `done` can start the next try.
     const Done done = std::exchange(self->done_, nullptr);
-    done(std::string(self->problem_));
+    done(CheckResult(self->result_));
   });
 }
 

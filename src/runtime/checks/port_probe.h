@@ -8,6 +8,7 @@
 
 #include "src/base/address.h"
 #include "src/base/time.h"
+#include "src/runtime/checks/check_result.h"
 #include "src/runtime/loop/timer.h"
 
 namespace muster::runtime {
@@ -15,19 +16,18 @@ namespace muster::runtime {
 // One try to reach a service: connects over TCP. With a path, also asks for it over HTTP.
 class PortProbe {
  public:
-  // `problem` is empty if the service is well.
-  using Done = std::function<void(const std::string& problem)>;
+  using Done = std::function<void(const CheckResult& result)>;
 
   // `path` can be empty. `done` runs later, on the loop, when the next try can start.
   void Start(uv_loop_t* loop, const Address& where, const std::string& path, Duration timeout,
              Done done);
   // Ends the try, if there is one. `done` then runs as well.
-  void Stop() { Finish("it was stopped"); }
+  void Stop() { Finish({CheckResult::Kind::kOther, "it was stopped"}); }
 
  private:
   void HandleConnected(int error);
   void Read(ssize_t size);
-  void Finish(std::string problem);
+  void Finish(CheckResult result);
 
   uv_tcp_t socket_;
   std::optional<Timer> limit_;  // set until the try ends
@@ -36,7 +36,7 @@ class PortProbe {
   std::string request_;  // empty: it only connects
   char buffer_[256];     // more than a status line needs
   std::string answer_;
-  std::string problem_;
+  CheckResult result_;
   Done done_;
 };
 

@@ -5,10 +5,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/status/status.h"
-#include "absl/strings/str_cat.h"
 #include "src/base/secret_text.h"
-#include "src/base/strings.h"
+#include "src/runtime/checks/error_codes.h"
 
 namespace muster::runtime {
 namespace {
@@ -32,9 +30,30 @@ bool IsPath(std::string_view text) {
          std::all_of(text.begin(), text.end(), [](char c) { return c > ' ' && c < 0x7f; });
 }
 
+const char* RemedyForCheck(std::string_view text, bool offers_exec) {
+  if (text.starts_with("tcp:")) return "write only tcp: the check uses the port of the service";
+  if (text.starts_with("https:")) {
+    return offers_exec ? "checks have no TLS: write tcp, or exec:curl -fsS URL"
+                       : "checks have no TLS: write tcp";
+  }
+  if (text.starts_with("http:/") && !text.starts_with("http://")) {
+    return "percent-encode blanks and special characters in the path, such as %20";
+  }
+  if (text.starts_with(kHttp)) return "write only a path after 'http:', such as http:/health";
+  return offers_exec ? "write tcp, http:/PATH or exec:COMMAND" : "write tcp or http:/PATH";
+}
+
+CheckResult ResultOfRun(const ProgramRun::Result& run) {
+  using Kind = CheckResult::Kind;
+  if (run.problem.empty()) return {};
+  if (run.start_error != 0) return {Kind::kSystemError, run.problem, run.start_error};
+  if (run.exit_code != 0) return {Kind::kExitCode, run.problem, run.exit_code, run.output};
+  return {run.is_late ? Kind::kTimedOut : Kind::kOther, run.problem, 0, run.output};
+}
+
 }  // namespace
 
-absl::StatusOr<CheckTarget> ParseCheck(std::string_view text) {
+absl::StatusOr<CheckTarget> ParseCheck(std::string_view text, bool offers_exec) {
   if (text == "tcp") return CheckTarget();
   if (text.starts_with(kHttp) && IsPath(text.substr(kHttp.size()))) {
     return CheckTarget{CheckTarget::Kind::kHttp, std::string(text.substr(kHttp.size()))};
@@ -42,8 +61,8 @@ absl::StatusOr<CheckTarget> ParseCheck(std::string_view text) {
   if (text.starts_with(kExec) && text.size() > kExec.size()) {
     return CheckTarget{CheckTarget::Kind::kExec, std::string(text.substr(kExec.size()))};
   }
-  return absl::InvalidArgumentError(absl::StrCat("'", WithoutSecrets(text), "' is not a check",
-                                                 "; write tcp, http:/PATH or exec:COMMAND"));
+  return Error(errors::kBadCheck, "'" + WithoutSecrets(text) + "' is not a check",
+               RemedyForCheck(text, offers_exec));
 }
 
 ServiceCheck::ServiceCheck(uv_loop_t* loop, CheckTarget target, Address where, Duration every,
@@ -66,29 +85,29 @@ void ServiceCheck::Begin() {
   const Duration timeout = std::clamp(every_, kTimeoutMin, kTimeoutMax);
   if (target_.kind == CheckTarget::Kind::kExec) {
     program_.Start(loop_, {"/bin/sh", "-c", target_.text}, open("/dev/null", O_RDONLY | O_CLOEXEC),
-                   timeout, [this](const ProgramRun::Result& result) { End(result.problem); });
+                   timeout, [this](const ProgramRun::Result& run) { End(ResultOfRun(run)); });
   } else {
     probe_.Start(loop_, where_, target_.text, timeout,
-                 [this](const std::string& problem) { End(problem); });
+                 [this](const CheckResult& result) { End(result); });
   }
 }
 
-void ServiceCheck::End(const std::string& problem) {
+void ServiceCheck::End(const CheckResult& result) {
   is_checking_ = false;
   if (closed_) return timer_.Close(closed_);
-  if (is_well_ && !problem.empty()) {
+  if (is_well_ && !result.is_well()) {
     // A closed port leaves no doubt.
-    if (problem != uv_strerror(UV_ECONNREFUSED) && ++failures_ < target_.failures) {
+    if (result.kind != CheckResult::Kind::kRefused && ++failures_ < target_.failures) {
       return Schedule(kConfirmAfter);
     }
     pause_ = kRetryAfter;
   }
-  if (!is_well_ && problem.empty()) pause_ = every_;
-  is_well_ = problem.empty();
+  if (!is_well_ && result.is_well()) pause_ = every_;
+  is_well_ = result.is_well();
   failures_ = 0;
   Schedule(pause_);
   pause_ = std::min(pause_ * 2, every_);
-  done_(problem);
+  done_(result);
 }
 
 void ServiceCheck::Hurry() {

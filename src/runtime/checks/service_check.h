@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "src/base/address.h"
 #include "src/base/time.h"
+#include "src/runtime/checks/check_result.h"
 #include "src/runtime/checks/port_probe.h"
 #include "src/runtime/loop/timer.h"
 #include "src/runtime/programs/program_run.h"
@@ -28,20 +29,20 @@ struct CheckTarget {
   static constexpr int kFailuresMax = 100;
 };
 
-// Reads "tcp", "http:/PATH" and "exec:COMMAND". kInvalidArgument: another text; the error names it,
-// and what is possible.
-absl::StatusOr<CheckTarget> ParseCheck(std::string_view text);
+// Reads "tcp", "http:/PATH" and "exec:COMMAND". Any other text is kBadCheck. `offers_exec`: its
+// remedy may name an exec: check.
+absl::StatusOr<CheckTarget> ParseCheck(std::string_view text, bool offers_exec = true);
 
 // Checks one service again and again, the first time at once. Use it on the loop's thread.
 class ServiceCheck {
  public:
-  // `problem`: why the service is down, such as "connection refused". Empty: it is well.
-  using Done = std::function<void(const std::string& problem)>;
+  using Done = std::function<void(const CheckResult& result)>;
 
   // `where`: the IP and port of the service. `done` runs for each result that counts, never
   // within the constructor. It may call Close().
   ServiceCheck(uv_loop_t* loop, CheckTarget target, Address where, Duration every, Done done);
 
+  const CheckTarget& target() const { return target_; }
   // The service may be about to change: the next checks come sooner.
   void Hurry();
   // For the next checks.
@@ -53,7 +54,7 @@ class ServiceCheck {
  private:
   void Schedule(Duration delay);
   void Begin();
-  void End(const std::string& problem);
+  void End(const CheckResult& result);
 
   uv_loop_t* const loop_;
   const CheckTarget target_;

@@ -39,11 +39,11 @@ void ProgramRun::Start(uv_loop_t* loop, const std::vector<std::string>& run, int
   done_ = std::move(done);
   result_ = Result();
   output_bytes_ = 0;
-  is_late_ = false;
   remind_ = nullptr;
   timeout_ = timeout;
   process_.data = this;
   if (const int error = Spawn(loop, run, input); error != 0) {
+    result_.start_error = -error;
     Finish(absl::StrCat("it did not start: ", uv_strerror(error)));
     return;
   }
@@ -99,8 +99,8 @@ void ProgramRun::Kill() {
 void ProgramRun::Tick() {
   ReadOutput();
   const uint64_t now_ms = uv_now(process_.loop);
-  is_late_ = now_ms >= end_ms_;
-  if (is_late_ || result_.data.size() > data_max_) return Kill();
+  result_.is_late = now_ms >= end_ms_;
+  if (result_.is_late || result_.data.size() > data_max_) return Kill();
   if (remind_ && now_ms >= remind_ms_) std::exchange(remind_, nullptr)();
 }
 
@@ -121,13 +121,14 @@ void ProgramRun::ReadOutput() {
 
 void ProgramRun::HandleExit(int64_t exit_status, int signal) {
   ReadOutput();
-  if (is_late_) {
+  if (result_.is_late) {
     Finish(absl::StrCat("it did not end within ", FormatDuration(timeout_), " and was killed"));
   } else if (result_.data.size() > data_max_) {
     Finish(absl::StrCat("it printed more than ", data_max_, " bytes"));
   } else if (signal != 0) {
     Finish(absl::StrCat("signal ", signal));
   } else {
+    result_.exit_code = static_cast<int>(exit_status);
     Finish(exit_status == 0 ? "" : absl::StrCat("exit code ", exit_status));
   }
 }

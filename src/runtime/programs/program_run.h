@@ -35,6 +35,9 @@ class ProgramRun {
     std::string output;     // its end
     bool is_flood = false;  // more than kOutputBytesMax
     std::string data = {};  // see KeepData()
+    int exit_code = 0;      // 0 also if it did not start, or a signal ended it
+    int start_error = 0;    // the errno, if it did not start
+    bool is_late = false;   // it was killed at its time limit
   };
   using Done = std::function<void(const Result& result)>;
 
@@ -69,7 +72,6 @@ class ProgramRun {
   uint64_t end_ms_ = 0;  // by the loop's clock
   uint64_t remind_ms_ = 0;
   std::function<void()> remind_;
-  bool is_late_ = false;
   size_t output_bytes_ = 0;
   Result result_;
   Done done_;

@@ -10,6 +10,10 @@ table ip outer {
     type filter hook prerouting priority raw;
     ip daddr 192.0.2.7 ip daddr set 10.0.1.13
   }
+  chain inside {
+    type nat hook output priority -100;
+    ip daddr 192.0.2.7 dnat to 10.0.1.13
+  }
   chain out {
     type filter hook postrouting priority 0;
     oif eth0 ip saddr set 192.0.2.7
@@ -61,6 +65,7 @@ def the_simulated_split_heals(page):
 def a_nat_is_set_up(page):
     for host in (page.web1, page.web2):
         host.run("ip route add 192.0.2.7 via 10.0.1.13")
+    page.web3.run("ip route add 192.0.2.7 dev eth0")
     page.web3.run(NAT)
 
 

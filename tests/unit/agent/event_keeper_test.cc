@@ -364,13 +364,13 @@ TEST_F(EventKeeperTest, EventsGoOnWithoutADisk) {
   keeper_->Send(Draft("1"), [](const EventKeeper::Sent&) {});
   ASSERT_TRUE(WaitSeen({"self:1"}));
   EXPECT_EQ(node_->written, (Sequence{5, 1}));
-  EXPECT_NE(writer_.state().error.find(folder_ + "/events.db"), std::string::npos)
-      << writer_.state().error;
+  EXPECT_NE(writer_.state().error.Line().find(folder_ + "/events.db"), std::string::npos)
+      << writer_.state().error.Line();
   node_->Receive("2");
   ASSERT_TRUE(WaitSeen({"self:1", "peer:2"}));
   std::filesystem::remove(folder_ + "/events.db");
   EXPECT_EQ(Read({}), (Strings{"self:1", "peer:2"})) << "from memory";
-  EXPECT_TRUE(loop_.RunUntil([&] { return writer_.state().error.empty(); }));
+  EXPECT_TRUE(loop_.RunUntil([&] { return writer_.state().error.Line().empty(); }));
   EXPECT_EQ(OnDisk(), (Strings{"self:1", "peer:2"})) << "written later";
   EXPECT_EQ(Read({}), (Strings{"self:1", "peer:2"})) << "and not twice";
 }
@@ -411,8 +411,8 @@ TEST_F(EventKeeperTest, AnUnreadableFileIsToldAtTheStart) {
   std::filesystem::remove_all(folder_ + "/events.db");
   std::filesystem::create_directory(folder_ + "/events.db");
   Start();
-  EXPECT_NE(writer_.state().error.find("; then `muster restart`"), std::string::npos)
-      << writer_.state().error;
+  EXPECT_NE(writer_.state().error.Line().find("; then `muster restart`"), std::string::npos)
+      << writer_.state().error.Line();
   node_->Receive("1");
   EXPECT_TRUE(WaitSeen({"peer:1"}));
 }

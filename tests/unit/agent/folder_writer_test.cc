@@ -32,12 +32,12 @@ TEST_F(FolderWriterTest, FailsWhileAnyFileFails) {
   const TimePoint since = folder_.state().since;
   EXPECT_GT(since, TimePoint());
   folder_.Note(FolderWriter::kIdentity, absl::UnavailableError("identity"));
-  EXPECT_EQ(folder_.state().error, "identity");
+  EXPECT_EQ(folder_.state().error.Line(), "identity");
   folder_.Note(FolderWriter::kIdentity, absl::OkStatus());
-  EXPECT_EQ(folder_.state().error, "events");
+  EXPECT_EQ(folder_.state().error.Line(), "events");
   EXPECT_EQ(folder_.state().since, since);
   folder_.Note(FolderWriter::kEvents, absl::OkStatus());
-  EXPECT_EQ(folder_.state().error, "");
+  EXPECT_EQ(folder_.state().error.Line(), "");
 }
 
 TEST_F(FolderWriterTest, ADiskThatHangsHoldsUpNeitherThePoolNorAStop) {
@@ -75,11 +75,11 @@ TEST_F(FolderWriterTest, ADiskThatRefusesDelaysNoFlushAndIsTriedAgain) {
   disk_ = absl::UnavailableError("full");
   file_.Save(0);
   EXPECT_TRUE(Flush(loop_, folder_));
-  EXPECT_EQ(folder_.state().error, "full");
+  EXPECT_EQ(folder_.state().error.Line(), "full");
   EXPECT_EQ(uv_loop_alive(loop_.get()), 0) << "the agent can end";
   disk_ = absl::OkStatus();
   EXPECT_TRUE(Flush(loop_, folder_));
-  EXPECT_EQ(folder_.state().error, "");
+  EXPECT_EQ(folder_.state().error.Line(), "");
   EXPECT_EQ(written_, "a");
 }
 

@@ -390,12 +390,12 @@ TEST_F(HistoryKeeperTest, EventsWaitWhileTheDiskFails) {
   EXPECT_EQ(Read(), "1");
   RemoveFolder();
   keeper_->Add(Event(++number_, TimeNow()));
-  ASSERT_TRUE(loop_.RunUntil([&] { return !writer_.state().error.empty(); }));
+  ASSERT_TRUE(loop_.RunUntil([&] { return !writer_.state().error.Line().empty(); }));
   keeper_->Add(Event(++number_, TimeNow()));
   EXPECT_EQ(Read(), "2 3") << "from memory";
   std::filesystem::create_directory(folder_);
   Drain();
-  EXPECT_EQ(writer_.state().error, "");
+  EXPECT_EQ(writer_.state().error.Line(), "");
   EXPECT_EQ(Read(), "2 3");
   const std::string content = Content();
   EXPECT_EQ(std::count(content.begin(), content.end(), '\n'), 2);
@@ -411,7 +411,7 @@ TEST_F(HistoryKeeperTest, LossIsAPartOfTheHistory) {
   large.data.insert(
       1, "\"detail\":\"" + std::string(HistoryKeeper::kWaitingBytesMax / 3, 'x') + "\",");
   for (int i = 0; i < 4; ++i) keeper_->Add(large);
-  ASSERT_TRUE(loop_.RunUntil([&] { return !writer_.state().error.empty(); }));
+  ASSERT_TRUE(loop_.RunUntil([&] { return !writer_.state().error.Line().empty(); }));
   keeper_->Add(large);
   std::filesystem::create_directory(folder_);
   Drain();

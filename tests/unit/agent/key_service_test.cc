@@ -439,5 +439,17 @@ TEST(KeyServiceTest, NeitherAWriteUnderWayNorAnOlderFileUndoesASwitch) {
   EXPECT_EQ(agents.KeysOf(0), std::vector<seal::KeyId>{key.id()});
 }
 
+TEST(KeyServiceTest, AFileThatEndsAReplacementLosesTheLeakedKey) {
+  Agents agents(2);
+  const std::string leaked = agents.FileOf(0);
+  const seal::ClusterKey key = seal::ClusterKey::Make();
+  agents.Run(0, {Action::kReplace, key.ToText()});
+  ASSERT_TRUE(
+      store::ReplaceDurably(agents.FolderOf(0) + "/keys", key.ToText() + "\n" + leaked).ok());
+  agents.Reload(0, [] {});
+  agents.Settle();
+  EXPECT_EQ(agents.FileOf(0), key.ToText() + "\n");
+}
+
 }  // namespace
 }  // namespace muster::agent

@@ -175,17 +175,17 @@ TEST_F(IdentityKeeperTest, ASaveOnRequestReportsItsResultAndIsTriedAgain) {
   keeper_.Save([&](const absl::Status& result) { saved = result; });
   AwaitWrites();
   EXPECT_EQ(saved.message(), "cannot create " + folder_ + "/identity.new: File exists");
-  EXPECT_EQ(writer_.state().error, saved.message());
+  EXPECT_EQ(writer_.state().error.Line(), saved.message());
   MendSaving();
-  EXPECT_TRUE(disk_loop_.RunUntil([&] { return writer_.state().error.empty(); }));
+  EXPECT_TRUE(disk_loop_.RunUntil([&] { return writer_.state().error.Line().empty(); }));
 }
 
 TEST_F(IdentityKeeperTest, AnUnsavedStartIsSavedLater) {
   identity_.record.epoch = 8;
   identity_.saved = absl::UnavailableError("disk full");
   IdentityKeeper keeper(&writer_, &identity_, driver_.get());
-  EXPECT_EQ(writer_.state().error, "disk full");
-  EXPECT_TRUE(disk_loop_.RunUntil([&] { return writer_.state().error.empty(); }));
+  EXPECT_EQ(writer_.state().error.Line(), "disk full");
+  EXPECT_TRUE(disk_loop_.RunUntil([&] { return writer_.state().error.Line().empty(); }));
   EXPECT_EQ(OnDisk().epoch, 8u);
 }
 

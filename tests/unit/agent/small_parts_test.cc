@@ -23,6 +23,7 @@
 #include "src/agent/running_agent.h"
 #include "src/agent/start/logging.h"
 #include "src/base/check.h"
+#include "src/base/error_codes.h"
 #include "src/core/common/event.h"
 #include "tests/testing/temp_folder.h"
 
@@ -30,20 +31,16 @@ namespace muster::agent {
 namespace {
 
 TEST(FailureTest, ThreeLinesAtTheMost) {
-  EXPECT_EQ(FormatFailure("what"), "error: what\n");
-  EXPECT_EQ(FormatFailure("what\nfact"), "error: what\n  fact\n");
-  EXPECT_EQ(FormatFailure("what\nfact\nremedy"), "error: what\n  fact\n  try: remedy\n");
-  EXPECT_EQ(FormatFailure("what\n\nremedy"), "error: what\n  try: remedy\n");
-  EXPECT_EQ(FormatFailure("a\nb\nc\nd"), "error: a\n  b\n  try: c d\n");
-  EXPECT_EQ(FormatFailure("a\x1b[31m"), "error: a?[31m\n");
-  EXPECT_EQ(FormatFailure(""), "error: \n");
+  EXPECT_EQ(FormatFailure(UsageError("what", "", "")), "error: what\n");
+  EXPECT_EQ(FormatFailure(UsageError("what", "fact", "a")), "error: what\n  fact\n  try: a\n");
+  EXPECT_EQ(FormatFailure(UsageError("", "fact", "a")), "error: fact\n  try: a\n");
+  EXPECT_EQ(FormatFailure(UsageError("a\n\x1b[31m", "", "")), "error: a??[31m\n");
 }
 
-TEST(FailureTest, AnErrorOfAnotherPartGetsItsThreeLines) {
-  EXPECT_EQ(Explained("what", absl::DataLossError("fact; remedy"), "other").message(),
-            "what\nfact\nremedy");
-  EXPECT_EQ(Explained("what", absl::DataLossError("fact"), "other"),
-            absl::DataLossError("what\nfact\nother"));
+TEST(FailureTest, TheRemedyOfAParserWins) {
+  EXPECT_EQ(BadSetting("--a", "b", Error(errors::kBadAddress, "fact", "own"), "other").Line(),
+            "bad value for --a: 'b'; fact; own");
+  EXPECT_EQ(BadSetting("--a", "b", absl::DataLossError("fact"), "other").remedy, "other");
 }
 
 TEST(StopReasonTest, NamesTheFactAndTheRemedy) {

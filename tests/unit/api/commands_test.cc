@@ -23,8 +23,9 @@ class Commands : public testing::Test, protected ServiceHarness {
 TEST_F(Commands, JoinAnswersPerAddress) {
   const auto call = Call("POST", "/v1/join", R"({"addresses":["10.0.0.7","seed.test:7000"]})");
   EXPECT_EQ(backend.join_targets, (std::vector<std::string>{"10.0.0.7", "seed.test:7000"}));
-  backend.join_result("10.0.0.7", Address::V4(0x0a000007, 7946), "");
-  backend.join_result("seed.test:7000", Address(), "the name does not resolve");
+  backend.join_result("10.0.0.7", Address::V4(0x0a000007, 7946), {});
+  backend.join_result("seed.test:7000", Address(),
+                      {errors::kNameUnknown, "the name does not resolve", "correct it"});
   EXPECT_FALSE(call->answered());
   backend.join_done();
   ASSERT_EQ(call->status(), 200);
@@ -36,29 +37,33 @@ TEST_F(Commands, JoinAnswersPerAddress) {
   EXPECT_TRUE(body["results"][0]["error"].is_null());
   EXPECT_EQ(body["results"][1]["address"], "seed.test:7000");
   EXPECT_EQ(body["results"][1]["ok"], false);
-  EXPECT_EQ(body["results"][1]["error"], "the name does not resolve");
+  EXPECT_EQ(body["results"][1]["error"], "the name does not resolve; correct it");
+  EXPECT_EQ(
+      DumpJson(body["results"][1]["problem"]),
+      R"({"cause":"name_unknown","message":"the name does not resolve","hint":"correct it"})");
   Advance(Duration::Seconds(60));
   EXPECT_EQ(call->answers, 1);
 }
 
 TEST_F(Commands, AJoinThatTakesTooLongNamesThePeersThatDidNotAnswer) {
   const auto call = Call("POST", "/v1/join", R"({"addresses":["a","b"]})");
-  backend.join_result("a", Address::V4(0x0a000007, 7946), "");
+  backend.join_result("a", Address::V4(0x0a000007, 7946), {});
   Advance(Duration::Seconds(9));
   ASSERT_EQ(call->status(), 200);
   EXPECT_EQ(call->body()["joined"], 1);
   EXPECT_EQ(call->body()["results"][1]["ok"], false);
   EXPECT_EQ(call->body()["results"][1]["address"], "b");
-  EXPECT_EQ(call->body()["results"][1]["error"], "no answer within 9.000s");
-  backend.join_result("b", Address::V4(0x0a000008, 7946), "");
+  EXPECT_EQ(call->body()["results"][1]["problem"]["message"], "no answer within 9.000s");
+  backend.join_result("b", Address::V4(0x0a000008, 7946), {});
   backend.join_done();
   EXPECT_EQ(call->answers, 1);
 }
 
 TEST_F(Commands, ANameWithTwoAddressesHasAResultForEach) {
   const auto call = Call("POST", "/v1/join", R"({"addresses":["seeds"]})");
-  backend.join_result("seeds", Address::V4(0x0a000007, 7946), "connection refused");
-  backend.join_result("seeds", Address::V4(0x0a000008, 7946), "");
+  backend.join_result("seeds", Address::V4(0x0a000007, 7946),
+                      {errors::kPeerRefuses, "connection refused"});
+  backend.join_result("seeds", Address::V4(0x0a000008, 7946), {});
   backend.join_done();
   const Json body = call->body();
   EXPECT_EQ(body["joined"], 1);

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "src/api/requests/doctor.h"
+#include "src/base/error_codes.h"
 #include "tests/unit/api/fakes.h"
 
 // `muster doctor`: each check, when all is well and when something is wrong.
@@ -94,8 +95,9 @@ TEST_F(DiagnosisTest, Cluster) {
   ExpectWrong("cluster", "nobody answers; silent for 4s", "network");
   backend_.status_view.own.is_isolated = false;
   backend_.status_view.join = core::JoinState::kJoining;
-  backend_.status_view.last_join_error = "10.0.0.9:7946 does not answer";
-  ExpectWrong("cluster", "has not joined: 10.0.0.9:7946 does not answer", "--join");
+  backend_.status_view.last_join_error = {errors::kPeerSilent, "10.0.0.9:7946 does not answer",
+                                          "start it"};
+  ExpectWrong("cluster", "has not joined: 10.0.0.9:7946 does not answer", "start it");
 }
 
 TEST_F(DiagnosisTest, UdpAndTcpBothWays) {
@@ -147,8 +149,10 @@ TEST_F(DiagnosisTest, DescriptorsAndDisk) {
   ExpectWrong("descriptors", "1000 of 1024", "LimitNOFILE");
   checkup_.disk_free = uint64_t{3} << 20;
   ExpectWrong("disk", "3 MiB are free on the disk of /var/lib/muster", "free at least 16 MiB");
-  backend_.folder_state.error = "identity: Read-only file system";
-  ExpectWrong("disk", "identity: Read-only file system", "forgets");
+  backend_.folder_state.error = {errors::kDiskReadOnly, "identity: Read-only file system",
+                                 "mount it"};
+  ExpectWrong("disk", "identity: Read-only file system; the agent runs on, but forgets",
+              "mount it");
 }
 
 TEST_F(DiagnosisTest, Datastore) {
@@ -156,10 +160,10 @@ TEST_F(DiagnosisTest, Datastore) {
   backend_.set_presence(&presence);
   EXPECT_EQ(Of("datastore").finding, "redis ok");
   presence.state.state = store::PresenceStatus::State::kFailing;
-  presence.state.error = "connection refused";
-  ExpectWrong("datastore", "fails: connection refused", "check that it runs");
-  presence.state.error = presence.state.url + ": no answer";
-  EXPECT_EQ(Of("datastore").finding, presence.state.url + " fails: no answer");
+  presence.state.error = {errors::kUnavailable, "connection refused", "start the server"};
+  ExpectWrong("datastore", "fails: connection refused", "start the server");
+  presence.state.error = {errors::kFailed, "no answer"};
+  EXPECT_EQ(Of("datastore").remedy, "") << "none is known";
 }
 
 TEST_F(DiagnosisTest, Versions) {
@@ -182,8 +186,8 @@ TEST_F(DiagnosisTest, Encryption) {
   ExpectWrong("encryption", "1 member does not encrypt", "muster keys list");
   state.strangers.push_back({"10.0.0.9", "", "give it the key", {}, 1});
   ExpectWrong("encryption", "10.0.0.9 has no key in common", "give it the key");
-  state.error = "the key file is empty";
-  ExpectWrong("encryption", "the key file is empty", "SIGHUP");
+  state.error = {errors::kBadKey, "the key file is empty"};
+  ExpectWrong("encryption", "the key file is empty", "muster reload");
 }
 
 TEST_F(DiagnosisTest, Certificate) {
@@ -194,7 +198,7 @@ TEST_F(DiagnosisTest, Certificate) {
   certificate_.expires = now + 3 * kDay;
   ExpectWrong("certificate", "expires in 3d", "replace the files of --tls-cert and --tls-key");
   certificate_.expires = now - 1;
-  ExpectWrong("certificate", "has expired", "SIGHUP");
+  ExpectWrong("certificate", "has expired", "muster reload");
 }
 
 }  // namespace

@@ -62,8 +62,7 @@ TEST_F(KeysRequests, ARefusalNamesTheRemedy) {
   EXPECT_EQ(order().action, Action::kRemove);
   EXPECT_EQ(order().key, "5e6f7a8b");
   ClusterKeys::Result result;
-  result.status = absl::FailedPreconditionError("n2 sends with it");
-  result.hint = "use another one";
+  result.status = Error(errors::kKeyInUse, "n2 sends with it", "use another one");
   Answer(result);
   EXPECT_EQ(sent->status(), 409);
   EXPECT_EQ(sent->message(), "n2 sends with it");

@@ -111,7 +111,7 @@ TEST_F(Metrics, EventsByType) {
 
 TEST_F(Metrics, Encryption) {
   EXPECT_EQ(Scrape().at(R"(muster_encryption{mode="off"})"), "1");
-  backend.keys.now = {"accept", "3f9a12bc", 1, 4, "", {}};
+  backend.keys.now = {"accept", "3f9a12bc", 1, 4, {}, {}};
   backend.keys.now.strangers.resize(2);
   const auto samples = Scrape();
   EXPECT_EQ(samples.at(R"(muster_encryption{mode="off"})"), "0");
@@ -135,7 +135,8 @@ TEST_F(Metrics, Dns) {
 }
 
 TEST_F(Metrics, ADataFolderThatCannotBeWritten) {
-  backend.folder_state = {"/d", "cannot write /d/identity.new", TimePoint::FromMicros(1)};
+  backend.folder_state = {
+      "/d", {errors::kDiskFull, "cannot write /d/identity.new"}, TimePoint::FromMicros(1)};
   EXPECT_EQ(Scrape().at("muster_data_folder_writable"), "0");
 }
 

@@ -8,6 +8,8 @@
 namespace muster::api {
 namespace {
 
+using Paths = std::vector<std::string>;
+
 Limits SmallLimits() {
   Limits limits;
   limits.reachability_parallel = 2;
@@ -21,7 +23,7 @@ class Probes : public testing::Test, protected ServiceHarness {
     for (const char* name : {"n2", "n3", "n4"}) backend.AddMember(name);
   }
   void Answer(size_t ping, bool answered) {
-    const char* const tried = answered ? "" : "udp: no answer; tcp: refused";
+    const Paths tried = answered ? Paths() : Paths{"udp: no answer", "tcp: refused"};
     backend.pings[ping].second(answered, Duration::Micros(300), tried);
     Settle();
   }
@@ -82,7 +84,8 @@ TEST_F(Probes, ALinkIsBrokenAfterThreeProbesWithoutADirectAnswer) {
     const HostId id = backend.pings[i].first;
     const bool is_direct =
         id == backend.members[2].id || (id == backend.members[1].id && ++to_n2 == 2);
-    backend.pings[i].second(true, Duration::Micros(300), is_direct ? "" : "udp: no answer");
+    backend.pings[i].second(true, Duration::Micros(300),
+                            is_direct ? Paths() : Paths{"udp: no answer"});
     Settle();
   }
   EXPECT_EQ(backend.pings.size(), 6u) << "two to n2, one to n3, three to n4";
@@ -95,7 +98,7 @@ TEST_F(Probes, ALinkIsBrokenAfterThreeProbesWithoutADirectAnswer) {
 TEST_F(Probes, AResultAsksForARun) {
   Call("POST", "/v1/reachability");
   const int before = earlier;
-  backend.pings[0].second(true, Duration::Micros(300), "");
+  backend.pings[0].second(true, Duration::Micros(300), {});
   EXPECT_EQ(earlier, before + 1) << "results come outside of all calls of the service";
   EXPECT_LE(service.NextDeadline(), backend.time);
 }

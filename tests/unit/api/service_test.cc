@@ -42,18 +42,29 @@ TEST_F(ServiceTest, HeadIsAGet) {
 }
 
 TEST(Replies, AnErrorHasAHintIfThereIsOne) {
-  EXPECT_EQ(MakeError("not_found", "no member named 'web-9'", "muster members").body,
-            R"({"error":{"code":"not_found","message":"no member named 'web-9'",)"
-            R"("hint":"muster members"}})"
+  EXPECT_EQ(MakeError({errors::kNoSuchMember, "no member named 'web-9'", "muster members"}).body,
+            R"({"error":{"code":"not_found","cause":"no_such_member",)"
+            R"("message":"no member named 'web-9'","hint":"muster members"}})"
             "\n");
-  EXPECT_FALSE((*ParseJson(std::string(MakeError("busy", "x").body)))["error"].contains("hint"));
+  EXPECT_FALSE(
+      (*ParseJson(std::string(MakeError({errors::kBusy, "x"}).body)))["error"].contains("hint"));
 }
 
 TEST(Replies, CodesHaveTheirStatus) {
-  const std::pair<const char*, int> codes[] = {
-      {"bad_request", 400}, {"forbidden", 403}, {"not_found", 404}, {"method_not_allowed", 405},
-      {"conflict", 409},    {"too_large", 413}, {"busy", 429},      {"unavailable", 503}};
-  for (const auto& [code, status] : codes) EXPECT_EQ(MakeError(code, "x").status, status) << code;
+  const std::tuple<ErrorCode, const char*, int> codes[] = {
+      {errors::kBadField, "bad_request", 400},
+      {errors::kBadToken, "forbidden", 403},
+      {errors::kUnknownPath, "not_found", 404},
+      {errors::kWrongMethod, "method_not_allowed", 405},
+      {errors::kKeyInUse, "conflict", 409},
+      {errors::kRequestTooLarge, "too_large", 413},
+      {errors::kBusy, "busy", 429},
+      {errors::kAgentStopping, "unavailable", 503}};
+  for (const auto& [cause, code, status] : codes) {
+    const Reply reply = MakeError({cause, "x"});
+    EXPECT_EQ(reply.status, status) << code;
+    EXPECT_EQ((*ParseJson(std::string(reply.body)))["error"]["code"], code);
+  }
   EXPECT_EQ(MakeError(absl::NotFoundError("x")).status, 404);
   EXPECT_EQ(MakeError(absl::AlreadyExistsError("x")).status, 409);
   EXPECT_EQ(MakeError(absl::ResourceExhaustedError("x")).status, 429);

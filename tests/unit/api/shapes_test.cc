@@ -57,7 +57,7 @@ TEST(Shapes, Status) {
   view.rejected[static_cast<size_t>(wire::Reject::kChecksum)] = 7;
   view.loop_lag.p99 = 0.91239;
   view.traffic.udp_bytes_in = uint64_t{1} << 60;
-  backend.keys.now = {"on", "3f9a12bc", 2, 0, "", {}};
+  backend.keys.now = {"on", "3f9a12bc", 2, 0, {}, {}};
   backend.keys.now.strangers = {{"10.0.0.9", "", "is not sealed", TimePoint::FromMicros(2), 3}};
   const Json json =
       ToJson(StatusShape(backend, {{"unix:/run/n1.sock"}}, TimePoint::FromMicros(3'000'000)));

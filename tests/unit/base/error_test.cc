@@ -1,10 +1,10 @@
 #include "src/base/error.h"
 
+#include <gtest/gtest.h>
+
 #include <cerrno>
 
 #include "absl/status/statusor.h"
-#include "gmock/gmock.h"
-#include "gtest/gtest.h"
 #include "src/base/error_codes.h"
 #include "src/base/older_errors.h"
 #include "src/base/system_error.h"
@@ -38,8 +38,8 @@ TEST(Error, CallersAddToItAndKeepTheRemedyOfTheCause) {
 }
 
 TEST(SystemError, EachCauseHasItsOwnRemedyAndAnUnknownOneHasNone) {
-  EXPECT_THAT(FileError(ENOSPC, "/my data/a").remedy, testing::HasSubstr("df -h '/my data'"));
-  EXPECT_THAT(FileError(EACCES, "/etc/a").remedy, testing::EndsWith("namei -l /etc/a"));
+  EXPECT_TRUE(FileError(ENOSPC, "/my data/a").remedy.ends_with("df -i '/my data'"));
+  EXPECT_TRUE(FileError(EACCES, "/etc/a").remedy.ends_with("namei -l /etc/a"));
   EXPECT_TRUE(FileError(EROFS, "a").Is(errors::kDiskReadOnly));
   EXPECT_TRUE(FileError(EMFILE, "a").Is(errors::kNoDescriptors));
   EXPECT_EQ(FileError(EXDEV, "a").remedy, "");

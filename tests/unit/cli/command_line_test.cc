@@ -695,7 +695,7 @@ TEST_F(CommandLineTest, TheLineWithSudoRepeatsNoSecret) {
 }
 
 TEST_F(CommandLineTest, TheGroupIsOfferedOnlyForCommandsThatItMayRun) {
-  Failure closed{ExitCode::kNotPermitted, "closed", "", ""};
+  Failure closed{errors::kForbidden, "closed", "", ""};
   closed.root_may = true;
   closed.note = "join the group";
   const Sources sources{{}, [](const std::string&) { return std::nullopt; }, nullptr};

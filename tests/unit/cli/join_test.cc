@@ -65,9 +65,18 @@ TEST_F(JoinTest, TheRemedyFitsAnAgentThatRuns) {
     EXPECT_EQ(Run("join x:1"), ExitCode::kError);
     return err_;
   };
-  EXPECT_TRUE(HasPart(refused("x:1: " + seal::MismatchText({}, 1)),
+  EXPECT_TRUE(HasPart(refused("x:1: " + seal::KeyMismatch({}, 1).Line()),
                       "then: muster join x:1 --key-file FILE\n"));
   EXPECT_TRUE(HasPart(refused("x:1: this is the agent's own address"), "try: name another host"));
+}
+
+TEST_F(JoinTest, TheCauseDecidesTheRemedyAndNotTheWords) {
+  agent_.On("POST /v1/join",
+            R"({"joined":0,"results":[{"address":"x:1","ok":false,"error":"a",)"
+            R"("problem":{"cause":"of_tomorrow","message":"a; b: unreachable","hint":"c; d"}}]})");
+  EXPECT_EQ(Run("join x:1 -o json"), ExitCode::kError);
+  EXPECT_TRUE(HasPart(err_, "\n  a; b: unreachable\n  try: c; d\n")) << err_;
+  EXPECT_TRUE(HasPart(err_, R"({"error":{"cause":"of_tomorrow",)")) << err_;
 }
 
 TEST_F(JoinTest, ACommandRunsHereAndTheAgentGetsOnlyAddresses) {

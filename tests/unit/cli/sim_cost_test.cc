@@ -79,7 +79,7 @@ TEST(MemoryRoomTest, TheTightestLimitCounts) {
 TEST(OutOfMemoryDeathTest, AFailedAllocationEndsWithTheFailure) {
   const std::new_handler before = std::get_new_handler();
   {
-    const OutOfMemoryExit guard({ExitCode::kError, "no memory", "", "use less"});
+    const OutOfMemoryExit guard({errors::kFailed, "no memory", "", "use less"});
     EXPECT_EXIT(std::get_new_handler()(), testing::ExitedWithCode(1), "error: no memory");
   }
   EXPECT_EQ(std::get_new_handler(), before);

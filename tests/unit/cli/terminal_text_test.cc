@@ -140,8 +140,8 @@ TEST(DidYouMean, OnlyNearMisses) {
 }
 
 TEST(FormatFailure, UpToThreeLinesEscaped) {
-  EXPECT_EQ(FormatFailure({ExitCode::kError, "a\nb", "c", "d"}), "error: a\\x0ab\n  c\n  try: d\n");
-  EXPECT_EQ(FormatFailure({ExitCode::kError, "a", "", ""}), "error: a\n");
+  EXPECT_EQ(FormatFailure({errors::kFailed, "a\nb", "c", "d"}), "error: a\\x0ab\n  c\n  try: d\n");
+  EXPECT_EQ(FormatFailure({errors::kFailed, "a", "", ""}), "error: a\n");
 }
 
 TEST(Output, KeepsTalkAndDataApart) {
@@ -161,7 +161,7 @@ TEST(Output, KeepsTalkAndDataApart) {
     output.Detail("detail");
     EXPECT_EQ(data, "line\nended\n");
     EXPECT_EQ(other, talk);
-    EXPECT_EQ(output.Fail({ExitCode::kTimedOut, "late", "", ""}), ExitCode::kTimedOut);
+    EXPECT_EQ(output.Fail({errors::kTimedOut, "late", "", ""}), ExitCode::kTimedOut);
     EXPECT_EQ(other, talk + "error: late\n") << "errors are printed in any case";
   }
 }

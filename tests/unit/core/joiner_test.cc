@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "src/base/error_codes.h"
 #include "tests/unit/core/claims.h"
 
 namespace muster::core {
@@ -18,7 +19,7 @@ class JoinerTest : public testing::Test {
     const std::vector<Address> round = joiner_.TakeWave(now, rng_);
     for (const Address& address : round) joiner_.Started({next_, address, 0, false}), next_ += 2;
     for (size_t i = 0; i < round.size(); ++i) {
-      joiner_.Finish(next_ - 2 * (i + 1), "connection refused");
+      joiner_.Finish(next_ - 2 * (i + 1), {errors::kFailed, "connection refused"});
     }
     return round;
   }
@@ -52,7 +53,7 @@ TEST_F(JoinerTest, RoundsBackOffFromFiftyMillisecondsToTheLimit) {
     now = joiner_.next_round();
   }
   EXPECT_TRUE(joiner_.HasFailedRound());
-  EXPECT_EQ(joiner_.last_error(), "connection refused");
+  EXPECT_EQ(joiner_.last_error().Line(), "connection refused");
 }
 
 TEST_F(JoinerTest, AnAddressBeingTriedIsNotTriedTwice) {
@@ -77,12 +78,12 @@ TEST_F(JoinerTest, JoinedEndsRoundsAndErrors) {
   joiner_.Joined();
   EXPECT_TRUE(joiner_.joined());
   EXPECT_TRUE(joiner_.next_round().is_never());
-  EXPECT_EQ(joiner_.last_error(), "");
+  EXPECT_EQ(joiner_.last_error().Line(), "");
   joiner_.RetrySoon(At(10));
   EXPECT_TRUE(joiner_.next_round().is_never());
   joiner_.Started({99, Ip(2), 0, false});
-  joiner_.Finish(99, "late failure");
-  EXPECT_EQ(joiner_.last_error(), "");
+  joiner_.Finish(99, {errors::kFailed, "late failure"});
+  EXPECT_EQ(joiner_.last_error().Line(), "");
 }
 
 TEST_F(JoinerTest, ARoundIsBoundedAndKeepsTheConfiguredOnes) {
@@ -121,7 +122,8 @@ TEST_F(JoinerTest, AVeryLongListWaitsForRoomAndIsHurriedEverySecondTime) {
   }
   EXPECT_EQ(joiner_.attempts().size(), Hints::kInFlightMax);
   EXPECT_TRUE(joiner_.is_hurried());
-  while (!joiner_.attempts().empty()) joiner_.Finish(joiner_.attempts()[0].stream, "silent");
+  while (!joiner_.attempts().empty())
+    joiner_.Finish(joiner_.attempts()[0].stream, {errors::kFailed, "silent"});
   EXPECT_FALSE(joiner_.HasFailedRound());
   EXPECT_EQ(FailRound(At(20)).back(), Ip(209));
   EXPECT_TRUE(joiner_.HasFailedRound());

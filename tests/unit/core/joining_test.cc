@@ -78,7 +78,7 @@ TEST_F(JoiningTest, AfterEachRoundWithoutAnAnswerItWaitsTwiceAsLong) {
     EXPECT_LE(until_next, wait * 5 / 4) << "round " << round;
     wait = std::min(wait * 2, h_.turn.options.join_retry_max);
   }
-  EXPECT_EQ(joining_.last_error(), "10.0.0.1:7946: connection refused");
+  EXPECT_EQ(joining_.last_error().Line(), "10.0.0.1:7946: connection refused");
 }
 
 TEST_F(JoiningTest, ARefusalStopsAnAgentOnItsWayIn) {
@@ -219,12 +219,12 @@ TEST_F(JoiningTest, ARefusalOfALaterVersionIsPrintedWithBothVersions) {
   answer.version = "9.0.0";
   answer.text = "this zone is closed";
   EXPECT_FALSE(joining_.OnAnswer(RunNext().at(0), answer));
-  EXPECT_EQ(joining_.last_error(),
+  EXPECT_EQ(joining_.last_error().Line(),
             "10.0.0.1:7946: this zone is closed (this agent runs muster 0.3.0, the peer 9.0.0)");
   EXPECT_TRUE(h_.Events(EventType::kStopRefused).empty());
   joining_.OnStreamEnded(RunNext().at(0), StreamEnd::kNewer);
   EXPECT_EQ(
-      joining_.last_error(),
+      joining_.last_error().Line(),
       "10.0.0.1:7946: speaks a newer protocol (this agent runs muster 0.3.0); upgrade this agent");
 }
 

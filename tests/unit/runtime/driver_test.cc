@@ -146,7 +146,7 @@ TEST_F(DriverTest, AStreamThatEndsBesideADueDeadlineDoesNotTurnTimeBack) {
   ASSERT_TRUE(loop_.RunUntil([&] { return second.Holds(first.id(), wire::State::kAlive); }));
   std::string error;
   second.driver->Join({silent.address()}, [&](const std::string&, const Address&,
-                                              const std::string& why) { error = why; });
+                                              const Error& why) { error = why.Line(); });
   // Blocks the loop until both the time of the stream and the next probe are over.
   const TimePoint until = MonotonicNow() + Duration::Millis(600);
   while (MonotonicNow() < until) {
@@ -215,7 +215,7 @@ TEST_F(DriverTest, TwoJoinAndCountTraffic) {
            s->Saw(core::EventType::kMemberJoined, f->id()) &&
            s->driver->join_state() == core::JoinState::kJoined;
   }));
-  EXPECT_EQ(second->driver->last_join_error(), "");
+  EXPECT_EQ(second->driver->last_join_error().Line(), "");
   EXPECT_TRUE(
       loop_.RunUntil([s = second] { return s->driver->node().stats().probes_answered > 0; }));
   const Traffic traffic = second->driver->traffic();
@@ -239,7 +239,9 @@ TEST_F(DriverTest, ASilentMemberFails) {
   const HostId id = second->id();
   Stop(*second);
   std::string tried;
-  const auto keep = [&tried](bool, Duration, const std::string& paths) { tried = paths; };
+  const auto keep = [&tried](bool, Duration, const std::vector<std::string>& paths) {
+    tried = paths.empty() ? "" : paths[0];
+  };
   ASSERT_TRUE(first->driver->Ping(id, keep).ok());
   EXPECT_TRUE(loop_.RunUntil([&tried] { return tried.starts_with("udp: no answer"); })) << tried;
   EXPECT_TRUE(
@@ -262,7 +264,7 @@ TEST_F(DriverTest, PingTellsTheRoundTripOnce) {
   int answers = 0;
   ASSERT_TRUE(first->driver
                   ->Ping(second->id(),
-                         [&answers](bool answered, Duration rtt, const std::string&) {
+                         [&answers](bool answered, Duration rtt, const auto&) {
                            ++answers;
                            EXPECT_TRUE(answered);
                            EXPECT_GT(rtt, Duration::Zero());
@@ -282,10 +284,10 @@ TEST_F(DriverTest, JoinAnswersForEachAddressAndThenEnds) {
   bool done = false;
   second.driver->Join(
       {first.address(), "no such name", "127.0.0.1:1"},
-      [&](const std::string& target, const Address& address, const std::string& error) {
+      [&](const std::string& target, const Address& address, const Error& error) {
         EXPECT_FALSE(done);
         results.push_back(target + (address.is_set() ? " address " : " none ") +
-                          (error.empty() ? "ok" : "failed"));
+                          (error.ok() ? "ok" : "failed"));
       },
       [&done] { done = true; });
   EXPECT_TRUE(results.empty()) << "never within the call";
@@ -384,7 +386,8 @@ TEST_F(DriverTest, AgentsWhoseModesFitFindEachOther) {
             loop_.RunUntil([&] { return first.driver->plain_members() == (is_sealed ? 0u : 1u); }));
         EXPECT_TRUE(first.driver->strangers().empty());
       } else {
-        EXPECT_TRUE(loop_.RunUntil([&] { return !second.driver->last_join_error().empty(); }));
+        EXPECT_TRUE(
+            loop_.RunUntil([&] { return !second.driver->last_join_error().Line().empty(); }));
         EXPECT_TRUE(loop_.RunUntil([&] { return !first.driver->strangers().empty(); }));
       }
       Stop(second);
@@ -405,8 +408,8 @@ TEST_F(DriverTest, AWrongKeyIsNamedOnBothSides) {
     Driver::Config config = ConfigOf(number, holder);
     config.seeds = {door.address()};
     TestAgent& joiner = StartAgent(std::move(config));
-    EXPECT_TRUE(loop_.RunUntil([&] { return !joiner.driver->last_join_error().empty(); }));
-    const std::string error = joiner.driver->last_join_error();
+    EXPECT_TRUE(loop_.RunUntil([&] { return !joiner.driver->last_join_error().Line().empty(); }));
+    const std::string error = joiner.driver->last_join_error().Line();
     Stop(joiner);
     return error;
   };

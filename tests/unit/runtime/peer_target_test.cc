@@ -76,8 +76,8 @@ TEST(TargetTest, ReadsWhatToolsPrint) {
   std::string texts;
   for (const PeerTarget& peer : printed.peers) texts += peer.text + " ";
   EXPECT_EQ(texts, "10.0.0.1 10.0.0.2:80 db.example fd00::1 [fd00::2]:81 db-1 ");
-  EXPECT_EQ(printed.problem, "line 7 of its output is not HOST[:PORT]: 'please log in?'");
-  EXPECT_EQ(PrintedPeers::Read("None\n").problem, "it printed no address");
+  EXPECT_EQ(printed.problem.fact, "line 7 of its output is not HOST[:PORT]: 'please log in?'");
+  EXPECT_EQ(PrintedPeers::Read("None\n").problem.fact, "it printed no address");
 
   std::string names, addresses;
   for (int i = 1; i <= 2000; ++i) {

@@ -79,7 +79,7 @@ TEST(ProgramCheckTest, SaysWhyAProgramCannotRun) {
   const auto fault = [&](const std::string& text, mode_t mode = 0755) {
     std::ofstream(path) << text;
     chmod(path.c_str(), mode);
-    const std::optional<ProgramFault> found = FindProgramFault(path);
+    const std::optional<Error> found = FindProgramFault(path);
     return found ? found->fact.substr(path.size()) : "none";
   };
   EXPECT_EQ(fault("#! /bin/sh -e\ntrue\n"), "none");
@@ -93,6 +93,13 @@ TEST(ProgramCheckTest, SaysWhyAProgramCannotRun) {
   EXPECT_EQ(FindProgramFault(folder)->fact, folder + " is not a file");
   EXPECT_EQ(FindProgramFault("/no/such")->fact, "there is no program /no/such");
   EXPECT_TRUE(FindProgramFault("/bin/echo hello")->remedy.ends_with(R"(["/bin/echo", "..."])"));
+  EXPECT_EQ(FindProgramFault(path + "/x --token hunter2")->Line().find("hunter2"),
+            std::string::npos);
+  const std::string odd = folder + "/it's";
+  std::ofstream(odd) << "true\n";
+  EXPECT_EQ(FindProgramFault(odd)->remedy, "sudo chmod a+rx '" + folder + "/it'\\''s'");
+  EXPECT_FALSE(FindCommandFault("sh"));
+  EXPECT_EQ(FindCommandFault("no-such")->fact, "there is no program no-such in $PATH");
   std::filesystem::remove_all(folder);
 }
 

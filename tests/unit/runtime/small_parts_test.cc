@@ -104,16 +104,16 @@ class NamesTest : public testing::Test {
 TEST_F(NamesTest, AddressesAreAnsweredWithinTheCall) {
   std::vector<Address> found;
   resolver_.Resolve(*PeerTarget::Parse("127.0.0.2:5"),
-                    [&found](std::vector<Address> addresses, const std::string& error) {
-                      EXPECT_EQ(error, "");
+                    [&found](std::vector<Address> addresses, const Error& error) {
+                      EXPECT_EQ(error.Line(), "");
                       found = std::move(addresses);
                     });
   EXPECT_EQ(found, std::vector<Address>{*Address::Parse("127.0.0.2:5")});
   std::string why;
   resolver_.Resolve(*PeerTarget::Parse("[fd00::1]:5"),
-                    [&why](std::vector<Address> addresses, const std::string& error) {
+                    [&why](std::vector<Address> addresses, const Error& error) {
                       EXPECT_TRUE(addresses.empty());
-                      why = error;
+                      why = error.Line();
                     });
   EXPECT_NE(why.find("127.0.0.1"), std::string::npos) << why;
 }
@@ -121,9 +121,9 @@ TEST_F(NamesTest, AddressesAreAnsweredWithinTheCall) {
 TEST_F(NamesTest, NamesAreLookedUpBesideTheLoop) {
   bool answered = false;
   resolver_.Resolve(*PeerTarget::Parse("localhost:81"),
-                    [&](std::vector<Address> addresses, const std::string& error) {
+                    [&](std::vector<Address> addresses, const Error& error) {
                       answered = true;
-                      EXPECT_EQ(error, "");
+                      EXPECT_EQ(error.Line(), "");
                       ASSERT_FALSE(addresses.empty());
                       for (const Address& address : addresses) {
                         EXPECT_TRUE(address.is_v4()) << "an IPv4 socket reaches nothing else";
@@ -137,7 +137,7 @@ TEST_F(NamesTest, NamesAreLookedUpBesideTheLoop) {
 
 TEST_F(NamesTest, NoAnswerAfterClose) {
   resolver_.Resolve(*PeerTarget::Parse("localhost"),
-                    [](std::vector<Address>, const std::string&) { FAIL(); });
+                    [](std::vector<Address>, const Error&) { FAIL(); });
 }
 
 TEST_F(NamesTest, ASeedBookKeepsOrderAndDropsDoubles) {
@@ -150,7 +150,7 @@ TEST_F(NamesTest, ASeedBookKeepsOrderAndDropsDoubles) {
   book.Refresh([&refreshed] { refreshed = true; });
   EXPECT_FALSE(refreshed);
   EXPECT_TRUE(loop_.RunUntil([&refreshed] { return refreshed; }));
-  EXPECT_EQ(book.error(), "");
+  EXPECT_EQ(book.error().Line(), "");
   const std::vector<Address> all = book.addresses();
   ASSERT_EQ(all.size(), 3u);
   EXPECT_EQ(all.front(), *Address::Parse("127.0.0.9"));
@@ -180,7 +180,7 @@ class JoinCommandTest : public NamesTest {
     EXPECT_TRUE(loop_.RunUntil([&refreshed] { return refreshed; }, 60'000));
     std::string text;
     for (const Address& address : book.addresses()) text += address.ToString() + " ";
-    return text + book.error();
+    return text + book.error().Summary();
   }
 };
 

@@ -163,7 +163,7 @@ TEST(StreamSealerTest, BothSidesCanNameTheOthersKey) {
   EXPECT_EQ(stream.opener.sealer.their_key(), KeyNumber(2).id());
   EXPECT_EQ(stream.accepter.sealer.their_key(), KeyNumber(1).id());
   EXPECT_EQ(stream.carried.find("secret"), std::string::npos);
-  EXPECT_EQ(MismatchText(a.credentials(), KeyNumber(2).id()),
+  EXPECT_EQ(KeyMismatch(a.credentials(), KeyNumber(2).id()).Line(),
             "uses the key " + KeyIdText(KeyNumber(2).id()) + ", this agent has " +
                 KeyIdText(KeyNumber(1).id()) + "; copy the key file of a member");
 }

@@ -146,6 +146,8 @@ export class MusterError extends Error {
    * agent got nothing), 'lost' (the connection broke before the end of the answer), 'timeout'.
    */
   code: string;
+  /** The agent's finer code, such as 'no_such_member', or the error of the connection. */
+  cause?: unknown;
   /** What you can do. */
   hint?: string;
   /** When a busy agent wants to be asked again, in ms. */

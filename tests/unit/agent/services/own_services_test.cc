@@ -14,6 +14,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "src/agent/services/error_codes.h"
+#include "src/agent/services/service_doctor.h"
 #include "tests/testing/temp_folder.h"
 #include "tests/unit/runtime/loop.h"
 
@@ -207,6 +209,77 @@ TEST_F(OwnServicesTest, TheApiCanAskForACheck) {
   order.check = "";
   EXPECT_TRUE(services_->Put(order, 0).ok());
   EXPECT_EQ(Text(), "1 up") << "now the caller says how it is";
+}
+
+TEST_F(OwnServicesTest, EachRefusalHasItsCode) {
+  services_->Start({Configured(81)}, {}, false);
+  EXPECT_TRUE(services_->Put(Web(), 7).ok());
+  EXPECT_TRUE(HasCause(services_->Put(Web(), 8), errors::kServiceHeld));
+  EXPECT_TRUE(HasCause(services_->Remove("web", 80), errors::kServiceHeld));
+  EXPECT_TRUE(HasCause(services_->Put(Web(81), 0), errors::kServiceInConfig));
+  EXPECT_TRUE(HasCause(services_->Remove("web", 81), errors::kServiceInConfig));
+  EXPECT_TRUE(HasCause(services_->Put(Web(0), 0), errors::kBadService));
+  const Error missing = Error::Of(services_->Remove("web", 82));
+  EXPECT_TRUE(missing.Is(errors::kNoSuchService));
+  EXPECT_EQ(missing.remedy, "GET /v1/services lists the services");
+}
+
+TEST_F(OwnServicesTest, DoctorAcceptsServicesThatStartOrDrain) {
+  EXPECT_TRUE(services_->Examine().empty());
+  services_->Start({Configured(81)}, {}, false);
+  Order draining = Web();
+  draining.status = ServiceStatus::kDraining;
+  EXPECT_TRUE(services_->Put(draining, 0).ok());
+  const api::Dns::Check row = services_->Examine().at(0);
+  EXPECT_EQ(row.name, "services");
+  EXPECT_EQ(row.finding, "2 services on this host, none down");
+  EXPECT_FALSE(row.is_wrong);
+}
+
+TEST_F(OwnServicesTest, DoctorNamesAMissingProgramAndOthersGetTheExitCode) {
+  ServiceSettings settings = Configured();
+  settings.order.check = "exec:/no/such --password hunter2";
+  services_->Start({settings}, {}, false);
+  EXPECT_TRUE(Until("80 down: exit code 127"));
+  const api::Dns::Check row = services_->Examine().at(0);
+  EXPECT_TRUE(row.is_wrong);
+  EXPECT_EQ(row.finding, "web:80 is down: exit code 127 (there is no program /no/such)");
+  EXPECT_EQ(row.remedy, "install it, or correct its path");
+}
+
+TEST_F(OwnServicesTest, DoctorNamesAListenerOnAnotherAddress) {
+  const Listener listener;
+  services_->MoveTo(Address::V4(0x7f000002, 7946));
+  Order order = Web(listener.port);
+  order.status = ServiceStatus::kDown;
+  EXPECT_TRUE(services_->Put(order, 7).ok());
+  const std::string fact = absl::StrCat("listens on 127.0.0.1:", listener.port);
+  EXPECT_TRUE(absl::StrContains(services_->Examine().at(0).finding, fact)) << "without a check";
+  order.check = "tcp";
+  EXPECT_TRUE(services_->Put(order, 7).ok());
+  EXPECT_TRUE(Until(absl::StrCat(listener.port, " down: connection refused")));
+  EXPECT_TRUE(absl::StrContains(services_->Examine().at(0).finding, fact));
+}
+
+TEST_F(OwnServicesTest, DoctorNamesAFewAndInventsNoRemedy) {
+  for (uint16_t port = 1; port <= kDownServicesNamed + 2; ++port) {
+    Order order = Web(port);
+    order.status = ServiceStatus::kDown;
+    EXPECT_TRUE(services_->Put(order, 0).ok());
+  }
+  const api::Dns::Check row = services_->Examine().at(0);
+  EXPECT_TRUE(row.is_wrong);
+  EXPECT_TRUE(row.finding.ends_with("web:5 is down; and 2 more")) << row.finding;
+  EXPECT_EQ(row.remedy, "");
+}
+
+TEST(ServiceDoctorTest, EachRemedyStandsOnceAfterItsServices) {
+  const Error mend(errors::kFailed, "it is broken", "mend it");
+  const api::Dns::Check row =
+      ServicesRow({{"a:1", "", mend}, {"b:2", "why", {}}, {"c:3", "", mend}}, 3, 9);
+  EXPECT_EQ(row.finding,
+            "a:1 is down (it is broken); b:2 is down: why; c:3 is down (it is broken)");
+  EXPECT_EQ(row.remedy, "for a:1, c:3: mend it");
 }
 
 TEST_F(OwnServicesTest, ARestartOfTheAgentChangesNothing) {

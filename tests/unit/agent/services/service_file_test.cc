@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "src/base/error.h"
 #include "tests/testing/temp_folder.h"
 
 namespace muster::agent {
@@ -29,7 +30,7 @@ TEST_F(ServiceFileTest, KeepsTheLastVersion) {
 TEST_F(ServiceFileTest, DamageIsAnError) {
   for (const std::string text : {"", "{", "[]", "{}", R"({"x":3})"}) {
     const std::string path = folder_.Write("services.json", text);
-    EXPECT_EQ(Read().status().message(), path + " is damaged") << text;
+    EXPECT_EQ(Error::Of(Read().status()).fact, path + " is damaged") << text;
   }
 }
 

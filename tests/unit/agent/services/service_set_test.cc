@@ -119,7 +119,7 @@ TEST(ServiceSetTest, MistakesAreNamed) {
   for (const Case& c :
        {Case{"web", 0, {}, "port 0"}, Case{"we b", 80, {}, "'we b'"},
         Case{"", 80, {}, "choose another name"}, Case{"web", 80, {{"a b", ""}}, "tag key"},
-        Case{"web", 80, {{"a", std::string(600, 'x')}}, "change its tags"}}) {
+        Case{"web", 80, {{"a", std::string(600, 'x')}}, "shorten its tags"}}) {
     const absl::Status status = CheckService(c.name, c.port, c.tags);
     EXPECT_EQ(status.code(), absl::StatusCode::kInvalidArgument);
     EXPECT_NE(status.ToString().find(c.part), std::string::npos) << status;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "src/base/error.h"
 
 namespace muster::agent {
 namespace {
@@ -17,7 +18,8 @@ std::string ProblemsOf(const std::vector<ServiceConfig>& configs) {
   std::string text;
   for (const absl::Status& problem : problems) {
     EXPECT_EQ(problem.code(), absl::StatusCode::kInvalidArgument);
-    text += std::string(problem.message()) + "\n";
+    const Error error = Error::Of(problem);
+    text += error.what + "\n" + error.fact + "\n" + error.remedy + "\n";
   }
   return text;
 }

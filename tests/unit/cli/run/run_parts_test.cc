@@ -5,43 +5,10 @@
 #include <string>
 #include <vector>
 
-#include "src/cli/run/health.h"
 #include "src/cli/run/plan.h"
 
 namespace muster::cli {
 namespace {
-
-constexpr char kIpv4[] =
-    "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid\n"
-    "   0: 0100007F:1F90 00000000:0000 0A 00000000:00000000 00:00000000 00000000     0\n"
-    "   1: 0B01000A:1F91 00000000:0000 0A 00000000:00000000 00:00000000 00000000     0\n"
-    "   2: 0B01000A:1F90 0C01000A:D431 01 00000000:00000000 00:00000000 00000000     0\n"
-    "   3: nonsense\n";
-constexpr char kIpv6[] =
-    "  sl  local_address                         remote_address                        st\n"
-    "   0: 000080FE000000000000000001000000:1F90 00000000000000000000000000000000:0000 0A\n"
-    "   1: 00000000000000000000000000000000:0016 00000000000000000000000000000000:0000 0A\n";
-
-TEST(ListenersTest, ReadsTheTablesOfTheKernel) {
-  EXPECT_EQ(ReadListeners(kIpv4, 8080), std::vector<Address>{*Address::Parse("127.0.0.1:8080")});
-  EXPECT_EQ(ReadListeners(kIpv4, 8081), std::vector<Address>{*Address::Parse("10.0.1.11:8081")});
-  EXPECT_EQ(ReadListeners(kIpv6, 8080), std::vector<Address>{*Address::Parse("[fe80::1]:8080")});
-  EXPECT_EQ(ReadListeners(kIpv6, 22), std::vector<Address>{*Address::Parse("[::]:22")});
-  EXPECT_TRUE(ReadListeners("", 8080).empty());
-}
-
-TEST(ListenersTest, SayWhyNobodyReachesAProgram) {
-  const Address where = *Address::Parse("10.0.1.11:8080");
-  EXPECT_EQ(ReasonOfSilence({}, where), "no program listens on port 8080");
-  EXPECT_EQ(ReasonOfSilence({*Address::Parse("127.0.0.1:8080")}, where),
-            "the program listens on 127.0.0.1:8080, where other hosts cannot reach it: let it "
-            "listen on 10.0.1.11 or on 0.0.0.0");
-  for (const char* const good : {"10.0.1.11:8080", "0.0.0.0:8080", "[::]:8080"}) {
-    EXPECT_EQ(ReasonOfSilence({*Address::Parse(good)}, where), "") << good;
-  }
-  EXPECT_TRUE(ReasonOfSilence({*Address::Parse("0.0.0.0:8080")}, *Address::Parse("[fd00::1]:8080"))
-                  .ends_with("let it listen on fd00::1 or on [::]"));
-}
 
 TEST(PlanTest, Defaults) {
   const Result<Plan> plan =

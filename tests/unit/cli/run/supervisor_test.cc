@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "src/cli/run/child_program.h"
+#include "src/cli/run/health.h"
 #include "src/cli/run/shell_command.h"
 #include "src/runtime/loop/timer.h"
 #include "tests/testing/temp_folder.h"
@@ -69,7 +70,7 @@ class SupervisorTest : public testing::Test {
     plan->warn_without_answer_after = Duration::Millis(300);
     supervisor_ = std::make_unique<Supervisor>(
         loop_.get(), *std::move(plan), &output_, [this]() -> Result<api::Client> {
-          if (!finds_agent_) return Failure{ExitCode::kUnreachable, "no agent runs", "", ""};
+          if (!finds_agent_) return Failure{errors::kNoAgent, "no agent runs", "", ""};
           return *api::Client::Create("unix:" + folder_ + "/a.sock");
         });
     supervisor_->Start();
@@ -288,6 +289,22 @@ TEST_F(SupervisorTest, ACommandThatCannotStart) {
   }
 }
 
+TEST_F(SupervisorTest, EachCauseOfAFailedStartHasItsRemedy) {
+  const std::vector<std::pair<std::string, std::string>> cases = {
+      {"no-such-server", "install it, or write its full path"},
+      {"/bin/sleep 5", "remove its quotes"},
+      {"PORT=80", "write 'env' before it"},
+      {temp_.Write("plain", "true\n"), "sudo chmod a+rx " + temp_ / "plain"},
+      {temp_.Write("crlf", "#!/bin/sh\r\n", 0700), "sed -i"}};
+  for (const auto& [command, remedy] : cases) {
+    messages_.clear();
+    options_.command = {command};
+    StartCommand();
+    EXPECT_GE(Finish(), 126);
+    EXPECT_NE(messages_.find(remedy), std::string::npos) << messages_;
+  }
+}
+
 TEST_F(SupervisorTest, APortThatIsTaken) {
   const int other = socket(AF_INET, SOCK_STREAM, 0);
   sockaddr_in address{};
@@ -321,6 +338,20 @@ TEST_F(SupervisorTest, SaysWhyAProgramIsNotUp) {
             std::string::npos)
       << messages_;
   EXPECT_EQ(agent_->log, Strings{});
+}
+
+TEST_F(SupervisorTest, TheOutputOfACheckStaysWithItsUser) {
+  options_.check += " || { printf 'far\\nbehind\\033\\n'; exit 1; }";
+  agent_->Open();
+  Start("touch up; until test -e end; do sleep 0.02; done");
+  ASSERT_TRUE(UntilLog(1));
+  std::filesystem::remove(folder_ + "/up");
+  ASSERT_TRUE(UntilLog(2));
+  EXPECT_EQ(agent_->log[1], Down("exit code 1"));
+  EXPECT_TRUE(messages_.ends_with("is down: exit code 1\n  the check printed: far behind?\n"))
+      << messages_;
+  Touch("end");
+  EXPECT_EQ(Finish(), 0);
 }
 
 // The process between the test and the program is what gets killed.
@@ -365,7 +396,7 @@ TEST_F(SupervisorTest, WrongOptionsStartNothing) {
 TEST_F(SupervisorTest, TheCommandReturnsTheExitCodeOfItsProgram) {
   options_.command = {"/bin/sh", "-c", "exit 42"};
   const auto connect = []() -> Result<api::Client> {
-    return Failure{ExitCode::kUnreachable, "no agent runs", "", ""};
+    return Failure{errors::kNoAgent, "no agent runs", "", ""};
   };
   EXPECT_EQ(static_cast<int>(RunProgram(output_, options_, connect)), 42);
 }

@@ -18,6 +18,7 @@
 
 #include "src/base/address.h"
 #include "src/base/secret_text.h"
+#include "src/runtime/checks/error_codes.h"
 #include "src/runtime/checks/port_probe.h"
 #include "src/runtime/sockaddr.h"
 #include "tests/unit/runtime/loop.h"
@@ -82,9 +83,11 @@ class ServiceCheckTest : public testing::Test {
     const absl::StatusOr<CheckTarget> target = ParseCheck(check);
     ASSERT_TRUE(target.ok()) << target.status();
     results_.clear();
-    check_ = std::make_unique<ServiceCheck>(
-        loop_.get(), *target, where, every,
-        [this](const std::string& problem) { results_.push_back(problem); });
+    check_ = std::make_unique<ServiceCheck>(loop_.get(), *target, where, every,
+                                            [this](const CheckResult& result) {
+                                              results_.push_back(result.reason);
+                                              last_ = result;
+                                            });
     EXPECT_TRUE(results_.empty()) << "a result within the constructor";
   }
   // The next result.
@@ -96,6 +99,7 @@ class ServiceCheckTest : public testing::Test {
 
   Loop loop_;
   std::vector<std::string> results_;
+  CheckResult last_;
   std::unique_ptr<ServiceCheck> check_;
 };
 
@@ -108,6 +112,7 @@ TEST_F(ServiceCheckTest, TcpNeedsAListener) {
   check_.reset();
   Start("tcp", FreePort(&loop_));
   EXPECT_EQ(Next(), "connection refused");
+  EXPECT_EQ(last_.kind, CheckResult::Kind::kRefused);
 }
 
 TEST_F(ServiceCheckTest, AServiceThatStartsLateIsFoundSoon) {
@@ -155,6 +160,14 @@ TEST_F(ServiceCheckTest, ACommandSaysItByItsExitCode) {
   std::filesystem::remove_all(folder);
 }
 
+TEST_F(ServiceCheckTest, AResultHasTheOutputBesideItsReason) {
+  Start("exec:echo out; echo err >&2; exit 4", Address());
+  EXPECT_EQ(Next(), "exit code 4");
+  EXPECT_EQ(last_.kind, CheckResult::Kind::kExitCode);
+  EXPECT_EQ(last_.number, 4);
+  EXPECT_EQ(last_.output, "out\nerr\n");
+}
+
 TEST_F(ServiceCheckTest, OnlyThreeBadAnswersInARowCount) {
   char path[] = "/tmp/muster-check-XXXXXX";
   const std::string folder = mkdtemp(path);
@@ -173,7 +186,7 @@ TEST_F(ServiceCheckTest, AClosedPortCountsAtOnceAndAHurriedCheckFindsIt) {
   auto listener = std::make_unique<Listener>(&loop_, "");
   check_ = std::make_unique<ServiceCheck>(
       loop_.get(), target, listener->address, Duration::Seconds(3600),
-      [this](const std::string& problem) { results_.push_back(problem); });
+      [this](const CheckResult& result) { results_.push_back(result.reason); });
   EXPECT_EQ(Next(), "");
   listener.reset();
   check_->Hurry();
@@ -197,7 +210,7 @@ TEST(ExecCheckTest, ACommandThatHangsEndsAlsoWithoutItsChecker) {
     uv_loop_t loop;
     uv_loop_init(&loop);
     const ServiceCheck check(&loop, *ParseCheck("exec:exec >" + fifo + "; echo; sleep 60; true"),
-                             Address(), Duration::Millis(1), [](const std::string&) {});
+                             Address(), Duration::Millis(1), [](const CheckResult&) {});
     uv_run(&loop, UV_RUN_DEFAULT);
     _exit(0);
   }
@@ -228,7 +241,7 @@ TEST_F(ServiceCheckTest, CanBeClosedAtAnyTime) {
   bool closed = false;
   ServiceCheck* own = nullptr;
   own = new ServiceCheck(loop_.get(), CheckTarget(), listener.address, Duration::Millis(1),
-                         [&](const std::string&) {
+                         [&](const CheckResult&) {
                            own->Close([&] {
                              delete own;
                              closed = true;
@@ -243,7 +256,7 @@ TEST(PortProbeTest, CanBeUsedAgain) {
   PortProbe probe;
   probe.Stop();
   std::vector<std::string> results;
-  const auto add = [&](const std::string& problem) { results.push_back(problem); };
+  const auto add = [&](const CheckResult& result) { results.push_back(result.reason); };
   probe.Start(loop.get(), listener.address, "", Duration::Seconds(9), add);
   probe.Stop();
   EXPECT_TRUE(loop.RunUntil([&] { return results.size() == 1; }));
@@ -260,10 +273,21 @@ TEST(ParseCheckTest, MistakesAreNamed) {
                                  "http:/a b", "http:/a\r\nX: y", "exec:", "tcp:80"}) {
     const absl::Status status = ParseCheck(text).status();
     EXPECT_EQ(status.code(), absl::StatusCode::kInvalidArgument) << text;
-    EXPECT_NE(status.ToString().find("'" + WithoutSecrets(text) + "' is not a check; write tcp"),
-              std::string::npos)
-        << status;
+    EXPECT_TRUE(HasCause(status, errors::kBadCheck)) << status;
+    EXPECT_EQ(Error::Of(status).fact, "'" + WithoutSecrets(text) + "' is not a check");
   }
+}
+
+TEST(ParseCheckTest, EachMistakeHasItsRemedy) {
+  const auto remedy = [](const char* text, bool offers_exec = true) {
+    return Error::Of(ParseCheck(text, offers_exec).status()).remedy;
+  };
+  EXPECT_EQ(remedy("udp"), "write tcp, http:/PATH or exec:COMMAND");
+  EXPECT_EQ(remedy("udp", false), "write tcp or http:/PATH");
+  EXPECT_TRUE(remedy("tcp:80").starts_with("write only tcp"));
+  EXPECT_TRUE(remedy("https:/health").starts_with("checks have no TLS"));
+  EXPECT_TRUE(remedy("http:health").ends_with("http:/health"));
+  EXPECT_TRUE(remedy("http:/a b").ends_with("%20"));
 }
 
 }  // namespace

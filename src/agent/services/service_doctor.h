@@ -1,0 +1,24 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "src/api/offer/parts.h"
+#include "src/base/error.h"
+
+namespace muster::agent {
+
+struct DownService {
+  std::string name;    // with its port
+  std::string reason;  // as other members see it; can be empty
+  Error cause;         // what only this host knows; its fact and its remedy can be empty
+};
+
+// `muster doctor` names so many, and counts the others.
+inline constexpr size_t kDownServicesNamed = 5;
+
+// The row `services`. `named`: the first of the `down` services. `total`: all of this host.
+api::Dns::Check ServicesRow(const std::vector<DownService>& named, size_t down, size_t total);
+
+}  // namespace muster::agent

@@ -1,0 +1,85 @@
+#include "src/api/client/transfer_error.h"
+
+#include <cerrno>
+#include <cstring>
+#include <string>
+
+#include "src/api/schema/error_codes.h"
+#include "src/base/system_error.h"
+
+namespace muster::api {
+namespace {
+
+bool LibrarySays(std::string_view library_text, std::string_view words) {
+  return library_text.find(words) != std::string_view::npos;
+}
+
+Error ConnectError(int number) {
+  const std::string fact = std::strerror(number);
+  switch (number) {
+    case EACCES:
+    case EPERM:
+      return {errors::kSocketForbidden, fact};
+    case ENOENT:
+    case ECONNREFUSED:
+      return {errors::kAgentUnreachable, fact,
+              "start it with 'muster agent', or choose another agent with --agent"};
+    case ENETUNREACH:
+    case EHOSTUNREACH:
+    case EADDRNOTAVAIL:
+      return {errors::kAgentUnreachable, fact,
+              "check the address in --agent, that its host runs, and that this host has a route"};
+    default:
+      return {errors::kAgentUnreachable, fact, SystemError(number).remedy};
+  }
+}
+
+const char* CertificateRemedy(std::string_view detail) {
+  if (LibrarySays(detail, "expired") || LibrarySays(detail, "not yet valid")) {
+    return "check the clock of this host; renew the agent's certificate, and run 'muster reload' "
+           "there";
+  }
+  if (LibrarySays(detail, "subject name")) return "use a name in --agent that the certificate has";
+  return "set SSL_CERT_FILE to a file with the CA certificate that signed it";
+}
+
+}  // namespace
+
+Error TransferError(CURLcode code, int system_error, std::string_view detail) {
+  const std::string said(detail);
+  switch (code) {
+    case CURLE_COULDNT_CONNECT:
+      if (system_error != 0) return ConnectError(system_error);
+      return {errors::kAgentUnreachable, curl_easy_strerror(code),
+              "start it with 'muster agent', or choose another agent with --agent"};
+    case CURLE_COULDNT_RESOLVE_HOST:
+      return {errors::kAgentUnreachable, curl_easy_strerror(code),
+              "correct the name in --agent, check the DNS of this host, or use the IP address"};
+    case CURLE_GOT_NOTHING:
+    case CURLE_RECV_ERROR:
+    case CURLE_SEND_ERROR:
+    case CURLE_PARTIAL_FILE:
+      return {errors::kAgentHungUp, "it closed the connection before the answer was complete",
+              "check with 'muster status' that it runs; an agent with TLS needs https:// in "
+              "--agent"};
+    case CURLE_PEER_FAILED_VERIFICATION:
+      return {errors::kAgentCertificate, said, CertificateRemedy(detail)};
+    case CURLE_SSL_CACERT_BADFILE:
+      return {errors::kAgentCertificate, said,
+              "set SSL_CERT_FILE to a readable PEM file with the CA certificate"};
+    case CURLE_SSL_CONNECT_ERROR:
+      if (!LibrarySays(detail, "wrong version number")) {
+        return {errors::kAgentTls, "no TLS connection: " + said};
+      }
+      return {errors::kNotAnAgent, "no TLS connection: " + said,
+              "that port has no TLS: write http:// in --agent, or start the agent with --tls-cert"};
+    case CURLE_UNSUPPORTED_PROTOCOL:
+    case CURLE_WEIRD_SERVER_REPLY:
+      return {errors::kNotAnAgent, "the program there does not speak HTTP",
+              "name the port of the agent's --http in --agent, not the port for other agents"};
+    default:
+      return {errors::kAgentUnreachable, curl_easy_strerror(code)};
+  }
+}
+
+}  // namespace muster::api

@@ -1,0 +1,51 @@
+#pragma once
+
+#include "src/base/error_codes.h"
+
+// The causes that the API and its client know. src/manual/trouble.md explains each one.
+
+namespace muster::errors {
+
+// The request.
+inline constexpr ErrorCode kBadHttp{"bad_http", Kind::kInvalidArgument};
+inline constexpr ErrorCode kBadJson{"bad_json", Kind::kInvalidArgument};
+inline constexpr ErrorCode kBadField{"bad_field", Kind::kInvalidArgument};
+inline constexpr ErrorCode kBadParameter{"bad_parameter", Kind::kInvalidArgument};
+inline constexpr ErrorCode kBadPattern{"bad_pattern", Kind::kInvalidArgument};
+inline constexpr ErrorCode kRequestTooLarge{"request_too_large", Kind::kOutOfRange};
+inline constexpr ErrorCode kUnknownPath{"unknown_path", Kind::kNotFound};
+inline constexpr ErrorCode kWrongMethod{"wrong_method", Kind::kUnimplemented};
+inline constexpr ErrorCode kTooManyRequests{"too_many_requests", Kind::kResourceExhausted};
+inline constexpr ErrorCode kTooMuchWork{"too_much_work", Kind::kUnavailable};
+
+// Its caller.
+inline constexpr ErrorCode kBadToken{"bad_token", Kind::kPermissionDenied};
+inline constexpr ErrorCode kNeedsRight{"needs_right", Kind::kPermissionDenied};
+inline constexpr ErrorCode kForeignOrigin{"foreign_origin", Kind::kPermissionDenied};
+inline constexpr ErrorCode kBadHostHeader{"bad_host_header", Kind::kPermissionDenied};
+
+// Its subject.
+inline constexpr ErrorCode kAmbiguousMember{"ambiguous_member", Kind::kFailedPrecondition};
+inline constexpr ErrorCode kMemberNotBack{"member_not_back", Kind::kNotFound};
+inline constexpr ErrorCode kNoSuchEvent{"no_such_event", Kind::kNotFound};
+inline constexpr ErrorCode kNoSuchCursor{"no_such_cursor", Kind::kNotFound};
+inline constexpr ErrorCode kCursorInUse{"cursor_in_use", Kind::kFailedPrecondition};
+inline constexpr ErrorCode kListInDoubt{"list_in_doubt", Kind::kUnavailable};
+
+// The server.
+inline constexpr ErrorCode kBadTokenFile{"bad_token_file", Kind::kInvalidArgument};
+inline constexpr ErrorCode kBadCertificate{"bad_certificate", Kind::kInvalidArgument};
+inline constexpr ErrorCode kTlsLibraryMissing{"tls_library_missing", Kind::kFailedPrecondition};
+inline constexpr ErrorCode kSocketInUse{"socket_in_use", Kind::kAlreadyExists};
+
+// The client.
+inline constexpr ErrorCode kAgentUnreachable{"agent_unreachable", Kind::kUnavailable};
+inline constexpr ErrorCode kAgentHungUp{"agent_hung_up", Kind::kUnavailable};
+inline constexpr ErrorCode kNotAnAgent{"not_an_agent", Kind::kUnavailable};
+inline constexpr ErrorCode kAgentTls{"agent_tls", Kind::kUnavailable};
+inline constexpr ErrorCode kAgentCertificate{"agent_certificate", Kind::kUnauthenticated};
+inline constexpr ErrorCode kSocketForbidden{"socket_forbidden", Kind::kPermissionDenied};
+inline constexpr ErrorCode kAgentSilent{"agent_silent", Kind::kDeadlineExceeded};
+inline constexpr ErrorCode kInterrupted{"interrupted", Kind::kCancelled};
+
+}  // namespace muster::errors

@@ -1,0 +1,35 @@
+#pragma once
+
+#include "src/base/error_codes.h"
+
+// The causes that only commands know. src/manual/trouble.md explains each one.
+
+namespace muster::errors {
+
+// What the user wrote.
+inline constexpr ErrorCode kBadUsage{"bad_usage", Kind::kInvalidArgument};
+inline constexpr ErrorCode kBadConfigFile{"bad_config_file", Kind::kInvalidArgument};
+inline constexpr ErrorCode kBadTemplate{"bad_template", Kind::kInvalidArgument};
+inline constexpr ErrorCode kBadScenario{"bad_scenario", Kind::kInvalidArgument};
+inline constexpr ErrorCode kSimulationTooLarge{"simulation_too_large", Kind::kInvalidArgument};
+
+// The agent.
+inline constexpr ErrorCode kNoAgent{"no_agent", Kind::kUnavailable};
+inline constexpr ErrorCode kSeveralAgents{"several_agents", Kind::kInvalidArgument};
+inline constexpr ErrorCode kStrangeAnswer{"strange_answer", Kind::kUnknown};
+inline constexpr ErrorCode kStreamClosed{"stream_closed", Kind::kUnavailable};
+inline constexpr ErrorCode kEventsLost{"events_lost", Kind::kUnavailable};
+inline constexpr ErrorCode kAgentEnded{"agent_ended", Kind::kUnknown};
+inline constexpr ErrorCode kAgentHasProblem{"agent_has_problem", Kind::kNotFound};
+
+// The result.
+inline constexpr ErrorCode kNotAsExpected{"not_as_expected", Kind::kNotFound};
+inline constexpr ErrorCode kNoReceipts{"no_receipts", Kind::kDeadlineExceeded};
+inline constexpr ErrorCode kKeysUnfinished{"keys_unfinished", Kind::kUnknown};
+inline constexpr ErrorCode kLeakedKeyWorks{"leaked_key_works", Kind::kNotFound};
+inline constexpr ErrorCode kCommandFailed{"command_failed", Kind::kUnknown};
+inline constexpr ErrorCode kFeedFile{"feed_file", Kind::kUnknown};
+inline constexpr ErrorCode kHaproxyUnreachable{"haproxy_unreachable", Kind::kUnknown};
+inline constexpr ErrorCode kHaproxyRefuses{"haproxy_refuses", Kind::kUnknown};
+
+}  // namespace muster::errors

@@ -1,0 +1,18 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+// What can be known of the command of an exec: check without a shell.
+
+namespace muster::runtime {
+
+// The first program that the shell starts, as a part of `command`. Empty: only the shell knows it,
+// or the command begins with a built-in or a keyword.
+std::string_view ProgramOfCommand(std::string_view command);
+
+// `output` with "..." for each word that also stands in the arguments or variables of `command`.
+// Shells and programs quote those in their complaints, and they can be passwords.
+std::string WithoutArguments(std::string_view output, std::string_view command);
+
+}  // namespace muster::runtime

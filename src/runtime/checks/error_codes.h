@@ -1,0 +1,14 @@
+#pragma once
+
+#include "src/base/error_codes.h"
+
+// The causes that checks of services know. src/manual/trouble.md explains each one.
+
+namespace muster::errors {
+
+inline constexpr ErrorCode kBadCheck{"bad_check", Kind::kInvalidArgument};
+inline constexpr ErrorCode kNoListener{"no_listener", Kind::kUnavailable};
+inline constexpr ErrorCode kListensElsewhere{"listens_elsewhere", Kind::kUnavailable};
+inline constexpr ErrorCode kCheckFailed{"check_failed", Kind::kUnavailable};
+
+}  // namespace muster::errors

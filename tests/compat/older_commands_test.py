@@ -1,0 +1,63 @@
+"""A command outlives an upgrade, so each release's commands must understand this agent's errors."""
+
+import os
+import subprocess
+import tempfile
+import unittest
+
+from hosts import Host
+
+
+class OlderCommands(unittest.TestCase):
+    """Each test names a text of the agent for which the commands of 0.9.0 look."""
+
+    old = ""
+    new = ""
+
+    def setUp(self) -> None:
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        os.chmod(folder.name, 0o755)
+        self.folder = folder.name
+        self.host = self.start(201, "")
+
+    def start(self, number: int, key: str) -> Host:
+        host = Host(self.folder, number, key, [])
+        host.install(self.new)
+        host.start()
+        self.addCleanup(host.agent.wait)
+        self.addCleanup(host.agent.kill)
+        return host
+
+    def fails(self, code: int, words: str, *arguments: str) -> None:
+        run = subprocess.run([self.old, f"--agent={self.host.socket}", *arguments], text=True,
+                             stdin=subprocess.DEVNULL, capture_output=True, timeout=60)
+        self.assertEqual(run.returncode, code, run.stderr)
+        self.assertIn(words, run.stderr)
+
+    def test_join(self) -> None:
+        self.fails(1, "try: name another host; the first", "join", self.host.address)
+        self.fails(1, "try: start an agent at that address", "join", "127.38.0.203")
+        sealed = self.start(202, subprocess.check_output([self.new, "keygen"], text=True))
+        self.fails(1, f"then: muster join {sealed.address}:7946 --key-file FILE", "join",
+                   sealed.address)
+
+    def test_restart(self) -> None:
+        broken = f"{self.folder}/broken"
+        with open(broken, "w", encoding="utf-8") as file:
+            file.write(f'#!/bin/sh\nexec "{self.new}" "$@" --record-ttl=5\n')
+        self.host.install(broken)
+        self.fails(1, "error: bad value for --record-ttl: '5'\n  it must be a duration above zero\n"
+                      "  try: write a number", "restart")
+        self.fails(1, "did not start, so the old agent runs on", "restart")
+
+    def test_unknown_names(self) -> None:
+        self.fails(3, "try: 'muster services' lists the services", "deregister", "web:1")
+        self.fails(3, "try: list the names with 'muster members'", "member", "nobody")
+
+
+def all_tests(releases: dict[str, str], program: str) -> unittest.TestSuite:
+    """`releases`: the released programs by name. Only the last one reads this many texts."""
+    release, old = list(releases.items())[-1]
+    case = type(f"commands_of_{release}", (OlderCommands,), {"old": old, "new": program})
+    return unittest.defaultTestLoader.loadTestsFromTestCase(case)
