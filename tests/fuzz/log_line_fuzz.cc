@@ -32,8 +32,8 @@ void Try(std::string_view value) {
 
   const PrintedPeers printed = PrintedPeers::Read(value);
   MUSTER_CHECK(printed.peers.size() <= PrintedPeers::kPeersMax);
-  MUSTER_CHECK(!printed.peers.empty() || !printed.problem.empty());
-  for (const char c : printed.problem) MUSTER_CHECK(c >= ' ' && c < 0x7f);
+  MUSTER_CHECK(!printed.peers.empty() || !printed.problem.ok());
+  for (const char c : printed.problem.fact) MUSTER_CHECK(c >= ' ' && c < 0x7f);
   for (const PeerTarget& peer : printed.peers) MUSTER_CHECK(peer.command.empty());
 }
 

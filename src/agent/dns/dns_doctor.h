@@ -10,6 +10,7 @@
 
 #include "src/api/offer/parts.h"
 #include "src/base/address.h"
+#include "src/base/error.h"
 #include "src/dns/settings.h"
 
 namespace muster::agent {
@@ -28,7 +29,7 @@ class DnsDoctor {
   struct Host {
     std::string root = {};  // in front of the paths of the resolvers' files
     // As runtime::Resolver::Resolve. Null: getaddrinfo.
-    using Resolved = std::function<void(const std::vector<Address>&, const std::string& error)>;
+    using Resolved = std::function<void(const std::vector<Address>&, const Error& error)>;
     std::function<void(const std::string& name, const Resolved& done)> look_up = nullptr;
     uint64_t patience_ms = 3000;
   };

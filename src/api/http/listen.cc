@@ -165,10 +165,12 @@ absl::StatusOr<UnixListener> UnixListener::Open(const std::string& path, const s
   const bool is_done = (info.st_mode & 0777) == mode && (group.empty() || info.st_gid == gid);
   if (!is_done &&
       (chown(path.c_str(), static_cast<uid_t>(-1), gid) != 0 || chmod(path.c_str(), mode) != 0)) {
+    // EINVAL: the group has no id in this user namespace.
+    const bool is_foreign = errno == EPERM || errno == EINVAL;
     const Error cause =
         FileError(errno, path)
             .During(absl::StrCat("cannot give the socket ", path, " to group ", group));
-    if (!cause.Is(errors::kFileForbidden)) return cause;
+    if (!is_foreign) return cause;
     return cause.WithRemedy(
         "choose a group that the agent's user belongs to with --socket-group GROUP");
   }

@@ -55,11 +55,12 @@ std::string FormatFailure(const Failure& failure) {
 }
 
 std::string FailureJson(const Failure& failure) {
-  return api::DumpJson({{"error",
-                         {{"cause", failure.code},
-                          {"message", failure.what},
-                          {"fact", failure.fact},
-                          {"hint", failure.remedy}}}});
+  const api::Json error = {{"cause", failure.code},
+                           {"message", failure.what},
+                           {"fact", failure.fact},
+                           {"hint", failure.remedy}};
+  // Only ASCII, because standard error is often a terminal.
+  return api::Json{{"error", error}}.dump(-1, ' ', true, api::Json::error_handler_t::replace);
 }
 
 }  // namespace muster::cli

@@ -14,6 +14,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "src/base/error_codes.h"
+#include "src/base/strings.h"
 #include "src/base/system_error.h"
 #include "src/cli/common/error_codes.h"
 
@@ -55,6 +56,10 @@ Failure CannotWrite(
     const std::string& if_forbidden = "run this command as root, or as the file's owner") {
   Failure failure(ExitCode::kError, FileError(error, path).During("cannot write " + path));
   if (failure.Is(errors::kFileForbidden)) failure.remedy = if_forbidden;
+  if (error == ENOENT) {
+    failure.remedy =
+        "correct --to, or create its folder: mkdir -p " + ShellWord(TargetOf(path).parent_path());
+  }
   return failure;
 }
 

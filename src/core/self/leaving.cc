@@ -81,7 +81,7 @@ void Leaving::Finish() {
 
 absl::Status Leaving::ForceLeave(const HostId& id, bool prune, bool evict, bool looks_failed) {
   if (id == turn_.identity.id) {
-    return Error(errors::kIsThisAgent, "that is this agent itself; use leave",
+    return Error(errors::kIsThisAgent, "that is this agent itself",
                  "for this agent, use 'muster leave'");
   }
   const MemberView* member = view_.FindOther(id);

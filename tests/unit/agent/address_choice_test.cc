@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "tests/testing/error_parts.h"
+
 namespace muster::agent {
 namespace {
 
@@ -115,7 +117,7 @@ TEST(AddressChoiceTest, NothingUsableListsTheCandidates) {
           HostWith({{"lo", "127.0.0.1"}, {"eth0", "169.254.7.7"}, {"eth1", "2001:db8::1"}}), {}, {})
           .status();
   EXPECT_EQ(status.code(), absl::StatusCode::kFailedPrecondition);
-  const std::string text(status.message());
+  const std::string text = PartsOf(status);
   for (const char* part : {"127.0.0.1 (lo, loopback)", "169.254.7.7 (eth0, link-local)",
                            "2001:db8::1 (eth1, IPv6, but --bind is IPv4)", "--advertise"}) {
     EXPECT_NE(text.find(part), std::string::npos) << text;

@@ -20,6 +20,7 @@
 #include "src/agent/dns/name_table.h"
 #include "src/agent/services/service_keeper.h"
 #include "src/api/offer/driver_backend.h"
+#include "src/base/error_codes.h"
 #include "src/dns/server.h"
 #include "src/runtime/driver.h"
 #include "src/runtime/sockaddr.h"
@@ -352,7 +353,8 @@ class DnsDoctorTest : public testing::Test {
   std::string Check(const std::string& name, uint64_t patience_ms = 10'000) {
     const auto look_up = [this](const std::string& asked, const DnsDoctor::Host::Resolved& done) {
       if (is_silent_) return;
-      known_.contains(asked) ? done({known_[asked]}, "") : done({}, "not known");
+      known_.contains(asked) ? done({known_[asked]}, {})
+                             : done({}, {errors::kNameUnknown, "not known"});
     };
     DnsDoctor doctor(loop_.get(), {root_.path(), look_up, patience_ms});
     std::optional<std::string> text;

@@ -277,7 +277,8 @@ TEST(KeyServiceTest, MissingMembersForbidARotationUnlessItIsForced) {
   agents.failed = {4, 9};
   agents.silent = {17};
   const Result refused = agents.Rotate(0);
-  EXPECT_EQ(refused.status.message(), "members are missing (failed: n5, n10; no answer: n18)");
+  EXPECT_EQ(Error::Of(refused.status).fact,
+            "members are missing (failed: n5, n10; no answer: n18)");
   EXPECT_EQ(agents.KeysOf(0).size(), 1u) << "nothing has begun";
 
   const Result forced = agents.Rotate(0, true);
@@ -315,7 +316,7 @@ TEST(KeyServiceTest, AnAgentThatCannotWriteItsFileIsNamedAndHoldsTheRotation) {
 TEST(KeyServiceTest, StepsThatWouldCutMembersOffAreRefused) {
   Agents agents(3);
   const std::string old = agents.FirstOf(0);
-  EXPECT_EQ(agents.Run(0, {Action::kRemove, old}).status.message(),
+  EXPECT_EQ(Error::Of(agents.Run(0, {Action::kRemove, old}).status).fact,
             "these members send with the key " + old + ": n1, n2, n3");
   EXPECT_EQ(agents.Run(0, {Action::kUse, "12345678"}).status.code(), absl::StatusCode::kNotFound);
   const std::string fresh = agents.Run(0, {Action::kAdd, ""}).key;

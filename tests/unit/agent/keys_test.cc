@@ -10,6 +10,7 @@
 #include "src/agent/keys/key_settings.h"
 #include "src/agent/keys/own_keys.h"
 #include "src/seal/cluster_key.h"
+#include "tests/testing/error_parts.h"
 #include "tests/testing/temp_folder.h"
 #include "tests/unit/runtime/loop.h"
 
@@ -140,7 +141,7 @@ TEST_F(OwnKeysTest, ARefusedOrUnsavedChangeLeavesTheRing) {
 }
 
 TEST_F(OwnKeysTest, AReloadTakesOnlyASoundFile) {
-  EXPECT_EQ(Reload(), "there is no file " + path_);
+  EXPECT_TRUE(Reload().starts_with("there is no file " + path_ + "; put the key file back"));
   Write("nonsense");
   EXPECT_NE(Reload(), "");
   Write(second_, 0644);
@@ -161,7 +162,7 @@ TEST_F(KeysTest, EncryptionFollowsFromTheKey) {
   EXPECT_EQ(read()->encryption, seal::Encryption::kOff);
   for (const char* mode : {"on", "accept"}) {
     config.encryption = mode;
-    const std::string error(read().status().message());
+    const std::string error = PartsOf(read().status());
     EXPECT_TRUE(error.starts_with("--encryption " + std::string(mode) +
                                   " needs a key\nthere is no file " + path_ + "\n"))
         << error;
@@ -175,10 +176,10 @@ TEST_F(KeysTest, EncryptionFollowsFromTheKey) {
   config.encryption = "accept";
   EXPECT_EQ(read()->encryption, seal::Encryption::kAccept);
   config.encryption = "maybe";
-  EXPECT_TRUE(absl::StartsWith(read().status().message(), "bad value for --encryption: 'maybe'\n"));
+  EXPECT_TRUE(absl::StartsWith(PartsOf(read().status()), "bad value for --encryption: 'maybe'\n"));
   config.encryption = "";
   config.key_file = folder_ / "none";
-  EXPECT_TRUE(absl::StartsWith(read().status().message(),
+  EXPECT_TRUE(absl::StartsWith(PartsOf(read().status()),
                                "cannot use the key file\nthere is no file " + config.key_file))
       << read().status();
 }

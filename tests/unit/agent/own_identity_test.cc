@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "src/base/address.h"
+#include "tests/testing/error_parts.h"
 #include "tests/testing/temp_folder.h"
 #include "tests/unit/agent/test_host.h"
 #include "tests/unit/runtime/loop.h"
@@ -57,7 +58,7 @@ TEST_F(OwnIdentityTest, AnOldIdentityStartsWithoutAWritableDisk) {
 TEST_F(OwnIdentityTest, ANewOneNeedsAWritableDisk) {
   BreakSaving();
   const absl::Status status = OpenIdentity(folder_, "blue").status();
-  const std::string text(status.message());
+  const std::string text = PartsOf(status);
   EXPECT_TRUE(text.starts_with("cannot save this host's identity\ncannot create " + folder_))
       << text;
   EXPECT_NE(text.find("--data-dir"), std::string::npos) << text;
@@ -110,7 +111,7 @@ TEST_F(OwnIdentityTest, AFileOfANewerVersionIsRefusedInThreeLines) {
   Start();
   std::filesystem::rename(folder_ + "/identity", folder_ + "/identity.bak");
   std::ofstream(folder_ + "/identity") << "muster-identity 2\n";
-  EXPECT_EQ(OpenIdentity(folder_, "blue").status().message(),
+  EXPECT_EQ(PartsOf(OpenIdentity(folder_, "blue").status()),
             "cannot read this host's identity\n" + folder_ +
                 "/identity has a newer format than this version of Muster reads\n"
                 "install the newer version of Muster again");

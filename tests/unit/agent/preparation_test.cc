@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "tests/testing/certificates.h"
+#include "tests/testing/error_parts.h"
 #include "tests/testing/temp_folder.h"
 
 namespace muster::agent {
@@ -23,7 +24,7 @@ class HttpFilesTest : public testing::Test {
   // Expects a usage error with what failed, the fact and the remedy.
   static void ExpectRefusal(const absl::Status& status, const std::string& part) {
     EXPECT_EQ(status.code(), absl::StatusCode::kInvalidArgument) << part;
-    const std::string text(status.message());
+    const std::string text = PartsOf(status);
     EXPECT_NE(text.find(part), std::string::npos) << text;
     const size_t second = text.find('\n');
     ASSERT_NE(second, std::string::npos) << text;

@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_split.h"
 #include "src/agent/start/options.h"
+#include "tests/testing/error_parts.h"
 
 namespace muster::agent {
 namespace {
@@ -215,7 +216,7 @@ TEST(SettingsTest, RelativePathsStartAtTheUsersFolder) {
 void ExpectRefusal(const std::string& flags, const std::string& part) {
   const absl::Status status = ErrorOf(flags);
   EXPECT_EQ(status.code(), absl::StatusCode::kInvalidArgument) << flags;
-  const std::string text(status.message());
+  const std::string text = PartsOf(status);
   EXPECT_EQ(std::count(text.begin(), text.end(), '\n'), 2) << text;
   EXPECT_FALSE(text.ends_with('\n')) << "no remedy: " << text;
   EXPECT_NE(text.find(part), std::string::npos) << text;

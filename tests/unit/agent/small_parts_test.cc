@@ -25,6 +25,7 @@
 #include "src/base/check.h"
 #include "src/base/error_codes.h"
 #include "src/core/common/event.h"
+#include "tests/testing/error_parts.h"
 #include "tests/testing/temp_folder.h"
 
 namespace muster::agent {
@@ -46,17 +47,14 @@ TEST(FailureTest, TheRemedyOfAParserWins) {
 TEST(StopReasonTest, NamesTheFactAndTheRemedy) {
   core::Event event;
   event.type = core::EventType::kStopRefused;
-  event.detail = "the name 'n1' is held; this agent is 'n1'; choose another --name";
-  EXPECT_EQ(StopReason(event).message(),
-            "the cluster refused this agent\nthe name 'n1' is held; this agent is 'n1'\n"
-            "choose another --name");
-  event.detail = "a later reason";
-  EXPECT_EQ(StopReason(event).message(),
-            "the cluster refused this agent\na later reason\n"
-            "remove that cause, then start the agent again");
+  event.SetError(
+      {errors::kNameTaken, "the name 'n1' is held; it is ours", "choose another --name"});
+  EXPECT_EQ(
+      PartsOf(StopReason(event)),
+      "the cluster refused this agent\nthe name 'n1' is held; it is ours\nchoose another --name");
   event.type = core::EventType::kIsolationLasts;
   event.detail = "";
-  EXPECT_EQ(StopReason(event).message(),
+  EXPECT_EQ(PartsOf(StopReason(event)),
             "this agent is isolated, so it stops (--on-isolation exit)\n"
             "no other member answers\ncheck the network of this host, then start the agent again");
 }

@@ -116,7 +116,7 @@ TEST(ClientUrl, EscapesOnePart) {
 TEST_F(ClientTest, NobodyThere) {
   const absl::Status status = Get().status();
   EXPECT_EQ(status.code(), absl::StatusCode::kUnavailable);
-  EXPECT_NE(status.ToString().find(folder_.socket()), std::string::npos) << status;
+  EXPECT_EQ(Error::Of(status).code, "agent_unreachable");
   EXPECT_NE(status.ToString().find("No such file"), std::string::npos) << status;
 }
 

@@ -239,7 +239,8 @@ TEST_F(Commands, SetAway) {
   for (const char* body : {"{}", R"({"duration":"soon"})", R"({"duration":"25h"})"}) {
     EXPECT_EQ(Call("PUT", "/v1/self/away", body)->status(), 400) << body;
   }
-  EXPECT_EQ(Call("PUT", "/v1/self/away", R"({"duration":"25h"})")->message(), "'25h': at most 24h");
+  EXPECT_EQ(Call("PUT", "/v1/self/away", R"({"duration":"25h"})")->message(),
+            "duration '25h': at most 24h");
 }
 
 class Restart : public testing::Test, protected ServiceHarness {
@@ -263,7 +264,7 @@ TEST_F(Restart, IsAnsweredAfterTheTrialAndClosesTheConnection) {
 
 TEST_F(Restart, AProgramThatDoesNotStartIsAConflict) {
   const auto call = Call("POST", "/v1/restart");
-  tried_(absl::FailedPreconditionError("exit code 1: no such library"));
+  tried_(Error(errors::kConflict, "exit code 1: no such library", "install it"));
   EXPECT_EQ(call->status(), 409);
   EXPECT_EQ(call->message(), "exit code 1: no such library");
   const auto hint = call->body()["error"]["hint"].get<std::string>();

@@ -162,8 +162,11 @@ TEST_F(DiagnosisTest, Datastore) {
   presence.state.state = store::PresenceStatus::State::kFailing;
   presence.state.error = {errors::kUnavailable, "connection refused", "start the server"};
   ExpectWrong("datastore", "fails: connection refused", "start the server");
-  presence.state.error = {errors::kFailed, "no answer"};
-  EXPECT_EQ(Of("datastore").remedy, "") << "none is known";
+  presence.state.error = {errors::kFailed, "odd"};
+  const DoctorAnswer answer = Diagnose(backend_, checkup_, {});
+  const auto check = std::ranges::find(answer.checks, "datastore", &CheckAnswer::name);
+  EXPECT_EQ(check->result, "wrong");
+  EXPECT_EQ(check->remedy, "") << "none is known";
 }
 
 TEST_F(DiagnosisTest, Versions) {

@@ -144,7 +144,7 @@ TEST_F(Filter, PatternsHaveALimitTogether) {
   EXPECT_TRUE(Parse("tag=k=.{250}&tag=k=.{250}").ok());
   const absl::Status refused = Parse("tag=k=.{250}&tag=k=.{250}&name=a*b*c*d").status();
   EXPECT_EQ(refused.code(), absl::StatusCode::kInvalidArgument);
-  EXPECT_NE(refused.ToString().find("at most 512 are allowed: use fewer"), std::string::npos);
+  EXPECT_NE(refused.ToString().find("at most 512 are allowed; use fewer"), std::string::npos);
 }
 
 TEST_F(Filter, LimitAndCursor) {

@@ -64,7 +64,7 @@ TEST_F(Register, WrongOrdersAreExplained) {
       {"web:0", "{}", "'web:0' is not a service"},
       {"web:65536", "{}", "'web:65536' is not a service"},
       {"web:80?hold=maybe", "{}", "hold 'maybe' is neither 0 nor 1"},
-      {"web:80", R"({"state":"up"})", "a field of the body is missing, unknown"},
+      {"web:80", R"({"state":"up"})", "unknown field 'state'"},
       {"web:80", R"({"every":"often"})", "every 'often' is not a duration such as 2s"},
       {"web:80", R"({"status":"dead"})", "status 'dead' is not one of up, draining, down"},
       {"web:80", R"({"reason":"x"})", "reason: it is only for the status down"},

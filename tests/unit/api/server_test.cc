@@ -73,7 +73,7 @@ TEST(Listen, AForeignGroupIsNamedWithItsFlag) {
   ShortFolder folder;
   const NoChown powerless;
   const std::string error(UnixListener::Open(folder.socket(), "54321").status().message());
-  EXPECT_NE(error.find("to group 54321\n"), std::string::npos) << error;
+  EXPECT_NE(error.find("to group 54321; "), std::string::npos) << error;
   EXPECT_NE(error.find("--socket-group"), std::string::npos) << error;
   EXPECT_EQ(error.find("check the path"), std::string::npos) << error;
   EXPECT_NE(access(folder.socket().c_str(), F_OK), 0) << "no socket is left behind";

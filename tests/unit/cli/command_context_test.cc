@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "src/api/schema/error_codes.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {
@@ -35,19 +36,18 @@ INSTANTIATE_TEST_SUITE_P(
     [](const auto& test) { return std::to_string(test.param.first); });
 
 TEST_F(CallTest, NoAgentIsExitCodeFive) {
-  EXPECT_EQ(CallOnce({.error = absl::UnavailableError(
-                          "the agent at unix:/run/fake.sock: Connection refused")}),
+  EXPECT_EQ(CallOnce({.error = Error(errors::kAgentUnreachable, "Connection refused", "start it")}),
             ExitCode::kUnreachable);
   EXPECT_EQ(err_,
             "error: cannot reach the agent at unix:/run/fake.sock\n"
             "  Connection refused\n"
-            "  try: start it with 'muster agent', or choose another agent with --agent\n");
+            "  try: start it\n");
 }
 
 TEST_F(CallTest, AnUntrustedCertificateIsExitCodeFive) {
-  EXPECT_EQ(CallOnce({.error = absl::UnauthenticatedError("certificate has expired")}),
+  EXPECT_EQ(CallOnce({.error = Error(errors::kAgentCertificate, "it has expired", "renew it")}),
             ExitCode::kUnreachable);
-  EXPECT_TRUE(HasPart(err_, "SSL_CERT_FILE"));
+  EXPECT_TRUE(HasPart(err_, "is not valid\n  it has expired\n  try: renew it"));
 }
 
 TEST_F(CallTest, SilenceIsExitCodeFour) {

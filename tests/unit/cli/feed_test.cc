@@ -175,7 +175,7 @@ TEST_F(FeedTest, AFileThatCannotBeWrittenIsTriedAgain) {
   feed_.exec = "reload";
   EXPECT_EQ(Feed(), ExitCode::kTimedOut);
   EXPECT_EQ(CountOf(err_, "cannot write " + feed_.to + "; it is tried again"), 1u) << err_;
-  EXPECT_EQ(CountOf(err_, "check that " + folder_ / "new exists"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "mkdir -p " + folder_ / "new\n"), 1u) << err_;
   EXPECT_EQ(process_.runs, Strings()) << "there is nothing new to read";
   EXPECT_EQ(agent_.requests().size(), 41u);
   std::filesystem::create_directory(folder_ / "new");

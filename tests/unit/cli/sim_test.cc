@@ -267,13 +267,5 @@ TEST(ExplainTest, BadValuesAreUsageErrorsThatNameThem) {
   EXPECT_EQ(Explain({}, {}, Format::kName).exit, ExitCode::kUsage);
 }
 
-TEST(SimSettingsTest, AStatusOfThreeLinesIsAFailure) {
-  const Failure failure = FailureOf(absl::InvalidArgumentError("what\nfact\nremedy"));
-  EXPECT_EQ(failure.what, "what");
-  EXPECT_EQ(failure.fact, "fact");
-  EXPECT_EQ(failure.remedy, "remedy");
-  EXPECT_EQ(FailureOf(absl::InvalidArgumentError("what")).remedy, "");
-}
-
 }  // namespace
 }  // namespace muster::cli

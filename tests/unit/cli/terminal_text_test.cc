@@ -184,8 +184,9 @@ TEST(Output, RemembersThatDataWasLost) {
   EXPECT_EQ(writes, 2);
 }
 
-TEST(FailureOf, SplitsTheLinesOfAStatus) {
-  const Failure failure = FailureOf(absl::InvalidArgumentError("bad value\nit is odd\nchange it"));
+TEST(FailureOf, KeepsThePartsOfAnError) {
+  const Failure failure =
+      FailureOf(Error(errors::kBadSetting, "bad value", "it is odd", "change it"));
   EXPECT_EQ(FormatFailure(failure), "error: bad value\n  it is odd\n  try: change it\n");
   EXPECT_EQ(failure.exit, ExitCode::kUsage);
 }

@@ -1,6 +1,7 @@
 #include <utility>
 #include <vector>
 
+#include "src/api/schema/error_codes.h"
 #include "tests/unit/cli/fake_agent.h"
 
 namespace muster::cli {
@@ -191,7 +192,7 @@ TEST_F(WaitTest, TheTimeOutCoversTheWaitForTheAgent) {
 TEST_F(WaitTest, WhatWaitingCannotHealComesAtOnce) {
   agent_.On("GET /v1/members", Reply{.error = absl::PermissionDeniedError("no")});
   agent_.On("GET /v1/members", Reply{.error = absl::UnauthenticatedError("no")});
-  agent_.On("GET /v1/members", Reply{.error = absl::UnavailableError("it does not speak HTTP")});
+  agent_.On("GET /v1/members", Reply{.error = Error(errors::kNotAnAgent, "no HTTP")});
   agent_.On("GET /v1/members", Refusal(503, "the request needs more work"));
   for (const ExitCode exit : {ExitCode::kNotPermitted, ExitCode::kUnreachable,
                               ExitCode::kUnreachable, ExitCode::kError}) {

@@ -131,10 +131,10 @@ TEST(LeavingTest, AnAgentOnProbationLeavesAboveItsBar) {
 TEST(LeavingTest, ForceLeaveSaysWhyItRefuses) {
   LeavingHarness h(3);
   const auto error = [&h](uint64_t n, bool evict) {
-    return std::string(h.leaving.ForceLeave(IdOf(n), false, evict).message());
+    return Error::Of(h.leaving.ForceLeave(IdOf(n), false, evict)).fact;
   };
   const auto unknown = [](uint64_t n) { return "no member with id " + IdOf(n).ToHex(); };
-  EXPECT_EQ(error(0, true), "that is this agent itself; use leave");
+  EXPECT_EQ(error(0, true), "that is this agent itself");
   EXPECT_EQ(error(9, true), unknown(9));
   EXPECT_EQ(error(1, false), "member 'm1' is alive");
   h.Merge(Short(1, kFirst, State::kSuspect));

@@ -215,7 +215,8 @@ TEST_F(SelfTest, AMemberThatIsAwayRefutesOnlyThatItHasFailed) {
 
 TEST_F(SelfTest, AnAbsenceLastsADayAtMost) {
   EXPECT_TRUE(self_.SetAway(MemberTable::kAwayMax).ok());
-  EXPECT_EQ(self_.SetAway(Duration::Seconds(30 * 3600)).message(), "an absence lasts at most 24h");
+  EXPECT_EQ(Error::Of(self_.SetAway(Duration::Seconds(30 * 3600))).fact,
+            "an absence lasts at most 24h");
   EXPECT_FALSE(self_.SetAway(Duration::Seconds(-1)).ok());
   h_.turn.mode = Turn::Mode::kLeaving;
   EXPECT_EQ(self_.SetAway(Duration::Seconds(1)).message(), "this agent is leaving");

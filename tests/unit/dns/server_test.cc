@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "src/base/error.h"
 #include "src/dns/tcp_listener.h"
 #include "src/dns/udp_listener.h"
 #include "src/dns/zone.h"
@@ -296,9 +297,10 @@ TEST_F(ServerTest, ABusyPortOrAnAddressForOthersIsAnError) {
   ASSERT_TRUE(Open().ok());
   const Address address = server_->address();
   const int udp = dup(server_->sockets().udp);
-  EXPECT_EQ(Server(loop_.get(), {.address = address}, &table_).Open({}).message(),
-            "cannot answer DNS on TCP " + address.ToString() +
-                "\nanother program holds the port\nstop it, or choose another with --dns IP:PORT");
+  const Error busy = Error::Of(Server(loop_.get(), {.address = address}, &table_).Open({}));
+  EXPECT_EQ(busy.Summary(),
+            "cannot answer DNS on TCP " + address.ToString() + "; another program holds the port");
+  EXPECT_TRUE(busy.remedy.starts_with("stop it, or choose another with --dns IP:PORT"));
   EXPECT_TRUE(absl::IsAlreadyExists(Open(address)));  // only UDP is busy
   EXPECT_EQ(server_->sockets().tcp, -1);
 

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "src/base/error.h"
 #include "src/base/rng.h"
 #include "src/dns/packet.h"
 #include "src/dns/reserved_names.h"
@@ -478,10 +479,10 @@ TEST(ParseDomainTest, TakesUsualSpellingsAndSaysWhatIsWrong) {
                                                                   {"ip6.arpa", "reverse"},
                                                                   {"arpa", "reverse"}};
   for (const auto& [text, fault] : cases) {
-    const std::string message(ParseDomain(text).status().message());
-    EXPECT_TRUE(message.starts_with("cannot use \"" + text + "\" as a DNS domain\n")) << message;
-    EXPECT_NE(message.find(fault, message.find('\n')), std::string::npos) << message;
-    EXPECT_TRUE(message.ends_with("--dns-domain muster.internal")) << message;
+    const Error error = Error::Of(ParseDomain(text).status());
+    EXPECT_EQ(error.what, "cannot use \"" + text + "\" as a DNS domain");
+    EXPECT_NE(error.fact.find(fault), std::string::npos) << error.fact;
+    EXPECT_TRUE(error.remedy.ends_with("--dns-domain muster.internal")) << error.remedy;
   }
 }
 

@@ -72,9 +72,8 @@ TEST(SockaddrTest, BindErrorsNameAddressAndRemedy) {
                                     std::pair{UV_ENOBUFS, absl::StatusCode::kUnavailable}}) {
     const absl::Status status = BindError("UDP", address, error);
     EXPECT_EQ(status.code(), code);
-    const std::string text(status.message());
-    EXPECT_EQ(text.find("cannot listen on UDP 127.0.0.9:7946\n"), 0u) << text;
-    EXPECT_EQ(std::count(text.begin(), text.end(), '\n'), 2) << text;
+    EXPECT_EQ(Error::Of(status).what, "cannot listen on UDP 127.0.0.9:7946");
+    EXPECT_NE(Error::Of(status).remedy, "") << status;
   }
 }
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "src/base/error_codes.h"
 #include "tests/unit/core/events/sample_events.h"
 
 namespace muster::core::events {
@@ -51,9 +52,9 @@ TEST(RetainedTest, AFullSetTakesNoNewKeyButNewValues) {
   for (size_t i = 0; i < kLimits.keys_max; ++i) {
     (void)retained.Merge(Value(1, 1, "x", std::to_string(i)));
   }
-  EXPECT_EQ(retained.CheckRoom(At(0), "name", "more", 10),
-            absl::FailedPreconditionError(
-                "the cluster already has 20 things, and the limit is 20; remove a thing"));
+  EXPECT_EQ(Error::Of(retained.CheckRoom(At(0), "name", "more", 10)),
+            Error(errors::kRetainedFull, "the cluster already has 20 things, and the limit is 20",
+                  "remove a thing"));
   EXPECT_TRUE(retained.CheckRoom(At(0), "name", "7", 10).ok());
   const absl::Status full = retained.CheckRoom(At(0), "name", "7", kLimits.bytes_max);
   EXPECT_EQ(full.code(), absl::StatusCode::kFailedPrecondition);
