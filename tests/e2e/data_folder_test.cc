@@ -15,6 +15,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "src/base/ids.h"
+#include "src/base/system_error.h"
 #include "tests/e2e/cluster_test.h"
 #include "tests/e2e/harness/own_network.h"
 #include "tests/e2e/harness/waiting.h"
@@ -118,7 +119,7 @@ class DataFolder : public testing::Test {
 TEST_F(DataFolder, AReadOnlyDiskStopsNoAgent) {
   cluster_[1].Kill();
   disk_->SetReadOnly(true);
-  StartTwice("identity.new: Read-only file system; mount its disk for writing");
+  StartTwice("identity.new: Read-only file system; mount it read-write");
   const CommandResult refused = Run("restart");
   EXPECT_EQ(refused.exit_code, 1) << refused.out;
   EXPECT_NE(refused.err.find("Read-only file system"), std::string::npos) << refused.err;
@@ -130,7 +131,7 @@ TEST_F(DataFolder, AReadOnlyDiskStopsNoAgent) {
 
 TEST_F(DataFolder, AFullDiskStopsNoAgent) {
   disk_->Fill();
-  StartTwice("No space left on device; free space on its disk");
+  StartTwice("No space left on device; free space or inodes on that disk");
   disk_->MakeRoom();
   ExpectRecovery();
 }
@@ -192,7 +193,7 @@ TEST_F(DataFolder, ANewAgentNeedsAnIdentityOnDisk) {
   EXPECT_EQ(result.exit_code, 1);
   EXPECT_EQ(result.err, absl::StrCat("error: cannot save this host's identity\n  cannot create ",
                                      path, "/identity.new: Read-only file system\n",
-                                     "  try: mount its disk for writing\n"));
+                                     "  try: ", FileError(EROFS, path).remedy, "\n"));
 }
 
 TEST(Password, IsKeptFromOtherUsersAndFromCoreDumps) {

@@ -25,7 +25,7 @@ def test_each_error_of_each_route_has_a_cause(rack):
         if route in routes.ENDING:
             continue
         method, path = route.split()
-        path = re.sub(r"[A-Z_]{2,}", "web:1" if "services" in path else "nobody", path)
+        path = re.sub(r"{\w+}", "web:1" if "services" in path else "nobody", path)
         for query, body in ("", b"{}"), ("?odd=1", b"{}"), ("", b"["), ("", b'{"odd": 1}'):
             status, _, text = routes.ask(host, method, path + query, body)
             if status < 400:
@@ -78,7 +78,8 @@ def test_a_time_limit_ends_a_command_whatever_it_waits_for(rack):
         host.says(f"send job {number}", 0)
     # None of these could end by itself in the time that this test waits.
     for line in ("events --type user --from-start --exec 'sleep 600'",
-                 f"feed prometheus --to {host.data}.json --allow-empty --exec 'sleep 600'",
+                 f"feed prometheus --service web --allow-empty --to {host.data}.json "
+                 "--exec 'sleep 600'",
                  "join 'exec:sleep 600'", "send job -", "keys add -"):
         with subprocess.Popen(host.command(f"{line} --timeout 300ms"), stdin=subprocess.PIPE,
                               stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as run:

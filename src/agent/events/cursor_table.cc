@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/agent/common/error_codes.h"
+#include "src/api/schema/error_codes.h"
 #include "src/base/error_codes.h"
 
 namespace muster::agent {
@@ -55,7 +56,7 @@ std::vector<api::CursorState> CursorTable::List() const {
 absl::Status CursorTable::Set(const std::string& name, const Sequence& after,
                               store::JournalBatch* changes) {
   if (!IsEventName(name)) {
-    return Error(errors::kBadValue,
+    return Error(errors::kBadParameter,
                  absl::StrCat("cursor name '", name.substr(0, 100), "' is not 1 to ",
                               UserEvent::kNameBytesMax, " letters, digits, and -._:/"));
   }

@@ -64,8 +64,8 @@ absl::StatusOr<Sequence> ParsePlace(const Context& context, const char* subject,
                                     const std::string& text) {
   const std::optional<Sequence> place = Sequence::FromString(text);
   if (!place) {
-    return Error(errors::kBadValue, absl::StrCat(subject, " '", text.substr(0, 100),
-                                                 "' is not the id of an event, such as 3-118"));
+    return Error(errors::kBadParameter, absl::StrCat(subject, " '", text.substr(0, 100),
+                                                     "' is not the id of an event, such as 3-118"));
   }
   if (*place <= context.backend.user_events()->newest()) return *place;
   return Error(errors::kNoSuchEvent,

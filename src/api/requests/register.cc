@@ -28,7 +28,7 @@ absl::StatusOr<Order> ParseSubject(const std::string& subject) {
   uint32_t port = 0;
   if (colon == std::string::npos || colon == 0 ||
       !absl::SimpleAtoi(subject.substr(colon + 1), &port) || port == 0 || port > UINT16_MAX) {
-    return Error(errors::kBadValue,
+    return Error(errors::kBadParameter,
                  absl::StrCat("'", subject.substr(0, 100),
                               "' is not a service and its port, such as web:8080"));
   }

@@ -38,9 +38,9 @@ TEST_F(Commands, JoinAnswersPerAddress) {
   EXPECT_EQ(body["results"][1]["address"], "seed.test:7000");
   EXPECT_EQ(body["results"][1]["ok"], false);
   EXPECT_EQ(body["results"][1]["error"], "the name does not resolve; correct it");
-  EXPECT_EQ(
-      DumpJson(body["results"][1]["problem"]),
-      R"({"cause":"name_unknown","message":"the name does not resolve","hint":"correct it"})");
+  EXPECT_EQ(DumpJson(body["results"][1]["problem"]),
+            R"({"cause":"name_unknown","message":"seed.test:7000: the name does not resolve",)"
+            R"("hint":"correct it"})");
   Advance(Duration::Seconds(60));
   EXPECT_EQ(call->answers, 1);
 }
@@ -53,7 +53,7 @@ TEST_F(Commands, AJoinThatTakesTooLongNamesThePeersThatDidNotAnswer) {
   EXPECT_EQ(call->body()["joined"], 1);
   EXPECT_EQ(call->body()["results"][1]["ok"], false);
   EXPECT_EQ(call->body()["results"][1]["address"], "b");
-  EXPECT_EQ(call->body()["results"][1]["problem"]["message"], "no answer within 9.000s");
+  EXPECT_EQ(call->body()["results"][1]["problem"]["message"], "b: no answer within 9.000s");
   backend.join_result("b", Address::V4(0x0a000008, 7946), {});
   backend.join_done();
   EXPECT_EQ(call->answers, 1);
