@@ -471,7 +471,7 @@ std::vector<OptionDef> GlobalDefs(GlobalOptions* g) {
       {"--token-file", "FILE", "send the access token in this file to the agent", &g->token_file,
        Layers::kEnvironment},
       {"-o,--output", "FORMAT",
-       "table (default), wide, json, jsonl (one object a line), name, or address (of services)",
+       "table (default), wide, json, jsonl (one object per line), name, or address (of services)",
        FormatSetter(&g->output)},
       {"--no-headers", "", "print only rows, without header and summary", &g->output.no_headers},
       {"--color", "WHEN", "auto (default: on a terminal, unless NO_COLOR is set), always or never",
@@ -505,7 +505,7 @@ std::vector<CommandDef> CommandDefs() {
   };
   add("commands.md", {MembersCommand(), MemberCommand(), StatusCommand(), WaitCommand()});
   add("monitoring.md", {PageCommand()});
-  topic = "Run the agent of this host";
+  topic = "Run the agent on this host";
   add("configuration.md", {AgentCommand()});
   add("start.md", {JoinCommand()});
   add("configuration.md", {TagsSetCommand(), TagsRemoveCommand(), ReloadCommand()});

@@ -180,7 +180,7 @@ Outcome RunCompletion(Outside& outside, const CompletionOptions& options) {
 }
 
 const CommandText kCompletionText = {"completion", "SHELL",
-                                     "print the completion for bash, zsh or fish",
+                                     "print the completion script for bash, zsh or fish",
                                      R"(  muster completion bash > /etc/bash_completion.d/muster
   source <(muster completion bash)                  for this shell; zsh does the same
   muster completion fish > ~/.config/fish/completions/muster.fish
@@ -190,22 +190,22 @@ const CommandText kCompletionText = {"completion", "SHELL",
 It offers commands, flags and their values. If an agent answers within half a second, it also offers
 members, services, tags, cursors and retained events.
 
-With '--' and the words of a command line, it prints what the last word can become.
+With '--' and the words of a command line, it prints the completions for the last word.
 )"};
 
 }  // namespace
 
 CommandDef CompletionCommand() {
   const auto values = std::make_shared<CompletionOptions>();
-  return {kCompletionText,
-          values,
-          {Required("SHELL", &values->shell),
-           {"WORD", "", "", &values->words},
-           {"--line", "TEXT", "for the script of bash: the command line up to the cursor",
-            &values->line},
-           {"--breaks", "TEXT", "for the script of bash: the characters that part words",
-            &values->breaks}},
-          RunCompletion};
+  return {
+      kCompletionText,
+      values,
+      {Required("SHELL", &values->shell),
+       {"WORD", "", "", &values->words},
+       {"--line", "TEXT", "for the bash script: the command line up to the cursor", &values->line},
+       {"--breaks", "TEXT", "for the bash script: the characters that separate words",
+        &values->breaks}},
+      RunCompletion};
 }
 
 }  // namespace muster::cli

@@ -206,7 +206,7 @@ Failure ClosedAgent(const std::string& path) {
   Failure failure{errors::kSocketForbidden, "not permitted to talk to the agent", "",
                   kSameWithSudo};
   failure.root_may = true;
-  failure.note = "to do without sudo: ";
+  failure.note = "to avoid sudo: ";
   if (!admits_group) {
     failure.fact = where + " is open to the user " + agent::NameOfUser(info.st_uid) + " only";
     failure.note += "restart that agent with --socket-group " + group + ", and join that group";

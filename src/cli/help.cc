@@ -35,7 +35,7 @@ const CommandText kProgramText = {
   muster sim --members 500 --loss 5%    simulate a cluster of this size and packet loss
 )",
     R"(Exit codes:
-  0 ok; 1 error; 2 wrong usage; 3 unknown name, or a check failed; 4 timed out;
+  0 ok; 1 error; 2 usage error; 3 unknown name, or a check failed; 4 timed out;
   5 cannot reach the agent; 6 not permitted; 130 interrupted
 )"};
 

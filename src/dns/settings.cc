@@ -38,9 +38,9 @@ std::string_view FaultOf(const std::string& domain) {
     return absl::ascii_isalnum(c) || c == '-' || c == '_' || c == '.';
   });
   if (domain.find_first_of(", ") != std::string::npos) {
-    return "it has a comma or a blank; for several domains, repeat the flag";
+    return "it has a comma or a space; for several domains, repeat the flag";
   }
-  if (!is_plain) return "a domain has only letters of ASCII, digits, '-', '_' and dots";
+  if (!is_plain) return "a domain has only ASCII letters, digits, '-', '_' and dots";
   if (!HasGoodLabels(domain)) return "each part between dots must have 1 to 63 characters";
   if (domain.size() > kMaxDomain) return "it has more than 200 characters";
   if (domain.find_first_not_of("0123456789", domain.rfind('.') + 1) == std::string::npos) {

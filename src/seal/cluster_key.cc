@@ -129,7 +129,7 @@ absl::StatusOr<KeyRing> KeyRing::FromText(std::string_view text) {
     const std::string_view word = line.text.substr(0, line.text.find_first_of(" \t"));
     std::optional<ClusterKey> key = ClusterKey::FromText(word);
     if (!key) {
-      return Error(errors::kBadKey, absl::StrCat("line ", line.number, " is no key"),
+      return Error(errors::kBadKey, absl::StrCat("line ", line.number, " is not a key"),
                    "'muster keygen' prints one");
     }
     MUSTER_RETURN_IF_ERROR(ring.Add(*std::move(key)));

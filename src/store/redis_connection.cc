@@ -273,7 +273,7 @@ absl::StatusOr<RedisHost> RedisConnection::AskSentinel() {
     const Error error = RedisError(TextOf(*reply), url_.sentinel_login.password);
     if (error.Is(errors::kDatastoreLogin)) {
       return Error(
-          errors::kDatastoreLogin, "it demands a login",
+          errors::kDatastoreLogin, "it requires a login",
           "add sentinel_password=... to the URL, and with ACLs also sentinel_username=...");
     }
     // kNotFound would mean a missing script to the caller.

@@ -53,7 +53,7 @@ absl::Status ParseRedisPlace(std::string_view text, bool has_sentinels, RedisUrl
   std::string_view hosts = TakeUntil('/', &text);
   const auto count = static_cast<size_t>(std::count(hosts.begin(), hosts.end(), ',')) + 1;
   if (count > 1 && !has_sentinels) {
-    return InvalidUrl("has several hosts, but only sentinels can be several", kSentinelForm);
+    return InvalidUrl("has several hosts, but only a sentinel URL can have several", kSentinelForm);
   }
   if (count > RedisUrl::kSentinelsMax) {
     return InvalidUrl(absl::StrCat("has ", count, " sentinels"),
@@ -67,7 +67,7 @@ absl::Status ParseRedisPlace(std::string_view text, bool has_sentinels, RedisUrl
   }
   if (has_sentinels) {
     MUSTER_RETURN_IF_ERROR(DecodeInto(TakeUntil('/', &text), &url->master));
-    if (url->master.empty()) return InvalidUrl("has no name of a master", kSentinelForm);
+    if (url->master.empty()) return InvalidUrl("has no master name", kSentinelForm);
   }
   const std::optional<int> database = text.empty() ? 0 : ParseNumber(text, 0, 1'000'000);
   if (!database) {

@@ -40,7 +40,7 @@ Error Stopped(std::string fact) {
 
 Error NoAnswer(std::string fact) {
   return {errors::kDatastoreSilent, std::move(fact),
-          "check that the server is not frozen or overloaded, and the network on the way to it"};
+          "check that the server is not frozen or overloaded, and the network path to it"};
 }
 
 Error DiskHangs(const std::string& file, const std::string& fact) {

@@ -54,7 +54,7 @@ Error CertificateError(unsigned faults, const std::string& host) {
     return Error(errors::kServerCertificate, "the server's certificate " + fault, remedy);
   };
   if ((faults & GNUTLS_CERT_SIGNER_NOT_FOUND) != 0) {
-    return error("is from an unknown authority",
+    return error("is from an unknown CA",
                  "name its CA certificate in the URL: sslrootcert=FILE; the server must send any "
                  "intermediate certificates");
   }
@@ -176,7 +176,7 @@ absl::Status GnuTlsSession::Trust(const TlsSettings& settings) {
     MUSTER_RETURN_IF_ERROR(CheckTlsFile("sslrootcert", settings.authorities));
     if (gnutls_certificate_set_x509_trust_file(credentials_, settings.authorities.c_str(),
                                                GNUTLS_X509_FMT_PEM) <= 0) {
-      return Error(errors::kServerCertificate, "the file of sslrootcert has no certificate",
+      return Error(errors::kServerCertificate, "the sslrootcert file has no certificate",
                    "name a PEM file; convert a DER file with: openssl x509 -inform der -in FILE");
     }
   } else if (settings.mode == "require") {
@@ -239,7 +239,7 @@ absl::Status GnuTlsSession::Failure(ssize_t error) const {
   // In TLS 1.3, a client learns only after its handshake that the server has refused it.
   if (is_alert && !has_received_ && gnutls_certificate_client_get_request_status(session_) != 0) {
     if (!has_certificate_) {
-      return Error(errors::kClientCertificate, "the server demands a client certificate",
+      return Error(errors::kClientCertificate, "the server requires a client certificate",
                    "add sslcert=FILE&sslkey=FILE to the URL");
     }
     return Error(errors::kClientCertificate,

@@ -153,7 +153,7 @@ TEST_F(Doctor, AWrongAddressAndADeadDatastore) {
       cluster_.Add({}, {"--advertise=10.9.9.9", "--datastore=redis://127.0.7.99:6379/0"});
   ASSERT_OK(cluster_.StartAgent(agent));
   const std::string address = Wrong(cluster_[agent], "address");
-  EXPECT_TRUE(Has(address, "10.9.9.9:7946, which is no address of this host")) << address;
+  EXPECT_TRUE(Has(address, "10.9.9.9:7946, which is not an address of this host")) << address;
   EXPECT_TRUE(Has(address, "--advertise")) << address;
   std::string datastore;
   EXPECT_TRUE(WaitUntil(

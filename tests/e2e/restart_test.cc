@@ -207,7 +207,7 @@ TEST_F(Upgrade, AProgramThatCannotReplaceTheOldOneLeavesItRunning) {
   InstallScript("rm " + program_ + "\necho 'ready to start: muster 9.9.9'\n");
   const CommandResult refused = agent().Run({"restart"});
   EXPECT_EQ(refused.exit_code, 1) << refused.out;
-  EXPECT_NE(refused.err.find("the old program runs on"), std::string::npos) << refused.err;
+  EXPECT_NE(refused.err.find("the old program keeps running"), std::string::npos) << refused.err;
   EXPECT_EQ(StartOf(agent()), started_);
   EXPECT_TRUE(WaitUntil(Duration::Seconds(4), [this] {
     return agent().Log().find("restart.failed") != std::string::npos;

@@ -206,7 +206,7 @@ TEST_F(SealedCluster, ASignalReadsTheKeyFileAgain) {
   EXPECT_TRUE(WaitUntil(kSoon, [&] { return Status(0, "encryption")["keys"] == 2; }));
   EXPECT_EQ(Status(0, "encryption")["key"], seal::KeyIdText(next.id()));
   reload("scribble\n");
-  EXPECT_TRUE(WaitUntil(kSoon, [&] { return HasText(0, "encryption", "line 1 is no key"); }));
+  EXPECT_TRUE(WaitUntil(kSoon, [&] { return HasText(0, "encryption", "line 1 is not a key"); }));
   EXPECT_EQ(Status(0, "encryption")["keys"], 2) << "the old keys stay";
   reload(next.ToText() + "\n");
   EXPECT_TRUE(WaitUntil(kSoon, [&] { return Status(0, "encryption")["keys"] == 1; }));

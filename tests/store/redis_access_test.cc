@@ -79,7 +79,7 @@ TEST_F(RedisAccess, TheServersCertificateIsVerified) {
   ExpectFails(TlsUrl(server, client.substr(1)), Code::kFailedPrecondition, "sslrootcert=FILE");
   for (const char* mode : {"verify-full", "verify-ca", "require"}) {
     ExpectFails(TlsUrl(server, Trusting(Certificate("other")) + client + "&sslmode=" + mode),
-                Code::kFailedPrecondition, "is from an unknown authority");
+                Code::kFailedPrecondition, "is from an unknown CA");
   }
   ExpectFails(TlsUrl(server, Trusting(own) + client, "localhost"), Code::kFailedPrecondition,
               "is not for localhost");
@@ -105,7 +105,7 @@ TEST_F(RedisAccess, ClientCertificates) {
     SCOPED_TRACE(version);
     ASSERT_TRUE(server->Command({"CONFIG", "SET", "tls-protocols", version}).ok());
     ExpectFails(TlsUrl(server, Trusting(own)), Code::kFailedPrecondition,
-                "demands a client certificate; add sslcert=FILE&sslkey=FILE");
+                "requires a client certificate; add sslcert=FILE&sslkey=FILE");
     ExpectFails(TlsUrl(server, Trusting(own) + Client(other)), Code::kFailedPrecondition,
                 "refused the client certificate");
     ExpectWorks(TlsUrl(server, Trusting(own) + Client(own)));

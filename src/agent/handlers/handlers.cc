@@ -109,7 +109,8 @@ std::vector<api::Dns::Check> Handlers::Examine() const {
   if (has_failed_run) {
     remedies.emplace_back(
         "read its output in the agent's log ('sudo journalctl -u muster | grep handler.failed'), "
-        "and mend it; a good run, a change of the program, or 'muster restart' ends this finding");
+        "and fix it; a successful run, a change to the program, or 'muster restart' clears this "
+        "finding");
   }
   if (!faults.empty()) {
     return {{"handlers", absl::StrJoin(faults, "; "), absl::StrJoin(remedies, "; ")}};

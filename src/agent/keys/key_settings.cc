@@ -138,7 +138,7 @@ absl::StatusOr<seal::KeyRing> ReadKeyFile(const std::string& path, bool is_defau
     const std::string fault =
         is_long ? absl::StrCat(" is too long: the limit is ", kBytesMax, " bytes") : " has no key";
     return Error(errors::kBadKey, absl::StrCat(path, fault),
-                 "write one key a line, as 'muster keygen' prints it");
+                 "write one key per line, as 'muster keygen' prints it");
   }
   if (!ring.ok()) {
     Error error = Error::Of(ring.status());

@@ -68,7 +68,7 @@ std::vector<Address> PeersOf(const std::vector<wire::Update>& members) {
 
 void WarnOfLostMembers(const std::string& error) {
   LOG(WARNING) << runtime::DetailLine(
-      "members.lost", "members that do not come back may be missing in the list", error);
+      "members.lost", "members that do not come back may be missing from the list", error);
 }
 
 }  // namespace

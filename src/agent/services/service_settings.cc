@@ -73,7 +73,7 @@ absl::Status CheckOrder(const Order& order, bool offers_exec) {
   MUSTER_RETURN_IF_ERROR(runtime::ParseCheck(order.check, offers_exec).status());
   if (order.every >= kEveryMin && order.every <= kEveryMax) return absl::OkStatus();
   return Error(errors::kBadCheck, "it cannot be checked every " + FormatDuration(order.every),
-               "write a time from 100ms to 1h");
+               "write a duration from 100ms to 1h");
 }
 
 std::vector<ServiceSettings> ResolveServices(const std::vector<ServiceConfig>& configs,

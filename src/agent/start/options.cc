@@ -41,25 +41,25 @@ constexpr Option kOptions[] = {
      [](const Settings& s) { return s.bind.ToString(); }, Option::kInUse},
     {"--advertise", "IP[:PORT]", &Config::advertise,
      "where other members reach this one, or an interface such as eth0; default: the --bind "
-     "address, or the one that leads to the other members",
+     "address, or the one with a route to the other members",
      AdvertiseOf},
     {"--join", "HOST[:PORT]", &Config::join,
-     "a member to join through, by IP or DNS name; repeat it for more: one that answers is "
-     "enough; exec:COMMAND runs a shell command that prints members, one per line",
+     "a member to join through, by IP or DNS name; can be repeated: one that answers is enough; "
+     "exec:COMMAND runs a shell command that prints members, one per line",
      [](const Settings& s) { return absl::StrJoin(s.seeds, ","); }},
     {"--join-timeout", "DURATION", &Config::join_timeout,
-     "stop if no member could be joined in this time; default: keep trying",
+     "exit if the agent cannot join within this time; default: keep trying",
      [](const Settings& s) { return s.join_timeout ? FlagText(*s.join_timeout) : ""; }},
     {"--profile", "PROFILE", &Config::profile, kProfileHelp,
      [](const Settings& s) { return std::string(core::ProfileName(s.profile)); }},
     {"--tolerance", "DURATION", &Config::tolerance, kToleranceHelp,
      [](const Settings& s) { return FlagText(s.options.tolerance); }},
     {"--restart-grace", "DURATION", &Config::restart_grace,
-     "time for a restart of this agent: while its host refuses connections, it counts as alive "
-     "for this long; 0s reports a killed agent at once; default: the tolerance",
+     "time allowed for a restart of this agent: while its host refuses connections, it counts as "
+     "alive for this long; 0s reports a killed agent at once; default: the tolerance",
      [](const Settings& s) { return FlagText(s.options.restart_grace); }},
     {"--tag", "K=V", &Config::tags,
-     "a tag of this member; repeat it for more: at most 32, 512 bytes in total"},
+     "a tag of this member; can be repeated: at most 32, 512 bytes in total"},
     {"--data-dir", "DIR", &Config::data_dir,
      "folder for identity, known peers and API socket; default: /var/lib/muster as root, else "
      "$XDG_STATE_HOME/muster",
@@ -73,7 +73,7 @@ constexpr Option kOptions[] = {
      "read the datastore's URL from this file, so that its password is not on the command line",
      [](const Settings& s) { return s.datastore_file; }, Option::kInUse},
     {"--key-file", "FILE", &Config::key_file,
-     "the keys of the cluster, one per line; 'muster keygen' makes one; default: keys in the data "
+     "the cluster keys, one per line; 'muster keygen' generates one; default: keys in the data "
      "folder",
      [](const Settings& s) { return s.keys.file; }},
     {"--encryption", "MODE", &Config::encryption,
@@ -106,41 +106,44 @@ constexpr Option kOptions[] = {
     {"--http-tokens", "FILE", &Config::http_tokens,
      "tokens for TCP, one per line: read TOKEN, use TOKEN or operate TOKEN",
      [](const Settings& s) { return s.http.tokens_file; }, Option::kInUse},
-    {"--tls-cert", "FILE", &Config::tls_cert, "speak TLS on --http, with this certificate (PEM)",
+    {"--tls-cert", "FILE", &Config::tls_cert, "use TLS on --http, with this certificate (PEM)",
      [](const Settings& s) { return s.http.certificate_file; }, Option::kInUse},
-    {"--tls-key", "FILE", &Config::tls_key, "the key of this certificate",
+    {"--tls-key", "FILE", &Config::tls_key, "the private key for this certificate",
      [](const Settings& s) { return s.http.key_file; }, Option::kInUse},
     {"--dns", "IP:PORT", &Config::dns,
-     "answer DNS for services and members there, such as 127.0.0.1:8600; only a loopback address; "
-     "default: off",
+     "answer DNS queries for services and members at this address, such as 127.0.0.1:8600; must be "
+     "a loopback address; default: off",
      [](const Settings& s) { return s.dns.address.is_set() ? s.dns.address.ToString() : ""; },
      Option::kInUse},
     {"--dns-domain", "NAME", &Config::dns_domains,
-     "the domain of these names; repeat it for more, such as consul; default: muster.internal",
+     "the domain of these names; repeat the flag to add others, such as consul; default: "
+     "muster.internal",
      [](const Settings& s) { return absl::StrJoin(s.dns.domains, ","); }},
     {"--dns-ttl", "DURATION", &Config::dns_ttl,
-     "how long others may cache an answer, also an empty one; default: 0s",
+     "how long clients may cache an answer, even an empty one; default: 0s",
      [](const Settings& s) { return FlagText(s.dns.ttl); }},
     {"--max-members", "N", &Config::max_members,
-     "so many members can be up or away, from 1 to 1000000; more are refused; default: 20000",
+     "maximum number of members that are up or away, from 1 to 1000000; more are refused; default: "
+     "20000",
      [](const Settings& s) { return absl::StrCat(s.options.members_max); }},
     {"--min-members", "N", &Config::min_members,
-     "with fewer members that are alive, this host is not ready (/v1/health/ready); default: 1",
+     "minimum number of live members for this host to be ready (/v1/health/ready); default: 1",
      [](const Settings& s) { return absl::StrCat(s.min_members); }},
     {"--on-isolation", "REACTION", &Config::on_isolation,
      "if two or more others fall silent, and none answers: report (default), or exit with code 5 "
      "after 2.5 tolerances, for a supervisor",
      [](const Settings& s) { return std::string(s.exit_if_isolated ? "exit" : "report"); }},
     {"--forget-after", "DURATION", &Config::forget_after,
-     "how long failed and left members stay in the list, and are looked for; default: 24h",
+     "how long failed and left members stay in the list, and the agent tries to reach them; "
+     "default: 24h",
      [](const Settings& s) { return FlagText(s.options.tombstone_for); }},
     {"--no-batch", "", &Config::no_batch,
-     "show every join and failure at once; default: wait some seconds, and show many as one "
+     "show every join and failure at once; default: wait a few seconds, and show many as one "
      "change",
      [](const Settings& s) { return std::to_string(!s.options.batching); }},
     {"--log-level", "LEVEL", &Config::log_level, "debug, info (default), warning or error"},
     {"--log-format", "STYLE", &Config::log_format,
-     "text (default: key=value pairs) or json: one object a line",
+     "text (default: key=value pairs) or json: one object per line",
      [](const Settings& s) {
        return std::string(s.log_format == LogFormat::kJson ? "json" : "text");
      }},

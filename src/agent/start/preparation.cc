@@ -164,7 +164,7 @@ absl::Status CheckDatastoreParameters(const Settings& settings) {
   const absl::StatusOr<store::DatastoreUrl> url = FindDatastore(settings);
   if (!url.ok()) return absl::OkStatus();  // Prepare() reports it
   const Error error = Error::Of(store::CheckDatastoreUrl(*url));
-  return error.ok() ? error : error.During("bad URL of the datastore");
+  return error.ok() ? error : error.During("bad datastore URL");
 }
 
 store::UrlSource DatastoreSource(const Settings& settings) {
@@ -216,8 +216,8 @@ std::vector<std::string> HttpAccessWarnings(const HttpSettings& settings,
   }
   if (!access.tokens.empty() && access.certificate == nullptr && !settings.address.is_loopback()) {
     warnings.emplace_back(
-        "tokens cross the network unencrypted: others on the way can read and use them; add "
-        "--tls-cert and --tls-key");
+        "tokens cross the network unencrypted: others on the network path can read and use them; "
+        "add --tls-cert and --tls-key");
   }
   if (access.certificate != nullptr) {
     const std::string fault =

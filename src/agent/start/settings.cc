@@ -283,7 +283,7 @@ absl::Status ResolveCompany(const Config& config, Settings* settings) {
       config.on_isolation == "report") {
     return absl::OkStatus();
   }
-  return BadSetting("--on-isolation", config.on_isolation, "there is no such reaction",
+  return BadSetting("--on-isolation", config.on_isolation, "there is no such action",
                     "use report (keep running) or exit");
 }
 
@@ -464,7 +464,7 @@ absl::StatusOr<api::FreeReads> ParseFreeReads(const std::string& value) {
   if (value == "token") return api::FreeReads::kNobody;
   if (value == "anyone") return api::FreeReads::kAnyone;
   return BadSetting("--http-read", value, "there is no such group of readers",
-                    "use host (this host only), token (who sends a token) or anyone");
+                    "use host (this host only), token (clients that send a token) or anyone");
 }
 
 // Options that have no effect without another one.
@@ -481,8 +481,8 @@ absl::Status CheckHttpCompany(const Config& config) {
         .WithSetting(flag);
   }
   if (config.tls_cert.empty() != config.tls_key.empty()) {
-    return UsageError("--tls-cert and --tls-key need each other", "only one of them is given",
-                      "give both, or none for plain HTTP")
+    return UsageError("--tls-cert and --tls-key must be used together", "only one of them is given",
+                      "give both, or neither for plain HTTP")
         .WithSetting("--tls-cert");
   }
   if (config.http_read == "token" && config.http_tokens.empty()) {

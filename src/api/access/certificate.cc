@@ -45,7 +45,7 @@ absl::StatusOr<std::shared_ptr<const Certificate>> Certificate::Parse(const std:
   const gnutls_datum_t key_datum = DatumOf(key);
   std::shared_ptr<Certificate> certificate(new Certificate());
   if (!ReadValidity(chain_datum, &certificate->validity_)) {
-    return Error(errors::kBadCertificate, "the file of --tls-cert has no certificate",
+    return Error(errors::kBadCertificate, "the --tls-cert file has no certificate",
                  "it must be PEM, with the agent's own first");
   }
   int result = gnutls_certificate_allocate_credentials(&certificate->credentials_);

@@ -42,7 +42,7 @@ absl::StatusOr<Tokens> Tokens::Parse(std::string_view text) {
       return BadLine(line, "does not begin with a right", "begin it with read, use or operate");
     }
     if (words.size() != 2) {
-      return BadLine(line, "does not have exactly one token", "write a right, a blank and a token");
+      return BadLine(line, "does not have exactly one token", "write a right, a space and a token");
     }
     const std::string_view token = ToStd(words[1]);
     if (token.size() < kBytesMin) {

@@ -94,7 +94,7 @@ std::string_view FindFault(const Fields& fields, std::string_view version) {
   if (fields.odd_line) {
     return "each header field must be one line with CR LF, and an empty line must end the header";
   }
-  if (fields.odd_name) return "the name of a header field is empty or contains a blank";
+  if (fields.odd_name) return "the name of a header field is empty or contains whitespace";
   if (fields.odd_character) return "a header field contains a control character";
   if (fields.hosts > 1) return "the request has more than one Host header";
   if (fields.hosts == 0 && version != "HTTP/1.0") return "the request has no Host header";

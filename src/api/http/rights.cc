@@ -36,8 +36,8 @@ absl::StatusOr<Right> RightOfToken(const Request& request, const Tokens& tokens)
   const Right right = tokens.RightOf(ToStd(token));
   if (right != Right::kNone) return right;
   return Error(errors::kBadToken, "the agent does not know this token",
-               "check the token, and the agent's file of --http-tokens; after a change of that "
-               "file, run 'muster reload' there");
+               "check the token, and the agent's --http-tokens file; after changing that file, run "
+               "'muster reload' there");
 }
 
 bool ReadsFreely(Caller caller, FreeReads free_reads) {

@@ -14,7 +14,7 @@ namespace {
 FaultAnswer JoinFault(const StatusView& status) {
   const Error& error = status.last_join_error;
   if (error.ok())
-    return {"this agent has not joined", "wait a few seconds: its first try has not ended"};
+    return {"this agent has not joined", "wait a few seconds: its first attempt has not finished"};
   return {"this agent has not joined: " + error.Summary(), error.remedy};
 }
 

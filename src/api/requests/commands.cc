@@ -177,8 +177,8 @@ Outcome DoRestart(Context& context, Call& call) {
     if (!version.ok()) {
       const Error error = Error::Of(version.status());
       return MakeError(error.WithRemedy(
-          absl::StrCat("the old program runs on (muster ", context.backend.info().version, ")",
-                       error.remedy.empty() ? "" : "; ", error.remedy)));
+          absl::StrCat("the old program keeps running (muster ", context.backend.info().version,
+                       ")", error.remedy.empty() ? "" : "; ", error.remedy)));
     }
     Reply reply = MakeReply(RestartAnswer{*version, getpid()});
     // The client's next request must come over a new connection, which the new program accepts.

@@ -116,8 +116,8 @@ CheckAnswer CheckClock(const Patient& subject) {
   return Wrong(
       absl::StrCat("this clock is ", FormatDuration(Duration::Millis(apart.millis())),
                    lead > Duration::Zero() ? " behind" : " ahead of", " the clocks of ", others),
-      "run a time service, such as chrony; members still find failures, but the times in "
-      "logs and events do not fit together");
+      "run a time service, such as chrony; members still detect failures, but the times in logs "
+      "and events are inconsistent");
 }
 
 // For peers that answer probes, but not the question. Like user events, questions and answers count
@@ -140,10 +140,9 @@ CheckAnswer SilentPeers(const Patient& subject, const std::string& found, bool i
       finding, ": too busy", current.empty() ? ", too old" : "",
       ", or a NAT on either side changes the source port of UDP, and then user events do not pass");
   if (current.empty()) return Skipped(causes);
-  return Wrong(
-      causes,
-      "run this again; if it stays, let the NAT keep the source port, or connect the hosts "
-      "by a VPN; 'muster send test --wait all' shows whether events pass");
+  return Wrong(causes,
+               "run this again; if it persists, let the NAT keep the source port, or connect the "
+               "hosts by a VPN; 'muster send test --wait all' shows whether events pass");
 }
 
 // `gets`: the peer answers us over this transport. `reaches`: we answer the peer.
@@ -195,7 +194,7 @@ CheckAnswer CheckAddress(const Patient& subject) {
   if (!has_answer && !probed.empty()) {
     // The check of UDP says what this can mean.
     return Skipped(absl::StrCat("no member said whether it reaches this agent at ", text,
-                                is_own ? "" : ", which is no address of this host"));
+                                is_own ? "" : ", which is not an address of this host"));
   }
   if (is_own && !has_answer) return Ok(absl::StrCat(text, " belongs to this host"));
   std::vector<std::string> candidates;
@@ -204,11 +203,11 @@ CheckAnswer CheckAddress(const Patient& subject) {
     candidates.push_back(candidate.IpToString());
   }
   if (!is_own) {
-    return Wrong(
-        absl::StrCat("other members are told to use ", text, ", which is no address of this host"),
-        absl::StrCat("bring up its interface, or start the agent again with ",
-                     candidates.empty() ? "the right --advertise" : "--advertise=",
-                     absl::StrJoin(candidates, " or ")));
+    return Wrong(absl::StrCat("other members are told to use ", text,
+                              ", which is not an address of this host"),
+                 absl::StrCat("bring up its interface, or start the agent again with ",
+                              candidates.empty() ? "the right --advertise" : "--advertise=",
+                              absl::StrJoin(candidates, " or ")));
   }
   return Wrong(absl::StrCat("no member reaches this agent at ", text),
                absl::StrCat("let UDP and TCP port ", address.port(),
@@ -227,7 +226,7 @@ CheckAnswer CheckDisk(const Patient& subject) {
   const DataFolderState folder = subject.backend.folder();
   if (!folder.error.ok()) {
     return Wrong(absl::StrCat("the data folder cannot be written: ", folder.error.Summary(),
-                              "; the agent runs on, but forgets what is new when it restarts"),
+                              "; the agent keeps running, but loses new state when it restarts"),
                  folder.error.remedy);
   }
   if (!subject.checkup.is_disk_known)
@@ -342,8 +341,8 @@ std::string WeakerMembers(const Backend& backend) {
   if (names.empty()) return "";
   return absl::StrCat(
       "because of older members (", List(std::move(names)),
-      "), recorded traffic can work again after a restart, an old key opens a rotation that was "
-      "begun there, and a snapshot can repeat nonces; upgrade them");
+      "), recorded traffic can be replayed after a restart, an old key can decrypt a rotation that "
+      "was started there, and a snapshot can repeat nonces; upgrade them");
 }
 
 void NoteRefusedJoin(const core::Event& event, const HostId& self, Error* refusal) {

@@ -79,7 +79,7 @@ absl::StatusOr<HistoryQuery> ParseQuery(const Context& context, const RequestTar
   MUSTER_ASSIGN_OR_RETURN(query.filter, ParseEventFilter(target));
   if (!query.filter.wants_history()) {
     return Error(errors::kBadParameter,
-                 "the history has no events of users: read them with GET /v1/events");
+                 "the history has no user events: read them with GET /v1/events");
   }
   for (const auto& [key, field] :
        {std::pair("since", &query.since_us), std::pair("until", &query.until_us)}) {
@@ -89,7 +89,7 @@ absl::StatusOr<HistoryQuery> ParseQuery(const Context& context, const RequestTar
   const std::string* const limit = target.Find("limit");
   if (limit != nullptr && (!absl::SimpleAtoi(*limit, &query.max) || query.max == 0)) {
     return Error(errors::kBadParameter,
-                 absl::StrCat("limit '", limit->substr(0, 100), "' is not a number from 1"));
+                 absl::StrCat("limit '", limit->substr(0, 100), "' is not a number of at least 1"));
   }
   query.wants_last = true;
   return query;

@@ -34,7 +34,7 @@ std::vector<LimitUse> LimitUses(const Context& context) {
        status.tombstones, status.tombstones_max, ""},
       {"long_connections", "long connections",
        context.streams.size() + context.holds.size() + context.waiters.size(),
-       context.limits.long_max, "end programs that read events or wait for changes"},
+       context.limits.long_max, "stop programs that read events or wait for changes"},
   };
 }
 

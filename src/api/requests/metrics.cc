@@ -179,7 +179,8 @@ void AddEncryption(const EncryptionState& state, Families* families) {
   }
   families->Gauge("muster_members_plain", "Members that are alive and do not encrypt.",
                   state.plain_members);
-  families->Gauge("muster_strangers", "Hosts that lately called and have no key in common with us.",
+  families->Gauge("muster_strangers",
+                  "Hosts that recently made contact and have no key in common with us.",
                   state.strangers.size());
 }
 
@@ -222,7 +223,7 @@ void AddUserEvents(const core::events::Stats& stats, Families* families) {
                     "User events that this agent did not send, because they came too fast.",
                     stats.refused);
   families->Counter("muster_user_events_received_total",
-                    "User events of all members, with our own.", stats.delivered);
+                    "User events of all members, including our own.", stats.delivered);
   families->Counter("muster_user_events_recovered_total",
                     "Received user events that this agent had to ask for.", stats.recovered);
   families->Counter("muster_user_event_gaps_total", "Times that user events were lost for good.",
@@ -238,14 +239,14 @@ void AddUserEvents(const core::events::Stats& stats, Families* families) {
 }
 
 void AddLimits(const std::vector<LimitUse>& limits, Families* families) {
-  families->Gauge("muster_limit_used", "How much of a limit is taken.");
+  families->Gauge("muster_limit_used", "How much of a limit is used.");
   for (const LimitUse& limit : limits) families->Add(limit.used, {{"limit", limit.name}});
   families->Gauge("muster_limit_max", "The value of that limit.");
   for (const LimitUse& limit : limits) families->Add(limit.max, {{"limit", limit.name}});
 }
 
 void AddHandlers(const HandlerStats& stats, Families* families) {
-  families->Counter("muster_handler_runs_total", "Ended runs of handlers, by result.")
+  families->Counter("muster_handler_runs_total", "Finished handler runs, by result.")
       .Add(stats.succeeded, {{"result", "ok"}})
       .Add(stats.failed, {{"result", "failed"}});
   families->Counter("muster_handler_events_lost_total",

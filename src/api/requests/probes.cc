@@ -148,7 +148,7 @@ Outcome DoPing(Context& context, Call& call) {
                          .WithKind(errors::Kind::kInvalidArgument));
   }
   call.SetDeadline(kPingFor, [] {
-    return MakeError({errors::kUnavailable, "the probe did not end", ""});
+    return MakeError({errors::kUnavailable, "the probe did not finish", ""});
   });
   const auto then = [](bool answered, Duration rtt, const std::vector<std::string>& tried) {
     return MakeReply(PingAnswer{answered, answered ? RttMillis(rtt) : std::nullopt, tried});

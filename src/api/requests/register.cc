@@ -41,7 +41,7 @@ absl::Status TakeStatus(const ServiceRequest& request, Order* order) {
   if (!request.status) return absl::OkStatus();
   if (!order->check.empty()) {
     return Error(errors::kBadField,
-                 absl::StrCat("status: the check '", order->check, "' finds out the status"),
+                 absl::StrCat("status: the check '", order->check, "' determines the status"),
                  absl::StrCat("to set it ", "yourself, also send \"check\": \"\""));
   }
   const std::optional<ServiceStatus> status = ParseServiceStatus(*request.status);

@@ -34,7 +34,7 @@ std::vector<ServiceAnswer> KeptServersOf(const Backend& backend, const ServiceFi
 
 // After an error, Prometheus keeps the targets that it has.
 Reply KeepTargets(const std::string& warning) {
-  return MakeError({errors::kListInDoubt, warning, "GET /v1/services shows the list all the same"});
+  return MakeError({errors::kListInDoubt, warning, "GET /v1/services shows the list anyway"});
 }
 
 // What an answer says besides the services.

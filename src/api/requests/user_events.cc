@@ -148,7 +148,7 @@ Outcome SendUserEvent(Context& context, Call& call) {
          absl::StrCat("the payload has ", size, " bytes; at most ", max, " are allowed"),
          size <= UserEvent::kValueBytesMax
              ? "a retained value may have 1 MiB: send it with a key, and retain it"
-             : "store the data elsewhere, and send where it is"});
+             : "store the data elsewhere, and send its location"});
   }
   const auto then = [&context, &call, wanted = order.wanted](const UserEvents::Sent& sent) {
     return AnswerSent(context.backend, call, wanted, sent);

@@ -114,7 +114,7 @@ Cause OfLeave(const core::MemberView& member, const std::string& name) {
 Cause OfLiveMember(const core::MemberView& member, const WhyAnswer& found) {
   if (member.state == wire::State::kSuspect) {
     return {absl::StrCat(found.name, " does not answer at this moment; it can still recover."),
-            "wait some seconds, and ask again"};
+            "wait a few seconds, and ask again"};
   }
   const uint32_t notes = member.attributes().notes;
   if ((notes & wire::kNoUdp) != 0) {

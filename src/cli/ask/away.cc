@@ -20,7 +20,7 @@ std::optional<Failure> CheckAway(const AwayOptions& options) {
   if (options.length.empty() && !options.end) {
     failure.what = "--for or --end is missing";
   } else if (!options.length.empty() && options.end) {
-    failure.what = "--for and --end exclude each other";
+    failure.what = "--for and --end cannot be used together";
   } else if (!options.end && !ParseDuration(options.length, &length)) {
     failure.what = "bad value for --for: '" + options.length + "' is not a duration";
   } else {
@@ -44,13 +44,13 @@ Outcome RunAway(Context& context, const AwayOptions& options) {
 const CommandText kAwayText = {
     "away", "--for DURATION", "announce a planned absence, such as a reboot",
     R"(  muster away --for 5m && reboot
-  muster away --end                 it does not happen after all
+  muster away --end                 cancel the absence
 )",
     R"(The other members show this one as 'away until 10:35', and none reports a failure. If it is
 not back by then, it is 'failed'. The absence ends at once when the agent starts again.
 
-The agent runs on until you stop it. While it is away, it is not ready (/v1/health/ready), so that
-load balancers send it no new work. SIGTERM does not make it leave; 'muster leave' does.
+The agent keeps running until you stop it. While it is away, it is not ready (/v1/health/ready), so
+that load balancers send it no new work. SIGTERM does not make it leave; 'muster leave' does.
 An absence lasts at most 24 hours.
 )"};
 

@@ -56,7 +56,7 @@ const CommandText kCursorsListText = {
     R"(  muster cursors list
   muster cursors list 'job-*' -o name
 )",
-    R"('muster events --cursor NAME' creates a cursor. Each handler of user events has one, too.
+    R"('muster events --cursor NAME' creates a cursor. Each user event handler has one, too.
   AFTER     the id of the last event that was confirmed
   READERS   streams and handlers that use the cursor now
   EXPIRES   time until the cursor is removed: 30 days after its last reader
@@ -68,8 +68,9 @@ const CommandText kCursorsRemoveText = {
     R"(  muster cursors remove cache
   muster cursors remove 'job-*'
 )",
-    R"(A reader that comes back under a removed name begins with the next event. A cursor that has a
-reader stays. If all matching cursors have one, the exit code is 1. If none matches, it is 3.
+    R"(A reader that comes back under a removed name starts at the next event. A cursor that has a
+reader is not removed. If all matching cursors have one, the exit code is 1. If no cursor matches,
+it is 3.
 )"};
 
 }  // namespace

@@ -58,11 +58,11 @@ const CommandText kDoctorText = {
   muster doctor && echo fine
 )",
     R"(The agent and up to five other members probe each other over UDP and TCP. If a check finds a
-problem, it names a remedy, and the exit code is 3. A service of this host that is down counts as
-one.
+problem, it suggests a remedy, and the exit code is 3. A service of this host that is down counts as
+a problem.
 
-An agent with --dns also looks up the name of this host: at its own port, and as programs do. If
-programs do not find it, the remedy is the file for this host's resolver.
+An agent with --dns also looks up the name of this host: on its own port, and the way programs do.
+If programs cannot resolve it, the remedy shows the config file for this host's resolver.
 )"};
 
 }  // namespace

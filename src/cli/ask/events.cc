@@ -170,8 +170,8 @@ bool EventReader::RunCommand(const api::EventAnswer& event, std::string_view lin
                                      FormatSpan(limit) + " and was killed",
                      EventLine(event, line),
                      options_.cursor.empty()
-                         ? "use --cursor, so that the event comes again at the next start"
-                         : "correct the command, and start again: the event comes again"};
+                         ? "use --cursor, so that the event is delivered again at the next start"
+                         : "correct the command, and start again: the event is delivered again"};
   return false;
 }
 
@@ -239,7 +239,7 @@ Outcome RunEvents(Context& context, const EventsOptions& options) {
 }
 
 const CommandText kEventsText = {
-    "events", "", "print events of members and users as they happen",
+    "events", "", "print member and user events as they happen",
     R"(  muster events
   muster events --type member.failed --type member.joined
   muster events -o jsonl | while read -r event; do ...; done
@@ -248,7 +248,7 @@ const CommandText kEventsText = {
   muster events --type user --name 'cache.*'
   muster events --type user --cursor cache --exec ./drop-from-cache
 )",
-    R"(The first event is always 'hello'. It holds the current members. All types:
+    R"(The first event is always 'hello'. It lists the current members. All types:
   hello, member.joined, member.suspected, member.refuted, member.away, member.failed,
   member.leaving, member.left, member.returned, member.updated, member.restarted, member.reaped,
   service.up, service.draining, service.down, conflict, self.health, self.isolated,
@@ -256,20 +256,21 @@ const CommandText kEventsText = {
   store.recovered, store.replaced, history.lost, cluster.merged, user, gap, reset
 The command runs until you interrupt it, or until --timeout. If the agent stops, the exit code is 5.
 
-User events are sent by 'muster send'. If some of them are lost for this agent, it gets a 'gap' with
-their numbers: then drop what you derived from them.
+User events are sent by 'muster send'. If this agent misses some for good, it reports a 'gap' with
+their numbers. In that case, discard any state that you derived from those events.
 
-A new reader begins with the next event. With --cursor, the agent remembers which events the reader
-has confirmed, also while it is away. Printing confirms an event. With --exec, the exit code 0 does.
-Any other exit code ends 'events' with exit code 1; the event comes again at the next start. So each
-event comes at least once. A cursor is removed after 30 days without a reader, or by
+A new reader starts at the next event. With --cursor, the agent remembers which events the reader
+has confirmed, even while it is away. Printing an event confirms it. With --exec, exit code 0 does.
+Any other exit code ends 'events' with exit code 1; the event is delivered again at the next start.
+So each event is delivered at least once. A cursor is removed after 30 days without a reader, or by
 'muster cursors remove'.
 
-With a cursor, 'events' goes on if the agent restarts, or if it was killed and is back within 30 s.
-No event is lost or repeated. If the agent is not back by then, or if it leaves, the exit code is 5.
+With a cursor, 'events' continues if the agent restarts, or if it was killed and is back within
+30 s. No event is lost or repeated. If the agent is not back by then, or if it leaves, the exit code
+is 5.
 
-With --exec, one command runs at a time. After 30 s, a warning says which event it holds up. If
-'events' ends, the command ends, too, with all that it has started.
+With --exec, one command runs at a time. After 30 s, a warning says which event it is holding up. If
+'events' exits, the command is stopped too, along with every process that it started.
 )"};
 
 }  // namespace
@@ -279,13 +280,12 @@ CommandDef EventsCommand() {
   return {kEventsText,
           values,
           {{"--type", "TYPE",
-            "only events of this type; repeat it for more, or separate the types with commas",
+            "only events of this type; repeat the flag, or separate the types with commas",
             &values->types},
-           {"--name", "GLOB", "only events of users, services and members with this name",
-            &values->name},
-           {"--since", "TIME", "begin with what happened since then: 1h, or 2026-12-22T18:00:00Z",
+           {"--name", "GLOB", "only user, service and member events with this name", &values->name},
+           {"--since", "TIME", "start with the events since this time: 1h, or 2026-12-22T18:00:00Z",
             &values->since},
-           {"--from-start", "", "begin with the oldest event that the agent still has",
+           {"--from-start", "", "start with the oldest event that the agent still has",
             &values->from_start},
            {"--cursor", "NAME", "continue after the last event that was confirmed under this name",
             &values->cursor},

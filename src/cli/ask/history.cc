@@ -113,12 +113,12 @@ Outcome RunHistory(Context& context, const HistoryOptions& options) {
   for (const auto& [state, count] : status->members) size += static_cast<size_t>(count);
   const std::vector<Incident> incidents = FindIncidents(*events, size);
   output.Data(RenderHistory(incidents, context.clock.UnixMicros(), output));
-  if (incidents.empty()) output.Talk("nothing happened in this time");
+  if (incidents.empty()) output.Talk("nothing happened in this period");
   return ExitCode::kOk;
 }
 
 const CommandText kHistoryText = {
-    "history", "[NAME]", "say what happened: what failed, when, why, and who noticed",
+    "history", "[NAME]", "show what happened: what failed, when, why, and who noticed",
     R"(  muster history                            the last week
   muster history --since 1h
   muster history db-2                       only what happened to this member and its services
@@ -130,14 +130,14 @@ const CommandText kHistoryText = {
   LASTED       until all of them were back
   NOTICED BY   the member whose report decided it
 
-The agent keeps the history on disk for a week, at most 10,000 changes. It tells what this agent
-saw. Other members can have seen something else, for example on the other side of a split network.
-While the agent did not run, it saw nothing; the history says when that was.
+The agent keeps the history on disk for a week, at most 10,000 changes. It shows what this agent
+saw. Other members may have seen something else, for example on the other side of a network
+partition. While the agent was not running, it saw nothing; the history says when that was.
 
 If a member fails, all its services are down, too. They have no line of their own.
 
-With -o json and -o jsonl you get each single change. 'muster events --since 1h' prints them, too,
-and goes on live.
+With -o json and -o jsonl you get each individual change. 'muster events --since 1h' prints them,
+too, and then follows new events.
 )"};
 
 }  // namespace
@@ -147,9 +147,9 @@ CommandDef HistoryCommand() {
   return {kHistoryText,
           values,
           {{"NAME", "", "", &values->name},
-           {"--since", "TIME", "only what happened since then: 1h, or 2026-12-22T18:00:00Z",
+           {"--since", "TIME", "only what happened since this time: 1h, or 2026-12-22T18:00:00Z",
             &values->since},
-           {"--until", "TIME", "only what happened until then", &values->until}},
+           {"--until", "TIME", "only what happened until this time", &values->until}},
           RunHistory};
 }
 

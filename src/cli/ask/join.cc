@@ -132,7 +132,7 @@ Outcome RunJoin(Context& context, const JoinOptions& options) {
   }
   auto answer = Ask<api::JoinAnswer>(context, "POST", kJoinPath, BodyOf(request));
   if (answer.ok() && answer->needs_restart.value_or(false)) {
-    context.output.Talk("the agent has the key now; restarting it, because it began without one");
+    context.output.Talk("the agent has the key now; restarting it, because it started without one");
     const auto restarted = RestartAgent(context);
     if (!restarted.ok()) return restarted.failure();
     answer = Ask<api::JoinAnswer>(context, "POST", kJoinPath, without_keys);
@@ -163,8 +163,8 @@ const CommandText kJoinText = {
 
 exec:COMMAND runs once, here and as you. The agent gets the first 64 addresses that it prints.
 
-With --key-file, the agent saves the key in its own key file. If it began without a key, it restarts
-itself. Only the agent's user can do that, on the agent's host.
+With --key-file, the agent saves the key in its own key file. If it started without a key, it
+restarts itself. Only the agent's user can do that, on the agent's host.
 )"};
 
 }  // namespace

@@ -120,7 +120,7 @@ std::string ReplacedText(const api::KeysAnswer& answer) {
   }
   return "done: only the key " + TerminalSafe(answer.key.value_or("")) + " works on " + inside +
          "\n" + (outside.empty() ? "" : "cut off: " + outside + "\n") +
-         "If one of your hosts is not in the first line, run this command there, with --force.\n"
+         "If one of your hosts is not on the first line, run this command there, with --force.\n"
          "Until then, the thief may control that host, and it later passes on the thief's events.\n"
          "If that host runs 0.9.0 or older, it can let the thief back in: stop its agent, and\n"
          "give it the key file of a member before it starts again.\n"
@@ -199,8 +199,8 @@ Outcome RunKeysRotate(Context& context, const KeysOptions& options) {
                      laggards, "fix them, and run 'muster keys rotate' again"};
     }
   }
-  return Failure{errors::kKeysUnfinished, "the rotation does not end", "members join all the time",
-                 "run 'muster keys rotate' again"};
+  return Failure{errors::kKeysUnfinished, "the rotation does not finish",
+                 "new members keep joining", "run 'muster keys rotate' again"};
 }
 
 std::optional<Failure> CheckKeysReplace(const KeysOptions& options) {
@@ -225,23 +225,24 @@ Outcome RunKeysReplace(Context& context, const KeysOptions& options) {
     if (is_done) output.Data(ReplacedText(*answer));
   });
   if (is_done) return ExitCode::kOk;
-  return Failure{
-      errors::kLeakedKeyWorks, "this agent has the new key, but the leaked key still works",
-      Laggards(*answer, false),
-      "run this command on these hosts; if none of them is yours and runs, add --force here"};
+  return Failure{errors::kLeakedKeyWorks,
+                 "this agent has the new key, but the leaked key still works",
+                 Laggards(*answer, false),
+                 "run this command on these hosts; if none of them is a running host of yours, add "
+                 "--force here"};
 }
 
 OptionDef ForceOption(KeysOptions& values) {
-  return {"--force", "", "also if members are missing; they are cut off", &values.force};
+  return {"--force", "", "even if members are missing; they are cut off", &values.force};
 }
 
 const CommandText kKeygenText = {
     "keygen", "", "print a new key for a cluster",
     R"(  muster keygen
-  (umask 077; muster keygen > cluster.key)    write it into a file that nobody else can read
+  (umask 077; muster keygen > cluster.key)    write it to a file that nobody else can read
   muster agent --key-file cluster.key         on each host, with a copy of this file
 )",
-    R"(All members of a cluster have the same key. Without it, nobody can read what they say, join
+    R"(All members of a cluster have the same key. Without it, nobody can read their traffic, join
 them, or forge a message. The agent refuses a key file that other users can read.
 )"};
 
@@ -258,7 +259,7 @@ Lines with 'open:' say what the keys do not protect yet.
 
 const CommandText kKeysAddText = {
     "keys add", "[-]", "give another key to all members",
-    R"(  muster keys add                   make a new key, and print its id
+    R"(  muster keys add                   generate a new key, and print its id
   muster keys add - < new-key       add the key in this file, as 'muster keygen' prints it
 )",
     R"(Members accept the key from now on, but do not send with it. For that, run 'muster keys use'.
@@ -283,39 +284,38 @@ const CommandText kKeysRemoveText = {
 With --force, missing members are cut off until they get the key file of another member.
 )"};
 
-const CommandText kKeysRotateText = {"keys rotate", "",
-                                     "replace the key of the cluster by a new one",
+const CommandText kKeysRotateText = {"keys rotate", "", "replace the cluster key with a new one",
                                      R"(  muster keys rotate
-  muster keys rotate --force    also if members are missing; they are cut off
+  muster keys rotate --force    even if members are missing; they are cut off
 )",
-                                     R"(A rotation makes a new key, and passes three gates:
+                                     R"(A rotation generates a new key, and passes three gates:
   1. All members have the new key.
   2. All members send with it.
   3. No member needs the old key, so it is removed.
-At each moment all members understand each other. If a member cannot follow, the command names it
-and stops. Run it again, on any host, to go on.
+All members can talk to each other throughout. If a member cannot complete a step, the command names
+it and stops. Run it again, on any host, to continue.
 
 Failed members can come back with the old key. So the rotation does not begin while members are
 missing. Start them, or remove them with 'muster force-leave'.
 
-Do not use this after a key has leaked: the thief can be a member, and gets the new key too. Use
-'muster keys replace' then.
+Do not use this after a key has leaked: the thief can be a member, and would get the new key too.
+Use 'muster keys replace' instead.
 )"};
 
 const CommandText kKeysReplaceText = {
-    "keys replace", "-", "shut out somebody who has the key",
+    "keys replace", "-", "lock out somebody who has the key",
     R"(  muster keys replace - < new.key            on each of your hosts
   muster keys replace - --force < new.key    at the end, if only strangers and dead hosts are left
 )",
-    R"(Make the key with 'muster keygen', and copy it to your hosts in a safe way, such as scp.
-It never travels between the agents.
+    R"(Generate the key with 'muster keygen', and copy it to your hosts securely, for example with
+scp. It never travels between the agents.
 
-Each call names the members that still need the key, and exits with 3. The call on the last host
+Each run lists the members that still need the key, and exits with 3. The run on the last host
 switches all members to the new key, removes all other keys, says 'done', and exits with 0.
 
-A host that has run the command and misses the end switches when it next hears a member. Until
-then, the leaked key works on that host alone. An agent of 0.9.0 or older does not switch, and lets
-the thief back in: give it the key file of a member before it starts again.
+A host that has run the command but misses the last step switches when it next hears from a member.
+Until then, the leaked key works on that host alone. An agent running 0.9.0 or older does not
+switch, and lets the thief back in: give it the key file of a member before it starts again.
 )"};
 
 }  // namespace

@@ -77,7 +77,7 @@ const CommandText kLeaveText = {"leave", "", "make the agent leave the cluster a
                                 R"(  muster leave
   muster leave --agent /var/lib/muster/127.0.0.2_7946/agent.sock
 )",
-                                R"(Prints how many peers confirmed that the agent leaves.
+                                R"(Prints how many peers confirmed that the agent is leaving.
 )"};
 
 const CommandText kForceLeaveText = {
@@ -86,8 +86,8 @@ const CommandText kForceLeaveText = {
   muster force-leave web-9 --prune      also remove it from the list
   muster force-leave 'ci-*' --prune     all that match, and have failed or left
 )",
-    R"(A name means the dead members that have it, and a pattern never means a live one. If only a
-live member has the name, the command is refused without --evict (exit code 1). If nothing
+    R"(A name selects the dead members that have it, and a pattern never matches a live one. If only
+a live member has the name, the command is refused without --evict (exit code 1). If nothing
 matches, the exit code is 3.
 )"};
 
@@ -101,7 +101,7 @@ CommandDef ForceLeaveCommand() {
           values,
           {Required("NAME", &values->name),
            {"--prune", "", "also remove it from the list", &values->prune},
-           {"--evict", "", "also if it is alive: its agent stops, but can be started again",
+           {"--evict", "", "even if it is alive: its agent stops, but can be started again",
             &values->evict}},
           RunForceLeave};
 }

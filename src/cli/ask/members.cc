@@ -257,9 +257,9 @@ const CommandText kMembersText = {"members", "[NAME-GLOB]", "list the members an
 )",
                                   R"(Members that failed or left stay in the list for 24 hours.
 
---watch runs until you interrupt it, or until --timeout (exit code 4). On a terminal it shows the
-table anew each second, failed members first, and cuts it to the size of the window. Elsewhere it
-first prints all members. At each change it then prints:
+--watch runs until you interrupt it, or until --timeout (exit code 4). On a terminal it redraws the
+table every second, failed members first, and truncates it to fit the window. Elsewhere it first
+prints all members. At each change it then prints:
   -o table, wide   the whole table
   -o json          the whole list
   -o jsonl         the members that changed; a member that was removed has "gone": true
@@ -270,27 +270,27 @@ first prints all members. At each change it then prints:
 
 CommandDef MembersCommand() {
   const auto values = std::make_shared<MembersOptions>();
-  return {kMembersText,
-          values,
-          {{"NAME-GLOB", "", "", &values->glob},
-           {"--status", "LIST",
-            "only members with this status: alive (includes suspect), alive! (without suspect), "
-            "suspect, away, failed, leaving or left; separate several with commas",
-            &values->status},
-           {"--tag", "K=REGEX",
-            "only members whose tag K matches REGEX completely; if you repeat it, all must match",
-            &values->tags},
-           {"--sort", "ORDER", "status (default), name, address, since (latest first) or rtt",
-            &values->sort},
-           {"--count", "", "print only the number of members", &values->count},
-           {"--expect", "N", "exit code 3 unless exactly N members are listed",
-            CountSetter(&values->expect)},
-           {"-w,--watch", "", "keep running, and print every change", &values->watch},
-           {"--wait-agree", "DURATION",
-            "first wait until all peers have the same list; exit code 4 if this takes longer",
-            SpanSetter(&values->wait_agree)}},
-          RunMembers,
-          CheckMembers};
+  return {
+      kMembersText,
+      values,
+      {{"NAME-GLOB", "", "", &values->glob},
+       {"--status", "LIST",
+        "only members with this status: alive (includes suspect), alive! (without suspect), "
+        "suspect, away, failed, leaving or left; separate several with commas",
+        &values->status},
+       {"--tag", "K=REGEX",
+        "only members whose tag K fully matches REGEX; if repeated, all must match", &values->tags},
+       {"--sort", "ORDER", "status (default), name, address, since (latest first) or rtt",
+        &values->sort},
+       {"--count", "", "print only the number of members", &values->count},
+       {"--expect", "N", "exit code 3 unless exactly N members are listed",
+        CountSetter(&values->expect)},
+       {"-w,--watch", "", "keep running, and print every change", &values->watch},
+       {"--wait-agree", "DURATION",
+        "first wait until all peers have the same list; exit code 4 if this takes longer",
+        SpanSetter(&values->wait_agree)}},
+      RunMembers,
+      CheckMembers};
 }
 
 }  // namespace muster::cli

@@ -60,10 +60,10 @@ Outcome RunOwner(Context& context, const OwnerOptions& options) {
                                               : Ask<api::OwnerAnswer>(context, "GET", path);
   if (!owner.ok()) return owner.failure();
   if (!owner->member) {
-    return Failure{
-        errors::kNotAsExpected, "nobody can own '" + options.key + "'",
-        options.service.empty() ? "no member fits" : "no service '" + options.service + "' is up",
-        options.service.empty() ? "see 'muster members'" : "see 'muster services'"};
+    return Failure{errors::kNotAsExpected, "nobody can own '" + options.key + "'",
+                   options.service.empty() ? "no member matches"
+                                           : "no service '" + options.service + "' is up",
+                   options.service.empty() ? "see 'muster members'" : "see 'muster services'"};
   }
   if (output.addresses()) {
     output.DataLine(TerminalSafe(owner->address.empty() ? owner->member->address : owner->address));
@@ -87,7 +87,7 @@ const CommandText kOwnerText = {
 as many keys as any other. If a member leaves or fails, only its own keys get new owners.
 
 This is a hint, not a lock. A key can have two owners for as long as two agents show different
-lists, for example while the network is split. --settled does not prevent that. So use it to spread
+lists, for example during a network partition. --settled does not prevent that. So use it to spread
 work, and only where it does no harm if something is done twice.
 
 The command also says how many peers agree, and how long the list has been the same. With --settled
@@ -104,11 +104,11 @@ CommandDef OwnerCommand() {
       {Required("KEY", &values->key),
        {"--service", "NAME", "choose among the members where this service is up", &values->service},
        {"--tag", "K=REGEX",
-        "choose only members, or services, whose tag K matches REGEX completely; if you repeat "
-        "it, all must match",
+        "choose only members, or services, whose tag K fully matches REGEX; if repeated, all must "
+        "match",
         &values->tags},
        {"--settled", "DURATION",
-        "wait until all peers agree, and nothing has changed for this time",
+        "wait until all peers agree, and nothing has changed for this long",
         SpanSetter(&values->settled)}},
       RunOwner};
   command.has_addresses = true;

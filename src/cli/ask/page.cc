@@ -33,7 +33,7 @@ Outcome RunPage(Context& context) {
   if (!url.empty()) output.DataLine(TerminalSafe(url));
   if (!status->read_socket) {
     if (!url.empty()) return ExitCode::kOk;
-    return Failure{errors::kConflict, "this agent has no socket that only reads",
+    return Failure{errors::kConflict, "this agent has no read-only socket",
                    "it runs an older version, or the path of its socket is too long",
                    "start the agent with --http 127.0.0.1:7980"};
   }
@@ -55,13 +55,13 @@ const CommandText kPageText = {
     "page", "", "print how to open the cluster in a browser",
     R"(  muster page
 )",
-    R"(The page says what is wrong, and shows the life of each member. Every agent has it.
+    R"(The page says what is wrong, and shows the timeline of each member. Every agent serves it.
 
 If the agent listens on TCP (--http), this prints the address of the page. Otherwise it prints an
 'ssh' command. Run that on the computer where your browser is.
 
-Through that tunnel, every user of that computer can read all that the agent knows. Nobody can
-change anything.
+Through that tunnel, every user of that computer can read everything that the agent knows. Nobody
+can change anything.
 )"};
 
 }  // namespace

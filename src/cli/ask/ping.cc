@@ -59,13 +59,13 @@ Outcome RunPing(Context& context, const PingOptions& options) {
 }
 
 const CommandText kPingText = {
-    "ping", "NAME", "probe a member now, and print the round trip",
+    "ping", "NAME", "probe a member now, and print the round-trip time",
     R"(  muster ping web-2
   muster ping web-2 --count 5
   muster ping 10.0.1.12        the member at this address: IP or IP:PORT
 )",
     R"(If the member does not answer over UDP at once, the agent asks other members to probe it, and
-connects over TCP. The command prints which of these paths brought no answer.
+connects over TCP. The command prints which of these paths got no answer.
 
 If a probe gets no answer at all, the exit code is 3.
 )"};

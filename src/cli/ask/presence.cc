@@ -76,7 +76,7 @@ const CommandText kPresenceListText = {
     R"(The rows only help hosts find each other. They never decide who is alive.
   AGE       time since the host refreshed its row
   EXPIRES   time until the row is removed, unless the host refreshes it
-  STATUS    what this agent knows of the host; 'unknown' if it is not in the list of members
+  STATUS    what this agent knows about the host; 'unknown' if it is not in the list of members
 If the datastore fails, the exit code is 1.
 )"};
 
@@ -86,7 +86,7 @@ const CommandText kPresencePurgeText = {
   muster presence purge 0f3a5c77e1d24b6f8a90b1c2d3e4f506    find it by its host id
 )",
     R"(Use this for a host that will not come back. Without it, the row stays until it expires.
-The list of members does not change; 'muster force-leave' changes it. An agent that still runs
+The list of members does not change; 'muster force-leave' changes it. An agent that is still running
 writes its row again within 30 s. If there is no such row, the exit code is 3.
 )"};
 

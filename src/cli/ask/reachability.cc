@@ -14,7 +14,7 @@ constexpr char kReachabilityPath[] = "/v1/reachability";
 // What to check, depending on the status of the silent member.
 const char* Advice(const api::MemberStatus& member) {
   if (member.status == "suspect") {
-    return "check that its agent runs, its load, and the UDP port in both directions";
+    return "check that its agent is running; check its load, and the UDP port in both directions";
   }
   return "others still reach it: check the firewall between it and this agent, UDP and TCP";
 }
@@ -59,8 +59,8 @@ const CommandText kReachabilityText = {
     R"(  muster reachability
   muster reachability -o name     print only the names of the members in the list
 )",
-    R"(The list also has the members that answer only through other members or over TCP: their UDP
-link to this host is broken. Links between two other hosts are not tested.
+    R"(The list also includes the members that answer only through other members or over TCP: their
+UDP link to this host is broken. Links between two other hosts are not tested.
 
 If a member is in the list, the exit code is 3.
 )"};

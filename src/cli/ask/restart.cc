@@ -81,7 +81,7 @@ Result<Answer<api::RestartAnswer>> ReplaceProgram(Context& context, const api::S
     if (!after.ok()) return after.failure();
     if (after->started == before.started) {
       return Failure{errors::kAgentEnded, "the agent could not start the new program",
-                     "the old program runs on", "the agent's log has the reason"};
+                     "the old program keeps running", "the agent's log has the reason"};
     }
     if (after->cluster != before.cluster) {
       TellOfNewCluster(context.output, before, *after, peer);
@@ -122,27 +122,27 @@ Outcome RunRestart(Context& context) {
 }
 
 const CommandText kReloadText = {
-    "reload", "", "let the agent read its files again",
+    "reload", "", "make the agent reread its files",
     R"(  muster reload
 )",
     R"(The agent reads its keys, tokens and certificate, and the tags and log level of its config
-file. SIGHUP does the same, but this command waits until it is done. If a file is wrong, its old
-values stay in use, and the exit code is 1. A warning names settings that need 'muster restart'.
+file. SIGHUP does the same, but this command waits until it is done. If a file is invalid, its old
+values stay in use, and the exit code is 1. A warning lists the settings that need 'muster restart'.
 )"};
 
 const CommandText kRestartText = {
-    "restart", "", "replace the running agent by the installed program",
+    "restart", "", "replace the running agent with the installed program",
     R"(  muster restart
-  muster restart && muster wait --for agree    on one host after the other, after an upgrade
+  muster restart && muster wait --for agree    on one host at a time, after an upgrade
 )",
     R"(The agent keeps its process id, its identity and its open ports, so no other member sees it
 leave, unless its cluster has a new name. It uses the same flags, and reads the config file again.
 
-The new program first checks the settings. If it does not start, the old program runs on, and
-the exit code is 1. Programs that read events from this agent must connect again.
+The new program first checks the settings. If it does not start, the old program keeps running, and
+the exit code is 1. Programs that read events from this agent must reconnect.
 
-The command waits up to 10 s for the agent to be back in its cluster, and warns if it is not. If
-the agent has ended, the exit code is 1. After a change of 'cluster', it does not wait.
+The command waits up to 10 s for the agent to be back in its cluster, and warns if it is not. If the
+agent has exited, the exit code is 1. After a change to 'cluster', it does not wait.
 )"};
 
 }  // namespace

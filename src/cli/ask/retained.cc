@@ -34,8 +34,8 @@ const CommandText kRetainedText = {
     R"(  muster retained
   muster retained 'config*' -o json
 )",
-    R"(These are the latest events of each key that were sent with 'muster send --retain'.
-All members keep them on disk.
+    R"(For each key, this is the latest event that was sent with 'muster send --retain'.
+All members keep these events on disk.
 )"};
 
 }  // namespace

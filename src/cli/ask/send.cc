@@ -65,7 +65,7 @@ Failure TooLarge(const SendOptions& options, const std::string& size, bool fits_
   return {errors::kPayloadTooLarge, "the payload has " + size + " bytes",
           "at most " + max + " are allowed",
           fits_a_value ? "a retained value may have 1 MiB: add --key KEY --retain"
-                       : "store the data elsewhere, and send where it is"};
+                       : "store the data elsewhere, and send its location"};
 }
 
 Failure TooLarge(const SendOptions& options, size_t size) {
@@ -162,14 +162,14 @@ const CommandText kSendText = {
   muster send config --key dark-mode --retain         an empty payload removes it
   muster send config - --key api --retain < api.json  a whole file
 )",
-    R"(Prints the id of the event, which is the same at every member. Programs on the other hosts
+    R"(Prints the id of the event, which is the same on every member. Programs on the other hosts
 receive it with 'muster events --type user'.
 
-NAME has 1 to 64 letters, digits, and -._:/ and PAYLOAD has at most 64 KiB. With --retain it may
-have 1 MiB, if all members run 0.8.0 or later. All retained values together may have 16 MiB.
+NAME has 1 to 64 letters, digits, and -._:/ and PAYLOAD is at most 64 KiB. With --retain it can be
+up to 1 MiB, if all members run 0.8.0 or later. All retained values together are limited to 16 MiB.
 
-Standard input is sent byte for byte, also the line end that 'echo' adds. With --text it is read as
-a text file: without a byte order mark, with LF for CRLF, and without the last line end.
+Standard input is sent byte for byte, including the newline that 'echo' adds. With --text it is read
+as a text file: without a byte order mark, with LF for CRLF, and without the final newline.
 
 --wait asks the members that are up now, this one included. It prints how many have the event, and
 which do not. If there are too few after --timeout (default: 5s), the exit code is 4. They still get
@@ -190,7 +190,7 @@ CommandDef SendCommand() {
            {"--retain", "", "with --key: all members keep the latest event of this key",
             &values->retain},
            {"--wait", "MEMBERS",
-            "wait until so many members have the event: all, a number, or a share such as 90%",
+            "wait until this many members have the event: all, a number, or a share such as 90%",
             &values->wait},
            {"--text", "", "read standard input as a text file, not as bytes", &values->is_text}},
           RunSend,

@@ -165,10 +165,10 @@ const CommandText kServicesText = {
   muster services web --status up --expect 3
 )",
     R"(A service is a program that 'muster run' has started, or that was registered in another way.
-  up         it answers its check
+  up         it passes its check
   draining   it answers, but will stop soon: send it no new clients
   down       its check fails, it has ended, or its host is gone; it is listed for ten minutes
-  unknown    its host runs a later version, and says what this agent cannot read
+  unknown    its host runs a later version, and reports something that this agent cannot read
 
 -o name prints each name once. -o address prints those that are up, unless you use --status.
 
@@ -192,8 +192,8 @@ Outcome RunDeregister(Context& context, const std::string& service) {
 const CommandText kDeregisterText = {
     "deregister", "NAME:PORT", "remove a service of this host that was registered through the API",
     "  muster deregister web:8080\n",
-    R"(If this host has no such service, the exit code is 3. A service of the config file, or of a
-program that still runs, stays. The exit code is then 1.
+    R"(If this host has no such service, the exit code is 3. A service from the config file, or of a
+program that is still running, is not removed. The exit code is then 1.
 )"};
 
 }  // namespace
@@ -213,7 +213,7 @@ CommandDef ServicesCommand() {
         "only services with this status: up, draining or down; separate several with commas",
         &values->status},
        {"--tag", "K=REGEX",
-        "only services whose tag K matches REGEX completely; if you repeat it, all must match",
+        "only services whose tag K fully matches REGEX; if repeated, all must match",
         &values->tags},
        {"--member", "NAME", "only services on the member with this name or address",
         &values->member},

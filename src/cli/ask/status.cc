@@ -274,9 +274,9 @@ const CommandText kStatusText = {"status", "",
                                  R"(--check passes if:
   - the agent is ready, and has joined or is the first of its cluster
   - it is not isolated and not on probation
-  - no peer has had another list of members for 15 s
+  - no peer has had a different member list for 15 s
 Some problems are reported, but do not fail the check: a failing datastore, members that do not
-encrypt, and hosts that call with another key.
+encrypt, and hosts that contact it with a different key.
 )"};
 
 }  // namespace

@@ -35,17 +35,17 @@ const CommandText kTagsSetText = {
     "tags set", "KEY=VALUE...", "set tags of this member",
     R"(  muster tags set role=db zone=a
 )",
-    R"(The other members see them at once. They stay across restarts, and override the tags of the
-agent's flags and config file until you remove them with 'muster tags rm'. Prints all tags.
+    R"(The other members see them at once. They persist across restarts, and override the tags of
+the agent's flags and config file until you remove them with 'muster tags rm'. Prints all tags.
 )"};
 
 const CommandText kTagsRemoveText = {
     "tags rm", "KEY...", "remove tags of this member",
     R"(  muster tags rm role zone
 )",
-    R"(Removes tags of 'muster tags set', and tags that an earlier run of the agent has left. A
-tag that a flag or the config file sets has that value again; remove it there.
-Prints the tags that are left.
+    R"(Removes tags set with 'muster tags set', and tags left over from an earlier run of the agent.
+A tag that a flag or the config file sets reverts to that value; remove it there.
+Prints the remaining tags.
 )"};
 
 }  // namespace

@@ -277,16 +277,16 @@ const CommandText kWaitText = {"wait", "--for CONDITION", "wait until a conditio
                                R"(Conditions:
   count>=N          at least N members are alive or suspect; you can also use ==, <=, > and <
   service=NAME>=N   the service is up at least N times; you can also use ==, <=, > and <
-  alive=NAME        the member is alive; 'suspect' is not enough; the member can still be unknown
+  alive=NAME        the member is alive; 'suspect' is not enough; the name need not be known yet
   failed=NAME       the member failed; if the name is unknown, the exit code is 3
   left=NAME         the member left; if the name is unknown, the exit code is 3
   agree             all peers that the agent hears from have the same list of members
-Write a condition with > or < in quotes. Otherwise the shell takes the rest for the name of a file.
+Quote a condition that contains > or <. Otherwise the shell treats the rest as a file name.
 The NAME of a member can be its host id or its address.
 If the condition does not hold within --timeout (10s), the exit code is 4.
 
-The command also waits for an agent that does not run yet, restarts or was killed. If no agent
-answers at the end of --timeout, the exit code is 5.
+The command also waits for an agent that is not running yet, is restarting or was killed. If no
+agent answers by the end of --timeout, the exit code is 5.
 
 The result is printed on standard error. With -o json, the agent's answer is printed on standard
 output.

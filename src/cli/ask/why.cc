@@ -125,18 +125,18 @@ Outcome RunWhy(Context& context, const std::string& text) {
 }
 
 const CommandText kWhyText = {
-    "why", "NAME", "say why a member failed, and who could not reach it",
+    "why", "NAME", "explain why a member failed, and who could not reach it",
     R"(  muster why db-2
-  muster why db-2 -o wide      also earlier silences
+  muster why db-2 -o wide      include earlier silences
   muster why db-2 -o json
   muster why 10.0.2.22         the member at this address: IP or IP:PORT
 )",
-    R"(The first line says the cause. Then come the last changes, and what each member has tried:
+    R"(The first line gives the cause. Then come the latest changes, and what each member has tried:
   TRIED BY        a member that could not reach it
   LAST ANSWER     when it last answered that member
   UDP, TCP        probes without an answer, and what came back. TCP 'refused' means that the host
-                  runs, but its agent does not. 'accepted, then silent' means that the agent hangs.
-  THROUGH OTHERS  members that probed it for that member
+                  is up, but its agent is not. 'accepted, then silent' means that the agent hangs.
+  THROUGH OTHERS  members that probed it on behalf of that member
   OTHERS SAY      what the other members answered when they were asked
 Times are in UTC. The changes survive a restart of this agent. The command asks all members for
 their evidence, which is lost when they restart. If the name is unknown, the exit code is 3.

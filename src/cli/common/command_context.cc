@@ -66,7 +66,7 @@ Failure NotPermitted(const Error& cause, const std::string& url) {
       failure.root_may
           ? "run as the agent's user, or as a member of its --socket-group"
           : "allow this connection in the firewall or the security policy of this host";
-  if (failure.root_may) failure.note = "to do without sudo: join the agent's --socket-group";
+  if (failure.root_may) failure.note = "to avoid sudo: join the agent's --socket-group";
   return failure;
 }
 
@@ -160,7 +160,7 @@ std::string DescribeLastEnd(const std::string& folder) {
     if (event && (event->type == "self.started" || event->type == "self.stopped")) last = *event;
   }
   if (last.type != "self.stopped") {
-    return std::string("the last agent was killed, or could not go on; ") + kSeeLog;
+    return std::string("the last agent was killed, or could not continue; ") + kSeeLog;
   }
   // Agents before 0.10.0 wrote several lines.
   return "the last agent ended at " + last.time + ": " +

@@ -24,7 +24,7 @@ constexpr Duration kPauseAfterFailure = Duration::Seconds(1);  // doubles each t
 constexpr Duration kLongestPause = Duration::Seconds(60);
 
 std::string Meanwhile(const FeedOptions& options) {
-  return options.once ? "start the feed again when this is solved" : "it is tried again";
+  return options.once ? "start the feed again when this is solved" : "it will be retried";
 }
 
 // "failed with exit code 3". Without an exit code, the command has reached its limit.

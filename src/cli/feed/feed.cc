@@ -293,25 +293,25 @@ Outcome RunFeed(Context& context, const FeedOptions& options) {
 }
 
 const CommandText kFeedText = {
-    "feed", "KIND --service NAME --to FILE", "keep a load balancer's file in step with a service",
+    "feed", "KIND --service NAME --to FILE", "keep a load balancer's file in sync with a service",
     R"(  muster feed nginx --service web --to /etc/nginx/web.servers --exec 'nginx -s reload'
   muster feed haproxy --service web --to web.cfg --haproxy-socket /run/haproxy/admin.sock
   muster feed prometheus --service web --to /etc/prometheus/web.json
   muster feed hosts --service web --to - --once
   muster feed ./web.template --service web --to /etc/app/web.conf
 )",
-    R"(Runs until you interrupt it. The file has the instances that are up. It is replaced as a
-whole, and only if its content changes. If somebody removes or changes it, it is back within 5 s. Of
-a file that 'feed' did not write, a copy stays beside it: .NAME.before-feed
+    R"(Runs until you interrupt it. The file lists the instances that are up. It is replaced as a
+whole, and only if its content changes. If somebody removes or changes it, it is restored within
+5 s. If 'feed' did not write the existing file, it keeps a copy next to it: .NAME.before-feed
 
---check runs before a new file takes the place of the old one. The new file is in $NEW_FILE:
+--check runs before a new file replaces the old one. The new file is in $NEW_FILE:
   --check 'haproxy -c -f /etc/haproxy/haproxy.cfg -f "$NEW_FILE"'
 
 Each change is written at once. But an instance that goes down three times in a minute stays out,
 until it has been up for 30 s. If all instances flap, all stay in.
 
 While the agent is cut off, or if most members have vanished at once, the file keeps the servers
-that still accept connections. If no server is left, the file stays as it is, with a warning.
+that still accept connections. If no server remains, the file is left unchanged, with a warning.
 
 nginx: 'server' lines. Include them in your configuration:
   upstream web { include /etc/nginx/web.servers; }
@@ -320,9 +320,9 @@ until the reload. For other parameters, use a template.
 
 haproxy: a whole 'backend' with the name of the service. Give HAProxy this file after your own, with
 a second '-f'. The backend has the settings of your last 'defaults' section, such as 'balance'.
-With --haproxy-socket, a running HAProxy gets each change at once, without a reload. Instances that
-drain finish their requests. The socket needs 'level admin'. A server that you set to 'maint' or
-'drain' stays so, until you set it to 'ready'. When HAProxy starts, it reads the file.
+With --haproxy-socket, a running HAProxy gets each change at once, without a reload. Draining
+instances finish their requests. The socket needs 'level admin'. A server that you set to 'maint' or
+'drain' stays that way until you set it to 'ready'. When HAProxy starts, it reads the file.
 The file then has spare servers. If they are all in use, --exec runs, and should reload HAProxy.
 Without --to, write the backend yourself:
   backend web
@@ -357,18 +357,18 @@ CommandDef FeedCommand() {
         &values->service, Layers::kNone, true},
        {"--to", "FILE", "the file to write; '-' is standard output", &values->to},
        {"--tag", "K=REGEX",
-        "only instances whose tag K matches REGEX completely; if you repeat it, all must match",
+        "only instances whose tag K fully matches REGEX; if repeated, all must match",
         &values->tags},
        {"--exec", "COMMAND",
-        "run this shell command after each change, and at the start; after a failure, it runs "
-        "again; after 30 s, it is killed",
+        "run this shell command after each change, and at startup; it is retried if it fails, and "
+        "killed after 30 s",
         &values->exec},
        {"--check", "COMMAND",
         "use a new file only if this shell command succeeds; the file is in $NEW_FILE",
         &values->check},
        {"--haproxy-socket", "PATH", "the 'stats socket' of a running HAProxy, to change it at once",
         &values->haproxy_socket},
-       {"--allow-empty", "", "also write a list without instances", &values->allow_empty},
+       {"--allow-empty", "", "write the list even if it has no instances", &values->allow_empty},
        {"--allow-dots", "",
         "for hosts: also write names with a dot; any member can then claim a name on the internet",
         &values->allow_dots},

@@ -72,7 +72,8 @@ class FeedTemplate::Parser {
     const std::string_view before = text_.substr(0, at);
     const auto line = std::count(before.begin(), before.end(), '\n') + 1;
     return {errors::kBadTemplate,
-            "the template " + path_ + " is wrong in line " + std::to_string(line), fact, remedy};
+            "the template " + path_ + " has an error on line " + std::to_string(line), fact,
+            remedy};
   }
 
   // Adds the text up to a word in braces, and what the word means.

@@ -236,7 +236,7 @@ std::optional<Failure> HaproxySocket::Update(const std::string& backend,
   for (const HaproxyServer& slot : holds_.Mark(&slots, instances)) {
     const std::string name = TerminalSafe(backend + "/" + slot.name);
     output_->Talk(name + " (" + slot.address.ToString() + ") was set to '" + WordOf(slot.state) +
-                  "' in HAProxy, and stays so until: set server " + name + " state ready");
+                  "' in HAProxy, and stays that way until: set server " + name + " state ready");
   }
   const HaproxyPlan plan = PlanSlots(backend, slots, instances);
   for (const std::string& command : plan.commands) {

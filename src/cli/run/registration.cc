@@ -70,7 +70,7 @@ void Registration::TakeStatus(const absl::StatusOr<api::Response>& response) {
   const auto status = api::ReadAnswer<api::StatusAnswer>(response->body);
   const absl::StatusOr<Address> host = Address::Parse(status ? std::string(status->address) : "");
   if (!host.ok()) {
-    return Miss({errors::kNotAnAgent, "the agent at " + url_ + " does not tell its address", "",
+    return Miss({errors::kNotAnAgent, "the agent at " + url_ + " does not report its address", "",
                  "check that --agent is the address of a muster agent"},
                 false);
   }

@@ -165,7 +165,7 @@ void Supervisor::HandleEnd(const ChildProgram::End& end) {
     if (was_port_free_ && !runtime::Listeners::OfThisHost().On(plan_.port).empty()) {
       exit_code_ = static_cast<int>(output_->Fail(
           {errors::kCommandFailed, "the program of " + plan_.service + " went to the background",
-           "it still listens on its port, but it is no service of the cluster",
+           "it still listens on its port, but it is not a service of the cluster",
            std::string("stop it, and ") + kStayInFront}));
     } else if (!health_.has_answered()) {
       output_->Talk("warning: the program ended before " + plan_.service +
@@ -209,13 +209,13 @@ const CommandText kRunText = {
   muster run --service db:5432 --check 'exec:pg_isready -q' --tag role=primary -- ./start-db
 )",
     R"(The program becomes a service of this host when its first check succeeds. Then every member
-shows it in 'muster services'. It is 'down' as soon as it ends or its port is closed, and after 3
+shows it in 'muster services'. It is 'down' as soon as it exits or its port is closed, and after 3
 other failed checks in a row. The program must stay in the foreground.
 
 Checks:
   tcp            it accepts a connection (default)
   http:/PATH     it answers with a status from 200 to 399
-  exec:COMMAND   this shell command ends with exit code 0
+  exec:COMMAND   this shell command exits with code 0
 tcp and http connect to the address of this host that its agent advertises. So the program must
 listen there, or on 0.0.0.0 (IPv6: [::]).
 
@@ -230,7 +230,7 @@ and WatchdogSec= work as they do without 'muster run'.
 
 The exit code is that of the program, or 128 + N after signal N. If the program cannot start, it is
 127 or 126. If the agent refuses the service, the program gets SIGTERM, and the exit code is 1.
-If no agent runs, the program runs all the same. 'muster run' says so, and registers it later.
+If no agent is running, the program runs anyway. 'muster run' says so, and registers it later.
 
 With --on-isolation exit, the program is stopped when two or more members have been silent for 2.5
 tolerances and no other answers (exit code 5), or when this host is evicted (exit code 6).
@@ -247,17 +247,18 @@ CommandDef RunProgramCommand() {
        {"--check", "CHECK", "tcp (default), http:/PATH or exec:COMMAND", &values->check},
        {"--every", "DURATION", "time between two checks; default: 2s", SpanSetter(&values->every)},
        {"--failures", "N",
-        "time-outs or bad answers in a row until the service is down; default: 3",
+        "number of consecutive timeouts or bad responses before the service is down; default: 3",
         CountSetter(&values->failures)},
        {"--stop-signal", "SIGNAL",
-        "the signal that ends the program in order, such as QUIT for nginx", &values->stop_signal},
+        "the signal that stops the program gracefully, such as QUIT for nginx",
+        &values->stop_signal},
        {"--on-isolation", "REACTION",
         "report (default) or exit: stop the program if this host is isolated or evicted",
         &values->on_isolation},
        {"--drain", "DURATION",
-        "time between 'draining' and the signal that ends the program; default: 1s",
+        "time between 'draining' and the signal that stops the program; default: 1s",
         SpanSetter(&values->drain)},
-       {"--tag", "K=V", "a tag of the service; repeat it for more", &values->tags}},
+       {"--tag", "K=V", "a tag of the service; can be repeated", &values->tags}},
       [](Outside& outside, const RunOptions& options) {
         return RunProgram(outside.output, options, outside.connect);
       }};

@@ -25,21 +25,21 @@ const CommandText kAgentText = {
   muster agent --tag role=web --tag zone=a --config /etc/muster.toml
 )",
     R"(Each flag has an environment variable, shown in brackets. In a variable, commas separate
-several values. You can also write the flags into a config file (--config), in TOML:
+several values. You can also put the flags in a config file (--config), in TOML:
   advertise = "10.0.0.7"
   join = ["10.0.0.8", "db-1"]
   [tags]
   role = "web"
-Flags override environment variables; both override the config file. 'muster config check' finds
-the mistakes in such a file.
+Flags override environment variables; both override the config file. 'muster config check' finds the
+errors in such a file.
 
 Signals:
   SIGTERM, SIGINT   leave the cluster, then stop; a second signal stops at once
   SIGQUIT           stop at once, without leaving
-  SIGHUP            open the log file again; read the files of --key-file, --http-tokens,
-                    --tls-cert and --tls-key again, and tags and log level from the config file
+  SIGHUP            reopen the log file; reread the files of --key-file, --http-tokens,
+                    --tls-cert and --tls-key, and the tags and log level from the config file
 
-With --on-isolation exit, the agent ends with exit code 5 when no other member answers.
+With --on-isolation exit, the agent exits with code 5 when no other member answers.
 )"};
 
 CommandDef AgentCommand() {

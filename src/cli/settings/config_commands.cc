@@ -239,11 +239,11 @@ const CommandText kConfigCheckText = {
     R"(Prints every problem that 'muster agent --config FILE' would have, with its line. The exit
 code is then 1. The agent's flags and environment variables count, too.
 
-The check also reads the files that are named there: keys, tokens and certificates. It refuses
-programs of handlers and checks that are missing or cannot run; the agent only warns of these. So
-run it as the agent's user, or as root.
+The check also reads the files that the config refers to: keys, tokens and certificates. It rejects
+handler and check programs that are missing or cannot run; the agent only warns about these. So run
+it as the agent's user, or as root.
 
-An interface or a network that is not up yet is no mistake. It only gives a warning.
+An interface or a network that is not up yet is not an error. It only causes a warning.
 )"};
 
 CommandDef ConfigCheckCommand() {
@@ -263,8 +263,9 @@ const CommandText kConfigShowText = {
   muster config show --origin
   muster config show --tolerance 2s -o json
 )",
-    R"(Takes the flags of 'muster agent', also from the environment and from --config. The output is
-a config file with all defaults filled in. Options that are off are left out. Passwords are hidden.
+    R"(Takes the flags of 'muster agent', including those from the environment and from --config.
+The output is a config file with all defaults filled in. Options that are off are left out.
+Passwords are hidden.
 
 With --origin, each line ends with 'flag', 'environment NAME', 'file FILE, line N' or 'default'.
 )"};

@@ -109,7 +109,7 @@ class TagReader {
       Add(name, *text, line);
       if (!is_like_setting) return;
       file_->warnings.push_back("'" + name + "' in " + origin_.Where(line) +
-                                " stands below [tags], so it is a tag; " + kMoveUp +
+                                " is below [tags], so it is a tag; " + kMoveUp +
                                 ". If it is meant as a tag, write the tags as tags = { ... }");
     }
   }
@@ -132,7 +132,7 @@ class TagReader {
     }
     const auto [low, high] = std::minmax(first->second, line);
     Report(high, "the tag '" + name + "' is given twice",
-           "keep one of them; the other is in line " + std::to_string(low));
+           "keep one of them; the other is on line " + std::to_string(low));
   }
 
   const Origin& origin_;

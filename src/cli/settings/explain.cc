@@ -155,10 +155,11 @@ const CommandText kExplainText = {
     "explain", "", "show what your settings mean: detection times, traffic, memory",
     R"(  muster explain --members 500
   muster explain --config /etc/muster.toml --members 2000
-  muster explain --profile wan --tolerance 2s --loss 3%     warns if settings do not fit together
+  muster explain --profile wan --tolerance 2s --loss 3%     warns if settings conflict
 )",
-    R"(Takes the flags of 'muster agent', also from the environment and from --config. Each figure
-comes with its formula. No agent is needed. 'muster sim' tries out what this command calculates.
+    R"(Takes the flags of 'muster agent', including those from the environment and from --config.
+Each figure comes with its formula. No agent is needed. 'muster sim' tries out what this command
+calculates.
 )"};
 
 CommandDef ExplainCommand() {

@@ -85,7 +85,7 @@ class ScenarioReader {
                 const std::string& example = "\"...\"") {
     const auto* value = node.as_string();
     if (value == nullptr || value->get().empty()) {
-      return Wrong(node, "'" + key + "' must be a text in quotes", "", key + " = " + example);
+      return Wrong(node, "'" + key + "' must be a quoted string", "", key + " = " + example);
     }
     *text = value->get();
     return true;

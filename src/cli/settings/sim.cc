@@ -74,11 +74,11 @@ std::optional<Failure> CheckPlan(const sim::Plan& plan) {
   }
   if (plan.duration < Duration::Seconds(1) || plan.duration > kDurationMax) {
     return BadValue("--duration", FormatSpan(plan.duration), "it must be from 1s to 24h",
-                    "choose a time in that range");
+                    "choose a duration in that range");
   }
   if (plan.latency < Duration::Micros(1) || plan.latency > kLatencyMax) {
     return BadValue("--latency", FormatSpan(plan.latency), "it must be from 1us to 10s",
-                    "choose a time in that range");
+                    "choose a duration in that range");
   }
   const int64_t work = (plan.members + plan.joiners()) * plan.duration.seconds();
   if (work > sim::kPlanWorkMax) {
@@ -386,8 +386,8 @@ reported an event, 'All knew' the time until all members have.
 The members are n0, n1, n2 ... All join through the first three. The clock starts 5 s after all
 members know each other.
   --crash   makes members crash at random times
-  --slow    makes members block again and again, as on a hanging disk: their input and output stand
-            still for 0.25 to 1.5 tolerances, while their timers run. Reports about slow members
+  --slow    makes members block repeatedly, as on a hung disk: their input and output stall
+            for 0.25 to 1.5 tolerances, while their timers run. Reports about slow members
             are counted separately.
 
 A scenario file is TOML. It can set members, duration, loss, seed, latency, profile, tolerance and
@@ -401,18 +401,18 @@ period; flags override it. Then it lists events:
   crash       members                          the process is killed
   power-off   members                          the whole host is gone
   restart     members, lost-disk = true        the process starts again
-  pause       members                          the process stands still until 'resume'
-  block       members                          input and output stand still until 'unblock'
+  pause       members                          the process is frozen until 'resume'
+  block       members                          input and output stall until 'unblock'
   cpu         members, share = "2%"            the process gets less CPU time
-  loss        loss = "5%", members, direction  packets get lost; direction is in, out or both
+  loss        loss = "5%", members, direction  packets are lost; direction is in, out or both
   cut         from, to, transport = "udp"      'from' cannot reach 'to'
   partition   groups = [["n0-n9"], ["n10"]]    the groups cannot reach each other
   heal                                         ends all cuts and partitions
   leave       members                          the members leave the cluster
   join        count = 5                        new members join
 
-100 members for 10 minutes take about a second. Memory and the time of the start grow with the
-square of the members: 1,000 need about 180 MiB, and 10,000 about 7 GiB. The command first prints an
+100 members for 10 minutes take about a second. Memory and startup time grow with the square of the
+number of members: 1,000 need about 180 MiB, and 10,000 about 7 GiB. The command first prints an
 estimate of both on standard error. It refuses a run that does not fit into the free memory, or into
 the limit of a cgroup or of 'ulimit': then the exit code is 1. Members times seconds can be at most
 60,000,000.
@@ -427,7 +427,7 @@ CommandDef SimCommand() {
           {"--members", "N", "number of members, from 2 to 20000; default: 100",
            CountSetter(&values->members)},
           {"--loss", "PERCENT", kLossHelp, &values->loss},
-          {"--slow", "N", "number of members that block again and again; default: 0",
+          {"--slow", "N", "number of members that block repeatedly; default: 0",
            CountSetter(&values->slow)},
           {"--crash", "N", "number of members that crash; default: 0", CountSetter(&values->crash)},
           {"--profile", "PROFILE", agent::kProfileHelp, &values->profile},
@@ -437,7 +437,7 @@ CommandDef SimCommand() {
           {"--latency", "DURATION", kLatencyHelp, SpanSetter(&values->latency)},
           {"--duration", "DURATION", "virtual time to simulate; default: 5m",
            SpanSetter(&values->duration)},
-          {"--seed", "N", "another number gives another random run; default: 1",
+          {"--seed", "N", "a different number gives a different random run; default: 1",
            CountSetter(&values->seed)},
           {"--scenario", "FILE", "read settings and events from this TOML file", &values->scenario},
           {"--report", "FILE", "also write a web page with the figures and plots", &values->report},

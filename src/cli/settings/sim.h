@@ -18,7 +18,7 @@
 namespace muster::cli {
 
 // The options that `sim` and `explain` share.
-inline constexpr char kLossHelp[] = "share of packets that get lost, for example 5%; default: 0%";
+inline constexpr char kLossHelp[] = "share of packets that are lost, for example 5%; default: 0%";
 inline constexpr char kLatencyHelp[] =
     "median latency, one way; the slowest 1% of the packets take at least ten times as long; "
     "default: 50us, 250us or 20ms, by profile";

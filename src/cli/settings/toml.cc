@@ -30,7 +30,7 @@ std::string_view LineAt(std::string_view text, size_t number) {
 std::string RemedyOfForm(std::string_view text, std::string_view line, const std::string& example) {
   if (!IsUtf8(text)) return "save the file as UTF-8; it has another encoding, such as Latin-1";
   if (text.find('\n') == std::string::npos && text.find('\r') != std::string::npos) {
-    return "save the file with LF or CRLF line ends";
+    return "save the file with LF or CRLF line endings";
   }
   if (line.starts_with("```") || line.starts_with("~~~")) {
     return "remove this line; it is the fence of a Markdown block";
@@ -43,7 +43,7 @@ std::string RemedyOfForm(std::string_view text, std::string_view line, const std
   }
   if (line.starts_with("--")) return "write a flag without its dashes, for example " + example;
   if (HasAny(line, {"\u201c", "\u201d", "\u201e", "\u2018", "\u2019", "\u00ab"})) {
-    return "replace the curly quotes by straight ones: \"";
+    return "replace the curly quotes with straight ones: \"";
   }
   if (HasAny(line, {"\u00a0", "\u202f", "\u200b", "\ufeff"})) {
     return "type this line again; it has an invisible character, such as a no-break space";
@@ -54,11 +54,11 @@ std::string RemedyOfForm(std::string_view text, std::string_view line, const std
 std::string RemedyOfSyntax(std::string_view says, const std::string& example) {
   if (HasAny(says, {"redefine", "cannot insert"})) return "keep only one of the two";
   if (HasAny(says, {"escape sequence", "unicode scalar"})) {
-    return "write each backslash twice, or put the text in single quotes";
+    return "write each backslash twice, or put the string in single quotes";
   }
-  if (HasAny(says, {"after CR", "after \\r"})) return "save the file with LF or CRLF line ends";
+  if (HasAny(says, {"after CR", "after \\r"})) return "save the file with LF or CRLF line endings";
   if (HasAny(says, {"parsing string", "parsing literal string"})) {
-    return "end the text with a quote on the same line";
+    return "end the string with a quote on the same line";
   }
   if (HasAny(says, {"table header"})) return "write the name of a table as [NAME], or as [[NAME]]";
   if (HasAny(says, {"parsing array"}) && HasAny(says, {"comma", "end-of-file"})) {
@@ -68,7 +68,7 @@ std::string RemedyOfSyntax(std::string_view says, const std::string& example) {
     return "put commas between the entries of a table, and end it with '}'";
   }
   if (HasAny(says, {"expected '='"})) return "write KEY = VALUE, for example " + example;
-  return "put texts in double quotes, for example " + example;
+  return "put strings in double quotes, for example " + example;
 }
 
 }  // namespace

@@ -77,7 +77,7 @@ std::optional<Failure> CheckTomlLimits(std::string_view text, const std::string&
     }
     const auto refuse = [&](size_t limit, const char* of, const char* remedy) {
       const auto line = std::ranges::count(text.substr(0, at), '\n') + 1;
-      return Failure{errors::kFileTooLarge, "this file passes a limit: " + path,
+      return Failure{errors::kFileTooLarge, "this file exceeds a limit: " + path,
                      absl::StrCat("line ", line, ": it has more than ", limit, " ", of), remedy};
     };
     if (counts.brackets + counts.dots > kTomlLevelsMax) {

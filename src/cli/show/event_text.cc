@@ -76,7 +76,7 @@ std::string DetailOfEvent(const api::EventAnswer& event, std::string_view line) 
   if (event.agreeing) return *event.agreeing ? "all peers agree" : "some peers differ";
   if (event.isolated) return *event.isolated ? "hears nobody" : "hears others again";
   if (event.probation) {
-    return *event.probation ? "the others hold this agent failed until it is well" : "back";
+    return *event.probation ? "the others treat this agent as failed until it is healthy" : "back";
   }
   if (event.health) return std::to_string(*event.health) + " (0 is good)";
   if (event.last_ran) return event.reason.value_or("") + "; it last ran at " + *event.last_ran;

@@ -70,7 +70,7 @@ Error ExplainSystemError(const CheckTarget& target, const Address& where, int nu
   }
   Error error = SpawnError(number);
   if (is_command || error.Is(errors::kNoDescriptors) || error.Is(errors::kNoMemory)) {
-    error.fact = "the check could not start, so the program may be well";
+    error.fact = "the check could not start, so the program may be healthy";
     return error;
   }
   return IsLocalIp(where) ? Error() : ForeignAddress(where);

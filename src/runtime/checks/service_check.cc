@@ -37,7 +37,7 @@ const char* RemedyForCheck(std::string_view text, bool offers_exec) {
                        : "checks have no TLS: write tcp";
   }
   if (text.starts_with("http:/") && !text.starts_with("http://")) {
-    return "percent-encode blanks and special characters in the path, such as %20";
+    return "percent-encode spaces and special characters in the path, such as %20";
   }
   if (text.starts_with(kHttp)) return "write only a path after 'http:', such as http:/health";
   return offers_exec ? "write tcp, http:/PATH or exec:COMMAND" : "write tcp or http:/PATH";

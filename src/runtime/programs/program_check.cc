@@ -65,7 +65,7 @@ std::optional<Error> FindScriptFault(const std::string& path) {
     return std::nullopt;  // a binary
   std::string_view line = text->substr(0, text->find('\n'));
   if (line.ends_with('\r')) {
-    return Error(errors::kBadEncoding, path + " has Windows line ends",
+    return Error(errors::kBadEncoding, path + " has Windows line endings",
                  "sed -i 's/\\r$//' " + ShellWord(path));
   }
   if (!line.starts_with("#!")) return std::nullopt;  // the shell runs it

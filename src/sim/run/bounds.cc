@@ -109,7 +109,7 @@ void AddNews(const Circumstances& c, const Adder& add) {
                                      static_cast<double>(o.bulk_bytes_per_second),
       Unit::kSeconds,
       absl::StrCat("four round trips, and the part above ", o.bulk_burst_bytes, " bytes at ",
-                   o.bulk_bytes_per_second, " bytes a second"));
+                   o.bulk_bytes_per_second, " bytes per second"));
   add("join_retry_max", "an unanswered join is repeated at least every",
       InSeconds(o.join_retry_max), Unit::kSeconds,
       "first after 50 ms, then doubling up to this; it never gives up");

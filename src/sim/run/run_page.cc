@@ -46,10 +46,10 @@ void AddFigures(const Plan& plan, const RunResult& result, Report* report) {
       {"failures of members that were disturbed", absl::StrCat(result.disturbed_failures)});
   table.rows.push_back({"suspicions", absl::StrCat(result.suspicions)});
   table.rows.push_back(
-      {"bytes per member and second, mean", absl::StrFormat("%.1f", result.bytes_mean)});
+      {"bytes per member per second, mean", absl::StrFormat("%.1f", result.bytes_mean)});
   table.rows.push_back({"... p99 of 1-s windows", absl::StrFormat("%.0f", result.bytes_p99)});
   table.rows.push_back(
-      {"packets per member and second", absl::StrFormat("%.2f", result.packets_mean)});
+      {"packets per member per second", absl::StrFormat("%.2f", result.packets_mean)});
   table.rows.push_back({"all views equal after the last event", Time(result.converged)});
   table.rows.push_back({"broken protocol rules", Count(result.broken_rules)});
   report->Add(table);
@@ -97,7 +97,7 @@ Plot SizePlot(const Plan& plan, const RunResult& result) {
 }
 
 Plot BytesPlot(const Plan& plan, const RunResult& result) {
-  Plot plot("Bytes sent per member and second", {"seconds"}, {"bytes", Scale::kLinear, 0});
+  Plot plot("Bytes sent per member per second", {"seconds"}, {"bytes", Scale::kLinear, 0});
   Series bytes{"mean of all running members", Mark::kLine, {}};
   for (size_t i = 0; i < result.bytes_by_second.size(); ++i) {
     bytes.points.push_back({static_cast<double>(i + 1), result.bytes_by_second[i]});

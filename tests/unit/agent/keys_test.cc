@@ -90,7 +90,7 @@ TEST_F(KeysTest, OtherOwnersLinksAndFoldersAreRefused) {
 TEST_F(KeysTest, AnErrorNamesTheLineAndNotItsContent) {
   Write(first_ + "hunter2\n");
   const std::string error = ErrorOf(path_);
-  EXPECT_EQ(error, "in " + path_ + ", line 2 is no key; 'muster keygen' prints one");
+  EXPECT_EQ(error, "in " + path_ + ", line 2 is not a key; 'muster keygen' prints one");
   Write("# no key yet\n");
   EXPECT_TRUE(absl::StrContains(ErrorOf(path_), path_ + " has no key; write one key"));
   Write(std::string(20'000, '#'));

@@ -273,8 +273,8 @@ TEST(SettingsTest, ARefusalSaysWhy) {
   for (const std::string flag : {"--http-read", "--http-tokens", "--tls-cert", "--tls-key"}) {
     ExpectRefusal(flag + "=host", "without --http");
   }
-  ExpectRefusal("--http=10.0.0.5:8500 --tls-cert=/tls.pem", "need each other");
-  ExpectRefusal("--http=10.0.0.5:8500 --tls-key=/tls.pem", "need each other");
+  ExpectRefusal("--http=10.0.0.5:8500 --tls-cert=/tls.pem", "must be used together");
+  ExpectRefusal("--http=10.0.0.5:8500 --tls-key=/tls.pem", "must be used together");
   ExpectRefusal("--http=10.0.0.5:8500 --http-read=token", "needs --http-tokens");
   ExpectRefusal("--http=10.0.0.5:8500 --http-read=everybody", "'everybody'");
 }

@@ -142,8 +142,8 @@ TEST_F(BadClients, AmbiguousRequestsGetA400AndAreTheLast) {
            {host + "Transfer-Encoding: gzip\r\n", "chunked"},
            {host + "Transfer-Encoding: chunked, gzip\r\n", "chunked"},
            {host + "Transfer-Encoding: xchunked\r\n", "chunked"},
-           {host + "Transfer-Encoding : chunked\r\n", "a blank"},
-           {host + "Transfer\tEncoding: chunked\r\n", "a blank"},
+           {host + "Transfer-Encoding : chunked\r\n", "whitespace"},
+           {host + "Transfer\tEncoding: chunked\r\n", "whitespace"},
            {host + ": chunked\r\n", "an empty line"},
            {host + std::string(1, '\0') + "X: a\r\n", "an empty line"},
            {host + "X: a\r\n b\r\n", "must be one line"},
@@ -155,7 +155,7 @@ TEST_F(BadClients, AmbiguousRequestsGetA400AndAreTheLast) {
            {host + "X: a\vb\r\n", "a control character"},
            {host + "X\x01: a\r\n", "a control character"},
            {host + "Authorization: Bearer a\r\nAuthorization: Bearer b\r\n", "more than one Auth"},
-           {host + "Content-Length : 5\r\n", "a blank"}}) {
+           {host + "Content-Length : 5\r\n", "whitespace"}}) {
     const std::string raw = Raw(post + fields + next);
     EXPECT_TRUE(raw.starts_with("HTTP/1.1 400 ")) << fields << raw;
     EXPECT_NE(raw.find(reason), std::string::npos) << fields << raw;

@@ -268,7 +268,7 @@ TEST_F(Restart, AProgramThatDoesNotStartIsAConflict) {
   EXPECT_EQ(call->status(), 409);
   EXPECT_EQ(call->message(), "exit code 1: no such library");
   const auto hint = call->body()["error"]["hint"].get<std::string>();
-  EXPECT_TRUE(hint.starts_with("the old program runs on (muster 0.1.0); install")) << hint;
+  EXPECT_TRUE(hint.starts_with("the old program keeps running (muster 0.1.0); install")) << hint;
   EXPECT_FALSE(call->answer->is_last);
 }
 

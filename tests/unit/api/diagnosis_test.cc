@@ -132,7 +132,8 @@ TEST_F(DiagnosisTest, Address) {
   for (Inquiries::Peer& peer : checkup_.peers) peer.reaches_udp = peer.reaches_tcp = false;
   ExpectWrong("address", "no member reaches this agent at 10.0.0.1:7946", "through to this host");
   checkup_.own_addresses = {*Address::Parse("fe80::1"), Address::V4(0x0a000109, 0)};
-  ExpectWrong("address", "10.0.0.1:7946, which is no address of this host", "--advertise=10.0.1.9");
+  ExpectWrong("address", "10.0.0.1:7946, which is not an address of this host",
+              "--advertise=10.0.1.9");
   checkup_.peers[0].reaches_tcp = true;
   EXPECT_EQ(Of("address").result, "ok") << "address translation";
 }
@@ -151,7 +152,7 @@ TEST_F(DiagnosisTest, DescriptorsAndDisk) {
   ExpectWrong("disk", "3 MiB are free on the disk of /var/lib/muster", "free at least 16 MiB");
   backend_.folder_state.error = {errors::kDiskReadOnly, "identity: Read-only file system",
                                  "mount it"};
-  ExpectWrong("disk", "identity: Read-only file system; the agent runs on, but forgets",
+  ExpectWrong("disk", "identity: Read-only file system; the agent keeps running, but loses",
               "mount it");
 }
 

@@ -68,7 +68,7 @@ TEST_F(Register, WrongOrdersAreExplained) {
       {"web:80", R"({"every":"often"})", "every 'often' is not a duration such as 2s"},
       {"web:80", R"({"status":"dead"})", "status 'dead' is not one of up, draining, down"},
       {"web:80", R"({"reason":"x"})", "reason: it is only for the status down"},
-      {"checked:80", R"({"status":"up"})", "status: the check 'tcp' finds out the status"}};
+      {"checked:80", R"({"status":"up"})", "status: the check 'tcp' determines the status"}};
   for (const std::vector<std::string>& each : wrong) {
     const auto call = Put(each[0], each[1]);
     EXPECT_EQ(call->status(), 400) << each[0] << each[1];

@@ -61,7 +61,7 @@ TEST_F(CallTest, ClosedSocketIsExitCodeSix) {
   EXPECT_TRUE(err_.ends_with("try: sudo muster force-leave x\n")) << err_;
   agent_.On("GET /v1/status", Reply{.error = absl::PermissionDeniedError("Permission denied")});
   EXPECT_EQ(Run("status"), ExitCode::kNotPermitted);
-  EXPECT_TRUE(HasPart(err_, "try: sudo muster status\n  to do without sudo: join"));
+  EXPECT_TRUE(HasPart(err_, "try: sudo muster status\n  to avoid sudo: join"));
 }
 
 TEST_F(CallTest, SignalIsExitCode130) {

@@ -320,7 +320,7 @@ TEST_F(CommandLineTest, MistakesInTagsAreNamedWithTheirLine) {
   };
   for (const Case& c : {
            Case{"tag = [\"role=web\"]\n[tags]\nrole = \"db\"\n", "the tag 'role' is given twice",
-                "line 3 ", "the other is in line 1"},
+                "line 3 ", "the other is on line 1"},
            Case{"tag = [\"a=1\", \"a=1\"]\n", "the tag 'a' is given twice", "line 1 ", ""},
            Case{"[tags]\nrelease = 1.10\n", "bad value for the tag 'release'", "line 2 ",
                 "release = \"...\""},

@@ -76,9 +76,9 @@ TEST_F(ConfigCommandsTest, AFileCanBeSavedAndBrokenIntoLinesAsPeopleDo) {
 
 TEST_F(ConfigCommandsTest, ASyntaxErrorGetsTheRemedyThatFits) {
   for (const auto& [text, remedy] : std::vector<std::pair<std::string, std::string>>{
-           {"name = web\n", "put texts in double quotes"},
-           {"tolerance = 2s\n", "put texts in double quotes"},
-           {"join = [a, b]\n", "put texts in double quotes"},
+           {"name = web\n", "put strings in double quotes"},
+           {"tolerance = 2s\n", "put strings in double quotes"},
+           {"join = [a, b]\n", "put strings in double quotes"},
            {"```toml\nname = \"a\"\n```\n", "remove this line"},
            {"name = \"a\" # M\xfcller\n", "save the file as UTF-8"},
            {std::string("\xff\xfen\0", 4), "save it as UTF-8"},
@@ -90,7 +90,7 @@ TEST_F(ConfigCommandsTest, ASyntaxErrorGetsTheRemedyThatFits) {
            {"--name a\n", "write a flag without its dashes"},
            {"name \"a\"\n", "write KEY = VALUE"},
            {"name = \"a\"\nname = \"b\"\n", "keep only one"},
-           {"name = \"a\n", "end the text with a quote"},
+           {"name = \"a\n", "end the string with a quote"},
            {"name = \"a\\d\"\n", "write each backslash twice"},
            {"[tags\n", "write the name of a table"},
            {"join = [\"a\" \"b\"]\n", "put commas between the values"},
@@ -152,7 +152,7 @@ TEST_F(ConfigCommandsTest, ProgramsThatCannotRunAreRefused) {
   EXPECT_EQ(Run({"config", "check", file}), ExitCode::kError);
   EXPECT_NE(err_.find("[[handler]] number 1 cannot run\n  there is no program"), std::string::npos)
       << err_;
-  EXPECT_NE(err_.find(script + " has Windows line ends"), std::string::npos) << err_;
+  EXPECT_NE(err_.find(script + " has Windows line endings"), std::string::npos) << err_;
   EXPECT_EQ(Run({"config", "check", folder_.Write("c.toml", service + "\"exec:/opt/$V/check\"\n")}),
             ExitCode::kOk)
       << err_;

@@ -153,7 +153,7 @@ TEST(FeedTemplateTest, ErrorsNameTheLine) {
            {"{{each}}\n{{each}}", "line 2\n  this part begins inside another"},
            {"{{end}}", "line 1\n  no part begins before it"}}) {
     const std::string all = Rendered(text);
-    EXPECT_NE(all.find("the template t is wrong in " + error), std::string::npos) << all;
+    EXPECT_NE(all.find("the template t has an error on " + error), std::string::npos) << all;
     EXPECT_NE(all.find("\n  try: "), std::string::npos) << all;
   }
 }

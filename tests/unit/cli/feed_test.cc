@@ -164,7 +164,9 @@ TEST_F(FeedTest, ACommandThatHangsDoesNotStopTheFeed) {
   EXPECT_EQ(Servers(), Strings{"10.0.0.2:80;"});
   EXPECT_EQ(process_.runs.size(), 2u);
   EXPECT_EQ(
-      CountOf(err_, "warning: the command did not end within 30s and was killed; it is tried"), 1u)
+      CountOf(err_,
+              "warning: the command did not end within 30s and was killed; it will be retried"),
+      1u)
       << err_;
   EXPECT_EQ(CountOf(err_, "solved: the command did not end"), 1u) << err_;
 }
@@ -174,7 +176,7 @@ TEST_F(FeedTest, AFileThatCannotBeWrittenIsTriedAgain) {
   feed_.to = folder_ / "new/web";
   feed_.exec = "reload";
   EXPECT_EQ(Feed(), ExitCode::kTimedOut);
-  EXPECT_EQ(CountOf(err_, "cannot write " + feed_.to + "; it is tried again"), 1u) << err_;
+  EXPECT_EQ(CountOf(err_, "cannot write " + feed_.to + "; it will be retried"), 1u) << err_;
   EXPECT_EQ(CountOf(err_, "mkdir -p " + folder_ / "new\n"), 1u) << err_;
   EXPECT_EQ(process_.runs, Strings()) << "there is nothing new to read";
   EXPECT_EQ(agent_.requests().size(), 41u);
@@ -222,7 +224,7 @@ TEST_F(FeedTest, ATemplateWithAnErrorLeavesTheOldFile) {
   feed_.kind = folder_ / "web.template";
   EXPECT_EQ(Feed(), ExitCode::kUsage);
   EXPECT_EQ(err_, "error: the template " + feed_.kind +
-                      " is wrong in line 3\n"
+                      " has an error on line 3\n"
                       "  '{{adress}}' is unknown\n"
                       "  try: use address, ip, port, member, service or tag.KEY\n");
   EXPECT_EQ(File(), "old\n");

@@ -151,8 +151,7 @@ TEST_F(FindAgentTest, AClosedSocketNamesItsGroup) {
   const bool is_outsider = geteuid() == 0;
   const std::string found = FailAsOrdinaryUser();
   EXPECT_TRUE(found.starts_with("6 error: not permitted to talk to the agent\n")) << found;
-  EXPECT_NE(found.find("try: the same command with sudo\n  to do without sudo: "),
-            std::string::npos)
+  EXPECT_NE(found.find("try: the same command with sudo\n  to avoid sudo: "), std::string::npos)
       << found;
   EXPECT_NE(found.find("the agent's socket " + path + " is open to "), std::string::npos) << found;
   const char* const join =

@@ -39,7 +39,7 @@ TEST_F(HistoryTest, OptionsAreAskedFor) {
   agent_.On("GET /v1/history?name=db-2&since=1h&until=5m", "[]\n");
   agent_.On("GET /v1/members/db-2", "{}");
   EXPECT_EQ(OutputOf("history db-2 --since 1h --until 5m"), "");
-  EXPECT_EQ(err_, "nothing happened in this time\n");
+  EXPECT_EQ(err_, "nothing happened in this period\n");
 }
 
 TEST_F(HistoryTest, AnUnknownNameIsExitCodeThree) {

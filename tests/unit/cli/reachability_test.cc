@@ -23,7 +23,8 @@ TEST_F(ReachabilityTest, NamesTheSilentOnesWithAdvice) {
                        "n3         alive    10.0.0.3:7946   others still reach it: "
                        "check the firewall"))
       << out_;
-  EXPECT_TRUE(HasPart(out_, "\nn4         suspect  10.0.0.44:7946  check that its agent runs"));
+  EXPECT_TRUE(
+      HasPart(out_, "\nn4         suspect  10.0.0.44:7946  check that its agent is running"));
   EXPECT_TRUE(out_.ends_with("\n2 of 4 live members answered\n")) << out_;
 }
 

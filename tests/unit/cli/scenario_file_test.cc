@@ -99,7 +99,7 @@ TEST(ScenarioFileTest, EveryMistakeIsNamedWithItsLineAndARemedy) {
       {"members = \"5\"", "bad value for 'members'", 1},
       {"seed = -1", "bad value -1 for 'seed'", 1},
       {"\nduration = \"soon\"", "bad time 'soon' for 'duration'", 2},
-      {"duration = 5", "'duration' must be a text", 1},
+      {"duration = 5", "'duration' must be a quoted string", 1},
       {"loss = \"5\"", "bad value '5' for 'loss'", 1},
       {"loss = \"101%\"", "bad value '101%' for 'loss'", 1},
       {"event = 3", "'event' must be a list of tables", 1},

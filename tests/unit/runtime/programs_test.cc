@@ -85,7 +85,7 @@ TEST(ProgramCheckTest, SaysWhyAProgramCannotRun) {
   EXPECT_EQ(fault("#! /bin/sh -e\ntrue\n"), "none");
   EXPECT_EQ(fault("true\n"), "none");
   EXPECT_EQ(fault("#!/bin/sh\n", 0644), " is not executable");
-  EXPECT_EQ(fault("#!/usr/bin/env sh\r\n"), " has Windows line ends");
+  EXPECT_EQ(fault("#!/usr/bin/env sh\r\n"), " has Windows line endings");
   EXPECT_EQ(fault("\xef\xbb\xbf#!/bin/sh\n"), " has a byte order mark before its '#!'");
   EXPECT_EQ(fault("\xff\xfe#"), " is saved as UTF-16 or UTF-32");
   EXPECT_EQ(fault("#!/no/perl -w\n"), " needs /no/perl, which cannot be run here");

@@ -208,7 +208,7 @@ TEST(DatastoreUrl, RedisSettingsThatCannotWork) {
         {"host=h dbname=d", "unknown kind"},
         {"redis://h?sentinel_password=hunter2", "no sentinels"},
         {"redis://a,b", "+sentinel://"},
-        {"redis+sentinel://a,b", "no name of a master"},
+        {"redis+sentinel://a,b", "no master name"},
         {"redis+sentinel://a,/m", "no host name"},
         {"redis+sentinel://a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q/m", "at most 16"}}) {
     EXPECT_NE(Refused(text).find(part), std::string::npos) << Refused(text);

@@ -48,7 +48,7 @@ TEST(ServiceSettingsTest, MistakesAreNamed) {
         Case{{"web", "65536"}, "port '65536'"}, Case{{"web", "0"}, "port '0'"},
         Case{{"web", "80", "ping"}, "'ping' is not a check\nwrite tcp, http:/PATH or exec:COMMAND"},
         Case{{"web", "80", "tcp", "2"}, "every '2' is not a duration"},
-        Case{{"web", "80", "tcp", "10ms"}, "every 10ms\nwrite a time from 100ms to 1h"},
+        Case{{"web", "80", "tcp", "10ms"}, "every 10ms\nwrite a duration from 100ms to 1h"},
         Case{{"web", "80", "tcp", "2s", {"=x"}}, "tag key"}}) {
     const std::string problems = ProblemsOf({{"ok", "1"}, c.config});
     EXPECT_TRUE(absl::StartsWith(problems, "bad [[service]], number 2 in the config file\n"))

@@ -113,7 +113,7 @@ TEST(CheckCauseTest, SaysWhyACommandCannotRun) {
   EXPECT_EQ(fact("no-such | grep ok", 1), "there is no program no-such in $PATH");
   EXPECT_EQ(fact(folder.Write("plain", "true\n"), 126), folder / "plain is not executable");
   EXPECT_EQ(fact(folder.Write("crlf", "#!/bin/sh\r\n", 0700), 127),
-            folder / "crlf has Windows line ends");
+            folder / "crlf has Windows line endings");
   EXPECT_EQ(fact("cd /; no-such", 127), "a program or library that the check needs was not found");
   EXPECT_EQ(fact("sh -c false", 1), "");
 }
