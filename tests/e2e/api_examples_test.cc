@@ -65,10 +65,10 @@ class Reference {
       if (line.starts_with("### ")) {
         title = line.substr(4);
         sections_[AnchorOf(title)].title = title;
-      } else if (line.starts_with("The answer is ") && !LinkIn(line).empty()) {
+      } else if (line.starts_with("The response is ") && !LinkIn(line).empty()) {
         sections_[AnchorOf(title)].same_as = LinkIn(line);
       } else if (line.ends_with("| meaning |")) {
-        is_answer = line.starts_with("| answer field") || line.starts_with("| field");
+        is_answer = line.starts_with("| response field") || line.starts_with("| field");
       } else if (is_answer && std::regex_match(line, cells, row)) {
         sections_[AnchorOf(title)].types[cells[1]] = cells[2];
       }

@@ -123,9 +123,9 @@ class Reference:
         if "answer" not in entry and "answer_is" not in entry:
             raise Mistake(f"{name} has no answer in meanings.toml: add `answer` or `answer_is`")
         if "answer_is" in entry:
-            yield _prose(f"The answer is {entry['answer_is']}.")
+            yield _prose(f"The response is {entry['answer_is']}.")
         if "answer" in entry:
-            yield self.fields(entry["answer"], "answer field")
+            yield self.fields(entry["answer"], "response field")
 
     def blocks(self) -> Iterator[str]:
         groups: dict[str, dict[str, Any]] = self.table["route"]

@@ -58,7 +58,7 @@ constexpr Route kRoutes[] = {
     {"POST", "/v1/user-events", Right::kUse, "", SendUserEvent, "sends an event to all members"},
     {"GET", "/v1/retained", Right::kRead, "name", ListRetained, "lists the retained events"},
     {"PUT", "/v1/cursors/{name}", Right::kUse, "", SetCursor,
-     "confirms events, so that a reader goes on after them"},
+     "confirms events, so that a reader resumes after them"},
     {"GET", "/v1/cursors", Right::kRead, "name", ListCursors, "lists the cursors of this agent"},
     {"DELETE", "/v1/cursors/{name}", Right::kUse, "", RemoveCursors,
      "removes the cursors with this name or pattern that have no reader"},
