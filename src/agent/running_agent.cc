@@ -319,9 +319,9 @@ void RunningAgent::StartJoinLimit() {
   end_.join_limit.Start(static_cast<uint64_t>(limit_ms), [this, limit_ms] {
     if (driver_->join_state() == core::JoinState::kJoined) return;
     const Error last = driver_->last_join_error();
-    const Error silence(
-        errors::kPeerSilent, "no peer has answered",
-        "use a longer --join-timeout, or check that UDP and TCP reach a --join peer");
+    const Error silence(errors::kPeerSilent, "no peer has answered",
+                        "use a longer --join-timeout; check that UDP and TCP reach a --join peer, "
+                        "and that its name resolves quickly");
     PrintFailure((last.ok() ? silence : last)
                      .During(absl::StrCat("could not join within ", limit_ms / 1000.0, "s")));
     Stop(ExitCode::kTimedOut);

@@ -441,6 +441,9 @@ Parsed Parser::Parse() {
     global_.output.sudo = SudoFor(*Selected(), globals_, sources_);
     NoteFlags();
     ApplyEnvironment();
+    if (global_.timeout_given && !Selected()->keeps_signals && sources_.on_time_limit) {
+      sources_.on_time_limit(global_);
+    }
     if (settings_ != nullptr) {
       std::vector<Failure> problems = ApplyFile();
       if (!settings_->problems && !problems.empty()) return problems[0];

@@ -46,6 +46,8 @@ struct Sources {
   // The config file of an agent without --config, empty if it has none. Can be unset.
   std::function<std::string(const agent::Config& config)> default_config_file = nullptr;
   std::string program = "muster";  // as the user has typed it
+  // Runs before any file is read, if --timeout limits the command. Can be unset.
+  std::function<void(const GlobalOptions& global)> on_time_limit = nullptr;
 };
 
 // A text (--help, --version) is to be printed on standard output.

@@ -24,6 +24,7 @@
 #include "src/api/client/client.h"
 #include "src/base/error_codes.h"
 #include "src/base/strings.h"
+#include "src/base/system_error.h"
 #include "src/cli/command_line.h"
 #include "src/cli/common/command_context.h"
 #include "src/cli/common/terminal_text.h"
@@ -132,12 +133,17 @@ Terminal DescribeTerminal() {
   return terminal;
 }
 
+int output_error = 0;  // the errno of standard output
+
 // Writes to standard output or standard error. An Output::Writer.
 bool WriteAll(Output::Stream stream, std::string_view text) {
   const int fd = stream == Output::Stream::kData ? STDOUT_FILENO : STDERR_FILENO;
   while (!text.empty()) {
     const ssize_t written = write(fd, text.data(), text.size());
-    if (written < 0 && errno != EINTR) return false;
+    if (written < 0 && errno != EINTR) {
+      if (fd == STDOUT_FILENO) output_error = errno;
+      return false;
+    }
     if (written > 0) text.remove_prefix(static_cast<size_t>(written));
   }
   return true;
@@ -213,42 +219,41 @@ std::string PeekAtAgent(GlobalOptions global, const std::string& agent,
   return response.ok() && response->status == 200 ? response->body : "";
 }
 
-// `agent` and `run` supervise for as long as they are wanted. They only say so.
-void KeepTimeLimit(const CommandLine& line, Output& output) {
-  if (!line.global.timeout_given) return;
-  if (line.command.keeps_signals) {
-    return output.Talk(
-        "warning: --timeout does not limit this command; to stop it after a time, begin the line "
-        "with: timeout SECONDS");
-  }
+void KeepTimeLimit(const GlobalOptions& global) {
   // After the time that the command itself gives a late answer.
   constexpr Duration kLastResort = Duration::Seconds(1);
   std::string words;
-  Output(line.global.output, {}, [&words](Output::Stream, std::string_view text) {
+  Output(global.output, {}, [&words](Output::Stream, std::string_view text) {
     words = text;
     return true;
-  }).Fail(StoppedAfter(line.global.timeout));
-  ExitAfter(line.global.timeout + kLastResort, std::move(words));
+  }).Fail(StoppedAfter(global.timeout));
+  ExitAfter(global.timeout + kLastResort, std::move(words));
 }
 
 ExitCode RunCommandLine(const CommandLine& line) {
   Output output(line.global.output, DescribeTerminal(), WriteAll);
   if (const std::optional<Failure> failure = CheckOptions(line)) return output.Fail(*failure);
   if (!line.command.keeps_signals) ExitOnInterrupt();
-  KeepTimeLimit(line, output);
+  if (line.command.keeps_signals && line.global.timeout_given) {
+    output.Talk(
+        "warning: --timeout does not limit this command; to stop it after a time, begin the line "
+        "with: timeout SECONDS");
+  }
   const bool shows = isatty(STDERR_FILENO) == 1 && !line.global.output.quiet;
   Outside outside{output, [&] { return ClientFor(line.global, &output); },
                   std::bind_front(PeekAtAgent, line.global),
                   shows ? ProgressLine(ShowProgress) : nullptr, agent::Run};
   const ExitCode exit = line.command.run ? line.command.run(outside) : RunClient(line, output);
   if (output.data_written()) return exit;
-  return output.Fail({errors::kFailed, "cannot write to standard output", "", ""});
+  return output.Fail(
+      {ExitCode::kError,
+       FileError(output_error, "").WithRemedy("").During("cannot write to standard output")});
 }
 
 int Main(const char* program, std::vector<std::string> args) {
   runtime::NoteGivenDescriptors();
   Parsed parsed = ParseCommandLine(
-      {std::move(args), GetEnv, agent::FromUserFolder, DefaultConfigFile, program});
+      {std::move(args), GetEnv, agent::FromUserFolder, DefaultConfigFile, program, KeepTimeLimit});
   if (const auto* failure = std::get_if<Failure>(&parsed)) {
     WriteAll(Output::Stream::kTalk, FormatFailure(*failure));
     return static_cast<int>(failure->exit);

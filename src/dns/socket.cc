@@ -91,7 +91,8 @@ absl::Status ListenError(Transport transport, const Address& address, int error)
     case UV_EAFNOSUPPORT:
       return Error(
           errors::kAddressNotLocal, what, "no interface of this host has the address",
-          "wait until lo is up, or name one that `ip address show lo` shows with --dns IP:PORT");
+          absl::StrCat(address.is_v4() ? "wait until lo is up" : "turn on IPv6 on lo",
+                       ", or name one that `ip address show lo` shows with --dns IP:PORT"));
     default:
       return SystemError(-error).During(what);
   }

@@ -246,7 +246,8 @@ void Driver::Impl::PrepareDialling(const std::vector<Address>& addresses) {
 
 // The core does not know what the sockets can reach.
 Error Driver::Impl::ExplainJoinError(const Error& error, const Address& peer) const {
-  if (CanReach(udp.bound(), peer)) return WithJoinRemedy(error, peer);
+  const Address& own = node->identity().attributes.address;
+  if (CanReach(udp.bound(), peer)) return WithJoinRemedy(error, peer, own);
   const Error other = config.adds_ipv6 ? dialling.ipv6_error : OtherVersionError(udp.bound());
   return other.ok() ? error : other.At(peer.ToString());
 }

@@ -7,28 +7,53 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/base/error_codes.h"
+#include "src/runtime/host_addresses.h"
 
 namespace muster::runtime {
+namespace {
 
-Error WithJoinRemedy(const Error& error, const Address& peer) {
+std::string RemedyIfRefused(const Address& peer) {
+  if (peer.is_loopback()) {
+    return "start an agent at that address, or name the peer by an address that is not loopback";
+  }
+  return absl::StrCat(
+      "start the agent on that host, or correct the address; if it runs, check its firewall for "
+      "port ",
+      peer.port(), ", and its --bind",
+      peer.is_v4() ? "" : ": IPv6 needs --bind '[::]', or an IPv6 peer");
+}
+
+std::string RemedyIfUnreachable(const Address& peer, const Address& own) {
+  if (own.is_loopback() && !peer.is_loopback()) {
+    return "this agent uses " + own.IpToString() +
+           ", which cannot reach other hosts: start it without --bind and --advertise";
+  }
+  if (own.is_v4() != peer.is_v4() && !SourceTowards(peer).is_set()) {
+    return absl::StrCat("this host has no route for IPv", peer.is_v4() ? 4 : 6,
+                        ": add one, or name a peer that has an IPv", peer.is_v4() ? 6 : 4,
+                        " address");
+  }
+  return "check that the address is right, that its host runs, and that this host has a route: ip "
+         "route get " +
+         peer.IpToString();
+}
+
+}  // namespace
+
+Error WithJoinRemedy(const Error& error, const Address& peer, const Address& own) {
+  if (error.Is(errors::kPeerUnreachable)) return error.OrTry(RemedyIfUnreachable(peer, own));
   const std::string port = absl::StrCat("port ", peer.port());
   const std::pair<ErrorCode, std::string> remedies[] = {
-      {errors::kPeerRefuses,
-       peer.is_loopback()
-           ? "start an agent at that address, or name the peer by an address that is not loopback"
-           : "start the agent on that host, or correct the address, or let its firewall accept " +
-                 port},
-      {errors::kPeerUnreachable,
-       "check that the address is right, that its host runs, and that this host has a route: ip "
-       "route get " +
-           peer.IpToString()},
-      {errors::kPeerSilent, "check that the host runs, and that UDP and TCP reach its " + port},
+      {errors::kPeerRefuses, RemedyIfRefused(peer)},
+      {errors::kPeerSilent, "check that the host runs, that UDP and TCP reach its " + port +
+                                ", and that its agent does not hang"},
       {errors::kPeerHungUp, "check that " + port + " there is that of an agent, and read its log"},
       {errors::kPeerNotMuster, "name the port of an agent: another program has " + port + " there"},
       {errors::kPeerBusy, "try again in a few seconds"},
       {errors::kOwnAddress, "name another host: the first host of a cluster joins nobody"},
       {errors::kOtherCluster,
-       "set the same 'cluster' on both hosts and run 'muster restart', or correct the address"}};
+       "set the same 'cluster' on both hosts and run 'muster restart' (after a change of "
+       "--cluster, stop and start the agent), or correct the address"}};
   for (const auto& [cause, remedy] : remedies) {
     if (error.Is(cause)) return error.OrTry(remedy);
   }

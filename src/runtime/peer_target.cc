@@ -61,7 +61,7 @@ std::optional<std::vector<PeerTarget>> ReadPeerLine(std::string_view line) {
 }
 
 Error StrangeLine(const UserLine& line) {
-  const bool is_json = line.text.find_first_of("[{\"") == 0;
+  const bool is_json = line.text == "[" || line.text.find_first_of("{\"") != line.text.npos;
   return {errors::kJoinCommandOutput,
           absl::StrCat("line ", line.number, " of its output is not HOST[:PORT]: '",
                        PlainLine(line.text.substr(0, kQuotedBytesMax)), "'"),
@@ -105,10 +105,14 @@ PrintedPeers PrintedPeers::Read(std::string_view output) {
   return printed;
 }
 
-PrintedPeers PrintedPeers::Failed(std::string how) {
-  return {{},
-          {errors::kJoinCommandFailed, std::move(how),
-           "run the command by itself, as the same user: it must print addresses, one per line"}};
+PrintedPeers PrintedPeers::Failed(std::string how, int exit_code) {
+  constexpr int kShellFoundNoProgram = 127;
+  return {
+      {},
+      {errors::kJoinCommandFailed, std::move(how),
+       exit_code == kShellFoundNoProgram
+           ? "install its program, or correct the path"
+           : "run the command by itself, as the same user: it must print addresses, one per line"}};
 }
 
 bool PeerTarget::IsCommand(std::string_view text) {

@@ -44,7 +44,7 @@ struct PrintedPeers {
 
   static PrintedPeers Read(std::string_view output);
   // For a command that did not end well, such as "exit code 3".
-  static PrintedPeers Failed(std::string how);
+  static PrintedPeers Failed(std::string how, int exit_code = 0);
 };
 
 // The text on one line, with printable ASCII only.

@@ -190,8 +190,9 @@ void SeedBook::Run(Seed* seed, const Resolver::Done& done) {
   const auto read = [this, seed, done](const ProgramRun::Result& result) {
     if (closed_) return CloseIfIdle();
     // The output of a command that has failed can end in the middle of an address.
-    const PrintedPeers printed = result.problem.empty() ? PrintedPeers::Read(result.data)
-                                                        : PrintedPeers::Failed(result.problem);
+    const PrintedPeers printed = result.problem.empty()
+                                     ? PrintedPeers::Read(result.data)
+                                     : PrintedPeers::Failed(result.problem, result.exit_code);
     Error problem = printed.problem;
     const std::string said = PlainLine(result.output);
     if (!problem.ok() && !said.empty()) problem.fact += ", and it said: " + said;

@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/base/error_codes.h"
 #include "src/base/system_error.h"
+#include "src/runtime/host_addresses.h"
 
 namespace muster::runtime {
 
@@ -100,6 +101,8 @@ std::string UnixPathOf(int fd) {
 
 absl::Status BindError(const char* what, const Address& address, int uv_error, const char* flag) {
   const std::string failed = absl::StrCat("cannot listen on ", what, " ", address.ToString());
+  const Error no_ipv6(errors::kNoIpv6, failed, "this host has no IPv6",
+                      absl::StrCat("turn on IPv6, or name an IPv4 address with ", flag));
   switch (uv_error) {
     case UV_EADDRINUSE:
       return Error(errors::kPortInUse, failed, "another program holds the port",
@@ -113,14 +116,15 @@ absl::Status BindError(const char* what, const Address& address, int uv_error, c
                        : "allow it in the security policy of this process: SELinux, AppArmor, or "
                          "SocketBindDeny= in systemd");
     case UV_EADDRNOTAVAIL:
+      if (!address.is_v4() && ReadLifetimes().empty())
+        return no_ipv6.WithKind(errors::Kind::kInvalidArgument);
       return Error(
           errors::kAddressNotLocal, failed, "no interface of this host has the address",
           absl::StrCat("wait until its interface is up, or name one that `ip address` shows with ",
                        flag, ", or ", address.is_v4() ? "0.0.0.0" : "[::]", " for all"));
     case UV_EAFNOSUPPORT:
       if (address.is_v4()) break;
-      return Error(errors::kNoIpv6, failed, "this host has no IPv6",
-                   absl::StrCat("turn on IPv6, or name an IPv4 address with ", flag));
+      return no_ipv6;
     default:
       break;
   }

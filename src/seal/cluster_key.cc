@@ -211,7 +211,7 @@ Error KeyMismatch(const Credentials& ours, KeyId theirs) {
   return {errors::kKeyDiffers,
           absl::StrCat("uses the key ", KeyIdText(theirs), ", this agent has ",
                        KeyIdText(ours.keys->first().id())),
-          "copy the key file of a member"};
+          "copy the key file of a member, then run 'muster reload'"};
 }
 
 }  // namespace muster::seal

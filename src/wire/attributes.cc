@@ -53,6 +53,17 @@ class Canonical {
   std::string out_;
 };
 
+// Of the first tag with a wrong key or value, for an error.
+std::string FirstBadKey(const Tags& tags) {
+  constexpr size_t kQuotedBytesMax = 64;
+  for (const auto& [key, value] : tags) {
+    const bool is_valid = !key.empty() && std::ranges::all_of(key, IsKeyByte) &&
+                          std::ranges::all_of(value, IsValueByte);
+    if (!is_valid) return key.substr(0, kQuotedBytesMax);
+  }
+  return "";
+}
+
 }  // namespace
 
 uint32_t AttributesHash(const Attributes& attributes) {
@@ -114,12 +125,14 @@ std::string CheckAttributes(const Attributes& attributes) {
     case AttributesFault::kTagBytes:
       return absl::StrCat("the tags together exceed ", limits::kTagBytesMax, " bytes");
     case AttributesFault::kTagKey:
-      return "a tag key must have at least one character, and only letters, digits, '-', '.', '_' "
+      return "tag '" + FirstBadKey(attributes.tags) +
+             "': a tag key must have at least one character, and only letters, digits, '-', '.', "
+             "'_' "
              "and '/'";
     case AttributesFault::kTagOrder:
       return "the tags are not sorted by key, or a key appears twice";
     case AttributesFault::kTagValue:
-      return "a tag value contains a control character";
+      return "tag '" + FirstBadKey(attributes.tags) + "': a tag value contains a control character";
     case AttributesFault::kAgentLength:
       return absl::StrCat("the agent version exceeds ", limits::kAgentBytesMax, " bytes");
     case AttributesFault::kAgentText:

@@ -56,7 +56,8 @@ def test_each_failed_join_has_its_own_remedy(rack):
     assert cause_of(host, "join 10.22.0.2") == "peer_refuses"
     assert cause_of(host, "join 10.22.0.1") == "own_address"
     assert cause_of(host, "join 10.9.9.9") == "peer_unreachable"
-    host.says("join fd00::9", 1, "ip route get fd00::9")
+    host.says("join 10.9.9.9", 1, "ip route get 10.9.9.9")
+    host.says("join fd00::9", 1, "name a peer that has an IPv4 address")
     assert cause_of(host, "join nowhere.test") == "name_server_silent"
     other.start()
     assert cause_of(host, "join 10.22.0.2") == "other_cluster"
@@ -80,7 +81,7 @@ def test_a_time_limit_ends_a_command_whatever_it_waits_for(rack):
     for line in ("events --type user --from-start --exec 'sleep 600'",
                  f"feed prometheus --service web --allow-empty --to {host.data}.json "
                  "--exec 'sleep 600'",
-                 "join 'exec:sleep 600'", "send job -", "keys add -"):
+                 "join 'exec:sleep 600'", "send job -", "keys add -", "config check /dev/stdin"):
         with subprocess.Popen(host.command(f"{line} --timeout 300ms"), stdin=subprocess.PIPE,
                               stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as run:
             try:

@@ -4,6 +4,7 @@
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -60,12 +61,21 @@ std::string FromUserFolder(const std::string& path) {
   return (std::filesystem::path(folder) / path).lexically_normal().string();
 }
 
+std::string RemedyForSecret(const std::string& path, const std::string& command) {
+  struct statvfs disk {};
+  if (statvfs(path.c_str(), &disk) != 0 || (disk.f_flag & ST_RDONLY) == 0) return "run: " + command;
+  return "mount it with mode 0400 for this user, or name a copy: install -m 600 " +
+         ShellWord(path) + " COPY";
+}
+
 Error WarnOfOpenSecret(const std::string& path) {
   struct stat info {};
-  if (stat(path.c_str(), &info) != 0 || (info.st_mode & (S_IROTH | S_IWOTH)) == 0) return {};
+  if (stat(path.c_str(), &info) != 0 || S_ISDIR(info.st_mode) ||
+      (info.st_mode & (S_IROTH | S_IWOTH)) == 0)
+    return {};
   return {errors::kSecretExposed,
           "every user of this host can read or change the secret in " + path,
-          "run: chmod o= " + ShellWord(path)};
+          RemedyForSecret(path, "chmod o= " + ShellWord(path))};
 }
 
 absl::StatusOr<std::string> ReadSmallFile(const std::string& path, size_t bytes_max) {
@@ -81,9 +91,10 @@ absl::StatusOr<std::string> ReadSmallFile(const std::string& path, size_t bytes_
   }
   close(fd);
   if (more < 0 || length > bytes_max) {
-    return Error(errors::kFileTooLarge,
+    return Error(more < 0 ? errors::kBadPath : errors::kFileTooLarge,
                  absl::StrCat("it must be a regular file of at most ", bytes_max, " bytes"),
-                 "check that this is the right file, or shorten it")
+                 more < 0 ? "name a regular file, not a folder, a pipe or a device"
+                          : "check that this is the right file, or shorten it")
         .WithKind(errors::Kind::kOutOfRange);
   }
   text.resize(length);

@@ -116,6 +116,8 @@ std::string FromUserFolder(const std::string& path);
 // A warning with its remedy if every user of this host can read or change this file, which holds a
 // secret. Otherwise empty.
 Error WarnOfOpenSecret(const std::string& path);
+// `command` changes the mode or the owner of that file. A read-only mount needs another remedy.
+std::string RemedyForSecret(const std::string& path, const std::string& command);
 
 // Reads a whole file. kNotFound: the file cannot be opened, with the cause from FileError().
 // kOutOfRange: it is larger than `bytes_max`, or not a regular file. Pipes are refused, because

@@ -4,7 +4,9 @@
 #include <unistd.h>
 
 #include <cstddef>
+#include <filesystem>
 #include <optional>
+#include <system_error>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -32,9 +34,18 @@ bool IsLink(const std::string& path) {
   return lstat(path.c_str(), &info) == 0 && S_ISLNK(info.st_mode);
 }
 
+std::string GiveKeyFile(const std::string& path, uid_t user) {
+  return absl::StrCat("sudo chown ", user, " ", ShellWord(path), " && sudo chmod 600 ",
+                      ShellWord(path));
+}
+
 std::string HowToGetKeys(const std::string& path) {
-  return absl::StrCat("copy it from another member, or make a key for a new cluster: ",
-                      "(umask 077; muster keygen > ", ShellWord(path), ")");
+  const std::string folder = std::filesystem::path(path).parent_path();
+  std::error_code ignored;
+  return absl::StrCat(
+      "copy it from another member, or make a key for a new cluster: ", "(umask 077; ",
+      std::filesystem::exists(folder, ignored) ? "" : "mkdir -p " + ShellWord(folder) + "; ",
+      "muster keygen > ", ShellWord(path), ")");
 }
 
 // Adds the replacement in the text of a key file to `ring`, if there is one.
@@ -101,13 +112,14 @@ absl::Status CheckKeyFile(const std::string& path, const struct stat& info, uid_
   if (info.st_uid != user && info.st_uid != 0) {
     return Error(errors::kSecretExposed,
                  absl::StrCat("user ", info.st_uid, " owns ", path, " and can read the key"),
-                 absl::StrCat("run: chown ", user, " ", ShellWord(path)));
+                 RemedyForSecret(path, absl::StrCat("chown ", user, " ", ShellWord(path))));
   }
   if ((info.st_mode & 0077) != 0) {
     return Error(errors::kSecretExposed,
                  absl::StrFormat("other users can read or change %s (mode %04o)", path,
                                  info.st_mode & 07777),
-                 "run: chmod 600 " + ShellWord(path));
+                 RemedyForSecret(path, info.st_uid == user ? "chmod 600 " + ShellWord(path)
+                                                           : GiveKeyFile(path, user)));
   }
   return absl::OkStatus();
 }
@@ -121,6 +133,9 @@ absl::StatusOr<seal::KeyRing> ReadKeyFile(const std::string& path, bool is_defau
   absl::StatusOr<std::optional<std::string>> text = store::ReadSmallFile(
       path, kBytesMax,
       [&path](const struct stat& info) { return CheckKeyFile(path, info, geteuid()); });
+  if (HasCause(text.status(), errors::kFileForbidden) && access(path.c_str(), F_OK) == 0) {
+    return Error::Of(text.status()).WithRemedy(RemedyForSecret(path, GiveKeyFile(path, geteuid())));
+  }
   if (!text.ok()) return text.status();
   if (!text->has_value()) {
     if (is_default) return seal::KeyRing();

@@ -28,6 +28,7 @@
 #include "src/base/strings.h"
 #include "src/base/system_error.h"
 #include "src/runtime/programs/descriptors.h"
+#include "src/runtime/programs/program_check.h"
 
 namespace muster::agent {
 namespace {
@@ -210,7 +211,8 @@ void Trial::Start(uv_loop_t* loop, const Program& program, Done done) {
   if (const int spawned = lifeline_.Spawn(loop, &process_, options); error == 0) error = spawned;
   if (pipe[1] >= 0) close(pipe[1]);
   if (error != 0) {
-    return Finish(FileError(-error, path_)
+    return Finish(runtime::FindProgramFault(path_)
+                      .value_or(runtime::SpawnError(-error))
                       .At("cannot start " + path_)
                       .WithKind(errors::Kind::kFailedPrecondition));
   }

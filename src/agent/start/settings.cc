@@ -74,7 +74,7 @@ absl::StatusOr<Duration> ParseTime(const char* flag, const std::string& value) {
   Duration parsed;
   if (ParseDuration(value, &parsed) && parsed > Duration::Zero()) return parsed;
   return BadSetting(flag, value, "it must be a duration above zero",
-                    "write a number and a unit, for example 500ms, 4s, 2m or 1h");
+                    "write a number and a unit, for example 500ms, 4s or 2m");
 }
 
 // Whether the text is meant as an interface, such as "wg0" or "eth0.100", and not as a host name or
@@ -236,7 +236,7 @@ absl::Status ResolveTiming(const Config& config, Settings* settings) {
        options.restart_grace > options.tolerance)) {
     return BadSetting("--restart-grace", config.restart_grace,
                       "it must be a duration of at most the tolerance",
-                      "write for example 0s or 2s, or choose a longer --tolerance");
+                      "write a shorter one, such as 0s, or choose a longer --tolerance");
   }
   options.batching = !config.no_batch;
   if (!config.max_members.empty() && !absl::SimpleAtoi(config.max_members, &options.members_max)) {
@@ -331,7 +331,7 @@ absl::Status CheckAttributes(const Settings& settings) {
   const std::string broken = wire::CheckAttributes(attributes);
   if (broken.empty()) return absl::OkStatus();
   return UsageError("other agents would refuse this name, address or tags", broken,
-                    "change --name, --advertise or --tag");
+                    "change the --name, --advertise or --tag that it names");
 }
 
 absl::Status ResolvePaths(const Config& config, const HostFacts& host, Settings* settings) {

@@ -209,7 +209,14 @@ size_t Transfer::Take(std::string_view data) {
 absl::Status Transfer::Explain(CURLcode code) const {
   if (too_long_) return Error(errors::kAgentHungUp, "its answer is too long");
   if (code == CURLE_OPERATION_TIMEDOUT) {
-    return Error(errors::kAgentSilent, "no complete answer within " + FormatDuration(timeout_));
+    curl_off_t resolved_us = 0, connected_us = 0;
+    curl_easy_getinfo(easy_, CURLINFO_NAMELOOKUP_TIME_T, &resolved_us);
+    curl_easy_getinfo(easy_, CURLINFO_CONNECT_TIME_T, &connected_us);
+    long sent = 0;  // NOLINT: libcurl's own type
+    curl_easy_getinfo(easy_, CURLINFO_REQUEST_SIZE, &sent);
+    if (sent > 0 || connected_us > 0 || url_.starts_with("unix:"))
+      return TimeoutError(Reached::kAgent, timeout_);
+    return TimeoutError(resolved_us > 0 ? Reached::kAddress : Reached::kNothing, timeout_);
   }
   long system_error = 0;  // NOLINT: libcurl's own type
   curl_easy_getinfo(easy_, CURLINFO_OS_ERRNO, &system_error);

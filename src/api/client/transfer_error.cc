@@ -5,10 +5,15 @@
 #include <string>
 
 #include "src/api/schema/error_codes.h"
+#include "src/base/error_codes.h"
 #include "src/base/system_error.h"
 
 namespace muster::api {
 namespace {
+
+constexpr char kStartOrChoose[] =
+    "start it with 'muster agent', or choose another agent with --agent: the path of its "
+    "agent.sock, or the address of its --http";
 
 bool LibrarySays(std::string_view library_text, std::string_view words) {
   return library_text.find(words) != std::string_view::npos;
@@ -22,8 +27,7 @@ Error ConnectError(int number) {
       return {errors::kSocketForbidden, fact};
     case ENOENT:
     case ECONNREFUSED:
-      return {errors::kAgentUnreachable, fact,
-              "start it with 'muster agent', or choose another agent with --agent"};
+      return {errors::kAgentUnreachable, fact, kStartOrChoose};
     case ENETUNREACH:
     case EHOSTUNREACH:
     case EADDRNOTAVAIL:
@@ -45,13 +49,24 @@ const char* CertificateRemedy(std::string_view detail) {
 
 }  // namespace
 
+Error TimeoutError(Reached reached, Duration timeout) {
+  const std::string within = " within " + FormatDuration(timeout);
+  if (reached == Reached::kAgent) return {errors::kAgentSilent, "no complete answer" + within};
+  if (reached == Reached::kAddress) {
+    return {errors::kAgentSilent, "no connection" + within,
+            "check the address in --agent, that its host runs, and that firewalls let it through"};
+  }
+  return Error(errors::kNameServerSilent, "its name did not resolve" + within,
+               "use the IP address, or check the name servers in /etc/resolv.conf")
+      .WithKind(errors::Kind::kDeadlineExceeded);
+}
+
 Error TransferError(CURLcode code, int system_error, std::string_view detail) {
   const std::string said(detail);
   switch (code) {
     case CURLE_COULDNT_CONNECT:
       if (system_error != 0) return ConnectError(system_error);
-      return {errors::kAgentUnreachable, curl_easy_strerror(code),
-              "start it with 'muster agent', or choose another agent with --agent"};
+      return {errors::kAgentUnreachable, curl_easy_strerror(code), kStartOrChoose};
     case CURLE_COULDNT_RESOLVE_HOST:
       return {errors::kAgentUnreachable, curl_easy_strerror(code),
               "correct the name in --agent, check the DNS of this host, or use the IP address"};

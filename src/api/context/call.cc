@@ -25,13 +25,13 @@ absl::StatusOr<Wait> ParseWait(const RequestTarget& target, Duration wait_max) {
   if (wait == nullptr && index == nullptr) return parsed;
   if (index == nullptr || !absl::SimpleAtoi(*index, &parsed.index)) {
     return Error(errors::kBadParameter,
-                 absl::StrCat("index '", index == nullptr ? "" : *index, "' is not a version"),
+                 index == nullptr ? "index is missing" : "index '" + *index + "' is not a version",
                  kBoth);
   }
   if (wait == nullptr || !ParseDuration(*wait, &parsed.longest)) {
     return Error(
         errors::kBadParameter,
-        absl::StrCat("wait '", wait == nullptr ? "" : *wait, "' is not a duration such as 30s"),
+        wait == nullptr ? "wait is missing" : "wait '" + *wait + "' is not a duration such as 30s",
         kBoth);
   }
   parsed.longest = std::min(parsed.longest, wait_max);

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 
+#include "src/api/schema/time_limits.h"
 #include "src/base/time.h"
 
 namespace muster::api {
@@ -38,7 +39,7 @@ struct Limits {
   size_t large_body_bytes_max = size_t{6160} * 1024;
   size_t large_bodies_max = 4;
   // Longest `wait`. A longer value is reduced to this.
-  Duration wait_max = Duration::Seconds(600);
+  Duration wait_max = kWaitMax;
   // Time for all requests together in one turn of the loop. The rest is done in later turns.
   Duration slice = Duration::Millis(3);
   // Streams write in rounds. A round lasts so long for each stream that writes in it.

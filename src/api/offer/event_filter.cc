@@ -54,8 +54,9 @@ absl::StatusOr<EventFilter> EventFilter::Create(std::vector<std::string> types,
   EventFilter filter;
   for (const std::string& type : types) {
     if (std::find(std::begin(kTypes), std::end(kTypes), type) != std::end(kTypes)) continue;
-    return Error(errors::kBadParameter, absl::StrCat("unknown event type '", type, "'"),
-                 "write whole types, such as member.failed,service.down");
+    return Error(
+        errors::kBadParameter, absl::StrCat("unknown event type '", type, "'"),
+        "write whole types, such as member.failed,service.down; 'muster events --help' lists them");
   }
   filter.types_ = std::move(types);
   if (name.empty()) return filter;

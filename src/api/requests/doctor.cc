@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -145,6 +146,19 @@ CheckAnswer SilentPeers(const Patient& subject, const std::string& found, bool i
                "hosts by a VPN; 'muster send test --wait all' shows whether events pass");
 }
 
+std::string RemedyForPath(const Patient& subject, const char* transport, bool Peer::*gets) {
+  std::set<uint16_t> ports = {subject.status.address.port()};
+  for (const Peer& peer : subject.checkup.peers) {
+    const std::optional<core::MemberView> member = subject.backend.Find(peer.id);
+    if (member && !(peer.*gets)) ports.insert(member->attributes().address.port());
+  }
+  const auto silent = subject.Names([](const Peer& p) { return !p.gets_udp && !p.gets_tcp; });
+  return absl::StrCat(
+      silent.empty() ? "" : "check that the agent on " + List(silent) + " runs; if it does, ",
+      "let ", transport, " port ", absl::StrJoin(ports, " and "),
+      " through, in both directions, on both hosts and between them");
+}
+
 // `gets`: the peer answers us over this transport. `reaches`: we answer the peer.
 CheckAnswer CheckPath(const Patient& subject, const char* transport, bool Peer::*gets,
                       bool Peer::*reaches) {
@@ -167,9 +181,7 @@ CheckAnswer CheckPath(const Patient& subject, const char* transport, bool Peer::
   std::vector<std::string> faults;
   if (!deaf.empty()) faults.push_back(absl::StrCat("no answer from ", List(deaf)));
   if (!cut.empty()) faults.push_back(absl::StrCat("this agent is not reached by ", List(cut)));
-  return Wrong(absl::StrJoin(faults, "; "),
-               absl::StrCat("let ", transport, " port ", subject.status.address.port(),
-                            " through, in both directions, on both hosts and between them"));
+  return Wrong(absl::StrJoin(faults, "; "), RemedyForPath(subject, transport, gets));
 }
 
 CheckAnswer CheckAddress(const Patient& subject) {
@@ -207,7 +219,9 @@ CheckAnswer CheckAddress(const Patient& subject) {
                               ", which is not an address of this host"),
                  absl::StrCat("bring up its interface, or start the agent again with ",
                               candidates.empty() ? "the right --advertise" : "--advertise=",
-                              absl::StrJoin(candidates, " or ")));
+                              absl::StrJoin(candidates, " or "),
+                              "; behind a NAT or in a container, forward port ", address.port(),
+                              " instead"));
   }
   return Wrong(absl::StrCat("no member reaches this agent at ", text),
                absl::StrCat("let UDP and TCP port ", address.port(),

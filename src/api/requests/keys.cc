@@ -55,12 +55,13 @@ Outcome ListKeys(Context& context, Call& call) { return RunOrder(context.backend
 
 Outcome ChangeKeys(Context& context, Call& call) {
   absl::StatusOr<KeysRequest> request = ReadRequest<KeysRequest>(call.request().body);
-  const std::string name = request.ok() ? request->action : "";
+  if (!request.ok()) return request.status();
+  const std::string& name = request->action;
   const auto* const action =
       std::ranges::find(kActions, name, [](const auto& known) { return known.first; });
   if (action == kActions.end()) {
-    // The usual error quotes the body, which can hold a key.
-    return MakeError({errors::kBadField, "the body does not say how to change the keys",
+    // The value is not quoted: it can be a key.
+    return MakeError({errors::kBadField, "the field 'action' does not say how to change the keys",
                       "send an action (add, use, remove or rotate), and the id of "
                       "a key"});
   }

@@ -11,6 +11,7 @@
 #include "src/api/offer/shapes.h"
 #include "src/api/requests/routes.h"
 #include "src/api/schema/error_codes.h"
+#include "src/api/schema/time_limits.h"
 #include "src/base/error_codes.h"
 #include "src/base/lookup_map.h"
 #include "src/base/status_macros.h"
@@ -24,7 +25,7 @@ namespace {
 
 // Below the default --timeout of the commands (10 s).
 constexpr Duration kCheckFor = Duration::Seconds(8);
-constexpr Duration kCheckForMax = Duration::Seconds(60);
+
 // A probe ends by itself when all paths have failed. This is only a safety net.
 constexpr Duration kPingFor = Duration::Seconds(30);
 // A link counts as broken after this many probes without a direct answer. One can be a lost packet.
@@ -161,10 +162,10 @@ Outcome CheckReachability(Context& context, Call& call) {
   Duration longest = kCheckFor;
   const std::string* timeout = call.target().Find("timeout");
   if (timeout != nullptr && (!ParseDuration(*timeout, &longest) || longest <= Duration::Zero() ||
-                             longest > kCheckForMax)) {
+                             longest > kReachabilityMax)) {
     return MakeError({errors::kBadParameter,
                       absl::StrCat("timeout '", *timeout, "' is not a duration of at most ",
-                                   FormatDuration(kCheckForMax))});
+                                   FormatDuration(kReachabilityMax))});
   }
   if (context.checks_running >= context.limits.checks_max) {
     return MakeError(

@@ -36,7 +36,7 @@ absl::Status CheckShape(std::string_view text, size_t values_max) {
       return Error(
           errors::kBadJson,
           absl::StrCat("the JSON has too many values; at most ", values_max, " are allowed"),
-          "send a payload as one string");
+          "send fewer; an event's payload is one string");
     }
   }
   return absl::OkStatus();

@@ -169,7 +169,8 @@ bool EventReader::RunCommand(const api::EventAnswer& event, std::string_view lin
                                : "the command for the event " + event.id + " did not end within " +
                                      FormatSpan(limit) + " and was killed",
                      EventLine(event, line),
-                     options_.cursor.empty()
+                     exit_code == kNoSuchProgram ? kInstallProgram
+                     : options_.cursor.empty()
                          ? "use --cursor, so that the event is delivered again at the next start"
                          : "correct the command, and start again: the event is delivered again"};
   return false;

@@ -6,6 +6,7 @@
 #include "src/agent/common/config.h"
 #include "src/agent/common/host_facts.h"
 #include "src/agent/keys/key_settings.h"
+#include "src/api/schema/error_codes.h"
 #include "src/api/schema/schema.h"
 #include "src/base/error_codes.h"
 #include "src/base/older_errors.h"
@@ -89,7 +90,7 @@ Result<std::vector<runtime::PeerTarget>> AskCommand(Context& context, const std:
     printed = PrintedPeers::Failed("it printed more than " +
                                    std::to_string(PrintedPeers::kBytesMax) + " bytes");
   } else if (exit_code) {
-    printed = PrintedPeers::Failed("exit code " + std::to_string(*exit_code));
+    printed = PrintedPeers::Failed("exit code " + std::to_string(*exit_code), *exit_code);
   } else {
     printed.problem = {
         errors::kJoinCommandFailed,
@@ -120,6 +121,16 @@ Result<std::vector<std::string>> CollectAddresses(Context& context, const JoinOp
   return addresses;
 }
 
+// The agent answers only after its last attempt, which a short --timeout does not wait for.
+Failure ExplainSilence(const Context& context, Failure failure) {
+  if (failure.Is(errors::kAgentSilent) && context.timeout < Context::kUsualTimeout) {
+    failure.remedy =
+        "a silent peer or name server takes up to 9 s: leave out --timeout, so that the agent can "
+        "say why";
+  }
+  return failure;
+}
+
 Outcome RunJoin(Context& context, const JoinOptions& options) {
   Result<std::vector<std::string>> addresses = CollectAddresses(context, options);
   if (!addresses.ok()) return addresses.failure();
@@ -137,7 +148,7 @@ Outcome RunJoin(Context& context, const JoinOptions& options) {
     if (!restarted.ok()) return restarted.failure();
     answer = Ask<api::JoinAnswer>(context, "POST", kJoinPath, without_keys);
   }
-  if (!answer.ok()) return answer.failure();
+  if (!answer.ok()) return ExplainSilence(context, answer.failure());
   PrintJoined(context.output, *answer);
   if (answer->joined > 0) return ExitCode::kOk;
   const std::string what =

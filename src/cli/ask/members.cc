@@ -242,10 +242,11 @@ Outcome RunMembers(Context& context, const MembersOptions& options) {
   const int64_t rows = std::ssize(members->members);
   if (rows == 0) NoteIfVerb(context.output, "members", options.glob);
   if (options.expect.value_or(rows) == rows) return ExitCode::kOk;
-  return Failure{errors::kNotAsExpected,
-                 absl::StrCat("expected ", Counted(*options.expect, "member"), ", found ", rows),
-                 "",
-                 absl::StrCat("muster wait --for 'count>=", *options.expect, "' --timeout 30s")};
+  return Failure{
+      errors::kNotAsExpected,
+      absl::StrCat("expected ", Counted(*options.expect, "member"), ", found ", rows), "",
+      absl::StrCat("muster wait --for 'count",
+                   rows < *options.expect ? ">=" : "==", *options.expect, "' --timeout 30s")};
 }
 
 const CommandText kMembersText = {"members", "[NAME-GLOB]", "list the members and their status",

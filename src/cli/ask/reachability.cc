@@ -3,6 +3,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/api/schema/schema.h"
+#include "src/api/schema/time_limits.h"
 #include "src/cli/ask/commands.h"
 #include "src/cli/show/cells.h"
 
@@ -42,7 +43,8 @@ std::string RenderMissing(const api::ReachabilityAnswer& answer, const Output& o
 Outcome RunReachability(Context& context) {
   // The agent uses the whole time-out for its probes. Its answer needs a little more.
   const std::string path =
-      absl::StrCat(kReachabilityPath, "?timeout=", context.timeout.millis(), "ms");
+      absl::StrCat(kReachabilityPath,
+                   "?timeout=", std::min(context.timeout, api::kReachabilityMax).millis(), "ms");
   const auto answer = Read<api::ReachabilityAnswer>(
       context, kReachabilityPath,
       Call(context, "POST", path, {}, context.timeout + Duration::Seconds(1)));

@@ -4,6 +4,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_replace.h"
 #include "src/api/schema/schema.h"
+#include "src/api/schema/time_limits.h"
 #include "src/base/error_codes.h"
 #include "src/base/strings.h"
 #include "src/base/user_event.h"
@@ -131,7 +132,7 @@ Outcome RunSend(Context& context, const SendOptions& options) {
   if (options.retain) request.retain = true;
   Duration longest = context.timeout;
   if (!options.wait.empty()) {
-    const Duration patience = context.TimeoutOr(kReceiptsFor);
+    const Duration patience = std::min(context.TimeoutOr(kReceiptsFor), api::kWaitMax);
     request.wait = options.wait;
     request.timeout = std::to_string(patience.millis_ceil()) + "ms";
     longest = patience + Duration::Seconds(5);  // the agent answers at the end of `patience`
@@ -143,6 +144,10 @@ Outcome RunSend(Context& context, const SendOptions& options) {
               [&] { context.output.DataLine(TerminalSafe(answer->id)); });
   if (!answer->enough) return ExitCode::kOk;
   const std::string receipts = FormatReceipts(*answer) + FormatAbsent(*answer);
+  if (!*answer->enough && answer->received.value_or(0) == answer->expected.value_or(0)) {
+    return Failure{errors::kNoReceipts, receipts, "no more members are up",
+                   "use --wait all, or a lower number"};
+  }
   if (!*answer->enough) {
     return Failure{errors::kNoReceipts, receipts,
                    "a member without a receipt may have the event, or get it later",

@@ -151,9 +151,14 @@ Outcome RunServices(Context& context, const ServicesOptions& options) {
   }
   if (count == 0) NoteIfVerb(output, "services", options.glob);
   if (options.expect.value_or(count) == count) return ExitCode::kOk;
-  return Failure{errors::kNotAsExpected,
-                 absl::StrCat("expected ", Counted(*options.expect, "service"), ", found ", count),
-                 "", "muster wait --for 'service=NAME>=N' waits for them"};
+  return Failure{
+      errors::kNotAsExpected,
+      absl::StrCat("expected ", Counted(*options.expect, "service"), ", found ", count), "",
+      absl::StrCat("muster wait --for 'service=",
+                   options.glob.empty() || options.glob.find_first_of("*?[") != std::string::npos
+                       ? "NAME"
+                       : options.glob,
+                   count < *options.expect ? ">=" : "==", *options.expect, "' waits for them")};
 }
 
 const CommandText kServicesText = {

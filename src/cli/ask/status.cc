@@ -210,6 +210,9 @@ std::string RemedyOf(const api::StatusAnswer& status) {
     return "check the load and the network of this host; on another host, 'muster why " +
            status.name + "' has the evidence";
   }
+  if (std::ranges::count(status.notes, "no udp") > 0) {
+    return "let UDP through to " + status.address + ", and from it; 'muster doctor' tests that";
+  }
   if (!status.notes.empty()) return "'muster reachability' on this host names the broken links";
   if (!status.ready) {
     return "look at 'muster members': fewer than --min-members are up, or this one is away or "

@@ -72,6 +72,10 @@ struct ShellCommand {
   size_t output_max = 0;
 };
 
+// The exit code of a shell that finds no such program, and its remedy.
+inline constexpr int kNoSuchProgram = 127;
+inline constexpr char kInstallProgram[] = "install the program, or correct its path";
+
 // The process that runs the command: its input, and programs that it starts.
 class Process {
  public:
@@ -87,13 +91,15 @@ class Process {
 
 // What a command needs from outside. Only one thread uses it.
 struct Context {
+  static constexpr Duration kUsualTimeout = Duration::Seconds(10);
+
   Transport& transport;
   Output& output;
   Clock& clock;
   Process& process;
-  Duration timeout = Duration::Seconds(10);  // --timeout
-  bool timeout_given = false;                // then it also limits streams and --watch
-  TimePoint deadline = TimePoint::Never();   // of the whole command, if the user gave --timeout
+  Duration timeout = kUsualTimeout;         // --timeout
+  bool timeout_given = false;               // then it also limits streams and --watch
+  TimePoint deadline = TimePoint::Never();  // of the whole command, if the user gave --timeout
 
   // --timeout, if the user gave it.
   Duration TimeoutOr(Duration otherwise) const { return timeout_given ? timeout : otherwise; }

@@ -167,7 +167,10 @@ std::optional<Failure> Delivery::Check(const std::string& path, const std::strin
   return Failure{errors::kCommandFailed,
                  "the check of the new file " + DescribeEnd(exit_code) + ", so " + options_.to +
                      " stays as it is",
-                 options_.check, "to see the new file, run this feed with --to - --once"};
+                 options_.check,
+                 exit_code == kNoSuchProgram
+                     ? kInstallProgram
+                     : "to see the new file, run this feed with --to - --once"};
 }
 
 std::optional<Failure> Delivery::Rescue(const std::string& old) {
@@ -197,8 +200,9 @@ bool Delivery::RunCommand() {
   wants_command_ = exit_code != 0;
   if (!wants_command_) return command_problem_.Note(std::nullopt);
   pause_ = std::clamp(pause_ * 2, kPauseAfterFailure, kLongestPause);
-  return command_problem_.Note(
-      Failure{errors::kCommandFailed, "the command " + DescribeEnd(exit_code), options_.exec, ""});
+  return command_problem_.Note(Failure{errors::kCommandFailed,
+                                       "the command " + DescribeEnd(exit_code), options_.exec,
+                                       exit_code == kNoSuchProgram ? kInstallProgram : ""});
 }
 
 Duration Delivery::UntilCommand() const {

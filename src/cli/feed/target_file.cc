@@ -165,7 +165,12 @@ std::optional<Failure> ReplaceFile(const std::string& path, const Replacement& r
   const bool is_beside = error == 0 && spare == beside;
   const bool can_do_without = exists && IsForbidden(error) && !replacement.check;
   if (error != 0 ? !can_do_without : !exists && !is_beside) {
-    return CannotWrite(path, error != 0 ? error : EACCES,
+    // Without `error`, the new file is in the temporary folder, because its own was refused.
+    const bool is_read_only = access(target.parent_path().c_str(), W_OK) != 0 && errno == EROFS;
+    return CannotWrite(path,
+                       error != 0     ? error
+                       : is_read_only ? EROFS
+                                      : EACCES,
                        "let this user write to " + target.parent_path().string());
   }
   if (replacement.check) {

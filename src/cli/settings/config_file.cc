@@ -267,10 +267,11 @@ Result<ConfigFile> ReadConfigFile(const std::string& path, const std::set<std::s
       ReadTables("service", node, origin, &file.services, &file);
     } else if (node.is_table() || node.is_array_of_tables()) {
       const std::string hint = DidYouMean(item.key, {"tags", "handler", "service"});
-      file.problems.emplace(line, Failure{errors::kBadConfigFile,
-                                          "unknown table '" + item.key + "' in the config file",
-                                          origin.Where(line) + (hint.empty() ? "" : "; ") + hint,
-                                          "use [tags], [[handler]] or [[service]]"});
+      file.problems.emplace(
+          line,
+          Failure{errors::kBadConfigFile, "unknown table '" + item.key + "' in the config file",
+                  origin.Where(line) + (hint.empty() ? "" : "; ") + hint,
+                  "use [tags], [[handler]] or [[service]]; all other settings need no table"});
     } else if (Fill(node, &item)) {
       file.items.push_back(std::move(item));
     } else {

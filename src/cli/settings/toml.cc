@@ -41,6 +41,10 @@ std::string RemedyOfForm(std::string_view text, std::string_view line, const std
   if (line == "---" || line.starts_with("- ") || (sign != std::string::npos && line[sign] == ':')) {
     return "this looks like YAML; write TOML, for example " + example;
   }
+  if (line.ends_with("= True") || line.ends_with("= False") || line.ends_with("= yes") ||
+      line.ends_with("= no")) {
+    return "write true or false, in lower case and without quotes";
+  }
   if (line.starts_with("--")) return "write a flag without its dashes, for example " + example;
   if (HasAny(line, {"\u201c", "\u201d", "\u201e", "\u2018", "\u2019", "\u00ab"})) {
     return "replace the curly quotes with straight ones: \"";

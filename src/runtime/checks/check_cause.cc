@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "src/base/error_codes.h"
 #include "src/runtime/checks/check_command.h"
 #include "src/runtime/checks/error_codes.h"
 #include "src/runtime/programs/program_check.h"
@@ -59,7 +60,7 @@ Error ExplainExitCode(const std::string& command, int exit_code) {
   }
   if (exit_code != kProgramNotRunnable) return {};
   return {errors::kFileForbidden, "a program that the check calls cannot be run",
-          "make it executable for the user that runs the check"};
+          "make it executable for the user that runs the check, or use a build for this processor"};
 }
 
 Error ExplainSystemError(const CheckTarget& target, const Address& where, int number) {

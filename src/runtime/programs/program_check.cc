@@ -66,7 +66,8 @@ std::optional<Error> FindScriptFault(const std::string& path) {
   std::string_view line = text->substr(0, text->find('\n'));
   if (line.ends_with('\r')) {
     return Error(errors::kBadEncoding, path + " has Windows line endings",
-                 "sed -i 's/\\r$//' " + ShellWord(path));
+                 // No backslash, which a log line would double.
+                 "sed -i 's/[[:cntrl:]]$//' " + ShellWord(path));
   }
   if (!line.starts_with("#!")) return std::nullopt;  // the shell runs it
   if (text->size() != start.size()) {

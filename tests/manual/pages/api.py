@@ -29,7 +29,8 @@ def selects_the_tagged_member(page):
 
 @after("db-9")
 def fails_as_shown(page):
-    error = {"code": "not_found", "message": "no member named 'db-9'",
+    error = {"code": "not_found", "cause": "no_such_member",
+             "message": "no member named 'db-9'",
              "hint": "list the names with 'muster members'"}
     assert answers(page) == [{"error": error}], page.output
 

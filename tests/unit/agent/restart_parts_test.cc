@@ -171,7 +171,7 @@ TEST_F(ProgramTest, AnEmptyOrMissingFileIsNoProgram) {
   // The system runs an empty file as a shell script, which succeeds.
   EXPECT_NE(Try(Script("")).find("does not start"), std::string::npos);
   const std::string text = Try({folder_ + "/none", {"muster"}});
-  EXPECT_NE(text.find("No such file"), std::string::npos) << text;
+  EXPECT_NE(text.find("there is no program"), std::string::npos) << text;
 }
 
 TEST_F(ProgramTest, ATrialEndsWithItsAgent) {

@@ -415,7 +415,8 @@ TEST_F(DriverTest, AWrongKeyIsNamedOnBothSides) {
   };
   EXPECT_EQ(error_of(3, theirs, sealed),
             sealed.address() + ": uses the key " + our_key + ", this agent has " + their_key +
-                " (this agent runs muster test); copy the key file of a member");
+                " (this agent runs muster test); copy the key file of a member, then run "
+                "'muster reload'");
   EXPECT_EQ(error_of(4, none, sealed),
             sealed.address() +
                 ": the cluster is sealed, and this agent has no key (this agent runs muster test); "

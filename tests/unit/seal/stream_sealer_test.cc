@@ -165,7 +165,8 @@ TEST(StreamSealerTest, BothSidesCanNameTheOthersKey) {
   EXPECT_EQ(stream.carried.find("secret"), std::string::npos);
   EXPECT_EQ(KeyMismatch(a.credentials(), KeyNumber(2).id()).Line(),
             "uses the key " + KeyIdText(KeyNumber(2).id()) + ", this agent has " +
-                KeyIdText(KeyNumber(1).id()) + "; copy the key file of a member");
+                KeyIdText(KeyNumber(1).id()) +
+                "; copy the key file of a member, then run 'muster reload'");
 }
 
 TEST(StreamSealerTest, AProofIsForOneStreamOnly) {
