@@ -1,4 +1,4 @@
-"""The names that users write into their programs: of the command line, and of the client."""
+"""The names that users write into their programs: of the command line, the client, errors."""
 
 import re
 import subprocess
@@ -53,3 +53,13 @@ def of_client(source: Path) -> Facts:
         fields = re.findall(r"^  (?:readonly )?(\w+)", block, re.MULTILINE)
         declared.update([name], (f"{name}.{field}" for field in fields))
     return found
+
+
+def of_errors(source: Path) -> Facts:
+    """The codes that programs read as `cause`."""
+    texts = (path.read_text() for path in source.glob("src/**/error_codes.h"))
+    return {"causes of errors": set(re.findall(r'ErrorCode k\w+\{\s*"(\w+)"', "".join(texts)))}
+
+
+def of_all(program: str, source: Path) -> Facts:
+    return of_program(program) | of_client(source) | of_errors(source)

@@ -22,8 +22,7 @@ class Record(unittest.TestCase):
             self.fail("\n".join([f"{commit} had these facts, and this version lacks them:", *lost]))
 
     def test_names(self) -> None:
-        self.expect_all_of("names.txt",
-                           names.of_program(self.program) | names.of_client(HERE.parents[1]))
+        self.expect_all_of("names.txt", names.of_all(self.program, HERE.parents[1]))
 
     def test_answers(self) -> None:
         with steps.player_for(self.record, self.program) as player:
