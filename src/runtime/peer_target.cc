@@ -61,7 +61,7 @@ std::optional<std::vector<PeerTarget>> ReadPeerLine(std::string_view line) {
 }
 
 Error StrangeLine(const UserLine& line) {
-  const bool is_json = line.text == "[" || line.text.find_first_of("{\"") != line.text.npos;
+  const bool is_json = line.text == "[" || line.text.find_first_of("{\"") != std::string::npos;
   return {errors::kJoinCommandOutput,
           absl::StrCat("line ", line.number, " of its output is not HOST[:PORT]: '",
                        PlainLine(line.text.substr(0, kQuotedBytesMax)), "'"),

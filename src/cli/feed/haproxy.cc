@@ -186,7 +186,7 @@ Result<std::string> HaproxySocket::Ask(const std::string& command) const {
       remedy =
           "run this as a user who may write to that socket, or add 'group NAME mode 660' to "
           "HAProxy's 'stats socket'";
-    } else if (number == ENOENT && path_.find('/') == path_.npos) {
+    } else if (number == ENOENT && path_.find('/') == std::string::npos) {
       remedy = "name the path of a unix socket from HAProxy's 'stats socket', not HOST:PORT";
     } else if (number == ENOENT || number == ECONNREFUSED) {
       remedy = "check that HAProxy runs with 'stats socket " + path_ + " level admin'";

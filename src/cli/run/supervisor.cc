@@ -38,7 +38,7 @@ Error WhyNotStarted(const std::string& program, int number) {
   }
   if (access(program.c_str(), F_OK) == 0) return *fault;
   const size_t mark = program.find_first_of("= ");
-  if (mark == program.npos) return *fault;
+  if (mark == std::string::npos) return *fault;
   if (program[mark] == '=') return fault->WithRemedy("to set a variable, write 'env' before it");
   return fault->WithRemedy("correct the path; if it is a whole command line, remove its quotes");
 }

@@ -34,7 +34,7 @@ std::string_view TakeShellWord(std::string_view* text) {
 
 bool SetsVariable(std::string_view word) {
   const size_t equals = word.find('=');
-  return equals != word.npos && word.find('/') > equals;
+  return equals != std::string_view::npos && word.find('/') > equals;
 }
 
 bool IsWordByte(char c) {
@@ -71,13 +71,13 @@ std::string_view ProgramOfCommand(std::string_view command) {
   std::string_view word = TakeShellWord(&command);
   bool has_variable = false;
   while (word == "exec" || SetsVariable(word)) {
-    if (word.find_first_of("\\`({") != word.npos) return {};  // the word may go on
+    if (word.find_first_of("\\`({") != std::string_view::npos) return {};  // the word may go on
     has_variable = has_variable || word != "exec";
     word = TakeShellWord(&command);
   }
   // It can be the rest of a password that lacks its quotes.
   if (has_variable && !word.starts_with('/')) return {};
-  const bool is_plain = word.find_first_of("$`*?[~\\'\"(){}!#") == word.npos;
+  const bool is_plain = word.find_first_of("$`*?[~\\'\"(){}!#") == std::string_view::npos;
   const bool is_redirection = command.starts_with('>') || command.starts_with('<');
   if (!is_plain || is_redirection || std::ranges::count(kShellsOwn, word) > 0) return {};
   return word;
@@ -93,7 +93,7 @@ std::string WithoutArguments(std::string_view output, std::string_view command) 
     // A program can quote a part, such as the password in -pPASSWORD.
     const bool is_argument =
         is_word && (piece.size() < kPartBytesMin ? std::ranges::count(words, piece) > 0
-                                                 : arguments.find(piece) != arguments.npos);
+                                                 : arguments.find(piece) != std::string_view::npos);
     if (is_argument) {
       gap = std::min(gap, shown.size());
       shown.resize(gap);
@@ -101,7 +101,7 @@ std::string WithoutArguments(std::string_view output, std::string_view command) 
       continue;
     }
     shown += piece;
-    if (is_word || piece.find_first_of(" \t\n") != piece.npos) gap = std::string::npos;
+    if (is_word || piece.find_first_of(" \t\n") != std::string_view::npos) gap = std::string::npos;
   }
   return shown;
 }

@@ -101,7 +101,7 @@ std::optional<Error> FindProgramFault(const std::string& path) {
 }
 
 std::optional<Error> FindCommandFault(const std::string& name) {
-  if (name.find('/') != name.npos) return FindProgramFault(name);
+  if (name.find('/') != std::string::npos) return FindProgramFault(name);
   const char* const folders = std::getenv("PATH");
   std::string first;  // that exists
   for (const absl::string_view folder :
