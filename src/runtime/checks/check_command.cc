@@ -22,7 +22,7 @@ constexpr size_t kPartBytesMin = 4;
 std::string_view TakeShellWord(std::string_view* text) {
   text->remove_prefix(std::min(text->find_first_not_of(" \t"), text->size()));
   size_t end = 0;
-  while ((end = text->find_first_of(" \t\n;|&<>'\"", end)) != text->npos) {
+  while ((end = text->find_first_of(" \t\n;|&<>'\"", end)) != std::string_view::npos) {
     const char quote = (*text)[end];
     if (quote != '\'' && quote != '"') break;
     end = std::min(text->find(quote, end + 1), text->size()) + 1;
