@@ -22,6 +22,19 @@ TEST_F(RetainedTest, TableAndOtherFormats) {
   EXPECT_EQ(OutputOf("retained -o name"), "config\n");
 }
 
+TEST_F(RetainedTest, RawPrintsOneValueByteForByte) {
+  agent_.On("GET /v1/retained",
+            std::string(R"({"events":[)") + kEvent +
+                R"(,{"name":"config","key":"bytes","payload_base64":"AP8K"}]})");
+  EXPECT_EQ(OutputOf("retained config --key dark --raw"), "on");
+  EXPECT_EQ(OutputOf("retained config --key bytes --raw"), std::string("\0\xff\n", 3));
+  EXPECT_EQ(OutputOf("retained --key dark -o json"),
+            std::string(R"({"events":[)") + kEvent + "]}\n");
+  EXPECT_EQ(Run("retained config --key other --raw"), ExitCode::kNoMatch);
+  EXPECT_EQ(Run("retained config --raw"), ExitCode::kUsage);
+  EXPECT_EQ(Run("retained conf* --key dark --raw"), ExitCode::kUsage);
+}
+
 TEST_F(RetainedTest, NoneIsAnAnswer) {
   agent_.On("GET /v1/retained", R"({"events":[]})");
   EXPECT_EQ(OutputOf("retained x*"), "0 retained events\n");
