@@ -149,7 +149,7 @@ std::string DnsmasqRemedy(const dns::Settings& settings) {
 }
 
 std::string UnboundRemedy(const dns::Settings& settings) {
-  std::string lines = "\nserver:\n  do-not-query-localhost: no";
+  std::string lines = "\nserver:\n  do-not-query-localhost: no\n  infra-host-ttl: 5";
   for (const std::string& domain : settings.domains) {
     absl::StrAppend(&lines, "\n  domain-insecure: \"", domain, "\"");
   }
