@@ -47,3 +47,13 @@ groups:
           summary: 'peers of {{ $labels.instance }} have had another list of members for 5 minutes'
           description: >
             "muster status" on that host names them. The network between some hosts is impaired.
+
+      # The series of an agent vanish with it, so the alerts above need one that still answers.
+      - alert: MusterNoAgentScraped
+        expr: max by (job) (up{job="muster"}) == 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: 'Prometheus reaches no agent of the job {{ $labels.job }}'
+          description: >
+            The other alerts cannot fire. Check the scraped hosts, and their setting "http".

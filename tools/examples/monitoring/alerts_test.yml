@@ -83,3 +83,19 @@ tests:
               summary: 'peers of a have had another list of members for 5 minutes'
               description: >
                 "muster status" on that host names them. The network between some hosts is impaired.
+
+  - name: the scraped agents die one after the other
+    interval: 30s
+    input_series:
+      - {series: 'up{job="muster", instance="a"}', values: '1 0x30'}
+      - {series: 'up{job="muster", instance="b"}', values: '1x10 0x20'}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: MusterNoAgentScraped}
+      - eval_time: 10m
+        alertname: MusterNoAgentScraped
+        exp_alerts:
+          - exp_labels: {severity: page, job: muster}
+            exp_annotations:
+              summary: 'Prometheus reaches no agent of the job muster'
+              description: >
+                The other alerts cannot fire. Check the scraped hosts, and their setting "http".
