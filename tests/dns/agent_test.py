@@ -56,7 +56,7 @@ def test_the_names_of_consul(rack):
     primary, replica = rack.start(2, PATIENT)[1:]
     offer(primary, "db:5432", '{"status": "up", "tags": {"role": "primary"}}')
     offer(replica, "db:5433")
-    for domain in "consul", "dc1.consul":
+    for domain in "consul", "dc1.consul", "dc1.dc.consul":
         targets = [f"1 1 5432 n2.node.{domain}.", f"1 1 5433 n3.node.{domain}."]
         client.finds(ips([primary, replica]), f"db.service.{domain}")
         client.finds([primary.ip], f"primary.db.service.{domain}")
