@@ -65,7 +65,8 @@ def compare_files(page):
     real.update(host.run("""muster agent --advertise 127.0.0.9:7950 --data-dir /tmp/plain 2>&- >&- &
         muster -q wait --for 'count>=1' --timeout 1m --agent /tmp/plain/agent.sock &&
         ls /tmp/plain; kill $!""").split())
-    in_code = {"identity.new"}  # it is there only for a moment
+    fleeting = {"identity.new", "presence.db-journal"}  # they are there only for a moment
+    in_code = set(fleeting)
     for path in glob.glob("src/agent/**/*.cc", root_dir=TOP, recursive=True) + glob.glob(
             "src/store/**/*.[ch]*", root_dir=TOP, recursive=True):
         in_code.update(re.findall(r'"/(\w+\.[a-z]+)"', read(path)))
@@ -73,7 +74,7 @@ def compare_files(page):
     for name in real | in_code:
         assert any(fnmatch.fnmatch(name, row) for row in listed), f"the table lacks {name}"
     for row in listed:
-        assert fnmatch.filter(real | {"identity.new"}, row), f"no agent has written {row}"
+        assert fnmatch.filter(real | fleeting, row), f"no agent has written {row}"
 
 
 @before("muster away")
