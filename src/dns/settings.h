@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -19,6 +20,7 @@ struct Settings {
   Duration ttl = Duration::Zero();                      // rounded down to seconds
   // It chooses the records of a cut answer. Hosts should differ, and keep theirs over a restart.
   uint64_t seed = 0;
+  size_t near_min = 1;  // `near` answers from all zones below so many near instances
 };
 
 // A domain as the user wrote it, in lower case and without a dot at its ends. kInvalidArgument has

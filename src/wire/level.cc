@@ -15,9 +15,9 @@ Level LevelOf(const Attributes& attributes) {
       std::find(kOfFirstLevel.begin(), kOfFirstLevel.end(), version) != kOfFirstLevel.end()) {
     return Level::kFirst;
   }
-  const bool is_before_0_8 =
-      version.size() > 3 && version.starts_with("0.") && version[2] < '8' && version[3] == '.';
-  return is_before_0_8 ? Level::kSecond : kOwnLevel;
+  const bool is_before_0_10 = version.size() > 3 && version.starts_with("0.") && version[3] == '.';
+  if (!is_before_0_10) return kOwnLevel;
+  return version[2] < '8' ? Level::kSecond : Level::kThird;
 }
 
 Level LevelToRead(Reason reason, uint32_t notes) {

@@ -31,6 +31,8 @@ struct ServiceConfig {
   std::string every = "2s";
   std::vector<std::string> tags = {};  // each K=V
   std::string failures = {};
+  std::string address = {};
+  std::string check_host = {}, check_ca = {}, check_insecure = {}, check_status = {};
 
   friend bool operator==(const ServiceConfig&, const ServiceConfig&) = default;
 };
@@ -51,6 +53,7 @@ struct Config {
   std::string restart_grace;             // --restart-grace DURATION
   std::string forget_after;              // --forget-after DURATION; not given: 24h
   std::vector<std::string> tags;         // --tag k=v, repeated
+  std::string zone;                      // --zone NAME
   std::string data_dir;                  // --data-dir DIR
   std::string datastore;                 // --datastore URL; may hold a password
   std::string datastore_file;            // --datastore-file FILE; the file holds the URL
@@ -69,6 +72,7 @@ struct Config {
   std::string dns;                       // --dns IP:PORT; not given: off
   std::vector<std::string> dns_domains;  // --dns-domain NAME, repeated; not given: muster.internal
   std::string dns_ttl;                   // --dns-ttl DURATION; not given: 0s
+  std::string dns_near_min;              // --dns-near-min N; not given: 1
   std::string max_members;               // --max-members N
   std::string min_members;               // --min-members N; not given: 1
   std::string on_isolation;              // --on-isolation report|exit; not given: report

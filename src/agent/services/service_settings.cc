@@ -70,7 +70,10 @@ absl::Status CheckOrder(const Order& order, bool offers_exec) {
                  order.check.starts_with("exec:") ? "move the command into a script"
                                                   : "write a shorter one");
   }
-  MUSTER_RETURN_IF_ERROR(runtime::ParseCheck(order.check, offers_exec).status());
+  MUSTER_RETURN_IF_ERROR(runtime::ParseCheck(order.check, order.check_options,
+                                             offers_exec ? runtime::CheckSource::kConfigFile
+                                                         : runtime::CheckSource::kApi)
+                             .status());
   if (order.every >= kEveryMin && order.every <= kEveryMax) return absl::OkStatus();
   return Error(errors::kBadCheck, "it cannot be checked every " + FormatDuration(order.every),
                "write a duration from 100ms to 1h");

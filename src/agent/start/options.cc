@@ -60,6 +60,8 @@ constexpr Option kOptions[] = {
      [](const Settings& s) { return FlagText(s.options.restart_grace); }},
     {"--tag", "K=V", &Config::tags,
      "a tag of this member; can be repeated: at most 32, 512 bytes in total"},
+    {"--zone", "NAME", &Config::zone,
+     "where this host stands, such as a site or an availability zone; short for --tag zone=NAME"},
     {"--data-dir", "DIR", &Config::data_dir,
      "folder for identity, known peers and API socket; default: /var/lib/muster as root, else "
      "$XDG_STATE_HOME/muster",
@@ -122,6 +124,9 @@ constexpr Option kOptions[] = {
     {"--dns-ttl", "DURATION", &Config::dns_ttl,
      "how long clients may cache an answer, even an empty one; default: 0s",
      [](const Settings& s) { return FlagText(s.dns.ttl); }},
+    {"--dns-near-min", "N", &Config::dns_near_min,
+     "names with 'near' use all zones if fewer instances are up in this host's zone; default: 1",
+     [](const Settings& s) { return absl::StrCat(s.dns.near_min); }},
     {"--max-members", "N", &Config::max_members,
      "maximum number of members that are up or away, from 1 to 1000000; more are refused; default: "
      "20000",
@@ -189,7 +194,7 @@ Config EffectiveConfig(const Config& config, const Settings& settings) {
   full.key_file = has_keys || !settings.keys.is_default_file ? settings.keys.file : "";
   if (config.encryption.empty()) full.encryption = has_keys ? "on" : "off";
   if (config.http.empty()) full.http_read.clear();
-  if (config.dns.empty()) full.dns_ttl.clear();
+  if (config.dns.empty()) full.dns_ttl = full.dns_near_min = "";
   if (!config.dns.empty()) full.dns_domains = settings.dns.domains;
   return full;
 }

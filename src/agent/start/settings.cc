@@ -15,6 +15,7 @@
 #include "absl/strings/str_replace.h"
 #include "src/agent/common/start_failure.h"
 #include "src/agent/place/address_choice.h"
+#include "src/api/offer/near.h"
 #include "src/base/error_codes.h"
 #include "src/base/secret_text.h"
 #include "src/base/status_macros.h"
@@ -298,8 +299,19 @@ absl::Status ResolveTags(const Config& config, Settings* settings) {
     bytes += tag.size() - 1;
     settings->tags.emplace_back(tag.substr(0, equals), tag.substr(equals + 1));
   }
-  settings->keeps_last_tags = config.tags.empty() && !config.has_tags_in_file;
   wire::Tags& tags = settings->tags;
+  if (!config.zone.empty()) {
+    const std::string_view as_tag = api::ZoneOf(tags);
+    if (as_tag.empty()) {
+      tags.emplace_back(api::kZoneTag, config.zone);
+      bytes += tags.back().first.size() + config.zone.size();
+    } else if (as_tag != config.zone) {
+      return BadSetting("--zone", config.zone,
+                        absl::StrCat("the tag 'zone' says '", ToAbsl(as_tag), "'"),
+                        "keep only one of them");
+    }
+  }
+  settings->keeps_last_tags = tags.empty() && !config.has_tags_in_file;
   std::sort(tags.begin(), tags.end());
   const auto same = std::adjacent_find(
       tags.begin(), tags.end(), [](const auto& a, const auto& b) { return a.first == b.first; });
@@ -509,11 +521,14 @@ absl::StatusOr<HttpSettings> ResolveHttp(const Config& config) {
 absl::StatusOr<dns::Settings> ResolveDns(const Config& config) {
   dns::Settings settings;
   if (config.dns.empty()) {
-    if (config.dns_domains.empty() && config.dns_ttl.empty()) return settings;
-    return UsageError(absl::StrCat(config.dns_domains.empty() ? "--dns-ttl" : "--dns-domain",
-                                   " has no effect without --dns"),
+    const char* const idle = !config.dns_domains.empty()    ? "--dns-domain"
+                             : !config.dns_ttl.empty()      ? "--dns-ttl"
+                             : !config.dns_near_min.empty() ? "--dns-near-min"
+                                                            : nullptr;
+    if (idle == nullptr) return settings;
+    return UsageError(absl::StrCat(idle, " has no effect without --dns"),
                       "the agent does not answer DNS", "add --dns 127.0.0.1:8600")
-        .WithSetting(config.dns_domains.empty() ? "--dns-ttl" : "--dns-domain");
+        .WithSetting(idle);
   }
   MUSTER_ASSIGN_OR_RETURN(settings.address, ParseListener("--dns", config.dns, "127.0.0.1:8600"));
   if (!settings.address.is_loopback()) {
@@ -536,6 +551,13 @@ absl::StatusOr<dns::Settings> ResolveDns(const Config& config) {
     return BadSetting("--dns-ttl", config.dns_ttl,
                       "it must be a duration of whole seconds, from 0s to 24h",
                       "write a number and a unit, for example 0s or 5s");
+  }
+  size_t& least = settings.near_min;
+  if (!config.dns_near_min.empty() && (!absl::SimpleAtoi(config.dns_near_min, &least) ||
+                                       least == 0 || least > api::NearChoice::kMinimumMax)) {
+    return BadSetting("--dns-near-min", config.dns_near_min,
+                      absl::StrCat("it must be a number from 1 to ", api::NearChoice::kMinimumMax),
+                      "write how many instances can carry the load of a zone, for example 2");
   }
   return settings;
 }

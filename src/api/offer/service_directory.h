@@ -12,6 +12,7 @@
 #include "src/base/address.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
+#include "src/runtime/checks/check_options.h"
 #include "src/wire/message.h"
 
 namespace muster::api {
@@ -32,15 +33,21 @@ struct ServiceInstance {
   TimePoint since;     // the last change of its status
   wire::Tags tags;     // of the service, not of the member
   HostId member = {};
+  Address ip = {};  // its own, with port 0; unset: it is at the address of its member
+
+  // Where clients connect.
+  Address At(const Address& of_member) const {
+    return (ip.is_set() ? ip : of_member).WithPort(port);
+  }
 
   // Of two services of one member.
   bool IsBefore(const ServiceInstance& other) const {
-    return std::tie(name, port) < std::tie(other.name, other.port);
+    return std::tie(name, port, ip) < std::tie(other.name, other.port, other.ip);
   }
   friend bool operator==(const ServiceInstance&, const ServiceInstance&) = default;
 };
 
-// The services of one member, by name and port.
+// The services of one member, by name, port and IP.
 using ServiceSet = std::vector<ServiceInstance>;
 // It never changes: a change of the member makes a new set. So readers need no copy.
 using SharedServices = std::shared_ptr<const ServiceSet>;
@@ -56,6 +63,7 @@ struct KeptServer {
   std::string member_name;
   Address member_address;
   bool has_accepted = false;  // a connection; false: it is being asked for the first time
+  std::string member_zone = {};
 };
 
 // The API's interface to services. The agent implements it; tests use a fake. Use it only on the
@@ -90,6 +98,8 @@ class ServiceDirectory {
     std::optional<int> failures;  // of checks in a row, until it is down; unset: the default
     ServiceStatus status = ServiceStatus::kUp;  // without a check
     std::string reason;                         // of kDown
+    Address ip = {};                            // as in ServiceInstance
+    runtime::CheckOptions check_options = {};
   };
   // The last order for a service of this host. Nullopt: there is no such service, or it was
   // released.

@@ -61,7 +61,7 @@ struct Patient {
   // Its silence to the question of the checkup proves nothing.
   bool IsOlder(const Peer& peer) const {
     const std::optional<core::MemberView> member = backend.Find(peer.id);
-    return !member || member->level() < wire::kOwnLevel;
+    return !member || member->level() < wire::Level::kThird;
   }
 };
 

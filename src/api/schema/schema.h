@@ -258,6 +258,15 @@ struct DnsAnswer {
   MUSTER_JSON_FIELDS(address, domains, ttl_ms, queries)
 };
 
+// A zone of two or more members, all of which have failed.
+struct LostZoneAnswer {
+  std::string zone;
+  int64_t members = 0;
+  std::string since;    // when the last of them failed
+  std::string finding;  // one sentence
+  MUSTER_JSON_FIELDS(zone, members, since, finding)
+};
+
 struct StatusAnswer {
   std::string name, id, cluster;
   std::string version;  // of the program
@@ -284,10 +293,12 @@ struct StatusAnswer {
   DataFolderAnswer data_folder;
   StoreAnswer store;
   IfSet<DnsAnswer> dns;
+  IfSet<std::string> zone = {};  // of this member
+  IfSet<std::vector<LostZoneAnswer>> lost_zones = {};
   MUSTER_JSON_FIELDS(name, id, cluster, version, started, address, api, profile, tolerance_ms,
                      members, view, agreement, health, isolated, probation, ready, notes, warning,
                      join, rejected, loop_lag_ms, traffic, encryption, data_folder, store,
-                     read_socket, fault, remark, dns)
+                     read_socket, fault, remark, dns, zone, lost_zones)
 
   int64_t members_up() const {
     int64_t up = 0;
@@ -533,8 +544,9 @@ struct WhyAnswer : MemberStatus {
   std::vector<EvidenceAnswer> evidence;  // the newest first
   std::vector<MemberStatus> missing;     // accusers whose evidence is lost
   IfSet<std::string> history_error;      // why verdicts from before this run are not known
+  IfSet<LostZoneAnswer> lost_zone = {};  // that of the member
   MUSTER_JSON_FIELDS_AFTER(MemberStatus, since, reason, unconfirmed, cause, advice, verdicts,
-                           evidence, missing, history_error)
+                           evidence, missing, history_error, lost_zone)
 };
 
 struct CheckAnswer {
@@ -583,6 +595,13 @@ struct HostNotice {
 inline constexpr char kHostIsIsolated[] = "isolated";
 inline constexpr char kHostIsEvicted[] = "evicted";
 
+// What "near first" has chosen.
+struct NearAnswer {
+  std::string zone;                     // of this agent; empty: it has none
+  std::vector<std::string> everywhere;  // services with too few near instances: all zones count
+  MUSTER_JSON_FIELDS(zone, everywhere)
+};
+
 struct ServicesAnswer {
   uint64_t version = 0;
   std::vector<ServiceAnswer> services;
@@ -590,17 +609,24 @@ struct ServicesAnswer {
   // Further servers for balancers, whose members are missing. If it is there, a balancer can use
   // the answer in spite of a warning.
   IfSet<std::vector<ServiceAnswer>> kept = {};
-  MUSTER_JSON_FIELDS(version, services, warning, kept)
+  IfSet<NearAnswer> near = {};
+  MUSTER_JSON_FIELDS(version, services, warning, kept, near)
 };
 
 // The body of PUT /v1/services/{name}:{port}. What is missing keeps its value, or its default.
 struct ServiceRequest {
   IfSet<StringMap> tags;
-  IfSet<std::string> check;   // tcp, http:/PATH
-  IfSet<std::string> every;   // a duration
-  IfSet<std::string> status;  // up, draining, down; only without a check
-  IfSet<std::string> reason;  // why it is down
-  MUSTER_JSON_FIELDS(tags, check, every, status, reason)
+  IfSet<std::string> check;              // tcp, http:/PATH, https:/PATH, or a URL
+  IfSet<std::string> every;              // a duration
+  IfSet<std::string> status;             // up, draining, down; only without a check
+  IfSet<std::string> reason;             // why it is down
+  IfSet<std::string> address = {};       // an IP of its own; empty: that of this host
+  IfSet<std::string> check_host = {};    // for the Host header and the certificate
+  IfSet<std::string> check_ca = {};      // certificates to trust, as PEM text
+  IfSet<bool> check_insecure = {};       // accept any certificate
+  IfSet<std::string> check_status = {};  // such as "200"
+  MUSTER_JSON_FIELDS(tags, check, every, status, reason, address, check_host, check_ca,
+                     check_insecure, check_status)
 };
 
 // Which member, or which instance of a service, owns a key.
@@ -613,8 +639,9 @@ struct OwnerAnswer {
   int64_t settled_ms = 0;           // since the last change of the candidates
   IfSet<bool> hears_nobody = {};    // as in the status
   IfSet<std::string> warning;
+  IfSet<bool> near = {};  // if that was asked for: the candidates are those of the own zone
   MUSTER_JSON_FIELDS(key, member, address, candidates, peers, agreeing, settled_ms, hears_nobody,
-                     warning)
+                     warning, near)
 };
 
 // Requests and answers about this agent's own member: /v1/self/...

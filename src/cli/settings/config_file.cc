@@ -75,7 +75,9 @@ class TagReader {
     if (item_.line == 0) item_.line = LineNumber(key.source());
     if (const toml::table* const table = node.as_table()) {
       for (const auto& [name, value] : *table) {
-        ReadEntry(name, value, !table->is_inline() && origin_.settings.contains(std::string(name)));
+        // The setting `zone` means the same as the tag.
+        const bool is_like_setting = name != "zone" && origin_.settings.contains(std::string(name));
+        ReadEntry(name, value, !table->is_inline() && is_like_setting);
       }
     } else if (const toml::array* const list = node.as_array()) {
       for (const toml::node& text : *list) ReadText(text);

@@ -58,6 +58,8 @@ class Writer {
     for (T& item : items) item.Visit(*this);
   }
   void Check(bool) {}
+  // Whether further fields follow that older versions do not know.
+  bool Continues(bool has_more) { return has_more; }
 
  private:
   TimePoint now_;
@@ -126,6 +128,7 @@ class Reader {
     for (T& item : items) item.Visit(*this);
   }
   void Check(bool holds) { is_bad_ = is_bad_ || !holds; }
+  bool Continues(bool) const { return !is_bad_ && !rest_.empty(); }
 
   // Nothing was wrong. A later version can add fields behind those that this one reads.
   bool is_sound() const { return !is_bad_; }

@@ -112,8 +112,7 @@ void MemberTable::Count(const MemberView& member, int sign) {
   const auto unit = static_cast<uint64_t>(static_cast<int64_t>(sign));
   counts_[static_cast<size_t>(member.state)] += unit;
   if (member.is_nameless()) nameless_[static_cast<size_t>(member.state)] += unit;
-  if (member.level() == wire::Level::kFirst && !member.has_left()) of_first_level_ += unit;
-  if (member.level() == wire::Level::kSecond && !member.has_left()) of_second_level_ += unit;
+  if (!member.has_left()) of_level_[static_cast<size_t>(member.level())] += unit;
   wire::ViewCell& cell = member.is_tombstone() ? tombstone_cell_ : view_cell_;
   cell.hash += CellHash(member) * unit;  // a wrapping sum: independent of order, undone by -1
   cell.count += static_cast<uint32_t>(unit);
@@ -327,8 +326,7 @@ void MemberTable::CopyFrom(const MemberTable& other) {
     std::swap(members_[0], members_[own]);
   }
   std::copy(std::begin(other.counts_), std::end(other.counts_), std::begin(counts_));
-  of_first_level_ = other.of_first_level_;
-  of_second_level_ = other.of_second_level_;
+  of_level_ = other.of_level_;
   view_cell_ = other.view_cell_;
   Changed(true);
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -145,8 +146,9 @@ class MemberTable {
   size_t tombstone_count() const { return tombstone_cell_.count; }
   // The lowest level of all members that have not left. A failed one can return at any moment.
   wire::Level level() const {
-    if (of_first_level_ > 0) return wire::Level::kFirst;
-    return of_second_level_ > 0 ? wire::Level::kSecond : wire::kOwnLevel;
+    size_t lowest = 1;
+    while (lowest < kOwnLevel && of_level_[lowest] == 0) ++lowest;
+    return static_cast<wire::Level>(lowest);
   }
   // The index of a member that keeps level() below `wanted`, for DisplayName; -1: there is none.
   // Walks the table if there is one.
@@ -221,8 +223,8 @@ class MemberTable {
   LookupMap<HostId, TimePoint> back_at_;  // members that are away
   size_t counts_[wire::kStateCount] = {};
   size_t nameless_[wire::kStateCount] = {};
-  size_t of_first_level_ = 0;  // members that have not left
-  size_t of_second_level_ = 0;
+  static constexpr auto kOwnLevel = static_cast<size_t>(wire::kOwnLevel);
+  std::array<size_t, kOwnLevel + 1> of_level_ = {};  // members that have not left
   uint64_t version_ = 0;
   uint64_t revision_ = 1;
   wire::ViewCell view_cell_;

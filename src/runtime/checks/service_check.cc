@@ -53,7 +53,9 @@ CheckResult ResultOfRun(const ProgramRun::Result& run) {
 
 }  // namespace
 
-absl::StatusOr<CheckTarget> ParseCheck(std::string_view text, bool offers_exec) {
+absl::StatusOr<CheckTarget> ParseCheck(std::string_view text, const CheckOptions&,
+                                       CheckSource source) {
+  const bool offers_exec = source != CheckSource::kApi;
   if (text == "tcp") return CheckTarget();
   if (text.starts_with(kHttp) && IsPath(text.substr(kHttp.size()))) {
     return CheckTarget{CheckTarget::Kind::kHttp, std::string(text.substr(kHttp.size()))};

@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "src/base/address.h"
 #include "src/base/time.h"
+#include "src/runtime/checks/check_options.h"
 #include "src/runtime/checks/check_result.h"
 #include "src/runtime/checks/port_probe.h"
 #include "src/runtime/loop/timer.h"
@@ -29,9 +30,9 @@ struct CheckTarget {
   static constexpr int kFailuresMax = 100;
 };
 
-// Reads "tcp", "http:/PATH" and "exec:COMMAND". Any other text is kBadCheck. `offers_exec`: its
-// remedy may name an exec: check.
-absl::StatusOr<CheckTarget> ParseCheck(std::string_view text, bool offers_exec = true);
+// Reads "tcp", "http:/PATH" and "exec:COMMAND". Any other text is kBadCheck.
+absl::StatusOr<CheckTarget> ParseCheck(std::string_view text, const CheckOptions& options = {},
+                                       CheckSource source = CheckSource::kConfigFile);
 
 // Checks one service again and again, the first time at once. Use it on the loop's thread.
 class ServiceCheck {

@@ -280,7 +280,10 @@ TEST(ParseCheckTest, MistakesAreNamed) {
 
 TEST(ParseCheckTest, EachMistakeHasItsRemedy) {
   const auto remedy = [](const char* text, bool offers_exec = true) {
-    return Error::Of(ParseCheck(text, offers_exec).status()).remedy;
+    return Error::Of(
+               ParseCheck(text, {}, offers_exec ? CheckSource::kConfigFile : CheckSource::kApi)
+                   .status())
+        .remedy;
   };
   EXPECT_EQ(remedy("udp"), "write tcp, http:/PATH or exec:COMMAND");
   EXPECT_EQ(remedy("udp", false), "write tcp or http:/PATH");
