@@ -5,14 +5,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "src/base/secret_text.h"
-#include "src/runtime/checks/error_codes.h"
-
 namespace muster::runtime {
 namespace {
-
-constexpr std::string_view kHttp = "http:";
-constexpr std::string_view kExec = "exec:";
 
 // A check that takes longer has failed.
 constexpr Duration kTimeoutMin = Duration::Seconds(1);
@@ -24,25 +18,6 @@ constexpr Duration kRetryAfter = Duration::Millis(100);
 // The longest pause after a failure that does not count yet.
 constexpr Duration kConfirmAfter = Duration::Seconds(1);
 
-// Blanks and control characters would break the request.
-bool IsPath(std::string_view text) {
-  return text.starts_with('/') &&
-         std::all_of(text.begin(), text.end(), [](char c) { return c > ' ' && c < 0x7f; });
-}
-
-const char* RemedyForCheck(std::string_view text, bool offers_exec) {
-  if (text.starts_with("tcp:")) return "write only tcp: the check uses the port of the service";
-  if (text.starts_with("https:")) {
-    return offers_exec ? "checks have no TLS: write tcp, or exec:curl -fsS URL"
-                       : "checks have no TLS: write tcp";
-  }
-  if (text.starts_with("http:/") && !text.starts_with("http://")) {
-    return "percent-encode spaces and special characters in the path, such as %20";
-  }
-  if (text.starts_with(kHttp)) return "write only a path after 'http:', such as http:/health";
-  return offers_exec ? "write tcp, http:/PATH or exec:COMMAND" : "write tcp or http:/PATH";
-}
-
 CheckResult ResultOfRun(const ProgramRun::Result& run) {
   using Kind = CheckResult::Kind;
   if (run.problem.empty()) return {};
@@ -52,20 +27,6 @@ CheckResult ResultOfRun(const ProgramRun::Result& run) {
 }
 
 }  // namespace
-
-absl::StatusOr<CheckTarget> ParseCheck(std::string_view text, const CheckOptions&,
-                                       CheckSource source) {
-  const bool offers_exec = source != CheckSource::kApi;
-  if (text == "tcp") return CheckTarget();
-  if (text.starts_with(kHttp) && IsPath(text.substr(kHttp.size()))) {
-    return CheckTarget{CheckTarget::Kind::kHttp, std::string(text.substr(kHttp.size()))};
-  }
-  if (text.starts_with(kExec) && text.size() > kExec.size()) {
-    return CheckTarget{CheckTarget::Kind::kExec, std::string(text.substr(kExec.size()))};
-  }
-  return Error(errors::kBadCheck, "'" + WithoutSecrets(text) + "' is not a check",
-               RemedyForCheck(text, offers_exec));
-}
 
 ServiceCheck::ServiceCheck(uv_loop_t* loop, CheckTarget target, Address where, Duration every,
                            Done done)

@@ -2,37 +2,17 @@
 
 #include <uv.h>
 
-#include <cstdint>
 #include <functional>
-#include <string>
-#include <string_view>
 
-#include "absl/status/statusor.h"
 #include "src/base/address.h"
 #include "src/base/time.h"
-#include "src/runtime/checks/check_options.h"
 #include "src/runtime/checks/check_result.h"
+#include "src/runtime/checks/check_target.h"  // IWYU pragma: export
 #include "src/runtime/checks/port_probe.h"
 #include "src/runtime/loop/timer.h"
 #include "src/runtime/programs/program_run.h"
 
 namespace muster::runtime {
-
-// How to find out whether a program serves.
-struct CheckTarget {
-  enum class Kind : uint8_t { kTcp, kHttp, kExec };
-  Kind kind = Kind::kTcp;
-  std::string text;  // kHttp: the path; kExec: the command, for the shell
-  // So many time-outs or bad answers in a row take down a service that was well.
-  int failures = kFailures;
-
-  static constexpr int kFailures = 3;
-  static constexpr int kFailuresMax = 100;
-};
-
-// Reads "tcp", "http:/PATH" and "exec:COMMAND". Any other text is kBadCheck.
-absl::StatusOr<CheckTarget> ParseCheck(std::string_view text, const CheckOptions& options = {},
-                                       CheckSource source = CheckSource::kConfigFile);
 
 // Checks one service again and again, the first time at once. Use it on the loop's thread.
 class ServiceCheck {

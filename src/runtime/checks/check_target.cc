@@ -1,0 +1,258 @@
+#include "src/runtime/checks/check_target.h"
+
+#include <arpa/inet.h>
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "src/base/secret_text.h"
+#include "src/base/status_macros.h"
+#include "src/runtime/checks/ca_certificates.h"
+#include "src/runtime/checks/error_codes.h"
+#include "src/runtime/checks/listeners.h"
+#include "src/runtime/host_addresses.h"
+#include "src/runtime/peer_target.h"
+
+namespace muster::runtime {
+namespace {
+
+constexpr std::string_view kExec = "exec:";
+constexpr size_t kHostNameBytesMax = 253;
+constexpr size_t kQuotedBytesMax = 100;
+
+// Blanks and control characters would break the request.
+bool FitsRequestLine(std::string_view text) {
+  return std::ranges::all_of(text, [](char c) { return c > ' ' && c < 0x7f; });
+}
+
+// 0 unless the text has only digits, and is at most `max`.
+int NumberUpTo(int max, const std::string& text) {
+  int number = 0;
+  const bool has_only_digits = text.find_first_not_of("0123456789") == std::string::npos;
+  return has_only_digits && absl::SimpleAtoi(text, &number) && number <= max ? number : 0;
+}
+
+std::string QuotedSetting(std::string_view text) {
+  const std::string shown = WithoutSecrets(text);
+  const size_t end = std::min(shown.find('#'), kQuotedBytesMax);
+  return "'" + PlainLine(shown.substr(0, end)) + (end < shown.size() ? "...'" : "'");
+}
+
+bool IsHostName(std::string_view name) {
+  if (name.ends_with('.')) name.remove_suffix(1);
+  // The resolver would take 127.1 or 0x7f000001 for an address.
+  in_addr ip{};
+  const std::string_view last = name.substr(name.rfind('.') + 1);
+  return name.size() <= kHostNameBytesMax && !name.starts_with('.') &&
+         name.find("..") == name.npos && last.find_first_not_of("0123456789") != last.npos &&
+         name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") == name.npos &&
+         inet_aton(std::string(name).c_str(), &ip) == 0;
+}
+
+// Reads NAME, IPV4 or [IPV6], each with an optional port.
+std::optional<WebHost> ReadWebHost(std::string_view written, uint16_t default_port) {
+  if (!FitsRequestLine(written)) return std::nullopt;
+  WebHost host;
+  host.text = absl::AsciiStrToLower(std::string(written));
+  int port = default_port;
+  const size_t colon = host.text.ends_with(']') ? std::string::npos : host.text.rfind(':');
+  host.name = host.text.substr(0, colon);
+  if (colon != std::string::npos) {
+    port = NumberUpTo(UINT16_MAX, host.text.substr(colon + 1));
+    if (port == 0) return std::nullopt;
+    host.text = port == default_port ? host.name : absl::StrCat(host.name, ":", port);
+  }
+  const bool has_brackets = host.name.starts_with('[') && host.name.ends_with(']');
+  if (has_brackets) host.name = host.name.substr(1, host.name.size() - 2);
+  std::array<uint8_t, 16> ip{};
+  const std::string as_v6 = has_brackets ? host.name : "::ffff:" + host.name;
+  host.is_ip = (has_brackets || host.name.find_first_not_of("0123456789.") == std::string::npos) &&
+               (has_brackets || host.name.find('.') != std::string::npos) &&
+               inet_pton(AF_INET6, as_v6.c_str(), ip.data()) == 1;
+  if (!host.is_ip && (has_brackets || !IsHostName(host.name))) return std::nullopt;
+  host.address = Address::V6(ip, static_cast<uint16_t>(port));
+  return host;
+}
+
+// `rest` follows the scheme and its colon. Returns the remedy if it is wrong, or null.
+const char* ReadWebCheck(std::string_view rest, CheckTarget* target) {
+  if (!rest.starts_with('/')) {
+    return "write a path or a whole URL, such as http:/health or http://localhost:8080/health";
+  }
+  if (rest.starts_with("//")) {
+    rest = rest.substr(2, rest.find('#') - 2);
+    const std::string_view server = rest.substr(0, rest.find_first_of("/?"));
+    if (server.find('@') != server.npos) {
+      return "a check sends no user name or password: remove them, and check a path that needs no "
+             "login";
+    }
+    std::optional<WebHost> host = ReadWebHost(server, target->has_tls ? 443 : 80);
+    if (!host) {
+      return "after '//', write a name or an IP address, and perhaps a port from 1 to 65535, such "
+             "as localhost:8080, 10.0.1.11 or [::1]:8080";
+    }
+    target->server = *std::move(host);
+    rest.remove_prefix(server.size());
+  }
+  if (!FitsRequestLine(rest)) {
+    return "percent-encode spaces and special characters in the path, such as %20";
+  }
+  target->kind = CheckTarget::Kind::kHttp;
+  target->text = (rest.starts_with('/') ? "" : "/") + std::string(rest);
+  return nullptr;
+}
+
+// Returns the remedy if the text is wrong, or null.
+const char* ReadCheckText(std::string_view text, CheckTarget* target) {
+  if (text == "tcp") return nullptr;
+  if (text.starts_with(kExec) && text.size() > kExec.size()) {
+    target->kind = CheckTarget::Kind::kExec;
+    target->text = text.substr(kExec.size());
+    return nullptr;
+  }
+  const std::string scheme = absl::AsciiStrToLower(std::string(text.substr(0, text.find(':') + 1)));
+  target->has_tls = scheme == "https:";
+  if (target->has_tls || scheme == "http:") return ReadWebCheck(text.substr(scheme.size()), target);
+  if (scheme == "tcp:") return "write only tcp: the check uses the port of the service";
+  return target->source == CheckSource::kApi
+             ? "write tcp, http:/PATH, https:/PATH or a URL"
+             : "write tcp, http:/PATH, https:/PATH, a URL or exec:COMMAND";
+}
+
+absl::Status RefuseIdleOptions(const CheckOptions& options, const CheckTarget& target) {
+  const auto idle = [&](std::string_view name, const std::string& when, const char* instead) {
+    return Error(errors::kBadCheck, target.Option(name) + " has no effect " + when,
+                 absl::StrCat("remove it, or ", instead));
+  };
+  const bool has_ca = !options.ca.empty();
+  if (!target.has_tls && (has_ca || options.is_insecure)) {
+    return idle(has_ca ? "ca" : "insecure", "without HTTPS", "use a check such as https:/health");
+  }
+  if (has_ca && options.is_insecure) {
+    return idle("ca", "with " + target.Option("insecure"), "let the check verify the certificate");
+  }
+  if (target.kind != CheckTarget::Kind::kHttp && options != CheckOptions()) {
+    return idle(options.host.empty() ? "status" : "host", "without HTTP",
+                "use a check such as http:/health");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ReadStatuses(const std::string& text, CheckTarget* target) {
+  if (text.empty()) return absl::OkStatus();
+  for (const auto each : absl::StrSplit(text, ',')) {
+    const int status = NumberUpTo(599, std::string(absl::StripAsciiWhitespace(each)));
+    if (status < 200 || target->statuses.size() == CheckTarget::kStatusesMax) {
+      return Error(errors::kBadCheck,
+                   absl::StrCat(target->Option("status"), " ", QuotedSetting(text),
+                                " is not a list of HTTP statuses"),
+                   absl::StrCat("write up to ", CheckTarget::kStatusesMax,
+                                " numbers from 200 to 599, such as 200 or 200,401"));
+    }
+    target->statuses.push_back(status);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckCaOption(const CheckTarget& target) {
+  if (target.ca.empty()) return absl::OkStatus();
+  const std::string option = target.Option("ca");
+  const bool is_text = target.ca.find("-----BEGIN") != std::string::npos;
+  if (target.source != CheckSource::kApi && is_text) {
+    return Error(errors::kBadCheck, option + " takes a path, not PEM text",
+                 "save the certificate in a file, and name that file");
+  }
+  if (target.ca.size() > CheckTarget::kCaBytesMax) {
+    return Error(errors::kBadCheck,
+                 absl::StrCat(option, " has ", target.ca.size(), " bytes, and the limit is ",
+                              CheckTarget::kCaBytesMax),
+                 is_text ? "send only the certificate of the root CA" : "write a shorter one");
+  }
+  if (target.source == CheckSource::kApi) {
+    if (target.ca.find("PRIVATE KEY") != std::string::npos) {
+      return Error(errors::kBadCheck, option + " has a private key", "send only the certificate");
+    }
+    if (HasPemCertificates(target.ca)) return absl::OkStatus();
+    return Error(errors::kBadCheck, option + " is not a certificate in PEM format",
+                 "send the whole text of the CA's PEM file; the API takes no path");
+  }
+  const bool is_relative = target.source == CheckSource::kConfigFile && !target.ca.starts_with('/');
+  if (!is_relative && target.ca.find('\0') == std::string::npos) return absl::OkStatus();
+  return Error(errors::kBadCheck,
+               option + " " + QuotedSetting(target.ca) + " is not an absolute path",
+               "write the whole path, such as /etc/muster/ca.pem");
+}
+
+}  // namespace
+
+std::string CheckTarget::Option(std::string_view name) const {
+  const char* const prefix = source == CheckSource::kApi           ? "check_"
+                             : source == CheckSource::kCommandLine ? "--check-"
+                                                                   : "check-";
+  return prefix + std::string(name);
+}
+
+absl::StatusOr<CheckTarget> ParseCheck(std::string_view text, const CheckOptions& options,
+                                       CheckSource source) {
+  CheckTarget target;
+  target.source = source;
+  if (const char* const remedy = ReadCheckText(text, &target)) {
+    return Error(errors::kBadCheck, QuotedSetting(text) + " is not a check", remedy);
+  }
+  MUSTER_RETURN_IF_ERROR(RefuseIdleOptions(options, target));
+  if (!options.host.empty()) {
+    std::optional<WebHost> host = ReadWebHost(options.host, target.has_tls ? 443 : 80);
+    if (!host) {
+      return Error(errors::kBadCheck,
+                   target.Option("host") + " " + QuotedSetting(options.host) + " is not a host",
+                   "write a name, and perhaps a port, such as www.example.com");
+    }
+    target.host = *std::move(host);
+  }
+  MUSTER_RETURN_IF_ERROR(ReadStatuses(options.status, &target));
+  target.ca = options.ca;
+  target.is_insecure = options.is_insecure;
+  MUSTER_RETURN_IF_ERROR(CheckCaOption(target));
+  return target;
+}
+
+absl::Status CheckCaFile(const CheckTarget& target) {
+  if (target.ca.empty() || target.source == CheckSource::kApi) return absl::OkStatus();
+  const absl::Status status = ReadCaFile(target.ca).status();
+  if (status.ok()) return status;
+  return Error::Of(status).At(target.Option("ca")).WithKind(errors::Kind::kInvalidArgument);
+}
+
+absl::Status CheckReach(const CheckTarget& target, const Address& service_ip) {
+  const WebHost& server = target.server;
+  if (!server.is_set() || server.is_localhost()) return absl::OkStatus();
+  const std::string rule = "a check from the API reaches only this host or the service's address";
+  const std::string short_form = target.has_tls ? "https:/PATH" : "http:/PATH";
+  if (!server.is_ip) {
+    return Error(errors::kBadCheck, rule + ", so it cannot use the name " + server.name,
+                 "write " + short_form + ", or a URL with localhost or one of these addresses, " +
+                     "and put the name in check_host");
+  }
+  const Address ip = server.address.WithPort(0);
+  // Linux takes 0.0.0.0 for the loopback. Each of the last two says yes if it cannot tell.
+  if (ip.is_loopback() || ip.is_unspecified() || ip == service_ip.WithPort(0) ||
+      (IsLocalIp(ip) && HostHas(ip))) {
+    return absl::OkStatus();
+  }
+  return Error(errors::kBadCheck, rule + ", and " + server.name + " is neither",
+               "write " + short_form + ", or declare the service in the config file");
+}
+
+bool IsNewKindOfCheck(std::string_view text, const CheckOptions& options) {
+  const bool is_path = text.starts_with("http:/") && !text.starts_with("http://");
+  const bool is_old = text.empty() || text == "tcp" || text.starts_with(kExec) || is_path;
+  return !is_old || options != CheckOptions();
+}
+
+}  // namespace muster::runtime

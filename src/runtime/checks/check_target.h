@@ -1,0 +1,72 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "src/base/address.h"
+#include "src/runtime/checks/check_options.h"
+
+namespace muster::runtime {
+
+// The server of a URL, or of a Host header.
+struct WebHost {
+  bool is_set() const { return !name.empty(); }
+  bool is_localhost() const { return name == "localhost" || name == "localhost."; }
+
+  std::string name = {};  // in lower case; an IP address has no brackets
+  bool is_ip = false;
+  Address address = {};   // the IP address, if it is one, and the port
+  std::string text = {};  // for the Host header
+};
+
+// How to find out whether a program serves.
+struct CheckTarget {
+  enum class Kind : uint8_t { kTcp, kHttp, kExec };
+  Kind kind = Kind::kTcp;
+  std::string text = {};  // kHttp: the path and the query; kExec: the command, for the shell
+  // So many time-outs or bad answers in a row take down a service that was well.
+  int failures = kFailures;
+  // The service is not at the advertised address. Only the texts of causes depend on it.
+  bool has_own_address = false;
+  CheckSource source = CheckSource::kConfigFile;
+
+  // The rest is for kHttp.
+  bool has_tls = false;
+  WebHost server = {};             // of a whole URL; unset: the address and port of the service
+  WebHost host = {};               // for the Host header and the certificate; unset: the server
+  std::vector<int> statuses = {};  // empty: 200 to 399
+  std::string ca = {};             // as in CheckOptions; empty: the system's CA certificates
+  bool is_insecure = false;
+
+  // The option "host", "ca", "insecure" or "status", as the source spells it.
+  std::string Option(std::string_view name) const;
+
+  static constexpr int kFailures = 3;
+  static constexpr int kFailuresMax = 100;
+  static constexpr size_t kStatusesMax = 8;
+  static constexpr size_t kCaBytesMax = 4096;  // of a path, or of PEM text from the API
+};
+
+// Reads "tcp", "http:/PATH", "https:/PATH", a whole URL, and "exec:COMMAND". Any other text is
+// kBadCheck, and so is an option that has no effect. The result depends
+// only on the arguments: for what depends on the host, call CheckCaFile() and CheckReach().
+absl::StatusOr<CheckTarget> ParseCheck(std::string_view text, const CheckOptions& options = {},
+                                       CheckSource source = CheckSource::kConfigFile);
+
+// Reads the CA file, if the check names one. Call it once for a check from the config file or the
+// command line. If the file goes bad later, the service is down.
+absl::Status CheckCaFile(const CheckTarget& target);
+
+// The rule for the API: a check reaches only this host, or the address of the service. kBadCheck
+// otherwise. `service_ip` is unset if the service has the address of the host.
+absl::Status CheckReach(const CheckTarget& target, const Address& service_ip);
+
+// Whether version 0.9.0 would misread or refuse the check.
+bool IsNewKindOfCheck(std::string_view text, const CheckOptions& options);
+
+}  // namespace muster::runtime
