@@ -17,21 +17,36 @@ namespace {
 
 const char* WildcardFor(const Address& where) { return where.is_v4() ? "0.0.0.0" : "[::]"; }
 
-Error ListensElsewhere(const Address& listener, const Address& where, bool is_local) {
+Error ListensElsewhere(const Address& listener, const Address& where, bool is_local,
+                       AddressOf owner) {
   std::string fact = absl::StrCat("the program listens on ", listener.ToString());
-  if (listener.is_loopback()) {
+  if (listener.is_loopback() && !where.is_loopback()) {
     absl::StrAppend(&fact, ", where other hosts cannot reach it");
   } else {
     const char* const version = listener.is_v4() ? " (IPv4 only)" : " (IPv6 only)";
     absl::StrAppend(&fact, listener.is_v4() != where.is_v4() ? version : "",
-                    ", but this host advertises ", where.IpToString());
+                    owner == AddressOf::kHost      ? ", but this host advertises "
+                    : owner == AddressOf::kService ? ", but the service has the address "
+                                                   : ", but the URL of the check leads to ",
+                    where.IpToString());
   }
   return {errors::kListensElsewhere, fact,
           absl::StrCat("let it listen on ", is_local ? where.IpToString() + " or on " : "",
-                       WildcardFor(where))};
+                       WildcardFor(where), owner == AddressOf::kUrl ? ", or correct the URL" : "")};
 }
 
-Error ForeignAddress(const Address& where) {
+const char* PlaceOfPort(AddressOf owner) {
+  return owner == AddressOf::kUrl ? "in the URL" : "of the service";
+}
+
+// No connection to an address that this host does not have.
+Error ForeignAddress(const Address& where, AddressOf owner) {
+  if (owner != AddressOf::kHost) {
+    return {
+        errors::kCheckFailed, "this host cannot connect to " + where.ToString(),
+        absl::StrCat("start that container or host, or correct the address ", PlaceOfPort(owner),
+                     "; check firewalls, and the route: ip route get ", where.IpToString())};
+  }
   return {errors::kAddressNotLocal,
           absl::StrCat("the check connects to the advertised address ", where.IpToString(),
                        ", which no interface here has"),
@@ -40,14 +55,31 @@ Error ForeignAddress(const Address& where) {
                        "connections from inside")};
 }
 
-Error ExplainHttpStatus(int status) {
+// Servers differ in how they turn down plain HTTP on a port for TLS.
+std::string TlsOr(const CheckTarget& target, const char* remedy) {
+  return absl::StrCat(
+      target.has_tls ? "" : "if the port needs TLS, change http to https; otherwise ", remedy);
+}
+
+Error ExplainHttpStatus(const CheckTarget& target, int status) {
+  const std::string host = target.Option("host");
   if (status == 404) {
     return {errors::kCheckFailed, "the program does not know the path of the check",
-            "correct the path after 'http:'"};
+            "correct the path; if the program serves several sites, name one with " + host};
   }
-  if (status != 401 && status != 403) return {};
-  return {errors::kCheckFailed, "the check sends no credentials",
-          "check a path that is open to this host without a login"};
+  if (status == 400 || status == 421) {
+    return {errors::kCheckFailed, "the program rejects the request of the check",
+            TlsOr(target, "set the Host header with ") + host};
+  }
+  if (status == 401 || status == 403) {
+    return {errors::kCheckFailed, "the check sends no credentials",
+            absl::StrCat("check a path that is open to this host without a login, or accept ",
+                         status, " with ", target.Option("status"))};
+  }
+  if (status < 300 || status > 399) return {};
+  return {errors::kCheckFailed, "the check follows no redirect",
+          absl::StrCat("check the new location, or accept ", status, " with ",
+                       target.Option("status"))};
 }
 
 Error ExplainExitCode(const std::string& command, int exit_code) {
@@ -63,7 +95,8 @@ Error ExplainExitCode(const std::string& command, int exit_code) {
           "make it executable for the user that runs the check, or use a build for this processor"};
 }
 
-Error ExplainSystemError(const CheckTarget& target, const Address& where, int number) {
+Error ExplainSystemError(const CheckTarget& target, const Address& where, AddressOf owner,
+                         int number) {
   const bool is_command = target.kind == CheckTarget::Kind::kExec;
   if (is_command && number == ENOENT) {
     return {errors::kNoSuchFile, "an exec: check needs /bin/sh, which is missing",
@@ -74,12 +107,15 @@ Error ExplainSystemError(const CheckTarget& target, const Address& where, int nu
     error.fact = "the check could not start, so the program may be healthy";
     return error;
   }
-  return IsLocalIp(where) ? Error() : ForeignAddress(where);
+  return IsLocalIp(where) ? Error() : ForeignAddress(where, owner);
 }
 
 }  // namespace
 
-Error FindListenerFault(const Listeners& listeners, const Address& where, bool is_local) {
+Error FindListenerFault(const Listeners& listeners, const Address& where, bool is_local,
+                        AddressOf owner) {
+  // The listeners of this host say nothing about a container or another host.
+  if (!is_local && owner != AddressOf::kHost) return {};
   const std::vector<Address> found = listeners.On(where.port());
   if (!listeners.is_complete || AnyTakes(found, where)) return {};
   const auto outward = std::ranges::find(found, false, &Address::is_loopback);
@@ -87,25 +123,33 @@ Error FindListenerFault(const Listeners& listeners, const Address& where, bool i
   if (!is_local && (found.empty() || outward != found.end())) return {};
   if (found.empty()) {
     return {errors::kNoListener, absl::StrCat("no program listens on port ", where.port()),
-            "start the program, or correct the port of the service; a container must publish it"};
+            absl::StrCat("start the program, or correct the port ", PlaceOfPort(owner),
+                         "; a container must publish it")};
   }
-  return ListensElsewhere(outward != found.end() ? *outward : found[0], where, is_local);
+  return ListensElsewhere(outward != found.end() ? *outward : found[0], where, is_local, owner);
 }
 
-Error ExplainRefusal(const Listeners& listeners, const Address& where, bool is_local) {
-  if (Error fault = FindListenerFault(listeners, where, is_local); !fault.ok()) return fault;
-  if (!listeners.is_complete) return is_local ? Error() : ForeignAddress(where);
+Error ExplainRefusal(const Listeners& listeners, const Address& where, bool is_local,
+                     AddressOf owner) {
+  if (!is_local && owner != AddressOf::kHost) {
+    return {errors::kNoListener, "no program accepts connections at " + where.ToString(),
+            absl::StrCat("start the program there, and let it listen on ", where.IpToString(),
+                         " or on ", WildcardFor(where), "; or correct the address and port ",
+                         PlaceOfPort(owner))};
+  }
+  if (Error fault = FindListenerFault(listeners, where, is_local, owner); !fault.ok()) return fault;
+  if (!listeners.is_complete) return is_local ? Error() : ForeignAddress(where, owner);
   std::vector<Address> found = listeners.On(where.port());
   if (!is_local && found.empty()) {
     return {errors::kNoListener,
             absl::StrCat("no program listens on port ", where.port(), " in this network namespace"),
             "start the program; if it runs elsewhere, forward " + where.ToString() + " to it"};
   }
-  if (!is_local) return ForeignAddress(where);
+  if (!is_local) return ForeignAddress(where, owner);
   std::erase_if(found, [&](const Address& each) { return each.is_v4() != where.is_v4(); });
   // The table does not show IPV6_V6ONLY.
   if (!AnyTakes(found, where))
-    return ListensElsewhere(Address().WithPort(where.port()), where, true);
+    return ListensElsewhere(Address().WithPort(where.port()), where, true, owner);
   return {errors::kCheckFailed,
           absl::StrCat("port ", where.port(), " has a listener, but the check did not reach it"),
           absl::StrCat("unless the program has just started, look for a firewall rule that rejects "
@@ -115,22 +159,33 @@ Error ExplainRefusal(const Listeners& listeners, const Address& where, bool is_l
 
 Error FindCause(const CheckTarget& target, const Address& where, const CheckResult& result,
                 const std::function<Listeners()>& listeners) {
+  if (!result.cause.ok()) return result.cause;
+  const Address& dialed = result.dialed.is_set() ? result.dialed : where;
+  const AddressOf owner = target.server.is_set()   ? AddressOf::kUrl
+                          : target.has_own_address ? AddressOf::kService
+                                                   : AddressOf::kHost;
   switch (result.kind) {
     case CheckResult::Kind::kRefused:
-      return ExplainRefusal(listeners(), where, IsLocalIp(where));
-    case CheckResult::Kind::kTimedOut:
-      // With other checks, the connection may have worked.
-      if (target.kind != CheckTarget::Kind::kTcp || IsLocalIp(where)) return {};
-      return ForeignAddress(where);
+      return ExplainRefusal(listeners(), dialed, IsLocalIp(dialed), owner);
+    case CheckResult::Kind::kTimedOut: {
+      const bool lacks_connection =
+          target.kind == CheckTarget::Kind::kTcp || result.dialed.is_set();
+      return lacks_connection && !IsLocalIp(dialed) ? ForeignAddress(dialed, owner) : Error();
+    }
     case CheckResult::Kind::kNotHttp:
-      return {errors::kCheckFailed, "the program speaks TLS or another protocol on this port",
-              "use the check tcp, or correct the port of the service"};
+      return {errors::kCheckFailed,
+              target.has_tls ? "the program speaks another protocol than HTTP/1.1 on this port"
+                             : "the program speaks TLS or another protocol on this port",
+              TlsOr(target, "use the check tcp, or correct the port ") + PlaceOfPort(owner)};
+    case CheckResult::Kind::kHungUp:
+      return {errors::kCheckFailed, "the port accepts the connection, but sends no response",
+              TlsOr(target, "read the program's log")};
     case CheckResult::Kind::kHttpStatus:
-      return ExplainHttpStatus(result.number);
+      return ExplainHttpStatus(target, result.number);
     case CheckResult::Kind::kExitCode:
       return ExplainExitCode(target.text, result.number);
     case CheckResult::Kind::kSystemError:
-      return ExplainSystemError(target, where, result.number);
+      return ExplainSystemError(target, dialed, owner, result.number);
     case CheckResult::Kind::kWell:
     case CheckResult::Kind::kOther:
       break;

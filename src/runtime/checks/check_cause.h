@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
 
 #include "src/base/address.h"
@@ -13,15 +14,24 @@
 
 namespace muster::runtime {
 
-// `listeners` is called only if the connection was refused. Also reads the start of a command's
-// program, so do not call this for each result.
+// `where`: the address of the service. `listeners` is called only if the connection was refused.
+// Also reads the start of a command's program, so do not call this for each result.
 Error FindCause(const CheckTarget& target, const Address& where, const CheckResult& result,
                 const std::function<Listeners()>& listeners);
 
+// Whose address `where` is.
+enum class AddressOf : uint8_t {
+  kHost,     // the advertised one
+  kService,  // its own, such as that of a container
+  kUrl,
+};
+
 // What the listeners show: kNoListener or kListensElsewhere. `is_local`: IsLocalIp(where).
-Error FindListenerFault(const Listeners& listeners, const Address& where, bool is_local);
+Error FindListenerFault(const Listeners& listeners, const Address& where, bool is_local,
+                        AddressOf owner = AddressOf::kHost);
 
 // The same after a refused connection, which tells more.
-Error ExplainRefusal(const Listeners& listeners, const Address& where, bool is_local);
+Error ExplainRefusal(const Listeners& listeners, const Address& where, bool is_local,
+                     AddressOf owner = AddressOf::kHost);
 
 }  // namespace muster::runtime

@@ -3,6 +3,9 @@
 #include <cstdint>
 #include <string>
 
+#include "src/base/address.h"
+#include "src/base/error.h"
+
 namespace muster::runtime {
 
 // How one check of a service ended.
@@ -12,6 +15,7 @@ struct CheckResult {
     kRefused,      // the connection
     kTimedOut,     // the connection, the response or the command
     kNotHttp,      // the response
+    kHungUp,       // before the response
     kHttpStatus,   // `number` is the status
     kExitCode,     // `number` is the command's exit code
     kSystemError,  // `number` is the errno
@@ -24,6 +28,8 @@ struct CheckResult {
   std::string reason = {};  // for all members, such as "connection refused"; empty if it is well
   int number = 0;
   std::string output = {};  // the end of a command's output; it can hold secrets
+  Error cause = {};         // if the check itself has found it
+  Address dialed = {};      // by an HTTP check that could not connect
 };
 
 }  // namespace muster::runtime

@@ -1,9 +1,11 @@
 #include "src/runtime/checks/port_probe.h"
 
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 
-#include <charconv>
-#include <string_view>
+#include <cerrno>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -11,10 +13,6 @@
 
 namespace muster::runtime {
 namespace {
-
-// "HTTP/1.1 200" is enough of an answer.
-constexpr size_t kStatusBytes = 12;
-constexpr size_t kInterimBytesMax = 65'536;
 
 PortProbe* Self(void* data) { return static_cast<PortProbe*>(data); }
 
@@ -30,21 +28,22 @@ bool IsConnectedToItself(const uv_tcp_t& socket) {
          FromSockaddr(reinterpret_cast<sockaddr*>(&other));
 }
 
-bool IsInterim(std::string_view answer) {
-  return answer.size() >= kStatusBytes && answer.starts_with("HTTP/1.") &&
-         answer.substr(8, 2) == " 1" && answer.substr(9, 3) != "101";
+// Servers count a client that connects and hangs up as a fault, and MariaDB blocks its address
+// after 100 of them. So the last packet of the TCP handshake is held back, and a reset replaces it.
+// The server's kernel has answered by then, but its program never gets the connection.
+void HoldBackLastAck(int fd) {
+  const int is_quick = 0;
+  setsockopt(fd, IPPROTO_TCP, TCP_QUICKACK, &is_quick, sizeof is_quick);
 }
 
-CheckResult NotHttp() { return {CheckResult::Kind::kNotHttp, "the answer is not HTTP"}; }
-
-// What the beginning of an answer shows.
-CheckResult ResultOfAnswer(std::string_view answer) {
-  if (!answer.starts_with("HTTP/1.") || answer[8] != ' ') return NotHttp();
-  const std::string status(answer.substr(9, 3));
-  if (status[0] == '2' || status[0] == '3') return {};
-  int number = 0;
-  std::from_chars(status.data(), status.data() + status.size(), number);
-  return {CheckResult::Kind::kHttpStatus, "HTTP status " + status, number};
+// After 200 ms, Linux sends that packet by itself, and turns the option on again. The program then
+// has the connection, and a reset would be an error for it.
+void ResetIfStillHeldBack(int fd) {
+  int is_quick = 1;
+  socklen_t size = sizeof is_quick;
+  getsockopt(fd, IPPROTO_TCP, TCP_QUICKACK, &is_quick, &size);
+  const linger at_once = {.l_onoff = 1, .l_linger = 0};
+  if (is_quick == 0) setsockopt(fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
 }
 
 CheckResult ResultOfError(int uv_error) {
@@ -55,15 +54,22 @@ CheckResult ResultOfError(int uv_error) {
 
 }  // namespace
 
-void PortProbe::Start(uv_loop_t* loop, const Address& where, const std::string& path,
-                      Duration timeout, Done done) {
+void PortProbe::Start(uv_loop_t* loop, const Address& where, std::string request, Duration timeout,
+                      Done done) {
+  purpose_ = request.empty() ? Purpose::kKnock : Purpose::kAsk;
+  request_ = std::move(request);
+  answer_ = HttpAnswer();
+  Dial(loop, where, timeout, std::move(done));
+}
+
+void PortProbe::Open(uv_loop_t* loop, const Address& where, Duration timeout, Done done) {
+  purpose_ = Purpose::kOpen;
+  Dial(loop, where, timeout, std::move(done));
+}
+
+void PortProbe::Dial(uv_loop_t* loop, const Address& where, Duration timeout, Done done) {
   done_ = std::move(done);
-  answer_.clear();
-  request_.clear();
-  if (!path.empty()) {
-    request_ = absl::StrCat("GET ", path, " HTTP/1.1\r\nHost: ", where.ToString(),
-                            "\r\nUser-Agent: muster\r\nAccept: */*\r\nConnection: close\r\n\r\n");
-  }
+  has_connected_ = false;
   socket_.data = connect_.data = this;
   uv_tcp_init(loop, &socket_);
   limit_.emplace(loop).Start(static_cast<uint64_t>(timeout.millis_ceil()), [this, timeout] {
@@ -71,6 +77,10 @@ void PortProbe::Start(uv_loop_t* loop, const Address& where, const std::string& 
         {CheckResult::Kind::kTimedOut, absl::StrCat("no answer within ", FormatDuration(timeout))});
   });
   const sockaddr_storage target = ToSockaddr(where, !where.is_v4());
+  const int fd = socket(target.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (fd < 0) return Finish(ResultOfError(-errno));
+  uv_tcp_open(&socket_, fd);
+  if (purpose_ == Purpose::kKnock) HoldBackLastAck(fd);
   const int error = uv_tcp_connect(
       &connect_, &socket_, reinterpret_cast<const sockaddr*>(&target),
       [](uv_connect_t* request, int status) { Self(request->data)->HandleConnected(status); });
@@ -81,7 +91,17 @@ void PortProbe::HandleConnected(int error) {
   if (!limit_) return;
   if (error != 0) return Finish(ResultOfError(error));
   if (IsConnectedToItself(socket_)) return Finish(ResultOfError(UV_ECONNREFUSED));
-  if (request_.empty()) return Finish({});
+  has_connected_ = true;
+  int fd = -1;
+  uv_fileno(reinterpret_cast<uv_handle_t*>(&socket_), &fd);
+  if (purpose_ == Purpose::kKnock) {
+    ResetIfStillHeldBack(fd);
+    return Finish({});
+  }
+  if (purpose_ == Purpose::kOpen) {
+    opened_ = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+    return Finish(opened_ < 0 ? ResultOfError(-errno) : CheckResult());
+  }
   auto* const stream = reinterpret_cast<uv_stream_t*>(&socket_);
   uv_buf_t request = uv_buf_init(request_.data(), static_cast<unsigned>(request_.size()));
   // If this fails, the read does, too.
@@ -96,21 +116,9 @@ void PortProbe::HandleConnected(int error) {
 }
 
 void PortProbe::Read(ssize_t size) {
-  if (size == UV_EOF) {
-    return Finish({CheckResult::Kind::kOther, "it closed the connection without an answer"});
-  }
-  if (size < 0) return Finish({CheckResult::Kind::kOther, uv_strerror(static_cast<int>(size))});
-  answer_.append(buffer_, static_cast<size_t>(size));
-  // Answers such as "103 Early Hints" come before the real one (RFC 9110, 15.2).
-  while (IsInterim(answer_)) {
-    const size_t end = answer_.find("\r\n\r\n");
-    if (end == answer_.npos) {
-      if (answer_.size() > kInterimBytesMax) Finish(NotHttp());
-      return;
-    }
-    answer_.erase(0, end + 4);
-  }
-  if (answer_.size() >= kStatusBytes) Finish(ResultOfAnswer(answer_));
+  if (size == UV_EOF) return Finish(HttpAnswer::CutShort());
+  if (size < 0) return Finish({CheckResult::Kind::kHungUp, uv_strerror(static_cast<int>(size))});
+  if (auto result = answer_.Add({buffer_, static_cast<size_t>(size)})) Finish(*std::move(result));
 }
 
 void PortProbe::Finish(CheckResult result) {

@@ -36,6 +36,7 @@ ServiceCheck::ServiceCheck(uv_loop_t* loop, CheckTarget target, Address where, D
       every_(every),
       done_(std::move(done)),
       pause_(kRetryAfter) {
+  if (target_.kind == CheckTarget::Kind::kHttp) http_ = std::make_unique<HttpProbe>(loop, &target_);
   Schedule(Duration::Zero());
 }
 
@@ -46,12 +47,14 @@ void ServiceCheck::Schedule(Duration delay) {
 void ServiceCheck::Begin() {
   is_checking_ = true;
   const Duration timeout = std::clamp(every_, kTimeoutMin, kTimeoutMax);
+  const auto end = [this](const CheckResult& result) { End(result); };
   if (target_.kind == CheckTarget::Kind::kExec) {
     program_.Start(loop_, {"/bin/sh", "-c", target_.text}, open("/dev/null", O_RDONLY | O_CLOEXEC),
                    timeout, [this](const ProgramRun::Result& run) { End(ResultOfRun(run)); });
+  } else if (http_ != nullptr) {
+    http_->Start(where_, timeout, end);
   } else {
-    probe_.Start(loop_, where_, target_.text, timeout,
-                 [this](const CheckResult& result) { End(result); });
+    probe_.Start(loop_, where_, "", timeout, end);
   }
 }
 
@@ -81,6 +84,7 @@ void ServiceCheck::Hurry() {
 void ServiceCheck::Close(std::function<void()> done) {
   closed_ = std::move(done);
   if (!is_checking_) return timer_.Close(closed_);
+  if (http_ != nullptr) http_->Stop();
   probe_.Stop();
   program_.Kill();
 }

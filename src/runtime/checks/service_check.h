@@ -3,11 +3,13 @@
 #include <uv.h>
 
 #include <functional>
+#include <memory>
 
 #include "src/base/address.h"
 #include "src/base/time.h"
 #include "src/runtime/checks/check_result.h"
 #include "src/runtime/checks/check_target.h"  // IWYU pragma: export
+#include "src/runtime/checks/http_probe.h"
 #include "src/runtime/checks/port_probe.h"
 #include "src/runtime/loop/timer.h"
 #include "src/runtime/programs/program_run.h"
@@ -48,6 +50,7 @@ class ServiceCheck {
   int failures_ = 0;  // in a row, that have not counted yet
   bool is_checking_ = false;
   PortProbe probe_;
+  std::unique_ptr<HttpProbe> http_;  // only for an HTTP check
   ProgramRun program_;
   std::function<void()> closed_;  // set: no result comes any more
 };

@@ -104,6 +104,27 @@ TEST(CheckCauseTest, KnowsAContainerThatLacksTheAdvertisedAddress) {
   EXPECT_EQ(RefusalAt("10.0.1.11", {"127.0.0.1"}, false).remedy, "let it listen on 0.0.0.0");
 }
 
+TEST(CheckCauseTest, OnlyTheAddressOfTheHostIsCalledAdvertised) {
+  const Address where = *Address::Parse("172.17.0.2:8080");
+  const Listeners loopback = {AddressList({"127.0.0.1"})};
+  EXPECT_TRUE(FindListenerFault(loopback, where, false, AddressOf::kService).ok());
+  EXPECT_EQ(ExplainRefusal(loopback, where, false, AddressOf::kService).fact,
+            "no program accepts connections at 172.17.0.2:8080");
+  EXPECT_EQ(ExplainRefusal({AddressList({"10.0.1.11"})}, where, true, AddressOf::kService).fact,
+            "the program listens on 10.0.1.11:8080, but the service has the address 172.17.0.2");
+}
+
+TEST(CheckCauseTest, AUrlIsExplainedByTheAddressThatWasDialed) {
+  const CheckResult refused = {.kind = CheckResult::Kind::kRefused,
+                               .dialed = *Address::Parse("127.0.0.1:8080")};
+  const Error cause =
+      FindCause(*ParseCheck("http://localhost:8080"), *Address::Parse("10.0.1.11:443"), refused,
+                [] { return Listeners{AddressList({"10.0.1.11"})}; });
+  EXPECT_EQ(cause.Line(),
+            "the program listens on 10.0.1.11:8080, but the URL of the check leads to 127.0.0.1; "
+            "let it listen on 127.0.0.1 or on 0.0.0.0, or correct the URL");
+}
+
 TEST(CheckCauseTest, SaysWhyACommandCannotRun) {
   const TempFolder folder;
   const auto fact = [](const std::string& command, int exit_code) {

@@ -1,0 +1,156 @@
+#include "src/runtime/checks/http_probe.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "src/runtime/checks/error_codes.h"
+
+namespace muster::runtime {
+namespace {
+
+// Of one name. Each gets an equal share of the time to connect.
+constexpr size_t kAddressesMax = 4;
+
+std::vector<Address> LoopbackAddresses(uint16_t port) {
+  return {Address::V4(0x7f000001, port), *Address::Parse("::1", port)};
+}
+
+CheckResult Judged(CheckResult result, const std::vector<int>& statuses) {
+  if (result.kind != CheckResult::Kind::kHttpStatus) return result;
+  if (statuses.empty()) return result.number >= 200 && result.number < 400 ? CheckResult() : result;
+  if (std::ranges::count(statuses, result.number) > 0) return {};
+  absl::StrAppend(&result.reason, ", expected ", absl::StrJoin(statuses, ","));
+  return result;
+}
+
+}  // namespace
+
+HttpProbe::HttpProbe(uv_loop_t* loop, const CheckTarget* target)
+    : loop_(loop), target_(*target), tls_(loop) {
+  resolver_.Start(loop, Address());
+}
+
+void HttpProbe::Start(const Address& service, Duration timeout, Done done) {
+  done_ = std::move(done);
+  service_ = {service.IpToString(), true, service, service.ToString()};
+  timeout_ = timeout;
+  // The addresses of a host change, and older versions have stored checks without this rule.
+  if (target_.source == CheckSource::kApi) {
+    if (const absl::Status reach = CheckReach(target_, service); !reach.ok()) {
+      return Finish({.kind = CheckResult::Kind::kOther,
+                     .reason = "the URL of the check is not at this host or the service's address",
+                     .cause = Error::Of(reach)});
+    }
+  }
+  limit_.Start(static_cast<uint64_t>(timeout.millis_ceil()), [this] { Abort(TimeOut()); });
+  const WebHost& server = target_.server.is_set() ? target_.server : service_;
+  if (server.is_ip) return HandleAddresses({server.address}, {});
+  if (server.is_localhost()) return HandleAddresses(LoopbackAddresses(server.address.port()), {});
+  LookUp();
+}
+
+void HttpProbe::LookUp() {
+  step_ = Step::kLookUp;
+  // A slow name server gets one question at a time, and its answer serves a later try.
+  if (std::exchange(is_looking_up_, true)) return;
+  PeerTarget server;
+  server.host = target_.server.name;
+  server.port = target_.server.address.port();
+  resolver_.Resolve(server, [this](std::vector<Address> addresses, const Error& error) {
+    is_looking_up_ = false;
+    if (step_ == Step::kLookUp) HandleAddresses(std::move(addresses), error);
+  });
+}
+
+void HttpProbe::HandleAddresses(std::vector<Address> addresses, const Error& error) {
+  if (addresses.empty()) {
+    return Finish({.kind = CheckResult::Kind::kOther,
+                   .reason = "the name in the URL does not resolve",
+                   .cause = error.At(target_.server.name)});
+  }
+  addresses_ = std::move(addresses);
+  addresses_.resize(std::min(addresses_.size(), kAddressesMax));
+  dialed_ = 0;
+  DialNext();
+}
+
+void HttpProbe::DialNext() {
+  step_ = Step::kPort;
+  const Address where = addresses_[dialed_++];
+  if (dialed_ < addresses_.size()) {
+    share_.Start(static_cast<uint64_t>(timeout_.millis()) / addresses_.size(), [this] {
+      if (!port_.has_connected()) port_.Stop();
+    });
+  }
+  // `limit_` ends the try before the probe's own limit does.
+  const auto handle = [this](const CheckResult& result) { HandlePort(result); };
+  if (target_.has_tls) return port_.Open(loop_, where, timeout_ * 2, handle);
+  port_.Start(loop_, where, Request(), timeout_ * 2, handle);
+}
+
+void HttpProbe::HandlePort(const CheckResult& result) {
+  share_.Stop();
+  if (const int socket = port_.TakeSocket(); socket >= 0 && !aborted_) {
+    step_ = Step::kTls;
+    return tls_.Start(socket, target_, Host(), Request(),
+                      [this](const CheckResult& answer) { Finish(answer); });
+  } else if (socket >= 0) {
+    close(socket);
+  }
+  if (aborted_ || port_.has_connected()) return Finish(result);
+  // A further address may fail only because this host lacks its IP version.
+  if (dialed_ == 1) {
+    first_failure_ = result.kind == CheckResult::Kind::kOther ? TimeOut() : result;
+    first_failure_.dialed = addresses_[0];
+  }
+  if (dialed_ < addresses_.size()) return DialNext();
+  Finish(first_failure_);
+}
+
+const WebHost& HttpProbe::Host() const {
+  if (target_.host.is_set()) return target_.host;
+  return target_.server.is_set() ? target_.server : service_;
+}
+
+std::string HttpProbe::Request() const {
+  return absl::StrCat("GET ", target_.text, " HTTP/1.1\r\nHost: ", Host().text,
+                      "\r\nUser-Agent: muster\r\nAccept: */*\r\nConnection: close\r\n\r\n");
+}
+
+CheckResult HttpProbe::TimeOut() const {
+  const std::string within = " within " + FormatDuration(timeout_);
+  CheckResult result = {CheckResult::Kind::kTimedOut, "no answer" + within};
+  if (step_ == Step::kLookUp) {
+    result.reason = "the name in the URL did not resolve" + within;
+    result.cause = {errors::kNameServerSilent, target_.server.name + ": the name server is slow",
+                    "check the name servers in /etc/resolv.conf; or write the IP address in the "
+                    "URL, and the name in " +
+                        target_.Option("host")};
+  } else if (step_ == Step::kTls) {
+    tls_.ExplainTimeOut(within, &result);
+  } else if (!port_.has_connected()) {
+    result.dialed = addresses_[dialed_ - 1];
+  }
+  return result;
+}
+
+void HttpProbe::Abort(CheckResult result) {
+  if (step_ == Step::kIdle || aborted_) return;
+  aborted_ = std::move(result);
+  if (step_ == Step::kLookUp) return Finish({});
+  if (step_ == Step::kTls) return tls_.Stop();
+  port_.Stop();
+}
+
+void HttpProbe::Finish(CheckResult result) {
+  if (aborted_) result = *std::exchange(aborted_, std::nullopt);
+  step_ = Step::kIdle;
+  limit_.Stop();
+  std::exchange(done_, nullptr)(Judged(std::move(result), target_.statuses));
+}
+
+}  // namespace muster::runtime

@@ -1,0 +1,236 @@
+#include "src/runtime/checks/tls_client.h"
+
+#include <fcntl.h>
+#include <gnutls/gnutls.h>
+#include <gnutls/x509.h>
+
+#include <array>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "src/runtime/checks/ca_certificates.h"
+#include "src/runtime/checks/error_codes.h"
+#include "src/runtime/checks/http_answer.h"
+#include "tools/third_party/authorities.h"
+
+namespace muster::runtime {
+
+struct Trust {
+  Trust() = default;
+  Trust(const Trust&) = delete;
+  Trust& operator=(const Trust&) = delete;
+  ~Trust() {
+    if (credentials != nullptr) gnutls_certificate_free_credentials(credentials);
+  }
+
+  std::string version;
+  gnutls_certificate_credentials_t credentials = nullptr;
+};
+
+namespace {
+
+CheckResult TlsFailure(std::string reason, std::string fact, std::string remedy) {
+  return {.kind = CheckResult::Kind::kOther,
+          .reason = std::move(reason),
+          .cause = {errors::kCheckFailed, std::move(fact), std::move(remedy)}};
+}
+
+CheckResult CannotSetUpTls() {
+  return TlsFailure("the check cannot use TLS", "cannot set up GnuTLS", "check /etc/gnutls/config");
+}
+
+unsigned char* BytesForGnuTls(const char* text) {
+  return reinterpret_cast<unsigned char*>(const_cast<char*>(text));
+}
+
+CheckResult ParseTrust(const CheckTarget& target, const TrustSource& source, Trust* trust) {
+  trust->version = source.version;
+  if (gnutls_certificate_allocate_credentials(&trust->credentials) < 0) return CannotSetUpTls();
+  if (target.is_insecure) return {};
+  if (target.ca.empty()) {
+    if (gnutls_certificate_set_x509_system_trust(trust->credentials) > 0) return {};
+    return TlsFailure("the check has no CA certificate", "this host has no CA certificates",
+                      "install the package ca-certificates, or set " + target.Option("ca"));
+  }
+  const gnutls_datum_t pem = {BytesForGnuTls(source.pem.c_str()),
+                              static_cast<unsigned>(source.pem.size())};
+  if (gnutls_certificate_set_x509_trust_mem(trust->credentials, &pem, GNUTLS_X509_FMT_PEM) > 0) {
+    return {};
+  }
+  return TlsFailure("the check has no CA certificate",
+                    "a certificate in " + target.Option("ca") + " is damaged",
+                    "copy the CA's certificate again");
+}
+
+// `faults` has bits of gnutls_certificate_status_t.
+CheckResult CertificateFailure(unsigned faults, const CheckTarget& target, const WebHost& host) {
+  if ((faults & GNUTLS_CERT_SIGNER_NOT_FOUND) != 0) {
+    return TlsFailure(
+        "the certificate is from an unknown CA",
+        absl::StrCat("no CA certificate ",
+                     target.ca.empty() ? "of this host" : "in " + target.Option("ca"),
+                     " has signed the server's certificate"),
+        absl::StrCat("set ", target.Option("ca"),
+                     " to the certificate of its CA, or to the certificate itself if it is "
+                     "self-signed; the server must send any intermediate certificates"));
+  }
+  if ((faults & GNUTLS_CERT_EXPIRED) != 0) {
+    return TlsFailure("the certificate has expired",
+                      "the server's certificate, or that of its CA, has expired",
+                      "renew it and reload the server, or correct the clock of this host");
+  }
+  if ((faults & GNUTLS_CERT_NOT_ACTIVATED) != 0) {
+    return TlsFailure("the certificate is not valid yet",
+                      "the server's certificate, or that of its CA, begins in the future",
+                      "correct the clock of this host, or of the host that issued it");
+  }
+  if ((faults & GNUTLS_CERT_UNEXPECTED_OWNER) != 0) {
+    return TlsFailure("the certificate is for another name",
+                      "the server's certificate is not for " + host.name,
+                      "set " + target.Option("host") + " to a name that the certificate has");
+  }
+  return TlsFailure("the certificate is not valid",
+                    "the server's certificate has a wrong or weak signature, has a signer that is "
+                    "not a CA, or is not for servers",
+                    "issue it again, with the extended key usage serverAuth");
+}
+
+CheckResult SessionFailure(gnutls_session_t session, ssize_t error, bool is_established) {
+  const bool is_alert = error == GNUTLS_E_FATAL_ALERT_RECEIVED;
+  // In TLS 1.3, a client learns only after its handshake that the server has refused it.
+  if (is_alert && gnutls_certificate_client_get_request_status(session) != 0) {
+    return TlsFailure("the server requires a client certificate",
+                      "the check sends no client certificate",
+                      "use the check tcp, or a command such as exec:curl -fsS --cert FILE URL");
+  }
+  if (is_established) return HttpAnswer::CutShort();
+  if (error == GNUTLS_E_UNEXPECTED_PACKET || error == GNUTLS_E_UNEXPECTED_PACKET_LENGTH ||
+      error == GNUTLS_E_RECORD_OVERFLOW) {
+    return TlsFailure("the answer is not TLS", "the program does not speak TLS on this port",
+                      "change https to http, or correct the port");
+  }
+  const char* const words = is_alert ? gnutls_alert_get_name(gnutls_alert_get(session))
+                                     : gnutls_strerror(static_cast<int>(error));
+  std::string fact = absl::StrCat("GnuTLS says: ", words == nullptr ? "unknown alert" : words);
+  if (fact.ends_with('.')) fact.pop_back();
+  return TlsFailure("the TLS handshake failed", std::move(fact),
+                    "the port must offer TLS 1.2 or 1.3, and know the host name that the check "
+                    "sends; if it has no TLS, change https to http");
+}
+
+// Repeats `step` after a signal, a warning, or a message that only GnuTLS needs.
+template <typename Step>
+ssize_t Completed(Step step) {
+  while (true) {
+    const ssize_t result = step();
+    if (result != GNUTLS_E_AGAIN && result != GNUTLS_E_INTERRUPTED &&
+        result != GNUTLS_E_WARNING_ALERT_RECEIVED) {
+      return result;
+    }
+  }
+}
+
+CheckResult SendAndRead(gnutls_session_t session, std::string_view request) {
+  while (!request.empty()) {
+    const ssize_t sent =
+        Completed([&] { return gnutls_record_send(session, request.data(), request.size()); });
+    if (sent < 0) break;  // the read finds the server's alert
+    request.remove_prefix(static_cast<size_t>(sent));
+  }
+  HttpAnswer answer;
+  std::array<char, 256> buffer;
+  while (true) {
+    const ssize_t size =
+        Completed([&] { return gnutls_record_recv(session, buffer.data(), buffer.size()); });
+    if (size <= 0) return SessionFailure(session, size, true);
+    if (auto result = answer.Add({buffer.data(), static_cast<size_t>(size)})) {
+      gnutls_bye(session, GNUTLS_SHUT_WR);
+      return *std::move(result);
+    }
+  }
+}
+
+}  // namespace
+
+CheckResult FindTrustSource(const CheckTarget& target, const Trust* known, TrustSource* source) {
+  if (target.is_insecure) {
+    source->version = "none";
+  } else if (target.ca.empty()) {
+    const char* const path = AuthoritiesOfHost();
+    source->version = "system " + (path == nullptr ? "" : VersionOfFile(path));
+  } else if (target.source == CheckSource::kApi) {
+    *source = {"text " + target.ca, target.ca};
+  } else {
+    source->version = "file " + VersionOfFile(target.ca);
+    if (known != nullptr && known->version == source->version) return {};
+    absl::StatusOr<std::string> text = ReadCaFile(target.ca);
+    if (!text.ok()) {
+      return {.kind = CheckResult::Kind::kOther,
+              .reason = "the check has no CA certificate",
+              .cause = Error::Of(text.status()).At(target.Option("ca"))};
+    }
+    source->pem = *std::move(text);
+  }
+  return {};
+}
+
+CheckResult LoadTrust(const CheckTarget& target, const TrustSource& source,
+                      std::shared_ptr<const Trust>* trust) {
+  if (*trust != nullptr && (*trust)->version == source.version) return {};
+  if (gnutls_check_version(nullptr) == nullptr) {
+    return TlsFailure("the check cannot use TLS", "this host has no libgnutls.so.30",
+                      "install the package libgnutls30; then restart the agent, or 'muster run'");
+  }
+  // The certificates of a system take megabytes, and a twentieth of a second to parse.
+  struct Shelf {
+    std::mutex lock;
+    std::map<std::string, std::weak_ptr<const Trust>> by_version;
+  };
+  static auto* const shelf = new Shelf;
+  trust->reset();
+  const std::lock_guard held(shelf->lock);
+  std::erase_if(shelf->by_version, [](const auto& each) { return each.second.expired(); });
+  std::weak_ptr<const Trust>& shared = shelf->by_version[source.version];
+  *trust = shared.lock();
+  if (*trust != nullptr) return {};
+  const auto parsed = std::make_shared<Trust>();
+  const CheckResult result = ParseTrust(target, source, parsed.get());
+  if (result.is_well()) shared = *trust = parsed;
+  return result;
+}
+
+CheckResult AskOverTls(int socket, const CheckTarget& target, const WebHost& host,
+                       const Trust& trust, const std::string& request,
+                       const std::function<void()>& established) {
+  std::string name = host.name;
+  if (name.ends_with('.')) name.pop_back();
+  std::array<gnutls_typed_vdata_st, 2> wanted = {
+      {{GNUTLS_DT_KEY_PURPOSE_OID, BytesForGnuTls(GNUTLS_KP_TLS_WWW_SERVER), 0},
+       {GNUTLS_DT_DNS_HOSTNAME, BytesForGnuTls(name.c_str()), 0}}};
+  gnutls_session_t session = nullptr;
+  if (gnutls_init(&session, GNUTLS_CLIENT | GNUTLS_NO_SIGNAL) < 0) return CannotSetUpTls();
+  const std::unique_ptr<gnutls_session_int, void (*)(gnutls_session_t)> owner(session,
+                                                                              gnutls_deinit);
+  if (gnutls_set_default_priority_append(session, "-VERS-TLS1.0:-VERS-TLS1.1", nullptr, 0) < 0) {
+    return CannotSetUpTls();
+  }
+  gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, trust.credentials);
+  // SNI takes names, not addresses.
+  if (!host.is_ip) gnutls_server_name_set(session, GNUTLS_NAME_DNS, name.data(), name.size());
+  if (!target.is_insecure) gnutls_session_set_verify_cert2(session, wanted.data(), 2, 0);
+  fcntl(socket, F_SETFL, 0);  // it blocks from now on
+  gnutls_transport_set_int2(session, socket, socket);
+  const ssize_t end = Completed([&] { return gnutls_handshake(session); });
+  if (end == GNUTLS_E_CERTIFICATE_VERIFICATION_ERROR) {
+    return CertificateFailure(gnutls_session_get_verify_cert_status(session), target, host);
+  }
+  if (end < 0) return SessionFailure(session, end, false);
+  established();
+  return SendAndRead(session, request);
+}
+
+}  // namespace muster::runtime

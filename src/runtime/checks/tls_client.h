@@ -1,0 +1,37 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "src/runtime/checks/check_result.h"
+#include "src/runtime/checks/check_target.h"
+
+// The blocking part of an HTTPS check. Call it only on a thread of TlsExchange.
+
+namespace muster::runtime {
+
+// The CA certificates of a check.
+struct TrustSource {
+  std::string version;  // names them; equal versions are parsed once
+  std::string pem;      // empty: those of the system, or none
+};
+
+// The same, as GnuTLS has parsed them. All checks with one version share it.
+struct Trust;
+
+// Fills `source`. Skips reading the CA file if `known` has its version; `known` can be null. It can
+// hang on a file, but calls nothing of GnuTLS.
+CheckResult FindTrustSource(const CheckTarget& target, const Trust* known, TrustSource* source);
+
+// Loads GnuTLS, and makes `trust` fit the source.
+CheckResult LoadTrust(const CheckTarget& target, const TrustSource& source,
+                      std::shared_ptr<const Trust>* trust);
+
+// Does the handshake with `host`, calls `established`, sends the request, and gives the result of
+// HttpAnswer. Only a shutdown() of the socket ends its waiting.
+CheckResult AskOverTls(int socket, const CheckTarget& target, const WebHost& host,
+                       const Trust& trust, const std::string& request,
+                       const std::function<void()>& established);
+
+}  // namespace muster::runtime

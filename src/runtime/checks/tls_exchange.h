@@ -1,0 +1,45 @@
+#pragma once
+
+#include <uv.h>
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "src/runtime/checks/check_result.h"
+#include "src/runtime/checks/check_target.h"
+#include "src/runtime/loop/handle.h"
+
+namespace muster::runtime {
+
+struct Trust;
+
+// Runs one HTTPS request at a time on another thread, so the loop never waits for GnuTLS, a CA file
+// or a handshake. No request waits for a thread. Destroy it only between requests.
+class TlsExchange {
+ public:
+  using Done = std::function<void(const CheckResult& result)>;
+
+  explicit TlsExchange(uv_loop_t* loop) : loop_(loop) {}
+
+  // Takes over the connected socket. `done` runs on the loop, and can run within Start() or Stop().
+  void Start(int socket, const CheckTarget& target, const WebHost& host, std::string request,
+             Done done);
+  // Ends the request. Before `done` runs, its thread has left GnuTLS: the process may then exit.
+  void Stop();
+  // Changes the reason of a time-out if the request has not even been sent. `within`: " within 2s".
+  void ExplainTimeOut(const std::string& within, CheckResult* result) const;
+
+ private:
+  struct Job;
+  void Finish(const CheckResult& result);
+
+  uv_loop_t* const loop_;
+  std::shared_ptr<Job> job_;
+  std::weak_ptr<Job> abandoned_;        // while it hangs in a file
+  std::shared_ptr<const Trust> trust_;  // of the last request
+  Handle<uv_async_t> has_ended_;
+  Done done_;
+};
+
+}  // namespace muster::runtime
