@@ -115,9 +115,9 @@ CheckResult SessionFailure(gnutls_session_t session, ssize_t error, bool is_esta
   }
   const char* const words = is_alert ? gnutls_alert_get_name(gnutls_alert_get(session))
                                      : gnutls_strerror(static_cast<int>(error));
-  std::string fact = absl::StrCat("GnuTLS says: ", words == nullptr ? "unknown alert" : words);
-  if (fact.ends_with('.')) fact.pop_back();
-  return TlsFailure("the TLS handshake failed", std::move(fact),
+  std::string said = words == nullptr ? "unknown alert" : words;
+  if (said.ends_with('.')) said.pop_back();
+  return TlsFailure("the TLS handshake failed", "GnuTLS says: " + said,
                     "the port must offer TLS 1.2 or 1.3, and know the host name that the check "
                     "sends; if it has no TLS, change https to http");
 }
