@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <span>
 #include <string_view>
@@ -13,6 +14,13 @@ struct Instance {
   // under that name. The SRV target is MEMBER.node, or HEX.addr if DNS cannot carry the name.
   std::string_view member;
   Address address;  // with the service's port
+};
+
+// Whether a query is for all instances, or for the near ones first.
+struct Reach {
+  enum class Family : uint8_t { kAny, kV4, kV6 };
+  size_t near_min = 0;           // as in Settings; 0: all instances
+  Family family = Family::kAny;  // of the records that the client asks for
 };
 
 // The source of all answers. It is asked for each query, so it must not allocate once it is warm.
@@ -29,14 +37,14 @@ class Names {
     State state = State::kSure;
     std::span<const Instance> instances = {};  // in any order
     std::string_view why = {};                 // unless kSure: a short text, which dig shows
-    // Both matter only if there are no instances.
     bool is_known = false;   // the service exists, so the first label of its name is not a tag
-    bool is_suffix = false;  // a longer name ends in ".NAME": NOERROR, not NXDOMAIN (RFC 8020)
+    bool is_suffix = false;  // a name below it exists: NOERROR, not NXDOMAIN (RFC 8020)
   };
 
   virtual ~Names() = default;
-  // The instances that clients should use. An empty `tag` selects all.
-  virtual Found FindService(std::string_view name, std::string_view tag) = 0;
+  // The instances that clients should use. An empty `tag` selects all. `is_suffix`: a tag of the
+  // service ends in ".TAG"; without `tag`, the name of a service ends in ".NAME".
+  virtual Found FindService(std::string_view name, std::string_view tag, Reach reach) = 0;
   // One instance for each member with this name. Ports are ignored.
   virtual Found FindMember(std::string_view name) = 0;
 };

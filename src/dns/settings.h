@@ -20,7 +20,7 @@ struct Settings {
   Duration ttl = Duration::Zero();                      // rounded down to seconds
   // It chooses the records of a cut answer. Hosts should differ, and keep theirs over a restart.
   uint64_t seed = 0;
-  size_t near_min = 1;  // `near` answers from all zones below so many near instances
+  size_t near_min = 1;  // with fewer instances in the own zone, `near` uses all zones
 };
 
 // A domain as the user wrote it, in lower case and without a dot at its ends. kInvalidArgument has

@@ -26,6 +26,11 @@ bool IsFinal(const Names::Found& found) { return !found.instances.empty() || fou
 
 bool IsProtocol(std::string_view label) { return label == "_tcp" || label == "_udp"; }
 
+Reach::Family FamilyOf(Type type) {
+  if (type == Type::kA) return Reach::Family::kV4;
+  return type == Type::kAaaa ? Reach::Family::kV6 : Reach::Family::kAny;
+}
+
 ExtendedError ErrorOf(const Names::Found& found) {
   if (found.state == Names::State::kSure) return {};
   const bool is_stale = found.state == Names::State::kStale;
@@ -56,8 +61,10 @@ size_t Zone::RespondInDomain(const Query& query, std::string_view domain, Transp
                              uint8_t* out) {
   const std::string_view name = query.name();
   const bool is_apex = name.size() == domain.size();
+  const Type type = query.type;
   const auto [found, is_service] =
-      is_apex ? Node{.found = kBranch} : Find(name.substr(0, name.size() - domain.size() - 1));
+      is_apex ? Node{.found = kBranch}
+              : Find(name.substr(0, name.size() - domain.size() - 1), type);
   Answer answer(query, transport, ErrorOf(found), domain, ttl_, out);
   if (found.state == Names::State::kStarting) {
     ++counters_.failed;
@@ -65,7 +72,6 @@ size_t Zone::RespondInDomain(const Query& query, std::string_view domain, Transp
   }
   work_ += found.instances.size();
 
-  const Type type = query.type;
   Selection::Result result;
   if (is_apex) {
     result.is_empty = type != Type::kSoa && type != Type::kNs && type != Type::kAny;
@@ -100,52 +106,55 @@ std::string_view Zone::DomainOf(std::string_view name) const {
   return longest;
 }
 
-Zone::Node Zone::Find(std::string_view labels) {
+Zone::Node Zone::Find(std::string_view labels, Type type) {
   if (labels.find('\0') != kNoDot) return {};
   const size_t dot = labels.rfind('.');
   const std::string_view kind = labels.substr(dot + 1);
-  if (kind.starts_with('_')) return {FindByProtocol(labels), true};  // Consul's short form
-  if (kind != "service" && kind != "node" && kind != "addr") return {};
+  if (kind.starts_with('_')) return {FindByProtocol(labels, {}), true};  // Consul's short form
+  const bool is_service = kind == "service" || kind == "near";
+  if (!is_service && kind != "node" && kind != "addr") return {};
   if (dot == kNoDot) return {.found = kBranch};
   const std::string_view front = labels.substr(0, dot);
+  if (!is_service)
+    return {.found = kind == "node" ? names_->FindMember(front) : FindAddress(front)};
   // With `search service.DOMAIN`, a program that looks up "localhost" can end up here.
-  if (kind == "service") return {IsReservedName(front) ? kBranch : FindService(front), true};
-  return {.found = kind == "node" ? names_->FindMember(front) : FindAddress(front)};
+  if (IsReservedName(front)) return {kBranch, true};
+  return {FindService(front, {kind == "near" ? settings_.near_min : 0, FamilyOf(type)}), true};
 }
 
-Names::Found Zone::FindService(std::string_view labels) {
-  Names::Found found = names_->FindService(labels, {});
-  if (IsFinal(found)) return found;
-  const bool is_suffix = found.is_suffix;
-  if (labels.substr(labels.rfind('.') + 1).starts_with('_')) {
-    found = FindByProtocol(labels);
-    if (IsFinal(found) || found.is_suffix) return found;
+Names::Found Zone::FindService(std::string_view labels, Reach reach) {
+  Names::Found found = names_->FindService(labels, {}, reach);
+  bool is_suffix = found.is_suffix;  // in any reading
+  if (!IsFinal(found) && labels.substr(labels.rfind('.') + 1).starts_with('_')) {
+    found = FindByProtocol(labels, reach);
+    is_suffix = is_suffix || found.is_suffix;
   }
   // The first label is a tag. If that finds no service, the tag has dots, such as "v1.2".
   for (size_t dot = labels.find('.'); dot != kNoDot && !IsFinal(found);
        dot = labels.find('.', dot + 1)) {
-    found = names_->FindService(labels.substr(dot + 1), labels.substr(0, dot));
+    found = names_->FindService(labels.substr(dot + 1), labels.substr(0, dot), reach);
+    is_suffix = is_suffix || found.is_suffix;
   }
   found.is_suffix = is_suffix;
   return found;
 }
 
 // _NAME._tcp or _NAME._TAG
-Names::Found Zone::FindByProtocol(std::string_view labels) {
+Names::Found Zone::FindByProtocol(std::string_view labels, Reach reach) {
   const size_t dot = labels.rfind('.');
   if (dot == kNoDot) return kBranch;
+  const std::string_view front = labels.substr(0, dot);
   const std::string_view last = labels.substr(dot + 1);
-  const bool is_whole = labels.starts_with('_');
-  const std::string_view name = labels.substr(0, dot).substr(is_whole ? 1 : 0);
-  if (name.empty() || last.size() == 1) return {};
-  Names::Found found = names_->FindService(name, IsProtocol(last) ? "" : last.substr(1));
-  // Without "_", it can only be the end of a name with dots: "eu._tcp" of "_web.eu._tcp".
-  if (is_whole) {
-    found.is_suffix = false;
-  } else {
-    found.instances = {};
-    found.is_known = false;
+  if (front.empty() || front == "_" || last.size() == 1) return {};
+  if (!front.starts_with('_')) {
+    // It can only be the end of a name with dots: "eu._tcp" of "_web.eu._tcp".
+    const Names::Found end = names_->FindService(front, {}, {});
+    return {.state = end.state, .why = end.why, .is_suffix = end.is_suffix};
   }
+  const bool is_suffix = names_->FindService(front, {}, {}).is_suffix;
+  Names::Found found =
+      names_->FindService(front.substr(1), IsProtocol(last) ? "" : last.substr(1), reach);
+  found.is_suffix = is_suffix;
   return found;
 }
 

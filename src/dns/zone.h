@@ -34,9 +34,9 @@ class Zone {
   // The longest domain that `name` is in. Empty if there is none.
   std::string_view DomainOf(std::string_view name) const;
   // `labels` stand in front of the domain.
-  Node Find(std::string_view labels);
-  Names::Found FindService(std::string_view labels);
-  Names::Found FindByProtocol(std::string_view labels);
+  Node Find(std::string_view labels, Type type);
+  Names::Found FindService(std::string_view labels, Reach reach);
+  Names::Found FindByProtocol(std::string_view labels, Reach reach);
   Names::Found FindAddress(std::string_view hex);
   size_t RespondInDomain(const Query& query, std::string_view domain, Transport transport,
                          uint8_t* out);

@@ -35,6 +35,7 @@ constexpr size_t kResolverFileBytesMax = 64 * 1024;
 constexpr size_t kNamesListedMax = 20;
 constexpr int kFirstSystemdWithDelegates = 258;
 constexpr char kResolvedFile[] = "/etc/systemd/resolved.conf.d/muster.conf";
+constexpr char kDnsmasqFile[] = "/etc/dnsmasq.d/muster.conf";
 
 // ---- The files of this host ----
 
@@ -71,6 +72,32 @@ std::vector<std::string> ValuesOf(const std::string& path, const char* key) {
     if (!words.empty() && words[0] == key) return {words.begin() + 1, words.end()};
   }
   return {};
+}
+
+// See resolv.conf(5).
+struct ResolvConf {
+  std::vector<Address> servers;
+  std::vector<std::string> searched;  // only the last line counts
+  std::vector<std::string> hidden;    // the domains of earlier lines
+  bool rotates = false;
+};
+
+ResolvConf ReadResolvConf(const std::string& root) {
+  ResolvConf conf;
+  for (const std::string& line : LinesOf(root + "/etc/resolv.conf")) {
+    const std::vector<std::string> words = WordsOf(line);
+    if (words.size() < 2) continue;
+    if (words[0] == "nameserver") {
+      const absl::StatusOr<Address> server = Address::Parse(words[1], kDnsPort);
+      if (server.ok()) conf.servers.push_back(*server);
+    } else if (words[0] == "search" || words[0] == "domain") {
+      conf.hidden.insert(conf.hidden.end(), conf.searched.begin(), conf.searched.end());
+      conf.searched.assign(words.begin() + 1, words.end());
+    } else if (words[0] == "options") {
+      conf.rotates = conf.rotates || std::ranges::count(words, "rotate") > 0;
+    }
+  }
+  return conf;
 }
 
 bool UsesResolved(const std::string& root) {
@@ -139,13 +166,23 @@ std::string DelegateRemedy(const dns::Settings& settings) {
                    ResolvedLines("[Delegate]", settings));
 }
 
-std::string DnsmasqRemedy(const dns::Settings& settings) {
+std::string DnsmasqLines(const dns::Settings& settings) {
   std::string lines;
   for (const std::string& domain : settings.domains) {
     absl::StrAppend(&lines, "\nserver=/", domain, "/", settings.address.IpToString(), "#",
                     settings.address.port(), "\nrebind-domain-ok=/", domain, "/");
   }
-  return WriteFile("/etc/dnsmasq.d/muster.conf", "dnsmasq", lines);
+  return lines;
+}
+
+// dnsmasq takes over the name servers, so that no program asks them for Muster's names.
+std::string NewResolverRemedy(const ResolvConf& conf, const dns::Settings& settings) {
+  std::string lines = DnsmasqLines(settings) + "\nlisten-address=127.0.0.1\nbind-interfaces";
+  for (const Address& server : conf.servers) {
+    if (!server.is_loopback()) absl::StrAppend(&lines, "\nserver=", server.IpToString());
+  }
+  return absl::StrCat("install dnsmasq; ", WriteFile(kDnsmasqFile, "dnsmasq", ""),
+                      "; then make 127.0.0.1 the only name server in /etc/resolv.conf", lines);
 }
 
 std::string UnboundRemedy(const dns::Settings& settings) {
@@ -162,26 +199,56 @@ std::string UnboundRemedy(const dns::Settings& settings) {
 }
 
 // For a host that does not use systemd-resolved.
-std::string OtherRemedy(const std::string& root, const dns::Settings& settings) {
-  const std::vector<std::string> first = ValuesOf(root + "/etc/resolv.conf", "nameserver");
-  const Address server =
-      Address::Parse(first.empty() ? "127.0.0.1" : first[0], kDnsPort).value_or(Address());
-  if (server.is_loopback() && server != settings.address) {
+std::string OtherRemedy(const std::string& root, const ResolvConf& conf,
+                        const dns::Settings& settings) {
+  // Without a name server, the C library asks this host.
+  const Address server = conf.servers.empty() ? Address::V4(0x7f000001, kDnsPort) : conf.servers[0];
+  if (server == settings.address) {
+    return "look at the line 'hosts:' of /etc/nsswitch.conf, which needs 'dns', and at /etc/hosts";
+  }
+  if (server.is_loopback()) {
     // A program that runs goes before one that is only installed.
-    if (Exists(root + "/run/dnsmasq/dnsmasq.pid")) return DnsmasqRemedy(settings);
+    std::string dnsmasq = WriteFile(kDnsmasqFile, "dnsmasq", DnsmasqLines(settings));
+    if (Exists(root + "/run/dnsmasq/dnsmasq.pid")) return dnsmasq;
     if (Exists(root + "/run/unbound.pid")) return UnboundRemedy(settings);
     if (Exists(root + "/etc/unbound/unbound.conf")) return UnboundRemedy(settings);
-    if (Exists(root + "/etc/dnsmasq.conf")) return DnsmasqRemedy(settings);
+    if (Exists(root + "/etc/dnsmasq.conf")) return dnsmasq;
   }
-  if (server == settings.address) {
-    return "/etc/resolv.conf is right; look at the line 'hosts:' of /etc/nsswitch.conf, which "
-           "needs 'dns', and at /etc/hosts";
+  if (settings.address.port() == kDnsPort) {
+    return "a resolver needs port 53: start the agent with --dns 127.0.0.1:8600, and run this "
+           "again";
   }
-  constexpr const char* kFirstLine = "make this the first line of /etc/resolv.conf\nnameserver ";
-  if (settings.address.port() == kDnsPort) return kFirstLine + settings.address.IpToString();
-  return absl::StrCat("install systemd-resolved, dnsmasq or unbound; or, if no program uses musl, ",
-                      "start the agent with ", "--dns 127.0.0.2:53 and CAP_NET_BIND_SERVICE, and ",
-                      kFirstLine, "127.0.0.2");
+  return NewResolverRemedy(conf, settings);
+}
+
+// A look-up can succeed by chance, or only with the full name. So this reads the file.
+void CheckResolvConf(const ResolvConf& conf, const dns::Settings& settings, DnsCheck* check) {
+  const bool has_agent = std::ranges::count(conf.servers, settings.address) > 0;
+  const auto local = std::ranges::count_if(conf.servers, &Address::is_loopback);
+  const bool is_mixed =
+      has_agent ? conf.servers.size() > 1 : local > 0 && local < std::ssize(conf.servers);
+  if (is_mixed && conf.rotates) {
+    absl::StrAppend(&check->finding,
+                    "; with 'options rotate', some look-ups go to a name server without this name");
+    check->remedy = "remove 'rotate' from /etc/resolv.conf";
+    return;
+  }
+  if (is_mixed && conf.servers[0] == settings.address) {
+    absl::StrAppend(&check->finding,
+                    "; the agent is the first name server, which works only for glibc: dig, musl "
+                    "and Node's dns.resolve need a resolver, such as dnsmasq");
+  }
+  if (!check->remedy.empty()) return;
+  for (const std::string& hidden : conf.hidden) {
+    const auto is_ours = [&](const std::string& domain) { return hidden.ends_with("." + domain); };
+    if (std::ranges::none_of(settings.domains, is_ours)) continue;
+    if (std::ranges::count(conf.searched, hidden) > 0) continue;
+    absl::StrAppend(&check->finding, "; but not short names: a later line hides 'search ", hidden,
+                    "'");
+    check->remedy = absl::StrCat("keep only this 'search' or 'domain' line in /etc/resolv.conf",
+                                 "\nsearch ", hidden, " ", absl::StrJoin(conf.searched, " "));
+    return;
+  }
 }
 
 // `fault`: why programs do not find `name`; empty: they do.
@@ -190,7 +257,9 @@ DnsCheck CheckResolver(const std::string& root, const dns::Settings& settings,
   DnsCheck check{"resolver", absl::StrCat("programs find ", name)};
   if (!fault.empty()) check.finding = absl::StrCat("programs do not find ", name, ": ", fault);
   if (!UsesResolved(root)) {
-    if (!fault.empty()) check.remedy = OtherRemedy(root, settings);
+    const ResolvConf conf = ReadResolvConf(root);
+    if (!fault.empty()) check.remedy = OtherRemedy(root, conf, settings);
+    CheckResolvConf(conf, settings, &check);
     return check;
   }
   auto others = GlobalServers(root);

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "src/api/offer/near.h"
 #include "src/api/offer/shapes.h"
 #include "src/base/status_macros.h"
 #include "src/wire/message.h"
@@ -33,7 +34,7 @@ absl::Status DnsKeeper::Start(dns::Server::Sockets taken_over) {
   settings_.address = server_.address();
   for (const wire::Update* former : sources_.backend->awaited().members) {
     table_.SetMember(former->id, former->attributes->name, former->attributes->address,
-                     NameTable::Presence::kAwaited);
+                     NameTable::Presence::kAwaited, api::ZoneOf(former->attributes->tags));
     awaited_.push_back(former->id);
   }
   UpdateAll();
@@ -63,6 +64,9 @@ void DnsKeeper::OnEvent(const core::Event& event) {
 
 bool DnsKeeper::Update(const HostId& id) {
   const core::Node& node = sources_.driver->node();
+  if (const core::MemberView& self = node.members().self(); id == self.id()) {
+    table_.SetSelf(self.attributes().address, api::ZoneOf(self.attributes().tags));
+  }
   const int64_t index = node.members().IndexOf(id);
   const core::MemberView* const shown =
       index < 0 ? nullptr : node.shown(static_cast<size_t>(index));
@@ -72,7 +76,8 @@ bool DnsKeeper::Update(const HostId& id) {
   } else {
     table_.SetMember(
         shown->id(), shown->attributes().name, shown->attributes().address,
-        shown->is_tombstone() ? NameTable::Presence::kFailed : NameTable::Presence::kLive);
+        shown->is_tombstone() ? NameTable::Presence::kFailed : NameTable::Presence::kLive,
+        api::ZoneOf(shown->attributes().tags));
   }
   return true;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
+#include "src/api/offer/near.h"
 #include "src/base/strings.h"
 #include "src/dns/settings.h"
 
@@ -18,6 +19,10 @@ std::vector<std::string> TagValuesOf(const api::ServiceInstance& service) {
   values.reserve(service.tags.size());
   for (const auto& [key, value] : service.tags) values.push_back(absl::AsciiStrToLower(value));
   return values;
+}
+
+dns::Reach::Family FamilyOf(const Address& address) {
+  return address.is_v4() ? dns::Reach::Family::kV4 : dns::Reach::Family::kV6;
 }
 
 }  // namespace
@@ -57,14 +62,15 @@ bool NameTable::Index<Value>::IsSuffix(std::string_view name) const {
 // ---- Members ----
 
 void NameTable::SetMember(const HostId& id, const std::string& name, const Address& address,
-                          Presence presence) {
+                          Presence presence, std::string_view zone) {
   const std::string lower = absl::AsciiStrToLower(name);
   if (const auto old = hosts_.find(id); old != hosts_.end()) {
     old->second.address = address;
+    old->second.zone = zone;
     if (old->second.name == lower && old->second.presence == presence) return;
     RemoveMember(id);
   }
-  hosts_[id] = {lower, id.ToHexPrefix(kMarkDigits), address, presence};
+  hosts_[id] = {lower, id.ToHexPrefix(kMarkDigits), address, std::string(zone), presence};
   if (presence == Presence::kFailed) ++failed_;
   std::vector<HostId>& namesakes = members_.Add(lower);
   namesakes.push_back(id);
@@ -80,6 +86,11 @@ void NameTable::RemoveMember(const HostId& id) {
   std::vector<HostId>& namesakes = members_.values.at(name);
   std::erase(namesakes, id);
   namesakes.empty() ? members_.Remove(name) : JudgeNamesakes(name);
+}
+
+void NameTable::SetSelf(const Address& address, std::string_view zone) {
+  own_family_ = FamilyOf(address);
+  own_zone_ = zone;
 }
 
 // A host that has replaced a failed one must not share its name with the old address.
@@ -100,12 +111,15 @@ void NameTable::JudgeNamesakes(const std::string& name) {
 
 template <typename Change>
 void NameTable::ChangeServer(const api::ServiceInstance& service, Change change) {
-  const Key key{service.member, service.port, service.name};
+  const Key key{service.member, service.port, service.ip, service.name};
   Servers& servers = services_.Add(absl::AsciiStrToLower(service.name));
   Server& server = servers[key];
   MakeRoom(servers.size());
   const auto host = hosts_.find(service.member);
-  if (host != hosts_.end() && !server.is_kept) server.address = host->second.address;
+  if (host != hosts_.end() && !server.is_kept) {
+    server.address = host->second.address;
+    server.zone = host->second.zone;
+  }
   change(&server);
   if (server.is_kept || server.status == api::ServiceStatus::kUp) {
     server.rank = kUp;
@@ -141,6 +155,7 @@ void NameTable::SetKept(const api::KeptServer& kept, bool is_listed) {
     server->is_kept = is_listed;
     if (is_listed) server->tag_values = TagValuesOf(kept.instance);
     server->address = kept.member_address;
+    server->zone = kept.member_zone;
   });
 }
 
@@ -167,20 +182,60 @@ void NameTable::Settle() {
 }
 
 void NameTable::MakeRoom(size_t instances) {
-  if (instances > found_.capacity()) found_.reserve(2 * instances);
+  if (instances <= found_.capacity()) return;
+  found_.reserve(2 * instances);
+  candidates_.reserve(2 * instances);
 }
 
 // ---- Queries ----
 
-dns::Instance NameTable::InstanceOf(const Key& key, const Server& server) const {
-  const uint16_t port = std::get<uint16_t>(key);
-  const auto found = hosts_.find(std::get<HostId>(key));
-  if (found == hosts_.end()) return {{}, server.address.WithPort(port)};
-  const Host& host = found->second;
-  const bool is_spoken_for = server.rank >= kDraining && !server.is_kept;
-  const Address address = (is_spoken_for ? host.address : server.address).WithPort(port);
-  const bool has_name = host.is_sole && address.bytes() == host.address.bytes();
-  return {has_name ? std::string_view(host.name) : std::string_view(), address};
+NameTable::Candidate NameTable::CandidateOf(const Key& key, const Server& server) const {
+  const auto& [member, port, own_ip, name] = key;
+  const auto found = hosts_.find(member);
+  const Host* const host = found == hosts_.end() ? nullptr : &found->second;
+  const bool is_spoken_for = host != nullptr && server.rank >= kDraining && !server.is_kept;
+  const Address& of_member = is_spoken_for ? host->address : server.address;
+  const Address address = (own_ip.is_set() ? own_ip : of_member).WithPort(port);
+  if (host == nullptr) return {{{}, address}, server.zone, &server};
+  const bool has_name = host->is_sole && address.bytes() == host->address.bytes();
+  return {{has_name ? std::string_view(host->name) : "", address}, host->zone, &server};
+}
+
+void NameTable::Gather(const Servers& servers, std::string_view tag) {
+  uint64_t best = lowest_rank();
+  for (const auto& [key, server] : servers) {
+    if (server.rank < best) continue;
+    if (!tag.empty() && std::ranges::count(server.tag_values, tag) == 0) continue;
+    const Candidate next = CandidateOf(key, server);
+    if (!next.instance.address.WithPort(0).is_set()) continue;
+    if (std::exchange(best, server.rank) < server.rank) candidates_.clear();
+    candidates_.push_back(next);
+  }
+}
+
+// A and AAAA get the same choice: a client that asks for both must not find far servers in one of
+// them. But this host may have no route to the other IP version. So if no near server has the
+// version of this host, a query for that version gets the far ones.
+void NameTable::DropFarCandidates(dns::Reach reach) {
+  api::NearChoice choice(own_zone_, reach.near_min);
+  for (const Candidate& each : candidates_) {
+    if (each.server->rank % 2 == 1) choice.Count(each.zone);
+  }
+  const auto serves_this_host = [&](const Candidate& each) {
+    return choice.Admits(each.zone) && FamilyOf(each.instance.address) == own_family_;
+  };
+  if (reach.family == own_family_ && std::ranges::none_of(candidates_, serves_this_host)) return;
+  std::erase_if(candidates_, [&](const Candidate& each) { return !choice.Admits(each.zone); });
+}
+
+bool NameTable::HasTagBelow(const Servers& servers, std::string_view tag) const {
+  const auto is_below = [tag](std::string_view value) {
+    return value.ends_with(tag) && value.substr(0, value.size() - tag.size()).ends_with('.');
+  };
+  return std::ranges::any_of(servers, [&](const auto& each) {
+    return each.second.rank >= lowest_rank() &&
+           std::ranges::any_of(each.second.tag_values, is_below);
+  });
 }
 
 dns::Names::Found NameTable::Conclude(std::string_view doubt) const {
@@ -189,26 +244,23 @@ dns::Names::Found NameTable::Conclude(std::string_view doubt) const {
   return {why.empty() ? State::kSure : State::kStale, found_, why};
 }
 
-dns::Names::Found NameTable::FindService(std::string_view name, std::string_view tag) {
-  found_.clear();
+dns::Names::Found NameTable::FindService(std::string_view name, std::string_view tag,
+                                         dns::Reach reach) {
+  candidates_.clear();
   const Servers* const servers = services_.Find(name);
+  if (servers != nullptr && (has_list_ || standing_.is_complete)) Gather(*servers, tag);
+  if (reach.near_min > 0) DropFarCandidates(reach);
+  found_.clear();
   bool has_kept = false;
-  if (servers != nullptr && (has_list_ || standing_.is_complete)) {
-    uint64_t best = is_sure() ? kDraining : kUnusable + 1;
-    for (const auto& [key, server] : *servers) {
-      if (server.rank < best) continue;
-      if (!tag.empty() && std::ranges::count(server.tag_values, tag) == 0) continue;
-      const dns::Instance instance = InstanceOf(key, server);
-      if (!instance.address.WithPort(0).is_set()) continue;
-      if (std::exchange(best, server.rank) < server.rank) found_.clear();
-      has_kept = has_kept || server.is_kept;
-      // "Web" and "web" can have one port.
-      if (found_.empty() || found_.back().address != instance.address) found_.push_back(instance);
-    }
+  for (const auto& [instance, zone, server] : candidates_) {
+    has_kept = has_kept || server->is_kept;
+    // "Web" and "web" can have one port.
+    if (found_.empty() || found_.back().address != instance.address) found_.push_back(instance);
   }
   Found found = Conclude(has_kept ? kWhyKept : "");
   found.is_known = servers != nullptr;
-  found.is_suffix = found_.empty() && tag.empty() && services_.IsSuffix(name);
+  found.is_suffix = tag.empty() ? services_.IsSuffix(name)
+                                : found_.empty() && found.is_known && HasTagBelow(*servers, tag);
   return found;
 }
 
@@ -226,7 +278,7 @@ dns::Names::Found NameTable::FindMember(std::string_view name) {
     }
   }
   Found found = Conclude(is_awaited ? kWhyAwaited : "");
-  found.is_suffix = found_.empty() && members_.IsSuffix(name);
+  found.is_suffix = found_.empty() && members_.IsSuffix(name.substr(0, tilde));
   return found;
 }
 

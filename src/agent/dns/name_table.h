@@ -33,8 +33,10 @@ class NameTable : public dns::Names {
   explicit NameTable(bool was_member) : has_list_(was_member) {}
 
   void SetMember(const HostId& id, const std::string& name, const Address& address,
-                 Presence presence);
+                 Presence presence, std::string_view zone);
   void RemoveMember(const HostId& id);
+  // Where this host stands.
+  void SetSelf(const Address& address, std::string_view zone);
   // The services of one member. Both sets are sorted.
   void ChangeServices(const api::ServiceSet& before, const api::ServiceSet& after);
   void SetKept(const api::KeptServer& kept, bool is_listed);
@@ -42,7 +44,7 @@ class NameTable : public dns::Names {
   void Settle();
   void SetStanding(Standing standing) { standing_ = std::move(standing); }
 
-  Found FindService(std::string_view name, std::string_view tag) override;
+  Found FindService(std::string_view name, std::string_view tag, dns::Reach reach) override;
   Found FindMember(std::string_view name) override;
 
   size_t failed_members() const { return failed_; }
@@ -54,25 +56,34 @@ class NameTable : public dns::Names {
     std::string name;  // in lower case
     std::string mark;  // what follows the '~' in "name~1a2b"
     Address address;
+    std::string zone;
     Presence presence = Presence::kLive;
     bool is_answered = false;  // under its plain name
     bool is_sole = false;      // and no other member is
   };
   // An answer has the servers of the highest rank. Those that vanished in doubt rank between
-  // kUnusable and kDraining, in the order in which they vanished.
+  // kUnusable and kDraining, in the order in which they vanished. An odd rank means that the
+  // server is up or kept, or was when it vanished.
   static constexpr uint64_t kUnusable = 0;
   static constexpr uint64_t kDraining = UINT64_MAX - 1;
   static constexpr uint64_t kUp = UINT64_MAX;
   struct Server {
     std::vector<std::string> tag_values;  // in lower case
-    Address address;                      // unless its member speaks for it; without the port
+    Address address;                      // of its member, unless that speaks for it
+    std::string zone;                     // of its member, in case that is unknown
     api::ServiceStatus status = api::ServiceStatus::kDown;
     bool is_shown = false;  // by `muster services`
     bool is_kept = false;
     uint64_t rank = kUnusable;
   };
-  using Key = std::tuple<HostId, uint16_t, std::string>;  // with the name in its own case
+  // Member, port, the service's own IP, and the name in its own case.
+  using Key = std::tuple<HostId, uint16_t, Address, std::string>;
   using Servers = std::map<Key, Server>;
+  struct Candidate {
+    dns::Instance instance;
+    std::string_view zone;
+    const Server* server = nullptr;
+  };
 
   // A map from names, which also knows "web" as the end of "api.web".
   template <typename Value>
@@ -91,16 +102,24 @@ class NameTable : public dns::Names {
   void DropIfUnused(const Key& key);
   void JudgeNamesakes(const std::string& name);
   void MakeRoom(size_t instances);
-  dns::Instance InstanceOf(const Key& key, const Server& server) const;
+  Candidate CandidateOf(const Key& key, const Server& server) const;
+  // Fills `candidates_` with the best servers that have the tag.
+  void Gather(const Servers& servers, std::string_view tag);
+  void DropFarCandidates(dns::Reach reach);
+  bool HasTagBelow(const Servers& servers, std::string_view tag) const;
   // `doubt`: why these instances may be wrong, even if the agent does not warn.
   Found Conclude(std::string_view doubt) const;
   bool is_sure() const { return standing_.is_complete && standing_.warning.empty(); }
+  uint64_t lowest_rank() const { return is_sure() ? kDraining : kUnusable + 1; }
 
   absl::flat_hash_map<HostId, Host> hosts_;
   Index<std::vector<HostId>> members_;
   Index<Servers> services_;
   std::vector<Key> vanished_;
+  std::vector<Candidate> candidates_;
   std::vector<dns::Instance> found_;
+  std::string own_zone_;
+  dns::Reach::Family own_family_ = dns::Reach::Family::kV4;
   Standing standing_;
   uint64_t group_ = 1;  // of changes
   size_t failed_ = 0;

@@ -35,6 +35,7 @@ namespace {
 class NameTableTest : public testing::Test {
  protected:
   using Presence = NameTable::Presence;
+  using Family = dns::Reach::Family;
   static constexpr api::ServiceStatus kUp = api::ServiceStatus::kUp;
   static constexpr api::ServiceStatus kDraining = api::ServiceStatus::kDraining;
   static constexpr api::ServiceStatus kDown = api::ServiceStatus::kDown;
@@ -50,16 +51,25 @@ class NameTableTest : public testing::Test {
     return {name, port, status, "", {}, std::move(tags)};
   }
   void Member(uint32_t n, const std::string& name, Presence presence = Presence::kLive) {
-    table_.SetMember(Id(n), name, Ip(n), presence);
+    table_.SetMember(Id(n), name, Ip(n), presence, "");
+  }
+  void Place(uint32_t n, const std::string& zone) {
+    table_.SetMember(Id(n), absl::StrCat("n", n), Ip(n), Presence::kLive, zone);
+  }
+  static api::ServiceInstance WebAt(const char* ip) {
+    api::ServiceInstance service = Of("web");
+    service.ip = Address::Parse(ip)->WithPort(0);
+    return service;
   }
   void Set(uint32_t n, api::ServiceSet services) {
     for (api::ServiceInstance& service : services) service.member = Id(n);
     table_.ChangeServices(sets_[n], services);
     sets_[n] = std::move(services);
   }
-  void Keep(uint32_t n, bool is_listed, api::ServiceInstance service = Of("web")) {
+  void Keep(uint32_t n, bool is_listed, api::ServiceInstance service = Of("web"),
+            const std::string& zone = "") {
     service.member = Id(n);
-    table_.SetKept({std::move(service), "any", Ip(n)}, is_listed);
+    table_.SetKept({std::move(service), "any", Ip(n), true, zone}, is_listed);
   }
   void Stand(bool is_complete, const std::string& warning) {
     table_.SetStanding({is_complete, warning});
@@ -76,7 +86,10 @@ class NameTableTest : public testing::Test {
     }
     return absl::StrJoin(words, " ");
   }
-  std::string Web(const std::string& tag = "") { return Text(table_.FindService("web", tag)); }
+  std::string Web(const std::string& tag = "") { return Text(table_.FindService("web", tag, {})); }
+  std::string Near(size_t minimum = 1, const std::string& tag = "", Family family = Family::kAny) {
+    return Text(table_.FindService("web", tag, {minimum, family}));
+  }
   std::string Node(const std::string& name) { return Text(table_.FindMember(name)); }
 
   NameTable table_{false};
@@ -92,10 +105,10 @@ TEST_F(NameTableTest, UpGoesBeforeDrainingAndDownIsNeverAnswered) {
   EXPECT_EQ(Web(), "n1=10.0.0.1:80");
   Set(1, {});
   EXPECT_EQ(Web(), "");
-  EXPECT_TRUE(table_.FindService("web", "").is_known);
+  EXPECT_TRUE(table_.FindService("web", "", {}).is_known);
   for (const uint32_t n : {2, 3}) Set(n, {});
   table_.Settle();
-  EXPECT_FALSE(table_.FindService("web", "").is_known);
+  EXPECT_FALSE(table_.FindService("web", "", {}).is_known);
 }
 
 TEST_F(NameTableTest, TagsSelectByValueAndCaseIsIgnored) {
@@ -133,7 +146,7 @@ TEST_F(NameTableTest, TheLastListStaysWhileTheAgentWarns) {
   table_.Settle();
   EXPECT_EQ(Web(), "stale n2=10.0.0.2:80 n3=10.0.0.3:80");
   EXPECT_EQ(Web("a"), "stale n1=10.0.0.1:80");
-  EXPECT_EQ(Text(table_.FindService("db", "")), "stale") << "it was down before the doubt";
+  EXPECT_EQ(Text(table_.FindService("db", "", {})), "stale") << "it was down before the doubt";
   Stand(true, "");
   EXPECT_EQ(Web(), "");
   Stand(true, "cut off");
@@ -150,7 +163,7 @@ TEST_F(NameTableTest, OnlyAFormerMemberAnswersBeforeItKnowsAllServices) {
     Keep(2, true);
     Stand(false, "just started");
     EXPECT_EQ(Web(), was_member ? "stale n1=10.0.0.1:80 n2=10.0.0.2:80" : "starting");
-    EXPECT_EQ(Text(table_.FindService("db", "")), "starting");
+    EXPECT_EQ(Text(table_.FindService("db", "", {})), "starting");
     EXPECT_EQ(Node("n2"), "stale n2=10.0.0.2:7946");
     EXPECT_EQ(Node("n3"), "starting");
   }
@@ -160,8 +173,8 @@ TEST_F(NameTableTest, AnswersFollowTheAddressAndTheNameOfAMember) {
   Set(1, {Of("web")});
   Set(2, {Of("web", kDown)});
   Keep(2, true);
-  table_.SetMember(Id(1), "New", Ip(11), Presence::kLive);
-  table_.SetMember(Id(2), "n2", Ip(12), Presence::kFailed);
+  table_.SetMember(Id(1), "New", Ip(11), Presence::kLive, "");
+  table_.SetMember(Id(2), "n2", Ip(12), Presence::kFailed, "");
   EXPECT_EQ(Web(), "stale new=10.0.0.11:80 =10.0.0.2:80") << "n2.node has another address";
   EXPECT_EQ(Node("n1"), "");
   EXPECT_EQ(Node("new"), "new=10.0.0.11:7946");
@@ -189,22 +202,126 @@ TEST_F(NameTableTest, NamesWithDots) {
   Set(1, {Of("a..b"), Of("api.eu.web")});
   Member(2, "n2.example.org");
   Member(3, std::string(64, 'x'));
-  EXPECT_TRUE(table_.FindService("eu.web", "").is_suffix);
-  EXPECT_FALSE(table_.FindService("api", "").is_suffix);
+  EXPECT_TRUE(table_.FindService("eu.web", "", {}).is_suffix);
+  EXPECT_FALSE(table_.FindService("api", "", {}).is_suffix);
   EXPECT_TRUE(table_.FindMember("org").is_suffix);
+  EXPECT_TRUE(table_.FindMember("org~0002").is_suffix);
+  Set(3, {Of("eu.web")});
+  EXPECT_TRUE(table_.FindService("eu.web", "", {}).is_suffix) << "also if it has instances";
+  Set(3, {});
   EXPECT_EQ(absl::StrJoin(table_.NamesNotCarried("consul"), ","),
             "member " + std::string(64, 'x') + ",service a..b");
   Set(1, {});
   table_.Settle();
-  EXPECT_FALSE(table_.FindService("web", "").is_suffix);
+  EXPECT_FALSE(table_.FindService("web", "", {}).is_suffix);
+}
+
+TEST_F(NameTableTest, TheEndOfATagWithDotsIsAParent) {
+  Set(1, {Of("web", kUp, {{"version", "V1.12.3"}})});
+  Set(2, {Of("web", kDown, {{"version", "v1.4"}})});
+  for (const char* tag : {"3", "12.3"}) EXPECT_TRUE(table_.FindService("web", tag, {}).is_suffix);
+  for (const char* tag : {"2.3", "v1", "4", "v1.12.3"}) {
+    EXPECT_FALSE(table_.FindService("web", tag, {}).is_suffix) << tag;
+  }
+}
+
+TEST_F(NameTableTest, AServiceWithItsOwnAddressNeverGetsThatOfItsMember) {
+  Set(1, {Of("web"), WebAt("10.9.0.1"), WebAt("10.9.0.2")});
+  EXPECT_EQ(Web(), "n1=10.0.0.1:80 =10.9.0.1:80 =10.9.0.2:80");
+  EXPECT_EQ(Node("n1"), "n1=10.0.0.1:7946");
+  Set(1, {WebAt("10.9.0.2")});
+  table_.SetMember(Id(1), "n1", Ip(11), Presence::kLive, "");
+  EXPECT_EQ(Web(), "=10.9.0.2:80");
+  for (const uint32_t n : {2, 9}) Keep(n, true, WebAt(n == 2 ? "10.9.0.3" : "10.9.0.4"));
+  EXPECT_EQ(Web(), "stale =10.9.0.2:80 =10.9.0.3:80 =10.9.0.4:80");
+  Stand(true, "cut off");
+  Set(1, {});
+  for (const uint32_t n : {2, 9}) Keep(n, false, WebAt(n == 2 ? "10.9.0.3" : "10.9.0.4"));
+  EXPECT_EQ(Web(), "stale =10.9.0.2:80 =10.9.0.3:80 =10.9.0.4:80") << "the last list";
+}
+
+// This host and n1 are in fra, n2 is in ams, and n3 has no zone.
+class NearNamesTest : public NameTableTest {
+ protected:
+  NearNamesTest() {
+    table_.SetSelf(Ip(7), "fra");
+    Place(1, "fra");
+    Place(2, "ams");
+  }
+};
+
+TEST_F(NearNamesTest, AllZonesCountBelowTheMinimum) {
+  Set(1, {Of("web"), Of("web", kUp, {}, 81)});
+  Set(2, {Of("web")});
+  const std::string all = "n1=10.0.0.1:80 n1=10.0.0.1:81 n2=10.0.0.2:80";
+  EXPECT_EQ(Near(2), "n1=10.0.0.1:80 n1=10.0.0.1:81");
+  EXPECT_EQ(Near(3), all);
+  EXPECT_EQ(Web(), all);
+}
+
+TEST_F(NearNamesTest, AFarServerThatIsUpGoesBeforeANearOneThatDrains) {
+  Set(1, {Of("web", kDraining)});
+  Set(2, {Of("web")});
+  EXPECT_EQ(Near(), "n2=10.0.0.2:80");
+  Set(2, {Of("web", kDraining)});
+  EXPECT_EQ(Near(), "n1=10.0.0.1:80 n2=10.0.0.2:80");
+}
+
+TEST_F(NearNamesTest, TheTagFiltersFirstAndIsNotTheZone) {
+  Set(1, {Of("web", kUp, {{"role", "replica"}})});
+  Set(2, {Of("web", kUp, {{"role", "primary"}, {"zone", "fra"}})});
+  EXPECT_EQ(Near(), "n1=10.0.0.1:80");
+  EXPECT_EQ(Near(1, "primary"), "n2=10.0.0.2:80");
+}
+
+TEST_F(NearNamesTest, FollowsTheZonesOfMembersAndOfThisHost) {
+  for (const uint32_t n : {1, 2, 3}) Set(n, {Of("web")});
+  Place(2, "fra");
+  EXPECT_EQ(Near(), "n1=10.0.0.1:80 n2=10.0.0.2:80");
+  table_.SetSelf(Ip(7), "");
+  EXPECT_EQ(Near(), "n3=10.0.0.3:80");
+}
+
+TEST_F(NearNamesTest, KeptServersCountAndOnlyThoseInTheAnswerMakeItStale) {
+  Set(1, {Of("web")});
+  Keep(2, true, Of("web"), "fra");
+  EXPECT_EQ(Near(), "n1=10.0.0.1:80") << "the zone of a known member counts";
+  Keep(9, true, Of("web"), "fra");
+  EXPECT_EQ(Near(2), "stale n1=10.0.0.1:80 =10.0.0.9:80");
+}
+
+TEST_F(NearNamesTest, TheLastListStaysNear) {
+  for (const uint32_t n : {1, 2}) Set(n, {Of("web")});
+  Stand(true, "cut off");
+  for (const uint32_t n : {1, 2}) Set(n, {});
+  table_.RemoveMember(Id(1));
+  EXPECT_EQ(Near(), "stale =10.0.0.1:80");
+}
+
+TEST_F(NearNamesTest, AnAddressThatTwoZonesOfferIsNear) {
+  Place(3, "fra");
+  for (const uint32_t n : {2, 3}) Set(n, {WebAt("10.9.0.1")});
+  EXPECT_EQ(Near(), "=10.9.0.1:80");
+}
+
+TEST_F(NearNamesTest, OnlyTheIpVersionOfThisHostFallsBackByItself) {
+  Set(1, {Of("web")});
+  Set(2, {WebAt("fd00::2")});
+  for (const Family family : {Family::kAny, Family::kV4, Family::kV6}) {
+    EXPECT_EQ(Near(1, "", family), "n1=10.0.0.1:80");
+  }
+  table_.SetSelf(*Address::Parse("fd00::7"), "fra");
+  EXPECT_EQ(Near(1, "", Family::kV6), "n1=10.0.0.1:80 =[fd00::2]:80");
+  EXPECT_EQ(Near(1, "", Family::kV4), "n1=10.0.0.1:80");
+  EXPECT_EQ(Near(1, "", Family::kAny), "n1=10.0.0.1:80");
 }
 
 TEST_F(NameTableTest, TheRoomForAnAnswerIsThereBeforeItsQuery) {
   api::ServiceSet many = {Of("db")};
   for (uint16_t port = 1; port < 64; ++port) many.push_back(Of("web", kUp, {}, port));
   Set(1, many);
-  const dns::Instance* const room = table_.FindService("db", "").instances.data();
-  EXPECT_EQ(table_.FindService("web", "").instances.data(), room);
+  const dns::Instance* const room = table_.FindService("db", "", {}).instances.data();
+  EXPECT_EQ(table_.FindService("web", "", {}).instances.data(), room);
 }
 
 // ---- The keeper, with real members on loopback ----
@@ -339,7 +456,7 @@ TEST_F(DnsKeeperTest, ANewAddressIsTriedBeforeARestart) {
 class DnsDoctorTest : public testing::Test {
  protected:
   DnsDoctorTest() {
-    table_.SetMember({1, 1}, "n1", patient_.own_address, NameTable::Presence::kLive);
+    table_.SetMember({1, 1}, "n1", patient_.own_address, NameTable::Presence::kLive, "");
     table_.SetStanding({true});
     EXPECT_TRUE(server_.Open({}).ok());
     patient_.settings.address = server_.address();
@@ -407,7 +524,8 @@ TEST_F(DnsDoctorTest, PrintsTheFileForTheResolverOfTheHost) {
   Write("run/dnsmasq/dnsmasq.pid", "1");
   ExpectIn("resolver", "restart dnsmasq\nserver=/muster.internal/127.0.0.1#" + port_);
   Write("etc/resolv.conf", "nameserver 10.0.0.53\n");
-  ExpectIn("resolver", "first line of /etc/resolv.conf\nnameserver 127.0.0.2");
+  ExpectIn("resolver", "| install dnsmasq; write these lines");
+  ExpectIn("resolver", "listen-address=127.0.0.1\nbind-interfaces\nserver=10.0.0.53");
   Write("etc/resolv.conf", "nameserver\t127.0.0.53\n");
   const std::string lines = "\nDNS=127.0.0.1:" + port_ + "\nDomains=~muster.internal ~consul";
   ExpectIn("resolver",
@@ -429,6 +547,24 @@ TEST_F(DnsDoctorTest, FindsTheTrapOfResolvedAlsoIfTheLookUpWorks) {
   ExpectIn("resolver", "| move 10.0.0.53 to the settings of a network link");
   Write("run/systemd/resolved.conf.d/a.conf", "[Resolve]\nDNS=\n");
   EXPECT_EQ(Check("resolver"), "programs find n1.node.muster.internal | ");
+}
+
+TEST_F(DnsDoctorTest, FindsTheTrapsOfResolvConfAlsoIfTheLookUpWorks) {
+  known_ = {{"n1.node.muster.internal.", patient_.own_address},
+            {"n1.node.consul.", patient_.own_address}};
+  const std::string local = "nameserver 127.0.0.1\n";
+  for (const std::string& harmless :
+       {local + "nameserver 10.0.0.53\n", local + "nameserver ::1\noptions rotate\n",
+        std::string("nameserver 10.0.0.53\nnameserver 10.0.0.54\noptions rotate\n"),
+        local + "search a.test\nsearch b.test service.consul\n",
+        local + "search service.consul\nsearch b.test service.consul\n"}) {
+    Write("etc/resolv.conf", harmless);
+    EXPECT_EQ(Check("resolver"), "programs find n1.node.muster.internal | ") << harmless;
+  }
+  Write("etc/resolv.conf", local + "nameserver 10.0.0.53\noptions edns0 rotate\n");
+  ExpectIn("resolver", "| remove 'rotate'");
+  Write("etc/resolv.conf", local + "search near.consul\ndomain ec2.internal\n");
+  ExpectIn("resolver", "in /etc/resolv.conf\nsearch near.consul ec2.internal");
 }
 
 TEST_F(DnsDoctorTest, ListsNamesThatDnsCannotCarry) {

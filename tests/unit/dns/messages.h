@@ -36,12 +36,16 @@ class Table : public Names {
     return many;
   }
 
-  Found FindService(std::string_view name, std::string_view tag) override {
+  Found FindService(std::string_view name, std::string_view tag, Reach reach) override {
+    last_reach = reach;
     Found found = Find(services, name);
     if (tag.empty()) return found;
-    const auto of_tag = tagged.find(tag);
     found.instances = {};
-    if (of_tag != tagged.end()) found.instances = Find(of_tag->second, name).instances;
+    found.is_suffix = false;
+    for (const auto& [value, map] : tagged) {
+      if (value == tag) found.instances = Find(map, name).instances;
+      found.is_suffix |= IsBelow(value, tag) && map.contains(name);
+    }
     return found;
   }
   Found FindMember(std::string_view name) override { return Find(members, name); }
@@ -51,15 +55,19 @@ class Table : public Names {
   Map services;
   std::map<std::string, Map, std::less<>> tagged;  // by tag
   Map members;
+  Reach last_reach;
 
  private:
+  static bool IsBelow(std::string_view name, std::string_view end) {
+    return name.size() > end.size() && name.ends_with(end) &&
+           name[name.size() - end.size() - 1] == '.';
+  }
   Found Find(const Map& map, std::string_view name) const {
     Found found = {.state = state, .why = why};
     for (const auto& [other, instances] : map) {
       if (other == name) found.instances = instances;
       found.is_known |= other == name;
-      found.is_suffix |= other.size() > name.size() && other.ends_with(name) &&
-                         other[other.size() - name.size() - 1] == '.';
+      found.is_suffix |= IsBelow(other, name);
     }
     return found;
   }

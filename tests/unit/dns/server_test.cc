@@ -316,7 +316,7 @@ TEST_F(ServerTest, AWarmServerAllocatesNothing) {
   Client udp = Connect(SOCK_DGRAM);
   Client tcp = Connect(SOCK_STREAM);
   for (const bool is_warm : {false, true}) {
-    for (const char* labels : {"web.service", "big.service", "a.b.service", "0a000001.addr"}) {
+    for (const char* labels : {"web.service", "big.near", "a.b.service", "0a000001.addr"}) {
       for (const size_t type : {ns_t_a, ns_t_aaaa, ns_t_srv, ns_t_axfr}) {
         for (Client* client : {&udp, &tcp}) {
           client->Send(QueryFor(std::string(labels) + ".muster.internal", type, 1232));

@@ -65,8 +65,8 @@ class ZoneTest : public ::testing::Test {
 
 TEST_F(ZoneTest, EachReadingOfANameFindsTheServersOfTheLastRun) {
   struct Restarted : Table {
-    Found FindService(std::string_view name, std::string_view tag) override {
-      Found found = Table::FindService(name, tag);
+    Found FindService(std::string_view name, std::string_view tag, Reach reach) override {
+      Found found = Table::FindService(name, tag, reach);
       found.state = found.instances.empty() ? State::kStarting : State::kStale;
       return found;
     }
@@ -112,6 +112,63 @@ TEST_F(ZoneTest, Detail2EachNameAboveAnExistingOneExists) {
                            "primary.eu.service", "_._tcp.service", "_web._.service", "org.node"}) {
     EXPECT_EQ(Outcome(name), "missing") << name;
   }
+}
+
+TEST_F(ZoneTest, NoNameAboveAServiceIsMissingInAnyForm) {
+  for (const char* name : {"web", "eu.web", "api.eu.web", "a._b.c"}) {
+    table_.services[name] = table_.tagged["v1.2.3"][name] = table_.tagged["a"][name] =
+        Table::Many(1);
+  }
+  for (const auto& [service, instances] : table_.services) {
+    for (const std::string& front :
+         {service, "v1.2.3." + service, "_" + service + "._tcp", "_" + service + "._a"}) {
+      for (const char* kind : {".service", ".near"}) {
+        std::string name = front + kind;
+        EXPECT_EQ(Outcome(name), "10.1.0.0") << name;
+        while (name.find('.') != std::string::npos) {
+          name.erase(0, name.find('.') + 1);
+          EXPECT_NE(Outcome(name), "missing") << name << " of " << front;
+        }
+      }
+    }
+  }
+  EXPECT_EQ(Outcome("2.3.web.service"), "empty");
+  EXPECT_EQ(Outcome("2.web.service"), "missing");
+}
+
+TEST_F(ZoneTest, NearStandsForServiceInAllForms) {
+  settings_.near_min = 3;
+  settings_.domains.emplace_back("consul");
+  Restart();
+  for (const std::string front : {"web", "primary.web", "_web._tcp", "_web._primary"}) {
+    for (const auto& [type, family] : {std::pair{ns_t_a, Reach::Family::kV4},
+                                       {ns_t_aaaa, Reach::Family::kV6},
+                                       {ns_t_srv, Reach::Family::kAny},
+                                       {ns_t_any, Reach::Family::kAny}}) {
+      const std::string all = Outcome(front + ".service", type);
+      EXPECT_EQ(table_.last_reach.near_min, 0U) << front;
+      EXPECT_EQ(Outcome(front + ".Near", type), all) << front;
+      EXPECT_EQ(table_.last_reach.near_min, 3U) << front;
+      EXPECT_EQ(table_.last_reach.family, family) << front;
+    }
+  }
+  EXPECT_EQ(Send(QueryFor("primary.web.near.consul", ns_t_srv)).Sorted(),
+            Texts{"8080 web-1.node.consul"});
+  EXPECT_EQ(Outcome("db.near"), "missing");
+  table_.services["localhost"] = Table::Many(1);
+  EXPECT_EQ(Outcome("localhost.near"), "empty");
+}
+
+TEST_F(ZoneTest, NearIsAnOrdinaryNameForAServiceATagAndAMember) {
+  table_.services["near"] = table_.services["web.near"] = table_.tagged["near"]["web"] =
+      table_.members["near"] = Table::Many(1);
+  for (const char* name : {"near.service", "web.near.service", "near.web.service", "near.node",
+                           "_near._tcp", "_web._near", "_web._near.service"}) {
+    EXPECT_EQ(Outcome(name), "10.1.0.0") << name;
+    EXPECT_EQ(table_.last_reach.near_min, 0U) << name;
+  }
+  EXPECT_EQ(Outcome("near.near"), "10.1.0.0");
+  EXPECT_EQ(table_.last_reach.near_min, 1U);
 }
 
 TEST_F(ZoneTest, Detail3AnEmptyAnswerHasTheSoaOfItsDomain) {
