@@ -2,8 +2,8 @@
 
 import socket
 
-from client import CONFIG
 from client import PATIENT
+from client import RESOLVED
 from client import WEB
 from client import Client
 from client import ips
@@ -15,26 +15,15 @@ from rack import until
 
 
 def start_haproxy(client):
-    path = client.write("/etc/haproxy/haproxy.cfg", f"""
-global
-  stats socket {client.root}/haproxy.sock
-  maxconn 100
-defaults
-  mode http
-  timeout connect 5s
-  timeout client 30s
-  timeout server 30s
-frontend web
-  bind :81
-  default_backend web
-{manual("/etc/haproxy/haproxy.cfg, at the end")}""")
-    client.spawn("haproxy", "-q", "-f", path)
+    client.install("haproxy")
+    client.append("/etc/haproxy/haproxy.cfg", manual("/etc/haproxy/haproxy.cfg, at the end"))
+    client.start("haproxy")
 
 
 def servers_of_haproxy(client):
     """Those in use, as IP:PORT."""
     with socket.socket(socket.AF_UNIX) as connection:
-        if connection.connect_ex(f"{client.root}/haproxy.sock"):
+        if connection.connect_ex(f"{client.root}/run/haproxy/admin.sock"):
             return None
         connection.sendall(b"show servers state web\n")
         rows = [line.split() for line in connection.makefile().readlines()[2:-1]]
@@ -46,33 +35,16 @@ def test_balancers_follow_a_service_that_dies_drains_and_returns(rack):
     client.host.start()
     first, second = rack.start(2, PATIENT)[1:]
     running = {host: serve(host) for host in (first, second)}
-    kinds = ("client_body", "proxy", "fastcgi", "uwsgi", "scgi")
-    client.spawn("nginx", "-e", "stderr", "-c", client.write("/etc/nginx/nginx.conf", f"""
-        daemon off; master_process off; user root; pid /etc/nginx/pid; events {{}}
-        http {{
-          {"".join(f"{kind}_temp_path /etc/nginx/{kind};" for kind in kinds)}
-          access_log off;
-          add_header Upstream $upstream_addr;
-          include {client.follow_manual("/etc/nginx/conf.d/web.conf")};
-        }}"""))
+    client.install("nginx")
+    client.follow_manual("/etc/nginx/conf.d/web.conf")
+    client.start("nginx")
     start_haproxy(client)
 
-    def requests(port):
-        """The status of 20 requests, each with the servers that nginx has tried."""
-        return sorted(set(client.python(f"""if 1:
-            import http.client
-            for _ in range(20):
-                connection = http.client.HTTPConnection("127.0.0.1", {port})
-                connection.request("GET", "/")
-                answer = connection.getresponse()
-                print(answer.status, answer.getheader("Upstream"))""").splitlines()))
-
     def all_use(*some):
-        places = [f"{ip}:8080" for ip in ips(some)]
         client.finds(ips(some), WEB)
-        until(lambda: requests(80), [f"200 {place}" for place in places])
-        until(lambda: servers_of_haproxy(client), places)
-        until(lambda: requests(81), ["200 None"])
+        until(lambda: servers_of_haproxy(client), [f"{ip}:8080" for ip in ips(some)])
+        for port in 80, 8000:
+            until(lambda: client.requests(port), [f"200 {ip}" for ip in ips(some)])
 
     all_use(first, second)
     running[first].kill()
@@ -85,19 +57,20 @@ def test_balancers_follow_a_service_that_dies_drains_and_returns(rack):
     running[first].kill()
     running[second].kill()
     until(lambda: client.dig(WEB).status, "NXDOMAIN")
-    until(lambda: requests(80), ["502 None"])
+    until(lambda: client.requests(80), ["502"])
     serve(second)
     all_use(second)
 
 
 def test_120_instances(rack):
-    """40 members, each with three ports."""
+    """40 members, each with three ports, and with a long name as AWS gives it."""
     clients = [Client(rack), Client(rack)]
     for client in clients:
         client.host.start()
     servers = [rack.add("--profile=wan") for _ in range(40)]
     ports = (8080, 8081, 8082)
     for host in servers:
+        host.name = f"ip-{host.ip.replace('.', '-')}.eu-west-1.compute.internal"
         host.launch()
     meet([client.host for client in clients] + servers)
     for host in servers:
@@ -115,15 +88,20 @@ def test_120_instances(rack):
 
     client = clients[0]
     assert cut(client) == cut(client) != cut(clients[1])
-    large = client.dig(WEB, "SRV", "+bufsize=8192", "+ignore")
+    large = client.dig(WEB, "SRV", "+bufsize=32767", "+ignore")
     assert not large.is_cut and large.records() == sorted(records), large.text
     assert large.records("ADDITIONAL") == ips(servers), large.text
     start_haproxy(client)
     until(lambda: servers_of_haproxy(client),
           sorted(f"{host.ip}:{port}" for host in servers for port in ports))
 
-    # The C libraries ask only port 53. glibc goes on over TCP, and musl does not.
-    client.write(CONFIG, 'dns = "127.0.0.1:53"')
-    client.host.says("restart", 0)
+    # glibc goes on over TCP, and musl does not. dnsmasq leaves no record in a cut answer.
+    client.start_dnsmasq()
+    until(client.glibc, ips(servers))
+    assert client.musl() == []
+    client = clients[1]
+    client.install("systemd-resolved")
+    client.follow_manual(RESOLVED)
+    client.start("systemd-resolved")
     until(client.glibc, ips(servers))
     assert len(found := client.musl()) == 29 and set(found) < set(ips(servers)), found

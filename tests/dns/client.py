@@ -1,4 +1,4 @@
-"""A host whose programs look up names. It has an /etc of its own, with files from the manual."""
+"""A host whose programs look up names. It has its own /etc, /run and /var."""
 
 import dataclasses
 import os
@@ -6,8 +6,9 @@ import re
 import subprocess
 import sys
 
-import hosts
+import stock
 import unpacked
+from rack import TOP
 from rack import read
 from rack import until
 
@@ -15,15 +16,18 @@ WEB = "web.service.muster.internal"
 CONFIG = "/etc/muster/muster.toml"
 PATIENT = "--tolerance=4s"  # other stages keep the machine busy
 MANUAL = read(f"{unpacked.TOP}/src/manual/dns.md")
+SERVER = f"{unpacked.TOP}/tests/dns/server.py"
+DNSMASQ = "/etc/dnsmasq.d/muster.conf"
+RESOLVED = "/etc/systemd/resolved.conf.d/muster.conf"
 
 ETC = {
-    "passwd": "root:x:0:0::/:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n"
-              "systemd-resolve:x:996:996::/:/bin/false\n",
-    "group": "root:x:0:\nnogroup:x:65534:\nsystemd-resolve:x:996:\n",
+    "passwd": "root:x:0:0::/:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n" + "".join(
+        f"{user}:x:{number}:{number}::/:/bin/false\n" for user, number in stock.USERS.items()),
+    "group": "root:x:0:\nnogroup:x:65534:\n" + "".join(
+        f"{user}:x:{number}:\n" for user, number in stock.USERS.items()),
     "hosts": "127.0.0.1 localhost\n",
     "machine-id": "0123456789abcdef0123456789abcdef\n",
     "nsswitch.conf": "hosts: files dns\n",
-    "resolv.conf": "nameserver 127.0.0.1\n",
 }
 
 # Prints addresses as `getent ahosts` does. It asks for A and AAAA together.
@@ -59,7 +63,7 @@ def offer(host, service="web:8080", body='{"status": "up"}'):
 def serve(host):
     """Starts a web server under `muster run`, and returns that process."""
     return host.spawn(*host.command("run --service web:8080 --drain 10m --"), sys.executable,
-                      hosts.WEB_SERVER, "0.0.0.0:8080")
+                      SERVER, "8080")
 
 
 @dataclasses.dataclass
@@ -87,14 +91,16 @@ class Client:
     def __init__(self, rack, config=None):
         self.host = rack.add(PATIENT)
         self.root = f"{self.host.data}.root"
-        for folder in "/run/systemd", f"{self.root}/run/systemd":
-            os.makedirs(folder, exist_ok=True)
+        self.running = {}
+        for folder in TOP, "/run/systemd", "/var":
+            os.makedirs(self.root + folder)
         for name, text in ETC.items():
             self.write(f"/etc/{name}", text)
+        self.follow_manual("/etc/resolv.conf")
         self.write(CONFIG, config or manual(CONFIG))
         self.host.flags.append(f"--config={CONFIG}")
-        mounts = "".join(f"mount --bind {self.root}{each} {each}; "
-                         for each in ("/run/systemd", "/etc"))
+        mounts = f"mount --bind {TOP} {self.root}{TOP}; " + "".join(
+            f"mount --rbind {self.root}{each} {each}; " for each in ("/var", "/run", "/etc"))
         self.host.before = ["unshare", "--mount", "sh", "-ec", f'{mounts}exec "$@"', "-"]
 
     def write(self, path, text):
@@ -103,13 +109,29 @@ class Client:
             file.write(text)
         return path
 
+    def append(self, path, text):
+        self.write(path, read(self.root + path) + text)
+
     def follow_manual(self, path):
         return self.write(path, manual(path))
 
     # ---- programs ----
 
-    def spawn(self, name, *arguments):
-        return self.host.spawn(*unpacked.command(name), *arguments)
+    def install(self, name):
+        stock.install(name, self.root)
+
+    def start(self, name):
+        """Starts an installed program, or restarts it."""
+        if name in self.running:
+            self.running[name].terminate()
+            self.running[name].wait()
+        self.running[name] = self.host.spawn(*unpacked.command(name),
+                                             *stock.PACKAGES[name].arguments)
+
+    def start_dnsmasq(self):
+        self.install("dnsmasq")
+        self.follow_manual(DNSMASQ)
+        self.start("dnsmasq")
 
     def run(self, *command):
         return subprocess.run(
@@ -119,6 +141,20 @@ class Client:
 
     def python(self, script):
         return self.run(sys.executable, "-c", script)
+
+    def requests(self, port):
+        """The status and the server of 20 requests. Also each that nginx tried in vain."""
+        log = f"{self.root}/var/log/nginx/error.log"
+        before = len(read(log))
+        answers = self.python(f"""if 1:
+            import http.client
+            for _ in range(20):
+                connection = http.client.HTTPConnection("127.0.0.1", {port})
+                connection.request("GET", "/")
+                answer = connection.getresponse()
+                print(answer.status, answer.read().decode() if answer.status == 200 else "")""")
+        failures = re.findall(r'upstream: ".*?"', read(log)[before:])
+        return sorted({line.strip() for line in answers.splitlines() + failures})
 
     def dig(self, *words):
         return Answer(self.run(*unpacked.command("dig"), "@127.0.0.1", "-p", "8600", *words))

@@ -1,11 +1,11 @@
 """The resolver of a host, with the setting of the manual, and what `muster doctor` says of it."""
 
 import collections
-import re
 
 import unpacked
-from client import MANUAL
+from client import DNSMASQ
 from client import PATIENT
+from client import RESOLVED
 from client import WEB
 from client import Client
 from client import ips
@@ -13,8 +13,7 @@ from client import manual
 from client import offer
 from rack import until
 
-OTHER_NAME, OTHER_IP = "www.example.test", "192.0.2.1"
-RESOLVED = "/etc/systemd/resolved.conf.d/muster.conf"
+OTHER_NAME, OTHER_IP = "www.example.com", "192.0.2.1"
 
 
 class Site:
@@ -23,7 +22,6 @@ class Site:
     def __init__(self, rack, config=None):
         self.client = Client(rack, config)
         self.client.host.start()
-        self.at = ()  # where dig asks, if not at the usual place
         self.servers = rack.start(2, PATIENT)[1:]
         for host in self.servers:
             offer(host)
@@ -41,10 +39,12 @@ class Site:
         until(client.musl, ips(self.servers))
         for look_up in client.glibc, client.musl:
             until(lambda: look_up(OTHER_NAME), [OTHER_IP])
+        said = client.run(*unpacked.command("dig"), "+short", OTHER_NAME)
+        assert said == f"{OTHER_IP}\n", said
         for left in self.servers[1:], [], self.servers[:1]:
             for host in self.servers:
                 offer(host, body='{"status": "%s"}' % ("up" if host in left else "down"))
-            client.finds(ips(left), WEB, *self.at)
+            client.finds(ips(left), WEB)
             assert client.glibc() == ips(left)
 
 
@@ -56,76 +56,56 @@ def doctor_prints(client, path):
 
 def doctor_is_content(client):
     said = client.doctor()
-    assert "programs find" in said, said
+    assert "resolver ok programs find" in said, said
+
+
+def start_without_and_with(client, name, path):
+    client.start(name)
+    until(lambda: client.glibc(OTHER_NAME), [OTHER_IP])
+    doctor_prints(client, path)
+    client.follow_manual(path)
+    client.start(name)
 
 
 def test_dnsmasq(rack):
     site = Site(rack)
-    client, path = site.client, "/etc/dnsmasq.d/muster.conf"
-    client.write("/etc/dnsmasq.conf", f"server={site.start_name_server()}\nno-resolv\n"
-                 "stop-dns-rebind\nrebind-domain-ok=/test/\nconf-dir=/etc/dnsmasq.d\n")
-    client.write("/etc/dnsmasq.d/README", "")
-    without = client.spawn("dnsmasq", "--no-daemon")
-    until(lambda: client.glibc(OTHER_NAME), [OTHER_IP])
-    doctor_prints(client, path)
-    without.kill()
-    without.wait()
-    client.follow_manual(path)
-    client.spawn("dnsmasq", "--no-daemon")
+    client = site.client
+    client.install("dnsmasq")
+    client.write("/etc/dnsmasq.d/site.conf", f"server={site.start_name_server()}\n")
+    start_without_and_with(client, "dnsmasq", DNSMASQ)
     site.look_ups_follow_the_service()
     doctor_is_content(client)
+    client.append("/etc/dnsmasq.conf", "stop-dns-rebind\n")
+    client.start("dnsmasq")
+    until(client.glibc, ips(site.servers[:1]))
 
 
 def test_unbound(rack):
     site = Site(rack)
-    client, path = site.client, "/etc/unbound/unbound.conf.d/muster.conf"
-    client.write("/etc/unbound/unbound.conf", f"""
-        include-toplevel: "/etc/unbound/unbound.conf.d/*.conf"
+    client = site.client
+    client.install("unbound")
+    # In place of the Internet. Its answers are not signed.
+    client.write("/etc/unbound/unbound.conf.d/site.conf", f"""
         server:
-          username: ""
-          pidfile: ""
-          use-syslog: no
-          do-ip6: no
-          # As on the Internet, only signed answers count, unless a domain is insecure.
-          trust-anchor: ". DS 1 8 2 {'0' * 64}"
-          domain-insecure: "test"
-          local-zone: "test." nodefault
+          domain-insecure: "example.com"
         forward-zone:
-          name: "test"
+          name: "."
           forward-addr: {site.start_name_server()}
         """)
-    client.write("/etc/unbound/unbound.conf.d/README", "")
-    without = client.spawn("unbound", "-d")
-    until(lambda: client.glibc(OTHER_NAME), [OTHER_IP])
-    doctor_prints(client, path)
-    without.kill()
-    without.wait()
-    client.follow_manual(path)
-    client.spawn("unbound", "-d")
+    start_without_and_with(client, "unbound", "/etc/unbound/unbound.conf.d/muster.conf")
     site.look_ups_follow_the_service()
     doctor_is_content(client)
-
-
-def start_resolved(client):
-    client.write("/etc/resolv.conf", "nameserver 127.0.0.53\noptions edns0 trust-ad\n")
-    process = client.spawn("systemd-resolved")
-    until(lambda: client.glibc(OTHER_NAME), [OTHER_IP])
-    return process
 
 
 def test_resolved(rack):
     site = Site(rack)
     client = site.client
+    client.install("systemd-resolved")
     # networkd leaves the servers of a link in this file.
     link = int(client.python("import socket; print(socket.if_nametoindex('eth0'))"))
     client.write(f"/run/systemd/netif/links/{link}",
                  f"ADMIN_STATE=configured\nOPER_STATE=routable\nDNS={site.start_name_server()}\n")
-    without = start_resolved(client)
-    doctor_prints(client, RESOLVED)
-    without.kill()
-    without.wait()
-    client.follow_manual(RESOLVED)
-    start_resolved(client)
+    start_without_and_with(client, "systemd-resolved", RESOLVED)
     site.look_ups_follow_the_service()
     doctor_is_content(client)
 
@@ -133,36 +113,54 @@ def test_resolved(rack):
 def test_doctor_finds_the_trap_of_resolved(rack):
     site = Site(rack)
     client, server = site.client, site.start_name_server()
-    client.write("/etc/systemd/resolved.conf", f"[Resolve]\nDNS={server}\n")
+    client.install("systemd-resolved")
+    client.append("/etc/systemd/resolved.conf", f"DNS={server}\n")
     client.follow_manual(RESOLVED)
-    start_resolved(client)
+    client.start("systemd-resolved")
+    until(lambda: client.glibc(OTHER_NAME), [OTHER_IP])
     client.finds(ips(site.servers), WEB)
     assert client.glibc() == []
     said = client.doctor()
     assert all(part in said for part in ("DNS=", server, "dnsmasq")), said
 
 
-def test_no_resolver(rack):
-    setting, = re.findall(r"\*\*No resolver.\*\* Set `(.*?)`", MANUAL)
-    site = Site(rack, setting)
-    site.at = ("@127.0.0.2", "-p", "53")
-    client, others = site.client, f"nameserver {site.start_name_server()}\n"
-    client.write("/etc/resolv.conf", others)
+def test_a_host_without_a_resolver(rack):
+    site = Site(rack)
+    client, server = site.client, site.start_name_server()
+    client.write("/etc/resolv.conf", f"nameserver {server}\n")
     until(lambda: client.glibc(OTHER_NAME), [OTHER_IP])
-    ours = manual("/etc/resolv.conf, above the other lines")
-    assert ours.splitlines()[0] in (said := client.doctor()), said
-    client.write("/etc/resolv.conf", ours + others)
+    lines = manual(DNSMASQ) + manual(f"{DNSMASQ}, at the end").replace("10.0.0.2", server)
+    assert " ".join(lines.split()) in (said := client.doctor()), said
+    client.install("dnsmasq")
+    client.write(DNSMASQ, lines)
+    client.start("dnsmasq")
+    client.follow_manual("/etc/resolv.conf")
     site.look_ups_follow_the_service()
-    assert client.glibc("web") == ips(site.servers[:1])
+    for kind in "service", "near":
+        client.append("/etc/resolv.conf", f"search example.com {kind}.muster.internal\n")
+        assert client.glibc("web") == client.musl("web") == ips(site.servers[:1])
+        if kind == "service":
+            doctor_is_content(client)
+    assert "hides 'search service.muster.internal'" in (said := client.doctor()), said
+
+
+def test_the_agent_as_first_name_server_serves_glibc_and_doctor_names_the_limits(rack):
+    site = Site(rack, 'dns = "127.0.0.2:53"')
+    client = site.client
+    client.write("/etc/resolv.conf",
+                 f"nameserver 127.0.0.2\nnameserver {site.start_name_server()}\n")
+    until(client.glibc, ips(site.servers))
+    until(lambda: client.glibc(OTHER_NAME), [OTHER_IP])
     doctor_is_content(client)
-    # musl asks all servers at once, and takes the first answer. So it must have only the agent.
-    client.write("/etc/resolv.conf", ours)
-    assert client.musl("web") == ips(site.servers[:1])
+    assert "only for glibc" in (said := client.doctor()), said
+    client.append("/etc/resolv.conf", "options rotate\n")
+    assert "remove 'rotate'" in (said := client.doctor()), said
 
 
 def test_glibc_prefers_near_addresses_in_its_subnet(rack):
-    client = Client(rack, 'dns = "127.0.0.1:53"')
+    client = Client(rack)
     client.host.start()
+    client.start_dnsmasq()
     servers = [rack.add(PATIENT) for _ in range(4)]
     for host in servers:
         host.start()

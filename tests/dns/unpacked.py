@@ -9,6 +9,7 @@ TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))
 # Two programs need exactly their own version of a library, whichever one is installed.
 PACKAGES = ["bind9-dnsutils", "bind9-libs", "dnsmasq-base", "unbound", "systemd-resolved",
             "libsystemd-shared", "musl-dev"]
+SETTINGS = ["dnsmasq", "nginx-common", "dns-root-data"]  # the files that the programs come with
 
 
 def output(*command):
@@ -22,7 +23,8 @@ def unpack(name, packages):
 def variables():
     """Downloads what is missing."""
     balancers = output(f"{TOP}/tools/examples/balancer/start.sh", "unpack")
-    return {"UNPACKED": f"{unpack('muster-dns', PACKAGES)}:{balancers}"}
+    roots = [unpack("muster-dns", PACKAGES), balancers, unpack("muster-dns-files", SETTINGS)]
+    return {"UNPACKED": ":".join(roots)}
 
 
 def find(pattern, roots=None):
