@@ -2,11 +2,17 @@
 groups:
   - name: muster
     rules:
-      # What half of the agents see, so that one agent that is cut off itself wakes nobody.
+      # An agent that is cut off itself shows all others as failed, so it does not count.
+      - record: muster:failed_members
+        expr: >
+          (muster_members{status="failed"} unless on (job, instance) muster_isolated == 1)
+          * on (job, instance) group_left (cluster) muster_info
+
+      # What half of the agents see. A quantile can lie between two values, so take the next one.
       - alert: MusterMembersFailed
         expr: >
-          quantile by (cluster) (0.5,
-            muster_members{status="failed"} * on (job, instance) group_left (cluster) muster_info)
+          min by (cluster) (muster:failed_members
+            >= on (cluster) group_left () quantile by (cluster) (0.5, muster:failed_members))
           > 0
         for: 1m
         labels: {severity: page}
@@ -15,6 +21,21 @@ groups:
           description: >
             "muster members --status failed" names them, and "muster member NAME" says why. If a
             host will not come back, "muster force-leave NAME" ends this alert.
+
+      # What half of the agents see. If your targets have a label "zone" of their own, Prometheus
+      # renames that of Muster to "exported_zone".
+      - alert: MusterZoneLost
+        expr: >
+          avg by (cluster, zone) (
+            label_replace(muster_zone_lost > bool 0, "zone", "$1", "exported_zone", "(.+)")
+            * on (job, instance) group_left (cluster) muster_info)
+          >= 0.5
+        for: 30s
+        labels: {severity: page}
+        annotations:
+          summary: 'zone {{ $labels.zone }} of cluster {{ $labels.cluster }} is lost'
+          description: >
+            "muster doctor" says since when. Check the link to that zone, and its power.
 
       # Also if only the smaller part is left to tell it. An agent that is alone has its own alert.
       - alert: MusterMostMembersGone

@@ -38,6 +38,53 @@ tests:
               description: >
                 Its list of members may be wrong. Check its network, and port 7946 for UDP and TCP.
 
+  - name: two agents count different numbers of failed members
+    interval: 30s
+    input_series:
+      - {series: 'muster_info{job="muster", instance="a", cluster="blue"}', values: '1x20'}
+      - {series: 'muster_info{job="muster", instance="b", cluster="blue"}', values: '1x20'}
+      - {series: 'muster_members{job="muster", instance="a", status="failed"}', values: '0x20'}
+      - {series: 'muster_members{job="muster", instance="b", status="failed"}', values: '41x20'}
+      - {series: 'muster_isolated{job="muster", instance="b"}', values: '0x9 1x10'}
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: MusterMembersFailed
+        exp_alerts:
+          - exp_labels: {severity: page, cluster: blue}
+            exp_annotations:
+              summary: 'failed members in cluster blue: 41'
+              description: >
+                "muster members --status failed" names them, and "muster member NAME" says why. If a
+                host will not come back, "muster force-leave NAME" ends this alert.
+      - {eval_time: 8m, alertname: MusterMembersFailed}
+
+  - name: the link of ams breaks for a while; c stands there, and the target b has a label "zone"
+    interval: 30s
+    input_series:
+      - {series: 'muster_info{job="muster", instance="a", cluster="blue"}', values: '1x20'}
+      - series: 'muster_info{job="muster", instance="b", cluster="blue", zone="x"}'
+        values: '1x20'
+      - {series: 'muster_info{job="muster", instance="c", cluster="blue"}', values: '1x20'}
+      - {series: 'muster_zone_lost{job="muster", instance="a", zone="ams"}', values: '0 1x8 0x10'}
+      - {series: 'muster_zone_lost{job="muster", instance="a", zone="fra"}', values: '0x20'}
+      - {series: 'muster_zone_lost{job="muster", instance="c", zone="ams"}', values: '0x20'}
+      - {series: 'muster_zone_lost{job="muster", instance="c", zone="fra"}', values: '0 1x8 0x10'}
+      - series: 'muster_zone_lost{job="muster", instance="b", zone="x", exported_zone="ams"}'
+        values: '0 1x8 0x10'
+      - series: 'muster_zone_lost{job="muster", instance="b", zone="x", exported_zone="fra"}'
+        values: '0x20'
+    alert_rule_test:
+      - {eval_time: 30s, alertname: MusterZoneLost}
+      - eval_time: 2m
+        alertname: MusterZoneLost
+        exp_alerts:
+          - exp_labels: {severity: page, cluster: blue, zone: ams}
+            exp_annotations:
+              summary: 'zone ams of cluster blue is lost'
+              description: >
+                "muster doctor" says since when. Check the link to that zone, and its power.
+      - {eval_time: 6m, alertname: MusterZoneLost}
+
   - name: a split network, of which Prometheus sees the smaller side
     interval: 30s
     input_series:
