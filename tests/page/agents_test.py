@@ -63,10 +63,13 @@ class AgentsTest(unittest.TestCase):
         self.forget(6)
         self.expect(r"All 5 members are up\.")
         self.split(f"{address(1)}-{address(3)}", f"{address(4)}-{address(5)}")
-        self.expect(r"n4 and n5 failed at .* Their hosts are unreachable\. 3 others are up\.")
+        self.expect(r"All 2 members in zone b failed at .* Their hosts are unreachable\. "
+                    r"3 others are up\.")
         self.open(4)
-        self.expect(r"3 of 5 members are missing\. Either they failed, or n4 is on the cut-off "
-                    r"side\.", "^This page may be wrong")
+        self.expect(r"All 3 members in zone a failed at .* Or n4 is on the cut-off side\. "
+                    r"2 others are up\.", "^This page may be wrong")
+        subprocess.run(["nft", "delete table ip split"], check=True)
+        self.expect(r"All 5 members are up\.")
 
     def open(self, number):
         """The agent may need a moment until it listens."""

@@ -13,7 +13,7 @@ from server import Server
 
 HEADLINE = "document.querySelector('#headline')?.textContent.trim()"
 TRUST = "document.querySelector('#trust')?.textContent.trim()"
-SIZE_MAX = 47_000  # of all files of the page
+SIZE_MAX = 48_000  # of all files of the page
 
 SENTENCES = {
     "well": (r"All 27 members are up\.", r"All 26 members that it hears agree\."),
@@ -24,6 +24,11 @@ SENTENCES = {
                  r"17 others are up\.", r"Seen by web-a1 in cluster prod\."),
     "minority": (r"18 of 27 members are missing\. Either they failed, or web-b1 is on the cut-off "
                  r"side\.", r"This page may be wrong\. Compare it with .* missing here\."),
+    "lost_zone": (r"All 2 members in zone <b>ams failed at \d\d:\d\d UTC\. Their hosts are "
+                  r"unreachable\. 1 other failed, too\. 4 others are up\.", ""),
+    "lost_zones": (r"The last 17 members in zones b and c failed by \d\d:\d\d UTC\. Or web-a1 is "
+                   r"on the cut-off side\. 1 other failed, too\. 9 others are up\.",
+                   r"This page may be wrong\."),
     "isolated": (r"web-a1 hears no other member\. It is cut off, or all others are down\.",
                  r"This page may be wrong\."),
 }
@@ -70,6 +75,14 @@ class PageTest(unittest.TestCase):
         self.assertRegex(rows[3], " UTC db-a2 failed: process gone.* back after 58 s$")
         names = self.browser.run("document.querySelectorAll('#names button').length")
         self.assertEqual(names, 27)
+
+    def test_a_small_zone_is_one_row_also_in_the_past(self):
+        self.open(stories.lost_zone())
+        self.expect("document.querySelector('#incidents li').innerText",
+                    r".{12}\sall 2 members in zone <b>ams\sfailed: host unreachable.*still down")
+        then = datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(seconds=20)
+        self.open(stories.lost_zone(), f"?at={then:%Y-%m-%dT%H:%M:%SZ}")
+        self.expect(HEADLINE, ".*2 of them fell together at .*, all in zone <b>ams.*")
 
     def test_what_happened_to_the_agent_itself(self):
         self.open(stories.restarted())

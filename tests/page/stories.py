@@ -52,6 +52,15 @@ class Story:
         self.change(ago + silent, name, "suspect", "no answer", by)
         self.change(ago, name, "failed", reason, by)
 
+    def lose(self, ago, zone):
+        """All live members of a zone fail."""
+        names = [name for name, member in self.members.items()
+                 if member["tags"]["zone"] == zone and member["status"] == "alive"]
+        for name in names:
+            self.fail(ago, name, "host unreachable")
+        self.status.setdefault("lost_zones", []).append(
+            {"zone": zone, "members": len(names), "since": iso(self.start - ago), "finding": ""})
+
     def serve(self, service, name, status="up", reason=""):
         member = {key: self.members[name][key] for key in ("name", "id", "address")}
         self.services.append({
@@ -180,6 +189,23 @@ def minority():
         story.fail(108 - number % 5 * 0.3, name, "host unreachable", ("db-b1", "web-b2"), 4)
     story.status["warning"] = ("more than half of the members failed at once: this may be the "
                                "smaller side of a split network")
+    return story
+
+
+def lost_zone():
+    """A small zone is lost, after a member of another zone has failed."""
+    story = Story([f"n{number}" for number in range(7)],
+                  lambda _, number: {"zone": "fra" if number < 5 else "<b>ams"})
+    story.fail(300, "n1", "process gone")
+    story.lose(100, "<b>ams")
+    return story
+
+
+def lost_zones():
+    story = datacentre()
+    story.fail(300, "db-b2", "process gone")
+    story.lose(100, "b")
+    story.lose(99, "c")
     return story
 
 

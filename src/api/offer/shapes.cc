@@ -9,6 +9,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "src/api/offer/standing.h"
+#include "src/api/offer/zones.h"
 #include "src/core/node.h"
 #include "src/wire/attributes.h"
 #include "src/wire/codec.h"
@@ -139,6 +140,11 @@ StatusAnswer StatusShape(const Backend& backend, const Addresses& addresses, Tim
   } else if (std::string remark = RemarkOnOthers(backend, status); !remark.empty()) {
     answer.remark = std::move(remark);
   }
+  if (std::string zone = OwnZone(backend); !zone.empty()) answer.zone = std::move(zone);
+  for (const LostZone& lost : FindLostZones(backend, status)) {
+    if (!answer.lost_zones) answer.lost_zones = std::vector<LostZoneAnswer>();
+    answer.lost_zones->push_back(LostZoneShape(lost));
+  }
   for (size_t i = 1; i < status.rejected.size(); ++i) {
     answer.rejected.emplace_back(wire::RejectName(static_cast<wire::Reject>(i)),
                                  status.rejected[i]);
@@ -156,6 +162,7 @@ StatusAnswer StatusShape(const Backend& backend, const Addresses& addresses, Tim
     const Dns::State dns = backend.dns()->state();
     answer.dns = DnsAnswer{dns.address.ToString(), dns.domains, dns.ttl.millis(),
                            CountMap(dns.queries.begin(), dns.queries.end())};
+    if (dns.truncated > 0) answer.dns->queries.emplace_back("cut", dns.truncated);
   }
   return answer;
 }

@@ -221,6 +221,7 @@ function drawPicture(t) {
   const moment = story.at(t);
   if (still === null) {
     moment.isIsolated = status.isolated;
+    moment.lostZones = status.lost_zones;
     moment.hasLostMost ||= Boolean(status.warning);
   }
   if (found.story !== story.sorted || t - found.t > 10_000) {

@@ -52,6 +52,7 @@ export function clock(time, now) {
 }
 
 export const utc = (time, now) => `${clock(time, now)} UTC`;
+const minute = (time, now) => `${clock(time, now).slice(0, -3)} UTC`;
 
 export function duration(ms) {
   const seconds = Math.max(1, Math.round(ms / 1000));
@@ -69,6 +70,14 @@ function commonTag(members, all) {
     best = { size, text: `${clip(key)} ${clip(value)}`, isWhole: size === members.length };
   }
   return best;
+}
+
+// The same, if these members are a whole zone.
+function wholeZone(members, all) {
+  const { zone } = members[0].tags;
+  const isWhole = zone && members.every((each) => each.tags.zone === zone) &&
+    all.filter((each) => each.tags.zone === zone).length === members.length;
+  return isWhole && members.length > 1 ? { text: `zone ${clip(zone)}`, isWhole } : null;
 }
 
 // A member that falls alone again and again is one group.
@@ -209,12 +218,13 @@ export class Story {
     const by = [...new Set(falls.flatMap((fall) => fall.by))].map((each) => ({ name: each }))
       .sort(byName);
     const back = falls.filter((fall) => isUp(fall.end?.to));
-    const common = members.length > NAMES_MAX ? commonTag(members, all) : null;
     const { kind } = falls.find((fall) => fall.kind === 'failed') ?? falls[0];
+    const common = (kind === 'failed' && wholeZone(members, all)) ||
+      (members.length > NAMES_MAX ? commonTag(members, all) : null);
     const flaps = members.length === 1 && falls.length > 1;
     const isOpen = kind === 'failed' && falls.some((fall) => !fall.end);
-    const place = common ? ` in ${common.text}` : '';
-    const who = `${common?.isWhole ? 'all ' : ''}${name(members)}${place}`;
+    const count = `${common?.isWhole ? 'all ' : ''}${many(members.length, 'member')}`;
+    const who = common ? `${count} in ${common.text}` : name(members);
     const incident = { t: falls.at(flaps ? -1 : 0).t, members, reasons, common, who, isOpen };
     if (kind === 'restart') {
       return { ...incident, what: 'restarted, after an upgrade or a crash', outcome: '' };
@@ -248,6 +258,20 @@ export class Story {
   }
 }
 
+// `lost` is the agent's `lost_zones`.
+function aboutZones(lost, { failed, away }, now) {
+  const zones = lost.map((each) => each.zone);
+  const inside = [...failed, ...away].filter((each) => zones.includes(each.tags.zone));
+  const count = lost.reduce((sum, each) => sum + each.members, 0);
+  const place = zones.length > NAMES_MAX ? many(zones.length, 'zone')
+    : `zone${zones.length > 1 ? 's' : ''} ${join(zones)}`;
+  const last = Math.max(...lost.map((each) => Date.parse(each.since)));
+  const who = `${inside.length > count ? 'The last' : 'All'} ${many(count, 'member')}`;
+  return { count, lead: `${who} in ${place} failed`,
+    when: `${zones.length > 1 ? 'by' : 'at'} ${minute(last, now)}.`,
+    reasons: [...new Set(inside.map((each) => each.changes.at(-1).reason))] };
+}
+
 // `lead` says what is wrong, `rest` says more, and `aside` what is well. `open` are the incidents
 // that go on at this moment, and `agent` is the agent's own name.
 function aboutMembers({ failed, suspect, away, up, ...moment }, open, agent, now) {
@@ -256,6 +280,14 @@ function aboutMembers({ failed, suspect, away, up, ...moment }, open, agent, now
   if (moment.isBlind) return say('doubt', `${agent} did not run`, 'then, so it saw nothing.');
   if (moment.isIsolated) return say('doubt', `${agent} hears no other member.`,
     'It is cut off, or all others are down.');
+  if (moment.lostZones) {
+    const { count, lead, when, reasons } = aboutZones(moment.lostZones, { failed, away }, now);
+    const cause = reasons.length === 1 && CAUSES[reasons[0]]?.[1];
+    const rest = [when, moment.hasLostMost ? `Or ${agent} is on the cut-off side.` : cause,
+      failed.length > count && `${many(failed.length - count, 'other')} failed, too.`];
+    return say(moment.hasLostMost ? 'doubt' : 'bad', lead, rest.filter(Boolean).join(' '),
+      others(up));
+  }
   if (moment.hasLostMost) {
     return say('doubt', `${failed.length} of ${failed.length + up} members are missing.`,
       `Either they failed, or ${agent} is on the cut-off side.`);
@@ -264,7 +296,7 @@ function aboutMembers({ failed, suspect, away, up, ...moment }, open, agent, now
     const [worst] = open.filter((each) => each.members.length)
       .sort((a, b) => b.members.length - a.members.length);
     const count = worst.members.length;
-    const when = `at ${clock(worst.t, now).slice(0, -3)} UTC`;
+    const when = `at ${minute(worst.t, now)}`;
     if (count === failed.length) {
       const cause = worst.reasons.length === 1 && CAUSES[worst.reasons[0]]?.[count === 1 ? 0 : 1];
       const who = worst.who.replace(/^all /, 'All ');

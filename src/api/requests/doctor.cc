@@ -16,6 +16,7 @@
 #include "src/api/http/api_limits.h"
 #include "src/api/offer/parts.h"
 #include "src/api/offer/standing.h"
+#include "src/api/offer/zones.h"
 #include "src/api/requests/limit_use.h"
 #include "src/api/requests/routes.h"
 #include "src/base/error_codes.h"
@@ -44,6 +45,7 @@ struct Patient {
   StatusView status;
   Validity certificate;
   Error refused_join;
+  std::vector<LostZone> lost_zones;
 
   std::string NameOf(const HostId& id) const { return backend.NameOf(id, id.ToHexPrefix(8)); }
   // The names of the peers for which this holds.
@@ -88,6 +90,14 @@ CheckAnswer RefusedJoin(const Error& refusal) {
                             "join again, or run 'muster restart' to stay alone"));
 }
 
+// Then "most members failed at once" would only repeat the check of the zones.
+bool DoZonesExplainWarning(const Patient& subject) {
+  size_t members = 0;
+  for (const LostZone& zone : subject.lost_zones) members += zone.members;
+  return members > 0 && members == subject.status.count(wire::State::kFailed) &&
+         !subject.backend.warning().empty();
+}
+
 CheckAnswer CheckJoin(const Patient& subject) {
   const StatusView& status = subject.status;
   if (const auto fault = FindFault(subject.backend, status))
@@ -97,8 +107,33 @@ CheckAnswer CheckJoin(const Patient& subject) {
   const size_t others = status.away ? alive : alive - std::min<size_t>(alive, 1);
   if (others == 0 && !subject.refused_join.ok()) return RefusedJoin(subject.refused_join);
   if (others == 0 && !remark.empty()) return Ok(remark);
+  const bool has_note = !remark.empty() && !DoZonesExplainWarning(subject);
   return Ok(absl::StrCat("this agent sees ", Count(others, "other live member"),
-                         remark.empty() ? "" : "; note: ", remark));
+                         has_note ? "; note: " + remark : ""));
+}
+
+// None in a cluster without zones.
+std::optional<CheckAnswer> CheckZones(const Patient& subject) {
+  constexpr size_t kFindingsMax = 3;
+  if (const std::vector<LostZone>& lost = subject.lost_zones; !lost.empty()) {
+    std::vector<std::string> findings;
+    std::vector<std::string> others;
+    for (const LostZone& zone : lost) {
+      findings.size() < kFindingsMax ? findings.push_back(zone.Finding())
+                                     : others.push_back(zone.zone);
+    }
+    if (!others.empty()) findings.push_back("Also lost: " + List(std::move(others)));
+    return Wrong(absl::StrJoin(findings, ". "), lost.front().remedy);
+  }
+  const ZoneCensus census = CountZones(subject.backend, subject.status);
+  const std::vector<std::string> live = census.Live();
+  const std::vector<std::string> down = census.Down();
+  if (live.empty() && down.empty()) return std::nullopt;
+  if (subject.status.own.is_isolated || subject.backend.is_address_gone()) {
+    return Skipped("this agent is cut off, so it cannot tell");
+  }
+  return Ok(absl::StrCat(live.empty() ? "no zone is lost" : "members are up in " + List(live),
+                         down.empty() ? "" : "; note: none is up in " + List(down)));
 }
 
 CheckAnswer CheckClock(const Patient& subject) {
@@ -375,8 +410,10 @@ void NoteRefusedJoin(const core::Event& event, const HostId& self, Error* refusa
 
 DoctorAnswer Diagnose(const Backend& backend, const Checkup& checkup, const Validity& certificate,
                       const std::vector<Dns::Check>& more, const Error& refused_join) {
-  const Patient subject{backend, checkup, backend.status(), certificate, refused_join};
-  const std::pair<const char*, CheckAnswer> checks[] = {
+  const StatusView status = backend.status();
+  const Patient subject{backend,     checkup,      status,
+                        certificate, refused_join, FindLostZones(backend, status)};
+  const std::pair<const char*, std::optional<CheckAnswer>> checks[] = {
       {"cluster", CheckJoin(subject)},
       {"udp", CheckPath(subject, "UDP", &Peer::gets_udp, &Peer::reaches_udp)},
       {"tcp", CheckPath(subject, "TCP", &Peer::gets_tcp, &Peer::reaches_tcp)},
@@ -388,13 +425,15 @@ DoctorAnswer Diagnose(const Backend& backend, const Checkup& checkup, const Vali
       {"versions", CheckVersions(subject)},
       {"encryption", CheckEncryption(subject)},
       {"certificate", CheckCertificate(subject)},
+      {"zones", CheckZones(subject)},
   };
   DoctorAnswer answer;
   answer.ok = true;
   for (const auto& [name, check] : checks) {
-    answer.checks.push_back(check);
+    if (!check) continue;
+    answer.checks.push_back(*check);
     answer.checks.back().name = name;
-    answer.ok = answer.ok && check.result != "wrong";
+    answer.ok = answer.ok && check->result != "wrong";
   }
   for (const Dns::Check& check : more) {
     const bool is_wrong = check.is_wrong || !check.remedy.empty();

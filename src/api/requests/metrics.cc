@@ -3,15 +3,22 @@
 #include <prometheus/metric_family.h>
 #include <prometheus/text_serializer.h>
 
+#include <array>
 #include <cstdint>
+#include <functional>
 #include <iterator>
+#include <map>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "src/api/offer/event_shapes.h"
+#include "src/api/offer/near.h"
 #include "src/api/offer/service_directory.h"
 #include "src/api/offer/shapes.h"
 #include "src/api/offer/standing.h"
+#include "src/api/offer/zones.h"
+#include "src/base/strings.h"
 #include "src/wire/codec.h"
 
 namespace muster::api {
@@ -95,6 +102,50 @@ void AddView(const StatusView& status, Families* families) {
                   status.agreement.peers);
   families->Gauge("muster_agreement_agreeing", "Peers whose member list has not differed for 15 s.",
                   status.agreeing());
+}
+
+struct ZoneCounts {
+  std::array<uint64_t, wire::kStateCount> members{};
+  uint64_t lost = 0;
+};
+using CountsByZone = std::map<std::string, ZoneCounts, std::less<>>;
+
+// Users name the zones, so their number has no limit, and a name can be any bytes. Prometheus
+// rejects the whole answer for one label that is not UTF-8.
+CountsByZone ByLabel(const CountsByZone& zones) {
+  CountsByZone labels;
+  size_t named = 0;
+  for (const auto& [zone, counts] : zones) {
+    const bool has_room = zone.empty() || ++named <= kZoneLabelsMax;
+    const std::string label = IsUtf8(zone) ? zone : absl::CHexEscape(zone);
+    ZoneCounts& sum = labels[has_room ? label : "(other)"];
+    for (size_t i = 0; i < sum.members.size(); ++i) sum.members[i] += counts.members[i];
+    sum.lost += counts.lost;
+  }
+  return labels;
+}
+
+void AddZones(const Backend& backend, const StatusView& status, Families* families) {
+  CountsByZone zones;
+  for (size_t i = 0; i < backend.size(); ++i) {
+    const core::MemberView member = backend.view(i);
+    if (member.state == wire::State::kPruned) continue;
+    const std::string_view zone = ZoneOf(member.attributes().tags);
+    auto found = zones.find(zone);
+    if (found == zones.end()) found = zones.emplace(zone, ZoneCounts()).first;
+    ++found->second.members[static_cast<size_t>(member.state)];
+  }
+  for (const LostZone& lost : FindLostZones(backend, status)) zones[lost.zone].lost = 1;
+  const CountsByZone labels = ByLabel(zones);
+  families->Gauge("muster_zone_members", "Members by zone and status.");
+  for (const auto& [zone, counts] : labels) {
+    for (const wire::State state : kShownStates) {
+      families->Add(counts.members[static_cast<size_t>(state)],
+                    {{"zone", zone}, {"status", wire::StateName(state)}});
+    }
+  }
+  families->Gauge("muster_zone_lost", "1 while a zone is lost: its members failed together.");
+  for (const auto& [zone, counts] : labels) families->Add(counts.lost, {{"zone", zone}});
 }
 
 void AddServices(const Backend& backend, Families* families) {
@@ -270,6 +321,7 @@ std::string MetricsText(const Backend& backend, const EventCounts& events,
   Families families;
   AddAgent(backend, status, certificate, &families);
   AddView(status, &families);
+  AddZones(backend, status, &families);
   AddServices(backend, &families);
   AddEvents(events, &families);
   AddNotes(backend, &families);

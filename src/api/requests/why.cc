@@ -9,8 +9,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "src/api/offer/lookup.h"
+#include "src/api/offer/near.h"
 #include "src/api/offer/parts.h"
 #include "src/api/offer/shapes.h"
+#include "src/api/offer/zones.h"
 #include "src/api/requests/routes.h"
 #include "src/api/schema/schema.h"
 #include "src/base/error_codes.h"
@@ -165,6 +167,24 @@ Cause CauseOf(const Backend& backend, const core::MemberView& member, const WhyA
   return cause;
 }
 
+// If the zone of a failed member is lost, that is its cause, unless more is known about the member.
+void AddLostZone(const Backend& backend, const core::MemberView& member, WhyAnswer* answer) {
+  if (member.state != wire::State::kFailed) return;
+  const std::vector<LostZone> lost = FindLostZones(backend, backend.status());
+  const auto zone = std::ranges::find(lost, ZoneOf(member.attributes().tags), &LostZone::zone);
+  if (zone == lost.end()) return;
+  answer->lost_zone = LostZoneShape(*zone);
+  const bool has_own_cause = member.has_foreign_listener || member.is_recalled() ||
+                             wire::IsUnconfirmed(member.reason) ||
+                             member.reason == Reason::kNotBack;
+  if (!zone->is_silent || has_own_cause || !zone->Includes(backend.ToUnixMicros(member.since()))) {
+    absl::StrAppend(&answer->cause, " Note: ", zone->Finding(), ".");
+    return;
+  }
+  answer->cause = absl::StrCat(answer->name, " failed with the rest of ", zone->Finding(), ".");
+  answer->advice = zone->remedy;
+}
+
 // What one member has tried.
 std::vector<PathAnswer> PathsOf(const Backend& backend, const Evidence& evidence) {
   std::vector<PathAnswer> paths;
@@ -293,6 +313,7 @@ Reply Explain(Context& context, const HostId& id, const PastEvents& past,
   Cause cause = CauseOf(backend, member, answer);
   answer.cause = std::move(cause.sentence);
   answer.advice = std::move(cause.advice);
+  AddLostZone(backend, member, &answer);
   return MakeReply(std::move(answer));
 }
 

@@ -59,7 +59,7 @@ const CommandText kDoctorText = {
 )",
     R"(The agent and up to five other members probe each other over UDP and TCP. If a check finds a
 problem, it suggests a remedy, and the exit code is 3. A service of this host that is down counts as
-a problem.
+a problem, and so does a lost zone.
 
 An agent with --dns also looks up the name of this host: on its own port, and the way programs do.
 If programs cannot resolve it, the remedy shows the config file for this host's resolver.

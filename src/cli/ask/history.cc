@@ -8,6 +8,7 @@
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/show/incidents.h"
+#include "src/cli/show/zone_losses.h"
 
 namespace muster::cli {
 namespace {
@@ -41,8 +42,18 @@ std::string Lasted(const Incident& incident, int64_t now_us) {
   return FormatAge(Duration::Micros(now_us - incident.begin_us)) + " so far";
 }
 
+// "zone ams: all 3 members failed; its link or its power may be down; not back: web-2".
+std::string ZoneSentence(const Incident& incident, bool all) {
+  std::string text = incident.what;
+  if (all) text += " (" + Names(incident.members, all) + ")";
+  text += "; " + incident.why;
+  if (!incident.missing.empty()) text += "; not back: " + Names(incident.missing, all);
+  return text;
+}
+
 // "web-1, web-2 failed together; not back: web-2. The host is down, or cut off from the network".
 std::string Sentence(const Incident& incident, bool all) {
+  if (incident.is_lost_zone) return ZoneSentence(incident, all);
   std::string text = Names(incident.members, all);
   if (!incident.what.empty()) text += (text.empty() ? "" : " ") + incident.what;
   if (!incident.missing.empty()) text += "; not back: " + Names(incident.missing, all);
@@ -84,6 +95,21 @@ Result<Answer<std::vector<api::EventAnswer>>> AskForHistory(Context& context,
   return events;
 }
 
+// Whether a zone was lost also depends on members and times that the user did not ask for.
+Result<ZoneLosses> AskForZoneLosses(Context& context, const HistoryOptions& options,
+                                    const std::vector<api::EventAnswer>& events,
+                                    const api::StatusAnswer& status) {
+  if (!HasFailureInZone(events)) return ZoneLosses();
+  const auto members = Ask<Members>(context, "GET", kMembersPath);
+  if (!members.ok()) return members.failure();
+  if (options.name.empty() && options.until.empty()) {
+    return FindZoneLosses(events, members->members, status);
+  }
+  const auto all = AskForHistory(context, {"", options.since, ""});
+  if (!all.ok()) return all.failure();
+  return FindZoneLosses(*all, members->members, status);
+}
+
 Outcome RunHistory(Context& context, const HistoryOptions& options) {
   Output& output = context.output;
   const auto events = AskForHistory(context, options);
@@ -111,7 +137,9 @@ Outcome RunHistory(Context& context, const HistoryOptions& options) {
   if (!status.ok()) return status.failure();
   size_t size = 0;
   for (const auto& [state, count] : status->members) size += static_cast<size_t>(count);
-  const std::vector<Incident> incidents = FindIncidents(*events, size);
+  const Result<ZoneLosses> zones = AskForZoneLosses(context, options, *events, *status);
+  if (!zones.ok()) return zones.failure();
+  const std::vector<Incident> incidents = FindIncidents(*events, size, *zones);
   output.Data(RenderHistory(incidents, context.clock.UnixMicros(), output));
   if (incidents.empty()) output.Talk("nothing happened in this period");
   return ExitCode::kOk;
@@ -134,7 +162,8 @@ The agent keeps the history on disk for a week, at most 10,000 changes. It shows
 saw. Other members may have seen something else, for example on the other side of a network
 partition. While the agent was not running, it saw nothing; the history says when that was.
 
-If a member fails, all its services are down, too. They have no line of their own.
+If a member fails, all its services are down, too. They have no line of their own. A zone
+whose members all failed together is one line; -o wide names them.
 
 With -o json and -o jsonl you get each individual change. 'muster events --since 1h' prints them,
 too, and then follows new events.

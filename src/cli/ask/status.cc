@@ -1,4 +1,4 @@
-
+#include <algorithm>
 #include <cstdio>
 #include <string>
 #include <vector>
@@ -118,8 +118,46 @@ std::string DataFolder(const api::DataFolderAnswer& folder, int64_t now_us) {
 
 // "127.0.0.1:8600 for muster.internal, TTL 0s; queries 3: found 3".
 std::string FormatDns(const api::DnsAnswer& dns) {
+  // A cut answer also counts under its result.
+  api::CountMap results;
+  std::string cut;
+  for (const auto& [name, count] : dns.queries) {
+    if (name == "cut") {
+      cut = "; cut " + std::to_string(count) + " (the answer had no room for all records)";
+    } else {
+      results.emplace_back(name, count);
+    }
+  }
   return dns.address + " for " + absl::StrJoin(dns.domains, ", ") + ", TTL " +
-         std::to_string(dns.ttl_ms / 1000) + "s; queries " + Tally(dns.queries, false);
+         std::to_string(dns.ttl_ms / 1000) + "s; queries " + Tally(results, false) + cut;
+}
+
+// One text for each of the first few lost zones, and one for all others. They are not escaped.
+std::vector<std::string> LostZoneTexts(const api::StatusAnswer& status) {
+  constexpr size_t kShown = 5;
+  std::vector<std::string> texts;
+  if (!status.lost_zones) return texts;
+  for (const api::LostZoneAnswer& lost : *status.lost_zones) {
+    if (texts.size() == kShown) {
+      const auto rest = static_cast<int64_t>(status.lost_zones->size() - kShown);
+      texts.push_back(Counted(rest, "more lost zone") + "; 'muster status -o json' has all");
+      break;
+    }
+    texts.push_back(lost.finding);
+  }
+  return texts;
+}
+
+// Then "most members failed at once" would only repeat the notes on the zones.
+bool AreAllFailuresOfLostZones(const api::StatusAnswer& status) {
+  if (!status.lost_zones) return false;
+  int64_t members = 0;
+  for (const api::LostZoneAnswer& lost : *status.lost_zones) {
+    members = Duration::SaturatingAdd(members, lost.members);
+  }
+  return std::ranges::any_of(status.members, [members](const auto& count) {
+    return count.first == "failed" && count.second == members;
+  });
 }
 
 std::string RenderStatus(const api::StatusAnswer& status, int64_t now_us, const Output& output) {
@@ -130,9 +168,11 @@ std::string RenderStatus(const api::StatusAnswer& status, int64_t now_us, const 
   table.AddField("Cluster", status.cluster + ", profile " + status.profile + ", tolerance " +
                                 FormatSpan(Duration::Millis(status.tolerance_ms)));
   table.AddField("Address", status.address);
+  if (status.zone) table.AddField("Zone", *status.zone);
   table.AddField("API", status.api.empty() ? "-" : absl::StrJoin(status.api, ", "));
   if (status.dns) table.AddField("DNS", FormatDns(*status.dns));
   table.AddField("Members", Tally(status.members, true));
+  for (const std::string& lost : LostZoneTexts(status)) table.AddField("Lost", lost, Paint::kBad);
   table.AddField("View", "version " + std::to_string(status.view.version) + ", digest " +
                              status.view.digest + ", changed " +
                              FormatAgo(status.view.changed, now_us));
@@ -226,7 +266,9 @@ std::string RemedyOf(const api::StatusAnswer& status) {
 }
 
 std::string Standing(const api::StatusAnswer& status, int64_t now_us) {
-  if (!status.remark) return Agreement(status.agreement, now_us);
+  const bool is_repeated = !status.warning.empty() && AreAllFailuresOfLostZones(status);
+  if (!status.remark || (is_repeated && status.members_up() > 1))
+    return Agreement(status.agreement, now_us);
   const std::string remark = TerminalSafe(*status.remark);
   return status.members_up() <= 1 ? remark
                                   : Agreement(status.agreement, now_us) + "; note: " + remark;
@@ -235,6 +277,7 @@ std::string Standing(const api::StatusAnswer& status, int64_t now_us) {
 // These problems are mentioned, but do not fail the check.
 std::string Notes(const api::StatusAnswer& status, int64_t now_us) {
   std::string text;
+  for (const std::string& lost : LostZoneTexts(status)) text += "; note: " + TerminalSafe(lost);
   const api::EncryptionAnswer& encryption = status.encryption;
   if (encryption.plain_members > 0 || !encryption.error.empty()) {
     text += "; note: encryption is " + FormatEncryption(encryption);
@@ -278,8 +321,8 @@ const CommandText kStatusText = {"status", "",
   - the agent is ready, and has joined or is the first of its cluster
   - it is not isolated and not on probation
   - no peer has had a different member list for 15 s
-Some problems are reported, but do not fail the check: a failing datastore, members that do not
-encrypt, and hosts that contact it with a different key.
+Some problems are reported, but do not fail the check: a lost zone, a failing datastore, members
+that do not encrypt, and hosts that contact it with a different key.
 )"};
 
 }  // namespace

@@ -43,7 +43,8 @@ void AddOnce(const std::string& text, std::vector<std::string>* list) {
 
 class Finder {
  public:
-  explicit Finder(size_t cluster_size) : cluster_size_(cluster_size) {}
+  Finder(size_t cluster_size, const ZoneLosses& zones)
+      : cluster_size_(cluster_size), zones_(zones) {}
 
   void Take(const EventAnswer& event);
   std::vector<Incident> Finish();
@@ -72,6 +73,8 @@ class Finder {
   void Fail(const EventAnswer& event, const std::string& what);
   // The incident, if this agent only shows the change because it hears nobody.
   std::optional<size_t> CutOff(const EventAnswer& event) const;
+  // The incident, if the member failed with its whole zone.
+  std::optional<size_t> ZoneLoss(const EventAnswer& event, int64_t begin_us);
   void Return(const EventAnswer& event);
   void Leave(const EventAnswer& event);
   void EndFailure(const Trouble& trouble);
@@ -91,6 +94,8 @@ class Finder {
   void End(size_t incident, int64_t now_us);
 
   const size_t cluster_size_;
+  const ZoneLosses& zones_;
+  std::map<size_t, size_t> zone_incidents_;  // by index in zones_.losses
   std::vector<Incident> found_;
   std::vector<Group> groups_;                // of found_
   std::map<std::string, Trouble> troubles_;  // by id
@@ -155,13 +160,28 @@ std::optional<size_t> Finder::CutOff(const EventAnswer& event) const {
   return cut_off->second;
 }
 
+std::optional<size_t> Finder::ZoneLoss(const EventAnswer& event, int64_t begin_us) {
+  const auto loss = zones_.by_event.find(event.id);
+  if (loss == zones_.by_event.end()) return std::nullopt;
+  const auto [known, is_new] = zone_incidents_.try_emplace(loss->second);
+  if (is_new) {
+    const api::LostZone& zone = zones_.losses[loss->second];
+    known->second = Find("zone " + event.id, begin_us, zone.what, zone.why);
+  }
+  Incident& incident = found_[known->second];
+  incident.is_lost_zone = true;
+  incident.begin_us = std::min(incident.begin_us, begin_us);
+  return known->second;
+}
+
 void Finder::Fail(const EventAnswer& event, const std::string& what) {
   Trouble& trouble = TroubleOf(*event.member);
   if (trouble.failure) return;
   trouble.failure = CutOff(event);
   if (trouble.failure) return;
   const std::string why = ExplainIncident(event);
-  trouble.failure = Find(what + why, trouble.begin_us, what, why);
+  trouble.failure = ZoneLoss(event, trouble.begin_us);
+  if (!trouble.failure) trouble.failure = Find(what + why, trouble.begin_us, what, why);
   Incident& incident = found_[*trouble.failure];
   incident.end = Incident::End::kOpen;
   incident.does_host_answer = event.reason == "process gone" || event.reason == "process frozen";
@@ -382,8 +402,9 @@ std::vector<Incident> Finder::Finish() {
 
 }  // namespace
 
-std::vector<Incident> FindIncidents(const std::vector<EventAnswer>& events, size_t cluster_size) {
-  Finder finder(cluster_size);
+std::vector<Incident> FindIncidents(const std::vector<EventAnswer>& events, size_t cluster_size,
+                                    const ZoneLosses& zones) {
+  Finder finder(cluster_size, zones);
   for (const EventAnswer& event : events) finder.Take(event);
   return finder.Finish();
 }

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "src/api/schema/schema.h"
+#include "src/cli/show/zone_losses.h"
 
 namespace muster::cli {
 
@@ -24,6 +25,7 @@ struct Incident {
   std::vector<std::string> missing;  // of these, if others are back
   std::string what;                  // such as "failed"
   std::string why;
+  bool is_lost_zone = false;      // `what` is a whole sentence, and needs no names
   bool does_host_answer = false;  // of a member that has failed
   std::vector<std::string> by;    // members that noticed it
 };
@@ -31,6 +33,6 @@ struct Incident {
 // Finds the incidents in the changes of a history, in order. `cluster_size` is the number of all
 // members.
 std::vector<Incident> FindIncidents(const std::vector<api::EventAnswer>& events,
-                                    size_t cluster_size);
+                                    size_t cluster_size, const ZoneLosses& zones = {});
 
 }  // namespace muster::cli

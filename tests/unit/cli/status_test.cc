@@ -36,6 +36,11 @@ TEST_F(StatusTest, ShowsTheSettingsOfDns) {
       << out_;
 }
 
+TEST_F(StatusTest, ShowsCutAnswersOfDnsBesideTheResults) {
+  agent_.On("GET /v1/status", R"({"name":"n1","dns":{"queries":{"found":7,"cut":2}}})");
+  EXPECT_TRUE(HasPart(OutputOf("status"), "queries 7: found 7; cut 2 ("));
+}
+
 TEST_F(StatusTest, ShowsTheAgentAndItsView) {
   agent_.On("GET /v1/status", kGood);
   EXPECT_EQ(OutputOf("status"),

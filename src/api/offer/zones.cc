@@ -1,0 +1,39 @@
+#include "src/api/offer/zones.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "src/api/offer/near.h"
+#include "src/wire/codec.h"
+
+namespace muster::api {
+
+std::string OwnZone(const Backend& backend) {
+  const std::optional<core::MemberView> self = backend.Find(backend.self());
+  return self ? std::string(ZoneOf(self->attributes().tags)) : "";
+}
+
+ZoneCensus CountZones(const Backend& backend, const StatusView& status) {
+  ZoneCensus census(OwnZone(backend), status.tolerance);
+  for (size_t i = 0; i < backend.size(); ++i) {
+    const core::MemberView member = backend.view(i);
+    if (member.state == wire::State::kPruned) continue;
+    census.Add(ZoneOf(member.attributes().tags), wire::StateName(member.state),
+               wire::ReasonText(member.reason),
+               member.is_up() ? 0 : backend.ToUnixMicros(member.since()));
+  }
+  return census;
+}
+
+std::vector<LostZone> FindLostZones(const Backend& backend, const StatusView& status) {
+  if (status.count(wire::State::kFailed) == 0) return {};
+  if (status.own.is_isolated || backend.is_address_gone()) return {};
+  return CountZones(backend, status).Lost();
+}
+
+LostZoneAnswer LostZoneShape(const LostZone& lost) {
+  return {lost.zone, static_cast<int64_t>(lost.members), FormatTime(lost.last_us), lost.Finding()};
+}
+
+}  // namespace muster::api
