@@ -32,7 +32,7 @@ bool KeptServers::SetListed(Lost* lost, bool is_listed) {
 }
 
 void KeptServers::Look(const HostId& member) {
-  const auto first = lost_.lower_bound({member, "", 0});
+  const auto first = lost_.lower_bound({member, {}});
   if (first != lost_.end() && first->second.server.instance.member == member) ReviewIn(Duration());
 }
 
@@ -88,7 +88,7 @@ void KeptServers::Review() {
     } else if (lost.ask_at > now) {
       pause = std::min(pause, lost.ask_at - now);
     } else if (asking_ == 0) {
-      unasked_[key] = server.member_address.WithPort(server.instance.port);
+      unasked_[key] = server.instance.At(server.member_address);
     }
   }
   if (!lost_.empty()) ReviewIn(pause);

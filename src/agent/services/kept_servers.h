@@ -9,7 +9,7 @@
 #include <memory>
 #include <set>
 #include <string>
-#include <tuple>
+#include <utility>
 #include <vector>
 
 #include "src/api/offer/service_directory.h"
@@ -55,7 +55,7 @@ class KeptServers {
   void Close();
 
  private:
-  using Key = std::tuple<HostId, std::string, uint16_t>;
+  using Key = std::pair<HostId, api::ServiceKey>;
   struct Lost {
     api::KeptServer server;
     TimePoint listed_at;  // last
@@ -63,9 +63,7 @@ class KeptServers {
     bool is_former = false;
     bool is_listed = true;
   };
-  static Key KeyOf(const api::ServiceInstance& server) {
-    return {server.member, server.name, server.port};
-  }
+  static Key KeyOf(const api::ServiceInstance& server) { return {server.member, server.key()}; }
 
   // Returns whether it was listed before.
   bool SetListed(Lost* lost, bool is_listed);

@@ -10,6 +10,9 @@
 #include "src/agent/services/error_codes.h"
 #include "src/agent/services/service_doctor.h"
 #include "src/agent/services/service_table.h"
+#include "src/api/schema/error_codes.h"
+#include "src/base/error_codes.h"
+#include "src/base/secret_text.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
 #include "src/runtime/checks/check_cause.h"
@@ -30,12 +33,14 @@ constexpr char kGone[] = "the program is gone";
 
 // The position of a name in its list; its size if it is not there.
 template <typename Names>
-size_t PositionOf(const std::string& name, const Names& names) {
+size_t PositionOf(std::string_view name, const Names& names) {
   return static_cast<size_t>(std::find(names.begin(), names.end(), name) - names.begin());
 }
 
-std::string TextOf(const api::ServiceDirectory::Order& order) {
-  return absl::StrCat(order.name, ":", order.port);
+std::string TextOf(const api::ServiceDirectory::Order& order) { return order.key().ToString(); }
+
+api::IfSet<std::string> IfGiven(const std::string& text) {
+  return text.empty() ? api::IfSet<std::string>() : text;
 }
 
 // Other members get it, and show it on terminals.
@@ -67,7 +72,7 @@ void LogDropped(const std::string& service, std::string_view why) {
 void OwnServices::Start(const std::vector<ServiceSettings>& configured, const SavedServices& saved,
                         bool is_same_run) {
   for (const ServiceSettings& each : configured) {
-    Own& own = services_[{each.order.name, each.order.port}];
+    Own& own = services_[each.order.key()];
     own.order = each.order;
     own.owner = Owner::kConfig;
     SetStatus(&own, ServiceStatus::kDown, kUnchecked);
@@ -79,7 +84,10 @@ void OwnServices::Start(const std::vector<ServiceSettings>& configured, const Sa
 }
 
 void OwnServices::Restore(const SavedServices::Entry& entry, bool is_same_run) {
-  const size_t owner = PositionOf(entry.owner, kOwnerNames);
+  std::string_view owner_name = entry.owner;
+  if (owner_name.ends_with(SavedServices::kSince010))
+    owner_name.remove_suffix(SavedServices::kSince010.size());
+  const size_t owner = PositionOf(owner_name, kOwnerNames);
   const size_t status = PositionOf(entry.status, kStatusNames);
   Order order;
   order.name = entry.name;
@@ -87,11 +95,18 @@ void OwnServices::Restore(const SavedServices::Entry& entry, bool is_same_run) {
   order.tags = entry.tags;
   order.check = entry.check;
   order.every = Duration::Millis(entry.every_ms);
-  absl::Status valid = CheckOrder(order);
-  if (order.port != entry.port || owner == kOwnerNames.size()) {
+  order.check_options = {entry.check_host.value_or(""), entry.check_ca.value_or(""),
+                         entry.check_status.value_or(""), entry.check_insecure.value_or(false)};
+  const absl::StatusOr<Address> ip = api::ParseServiceIp(entry.address.value_or(""));
+  order.ip = ip.value_or(Address());
+  // The config file describes its services itself.
+  absl::Status valid = owner == static_cast<size_t>(Owner::kConfig)
+                           ? absl::OkStatus()
+                           : CheckOrder(order, runtime::CheckSource::kApi);
+  if (!ip.ok() || order.port != entry.port || owner == kOwnerNames.size()) {
     valid = Error(errors::kBadService, "this version of Muster does not understand it");
   }
-  const Key key = {order.name, order.port};
+  const Key key = order.key();
   const auto known = services_.find(key);
   const bool is_configured = known != services_.end();
   const bool is_program = owner == static_cast<size_t>(Owner::kProgram);
@@ -128,8 +143,12 @@ void OwnServices::Restore(const SavedServices::Entry& entry, bool is_same_run) {
 void OwnServices::MoveTo(const Address& address) {
   options_.address = address;
   for (auto& [key, own] : services_) {
-    if (own.check != nullptr) own.check->MoveTo(address.WithPort(key.second));
+    if (own.check != nullptr) own.check->MoveTo(Where(key));
   }
+}
+
+Address OwnServices::Where(const Key& key) const {
+  return (key.ip.is_set() ? key.ip : options_.address).WithPort(key.port);
 }
 
 void OwnServices::AwaitHolders() {
@@ -147,8 +166,8 @@ void OwnServices::SeekPrograms() {
   for (auto& [key, own] : services_) {
     if (!own.is_awaited || own.check != nullptr) continue;
     own.check = std::make_unique<runtime::ServiceCheck>(
-        options_.loop, runtime::CheckTarget(), options_.address.WithPort(key.second),
-        own.order.every, [this, key = key](const runtime::CheckResult& result) {
+        options_.loop, runtime::CheckTarget(), Where(key), own.order.every,
+        [this, key = key](const runtime::CheckResult& result) {
           if (result.kind != runtime::CheckResult::Kind::kRefused) return;
           EndProgram(&services_.at(key));
           Changed(false);
@@ -170,10 +189,25 @@ SavedServices OwnServices::saved() const {
   for (const auto& [key, own] : services_) {
     if (own.is_gone()) continue;
     const Order& order = own.order;
-    saved.services.push_back({order.name, order.port, kOwnerNames[static_cast<size_t>(own.owner)],
-                              order.check, order.every.millis(),
-                              kStatusNames[static_cast<size_t>(order.status)], order.reason,
-                              own.since.micros() + offset_us, order.tags, own.json});
+    SavedServices::Entry entry = {order.name,
+                                  order.port,
+                                  kOwnerNames[static_cast<size_t>(own.owner)],
+                                  order.check,
+                                  order.every.millis(),
+                                  kStatusNames[static_cast<size_t>(order.status)],
+                                  order.reason,
+                                  own.since.micros() + offset_us,
+                                  order.tags,
+                                  own.json};
+    const runtime::CheckOptions& options = order.check_options;
+    if (order.ip.is_set()) entry.address = order.ip.IpToString();
+    entry.check_host = IfGiven(options.host);
+    entry.check_ca = IfGiven(options.ca);
+    entry.check_status = IfGiven(options.status);
+    if (options.is_insecure) entry.check_insecure = true;
+    if (order.ip.is_set() || runtime::IsNewKindOfCheck(order.check, options))
+      entry.owner += SavedServices::kSince010;
+    saved.services.push_back(std::move(entry));
   }
   saved.unread = unread_;
   return saved;
@@ -181,25 +215,45 @@ SavedServices OwnServices::saved() const {
 
 // ---- Users ----
 
-std::optional<OwnServices::Order> OwnServices::FindOrder(const std::string& name,
-                                                         uint16_t port) const {
-  const auto found = services_.find({name, port});
+std::optional<OwnServices::Order> OwnServices::FindOrder(const api::ServiceKey& key) const {
+  const auto found = services_.find(key);
   if (found == services_.end() || found->second.is_gone()) return std::nullopt;
   Order order = found->second.order;
-  if (found->second.owner == Owner::kConfig) order.check.clear();  // it can hold a password
+  if (found->second.owner == Owner::kConfig) {
+    order.check.clear();  // it can hold a password
+    order.check_options = {};
+  }
   return order;
 }
 
-absl::Status OwnServices::Put(const Order& order, Holder holder) {
+std::vector<api::ServiceKey> OwnServices::FindKeys(const std::string& name, uint16_t port) const {
+  std::vector<Key> keys;
+  for (const auto& [key, own] : services_) {
+    if (key.name == name && key.port == port) keys.push_back(key);
+  }
+  return keys;
+}
+
+absl::Status OwnServices::CheckFromApi(const Order& order) const {
   if (order.check.starts_with("exec:")) {
     return Error(errors::kBadCheck,
                  absl::StrCat("check '", order.check.substr(0, 100),
                               "' is a command, and the agent runs commands only for a [[service]] "
                               "of its config file"),
-                 "write tcp or http:/PATH, or use 'muster run --check'");
+                 "write tcp, http:/PATH or https:/PATH, or use 'muster run --check'");
   }
-  MUSTER_RETURN_IF_ERROR(CheckOrder(order, false));
-  const Key key = {order.name, order.port};
+  MUSTER_RETURN_IF_ERROR(api::CheckServiceIp(order.ip, options_.address));
+  MUSTER_RETURN_IF_ERROR(CheckOrder(order, runtime::CheckSource::kApi));
+  if (order.check.empty()) return absl::OkStatus();
+  MUSTER_ASSIGN_OR_RETURN(
+      const runtime::CheckTarget target,
+      runtime::ParseCheck(order.check, order.check_options, runtime::CheckSource::kApi));
+  return runtime::CheckReach(target, Where(order.key()).WithPort(0));
+}
+
+absl::Status OwnServices::Put(const Order& order, Holder holder) {
+  MUSTER_RETURN_IF_ERROR(CheckFromApi(order));
+  const Key key = order.key();
   const auto known = services_.find(key);
   const bool is_known = known != services_.end();
   if (!is_known) {
@@ -220,8 +274,9 @@ absl::Status OwnServices::Put(const Order& order, Holder holder) {
 
   Own& own = services_[key];
   const bool is_new = !is_known || own.is_gone();
-  const bool has_new_check =
-      own.is_awaited || own.order.check != order.check || own.order.every != order.every;
+  const bool has_new_check = own.is_awaited || own.order.check != order.check ||
+                             own.order.every != order.every ||
+                             own.order.check_options != order.check_options;
   if (holder != 0) {
     own.owner = Owner::kProgram;
     own.holder = holder;
@@ -264,8 +319,8 @@ absl::Status OwnServices::MakeRoom() {
   return absl::OkStatus();
 }
 
-void OwnServices::Release(const std::string& name, uint16_t port, Holder holder) {
-  const auto found = services_.find({name, port});
+void OwnServices::Release(const api::ServiceKey& key, Holder holder) {
+  const auto found = services_.find(key);
   if (found == services_.end() || found->second.holder != holder) return;
   EndProgram(&found->second);
   Changed(true);
@@ -281,9 +336,9 @@ void OwnServices::EndProgram(Own* own) {
   LogStatus(*own);
 }
 
-absl::Status OwnServices::Remove(const std::string& name, uint16_t port) {
-  const auto found = services_.find({name, port});
-  const std::string service = absl::StrCat(name, ":", port);
+absl::Status OwnServices::Remove(const api::ServiceKey& key) {
+  const auto found = services_.find(key);
+  const std::string service = key.ToString();
   if (found == services_.end()) {
     // The commands of 0.9.0 look for "GET ".
     return Error(errors::kNoSuchService, "this host has no service " + service,
@@ -308,8 +363,14 @@ absl::Status OwnServices::Remove(const std::string& name, uint16_t port) {
 ServiceSet OwnServices::set() const {
   ServiceSet set;
   for (const auto& [key, own] : services_) {
-    set.push_back({own.order.name, own.order.port, own.order.status, own.order.reason, own.since,
-                   own.order.tags});
+    set.push_back({own.order.name,
+                   own.order.port,
+                   own.order.status,
+                   own.order.reason,
+                   own.since,
+                   own.order.tags,
+                   {},
+                   key.ip});
   }
   return set;
 }
@@ -327,10 +388,12 @@ void OwnServices::Changed(bool is_urgent) {
 void OwnServices::BeginCheck(const Key& key, Own* own) {
   EndCheck(own);
   if (own->order.check.empty()) return;
-  runtime::CheckTarget target = *runtime::ParseCheck(own->order.check);
+  runtime::CheckTarget target =
+      *runtime::ParseCheck(own->order.check, own->order.check_options, own->source());
   target.failures = own->order.failures.value_or(target.failures);
+  target.has_own_address = key.ip.is_set();
   own->check = std::make_unique<runtime::ServiceCheck>(
-      options_.loop, std::move(target), options_.address.WithPort(key.second), own->order.every,
+      options_.loop, std::move(target), Where(key), own->order.every,
       [this, key](const runtime::CheckResult& result) { HandleResult(key, result); });
 }
 
@@ -385,15 +448,18 @@ void OwnServices::LogStatus(const Own& own) {
 }
 
 Error OwnServices::FindCause(const Own& own) {
-  const Address where = options_.address.WithPort(own.order.port);
+  const Address where = Where(own.order.key());
   if (own.result) {
     return runtime::FindCause(own.check->target(), where, *own.result,
                               [this] { return CurrentListeners(); });
   }
   if (own.is_gone()) {
     return {errors::kNoListener, "its program has ended",
-            "start the program again, or run 'muster deregister " + TextOf(own.order) + "'"};
+            "start the program again, or run 'muster deregister " + own.order.key().ToArguments() +
+                "'"};
   }
+  // A container has listeners of its own.
+  if (own.order.ip.is_set() && !runtime::IsLocalIp(where)) return {};
   // The caller checks it. Its program need not use TCP, so only a listener proves something.
   Error fault = runtime::FindListenerFault(CurrentListeners(), where, runtime::IsLocalIp(where));
   return fault.Is(errors::kListensElsewhere) ? fault : Error();

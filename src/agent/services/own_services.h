@@ -53,10 +53,11 @@ class OwnServices {
              bool is_same_run);
 
   // As in api::ServiceDirectory.
-  std::optional<Order> FindOrder(const std::string& name, uint16_t port) const;
+  std::optional<Order> FindOrder(const api::ServiceKey& key) const;
+  std::vector<api::ServiceKey> FindKeys(const std::string& name, uint16_t port) const;
   absl::Status Put(const Order& order, Holder holder);
-  void Release(const std::string& name, uint16_t port, Holder holder);
-  absl::Status Remove(const std::string& name, uint16_t port);
+  void Release(const api::ServiceKey& key, Holder holder);
+  absl::Status Remove(const api::ServiceKey& key);
   // The API has closed all connections. Their programs run on, and will connect again.
   void AwaitHolders();
   // This host has another address now.
@@ -71,7 +72,7 @@ class OwnServices {
   void Close();
 
  private:
-  using Key = std::pair<std::string, uint16_t>;
+  using Key = api::ServiceKey;
   enum class Owner : uint8_t {
     kConfig,
     kApi,      // until Remove()
@@ -89,10 +90,17 @@ class OwnServices {
     // Of the order's check: the first result that had the present reason. Unset: none has come.
     std::optional<runtime::CheckResult> result;
 
+    runtime::CheckSource source() const {
+      return owner == Owner::kConfig ? runtime::CheckSource::kConfigFile
+                                     : runtime::CheckSource::kApi;
+    }
     bool is_gone() const { return owner == Owner::kProgram && holder == 0 && !is_awaited; }
   };
 
   void Restore(const SavedServices::Entry& entry, bool is_same_run);
+  absl::Status CheckFromApi(const Order& order) const;
+  // Where the checks of this service connect.
+  Address Where(const Key& key) const;
   absl::Status MakeRoom();
   // Starts the check that the order wants, and ends the old one.
   void BeginCheck(const Key& key, Own* own);

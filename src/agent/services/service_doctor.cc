@@ -46,4 +46,14 @@ api::Dns::Check ServicesRow(const std::vector<DownService>& named, size_t down, 
   return {kServicesRow, absl::StrJoin(findings, "; "), RemediesOf(named), true};
 }
 
+api::Dns::Check UnseenAddressesRow(const std::string& member, wire::Level level) {
+  const std::string who =
+      level == wire::Level::kFirst
+          ? absl::StrCat(member, " runs a version before 0.4.0, so other members")
+          : absl::StrCat("members before 0.10.0, such as ", member, ",");
+  return {"service addresses",
+          who + " do not see the services of this host that have an address of their own",
+          "upgrade the older members; 'muster members -o wide' shows their versions", true};
+}
+
 }  // namespace muster::agent

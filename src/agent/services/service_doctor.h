@@ -6,6 +6,7 @@
 
 #include "src/api/offer/parts.h"
 #include "src/base/error.h"
+#include "src/wire/level.h"
 
 namespace muster::agent {
 
@@ -20,5 +21,9 @@ inline constexpr size_t kDownServicesNamed = 5;
 
 // The row `services`. `named`: the first of the `down` services. `total`: all of this host.
 api::Dns::Check ServicesRow(const std::vector<DownService>& named, size_t down, size_t total);
+
+// For a host that has services with their own address, in a cluster of this level. `member` has
+// that level.
+api::Dns::Check UnseenAddressesRow(const std::string& member, wire::Level level);
 
 }  // namespace muster::agent

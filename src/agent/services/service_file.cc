@@ -1,6 +1,7 @@
 #include "src/agent/services/service_file.h"
 
 #include <glog/logging.h>
+#include <unistd.h>
 
 #include <cstddef>
 #include <optional>
@@ -8,7 +9,9 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "src/api/offer/near.h"
 #include "src/api/schema/schema.h"
+#include "src/api/schema/service_key.h"
 #include "src/base/error_codes.h"
 #include "src/base/status_macros.h"
 #include "src/runtime/event_log.h"
@@ -22,8 +25,9 @@ namespace {
 
 constexpr char kServicesName[] = "/services.json";
 constexpr char kServersName[] = "/servers.jsonl";
+constexpr char kAddressedName[] = "/addressed.jsonl";
 // More than 64 services with the longest texts take.
-constexpr size_t kBytesMax = size_t{512} * 1024;
+constexpr size_t kBytesMax = size_t{1024} * 1024;
 
 std::string TextOfFile(const SavedServices& services) {
   api::Json file = api::ToJson(services);
@@ -43,21 +47,30 @@ struct SavedServer {
   int64_t port = 0;
   api::MemberReference member;
   api::StringMap tags;
-  MUSTER_JSON_FIELDS(service, port, member, tags)
+  api::IfSet<std::string> zone, ip;
+  MUSTER_JSON_FIELDS(service, port, member, tags, zone, ip)
 };
 
 struct HostOfServers {
   api::SharedServices services;
   std::string name;
   Address address;
+  std::string zone;
 };
 
-std::string ServerLine(const api::ServiceInstance& server, const std::string& name,
-                       const Address& address) {
-  const api::MemberReference member{name, server.member.ToHex(), address.ToString()};
-  return api::DumpJson(api::ToJson(SavedServer{server.name, server.port, member, server.tags})) +
-         "\n";
-}
+// The texts of both files.
+struct ServerLines {
+  std::string plain, addressed;
+
+  void Add(const api::ServiceInstance& server, const HostOfServers& host) {
+    const api::MemberReference member{host.name, server.member.ToHex(), host.address.ToString()};
+    SavedServer saved{server.name, server.port, member, server.tags, {}, {}};
+    if (!host.zone.empty()) saved.zone = host.zone;
+    if (server.ip.is_set()) saved.ip = server.ip.IpToString();
+    absl::StrAppend(saved.ip ? &addressed : &plain, api::DumpJson(api::ToJson(std::move(saved))),
+                    "\n");
+  }
+};
 
 std::optional<api::KeptServer> ReadServerLine(const std::string& line) {
   const SavedServer saved = api::ReadAnswer<SavedServer>(line).value_or(SavedServer());
@@ -69,10 +82,29 @@ std::optional<api::KeptServer> ReadServerLine(const std::string& line) {
   server.instance.member = HostId::FromHex(saved.member.id).value_or(HostId());
   server.member_name = saved.member.name;
   server.member_address = Address::Parse(saved.member.address).value_or(Address());
-  const bool is_sound = wire::IsValidName(saved.member.name) && !saved.service.empty() &&
+  server.member_zone = saved.zone.value_or("");
+  const absl::StatusOr<Address> ip = api::ParseServiceIp(saved.ip.value_or(""));
+  server.instance.ip = ip.value_or(Address());
+  const bool is_sound = ip.ok() && wire::IsValidName(saved.member.name) && !saved.service.empty() &&
                         saved.port > 0 && saved.port <= UINT16_MAX &&
                         server.instance.member.is_whole() && server.member_address.is_set();
   return is_sound ? std::optional(std::move(server)) : std::nullopt;
+}
+
+void AddServersOf(const std::string& path, std::vector<api::KeptServer>* servers) {
+  const absl::StatusOr<SavedLines> saved = ReadSavedLines(path);
+  std::string error(saved.status().message());
+  for (const std::string& line : saved.value_or(SavedLines()).lines) {
+    if (std::optional<api::KeptServer> server = ReadServerLine(line)) {
+      servers->push_back(*std::move(server));
+    } else {
+      error = absl::StrCat(path, " has damaged lines");
+    }
+  }
+  if (!error.empty()) {
+    LOG(WARNING) << runtime::DetailLine(
+        "servers.lost", "servers may be missing until their members are back", error);
+  }
 }
 
 }  // namespace
@@ -98,40 +130,33 @@ FolderWriter::Job WriteServers(const std::string& folder, const api::ServiceDire
   for (const api::SharedServices& set : services.all()) {
     const core::MemberView* const member = members.Find(set->front().member);
     if (member == nullptr || member == &members.self()) continue;
-    hosts.push_back({set, member->attributes().name, member->attributes().address});
+    const wire::Attributes& host = member->attributes();
+    hosts.push_back({set, host.name, host.address, std::string(api::ZoneOf(host.tags))});
   }
   return [folder, hosts = std::move(hosts), kept = services.kept()] {
-    std::string text;
+    ServerLines lines;
     for (const HostOfServers& host : hosts) {
       runtime::Worker::GiveWay();
       for (const api::ServiceInstance& server : *host.services) {
-        if (server.status == api::ServiceStatus::kUp)
-          text += ServerLine(server, host.name, host.address);
+        if (server.status == api::ServiceStatus::kUp) lines.Add(server, host);
       }
     }
     for (const api::KeptServer& server : kept) {
-      text += ServerLine(server.instance, server.member_name, server.member_address);
+      lines.Add(server.instance,
+                {nullptr, server.member_name, server.member_address, server.member_zone});
     }
-    return store::ReplaceDurably(folder + kServersName, text);
+    const std::string addressed = folder + kAddressedName;
+    if (!lines.addressed.empty() || access(addressed.c_str(), F_OK) == 0) {
+      MUSTER_RETURN_IF_ERROR(store::ReplaceDurably(addressed, lines.addressed));
+    }
+    return store::ReplaceDurably(folder + kServersName, lines.plain);
   };
 }
 
 std::vector<api::KeptServer> ReadServers(const std::string& folder) {
-  const std::string path = folder + kServersName;
-  const absl::StatusOr<SavedLines> saved = ReadSavedLines(path);
-  std::string error(saved.status().message());
   std::vector<api::KeptServer> servers;
-  for (const std::string& line : saved.value_or(SavedLines()).lines) {
-    if (std::optional<api::KeptServer> server = ReadServerLine(line)) {
-      servers.push_back(*std::move(server));
-    } else {
-      error = absl::StrCat(path, " has damaged lines");
-    }
-  }
-  if (!error.empty()) {
-    LOG(WARNING) << runtime::DetailLine(
-        "servers.lost", "servers may be missing until their members are back", error);
-  }
+  AddServersOf(folder + kServersName, &servers);
+  AddServersOf(folder + kAddressedName, &servers);
   return servers;
 }
 

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -16,10 +17,13 @@ namespace muster::agent {
 
 // The services of this host as services.json in the data folder has them.
 struct SavedServices {
+  // Older versions know no such owner. So they keep the entry, and neither show nor check it.
+  static constexpr std::string_view kSince010 = "-0.10";
+
   struct Entry {
     std::string name;
     int64_t port = 0;
-    std::string owner;  // "config", "api" or "program"
+    std::string owner;  // "config", "api" or "program"; kSince010 can follow
     std::string check;
     int64_t every_ms = 0;
     std::string status;  // up, draining, down
@@ -27,7 +31,10 @@ struct SavedServices {
     int64_t since_us = 0;  // wall clock
     api::StringMap tags;
     std::string json = {};  // the whole entry as it was read, also with fields of a later version
-    MUSTER_JSON_FIELDS(name, port, owner, check, every_ms, status, reason, since_us, tags)
+    api::IfSet<std::string> address = {}, check_host = {}, check_ca = {}, check_status = {};
+    api::IfSet<bool> check_insecure = {};
+    MUSTER_JSON_FIELDS(name, port, owner, check, every_ms, status, reason, since_us, tags, address,
+                       check_host, check_ca, check_status, check_insecure)
   };
   int64_t saved_us = 0;      // wall clock
   bool has_stopped = false;  // the agent stopped on purpose, and has said so to all members
@@ -41,8 +48,8 @@ absl::StatusOr<SavedServices> ReadServices(const std::string& folder);
 // Writes `json` of each entry back, with the present values in it.
 FolderWriter::Job WriteServices(const std::string& folder, SavedServices services);
 
-// servers.jsonl: the servers of other members that balancers use (DOUBT.md). Logs what cannot be
-// read.
+// servers.jsonl: the servers of other members that balancers use (DOUBT.md). Those with an address
+// of their own are in addressed.jsonl, which older versions do not read. Logs what cannot be read.
 std::vector<api::KeptServer> ReadServers(const std::string& folder);
 // Copies what the file should hold now.
 FolderWriter::Job WriteServers(const std::string& folder, const api::ServiceDirectory& services,

@@ -6,8 +6,10 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "src/agent/services/service_doctor.h"
 #include "src/agent/services/service_file.h"
 #include "src/agent/services/service_set.h"
+#include "src/api/offer/near.h"
 #include "src/api/schema/schema.h"
 #include "src/base/strings.h"
 #include "src/core/node.h"
@@ -62,7 +64,8 @@ core::GuestMaker ServiceKeeper::MakeGuest() {
 void ServiceKeeper::Start(runtime::Driver* driver, const std::vector<ServiceSettings>& configured,
                           bool is_restart) {
   driver_ = driver;
-  publisher_.Attach({port_, [driver](const auto& command) { return driver->Command(command); }});
+  publisher_.Attach({port_, [driver](const auto& command) { return driver->Command(command); },
+                     [driver] { return driver->node().members().level(); }});
   const std::string& folder = options_.folder->path();
   absl::StatusOr<SavedServices> saved = ReadServices(folder);
   if (!saved.ok()) {
@@ -104,6 +107,7 @@ void ServiceKeeper::HandleChange(const api::ServiceChange& change) {
   if (member == nullptr || service.reason != api::kMemberFailed) return kept_.Forget(service);
   if (change.before != api::ServiceStatus::kUp) return;
   api::KeptServer server{service, member->attributes().name, member->attributes().address};
+  server.member_zone = api::ZoneOf(member->attributes().tags);
   server.instance.status = api::ServiceStatus::kUp;
   kept_.Lose(server, false);
 }
@@ -143,6 +147,18 @@ void ServiceKeeper::HandleOwnChange(bool is_urgent) {
   if (!driver_->node().own_state().is_leaving) publisher_.Publish();
 }
 
+std::vector<api::Dns::Check> ServiceKeeper::Examine() {
+  std::vector<api::Dns::Check> checks = own_.Examine();
+  const core::MemberTable& members = driver_->node().members();
+  const wire::Level level = members.level();
+  if (level < wire::Level::kFourth && HasOwnAddress(own_.set())) {
+    const auto oldest = static_cast<size_t>(
+        members.IndexBelow(static_cast<wire::Level>(static_cast<int>(level) + 1)));
+    checks.push_back(UnseenAddressesRow(members[oldest].attributes().name, level));
+  }
+  return checks;
+}
+
 void ServiceKeeper::Close(bool is_goodbye) {
   is_closing_ = true;
   is_goodbye_ = is_goodbye;
@@ -170,13 +186,17 @@ void ServiceKeeper::OnEvent(const core::Event& event) {
   table_.Look(runtime::MonotonicNow(), event.member);
   Plan();
   kept_.Look(event.member);
+  const wire::Level level = driver_->node().members().level();
+  if (std::exchange(level_, level) != level && HasOwnAddress(own_.set()))
+    posts_.Post([this] { HandleOwnChange(false); });
   const bool may_have_moved = event.type == core::EventType::kMemberUpdated ||
                               event.type == core::EventType::kMemberRestarted ||
                               event.type == core::EventType::kMemberRefuted;
   if (!may_have_moved) return;
   if (event.member == options_.self) own_.MoveTo(event.record->attributes.address);
   const api::SharedServices services = table_.of(event.member);
-  if (services == nullptr || services->empty()) return;
+  // The zone of this member decides what is near, even if it has no services.
+  if (event.member != options_.self && (services == nullptr || services->empty())) return;
   ++moves_;
   SaveServers();
   posts_.Post(options_.wake_readers);

@@ -25,6 +25,7 @@
 #include "src/runtime/driver.h"
 #include "src/runtime/loop/post_queue.h"
 #include "src/runtime/loop/timer.h"
+#include "src/wire/level.h"
 
 namespace muster::agent {
 
@@ -63,7 +64,7 @@ class ServiceKeeper : public api::ServiceDirectory {
   void Watch(Watcher watcher);
 
   // For `muster doctor`. Empty if this host has no services.
-  std::vector<api::Dns::Check> Examine() { return own_.Examine(); }
+  std::vector<api::Dns::Check> Examine();
 
   // All connections of the API have ended, but not their programs.
   void AwaitHolders() { own_.AwaitHolders(); }
@@ -77,16 +78,15 @@ class ServiceKeeper : public api::ServiceDirectory {
   std::vector<api::KeptServer> kept() const override { return kept_.kept(); }
   uint64_t version() const override { return table_.version() + kept_.version() + moves_; }
   bool is_complete() const override;
-  std::optional<Order> FindOrder(const std::string& name, uint16_t port) const override {
-    return own_.FindOrder(name, port);
+  std::optional<Order> FindOrder(const api::ServiceKey& key) const override {
+    return own_.FindOrder(key);
+  }
+  std::vector<api::ServiceKey> FindKeys(const std::string& name, uint16_t port) const override {
+    return own_.FindKeys(name, port);
   }
   absl::Status Put(const Order& order, Holder holder) override { return own_.Put(order, holder); }
-  void Release(const std::string& name, uint16_t port, Holder holder) override {
-    own_.Release(name, port, holder);
-  }
-  absl::Status Remove(const std::string& name, uint16_t port) override {
-    return own_.Remove(name, port);
-  }
+  void Release(const api::ServiceKey& key, Holder holder) override { own_.Release(key, holder); }
+  absl::Status Remove(const api::ServiceKey& key) override { return own_.Remove(key); }
 
  private:
   static constexpr size_t kNewsAtOnce = 64;
@@ -116,6 +116,7 @@ class ServiceKeeper : public api::ServiceDirectory {
   KeptFile server_file_;
   TimePoint started_;
   uint64_t moves_ = 0;  // changes of members with services, which may have a new address
+  wire::Level level_ = wire::kOwnLevel;  // of the cluster, at the last event
   bool has_told_of_refusal_ = false;
   bool is_closing_ = false;
   bool is_goodbye_ = false;

@@ -1,6 +1,7 @@
 #include "src/agent/services/service_set.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 #include <vector>
 
@@ -14,32 +15,53 @@
 namespace muster::agent {
 namespace {
 
-// The services in the order of their bytes. `kKind` says how they are encoded.
+// Two sorted lists: the services at the address of their member, then those with their own.
+// `kKind` says how they are encoded.
 struct Message {
   static constexpr uint8_t kKind = 1;
   ServiceSet services;
 
   template <typename Fields>
   void Visit(Fields& f) {
+    const auto rest = std::ranges::stable_partition(
+        services, [](const Service& each) { return !each.ip.is_set(); });
+    ServiceSet addressed(std::make_move_iterator(rest.begin()),
+                         std::make_move_iterator(rest.end()));
+    services.erase(rest.begin(), rest.end());
     ResizeTo(f, &services, api::ServiceDirectory::kPerHostMax);
-    for (Service& service : services) {
-      f.Text(service.name, wire::limits::kNameBytesMax);
-      f.Number(service.port);
-      auto status = static_cast<uint64_t>(service.status);
-      f.Number(status);
-      status = std::min(status, static_cast<uint64_t>(api::ServiceStatus::kUnknown));
-      service.status = static_cast<api::ServiceStatus>(status);
-      f.Text(service.reason, kReasonBytesMax);
-      f.Since(service.since);
-      ResizeTo(f, &service.tags, wire::limits::kTagsMax);
-      for (auto& [key, value] : service.tags) {
-        f.Text(key, wire::limits::kTagBytesMax);
-        f.Text(value, wire::limits::kTagBytesMax);
-      }
+    for (Service& service : services) VisitService(f, service);
+    // Versions before 0.10.0 end here. So they miss these services, and show no wrong address.
+    if (!f.Continues(!addressed.empty())) return;
+    ResizeTo(f, &addressed, api::ServiceDirectory::kPerHostMax);
+    for (Service& service : addressed) {
+      VisitService(f, service);
+      std::array<uint8_t, 16> ip = service.ip.bytes();
+      for (uint8_t& byte : ip) f.Fixed(byte);
+      service.ip = Address::V6(ip, 0);
+      f.Check(!service.ip.is_unspecified());
     }
+    ServiceSet all;
+    std::ranges::merge(services, addressed, std::back_inserter(all), &Service::IsBefore);
+    services = std::move(all);
   }
 
  private:
+  template <typename Fields>
+  static void VisitService(Fields& f, Service& service) {
+    f.Text(service.name, wire::limits::kNameBytesMax);
+    f.Number(service.port);
+    auto status = static_cast<uint64_t>(service.status);
+    f.Number(status);
+    status = std::min(status, static_cast<uint64_t>(api::ServiceStatus::kUnknown));
+    service.status = static_cast<api::ServiceStatus>(status);
+    f.Text(service.reason, kReasonBytesMax);
+    f.Since(service.since);
+    ResizeTo(f, &service.tags, wire::limits::kTagsMax);
+    for (auto& [key, value] : service.tags) {
+      f.Text(key, wire::limits::kTagBytesMax);
+      f.Text(value, wire::limits::kTagBytesMax);
+    }
+  }
   // Writes the size of the list, or reads it.
   template <typename Fields, typename List>
   static void ResizeTo(Fields& f, List* list, size_t max) {
@@ -129,6 +151,10 @@ absl::Status CheckService(std::string_view name, uint16_t port, const wire::Tags
   return Error(errors::kBadService,
                absl::StrCat("service '", ToAbsl(name), "': ", wire::CheckAttributes(attributes)),
                RemedyForService(fault));
+}
+
+bool HasOwnAddress(const ServiceSet& services) {
+  return std::ranges::any_of(services, [](const Service& each) { return each.ip.is_set(); });
 }
 
 std::string EncodeServices(ServiceSet services, TimePoint now) {

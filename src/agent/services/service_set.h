@@ -31,6 +31,9 @@ inline constexpr size_t kReasonBytesMax = 100;
 // kBadService: other members would refuse a service with this name, port or tags.
 absl::Status CheckService(std::string_view name, uint16_t port, const wire::Tags& tags);
 
+// Whether any of them has an address of its own.
+bool HasOwnAddress(const ServiceSet& services);
+
 // The set as it travels. Times travel as ages, so the clocks of the hosts need not agree.
 std::string EncodeServices(ServiceSet services, TimePoint now);
 // `sent_at`: when the bytes were made, on this host's clock. Nullopt: they are no valid set.

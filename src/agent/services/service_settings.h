@@ -5,7 +5,9 @@
 #include "absl/status/status.h"
 #include "src/agent/common/config.h"
 #include "src/api/offer/service_directory.h"
+#include "src/base/address.h"
 #include "src/base/time.h"
+#include "src/runtime/checks/check_options.h"
 
 namespace muster::agent {
 
@@ -19,11 +21,13 @@ struct ServiceSettings {
   api::ServiceDirectory::Order order;
 };
 
-// kBadService or kBadCheck: a value is wrong. `offers_exec`: as for runtime::ParseCheck().
-absl::Status CheckOrder(const api::ServiceDirectory::Order& order, bool offers_exec = true);
+// kBadService or kBadCheck: a value is wrong.
+absl::Status CheckOrder(const api::ServiceDirectory::Order& order, runtime::CheckSource source);
 
-// Adds an error to `problems` for each wrong service.
+// Adds an error to `problems` for each wrong service. `host`: the address of this member, if it is
+// known.
 std::vector<ServiceSettings> ResolveServices(const std::vector<ServiceConfig>& configs,
-                                             std::vector<absl::Status>* problems);
+                                             std::vector<absl::Status>* problems,
+                                             const Address& host = {});
 
 }  // namespace muster::agent

@@ -27,10 +27,17 @@ void SetPublisher::Correct(const UserEvent& held) {
 void SetPublisher::SendSet() {
   is_wanted_ = false;
   ServiceSet set = set_();
+  const wire::Level level = node_.level();
+  // A member of the first level would refuse the whole set.
+  if (level == wire::Level::kFirst)
+    std::erase_if(set, [](const Service& each) { return each.ip.is_set(); });
   if (!payload_.empty() && set == sent_) return;
   // Rounded up to a millisecond, so that all ages grow alike from one set to the next.
   const TimePoint now = TimePoint::FromMicros((runtime::MonotonicNow().micros() / 1000 + 1) * 1000);
-  std::string change = payload_.empty() ? "" : EncodeServiceChange(sent_, sent_at_, set, now);
+  const bool all_can_patch =
+      level >= wire::Level::kFourth || (!HasOwnAddress(set) && !HasOwnAddress(sent_));
+  std::string change =
+      payload_.empty() || !all_can_patch ? "" : EncodeServiceChange(sent_, sent_at_, set, now);
   payload_ = EncodeServices(set, now);
   const core::events::SendResult result = Send(self_, payload_, std::move(change));
   if (result.status.ok()) {

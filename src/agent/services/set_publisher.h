@@ -14,6 +14,7 @@
 #include "src/base/user_event.h"
 #include "src/core/guest_ports.h"
 #include "src/runtime/loop/timer.h"
+#include "src/wire/level.h"
 
 namespace muster::agent {
 
@@ -30,6 +31,8 @@ class SetPublisher {
     core::events::Port* port = nullptr;
     // runtime::Driver::Command
     std::function<absl::Status(const std::function<void()>& command)> run;
+    // Of the cluster. When it changes, call Publish().
+    std::function<wire::Level()> level = [] { return wire::kOwnLevel; };
   };
   SetPublisher(uv_loop_t* loop, const HostId& self, std::function<ServiceSet()> set);
 

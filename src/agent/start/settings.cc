@@ -601,7 +601,7 @@ CheckedSettings CheckSettings(const Config& config, const HostFacts& host) {
   checked.Take(ResolveDns(config), &settings.dns);
   checked.Note(ResolveLogging(config, &settings));
   settings.handlers = ResolveHandlers(config.handlers, &checked.problems);
-  settings.services = ResolveServices(config.services, &checked.problems);
+  settings.services = ResolveServices(config.services, &checked.problems, settings.advertise);
   return checked;
 }
 

@@ -48,6 +48,8 @@ void CandidateLog::Add(Change change) {
 
 TimePoint CandidateLog::LastChange(const ServiceFilter& filter) const {
   for (auto change = changes_.rbegin(); change != changes_.rend(); ++change) {
+    // A member may have moved to another zone.
+    if (filter.near_min() > 0 && !change->is_service && change->has_new_tags) return change->at;
     if (change->is_service != filter.has_name()) continue;
     if (change->is_service && !filter.MatchesName(change->service, change->port)) continue;
     const bool counts =

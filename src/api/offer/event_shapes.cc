@@ -151,8 +151,8 @@ EventAnswer EventShape(const Backend& backend, const ServiceChange& change) {
   EventAnswer answer;
   answer.type = absl::StrCat("service.", is_unknown ? "down" : ServiceStatusName(service.status));
   answer.member = MemberOf(backend, service.member);
-  answer.service = EventService{
-      service.name, ServiceAddress(backend, service.member, service.port).ToString(), service.tags};
+  answer.service =
+      EventService{service.name, ServiceAddress(backend, service).ToString(), service.tags};
   answer.from = change.before ? ServiceStatusName(*change.before) : "";
   answer.to = ServiceStatusName(service.status);
   answer.reason = service.reason;

@@ -8,6 +8,7 @@
 #include "src/api/offer/lookup.h"
 #include "src/api/offer/shapes.h"
 #include "src/api/schema/error_codes.h"
+#include "src/api/schema/near_choice.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
 #include "src/wire/codec.h"
@@ -112,10 +113,27 @@ absl::Status ServiceFilter::ParseStatus(std::string_view text) {
   return absl::OkStatus();
 }
 
+absl::Status ServiceFilter::ParseNear(std::string_view text) {
+  is_near_ = text.empty() || text == "1" || text == "true";
+  if (is_near_ || text == "0" || text == "false") return absl::OkStatus();
+  return Error(errors::kBadParameter, absl::StrCat("near '", ToAbsl(text), "' is neither 0 nor 1"));
+}
+
+absl::Status ServiceFilter::ParseNearMin(std::string_view text) {
+  size_t& least = near_min_.emplace();
+  if (absl::SimpleAtoi(ToAbsl(text), &least) && least >= 1 && least <= NearChoice::kMinimumMax)
+    return absl::OkStatus();
+  return Error(errors::kBadParameter,
+               absl::StrCat("near_min '", ToAbsl(text), "' is not a number from 1 to ",
+                            NearChoice::kMinimumMax));
+}
+
 absl::Status ServiceFilter::ParseParameter(const Backend& backend, std::string_view key,
                                            std::string_view value) {
   if (key == "status") return ParseStatus(value);
   if (key == "tag") return tags_.Add(value, &patterns_);
+  if (key == "near") return ParseNear(value);
+  if (key == "near_min") return ParseNearMin(value);
   if (key == "name" || key == "service") {
     has_port_ = value.find(':') != std::string_view::npos;  // no name holds a colon
     return patterns_.Take(key, Pattern::Glob(value), &name_);
@@ -143,8 +161,12 @@ bool ServiceFilter::MatchesName(const std::string& name, uint16_t port) const {
 }
 
 bool ServiceFilter::Matches(const ServiceInstance& service) const {
-  return (statuses_ & Bit(service.status)) != 0 && (!member_ || service.member == *member_) &&
-         MatchesName(service.name, service.port) && tags_.Matches(service.tags);
+  return (statuses_ & Bit(service.status)) != 0 && MatchesButForStatus(service);
+}
+
+bool ServiceFilter::MatchesButForStatus(const ServiceInstance& service) const {
+  return (!member_ || service.member == *member_) && MatchesName(service.name, service.port) &&
+         tags_.Matches(service.tags);
 }
 
 }  // namespace muster::api

@@ -59,6 +59,7 @@ class MemberFilter {
 //   status=up,draining
 //   tag=k=regex tag=k         a tag of the service, as for members
 //   member=web-1              a member's name or id
+//   near=1 near_min=2         near first (NearChoice); the reader of the filter applies it
 class ServiceFilter {
  public:
   // kInvalidArgument names the parameter and the value. Other errors are those of FindMember.
@@ -67,6 +68,9 @@ class ServiceFilter {
   // Selects no service that is down, or may be.
   void LeaveOutDown();
   bool Matches(const ServiceInstance& service) const;
+  bool MatchesButForStatus(const ServiceInstance& service) const;
+  // 0: all zones count alike.
+  size_t near_min() const { return near_min_.value_or(is_near_ ? 1 : 0); }
   bool has_name() const { return name_.has_value(); }
   bool MatchesName(const std::string& name, uint16_t port) const;
   const std::optional<HostId>& member() const { return member_; }
@@ -75,7 +79,11 @@ class ServiceFilter {
  private:
   absl::Status ParseParameter(const Backend& backend, std::string_view key, std::string_view value);
   absl::Status ParseStatus(std::string_view text);
+  absl::Status ParseNear(std::string_view text);
+  absl::Status ParseNearMin(std::string_view text);
 
+  bool is_near_ = false;
+  std::optional<size_t> near_min_;
   uint32_t statuses_ = ~uint32_t{0};  // one bit per ServiceStatus
   std::optional<Pattern> name_;
   bool has_port_ = false;  // name_ is for "web:8080"

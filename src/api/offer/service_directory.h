@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "src/api/schema/service_key.h"
 #include "src/base/address.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
@@ -40,6 +41,7 @@ struct ServiceInstance {
     return (ip.is_set() ? ip : of_member).WithPort(port);
   }
 
+  ServiceKey key() const { return {name, port, ip}; }
   // Of two services of one member.
   bool IsBefore(const ServiceInstance& other) const {
     return std::tie(name, port, ip) < std::tie(other.name, other.port, other.ip);
@@ -100,10 +102,14 @@ class ServiceDirectory {
     std::string reason;                         // of kDown
     Address ip = {};                            // as in ServiceInstance
     runtime::CheckOptions check_options = {};
+
+    ServiceKey key() const { return {name, port, ip}; }
   };
   // The last order for a service of this host. Nullopt: there is no such service, or it was
   // released.
-  virtual std::optional<Order> FindOrder(const std::string& name, uint16_t port) const = 0;
+  virtual std::optional<Order> FindOrder(const ServiceKey& key) const = 0;
+  // The services of this host with this name and port, whatever their address.
+  virtual std::vector<ServiceKey> FindKeys(const std::string& name, uint16_t port) const = 0;
 
   // 0: no connection holds the service.
   using Holder = uint64_t;
@@ -115,9 +121,9 @@ class ServiceDirectory {
   virtual absl::Status Put(const Order& order, Holder holder) = 0;
   // The connection has ended, so the program has, too. Does nothing if the service has another
   // holder now.
-  virtual void Release(const std::string& name, uint16_t port, Holder holder) = 0;
+  virtual void Release(const ServiceKey& key, Holder holder) = 0;
   // kNotFound: this host has no such service. kFailedPrecondition: it is in the config file.
-  virtual absl::Status Remove(const std::string& name, uint16_t port) = 0;
+  virtual absl::Status Remove(const ServiceKey& key) = 0;
 };
 
 }  // namespace muster::api

@@ -8,6 +8,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "src/api/offer/near.h"
 #include "src/api/offer/standing.h"
 #include "src/api/offer/zones.h"
 #include "src/core/node.h"
@@ -231,27 +232,36 @@ std::optional<ServiceStatus> ParseServiceStatus(std::string_view name) {
   return static_cast<ServiceStatus>(found - kStatusNames.begin());
 }
 
-Address ServiceAddress(const Backend& backend, const HostId& member, uint16_t port) {
+Address ServiceAddress(const Backend& backend, const ServiceInstance& service) {
+  const std::optional<core::MemberView> view = backend.Find(service.member);
+  if (view) return service.At(view->attributes().address);
+  return service.ip.is_set() ? service.At({}) : Address();
+}
+
+std::string ZoneOfMember(const Backend& backend, const HostId& member) {
   const std::optional<core::MemberView> view = backend.Find(member);
-  return view ? view->attributes().address.WithPort(port) : Address();
+  return std::string(view ? ZoneOf(view->attributes().tags) : "");
 }
 
 ServiceAnswer ServiceShape(const Backend& backend, const ServiceInstance& service) {
   ServiceAnswer answer;
   answer.service = service.name;
   answer.member = ReferTo(backend, service.member);
-  answer.address = ServiceAddress(backend, service.member, service.port).ToString();
+  answer.address = ServiceAddress(backend, service).ToString();
   answer.status = ServiceStatusName(service.status);
   answer.reason = service.reason;
   answer.since = FormatTime(backend.ToUnixMicros(service.since));
   answer.tags = service.tags;
+  if (std::string zone = ZoneOfMember(backend, service.member); !zone.empty())
+    answer.zone = std::move(zone);
   return answer;
 }
 
 ServiceAnswer ServiceShape(const Backend& backend, const KeptServer& server) {
   ServiceAnswer answer = ServiceShape(backend, server.instance);
   answer.member = Refer(server.member_name, server.instance.member, server.member_address);
-  answer.address = server.member_address.WithPort(server.instance.port).ToString();
+  answer.address = server.instance.At(server.member_address).ToString();
+  if (!server.member_zone.empty()) answer.zone = server.member_zone;
   answer.reason = server.has_accepted ? kServerAccepts : kServerIsAsked;
   return answer;
 }
@@ -259,6 +269,7 @@ ServiceAnswer ServiceShape(const Backend& backend, const KeptServer& server) {
 Json PrometheusShape(ServiceAnswer service) {
   Json labels = {{"__meta_muster_service", service.service},
                  {"__meta_muster_member", service.member.name}};
+  if (service.zone) labels["__meta_muster_zone"] = *service.zone;
   // Of tags that differ only in their marks, the last has the plain name.
   std::vector<std::pair<std::string, std::string>> displaced;
   for (const auto& [key, value] : service.tags) {

@@ -55,7 +55,9 @@ const char* ServiceStatusName(ServiceStatus status);  // up, draining, down, unk
 std::optional<ServiceStatus> ParseServiceStatus(std::string_view name);
 
 // The address of a program: that of its member, with this port. Unset if there is no such member.
-Address ServiceAddress(const Backend& backend, const HostId& member, uint16_t port);
+Address ServiceAddress(const Backend& backend, const ServiceInstance& service);
+// Empty if the member has no zone, or is unknown.
+std::string ZoneOfMember(const Backend& backend, const HostId& member);
 ServiceAnswer ServiceShape(const Backend& backend, const ServiceInstance& service);
 ServiceAnswer ServiceShape(const Backend& backend, const KeptServer& server);
 // A group of targets for Prometheus (http_sd).

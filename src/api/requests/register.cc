@@ -4,13 +4,17 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "src/api/offer/shapes.h"
 #include "src/api/requests/routes.h"
 #include "src/api/schema/error_codes.h"
+#include "src/api/schema/service_key.h"
 #include "src/base/error_codes.h"
+#include "src/base/secret_text.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
 
@@ -22,8 +26,7 @@ namespace {
 using Order = ServiceDirectory::Order;
 
 // Reads the path, such as "web:8080".
-absl::StatusOr<Order> ParseSubject(const std::string& subject) {
-  Order order;
+absl::StatusOr<ServiceKey> ParseSubject(const std::string& subject) {
   const size_t colon = subject.rfind(':');
   uint32_t port = 0;
   if (colon == std::string::npos || colon == 0 ||
@@ -32,16 +35,56 @@ absl::StatusOr<Order> ParseSubject(const std::string& subject) {
                  absl::StrCat("'", subject.substr(0, 100),
                               "' is not a service and its port, such as web:8080"));
   }
-  order.name = subject.substr(0, colon);
-  order.port = static_cast<uint16_t>(port);
+  return ServiceKey{subject.substr(0, colon), static_cast<uint16_t>(port)};
+}
+
+// The service that a request means. Without an address, that is the one at the address of this
+// host. If there is none, and `may_guess`, it is the only one with this name and port.
+absl::StatusOr<ServiceKey> FindSubject(const ServiceDirectory& directory, const Call& call,
+                                       const std::string* address, bool may_guess) {
+  MUSTER_ASSIGN_OR_RETURN(ServiceKey key, ParseSubject(call.subject()));
+  if (address != nullptr) {
+    MUSTER_ASSIGN_OR_RETURN(key.ip, ParseServiceIp(*address));
+    return key;
+  }
+  if (!may_guess) return key;
+  std::vector<ServiceKey> known = directory.FindKeys(key.name, key.port);
+  // An order for a new service must not get the address of a program that has ended.
+  if (call.request().method == "PUT")
+    std::erase_if(known, [&](const ServiceKey& each) { return !directory.FindOrder(each); });
+  if (known.empty() || !known.front().ip.is_set()) return key;
+  if (known.size() == 1) return known.front();
+  const auto ip_of = [](std::string* out, const ServiceKey& each) { *out += each.ip.IpToString(); };
+  return Error(errors::kAmbiguousService,
+               absl::StrCat("this host has ", key.ToString(),
+                            " at several addresses: ", absl::StrJoin(known, ", ", ip_of)),
+               "name one of them as `address`");
+}
+
+Order OrderFor(const ServiceKey& key) {
+  Order order;
+  order.name = key.name;
+  order.port = key.port;
+  order.ip = key.ip;
   return order;
+}
+
+// Options belong to the check that they came with.
+void TakeCheck(const ServiceRequest& request, Order* order) {
+  runtime::CheckOptions& options = order->check_options;
+  if (request.check && std::exchange(order->check, *request.check) != *request.check) options = {};
+  options.host = request.check_host.value_or(options.host);
+  options.ca = request.check_ca.value_or(options.ca);
+  options.status = request.check_status.value_or(options.status);
+  options.is_insecure = request.check_insecure.value_or(options.is_insecure);
 }
 
 absl::Status TakeStatus(const ServiceRequest& request, Order* order) {
   if (!request.status) return absl::OkStatus();
   if (!order->check.empty()) {
     return Error(errors::kBadField,
-                 absl::StrCat("status: the check '", order->check, "' determines the status"),
+                 absl::StrCat("status: the check '", WithoutSecrets(order->check),
+                              "' determines the status"),
                  absl::StrCat("to set it ", "yourself, also send \"check\": \"\""));
   }
   const std::optional<ServiceStatus> status = ParseServiceStatus(*request.status);
@@ -60,7 +103,7 @@ absl::Status TakeRequest(const ServiceRequest& request, Order* order) {
     order->tags = *request.tags;
     std::sort(order->tags.begin(), order->tags.end());
   }
-  if (request.check) order->check = *request.check;
+  TakeCheck(request, order);
   if (request.every && !ParseDuration(*request.every, &order->every)) {
     return Error(errors::kBadField,
                  absl::StrCat("every '", *request.every, "' is not a duration such as 2s"));
@@ -75,15 +118,21 @@ absl::Status TakeRequest(const ServiceRequest& request, Order* order) {
 }
 
 // `holds`: a program describes itself, so no check of an earlier owner counts.
-absl::StatusOr<Order> ParseOrder(const ServiceDirectory& directory, const Call& call, bool holds) {
-  MUSTER_ASSIGN_OR_RETURN(Order order, ParseSubject(call.subject()));
-  if (std::optional<Order> known = directory.FindOrder(order.name, order.port)) {
-    order = *std::move(known);
-    if (holds) order.check.clear();
-  }
+absl::StatusOr<Order> ParseOrder(const ServiceDirectory& directory, const Call& call, bool holds,
+                                 bool updates) {
   const std::string& body = call.request().body;
   MUSTER_ASSIGN_OR_RETURN(const auto request,
                           ReadRequest<ServiceRequest>(body.empty() ? "{}" : body));
+  // Programs that hold a service must never reach another one.
+  MUSTER_ASSIGN_OR_RETURN(
+      const ServiceKey key,
+      FindSubject(directory, call, request.address ? &*request.address : nullptr,
+                  !holds && !updates));
+  Order order = directory.FindOrder(key).value_or(OrderFor(key));
+  if (holds) {
+    order.check.clear();
+    order.check_options = {};
+  }
   MUSTER_RETURN_IF_ERROR(TakeRequest(request, &order));
   return order;
 }
@@ -94,13 +143,14 @@ Reply AnswerFor(const Backend& backend, const Order& order) {
   shown.member = backend.self();
   shown.name = order.name;
   shown.port = order.port;
+  shown.ip = order.ip;
   shown.status = order.check.empty() ? order.status : ServiceStatus::kDown;
   shown.reason = order.reason;
   shown.since = backend.now();
   shown.tags = order.tags;
   if (const SharedServices own = backend.services()->of(backend.self())) {
     for (const ServiceInstance& service : *own) {
-      if (service.name == order.name && service.port == order.port) shown = service;
+      if (service.key() == order.key()) shown = service;
     }
   }
   return MakeReply(ServiceShape(backend, shown));
@@ -110,15 +160,14 @@ Reply AnswerFor(const Backend& backend, const Order& order) {
 // connect again to the next one.
 Outcome Hold(Context& context, Call& call, const Order& order, ServiceDirectory::Holder holder,
              bool wants_notices) {
-  call.exchange()->OnDone(
-      [weak = context.weak_from_this(), name = order.name, port = order.port, holder] {
-        const auto alive = weak.lock();
-        if (alive == nullptr) return;
-        // From a timer, because this runs inside the HTTP server.
-        alive->After(Duration::Zero(), [owner = alive.get(), name, port, holder] {
-          if (!owner->stopping) owner->backend.services()->Release(name, port, holder);
-        });
-      });
+  call.exchange()->OnDone([weak = context.weak_from_this(), key = order.key(), holder] {
+    const auto alive = weak.lock();
+    if (alive == nullptr) return;
+    // From a timer, because this runs inside the HTTP server.
+    alive->After(Duration::Zero(), [owner = alive.get(), key, holder] {
+      if (!owner->stopping) owner->backend.services()->Release(key, holder);
+    });
+  });
   const Stream::Kind kind = wants_notices ? Stream::Kind::kHoldWithNotices : Stream::Kind::kHold;
   const auto stream = std::make_shared<Stream>(kind, &context.holds, call.exchange());
   stream->Write(AnswerFor(context.backend, order).body);
@@ -133,11 +182,10 @@ Outcome PutService(Context& context, Call& call) {
   MUSTER_ASSIGN_OR_RETURN(const bool holds, call.target().Flag("hold"));
   MUSTER_ASSIGN_OR_RETURN(const bool updates, call.target().Flag("update"));
   MUSTER_ASSIGN_OR_RETURN(const bool wants_notices, call.target().Flag("notices"));
-  MUSTER_ASSIGN_OR_RETURN(const Order order, ParseOrder(directory, call, holds));
+  MUSTER_ASSIGN_OR_RETURN(const Order order, ParseOrder(directory, call, holds, updates));
   // The news of a program can arrive after its end. It must not bring the service back.
-  if (updates && !directory.FindOrder(order.name, order.port)) {
-    return MakeError({errors::kNoSuchService,
-                      absl::StrCat("this host has no service ", order.name, ":", order.port),
+  if (updates && !directory.FindOrder(order.key())) {
+    return MakeError({errors::kNoSuchService, "this host has no service " + order.key().ToString(),
                       "register it without update=1"});
   }
   const ServiceDirectory::Holder holder = holds ? ++context.last_holder : 0;
@@ -149,10 +197,11 @@ Outcome PutService(Context& context, Call& call) {
 
 Outcome RemoveService(Context& context, Call& call) {
   ServiceDirectory& directory = *context.backend.services();
-  MUSTER_ASSIGN_OR_RETURN(const Order subject, ParseSubject(call.subject()));
-  const Order order = directory.FindOrder(subject.name, subject.port).value_or(subject);
+  MUSTER_ASSIGN_OR_RETURN(const ServiceKey key,
+                          FindSubject(directory, call, call.target().Find("address"), true));
+  const Order order = directory.FindOrder(key).value_or(OrderFor(key));
   const Reply removed = AnswerFor(context.backend, order);
-  const absl::Status done = directory.Remove(order.name, order.port);
+  const absl::Status done = directory.Remove(key);
   if (!done.ok()) return MakeError(done);
   return call.WhenSaved(Stored::kServices, [removed] { return removed; });
 }

@@ -15,11 +15,10 @@
 #include "src/api/requests/pieces.h"
 #include "src/api/requests/routes.h"
 #include "src/api/schema/error_codes.h"
-#include "src/api/services/rendezvous.h"
+#include "src/api/schema/near_choice.h"
 #include "src/base/hash.h"
-#include "src/base/status_macros.h"
 
-// The services of the cluster, for users and for Prometheus, and the owner of a key.
+// The services of the cluster, for users and for Prometheus.
 
 namespace muster::api {
 namespace {
@@ -55,6 +54,7 @@ struct ServiceFormat {
   const char* name;
   Json (*shape)(ServiceAnswer);
   Reply (*reply)(const ServicesAnswer& frame, ItemList& items);
+  bool lists_kept;  // among the others, so they count for "near first"
 };
 
 Reply ReplyForUsers(const ServicesAnswer& frame, ItemList& items) {
@@ -68,13 +68,56 @@ Reply ReplyForPrometheus(const ServicesAnswer& frame, ItemList& items) {
   return items.empty() && frame.warning ? KeepTargets(*frame.warning) : items.AsReply();
 }
 
-constexpr ServiceFormat kForUsers = {"services", ToJson<ServiceAnswer>, ReplyForUsers};
-constexpr ServiceFormat kForPrometheus = {"prometheus", PrometheusShape, ReplyForPrometheus};
+constexpr ServiceFormat kForUsers = {"services", ToJson<ServiceAnswer>, ReplyForUsers, false};
+constexpr ServiceFormat kForPrometheus = {"prometheus", PrometheusShape, ReplyForPrometheus, true};
+
+// Finds out which services stay near, before a list is written. A step looks at one service.
+class NearSurvey {
+ public:
+  NearSurvey(const Backend& backend, size_t minimum)
+      : backend_(backend), walk_(backend), near_(ZoneOfMember(backend, backend.self()), minimum) {}
+
+  // False: all services have been seen.
+  bool Step(const ServiceFilter& filter) {
+    const ServiceInstance* const service = walk_.Next();
+    if (service != nullptr && filter.MatchesButForStatus(*service)) {
+      near_.Add(service->name, ZoneOfMember(backend_, service->member),
+                service->status == ServiceStatus::kUp);
+    }
+    return service != nullptr;
+  }
+  // Writes the choice into the frame. Returns a digest of it, which is never 0.
+  uint64_t Conclude(bool counts_kept, ServicesAnswer* frame) {
+    if (frame->kept) {
+      for (const ServiceAnswer& server : *frame->kept)
+        near_.Add(server.service, server.zone.value_or(""), counts_kept);
+      std::erase_if(*frame->kept, [this](const ServiceAnswer& server) {
+        return !near_.Admits(server.service, server.zone.value_or(""));
+      });
+    }
+    frame->near = NearAnswer{near_.own_zone(), near_.everywhere()};
+    Digest digest;
+    digest.Add(DumpJson(ToJson(*frame->near)));
+    return digest.value() | 1;
+  }
+  bool Admits(const ServiceInstance& service) const {
+    return near_.Admits(service.name, ZoneOfMember(backend_, service.member));
+  }
+
+ private:
+  const Backend& backend_;
+  ServiceWalk walk_;
+  NearServices near_;
+};
 
 // Writes one edition of a list. The services of a member are one piece. A step takes over a piece,
 // or looks at one service.
 struct ServiceListWork {
   bool operator()(Edition& edition) {
+    if (near != nullptr && near_choice == 0) {
+      if (!near->Step(filter)) near_choice = near->Conclude(format.lists_kept, &frame);
+      return false;
+    }
     if (set < sets.size()) {
       if (Write(sets[set])) ++set;
       return false;
@@ -82,7 +125,7 @@ struct ServiceListWork {
     const Piece all = writer.Finish();
     ItemList items;
     items.AddShared(all.text);
-    edition.news = HashCombine(frame_news, all.news);
+    edition.news = HashCombine(frame_news ^ near_choice, all.news);
     edition.Finish(format.reply(frame, items), edition.news);
     return true;
   }
@@ -99,6 +142,8 @@ struct ServiceListWork {
       source.Add(address);
       source.Add(backend.DisplayName(static_cast<size_t>(index)));
       source.Add(backend.view(static_cast<size_t>(index)).attributes().address);
+      source.Add(ZoneOfMember(backend, services->front().member));
+      source.Add(near_choice);
       source.Add(static_cast<uint64_t>(clock));
       key = source.value();
       if (writer.Reuse(key)) return true;
@@ -106,7 +151,8 @@ struct ServiceListWork {
     const ServiceInstance& service = (*services)[next++];
     const bool matches = filter.Matches(service);
     has_match |= matches;
-    if (matches && backend.IndexOf(service.member) >= 0) {
+    if (matches && backend.IndexOf(service.member) >= 0 &&
+        (near == nullptr || near->Admits(service))) {
       const std::string json = DumpJson(format.shape(ServiceShape(backend, service)));
       Digest digest;
       digest.Add(json);
@@ -125,7 +171,9 @@ struct ServiceListWork {
   std::vector<SharedServices> sets;
   ServicesAnswer frame;
   uint64_t frame_news;
-  int64_t clock;  // changes when somebody sets the clock
+  int64_t clock;                     // changes when somebody sets the clock
+  std::shared_ptr<NearSurvey> near;  // null: all zones count alike
+  uint64_t near_choice = 0;          // a digest; 0: it is not made yet
   size_t set = 0;
   size_t next = 0;   // in that set
   uint64_t key = 0;  // of its piece
@@ -155,9 +203,11 @@ class ServiceListEditor : public Editor {
     source_ = source.value();
     last_ = std::make_shared<Edition>();
     last_->version = version;
+    std::shared_ptr<NearSurvey> near;
+    if (filter_.near_min() > 0) near = std::make_shared<NearSurvey>(backend_, filter_.near_min());
     last_->work = ServiceListWork{
         backend_,         format_,      filter_, PieceWriter(kept_), backend_.services()->all(),
-        std::move(frame), news.value(), clock};
+        std::move(frame), news.value(), clock,   std::move(near)};
     return last_;
   }
   size_t bytes() const override { return KeptBytes(*kept_, last_.get()); }
@@ -187,63 +237,6 @@ Reply FilterError(const absl::Status& status) {
   return absl::IsInvalidArgument(status) ? MakeError(status) : MemberError(status);
 }
 
-// Finds the owner of a key. Asks the candidates one at a time: services if the filter has a name,
-// otherwise members.
-class OwnerSearch {
- public:
-  OwnerSearch(const Context& context, const std::string& key, ServiceFilter filter)
-      : context_(context), filter_(std::move(filter)), members_(context.backend), drawing_(key) {
-    answer_.key = key;
-    if (filter_.has_name()) services_.emplace(context.backend);
-  }
-
-  Outcome operator()() {
-    if (services_ ? TakeService() : TakeMember()) return kLater;
-    const Backend& backend = context_.backend;
-    if (const std::optional<Rendezvous::Candidate>& owner = drawing_.owner()) {
-      answer_.member = ReferTo(backend, owner->member);
-      if (services_)
-        answer_.address = ServiceAddress(backend, owner->member, owner->port).ToString();
-    }
-    const StatusView status = backend.status();
-    answer_.peers = static_cast<int64_t>(status.agreement.peers);
-    answer_.agreeing = status.agreeing();
-    if (status.agreement.hears_nobody) answer_.hears_nobody = true;
-    answer_.settled_ms = (backend.now() - context_.candidates.LastChange(filter_)).millis();
-    std::string warning = services_ ? ServicesWarning(backend) : backend.warning();
-    if (!warning.empty()) answer_.warning = std::move(warning);
-    return MakeReply(answer_);
-  }
-
- private:
-  // They look at the next candidate. False: there is none.
-  bool TakeService() {
-    const ServiceInstance* const service = services_->Next();
-    if (service == nullptr) return false;
-    const bool is_up = service->status == ServiceStatus::kUp;
-    if (is_up && filter_.Matches(*service)) Add({service->member, service->port});
-    return true;
-  }
-  bool TakeMember() {
-    if (next_ == members_.rest().size()) return false;
-    const core::MemberView& member = members_.rest()[next_++];
-    if (member.is_up() && filter_.tags().Matches(member.attributes().tags)) Add({member.id()});
-    return true;
-  }
-  void Add(const Rendezvous::Candidate& candidate) {
-    drawing_.Add(candidate);
-    ++answer_.candidates;
-  }
-
-  const Context& context_;
-  ServiceFilter filter_;
-  MemberWalk members_;
-  size_t next_ = 0;                      // of the members
-  std::optional<ServiceWalk> services_;  // instead of the members
-  Rendezvous drawing_;
-  OwnerAnswer answer_;
-};
-
 }  // namespace
 
 Outcome ListServices(Context& context, Call& call) {
@@ -259,12 +252,6 @@ Outcome ListPrometheusTargets(Context& context, Call& call) {
   if (!filter.ok()) return FilterError(filter.status());
   filter->LeaveOutDown();
   return ReadServices(context, call, kForPrometheus, *filter);
-}
-
-Outcome FindOwner(Context& context, Call& call) {
-  MUSTER_ASSIGN_OR_RETURN(const auto filter,
-                          ServiceFilter::Parse(context.backend, call.target().query));
-  return call.InSteps(OwnerSearch(context, call.subject(), filter));
 }
 
 }  // namespace muster::api

@@ -9,6 +9,8 @@ namespace muster::errors {
 // The request.
 inline constexpr ErrorCode kBadHttp{"bad_http", Kind::kInvalidArgument};
 inline constexpr ErrorCode kBadJson{"bad_json", Kind::kInvalidArgument};
+inline constexpr ErrorCode kBadService{"bad_service", Kind::kInvalidArgument};
+inline constexpr ErrorCode kAmbiguousService{"ambiguous_service", Kind::kFailedPrecondition};
 inline constexpr ErrorCode kBadField{"bad_field", Kind::kInvalidArgument};
 inline constexpr ErrorCode kBadParameter{"bad_parameter", Kind::kInvalidArgument};
 inline constexpr ErrorCode kBadPattern{"bad_pattern", Kind::kInvalidArgument};

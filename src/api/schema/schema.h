@@ -583,8 +583,9 @@ struct ServiceAnswer {
   std::string reason;   // why it is down
   std::string since;
   StringMap tags;
-  std::string json;  // the JSON that was read
-  MUSTER_JSON_FIELDS(service, member, address, status, reason, since, tags)
+  std::string json;              // the JSON that was read
+  IfSet<std::string> zone = {};  // of its member
+  MUSTER_JSON_FIELDS(service, member, address, status, reason, since, tags, zone)
 };
 
 // A later line in the stream that holds a service, with notices=1.

@@ -15,7 +15,12 @@ Rendezvous::Rendezvous(std::string_view key) {
 }
 
 void Rendezvous::Add(const Candidate& candidate) {
-  const uint64_t drawn = HashCombine(candidate.member.Hash(key_), candidate.port);
+  uint64_t drawn = HashCombine(candidate.member.Hash(key_), candidate.port);
+  if (candidate.ip.is_set()) {
+    Digest ip;
+    ip.Add(candidate.ip);
+    drawn = HashCombine(drawn, ip.value());
+  }
   // Two candidates with the same number are ordered by their ids.
   if (owner_ && std::tie(drawn, candidate) <= std::tie(highest_, *owner_)) return;
   highest_ = drawn;

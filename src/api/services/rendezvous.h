@@ -4,6 +4,7 @@
 #include <optional>
 #include <string_view>
 
+#include "src/base/address.h"
 #include "src/base/ids.h"
 
 namespace muster::api {
@@ -16,6 +17,7 @@ class Rendezvous {
   struct Candidate {
     HostId member;
     uint16_t port = 0;  // of a service; 0: the member itself
+    Address ip = {};    // of a service that has its own
     friend auto operator<=>(const Candidate&, const Candidate&) = default;
   };
 

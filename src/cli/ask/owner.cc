@@ -4,6 +4,7 @@
 #include "src/base/error_codes.h"
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/error_codes.h"
+#include "src/cli/common/near_options.h"
 #include "src/cli/common/terminal_text.h"
 
 namespace muster::cli {
@@ -14,6 +15,7 @@ struct OwnerOptions {
   std::string service;            // empty: of members
   std::vector<std::string> tags;  // --tag k=regex; all must match
   std::optional<Duration> settled;
+  NearOptions near;
 };
 
 using Owner = Answer<api::OwnerAnswer>;
@@ -26,7 +28,8 @@ std::string Certainty(const api::OwnerAnswer& owner) {
           : std::to_string(owner.agreeing) + " of " + std::to_string(owner.peers) + " peers agree";
   return agreement + "; the " + std::to_string(owner.candidates) +
          (owner.candidates == 1 ? " candidate has" : " candidates have") + " not changed for " +
-         FormatAge(Duration::Millis(owner.settled_ms));
+         FormatAge(Duration::Millis(owner.settled_ms)) +
+         (owner.near.value_or(true) ? "" : "; they are from all zones, because too few are near");
 }
 
 bool IsSettled(const api::OwnerAnswer& owner, Duration settled) {
@@ -54,8 +57,9 @@ Result<Owner> AskUntilSettled(Context& context, const std::string& path, Duratio
 
 Outcome RunOwner(Context& context, const OwnerOptions& options) {
   Output& output = context.output;
-  const std::string path = WithQuery("/v1/owner/" + api::Client::EscapePath(options.key),
-                                     {{"service", options.service}}, options.tags);
+  const std::string path = WithQuery(
+      "/v1/owner/" + api::Client::EscapePath(options.key),
+      {{"service", options.service}, {"near_min", options.near.parameter()}}, options.tags);
   const Result<Owner> owner = options.settled ? AskUntilSettled(context, path, *options.settled)
                                               : Ask<api::OwnerAnswer>(context, "GET", path);
   if (!owner.ok()) return owner.failure();
@@ -82,6 +86,7 @@ const CommandText kOwnerText = {
   [ "$(muster owner nightly-backup --settled 5s)" = "$(hostname)" ] && ./backup
   muster owner user:7 --service cache -o address    the one 'cache' for this user
   muster owner compaction --tag role=db
+  muster owner cache-warmer --near                  one owner in each zone
 )shell",
     R"(Every member gives the same answer, as soon as all have the same list. Each member owns about
 as many keys as any other. If a member leaves or fails, only its own keys get new owners.
@@ -110,7 +115,9 @@ CommandDef OwnerCommand() {
        {"--settled", "DURATION",
         "wait until all peers agree, and nothing has changed for this long",
         SpanSetter(&values->settled)}},
-      RunOwner};
+      RunOwner,
+      [](const OwnerOptions& options) { return options.near.Check(); }};
+  values->near.AddTo(&command);
   command.has_addresses = true;
   return command;
 }

@@ -6,11 +6,13 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "src/api/client/client.h"
 #include "src/api/schema/schema.h"
 #include "src/base/error_codes.h"
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/error_codes.h"
+#include "src/cli/common/near_options.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/show/cells.h"
 #include "src/cli/show/watch_screen.h"
@@ -26,6 +28,7 @@ struct ServicesOptions {
   bool count = false;
   std::optional<int64_t> expect;
   bool watch = false;
+  NearOptions near;
 };
 
 using Service = api::ServiceAnswer;
@@ -55,7 +58,16 @@ Paint PaintOfService(const std::string& status) {
 }
 
 std::string SummaryOf(const Services& answer) {
-  return CountByStatus(answer.services, "service", kServiceStatuses);
+  std::string summary = CountByStatus(answer.services, "service", kServiceStatuses);
+  if (!answer.near) return summary;
+  const std::string zone = answer.near->zone.empty() ? "without a zone, like this host"
+                                                     : "in zone " + TerminalSafe(answer.near->zone);
+  const std::vector<std::string>& everywhere = answer.near->everywhere;
+  if (everywhere.empty()) return absl::StrCat(summary, "; only those ", zone);
+  const std::string names = everywhere.size() <= 3
+                                ? TerminalSafe(absl::StrJoin(everywhere, ", "))
+                                : Counted(static_cast<int64_t>(everywhere.size()), "service");
+  return absl::StrCat(summary, "; all zones for ", names, ", because too few are up ", zone);
 }
 
 Table TableOf(const Context& context, std::span<const Service> rows) {
@@ -124,6 +136,7 @@ Outcome WatchServices(Context& context, const std::string& path) {
 }
 
 std::optional<Failure> CheckServices(const ServicesOptions& options) {
+  if (std::optional<Failure> failure = options.near.Check()) return failure;
   if (!options.watch || (!options.expect && !options.count)) return std::nullopt;
   return Failure{errors::kBadUsage,
                  std::string("--watch and ") + (options.expect ? "--expect" : "--count") +
@@ -137,9 +150,12 @@ Outcome RunServices(Context& context, const ServicesOptions& options) {
   const std::string status = output.addresses() && options.status.empty() ? "up" : options.status;
   const auto member = ResolveMember(context, options.member, "muster services --member ");
   if (!member.ok()) return member.failure();
-  const std::string path = WithQuery(
-      kServicesPath, {{"name", options.glob}, {"status", status}, {"member", member->key}},
-      options.tags);
+  const std::string path = WithQuery(kServicesPath,
+                                     {{"name", options.glob},
+                                      {"status", status},
+                                      {"member", member->key},
+                                      {"near_min", options.near.parameter()}},
+                                     options.tags);
   if (options.watch) return WatchServices(context, path);
   const auto services = Ask<Services>(context, "GET", path);
   if (!services.ok()) return services.failure();
@@ -165,6 +181,7 @@ const CommandText kServicesText = {
     "services", "[NAME-GLOB]", "list the programs that run on the members",
     R"(  muster services                           list all services; problems come first
   muster services web -o address            the IP:PORT of each 'web' that is up
+  muster services web --near                those in this host's zone; all, if none of them is up
   muster services web:8080                  only those that listen on this port
   muster services --status down -o wide     what is down, and why
   muster services web --status up --expect 3
@@ -181,12 +198,21 @@ const CommandText kServicesText = {
 whole list again, but with -o jsonl only what changed.
 )"};
 
-Outcome RunDeregister(Context& context, const std::string& service) {
-  const auto answer = Ask<api::ServiceAnswer>(
-      context, "DELETE", std::string(kServicesPath) + "/" + api::Client::EscapePath(service));
+struct DeregisterOptions {
+  std::string service;  // NAME:PORT
+  std::string address;
+};
+
+Outcome RunDeregister(Context& context, const DeregisterOptions& options) {
+  const std::string& service = options.service;
+  const std::string path = std::string(kServicesPath) + "/" + api::Client::EscapePath(service);
+  const auto answer =
+      Ask<api::ServiceAnswer>(context, "DELETE", WithQuery(path, {{"address", options.address}}));
   if (!answer.ok()) {
     Failure failure = answer.failure();
     if (failure.Is(errors::kNoSuchService)) failure.remedy = "'muster services' lists the services";
+    if (failure.Is(errors::kAmbiguousService))
+      failure.remedy = "name one of them with --address IP";
     return failure;
   }
   PrintAnswer(context.output, answer->body, answer->service,
@@ -204,8 +230,14 @@ program that is still running, is not removed. The exit code is then 1.
 }  // namespace
 
 CommandDef DeregisterCommand() {
-  const auto values = std::make_shared<std::string>();
-  return {kDeregisterText, values, {Required("NAME:PORT", values.get())}, RunDeregister};
+  const auto values = std::make_shared<DeregisterOptions>();
+  return {kDeregisterText,
+          values,
+          {Required("NAME:PORT", &values->service),
+           {"--address", "IP",
+            "the service's own address, if this host has the name and port several times",
+            &values->address}},
+          RunDeregister};
 }
 
 CommandDef ServicesCommand() {
@@ -228,6 +260,7 @@ CommandDef ServicesCommand() {
        {"-w,--watch", "", "keep running, and print every change", &values->watch}},
       RunServices,
       CheckServices};
+  values->near.AddTo(&command);
   command.has_addresses = true;
   return command;
 }

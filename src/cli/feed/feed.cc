@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "src/api/schema/error_codes.h"
+#include "src/api/schema/near_choice.h"
 #include "src/api/schema/schema.h"
 #include "src/base/error_codes.h"
 #include "src/cli/common/command_context.h"
@@ -22,6 +23,7 @@
 #include "src/cli/feed/flap_filter.h"
 #include "src/cli/feed/formats.h"
 #include "src/cli/feed/host_names.h"
+#include "src/cli/feed/near_filter.h"
 
 namespace muster::cli {
 namespace {
@@ -91,6 +93,7 @@ class Feed {
   bool has_failed_ = false;
   bool is_doubtful_ = false;  // the last answer had a warning
   FlapFilter flaps_;
+  NearFilter near_;
   Delivery delivery_;
   LastingProblem problem_;
   LastingProblem wait_problem_;  // the agent answers, but does not let us wait
@@ -126,8 +129,12 @@ Outcome Feed::Run() {
 
 Result<Answer<api::ServicesAnswer>> Feed::Read(Duration longest) {
   const std::string status = WantsDraining() ? "up,draining" : "up";
-  const std::string path =
-      WithQuery(kServicesPath, {{"name", options_.service}, {"status", status}}, options_.tags);
+  // The feed makes the choice itself, after it has left out what flaps. So it asks for all zones.
+  const std::string near_min =
+      options_.near.effective_minimum() == 0 ? "" : std::to_string(api::NearChoice::kMinimumMax);
+  const std::string path = WithQuery(
+      kServicesPath, {{"name", options_.service}, {"status", status}, {"near_min", near_min}},
+      options_.tags);
   const bool is_waiting = poll_.has_value();
   if (!is_waiting) {
     if (has_failed_) context_.clock.Pause(std::min(longest, kReconnectPause));
@@ -186,6 +193,11 @@ std::optional<Failure> Feed::Deliver(const api::ServicesAnswer& answer) {
   }
   // Prometheus and the socket of HAProxy take a change without a reload.
   if (!WantsDraining()) instances = up = WithoutFlapping(std::move(up));
+  if (answer.near) {
+    const auto minimum = static_cast<size_t>(options_.near.effective_minimum());
+    for (const std::string& notice : near_.Choose(answer.near->zone, minimum, &instances, &up))
+      context_.output.Talk(TerminalSafe(notice));
+  }
   if (up.empty() && !options_.allow_empty) return NobodyIsUp();
   Result<std::string> text = Render(up);
   if (!text.ok()) return text.failure();
@@ -217,8 +229,9 @@ Result<std::string> Feed::Render(const std::vector<Instance>& up) {
     return HaproxyBackend(options_.service, up, !options_.haproxy_socket.empty());
   }
   // The same answer as for Prometheus itself.
-  const std::string path =
-      WithQuery("/v1/sd/prometheus", {{"service", options_.service}}, options_.tags);
+  const std::string path = WithQuery(
+      "/v1/sd/prometheus", {{"service", options_.service}, {"near_min", options_.near.parameter()}},
+      options_.tags);
   Result<api::Response> targets = Call(context_, "GET", path);
   if (!targets.ok()) return targets.failure();
   const std::string list(Trim(targets->body));
@@ -246,6 +259,7 @@ Result<std::string> Feed::RenderHosts(const std::vector<Instance>& up) {
 }
 
 std::optional<Failure> CheckFeed(const FeedOptions& options) {
+  if (std::optional<Failure> failure = options.near.Check()) return failure;
   const std::string& kind = options.kind;
   if (IsTemplate(kind)) {
     std::error_code error;
@@ -296,6 +310,7 @@ const CommandText kFeedText = {
     "feed", "KIND --service NAME --to FILE", "keep a load balancer's file in sync with a service",
     R"(  muster feed nginx --service web --to /etc/nginx/web.servers --exec 'nginx -s reload'
   muster feed haproxy --service web --to web.cfg --haproxy-socket /run/haproxy/admin.sock
+  muster feed nginx --service web --near --to /etc/nginx/web.servers
   muster feed prometheus --service web --to /etc/prometheus/web.json
   muster feed hosts --service web --to - --once
   muster feed ./web.template --service web --to /etc/app/web.conf
@@ -349,7 +364,7 @@ has a character other than letters, digits and -._~:/@+,=%
 
 CommandDef FeedCommand() {
   const auto values = std::make_shared<FeedOptions>();
-  return {
+  CommandDef command = {
       kFeedText,
       values,
       {Required("KIND", &values->kind),
@@ -376,6 +391,8 @@ CommandDef FeedCommand() {
         &values->once}},
       RunFeed,
       CheckFeed};
+  values->near.AddTo(&command);
+  return command;
 }
 
 }  // namespace muster::cli

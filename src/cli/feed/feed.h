@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "src/cli/common/command.h"
+#include "src/cli/common/near_options.h"
 
 namespace muster::cli {
 
@@ -20,6 +21,7 @@ struct FeedOptions {
   bool once = false;
   bool allow_dots = false;
   std::string check;  // a command for the shell
+  NearOptions near = {};
 };
 
 }  // namespace muster::cli

@@ -16,7 +16,9 @@ constexpr size_t kSpareSlotsMin = 8;
 
 // HAProxy allows fewer characters in names than Muster, and no name twice.
 std::string HaproxyName(const Instance& instance, std::set<std::string>* taken) {
-  std::string name = instance.member + ":" + std::to_string(instance.address.port());
+  std::string name = instance.member + ":" +
+                     (instance.has_own_address ? instance.address.IpToString() + ":" : "") +
+                     std::to_string(instance.address.port());
   std::replace(name.begin(), name.end(), '~', '_');
   if (!taken->insert(name).second) name += ":" + instance.member_id;
   return name;
@@ -38,8 +40,10 @@ std::vector<Instance> ReadInstances(const api::ServicesAnswer& answer) {
     const bool is_draining = service.status == "draining";
     if (!address.ok() || !IsPlain(service.service) || !IsPlain(service.member.name)) continue;
     if (!is_draining && service.status != "up") continue;
+    const absl::StatusOr<Address> host = Address::Parse(service.member.address);
+    const bool has_own_address = host.ok() && host->WithPort(0) != address->WithPort(0);
     instances.push_back({service.service, service.member.name, *address, is_draining, service.tags,
-                         service.member.id});
+                         service.member.id, service.zone.value_or(""), has_own_address});
   }
   return instances;
 }
@@ -75,8 +79,8 @@ std::string HostsLines(
     const std::function<bool(const std::string& name, const Instance& instance)>& admit) {
   std::map<Address, std::vector<std::string>> hosts;
   for (const Instance& each : instances) {
-    for (const std::string& name : {each.member, each.service}) {
-      if (!admit(name, each)) continue;
+    for (const std::string& name : {each.has_own_address ? "" : each.member, each.service}) {
+      if (name.empty() || !admit(name, each)) continue;
       std::vector<std::string>& names = hosts[each.address.WithPort(0)];
       if (std::find(names.begin(), names.end(), name) == names.end()) names.push_back(name);
     }

@@ -20,6 +20,8 @@ struct Instance {
   bool is_draining = false;
   api::StringMap tags = {};  // not checked
   std::string member_id = {};
+  std::string zone = {};         // not checked
+  bool has_own_address = false;  // it is not that of its member
 };
 
 // Whether a text from another host cannot be misread in a config file: letters, digits and
@@ -40,7 +42,8 @@ std::string NginxServers(const std::vector<Instance>& instances);
 std::string HaproxyBackend(const std::string& service, const std::vector<Instance>& instances,
                            bool has_slots);
 
-// "IP MEMBER SERVICE..." for each address, with the names that `admit` accepts.
+// "IP MEMBER SERVICE..." for each address, with the names that `admit` accepts. The own address of
+// a service does not get the name of its member.
 std::string HostsLines(
     const std::vector<Instance>& instances,
     const std::function<bool(const std::string& name, const Instance& instance)>& admit);

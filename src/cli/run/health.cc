@@ -75,6 +75,13 @@ void Health::WarnOfSilence(const runtime::CheckResult& result) {
 Error Health::FindCause(const runtime::CheckResult& result) const {
   const Error cause =
       runtime::FindCause(plan_->check, where_, result, runtime::Listeners::OfThisHost);
+  if (!plan_->ip.is_set() && !cause.ok() &&
+      plan_->check.kind != runtime::CheckTarget::Kind::kExec && !runtime::IsLocalIp(where_) &&
+      result.kind == runtime::CheckResult::Kind::kRefused) {
+    return cause.WithRemedy(
+        "if other hosts can reach this container, add --address with its interface, such as "
+        "--address eth0; otherwise publish its port");
+  }
   // The program runs, so the usual remedy does not fit.
   return cause.Is(errors::kNoListener) ? cause.WithRemedy("") : cause;
 }

@@ -26,7 +26,7 @@ class Health {
   Health(const Health&) = delete;
   Health& operator=(const Health&) = delete;
 
-  // Begins to check. `host` is the address of this host; its port does not matter. If it is the
+  // Begins to check. `host` is the address of the service; its port does not matter. If it is the
   // same as before, nothing changes.
   void Watch(const Address& host);
   bool is_well() const { return is_well_; }  // at the last check

@@ -9,7 +9,13 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "src/agent/common/config.h"
+#include "src/agent/common/host_facts.h"
 #include "src/agent/services/service_set.h"
+#include "src/api/schema/error_codes.h"
+#include "src/api/schema/service_key.h"
 #include "src/base/strings.h"
 #include "src/cli/common/command.h"
 #include "src/cli/common/error_codes.h"
@@ -40,6 +46,29 @@ int SignalNamed(const std::string& text) {
     if (upper == name || upper == "SIG" + name || upper == std::to_string(number)) return number;
   }
   return 0;
+}
+
+// An IP, or the first lasting one of an interface, IPv4 before IPv6.
+absl::StatusOr<Address> ReadOwnAddress(const std::string& text) {
+  if (text.empty()) return Address();
+  const agent::HostFacts host = agent::ReadHostFacts();
+  if (std::ranges::count(host.interfaces, text) == 0) {
+    absl::StatusOr<Address> ip = api::ParseServiceIp(text);
+    if (ip.ok() || Address::Parse(text).ok()) return ip;
+    return Error(
+        errors::kBadService,
+        absl::StrCat("'", text.substr(0, 100), "' is neither an IP address nor an interface"),
+        "write an IP, or one of these interfaces: " + absl::StrJoin(host.interfaces, ", "));
+  }
+  for (const bool is_v4 : {true, false}) {
+    for (const agent::InterfaceAddress& each : host.addresses) {
+      const bool fits = each.interface == text && each.address.is_v4() == is_v4;
+      if (fits && !each.is_passing() && !each.address.is_link_local()) return each.address;
+    }
+  }
+  return Error(errors::kBadService,
+               absl::StrCat("the interface ", text, " is down, or has no address for other hosts"),
+               "start the program when the network is up, or write the IP");
 }
 
 // How the program is taken down.
@@ -83,12 +112,21 @@ Result<Plan> ReadPlan(const RunOptions& options) {
     return Failure(ExitCode::kUsage,
                    Error::Of(valid).During("'" + plan.service + "' cannot be a service"));
   }
+  const absl::StatusOr<Address> ip = ReadOwnAddress(options.address);
+  if (!ip.ok())
+    return Failure(ExitCode::kUsage, Error::Of(ip.status()).During("bad value for --address"));
+  plan.ip = *ip;
+  runtime::CheckOptions check_options = options.check_options;
+  check_options.ca = agent::FromUserFolder(check_options.ca);
   plan.check_text = options.check.empty() ? "tcp" : options.check;
-  absl::StatusOr<runtime::CheckTarget> check = runtime::ParseCheck(plan.check_text);
-  if (!check.ok()) {
-    return Failure(ExitCode::kUsage, Error::Of(check.status()).During("bad value for --check"));
+  absl::StatusOr<runtime::CheckTarget> check =
+      runtime::ParseCheck(plan.check_text, check_options, runtime::CheckSource::kCommandLine);
+  if (const absl::Status valid = check.ok() ? runtime::CheckCaFile(*check) : check.status();
+      !valid.ok()) {
+    return Failure(ExitCode::kUsage, Error::Of(valid).During("bad value for --check"));
   }
   plan.check = *std::move(check);
+  plan.check.has_own_address = plan.ip.is_set();
   plan.every = options.every.value_or(kEvery);
   if (plan.every < kEveryMin) {
     return Failure{errors::kBadUsage, "bad value for --every: " + FormatDuration(plan.every), "",

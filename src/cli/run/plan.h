@@ -6,8 +6,10 @@
 #include <vector>
 
 #include "src/api/schema/json.h"
+#include "src/base/address.h"
 #include "src/base/time.h"
 #include "src/cli/common/failure.h"
+#include "src/runtime/checks/check_options.h"
 #include "src/runtime/checks/service_check.h"
 
 namespace muster::cli {
@@ -22,12 +24,15 @@ struct RunOptions {
   std::optional<int64_t> failures = {};   // of checks in a row, until it is down
   std::string stop_signal = {};           // such as QUIT; empty: the one that we got
   std::string on_isolation = {};          // report or exit
+  std::string address = {};               // an IP, or an interface; empty: that of the agent
+  runtime::CheckOptions check_options = {};
 };
 
 // What `muster run` is to do.
 struct Plan {
   std::string service;  // "web:8080"
   uint16_t port = 0;
+  Address ip;  // of the service itself; unset: that of the agent
   api::StringMap tags;
   std::string check_text;  // as the user wrote it
   runtime::CheckTarget check;

@@ -5,6 +5,7 @@
 #include "absl/status/status.h"
 #include "src/api/schema/error_codes.h"
 #include "src/api/schema/schema.h"
+#include "src/api/schema/service_key.h"
 #include "src/base/error_codes.h"
 #include "src/cli/common/command_context.h"
 #include "src/cli/common/terminal_text.h"
@@ -21,8 +22,9 @@ constexpr Duration kLastWordFor = Duration::Millis(500);
 // service again, for ever.
 constexpr char kUpdate[] = "?update=1";
 
-api::ServiceRequest RequestFor(const Registration::State& state) {
+api::ServiceRequest RequestFor(const Plan& plan, const Registration::State& state) {
   api::ServiceRequest request;
+  if (plan.ip.is_set()) request.address = plan.ip.IpToString();
   request.check = "";  // somebody can have registered the service with one
   request.status = state.status;
   if (!state.reason.empty()) request.reason = state.reason;
@@ -74,8 +76,11 @@ void Registration::TakeStatus(const absl::StatusOr<api::Response>& response) {
                  "check that --agent is the address of a muster agent"},
                 false);
   }
+  if (const absl::Status fits = api::CheckServiceIp(plan_->ip, *host); !fits.ok()) {
+    return Miss({ExitCode::kUsage, Error::Of(fits).During("bad value for --address")}, true);
+  }
   step_ = Step::kReady;
-  hooks_.tried(*host);
+  hooks_.tried(plan_->ip.is_set() ? plan_->ip : *host);
   if (step_ != Step::kReady) return;
   if (wanted_) {
     Hold();
@@ -88,7 +93,7 @@ void Registration::Hold() {
   step_ = Step::kHolding;
   StartPatience();
   told_ = wanted_;
-  api::ServiceRequest request = RequestFor(*wanted_);
+  api::ServiceRequest request = RequestFor(*plan_, *wanted_);
   request.tags = plan_->tags;
   hold_ = client_->Send(
       {.method = "PUT",
@@ -138,7 +143,7 @@ void Registration::Tell() {
   update_ = client_->Send(
       {.method = "PUT",
        .path = path_ + kUpdate,
-       .body = BodyOf(RequestFor(*wanted_)),
+       .body = BodyOf(RequestFor(*plan_, *wanted_)),
        .timeout = kAnswerFor,
        .done = [this](const absl::StatusOr<api::Response>& response) { HandleTold(response); }});
 }
@@ -199,7 +204,7 @@ void Registration::End(const std::string& reason) {
   client_->Cancel(update_);
   client_->Send({.method = "PUT",
                  .path = path_ + kUpdate,
-                 .body = BodyOf(RequestFor({"down", reason})),
+                 .body = BodyOf(RequestFor(*plan_, {"down", reason})),
                  .timeout = kLastWordFor,
                  .done = [this](const absl::StatusOr<api::Response>&) { client_->Close(); }});
 }

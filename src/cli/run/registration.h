@@ -29,7 +29,7 @@ class Registration {
     bool operator==(const State&) const = default;
   };
   struct Hooks {
-    // After each try to reach the agent: the address of this host, or why there is none. It can
+    // After each try to reach the agent: the address of the service, or why there is none. It can
     // come again.
     std::function<void(const Result<Address>& host)> tried;
     // The agent refuses, and trying again does not help. Only if it was there from the beginning,

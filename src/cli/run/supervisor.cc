@@ -206,6 +206,7 @@ const CommandText kRunText = {
     R"(  muster run --service web:8080 -- ./server --port 8080
   muster run --service web:8080 --check http:/health --drain 5s -- ./server
   muster run --service web:80 --stop-signal QUIT -- nginx -g 'daemon off;'
+  muster run --service web:8080 --address eth0 -- ./server     in a container
   muster run --service db:5432 --check 'exec:pg_isready -q' --tag role=primary -- ./start-db
 )",
     R"(The program becomes a service of this host when its first check succeeds. Then every member
@@ -214,10 +215,11 @@ other failed checks in a row. The program must stay in the foreground.
 
 Checks:
   tcp            it accepts a connection (default)
-  http:/PATH     it answers with a status from 200 to 399
+  http:/PATH     it answers with a status from 200 to 399; https:/PATH does the same with TLS
+  URL            the same for a whole URL, such as https://localhost:8443/health
   exec:COMMAND   this shell command exits with code 0
-tcp and http connect to the address of this host that its agent advertises. So the program must
-listen there, or on 0.0.0.0 (IPv6: [::]).
+Checks without a URL connect to the --address, or else to the one that the agent advertises. So the
+program must listen there, or on 0.0.0.0 (IPv6: [::]).
 
 Signals:
   SIGTERM, SIGINT   the service is 'draining'; after --drain, the program gets the signal, or its
@@ -244,7 +246,19 @@ CommandDef RunProgramCommand() {
       {Required("COMMAND", &values->command),
        {"--service", "NAME:PORT", "name of the service, and the port where the program listens",
         &values->service, Layers::kNone, true},
-       {"--check", "CHECK", "tcp (default), http:/PATH or exec:COMMAND", &values->check},
+       {"--address", "IP",
+        "the service's own IP, or an interface such as eth0; default: the address of the agent",
+        &values->address},
+       {"--check", "CHECK", "tcp (default), http:/PATH, https:/PATH, a whole URL, or exec:COMMAND",
+        &values->check},
+       {"--check-host", "NAME",
+        "the Host header of the check, and the name that the certificate must have",
+        &values->check_options.host},
+       {"--check-ca", "FILE", "trust these certificates (PEM), not those of the system",
+        &values->check_options.ca},
+       {"--check-insecure", "", "accept any certificate", &values->check_options.is_insecure},
+       {"--check-status", "STATUS", "the status that the response must have; default: 200 to 399",
+        &values->check_options.status},
        {"--every", "DURATION", "time between two checks; default: 2s", SpanSetter(&values->every)},
        {"--failures", "N",
         "number of consecutive timeouts or bad responses before the service is down; default: 3",

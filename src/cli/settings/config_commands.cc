@@ -82,9 +82,17 @@ Setting SettingOf(const agent::ServiceConfig& service, const agent::Config& conf
                    {"check", service.check},
                    {"every", service.every},
                    {"tags", service.tags}};
-  if (!service.failures.empty()) {
-    setting.toml += "\nfailures = " + ToToml(service.failures);
-    setting.value["failures"] = service.failures;
+  const std::pair<std::string, std::string> optional[] = {
+      {"failures", service.failures},
+      {"address", service.address},
+      {"check-host", service.check_host},
+      {"check-ca", service.check_ca},
+      {"check-insecure", service.check_insecure},
+      {"check-status", service.check_status}};
+  for (const auto& [key, value] : optional) {
+    if (value.empty()) continue;
+    setting.toml += "\n" + key + " = " + (key == "check-insecure" ? value : ToToml(value));
+    setting.value[key] = value;
   }
   return setting;
 }

@@ -215,10 +215,17 @@ std::vector<Slot> SlotsOf(agent::HandlerConfig* handler) {
 }
 
 std::vector<Slot> SlotsOf(agent::ServiceConfig* service) {
-  return {
-      {.key = "name", .text = &service->name},         {.key = "port", .text = &service->port},
-      {.key = "check", .text = &service->check},       {.key = "every", .text = &service->every},
-      {.key = "failures", .text = &service->failures}, {.key = "tags", .list = &service->tags}};
+  return {{.key = "name", .text = &service->name},
+          {.key = "port", .text = &service->port},
+          {.key = "check", .text = &service->check},
+          {.key = "every", .text = &service->every},
+          {.key = "failures", .text = &service->failures},
+          {.key = "tags", .list = &service->tags},
+          {.key = "address", .text = &service->address},
+          {.key = "check-host", .text = &service->check_host},
+          {.key = "check-ca", .text = &service->check_ca},
+          {.key = "check-insecure", .text = &service->check_insecure},
+          {.key = "check-status", .text = &service->check_status}};
 }
 
 // Reads all tables of a kind, such as [[handler]].

@@ -287,6 +287,12 @@ void AddAgent(Messages& messages) {
   messages["services"] = Sample(
       services, [](const auto& set) { return agent::EncodeServices(set, kNow); },
       [](std::string_view bytes) { return agent::DecodeServices(bytes, kNow); });
+  agent::ServiceSet addressed = services;
+  addressed[0].ip = Address::V4(0x0a010002, 0);
+  addressed[2].ip = Address::Parse("fd00::2")->WithPort(0);
+  messages["fourth/own_addresses"] = Sample(
+      addressed, [](const auto& set) { return agent::EncodeServices(set, kNow); },
+      [](std::string_view bytes) { return agent::DecodeServices(bytes, kNow); });
 }
 
 // What version 3 of the formats has added.

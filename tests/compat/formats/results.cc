@@ -67,6 +67,10 @@ void AddOwners(Results& results) {
       for (uint32_t number = 1; number <= kMembers; ++number) choice.Add({Id(number), port});
       results[absl::StrCat("owner/", key, "/", port)] = choice.owner()->member.ToHex();
     }
+    api::Rendezvous among_containers(key);
+    for (uint32_t number = 1; number <= kMembers; ++number)
+      among_containers.Add({Id(1), 80, Address::V4(0x0a010000 + number, 0)});
+    results[absl::StrCat("owner/", key, "/containers")] = among_containers.owner()->ip.IpToString();
   }
 }
 

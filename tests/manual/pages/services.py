@@ -42,6 +42,12 @@ def other_hosts_reach_it(page):
     page.web2.expect(f"curl -fsS http://{address}/", "copyright")
 
 
+@after("--service shop:8082")
+def other_hosts_reach_it_at_its_own_address(page):
+    address = page.web2.expect("muster services shop -o address", "10.0.1.51:8082")
+    page.web2.expect(f"curl -fsS http://{address}/", "copyright")
+
+
 @after(f"curl -fsS {HAPROXY}")
 def haproxy_follows_without_a_reload(page):
     answers_come_from(page, HAPROXY, "web-2", "web-3")

@@ -416,7 +416,7 @@ TEST_F(DnsKeeperTest, FollowsServicesAndMembers) {
   EXPECT_EQ(Ask(first, "web.service"), "found");
   const Agent& second = Start(2);
   EXPECT_TRUE(Until(second, "web.service", "found"));
-  ASSERT_TRUE(first.services->Remove("web", 80).ok());
+  ASSERT_TRUE(first.services->Remove({"web", 80}).ok());
   ASSERT_TRUE(loop_.RunUntil([&] { return second.services->all().empty(); }));
   EXPECT_EQ(Ask(second, "web.service"), "missing");
   EXPECT_TRUE(Until(first, "n2.node", "found"));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -40,42 +41,50 @@ class FakeServices : public ServiceDirectory {
   uint64_t version() const override { return version_now; }
   std::vector<KeptServer> kept() const override { return kept_now; }
   bool is_complete() const override { return is_complete_now; }
-  std::optional<Order> FindOrder(const std::string& name, uint16_t port) const override {
+  std::optional<Order> FindOrder(const ServiceKey& key) const override {
     for (const auto& [order, holder] : orders) {
-      if (order.name == name && order.port == port) return order;
+      if (order.key() == key) return order;
     }
     return std::nullopt;
+  }
+  std::vector<ServiceKey> FindKeys(const std::string& name, uint16_t port) const override {
+    std::set<ServiceKey> keys;
+    for (const auto& [order, holder] : orders) {
+      if (order.name == name && order.port == port) keys.insert(order.key());
+    }
+    return {keys.begin(), keys.end()};
   }
   absl::Status Put(const Order& order, Holder holder) override {
     if (!refusal.ok()) return refusal;
     Holder holder_now = holder;
     std::erase_if(orders, [&](const auto& old) {
-      const bool is_same = old.first.name == order.name && old.first.port == order.port;
+      const bool is_same = old.first.key() == order.key();
       if (is_same && holder == 0) holder_now = old.second;
       return is_same;
     });
     orders.emplace_back(order, holder_now);
-    Forget(order.name, order.port);
+    Forget(order.key());
     ServiceInstance& service = Add(self, order.name, order.port, order.status);
+    service.ip = order.ip;
     service.tags = order.tags;
     service.reason = order.reason;
     return absl::OkStatus();
   }
-  void Release(const std::string& name, uint16_t port, Holder holder) override {
+  void Release(const ServiceKey& key, Holder holder) override {
     const auto is_held = [&](const auto& order) {
-      return order.first.name == name && order.first.port == port && order.second == holder;
+      return order.first.key() == key && order.second == holder;
     };
     if (std::erase_if(orders, is_held) == 0) return;
     ++version_now;
     for (ServiceInstance& service : services) {
-      if (service.member != self || service.name != name || service.port != port) continue;
+      if (service.member != self || service.key() != key) continue;
       service.status = ServiceStatus::kDown;
       service.reason = "the program is gone";
     }
   }
-  absl::Status Remove(const std::string& name, uint16_t port) override {
-    if (!Forget(name, port)) return absl::NotFoundError("this host has no service '" + name + "'");
-    std::erase_if(orders, [&](const auto& order) { return order.first.name == name; });
+  absl::Status Remove(const ServiceKey& key) override {
+    if (!Forget(key)) return absl::NotFoundError("this host has no service '" + key.name + "'");
+    std::erase_if(orders, [&](const auto& order) { return order.first.key() == key; });
     ++version_now;
     return absl::OkStatus();
   }
@@ -89,9 +98,9 @@ class FakeServices : public ServiceDirectory {
   absl::Status refusal;  // of the next orders
 
  private:
-  bool Forget(const std::string& name, uint16_t port) {
+  bool Forget(const ServiceKey& key) {
     return std::erase_if(services, [&](const ServiceInstance& service) {
-             return service.member == self && service.name == name && service.port == port;
+             return service.member == self && service.key() == key;
            }) > 0;
   }
 };

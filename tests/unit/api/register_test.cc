@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "src/api/context/stream.h"
+#include "src/api/schema/service_key.h"
 #include "tests/unit/api/fakes.h"
 
 namespace muster::api {
@@ -152,6 +153,32 @@ TEST_F(Register, AProgramIsRemoved) {
   EXPECT_EQ(Find("api"), nullptr);
   EXPECT_EQ(Call("DELETE", "/v1/services/api:9000")->status(), 404);
   EXPECT_EQ(Call("DELETE", "/v1/services/api")->status(), 400);
+}
+
+TEST_F(Register, TheAddressTellsServicesOfOnePortApart) {
+  EXPECT_EQ(Put("web:80", R"({"address":"10.1.0.2"})")->body()["address"], "10.1.0.2:80");
+  EXPECT_EQ(Put("web:80", R"({"status":"draining"})")->body()["address"], "10.1.0.2:80")
+      << "it is the only one";
+  EXPECT_EQ(Put("web:80?update=1")->status(), 404) << "that means the one of the host";
+  EXPECT_EQ(Put("web:80", R"({"address":"fd00::2"})")->body()["address"], "[fd00::2]:80");
+  EXPECT_EQ(Put("web:80")->message(),
+            "this host has web:80 at several addresses: 10.1.0.2, fd00::2");
+  EXPECT_EQ(Call("DELETE", "/v1/services/web:80")->status(), 409);
+  EXPECT_EQ(Put("web:80", R"({"address":""})")->body()["address"], "10.0.0.1:80");
+  EXPECT_EQ(Call("DELETE", "/v1/services/web:80")->body()["address"], "10.0.0.1:80");
+  EXPECT_EQ(Call("DELETE", "/v1/services/web:80?address=fd00::2")->status(), 200);
+  ASSERT_EQ(backend.directory.orders.size(), 1u);
+  EXPECT_EQ(backend.directory.orders[0].first.key(),
+            (ServiceKey{"web", 80, *ParseServiceIp("10.1.0.2")}));
+}
+
+TEST_F(Register, OptionsGoWithTheirCheck) {
+  Put("web:443", R"({"check":"https:/","check_host":"shop.test","check_insecure":true})");
+  Put("web:443", R"({"check_status":"204"})");
+  EXPECT_EQ(backend.directory.orders.at(0).first.check_options,
+            (runtime::CheckOptions{"shop.test", "", "204", true}));
+  Put("web:443", R"({"check":"tcp"})");
+  EXPECT_EQ(backend.directory.orders.at(0).first.check_options, runtime::CheckOptions());
 }
 
 }  // namespace

@@ -199,5 +199,30 @@ TEST_F(ServiceLists, StreamsAndTheHistoryTellOfChanges) {
   EXPECT_EQ(Get("/v1/history?name=n2")->body().size(), 0u);
 }
 
+TEST_F(ServiceLists, EachServiceStaysNearWhileEnoughOfItIsUp) {
+  backend.members[0].tags = {{"zone", "fra"}};
+  backend.members[1].tags = {{"zone", "ams"}};
+  backend.directory.services[1].status = ServiceStatus::kUp;
+  EXPECT_EQ(Listed("?near=1"), "web@n1 db@n2");
+  EXPECT_EQ(DumpJson(Get("/v1/services?near=1")->body()["near"]),
+            R"({"zone":"fra","everywhere":["db"]})");
+  EXPECT_EQ(Listed("?near_min=2"), "web@n1 web@n2 db@n2");
+  EXPECT_EQ(Listed("?near=0"), Listed(""));
+  EXPECT_EQ(Listed("?near=1&member=n2"), "web@n2 db@n2") << "other filters come first";
+  EXPECT_EQ(Get("/v1/owner/a?service=web&near=1")->body()["member"]["name"], "n1");
+  backend.directory.services[0].status = ServiceStatus::kDraining;
+  Announce(ServiceStatus::kUp);
+  EXPECT_EQ(Listed("?near=1&status=up"), "web@n2");
+  EXPECT_EQ(Get("/v1/owner/a?service=web&near=1")->body()["near"], false);
+  EXPECT_EQ(Listed("?near=2"), "near '2' is neither 0 nor 1");
+  EXPECT_EQ(Listed("?near_min=0"), "near_min '0' is not a number from 1 to 1000");
+}
+
+TEST_F(ServiceLists, MembersWithoutAZoneAreNearEachOther) {
+  backend.members[1].tags = {{"zone", "ams"}};
+  EXPECT_EQ(Listed("?near=1&name=web"), "web@n1");
+  EXPECT_FALSE(Get("/v1/services?near=1")->body()["services"][0].contains("zone"));
+}
+
 }  // namespace
 }  // namespace muster::api

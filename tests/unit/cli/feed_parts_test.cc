@@ -8,11 +8,13 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "src/cli/common/near_options.h"
 #include "src/cli/feed/feed_template.h"
 #include "src/cli/feed/flap_filter.h"
 #include "src/cli/feed/formats.h"
 #include "src/cli/feed/haproxy.h"
 #include "src/cli/feed/host_names.h"
+#include "src/cli/feed/near_filter.h"
 #include "src/cli/feed/target_file.h"
 #include "tests/testing/temp_folder.h"
 
@@ -398,6 +400,33 @@ TEST(HostNamesTest, AWarningNamesFiveAndCountsTheRest) {
                                  "names such as 'a.b'"),
             std::string::npos)
       << names.Warning();
+}
+
+TEST(NearFilterTest, TellsWhenTheListLeavesTheZoneAndWhenItReturns) {
+  Instance near = At("10.0.0.1:80"), far = At("10.0.0.2:80", "n2");
+  near.zone = "fra";
+  NearFilter filter;
+  const auto choose = [&filter](std::vector<Instance> up) {
+    std::vector<Instance> all = up;
+    Strings said = filter.Choose("fra", 1, &all, &up);
+    for (const Instance& each : up) said.push_back(each.member);
+    return said;
+  };
+  EXPECT_EQ(choose({near, far}), Strings{"n1"});
+  EXPECT_EQ(choose({far}), (Strings{"warning: too few instances of web are up in zone fra, so the "
+                                    "list has those of all zones",
+                                    "n2"}));
+  EXPECT_EQ(choose({far}), Strings{"n2"});
+  EXPECT_EQ(choose({near, far}),
+            (Strings{"the list has only the instances of web in zone fra again", "n1"}));
+}
+
+TEST(NearOptionsTest, TheMinimumImpliesNearAndHasALimit) {
+  EXPECT_EQ(NearOptions().parameter(), "");
+  EXPECT_EQ(NearOptions{true}.parameter(), "1");
+  EXPECT_EQ((NearOptions{false, 3}).parameter(), "3");
+  EXPECT_EQ((NearOptions{true, 0}).Check().value_or(Failure()).remedy,
+            "use a number from 1 to 1000");
 }
 
 }  // namespace

@@ -53,6 +53,10 @@ export class Client {
     return (await this.#call('GET', `/v1/services${query(filter)}`, { signal })).services;
   }
 
+  owner(key, { signal, ...filter } = {}) {
+    return this.#call('GET', `/v1/owner/${encodeURIComponent(key)}${query(filter)}`, { signal });
+  }
+
   watch(filter) {
     return this.#watch('members', filter);
   }
@@ -64,9 +68,13 @@ export class Client {
   async *#watch(what, { signal, ...filter } = {}) {
     const read = () => this.#call('GET', `/v1/${what}${query(filter)}`, { signal });
     let seen; // version of the list
-    for await (const events of this.#events({ type: CHANGES[what] }, { signal })) {
+    // What is near also changes when a member moves to another zone.
+    const moves = filter.near || filter.nearMin ? ['member.updated', 'member.restarted'] : [];
+    const changes = { type: [CHANGES[what], ...moves].join() };
+    for await (const events of this.#events(changes, { signal })) {
       // After `hello` and `reset`, any change can have been missed.
-      const isOld = ({ type, version }) => type.includes('.') && Number(version) <= seen;
+      const isOld = ({ type, version }) =>
+        type.includes('.') && !moves.includes(type) && Number(version) <= seen;
       if (events.every(isOld)) continue;
       const list = await this.#persist(read, signal);
       seen = Number(list.version);
@@ -261,8 +269,9 @@ function refused({ status, retryAfter }, text) {
   return new MusterError(code, message, details);
 }
 
-function query(values) {
-  const set = Object.entries(values).filter(([, value]) => value !== undefined);
+function query({ nearMin, ...values }) {
+  const set = Object.entries({ near_min: nearMin, ...values })
+    .filter(([, value]) => value !== undefined);
   return set.length ? `?${new URLSearchParams(set)}` : '';
 }
 

@@ -21,6 +21,8 @@ export interface Member {
 export interface Service {
   /** Its name, such as 'web'. */
   service: string;
+  /** That of its member, if it has one. */
+  zone?: string;
   member: { name: string; id: string; address: string | null };
   /** IP:PORT of the program. */
   address: string;
@@ -86,7 +88,34 @@ export interface MemberFilter extends Cancellable {
   name?: string;
 }
 
-export interface ServiceFilter extends Cancellable {
+export interface Near {
+  /** Only those in the zone of the agent; all, if none of them is up. */
+  near?: boolean;
+  /** As `near`, but all if fewer are up in that zone. */
+  nearMin?: number;
+}
+
+export interface OwnerFilter extends Near, Cancellable {
+  /** Chooses among the instances of this service, not among the members. */
+  service?: string;
+  /** Such as 'role=db'; the value is a regular expression. */
+  tag?: string;
+}
+
+export interface Owner {
+  key: string;
+  /** Null: there is no candidate. */
+  member: Service['member'] | null;
+  /** IP:PORT of the instance; null without `service`. */
+  address: string | null;
+  candidates: number;
+  /** With `near` or `nearMin`: the candidates are those of the agent's zone. */
+  near?: boolean;
+  /** Why the answer may be wrong. */
+  warning?: string;
+}
+
+export interface ServiceFilter extends Near, Cancellable {
   /** Such as 'web' or 'web-*'. */
   name?: string;
   /** Such as 'up' or 'up,draining'. */
@@ -172,6 +201,8 @@ export class Muster {
   watch(filter?: MemberFilter): AsyncGenerator<Member[], never, void>;
 
   services(filter?: ServiceFilter): Promise<Service[]>;
+  /** The member or instance that owns a key. It is a hint, not a lock. */
+  owner(key: string, filter?: OwnerFilter): Promise<Owner>;
   /** As `watch`, for services. */
   watchServices(filter?: ServiceFilter): AsyncGenerator<Service[], never, void>;
 

@@ -120,16 +120,16 @@ TEST_F(OwnServicesTest, AHeldServiceLivesAsLongAsItsHolder) {
   EXPECT_TRUE(services_->Put(Web(), 7).ok());
   EXPECT_EQ(Text(), "80 up");
   EXPECT_TRUE(was_urgent_) << "if the agent and the program crash, the next run knows of it";
-  Order draining = *services_->FindOrder("web", 80);
+  Order draining = *services_->FindOrder({"web", 80});
   draining.status = ServiceStatus::kDraining;
   EXPECT_TRUE(services_->Put(draining, 0).ok());
   EXPECT_EQ(Text(), "80 draining");
-  services_->Release("web", 80, 6);
+  services_->Release({"web", 80}, 6);
   EXPECT_EQ(Text(), "80 draining") << "that was another connection";
-  services_->Release("web", 80, 7);
+  services_->Release({"web", 80}, 7);
   EXPECT_TRUE(was_urgent_) << "if the agent crashes, too, the next run must not show it as up";
   EXPECT_EQ(Text(), "80 down: the program is gone");
-  EXPECT_EQ(services_->FindOrder("web", 80), std::nullopt);
+  EXPECT_EQ(services_->FindOrder({"web", 80}), std::nullopt);
   EXPECT_TRUE(services_->saved().services.empty());
   EXPECT_TRUE(services_->Put(Web(), 8).ok()) << "it starts again";
   EXPECT_EQ(Text(), "80 up");
@@ -141,7 +141,7 @@ TEST_F(OwnServicesTest, AProgramCanSayWhyItEnds) {
   down.status = ServiceStatus::kDown;
   down.reason = "exit code 1\n" + std::string(200, 'x');
   EXPECT_TRUE(services_->Put(down, 0).ok());
-  services_->Release("web", 80, 7);
+  services_->Release({"web", 80}, 7);
   EXPECT_TRUE(Text().starts_with("80 down: exit code 1?x")) << Text();
   EXPECT_EQ(services_->set()[0].reason.size(), kReasonBytesMax);
 }
@@ -155,11 +155,11 @@ TEST_F(OwnServicesTest, TwoOwnersOfOneServiceAreRefused) {
     ExpectError(services_->Put(Web(81), holder), absl::StatusCode::kAlreadyExists,
                 "web:81 is a [[service]] in the config file");
   }
-  ExpectError(services_->Remove("web", 81), absl::StatusCode::kFailedPrecondition, "config file");
-  ExpectError(services_->Remove("web", 82), absl::StatusCode::kNotFound, "web:82");
-  ExpectError(services_->Remove("web", 80), absl::StatusCode::kFailedPrecondition,
+  ExpectError(services_->Remove({"web", 81}), absl::StatusCode::kFailedPrecondition, "config file");
+  ExpectError(services_->Remove({"web", 82}), absl::StatusCode::kNotFound, "web:82");
+  ExpectError(services_->Remove({"web", 80}), absl::StatusCode::kFailedPrecondition,
               "a program holds web:80");
-  services_->Release("web", 80, 7);
+  services_->Release({"web", 80}, 7);
   EXPECT_EQ(Text(), "80 down: the program is gone, 81 down: not checked yet");
 }
 
@@ -183,7 +183,7 @@ TEST_F(OwnServicesTest, AHostHasAtMost64) {
   for (uint16_t port = 1; port <= 64; ++port) EXPECT_TRUE(services_->Put(Web(port), port).ok());
   ExpectError(services_->Put(Web(65), 65), absl::StatusCode::kFailedPrecondition, "64 services");
   EXPECT_TRUE(services_->Put(Web(64), 0).ok()) << "it is there already";
-  services_->Release("web", 9, 9);
+  services_->Release({"web", 9}, 9);
   EXPECT_TRUE(services_->Put(Web(65), 65).ok()) << "a program that is gone makes room";
   EXPECT_EQ(services_->set().size(), 64u);
 }
@@ -215,11 +215,11 @@ TEST_F(OwnServicesTest, EachRefusalHasItsCode) {
   services_->Start({Configured(81)}, {}, false);
   EXPECT_TRUE(services_->Put(Web(), 7).ok());
   EXPECT_TRUE(HasCause(services_->Put(Web(), 8), errors::kServiceHeld));
-  EXPECT_TRUE(HasCause(services_->Remove("web", 80), errors::kServiceHeld));
+  EXPECT_TRUE(HasCause(services_->Remove({"web", 80}), errors::kServiceHeld));
   EXPECT_TRUE(HasCause(services_->Put(Web(81), 0), errors::kServiceInConfig));
-  EXPECT_TRUE(HasCause(services_->Remove("web", 81), errors::kServiceInConfig));
+  EXPECT_TRUE(HasCause(services_->Remove({"web", 81}), errors::kServiceInConfig));
   EXPECT_TRUE(HasCause(services_->Put(Web(0), 0), errors::kBadService));
-  const Error missing = Error::Of(services_->Remove("web", 82));
+  const Error missing = Error::Of(services_->Remove({"web", 82}));
   EXPECT_TRUE(missing.Is(errors::kNoSuchService));
   EXPECT_EQ(missing.remedy, "GET /v1/services lists the services");
 }
@@ -298,10 +298,10 @@ TEST_F(OwnServicesTest, ARestartOfTheAgentChangesNothing) {
     EXPECT_NEAR((services_->set()[i].since - before[i].since).millis(), 0, 5);
     EXPECT_EQ(services_->set()[i].tags, before[i].tags);
   }
-  EXPECT_TRUE(services_->FindOrder("web", 80)) << "its program is awaited";
+  EXPECT_TRUE(services_->FindOrder({"web", 80})) << "its program is awaited";
   EXPECT_TRUE(services_->Put(Web(80), 1).ok());
   services_->AwaitHolders();
-  services_->Release("web", 80, 1);
+  services_->Release({"web", 80}, 1);
   EXPECT_EQ(Text(), "80 up, 81 up, 82 draining") << "the API was closed, not the program";
 }
 

@@ -138,7 +138,7 @@ TEST_F(ServiceKeeperTest, OtherMembersSeeEachChange) {
   EXPECT_EQ(first_.All(), Texts{"web:80 up"}) << "the caller sees it at once";
   EXPECT_TRUE(UntilSecondHas("web:80 up"));
   EXPECT_GT(second_.keeper->version(), version);
-  first_.keeper->Release("web", 80, 7);
+  first_.keeper->Release({"web", 80}, 7);
   EXPECT_TRUE(UntilSecondHas("web:80 down: the program is gone"));
   EXPECT_TRUE(loop_.RunUntil([&] { return second_.changes.size() == 2; }));
   EXPECT_EQ(second_.changes, (Texts{"web:80 up", "web:80 down: the program is gone"}));
@@ -158,7 +158,7 @@ TEST_F(ServiceKeeperTest, AnAgentThatComesBackKeepsItsServices) {
   ASSERT_TRUE(first_.Put("db", 5432).ok());
   EXPECT_TRUE(UntilSecondHas("db:5432 up"));
   EXPECT_EQ(second_.changes, Texts{"db:5432 up"}) << "nobody saw the others go";
-  ASSERT_TRUE(first_.keeper->Remove("db", 5432).ok());
+  ASSERT_TRUE(first_.keeper->Remove({"db", 5432}).ok());
   EXPECT_TRUE(loop_.RunUntil([&] { return second_.All().size() == 4; }));
 }
 
@@ -170,7 +170,7 @@ TEST_F(ServiceKeeperTest, AChangeTravelsWithoutTheOtherServicesAndAJoinerGetsAll
   uint64_t least = UINT64_MAX;  // probes and repeats come on top
   for (uint16_t port = 1; port <= 5; ++port) {
     const uint64_t before = stats.bytes_out;
-    first_.keeper->Release(name, port, port);
+    first_.keeper->Release({name, port}, port);
     ASSERT_TRUE(UntilSecondHas(absl::StrCat(name, ":", port, " down: the program is gone")));
     least = std::min(least, stats.bytes_out - before);
   }

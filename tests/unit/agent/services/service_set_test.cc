@@ -60,7 +60,7 @@ TEST(ServiceSetTest, JunkIsRefused) {
   for (size_t size = 0; size < good.size(); ++size) {
     EXPECT_FALSE(DecodeServices(good.substr(0, size), kNow)) << size;
   }
-  EXPECT_TRUE(DecodeServices(good + "x", kNow)) << "a later version may add fields";
+  EXPECT_TRUE(DecodeServices(good + '\0' + "x", kNow)) << "a later version may add fields";
   Service control = Web(80);
   control.reason = "\x1b[2J";
   Service name = Web(80);
@@ -133,6 +133,33 @@ TEST(ServiceSetTest, AStatusOfALaterVersionCostsNoOtherService) {
   ASSERT_TRUE(read);
   EXPECT_EQ((*read)[0].status, ServiceStatus::kUnknown);
   EXPECT_EQ((*read)[1], Web(81));
+}
+
+Service WebAt(const char* ip) {
+  Service service = Web(80);
+  service.ip = Address::Parse(ip)->WithPort(0);
+  return service;
+}
+
+TEST(ServiceSetTest, OwnAddressesTravelBehindWhatOlderVersionsRead) {
+  const ServiceSet set = {Web(80), WebAt("10.1.0.2"), WebAt("10.1.0.3"), WebAt("fd00::2"), Web(81)};
+  const std::string bytes = EncodeServices(set, kNow);
+  EXPECT_EQ(DecodeServices(bytes, kNow), set);
+  const std::string plain = EncodeServices({Web(80), Web(81)}, kNow);
+  EXPECT_TRUE(bytes.starts_with(plain));
+  for (size_t size = plain.size() + 1; size < bytes.size(); ++size) {
+    EXPECT_FALSE(DecodeServices(bytes.substr(0, size), kNow)) << size;
+  }
+  EXPECT_FALSE(DecodeServices(EncodeServices({WebAt("10.1.0.2"), WebAt("10.1.0.2")}, kNow), kNow));
+  EXPECT_FALSE(DecodeServices(EncodeServices({WebAt("0.0.0.0")}, kNow), kNow));
+  for (const ServiceSet& other :
+       {ServiceSet(), ServiceSet{Web(80)}, ServiceSet{WebAt("10.1.0.3")}}) {
+    EXPECT_EQ(ApplyServiceChange(EncodeServices(other, kNow),
+                                 EncodeServiceChange(other, kNow, set, kNow)),
+              bytes);
+    EXPECT_EQ(ApplyServiceChange(bytes, EncodeServiceChange(set, kNow, other, kNow)),
+              EncodeServices(other, kNow));
+  }
 }
 
 }  // namespace

@@ -1,0 +1,99 @@
+"""A released program never shows a service at a wrong address, also after a rollback."""
+
+import subprocess
+import unittest
+
+import hosts
+from cluster import Cluster
+
+OWN = "127.38.1.1"
+
+
+def shown(host: hosts.Host) -> dict[str, str]:
+    answer = host.ask("GET", "/v1/services")
+    usable = [each for each in answer["services"] if each["status"] == "up"]
+    return {each["service"]: each["address"] for each in usable + answer.get("kept", [])}
+
+
+def expect(host: hosts.Host, wanted: dict[str, str]) -> None:
+    hosts.wait_for(lambda: "" if shown(host) == wanted else f"{host.name} shows {shown(host)}")
+
+
+class OwnAddresses(unittest.TestCase):
+    """The tests are one story, in the order of their names."""
+    old = new = ""
+    skips_them = True  # false: it would refuse the whole set, so they are not sent
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.cluster = cls.enterClassContext(Cluster(cls.new, False))
+        cls.owner, cls.reader, cls.older = cls.cluster.hosts[:3]
+        for host in cls.owner, cls.reader:
+            host.install(cls.new)
+            host.start()
+        cls.plain = {"api": f"{cls.owner.address}:9000"}
+        cls.both = cls.plain | {"web": f"{OWN}:8080"}
+
+    def replace(self, host: hosts.Host, program: str) -> None:
+        host.agent.terminate()
+        host.agent.wait()
+        host.install(program)
+        host.start()
+
+    def test_1_an_older_member_misses_only_them(self) -> None:
+        self.owner.ask("PUT", "/v1/services/api:9000", {"status": "up"})
+        self.owner.ask("PUT", "/v1/services/web:8080", {"address": OWN})
+        expect(self.reader, self.both)
+        self.older.install(self.old)
+        self.older.start()
+        expect(self.older, self.plain)
+        self.owner.ask("PUT", "/v1/services/api:9000", {"status": "down"})
+        expect(self.older, {})
+        self.owner.ask("PUT", "/v1/services/api:9000", {"status": "up"})
+        expect(self.older, self.plain)
+        expect(self.reader, self.both if self.skips_them else self.plain)
+
+    def test_2_the_agent_says_so(self) -> None:
+        checks = self.owner.ask("POST", "/v1/doctor")["checks"]
+        row, = (check for check in checks if check["name"] == "service addresses")
+        self.assertEqual(row["result"], "wrong")
+        self.assertIn(self.older.name, row["finding"])
+        self.assertIn(self.older.name, self.owner.ask("GET", "/v1/owner/a?service=web")["warning"])
+
+    def test_3_the_upgrade_shows_them(self) -> None:
+        self.replace(self.older, self.new)
+        expect(self.older, self.both)
+        expect(self.reader, self.both)
+
+    def test_4_after_a_rollback_they_are_absent(self) -> None:
+        self.replace(self.reader, self.old)
+        expect(self.reader, self.plain)
+        self.replace(self.owner, self.old)
+        for host in self.owner, self.reader, self.older:
+            expect(host, self.plain)
+
+    def test_5_they_return_with_the_upgrade(self) -> None:
+        for host in self.reader, self.owner:
+            self.replace(host, self.new)
+        if not self.skips_them:  # that version does not keep entries that it cannot read
+            self.owner.ask("PUT", "/v1/services/web:8080", {"address": OWN})
+        expect(self.reader, self.both)
+
+
+def version_of(program: str) -> tuple[int, ...]:
+    version = subprocess.check_output([program, "--version"], text=True).split()[1]
+    return tuple(int(part) for part in version.split("."))
+
+
+def all_tests(releases: dict[str, str], program: str) -> unittest.TestSuite:
+    """`releases`: the released programs by name."""
+    suite = unittest.TestSuite()
+    for release, released_program in releases.items():
+        version = version_of(released_program)
+        if version >= (0, 10, 0):
+            continue
+        case = type(f"own_addresses_with_{release}", (OwnAddresses,), {
+            "release": release, "old": released_program, "new": program,
+            "skips_them": version >= (0, 4, 0)})
+        suite.addTests(unittest.defaultTestLoader.loadTestsFromTestCase(case))
+    return suite
