@@ -13,10 +13,12 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
+#include "src/base/time.h"
 #include "src/store/bytes_received.h"
 #include "src/store/error_codes.h"
 #include "src/store/network_errors.h"
@@ -220,6 +222,7 @@ absl::StatusOr<PostgresqlTarget> PostgresqlTarget::Parse(const std::string& url)
     if (!ports.empty()) host.port = ports[ports.size() == 1 ? 0 : i];
     target.hosts.push_back(std::move(host));
   }
+  target.ignored_hosts = count - target.hosts.size();
   // If the host has a Kerberos ticket, libpq tries GSS encryption first. That can hang on a key
   // server.
   SetDefault(&target.settings, "gssencmode", "disable");
@@ -231,6 +234,16 @@ absl::StatusOr<PostgresqlTarget> PostgresqlTarget::Parse(const std::string& url)
 std::string PostgresqlTarget::Setting(std::string_view name) const {
   const auto found = std::ranges::find(settings, name, &Settings::value_type::first);
   return found == settings.end() ? "" : found->second;
+}
+
+// To libpq, 0 and below mean no limit, and 1 means 2.
+std::optional<Duration> PostgresqlTarget::ConnectBudget() const {
+  const std::string text = Setting("connect_timeout");
+  if (text.empty()) return PresenceStore::kConnectBudget;
+  int seconds = 0;
+  if (!absl::SimpleAtoi(text, &seconds)) return std::nullopt;
+  if (seconds <= 0) return kConnectBudgetMax;
+  return std::clamp(Duration::Seconds(seconds), PresenceStore::kConnectBudget, kConnectBudgetMax);
 }
 
 Settings PostgresqlTarget::Parameters(const PostgresqlHost& host) const {
@@ -269,28 +282,27 @@ PostgresqlAnswer PostgresqlConnection::Run(const PostgresqlStatement& statement)
   }
 }
 
-// Each host, and each address of a host, gets an equal share of the remaining time.
+// Each look-up, and each address of a host, has its own time.
 absl::Status PostgresqlConnection::Dial() {
   MUSTER_ASSIGN_OR_RETURN(const DatastoreUrl url, source_());
   MUSTER_ASSIGN_OR_RETURN(const PostgresqlTarget target, PostgresqlTarget::Parse(url.text));
-  const TimePoint deadline = thread_->Now() + PresenceStore::kConnectBudget;
+  const Duration budget = target.ConnectBudget().value_or(PresenceStore::kConnectBudget);
   std::deque<PostgresqlHost> hosts(target.hosts.begin(), target.hosts.end());
   HostFailures failures;
   while (!hosts.empty()) {
-    const TimePoint now = thread_->Now();
-    const TimePoint until = now + (deadline - now) / static_cast<int64_t>(hosts.size());
     const PostgresqlHost host = std::move(hosts.front());
     hosts.pop_front();
     absl::Status error;
     if (host.NeedsLookup()) {
-      const absl::StatusOr<StoreThread::Addresses> ips = thread_->LookUp(host.host, until);
+      const absl::StatusOr<StoreThread::Addresses> ips =
+          thread_->LookUp(host.host, thread_->Allow(budget));
       error = ips.status();
       for (size_t i = ips.ok() ? ips->size() : 0; i > 0; --i) {
         hosts.push_front(host);
         hosts.front().hostaddr = (*ips)[i - 1];
       }
     } else {
-      error = Connect(target, host, until);
+      error = Connect(target, host, budget);
       if (error.ok()) return error;
       Disconnect();
     }
@@ -313,7 +325,8 @@ PostgresqlLogin PostgresqlConnection::Login() const {
 }
 
 absl::Status PostgresqlConnection::Connect(const PostgresqlTarget& target,
-                                           const PostgresqlHost& host, TimePoint until) {
+                                           const PostgresqlHost& host, Duration budget) {
+  const TimePoint until = thread_->Allow(budget);
   login_ = {.user = target.Setting("user"),
             .database = target.Setting("dbname"),
             .ip = host.hostaddr.empty() ? host.host : host.hostaddr,
@@ -343,6 +356,11 @@ absl::Status PostgresqlConnection::Connect(const PostgresqlTarget& target,
     const absl::Status ready = thread_->Await(PQsocket(connection), events, until);
     if (absl::IsDeadlineExceeded(ready) && PQstatus(connection) == CONNECTION_STARTED) {
       return ConnectError(ETIMEDOUT, login_.ip, "").WithKind(ready.code());
+    }
+    if (absl::IsDeadlineExceeded(ready)) {
+      return Error(errors::kDatastoreSilent, "no answer within " + FormatDuration(budget),
+                   "check that the server is not frozen or overloaded; if it is far away, give it "
+                   "more time with connect_timeout=SECONDS in the URL");
     }
     MUSTER_RETURN_IF_ERROR(ready);
     state = PQconnectPoll(connection);

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -47,8 +48,10 @@ struct PostgresqlTarget {
   // All other parameters of the URL, with libpq's names, and our defaults.
   std::vector<std::pair<std::string, std::string>> settings;
 
-  // Further hosts are ignored.
+  size_t ignored_hosts = 0;  // after the first kHostsMax
+
   static constexpr size_t kHostsMax = 8;
+  static constexpr Duration kConnectBudgetMax = Duration::Seconds(60);
 
   // Returns kFailedPrecondition if libpq is missing or cannot parse the URL. Errors quote no
   // value of the URL. The first call loads libpq from the disk, so never call this on the loop's
@@ -57,6 +60,9 @@ struct PostgresqlTarget {
 
   // The value of one of `settings`; empty if there is none.
   std::string Setting(std::string_view name) const;
+  // The time for one address to connect and log in: connect_timeout, which libpq obeys only in its
+  // blocking calls. Unset if its value is not a whole number.
+  std::optional<Duration> ConnectBudget() const;
   // Keywords and values for PQconnectStartParams, to connect to `host`.
   std::vector<std::pair<std::string, std::string>> Parameters(const PostgresqlHost& host) const;
 };
@@ -87,9 +93,9 @@ struct PostgresqlAnswer {
 // transaction mode.
 class PostgresqlConnection {
  public:
-  // A server accepts few connections, and there are many agents. So an idle agent closes its
-  // connection. An agent that looks for peers every few seconds keeps it.
-  static constexpr Duration kIdleKept = Duration::Seconds(10);
+  // A server accepts 100 connections by default, and there can be thousands of agents. So only
+  // operations that follow each other at once share a connection.
+  static constexpr Duration kIdleKept = Duration::Millis(250);
   // Limits for the bytes received over TCP: during the login, and for one answer. libpq buffers all
   // that a server sends, so we check the amount before each of its reads. The largest possible scan
   // is smaller (postgresql_store.cc).
@@ -108,7 +114,7 @@ class PostgresqlConnection {
 
  private:
   absl::Status Dial();
-  absl::Status Connect(const PostgresqlTarget& target, const PostgresqlHost& host, TimePoint until);
+  absl::Status Connect(const PostgresqlTarget& target, const PostgresqlHost& host, Duration budget);
   PostgresqlAnswer Ask(const PostgresqlStatement& statement);
   absl::Status Receive(PostgresqlResult* result);
   PostgresqlLogin Login() const;

@@ -16,6 +16,7 @@
 #include "src/base/time.h"
 #include "src/store/error_codes.h"
 #include "src/store/postgresql_connection.h"
+#include "src/store/url_text.h"
 
 namespace muster::store {
 namespace {
@@ -179,7 +180,18 @@ absl::StatusOr<DatastoreUrl> ParsePostgresql(std::string_view text,
 }
 
 absl::Status CheckWithLibpq(const DatastoreUrl& url) {
-  const Error error = Error::Of(PostgresqlTarget::Parse(url.text).status());
+  const absl::StatusOr<PostgresqlTarget> target = PostgresqlTarget::Parse(url.text);
+  if (target.ok() && !target->ConnectBudget()) {
+    return InvalidUrl("has a connect_timeout that is not a whole number",
+                      "write the seconds without a unit, such as connect_timeout=10");
+  }
+  if (target.ok() && target->ignored_hosts > 0) {
+    return InvalidUrl(
+        absl::StrCat("has ", target->hosts.size() + target->ignored_hosts,
+                     " hosts, but the agent tries only the first ", PostgresqlTarget::kHostsMax),
+        "remove the others, or write a name that has several addresses");
+  }
+  const Error error = Error::Of(target.status());
   if (!error.Is(errors::kBadDatastoreUrl)) return absl::OkStatus();
   return error.WithKind(absl::StatusCode::kInvalidArgument);
 }

@@ -31,18 +31,17 @@ constexpr char kSameTls[] = "turn TLS on for both the sentinels and the master, 
 }  // namespace
 
 absl::Status RedisLink::Open(const RedisHost& host, const RedisUrl& url, Duration budget,
-                             TimePoint until) {
+                             TimePoint look_up_until) {
   Close();
   is_scheme_right_ = to_ == To::kServer && !url.master.empty();
-  MUSTER_ASSIGN_OR_RETURN(const StoreThread::Addresses ips, thread_->LookUp(host.name, until));
-  // Each address gets an equal share of the remaining time, so that a dead one does not use it all.
-  const TimePoint deadline = std::min(until, thread_->Now() + budget);
+  MUSTER_ASSIGN_OR_RETURN(const StoreThread::Addresses ips,
+                          thread_->LookUp(host.name, look_up_until));
   if (ips.empty()) return Error(errors::kNameUnknown, "the host has no address");
   HostFailures failures;
+  TimePoint deadline;
   for (size_t i = 0; i < ips.size() && !is_open(); ++i) {
-    const TimePoint now = thread_->Now();
-    const Error error =
-        Connect(ips[i], host.port, now + (deadline - now) / static_cast<int64_t>(ips.size() - i));
+    deadline = thread_->Allow(budget);
+    const Error error = Connect(ips[i], host.port, deadline);
     if (error.kind == absl::StatusCode::kCancelled) return error;
     if (!error.ok()) failures.Add(ips[i], error);
   }
@@ -215,8 +214,7 @@ absl::Status RedisConnection::Dial() {
 }
 
 // Asks the sentinels in turn, until one names a server that is a master. The error is about the
-// servers that they have named, or else about the sentinels. If the operation runs out of time, the
-// next one begins with the next sentinel.
+// servers that they have named, or else about the sentinels.
 absl::Status RedisConnection::DialMaster() {
   HostFailures sentinels;
   HostFailures masters;
@@ -250,10 +248,10 @@ absl::Status RedisConnection::DialMaster() {
 
 absl::StatusOr<RedisHost> RedisConnection::AskSentinel() {
   const RedisHost& host = url_.hosts[turn_ % url_.hosts.size()];
-  TimePoint until = thread_->Now() + kSentinelBudget;
+  TimePoint until = thread_->Allow(kSentinelBudget);
   if (!sentinel_.is_open()) {
     MUSTER_RETURN_IF_ERROR(sentinel_.Open(host, url_, kSentinelBudget, until));
-    until = thread_->Now() + kSentinelBudget;
+    until = thread_->Allow(kSentinelBudget);
     const absl::Status login = sentinel_.LogIn(url_.sentinel_login, until);
     if (absl::IsUnauthenticated(login)) {
       return Error(errors::kDatastoreLogin, "it refused the login",
@@ -284,21 +282,28 @@ absl::StatusOr<RedisHost> RedisConnection::AskSentinel() {
   return *std::move(master);
 }
 
+// The end of a step of the login. A master that hangs must leave time for the next sentinel, and
+// for an error that names it.
+TimePoint RedisConnection::AllowServer() {
+  return url_.master.empty() ? TimePoint::Never() : thread_->Allow(PresenceStore::kConnectBudget);
+}
+
 // Waits for each answer. Without SELECT, the next command would run in another database.
 absl::Status RedisConnection::Enter(const RedisHost& host) {
   MUSTER_RETURN_IF_ERROR(server_.Open(host, url_, PresenceStore::kConnectBudget));
-  MUSTER_RETURN_IF_ERROR(server_.LogIn(url_.login));
+  MUSTER_RETURN_IF_ERROR(server_.LogIn(url_.login, AllowServer()));
   if (url_.database == 0) return absl::OkStatus();
   MUSTER_ASSIGN_OR_RETURN(const RedisReply reply,
-                          server_.Ask({"SELECT", absl::StrCat(url_.database)}));
+                          server_.Ask({"SELECT", absl::StrCat(url_.database)}, AllowServer()));
   if (reply->type != REDIS_REPLY_ERROR) return absl::OkStatus();
   return ServerError(*reply);
 }
 
 // Every user may call HELLO, but ROLE is in the ACL category @dangerous. Redis 5 has only ROLE.
 absl::Status RedisConnection::CheckRole() {
-  absl::StatusOr<RedisReply> reply = server_.Ask({"HELLO", "2"});
-  if (reply.ok() && (*reply)->type == REDIS_REPLY_ERROR) reply = server_.Ask({"ROLE"});
+  absl::StatusOr<RedisReply> reply = server_.Ask({"HELLO", "2"}, AllowServer());
+  if (reply.ok() && (*reply)->type == REDIS_REPLY_ERROR)
+    reply = server_.Ask({"ROLE"}, AllowServer());
   if (!reply.ok() || IsRedisMaster(**reply)) return reply.status();
   if ((*reply)->type == REDIS_REPLY_ERROR) return ServerError(**reply);
   return Error(errors::kNoRedisMaster, "it is not a master",

@@ -69,10 +69,10 @@ class RedisLink {
   enum class To : uint8_t { kServer, kSentinel };
   RedisLink(StoreThread* thread, To to) : thread_(thread), to_(to) {}
 
-  // Connects, with TLS if `url` asks for it. That may take `budget` after the look-up of the name,
-  // and nothing goes on after `until`.
+  // Connects, with TLS if `url` asks for it. Each address of the host has `budget` for that. The
+  // look-up of the name ends at `look_up_until`.
   absl::Status Open(const RedisHost& host, const RedisUrl& url, Duration budget,
-                    TimePoint until = TimePoint::Never());
+                    TimePoint look_up_until = TimePoint::Never());
   absl::Status LogIn(const RedisLogin& login, TimePoint until = TimePoint::Never());
   // An error reply is a reply, not a failure.
   absl::StatusOr<RedisReply> Ask(const std::vector<std::string>& command,
@@ -108,7 +108,7 @@ class RedisConnection {
   // connection. Other agents close theirs, because thousands of idle clients load a server, and
   // firewalls drop idle connections silently.
   static constexpr Duration kIdleMax = Duration::Seconds(90);
-  // A sentinel gets this time to connect, and the same again to answer.
+  // A sentinel gets this time for each step: the look-up, the connection, the answer.
   static constexpr Duration kSentinelBudget = Duration::Seconds(1);
 
   // Calls `source` before each new connection.
@@ -134,6 +134,7 @@ class RedisConnection {
   absl::StatusOr<RedisHost> AskSentinel();
   absl::Status Enter(const RedisHost& host);
   absl::Status CheckRole();
+  TimePoint AllowServer();
   Error ServerError(const redisReply& reply) const;
 
   StoreThread* thread_;

@@ -128,6 +128,8 @@ void StoreThread::Run(std::function<void()> work, std::function<void()> done) {
 
 void StoreThread::Begin() {
   done_ = std::exchange(next_done_, nullptr);
+  first_step_.reset();
+  extra_time_.Exchange(Duration::Zero());
   ended_.Open(this, uv_async_init, loop_,
               [](uv_async_t* ended) { static_cast<StoreThread*>(ended->data)->Ended(); });
   // It stays open, so that an open file or connection also works when descriptors run out.
@@ -156,6 +158,14 @@ Error StoreThread::StartError() const { return NoThread("for the datastore", sta
 void StoreThread::Stop() {
   next_work_ = next_done_ = nullptr;
   if (stop_ >= 0) eventfd_write(stop_, 1);
+}
+
+TimePoint StoreThread::Allow(Duration budget) {
+  const TimePoint now = now_();
+  if (!first_step_) first_step_ = now;
+  const Duration over = (now - *first_step_) + budget - PresenceStore::kConnectBudget;
+  extra_time_.Exchange(std::max(extra_time_.Get(), Duration::Seconds(over.seconds())));
+  return now + budget;
 }
 
 absl::Status StoreThread::Await(int socket, short events, TimePoint until) {
@@ -236,7 +246,8 @@ absl::StatusOr<StoreThread::Addresses> StoreThread::LookUp(const std::string& ho
 namespace {
 
 // Operations run in the order of the calls. Each has kOperationBudget from its call, including its
-// wait. Callbacks run on a separate turn of the loop, so they may call the store again, even Close.
+// wait, plus what StoreThread::Allow adds.
+// Callbacks run on a separate turn of the loop, so they may call the store again, even Close.
 // An idle store has no active handle: it does not wake the loop or keep it alive.
 class ThreadedStore final : public PresenceStore {
  public:
@@ -268,6 +279,7 @@ class ThreadedStore final : public PresenceStore {
     std::function<absl::Status()> work;  // for the thread; keeps the result for `deliver`
     std::function<void(const absl::Status& end)> deliver;
     uint64_t deadline_ms = 0;  // by uv_now()
+    Duration extra_time = {};  // after the deadline
     bool has_begun = false;
     bool has_begun_late = false;      // earlier operations used up most of its time
     std::optional<absl::Status> end;  // set if it has ended
@@ -329,6 +341,7 @@ void ThreadedStore::Add(const std::shared_ptr<Operation>& operation) {
                            "try again in a few seconds");
   }
   operations_.push_back(operation);
+  if (!operation->end) idle_.Stop();
   TurnSoon();
 }
 
@@ -385,6 +398,11 @@ void ThreadedStore::Worked(Operation* operation, const std::optional<absl::Statu
     operation->end = status ? *status : absl::Status(thread_.StartError());
     last_failure_ = Error::Of(*operation->end);
     deadline_.Stop();
+    if (operation->end->ok() && thread_.extra_time() > Duration::Zero()) {
+      // The waiting operations use the connection that this time was for.
+      for (const std::shared_ptr<Operation>& each : operations_)
+        each->deadline_ms += static_cast<uint64_t>(thread_.extra_time().millis());
+    }
     Watch();
     TurnSoon();
   } else if (client_->socket() >= 0) {
@@ -400,7 +418,7 @@ Error ThreadedStore::TimeoutError(const Operation& operation) const {
   if (operation.has_begun_late && !last_failure_.ok()) {
     return last_failure_.WithKind(absl::StatusCode::kDeadlineExceeded);
   }
-  const std::string budget = FormatDuration(kOperationBudget);
+  const std::string budget = FormatDuration(kOperationBudget + operation.extra_time);
   if (!client_->file().empty())
     return DiskHangs(client_->file(), "no answer from the disk within " + budget);
   const Error slow = thread_.SlowLookUp();
@@ -408,6 +426,11 @@ Error ThreadedStore::TimeoutError(const Operation& operation) const {
 }
 
 void ThreadedStore::Expire(Operation* operation) {
+  if (const Duration more = thread_.extra_time() - operation->extra_time; more > Duration::Zero()) {
+    operation->extra_time += more;
+    deadline_.Start(static_cast<uint64_t>(more.millis()), [this, operation] { Expire(operation); });
+    return;
+  }
   last_failure_ = TimeoutError(*operation);  // before Stop, which ends a look-up
   operation->end = last_failure_;
   thread_.Stop();

@@ -49,6 +49,8 @@ class StoreThread {
   Error StartError() const;
   // The error for the look-up that the job waits for; ok() if it waits for none.
   Error SlowLookUp() const { return slow_look_up_.Get(); }
+  // What Allow has added to the time of the job, in whole seconds.
+  Duration extra_time() const { return extra_time_.Get(); }
 
   // ---- On the thread, for `work` ----
 
@@ -59,6 +61,10 @@ class StoreThread {
   // look-up fails. While the name server is slow, it returns the last answer for that host, also
   // one that came too late for its own call.
   absl::StatusOr<Addresses> LookUp(const std::string& host, TimePoint until = TimePoint::Never());
+  // Gives one step towards a server its own time, such as the connection to one address. Returns
+  // the end of that time. An operation has kConnectBudget for all its steps; if they need more,
+  // the store prolongs the operation. So a silent host never takes the time of the next one.
+  TimePoint Allow(Duration budget);
   TimePoint Now() const { return now_(); }
 
  private:
@@ -90,6 +96,8 @@ class StoreThread {
   int start_errno_ = 0;
   std::map<std::string, SlowName> slow_names_;  // only the thread uses it
   runtime::Guarded<Error> slow_look_up_;
+  std::optional<TimePoint> first_step_;  // of the job; only the thread uses it while a job runs
+  runtime::Guarded<Duration> extra_time_;
 };
 
 // The operations of a PresenceStore on one server or file, as blocking calls. They wait for a

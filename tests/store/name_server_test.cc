@@ -138,16 +138,14 @@ TEST_F(SilentNameServer, TakesOneThreadAndTheBudgetAtMost) {
   }
 }
 
-TEST_F(SilentNameServer, HostsAfterItGetTheirShare) {
+TEST_F(SilentNameServer, HostsAfterItHaveTheirOwnTime) {
   const fixtures::Impostor impostor(session_.loop().get(), [](int, std::string_view bytes) {
     return std::string(bytes.empty() ? "" : "HTTP/1.1 400 Bad Request\r\n\r\n");
   });
   PresenceStore* store = session_.Open(
       absl::StrCat("postgresql://muster@db.example,127.0.0.1:", impostor.port(), "/x"));
-  const TimePoint begin = session_.loop().Now();
-  EXPECT_FALSE(session_.Scan(store).ok());
-  EXPECT_GT(impostor.connections(), 0);
-  EXPECT_LT(session_.loop().Now() - begin, PresenceStore::kConnectBudget + Duration::Millis(500));
+  const absl::Status status = session_.Scan(store).status();
+  EXPECT_TRUE(HasCause(status, errors::kWrongServer)) << status;
 }
 
 }  // namespace

@@ -4,12 +4,14 @@
 
 #include <filesystem>
 #include <fstream>
+#include <list>
 #include <string>
 #include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "src/store/error_codes.h"
+#include "src/store/postgresql_connection.h"
 #include "src/store/presence_factory.h"
 #include "src/store/presence_store.h"
 #include "tests/e2e/harness/child_process.h"
@@ -233,15 +235,17 @@ TEST_F(PostgresqlAccessTest, ManyAgentsThatStartTogether) {
 }
 
 TEST_F(PostgresqlAccessTest, AServerWithoutAnotherSession) {
-  std::vector<PresenceStore*> stores;
+  // Without a store, nothing closes these connections.
+  StoreThread thread(session().loop().get(), session().Options().monotonic);
+  std::list<PostgresqlConnection> others;
   for (int i = 0; i < kServerSessions - kReservedSessions; ++i) {
-    stores.push_back(Open());
-    ASSERT_TRUE(session().Scan(stores.back()).ok());
+    others.emplace_back(&thread, [this] { return ParseDatastoreUrl(Url()); });
+    ASSERT_EQ(others.back().Run({"SELECT 1", {}}).status, absl::OkStatus());
   }
   PresenceStore* late = Open();
   ExpectError(session().Scan(late).status(), StatusCode::kResourceExhausted);
-  ASSERT_TRUE(session().Close(stores.back()));
-  ASSERT_TRUE(QueryBecomes(CountSessions(), absl::StrCat(stores.size() - 1)));
+  others.pop_back();
+  ASSERT_TRUE(QueryBecomes(CountSessions(), absl::StrCat(others.size())));
   ExpectWorks(late);
 }
 
@@ -279,6 +283,16 @@ TEST_F(PostgresqlAccessTest, ParametersThatLibpqDoesNotKnow) {
   EXPECT_TRUE(absl::StrContains(unknown.message(), "'pgbouncer'")) << unknown;
   ExpectError(session().Scan(Open(Url() + "?sslmode=require")).status(),
               StatusCode::kFailedPrecondition);
+}
+
+TEST_F(PostgresqlAccessTest, TheCheckNamesWhatTheAgentIgnores) {
+  const auto check = [](const std::string& url) {
+    return Error::Of(CheckDatastoreUrl(*ParseDatastoreUrl(url)));
+  };
+  EXPECT_TRUE(check("postgresql://a,b,c,d,e,f,g,h/x?connect_timeout=10").ok());
+  EXPECT_TRUE(absl::StrContains(check("postgresql://a,b,c,d,e,f,g,h,i/x").fact, "has 9 hosts"));
+  EXPECT_TRUE(absl::StrContains(check(Url() + "?connect_timeout=10s").remedy, "without a unit"));
+  ExpectWorks(Open(Url() + "?connect_timeout=10s"));
 }
 
 TEST_F(PostgresqlAccessTest, WhatTheServerHasToSayIsNotPrinted) {

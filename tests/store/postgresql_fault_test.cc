@@ -6,10 +6,11 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "src/base/rng.h"
-#include "src/store/postgresql_connection.h"
 #include "tests/e2e/harness/child_process.h"
+#include "tests/e2e/harness/waiting.h"
 #include "tests/store/postgresql_fixture.h"
 #include "tests/store/servers/impostor.h"
 
@@ -89,19 +90,39 @@ TEST_F(PostgresqlFaultTest, ADatabaseThatIsDropped) {
   ExpectWorks(store);
 }
 
-TEST_F(PostgresqlFaultTest, SilentHostsGetOnlyTheirShareOfTheTime) {
+// Together, the silent hosts take longer than an operation with one host may.
+TEST_F(PostgresqlFaultTest, EachHostHasItsOwnTime) {
   const fixtures::BlackHole hole;
   const Impostor silent(session().loop().get(),
                         [](int, std::string_view) { return std::string(); });
-  TimePoint begin = session().loop().Now();
-  ExpectError(session().Scan(Open(UrlOf(silent))).status(), StatusCode::kDeadlineExceeded);
-  EXPECT_LT(session().loop().Now() - begin, PresenceStore::kConnectBudget + Duration::Millis(500));
-  PresenceStore* store = Open(absl::StrCat("postgresql://muster:pw-4711@127.0.0.1:", hole.port(),
-                                           ",127.0.0.1:", silent.port(),
-                                           ",127.0.0.1:", server().port(), "/", database()));
-  begin = session().loop().Now();
-  ExpectWorks(store);
-  EXPECT_LT(session().loop().Now() - begin, PresenceStore::kConnectBudget);
+  const std::string hosts = absl::StrCat("postgresql://muster:pw-4711@127.0.0.1:", hole.port(),
+                                         ",127.0.0.1:", silent.port(), ",127.0.0.1:");
+  const std::string rest = absl::StrCat("/", database(), "?connect_timeout=3");
+  std::optional<Error> failed;
+  Open(absl::StrCat(hosts, 1, rest))->Scan([&](const absl::StatusOr<PresenceScan>& scan) {
+    failed = Error::Of(scan.status());
+  });
+  PresenceStore* store = Open(absl::StrCat(hosts, server().port(), rest));
+  std::vector<absl::Status> ended;
+  for (int i = 0; i < 2; ++i) {  // the second waits for the first
+    store->Scan([&](const absl::StatusOr<PresenceScan>& scan) { ended.push_back(scan.status()); });
+  }
+  ASSERT_TRUE(session().loop().RunUntil([&] { return failed && ended.size() == 2; },
+                                        Duration::Seconds(30)));
+  EXPECT_EQ(ended, std::vector<absl::Status>(2));
+  EXPECT_EQ(failed->fact,
+            absl::StrCat("127.0.0.1, port ", hole.port(), ": does not answer; 127.0.0.1, port ",
+                         silent.port(),
+                         ": no answer within 3.000s; 127.0.0.1, port 1: Connection refused"));
+}
+
+TEST_F(PostgresqlFaultTest, ASilentHostNamesTheSettingForMoreTime) {
+  const Impostor silent(session().loop().get(),
+                        [](int, std::string_view) { return std::string(); });
+  const std::string text =
+      ExpectError(session().Scan(Open(UrlOf(silent))).status(), StatusCode::kDeadlineExceeded);
+  EXPECT_TRUE(absl::StrContains(text, "no answer within 2.000s")) << text;
+  EXPECT_TRUE(absl::StrContains(text, "connect_timeout=SECONDS")) << text;
 }
 
 TEST_F(PostgresqlFaultTest, SomethingElseThatListens) {
@@ -143,9 +164,10 @@ TEST_F(PostgresqlFaultTest, AConnectionThatIsNotUsedIsGivenBack) {
   PresenceStore* store = Open();
   ExpectWorks(store);
   EXPECT_EQ(Query(CountSessions()), "1");
-  session().loop().RunFor(PostgresqlConnection::kIdleKept - Duration::Seconds(4));
-  EXPECT_EQ(Query(CountSessions()), "1");
-  EXPECT_TRUE(QueryBecomes(CountSessions(), "0", Duration::Seconds(8)));
+  // A hundredth of the time between two refreshes.
+  session().loop().RunFor(Duration::Millis(300));
+  // The loop stands still here, so it closes nothing later.
+  EXPECT_TRUE(e2e::WaitUntil(Duration::Seconds(10), [&] { return Query(CountSessions()) == "0"; }));
   ExpectWorks(store);
 }
 

@@ -170,6 +170,14 @@ TEST(PostgresqlTargetTest, SeveralHosts) {
   }
 }
 
+TEST(PostgresqlTargetTest, ConnectTimeoutIsReadAsLibpqDoesButHasAMaximum) {
+  for (const auto& [text, seconds] :
+       {std::pair("", 2), {"1", 2}, {"10", 10}, {"0", 60}, {"-1", 60}, {"2147483647", 60}}) {
+    const std::string url = std::string("postgresql://h/x?connect_timeout=") + text;
+    EXPECT_EQ(PostgresqlTarget::Parse(url)->ConnectBudget(), Duration::Seconds(seconds)) << text;
+  }
+}
+
 TEST(PostgresqlTargetTest, NoHostMeansWhereLibpqLooks) {
   const auto target = PostgresqlTarget::Parse("postgresql:///x");
   ASSERT_TRUE(target.ok()) << target.status();

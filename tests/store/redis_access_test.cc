@@ -216,6 +216,20 @@ TEST_F(RedisAccess, SentinelsThatDoNotHelpAreSkipped) {
   EXPECT_FALSE(session_.Scan(store).ok()) << "no sentinel confirms the master";
 }
 
+// Together they take longer than an operation with one host may.
+TEST_F(RedisAccess, SilentSentinelsAndAFrozenMasterHaveTheirOwnTime) {
+  const Server master = Start({});
+  const Server sentinel =
+      Start({.sentinel = absl::StrCat("sentinel monitor main 127.0.0.1 ", master->port(), " 2\n")});
+  const fixtures::BlackHole hole;
+  std::string url = "redis+sentinel://";
+  for (int i = 0; i < 4; ++i) url += At(hole.port()) + ",";
+  master->Pause();
+  ExpectFails(url + At(sentinel->port()) + "/main", Code::kDeadlineExceeded,
+              "the sentinels name " + At(master->port()) + " as the master: no answer");
+  master->Resume();
+}
+
 // Redis answers before the first command, and closes the connection.
 TEST_F(RedisAccess, ProtectedModeIsNamedWithAnyLogin) {
   fixtures::Impostor server(session_.loop().get(), [](int, std::string_view) {
