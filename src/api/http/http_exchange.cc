@@ -9,6 +9,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "src/api/access/certificate.h"
 #include "src/api/http/exchange.h"
 #include "src/api/http/long_text.h"
 #include "src/api/schema/error_codes.h"
@@ -28,6 +29,12 @@ constexpr int kCallsBeforeSuspending = 6;
 constexpr size_t kLineEndBytes = 2;
 // Part of an answer that a connection sends in one turn of the loop.
 constexpr size_t kBodyBlockBytes = 32 * 1024;
+// In the memory of a connection: what libmicrohttpd adds for each field and each parameter, and
+// what the header of an answer needs.
+constexpr size_t kValueBytes = 64;
+constexpr size_t kAnswerHeaderBytes = 1024;
+// The name of the field that HideCookies adds. Its address tells it from a client's field.
+constexpr char kEmptyCookie[] = "Cookie";
 
 void AddHeader(MHD_Response* response, const char* name, const std::string& value) {
   if (!value.empty()) MHD_add_response_header(response, name, value.c_str());
@@ -36,7 +43,8 @@ void AddHeader(MHD_Response* response, const char* name, const std::string& valu
 // What the header fields say about the request as a whole.
 struct Fields {
   const char* end = nullptr;  // of the last line, as it was received
-  size_t bytes = 0;
+  size_t bytes = 0;           // of names and values
+  size_t memory = 0;          // that the whole header takes in libmicrohttpd
   int hosts = 0;
   int authorizations = 0;
   int lengths = 0;
@@ -55,6 +63,7 @@ bool IsControl(char c) { return (static_cast<unsigned char>(c) < ' ' && c != '\t
 // begins with a colon or a zero byte, and it adds a continued line to the name of the field.
 Fields ReadFields(MHD_Connection* connection, std::string_view method, std::string_view version) {
   const auto add = [](void* to, MHD_ValueKind, const char* key, const char* text) -> MHD_Result {
+    if (key == static_cast<const char*>(kEmptyCookie)) return MHD_YES;
     Fields& fields = *static_cast<Fields*>(to);
     const absl::string_view name = key;
     const absl::string_view value = text;
@@ -79,6 +88,9 @@ Fields ReadFields(MHD_Connection* connection, std::string_view method, std::stri
   const size_t header_bytes =
       MHD_get_connection_info(connection, MHD_CONNECTION_INFO_REQUEST_HEADER_SIZE)->header_size;
   fields.odd_line |= fields.end + kLineEndBytes != method.data() + header_bytes;
+  const int values = MHD_get_connection_values(connection, MHD_HEADER_KIND, nullptr, nullptr) +
+                     MHD_get_connection_values(connection, MHD_GET_ARGUMENT_KIND, nullptr, nullptr);
+  fields.memory = header_bytes + static_cast<size_t>(values) * kValueBytes;
   return fields;
 }
 
@@ -105,6 +117,14 @@ std::string_view FindFault(const Fields& fields, std::string_view version) {
   }
   if (fields.odd_encoding) return "the only Transfer-Encoding allowed is 'chunked'";
   return "";
+}
+
+Reply HeaderTooLarge(size_t bytes, size_t bytes_max) {
+  return MakeError({errors::kRequestTooLarge,
+                    bytes > bytes_max ? absl::StrCat("the header has ", bytes, " bytes; at most ",
+                                                     bytes_max, " are allowed")
+                                      : "the header has more than 100 fields and parameters",
+                    "send a smaller header; in a browser, delete the cookies of this host"});
 }
 
 // The side of the connection that is on this host, without port.
@@ -134,6 +154,14 @@ Peer FindPeer(MHD_Connection* connection) {
   const bool known = getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &user, &size) == 0;
   const bool is_owner = known && (user.uid == 0 || user.uid == geteuid());
   return {is_owner ? Caller::kOwner : Caller::kOtherUser, Address(), user.pid};
+}
+
+// libmicrohttpd would copy the first Cookie field into the connection's memory, and add kValueBytes
+// for each cookie. Now the first one is empty. Its value must lie in the request: version 1.0 moves
+// its read buffer to the end of the last value.
+void HideCookies(MHD_Connection* connection, const char* target) {
+  const char* const empty = target + std::string_view(target).size();
+  MHD_set_connection_value(connection, MHD_HEADER_KIND, kEmptyCookie, empty);
 }
 
 HttpExchange::HttpExchange(uv_loop_t* loop, MHD_Connection* connection, Caller caller,
@@ -169,6 +197,10 @@ MHD_Result HttpExchange::Begin(std::string_view method, std::string_view version
   request_.last_event_id = Header("Last-Event-ID");
   is_chunked_ = version != "HTTP/1.0";
   const Fields fields = ReadFields(connection_, method, version);
+  const size_t bytes = request_.method.size() + request_.target.size() + fields.bytes;
+  if (fields.memory + kAnswerHeaderBytes > ConnectionBytes(*limits_)) {
+    return RefuseAtOnce(HeaderTooLarge(bytes, limits_->header_bytes_max));
+  }
   const std::string_view fault = IsPlainFirstLine(method, request_.target, version)
                                      ? FindFault(fields, version)
                                      : "the first line must be a method, a target and a version";
@@ -177,14 +209,26 @@ MHD_Result HttpExchange::Begin(std::string_view method, std::string_view version
     reply_ = MakeError({errors::kBadHttp, std::string(fault)});
     return Send();  // at once, because the end of the body is not known
   }
-  const size_t bytes = request_.method.size() + request_.target.size() + fields.bytes;
-  if (bytes > limits_->header_bytes_max) {
-    reply_ = MakeError(
-        {errors::kRequestTooLarge, absl::StrCat("the header has ", bytes, " bytes; at most ",
-                                                limits_->header_bytes_max, " are allowed")});
-  }
+  if (bytes > limits_->header_bytes_max) reply_ = HeaderTooLarge(bytes, limits_->header_bytes_max);
   dispatched_ = reply_.has_value();
   return MHD_YES;
+}
+
+// Writes straight to the socket. libmicrohttpd has no room left for an answer, and would close the
+// connection without one.
+MHD_Result HttpExchange::RefuseAtOnce(const Reply& reply) {
+  const std::string answer =
+      absl::StrCat("HTTP/1.1 ", reply.status, " ",
+                   MHD_get_reason_phrase_for(static_cast<unsigned int>(reply.status)),
+                   "\r\nConnection: close\r\nContent-Type: ", reply.content_type,
+                   "\r\nContent-Length: ", reply.body.size(), "\r\n\r\n", std::string(reply.body));
+  if (const MHD_ConnectionInfo* const tls =
+          MHD_get_connection_info(connection_, MHD_CONNECTION_INFO_GNUTLS_SESSION)) {
+    SendOverTls(tls->tls_session, answer);
+  } else {
+    send(fd_, answer.data(), answer.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+  }
+  return MHD_NO;
 }
 
 void HttpExchange::Refuse(Reply reply) {

@@ -22,6 +22,14 @@ namespace muster::api {
 // Finds out who has connected.
 Peer FindPeer(MHD_Connection* connection);
 
+// The memory of one connection in libmicrohttpd, for the header and the buffers. libmicrohttpd
+// touches all of it, also for an idle connection.
+inline size_t ConnectionBytes(const Limits& limits) { return 2 * limits.header_bytes_max; }
+
+// Keeps libmicrohttpd from parsing cookies, which Muster never reads. Call it after the first line
+// of a request, with libmicrohttpd's own pointer to the target.
+void HideCookies(MHD_Connection* connection, const char* target);
+
 // One HTTP request in libmicrohttpd. During MHD_run, the server calls Begin, Receive and Finish, in
 // this order. A connection without an answer is suspended. The answer resumes it.
 class HttpExchange : public Exchange, public std::enable_shared_from_this<HttpExchange> {
@@ -71,6 +79,7 @@ class HttpExchange : public Exchange, public std::enable_shared_from_this<HttpEx
 
  private:
   std::string Header(const char* name) const;
+  MHD_Result RefuseAtOnce(const Reply& reply);
   MHD_Result Send();
   ssize_t ReadBody(char* to, size_t max);
   ssize_t HandToWriter();

@@ -76,8 +76,7 @@ absl::Status HttpServer::Begin(int listen_fd) {
   };
   const size_t connections_max = limits_->requests_max + limits_->operator_requests +
                                  limits_->spare_connections + limits_->long_max + kDroppedMax;
-  // For the header and the buffers. libmicrohttpd touches all of it, also for an idle connection.
-  const size_t connection_bytes = 2 * limits_->header_bytes_max;
+  const size_t connection_bytes = ConnectionBytes(*limits_);
   const bool tls = certificate_ != nullptr;
   // With MHD_USE_TURBO, a socket can still send when libmicrohttpd gives it up; see
   // Connections::Remove.
@@ -185,6 +184,7 @@ void HttpServer::Kick() {
 HttpServer::Holder* HttpServer::NewExchange(MHD_Connection* connection, const char* target) {
   Connection* const client = Find(connection);
   client->has_asked = true;
+  HideCookies(connection, target);
   auto* holder = new Holder(std::make_shared<HttpExchange>(
       loop_, connection, client->peer.caller, target, limits_, &writes_, [this] { Kick(); }));
   exchanges_.insert(holder->get());

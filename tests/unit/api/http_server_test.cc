@@ -127,6 +127,44 @@ TEST_F(Http, HeadersHaveALimit) {
   EXPECT_NE(refused.find("too_large"), std::string::npos);
 }
 
+std::string LiveRequest(const std::string& fields) {
+  return "GET /v1/health/live HTTP/1.1\r\nHost: x\r\nConnection: close\r\n" + fields + "\r\n";
+}
+
+std::string Repeated(const std::string& text, size_t times) {
+  std::string all;
+  for (size_t i = 0; i < times; ++i) all += text;
+  return all;
+}
+
+// A browser sends the cookies of all programs on localhost.
+TEST_F(Http, CookiesAndFieldsMayFillTheHeader) {
+  Begin();
+  for (const std::string& fields : {"Cookie: a=" + std::string(8100, 'c') + "\r\n",
+                                    "Cookie: " + Repeated("a=b; ", 1620) + "a=b\r\n",
+                                    Repeated("X: " + std::string(82, 'x') + "\r\n", 98)}) {
+    const std::string raw = Raw(LiveRequest(fields));
+    EXPECT_TRUE(raw.starts_with("HTTP/1.1 200 ")) << fields.substr(0, 20) << raw;
+  }
+}
+
+// These sizes fill the memory of the connection, or nearly so.
+TEST_F(Http, EveryHeaderThatIsTooLargeGetsAnError) {
+  BeginTcp();
+  const auto is_refusal = [](const std::string& raw) {
+    return raw.starts_with("HTTP/1.1 431 ") ||
+           (raw.starts_with("HTTP/1.1 413 ") && raw.find("too_large") != std::string::npos);
+  };
+  for (size_t bytes = 14'500; bytes < 17'000; bytes += 16) {
+    const std::string raw = Raw(LiveRequest("Cookie: a=" + std::string(bytes, 'c') + "\r\n"));
+    EXPECT_TRUE(is_refusal(raw)) << bytes << ": " << raw;
+  }
+  for (size_t fields = 220; fields < 250; ++fields) {
+    const std::string raw = Raw(LiveRequest(Repeated("X: y\r\n", fields)));
+    EXPECT_TRUE(is_refusal(raw)) << fields << ": " << raw;
+  }
+}
+
 TEST_F(Http, HeadersThatNeverEndAreCutOff) {
   Begin();
   const std::string raw = Raw("GET /v1/health/live HTTP/1.1\r\nX: " + std::string(256 * 1024, 'x'));

@@ -70,6 +70,13 @@ TEST_F(Tls, RequestsAndLongAnswers) {
   EXPECT_EQ(Call("POST", "/v1/join", std::string(500'000, ' ')).status, 413);
 }
 
+TEST_F(Tls, AHeaderThatFillsTheConnectionsMemoryGetsItsError) {
+  BeginTcp();
+  const Response refused = Call("GET", "/" + std::string(15'500, 'x'));
+  EXPECT_EQ(refused.status, 413);
+  EXPECT_NE(refused.body.find("at most 8192 are allowed"), std::string::npos) << refused.body;
+}
+
 TEST_F(Tls, StreamsArriveAtOnce) {
   BeginTcp();
   int lines = 0;
