@@ -115,6 +115,15 @@ std::optional<Failure> CheckSend(const SendOptions& options) {
                  "muster send cache.drop '{\"id\": 7}'"};
 }
 
+// An empty input is often the output of a command that has failed.
+void TellOfRemoval(Output& output, const SendOptions& options) {
+  const std::string removes = "this event removes the value '" + options.name + "' with the key '" +
+                              TerminalSafe(options.key) + "' on all members";
+  output.Talk(options.payload == "-" ? "warning: standard input is empty, so " + removes +
+                                           "; if that was a mistake, send the value again"
+                                     : "the payload is empty, so " + removes);
+}
+
 Outcome RunSend(Context& context, const SendOptions& options) {
   api::SendRequest request;
   request.name = options.name;
@@ -123,6 +132,7 @@ Outcome RunSend(Context& context, const SendOptions& options) {
   if (payload->size() > UserEvent::PayloadBytesMax(options.retain)) {
     return TooLarge(options, payload->size());
   }
+  const bool is_removal = options.retain && payload->empty();
   if (!IsUtf8(*payload)) {
     request.payload_base64 = absl::Base64Escape(*payload);
   } else if (!payload->empty()) {
@@ -142,6 +152,7 @@ Outcome RunSend(Context& context, const SendOptions& options) {
   if (!answer.ok()) return answer.failure();
   PrintAnswer(context.output, answer->body, answer->id,
               [&] { context.output.DataLine(TerminalSafe(answer->id)); });
+  if (is_removal) TellOfRemoval(context.output, options);
   if (!answer->enough) return ExitCode::kOk;
   const std::string receipts = FormatReceipts(*answer) + FormatAbsent(*answer);
   if (!*answer->enough && answer->received.value_or(0) == answer->expected.value_or(0)) {

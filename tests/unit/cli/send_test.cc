@@ -69,6 +69,22 @@ TEST_F(SendTest, TooMuchInputIsRefusedWithItsSize) {
   EXPECT_EQ(agent_.requests().size(), 3u);
 }
 
+TEST_F(SendTest, ARemovalSaysSo) {
+  agent_.On("POST /v1/user-events", kSent);
+  const std::string id = OutputOf("send a b --key=k --retain");
+  EXPECT_EQ(err_, "");
+  EXPECT_EQ(OutputOf("send a -"), id);
+  EXPECT_EQ(err_, "");
+  EXPECT_EQ(OutputOf("send a --key=k --retain"), id);
+  EXPECT_TRUE(HasPart(err_, "removes the value 'a' with the key 'k' on all members"));
+  EXPECT_FALSE(err_.starts_with("warning")) << err_;
+  for (const std::string flags : {"", " --text"}) {
+    process_.input = flags.empty() ? "" : "\n";
+    EXPECT_EQ(OutputOf("send a - --key=k --retain" + flags), id);
+    EXPECT_TRUE(HasPart(err_, "warning: standard input is empty, so this event removes the value"));
+  }
+}
+
 TEST_F(SendTest, ReceiptsInWords) {
   agent_.On("POST /v1/user-events",
             R"({"id":"0f:3-1","enough":true,"received":31,"expected":32,)"
