@@ -1,4 +1,13 @@
-"""What is on the disks of a page's hosts: layers over the clean Debian root of the package test."""
+"""What is on the disks of a page's hosts: layers over the clean Debian root of the package test.
+
+The hosts differ from a fresh Debian in these points:
+
+- They have no mirror. COMMON and the page's packages are on all hosts from the start, and
+  `apt update` does nothing. A page must still install each program that its blocks call.
+- They have no terminal, so apt, sudo and ssh ask nothing.
+- They have no name server. /etc/hosts names the other hosts.
+- They share the kernel of this machine, so the units that set it are masked, as are timers.
+"""
 
 import fcntl
 import hashlib

@@ -62,7 +62,7 @@ def wait_for(condition, what, seconds=PATIENCE):
 
 
 class Host(hosts.Host):
-    """Knows the others by name, and has no name server."""
+    """Knows the others by name, and has no name server. Its own name is 127.0.1.1, as in Debian."""
 
     def power_off(self):
         """Its kernel is that of this machine, and would go on answering."""
@@ -72,19 +72,20 @@ class Host(hosts.Host):
     def start(self):
         hosts.call("ip", "-n", self._network, "link", "set", "eth0", "up")
         super().start()
-        others = "".join(f"{address} {name}\\n" for name, address in blocks.HOSTS.items())
-        self.run(f"printf '127.0.0.1 localhost\\n{others}' >/etc/hosts; "
-                 "echo 'nameserver 127.0.0.1' >/etc/resolv.conf")
+        others = "".join(f"{address} {name}\\n" for name, address in blocks.HOSTS.items()
+                         if name != self.name)
+        self.run(f"printf '{others}' >>/etc/hosts; echo 'nameserver 127.0.0.1' >/etc/resolv.conf")
 
     def start_after_reboot(self):
         self._boot.wait(LONGEST)
         self.start()
 
-    def write(self, path, text, append=False):
+    def write(self, path, text, append=False, make_folder=True):
         """Files outside the home folder are written as root. An existing file keeps its rights."""
         path = path.removeprefix("~/").removeprefix(f"/home/{USER}/")
-        script = (f"mkdir -p {shlex.quote(os.path.dirname(path) or '.')} && printf %s "
-                  f"{shlex.quote(text)} {'>>' if append else '>'}{shlex.quote(path)}")
+        script = f"printf %s {shlex.quote(text)} {'>>' if append else '>'}{shlex.quote(path)}"
+        if make_folder:
+            script = f"mkdir -p {shlex.quote(os.path.dirname(path) or '.')} && {script}"
         code, output = self.type(f"sudo sh -c {shlex.quote(script)}" if path[0] == "/" else script)
         assert code == 0, f"{self.name}: cannot write {path}: {output}"
 
@@ -178,7 +179,8 @@ class Page:
         for name in block.hosts:
             host = self.hosts[list(blocks.HOSTS).index(name)]
             if block.path:
-                host.write(block.path, block.text, append="add" in block.attributes)
+                # An editor creates no folder either.
+                host.write(block.path, block.text, "add" in block.attributes, make_folder=False)
                 if block.path == CONFIG:
                     self._type(host, block.line, f"sudo muster config check {CONFIG}")
             elif block.language == "toml":
