@@ -2,15 +2,11 @@
 
 from reader import after, before
 
-PACKAGES = ["supervisor"]
-
 
 def prepare(page):
     for host in page.hosts:
         host.write("/usr/local/bin/server", "#!/bin/sh\nexec nc -dkl 8080\n")
         host.run("chmod 755 /usr/local/bin/server")
-    page.web2.run("systemctl start supervisor")
-    page.web2.expect("supervisorctl pid")
 
 
 def expect_a_drain(page, host, stop):
@@ -22,6 +18,11 @@ def expect_a_drain(page, host, stop):
 @after("systemctl start web")
 def under_systemd(page):
     expect_a_drain(page, page.web1, "systemctl stop web")
+
+
+@before("supervisorctl update")
+def the_reader_takes_a_moment(page):
+    page.web2.expect("supervisorctl pid")
 
 
 @after("supervisorctl update")

@@ -1,6 +1,6 @@
 // A program to run behind the balancers:
 //
-//   muster run --service web:3001 -- node backend.js 10.0.1.11 3001
+//   muster run --service web:3001 --drain 2s -- node backend.js 10.0.1.11 3001
 
 import http from 'node:http';
 

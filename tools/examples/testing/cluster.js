@@ -58,8 +58,8 @@ async function inTime(promise, expected) {
 }
 
 // Waits until `check` returns something true, and returns that.
-export async function until(expected, check) {
-  const end = Date.now() + PATIENCE_MS;
+export async function until(expected, check, patienceMs = PATIENCE_MS) {
+  const end = Date.now() + patienceMs;
   for (;;) {
     const result = await check();
     if (result) return result;

@@ -1,51 +1,64 @@
-// A real Prometheus finds the backends through an agent.
+// A real Prometheus finds the backends in both ways of the manual, and has no other settings.
 
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
-import { start, until } from '../../testing/cluster.js';
+import { PROGRAM, start, until } from '../../testing/cluster.js';
 import { Site } from '../site.js';
 
 const UNPACK = fileURLToPath(new URL('../../unpack', import.meta.url));
+const PATIENCE_MS = 60_000; // a change passes up to three timers of 5 s in Prometheus
 
 test('Prometheus follows a service', async () => {
   const { said: [root] } = await start(UNPACK, ['muster-prometheus', 'prometheus'], /^\//);
   const site = await Site.start();
+  let feed;
   let prometheus;
   try {
     const { cluster } = site;
     const [api, web] = [`${cluster.ip(4)}:8500`, `${cluster.ip(4)}:9090`];
     await cluster.startAgent(4, `--http=${api}`);
-    const config = `${cluster.folder}/prometheus.yml`;
+    const [config, list] = [`${cluster.folder}/prometheus.yml`, `${cluster.folder}/web.json`];
+    feed = await start(PROGRAM, ['feed', 'prometheus', '--service=web', `--to=${list}`], / up$/,
+      { MUSTER_AGENT: site.agent });
     await writeFile(config, `
-      global: { scrape_interval: 1s }
       scrape_configs:
-        - job_name: web
+        - job_name: file
+          file_sd_configs:
+            - files: [${list}]
+          relabel_configs:
+            - { source_labels: [__meta_muster_member], target_label: member }
+        - job_name: http
           http_sd_configs:
             - url: http://${api}/v1/sd/prometheus?service=web
-              refresh_interval: 1s
+              refresh_interval: 5s
           relabel_configs:
             - { source_labels: [__meta_muster_member], target_label: member }
     `);
     prometheus = await start(`${root}/usr/bin/prometheus`, [`--config.file=${config}`,
       `--storage.tsdb.path=${cluster.folder}/prometheus`, `--web.listen-address=${web}`],
     /ready to receive/);
-    const targets = async () => {
-      const { data } = await (await fetch(`http://${web}/api/v1/targets?state=active`)).json();
-      return data.activeTargets;
-    };
 
-    await until('all backends are measured', async () => (
-      (await targets()).filter(({ health }) => health === 'up').length === Site.BACKENDS));
-    const { labels } = (await targets()).find((each) => each.labels.instance === site.backend(3));
-    assert.equal(labels.member, `n${site.hostOf(3)}`);
+    const expectTargets = async (backends) => {
+      const expected = ['file', 'http'].flatMap((job) => backends.map((number) => (
+        `${job} n${site.hostOf(number)} http://${site.backend(number)}/metrics`)));
+      const targets = await until(`both jobs have the backends ${backends}`, async () => {
+        const { data } = await (await fetch(`http://${web}/api/v1/targets?state=active`)).json();
+        return data.activeTargets.length === expected.length && data.activeTargets;
+      }, PATIENCE_MS);
+      const found = targets.map(({ labels, scrapeUrl }) => (
+        `${labels.job} ${labels.member} ${scrapeUrl}`));
+      assert.deepEqual(found.sort(), expected.sort());
+    };
+    const all = Array.from({ length: Site.BACKENDS }, (_, index) => index + 1);
+    await expectTargets(all);
     site.killBackend(3);
-    await until('the killed one is no target', async () => (
-      (await targets()).length === Site.BACKENDS - 1));
+    await expectTargets(all.filter((number) => number !== 3));
   } finally {
     await prometheus?.stop();
+    await feed?.stop();
     await site.close();
   }
 });
