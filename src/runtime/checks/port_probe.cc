@@ -5,7 +5,9 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
+#include <array>
 #include <cerrno>
+#include <cstddef>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -36,14 +38,17 @@ void HoldBackLastAck(int fd) {
   setsockopt(fd, IPPROTO_TCP, TCP_QUICKACK, &is_quick, sizeof is_quick);
 }
 
-// After 200 ms, Linux sends that packet by itself, and turns the option on again. The program then
-// has the connection, and a reset would be an error for it.
+// After 200 ms, Linux sends that packet by itself. The program then has the connection, and a reset
+// would be an error for it.
 void ResetIfStillHeldBack(int fd) {
-  int is_quick = 1;
-  socklen_t size = sizeof is_quick;
-  getsockopt(fd, IPPROTO_TCP, TCP_QUICKACK, &is_quick, &size);
+  // The kernel's struct tcp_info, of which glibc declares only the beginning.
+  constexpr size_t kTotalRetrans = 25, kSegsOut = 34;
+  std::array<uint32_t, kSegsOut + 1> info{};
+  socklen_t size = sizeof info;
+  getsockopt(fd, IPPROTO_TCP, TCP_INFO, info.data(), &size);
+  const bool has_sent_only_syn = info[kSegsOut] == 1 + info[kTotalRetrans];
   const linger at_once = {.l_onoff = 1, .l_linger = 0};
-  if (is_quick == 0) setsockopt(fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
+  if (has_sent_only_syn) setsockopt(fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
 }
 
 CheckResult ResultOfError(int uv_error) {

@@ -248,6 +248,20 @@ TEST_F(ServiceCheckTest, CanBeClosedAtAnyTime) {
   EXPECT_TRUE(loop_.RunUntil([&] { return closed; })) << "within a result";
 }
 
+// A loop that is late for one try lets that connection through.
+TEST(PortProbeTest, TheServerDoesNotGetItsConnections) {
+  Loop loop;
+  const Listener listener(&loop, "");
+  PortProbe probe;
+  size_t well = 0;
+  for (size_t tries = 1; tries <= 20; ++tries) {
+    probe.Start(loop.get(), listener.address, "", Duration::Seconds(9),
+                [&](const CheckResult& result) { well += result.is_well() ? 1 : 0; });
+    ASSERT_TRUE(loop.RunUntil([&] { return well == tries; }));
+  }
+  EXPECT_LT(listener.connections(), 5u);
+}
+
 TEST(PortProbeTest, CanBeUsedAgain) {
   Loop loop;
   const Listener listener(&loop, "HTTP/1.1 204 No Content\r\n\r\n");
