@@ -56,7 +56,9 @@ std::vector<std::string> DataFolders(const std::string& base) {
   if (directory == nullptr) return {base};  // the socket in it can be open all the same
   while (const dirent* entry = readdir(directory)) {
     const std::string_view name = entry->d_name;
-    if (name != "." && name != "..") folders.push_back(base + "/" + std::string(name));
+    // A volume has lost+found, which only root may open.
+    if (name != "." && name != ".." && name != "lost+found")
+      folders.push_back(base + "/" + std::string(name));
   }
   closedir(directory);
   std::sort(folders.begin(), folders.end(), NaturalLess);

@@ -75,8 +75,6 @@ class OwnAddresses(unittest.TestCase):
     def test_5_they_return_with_the_upgrade(self) -> None:
         for host in self.reader, self.owner:
             self.replace(host, self.new)
-        if not self.skips_them:  # that version does not keep entries that it cannot read
-            self.owner.ask("PUT", "/v1/services/web:8080", {"address": OWN})
         expect(self.reader, self.both)
 
 

@@ -33,7 +33,7 @@ constexpr char kGone[] = "the program is gone";
 
 // The position of a name in its list; its size if it is not there.
 template <typename Names>
-size_t PositionOf(std::string_view name, const Names& names) {
+size_t PositionOf(const std::string& name, const Names& names) {
   return static_cast<size_t>(std::find(names.begin(), names.end(), name) - names.begin());
 }
 
@@ -84,10 +84,7 @@ void OwnServices::Start(const std::vector<ServiceSettings>& configured, const Sa
 }
 
 void OwnServices::Restore(const SavedServices::Entry& entry, bool is_same_run) {
-  std::string_view owner_name = entry.owner;
-  if (owner_name.ends_with(SavedServices::kSince010))
-    owner_name.remove_suffix(SavedServices::kSince010.size());
-  const size_t owner = PositionOf(owner_name, kOwnerNames);
+  const size_t owner = PositionOf(entry.owner, kOwnerNames);
   const size_t status = PositionOf(entry.status, kStatusNames);
   Order order;
   order.name = entry.name;
@@ -122,7 +119,8 @@ void OwnServices::Restore(const SavedServices::Entry& entry, bool is_same_run) {
   }
   if (valid.ok() && !is_configured) valid = MakeRoom();
   if (!valid.ok()) {
-    if (!entry.json.empty()) unread_.push_back(entry.json);
+    // Older versions must not find an extended one in their file.
+    if (!entry.json.empty() && !entry.is_extended) unread_.push_back(entry.json);
     return LogDropped(TextOf(order), ToStd(valid.message()));
   }
 
@@ -205,8 +203,7 @@ SavedServices OwnServices::saved() const {
     entry.check_ca = IfGiven(options.ca);
     entry.check_status = IfGiven(options.status);
     if (options.is_insecure) entry.check_insecure = true;
-    if (order.ip.is_set() || runtime::IsNewKindOfCheck(order.check, options))
-      entry.owner += SavedServices::kSince010;
+    entry.is_extended = order.ip.is_set() || runtime::IsNewKindOfCheck(order.check, options);
     saved.services.push_back(std::move(entry));
   }
   saved.unread = unread_;

@@ -3,7 +3,9 @@
 #include <glog/logging.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstddef>
+#include <iterator>
 #include <optional>
 #include <utility>
 
@@ -24,6 +26,7 @@ namespace muster::agent {
 namespace {
 
 constexpr char kServicesName[] = "/services.json";
+constexpr char kExtendedName[] = "/extended.json";
 constexpr char kServersName[] = "/servers.jsonl";
 constexpr char kAddressedName[] = "/addressed.jsonl";
 // More than 64 services with the longest texts take.
@@ -41,6 +44,16 @@ std::string TextOfFile(const SavedServices& services) {
   for (const std::string& entry : services.unread) list.push_back(*api::ParseJson(entry));
   return api::DumpJson(file);
 }
+
+absl::StatusOr<SavedServices> ReadServicesOf(const std::string& path) {
+  MUSTER_ASSIGN_OR_RETURN(const auto text, store::ReadSmallFile(path, kBytesMax));
+  if (!text) return SavedServices();
+  const std::optional<SavedServices> saved = api::ReadAnswer<SavedServices>(*text);
+  if (saved) return *saved;
+  return Error(errors::kDamaged, path + " is damaged", "register these services again");
+}
+
+bool Exists(const std::string& path) { return access(path.c_str(), F_OK) == 0; }
 
 struct SavedServer {
   std::string service;
@@ -110,16 +123,29 @@ void AddServersOf(const std::string& path, std::vector<api::KeptServer>* servers
 }  // namespace
 
 absl::StatusOr<SavedServices> ReadServices(const std::string& folder) {
-  const std::string path = folder + kServicesName;
-  MUSTER_ASSIGN_OR_RETURN(const auto text, store::ReadSmallFile(path, kBytesMax));
-  if (!text) return SavedServices();
-  const std::optional<SavedServices> saved = api::ReadAnswer<SavedServices>(*text);
-  if (saved) return *saved;
-  return Error(errors::kDamaged, path + " is damaged", "register these services again");
+  MUSTER_ASSIGN_OR_RETURN(SavedServices all, ReadServicesOf(folder + kServicesName));
+  MUSTER_ASSIGN_OR_RETURN(SavedServices extended, ReadServicesOf(folder + kExtendedName));
+  // An older version has run in between, so nobody has watched these services.
+  const bool is_stale = extended.saved_us != all.saved_us;
+  for (SavedServices::Entry& entry : extended.services) {
+    if (is_stale && entry.owner != "api") continue;
+    if (is_stale && !entry.check.empty()) entry.status.clear();
+    entry.is_extended = true;
+    all.services.push_back(std::move(entry));
+  }
+  return all;
 }
 
 FolderWriter::Job WriteServices(const std::string& folder, SavedServices services) {
-  return [folder, services = std::move(services)] {
+  SavedServices extended{services.saved_us, services.has_stopped, {}};
+  std::ranges::copy_if(services.services, std::back_inserter(extended.services),
+                       &SavedServices::Entry::is_extended);
+  std::erase_if(services.services, [](const auto& entry) { return entry.is_extended; });
+  return [folder, services = std::move(services), extended = std::move(extended)] {
+    const std::string path = folder + kExtendedName;
+    if (!extended.services.empty() || Exists(path)) {
+      MUSTER_RETURN_IF_ERROR(store::ReplaceDurably(path, TextOfFile(extended)));
+    }
     return store::ReplaceDurably(folder + kServicesName, TextOfFile(services));
   };
 }
@@ -146,7 +172,7 @@ FolderWriter::Job WriteServers(const std::string& folder, const api::ServiceDire
                 {nullptr, server.member_name, server.member_address, server.member_zone});
     }
     const std::string addressed = folder + kAddressedName;
-    if (!lines.addressed.empty() || access(addressed.c_str(), F_OK) == 0) {
+    if (!lines.addressed.empty() || Exists(addressed)) {
       MUSTER_RETURN_IF_ERROR(store::ReplaceDurably(addressed, lines.addressed));
     }
     return store::ReplaceDurably(folder + kServersName, lines.plain);

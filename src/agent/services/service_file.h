@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -15,15 +14,13 @@
 // the loop runs.
 namespace muster::agent {
 
-// The services of this host as services.json in the data folder has them.
+// The services of this host as the data folder has them: in services.json, and in extended.json,
+// which older versions neither read nor change.
 struct SavedServices {
-  // Older versions know no such owner. So they keep the entry, and neither show nor check it.
-  static constexpr std::string_view kSince010 = "-0.10";
-
   struct Entry {
     std::string name;
     int64_t port = 0;
-    std::string owner;  // "config", "api" or "program"; kSince010 can follow
+    std::string owner;  // "config", "api" or "program"
     std::string check;
     int64_t every_ms = 0;
     std::string status;  // up, draining, down
@@ -33,6 +30,7 @@ struct SavedServices {
     std::string json = {};  // the whole entry as it was read, also with fields of a later version
     api::IfSet<std::string> address = {}, check_host = {}, check_ca = {}, check_status = {};
     api::IfSet<bool> check_insecure = {};
+    bool is_extended = false;  // versions before 0.10.0 would misread it
     MUSTER_JSON_FIELDS(name, port, owner, check, every_ms, status, reason, since_us, tags, address,
                        check_host, check_ca, check_status, check_insecure)
   };

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "src/base/secret_text.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/runtime/checks/check_cause.h"
 #include "src/runtime/checks/error_codes.h"
@@ -67,7 +68,9 @@ void Health::WarnOfSilence(const runtime::CheckResult& result) {
   if (awaits_listener_) {
     cause.remedy = "wait if the program is still starting, or correct the port in --service";
   }
-  Warn(plan_->service + " is not up yet: the check '" + plan_->check_text + "' at " +
+  const bool is_url = plan_->check.kind == runtime::CheckTarget::Kind::kHttp;
+  Warn(plan_->service + " is not up yet: the check '" +
+           (is_url ? WithoutSecrets(plan_->check_text) : plan_->check_text) + "' at " +
            where_.ToString() + " says '" + result.reason + "'",
        cause, result);
 }

@@ -51,6 +51,7 @@ def prepare(page):
     expect_three(page)
     for host in (page.web1, page.web3):
         host.run(f"{API}/services/ssh:22 -X PUT -d {{}}")
+        host.run(f"""{API}/services/box:22 -X PUT -d '{{"address": "{host.address}"}}'""")
     page.web3.run("muster tags set rack=r7 && muster send config one --key k --retain --wait all")
     ids["first"] = id_of(page.web3)
 
@@ -59,7 +60,7 @@ def compare_files(page):
     host, listed = page.web3, table("The data folder")
     host.run(f"systemctl stop muster && yes | head -c 9000 >{FOLDER}/presence.db && "
              "systemctl start muster")
-    host.expect(f"ls {FOLDER}/servers.jsonl {FOLDER}/presence.db.damaged-1 {FOLDER}/*.db-wal")
+    host.expect(f"cd {FOLDER} && ls servers.jsonl addressed.jsonl presence.db.damaged-1 *.db-wal")
     real = set(host.run(f"ls -A {FOLDER}").split())
     # An agent without the unit has its sockets in the folder.
     real.update(host.run("""muster agent --advertise 127.0.0.9:7950 --data-dir /tmp/plain 2>&- >&- &
@@ -127,7 +128,8 @@ def the_disk_is_lost(page):
 def it_is_the_same_member(page):
     assert id_of(page.web3) == ids["first"]
     page.web1.expect("muster members --tag rack=r7 --status alive --expect 1")
-    page.web3.expect("muster services ssh --member web-3 --status up --expect 1")
+    for service in "ssh", "box":
+        page.web3.expect(f"muster services {service} --member web-3 --status up --expect 1")
     page.web3.expect("muster retained config", "two")
     page.web3.run("muster send hello --wait all --timeout 1m")
 
