@@ -4,6 +4,7 @@ With a certificate it speaks HTTPS, and answers 421 to a request for another hos
 """
 
 import http.server
+import socketserver
 import ssl
 import sys
 
@@ -21,7 +22,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         pass
 
 
-server = http.server.ThreadingHTTPServer(("0.0.0.0", int(sys.argv[1])), Handler)
+# HTTPServer would look up its own name first, and a container has no name server.
+socketserver.TCPServer.allow_reuse_address = True
+server = socketserver.ThreadingTCPServer(("0.0.0.0", int(sys.argv[1])), Handler)
 if sys.argv[2:]:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(*sys.argv[2:4])
