@@ -78,7 +78,8 @@ struct PresenceScan {
 // callback exactly once:
 //   - on the loop, never within the call itself;
 //   - in the order of the calls;
-//   - at most kOperationBudget after the call, even if the server hangs or does not exist.
+//   - at most kOperationBudget after the call, even if the server hangs or does not exist. Further
+//     hosts and a connect_timeout add their own time.
 // Callbacks may call any method. Each operation connects again if it has to, and creates what is
 // missing. The caller decides when to retry.
 //

@@ -35,7 +35,7 @@ std::span<const Option> AllOptions();
 
 // `muster sim` has these options, too.
 inline constexpr char kProfileHelp[] =
-    "timing for one rack (local), one site (lan, default) or several sites (wan)";
+    "timing for one rack (local), most networks (lan, default) or links with short outages (wan)";
 inline constexpr char kToleranceHelp[] =
     "how long a member can be silent and still count as alive; default: 1s, 4s or 12s, by profile";
 

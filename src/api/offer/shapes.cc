@@ -163,7 +163,7 @@ StatusAnswer StatusShape(const Backend& backend, const Addresses& addresses, Tim
     const Dns::State dns = backend.dns()->state();
     answer.dns = DnsAnswer{dns.address.ToString(), dns.domains, dns.ttl.millis(),
                            CountMap(dns.queries.begin(), dns.queries.end())};
-    if (dns.truncated > 0) answer.dns->queries.emplace_back("cut", dns.truncated);
+    answer.dns->cut = static_cast<int64_t>(dns.truncated);
   }
   return answer;
 }

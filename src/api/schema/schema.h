@@ -255,10 +255,11 @@ struct DnsAnswer {
   std::vector<std::string> domains;
   int64_t ttl_ms = 0;
   CountMap queries;  // by result
-  MUSTER_JSON_FIELDS(address, domains, ttl_ms, queries)
+  int64_t cut = 0;   // answers without room for all records
+  MUSTER_JSON_FIELDS(address, domains, ttl_ms, queries, cut)
 };
 
-// A zone of two or more members, all of which have failed.
+// A zone without a live member, whose last two or more members failed together.
 struct LostZoneAnswer {
   std::string zone;
   int64_t members = 0;

@@ -119,17 +119,11 @@ std::string DataFolder(const api::DataFolderAnswer& folder, int64_t now_us) {
 // "127.0.0.1:8600 for muster.internal, TTL 0s; queries 3: found 3".
 std::string FormatDns(const api::DnsAnswer& dns) {
   // A cut answer also counts under its result.
-  api::CountMap results;
-  std::string cut;
-  for (const auto& [name, count] : dns.queries) {
-    if (name == "cut") {
-      cut = "; cut " + std::to_string(count) + " (the answer had no room for all records)";
-    } else {
-      results.emplace_back(name, count);
-    }
-  }
+  const std::string cut = dns.cut == 0 ? ""
+                                       : "; cut " + std::to_string(dns.cut) +
+                                             " (the answer had no room for all records)";
   return dns.address + " for " + absl::StrJoin(dns.domains, ", ") + ", TTL " +
-         std::to_string(dns.ttl_ms / 1000) + "s; queries " + Tally(results, false) + cut;
+         std::to_string(dns.ttl_ms / 1000) + "s; queries " + Tally(dns.queries, false) + cut;
 }
 
 // One text for each of the first few lost zones, and one for all others. They are not escaped.

@@ -131,7 +131,7 @@ TEST_F(Metrics, Dns) {
   EXPECT_EQ(samples.at("muster_dns_tcp_connections"), "1");
   EXPECT_EQ(DumpJson(Get("/v1/status")->body()["dns"]),
             R"({"address":"127.0.0.1:8600","domains":["consul"],"ttl_ms":5000,)"
-            R"("queries":{"found":7,"cut":2}})");
+            R"("queries":{"found":7},"cut":2})");
 }
 
 TEST_F(Metrics, ADataFolderThatCannotBeWritten) {

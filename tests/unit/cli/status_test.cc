@@ -37,7 +37,7 @@ TEST_F(StatusTest, ShowsTheSettingsOfDns) {
 }
 
 TEST_F(StatusTest, ShowsCutAnswersOfDnsBesideTheResults) {
-  agent_.On("GET /v1/status", R"({"name":"n1","dns":{"queries":{"found":7,"cut":2}}})");
+  agent_.On("GET /v1/status", R"({"name":"n1","dns":{"queries":{"found":7},"cut":2}})");
   EXPECT_TRUE(HasPart(OutputOf("status"), "queries 7: found 7; cut 2 ("));
 }
 
