@@ -455,10 +455,11 @@ Error OwnServices::FindCause(const Own& own) {
             "start the program again, or run 'muster deregister " + own.order.key().ToArguments() +
                 "'"};
   }
-  // A container has listeners of its own.
-  if (own.order.ip.is_set() && !runtime::IsLocalIp(where)) return {};
+
   // The caller checks it. Its program need not use TCP, so only a listener proves something.
-  Error fault = runtime::FindListenerFault(CurrentListeners(), where, runtime::IsLocalIp(where));
+  Error fault = runtime::FindListenerFault(
+      CurrentListeners(), where, runtime::IsLocalIp(where),
+      own.order.ip.is_set() ? runtime::AddressOf::kService : runtime::AddressOf::kHost);
   return fault.Is(errors::kListensElsewhere) ? fault : Error();
 }
 
