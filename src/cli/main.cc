@@ -101,6 +101,16 @@ class SystemProcess : public Process {
     return input;
   }
 
+  std::string ReadSomeInput(size_t max) override {
+    std::string input(max, '\0');
+    ssize_t got = -1;
+    do {
+      got = read(STDIN_FILENO, input.data(), max);
+    } while (got < 0 && errno == EINTR);
+    input.resize(static_cast<size_t>(std::max<ssize_t>(got, 0)));
+    return input;
+  }
+
   std::optional<int> RunShell(const ShellCommand& command) override {
     return RunShellCommand(command);
   }

@@ -48,7 +48,13 @@ bool EventBacklog::has_next() const {
          !next_.cursors.empty() || !next_.ended_cursors.empty();
 }
 
+void EventBacklog::Add(JournalEntry entry) {
+  if (entry.event) next_bytes_ += entry.event->bytes();
+  next_.entries.push_back(std::move(entry));
+}
+
 const JournalBatch& EventBacklog::BeginWrite() {
+  writing_bytes_ = std::exchange(next_bytes_, 0);
   writing_ = std::exchange(next_, {});
   is_writing_ = true;
   KeepLast(&writing_.senders, [](const store::JournalSender& sender) { return sender.sender; });
@@ -61,6 +67,7 @@ void EventBacklog::EndWrite(bool is_written) {
   is_writing_ = false;
   JournalBatch batch = std::exchange(writing_, {});
   if (is_written) return;
+  next_bytes_ += writing_bytes_;
   Append(&batch.entries, &next_.entries);
   Append(&batch.senders, &next_.senders);
   Append(&batch.retained, &next_.retained);

@@ -19,6 +19,9 @@ class EventBacklog {
   // The next batch, to add to it. The places of its entries rise.
   store::JournalBatch& next() { return next_; }
   bool has_next() const;
+  void Add(store::JournalEntry entry);
+  // Of the events that were added to the next batch.
+  size_t next_bytes() const { return next_bytes_; }
 
   bool is_writing() const { return is_writing_; }
   // The batch stays as it is until EndWrite, so another thread can read it.
@@ -42,6 +45,8 @@ class EventBacklog {
   store::JournalBatch writing_;
   bool is_writing_ = false;
   store::JournalBatch next_;
+  size_t next_bytes_ = 0;
+  size_t writing_bytes_ = 0;
 };
 
 // The order of events as readers see it. Entries are written before they are shown. Member events

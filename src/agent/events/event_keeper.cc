@@ -103,6 +103,30 @@ void EventKeeper::Send(core::events::Draft draft, std::function<void(const Sent&
   }
 }
 
+void EventKeeper::SendAll(std::span<const core::events::Draft> drafts,
+                          std::function<void(const SentAll&)> done) {
+  SentAll all;
+  const absl::Status status = node_.run([&] {
+    for (const core::events::Draft& draft : drafts) {
+      core::events::SendResult result = node_.port->Send(draft);
+      if (!result.status.ok()) {
+        all.refusal = std::move(result);
+        break;
+      }
+      all.taken.push_back(result.sequence);
+    }
+  });
+  if (!status.ok()) all.refusal.status = status;
+  if (all.taken.empty()) return posts_.Post([all, done = std::move(done)] { done(all); });
+  core::events::SendResult last;
+  last.sequence = all.taken.back();
+  for_disk_.push_back(
+      {last, [all = std::move(all), done = std::move(done)](const Sent& sent) mutable {
+         all.unsaved = sent.unsaved;
+         done(all);
+       }});
+}
+
 std::string EventKeeper::Unsaved() const {
   return std::string(folder_.outcome(FolderWriter::kEvents).message());
 }
@@ -174,12 +198,18 @@ void EventKeeper::AddEntry(JournalEntry entry, TimePoint time) {
   entry.place = stream_.PlaceEntry();
   entry.time_us = now.wall_us - (now.monotonic - time).micros();
   entry.sender_name = node_.name_of(entry.sender);
-  backlog_.next().entries.push_back(std::move(entry));
+  backlog_.Add(std::move(entry));
 }
 
 // ---- Writing ----
 
+bool EventKeeper::HasBatches(size_t count) {
+  return backlog_.next().entries.size() >= count * kFullEvents ||
+         backlog_.next_bytes() >= count * kFullBytes;
+}
+
 void EventKeeper::Plan() {
+  if (node_.port != nullptr) node_.port->SetBehind(HasBatches(kBehindAfter));
   if (backlog_.is_writing() || is_closing_) return;
   const uint64_t now_ms = timer_.now_ms();
   uint64_t delay_ms = kPauseWithoutReadersMs;
@@ -187,7 +217,7 @@ void EventKeeper::Plan() {
     delay_ms = kRetryMs;
   } else if (!backlog_.has_next()) {
     if (has_written_) delay_ms = kLifeSignMs;
-  } else if (is_urgent_) {
+  } else if (is_urgent_ || HasBatches(1)) {
     delay_ms = 0;
   } else if (stream_.has_listener() || !backlog_.next().cursors.empty() ||
              !backlog_.next().ended_cursors.empty()) {
@@ -223,6 +253,7 @@ void EventKeeper::BeginWrite() {
   }
   StartTimer(kPatienceMs);
   const store::JournalBatch& batch = backlog_.BeginWrite();
+  if (node_.port != nullptr && !is_failing_) node_.port->SetBehind(false);
   folder_.Write(
       FolderWriter::kEvents, [this, &batch, now = Now()] { return journal_.Write(batch, now); },
       [this](const absl::Status& status) { EndWrite(status); });

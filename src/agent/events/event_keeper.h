@@ -5,6 +5,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -31,9 +32,9 @@ namespace muster::agent {
 // reader never saw an event that a crash can undo.
 //
 // Batches are written one at a time; what comes meanwhile is the next batch. A batch begins at once
-// if somebody waits for it: the sender of an own event, or a member event behind it. Otherwise it
-// begins kPauseMs after the last one. Without readers, it waits for kPauseWithoutReadersMs: after a
-// crash, the node fetches these events again.
+// if somebody waits for it: the sender of an own event, or a member event behind it. So does a full
+// one. Otherwise it begins kPauseMs after the last one. Without readers, it waits for
+// kPauseWithoutReadersMs: after a crash, the node fetches these events again.
 //
 // If the disk fails, or a batch takes longer than kPatienceMs, events go on without being written.
 // They wait in memory, and are written when the disk works again.
@@ -43,6 +44,11 @@ class EventKeeper : public api::UserEvents {
   static constexpr uint64_t kPauseWithoutReadersMs = 1000;
   static constexpr uint64_t kPatienceMs = 200;
   static constexpr uint64_t kRetryMs = 5000;
+  // A batch of this size begins at once. With kBehindAfter times as much, senders wait for this
+  // host.
+  static constexpr size_t kFullEvents = 512;
+  static constexpr size_t kFullBytes = size_t{256} * 1024;
+  static constexpr size_t kBehindAfter = 4;
   // How often an idle agent notes that it is there. The next run must know how long it was away.
   static constexpr uint64_t kLifeSignMs = uint64_t{24} * 3600 * 1000;
   // Cursors are swept with the first batch after this time.
@@ -90,6 +96,8 @@ class EventKeeper : public api::UserEvents {
   std::vector<api::CursorState> cursors() const override { return cursors_.List(); }
   void RemoveCursor(const std::string& name) override;
   void Send(core::events::Draft draft, std::function<void(const Sent&)> done) override;
+  void SendAll(std::span<const core::events::Draft> drafts,
+               std::function<void(const SentAll&)> done) override;
   std::vector<UserEventRef> retained() const override { return node_.port->retained(); }
   core::events::Stats stats() const override { return node_.port->stats(); }
 
@@ -103,7 +111,8 @@ class EventKeeper : public api::UserEvents {
   void Load(uint64_t epoch);
   void Take(const core::EventReport& report);
   void AddEntry(store::JournalEntry entry, TimePoint time);
-  void Plan();  // sets the timer, or begins a batch at once
+  bool HasBatches(size_t count);  // whether so many full ones wait
+  void Plan();                    // sets the timer, or begins a batch at once
   void StartTimer(uint64_t delay_ms);
   void OnTimer();
   void BeginWrite();

@@ -2,7 +2,7 @@
 
 #include <cstddef>
 
-#include "src/api/schema/time_limits.h"
+#include "src/api/schema/shared_limits.h"
 #include "src/base/time.h"
 
 namespace muster::api {
@@ -33,7 +33,7 @@ struct Limits {
   // The target and the header fields together, and the body. A larger request gets 413. In JSON,
   // the payload of a user event can have six times its size.
   size_t header_bytes_max = 8 * 1024;
-  size_t body_bytes_max = 400 * 1024;
+  size_t body_bytes_max = kBodyBytesMax;
   // The body of a request that may send a large value, and how many such bodies a listener holds
   // at the same time. Further ones get 429.
   size_t large_body_bytes_max = size_t{6160} * 1024;

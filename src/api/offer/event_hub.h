@@ -42,10 +42,11 @@ struct SharedEvent : StreamEvent {
 // many.
 class EventHub {
  public:
-  // How far a reader may fall behind. A slower one continues from disk.
+  // How far a reader may fall behind. A slower one continues from disk. In a burst, all that a
+  // sender may have under way can come at once.
   struct Backlog {
-    size_t events_max = 4096;
-    size_t bytes_max = 4 * 1024 * 1024;
+    size_t events_max = 16'384;
+    size_t bytes_max = size_t{16} * 1024 * 1024;
   };
   // Hears of changes within Publish(), also of those that are no event for users.
   class Watcher {

@@ -1,20 +1,11 @@
 #pragma once
 
-#include <string_view>
-
 #include "src/api/schema/near_choice.h"  // IWYU pragma: export
-#include "src/wire/message.h"
+#include "src/wire/zone.h"
 
 namespace muster::api {
 
-inline constexpr char kZoneTag[] = "zone";
-
-// The zone of a member with these tags. All members without the tag are in the zone "".
-inline std::string_view ZoneOf(const wire::Tags& tags) {
-  for (const auto& [key, value] : tags) {
-    if (key == kZoneTag) return value;
-  }
-  return {};
-}
+using wire::kZoneTag;
+using wire::ZoneOf;
 
 }  // namespace muster::api

@@ -5,6 +5,7 @@
 #include <functional>
 #include <limits>
 #include <memory>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -93,6 +94,15 @@ class UserEvents {
   };
   // `done` runs when the event is on disk, or when its receipts are there.
   virtual void Send(core::events::Draft draft, std::function<void(const Sent&)> done) = 0;
+  struct SentAll {
+    std::vector<Sequence> taken;            // of the first drafts
+    core::events::SendResult refusal = {};  // of the next one, if there is one
+    std::string unsaved = {};               // as in Sent
+  };
+  // Takes the drafts in order, up to the first one that is refused. They want no receipts. `done`
+  // runs when those that were taken are on disk.
+  virtual void SendAll(std::span<const core::events::Draft> drafts,
+                       std::function<void(const SentAll&)> done) = 0;
 
   virtual std::vector<UserEventRef> retained() const = 0;
   virtual core::events::Stats stats() const = 0;

@@ -11,7 +11,7 @@
 #include "src/api/offer/shapes.h"
 #include "src/api/requests/routes.h"
 #include "src/api/schema/error_codes.h"
-#include "src/api/schema/time_limits.h"
+#include "src/api/schema/shared_limits.h"
 #include "src/base/error_codes.h"
 #include "src/base/lookup_map.h"
 #include "src/base/status_macros.h"

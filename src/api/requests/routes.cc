@@ -56,6 +56,8 @@ constexpr Route kRoutes[] = {
     {"GET", "/v1/history", Right::kRead, "since until name type limit", ShowHistory,
      "lists what happened in the last week"},
     {"POST", "/v1/user-events", Right::kUse, "", SendUserEvent, "sends an event to all members"},
+    {"POST", "/v1/user-events/batch", Right::kUse, "", SendUserEvents,
+     "sends many events, in order"},
     {"GET", "/v1/retained", Right::kRead, "name", ListRetained, "lists the retained events"},
     {"PUT", "/v1/cursors/{name}", Right::kUse, "", SetCursor,
      "confirms events, so that a reader resumes after them"},

@@ -71,6 +71,7 @@ Outcome RemoveCursors(Context& context, Call& call);
 
 // user_events.cc
 Outcome SendUserEvent(Context& context, Call& call);
+Outcome SendUserEvents(Context& context, Call& call);
 Outcome ListRetained(Context& context, Call& call);
 
 // services.cc

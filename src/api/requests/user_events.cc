@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "src/api/http/long_text.h"
@@ -13,6 +12,7 @@
 #include "src/api/offer/parts.h"
 #include "src/api/offer/pattern.h"
 #include "src/api/offer/shapes.h"
+#include "src/api/requests/drafts.h"
 #include "src/api/requests/routes.h"
 #include "src/api/schema/error_codes.h"
 #include "src/base/error_codes.h"
@@ -77,35 +77,16 @@ absl::Status ReadWait(const Context& context, const SendRequest& request, Sendin
 
 absl::StatusOr<Sending> ParseSending(const Context& context, const std::string& body) {
   MUSTER_ASSIGN_OR_RETURN(auto request, ReadRequest<SendRequest>(body));
-  if (!IsEventName(request.name)) {
-    return Error(errors::kBadEvent,
-                 absl::StrCat("event name '", request.name.substr(0, 100), "' is not 1 to ",
-                              UserEvent::kNameBytesMax, " letters, digits, and -._:/"));
-  }
-  if (request.payload && request.payload_base64) {
-    return Error(errors::kBadField, "send either payload or payload_base64, not both");
-  }
   Sending order;
-  core::events::Draft& draft = order.draft;
-  draft.name = std::move(request.name);
-  draft.key = std::move(request.key).value_or("");
-  draft.is_retained = request.retain.value_or(false);
-  draft.payload = std::move(request.payload).value_or("");
-  if (request.payload_base64 && !absl::Base64Unescape(*request.payload_base64, &draft.payload)) {
-    return Error(errors::kBadField, "payload_base64 is not base64");
-  }
   MUSTER_RETURN_IF_ERROR(ReadWait(context, request, &order));
+  MUSTER_ASSIGN_OR_RETURN(
+      core::events::Draft draft,
+      DraftOf({std::move(request.name), std::move(request.payload),
+               std::move(request.payload_base64), std::move(request.key), request.retain}));
+  draft.receipts = order.draft.receipts;
+  draft.patience = order.draft.patience;
+  order.draft = std::move(draft);
   return order;
-}
-
-Reply Refusal(const core::events::SendResult& result) {
-  if (result.status.code() != absl::StatusCode::kResourceExhausted) return MakeError(result.status);
-  const int64_t seconds = std::max<int64_t>(1, (result.retry_after.millis_ceil() + 999) / 1000);
-  Reply reply =
-      MakeError(Error::Of(result.status)
-                    .WithRemedy(absl::StrCat("send the event again after ", seconds, " s")));
-  reply.retry_after = std::to_string(seconds);
-  return reply;
 }
 
 // Members from which no receipt was expected.
@@ -122,10 +103,10 @@ std::vector<MemberStatus> Absent(const Backend& backend, const UserEvents::Sent&
 
 Outcome AnswerSent(const Backend& backend, Call& call, const std::optional<Wanted>& wanted,
                    const UserEvents::Sent& sent) {
-  if (!sent.result.status.ok()) return Refusal(sent.result);
+  if (!sent.result.status.ok()) return RefusalOf(sent.result);
   if (!sent.unsaved.empty()) call.WarnOfUnsaved(sent.unsaved);
   SendAnswer answer;
-  answer.id = absl::StrCat(backend.self().ToHex(), ":", sent.result.sequence.ToString());
+  answer.id = EventId(backend.self().ToHex(), sent.result.sequence);
   if (!wanted) return MakeReply(std::move(answer));
   const size_t received = sent.expected - std::min(sent.expected, sent.missing.size());
   answer.enough = received >= wanted->Of(sent.expected);
@@ -141,15 +122,6 @@ Outcome AnswerSent(const Backend& backend, Call& call, const std::optional<Wante
 
 Outcome SendUserEvent(Context& context, Call& call) {
   MUSTER_ASSIGN_OR_RETURN(Sending order, ParseSending(context, call.request().body));
-  const size_t max = UserEvent::PayloadBytesMax(order.draft.is_retained);
-  if (const size_t size = order.draft.payload.size(); size > max) {
-    return MakeError(
-        {errors::kPayloadTooLarge,
-         absl::StrCat("the payload has ", size, " bytes; at most ", max, " are allowed"),
-         size <= UserEvent::kValueBytesMax
-             ? "a retained value may have 1 MiB: send it with a key, and retain it"
-             : "store the data elsewhere, and send its location"});
-  }
   const auto then = [&context, &call, wanted = order.wanted](const UserEvents::Sent& sent) {
     return AnswerSent(context.backend, call, wanted, sent);
   };

@@ -107,8 +107,10 @@ absl::Status CheckUnderstood(const Json& sent, const Json& understood, const Fie
                    ListFields(types));
     }
     // nlohmann::json ignores the order of fields. Json does not.
-    if (understood.contains(name) && nlohmann::json(value) == nlohmann::json(understood[name]))
+    if (understood.contains(name) &&
+        (value == understood[name] || nlohmann::json(value) == nlohmann::json(understood[name]))) {
       continue;
+    }
     return Error(
         errors::kBadField, absl::StrCat("the field '", name, "' must be ", type->second),
         value.is_null() && !understood.contains(name) ? "leave it out, instead of null" : "");

@@ -218,18 +218,24 @@ absl::Status CheckUnderstood(const Json& sent, const Json& understood, const Fie
 // Reads a request of a client. kInvalidArgument unless every field matches, so the agent never does
 // half of a request.
 template <typename T>
-absl::StatusOr<T> ReadRequest(std::string_view text) {
-  const absl::StatusOr<Json> json = ParseJson(text, kRequestValuesMax);
-  if (!json.ok()) return json.status();
+absl::StatusOr<T> ReadRequestOf(const Json& json) {
   T request;
-  ReadJson(*json, &request);
+  ReadJson(json, &request);
   FieldTypes types;
   request.VisitFields([&types]<typename Field>(std::string_view key, Field&) {
     types.emplace_back(key, TypeInWords<Field>());
   });
-  const absl::Status understood = CheckUnderstood(*json, ToJson(request), types);
+  const absl::Status understood = CheckUnderstood(json, ToJson(request), types);
   if (!understood.ok()) return understood;
   return request;
+}
+
+// The same from a text.
+template <typename T>
+absl::StatusOr<T> ReadRequest(std::string_view text) {
+  const absl::StatusOr<Json> json = ParseJson(text, kRequestValuesMax);
+  if (!json.ok()) return json.status();
+  return ReadRequestOf<T>(*json);
 }
 
 // The JSON key of a field: KeyOf(&MembersAnswer::members) is "members".

@@ -410,6 +410,24 @@ struct SendAnswer {
   MUSTER_JSON_FIELDS(id, enough, received, expected, missing, absent)
 };
 
+struct BatchEvent {
+  std::string name;
+  IfSet<std::string> payload, payload_base64, key;  // as in SendRequest
+  IfSet<bool> retain;
+  MUSTER_JSON_FIELDS(name, payload, payload_base64, key, retain)
+};
+
+struct BatchRequest {
+  std::vector<BatchEvent> events;
+  MUSTER_JSON_FIELDS(events)
+};
+
+// If an event is refused, the ErrorAnswer has this field, too.
+struct BatchAnswer {
+  std::vector<std::string> ids;  // of the events that were taken: the first ones of the request
+  MUSTER_JSON_FIELDS(ids)
+};
+
 struct RetainedAnswer {
   std::vector<UserEventAnswer> events;
   MUSTER_JSON_FIELDS(events)

@@ -3,7 +3,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/api/schema/schema.h"
-#include "src/api/schema/time_limits.h"
+#include "src/api/schema/shared_limits.h"
 #include "src/cli/ask/commands.h"
 #include "src/cli/show/cells.h"
 

@@ -4,12 +4,13 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_replace.h"
 #include "src/api/schema/schema.h"
-#include "src/api/schema/time_limits.h"
+#include "src/api/schema/shared_limits.h"
 #include "src/base/error_codes.h"
 #include "src/base/strings.h"
 #include "src/base/user_event.h"
 #include "src/base/user_text.h"
 #include "src/cli/ask/commands.h"
+#include "src/cli/ask/send_lines.h"
 #include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/common/user_file.h"
@@ -22,8 +23,9 @@ struct SendOptions {
   std::string payload;  // "-": standard input
   std::string key;
   bool retain = false;
-  std::string wait;      // all, 3, 90%
-  bool is_text = false;  // of standard input
+  std::string wait;        // all, 3, 90%
+  bool is_text = false;    // of standard input
+  bool has_lines = false;  // each is an event
 };
 
 // How long members have for their receipts, without --timeout.
@@ -108,8 +110,22 @@ Result<std::string> ReadPayload(Context& context, const SendOptions& options) {
   return plain;
 }
 
+std::optional<Failure> CheckLines(const SendOptions& options) {
+  if (options.payload != "-")
+    return Failure{errors::kBadUsage, "--lines reads standard input", "the payload must be '-'",
+                   "muster send " + options.name + " - --lines < FILE"};
+  if (options.retain)
+    return Failure{errors::kBadUsage, "--lines and --retain cannot be used together",
+                   "each line would replace the one before",
+                   "leave out --lines to retain the whole input"};
+  if (!options.wait.empty())
+    return Failure{errors::kBadUsage, "--lines and --wait cannot be used together",
+                   "receipts are for one event", "leave out --wait"};
+  return std::nullopt;
+}
+
 std::optional<Failure> CheckSend(const SendOptions& options) {
-  if (IsEventName(options.name)) return std::nullopt;
+  if (IsEventName(options.name)) return options.has_lines ? CheckLines(options) : std::nullopt;
   return Failure{errors::kBadEvent, "bad event name '" + options.name + "'",
                  "it must have 1 to 64 letters, digits, and -._:/",
                  "muster send cache.drop '{\"id\": 7}'"};
@@ -125,6 +141,7 @@ void TellOfRemoval(Output& output, const SendOptions& options) {
 }
 
 Outcome RunSend(Context& context, const SendOptions& options) {
+  if (options.has_lines) return SendLines(context, {options.name, options.key, options.is_text});
   api::SendRequest request;
   request.name = options.name;
   Result<std::string> payload = ReadPayload(context, options);
@@ -174,6 +191,7 @@ const CommandText kSendText = {
     R"(  muster send cache.drop user:7
   muster send deploy '{"version": "1.4"}' --wait all --timeout 5s
   muster send logo - < logo.png                       the payload comes from standard input
+  muster send cache.drop - --lines < keys.txt         one event for each line
   muster send config on --key dark-mode --retain      all members keep it; newcomers get it
   muster send config --key dark-mode --retain         an empty payload removes it
   muster send config - --key api --retain < api.json  a whole file
@@ -186,6 +204,10 @@ up to 1 MiB, if all members run 0.8.0 or later. All retained values together are
 
 Standard input is sent byte for byte, including the newline that 'echo' adds. With --text it is read
 as a text file: without a byte order mark, with LF for CRLF, and without the final newline.
+
+With --lines, each line is an event, without its newline, and leaves as soon as it is read. The
+command prints one id for each. It waits while the cluster has no room. An error names the first
+line that was not sent.
 
 --wait asks the members that are up now, this one included. It prints how many have the event, and
 which do not. If there are too few after --timeout (default: 5s), the exit code is 4. They still get
@@ -208,7 +230,9 @@ CommandDef SendCommand() {
            {"--wait", "MEMBERS",
             "wait until this many members have the event: all, a number, or a share such as 90%",
             &values->wait},
-           {"--text", "", "read standard input as a text file, not as bytes", &values->is_text}},
+           {"--text", "", "read standard input as a text file, not as bytes", &values->is_text},
+           {"--lines", "", "send each line of standard input as an event, in order",
+            &values->has_lines}},
           RunSend,
           CheckSend};
 }

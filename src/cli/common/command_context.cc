@@ -176,6 +176,12 @@ std::optional<Failure> FailureOfAnswer(const absl::StatusOr<api::Response>& resp
 
 Result<api::Response> Call(Context& context, std::string_view method, std::string_view path,
                            std::string_view body, std::optional<Duration> timeout) {
+  return CallKeepingBody(context, method, path, body, nullptr, timeout);
+}
+
+Result<api::Response> CallKeepingBody(Context& context, std::string_view method,
+                                      std::string_view path, std::string_view body,
+                                      std::string* answered, std::optional<Duration> timeout) {
   const std::string& url = context.transport.url();
   Duration limit = timeout.value_or(context.timeout);
   const Duration left = context.deadline + kGrace - context.clock.Now();
@@ -185,6 +191,7 @@ Result<api::Response> Call(Context& context, std::string_view method, std::strin
   context.output.Detail(std::string(method) + " " + std::string(path) + " at " + url);
   absl::StatusOr<api::Response> response = context.transport.Call(method, path, body, limit);
   if (response.ok()) context.output.Warn(response->warning);
+  if (response.ok() && answered != nullptr) *answered = response->body;
   if (std::optional<Failure> failure =
           FailureOfAnswer(response, url, is_cut ? context.timeout : limit)) {
     return *failure;

@@ -82,6 +82,8 @@ class Process {
   virtual ~Process() = default;
   // Reads standard input to its end, but at most `max` bytes.
   virtual std::string ReadInput(size_t max) = 0;
+  // The same, but it returns as soon as there is something. Empty: the end.
+  virtual std::string ReadSomeInput(size_t max) { return ReadInput(max); }
   // Returns the exit code, or 128 + n after signal n. Unset: it was killed at its limit. If this
   // process ends first, the command ends, too.
   virtual std::optional<int> RunShell(const ShellCommand& command) = 0;
@@ -126,6 +128,11 @@ std::optional<Failure> FailureOfAnswer(const absl::StatusOr<api::Response>& resp
 // longer than the deadline of the context.
 Result<api::Response> Call(Context& context, std::string_view method, std::string_view path,
                            std::string_view body = {}, std::optional<Duration> timeout = {});
+
+// The same, for an error that says more. `answered` gets the body of any response.
+Result<api::Response> CallKeepingBody(Context& context, std::string_view method,
+                                      std::string_view path, std::string_view body,
+                                      std::string* answered, std::optional<Duration> timeout = {});
 
 // The JSON of a request.
 template <typename Request>

@@ -18,7 +18,7 @@ void Checks::OnNews(const HostId& subject) {
 
 void Checks::Run() {
   if (turn_.now < check_at_) return;
-  if (const MemberView* peer = roster_.After(is_second_ ? 2 : 1)) {
+  if (const MemberView* peer = roster_.MateAfter(is_second_ ? 2 : 1)) {
     MarkList list;
     list.digest = marks_.digest();
     for (const HostId& subject : news_) {

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/base/error_codes.h"
+#include "src/core/events/bundles.h"
 #include "src/core/events/forks.h"
 #include "src/core/events/patches.h"
 #include "src/wire/level.h"
@@ -78,7 +79,9 @@ Events::Events(const GuestTools& tools, const Start& start)
       spreader_(&turn_, tools.view, &mailer_, &roster_, &receipts_),
       supplier_(&turn_, &mailer_, &spreader_, {history_, retained_, outgoing_, marks_}),
       pulls_(&turn_, tools.view, &mailer_, &roster_, {marks_, history_, lanes_}, begins_),
-      checks_(tools, &mailer_, &roster_, marks_, retained_) {
+      checks_(tools, &mailer_, &roster_, marks_, retained_),
+      confirmations_(&turn_, tools.view, &mailer_, &roster_, &history_) {
+  history_.Confirm(turn_.identity.id, Sequence());
   const TimePoint oldest = turn_.now - kMemory;
   for (const SenderMark& mark : start.senders) {
     if (mark.sent_at < oldest || start.away > kMemory) continue;
@@ -128,6 +131,16 @@ bool Events::Dispatch(const Source& source, std::string_view body) {
       return ReadMessage<Pull>(now, body, [&](const Pull& m) { supplier_.OnPull(source, m); });
     case None::kKind:
       return ReadMessage<None>(now, body, [&](const None& m) { OnNone(source, m); });
+    case BundleFragment::kKind:
+      return ReadMessage<BundleFragment>(now, body,
+                                         [&](const Fragment& m) { OnBundle(source, m); });
+    case BundleHave::kKind:
+      return ReadMessage<BundleHave>(now, body, [&](const Have& m) { OnBundleHave(source, m); });
+    case Poll::kKind:
+      return ReadMessage<Poll>(now, body, [&](const Poll& m) { OnPoll(source, m); });
+    case Position::kKind:
+      return ReadMessage<Position>(
+          now, body, [&](const Position& m) { confirmations_.OnPosition(source, m); });
     default:
       return false;
   }
@@ -137,7 +150,7 @@ void Events::OnFragment(const Source& source, const Fragment& fragment) {
   const HostId& sender = fragment.sender;
   const UserEventRef held = history_.Find(sender, fragment.sequence);
   if (!held && !Admit(source, fragment)) return;
-  const UserEventRef event = held ? held : assembler_.Add(turn_.now, fragment);
+  const UserEventRef event = held ? held : assembler_.Add(fragment);
   if (fragment.flight != 0 && (event || fragment.is_last)) {
     Answer answer{fragment.flight, event != nullptr, {}};
     if (!event) answer.fragments = assembler_.Missing(sender, fragment.sequence);
@@ -151,8 +164,8 @@ void Events::OnFragment(const Source& source, const Fragment& fragment) {
   }
   if (fragment.flight == 0) {
     if (fragment.is_last) pulls_.OnEndOfRun(sender, source);
-  } else if (event && history_.BeginRange(sender, fragment.sequence, fragment.range)) {
-    spreader_.Cover(event, fragment.range, held != nullptr);
+  } else if (event && history_.BeginRange(sender, fragment.sequence, RangeOf(fragment))) {
+    spreader_.Cover(event, RangeOf(fragment), held != nullptr);
   }
 }
 
@@ -171,9 +184,42 @@ void Events::OnHave(const Source& source, const Have& have) {
   Answer answer{have.flight, event != nullptr, {}};
   if (!event) answer.fragments = assembler_.Missing(have.sender, have.sequence);
   mailer_.Send(source.from, answer);
-  if (event && history_.BeginRange(have.sender, have.sequence, have.range)) {
-    spreader_.Cover(event, have.range, true);
+  if (event && history_.BeginRange(have.sender, have.sequence, RangeOf(have))) {
+    spreader_.Cover(event, RangeOf(have), true);
   }
+}
+
+// A member keeps no bundle. So it "has" one only if it has passed it on in this range.
+void Events::OnBundle(const Source& source, const Fragment& fragment) {
+  const Range range = RangeOf(fragment);
+  const bool is_done = history_.HasPassedOn(fragment.sender, fragment.sequence, range);
+  const UserEventRef bundle = is_done ? nullptr : bundles_.Add(fragment);
+  if (bundle == nullptr) {
+    if (!fragment.is_last) return;
+    return mailer_.Send(source.from, Answer{fragment.flight, is_done,
+                                            bundles_.Missing(fragment.sender, fragment.sequence)});
+  }
+  const std::vector<UserEventRef> events = Unbundle(*bundle);
+  if (events.empty()) return turn_.Reject(wire::Reject::kMalformed);
+  mailer_.Send(source.from, Answer{fragment.flight, true, {}});
+  for (const UserEventRef& event : events) {
+    if (history_.Find(event->sender, event->sequence) == nullptr) Take(event, source, true);
+  }
+  if (history_.BeginRange(bundle->sender, bundle->sequence, range))
+    spreader_.Cover(bundle, range, false);
+}
+
+void Events::OnBundleHave(const Source& source, const Have& have) {
+  mailer_.Send(source.from,
+               Answer{have.flight, history_.HasPassedOn(have.sender, have.sequence, RangeOf(have)),
+                      bundles_.Missing(have.sender, have.sequence)});
+}
+
+void Events::OnPoll(const Source& source, const Poll& poll) {
+  const Mark& sent = poll.sent;
+  if (only_values_ || sent.is_value || sent.subject != source.sender) return;
+  if (LatestOf(sent.subject) < sent.latest) pulls_.Want(sent, source.sender, true);
+  mailer_.Send(source.from, Position{is_behind_ ? Sequence() : LatestOf(sent.subject)});
 }
 
 void Events::OnMarks(const Source& source, const MarkList& list) {
@@ -226,7 +272,7 @@ bool Events::IsBeforeUs(const HostId& sender, TimePoint sent_at) const {
   return mark == nullptr || mark->sent_at < begins_;
 }
 
-void Events::Take(const UserEventRef& event, const Source& source) {
+void Events::Take(const UserEventRef& event, const Source& source, bool is_of_burst) {
   const HostId& sender = event->sender;
   if (event->is_retained()) {
     pulls_.OnProgress(Retained::SubjectOf(*event), event->rank());
@@ -245,7 +291,7 @@ void Events::Take(const UserEventRef& event, const Source& source) {
     Deliver(event);
     DeliverHeld(sender);
   } else {
-    pulls_.Want({sender, false, event->sequence, event->sent_at}, source.sender);
+    pulls_.Want({sender, false, event->sequence, event->sent_at}, source.sender, is_of_burst);
   }
 }
 
@@ -398,7 +444,7 @@ TimePoint Events::next() const {
   // Without room, a question waits for the end of another flight.
   const TimePoint ask_at = spreader_.HasRoom() ? receipts_.ask_at() : TimePoint::Never();
   return std::min({ask_at, receipts_.next(), spreader_.next(), pulls_.next(), checks_.next(),
-                   forget_at_, decide_at_});
+                   confirmations_.next(), forget_at_, decide_at_});
 }
 
 void Events::Run() {
@@ -473,10 +519,15 @@ SendResult Events::Send(Draft draft) {
   draft_event->name = std::move(draft.name);
   draft_event->key = std::move(draft.key);
   draft_event->payload = std::move(draft.payload);
-  result.retry_after = outgoing_.WaitFor(history_.BytesOf(*draft_event));
+  const bool is_confirming = !only_values_ && confirmations_.is_possible();
+  result.retry_after =
+      outgoing_.WaitFor(history_.BytesOf(*draft_event), is_confirming && !is_behind_);
+  // A confirmation can come at any moment.
+  if (is_confirming) result.retry_after = std::min(result.retry_after, Outgoing::kWaitMax);
   if (draft.receipts > 0 && receipts_.is_full()) result.retry_after = Outgoing::kWaitMax;
   if (result.retry_after > Duration()) {
     ++stats_.refused;
+    confirmations_.Hurry();
     result.status =
         Error(errors::kSendingTooFast, "this agent sends more than the cluster can keep",
               absl::StrCat("try again in ", FormatDuration(result.retry_after)));
@@ -521,15 +572,27 @@ void Events::Written(const Sequence& last) {
   Pump();
 }
 
-void Events::Pump() {
-  while (spreader_.HasRoom()) {
-    const UserEventRef event = outgoing_.Take();
-    if (event == nullptr) break;
-    Move(*event);
-    spreader_.Cover(event, Range(), false);
-    if (tools_.view.others_up() == 0) untold_ = event;
-    receipts_.Left(event->sequence, mailer_.hop_time() * 2);
+bool Events::SendNext() {
+  UserEventRef first = outgoing_.Take();
+  if (first == nullptr) return false;
+  std::vector<UserEventRef> run = {std::move(first)};
+  const bool is_alone = tools_.view.others_up() == 0;
+  if (!only_values_ && !is_alone && tools_.view.table().level() >= wire::Level::kFourth)
+    outgoing_.TakeMore(&run);
+  for (const UserEventRef& event : run) Move(*event);
+  spreader_.Cover(run.size() == 1 ? run.back() : Bundle(run), Range(), false);
+  if (is_alone) untold_ = run.back();
+  for (const UserEventRef& event : run) {
+    receipts_.Left(event->sequence, mailer_.LongestHopTime() * 2);
+    if (!only_values_) confirmations_.Count(*event);
   }
+  return true;
+}
+
+void Events::Pump() {
+  while (spreader_.HasRoom() && SendNext()) {
+  }
+  confirmations_.Run();
   while (spreader_.HasRoom()) {
     const std::optional<Receipts::Question> question = receipts_.Take();
     if (!question.has_value()) break;

@@ -12,6 +12,7 @@
 #include "src/core/common/effects.h"
 #include "src/core/common/ports.h"
 #include "src/core/events/checks.h"
+#include "src/core/events/confirmations.h"
 #include "src/core/events/forks.h"
 #include "src/core/events/history.h"
 #include "src/core/events/mailer.h"
@@ -36,6 +37,7 @@ class Events : public Guest, public Port {
   // ---- Port ----
   SendResult Send(Draft draft) override;
   void Written(const Sequence& last) override;
+  void SetBehind(bool is_behind) override { is_behind_ = is_behind; }
   std::vector<UserEventRef> retained() const override { return retained_.all(); }
   Stats stats() const override;
   bool has_caught_up() const override { return checks_.has_caught_up(); }
@@ -61,11 +63,18 @@ class Events : public Guest, public Port {
   // False: the fragment is of a large value that has no lane. Its sender is told so.
   bool Admit(const Source& source, const Fragment& fragment);
   void OnHave(const Source& source, const Have& have);
+  void OnBundle(const Source& source, const Fragment& fragment);
+  void OnBundleHave(const Source& source, const Have& have);
+  void OnPoll(const Source& source, const Poll& poll);
+  // The members that a Fragment or a Have means.
+  Range RangeOf(const auto& message) const {
+    return {message.range.first, message.range.last, message.is_for_zone ? roster_.own_zone() : 0};
+  }
   void OnNone(const Source& source, const None& none);
   void OnMarks(const Source& source, const MarkList& list);
 
   // A whole event that came from `source`, in the order of its sender or not.
-  void Take(const UserEventRef& event, const Source& source);
+  void Take(const UserEventRef& event, const Source& source, bool is_of_burst = false);
   void Deliver(const UserEventRef& event);
   // Delivers what is here already and comes next.
   void DeliverHeld(const HostId& sender);
@@ -97,6 +106,8 @@ class Events : public Guest, public Port {
   void SetMark(const Mark& mark);
   // Lets own events and questions for receipts leave, as far as there is room. Ends every call.
   void Pump();
+  // Lets one event or one bundle leave. False: none is ready.
+  bool SendNext();
   // An agent often sends before it has joined. Somebody is there to hear of it now.
   bool MustTell() const { return untold_ != nullptr && tools_.view.others_up() > 0; }
   void Forget();
@@ -110,6 +121,7 @@ class Events : public Guest, public Port {
   MarkTable marks_;
   History history_;
   Assembler assembler_;
+  Assembler bundles_;
   Lanes lanes_;
   Mailer mailer_;
   Roster roster_;
@@ -120,6 +132,8 @@ class Events : public Guest, public Port {
   Supplier supplier_;
   Pulls pulls_;
   Checks checks_;
+  Confirmations confirmations_;
+  bool is_behind_ = false;
   UserEventRef untold_;                       // our last event that left while we were alone
   TimePoint forget_at_ = TimePoint::Never();  // never while there are no marks
   std::vector<UserEventRef> old_set_;

@@ -1,6 +1,7 @@
 #include "src/core/events/history.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "src/base/check.h"
 
@@ -21,13 +22,34 @@ void History::Add(const UserEventRef& event) {
   Share& share = shares_[sender];
   ++share.events;
   share.bytes += bytes;
+  newest_ = std::max(newest_, event->sent_at);
+  if (IsLarge(share) && !std::exchange(share.is_large, true)) large_.push_back(sender);
   if (place == FirstOf(sender)) oldest_.Set(sender, event->sent_at);
   while (share.events > share_events_max_ || share.bytes > share_bytes_max_) DropOldestOf(sender);
-  while (events_.size() > events_max_ || bytes_ > bytes_max_) {
-    HostId oldest;
-    oldest_.PopDue(TimePoint::Never(), &oldest);
-    DropOldestOf(oldest);
+  while (events_.size() > events_max_ || bytes_ > bytes_max_) DropOldestOf(ChooseLoser());
+}
+
+HostId History::ChooseLoser() {
+  const TimePoint oldest_at = oldest_.next();
+  const bool is_young = oldest_at + kYoung > newest_;
+  std::erase_if(large_, [this](const HostId& sender) {
+    Share& share = shares_[sender];
+    share.is_large = IsLarge(share);
+    return !share.is_large;
+  });
+  HostId loser;
+  size_t heaviest = 0;
+  for (const HostId& sender : large_) {
+    const size_t weight = WeightOf(shares_[sender]);
+    if (!is_young || weight <= heaviest || IsUnconfirmed(sender)) continue;
+    loser = sender;
+    heaviest = weight;
   }
+  if (heaviest > 0) return loser;
+  oldest_.PopDue(TimePoint::Never(), &loser);
+  if (is_young && IsUnconfirmed(loser) && oldest_.PopDue(TimePoint::Never(), &loser))
+    oldest_.Set(self_, oldest_at);
+  return loser;
 }
 
 void History::DropOldestOf(const HostId& sender) {
@@ -75,9 +97,21 @@ bool History::BeginRange(const HostId& sender, const Sequence& sequence, const R
   return true;
 }
 
+bool History::HasPassedOn(const HostId& sender, const Sequence& sequence,
+                          const Range& range) const {
+  const auto found = events_.find({sender, sequence});
+  return found != events_.end() && found->second.passed_on.Covers(range);
+}
+
 TimePoint History::RoomAt(const HostId& sender, size_t bytes) const {
+  const bool is_full = events_.size() >= events_max_ || bytes_ + bytes > bytes_max_;
+  return std::max(is_full ? oldest_.next() + kYoung : TimePoint(),
+                  RoomInShareAt(sender, bytes, Sequence()));
+}
+
+TimePoint History::RoomInShareAt(const HostId& sender, size_t bytes,
+                                 const Sequence& confirmed) const {
   TimePoint at;
-  if (events_.size() >= events_max_ || bytes_ + bytes > bytes_max_) at = oldest_.next() + kYoung;
   const Share* share = shares_.Find(sender);
   if (share == nullptr) return at;
   Share left = *share;
@@ -86,7 +120,7 @@ TimePoint History::RoomAt(const HostId& sender, size_t bytes) const {
        ++it) {
     --left.events;
     left.bytes -= it->second.event->BytesIn(bytes_max_);
-    at = std::max(at, it->second.event->sent_at + kYoung);
+    if (it->first.sequence > confirmed) at = std::max(at, it->second.event->sent_at + kYoung);
   }
   return at;
 }
@@ -97,6 +131,7 @@ void History::Forget(const HostId& sender) {
     bytes_ -= it->second.event->BytesIn(bytes_max_);
   }
   shares_.Erase(sender);
+  std::erase(large_, sender);
   oldest_.Clear(sender);
 }
 

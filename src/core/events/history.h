@@ -1,8 +1,10 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <vector>
 
 #include "absl/container/btree_map.h"
 #include "src/base/deadline_heap.h"
@@ -16,10 +18,11 @@ namespace muster::core::events {
 
 // Recent events, for members that missed them. When it is full, the event that was sent first goes
 // first, whenever it came here. So after a partition, recovered events do not push out newer ones.
-// One sender may fill a quarter.
+// One sender may fill a quarter. If all events are young, the largest share shrinks instead.
 class History {
  public:
-  // No sender may push out an event that is younger: by then, every member that is up has it.
+  // No sender may push out an own event that is younger, unless it is confirmed: by then, every
+  // member that is up has it.
   static constexpr Duration kYoung = Duration::Seconds(10);
 
   // Takes at least one event of each size, whatever the limits.
@@ -42,8 +45,20 @@ class History {
   // This member begins to pass a held event on in `range`. False if it has done so already: then
   // the message was a repetition.
   bool BeginRange(const HostId& sender, const Sequence& sequence, const Range& range);
+  bool HasPassedOn(const HostId& sender, const Sequence& sequence, const Range& range) const;
   // When another event of this size fits without pushing out a young one. Now or earlier: at once.
   TimePoint RoomAt(const HostId& sender, size_t bytes) const;
+  // All members that are up have had the events of this member up to `last`. No other sender pushes
+  // out the later ones while they are young.
+  void Confirm(const HostId& self, const Sequence& last) {
+    self_ = self;
+    confirmed_ = last;
+  }
+  // As RoomAt, for this member, if all senders have their events confirmed.
+  TimePoint OwnRoomAt(size_t bytes) const { return RoomInShareAt(self_, bytes, confirmed_); }
+  bool FillsShare(size_t events, size_t bytes) const {
+    return events >= share_events_max_ || bytes >= share_bytes_max_;
+  }
   // Drops all events of a sender that is forgotten.
   void Forget(const HostId& sender);
 
@@ -53,6 +68,8 @@ class History {
   void Check() const;
 
  private:
+  static constexpr size_t kLargeSharesMax = 64;
+
   struct Key {
     HostId sender;
     Sequence sequence;
@@ -68,11 +85,25 @@ class History {
     size_t events = 0;
     size_t bytes = 0;
     Sequence dropped;
+    bool is_large = false;  // it is in large_
   };
   Events::const_iterator FirstOf(const HostId& sender) const {
     return events_.lower_bound({sender, Sequence()});
   }
   void DropOldestOf(const HostId& sender);
+  // The sender whose oldest event must go, because the history is full.
+  HostId ChooseLoser();
+  bool IsUnconfirmed(const HostId& sender) const {
+    return sender == self_ && FirstOf(sender)->first.sequence > confirmed_;
+  }
+  // In bytes; an event counts at least its part of bytes_max_.
+  size_t WeightOf(const Share& share) const {
+    return std::max(share.bytes, share.events * (bytes_max_ / events_max_));
+  }
+  bool IsLarge(const Share& share) const {
+    return share.events > 1 && WeightOf(share) > bytes_max_ / kLargeSharesMax;
+  }
+  TimePoint RoomInShareAt(const HostId& sender, size_t bytes, const Sequence& confirmed) const;
 
   size_t events_max_;
   size_t bytes_max_;
@@ -83,6 +114,10 @@ class History {
   LookupMap<HostId, Share> shares_;
   DeadlineHeap<HostId> oldest_;  // when the oldest held event of each sender was sent
   TimePoint horizon_ = TimePoint::FromMicros(std::numeric_limits<int64_t>::min());
+  TimePoint newest_ = horizon_;  // when the newest event was sent
+  std::vector<HostId> large_;    // all senders with a large share, and some that had one
+  HostId self_;
+  Sequence confirmed_;
 };
 
 }  // namespace muster::core::events

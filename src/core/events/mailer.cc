@@ -5,26 +5,26 @@
 #include <string_view>
 #include <utility>
 
+#include "src/core/events/bundles.h"
+#include "src/core/events/roster.h"
 #include "src/core/guests/fields.h"
+#include "src/core/members/rtt.h"
 #include "src/wire/level.h"
 
 namespace muster::core::events {
 namespace {
 
-UserEventRef ReadFragments(TimePoint now, const Fragment& header, std::string_view content) {
-  UserEvent start;
-  start.sender = header.sender;
-  start.sequence = header.sequence;
-  start.previous = header.previous;
-  start.sent_at = header.sent_at;
-  auto event = std::make_shared<UserEvent>(start);
-  Reader reader(now, content);
-  VisitContent(reader, *event);
-  if (!reader.is_sound()) {
-    *event = std::move(start);
-    event->unread = content;
-  }
-  return event;
+UserEventRef ReadFragments(const Fragment& header, std::string_view content) {
+  if (!header.is_of_bundle) return ReadEvent(header, content);
+
+  return std::make_shared<UserEvent>(UserEvent{header.sender, header.sequence, header.previous,
+                                               header.sent_at, 1, "", "", "",
+                                               std::string(content)});
+}
+
+// Far answers take a steady time, so the estimate would leave no room for a queue.
+Duration HopTimeOf(const MemberView& times) {
+  return AckTimeout(times, Duration(), Mailer::kPatienceMax) + Mailer::kPatienceMin;
 }
 
 // Writes the content of an event without the bytes of its payload, and notes where they belong.
@@ -62,10 +62,70 @@ class FrameWriter : public Writer {
 
 }  // namespace
 
+UserEventRef ReadEvent(const Fragment& header, std::string_view content) {
+  UserEvent start;
+  start.sender = header.sender;
+  start.sequence = header.sequence;
+  start.previous = header.previous;
+  start.sent_at = header.sent_at;
+  auto event = std::make_shared<UserEvent>(start);
+  Reader reader(header.sent_at, content);
+  VisitContent(reader, *event);
+  if (!reader.is_sound()) {
+    *event = std::move(start);
+    event->unread = content;
+  }
+  return event;
+}
+
+uint64_t Mailer::FarZoneOf(const HostId& member) const {
+  const MemberView* const other = view_.Find(member);
+  const uint64_t zone = other == nullptr ? 0 : ZoneKey(*other);
+  return zone == ZoneKey(view_.table().self()) ? 0 : zone;
+}
+
+MemberView& Mailer::TimesOf(uint64_t zone) {
+  const auto known = std::ranges::find(links_, zone, &Link::zone);
+  if (known != links_.end()) return known->times;
+  // Beyond the zones that a tree can have, all share one entry.
+  if (links_.size() == Roster::kZonesMax) return links_.back().times;
+  MemberView& times = links_.emplace_back(Link{zone}).times;
+  for (const MemberView& member : view_.table().all()) {
+    if (SmoothedRtt(member) != Duration() && ZoneKey(member) == zone)
+      AddRttSample(SmoothedRtt(member), &times);
+  }
+  return times;
+}
+
+Duration Mailer::HopTimeTo(const HostId& member) {
+  const uint64_t zone = FarZoneOf(member);
+  return zone == 0 ? hop_time() : HopTimeOf(TimesOf(zone));
+}
+
+void Mailer::AddRoundTripTo(const HostId& member, Duration round_trip) {
+  const uint64_t zone = FarZoneOf(member);
+  zone == 0 ? AddRoundTrip(round_trip) : AddRttSample(round_trip, &TimesOf(zone));
+}
+
+Duration Mailer::LongestHopTime() {
+  Duration longest = hop_time();
+  for (const Link& link : links_) {
+    if (SmoothedRtt(link.times) != Duration()) longest = std::max(longest, HopTimeOf(link.times));
+  }
+  return longest;
+}
+
+void Mailer::SendHave(const Address& to, const UserEvent& event, uint32_t flight,
+                      const Range& range) {
+  const Have have{event.sender, event.sequence, flight, range, range.zone != 0};
+  IsBundle(event) ? Send(to, BundleHave{have}) : Send(to, have);
+}
+
 bool Mailer::CanRead(const HostId& member, const UserEvent& event) const {
-  if (!event.is_large()) return true;
+  if (!event.is_large() && !IsBundle(event)) return true;
   const MemberView* reader = view_.Find(member);
-  return reader != nullptr && reader->level() >= wire::Level::kThird;
+  return reader != nullptr &&
+         reader->level() >= (IsBundle(event) ? wire::Level::kFourth : wire::Level::kThird);
 }
 
 void Mailer::SendEvent(const Address& to, const UserEventRef& event, Fragment header,
@@ -83,6 +143,7 @@ void Mailer::SendEvent(const Address& to, const UserEventRef& event, Fragment he
   header.sequence = event->sequence;
   header.previous = event->previous;
   header.sent_at = event->sent_at;
+  header.is_for_zone = header.range.zone != 0;
   header.size = static_cast<uint32_t>(content.size());
   for (size_t i = 0; i <= last; ++i) {
     if (!missing.Lacks(i)) continue;
@@ -90,7 +151,7 @@ void Mailer::SendEvent(const Address& to, const UserEventRef& event, Fragment he
     header.index = static_cast<uint16_t>(i);
     content.CopyFragment(i, &fragment_);
     header.bytes = fragment_;
-    Send(to, header);
+    IsBundle(*event) ? Send(to, BundleFragment{header}) : Send(to, header);
   }
 }
 
@@ -119,8 +180,8 @@ TimePoint Lanes::BusyUntil(const Mark& mark) const {
   return until;
 }
 
-UserEventRef Assembler::Add(TimePoint now, const Fragment& fragment) {
-  if (Fragment::CountOf(fragment.size) == 1) return ReadFragments(now, fragment, fragment.bytes);
+UserEventRef Assembler::Add(const Fragment& fragment) {
+  if (Fragment::CountOf(fragment.size) == 1) return ReadFragments(fragment, fragment.bytes);
   auto open = std::find_if(open_.begin(), open_.end(), [&fragment](const Open& event) {
     return event.sender == fragment.sender && event.sequence == fragment.sequence;
   });
@@ -144,7 +205,7 @@ UserEventRef Assembler::Add(TimePoint now, const Fragment& fragment) {
   open->has[fragment.index] = true;
   while (open->next < open->has.size() && open->has[open->next]) ++open->next;
   if (open->next < open->has.size()) return nullptr;
-  const UserEventRef event = ReadFragments(now, fragment, open->content);
+  const UserEventRef event = ReadFragments(fragment, open->content);
   open_.erase(open);
   return event;
 }

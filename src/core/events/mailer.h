@@ -6,6 +6,7 @@
 #include <deque>
 #include <limits>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "src/base/address.h"
@@ -19,6 +20,9 @@
 
 namespace muster::core::events {
 
+// The event with this header and content. It is not readable if the content is not valid here.
+UserEventRef ReadEvent(const Fragment& header, std::string_view content);
+
 // Sends messages to the events guests of other members, and events in fragments.
 class Mailer : public GuestMailer {
  public:
@@ -31,12 +35,28 @@ class Mailer : public GuestMailer {
                  const Window& missing = Window(), size_t max = 1);
   // Whether it takes more than one datagram. Some smaller ones count too.
   static bool IsLong(const UserEvent& event) { return event.bytes() > kFragmentBytes - 32; }
-  // False: it is a large value, and the member is below level 3.
+  void SendHave(const Address& to, const UserEvent& event, uint32_t flight, const Range& range);
+  // False: it is a large value or a bundle, and the member is too old for that.
   bool CanRead(const HostId& member, const UserEvent& event) const;
 
+  // Whether the member is in another zone.
+  bool IsFar(const HostId& member) const { return FarZoneOf(member) != 0; }
+  // As hop_time() and AddRoundTrip(), but each far zone has its own times.
+  Duration HopTimeTo(const HostId& member);
+  void AddRoundTripTo(const HostId& member, Duration round_trip);
+  Duration LongestHopTime();
+
  private:
+  struct Link {
+    uint64_t zone = 0;
+    MemberView times = {};  // only its round-trip fields are used
+  };
+  uint64_t FarZoneOf(const HostId& member) const;  // 0: it is near, or unknown
+  MemberView& TimesOf(uint64_t zone);
+
   Turn& turn_;
   const View& view_;
+  std::vector<Link> links_;
   std::string frame_;     // reused: the content of an event without its payload
   std::string fragment_;  // reused
 };
@@ -77,7 +97,7 @@ class Assembler {
 
   // The whole event, if this was its last missing fragment; otherwise null. It is not readable if
   // its content is not valid here. An event of one fragment is never stored.
-  UserEventRef Add(TimePoint now, const Fragment& fragment);
+  UserEventRef Add(const Fragment& fragment);
   // What is missing of an event. All of it, if no fragment has come yet.
   Window Missing(const HostId& sender, const Sequence& sequence) const;
 

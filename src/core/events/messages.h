@@ -28,6 +28,8 @@ inline constexpr size_t kContentBytesMax =
 // The same with a large value. Only members of level 3 read it.
 inline constexpr size_t kLargeContentBytesMax =
     kContentBytesMax - UserEvent::kPayloadBytesMax + UserEvent::kValueBytesMax;
+inline constexpr size_t kBundleFragments = 8;
+inline constexpr size_t kBundleBytesMax = kBundleFragments * kFragmentBytes;
 inline constexpr size_t kMarksMax = 24;  // in one datagram
 inline constexpr size_t kSums = 64;
 // Silent senders and removed keys are forgotten after a week. What is older is not taken from other
@@ -38,11 +40,14 @@ inline constexpr Duration kMemory = Duration::Seconds(7 * 24 * 3600);
 struct Range {
   uint64_t first = 0;
   uint64_t last = std::numeric_limits<uint64_t>::max();
+  // Only those of this zone (ZoneKey); 0: of all zones. It travels as `is_for_zone` of a message.
+  uint64_t zone = 0;
 
   friend constexpr bool operator==(const Range&, const Range&) = default;
   constexpr bool Covers(const Range& other) const {
-    return first <= other.first && other.last <= last;
+    return first <= other.first && other.last <= last && (zone == 0 || zone == other.zone);
   }
+  constexpr bool Has(const HostId& id) const { return first <= id.hi && id.hi <= last; }
   template <typename Fields>
   void Visit(Fields& f) {
     f.Fixed(first);
@@ -127,6 +132,8 @@ struct Fragment {
   uint32_t size = 0;    // of the whole content
   uint16_t index = 0;
   std::string_view bytes = {};  // points into the datagram
+  bool is_for_zone = false;     // of `range`, only the receiver's zone is meant
+  bool is_of_bundle = false;    // it travels as the kind of the message
 
   template <typename Fields>
   void Visit(Fields& f) {
@@ -147,9 +154,13 @@ struct Fragment {
     f.Number(size);
     f.Number(index);
     f.Rest(bytes);
-    bytes = bytes.substr(0, SizeOf(size, index));  // a later version can add fields
-    f.Check(sequence.is_set() && previous < sequence && size <= kLargeContentBytesMax &&
-            !bytes.empty() && bytes.size() == SizeOf(size, index));
+    const size_t own = std::min(SizeOf(size, index), bytes.size());
+    if (is_for_zone) f.Flag(is_for_zone);  // while it is written
+    is_for_zone = is_for_zone || bytes.substr(own).starts_with('\1');
+    bytes = bytes.substr(0, own);  // a later version can add fields
+    f.Check(sequence.is_set() && previous < sequence &&
+            size <= (is_of_bundle ? kBundleBytesMax : kLargeContentBytesMax) && !bytes.empty() &&
+            bytes.size() == SizeOf(size, index));
   }
   bool is_of_large_value() const { return size > kContentBytesMax; }
   // The size of one fragment of a content. 0: there is no such fragment.
@@ -169,6 +180,7 @@ struct Have {
   Sequence sequence;
   uint32_t flight = 0;
   Range range;
+  bool is_for_zone = false;  // as in Fragment
 
   template <typename Fields>
   void Visit(Fields& f) {
@@ -176,7 +188,25 @@ struct Have {
     f.Place(sequence);
     f.Number(flight);
     range.Visit(f);
+    std::string_view more = is_for_zone ? "\1" : "";
+    f.Rest(more);
+    is_for_zone = more.starts_with('\1');
   }
+};
+
+// The same two for a bundle (bundles.h). Only members of level 4 read them.
+struct BundleFragment : Fragment {
+  static constexpr uint8_t kKind = 8;
+
+  template <typename Fields>
+  void Visit(Fields& f) {
+    is_of_bundle = true;
+    Fragment::Visit(f);
+    f.Check(flight != 0);
+  }
+};
+struct BundleHave : Have {
+  static constexpr uint8_t kKind = 9;
 };
 
 // The answer to a Have, and to the last fragment of a flight.
@@ -258,6 +288,28 @@ struct None {
     f.Id(subject);
     f.Place(lost);
     f.Since(since);
+  }
+};
+
+// "How far have you had my events? I have sent this one." Only members of level 4 read it.
+struct Poll {
+  static constexpr uint8_t kKind = 10;
+  Mark sent;
+
+  template <typename Fields>
+  void Visit(Fields& f) {
+    sent.Visit(f);
+  }
+};
+
+// The answer to a Poll.
+struct Position {
+  static constexpr uint8_t kKind = 11;
+  Sequence latest;  // unset while the host is behind
+
+  template <typename Fields>
+  void Visit(Fields& f) {
+    f.Place(latest);
   }
 };
 

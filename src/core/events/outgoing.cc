@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "src/core/events/bundles.h"
+
 namespace muster::core::events {
 
 void Outgoing::SetLast(const Sequence& sequence, TimePoint sent_at) {
@@ -19,9 +21,11 @@ uint64_t Outgoing::VersionAfter(const UserEvent* old) const {
   return std::min(version + 1, Incarnation::kEpochMax);  // a version is also the epoch of a mark
 }
 
-Duration Outgoing::WaitFor(size_t bytes) const {
+Duration Outgoing::WaitFor(size_t bytes, bool is_confirming) const {
   if (!line_.empty() && turn_.now - line_.front()->sent_at > kWaitMax) return kWaitMax;
-  return std::max(history_.RoomAt(turn_.identity.id, bytes) - turn_.now, Duration());
+  const TimePoint at =
+      is_confirming ? history_.OwnRoomAt(bytes) : history_.RoomAt(turn_.identity.id, bytes);
+  return std::max(at - turn_.now, Duration());
 }
 
 void Outgoing::Stamp(UserEvent* event) {
@@ -43,6 +47,19 @@ UserEventRef Outgoing::Take() {
   UserEventRef event = std::move(line_.front());
   line_.pop_front();
   return event;
+}
+
+void Outgoing::TakeMore(std::vector<UserEventRef>* run) {
+  size_t bytes = BytesInBundle(*run->front());
+  while (!line_.empty() && run->size() < kBundleEventsMax) {
+    const UserEvent& next = *line_.front();
+    const Sequence& last = run->back()->sequence;
+    bytes += BytesInBundle(next);
+    if (bytes > kBundleBytesMax || next.previous != last || next.sequence != last.Next() ||
+        next.sequence > written_)
+      return;
+    run->push_back(Take());
+  }
 }
 
 uint64_t Receipts::Begin(UserEventRef event, std::vector<HostId> others, size_t enough,

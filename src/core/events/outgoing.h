@@ -35,8 +35,8 @@ class Outgoing {
   // The version of a value that replaces `old`, which may be null.
   uint64_t VersionAfter(const UserEvent* old) const;
   // How long until an event of this size can be accepted. Zero: now. It depends on this member's
-  // share of the history, and on the line here.
-  Duration WaitFor(size_t bytes) const;
+  // share of the history, and on the line here. `is_confirming`: confirmed events make room.
+  Duration WaitFor(size_t bytes, bool is_confirming = false) const;
   // Sets sender, sequence, previous and time. After a silence of a week, others may have forgotten
   // us: then there is no previous event.
   void Stamp(UserEvent* event);
@@ -44,6 +44,8 @@ class Outgoing {
   void Written(const Sequence& last) { written_ = std::max(written_, last); }
   // The next event that may leave; null if there is none.
   UserEventRef Take();
+  // Adds the next events that may leave to `run`, which has one, as far as they make a bundle.
+  void TakeMore(std::vector<UserEventRef>* run);
   // Whether this own event has not left yet.
   bool Holds(const Sequence& sequence) const {
     return !line_.empty() && line_.front()->sequence <= sequence;

@@ -110,6 +110,11 @@ class Port {
   // of this guest on disk calls it right after Send, in the same command.
   virtual void Written(const Sequence& last) = 0;
 
+  // ---- At any time ----
+  // Whether the host has more reports than it can write soon. Then this member confirms no events,
+  // so that all senders wait for it, also this member itself.
+  virtual void SetBehind(bool is_behind) = 0;
+
   // ---- Views, at any time ----
   virtual std::vector<UserEventRef> retained() const = 0;  // by name and key, without removals
   virtual Stats stats() const = 0;

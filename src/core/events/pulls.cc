@@ -15,7 +15,7 @@ constexpr Duration kSlack = Duration::Seconds(1);
 
 }  // namespace
 
-void Pulls::Want(const Mark& mark, const HostId& holder) {
+void Pulls::Want(const Mark& mark, const HostId& holder, bool is_of_burst) {
   if (Wanted* known = wanted_.Find(mark.subject)) {
     if (known->mark.latest >= mark.latest) return;
     known->mark = mark;
@@ -25,13 +25,28 @@ void Pulls::Want(const Mark& mark, const HostId& holder) {
   Wanted& wanted = wanted_[mark.subject];
   wanted.mark = mark;
   Restart(&wanted, holder);
-  due_.Set(mark.subject, std::max(turn_.now, mark.sent_at + mailer_.hop_time() * 3 / 2));
+  TimePoint due = mark.sent_at + PatienceFor(mark, holder);
+  if (is_of_burst) {
+    wanted.burst_patience = mailer_.HopTimeTo(mark.subject) * kHopsInBurst;
+    due = std::max(due, turn_.now + wanted.burst_patience);
+  }
+  due_.Set(mark.subject, std::max(turn_.now, due));
+}
+
+Duration Pulls::PatienceFor(const Mark& mark, const HostId& holder) {
+  const Duration near = mailer_.hop_time() * 3 / 2;
+  if (!roster_.has_zones()) return near;
+  if (mailer_.IsFar(holder)) return kPatienceWithFar;
+  return mailer_.IsFar(mark.subject)
+             ? std::min(mailer_.HopTimeTo(mark.subject) * 3, kPatienceWithFar)
+             : near;
 }
 
 void Pulls::Restart(Wanted* wanted, const HostId& holder) {
   wanted->began = turn_.now;
   wanted->holder = holder;
   wanted->asked = 0;
+  wanted->has_asked_mate = false;
   wanted->refused.clear();
   wanted->lost = Sequence();
 }
@@ -50,7 +65,13 @@ void Pulls::OnProgress(const HostId& subject, const Sequence& latest) {
   Wanted* wanted = wanted_.Find(subject);
   // Older members also answer with the value that we have.
   if (wanted == nullptr || latest <= wanted->after) return;
-  if (latest < wanted->mark.latest) return Restart(wanted, wanted->to);
+  if (latest < wanted->mark.latest) {
+    const bool has_pulled = wanted->to != HostId();
+    if (!has_pulled && wanted->burst_patience != Duration() && due_.contains(subject)) {
+      return due_.Set(subject, std::max(due_.at(subject), turn_.now + wanted->burst_patience));
+    }
+    return Restart(wanted, wanted->to);
+  }
   Erase(subject);
   AskNext();
 }
@@ -58,7 +79,7 @@ void Pulls::OnProgress(const HostId& subject, const Sequence& latest) {
 void Pulls::OnEndOfRun(const HostId& subject, const Source& source) {
   Wanted* wanted = wanted_.Find(subject);
   if (wanted == nullptr || !wanted->is_asking || wanted->to != source.sender) return;
-  mailer_.AddRoundTrip(turn_.now - wanted->sent);
+  mailer_.AddRoundTripTo(source.sender, turn_.now - wanted->sent);
   // Without progress, the start of the run was lost. The timeout asks another member.
   if (stores_.marks.LatestOf(subject) == wanted->after) return;
   wanted->run = std::min<uint8_t>(wanted->run * 2, kRunMax);
@@ -99,6 +120,11 @@ const MemberView* Pulls::Choose(Wanted* wanted) {
            std::find(wanted->refused.begin(), wanted->refused.end(), member->id()) ==
                wanted->refused.end();
   };
+  if (roster_.has_zones() && mailer_.IsFar(wanted->holder) &&
+      !std::exchange(wanted->has_asked_mate, true)) {
+    const MemberView* mate = roster_.MateAfter(1);
+    if (may_ask(mate)) return mate;
+  }
   const HostId likely[] = {wanted->holder, wanted->mark.subject};
   while (wanted->asked < std::size(likely)) {
     const MemberView* member = view_.Find(likely[wanted->asked++]);
@@ -142,7 +168,7 @@ void Pulls::SendPull(const HostId& subject, Wanted* wanted) {
     if (stores_.history.Find(subject, later) != nullptr) pull.held |= uint32_t{1} << i;
   }
   wanted->sent = turn_.now;
-  due_.Set(subject, turn_.now + std::min(mailer_.hop_time() * wanted->waits, kPause));
+  due_.Set(subject, turn_.now + std::min(mailer_.HopTimeTo(wanted->to) * wanted->waits, kPause));
   mailer_.Send(to->attributes().address, pull);
 }
 
@@ -238,6 +264,10 @@ void Supplier::OnPull(const Source& source, const Pull& pull) {
     if (!pull.is_value) none = {pull.subject, event->sequence, event->sent_at};
     return mailer_.Send(source.from, none);
   }
+  // The tree brings it over the link once, which takes a while.
+  const bool is_young = turn_.now - event->sent_at < History::kYoung;
+  if (event->is_large() && is_young && spreader_.GoesByZones() && mailer_.IsFar(source.sender))
+    return;
   if (!Afford(*event)) return;
   if (Mailer::IsLong(*event)) return spreader_.Give(event, source.sender);
   if (pull.is_value) return mailer_.SendEvent(source.from, event, {});

@@ -47,6 +47,9 @@ class Pulls {
   // The longest time until we ask again.
   static constexpr Duration kPause = Duration::Seconds(1);
   static constexpr uint8_t kRunMax = 32;
+  // So long the tree has to bring an event over a link. A pull would bring it a second time.
+  static constexpr Duration kPatienceWithFar = Duration::Seconds(1);
+  static constexpr int kHopsInBurst = 3;
 
   struct Stores {
     const MarkTable& marks;
@@ -64,8 +67,8 @@ class Pulls {
         begins_(begins) {}
 
   // `holder` has this, and we do not. We wait until 1.5 hop times after the event was sent, because
-  // it is probably on its way.
-  void Want(const Mark& mark, const HostId& holder);
+  // it is probably on its way. `is_of_burst`: we wait for as long as its events come in order.
+  void Want(const Mark& mark, const HostId& holder, bool is_of_burst = false);
   // We have this of the subject now.
   void OnProgress(const HostId& subject, const Sequence& latest);
   // The last event of a run came from that member.
@@ -87,6 +90,9 @@ class Pulls {
     std::vector<HostId> refused;
     Sequence lost;  // the earliest that a refusal has named
 
+    Duration burst_patience;  // zero: it is no burst
+    bool has_asked_mate = false;
+
     bool is_asking = false;
     HostId to;          // whom we ask
     Sequence after;     // what we had then
@@ -94,6 +100,8 @@ class Pulls {
     uint8_t run = 4;    // events
     uint8_t waits = 1;  // hop times until an answer is late
   };
+  // How long after its sending an event may still be on its way.
+  Duration PatienceFor(const Mark& mark, const HostId& holder);
   void Restart(Wanted* wanted, const HostId& holder);
   // Whom to ask next. Null: all have refused, or there is nobody.
   const MemberView* Choose(Wanted* wanted);

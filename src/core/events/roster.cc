@@ -2,34 +2,75 @@
 
 #include <algorithm>
 
+#include "src/base/hash.h"
+#include "src/wire/level.h"
+#include "src/wire/zone.h"
+
 namespace muster::core::events {
+
+uint64_t ZoneKey(const MemberView& member) {
+  const std::string_view zone = wire::ZoneOf(member.attributes().tags);
+  if (zone.empty()) return 1;
+  Digest digest;
+  digest.Add(zone);
+  return digest.value() | 2;
+}
 
 void Roster::Refresh() {
   const MemberTable& table = view_.table();
   if (revision_ == table.revision()) return;
   revision_ = table.revision();
-  order_.clear();
+  all_.clear();
+  zones_.clear();
+  const uint64_t own = own_zone();
+  bool has_far = false;
   for (size_t i = 0; i < table.size(); ++i) {
-    if (table[i].is_up()) order_.push_back(static_cast<uint32_t>(i));
+    if (!table[i].is_up()) continue;
+    all_.push_back(static_cast<uint32_t>(i));
+    has_far = has_far || ZoneKey(table[i]) != own;
   }
-  std::sort(order_.begin(), order_.end(),
+  std::sort(all_.begin(), all_.end(),
             [&table](uint32_t a, uint32_t b) { return table[a].id() < table[b].id(); });
+  if (!has_far || table.level() < wire::Level::kFourth) return;
+  for (const uint32_t index : all_) {
+    const uint64_t key = ZoneKey(table[index]);
+    auto zone = std::ranges::find(zones_, key, &Zone::key);
+    if (zone == zones_.end()) {
+      if (zones_.size() == kZonesMax) return zones_.clear();
+      zone = zones_.insert(zone, {key});
+    }
+    zone->members.push_back(index);
+  }
+}
+
+bool Roster::has_zones() {
+  Refresh();
+  return !zones_.empty();
+}
+
+// Without zones, a range of one zone is what is left of an earlier tree. Checks find what it
+// misses.
+void Roster::Select(uint64_t zone) {
+  Refresh();
+  const auto found = std::ranges::find(zones_, zone, &Zone::key);
+  const bool is_all = zone == 0 || (zones_.empty() && zone == own_zone());
+  order_ = is_all ? &all_ : found == zones_.end() ? &nobody_ : &found->members;
 }
 
 size_t Roster::Find(uint64_t id) const {
-  const auto found = std::partition_point(order_.begin(), order_.end(), [this, id](uint32_t index) {
-    return view_.table()[index].id().hi < id;
-  });
-  return static_cast<size_t>(found - order_.begin());
+  const auto found = std::partition_point(
+      order_->begin(), order_->end(),
+      [this, id](uint32_t index) { return view_.table()[index].id().hi < id; });
+  return static_cast<size_t>(found - order_->begin());
 }
 
 Roster::Span Roster::Find(const Range& range) const {
-  const size_t end = range.last == UINT64_MAX ? order_.size() : Find(range.last + 1);
+  const size_t end = range.last == UINT64_MAX ? order_->size() : Find(range.last + 1);
   return {Find(range.first), end};
 }
 
 bool Roster::IsSelf(size_t position) const {
-  return position < order_.size() && order_[position] == 0;
+  return position < order_->size() && (*order_)[position] == 0;
 }
 
 void Roster::Cut(const Span& span, const Range& range, size_t parts,
@@ -38,13 +79,28 @@ void Roster::Cut(const Span& span, const Range& range, size_t parts,
   for (size_t i = 1; i <= parts; ++i) {
     const bool is_end = i == parts;
     const uint64_t next = is_end ? 0 : At(span.begin + span.size() * i / parts).id().hi;
-    ranges->push_back({first, is_end ? range.last : next - 1});
+    ranges->push_back({first, is_end ? range.last : next - 1, range.zone});
     first = next;
   }
 }
 
 std::vector<Range> Roster::Split(const Range& range, size_t parts) {
-  Refresh();
+  if (range.zone != 0 || !has_zones()) return SplitWithin(range, parts);
+  // The far zones come first, because they take longest.
+  std::vector<Range> ranges;
+  const uint64_t own = own_zone();
+  for (const Zone& zone : zones_) {
+    order_ = &zone.members;
+    if (zone.key != own && Find(range).size() > 0)
+      ranges.push_back({range.first, range.last, zone.key});
+  }
+  for (const Range& part : SplitWithin({range.first, range.last, own}, parts))
+    ranges.push_back(part);
+  return ranges;
+}
+
+std::vector<Range> Roster::SplitWithin(const Range& range, size_t parts) {
+  Select(range.zone);
   std::vector<Range> ranges;
   const uint64_t self = turn_.identity.id.hi;
   const size_t own = Find(self);
@@ -62,13 +118,14 @@ std::vector<Range> Roster::Split(const Range& range, size_t parts) {
   if (before.size() > 0 && behind.size() > 0) {
     parts_before = std::clamp<size_t>(parts_before, 1, parts - 1);
   }
-  if (before.size() > 0) Cut(before, {range.first, self - 1}, parts_before, &ranges);
-  if (behind.size() > 0) Cut(behind, {self + 1, range.last}, parts - parts_before, &ranges);
+  if (before.size() > 0) Cut(before, {range.first, self - 1, range.zone}, parts_before, &ranges);
+  if (behind.size() > 0)
+    Cut(behind, {self + 1, range.last, range.zone}, parts - parts_before, &ranges);
   return ranges;
 }
 
 const MemberView* Roster::Draw(const Range& range, const HostId& avoid) {
-  Refresh();
+  Select(range.zone);
   const Span span = Find(range);
   if (span.size() == 0) return nullptr;
   const size_t start = turn_.rng.Below(span.size());
@@ -84,7 +141,7 @@ const MemberView* Roster::Draw(const Range& range, const HostId& avoid) {
 }
 
 bool Roster::IsWide(const Range& range) {
-  Refresh();
+  Select(range.zone);
   const Span span = Find(range);
   const size_t own = Find(turn_.identity.id.hi);
   const bool has_self = IsSelf(own) && own >= span.begin && own < span.end;
@@ -92,18 +149,28 @@ bool Roster::IsWide(const Range& range) {
 }
 
 const MemberView* Roster::After(size_t steps) {
-  Refresh();
+  Select(0);
+  return AfterWithin(steps);
+}
+
+const MemberView* Roster::MateAfter(size_t steps) {
+  if (!has_zones()) return After(steps);
+  Select(own_zone());
+  return order_->size() < 3 ? After(steps) : AfterWithin(steps);
+}
+
+const MemberView* Roster::AfterWithin(size_t steps) {
   const size_t own = Find(turn_.identity.id.hi);
-  const size_t others = order_.size() - (IsSelf(own) ? 1 : 0);
+  const size_t others = order_->size() - (IsSelf(own) ? 1 : 0);
   if (others == 0) return nullptr;
   const size_t first = IsSelf(own) ? own + 1 : own;
-  return &At((first + (steps - 1) % others) % order_.size());
+  return &At((first + (steps - 1) % others) % order_->size());
 }
 
 std::vector<HostId> Roster::Others() {
-  Refresh();
+  Select(0);
   std::vector<HostId> others;
-  for (size_t i = 0; i < order_.size(); ++i) {
+  for (size_t i = 0; i < order_->size(); ++i) {
     if (!IsSelf(i)) others.push_back(At(i).id());
   }
   return others;

@@ -5,12 +5,19 @@
 #include <utility>
 
 #include "src/base/check.h"
+#include "src/core/events/bundles.h"
 
 namespace muster::core::events {
 
 void Spreader::Cover(const UserEventRef& event, const Range& range, bool is_known) {
-  for (const Range& part : roster_.Split(range, kParts)) {
-    Begin({.event = event, .range = part, .is_known = is_known}, roster_.Draw(part, HostId()));
+  const std::vector<Range> parts = roster_.Split(range, kParts);
+  for (const Range& part : parts) {
+    Flight flight{.event = event, .range = part, .is_known = is_known};
+    if (IsBundle(*event)) {
+      flight.load = (kBundleLoad + parts.size() - 1) / parts.size();
+      flight.burst = kBundleFragments;
+    }
+    Begin(std::move(flight), roster_.Draw(part, HostId()));
   }
 }
 
@@ -27,6 +34,7 @@ void Spreader::Begin(Flight flight, const MemberView* to) {
   }
   flight.to = to->id();
   flight.began = turn_.now;
+  load_ += flight.load;
   constexpr uint32_t kNumberMax = std::numeric_limits<uint32_t>::max() / kTriesMax - 1;
   last_flight_ = last_flight_ % kNumberMax + 1;  // 0 means "no flight"
   Flight& begun = flights_[last_flight_];
@@ -37,31 +45,31 @@ void Spreader::Begin(Flight flight, const MemberView* to) {
 void Spreader::Send(uint32_t number, Flight* flight) {
   ++flight->tries;
   flight->sent = turn_.now;
-  timeouts_.Set(number, turn_.now + mailer_.hop_time());
+  timeouts_.Set(number, turn_.now + mailer_.HopTimeTo(flight->to));
   const MemberView* to = view_.Find(flight->to);
   if (to == nullptr || !mailer_.CanRead(flight->to, *flight->event)) return;
   const Address& address = to->attributes().address;
   const uint32_t stamp = Stamp(number, *flight);
-  if (flight->is_known || flight->tries > 2 || Mailer::IsLong(*flight->event)) {
-    const UserEvent& event = *flight->event;
-    mailer_.Send(address, Have{event.sender, event.sequence, stamp, flight->range});
-  } else {
-    mailer_.SendEvent(address, flight->event, {.flight = stamp, .range = flight->range});
-  }
+  const UserEvent& event = *flight->event;
+  const bool is_pushed =
+      IsBundle(event) ? flight->tries == 1 : flight->tries <= 2 && !Mailer::IsLong(event);
+  if (flight->is_known || !is_pushed) return mailer_.SendHave(address, event, stamp, flight->range);
+  mailer_.SendEvent(address, flight->event, {.flight = stamp, .range = flight->range}, Window(),
+                    flight->burst);
 }
 
 void Spreader::OnAnswer(const Source& source, const Answer& answer) {
   const uint32_t number = answer.flight / kTriesMax;
   Flight* flight = flights_.Find(number);
-  if (flight == nullptr || !flight->range.Covers({source.sender.hi, source.sender.hi})) return;
+  if (flight == nullptr || !flight->range.Has(source.sender)) return;
   std::erase(silent_, source.sender);
-  window_ = std::min(window_ + 1, kWindowMax);
+  AdaptWindow(*flight, source.sender);
   const uint32_t answered = answer.flight % kTriesMax + 1;
   if (answered == flight->tries) {
-    mailer_.AddRoundTrip(turn_.now - flight->sent);
+    mailer_.AddRoundTripTo(source.sender, turn_.now - flight->sent);
     flight->quickest = std::min(flight->quickest, turn_.now - flight->sent);
   } else if (answered == 1) {
-    mailer_.AddRoundTrip(turn_.now - flight->began);
+    mailer_.AddRoundTripTo(source.sender, turn_.now - flight->began);
   }
   if (answer.has_it) {
     if (flight->request != 0) receipts_.Confirm(flight->request, source.sender);
@@ -86,10 +94,23 @@ void Spreader::OnAnswer(const Source& source, const Answer& answer) {
   }
   ++flight->tries;
   flight->sent = turn_.now;
-  timeouts_.Set(number, turn_.now + mailer_.hop_time());
+  timeouts_.Set(number, turn_.now + mailer_.HopTimeTo(flight->to));
   mailer_.SendEvent(source.from, flight->event,
                     {.flight = Stamp(number, *flight), .range = flight->range}, answer.fragments,
                     flight->burst);
+}
+
+void Spreader::AdaptWindow(const Flight& flight, const HostId& from) {
+  if (IsBundle(*flight.event)) {
+    const Duration round_trip = turn_.now - flight.began;
+    Duration& quickest = quickest_[mailer_.IsFar(from) ? 1 : 0];
+    quickest = std::min(quickest, round_trip);
+    if (round_trip > quickest + kQueueMax && window_ >= kWindowCalm) {
+      window_ = std::max(window_ - kWindowStep, kWindowCalm);
+      return;
+    }
+  }
+  window_ = std::min(window_ + 1, kWindowMax);
 }
 
 uint8_t Spreader::NextBurst(const Flight& flight) const {
@@ -99,6 +120,7 @@ uint8_t Spreader::NextBurst(const Flight& flight) const {
 }
 
 void Spreader::End(uint32_t number) {
+  load_ -= flights_.Find(number)->load;
   flights_.Erase(number);
   timeouts_.Clear(number);
 }
@@ -139,6 +161,9 @@ void Spreader::Run() {
   while (timeouts_.PopDue(turn_.now, &number)) OnSilence(number);
 }
 
-void Spreader::Check() const { MUSTER_CHECK(flights_.size() == timeouts_.size()); }
+void Spreader::Check() const {
+  MUSTER_CHECK(flights_.size() == timeouts_.size() && flights_.size() <= load_ &&
+               load_ <= flights_.size() * kBundleLoad);
+}
 
 }  // namespace muster::core::events

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -23,7 +24,7 @@ namespace muster::core::events {
 // range, which passes it on in the rest of its part. Each message is a *flight*, and is answered.
 // What the tree misses, Checks and Pulls find.
 //
-//   an event of one fragment   is sent at once; a larger one is announced (Have) and asked for
+//   an event of one fragment   is sent at once, like a bundle; a larger one is announced (Have)
 //   no answer in a hop time    a part with one member: that member again, kTriesMax times in all,
 //                                and from the third time on only a Have
 //                              a larger part: a Have to another member of it; after kMembersTried
@@ -42,6 +43,9 @@ class Spreader {
   static constexpr size_t kWindowMin = 16;
   static constexpr size_t kWindowMax = 256;
   static constexpr size_t kWindowStep = 4;
+  // All flights of a bundle count so much together. A queue shrinks the window to kWindowCalm.
+  static constexpr size_t kBundleLoad = 16;
+  static constexpr size_t kWindowCalm = 64;
   static constexpr size_t kSilentMax = 32;
   // An answer that takes so much longer than the quickest one has waited in a full line.
   static constexpr Duration kQueueMax = Duration::Millis(20);
@@ -56,7 +60,9 @@ class Spreader {
   void Give(const UserEventRef& event, const HostId& to, uint64_t request = 0);
   void OnAnswer(const Source& source, const Answer& answer);
   // Own events and questions wait until there is room. Events of others never wait.
-  bool HasRoom() const { return flights_.size() < window_; }
+  bool HasRoom() const { return load_ < window_; }
+
+  bool GoesByZones() { return roster_.has_zones(); }
 
   TimePoint next() const { return timeouts_.next(); }
   void Run();
@@ -68,6 +74,7 @@ class Spreader {
     Range range = Range();
     bool is_known = false;
     uint64_t request = 0;
+    size_t load = 1;  // in the window
     HostId to = HostId();
     bool has_spoken = false;              // `to` has answered that it lacks something
     uint64_t next_missing = 0;            // as it said last
@@ -78,6 +85,7 @@ class Spreader {
     Duration quickest = Duration::Max();  // round trip
   };
   void End(uint32_t number);
+  void AdaptWindow(const Flight& flight, const HostId& from);
   // The flight ends before its range has the event. Other members of the range get a Have.
   void GiveUp(uint32_t number);
   // How many fragments follow an answer that has shown progress.
@@ -99,7 +107,10 @@ class Spreader {
   LookupMap<uint32_t, Flight> flights_;
   DeadlineHeap<uint32_t> timeouts_;
   uint32_t last_flight_ = 0;
-  size_t window_ = kWindowMax / 4;
+  size_t window_ = kWindowCalm;
+  size_t load_ = 0;  // of all flights
+  // The quickest answer to a bundle from the own zone, and from others.
+  std::array<Duration, 2> quickest_ = {Duration::Max(), Duration::Max()};
   std::deque<HostId> silent_;  // members that left a whole flight unanswered; oldest first
 };
 

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -111,6 +112,15 @@ class FakeUserEvents : public UserEvents {
   void Send(core::events::Draft draft, std::function<void(const Sent&)> done) override {
     sends.push_back({std::move(draft), std::move(done)});
   }
+  void SendAll(std::span<const core::events::Draft> drafts,
+               std::function<void(const SentAll&)> done) override {
+    batches.push_back({{drafts.begin(), drafts.end()}, std::move(done)});
+  }
+  struct Batch {
+    std::vector<core::events::Draft> drafts;
+    std::function<void(const SentAll&)> done;
+  };
+  std::deque<Batch> batches;
   std::vector<UserEventRef> retained() const override { return retained_events; }
   core::events::Stats stats() const override { return numbers; }
 

@@ -57,6 +57,7 @@ const std::map<std::string, Right> kNeeded = {
     {"GET /v1/events", Right::kRead},
     {"GET /v1/history", Right::kRead},
     {"POST /v1/user-events", Right::kUse},
+    {"POST /v1/user-events/batch", Right::kUse},
     {"GET /v1/retained", Right::kRead},
     {"GET /v1/cursors", Right::kRead},
     {"DELETE /v1/cursors/{name}", Right::kUse},

@@ -37,6 +37,8 @@ class FakePort : public core::events::Port {
   void Written(const Sequence& last) override { written = last; }
   std::vector<UserEventRef> retained() const override { return {}; }
   core::events::Stats stats() const override { return {}; }
+  void SetBehind(bool now) override { is_behind = now; }
+  bool is_behind = false;
   bool has_caught_up() const override { return true; }
 
   absl::Status refusal;

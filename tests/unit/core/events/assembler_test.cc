@@ -31,10 +31,10 @@ TEST(AssemblerTest, FragmentsMayComeInAnyOrderAndTwice) {
   const std::vector<Fragment> fragments = Cut(event, &content);
   ASSERT_EQ(fragments.size(), 4u);
   Assembler assembler;
-  for (const size_t i : {3u, 1u, 1u, 0u}) EXPECT_EQ(assembler.Add(At(0), fragments[i]), nullptr);
+  for (const size_t i : {3u, 1u, 1u, 0u}) EXPECT_EQ(assembler.Add(fragments[i]), nullptr);
   const Window missing = assembler.Missing(event.sender, event.sequence);
   for (uint64_t i = 0; i < 4; ++i) EXPECT_EQ(missing.Lacks(i), i == 2) << i;
-  const UserEventRef whole = assembler.Add(At(0), fragments[2]);
+  const UserEventRef whole = assembler.Add(fragments[2]);
   ASSERT_NE(whole, nullptr);
   EXPECT_EQ(whole->payload, event.payload);
   EXPECT_TRUE(assembler.Missing(event.sender, event.sequence).Lacks(0)) << "nothing is kept";
@@ -45,7 +45,7 @@ TEST(AssemblerTest, TheEventThatWasBegunFirstMakesRoom) {
   std::vector<std::string> contents(Assembler::kOpenMax + 1);
   for (size_t i = 0; i <= Assembler::kOpenMax; ++i) {
     const UserEvent event = MakeEvent(i, 1, 0, std::string(kFragmentBytes, 'a'));
-    EXPECT_EQ(assembler.Add(At(0), Cut(event, &contents[i])[0]), nullptr);
+    EXPECT_EQ(assembler.Add(Cut(event, &contents[i])[0]), nullptr);
   }
   EXPECT_EQ(assembler.Missing(IdOf(0), {1, 1}).next, 0u);
   EXPECT_EQ(assembler.Missing(IdOf(1), {1, 1}).next, 1u);
@@ -55,7 +55,7 @@ TEST(AssemblerTest, WhatCannotBeReadIsPassedOnAsItCame) {
   UserEvent event = MakeEvent(1, 2);
   event.unread = "more";  // a later version added it
   std::string content;
-  UserEventRef read = Assembler().Add(At(0), Cut(event, &content)[0]);
+  UserEventRef read = Assembler().Add(Cut(event, &content)[0]);
   EXPECT_EQ(read->payload, event.payload);
   std::string again;
   Cut(*read, &again);
@@ -63,7 +63,7 @@ TEST(AssemblerTest, WhatCannotBeReadIsPassedOnAsItCame) {
 
   event.name = "two words";
   content.clear();
-  read = Assembler().Add(At(0), Cut(event, &content)[0]);
+  read = Assembler().Add(Cut(event, &content)[0]);
   EXPECT_FALSE(read->is_readable());
   EXPECT_EQ(read->sequence, event.sequence);
   again.clear();
@@ -75,7 +75,7 @@ TEST(AssemblerTest, FewLargeValuesAreOpen) {
   Assembler assembler;
   const std::string bytes(kFragmentBytes, 'a');
   for (uint64_t n = 1; n <= Assembler::kLargeMax + 1; ++n) {
-    (void)assembler.Add(At(0), {.sender = IdOf(n), .size = kLargeContentBytesMax, .bytes = bytes});
+    (void)assembler.Add({.sender = IdOf(n), .size = kLargeContentBytesMax, .bytes = bytes});
   }
   EXPECT_TRUE(assembler.Missing(IdOf(1), {}).Lacks(0));
   EXPECT_FALSE(assembler.Missing(IdOf(2), {}).Lacks(0));

@@ -198,7 +198,7 @@ class PatchTest : public ServicesGuestTest {
     for (const PartHarness::Sent& sent : h_.Packets(wire::PacketType::kPart)) {
       Fragment fragment;
       if (Decode(h_.turn.now, sent.packet.body, &fragment)) {
-        return *Assembler().Add(h_.turn.now, fragment);
+        return *Assembler().Add(fragment);
       }
     }
     ADD_FAILURE() << "no event has left";

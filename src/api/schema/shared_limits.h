@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstddef>
+
 #include "src/base/time.h"
 
 // The longest times that a request may ask for. Commands cut a longer --timeout to these.
@@ -8,5 +10,9 @@ namespace muster::api {
 
 inline constexpr Duration kWaitMax = Duration::Seconds(600);
 inline constexpr Duration kReachabilityMax = Duration::Seconds(60);
+
+// The body of most requests, and the events in one batch.
+inline constexpr size_t kBodyBytesMax = size_t{400} * 1024;
+inline constexpr size_t kBatchEventsMax = 1000;
 
 }  // namespace muster::api

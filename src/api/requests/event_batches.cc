@@ -1,0 +1,112 @@
+#include <algorithm>
+#include <cstddef>
+#include <memory>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "src/api/context/call.h"
+#include "src/api/requests/drafts.h"
+#include "src/api/requests/routes.h"
+#include "src/api/schema/error_codes.h"
+#include "src/api/schema/shared_limits.h"
+#include "src/base/status_macros.h"
+
+// Sends many user events in one request.
+
+namespace muster::api {
+namespace {
+
+// So long a batch waits for room in the cluster. It looks again after pauses that double.
+constexpr Duration kRoomWithin = Duration::Seconds(2);
+constexpr Duration kFirstLookAfter = Duration::Millis(1);
+constexpr Duration kLooksAtLeastEvery = Duration::Millis(50);
+// An event is one value, and has five fields. A batch that is a little too long gets its own error.
+constexpr size_t kBatchValuesMax = 12 * kBatchEventsMax;
+
+absl::StatusOr<Json> ReadBatch(const std::string& body) {
+  MUSTER_ASSIGN_OR_RETURN(Json json, ParseJson(body, kBatchValuesMax));
+  // The events are checked one by one, so that an error can name its event.
+  Json events = Json::array();
+  if (json.is_object() && json.contains("events") && json["events"].is_array())
+    events.swap(json["events"]);
+  MUSTER_RETURN_IF_ERROR(ReadRequestOf<BatchRequest>(json).status());
+  if (!events.empty() && events.size() <= kBatchEventsMax) return events;
+  return Error(errors::kBadField, absl::StrCat("the field 'events' has ", events.size(), " events"),
+               absl::StrCat("send 1 to ", kBatchEventsMax, " in one request"));
+}
+
+class Batch : public std::enable_shared_from_this<Batch> {
+ public:
+  Batch(Context& context, Call& call, Json events)
+      : context_(context),
+        call_(call),
+        events_(std::move(events)),
+        until_(context.backend.now() + kRoomWithin) {}
+
+  // Reads the events up to the first one that is wrong, and sends them.
+  Outcome Begin() {
+    while (mistake_.ok() && drafts_.size() < events_.size()) mistake_ = ReadNext();
+    events_ = Json();
+    return drafts_.empty() ? Answer({}) : Send();
+  }
+
+ private:
+  absl::Status ReadNext() {
+    MUSTER_ASSIGN_OR_RETURN(BatchEvent event, ReadRequestOf<BatchEvent>(events_[drafts_.size()]));
+    MUSTER_ASSIGN_OR_RETURN(core::events::Draft draft, DraftOf(std::move(event)));
+    drafts_.push_back(std::move(draft));
+    return absl::OkStatus();
+  }
+
+  Outcome Send() {
+    context_.backend.user_events()->SendAll(
+        std::span(drafts_).subspan(answer_.ids.size()),
+        call_.Later([self = shared_from_this()](const UserEvents::SentAll& sent) {
+          return self->Take(sent);
+        }));
+    return kLater;
+  }
+
+  Outcome Take(const UserEvents::SentAll& sent) {
+    const std::string sender = context_.backend.self().ToHex();
+    for (const Sequence& each : sent.taken) answer_.ids.push_back(EventId(sender, each));
+    if (!sent.unsaved.empty()) call_.WarnOfUnsaved(sent.unsaved);
+    const bool has_no_room = absl::IsResourceExhausted(sent.refusal.status);
+    if (!has_no_room || context_.backend.now() >= until_) return Answer(sent.refusal);
+    pause_ = sent.taken.empty() ? std::min(pause_ * 2, kLooksAtLeastEvery) : kFirstLookAfter;
+    call_.SetDeadline(pause_, [self = shared_from_this()] { return self->Send(); });
+    return kLater;
+  }
+
+  Outcome Answer(core::events::SendResult refusal) {
+    if (refusal.status.ok()) refusal.status = mistake_;
+    if (refusal.status.ok()) return MakeReply(std::move(answer_));
+    refusal.status = Error::Of(refusal.status).At(absl::StrCat("events[", answer_.ids.size(), "]"));
+    Reply reply = RefusalOf(refusal);
+    MUSTER_ASSIGN_OR_RETURN(Json body, ParseJson(std::string(reply.body)));
+    body.update(ToJson(std::move(answer_)));
+    reply.body = MakeReply(body).body;
+    return reply;
+  }
+
+  Context& context_;
+  Call& call_;
+  Json events_;
+  std::vector<core::events::Draft> drafts_;
+  absl::Status mistake_;  // of the event after the drafts
+  const TimePoint until_;
+  Duration pause_ = kFirstLookAfter;
+  BatchAnswer answer_;
+};
+
+}  // namespace
+
+Outcome SendUserEvents(Context& context, Call& call) {
+  MUSTER_ASSIGN_OR_RETURN(Json events, ReadBatch(call.request().body));
+  return std::make_shared<Batch>(context, call, std::move(events))->Begin();
+}
+
+}  // namespace muster::api
