@@ -1,9 +1,16 @@
 // What the clients for Node and for browsers share. Each has its own way to open a request.
+//
+// It stays one file, because servers of applications name the files that browsers may load.
 
 const REQUEST_MS = 10_000;
 const SILENCE_MS = 25_000; // The agent sends a heartbeat every 10 s.
 const CONFIRM_MS = 1_000;
 const RETRY_MS = { first: 100, longest: 3_000 };
+
+const BATCH = { events: 1_000, bytes: 400 * 1024, retainedBytes: 64 * 1024 };
+const BURST_MS = 1_000; // after a batch
+const NO_BATCHES_MS = 10_000; // after the route was refused; the agent can be upgraded meanwhile
+const TRANSIT = { ms: 500, bytesPerMs: 100 }; // assumed if a request's arrival cannot be seen
 
 // After these errors, the same request can work later.
 const PASSING = new Set(['unreachable', 'lost', 'timeout', 'busy', 'unavailable']);
@@ -27,6 +34,7 @@ export class Client {
   #open;
   #token;
   #onRetry;
+  #sender;
 
   constructor(agent, open, { token, onRetry } = {}) {
     this.agent = agent;
@@ -35,6 +43,7 @@ export class Client {
     this.#onRetry = onRetry ?? ((error, attempt) => {
       if (attempt === 1) console.warn(`muster: ${error.message}; trying again`);
     });
+    this.#sender = new Sender((...request) => this.#call(...request), this.#onRetry);
   }
 
   status({ signal } = {}) {
@@ -87,9 +96,8 @@ export class Client {
     if (payload instanceof Uint8Array) body.payload_base64 = toBase64(payload);
     else body.payload = payload;
     if (wait !== undefined) Object.assign(body, { wait: String(wait), timeout: `${timeout}ms` });
-    const patience = REQUEST_MS + timeout;
-    const send = () => this.#call('POST', '/v1/user-events', { body, patience, signal });
-    return retry ? this.#persist(send, signal) : send();
+    signal?.throwIfAborted();
+    return this.#sender.add(body, REQUEST_MS + timeout, retry, signal);
   }
 
   async retained({ name, signal } = {}) {
@@ -99,7 +107,7 @@ export class Client {
 
   async confirm(cursor, id, { signal } = {}) {
     const path = `/v1/cursors/${encodeURIComponent(cursor)}`;
-    await this.#call('PUT', path, { body: { after: id }, signal });
+    await this.#call('PUT', path, { body: JSON.stringify({ after: id }), signal });
   }
 
   async subscribe(options = {}) {
@@ -130,7 +138,7 @@ export class Client {
           if (event.type === 'user' || event.type === 'gap') {
             yield withPayload(event);
             place.after = event.id;
-            if (Date.now() - confirmed.at > CONFIRM_MS) await confirm();
+            if (cursor && Date.now() - confirmed.at > CONFIRM_MS) await confirm();
           } else if (event.type === 'hello' && !place.after) {
             place.after = event.id;
             confirmed.after = event.id;
@@ -173,19 +181,18 @@ export class Client {
     }
   }
 
-  async #call(method, path, { body, patience = REQUEST_MS, signal }) {
-    const options = { patience, signal };
-    if (body) {
-      options.headers = { 'content-type': 'application/json' };
-      options.body = JSON.stringify(body);
-    }
+  async #call(method, path, { body, patience = REQUEST_MS, signal, progress }) {
+    const headers = body && { 'content-type': 'application/json' };
+    const options = { headers, body, patience, signal, progress };
     let text = '';
     for await (const piece of this.#read(method, path, options)) text += piece;
     return JSON.parse(text);
   }
 
   // The text of an answer, in pieces. An agent that is silent for `patience` ms counts as lost.
-  async *#read(method, path, { headers, body, patience, signal }) {
+  // `progress` gets the `status` of the answer and the text of a `refusal`. If `open` can see when
+  // the whole request is at the agent, it calls `progress.onArrival` with a promise of that.
+  async *#read(method, path, { headers, body, patience, signal, progress = {} }) {
     signal?.throwIfAborted();
     const abort = new AbortController();
     const cancel = () => abort.abort(signal.reason);
@@ -207,7 +214,9 @@ export class Client {
     try {
       const authorization = this.#token && { authorization: `Bearer ${this.#token}` };
       const answer = await soon(this.#open(path,
-        { method, headers: { ...headers, ...authorization }, body, signal: abort.signal }));
+        { method, headers: { ...headers, ...authorization }, body, signal: abort.signal },
+        progress.onArrival));
+      progress.status = answer.status;
       const chunks = answer.chunks[Symbol.asyncIterator]();
       const decoder = new TextDecoder();
       let refusal = '';
@@ -218,6 +227,7 @@ export class Client {
         if (answer.status < 400) yield text;
         else refusal += text;
       }
+      progress.refusal = refusal;
       if (answer.status >= 400) throw refused(answer, refusal);
     } finally {
       signal?.removeEventListener('abort', cancel);
@@ -245,23 +255,261 @@ export class Client {
       },
       wait: async (error) => {
         if (!PASSING.has(error.code)) throw error;
-        const longest = Math.min(RETRY_MS.first * 2 ** attempt, RETRY_MS.longest);
         attempt += 1;
         this.#onRetry(error, attempt);
-        await pause(error.retryAfter ?? longest * (0.5 + Math.random() / 2), signal);
+        await pause(retryDelay(error, attempt), signal);
       },
     };
   }
 }
 
-function refused({ status, retryAfter }, text) {
-  let said;
-  try {
-    said = JSON.parse(text).error;
-  } catch {
-    // A proxy has answered, not the agent.
+// Sends events in the order of the calls: one request at a time, with all events that wait.
+class Sender {
+  #ask;
+  #onRetry;
+  #calls = new Set(); // all that have not ended, in order
+  #signals = new Map(); // the calls of each signal: a signal is slow with many listeners
+  #current; // the request that later calls wait for
+  #pause; // the timer before the next attempt
+  #attempt = 0;
+  #batchAt = -Infinity;
+  #noBatchesAt = -Infinity;
+
+  constructor(ask, onRetry) {
+    this.#ask = ask;
+    this.#onRetry = onRetry;
   }
-  const { code, message, ...details } = said ?? {
+
+  add(event, patience, retry, signal) {
+    return new Promise((resolve, reject) => {
+      const json = JSON.stringify(event);
+      const bytes = utf8Length(json);
+      const hasWait = event.wait !== undefined;
+      const isSingle = hasWait || (event.retain && bytes > BATCH.retainedBytes);
+      const call = {
+        json, bytes, hasWait, isSingle, patience, retry, signal, resolve, reject, request: null,
+      };
+      if (signal) this.#callsOf(signal).add(call);
+      this.#calls.add(call);
+      // This call does not wait for the agent, so the calls before it are tried now.
+      if (!retry) this.#endPause();
+      this.#advance();
+    });
+  }
+
+  #advance() {
+    if (this.#pause || (this.#current && !this.#current.mayBePassed)) return;
+    const calls = this.#next();
+    if (calls.length === 0) return;
+    if (this.#current) this.#pass(this.#current);
+    else this.#post(calls);
+  }
+
+  // The calls of the next request.
+  #next() {
+    const most = performance.now() - this.#noBatchesAt < NO_BATCHES_MS ? 1 : BATCH.events;
+    const calls = [];
+    let bytes = batchOf([]).length - 1; // the first event needs no comma
+    for (const call of this.#calls) {
+      if (call.request) continue; // It waits for receipts.
+      bytes += call.bytes + 1;
+      if (calls.length > 0 && (call.isSingle || bytes > BATCH.bytes)) break;
+      calls.push(call);
+      if (call.isSingle || calls.length === most) break;
+    }
+    return calls;
+  }
+
+  async #post(calls) {
+    const request = { open: calls.length, abort: new AbortController(), mayBePassed: false };
+    this.#current = request;
+    for (const call of calls) call.request = request;
+    let timer;
+    if (calls[0].hasWait) {
+      const letPass = () => {
+        request.mayBePassed = true;
+        this.#advance();
+      };
+      timer = setTimeout(letPass, TRANSIT.ms + calls[0].bytes / TRANSIT.bytesPerMs);
+      request.onArrival = (arrival) => {
+        clearTimeout(timer);
+        arrival.then(letPass);
+      };
+    }
+    // A burst can fill the cluster. Only the route for batches waits for room.
+    const isInBurst = performance.now() - this.#batchAt < BURST_MS;
+    const isBatch = calls.length > 1 || (isInBurst && !calls[0].isSingle);
+    let answer;
+    let failure;
+    try {
+      answer = await this.#ask('POST', isBatch ? '/v1/user-events/batch' : '/v1/user-events', {
+        body: isBatch ? batchOf(calls) : calls[0].json,
+        patience: Math.max(...calls.map(({ patience }) => patience)),
+        signal: request.abort.signal,
+        progress: request,
+      });
+    } catch (error) {
+      failure = error;
+    }
+    clearTimeout(timer);
+    for (const call of calls) call.request = null;
+    if (request.open > 0) { // or all were cancelled
+      if (isBatch) this.#onBatchAnswer(calls, request, answer, failure);
+      else if (failure) this.#onFailure(calls, failure);
+      else this.#onTaken(calls[0], answer);
+    }
+    if (request.isAsking) request.abort.abort();
+    if (this.#current === request) this.#current = undefined;
+    this.#advance();
+  }
+
+  // The answer to a call with `wait` comes only with the receipts. But the agent reads requests as
+  // they arrive. So if it answers a later request first, it has taken the event.
+  async #pass(request) {
+    Object.assign(request, { mayBePassed: false, isAsking: true });
+    const progress = {};
+    const { signal } = request.abort;
+    const failure = await this.#ask('GET', '/v1/health/live', { signal, progress })
+      .then(() => {}, (error) => error);
+    request.isAsking = false;
+    if (this.#current !== request || request.status || signal.aborted) return;
+    if (progress.status) {
+      this.#current = undefined;
+    } else {
+      request.mayBePassed = true;
+      this.#setBack(failure);
+    }
+    this.#advance();
+  }
+
+  #onBatchAnswer(calls, { status, refusal }, answer, failure) {
+    const ids = (answer ?? parsed(refusal))?.ids;
+    this.#batchAt = Array.isArray(ids) ? performance.now() : -Infinity;
+    if (Array.isArray(ids)) {
+      calls.slice(0, ids.length).forEach((call, at) => this.#onTaken(call, { id: ids[at] }));
+      const rest = calls.slice(ids.length);
+      if (rest.length === 0) return;
+      if (failure) {
+        this.#onFailure(PASSING.has(failure.code) ? rest : rest.slice(0, 1), failure);
+        return;
+      }
+    }
+    if (!status || PASSING.has(failure?.code)) {
+      this.#onFailure(calls, failure);
+    } else if (status === 400) {
+      // One of the events is malformed. The answer to its own request says why.
+      for (const call of calls) call.isSingle = true;
+    } else {
+      // An agent before 0.10.0, or a server that does not forward this route.
+      this.#batchAt = -Infinity;
+      this.#noBatchesAt = performance.now();
+      if (status >= 400) return;
+      this.#onFailure(calls, new MusterError('lost',
+        `the answer to ${calls.length} events has the status ${status}, but not their ids`));
+    }
+  }
+
+  #onTaken(call, sent) {
+    this.#attempt = 0;
+    if (this.#forget(call)) call.resolve(sent);
+  }
+
+  #onFailure(calls, error) {
+    const isPassing = PASSING.has(error.code);
+    for (const call of calls) if (!isPassing || !call.retry) this.#fail(call, error);
+    const isRetried = calls.some((call) => this.#calls.has(call));
+    if (isRetried || error.code === 'timeout') this.#setBack(error);
+  }
+
+  // Calls with `retry` wait for the next attempt. Other calls may neither wait for that nor
+  // overtake them, so they fail.
+  #setBack(error) {
+    const unsent = error.code !== 'lost' && error.code !== 'timeout' ? error : new MusterError(
+      'unreachable', `the event was not sent, because ${error.message}`, { cause: error });
+    let isRetried = false;
+    for (const call of this.#calls) {
+      if (call.request) continue;
+      if (call.retry) isRetried = true;
+      else this.#fail(call, unsent);
+    }
+    if (!isRetried || this.#pause) return;
+    this.#attempt += 1;
+    this.#pause = setTimeout(() => {
+      this.#endPause();
+      this.#advance();
+    }, retryDelay(error, this.#attempt));
+    try {
+      this.#onRetry(error, this.#attempt);
+    } catch (thrown) {
+      for (const call of this.#calls) if (!call.request) this.#fail(call, thrown);
+    }
+  }
+
+  #endPause() {
+    clearTimeout(this.#pause);
+    this.#pause = undefined;
+  }
+
+  #callsOf(signal) {
+    if (!this.#signals.has(signal)) {
+      this.#signals.set(signal, new Set());
+      signal.addEventListener('abort', this.#cancel);
+    }
+    return this.#signals.get(signal);
+  }
+
+  #cancel = ({ target: signal }) => {
+    for (const call of this.#signals.get(signal)) {
+      this.#fail(call, signal.reason);
+      if (!call.request) continue;
+      call.request.open -= 1;
+      if (call.request.open === 0) call.request.abort.abort();
+    }
+  };
+
+  #fail(call, error) {
+    if (this.#forget(call)) call.reject(error);
+  }
+
+  // False if the call has already ended.
+  #forget(call) {
+    if (!this.#calls.delete(call)) return false;
+    const sharing = this.#signals.get(call.signal);
+    if (sharing?.delete(call) && sharing.size === 0) {
+      this.#signals.delete(call.signal);
+      call.signal.removeEventListener('abort', this.#cancel);
+    }
+    if (this.#calls.size === 0) {
+      this.#attempt = 0;
+      this.#endPause();
+    }
+    return true;
+  }
+}
+
+function batchOf(calls) {
+  return `{"events":[${calls.map(({ json }) => json).join()}]}`;
+}
+
+function utf8Length(text) {
+  return /[\u0080-\uffff]/.test(text) ? new TextEncoder().encode(text).length : text.length;
+}
+
+function retryDelay(error, attempt) {
+  const longest = Math.min(RETRY_MS.first * 2 ** (attempt - 1), RETRY_MS.longest);
+  return error.retryAfter ?? longest * (0.5 + Math.random() / 2);
+}
+
+function parsed(text) {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined; // A proxy has answered, not the agent.
+  }
+}
+
+function refused({ status, retryAfter }, text) {
+  const { code, message, ...details } = parsed(text)?.error ?? {
     code: status >= 500 ? 'unavailable' : 'bad_request',
     message: `the answer has the status ${status}`,
   };
@@ -275,9 +523,10 @@ function query({ nearMin, ...values }) {
   return set.length ? `?${new URLSearchParams(set)}` : '';
 }
 
-function withPayload({ payload_base64: base64, ...event }) {
-  if (base64 !== undefined) event.payload = fromBase64(base64);
-  return event;
+function withPayload(event) {
+  if (event.payload_base64 === undefined) return event;
+  const { payload_base64: base64, ...rest } = event;
+  return { ...rest, payload: fromBase64(base64) };
 }
 
 function fromBase64(base64) {

@@ -137,7 +137,7 @@ export interface SendOptions extends Cancellable {
   timeout?: number;
   /**
    * Tries again until the agent has the event. If a connection breaks before the answer, the event
-   * can be sent twice.
+   * can be sent twice. Later calls wait for this one; those without `retry` fail instead.
    */
   retry?: boolean;
 }
@@ -206,6 +206,7 @@ export class Muster {
   /** As `watch`, for services. */
   watchServices(filter?: ServiceFilter): AsyncGenerator<Service[], never, void>;
 
+  /** Events keep the order of the calls. Calls that overlap share requests, which is faster. */
   send(name: string, payload?: Payload, options?: SendOptions): Promise<Sent>;
   /** The latest value of each retained key. */
   retained(options?: { name?: string } & Cancellable): Promise<Omit<UserEvent, 'id'>[]>;

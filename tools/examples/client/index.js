@@ -46,7 +46,7 @@ function opener(agent) {
   const { path: base, ...target } = parse(agent);
   const { request: begin } = agent.startsWith('https:') ? https : http;
   // Each request has its own connection, so none meets one that the agent is about to close.
-  return (path, { body, ...options }) => new Promise((resolve, reject) => {
+  return (path, { body, ...options }, onArrival) => new Promise((resolve, reject) => {
     const request = begin({ ...target, path: base + path, agent: false, ...options });
     request.on('response', (response) => resolve({
       status: response.statusCode,
@@ -54,7 +54,23 @@ function opener(agent) {
       chunks: response,
     }));
     request.on('error', (error) => reject(explain(error, agent)));
-    request.end(body);
+    if (body === undefined) {
+      request.end();
+      return;
+    }
+    const written = write(request, body);
+    // Over TCP, a request that is written can still be under way.
+    if (target.socketPath) onArrival?.(written);
+  });
+}
+
+// `request.end` adds an empty write. After a long body, the agent can have answered and closed by
+// then. That write would fail with EPIPE, and the answer would be lost.
+function write(request, body) {
+  const bytes = Buffer.from(body);
+  request.setHeader('content-length', bytes.length);
+  return new Promise((resolve) => {
+    request.write(bytes, (error) => error || resolve());
   });
 }
 

@@ -1,6 +1,8 @@
 // The client with real agents.
 
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import http from 'node:http';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
@@ -92,6 +94,77 @@ test('a retained value may have 1 MiB', async () => {
   await assert.rejects(here.send('large', `${value}.`, options), { code: 'too_large' });
 });
 
+test('overlapping calls of all kinds arrive in order, and bad ones fail alone', async () => {
+  const events = await there.subscribe({ name: 'mixed' });
+  const large = { key: 'large', retain: true };
+  const kinds = {
+    10: ['mixed', '\ud800'],
+    11: ['mixed', 17],
+    20: ['mixed', 'x', { wait: 'all' }],
+    200: ['mixed', 'x'.repeat(500_000), large],
+    300: ['mixed', '\u20ac\0'.repeat(16_000)],
+    400: ['mixed', new Uint8Array([255, 0])],
+    500: ['no blanks', 'x'],
+    1500: ['mixed', 'x'.repeat(65_537)],
+  };
+  const calls = Array.from({ length: 1_700 }, (_, at) => kinds[at] ?? ['mixed', `${at}`]);
+  const results = await Promise.allSettled(calls.map((call) => here.send(...call)));
+  assert.deepEqual(results.flatMap(({ reason }, at) => (reason ? [[at, reason.code]] : [])),
+    [[10, 'bad_request'], [11, 'bad_request'], [500, 'bad_request'], [1500, 'too_large']]);
+  for (const [at, { value }] of results.entries()) {
+    if (!value) continue;
+    const { payload, from, sequence } = await next(events);
+    assert.deepEqual([payload, `${from.id}:${sequence}`], [calls[at][1], value.id]);
+  }
+  await events.return();
+  await here.send('mixed', '', large);
+});
+
+test('a burst of calls takes few requests', async () => {
+  const events = await there.subscribe({ name: 'burst' });
+  const socketPath = cluster.address(1).slice('unix:'.length);
+  const statuses = [];
+  const proxy = http.createServer((request, response) => {
+    const { method, url: path, headers } = request;
+    request.pipe(http.request({ socketPath, method, path, headers }, (answer) => {
+      statuses.push(answer.statusCode);
+      answer.pipe(response.writeHead(answer.statusCode, answer.headers));
+    }));
+  }).listen(0, '127.0.0.1');
+  await once(proxy, 'listening');
+  const browser = new BrowserMuster(`http://127.0.0.1:${proxy.address().port}`);
+  const payloads = Array.from({ length: 2_001 }, (_, at) => `${at}`);
+  await Promise.all(payloads.map((payload) => browser.send('burst', payload)))
+    .finally(() => proxy.close().closeAllConnections());
+  for (const payload of payloads) assert.equal((await next(events)).payload, payload);
+  await events.return();
+  assert.deepEqual(statuses, [200, 200, 200]);
+});
+
+test('calls that wait for a silent member keep their places, and wait side by side', async () => {
+  const events = await here.subscribe({ name: 'waited' });
+  const payloads = Array.from({ length: 30 }, (_, at) => `${at}`.padEnd(at % 5 ? 0 : 60_000));
+  payloads[3] = 'x'.repeat(1 << 20);
+  const optionsOf = (at) => ({
+    ...(at % 3 !== 2 && { wait: 'all', timeout: 60_000 }),
+    ...(at === 3 && { key: 'large', retain: true }),
+  });
+  cluster.agent(2).pause();
+  let answered = 0;
+  const calls = payloads.map((payload, at) => (
+    here.send('waited', payload, optionsOf(at)).then(() => { answered += 1; })));
+  try {
+    await calls.at(-1);
+    assert.equal(answered, 10);
+  } finally {
+    cluster.agent(2).resume();
+  }
+  await Promise.all(calls);
+  for (const payload of payloads) assert.ok((await next(events)).payload === payload);
+  await events.return();
+  await here.send('waited', '', { key: 'large', retain: true });
+});
+
 test('over TCP, the client may read, but not write', async () => {
   const address = `${cluster.ip(4)}:8080`;
   await cluster.startAgent(4, `--http=${address}`);
@@ -111,6 +184,9 @@ test('a browser reads and writes through the server of the application', async (
     const notes = await browser.subscribe({ name: 'note' });
     await browser.send('note', 'hello');
     assert.equal((await next(notes)).payload, 'hello');
+    // This server does not forward batches.
+    await Promise.all(['a', 'b', 'c'].map((payload) => browser.send('note', payload)));
+    for (const payload of ['a', 'b', 'c']) assert.equal((await next(notes)).payload, payload);
     await notes.return();
     await assert.rejects(browser.send('cache.drop'), { code: 'bad_request' });
   } finally {

@@ -2,6 +2,7 @@
 
 import { once } from 'node:events';
 import http from 'node:http';
+import { buffer } from 'node:stream/consumers';
 
 export class FakeAgent {
   path;
@@ -12,6 +13,9 @@ export class FakeAgent {
   requests = [];
   authorization; // of the last request
   refusals = []; // answers to the next requests: [status, headers, body]
+  hasBatches = true; // false: as before 0.10.0
+  judge = () => undefined; // returns the refusal of an event: [status, headers, error]
+  delay = () => undefined; // gets each request; its answer waits for the result
   #server;
   #streams = new Set();
 
@@ -45,26 +49,44 @@ export class FakeAgent {
 
   async #answer(request, response) {
     const { pathname, searchParams } = new URL(request.url, 'http://agent');
-    let body = '';
-    for await (const piece of request) body += piece;
-    body = body && JSON.parse(body);
+    const bytes = await buffer(request);
+    const body = bytes.length > 0 ? JSON.parse(bytes) : '';
     this.authorization = request.headers.authorization;
-    this.requests.push({ method: request.method, path: pathname, body });
+    const asked = { method: request.method, path: pathname, body, bytes: bytes.length, response };
+    this.requests.push(asked);
     const refusal = this.refusals.shift();
     if (refusal) {
       response.writeHead(refusal[0], refusal[1]).end(JSON.stringify(refusal[2]));
     } else if (pathname === '/v1/events') {
       this.#stream(request.headers['last-event-id'], searchParams, response);
-    } else if (pathname === '/v1/user-events') {
-      response.end(JSON.stringify({ id: `f00d:${this.publish(body)}` }));
+    } else if (pathname.startsWith('/v1/user-events')) {
+      const [status, headers, answer] = this.#take(pathname.endsWith('/batch'), body);
+      await this.delay(asked);
+      response.writeHead(status, headers).end(JSON.stringify(answer));
     } else if (pathname.startsWith('/v1/cursors/')) {
       this.cursors[pathname.slice('/v1/cursors/'.length)] = body.after;
       response.end(JSON.stringify(body));
     } else if (pathname === '/v1/services') {
       response.end(JSON.stringify({ version: `${this.version}`, services: this.services }));
     } else {
+      await this.delay(asked);
       response.end('{}');
     }
+  }
+
+  #take(isBatch, body) {
+    if (isBatch && !this.hasBatches) return [404, {}, { error: { code: 'not_found' } }];
+    const events = isBatch ? body.events : [body];
+    if (events.some(({ name }) => typeof name !== 'string')) {
+      return [400, {}, { error: { code: 'bad_request', message: 'a name is no string' } }];
+    }
+    const ids = [];
+    for (const event of events) {
+      const refusal = this.judge(event);
+      if (refusal) return [refusal[0], refusal[1], { error: refusal[2], ...(isBatch && { ids }) }];
+      ids.push(`f00d:${this.publish(event)}`);
+    }
+    return [200, {}, isBatch ? { ids } : { id: ids[0] }];
   }
 
   #stream(lastEventId, parameters, response) {

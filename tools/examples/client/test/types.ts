@@ -20,5 +20,8 @@ for await (const services of muster.watchServices({ name: 'web', status: 'up' })
   services.map(({ address, member }) => `${address} on ${member.name}`);
 }
 
+const { member } = await muster.owner('nightly', { service: 'web', nearMin: 2 });
+await muster.services({ near: true, member: member?.name });
+
 // @ts-expect-error A payload is text or bytes.
 await muster.send('cache.drop', { id: 17 });
