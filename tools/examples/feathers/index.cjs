@@ -8,7 +8,7 @@ const Frames = require('./frames.cjs');
 const Outbox = require('./outbox.cjs');
 const Outgoing = require('./outgoing.cjs');
 
-const CLOSE_MS = 2_000;
+const READS = new Set(['find', 'get']);
 
 const itself = (message) => message;
 
@@ -26,9 +26,15 @@ const sync = (options = {}) => (app) => {
 
   const frames = new Frames();
   // package.json says where the client is. The packed file has its own copy.
-  const muster = import('#client').then(({ Muster }) => new Muster(agent));
+  const muster = import('#client').then(({ Muster }) => new Muster(agent, { onRetry }));
+  const sending = { retry: true, signal };
   const outbox = new Outbox(
-    async (payload) => (await muster).send(key, payload, { retry: true, signal }), report);
+    (payload) => muster.then((client) => client.send(key, payload, sending)), report);
+
+  function onRetry(error, attempt) {
+    if (attempt === 1) console.warn(`muster: ${error.message}; trying again`);
+    if (error.code !== 'busy') outbox.noteAgentAway();
+  }
 
   const receive = (event) => {
     // An empty payload: another application has lost events.
@@ -66,11 +72,15 @@ const sync = (options = {}) => (app) => {
     }
   });
 
+  // Hooks of the application run outside the hook that emits the events of a call.
+  const paced = (context, next) => (
+    READS.has(context.method) ? next() : next().then(() => outbox.pace()));
+  app.hooks({ around: { all: [paced] } });
+
   app.hooks({
     teardown: [async (context, next) => {
       await next();
-      const late = new Promise((resolve) => { setTimeout(resolve, CLOSE_MS).unref(); });
-      await Promise.race([outbox.flush(), late]);
+      await outbox.close();
       stop.abort();
     }],
   });

@@ -3,10 +3,15 @@
 // Decides what leaves the process. Every member of the cluster stores it on disk.
 
 const CONTEXT_FIELDS = ['path', 'method', 'type', 'event', 'id'];
+const PASSWORD = new Set(['password']);
 
 const isObject = (value) => typeof value === 'object' && value !== null;
-const pick = (object, names) => Object.fromEntries(
-  names.filter((name) => name in object).map((name) => [name, object[name]]));
+
+function pick(object, names) {
+  const picked = {};
+  for (const name of names) if (name in object) picked[name] = object[name];
+  return picked;
+}
 
 // The two services of OAuth hold the authentication service in `service`.
 const isAuthentication = (service) => [service, service?.service, service?.service?.service]
@@ -62,27 +67,36 @@ module.exports = class Outgoing {
   }
 
   // What other hosts get of a message of feathers-sync; undefined if it stays here.
-  of({ context, ...message }) {
+  of(message) {
+    const { path, data: record, context } = message;
     const { services } = this.#app;
-    const service = services[message.path];
-    if (isAuthentication(service) || isLogin(message.data)) return undefined;
+    const service = services[path];
+    if (isAuthentication(service) || isLogin(record)) return undefined;
     // The id and the dispatch of a login or logout are its token.
-    if (!isObject(context) || isAuthentication(services[context.path])) return message;
+    if (!isObject(context) || isAuthentication(services[context.path])) {
+      const { context: _, ...rest } = message;
+      return rest;
+    }
 
     const passwords = this.#passwordFields();
-    const dispatch = this.#dispatchOf(message.data, context, service?.id ?? 'id');
-    const data = without(passwords, message.data, dispatch ?? message.data);
-    const params = pick(context.params ?? {}, this.#params);
-    const named = without(passwords, { ...pick(context, this.#fields), params });
+    const dispatch = this.#dispatchOf(record, context, service?.id ?? 'id');
+    const data = without(passwords, record, dispatch ?? record);
+    const named = pick(context, this.#fields);
+    named.params = pick(context.params ?? {}, this.#params);
+    const travelling = pick(context, CONTEXT_FIELDS);
     // Browsers get `dispatch`, or else `result`. Receivers before 0.10.0 need both in the message.
-    const own = { result: data, ...(dispatch && { dispatch }) };
-    return { ...message, data, context: { ...pick(context, CONTEXT_FIELDS), ...own, ...named } };
+    travelling.result = data;
+    if (dispatch) travelling.dispatch = dispatch;
+    const hasNames = this.#fields.length + this.#params.length > 0;
+    Object.assign(travelling, hasNames ? without(passwords, named) : named);
+    return { ...message, data, context: travelling };
   }
 
   #passwordFields() {
+    if (this.#authentications.length === 0) return PASSWORD;
     const configured = this.#authentications.flatMap((each) => Object.values(each.strategies ?? {}))
       .map((strategy) => strategy.configuration?.entityPasswordField);
-    return new Set(['password', ...configured]);
+    return new Set([...PASSWORD, ...configured]);
   }
 
   // A record as clients may see it; undefined if the application hides nothing.

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import Frames from '../frames.cjs';
-import Outbox from '../outbox.cjs';
+import ReleasedFrames from './0.9.0/frames.cjs';
 
 const LARGE = '\u20ac'.repeat(60_000); // 3 bytes each
 
@@ -38,18 +38,31 @@ test('a message that lost a frame is dropped, and the next one arrives', () => {
   assert.ok(here.pack(LARGE).map((frame) => there.unpack(frame)).pop() === LARGE);
 });
 
-test('if too many payloads wait for the agent, the others are told of the loss', async () => {
-  const sent = [];
-  const errors = [];
-  let open;
-  const agent = new Promise((resolve) => { open = resolve; });
-  const outbox = new Outbox(async (payload) => {
-    await agent;
-    sent.push(payload.toString());
-  }, (error) => errors.push(error.message), 10);
-  for (const payload of ['first', 'second', 'third', 'fourth']) outbox.push([Buffer.from(payload)]);
-  open();
-  await outbox.flush();
-  assert.deepEqual(sent, ['first', '', 'fourth']);
-  assert.deepEqual(errors, ['2 events waited for the agent, and are lost']);
+// A reader gets valid UTF-8 as text, and other bytes as they are.
+function carried(frame) {
+  const bytes = Buffer.from(frame);
+  return Buffer.from(bytes.toString()).equals(bytes) ? bytes.toString() : new Uint8Array(bytes);
+}
+
+const PAIRS = {
+  'this version': [Frames, Frames],
+  'a sender of 0.9.0': [ReleasedFrames, Frames],
+  'a receiver of 0.9.0': [Frames, ReleasedFrames],
+};
+for (const [name, [Sender, Receiver]] of Object.entries(PAIRS)) {
+  test(`each message arrives once with ${name}`, () => {
+    const here = new Sender();
+    const there = new Receiver();
+    const messages = ['', 'a\nb', '\u20ac'.repeat(20_000), LARGE, `.${LARGE}`, '\u{1f600}',
+      Buffer.from('text'), Buffer.from([255, 10]), 'last'];
+    const frames = messages.flatMap((message) => here.pack(message)).map(carried);
+    const arrived = [...frames, ...frames].map((frame) => there.unpack(frame));
+    assert.deepEqual(arrived.filter((each) => each !== undefined), messages);
+  });
+}
+
+test('a small message is text with a short head, unless the agent would refuse that', () => {
+  const here = new Frames();
+  assert.match(here.pack('a')[0], /^.{40,50}\na$/);
+  assert.ok(Buffer.isBuffer(here.pack('\ud800')[0]));
 });

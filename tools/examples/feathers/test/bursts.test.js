@@ -1,0 +1,73 @@
+// Many records in a row, between two applications with a real agent each.
+
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+
+import { feathers } from '@feathersjs/feathers';
+import sync from 'feathers-sync-muster';
+
+import { Cluster, until } from '../../testing/cluster.js';
+import released from './0.9.0/index.cjs';
+
+let cluster;
+before(async () => { cluster = await Cluster.start(2); });
+after(() => cluster?.stop());
+
+async function pair(t, sender = sync, receiver = sync) {
+  const key = `test-${Math.random()}`;
+  const [here, there] = [sender, receiver].map((configure, at) => feathers()
+    .configure(configure({ agent: cluster.address(at + 1), key }))
+    .use('notes', { create: async (note) => note }));
+  t.after(() => Promise.all([here.teardown(), there.teardown()]));
+  const heard = [];
+  there.service('notes').on('created', ({ id }) => heard.push(id));
+  for (const app of [here, there]) app.on('sync-gap', () => heard.push('gap'));
+  await Promise.all([here.sync.ready, there.sync.ready]);
+  const arrive = async (count) => {
+    await until(`${count} records`, () => heard.length >= count);
+    assert.deepEqual(heard, Array.from({ length: count }, (_, id) => id));
+  };
+  return { here, notes: here.service('notes'), heard, arrive };
+}
+
+const VERSIONS = {
+  'this version': [10_000, sync, sync],
+  'a receiver of 0.9.0': [3_000, sync, released],
+  'a sender of 0.9.0': [100, released, sync],
+};
+for (const [name, [count, ...versions]] of Object.entries(VERSIONS)) {
+  test(`a loop of calls arrives in order with ${name}`, async (t) => {
+    const { notes, arrive } = await pair(t, ...versions);
+    const warn = t.mock.method(console, 'warn');
+    for (let id = 0; id < count; id += 1) {
+      await notes.create({ id, text: '\u20ac\0\uffff'.repeat(id % 1_000 === 7 ? 10_000 : 1) });
+    }
+    await arrive(count);
+    assert.doesNotMatch(warn.mock.calls.map((call) => call.arguments).join(), /broke/);
+  });
+}
+
+test('records leave while a loop runs that needs no I/O', async (t) => {
+  const { notes, heard, arrive } = await pair(t);
+  let id = 0;
+  for (; heard.length === 0 && id < 50_000; id += 1) await notes.create({ id });
+  assert.notEqual(heard.length, 0);
+  await arrive(id);
+});
+
+test('teardown waits for the records of a bulk call', async (t) => {
+  const { here, notes, arrive } = await pair(t);
+  await notes.create(Array.from({ length: 3_000 }, (_, id) => ({ id })));
+  await here.teardown();
+  await arrive(3_000);
+});
+
+test('if the agent dies in a burst, calls go on, and each record arrives once', async (t) => {
+  const { notes, arrive } = await pair(t);
+  for (let id = 0; id < 4_000; id += 1) {
+    await notes.create({ id });
+    if (id === 2_000) await cluster.kill(1);
+  }
+  await cluster.startAgent(1);
+  await arrive(4_000);
+});
