@@ -34,6 +34,7 @@ export async function start(command, args, isReady, environment = {}) {
   await inTime(ready, () => `${command} is ready; it said:\n${said.slice(-20).join('\n')}`);
   return {
     said,
+    pid: child.pid,
     async stop(signal = 'SIGTERM') {
       if (child.exitCode !== null || child.signalCode !== null) return;
       const ended = once(child, 'exit');
