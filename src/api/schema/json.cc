@@ -13,17 +13,26 @@ namespace muster::api {
 
 namespace {
 
+// The closing quote of the string that opens at `start`; the last byte if there is none.
+size_t EndOfString(std::string_view text, size_t start) {
+  for (size_t end = text.find('"', start + 1); end != std::string_view::npos;
+       end = text.find('"', end + 1)) {
+    const size_t backslashes = end - 1 - text.find_last_not_of('\\', end - 1);
+    if (backslashes % 2 == 0) return end;
+  }
+  return text.size() - 1;
+}
+
 // Looks only at brackets and commas, and stops at a limit. The parser needs time by the square of
 // the keys in an object.
 absl::Status CheckShape(std::string_view text, size_t values_max) {
   int depth = 0;
   size_t values = 1;
-  bool is_in_string = false;
+
   for (size_t i = 0; i < text.size(); ++i) {
     const char c = text[i];
-    if (c == '"') is_in_string = !is_in_string;
-    if (is_in_string) {
-      i += c == '\\' ? 1 : 0;
+    if (c == '"') {
+      i = EndOfString(text, i);
       continue;
     }
     const bool opens = c == '[' || c == '{';

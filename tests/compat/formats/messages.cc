@@ -12,6 +12,7 @@
 #include "src/agent/services/service_set.h"
 #include "src/base/check.h"
 #include "src/core/asking/asking.h"
+#include "src/core/events/bundles.h"
 #include "src/core/events/patches.h"
 #include "src/core/guests/fields.h"
 #include "src/seal/datagram_sealer.h"
@@ -331,6 +332,33 @@ void AddThird(Messages& messages) {
   messages["third/services_patch"] = Sample(services, write, read);
 }
 
+// What version 4 of the formats has added for events.
+void AddFourth(Messages& messages) {
+  namespace events = core::events;
+  const events::Fragment fragment{Id(1), {3, 2}, {2, 9}, kThen,  5,   {6, 7},
+                                  true,  4,      0,      "body", true};
+  const events::Have have{Id(1), {3, 4}, 5, {6, 7}, true};
+  messages["fourth/fragment_for_zone"] = OfGuest(fragment);
+  messages["fourth/have_for_zone"] = OfGuest(have);
+  messages["fourth/bundle_fragment"] = OfGuest(events::BundleFragment{fragment});
+  messages["fourth/bundle_have"] = OfGuest(events::BundleHave{have});
+  messages["fourth/poll"] = OfGuest(events::Poll{{Id(1), false, {3, 4}, kThen}});
+  messages["fourth/position"] = OfGuest(events::Position{{3, 4}});
+
+  const UserEvent first{Id(1), {3, 1}, {2, 9}, kThen, 0, "a", "", "one", ""};
+  const UserEvent last{Id(1), {3, 2}, {3, 1}, kNow, 5, "b", "key", "two", ""};
+  const std::vector<UserEventRef> run = {std::make_shared<UserEvent>(first),
+                                         std::make_shared<UserEvent>(last)};
+  const auto read = [frame = *events::Bundle(run)](std::string_view bytes) {
+    UserEvent bundle = frame;
+    bundle.unread = bytes;
+    const std::vector<UserEventRef> all = events::Unbundle(bundle);
+    return all.empty() ? std::nullopt : std::optional(all);
+  };
+  messages["fourth/bundle"] = Sample(
+      run, [](const auto& all) { return events::Bundle(all)->unread; }, read);
+}
+
 }  // namespace
 
 Messages AllMessages() {
@@ -340,6 +368,7 @@ Messages AllMessages() {
   AddAgent(messages);
   AddSecond(messages);
   AddThird(messages);
+  AddFourth(messages);
   return messages;
 }
 

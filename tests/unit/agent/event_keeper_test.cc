@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -417,6 +418,31 @@ TEST_F(EventKeeperTest, AnUnreadableFileIsToldAtTheStart) {
       << writer_.state().error.Line();
   node_->Receive("1");
   EXPECT_TRUE(WaitSeen({"peer:1"}));
+}
+
+TEST_F(EventKeeperTest, ManyEventsShareOneWaitForTheDisk) {
+  std::vector<core::events::Draft> drafts(4);
+  for (const size_t i : {0u, 1u, 3u})
+    drafts[i] = {.name = "deploy", .key = "", .payload = std::to_string(i)};
+  std::optional<EventKeeper::SentAll> sent;
+  keeper_->SendAll(drafts, [&](const EventKeeper::SentAll& all) {
+    sent = all;
+    EXPECT_EQ(OnDisk(), (Strings{"self:0", "self:1"}));
+  });
+  EXPECT_FALSE(sent);
+  ASSERT_TRUE(Flush(loop_, writer_));
+  ASSERT_TRUE(sent);
+  EXPECT_EQ(sent.value_or(EventKeeper::SentAll()).taken, (std::vector<Sequence>{{1, 1}, {1, 2}}));
+  EXPECT_FALSE(sent.value_or(EventKeeper::SentAll()).refusal.status.ok());
+}
+
+TEST_F(EventKeeperTest, TheNodeLearnsWhenTheDiskIsBehind) {
+  // The loop does not run, so the first batch does not end.
+  for (size_t i = 0; i < (EventKeeper::kBehindAfter + 1) * EventKeeper::kFullEvents; ++i)
+    node_->Receive("x");
+  EXPECT_TRUE(node_->is_behind);
+  ASSERT_TRUE(Flush(loop_, writer_));
+  EXPECT_FALSE(node_->is_behind);
 }
 
 }  // namespace

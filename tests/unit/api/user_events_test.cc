@@ -216,5 +216,66 @@ TEST_F(UserEventRequests, MetricsCountThem) {
   }
 }
 
+class EventBatches : public UserEventRequests {
+ protected:
+  ExchangePtr PostEvents(const std::string& events) {
+    return Call("POST", "/v1/user-events/batch", R"({"events":[)" + events + "]}");
+  }
+  // Takes so many events of the oldest batch.
+  void Take(size_t count, const absl::Status& refusal = absl::OkStatus()) {
+    ASSERT_FALSE(events_.batches.empty());
+    UserEvents::SentAll sent;
+    while (sent.taken.size() < count) sent.taken.push_back({3, ++last_});
+    sent.refusal.status = refusal;
+    const auto done = events_.batches.front().done;
+    events_.batches.pop_front();
+    done(sent);
+    Settle();
+  }
+
+  uint64_t last_ = 0;
+};
+
+TEST_F(EventBatches, AllAreTakenInOrder) {
+  const auto sent = PostEvents(
+      R"({"name":"a","payload":"\\"},{"name":"b","payload_base64":"/w==","key":"k","retain":true})");
+  const std::vector<core::events::Draft> drafts = events_.batches.at(0).drafts;
+  ASSERT_EQ(drafts.size(), 2u);
+  EXPECT_EQ(drafts[0].payload, "\\");
+  EXPECT_EQ(drafts[1].payload, "\xff");
+  EXPECT_TRUE(drafts[1].is_retained);
+  EXPECT_FALSE(sent->answered());
+  Take(2);
+  EXPECT_EQ(DumpJson(sent->body()), R"({"ids":["00000001000000000000000000000001:3-1",)"
+                                    R"("00000001000000000000000000000001:3-2"]})");
+}
+
+TEST_F(EventBatches, AWrongEventIsNamedAndEndsTheBatch) {
+  const auto sent = PostEvents(R"({"name":"a"},{"name":"b","wait":"all"},{"name":"c"})");
+  EXPECT_EQ(events_.batches.at(0).drafts.size(), 1u);
+  Take(1);
+  EXPECT_EQ(sent->status(), 400);
+  EXPECT_EQ(sent->message(), "events[1]: unknown field 'wait'");
+  EXPECT_EQ(sent->body()["ids"].size(), 1u);
+  EXPECT_EQ(PostEvents(R"({"name":"a b"})")->body()["ids"], Json::array());
+  EXPECT_EQ(PostEvents("")->message(), "the field 'events' has 0 events");
+  std::string many = "{}";
+  for (int i = 0; i < 1000; ++i) many += ",{}";
+  EXPECT_EQ(PostEvents(many)->message(), "the field 'events' has 1001 events");
+  EXPECT_EQ(Call("POST", "/v1/user-events/batch", "[]")->status(), 400);
+  EXPECT_TRUE(events_.batches.empty());
+}
+
+TEST_F(EventBatches, TheRestWaitsForRoomForABoundedTime) {
+  const auto sent = PostEvents(R"({"name":"a"},{"name":"b"},{"name":"c"})");
+  Take(1, absl::ResourceExhaustedError("full"));
+  Advance(Duration::Millis(1));
+  EXPECT_EQ(events_.batches.at(0).drafts.at(0).name, "b");
+  Advance(Duration::Seconds(2));
+  Take(1, absl::ResourceExhaustedError("full"));
+  EXPECT_EQ(sent->status(), 429);
+  EXPECT_EQ(sent->body()["ids"].size(), 2u);
+}
+
 }  // namespace
 }  // namespace muster::api

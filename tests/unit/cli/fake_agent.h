@@ -87,6 +87,11 @@ class FakeProcess : public Process {
     input_read = read.size() < max ? 0 : input_read + max;  // the next command reads it again
     return read;
   }
+  std::string ReadSomeInput(size_t max) override {
+    std::string read = input.substr(input_read, max);
+    input_read = read.empty() ? 0 : input_read + read.size();
+    return read;
+  }
   std::optional<int> RunShell(const ShellCommand& command) override {
     runs.push_back(command.text + " < " + command.input);
     last_limit = command.limit;

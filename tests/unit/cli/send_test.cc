@@ -123,5 +123,37 @@ TEST(PayloadTest, LongOnesAreCutBetweenCharacters) {
   EXPECT_EQ(FormatPayload(event), "(2 bytes)");
 }
 
+constexpr char kBatch[] = "POST /v1/user-events/batch";
+
+TEST_F(SendTest, EachLineIsAnEvent) {
+  agent_.On(kBatch, R"({"ids":["s:1-1","s:1-2","s:1-3"]})");
+  process_.input =
+      "\xef\xbb\xbf"
+      "a\r\n\r\nb\r\n";
+  EXPECT_EQ(Run("send n - --lines --text"), ExitCode::kOk);
+  EXPECT_EQ(agent_.requests().back(),
+            std::string(kBatch) +
+                R"( {"events":[{"name":"n","payload":"a"},{"name":"n","payload":""},)"
+                R"({"name":"n","payload":"b"}]})");
+  EXPECT_EQ(out_, "s:1-1\ns:1-2\ns:1-3\n");
+  Run("send n - --lines");
+  EXPECT_TRUE(HasPart(err_, "--text removes them"));
+  EXPECT_EQ(Run("send n x --lines"), ExitCode::kUsage);
+  EXPECT_EQ(Run("send n - --lines --retain --key k"), ExitCode::kUsage);
+}
+
+TEST_F(SendTest, LinesThatFindNoRoomAreSentAgainAndAnErrorNamesItsLine) {
+  agent_.On(kBatch,
+            Reply{429, R"({"error":{"code":"busy","cause":"sending_too_fast","message":"m"},)"
+                       R"("ids":["s:1-1"]})"});
+  agent_.On(kBatch, R"({"ids":["s:1-2"]})");
+  process_.input = "a\n\xff\n" + std::string(UserEvent::kPayloadBytesMax + 1, 'x') + "\nd";
+  EXPECT_NE(Run("send n - --lines"), ExitCode::kOk);
+  EXPECT_EQ(agent_.requests().back(),
+            std::string(kBatch) + R"( {"events":[{"name":"n","payload_base64":"/w=="}]})");
+  EXPECT_EQ(out_, "s:1-1\ns:1-2\n");
+  EXPECT_TRUE(HasPart(err_, "line 3 and those after it were not sent"));
+}
+
 }  // namespace
 }  // namespace muster::cli

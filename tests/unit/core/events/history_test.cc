@@ -52,5 +52,32 @@ TEST(HistoryTest, ARangeIsPassedOnOnce) {
   EXPECT_FALSE(history.BeginRange(IdOf(1), {1, 2}, {10, 30})) << "it is not held";
 }
 
+TEST(HistoryTest, ConfirmedEventsMakeRoomAtOnce) {
+  History history(16, kBytes);
+  history.Confirm(IdOf(1), {});
+  for (uint64_t number = 1; number <= 4; ++number) history.Add(Shared(MakeEvent(1, number)));
+  EXPECT_EQ(history.OwnRoomAt(10), At(0) + History::kYoung);
+  history.Confirm(IdOf(1), {1, 1});
+  EXPECT_LE(history.OwnRoomAt(10), At(0));
+  history.Add(Shared(MakeEvent(1, 5)));
+  EXPECT_EQ(history.OwnRoomAt(10), At(0) + History::kYoung);
+}
+
+TEST(HistoryTest, BurstsPushOutNeitherAQuietSenderNorOwnUnconfirmedEvents) {
+  History history(16, kBytes);
+  history.Confirm(IdOf(0), {});
+  history.Add(Shared(MakeEvent(9, 1)));
+  for (uint64_t number = 1; number <= 4; ++number) history.Add(Shared(MakeEvent(0, number, 1)));
+  for (uint64_t number = 1; number <= 20; ++number) {
+    for (uint64_t sender = 1; sender <= 5; ++sender)
+      history.Add(Shared(MakeEvent(sender, number, 2)));
+  }
+  EXPECT_NE(history.Find(IdOf(9), {1, 1}), nullptr);
+  EXPECT_NE(history.Find(IdOf(0), {1, 1}), nullptr);
+  history.Add(Shared(MakeEvent(8, 1, 11'000)));
+  EXPECT_EQ(history.Find(IdOf(9), {1, 1}), nullptr) << "now it is old";
+  history.Check();
+}
+
 }  // namespace
 }  // namespace muster::core::events

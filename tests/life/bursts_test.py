@@ -1,0 +1,64 @@
+"""Many events at once, with real agents (src/manual/events.md)."""
+
+import json
+import signal
+import subprocess
+
+from rack import read
+from rack import until
+
+# One sender's share of this history is 256 KiB.
+SMALL_HISTORY = "--event-history-bytes=1MiB"
+
+
+def follow(host):
+    file = f"{host.data}.events"
+    host.spawn("sh", "-c", f'exec "$@" >{file}', "-",
+               *host.command("events --type user,hello -o jsonl"))
+    until(lambda: "hello" in read(file))
+    return lambda: [event.get("payload", event["type"]).rstrip(".") for event in
+                    map(json.loads, read(file).split("\n")[1:-1])]
+
+
+def send_lines(host, count):
+    lines = "".join(f"{number:.<200}\n" for number in range(count))
+    sent = subprocess.run(host.command("send bulk - --lines"), input=lines, text=True, timeout=100,
+                          capture_output=True)
+    assert sent.returncode == 0, sent.stderr
+    assert len(set(sent.stdout.split())) == count
+
+
+def test_a_burst_of_many_shares_arrives_in_order_and_shares_datagrams(rack):
+    sender, reader, _ = rack.start(3, SMALL_HISTORY, "--tolerance=8s")
+    seen = follow(reader)
+    send_lines(sender, 12_000)
+    until(lambda: seen() == [str(number) for number in range(12_000)])
+    assert int(reader.get("/v1/status")["traffic"]["udp_packets_out"]) < 12_000 / 4
+
+
+def test_a_sender_waits_for_a_frozen_member_but_not_for_a_frozen_reader(rack):
+    sender, reader, frozen = rack.start(3, SMALL_HISTORY, "--tolerance=30s")
+    seen = follow(frozen)
+    follow(reader)
+    rack.processes[-1].send_signal(signal.SIGSTOP)
+    frozen.agent.send_signal(signal.SIGSTOP)
+    batch = json.dumps({"events": [{"name": "bulk", "payload": "x" * 300}] * 1000})
+    answer = sender.get("/v1/user-events/batch", "POST", batch)
+    assert answer["error"]["cause"] == "sending_too_fast", answer["error"]
+    taken = len(answer["ids"])
+    assert 0 < taken < 1000 and f"events[{taken}]" in answer["error"]["message"]
+    frozen.agent.send_signal(signal.SIGCONT)
+    send_lines(sender, 6000)
+    until(lambda: seen() == ["x" * 300] * taken + [str(number) for number in range(6000)])
+
+
+def test_a_line_leaves_before_the_input_has_ended(rack):
+    host, = rack.start(1)
+    seen = follow(host)
+    with subprocess.Popen(host.command("send log - --lines"), stdin=subprocess.PIPE,
+                          stdout=subprocess.DEVNULL) as sender:
+        sender.stdin.write(b"first\nsec")
+        sender.stdin.flush()
+        until(seen, ["first"])
+        sender.stdin.write(b"ond")
+    until(seen, ["first", "second"])
