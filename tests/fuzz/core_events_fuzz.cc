@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "src/base/check.h"
+#include "src/core/events/bundles.h"
 #include "src/core/events/messages.h"
 #include "src/core/events/patches.h"
 #include "src/core/events/port.h"
@@ -46,6 +47,15 @@ void TryAll(std::string_view body) {
   TryOne<Pull>(body);
   TryOne<None>(body);
   TryOne<Patch>(body);
+  TryOne<BundleFragment>(body);
+  TryOne<BundleHave>(body);
+  TryOne<Poll>(body);
+  TryOne<Position>(body);
+  UserEvent bundle;
+  bundle.sequence = {1, 300};
+  bundle.unread = body;
+  for (const UserEventRef& event : Unbundle(bundle))
+    MUSTER_CHECK(event->previous < event->sequence);
 }
 
 std::string Append(std::string_view old, std::string_view change) {

@@ -432,7 +432,8 @@ TEST_F(EventKeeperTest, ManyEventsShareOneWaitForTheDisk) {
   EXPECT_FALSE(sent);
   ASSERT_TRUE(Flush(loop_, writer_));
   ASSERT_TRUE(sent);
-  EXPECT_EQ(sent.value_or(EventKeeper::SentAll()).taken, (std::vector<Sequence>{{1, 1}, {1, 2}}));
+  EXPECT_EQ(sent.value_or(EventKeeper::SentAll()).taken,
+            (std::vector<Sequence>{{epoch_, 1}, {epoch_, 2}}));
   EXPECT_FALSE(sent.value_or(EventKeeper::SentAll()).refusal.status.ok());
 }
 

@@ -237,8 +237,8 @@ class EventBatches : public UserEventRequests {
 };
 
 TEST_F(EventBatches, AllAreTakenInOrder) {
-  const auto sent = PostEvents(
-      R"({"name":"a","payload":"\\"},{"name":"b","payload_base64":"/w==","key":"k","retain":true})");
+  const auto sent = PostEvents(R"({"name":"a","payload":"\\"},)"
+                               R"({"name":"b","payload_base64":"/w==","key":"k","retain":true})");
   const std::vector<core::events::Draft> drafts = events_.batches.at(0).drafts;
   ASSERT_EQ(drafts.size(), 2u);
   EXPECT_EQ(drafts[0].payload, "\\");

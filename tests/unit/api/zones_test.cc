@@ -189,9 +189,9 @@ TEST_F(LostZones, WhyNamesTheZoneUnlessTheMemberHasACauseOfItsOwn) {
   EXPECT_EQ(why["lost_zone"]["finding"], kAms);
   EXPECT_FALSE(Why("n2").contains("lost_zone"));
   Fail("ams", {-3600}, wire::Reason::kProcessGone);
-  const std::string earlier = Why("n6")["cause"];
-  EXPECT_TRUE(earlier.starts_with("n6 failed because its agent does not run")) << earlier;
-  EXPECT_NE(earlier.find("Note: zone ams: its last 3 live members"), std::string::npos) << earlier;
+  const std::string cause = Why("n6")["cause"];
+  EXPECT_TRUE(cause.starts_with("n6 failed because its agent does not run")) << cause;
+  EXPECT_NE(cause.find("Note: zone ams: its last 3 live members"), std::string::npos) << cause;
 }
 
 TEST_F(LostZones, MetricsTakeAnyName) {

@@ -72,7 +72,7 @@ TEST_F(NodeVersionsTest, TheLevelIsThatOfTheOldestMemberThatHasNotLeft) {
   EXPECT_EQ(level(), wire::kOwnLevel);
 }
 
-TEST_F(NodeVersionsTest, TheThirdLevelBeginsWithVersion080) {
+TEST_F(NodeVersionsTest, LevelsBeginWithVersions080And0100) {
   const MemberTable& table = h_.node().members();
   Incarnation incarnation = Running(kOld, "").incarnation;
   const auto run = [&](const std::string& version, wire::State state = wire::State::kAlive) {
@@ -87,16 +87,20 @@ TEST_F(NodeVersionsTest, TheThirdLevelBeginsWithVersion080) {
     EXPECT_EQ(table.IndexBelow(wire::Level::kThird), table.IndexOf(IdOf(kOld)));
     EXPECT_EQ(table.IndexBelow(wire::Level::kSecond), -1);
   }
-  for (const char* version : {"0.8.0", "0.10.0", "0.70.1", "1.0.0"}) {
+  for (const char* version : {"0.8.0", "0.9.0", "0.9.12 +ab"}) {
     run(version);
     EXPECT_EQ(level(), wire::Level::kThird) << version;
     EXPECT_EQ(table.IndexBelow(wire::Level::kThird), -1);
+  }
+  for (const char* version : {"0.10.0", "0.70.1", "1.0.0"}) {
+    run(version);
+    EXPECT_EQ(level(), wire::Level::kFourth) << version;
   }
   run("0.7.1", wire::State::kSuspect);
   run("0.7.1", wire::State::kFailed);
   EXPECT_EQ(level(), wire::Level::kSecond);
   run("0.7.1", wire::State::kLeft);
-  EXPECT_EQ(level(), wire::Level::kThird);
+  EXPECT_EQ(level(), wire::kOwnLevel);
 }
 
 TEST_F(NodeVersionsTest, EachReaderGetsWhatItCanRead) {

@@ -3,7 +3,6 @@
 #include <arpa/inet.h>
 #include <gtest/gtest.h>
 #include <netinet/in.h>
-#include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -102,10 +101,6 @@ struct Listener {
     port = ntohs(address.sin_port);
   }
   ~Listener() { close(fd); }
-  bool HasClient() const {
-    pollfd clients = {fd, POLLIN, 0};
-    return poll(&clients, 1, 0) == 1;
-  }
 
   const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   uint16_t port = 0;
@@ -329,10 +324,11 @@ TEST_F(OwnServicesTest, AProgramThatHasComeBackNeedNotListen) {
   order.every = kEveryMin;
   EXPECT_TRUE(services_->Put(order, 7).ok());
   Restart(true);
-  EXPECT_TRUE(loop_.RunUntil([&] { return listener->HasClient(); }));
+  const std::string up = absl::StrCat(order.port, " up");
+  EXPECT_FALSE(loop_.RunUntil([&] { return Text() != up; }, OwnServices::kSeekAfterMs * 3 / 2))
+      << "the agent looks for it, and it listens";
   EXPECT_TRUE(services_->Put(order, 8).ok());
   listener.reset();
-  const std::string up = absl::StrCat(order.port, " up");
   EXPECT_FALSE(loop_.RunUntil([&] { return Text() != up; }, 5 * kEveryMin.millis()));
 }
 

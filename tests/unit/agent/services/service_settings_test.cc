@@ -46,7 +46,7 @@ TEST(ServiceSettingsTest, MistakesAreNamed) {
        {Case{{"", "80"}, "service ''"}, Case{{"a b", "80"}, "'a b'"},
         Case{{"web", ""}, "port '' is not a number from 1 to 65535"},
         Case{{"web", "65536"}, "port '65536'"}, Case{{"web", "0"}, "port '0'"},
-        Case{{"web", "80", "ping"}, "'ping' is not a check\nwrite tcp, http:/PATH or exec:COMMAND"},
+        Case{{"web", "80", "ping"}, "'ping' is not a check\nwrite tcp, http:/PATH, https:/PATH"},
         Case{{"web", "80", "tcp", "2"}, "every '2' is not a duration"},
         Case{{"web", "80", "tcp", "10ms"}, "every 10ms\nwrite a duration from 100ms to 1h"},
         Case{{"web", "80", "tcp", "2s", {"=x"}}, "tag key"}}) {
