@@ -61,8 +61,7 @@ const char* Fault(const core::EventReport& report, const Checkers::EventObservat
       return event->is_removal() && !old->is_removal() ? nullptr : "is a value that is not newer";
     case ReportKind::kGap: {
       if (report.is_bypassed) return report.last < seen.latest ? nullptr : "was not bypassed";
-      const Sequence first =
-          seen.latest.is_set() ? seen.latest.Next() : Sequence{report.last.epoch, 1};
+      const Sequence first = seen.latest.is_set() ? seen.latest.Next() : Sequence{1, 1};
       return report.first == first && report.last > seen.latest ? nullptr : "is a gap at no place";
     }
     case ReportKind::kBegin:

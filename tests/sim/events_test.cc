@@ -132,6 +132,23 @@ TEST_F(EventsTest, WhatTheHistoryNoLongerHoldsIsOneGapForEachSender) {
   EXPECT_EQ(seen[2], "20");
 }
 
+TEST_F(EventsTest, TheFirstGapOfASenderAlsoCoversItsEarlierRuns) {
+  Start(4, 40);
+  cluster_.faults().Crash(3);
+  ASSERT_TRUE(Send(0, "of the first run").status.ok());
+  cluster_.RunFor(Duration::Seconds(1));
+  cluster_.faults().Restart(0, {});
+  for (int i = 0; i < 12; ++i) {
+    cluster_.RunFor(Duration::Seconds(2));
+    ASSERT_TRUE(Send(0, std::to_string(i)).status.ok());
+  }
+  cluster_.RunFor(Duration::Seconds(1));
+  cluster_.faults().Restart(3, {});
+  ASSERT_TRUE(Agree(Duration::Seconds(5)));
+  ASSERT_EQ(Seen(3).size(), 11u);
+  EXPECT_TRUE(Seen(3)[0].starts_with("gap 1-1 ")) << Seen(3)[0];
+}
+
 // The sender loses its disk, and no other member has one of its events. Host 3 is away meanwhile.
 class LostEventTest : public EventsTest {
  protected:

@@ -252,7 +252,10 @@ void Events::OnNone(const Source& source, const None& none) {
   const std::optional<Sequence> lost = pulls_.OnNone(source, none);
   if (!lost.has_value()) return;
   if (lost->is_set()) {
-    PassOver(EventReport::Kind::kGap, none.subject, *lost, none.since);
+    // The last refusal may name no time. With too early a time in our mark, other members would
+    // take the events for older than themselves, and skip them without a gap.
+    const TimePoint sent_by = none.lost >= *lost ? none.since : turn_.now;
+    PassOver(EventReport::Kind::kGap, none.subject, *lost, sent_by);
   } else if (const UserEventRef later = history_.After(none.subject, latest)) {
     PassOver(EventReport::Kind::kGap, none.subject, later->previous, later->sent_at);
   }
@@ -357,7 +360,8 @@ void Events::PassOver(EventReport::Kind kind, const HostId& sender, const Sequen
   const Sequence latest = LatestOf(sender);
   EventReport report{.kind = kind, .sender = sender, .last = last, .sent_at = sent_at};
   if (kind == EventReport::Kind::kGap) {
-    report.first = latest.is_set() ? latest.Next() : Sequence{last.epoch, 1};
+    // If we have had nothing of the sender, events of its earlier runs may be lost too.
+    report.first = latest.is_set() ? latest.Next() : Sequence{1, 1};
     ++stats_.lost;
   }
   tools_.Report(std::move(report));
