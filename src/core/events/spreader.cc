@@ -28,11 +28,14 @@ void Spreader::Give(const UserEventRef& event, const HostId& to, uint64_t reques
 
 void Spreader::Begin(Flight flight, const MemberView* to) {
   if (to == nullptr) return;
-  if (!mailer_.CanRead(to->id(), *flight.event)) {
+  const bool is_bundle = IsBundle(*flight.event);
+  if (!mailer_.CanRead(to->id(), *flight.event) || (is_bundle && IsFull(to->id()))) {
     if (roster_.IsWide(flight.range)) Cover(flight.event, flight.range, flight.is_known);
     return;
   }
   flight.to = to->id();
+  if (is_bundle) flight.first_to = to->id();
+  if (is_bundle && ++bundles_to_[flight.to] == kBundlesToOne) ++full_members_;
   flight.began = turn_.now;
   load_ += flight.load;
   constexpr uint32_t kNumberMax = std::numeric_limits<uint32_t>::max() / kTriesMax - 1;
@@ -51,8 +54,9 @@ void Spreader::Send(uint32_t number, Flight* flight) {
   const Address& address = to->attributes().address;
   const uint32_t stamp = Stamp(number, *flight);
   const UserEvent& event = *flight->event;
-  const bool is_pushed =
-      IsBundle(event) ? flight->tries == 1 : flight->tries <= 2 && !Mailer::IsLong(event);
+  // A silent member may sit behind a full line. More bundles would delay its probes.
+  const bool is_pushed = IsBundle(event) ? flight->tries == 1 && !IsSilent(flight->to)
+                                         : flight->tries <= 2 && !Mailer::IsLong(event);
   if (flight->is_known || !is_pushed) return mailer_.SendHave(address, event, stamp, flight->range);
   mailer_.SendEvent(address, flight->event, {.flight = stamp, .range = flight->range}, Window(),
                     flight->burst);
@@ -120,7 +124,13 @@ uint8_t Spreader::NextBurst(const Flight& flight) const {
 }
 
 void Spreader::End(uint32_t number) {
-  load_ -= flights_.Find(number)->load;
+  const Flight& flight = *flights_.Find(number);
+  load_ -= flight.load;
+  if (!flight.first_to.is_zero()) {
+    size_t& bundles = bundles_to_[flight.first_to];
+    if (bundles-- == kBundlesToOne) --full_members_;
+    if (bundles == 0) bundles_to_.Erase(flight.first_to);
+  }
   flights_.Erase(number);
   timeouts_.Clear(number);
 }
@@ -129,6 +139,11 @@ void Spreader::GiveUp(uint32_t number) {
   const Flight ended = std::move(*flights_.Find(number));
   End(number);
   if (roster_.IsWide(ended.range)) Cover(ended.event, ended.range, true);
+}
+
+bool Spreader::IsFull(const HostId& member) const {
+  const size_t* const bundles = bundles_to_.Find(member);
+  return bundles != nullptr && *bundles == kBundlesToOne;
 }
 
 bool Spreader::IsSilent(const HostId& member) const {

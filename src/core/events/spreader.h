@@ -46,6 +46,9 @@ class Spreader {
   // All flights of a bundle count so much together. A queue shrinks the window to kWindowCalm.
   static constexpr size_t kBundleLoad = 16;
   static constexpr size_t kWindowCalm = 64;
+  // Quick members keep the window open, so a member behind a thin line needs a limit of its own.
+  // At the limit, own events wait, and the member must pull the bundles of others.
+  static constexpr size_t kBundlesToOne = 16;
   static constexpr size_t kSilentMax = 32;
   // An answer that takes so much longer than the quickest one has waited in a full line.
   static constexpr Duration kQueueMax = Duration::Millis(20);
@@ -60,7 +63,7 @@ class Spreader {
   void Give(const UserEventRef& event, const HostId& to, uint64_t request = 0);
   void OnAnswer(const Source& source, const Answer& answer);
   // Own events and questions wait until there is room. Events of others never wait.
-  bool HasRoom() const { return load_ < window_; }
+  bool HasRoom() const { return load_ < window_ && full_members_ == 0; }
 
   bool GoesByZones() { return roster_.has_zones(); }
 
@@ -76,6 +79,7 @@ class Spreader {
     uint64_t request = 0;
     size_t load = 1;  // in the window
     HostId to = HostId();
+    HostId first_to = HostId();           // only of a bundle
     bool has_spoken = false;              // `to` has answered that it lacks something
     uint64_t next_missing = 0;            // as it said last
     uint8_t burst = 4;                    // fragments at a time
@@ -93,6 +97,7 @@ class Spreader {
   void Begin(Flight flight, const MemberView* to);
   void Send(uint32_t number, Flight* flight);
   void OnSilence(uint32_t number);
+  bool IsFull(const HostId& member) const;
   bool IsSilent(const HostId& member) const;
   // The number of a flight as it travels: it also says which try is answered.
   static uint32_t Stamp(uint32_t number, const Flight& flight) {
@@ -108,7 +113,9 @@ class Spreader {
   DeadlineHeap<uint32_t> timeouts_;
   uint32_t last_flight_ = 0;
   size_t window_ = kWindowCalm;
-  size_t load_ = 0;  // of all flights
+  size_t load_ = 0;                       // of all flights
+  LookupMap<HostId, size_t> bundles_to_;  // open flights, by `first_to`
+  size_t full_members_ = 0;               // that have kBundlesToOne of them
   // The quickest answer to a bundle from the own zone, and from others.
   std::array<Duration, 2> quickest_ = {Duration::Max(), Duration::Max()};
   std::deque<HostId> silent_;  // members that left a whole flight unanswered; oldest first
