@@ -24,7 +24,8 @@ Cluster::Cluster(const ClusterConfig& config)
       inspector_(world_, config.watched_observers_max, &checkers_),
       processes_(&world_, &checkers_, &inspector_, &journal_, Forked(config.seed, kNodeRng),
                  config.check_processes),
-      faults_(&world_, &processes_, &inspector_, Forked(config.seed, kCpuRng)) {}
+      faults_(&world_, &processes_, &inspector_, Forked(config.seed, kCpuRng)),
+      bursts_(&world_, &events_, config.disk_time) {}
 
 int Cluster::Add(HostConfig config, Disk disk) {
   const int host = world_.hosts.Add(std::move(config), std::move(disk));
@@ -42,6 +43,14 @@ int Cluster::AddHost(const std::string& name) {
   config.options = options_;
   config.key = key_;
   return AddHost(std::move(config));
+}
+
+void Cluster::PlaceInZone(int host, int zone) {
+  world_.network.SetZone(host, zone);
+  wire::Tags& tags = config(host).tags;
+  std::erase_if(tags, [](const auto& tag) { return tag.first == "zone"; });
+  tags.emplace_back("zone", "z" + std::to_string(zone));
+  std::ranges::sort(tags);
 }
 
 void Cluster::RunFor(Duration span) {
@@ -75,6 +84,8 @@ void Cluster::Handle(const SimEvent& event) {
       return faults_.HandleSlice(event);
     case SimEvent::Kind::kWrite:
       return events_.HandleWrite(event);
+    case SimEvent::Kind::kOffer:
+      return bursts_.HandleOffer(event);
   }
 }
 

@@ -12,6 +12,7 @@
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/core/node.h"
+#include "src/sim/bursts.h"
 #include "src/sim/checkers.h"
 #include "src/sim/host_faults.h"
 #include "src/sim/inspector.h"
@@ -59,6 +60,8 @@ class Cluster {
   int Clone(int host, HostConfig config) {
     return Add(std::move(config), world_.hosts[host].disk());
   }
+  // Puts a stopped host into a zone of the network, and gives it the tag `zone`: "z0", "z1"...
+  void PlaceInZone(int host, int zone);
   size_t size() const { return world_.hosts.size(); }
   const SimHost& host(int host) const { return world_.hosts[host]; }
   HostConfig& config(int host) { return world_.hosts[host].config(); }
@@ -102,6 +105,7 @@ class Cluster {
   Network& network() { return world_.network; }
   Services& services() { return services_; }
   UserEvents& events() { return events_; }
+  Bursts& bursts() { return bursts_; }
   Journal& journal() { return journal_; }
   const StreamTable& streams() const { return world_.streams; }
   Checkers& checkers() { return checkers_; }
@@ -127,6 +131,7 @@ class Cluster {
   HostFaults faults_;
   Services services_{&world_, &processes_};
   UserEvents events_{&world_, &processes_, &services_, &checkers_};
+  Bursts bursts_;
 };
 
 }  // namespace muster::sim

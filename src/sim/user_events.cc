@@ -31,6 +31,22 @@ core::events::SendResult UserEvents::Send(int host, core::events::Draft draft) {
   return result;
 }
 
+std::vector<core::events::SendResult> UserEvents::SendAll(
+    int host, std::span<const core::events::Draft> drafts) {
+  std::vector<core::events::SendResult> results;
+  processes_.Command(host, [&] {
+    for (const core::events::Draft& draft : drafts) {
+      results.push_back(world_.hosts[host].events()->Send(draft));
+      if (!results.back().status.ok()) break;
+    }
+  });
+  return results;
+}
+
+void UserEvents::SetBehind(int host, bool is_behind) {
+  processes_.Command(host, [&] { world_.hosts[host].events()->SetBehind(is_behind); });
+}
+
 void UserEvents::Ask(int host, std::string_view question, bool is_secret) {
   constexpr Duration kPatience = Duration::Seconds(1);
   core::asking::Port& port = *world_.hosts[host].asking();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -46,6 +47,11 @@ class UserEvents {
       : world_(*world), processes_(*processes), services_(*services), checkers_(*checkers) {}
 
   core::events::SendResult Send(int host, core::events::Draft draft);
+  // Sends the drafts in one command, up to the first that is refused. One result for each try.
+  std::vector<core::events::SendResult> SendAll(int host,
+                                                std::span<const core::events::Draft> drafts);
+  // As core::events::Port::SetBehind.
+  void SetBehind(int host, bool is_behind);
   // Asks all members, as `muster keys` does. They count it in SimHost::questions.
   void Ask(int host, std::string_view question, bool is_secret);
   const core::events::Port& port(int host) const { return *world_.hosts[host].events(); }

@@ -8,6 +8,13 @@
 #include "src/base/rng.h"
 
 namespace muster::referee {
+namespace {
+
+constexpr int64_t kShare = 48;  // of one sender in a small history
+constexpr uint64_t kTicksBetweenBursts = 30;
+constexpr uint64_t kBurstRng = 0x6275727374;
+
+}  // namespace
 
 EventReferee::EventReferee(uint64_t seed, sim::Cluster* cluster, const GroundTruth& truth,
                            const Lists& lists, Findings* findings)
@@ -16,12 +23,27 @@ EventReferee::EventReferee(uint64_t seed, sim::Cluster* cluster, const GroundTru
       truth_(truth),
       lists_(lists),
       findings_(*findings),
-      gaps_(static_cast<size_t>(truth.members())) {
+      gaps_(static_cast<size_t>(truth.members())),
+      unsent_(gaps_.size()) {
   cluster_.events().SetListener([this](int host, const core::EventReport& report) {
     if (host >= truth_.members() || report.part != core::kUserEventsPart) return;
     if (report.kind == core::EventReport::Kind::kGap) gaps_[host].push_back(report);
     if (report.event) sent_[std::stoul(report.event->payload)].got_at[host] = truth_.Now();
   });
+}
+
+sim::EventDisk::Limits EventReferee::limits() const {
+  sim::EventDisk::Limits limits;
+  if (HasBursts()) limits.events_max = 4 * kShare;
+  return limits;
+}
+
+core::events::Draft EventReferee::NewDraft(int host) {
+  core::events::Draft draft;
+  draft.name = "e";
+  draft.payload = absl::StrCat(sent_.size());
+  sent_.push_back({host, truth_.Now(), {}, std::vector<double>(gaps_.size(), -1)});
+  return draft;
 }
 
 void EventReferee::SendSome(int tick) {
@@ -30,15 +52,41 @@ void EventReferee::SendSome(int tick) {
     // The draws of one host and tick depend on no others, so a minimised history keeps its events.
     Rng rng(seed_ << 32 | (static_cast<uint64_t>(tick) * 64 + static_cast<uint64_t>(host)));
     if (!rng.Chance(1, static_cast<uint64_t>(std::max(30, 4 * members)))) continue;
-    if (!truth_.Runs(host) || truth_.host(host).is_leaving) continue;
-    core::events::Draft draft;
-    draft.name = "e";
+    if (!CanSend(host)) continue;
+    core::events::Draft draft = NewDraft(host);
     draft.is_retained = rng.Chance(1, 3);
     draft.key = absl::StrCat("k", rng.Below(3));
-    draft.payload = absl::StrCat(sent_.size());
-    sent_.push_back({host, truth_.Now(), {}, std::vector<double>(gaps_.size(), -1)});
     sent_.back().sequence = cluster_.events().Send(host, std::move(draft)).sequence;
   }
+}
+
+void EventReferee::SendBursts(int tick) {
+  if (!HasBursts()) return;
+  const auto members = static_cast<uint64_t>(truth_.members());
+  for (int host = 0; host < truth_.members(); ++host) {
+    if (!CanSend(host)) continue;
+    Rng rng = Rng(seed_ << 32 | static_cast<uint64_t>(tick * 64 + host)).Fork(kBurstRng);
+    if (unsent_[host].empty() && rng.Chance(1, kTicksBetweenBursts * members)) {
+      for (int64_t left = rng.Between(kShare + 1, 3 * kShare); left > 0; --left) {
+        core::events::Draft& draft = unsent_[host].emplace_back(NewDraft(host));
+        draft.is_retained = rng.Chance(1, 30);
+        draft.key = absl::StrCat("k", rng.Below(3));
+      }
+    }
+    if (!unsent_[host].empty()) OfferBurst(host);
+  }
+}
+
+void EventReferee::OfferBurst(int host) {
+  std::vector<core::events::Draft>& drafts = unsent_[host];
+  auto next = drafts.begin();
+  for (const core::events::SendResult& result : cluster_.events().SendAll(host, drafts)) {
+    if (!result.status.ok()) break;
+    Sent& sent = sent_[std::stoul(next++->payload)];
+    sent.at = truth_.Now();
+    sent.sequence = result.sequence;
+  }
+  drafts.erase(drafts.begin(), next);
 }
 
 void EventReferee::Judge() {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <vector>
 
@@ -20,6 +21,11 @@ class EventReferee {
 
   // Each member sends an event about every 15 s. A third of them are values of three keys.
   void SendSome(int tick);
+  // With every third seed, a member begins a burst about every 15 s: up to three times its share of
+  // the history, in one command. It offers the refused events again in each tick.
+  void SendBursts(int tick);
+  // For all hosts. With bursts, the history is small.
+  sim::EventDisk::Limits limits() const;
   // At the end.
   void Judge();
 
@@ -30,6 +36,12 @@ class EventReferee {
     Sequence sequence;
     std::vector<double> got_at;  // by member; -1: never
   };
+
+  bool HasBursts() const { return seed_ % 3 == 0; }
+  bool CanSend(int host) const { return truth_.Runs(host) && !truth_.host(host).is_leaving; }
+  // Notes a new event of the host in `sent_`.
+  core::events::Draft NewDraft(int host);
+  void OfferBurst(int host);
 
   // Members that do not list each other have broken the property "truth" already.
   bool AreTogether(int a, int b) const;
@@ -42,8 +54,9 @@ class EventReferee {
   const GroundTruth& truth_;
   const Lists& lists_;
   Findings& findings_;
-  std::vector<Sent> sent_;                            // the payload is the index
-  std::vector<std::vector<core::EventReport>> gaps_;  // by member
+  std::vector<Sent> sent_;                                // the payload is the index
+  std::vector<std::vector<core::EventReport>> gaps_;      // by member
+  std::vector<std::vector<core::events::Draft>> unsent_;  // of its burst, by member
 };
 
 }  // namespace muster::referee

@@ -73,6 +73,7 @@ class Match {
       truth_.Update();
       if (truth_.Now() >= kEventsFrom && truth_.Now() < end + kEventsAfter) {
         events_.SendSome(tick);
+        events_.SendBursts(tick);
         records_.ChangeSome(tick);
       }
       cluster_.RunFor(Duration::Millis(static_cast<int64_t>(kTick * 1000)));
@@ -90,10 +91,14 @@ class Match {
     Rng rng(static_cast<uint64_t>(history_.seed) + 99);
     for (int host = 0; host < truth_.all_hosts(); ++host) {
       cluster_.AddHost(HostName(host));
+      cluster_.config(host).event_limits = events_.limits();
+      if (history_.rtt_ms != 0) {
+        cluster_.PlaceInZone(host, std::ranges::count(history_.zone, host) == 0 ? 0 : 1);
+      }
       if (history_.has_seeds == 0) continue;
       cluster_.config(host).seeds = {sim::DefaultAddress(0), sim::DefaultAddress(1)};
     }
-    cluster_.network().SetFarSide(history_.zone, Duration::Millis(history_.rtt_ms) / 2);
+    cluster_.network().SetLinks(Duration::Millis(history_.rtt_ms) / 2);
     for (int i = 0; i < history_.dead; ++i) {
       const wire::Update dead = LongDead(i, rng);
       for (int host = 0; host < history_.members; ++host)

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -39,8 +40,11 @@ void RecordReferee::ChangeSome(int tick) {
     if (!truth_.Runs(host) || truth_.host(host).is_leaving) continue;
     const std::string value = absl::StrCat(tick);
     if (rng.Chance(1, 2)) {
+      wire::Tags tags = cluster_.config(host).tags;  // it keeps its zone
+      std::erase_if(tags, [](const auto& tag) { return tag.first == "v"; });
+      tags.emplace(tags.begin(), "v", value);
       // It is refused on a host that has no incarnation left. Then the old tags stay true.
-      cluster_.SetTags(host, {{"v", value}}).IgnoreError();
+      cluster_.SetTags(host, std::move(tags)).IgnoreError();
     } else {
       // A change of the last line travels as a patch.
       cluster_.services().Set(host, rng.Chance(1, 8) ? "" : std::string(60, 's') + "\n" + value);

@@ -14,7 +14,24 @@ constexpr uint64_t kRunRng = 1;
 constexpr uint64_t kFaultRng = 1000;
 constexpr uint64_t kEventRng = 1'000'000;
 constexpr uint64_t kServicesRng = 2'000'000;
+constexpr uint64_t kBurstRng = 3'000'000;
+constexpr uint64_t kZoneRng = 4'000'000;
+constexpr uint64_t kFloodRng = 5'000'000;
 constexpr int kPowerCutAt = 30;  // after the fault with this number
+
+// The sender of a flood gets a small history, so that a few hundred events exceed its share.
+constexpr int64_t kFloodShare = 32;
+
+std::vector<core::events::Draft> SmallDrafts(int64_t count, Rng* rng) {
+  std::vector<core::events::Draft> drafts(static_cast<size_t>(count));
+  for (core::events::Draft& draft : drafts) {
+    draft.name = "burst";
+    draft.payload.assign(rng->Below(rng->Chance(1, 50) ? 2'000 : 100), 'x');
+    draft.key = absl::StrCat("key", rng->Below(5));
+    draft.is_retained = rng->Chance(1, 20);
+  }
+  return drafts;
+}
 
 ClusterConfig ConfigFor(uint64_t seed, bool local) {
   ClusterConfig config;
@@ -99,6 +116,41 @@ void Swarm::SendEvents(int number) {
   cluster_->RunFor(Duration::Micros(rng.Between(0, 30'000)));
 }
 
+void Swarm::SendBurst(int number) {
+  Rng rng = Rng(plan_.seed).Fork(kBurstRng + static_cast<uint64_t>(number));
+  // The queue of a slow line holds two bundles. It would drop probes.
+  if (!HasBursts() || Enabled(Fault::kSlowLine) || !rng.Chance(1, 20)) return;
+  const int host = static_cast<int>(rng.Below(static_cast<uint64_t>(drawn_)));
+  if (host >= hosts_ || !cluster_->host(host).reads() || cluster_->bursts().unsent(host) > 0)
+    return;
+  Log(absl::StrCat("n", host + 1, " begins a burst"));
+  cluster_->bursts().Send(host, SmallDrafts(rng.Between(50, 200), &rng));
+  // The next fault strikes during the burst.
+  cluster_->RunFor(Duration::Micros(rng.Between(0, 10'000)));
+}
+
+void Swarm::Flood() {
+  Rng rng = Rng(plan_.seed).Fork(kFloodRng);
+  const int host = static_cast<int>(rng.Below(static_cast<uint64_t>(hosts_)));
+  const int paused = (host + 1) % hosts_;
+  Log(absl::StrCat("n", host + 1, " restarts with a small history, and begins a flood"));
+  cluster_->config(host).event_limits.events_max = 4 * kFloodShare;
+  cluster_->faults().Restart(host, RestartOptions());
+  cluster_->RunFor(Duration::Millis(rng.Between(0, 1'000)));
+  const TimePoint since = cluster_->now();
+  cluster_->network().SetLoss(static_cast<uint32_t>(rng.Between(0, 100'000)));
+  cluster_->bursts().Send(host, SmallDrafts(rng.Between(2 * kFloodShare, 5 * kFloodShare), &rng));
+  cluster_->RunFor(Duration::Micros(rng.Between(0, 30'000)));
+  cluster_->faults().Pause(paused);
+  cluster_->RunFor(cluster_->host(host).config().options.tolerance / 4);
+  cluster_->faults().Resume(paused);
+  const bool same = cluster_->RunUntil(
+      [&] { return cluster_->bursts().unsent(host) == 0 && cluster_->events().Agreed(); },
+      kEventsSettle);
+  cluster_->checkers().ObserveSettled(cluster_->now(), Rule::kSameEvents, since, same);
+  if (!same) report_.disagreement += EventDisagreement();
+}
+
 void Swarm::ChangeServices(int number) {
   if (!plan_.changes_services) return;
   Rng rng = Rng(plan_.seed).Fork(kServicesRng + static_cast<uint64_t>(number));
@@ -150,6 +202,7 @@ void Swarm::Collect() {
   report_.members = hosts_;
   report_.violations = cluster_->checkers().violations();
   report_.network = cluster_->network().counts();
+  report_.bursts = cluster_->bursts().counts();
   report_.streams = cluster_->streams().counts();
   report_.host_faults = cluster_->faults().counts();
   for (int host = 0; host < hosts_; ++host) {
@@ -163,12 +216,29 @@ void Swarm::Collect() {
   report_.digest = cluster_->digest();
 }
 
-SwarmReport Swarm::Run() {
+void Swarm::AddZones() {
+  if (!plan_.has_zones || plan_.seed % 5 >= 2) return;
+  Rng rng = Rng(plan_.seed).Fork(kZoneRng);
+  zones_ = static_cast<int>(rng.Between(2, 5));
+  cluster_->network().SetLinks(Duration::Millis(rng.Between(1, local_ ? 5 : 40)));
+  for (int host = 0; host < hosts_; ++host) {
+    const int zone = static_cast<int>(rng.Below(static_cast<uint64_t>(zones_)));
+    cluster_->PlaceInZone(host, zone);
+    if (rng.Chance(1, 10)) cluster_->config(host).tags.clear();  // it does not name its zone
+  }
+}
+
+void Swarm::AddHosts() {
   for (int host = 0; host < hosts_; ++host) {
     cluster_->AddHost(absl::StrCat("n", host + 1));
     cluster_->config(host).seeds = {DefaultAddress(0), DefaultAddress(1)};
     if (plan_.has_tomorrow && host % 3 == 1) cluster_->config(host).release = Tomorrow();
   }
+}
+
+SwarmReport Swarm::Run() {
+  AddHosts();
+  AddZones();
   cluster_->journal().SetListener([this](const Recorded& recorded) { LogEvent(recorded); });
   for (int host = 0; host < hosts_; ++host) cluster_->Start(host);
   const TimePoint end = cluster_->now() + kChaos;
@@ -178,12 +248,14 @@ SwarmReport Swarm::Run() {
     cluster_->Inspect();
     RunRepairs();
     SendEvents(number);
+    SendBurst(number);
     ChangeServices(number);
     Inject(number);
     if (number == kPowerCutAt) CutPower();
   }
   Mend();
   Calm();
+  if (HasBursts() && report_.stayed_calm) Flood();
   Collect();
   return report_;
 }

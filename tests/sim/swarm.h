@@ -50,6 +50,8 @@ struct SwarmPlan {
   std::vector<int> faults = {};  // numbers, in order of time
   bool sends_events = true;
   bool changes_services = true;
+  bool sends_bursts = true;   // only with events
+  bool has_zones = true;      // only two of five seeds have any
   bool has_tomorrow = false;  // every third member runs a later version (tomorrow.h)
 };
 // The arguments for swarm_test that repeat this run: "--seed=17 --members=9 --faults=3,17".
@@ -60,6 +62,7 @@ struct SwarmReport {
   uint64_t services_changed = 0;
   uint64_t power_cuts = 0;
   uint64_t events_sent = 0;
+  BurstCounts bursts;
   uint64_t events_recovered = 0;  // by members that had missed them
   bool stayed_calm = false;       // no member was suspected after the faults were over
   std::string disagreement;       // the different views, if it did not converge
@@ -103,6 +106,9 @@ class Swarm {
   };
 
   bool Enabled(Fault fault) const { return (enabled_ >> static_cast<int>(fault) & 1) != 0; }
+  bool HasBursts() const { return plan_.sends_events && plan_.sends_bursts; }
+  void AddHosts();
+  void AddZones();
   void Later(Duration after, std::function<void()> action);
   void RunRepairs();
   // Chooses fault `number` at random and injects it, unless the plan leaves it out.
@@ -119,6 +125,11 @@ class Swarm {
   void LosePackets(Fault fault);
   // Random members send a few events each.
   void SendEvents(int number);
+  // Now and then, a random member sends many events in one command.
+  void SendBurst(int number);
+  // A member sends several times its share of the history, while packets are lost and another
+  // member pauses. No member fails meanwhile, so none may have a gap.
+  void Flood();
   // A random member has other services, now and then.
   void ChangeServices(int number);
   // In every fourth run, half of the hosts lose power at once, and start without their seeds.
@@ -141,6 +152,7 @@ class Swarm {
   int hosts_;  // members that the plan keeps
   bool local_;
   uint32_t enabled_;
+  int zones_ = 1;
   std::unique_ptr<Cluster> cluster_;
   std::vector<Repair> repairs_;
   wire::Codec codec_{"default"};  // for the trace

@@ -89,9 +89,13 @@ bool Swarm::InjectOnHost(Fault fault, int host) {
     case Fault::kClock:
       Unhinge(host);
       return true;
-    case Fault::kTags:
-      (void)cluster.SetTags(host, {{"round", std::to_string(rng_.Below(1000))}});
+    case Fault::kTags: {
+      wire::Tags tags = {{"round", std::to_string(rng_.Below(1000))}};
+      // For a moment, members differ on its zone.
+      if (zones_ > 1) tags.emplace_back("zone", absl::StrCat("z", rng_.Between(0, zones_)));
+      (void)cluster.SetTags(host, std::move(tags));
       return true;
+    }
     default:
       SlowDown(fault, host);
       return true;

@@ -22,13 +22,15 @@ std::string PlanArguments(const SwarmPlan& plan) {
   if (plan.members > 0) absl::StrAppend(&text, " --members=", plan.members);
   if (!plan.sends_events) text += " --no-events";
   if (!plan.changes_services) text += " --no-services";
+  if (!plan.sends_bursts) text += " --no-bursts";
+  if (!plan.has_zones) text += " --no-zones";
   if (plan.has_tomorrow) text += " --tomorrow";
   if (!plan.all_faults) absl::StrAppend(&text, " --faults=", absl::StrJoin(plan.faults, ","));
   return text;
 }
 
 std::string Swarm::Describe() const {
-  std::string text = absl::StrCat("seed ", plan_.seed, ", ", hosts_, " hosts, ",
+  std::string text = absl::StrCat("seed ", plan_.seed, ", ", hosts_, " hosts, ", zones_, " zones, ",
                                   local_ ? "local" : "lan", " profile, faults:");
   for (int i = 0; i < kFaultCount; ++i) {
     const Fault fault = static_cast<Fault>(i);

@@ -2,6 +2,7 @@
 //   --seed=N (repeatable), --seeds=A-B   which runs
 //   --members=N, --faults=A,B,C          use only these members or faults
 //   --no-events, --no-services           no member sends events, or has services
+//   --no-bursts, --no-zones              no member sends bursts, or has a zone
 //   --tomorrow                           every third member runs a later version
 //   --packets=A-B                        log every packet between these milliseconds
 //   --minimise                           look for the smallest part of a run that still fails
@@ -35,10 +36,10 @@ constexpr uint64_t kDefaultSeeds = 12;
 //   - a member was kept out because of a fault that was over
 //   - a host read on after it was killed
 //   - lost packets made a probe fail on all paths just before its target fell silent
-// They are runs without events and services.
+// They are runs without events, services and zones.
 constexpr uint64_t kKeptSeeds[] = {100, 105, 111, 119, 127, 144, 167, 174, 288,  380,
                                    436, 538, 623, 645, 666, 703, 885, 980, 1423, 2563};
-// The same for runs with events, but without services:
+// The same for runs with events, but without bursts, services and zones:
 //   - a slow line carried so many repeated events that its host answered no probe in time
 //   - a new member gave up an event that seemed older than itself
 //   - a late answer of a failed member left the note "partly reachable" for ever
@@ -67,7 +68,9 @@ SwarmPlan PlanFor(uint64_t seed) {
     return std::find(std::begin(seeds), std::end(seeds), seed) != std::end(seeds);
   };
   if (is_in(kKeptSeeds)) plan.sends_events = false;
-  if (is_in(kKeptSeeds) || is_in(kKeptSeedsWithEvents)) plan.changes_services = false;
+  if (is_in(kKeptSeeds) || is_in(kKeptSeedsWithEvents)) {
+    plan.changes_services = plan.sends_bursts = plan.has_zones = false;
+  }
   return plan;
 }
 
@@ -168,6 +171,9 @@ TEST(SwarmSweepTest, EveryFaultFired) {
         {"power cuts", report.power_cuts},
         {"events sent", report.events_sent},
         {"events recovered", report.events_recovered},
+        {"events in bursts", report.bursts.taken},
+        {"refusals in bursts", report.bursts.refusals},
+        {"bytes between zones", network.bytes_between_zones},
         {"services changed", report.services_changed}};
     if (sums.empty()) sums.resize(counts.size());
     for (size_t i = 0; i < counts.size(); ++i) {
@@ -236,6 +242,10 @@ bool ReadArguments(int argc, char** argv) {
       Part().sends_events = false;
     } else if (argument == "--no-services") {
       Part().changes_services = false;
+    } else if (argument == "--no-bursts") {
+      Part().sends_bursts = false;
+    } else if (argument == "--no-zones") {
+      Part().has_zones = false;
     } else if (argument == "--tomorrow") {
       Part().has_tomorrow = true;
     } else if (argument == "--minimise") {

@@ -127,9 +127,9 @@ void Network::SetHostDelay(int host, Duration egress, Duration ingress) {
   has_slow_lines_ = true;
 }
 
-void Network::SetFarSide(const std::vector<int>& hosts, Duration delay) {
-  for (const int host : hosts) hosts_.at(static_cast<size_t>(host)).is_far = true;
-  far_delay_ = delay;
+void Network::SetLinks(Duration delay, const LinkRate& rate) {
+  link_delay_ = delay;
+  link_rate_ = rate;
 }
 
 void Network::SetHostRate(int host, const LinkRate& egress, const LinkRate& ingress) {
@@ -249,12 +249,22 @@ bool Network::PassLine(TimePoint at, size_t bytes, Line* line, Duration* delay) 
   return true;
 }
 
+bool Network::PassLink(TimePoint at, int from, int to, size_t bytes, Duration* delay) {
+  if (At(from).zone == At(to).zone) return true;
+  counts_.bytes_between_zones += bytes;
+  if (link_rate_.bytes_per_second == 0) return true;
+  Line& link = links_[{At(from).zone, At(to).zone}];
+  link.rate = link_rate_;
+  return PassLine(at, bytes, &link, delay);
+}
+
 bool Network::PassLines(TimePoint now, int from, int to, size_t bytes, Duration* delay) {
-  if (!has_slow_lines_) return true;
   bytes += kHeaderBytes;
+  if (!has_slow_lines_) return PassLink(now, from, to, bytes, delay);
   Line* egress = &hosts_[static_cast<size_t>(from)].egress;
   Line* ingress = &hosts_[static_cast<size_t>(to)].ingress;
-  return PassLine(now, bytes, egress, delay) && PassLine(now + *delay, bytes, ingress, delay);
+  return PassLine(now, bytes, egress, delay) && PassLink(now, from, to, bytes, delay) &&
+         PassLine(now + *delay, bytes, ingress, delay);
 }
 
 Network::Fate Network::DatagramFate(TimePoint now, int from, int to, std::string_view bytes) {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -81,6 +82,7 @@ struct NetworkCounts {
   uint64_t tail_drops = 0;  // packets dropped because the queue was full
   uint64_t segments_lost = 0;
   uint64_t segments_cut = 0;
+  uint64_t bytes_between_zones = 0;  // that reached a link; each packet with 28 bytes of headers
 };
 
 // Decides what happens to each packet between two hosts, which it names by their index. It stores
@@ -111,12 +113,16 @@ class Network {
   void SetHostLoss(int host, uint32_t egress_ppm, uint32_t ingress_ppm);
   // Adds a delay to each packet that the host sends or receives.
   void SetHostDelay(int host, Duration egress, Duration ingress);
-  // Adds a delay to each packet between one of these hosts and another host.
-  void SetFarSide(const std::vector<int>& hosts, Duration delay);
   // Limits the host's own line, each way. Packets queue in the order of sending.
   void SetHostRate(int host, const LinkRate& egress, const LinkRate& ingress);
   void SetNoise(uint32_t duplicate_ppm, uint32_t corrupt_ppm, uint32_t reorder_ppm);
   void SetFilter(Filter filter) { filter_ = std::move(filter); }
+
+  // ---- Zones ----
+  // Each host begins in zone 0.
+  void SetZone(int host, int zone) { hosts_.at(static_cast<size_t>(host)).zone = zone; }
+  // Any two zones have a link of their own. It has this delay and this rate each way.
+  void SetLinks(Duration delay, const LinkRate& rate = {});
 
   // ---- Queries ----
   bool Blocked(int from, int to, Transports transport) const;
@@ -160,7 +166,7 @@ class Network {
     std::vector<uint8_t> from;  // one flag per host; hosts added later are not cut
     std::vector<uint8_t> to;
   };
-  // One direction of a host's line.
+  // One direction of a host's line, or of a link.
   struct Line {
     uint32_t loss_ppm = 0;
     Duration delay;
@@ -168,7 +174,7 @@ class Network {
     TimePoint busy_until;
   };
   struct Host {
-    bool is_far = false;
+    int zone = 0;
     bool in_burst = false;
     uint32_t lost_in_row = 0;  // packets lost in a row
     TimePoint lost_from;       // when the first of these was sent
@@ -183,11 +189,11 @@ class Network {
   bool IsLostInBurst(Host* sender);
   Duration Latency(int from, int to) {
     const Duration latency = config_.latency.Draw(&latency_rng_);
-    return far_delay_ == Duration() || At(from).is_far == At(to).is_far ? latency
-                                                                        : latency + far_delay_;
+    return At(from).zone == At(to).zone ? latency : latency + link_delay_;
   }
-  // Adds the delays of the two hosts' own lines. False if a queue is full.
+  // Adds the time in the two hosts' own lines, and in the link between. False if a queue is full.
   bool PassLines(TimePoint now, int from, int to, size_t bytes, Duration* delay);
+  bool PassLink(TimePoint at, int from, int to, size_t bytes, Duration* delay);
   bool PassLine(TimePoint at, size_t bytes, Line* line, Duration* delay);
 
   NetworkConfig config_;
@@ -200,7 +206,9 @@ class Network {
   std::deque<Mute> mutes_;        // mutes that have ended
   bool has_lossy_hosts_ = false;  // some host has had its own loss
   bool has_slow_lines_ = false;   // some host has had a delay or a rate
-  Duration far_delay_;
+  Duration link_delay_;
+  LinkRate link_rate_;
+  std::map<std::pair<int, int>, Line> links_;  // by the zones of sender and receiver
   std::vector<CutSet> cuts_;
   Filter filter_;
   CutId next_cut_ = 1;

@@ -110,6 +110,7 @@ struct SimEvent {
     kSlice,     // a CPU slice of the process on `host` begins or ends; `run` counts SetCpu
     kWrite,     // process `run` has written its reports on user events
     kRead,      // the process reads its next waiting input; `run` counts the backlogs
+    kOffer,     // a user offers process `run` the next events of a burst
   };
   enum class Step : uint8_t {
     kSynRetry,   // the opener sends its first segment again

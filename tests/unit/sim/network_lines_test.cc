@@ -1,4 +1,4 @@
-// Bursts of loss, delays and slow lines of single hosts.
+// Bursts of loss, delays and slow lines of single hosts, and links between zones.
 
 #include <string>
 
@@ -108,6 +108,34 @@ TEST(SlowLineTest, AReceiversLineCountsToo) {
   Duration delay;
   EXPECT_FALSE(network.SegmentPasses(kSent, 0, 1, bytes, &delay));
   EXPECT_EQ(network.counts().tail_drops, 1u);
+}
+
+TEST(LinkTest, OnlyPacketsBetweenZonesAreDelayedAndCounted) {
+  Network network = MakeQuietNetwork();
+  network.SetZone(2, 1);
+  network.SetZone(3, 1);
+  network.SetLinks(Duration::Millis(40));
+  const std::string bytes(72, 'x');
+  EXPECT_EQ(network.DatagramFate(kSent, 0, 1, bytes).delay[0], kOneWay);
+  EXPECT_EQ(network.DatagramFate(kSent, 2, 3, bytes).delay[0], kOneWay);
+  EXPECT_EQ(network.DatagramFate(kSent, 0, 2, bytes).delay[0], Duration::Millis(41));
+  Duration delay;
+  EXPECT_TRUE(network.SegmentPasses(kSent, 3, 1, bytes, &delay));
+  EXPECT_EQ(delay, Duration::Millis(41));
+  EXPECT_EQ(network.counts().bytes_between_zones, 200u);
+}
+
+TEST(LinkTest, TheHostsOfAZoneShareOneQueueToEachOtherZone) {
+  Network network = MakeQuietNetwork();
+  network.SetZone(2, 1);
+  network.SetZone(3, 2);
+  network.SetLinks(Duration::Millis(40), {100'000, 2'000});
+  const std::string bytes(972, 'x');
+  EXPECT_EQ(network.DatagramFate(kSent, 0, 2, bytes).delay[0], Duration::Millis(51));
+  EXPECT_EQ(network.DatagramFate(kSent, 1, 2, bytes).delay[0], Duration::Millis(61));
+  EXPECT_EQ(network.DatagramFate(kSent, 0, 2, bytes).copies, 0);
+  EXPECT_EQ(network.DatagramFate(kSent, 2, 0, bytes).delay[0], Duration::Millis(51));
+  EXPECT_EQ(network.DatagramFate(kSent, 0, 3, bytes).delay[0], Duration::Millis(51));
 }
 
 }  // namespace

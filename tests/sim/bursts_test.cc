@@ -1,0 +1,259 @@
+// A sender offers many times its share of the history, as fast as the cluster takes it.
+
+#include "src/sim/bursts.h"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "gtest/gtest.h"
+#include "src/sim/cluster.h"
+#include "tests/sim/audience.h"
+
+namespace muster::sim {
+namespace {
+
+class BurstsTest : public ::testing::Test {
+ protected:
+  static constexpr size_t kShare = 512;  // of one sender, in the history of most tests
+  static constexpr size_t kDefaultShare = EventDisk::Limits().events_max / 4;
+
+  int Add(int members, size_t share = kShare) {
+    for (int i = 0; i < members; ++i) {
+      const int host = cluster_.AddHost("n" + std::to_string(cluster_.size() + 1));
+      cluster_.config(host).event_limits.events_max = 4 * share;
+    }
+    return static_cast<int>(cluster_.size()) - 1;
+  }
+  void Start() {
+    cluster_.StartTogether();
+    cluster_.RunFor(Duration::Seconds(3));
+  }
+  void Burst(int host, size_t events) {
+    cluster_.bursts().Send(host, audience_.Next(host, events));
+  }
+  // Sends them now. False if one is refused.
+  bool SendNow(int host, size_t events) {
+    return cluster_.events().SendAll(host, audience_.Next(host, events)).back().status.ok();
+  }
+  uint64_t Taken() { return cluster_.bursts().counts().taken; }
+  bool TakesMoreThan(uint64_t events, Duration limit) {
+    return cluster_.RunUntil([&] { return Taken() > events; }, limit, Duration::Millis(1));
+  }
+  bool Ends(Duration limit) {
+    const TimePoint from = cluster_.now();
+    const bool has_ended = cluster_.RunUntil([this] { return audience_.IsAtTheEnd(); }, limit);
+    RecordProperty("ms", static_cast<int>((cluster_.now() - from).millis()));
+    return has_ended;
+  }
+  // What running hosts lack after this time, at the latest.
+  std::string MissingAfter(Duration limit) {
+    Ends(limit);
+    return audience_.Missing();
+  }
+  void ExpectNoSuspicion() {
+    cluster_.RunFor(Duration::Seconds(5));  // probes that are under way can still fail
+    for (int host = 0; host < static_cast<int>(cluster_.size()); ++host) {
+      EXPECT_EQ(cluster_.node(host).stats().suspicions, 0u) << host;
+    }
+  }
+  void TearDown() override { EXPECT_EQ(audience_.Faults(), ""); }
+
+  Cluster cluster_{ClusterConfig()};
+  Audience audience_{&cluster_};
+};
+
+TEST_F(BurstsTest, AHealthyClusterTakesFourSharesWithinASecondInFewDatagrams) {
+  constexpr size_t kEvents = 4 * kDefaultShare;
+  Add(4, kDefaultShare);
+  Start();
+  Burst(0, kEvents);
+  EXPECT_EQ(MissingAfter(Duration::Seconds(1)), "");
+  for (const int host : {1, 2, 3}) {
+    EXPECT_LT(cluster_.host(host).traffic.received_datagrams, kEvents / 5) << host;
+    EXPECT_LT(cluster_.host(host).traffic.sent_datagrams, kEvents / 10) << "answers of " << host;
+    EXPECT_LE(cluster_.events().port(host).stats().history_events, kDefaultShare) << host;
+  }
+  ExpectNoSuspicion();
+}
+
+TEST_F(BurstsTest, MembersPassABurstOnInFewDatagrams) {
+  constexpr size_t kEvents = 5 * kShare;
+  constexpr int kMembers = 40;
+  Add(kMembers);
+  Start();
+  Burst(0, kEvents);
+  EXPECT_EQ(MissingAfter(Duration::Seconds(2)), "");
+  EXPECT_LT(cluster_.network().counts().datagrams, kMembers * kEvents / 3);
+  ExpectNoSuspicion();
+}
+
+TEST_F(BurstsTest, TheSenderWaitsForAMemberThatIsPausedForAMoment) {
+  Add(6);
+  Start();
+  cluster_.faults().Pause(3);
+  Burst(0, 5 * kShare);
+  cluster_.RunFor(Duration::Seconds(2));
+  EXPECT_EQ(Taken(), kShare);
+  cluster_.faults().Resume(3);
+  EXPECT_EQ(MissingAfter(Duration::Seconds(2)), "");
+}
+
+TEST_F(BurstsTest, TheSenderGoesOnWhenAPausedMemberIsFailedWhichLaterReportsItsGap) {
+  Add(6);
+  Start();
+  cluster_.faults().Pause(3);
+  Burst(0, 5 * kShare);
+  ASSERT_TRUE(cluster_.RunUntil([this] { return cluster_.UpCount(0) == 5; }, Duration::Seconds(7),
+                                Duration::Millis(1)));
+  EXPECT_EQ(Taken(), kShare);
+  EXPECT_EQ(MissingAfter(Duration::Seconds(2)), "");
+  cluster_.faults().Resume(3);
+  ASSERT_TRUE(Ends(Duration::Seconds(5)));
+  const Audience::Seen seen = audience_.seen(3, 0);
+  EXPECT_GE(seen.events, kShare);
+  EXPECT_EQ(seen.events + seen.in_gaps, 5 * kShare);
+}
+
+TEST_F(BurstsTest, AMemberThatIsBehindHoldsTheSenderToOneShareIn10Seconds) {
+  Add(6);
+  Start();
+  cluster_.events().SetBehind(3, true);
+  Burst(0, 6 * kShare);
+  cluster_.RunFor(Duration::Millis(9'900));
+  EXPECT_EQ(Taken(), kShare);
+  cluster_.RunFor(Duration::Millis(600));
+  EXPECT_EQ(Taken(), 2 * kShare);
+  cluster_.events().SetBehind(3, false);
+  EXPECT_EQ(MissingAfter(Duration::Seconds(2)), "");
+}
+
+// Together, their shares are more than the whole history.
+TEST_F(BurstsTest, FiveSendersNeitherStarveAQuietOneNorPushOutItsEvents) {
+  constexpr int kQuiet = 5;
+  const int late = Add(8);
+  Start();
+  cluster_.network().SetFilter([late](int, int to, Transports, std::string_view bytes) {
+    return to == late && bytes.find("quiet") != bytes.npos;
+  });
+  for (int host = 0; host < kQuiet; ++host) Burst(host, 4 * kShare);
+  for (int i = 0; i < 100; ++i) {
+    core::events::Draft draft = std::move(audience_.Next(kQuiet, 1)[0]);
+    draft.name = "quiet";
+    ASSERT_TRUE(cluster_.events().Send(kQuiet, std::move(draft)).status.ok()) << i;
+    cluster_.RunFor(Duration::Millis(30));
+    EXPECT_EQ(audience_.seen(late - 1, kQuiet).events, i + 1u) << "within 30 ms";
+  }
+  ASSERT_EQ(Taken(), kQuiet * (4 * kShare));
+  ASSERT_EQ(audience_.seen(late, kQuiet).events, 0u);
+  // Now only the others' histories have the quiet sender's events.
+  cluster_.faults().Crash(kQuiet);
+  cluster_.network().SetFilter(nullptr);
+  EXPECT_EQ(MissingAfter(Duration::Seconds(5)), "");
+}
+
+TEST_F(BurstsTest, AHostThatIsAwayFor9SecondsAtOneShareIn10SecondsHasNoGap) {
+  const int away = Add(4, kDefaultShare);
+  Start();
+  for (int tenth = 0; tenth < 220; ++tenth) {
+    if (tenth == 100) cluster_.faults().Crash(away);
+    if (tenth == 190) cluster_.faults().Restart(away, {});
+    ASSERT_TRUE(SendNow(0, kDefaultShare / 100)) << tenth;
+    cluster_.RunFor(Duration::Millis(100));
+  }
+  EXPECT_EQ(MissingAfter(Duration::Seconds(1)), "");
+}
+
+TEST_F(BurstsTest, WithAnOlderMemberAllGetEachEventAtOneShareIn10Seconds) {
+  cluster_.config(Add(12)).release.agent = Audience::kOlder;
+  Start();
+  Burst(0, 3 * kShare);
+  cluster_.RunFor(Duration::Millis(9'900));
+  EXPECT_EQ(Taken(), kShare);
+  EXPECT_EQ(MissingAfter(Duration::Seconds(12)), "");
+  EXPECT_EQ(audience_.unreadable(), 0u);
+}
+
+TEST_F(BurstsTest, AnOlderMemberThatJoinsInABurstGetsEachEventFromThenOn) {
+  Add(12);
+  Start();
+  Burst(0, 12 * kShare);
+  ASSERT_TRUE(TakesMoreThan(2 * kShare, Duration::Seconds(1)));
+  const int older = Add(1);
+  const uint64_t before = Taken();
+  cluster_.config(older).release.agent = Audience::kOlder;
+  cluster_.config(older).seeds = {DefaultAddress(1)};
+  cluster_.Start(older);
+  ASSERT_TRUE(Ends(Duration::Seconds(110)));
+  EXPECT_EQ(audience_.seen(older, 0).in_gaps, 0u);
+  EXPECT_GE(audience_.seen(older, 0).events, 12 * kShare - before);
+}
+
+TEST_F(BurstsTest, AMemberThatIsRolledBackInABurstGetsEachEvent) {
+  const int older = Add(12);
+  Start();
+  Burst(0, 5 * kShare);
+  ASSERT_TRUE(TakesMoreThan(2 * kShare, Duration::Seconds(1)));
+  cluster_.faults().Crash(older);
+  cluster_.config(older).release.agent = Audience::kOlder;
+  cluster_.RunFor(Duration::Millis(200));
+  cluster_.faults().Restart(older, {});
+  EXPECT_EQ(MissingAfter(Duration::Seconds(32)), "");
+}
+
+TEST_F(BurstsTest, AllGetEachEventAt20PerCentLoss) {
+  Add(12);
+  Start();
+  cluster_.network().SetLoss(200'000);
+  Burst(0, 5 * kShare);
+  EXPECT_EQ(MissingAfter(Duration::Seconds(9)), "") << "before any event is 10 s old";
+}
+
+// Several members pass bundles on to it. Together they would fill a queue of 2 s.
+TEST_F(BurstsTest, AThinLineWithAShortQueueInALargerClusterCausesNoSuspicion) {
+  const LinkRate thin = {250'000, 25'000};
+  cluster_.network().SetHostRate(Add(24, kDefaultShare), thin, thin);
+  Start();
+  Burst(0, kDefaultShare + 2'000);
+  EXPECT_EQ(MissingAfter(Duration::Seconds(60)), "");
+  ExpectNoSuspicion();
+}
+
+// 2 Mbit/s. The parameter is the queue: 100 ms, or 2 s.
+class ThinLinkTest : public BurstsTest, public ::testing::WithParamInterface<uint64_t> {
+ protected:
+  void ExpectAQuietBurst() {
+    Start();
+    Burst(0, kDefaultShare + 2'000);
+    EXPECT_EQ(MissingAfter(Duration::Seconds(60)), "");
+    EXPECT_GT(cluster_.network().counts().queued, 0u);
+    ExpectNoSuspicion();
+  }
+
+  const LinkRate thin_ = {250'000, GetParam()};
+};
+
+TEST_P(ThinLinkTest, AtTheSenderCausesNoSuspicion) {
+  Add(6, kDefaultShare);
+  cluster_.network().SetHostRate(0, thin_, thin_);
+  ExpectAQuietBurst();
+}
+
+TEST_P(ThinLinkTest, AtAReceiverCausesNoSuspicion) {
+  cluster_.network().SetHostRate(Add(6, kDefaultShare), thin_, thin_);
+  ExpectAQuietBurst();
+}
+
+TEST_P(ThinLinkTest, BetweenZonesCausesNoSuspicion) {
+  Add(12, kDefaultShare);
+  for (int host = 0; host < 12; ++host) cluster_.PlaceInZone(host, host % 3);
+  cluster_.network().SetLinks(Duration::Millis(40), thin_);
+  ExpectAQuietBurst();
+}
+
+INSTANTIATE_TEST_SUITE_P(QueueBytes, ThinLinkTest, ::testing::Values(25'000, 500'000),
+                         ::testing::PrintToStringParamName());
+
+}  // namespace
+}  // namespace muster::sim
