@@ -17,6 +17,9 @@ CHANGES = {
     "DELETE /v1/services/{name}": ("/v1/services/old:80", "", "/v1/services?status=up", "!old"),
     "POST /v1/user-events": ("/v1/user-events", {"name": "v", "key": "k", "payload": "kept",
                                                  "retain": True}, "/v1/retained", '"kept"'),
+    "POST /v1/user-events/batch": ("/v1/user-events/batch", {"events": [
+        {"name": "v", "key": "b", "payload": "batched", "retain": True}]},
+        "/v1/retained", '"batched"'),
     "GET /v1/events": ("/v1/events?cursor=new", "", "/v1/cursors", '"new"'),
     "PUT /v1/cursors/{name}": ("/v1/cursors/moved", {"after": "1-1"}, "/v1/cursors", '"1-1"'),
     "DELETE /v1/cursors/{name}": ("/v1/cursors/old", "", "/v1/cursors", "!old"),

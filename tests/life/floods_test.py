@@ -30,6 +30,8 @@ def test_each_route_names_the_limit_that_a_request_passes(rack):
         # Some routes read no body.
         reads_json = "not JSON" in routes.ask(first, method, path, "?")[2]
         for limit, bodies in TOO_MUCH.items():
+            if route == "POST /v1/user-events/batch":
+                limit = limit.replace("1024", "12000")
             for body in bodies if reads_json or "bytes" in limit else []:
                 status, _, text = routes.ask(first, method, path, body)
                 assert status in (400, 413) and re.search(limit, text), (route, limit, text)
