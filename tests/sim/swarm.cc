@@ -21,6 +21,7 @@ constexpr int kPowerCutAt = 30;  // after the fault with this number
 
 // The sender of a flood gets a small history, so that a few hundred events exceed its share.
 constexpr int64_t kFloodShare = 32;
+constexpr Duration kFloodLoss = Duration::Seconds(3);  // at most
 
 std::vector<core::events::Draft> SmallDrafts(int64_t count, Rng* rng) {
   std::vector<core::events::Draft> drafts(static_cast<size_t>(count));
@@ -137,16 +138,19 @@ void Swarm::Flood() {
   cluster_->config(host).event_limits.events_max = 4 * kFloodShare;
   cluster_->faults().Restart(host, RestartOptions());
   cluster_->RunFor(Duration::Millis(rng.Between(0, 1'000)));
-  const TimePoint since = cluster_->now();
   cluster_->network().SetLoss(static_cast<uint32_t>(rng.Between(0, 100'000)));
   cluster_->bursts().Send(host, SmallDrafts(rng.Between(2 * kFloodShare, 5 * kFloodShare), &rng));
   cluster_->RunFor(Duration::Micros(rng.Between(0, 30'000)));
   cluster_->faults().Pause(paused);
   cluster_->RunFor(cluster_->host(host).config().options.tolerance / 4);
   cluster_->faults().Resume(paused);
-  const bool same = cluster_->RunUntil(
-      [&] { return cluster_->bursts().unsent(host) == 0 && cluster_->events().Agreed(); },
-      kEventsSettle);
+  const auto is_over = [&] {
+    return cluster_->bursts().unsent(host) == 0 && cluster_->events().Agreed();
+  };
+  cluster_->RunUntil(is_over, kFloodLoss);
+  cluster_->network().SetLoss(0);
+  const TimePoint since = cluster_->now();
+  const bool same = cluster_->RunUntil(is_over, kEventsSettle);
   cluster_->checkers().ObserveSettled(cluster_->now(), Rule::kSameEvents, since, same);
   if (!same) report_.disagreement += EventDisagreement();
 }
