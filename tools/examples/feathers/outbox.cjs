@@ -6,7 +6,7 @@ const MIB = 1024 * 1024;
 
 // A character of a text counts as one byte.
 const LIMITS = {
-  turnBytes: MIB / 16, // after so many, a caller lets the process do its I/O
+  turnBytes: MIB / 32, // after so many, a caller lets the process do its I/O
   sendingBytes: MIB, // that the client holds: enough for its next batch
   holdBytes: 4 * MIB, // above this, callers wait for the agent
   holdMs: 100, // but none for longer
