@@ -10,6 +10,7 @@ const RETRY_MS = { first: 100, longest: 3_000 };
 const BATCH = { events: 1_000, bytes: 400 * 1024, retainedBytes: 64 * 1024 };
 const BURST_MS = 1_000; // after a batch
 const NO_BATCHES_MS = 10_000; // after the route was refused; the agent can be upgraded meanwhile
+const TURN_BYTES = 4_096; // the least that the agent reads of a request in one turn of its loop
 const TRANSIT = { ms: 500, bytesPerMs: 100 }; // assumed if a request's arrival cannot be seen
 
 // After these errors, the same request can work later.
@@ -326,6 +327,7 @@ class Sender {
     for (const call of calls) call.request = request;
     let timer;
     if (calls[0].hasWait) {
+      request.unread = calls[0].bytes;
       const letPass = () => {
         request.mayBePassed = true;
         this.#advance();
@@ -363,8 +365,9 @@ class Sender {
     this.#advance();
   }
 
-  // The answer to a call with `wait` comes only with the receipts. But the agent reads requests as
-  // they arrive. So if it answers a later request first, it has taken the event.
+  // The answer to a call with `wait` comes only with the receipts. But the agent reads a piece of
+  // each request in each turn, and a later request takes a turn. So after enough of these, the
+  // agent has read the event. If it has not refused it by then, it has taken it.
   async #pass(request) {
     Object.assign(request, { mayBePassed: false, isAsking: true });
     const progress = {};
@@ -373,10 +376,11 @@ class Sender {
       .then(() => {}, (error) => error);
     request.isAsking = false;
     if (this.#current !== request || request.status || signal.aborted) return;
+    request.mayBePassed = true;
     if (progress.status) {
-      this.#current = undefined;
+      request.unread -= TURN_BYTES;
+      if (request.unread <= 0) this.#current = undefined;
     } else {
-      request.mayBePassed = true;
       this.#setBack(failure);
     }
     this.#advance();

@@ -194,6 +194,15 @@ test('calls with `wait` keep their places, and their receipts hold no later call
   await Promise.all(calls);
 });
 
+test('the agent gets more turns to read a long call with `wait`', async () => {
+  const stop = new AbortController();
+  agent.delay = ({ body }) => body.wait && NEVER;
+  const long = outcomes([muster.send('A', 'x'.repeat(10_000), { ...WAIT, signal: stop.signal })]);
+  await muster.send('b');
+  stop.abort();
+  assert.deepEqual([await long, requests()], [['AbortError'], ['A', '?', '?', '?', 'b']]);
+});
+
 test('no call overtakes a call with `wait` that was refused', async () => {
   refuseOnce('A', BUSY);
   await Promise.all(send('Ab', { A: { ...WAIT, ...RETRY }, b: RETRY }));
