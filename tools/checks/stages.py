@@ -95,6 +95,9 @@ STAGES = {
     "sweeps": Stage("many seeds of the simulator", Bazel(SWEEPS), (needs.GOOGLETEST,)),
     "bench": Stage("the benchmarks build, and their short forms run", Bazel(BENCHMARKS),
                    (needs.GOOGLETEST, needs.BENCHMARK, *needs.SERVERS)),
+    "burst": Stage("a burst of Feathers records, beside Redis", Scripts(
+        ["bench/feathers/run --short"]),
+        (needs.NAMESPACES, *needs.programs("node", "npm", "redis-server", "ip"))),
     "threads": Stage("parts with threads, under the thread sanitizer", Bazel(
         THREADED, ("--config=threads", *AT_ONCE), as_root=True),
         (needs.GOOGLETEST, needs.NAMESPACES, *needs.SERVERS)),

@@ -25,9 +25,10 @@ void AddEvent(const UserEvent& event, UserEventAnswer* answer) {
   answer->sequence = event.sequence.ToString();
 }
 
-// How many events a gap has. Between two runs of the sender, nobody knows.
+// How many events a gap has. Nobody knows how many of them are from earlier runs of the sender.
 uint64_t CountOf(const store::JournalEntry& gap) {
-  return gap.first.epoch == gap.last.epoch ? gap.last.number - gap.first.number + 1 : 1;
+  return gap.first.epoch == gap.last.epoch ? gap.last.number - gap.first.number + 1
+                                           : gap.last.number;
 }
 
 // `record` is null if nothing but the id is known.

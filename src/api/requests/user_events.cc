@@ -120,6 +120,7 @@ Outcome AnswerSent(const Backend& backend, Call& call, const std::optional<Wante
 
 }  // namespace
 
+// It takes or refuses the event at once. The JavaScript client relies on that for its order.
 Outcome SendUserEvent(Context& context, Call& call) {
   MUSTER_ASSIGN_OR_RETURN(Sending order, ParseSending(context, call.request().body));
   const auto then = [&context, &call, wanted = order.wanted](const UserEvents::Sent& sent) {

@@ -32,6 +32,9 @@ class Confirmations {
 
   // Whether all members can confirm.
   bool is_possible() const { return view_.table().level() >= wire::Level::kFourth; }
+  // As Port::SetBehind.
+  void set_behind(bool is_behind) { is_behind_ = is_behind; }
+  bool is_behind() const { return is_behind_; }
   // An own event has left.
   void Count(const UserEvent& event);
   // The sender is refused, so a round is due whatever has been counted.
@@ -57,6 +60,7 @@ class Confirmations {
   Mailer& mailer_;
   Roster& roster_;
   History& history_;
+  bool is_behind_ = false;
   Mark left_;  // our last event that has left
   // What has left since the last round began, or since `counted_at_`.
   size_t events_ = 0;

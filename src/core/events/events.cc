@@ -219,7 +219,8 @@ void Events::OnPoll(const Source& source, const Poll& poll) {
   const Mark& sent = poll.sent;
   if (only_values_ || sent.is_value || sent.subject != source.sender) return;
   if (LatestOf(sent.subject) < sent.latest) pulls_.Want(sent, source.sender, true);
-  mailer_.Send(source.from, Position{is_behind_ ? Sequence() : LatestOf(sent.subject)});
+  mailer_.Send(source.from,
+               Position{confirmations_.is_behind() ? Sequence() : LatestOf(sent.subject)});
 }
 
 void Events::OnMarks(const Source& source, const MarkList& list) {
@@ -524,8 +525,8 @@ SendResult Events::Send(Draft draft) {
   draft_event->key = std::move(draft.key);
   draft_event->payload = std::move(draft.payload);
   const bool is_confirming = !only_values_ && confirmations_.is_possible();
-  result.retry_after =
-      outgoing_.WaitFor(history_.BytesOf(*draft_event), is_confirming && !is_behind_);
+  result.retry_after = outgoing_.WaitFor(history_.BytesOf(*draft_event),
+                                         is_confirming && !confirmations_.is_behind());
   // A confirmation can come at any moment.
   if (is_confirming) result.retry_after = std::min(result.retry_after, Outgoing::kWaitMax);
   if (draft.receipts > 0 && receipts_.is_full()) result.retry_after = Outgoing::kWaitMax;

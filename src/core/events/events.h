@@ -37,7 +37,7 @@ class Events : public Guest, public Port {
   // ---- Port ----
   SendResult Send(Draft draft) override;
   void Written(const Sequence& last) override;
-  void SetBehind(bool is_behind) override { is_behind_ = is_behind; }
+  void SetBehind(bool is_behind) override { confirmations_.set_behind(is_behind); }
   std::vector<UserEventRef> retained() const override { return retained_.all(); }
   Stats stats() const override;
   bool has_caught_up() const override { return checks_.has_caught_up(); }
@@ -133,7 +133,7 @@ class Events : public Guest, public Port {
   Pulls pulls_;
   Checks checks_;
   Confirmations confirmations_;
-  bool is_behind_ = false;
+
   UserEventRef untold_;                       // our last event that left while we were alone
   TimePoint forget_at_ = TimePoint::Never();  // never while there are no marks
   std::vector<UserEventRef> old_set_;

@@ -50,6 +50,7 @@ def finish(page):
         "socket-group": '"root"', "http": '"127.0.0.1:7000"', "http-read": '"anyone"',
         "http-tokens": '"/etc/muster/t"', "tls-cert": '"/etc/muster/c"',
         "tls-key": '"/etc/muster/k"', "dns": '"127.0.0.1:7000"', "dns-domain": '["consul"]',
+        "dns-near-min": "2",
         "dns-ttl": '"5s"', "data-dir": '"/var/lib/muster/other"', "record-ttl": '"2h"',
         "datastore-file": '"/etc/muster/d"', "event-history": "2000",
         "event-history-bytes": '"2MiB"', "log-level": '"debug"', "log-format": '"json"',
