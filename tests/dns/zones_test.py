@@ -101,7 +101,8 @@ def start_nginx(client):
     client.install("nginx")
     client.write("/etc/nginx/conf.d/web.conf", NGINX)
     feed = client.host.command(f"feed nginx --service web --near --to {SERVERS}")
-    client.run(*feed, "--once")
+    said = client.run(*feed, "--once")
+    assert "error" not in said, said
     client.start("nginx")
     reload = shlex.join([*unpacked.command("nginx"), "-s", "reload"])
     client.host.spawn(*feed, "--exec", reload)
@@ -116,8 +117,8 @@ def test_requests_stay_in_their_zone_while_it_has_servers(rack):
     for host in rack.hosts:
         host.start()
     meet(rack.hosts)
-    front.finds([each.ip for each in near + far], WEB)
     for client in front, ams:
+        client.finds([each.ip for each in near + far], WEB)
         start_nginx(client)
 
     def uses(client, some):

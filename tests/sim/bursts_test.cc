@@ -135,7 +135,7 @@ TEST_F(BurstsTest, FiveSendersNeitherStarveAQuietOneNorPushOutItsEvents) {
   const int late = Add(8);
   Start();
   cluster_.network().SetFilter([late](int, int to, Transports, std::string_view bytes) {
-    return to == late && bytes.find("quiet") != bytes.npos;
+    return to == late && bytes.find("quiet") != std::string_view::npos;
   });
   for (int host = 0; host < kQuiet; ++host) Burst(host, 4 * kShare);
   for (int i = 0; i < 100; ++i) {

@@ -97,7 +97,7 @@ STAGES = {
                    (needs.GOOGLETEST, needs.BENCHMARK, *needs.SERVERS)),
     "burst": Stage("a burst of Feathers records, beside Redis", Scripts(
         ["bench/feathers/run --short"]),
-        (needs.NAMESPACES, *needs.programs("node", "npm", "redis-server", "ip"))),
+        (needs.NAMESPACES, *needs.programs("node", "npm", "redis-check-rdb", "ip"))),
     "threads": Stage("parts with threads, under the thread sanitizer", Bazel(
         THREADED, ("--config=threads", *AT_ONCE), as_root=True),
         (needs.GOOGLETEST, needs.NAMESPACES, *needs.SERVERS)),

@@ -9,6 +9,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "src/base/error_codes.h"
 #include "src/base/system_error.h"
 #include "src/runtime/checks/error_codes.h"
 
@@ -54,12 +55,13 @@ absl::StatusOr<std::string> ReadOpenCaFile(int fd, const std::string& path) {
 bool HasPemCertificates(std::string_view text) {
   constexpr std::string_view kBegin = "-----BEGIN CERTIFICATE-----";
   size_t begin = text.find(kBegin);
-  if (begin == text.npos) return false;
-  for (; begin != text.npos; begin = text.find(kBegin)) {
+  if (begin == std::string_view::npos) return false;
+  for (; begin != std::string_view::npos; begin = text.find(kBegin)) {
     text.remove_prefix(begin + kBegin.size());
     const size_t end = text.find("-----END CERTIFICATE-----");
     std::string der;
-    if (end == text.npos || !absl::Base64Unescape({text.data(), end}, &der)) return false;
+    if (end == std::string_view::npos || !absl::Base64Unescape({text.data(), end}, &der))
+      return false;
     if (!IsWholeDer(der)) return false;
   }
   return true;

@@ -50,8 +50,10 @@ bool IsHostName(std::string_view name) {
   in_addr ip{};
   const std::string_view last = name.substr(name.rfind('.') + 1);
   return name.size() <= kHostNameBytesMax && !name.starts_with('.') &&
-         name.find("..") == name.npos && last.find_first_not_of("0123456789") != last.npos &&
-         name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") == name.npos &&
+         name.find("..") == std::string_view::npos &&
+         last.find_first_not_of("0123456789") != std::string_view::npos &&
+         name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") ==
+             std::string_view::npos &&
          inet_aton(std::string(name).c_str(), &ip) == 0;
 }
 
@@ -88,7 +90,7 @@ const char* ReadWebCheck(std::string_view rest, CheckTarget* target) {
   if (rest.starts_with("//")) {
     rest = rest.substr(2, rest.find('#') - 2);
     const std::string_view server = rest.substr(0, rest.find_first_of("/?"));
-    if (server.find('@') != server.npos) {
+    if (server.find('@') != std::string_view::npos) {
       return "a check sends no user name or password: remove them, and check a path that needs no "
              "login";
     }

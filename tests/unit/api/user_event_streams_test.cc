@@ -42,7 +42,7 @@ TEST_F(UserEventStreams, AGapSaysHowManyEventsItHas) {
   gap.last = {3, 117};
   EXPECT_EQ(ToStreamEvent(gap).missed, 28u);
   gap.last = {4, 2};
-  EXPECT_EQ(ToStreamEvent(gap).missed, 1u) << "nobody knows";
+  EXPECT_EQ(ToStreamEvent(gap).missed, 2u) << "nobody knows those of the earlier run";
 }
 
 TEST_F(UserEventStreams, BeginAtNow) {
