@@ -217,10 +217,9 @@ TEST_F(UserEvents, HandlersRunForUsersAndMembers) {
 }
 
 TEST_F(UserEvents, TooManyEventsGet429) {
-  // An agent that can hold 250 own events.
-  const size_t small = cluster_.Add({0}, {"--event-history=1000"});
+  // An agent that can hold 250 own events. It has just started, and no member confirms them.
+  const size_t small = cluster_.Add({}, {"--event-history=1000"});
   ASSERT_OK(cluster_.StartAgent(small));
-  ASSERT_TRUE(cluster_.WaitWhole(kSoon)) << cluster_.Describe();
   absl::StatusOr<api::Client> client = api::Client::Create(cluster_[small].url());
   ASSERT_TRUE(client.ok());
   std::map<int, int> answers;
