@@ -114,7 +114,9 @@ class Tomorrow(unittest.TestCase):
     def test_services(self):
         def statuses():
             return [each["status"] for each in self.far.ask("GET", "/v1/services")["services"]]
-        self.member.send_services(self.near.address, services(0, 9) + b"a field")
+        none_with_own_address = b"\0"
+        self.member.send_services(self.near.address,
+                                  services(0, 9) + none_with_own_address + b"a field")
         self.expect(statuses, ["up", "unknown"])
         self.member.send_services(self.near.address, b"\2 another encoding")
         self.expect(statuses, ["unknown", "unknown"])

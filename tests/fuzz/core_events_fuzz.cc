@@ -49,7 +49,7 @@ void TryAll(std::string_view body) {
   TryOne<Patch>(body);
   TryOne<BundleFragment>(body);
   TryOne<BundleHave>(body);
-  TryOne<Poll>(body);
+
   TryOne<Position>(body);
   UserEvent bundle;
   bundle.sequence = {1, 300};

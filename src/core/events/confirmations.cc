@@ -59,7 +59,7 @@ void Confirmations::Ask(size_t count) {
   for (; count > 0 && asked_ < open_.size(); ++asked_) {
     const MemberView* const member = view_.Find(open_[asked_].member);
     if (open_[asked_].is_done || member == nullptr) continue;
-    mailer_.Send(member->attributes().address, Poll{goal_});
+    mailer_.Send(member->attributes().address, MarkList{MarkList::kPoll, {goal_}});
     hop_time = std::max(hop_time, mailer_.HopTimeTo(member->id()));
     --count;
   }

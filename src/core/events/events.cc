@@ -136,8 +136,7 @@ bool Events::Dispatch(const Source& source, std::string_view body) {
                                          [&](const Fragment& m) { OnBundle(source, m); });
     case BundleHave::kKind:
       return ReadMessage<BundleHave>(now, body, [&](const Have& m) { OnBundleHave(source, m); });
-    case Poll::kKind:
-      return ReadMessage<Poll>(now, body, [&](const Poll& m) { OnPoll(source, m); });
+
     case Position::kKind:
       return ReadMessage<Position>(
           now, body, [&](const Position& m) { confirmations_.OnPosition(source, m); });
@@ -215,8 +214,7 @@ void Events::OnBundleHave(const Source& source, const Have& have) {
                       bundles_.Missing(have.sender, have.sequence)});
 }
 
-void Events::OnPoll(const Source& source, const Poll& poll) {
-  const Mark& sent = poll.sent;
+void Events::OnPoll(const Source& source, const Mark& sent) {
   if (only_values_ || sent.is_value || sent.subject != source.sender) return;
   if (LatestOf(sent.subject) < sent.latest) pulls_.Want(sent, source.sender, true);
   mailer_.Send(source.from,
@@ -224,6 +222,8 @@ void Events::OnPoll(const Source& source, const Poll& poll) {
 }
 
 void Events::OnMarks(const Source& source, const MarkList& list) {
+  if (list.digest == MarkList::kPoll && list.marks.size() == 1)
+    return OnPoll(source, list.marks[0]);
   bool is_news = false;
   for (const Mark& mark : list.marks) {
     if (LatestOf(mark.subject) >= mark.latest) continue;

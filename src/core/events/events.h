@@ -65,7 +65,7 @@ class Events : public Guest, public Port {
   void OnHave(const Source& source, const Have& have);
   void OnBundle(const Source& source, const Fragment& fragment);
   void OnBundleHave(const Source& source, const Have& have);
-  void OnPoll(const Source& source, const Poll& poll);
+  void OnPoll(const Source& source, const Mark& sent);
   // The members that a Fragment or a Have means.
   Range RangeOf(const auto& message) const {
     return {message.range.first, message.range.last, message.is_for_zone ? roster_.own_zone() : 0};

@@ -229,6 +229,9 @@ struct Answer {
 // What the sender has.
 struct MarkList {
   static constexpr uint8_t kKind = 4;
+  // As `digest`, with the sender's own mark: "how far have you had my events?" A member that was
+  // just rolled back takes that for news, so it sees nothing wrong.
+  static constexpr uint32_t kPoll = 0xffffffff;
   uint32_t digest = 0;      // of all its marks; 0: this answers an Ask
   std::vector<Mark> marks;  // those that are new here, or those that the Ask is about
 
@@ -291,20 +294,9 @@ struct None {
   }
 };
 
-// "How far have you had my events? I have sent this one." Only members of level 4 read it.
-struct Poll {
-  static constexpr uint8_t kKind = 10;
-  Mark sent;
-
-  template <typename Fields>
-  void Visit(Fields& f) {
-    sent.Visit(f);
-  }
-};
-
-// The answer to a Poll.
+// The answer to a poll (MarkList::kPoll).
 struct Position {
-  static constexpr uint8_t kKind = 11;
+  static constexpr uint8_t kKind = 10;
   Sequence latest;  // unset while the host is behind
 
   template <typename Fields>

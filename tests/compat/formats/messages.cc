@@ -342,7 +342,8 @@ void AddFourth(Messages& messages) {
   messages["fourth/have_for_zone"] = OfGuest(have);
   messages["fourth/bundle_fragment"] = OfGuest(events::BundleFragment{fragment});
   messages["fourth/bundle_have"] = OfGuest(events::BundleHave{have});
-  messages["fourth/poll"] = OfGuest(events::Poll{{Id(1), false, {3, 4}, kThen}});
+  messages["fourth/poll"] =
+      OfGuest(events::MarkList{events::MarkList::kPoll, {{Id(1), false, {3, 4}, kThen}}});
   messages["fourth/position"] = OfGuest(events::Position{{3, 4}});
 
   const UserEvent first{Id(1), {3, 1}, {2, 9}, kThen, 0, "a", "", "one", ""};
