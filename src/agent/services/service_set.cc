@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/agent/services/error_codes.h"
+#include "src/api/schema/error_codes.h"
 #include "src/base/strings.h"
 #include "src/core/guest_ports.h"
 #include "src/wire/attributes.h"
@@ -23,11 +24,10 @@ struct Message {
 
   template <typename Fields>
   void Visit(Fields& f) {
-    const auto rest = std::ranges::stable_partition(
-        services, [](const Service& each) { return !each.ip.is_set(); });
-    ServiceSet addressed(std::make_move_iterator(rest.begin()),
-                         std::make_move_iterator(rest.end()));
-    services.erase(rest.begin(), rest.end());
+    const auto rest = std::stable_partition(services.begin(), services.end(),
+                                            [](const Service& each) { return !each.ip.is_set(); });
+    ServiceSet addressed(std::make_move_iterator(rest), std::make_move_iterator(services.end()));
+    services.erase(rest, services.end());
     ResizeTo(f, &services, api::ServiceDirectory::kPerHostMax);
     for (Service& service : services) VisitService(f, service);
     // Versions before 0.10.0 end here. So they miss these services, and show no wrong address.

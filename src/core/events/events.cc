@@ -136,7 +136,6 @@ bool Events::Dispatch(const Source& source, std::string_view body) {
                                          [&](const Fragment& m) { OnBundle(source, m); });
     case BundleHave::kKind:
       return ReadMessage<BundleHave>(now, body, [&](const Have& m) { OnBundleHave(source, m); });
-
     case Position::kKind:
       return ReadMessage<Position>(
           now, body, [&](const Position& m) { confirmations_.OnPosition(source, m); });
