@@ -213,8 +213,8 @@ CheckResult AskOverTls(int socket, const CheckTarget& target, const WebHost& hos
        {GNUTLS_DT_DNS_HOSTNAME, BytesForGnuTls(name.c_str()), 0}}};
   gnutls_session_t session = nullptr;
   if (gnutls_init(&session, GNUTLS_CLIENT | GNUTLS_NO_SIGNAL) < 0) return CannotSetUpTls();
-  const std::unique_ptr<gnutls_session_int, void (*)(gnutls_session_t)> owner(session,
-                                                                              gnutls_deinit);
+  const auto close_session = [](gnutls_session_t ended) { gnutls_deinit(ended); };
+  const std::unique_ptr<gnutls_session_int, decltype(close_session)> owner(session);
   if (gnutls_set_default_priority_append(session, "-VERS-TLS1.0:-VERS-TLS1.1", nullptr, 0) < 0) {
     return CannotSetUpTls();
   }
