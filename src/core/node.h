@@ -24,6 +24,7 @@
 #include "src/core/common/evidence.h"
 #include "src/core/common/member_record.h"
 #include "src/core/common/options.h"
+#include "src/core/common/query_report.h"
 #include "src/core/common/stats.h"
 #include "src/core/guests/guest_maker.h"
 #include "src/core/members/member_table.h"

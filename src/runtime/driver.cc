@@ -387,6 +387,9 @@ void Driver::Impl::CarryOut() {
   if (!effects.ask_reports().empty() && config.on_ask_reports) {
     config.on_ask_reports(effects.ask_reports());
   }
+  if (!effects.query_reports().empty() && config.on_query_reports) {
+    config.on_query_reports(effects.query_reports());
+  }
   effects.Clear();
 }
 

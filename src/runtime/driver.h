@@ -71,6 +71,8 @@ class Driver {
     std::function<void(const std::vector<core::EventReport>&)> on_event_reports;
     // The same for questions between members.
     std::function<void(const std::vector<core::AskReport>&)> on_ask_reports;
+    // The same for queries.
+    std::function<void(const std::vector<core::QueryReport>&)> on_query_reports;
   };
   using Listener = std::function<void(TimePoint now, const core::Event&)>;
 

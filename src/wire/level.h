@@ -13,7 +13,7 @@ enum class Level : uint8_t {
   kFirst = 1,   // drops a packet with an unknown reason or note
   kSecond = 2,  // says which run a sealed packet is for; opens nonces that vary
   kThird = 3,   // makes a member's new set of services from the old set and a change
-  kFourth = 4,  // knows services with an address of their own
+  kFourth = 4,  // knows services with an address of their own, bundles of events, and queries
 };
 // The level of this version. Later versions count as this, too.
 inline constexpr Level kOwnLevel = Level::kFourth;

@@ -13,6 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "src/api/offer/event_filter.h"
+#include "src/api/offer/queries.h"
 #include "src/api/offer/service_directory.h"
 #include "src/base/address.h"
 #include "src/base/error.h"
@@ -315,6 +316,7 @@ struct Parts {
   std::function<absl::Status(const wire::Tags& set, const std::vector<std::string>& remove)>
       change_tags = nullptr;
   Dns* dns = nullptr;  // null: off
+  Queries* queries = nullptr;
   // `done` runs when all changes of this kind are on disk, or with the reason why they are not.
   std::function<void(Stored what, std::function<void(const absl::Status&)> done)> save = nullptr;
 };

@@ -65,7 +65,7 @@ void Asking::OnPacket(const Source& source, std::string_view body) {
     others_.OnQuestion(source, question);
   } else if (Decode(tools_.turn.now, body, &answer)) {
     OnAnswer(source, answer);
-  } else {
+  } else if (!queries_.OnPacket(source.sender, body)) {
     tools_.turn.Reject(wire::Reject::kMalformed);
   }
 }
@@ -162,20 +162,20 @@ void Asking::End(size_t index) {
 }
 
 TimePoint Asking::next() const {
-  TimePoint next = others_.next();
+  TimePoint next = std::min(others_.next(), queries_.next(pause_until_));
   for (const Open& open : open_) {
-    if (open.waiting.empty()) return std::min(tools_.turn.now, others_.next());
+    if (open.waiting.empty()) return std::min(tools_.turn.now, next);
     next = std::min({next, open.until, std::max(open.waiting.next(), pause_until_)});
   }
   return next;
 }
 
-void Asking::Run() {
-  others_.Run();
-  if (open_.empty()) return;
+size_t Asking::RunQuestions(size_t room) {
+  if (open_.empty()) return room;
+
   const TimePoint now = tools_.turn.now;
   const Duration hop_time = mailer_.hop_time();
-  size_t room = now < pause_until_ ? 0 : kBurst;
+
   for (size_t i = 0; i < open_.size();) {
     Open& open = open_[i];
     AddMembers(&open);
@@ -187,20 +187,29 @@ void Asking::Run() {
       ++i;
     }
   }
+  return room;
+}
+
+void Asking::Run() {
+  others_.Run();
+  const TimePoint now = tools_.turn.now;
+  const size_t room = queries_.Run(RunQuestions(now < pause_until_ ? 0 : kBurst));
   if (room == 0 && now >= pause_until_) pause_until_ = now + kPause;
 }
 
 void Asking::Check() const {
+  queries_.Check();
   MUSTER_CHECK(open_.size() <= kOpenMax);
   for (const Open& open : open_) {
     MUSTER_CHECK(open.waiting.size() + open.failed.size() <= open.tries.size());
   }
 }
 
-GuestMaker MakeGuest(Port** port) {
-  return [port](const GuestTools& tools) {
+GuestMaker MakeGuest(Port** port, QueryPort** queries) {
+  return [port, queries](const GuestTools& tools) {
     auto guest = std::make_unique<Asking>(tools);
     *port = guest.get();
+    if (queries != nullptr) *queries = &guest->queries();
     return guest;
   };
 }

@@ -14,6 +14,7 @@
 #include "src/base/lookup_map.h"
 #include "src/base/time.h"
 #include "src/core/asking/port.h"
+#include "src/core/asking/queries.h"
 #include "src/core/common/ports.h"
 #include "src/core/guests/guests.h"
 
@@ -80,7 +81,7 @@ class OthersQuestions {
 
 // The guest. It passes the questions of others to the host, and asks those of this member. Each
 // goes to all members that are up, a burst at a time. A member without an answer is asked again,
-// after a time that doubles.
+// after a time that doubles. The queries of users get what is left of each burst.
 class Asking : public Guest, public Port {
  public:
   static constexpr size_t kOpenMax = 4;
@@ -92,7 +93,12 @@ class Asking : public Guest, public Port {
   static constexpr Duration kWaitMax = Duration::Seconds(1);
 
   explicit Asking(const GuestTools& tools)
-      : tools_(tools), mailer_(&tools.turn, tools.view, tools.part), others_(tools, &mailer_) {}
+      : tools_(tools),
+        mailer_(&tools.turn, tools.view, tools.part),
+        others_(tools, &mailer_),
+        queries_(tools) {}
+
+  QueryPort& queries() { return queries_; }
 
   // ---- Port ----
   absl::StatusOr<uint64_t> Ask(std::string_view body, Duration patience) override {
@@ -137,11 +143,14 @@ class Asking : public Guest, public Port {
   void SendTo(const HostId& id, Duration hop_time, Open* open);
   // A secret travels as a packet on a detour. 0: too many streams are open.
   StreamId StreamTo(const MemberView& to, Open* open);
+  // Returns what is left of `room`.
+  size_t RunQuestions(size_t room);
   void End(size_t index);
 
   GuestTools tools_;
   GuestMailer mailer_;
   OthersQuestions others_;
+  Queries queries_;
   std::vector<Open> open_;
   TimePoint pause_until_;
 };

@@ -8,6 +8,7 @@
 #include "absl/status/statusor.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
+#include "src/core/asking/query_port.h"
 #include "src/core/guests/guest_maker.h"
 
 // All that hosts see of questions, beside core::AskReport. README.md has their contract.
@@ -38,7 +39,7 @@ class Port {
 };
 
 // The maker of the guest, for NodeStart. `*port` is set when the node is made, and is valid for as
-// long as the node.
-GuestMaker MakeGuest(Port** port);
+// long as the node. So is `*queries`.
+GuestMaker MakeGuest(Port** port, QueryPort** queries = nullptr);
 
 }  // namespace muster::core::asking

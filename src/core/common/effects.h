@@ -10,6 +10,7 @@
 #include "src/base/time.h"
 #include "src/core/common/event.h"
 #include "src/core/common/event_report.h"
+#include "src/core/common/query_report.h"
 
 namespace muster::core {
 
@@ -64,10 +65,11 @@ class Effects {
     events_.clear();
     event_reports_.clear();
     ask_reports_.clear();
+    query_reports_.clear();
   }
   bool empty() const {
     return datagrams_.empty() && stream_actions_.empty() && events_.empty() &&
-           event_reports_.empty() && ask_reports_.empty();
+           event_reports_.empty() && ask_reports_.empty() && query_reports_.empty();
   }
 
   // For hosts. Views are valid until the next append or Clear.
@@ -76,6 +78,7 @@ class Effects {
   const std::vector<Event>& events() const { return events_; }
   const std::vector<EventReport>& event_reports() const { return event_reports_; }
   const std::vector<AskReport>& ask_reports() const { return ask_reports_; }
+  const std::vector<QueryReport>& query_reports() const { return query_reports_; }
   std::string_view bytes(const Datagram& d) const {
     return std::string_view(arena_).substr(d.offset, d.size);
   }
@@ -109,6 +112,7 @@ class Effects {
 
   void Report(EventReport report) { event_reports_.push_back(std::move(report)); }
   void Report(AskReport report) { ask_reports_.push_back(std::move(report)); }
+  void Report(QueryReport report) { query_reports_.push_back(std::move(report)); }
 
  private:
   std::string arena_;
@@ -117,6 +121,7 @@ class Effects {
   std::vector<Event> events_;
   std::vector<EventReport> event_reports_;
   std::vector<AskReport> ask_reports_;
+  std::vector<QueryReport> query_reports_;
 };
 
 }  // namespace muster::core

@@ -1,0 +1,76 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "src/core/asking/query_port.h"
+
+namespace muster::core::asking {
+
+// A query or an answer as it travels: a label, and data. It is cut into pieces, which can arrive
+// in any order. The label is the name of a query, or the detail of an answer.
+class Parcel {
+ public:
+  static constexpr size_t kPieceBytes = kShortAnswerBytesMax;
+  static constexpr size_t kBytesMax = kQueryLabelBytesMax + kQueryBytesMax;
+
+  // The sizes, and the first piece.
+  struct Head {
+    size_t label_bytes = 0;
+    size_t data_bytes = 0;
+    std::string_view piece = {};
+
+    size_t bytes() const { return label_bytes + data_bytes; }
+    template <typename Fields>
+    void Visit(Fields& f) {
+      f.Number(label_bytes);
+      f.Number(data_bytes);
+      f.Rest(piece);
+      f.Check(label_bytes <= kQueryLabelBytesMax && data_bytes <= kQueryBytesMax &&
+              piece.size() == (bytes() < kPieceBytes ? bytes() : kPieceBytes));
+    }
+  };
+
+  // A set of pieces, one bit for each.
+  struct Pieces {
+    std::array<uint64_t, 2> bits = {};
+
+    bool empty() const { return bits[0] == 0 && bits[1] == 0; }
+    bool contains(size_t index) const { return (bits[index / 64] >> (index % 64) & 1) != 0; }
+    void Flip(size_t index) { bits[index / 64] ^= uint64_t{1} << (index % 64); }
+    template <typename Fields>
+    void Visit(Fields& f) {
+      for (uint64_t& word : bits) f.Fixed(word);
+    }
+  };
+  static_assert(kBytesMax <= kPieceBytes * 8 * sizeof(Pieces));
+
+  Parcel() = default;
+  // A whole one.
+  Parcel(std::string_view label, std::string_view data);
+  // One of which only the head has come.
+  explicit Parcel(const Head& head);
+
+  // Ignores a piece that is there already, or has the wrong size.
+  void Add(size_t index, std::string_view bytes);
+  // Frees its memory.
+  void Clear();
+
+  const Pieces& missing() const { return missing_; }
+  size_t bytes() const { return bytes_.size(); }
+  size_t count() const { return (bytes() + kPieceBytes - 1) / kPieceBytes; }
+  std::string_view piece(size_t index) const;
+  Head head() const { return {label_bytes_, bytes() - label_bytes_, piece(0)}; }
+  std::string label() const { return bytes_.substr(0, label_bytes_); }
+  std::string data() const { return bytes_.substr(label_bytes_); }
+
+ private:
+  std::string bytes_;
+  size_t label_bytes_ = 0;
+  Pieces missing_;
+};
+
+}  // namespace muster::core::asking

@@ -1,0 +1,64 @@
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "src/base/ids.h"
+#include "src/base/time.h"
+#include "src/core/asking/parcel.h"
+#include "src/core/asking/query_messages.h"
+#include "src/core/guests/fields.h"
+#include "src/core/guests/guests.h"
+
+namespace muster::core::asking {
+
+// Sends the messages of queries to a member. What is for this member itself waits here, so that it
+// is asked like any other.
+class QueryMailer {
+ public:
+  static constexpr size_t kBatchMax = 16;  // pieces
+
+  explicit QueryMailer(const GuestTools& tools)
+      : tools_(tools), mailer_(&tools.turn, tools.view, tools.part) {}
+
+  template <typename Message>
+  void Send(const HostId& to, const Message& message) {
+    if (to == tools_.turn.identity.id) {
+      Encode(tools_.turn.now, message, &to_self_.emplace_back());
+    } else if (const MemberView* member = tools_.view.Find(to); member != nullptr) {
+      mailer_.Send(member->attributes().address, message);
+    }
+  }
+
+  // Sends the first of the wanted pieces.
+  template <typename Message>
+  void SendBatch(const HostId& to, const QueryRef& ref, const Parcel& parcel,
+                 const Parcel::Pieces& wanted) {
+    size_t left = 0;
+    for (size_t index = 0; index < parcel.count(); ++index) left += wanted.contains(index) ? 1 : 0;
+    left = std::min(left, kBatchMax);
+    for (size_t index = 0; left > 0; ++index) {
+      if (!wanted.contains(index)) continue;
+      const uint64_t stamp = --left == 0 ? ref.stamp : 0;
+      Send(to, Message{{ref.lane, ref.number, stamp}, index, parcel.piece(index)});
+    }
+  }
+
+  bool has_own_mail() const { return !to_self_.empty(); }
+  std::vector<std::string> TakeOwnMail() { return std::exchange(to_self_, {}); }
+
+  void AddRoundTrip(const HostId& to, Duration round_trip) {
+    if (to != tools_.turn.identity.id) mailer_.AddRoundTrip(round_trip);
+  }
+  Duration hop_time() { return mailer_.hop_time(); }
+
+ private:
+  GuestTools tools_;
+  GuestMailer mailer_;
+  std::vector<std::string> to_self_;
+};
+
+}  // namespace muster::core::asking
