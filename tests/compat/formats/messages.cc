@@ -12,6 +12,7 @@
 #include "src/agent/services/service_set.h"
 #include "src/base/check.h"
 #include "src/core/asking/asking.h"
+#include "src/core/asking/query_messages.h"
 #include "src/core/events/bundles.h"
 #include "src/core/events/patches.h"
 #include "src/core/guests/fields.h"
@@ -360,6 +361,24 @@ void AddFourth(Messages& messages) {
       run, [](const auto& all) { return events::Bundle(all)->unread; }, read);
 }
 
+// What version 4 of the formats has added for queries.
+void AddQueries(Messages& messages) {
+  namespace asking = core::asking;
+  const asking::QueryRef ref{5, 6, 7};
+  const asking::Parcel::Pieces missing{{8, 9}};
+  const std::string piece(asking::Parcel::kPieceBytes, 'x');
+  messages["query/request"] = OfGuest(asking::Request{ref, 10, 5'000, {4, 7, "namepayload"}});
+  messages["query/fetch"] = OfGuest(asking::Fetch{ref, missing});
+  messages["query/running"] = OfGuest(asking::Progress{ref, asking::Progress::kRunning});
+  messages["query/receiving"] =
+      OfGuest(asking::Progress{ref, asking::Progress::kReceiving, missing});
+  messages["query/busy"] = OfGuest(asking::Progress{ref, asking::Progress::kBusy});
+  messages["query/other_run"] = OfGuest(asking::Progress{ref, asking::Progress::kOtherRun});
+  messages["query/long_reply"] = OfGuest(asking::Reply{ref, 1, 3, {6, 65'536, piece}});
+  messages["query/query_piece"] = OfGuest(asking::QueryPiece{ref, 2, "rest"});
+  messages["query/answer_piece"] = OfGuest(asking::AnswerPiece{ref, 2, "rest"});
+}
+
 }  // namespace
 
 Messages AllMessages() {
@@ -370,6 +389,7 @@ Messages AllMessages() {
   AddSecond(messages);
   AddThird(messages);
   AddFourth(messages);
+  AddQueries(messages);
   return messages;
 }
 

@@ -1,0 +1,44 @@
+"""A query accounts for a member that is too old for it, and sends that member nothing."""
+
+import unittest
+
+import hosts
+from cluster import Cluster
+from own_addresses_test import version_of
+
+
+class Queries(unittest.TestCase):
+    old = new = ""
+
+    def test_an_older_member_is_named_and_left_alone(self) -> None:
+        cluster = self.enterContext(Cluster(self.new, False))
+        asking, other, older = cluster.hosts[:3]
+        for host, program in (asking, self.new), (other, self.new), (older, self.old):
+            host.install(program)
+            host.start()
+        hosts.wait_for(lambda: "" if len(asking.ask("GET", "/v1/members")["members"]) == 3
+                       else "not all have joined")
+        rejected = older.ask("GET", "/v1/status")["rejected"]
+
+        answer = asking.ask("POST", "/v1/queries", {"name": "version", "timeout": "30s"})
+        self.assertEqual({each["member"]["name"]: each["result"] for each in answer["results"]},
+                         {asking.name: "no_handler", other.name: "no_handler",
+                          older.name: "too_old"})
+        self.assertFalse(answer["timed_out"])
+
+        rows = asking.ask("GET", "/v1/status/all?timeout=30s")["members"]
+        self.assertEqual([row["result"] for row in rows], ["answered", "answered", "too_old"])
+        self.assertEqual(rows[2]["version"], ".".join(map(str, version_of(self.old))))
+        self.assertEqual(older.ask("GET", "/v1/status")["rejected"].get("malformed", 0),
+                         rejected.get("malformed", 0))
+
+
+def all_tests(releases: dict[str, str], program: str) -> unittest.TestSuite:
+    """`releases`: the released programs by name."""
+    suite = unittest.TestSuite()
+    for release, released_program in releases.items():
+        if version_of(released_program) < (0, 10, 0):
+            case = type(f"queries_with_{release}", (Queries,),
+                        {"release": release, "old": released_program, "new": program})
+            suite.addTests(unittest.defaultTestLoader.loadTestsFromTestCase(case))
+    return suite
