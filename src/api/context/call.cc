@@ -45,7 +45,7 @@ Context::Context(Backend* backend_in, EventHub* hub_in, Addresses addresses_in, 
 
 Context::~Context() {
   slices.Clear();  // its jobs can own streams
-  MUSTER_CHECK(streams.empty() && holds.empty());
+  MUSTER_CHECK(streams.empty() && holds.empty() && queries.size() == 0);
 }
 
 Call::Call(Context& context, std::shared_ptr<Exchange> exchange, RequestTarget target,

@@ -14,6 +14,7 @@
 #include "src/api/access/tokens.h"
 #include "src/api/context/change_logs.h"
 #include "src/api/context/edition.h"
+#include "src/api/context/open_queries.h"
 #include "src/api/context/roster.h"
 #include "src/api/context/schedule.h"
 #include "src/api/context/stream.h"
@@ -49,6 +50,9 @@ struct Context : std::enable_shared_from_this<Context> {
   Timers::Id After(Duration delay, std::function<void()> action) {
     return timers.Set(backend.now() + delay, std::move(action));
   }
+  size_t long_requests() const {
+    return streams.size() + holds.size() + waiters.size() + queries.size();
+  }
   // Of the API over TCP.
   Validity certificate() const {
     return access.certificate == nullptr ? Validity() : access.certificate->validity();
@@ -63,6 +67,7 @@ struct Context : std::enable_shared_from_this<Context> {
   SharedBlocks blocks;
   std::list<Stream*> streams;  // of events; their exchanges own them
   std::list<Stream*> holds;    // of the programs that hold a service of this host
+  OpenQueries queries;
   ServiceDirectory::Holder last_holder = 0;
   std::string notice;  // a line for those programs, also for later ones; empty: none
   VerdictLog verdicts;

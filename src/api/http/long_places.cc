@@ -17,6 +17,8 @@ bool IsLong(const Request& request) {
   if (request.method == "PUT") return subject == "services" && target->Flag("hold").value_or(false);
   // The body is not parsed here, because the rights of its sender are not known yet.
   if (subject == "user-events") return request.body.find("\"wait\"") != std::string::npos;
+  if (subject == "queries") return target->path.size() == 2;
+  if (subject == "status" && target->path.back() == "all") return true;
   return subject == "events" || target->Find("wait") != nullptr;
 }
 

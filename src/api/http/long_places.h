@@ -7,8 +7,8 @@
 
 namespace muster::api {
 
-// Whether the client decides how long this request lasts: an event stream, a held service, or a
-// request with `wait`.
+// Whether the client decides how long this request lasts: an event stream, a held service, a
+// query, the stream of queries, or a request with `wait`.
 bool IsLong(const Request& request);
 
 // Counts the long connections of all listeners. The last twelfth of the places is for the agent's

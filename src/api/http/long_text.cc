@@ -34,12 +34,16 @@ void ItemList::AddShared(const absl::Cord& items) {
 
 Reply ItemList::AsReply() { return {.body = PutAt("[]\n", 1)}; }
 
-absl::Cord ItemList::PutInto(std::string_view frame, std::string_view key) {
+size_t PlaceOfItems(std::string_view frame, std::string_view key) {
   const std::string empty_list = absl::StrCat("\"", ToAbsl(key), "\":[]");
   // Quotes inside strings are escaped, so the first match is the field.
   const size_t found = frame.find(empty_list);
   MUSTER_CHECK(found != std::string_view::npos);
-  return PutAt(frame, found + empty_list.size() - 1);
+  return found + empty_list.size() - 1;
+}
+
+absl::Cord ItemList::PutInto(std::string_view frame, std::string_view key) {
+  return PutAt(frame, PlaceOfItems(frame, key));
 }
 
 absl::Cord ItemList::PutAt(std::string_view text, size_t at) {

@@ -49,6 +49,9 @@ class ItemList {
   std::string block_;
 };
 
+// `frame` is a JSON object in which `key` is an empty list. Returns where its items belong.
+size_t PlaceOfItems(std::string_view frame, std::string_view key);
+
 // Moves at most `max` bytes from the front of `text` to `to`. Returns how many.
 size_t TakeFront(absl::Cord* text, char* to, size_t max);
 

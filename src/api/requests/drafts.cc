@@ -6,9 +6,31 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "src/api/schema/error_codes.h"
+#include "src/api/schema/queries.h"
 #include "src/base/error_codes.h"
+#include "src/base/status_macros.h"
 
 namespace muster::api {
+namespace {
+
+absl::StatusOr<std::string> PayloadOf(IfSet<std::string> text, const IfSet<std::string>& base64) {
+  if (text && base64) {
+    return Error(errors::kBadField, "send either payload or payload_base64, not both");
+  }
+  std::string payload = std::move(text).value_or("");
+  if (base64 && !absl::Base64Unescape(*base64, &payload)) {
+    return Error(errors::kBadField, "payload_base64 is not base64");
+  }
+  return payload;
+}
+
+Error PayloadTooLarge(size_t size, size_t max) {
+  return {errors::kPayloadTooLarge,
+          absl::StrCat("the payload has ", size, " bytes; at most ", max, " are allowed"),
+          "store the data elsewhere, and send its location"};
+}
+
+}  // namespace
 
 absl::StatusOr<core::events::Draft> DraftOf(BatchEvent event) {
   if (!IsEventName(event.name)) {
@@ -16,26 +38,25 @@ absl::StatusOr<core::events::Draft> DraftOf(BatchEvent event) {
                  absl::StrCat("event name '", event.name.substr(0, 100), "' is not 1 to ",
                               UserEvent::kNameBytesMax, " letters, digits, and -._:/"));
   }
-  if (event.payload && event.payload_base64) {
-    return Error(errors::kBadField, "send either payload or payload_base64, not both");
-  }
   core::events::Draft draft;
   draft.name = std::move(event.name);
   draft.key = std::move(event.key).value_or("");
   draft.is_retained = event.retain.value_or(false);
-  draft.payload = std::move(event.payload).value_or("");
-  if (event.payload_base64 && !absl::Base64Unescape(*event.payload_base64, &draft.payload)) {
-    return Error(errors::kBadField, "payload_base64 is not base64");
-  }
+  MUSTER_ASSIGN_OR_RETURN(draft.payload, PayloadOf(std::move(event.payload), event.payload_base64));
   const size_t max = UserEvent::PayloadBytesMax(draft.is_retained);
   if (const size_t size = draft.payload.size(); size > max) {
-    return Error(errors::kPayloadTooLarge,
-                 absl::StrCat("the payload has ", size, " bytes; at most ", max, " are allowed"),
-                 size <= UserEvent::kValueBytesMax
-                     ? "a retained value may have 1 MiB: send it with a key, and retain it"
-                     : "store the data elsewhere, and send its location");
+    if (size > UserEvent::kValueBytesMax) return PayloadTooLarge(size, max);
+    return PayloadTooLarge(size, max).WithRemedy(
+        "a retained value may have 1 MiB: send it with a key, and retain it");
   }
   return draft;
+}
+
+absl::StatusOr<std::string> QueryPayloadOf(IfSet<std::string> text,
+                                           const IfSet<std::string>& base64) {
+  MUSTER_ASSIGN_OR_RETURN(std::string payload, PayloadOf(std::move(text), base64));
+  if (payload.size() > kQueryBytesMax) return PayloadTooLarge(payload.size(), kQueryBytesMax);
+  return payload;
 }
 
 Reply RefusalOf(const core::events::SendResult& result) {

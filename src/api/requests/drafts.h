@@ -8,12 +8,16 @@
 #include "src/api/schema/schema.h"
 #include "src/base/user_event.h"
 
-// What the routes that send user events share.
+// What the routes that send user events and queries share.
 
 namespace muster::api {
 
 // Checks an event of a request.
 absl::StatusOr<core::events::Draft> DraftOf(BatchEvent event);
+
+// The bytes of a query, or of its answer, from the two fields of a request.
+absl::StatusOr<std::string> QueryPayloadOf(IfSet<std::string> text,
+                                           const IfSet<std::string>& base64);
 
 // The answer if the agent has not taken an event.
 Reply RefusalOf(const core::events::SendResult& result);

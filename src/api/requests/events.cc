@@ -37,6 +37,11 @@ absl::StatusOr<EventFilter> ParseEventFilter(const RequestTarget& target) {
     if (words.back().empty()) words.pop_back();
     types.insert(types.end(), words.begin(), words.end());
   }
+  if (std::ranges::count(types, "query") > 0) {
+    return Error(errors::kBadParameter, "a query is not an event, and is not stored",
+                 "answer queries with a [[handler]] of the type query, or with "
+                 "GET /v1/queries?name=NAME");
+  }
   // A reader of user events must know if some of them are lost.
   if (std::ranges::count(types, "user") > 0) types.emplace_back("gap");
   const std::string* const name = target.Find("name");

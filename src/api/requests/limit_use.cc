@@ -32,9 +32,8 @@ std::vector<LimitUse> LimitUses(const Context& context) {
        "restart all agents with a higher --max-members"},
       {"former_members", "members that failed or left, so the oldest are forgotten early",
        status.tombstones, status.tombstones_max, ""},
-      {"long_connections", "long connections",
-       context.streams.size() + context.holds.size() + context.waiters.size(),
-       context.limits.long_max, "stop programs that read events or wait for changes"},
+      {"long_connections", "long connections", context.long_requests(), context.limits.long_max,
+       "stop programs that read events or wait for changes"},
   };
 }
 

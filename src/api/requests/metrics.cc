@@ -14,6 +14,7 @@
 #include "absl/strings/escaping.h"
 #include "src/api/offer/event_shapes.h"
 #include "src/api/offer/near.h"
+#include "src/api/offer/query_shapes.h"
 #include "src/api/offer/service_directory.h"
 #include "src/api/offer/shapes.h"
 #include "src/api/offer/standing.h"
@@ -304,6 +305,37 @@ void AddHandlers(const HandlerStats& stats, Families* families) {
                     "Events that no handler got, because they came too fast.", stats.lost);
 }
 
+void AddOwnQueries(const OpenQueries& queries, Families* families) {
+  families->Counter("muster_queries_asked_total", "Queries that this agent has asked for users.",
+                    queries.asked);
+  families->Counter("muster_queries_refused_total",
+                    "Queries that this agent did not ask, because too many were open.",
+                    queries.refused);
+  families->Gauge("muster_queries_open", "Queries whose reader does not have all results yet.",
+                  queries.of_users.size());
+  families->Counter("muster_query_results_total",
+                    "Results of this agent's queries, one for each member, by result.");
+  for (const char* const result : kQueryResults) {
+    const auto count = queries.results.find(result);
+    families->Add(count == queries.results.end() ? uint64_t{0} : count->second,
+                  {{"result", result}});
+  }
+  families->Gauge("muster_query_programs", "Programs that answer queries through the API.",
+                  queries.programs.size());
+}
+
+void AddQueryAnswers(const Queries::Stats& stats, Families* families) {
+  families
+      ->Counter("muster_query_answers_total", "What this member has said to queries, by result.")
+      .Add(stats.answered, {{"result", kQueryAnswered}})
+      .Add(stats.failed, {{"result", kQueryFailed}})
+      .Add(stats.no_handler, {{"result", kQueryNoHandler}})
+      .Add(stats.late, {{"result", "late"}});
+  families->Gauge("muster_query_bytes", "Memory for queries and answers that are on their way.")
+      .Add(stats.bytes.asking, {{"side", "asking"}})
+      .Add(stats.bytes.answering, {{"side", "answering"}});
+}
+
 void AddDns(const Dns::State& dns, Families* families) {
   families->Counter("muster_dns_queries_total", "DNS queries, by result.");
   for (const auto& [result, count] : dns.queries) families->Add(count, {{"result", result}});
@@ -316,7 +348,8 @@ void AddDns(const Dns::State& dns, Families* families) {
 }  // namespace
 
 std::string MetricsText(const Backend& backend, const EventCounts& events,
-                        const Validity& certificate, const std::vector<LimitUse>& limits) {
+                        const Validity& certificate, const std::vector<LimitUse>& limits,
+                        const OpenQueries& queries) {
   const StatusView status = backend.status();
   Families families;
   AddAgent(backend, status, certificate, &families);
@@ -329,6 +362,9 @@ std::string MetricsText(const Backend& backend, const EventCounts& events,
   AddEncryption(backend.encryption_state(), &families);
   AddUserEvents(backend.user_events()->stats(), &families);
   AddHandlers(backend.handlers(), &families);
+  AddOwnQueries(queries, &families);
+  if (const Queries* const part = backend.parts().queries)
+    AddQueryAnswers(part->stats(), &families);
   AddLimits(limits, &families);
   if (backend.dns() != nullptr) AddDns(backend.dns()->state(), &families);
   const Presence* presence = backend.presence();

@@ -6,6 +6,7 @@
 
 #include "src/api/access/certificate.h"
 #include "src/api/context/change_logs.h"
+#include "src/api/context/open_queries.h"
 #include "src/api/offer/backend.h"
 #include "src/api/requests/limit_use.h"
 
@@ -20,6 +21,7 @@ inline constexpr size_t kZoneLabelsMax = 64;
 // label names a member, so the number of series has a limit. Without a datastore there are no
 // `muster_store_*` metrics.
 std::string MetricsText(const Backend& backend, const EventCounts& events,
-                        const Validity& certificate, const std::vector<LimitUse>& limits = {});
+                        const Validity& certificate, const std::vector<LimitUse>& limits = {},
+                        const OpenQueries& queries = {});
 
 }  // namespace muster::api

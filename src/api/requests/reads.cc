@@ -111,8 +111,8 @@ Outcome ShowReady(Context& context, Call&) {
 }
 
 Outcome ShowMetrics(Context& context, Call&) {
-  const std::string text =
-      MetricsText(context.backend, context.event_counts, context.certificate(), LimitUses(context));
+  const std::string text = MetricsText(context.backend, context.event_counts, context.certificate(),
+                                       LimitUses(context), context.queries);
   return Reply{.body = absl::Cord(text), .content_type = kMetricsContentType};
 }
 

@@ -74,6 +74,12 @@ Outcome SendUserEvent(Context& context, Call& call);
 Outcome SendUserEvents(Context& context, Call& call);
 Outcome ListRetained(Context& context, Call& call);
 
+// queries.cc, answering.cc, cluster_status.cc
+Outcome AskMembers(Context& context, Call& call);
+Outcome StreamQueries(Context& context, Call& call);
+Outcome AnswerQuery(Context& context, Call& call);
+Outcome ShowClusterStatus(Context& context, Call& call);
+
 // services.cc
 Outcome ListServices(Context& context, Call& call);
 Outcome ListPrometheusTargets(Context& context, Call& call);

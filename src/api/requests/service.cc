@@ -21,10 +21,11 @@
 namespace muster::api {
 namespace {
 
-// HEAD is a GET without the body. An endless stream has no HEAD.
+// HEAD is a GET without the body. A stream has no HEAD.
 bool Allows(const Route& route, std::string_view method) {
   if (route.method == method) return true;
-  return method == "HEAD" && route.method == "GET" && route.handler != StreamEvents;
+  return method == "HEAD" && route.method == "GET" && route.handler != StreamEvents &&
+         route.handler != StreamQueries && route.handler != ShowClusterStatus;
 }
 
 // Finds the route of a request, or says why there is none.
@@ -148,12 +149,13 @@ void Service::Run(TimePoint now) {
 // disconnected clients. Otherwise there is no timer, so an idle agent sleeps.
 void Service::KeepBeating() {
   if (beating_ || context_->stopping) return;
-  if (context_->streams.empty() && context_->holds.empty() && context_->waiters.size() == 0) return;
+  if (context_->long_requests() == 0) return;
   beating_ = true;
   context_->After(context_->limits.heartbeat, [this] {
     beating_ = false;
     for (Stream* stream : context_->streams) stream->Beat();
     for (Stream* hold : context_->holds) hold->Beat();
+    context_->queries.ForEach(&LazyAnswer::Beat);
     context_->waiters.DropVanished();
     context_->topics.LookAtAll(/*is_heartbeat=*/true);  // services that expire are no event
   });
@@ -164,6 +166,7 @@ void Service::Stop() {
   context_->hub.Unwatch(this);
   context_->timers.set_on_earlier(nullptr);
   for (Stream* stream : context_->streams) stream->End();
+  context_->queries.ForEach(&LazyAnswer::End);
   context_->waiters.Clear();
   context_->slices.Clear();
   context_->topics.Clear();

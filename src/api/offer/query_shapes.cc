@@ -1,0 +1,119 @@
+#include "src/api/offer/query_shapes.h"
+
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "src/base/strings.h"
+
+namespace muster::api {
+namespace {
+
+using QueryStatus = core::QueryResult::Status;
+
+void SetQueryPayload(std::string bytes, auto* answer) {
+  if (IsUtf8(bytes)) {
+    answer->payload = std::move(bytes);
+  } else {
+    answer->payload_base64 = absl::Base64Escape(bytes);
+  }
+}
+
+}  // namespace
+
+std::string_view ResultWord(QueryStatus status) {
+  switch (status) {
+    case QueryStatus::kAnswered:
+      return kQueryAnswered;
+    case QueryStatus::kFailed:
+      return kQueryFailed;
+    case QueryStatus::kNoHandler:
+      return kQueryNoHandler;
+    case QueryStatus::kTooOld:
+      return kQueryTooOld;
+    case QueryStatus::kGone:
+    case QueryStatus::kRestarted:
+      return kQueryGone;
+    case QueryStatus::kDropped:
+      return kQueryDropped;
+    case QueryStatus::kSilent:
+    case QueryStatus::kBusy:
+    case QueryStatus::kRunning:
+    case QueryStatus::kInTransit:
+      break;
+  }
+  return kQuerySilent;
+}
+
+std::string ResultDetail(const core::QueryResult& result, Duration timeout) {
+  if (result.status == QueryStatus::kAnswered) return "";
+  if (!result.detail.empty()) return result.detail;
+  switch (result.status) {
+    case QueryStatus::kAnswered:
+    case QueryStatus::kFailed:
+      break;
+    case QueryStatus::kNoHandler:
+      return "no [[handler]] and no program there answers this name";
+    case QueryStatus::kTooOld:
+      return "its version of Muster knows no queries; upgrade it";
+    case QueryStatus::kGone:
+      return "it has failed, left or gone away during the query";
+    case QueryStatus::kRestarted:
+      return "its agent has restarted during the query, and may have run it before";
+    case QueryStatus::kDropped:
+      return absl::StrCat("its answer found no room: answers of more than ",
+                          core::asking::kShortAnswerBytesMax, " bytes can have ",
+                          core::asking::kLongAnswersBytesMax >> 20,
+                          " MiB together; ask fewer members at a time");
+    case QueryStatus::kSilent:
+      return absl::StrCat("nothing has come from it within ", FormatDuration(timeout));
+    case QueryStatus::kBusy:
+      return "it had too many open queries to take this one; ask again later";
+    case QueryStatus::kRunning:
+      return absl::StrCat("it has taken the query, but no answer has come within ",
+                          FormatDuration(timeout));
+    case QueryStatus::kInTransit:
+      return absl::StrCat("the payload or the answer was still on its way after ",
+                          FormatDuration(timeout), "; use a longer timeout");
+  }
+  return result.exit_code == 0
+             ? "its program has failed"
+             : absl::StrCat("its program has ended with exit code ", result.exit_code);
+}
+
+QueryResultAnswer ResultShape(core::QueryResult result, Duration timeout) {
+  QueryResultAnswer answer;
+  answer.result = ResultWord(result.status);
+  if (result.status != QueryStatus::kAnswered) answer.detail = ResultDetail(result, timeout);
+  const bool has_failed = result.status == QueryStatus::kFailed;
+  if (has_failed && result.exit_code != 0) answer.exit_code = result.exit_code;
+  if (has_failed || result.status == QueryStatus::kAnswered) {
+    SetQueryPayload(std::move(result.data), &answer);
+  }
+  return answer;
+}
+
+IncomingQuery IncomingShape(const Backend& backend, Queries::Incoming query) {
+  IncomingQuery line;
+  line.id = IncomingId(backend, query.id);
+  line.time = FormatTime(backend.now_us());
+  line.type = "query";
+  line.from = {backend.NameOf(query.from), query.from.ToHex()};
+  line.name = std::move(query.name);
+  SetQueryPayload(std::move(query.payload), &line);
+  line.deadline = backend.TimeText(query.until);
+  return line;
+}
+
+std::string IncomingId(const Backend& backend, uint64_t id) {
+  return absl::StrCat(backend.epoch(), "-", id);
+}
+
+std::optional<uint64_t> ReadIncomingId(const Backend& backend, std::string_view text) {
+  uint64_t id = 0;
+  if (!absl::SimpleAtoi(ToAbsl(text.substr(text.find('-') + 1)), &id)) return std::nullopt;
+  return text == IncomingId(backend, id) ? std::optional(id) : std::nullopt;
+}
+
+}  // namespace muster::api

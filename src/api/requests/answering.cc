@@ -1,0 +1,137 @@
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "src/api/context/lazy_answer.h"
+#include "src/api/offer/pattern.h"
+#include "src/api/offer/queries.h"
+#include "src/api/offer/query_shapes.h"
+#include "src/api/requests/drafts.h"
+#include "src/api/requests/error_codes.h"
+#include "src/api/requests/routes.h"
+#include "src/api/schema/error_codes.h"
+#include "src/api/schema/queries.h"
+#include "src/base/status_macros.h"
+
+// Gives queries to the programs of this host, and takes their answers.
+
+namespace muster::api {
+namespace {
+
+// The queries that one program has not read yet. Each counts with its payload, and the overhead.
+constexpr size_t kUnreadQueryBytesMax = size_t{4} << 20;
+constexpr size_t kUnreadQueryOverhead = 512;
+constexpr int64_t kExitCodeMax = 255;
+
+// The stream of one program. It is the taker of its names until the stream ends.
+class QueryFeed : public LazyAnswer {
+ public:
+  QueryFeed(Context& context, const Call& call, Pattern name)
+      : LazyAnswer(&context.queries.programs, call.exchange()),
+        backend_(context.backend),
+        handle_(backend_.parts().queries->Serve(
+            std::move(name), [this](const Queries::Incoming& query) { Take(query); })) {}
+
+  void End() override {
+    has_ended_ = true;
+    handle_.reset();
+    unread_.clear();
+    Wake();
+  }
+
+ private:
+  static size_t BytesOf(const Queries::Incoming& query) {
+    return query.payload.size() + kUnreadQueryOverhead;
+  }
+
+  void Take(const Queries::Incoming& query) {
+    if (bytes_ + BytesOf(query) > kUnreadQueryBytesMax) {
+      backend_.parts().queries->Answer(query.id,
+                                       {.status = core::QueryResult::Status::kFailed,
+                                        .detail = "its program does not read its queries"});
+      return;
+    }
+    bytes_ += BytesOf(query);
+    unread_.push_back(query);
+    Wake();
+  }
+
+  std::string NextPiece() override {
+    if (!std::exchange(has_greeted_, true)) return "{\"type\":\"hello\"}\n";
+    while (!unread_.empty()) {
+      bytes_ -= BytesOf(unread_.front());
+      Queries::Incoming query = std::move(unread_.front());
+      unread_.pop_front();
+      // The program must not begin work that nobody waits for.
+      if (query.until <= backend_.now()) continue;
+      return DumpJson(ToJson(IncomingShape(backend_, std::move(query)))) + "\n";
+    }
+    return "";
+  }
+  bool is_complete() const override { return has_ended_; }
+
+  const Backend& backend_;
+  std::list<Queries::Incoming> unread_;
+  size_t bytes_ = 0;  // of `unread_`
+  bool has_greeted_ = false;
+  bool has_ended_ = false;
+  Queries::Handle handle_;
+};
+
+absl::StatusOr<core::QueryResult> ParseQueryReply(const std::string& body) {
+  MUSTER_ASSIGN_OR_RETURN(auto reply, ReadRequest<QueryReply>(body));
+  const int64_t exit_code = reply.exit_code.value_or(0);
+  if (exit_code < 0 || exit_code > kExitCodeMax) {
+    return Error(errors::kBadField,
+                 absl::StrCat("exit_code ", exit_code, " is not from 0 to ", kExitCodeMax),
+                 "send 1 for a failure, and put other numbers into 'error'");
+  }
+  core::QueryResult result;
+  if (reply.error || exit_code != 0) result.status = core::QueryResult::Status::kFailed;
+  result.exit_code = static_cast<uint32_t>(exit_code);
+  result.detail = std::move(reply.error).value_or("");
+  if (result.detail.size() > core::asking::kQueryLabelBytesMax) {
+    return Error(errors::kBadField,
+                 absl::StrCat("the field 'error' has ", result.detail.size(), " bytes; at most ",
+                              core::asking::kQueryLabelBytesMax, " are allowed"),
+                 "shorten it, and send the whole text as 'payload'");
+  }
+  MUSTER_ASSIGN_OR_RETURN(result.data,
+                          QueryPayloadOf(std::move(reply.payload), reply.payload_base64));
+  return result;
+}
+
+}  // namespace
+
+Outcome StreamQueries(Context& context, Call& call) {
+  const std::string* const name = call.target().Find("name");
+  if (name == nullptr || name->empty()) {
+    return Error(errors::kBadParameter, "name is missing: it says which queries you answer",
+                 "add a name or a glob, such as name=version; to ask members, use POST");
+  }
+  absl::StatusOr<Pattern> pattern = Pattern::Glob(*name);
+  if (!pattern.ok()) return Error::Of(pattern.status()).At("name");
+  call.exchange()->AnswerStream("application/jsonl",
+                                std::make_shared<QueryFeed>(context, call, *std::move(pattern)));
+  return kLater;
+}
+
+Outcome AnswerQuery(Context& context, Call& call) {
+  MUSTER_ASSIGN_OR_RETURN(core::QueryResult result, ParseQueryReply(call.request().body));
+  const std::optional<uint64_t> id = ReadIncomingId(context.backend, call.subject());
+  if (id && context.backend.parts().queries->Answer(*id, std::move(result))) {
+    return MakeReply(QueryReplyAnswer{call.subject()});
+  }
+  return Error(errors::kNoSuchQuery,
+               absl::StrCat("no query '", call.subject().substr(0, 100),
+                            "' waits for an answer: it has one, its time is over, or its stream "
+                            "has ended"),
+               "answer once, before the deadline, while GET /v1/queries is open");
+}
+
+}  // namespace muster::api

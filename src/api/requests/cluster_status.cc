@@ -1,0 +1,100 @@
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "src/api/offer/audience.h"
+#include "src/api/offer/query_shapes.h"
+#include "src/api/offer/shapes.h"
+#include "src/api/requests/query_run.h"
+#include "src/api/requests/routes.h"
+#include "src/api/schema/error_codes.h"
+#include "src/api/schema/queries.h"
+#include "src/base/status_macros.h"
+#include "src/wire/codec.h"
+
+// Asks each member how it is.
+
+namespace muster::api {
+namespace {
+
+class StatusQuery : public QueryRun {
+ public:
+  StatusQuery(Context& context, const Call& call, Duration timeout)
+      : QueryRun(context, &context.queries.of_status, call,
+                 {Audience::Everybody(), std::string(Queries::kSummary), "", timeout}) {
+    frame_.cluster = backend().cluster();
+    frame_.self = backend().self().ToHex();
+  }
+
+ private:
+  void OnBegin(size_t, size_t up) override { frame_.asked = static_cast<int64_t>(up); }
+  void OnResult(const core::QueryResult& result) override {
+    frame_.timed_out |= ResultWord(result.status) == kQuerySilent;
+  }
+  // Status and version are those at the beginning: the status says whether the member was asked.
+  Json RowJson(const Listed& listed, core::QueryResult result, TimePoint at) override {
+    const core::MemberView& member = listed.member;
+    MemberStatusRow row;
+    static_cast<MemberReference&>(row) =
+        Refer(listed.shown, member.id(), member.attributes().address);
+    row.status = wire::StateName(member.state);
+    row.version = member.attributes().agent;
+    if (result.status == core::QueryResult::Status::kAnswered) {
+      if (const auto summary = backend().parts().queries->ReadSummary(result.data)) {
+        Add(*summary, at, &row);
+      } else {
+        result = {.status = core::QueryResult::Status::kFailed,
+                  .detail = "this agent cannot read its answer"};
+      }
+    }
+    row.result = ResultWord(result.status);
+    if (!row.load) row.detail = ResultDetail(result, order().timeout);
+    return ToJson(std::move(row));
+  }
+  Json FrameJson() const override {
+    ClusterStatusAnswer frame = frame_;
+    frame.warning = warning();
+    return ToJson(std::move(frame));
+  }
+  std::string rows_key() const override { return KeyOf(&ClusterStatusAnswer::members); }
+
+  // To the row, and to the sums.
+  void Add(const MemberSummary& summary, TimePoint at, MemberStatusRow* row) {
+    row->started =
+        FormatTime(Duration::SaturatingSub(backend().ToUnixMicros(at), summary.uptime.micros()));
+    row->ready = summary.not_ready.empty();
+    if (!summary.not_ready.empty()) row->not_ready = summary.not_ready;
+    row->health = summary.health;
+    row->members_up = summary.members_up;
+    row->load =
+        MemberLoad{summary.services, summary.services_up, summary.bytes_out, summary.bytes_in};
+    ++frame_.answered;
+    frame_.ready += summary.not_ready.empty() ? 1 : 0;
+    frame_.sums.services += summary.services;
+    frame_.sums.services_up += summary.services_up;
+    frame_.sums.bytes_out += summary.bytes_out;
+    frame_.sums.bytes_in += summary.bytes_in;
+  }
+
+  ClusterStatusAnswer frame_;
+};
+
+}  // namespace
+
+Outcome ShowClusterStatus(Context& context, Call& call) {
+  MUSTER_ASSIGN_OR_RETURN(
+      const Duration timeout,
+      ParseQueryTimeout(context.limits, call.target().Find("timeout"), errors::kBadParameter));
+  if (context.queries.of_status.size() >= kStatusQueriesMax) {
+    return TooManyQueries({errors::kTooManyRequests,
+                           absl::StrCat(kStatusQueriesMax,
+                                        " requests for the status of all members are open, and "
+                                        "that is the limit"),
+                           "try again in a second, or ask through another member"});
+  }
+  return QueryRun::Start(call, std::make_shared<StatusQuery>(context, call, timeout));
+}
+
+}  // namespace muster::api
