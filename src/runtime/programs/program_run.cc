@@ -1,5 +1,6 @@
 #include "src/runtime/programs/program_run.h"
 
+#include <fcntl.h>
 #include <signal.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -15,6 +16,9 @@ namespace {
 
 // The end of the output, for the log.
 constexpr size_t kKeptBytesMax = 500;
+
+// What Linux grants without privileges.
+constexpr size_t kPipeBytesMax = size_t{1} << 20;
 
 ProgramRun* Self(void* data) { return static_cast<ProgramRun*>(data); }
 
@@ -59,6 +63,11 @@ int ProgramRun::Spawn(uv_loop_t* loop, const std::vector<std::string>& run, int 
   int data[2] = {-1, -1};
   if (error == 0 && data_max_ > 0) error = uv_pipe(data, UV_NONBLOCK_PIPE, 0);
   data_fd_ = data[0];
+  // With room for all data, the program does not wait for a tick. The pages of a pipe can be half
+  // empty. If this fails, the program only takes longer.
+  if (data_fd_ >= 0) {
+    fcntl(data_fd_, F_SETPIPE_SZ, static_cast<int>(std::min(2 * data_max_ + 1, kPipeBytesMax)));
+  }
   uv_stdio_container_t streams[3] = {};
   const int descriptors[3] = {input, data_max_ > 0 ? data[1] : pipe[1], pipe[1]};
   for (int stream = 0; stream < 3; ++stream) {
@@ -105,10 +114,11 @@ void ProgramRun::Tick() {
 }
 
 void ProgramRun::ReadOutput() {
-  char buffer[64 * 1024];  // the size of a pipe
-  if (data_fd_ >= 0) {
+  char buffer[64 * 1024];  // the usual size of a pipe
+  while (data_fd_ >= 0 && result_.data.size() <= data_max_) {
     const ssize_t got = read(data_fd_, buffer, sizeof buffer);
-    if (got > 0) result_.data.append(buffer, static_cast<size_t>(got));
+    if (got <= 0) break;
+    result_.data.append(buffer, static_cast<size_t>(got));
   }
   const ssize_t size = read(output_fd_, buffer, sizeof buffer);
   if (size <= 0) return;
