@@ -16,6 +16,7 @@
 #include "src/agent/common/error_codes.h"
 #include "src/agent/common/start_failure.h"
 #include "src/agent/keys/sealed_store.h"
+#include "src/agent/query_views.h"
 #include "src/agent/start/logging.h"
 #include "src/agent/start/options.h"
 #include "src/agent/start/preparation.h"
@@ -38,6 +39,9 @@ namespace {
 // A restarted agent handles signals when it has joined again, or after this time. Otherwise nobody
 // would hear that it leaves.
 constexpr uint64_t kRejoinMs = 1000;
+
+// After a restart in place, programs that answer queries have this long to reconnect.
+constexpr Duration kReconnectTime = Duration::Seconds(2);
 
 // The other members get no answer while the log is flushed for a restart.
 constexpr int kFlushMillisMax = 100;
@@ -90,6 +94,7 @@ absl::Status RunningAgent::Start() {
                                         [this](int signal) { HandleSignal(signal); }));
   end_.has_run = true;
   handlers_->Start(&backend_->events());
+  asking_.queries->Open(handover_.is_restart() ? kReconnectTime : Duration::Zero());
   history_->Start(
       handover_.is_restart(),
       [this](const api::SelfEvent& event) { backend_->events().Publish(event); },
@@ -161,8 +166,9 @@ absl::Status RunningAgent::StartDriver(TimePoint started) {
       [this] { backend_->events().NoteServicesChanged(); }});
   core::events::Port* port = nullptr;
   core::asking::Port* asking = nullptr;
+  core::asking::QueryPort* queries = nullptr;
   config.start.guests = {core::events::MakeGuest(events_->TakeStart(), &port),
-                         services_->MakeGuest(), core::asking::MakeGuest(&asking)};
+                         services_->MakeGuest(), core::asking::MakeGuest(&asking, &queries)};
   config.on_event_reports = [this](const auto& reports) {
     events_->OnReports(reports);
     services_->OnReports(reports);
@@ -176,6 +182,7 @@ absl::Status RunningAgent::StartDriver(TimePoint started) {
       }
     }
   };
+  config.on_query_reports = [this](const auto& reports) { asking_.queries->OnReports(reports); };
   MUSTER_ASSIGN_OR_RETURN(driver_, runtime::Driver::Start(&loop_, std::move(config)));
   keys_.Watch(driver_.get());
   asking_.questions = std::make_unique<Questions>(
@@ -191,13 +198,7 @@ absl::Status RunningAgent::StartDriver(TimePoint started) {
                      const int64_t index = members.IndexOf(id);
                      return index < 0 ? "" : members.DisplayName(static_cast<size_t>(index));
                    }});
-  for (const HandlerSettings& each : settings_.handlers)
-    events_->ReserveForHandler(each.CursorName());
-  handlers_ = std::make_unique<Handlers>(
-      &loop_, settings_.handlers, events_.get(), [this](const HostId& id) -> const wire::Tags* {
-        const core::MemberView* const member = driver_->node().members().Find(id);
-        return member == nullptr ? nullptr : &member->attributes().tags;
-      });
+  StartHandlers(queries);
   keeper_ = std::make_unique<IdentityKeeper>(&folder_, &*identity_, driver_.get());
   members_ = std::make_unique<MemberFile>(
       &folder_, *driver_, [this](auto peers) { keeper_->SetPeers(std::move(peers)); });
@@ -207,6 +208,25 @@ absl::Status RunningAgent::StartDriver(TimePoint started) {
   return absl::OkStatus();
 }
 
+void RunningAgent::StartHandlers(core::asking::QueryPort* port) {
+  for (const HandlerSettings& each : settings_.handlers) {
+    if (each.events) events_->ReserveForHandler(each.CursorName());
+  }
+  handlers_ = std::make_unique<Handlers>(
+      &loop_, settings_.handlers, events_.get(),
+      [this](const HostId& id) -> const wire::Tags* {
+        const core::MemberView* const member = driver_->node().members().Find(id);
+        return member == nullptr ? nullptr : &member->attributes().tags;
+      },
+      [this](const api::Queries::Incoming& query) { return QueryInput(*backend_, query); });
+  asking_.queries = std::make_unique<QueryHub>(
+      QueryHub::Options{.loop = &loop_,
+                        .port = port,
+                        .run = [this](const auto& command) { return driver_->Command(command); },
+                        .summary = [this] { return OwnSummary(*backend_); },
+                        .takers = {handlers_->query_taker()}});
+}
+
 void RunningAgent::StartBackend(TimePoint started) {
   api::Parts parts;
   parts.user_events = events_.get();
@@ -214,6 +234,7 @@ void RunningAgent::StartBackend(TimePoint started) {
   parts.services = services_.get();
   parts.cluster_keys = asking_.keys.get();
   parts.inquiries = asking_.inquiries.get();
+  parts.queries = asking_.queries.get();
   parts.encryption = &keys_;
   parts.folder = &folder_.state();
   parts.handlers = &handlers_->stats();
@@ -480,6 +501,7 @@ void RunningAgent::DecideRestart(absl::StatusOr<std::string> version) {
 }
 
 void RunningAgent::HandOver() {
+  asking_.queries->Suspend("its agent is restarting");
   handlers_->Stop([] {});
   server_->HandOver([this](const api::Server::Sockets& sockets) {
     // Mostly their programs have ended meanwhile. The new program could not wait for them.
@@ -537,6 +559,7 @@ void RunningAgent::RunOn(const Handover& sockets) {
   end_.is_leaving = end_.is_leaving || driver_->node().own_state().is_leaving;
   const absl::Status served = StartServer();
   handlers_->Start(&backend_->events());
+  asking_.queries->Open(kReconnectTime);
   if (end_.has_begun) {
     CloseServer();
   } else if (!served.ok()) {
@@ -583,6 +606,7 @@ void RunningAgent::CloseServer() {
   if (end_.reason.empty()) end_.reason = end_.is_goodbye ? "it left the cluster" : "it was stopped";
   if (end_.has_run) backend_->events().Publish(api::SelfEvent{"self.stopped", end_.reason, 0});
   backend_->events().Close();
+  asking_.queries->Suspend("its agent is stopping");
   handlers_->Stop([this] { CloseThen(server_, [this] { ClosePresence(); }); });
 }
 
@@ -599,6 +623,7 @@ void RunningAgent::ClosePresence() {
 void RunningAgent::CloseFolder() {
   if (address_ != nullptr) address_->Close();
   if (asking_.questions != nullptr) asking_.questions->Close();
+  if (asking_.queries != nullptr) asking_.queries->Close();
   if (events_ != nullptr) events_->Close();
   if (members_ != nullptr) members_->Save();
   folder_.Flush([this](bool clean) {

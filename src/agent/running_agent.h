@@ -25,6 +25,7 @@
 #include "src/agent/place/address_keeper.h"
 #include "src/agent/place/member_file.h"
 #include "src/agent/presence_keeper.h"
+#include "src/agent/queries/query_hub.h"
 #include "src/agent/restart/handover.h"
 #include "src/agent/self_report.h"
 #include "src/agent/services/service_keeper.h"
@@ -63,6 +64,7 @@ class RunningAgent {
   absl::Status TakeIdentity();
   absl::StatusOr<runtime::Driver::Config> ConfigureDriver();
   absl::Status StartDriver(TimePoint started);
+  void StartHandlers(core::asking::QueryPort* port);
   void StartBackend(TimePoint started);
   absl::Status StartPresence();
   absl::Status StartDns();
@@ -135,6 +137,7 @@ class RunningAgent {
     std::unique_ptr<Questions> questions;
     std::unique_ptr<Inquiries> inquiries;
     std::unique_ptr<KeyService> keys;
+    std::unique_ptr<QueryHub> queries;
   } asking_;
   std::unique_ptr<ServiceKeeper> services_;
   std::unique_ptr<runtime::Driver> driver_;

@@ -18,6 +18,8 @@ constexpr char kRunExample[] = "run = [\"/usr/local/bin/on-event\", \"web\"]";
 constexpr size_t kHandlersMax = 10'000;
 // Each needs one of the agent's cursors.
 constexpr size_t kHandlersOfUserEventsMax = 1'024;
+// Each query is compared with all of them.
+constexpr size_t kHandlersOfQueriesMax = 1'024;
 // Of all patterns for tags, in RE2's program size. A usual pattern has 10 to 30.
 constexpr size_t kPatternStepsMax = 500'000;
 
@@ -36,6 +38,9 @@ absl::StatusOr<HandlerSettings> ResolveHandler(const HandlerConfig& config, size
                       "leave it out");
   }
   std::vector<std::string> types = config.types;
+  const bool wants_queries = std::erase(types, "query") > 0;
+  // An empty list means all events, but only if it was written so.
+  const bool wants_events = !wants_queries || !types.empty();
   // To report lost events, if the program does not want to know.
   if (std::find(types.begin(), types.end(), "user") != types.end()) types.emplace_back("gap");
   absl::StatusOr<api::EventFilter> filter = api::EventFilter::Create(std::move(types), config.name);
@@ -46,7 +51,10 @@ absl::StatusOr<HandlerSettings> ResolveHandler(const HandlerConfig& config, size
             "match = { type = \"user\", name = \"cache.*\" }; 'muster events --help' lists the "
             "types");
   }
-  settings.filter = *std::move(filter);
+  if (wants_events) settings.events = *std::move(filter);
+  // The filter has accepted the name.
+  if (wants_queries)
+    settings.queries = *api::Pattern::Glob(config.name.empty() ? "*" : config.name);
   for (const std::string& tag : config.tags) {
     const size_t equals = std::min(tag.find('='), tag.size());
     absl::StatusOr<api::Pattern> pattern =
@@ -89,6 +97,7 @@ std::vector<HandlerSettings> ResolveHandlers(const std::vector<HandlerConfig>& c
   }
   std::vector<HandlerSettings> handlers;
   std::set<std::string> cursors;
+  size_t of_queries = 0;
   size_t steps = 0;
   for (size_t i = 0; i < configs.size() && steps <= kPatternStepsMax; ++i) {
     absl::StatusOr<HandlerSettings> handler = ResolveHandler(configs[i], i + 1, &steps);
@@ -97,11 +106,15 @@ std::vector<HandlerSettings> ResolveHandlers(const std::vector<HandlerConfig>& c
           Error::Of(handler.status()).WithSetting(absl::StrCat("[[handler]], number ", i + 1)));
       continue;
     }
-    if (handler->filter.wants_user_events()) cursors.insert(handler->CursorName());
+    if (handler->has_cursor()) cursors.insert(handler->CursorName());
+    if (handler->queries) ++of_queries;
     handlers.push_back(*std::move(handler));
   }
   if (cursors.size() > kHandlersOfUserEventsMax) {
     refuse("handlers for user events", cursors.size(), kHandlersOfUserEventsMax);
+  }
+  if (of_queries > kHandlersOfQueriesMax) {
+    refuse("handlers for queries", of_queries, kHandlersOfQueriesMax);
   }
   return handlers;
 }
@@ -112,6 +125,11 @@ bool HandlerSettings::MatchesTags(const wire::Tags& of_member) const {
       return tag.first == wanted.first && wanted.second->Matches(tag.second);
     });
   });
+}
+
+bool HandlerSettings::WantsQuery(std::string_view name, const wire::Tags* of_member) const {
+  if (!queries || !queries->Matches(name)) return false;
+  return tags.empty() || (of_member != nullptr && MatchesTags(*of_member));
 }
 
 std::string HandlerSettings::CursorName() const {

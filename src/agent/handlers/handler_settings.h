@@ -1,7 +1,10 @@
 #pragma once
 
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -9,19 +12,27 @@
 #include "src/agent/common/config.h"
 #include "src/api/offer/event_filter.h"
 #include "src/api/offer/pattern.h"
+#include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/wire/message.h"
 
 namespace muster::agent {
 
+// The tags of a member. Null: it is unknown.
+using TagsOf = std::function<const wire::Tags*(const HostId& member)>;
+
 // A checked [[handler]] of the config file.
 struct HandlerSettings {
-  HandlerConfig config;  // as written
-  api::EventFilter filter;
+  HandlerConfig config;                    // as written
+  std::optional<api::EventFilter> events;  // unset: it gets none
+  std::optional<api::Pattern> queries;     // their names; unset: it gets none
   std::vector<std::pair<std::string, std::shared_ptr<const api::Pattern>>> tags;  // all must match
   Duration timeout;
 
   bool MatchesTags(const wire::Tags& of_member) const;
+  // `of_member`: the tags of the asking member; null: it is unknown.
+  bool WantsQuery(std::string_view name, const wire::Tags* of_member) const;
+  bool has_cursor() const { return events && events->wants_user_events(); }
   // Under this name, the agent remembers what the handler has done. It changes with the handler.
   std::string CursorName() const;
 };

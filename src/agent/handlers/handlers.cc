@@ -1,7 +1,6 @@
 #include "src/agent/handlers/handlers.h"
 
 #include <glog/logging.h>
-#include <sys/stat.h>
 
 #include <algorithm>
 #include <optional>
@@ -10,9 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "src/base/check.h"
-#include "src/base/secret_text.h"
 #include "src/base/strings.h"
-#include "src/runtime/event_log.h"
 #include "src/runtime/programs/program_check.h"
 
 namespace muster::agent {
@@ -20,34 +17,20 @@ namespace {
 
 constexpr Duration kSlow = Duration::Seconds(30);
 
-// What is no program may be a whole command line.
-std::string ShownPath(const std::string& path) {
-  return runtime::FindProgramFault(path) ? WithoutSecrets(path) : path;
-}
-
-runtime::LogLine Line(const char* event, const HandlerSettings& handler) {
-  runtime::LogLine line;
-  line.Add("event", event).Add("run", ShownPath(handler.config.run[0]));
-  return line;
-}
-
-// It changes when somebody repairs the program.
-std::string StateOfProgram(const std::string& path) {
-  if (const auto fault = runtime::FindProgramFault(path)) return fault->fact;
-  struct stat info {};
-  if (stat(path.c_str(), &info) != 0) return "";
-  return absl::StrCat(info.st_ino, " ", info.st_ctim.tv_sec, " ", info.st_ctim.tv_nsec);
-}
-
 }  // namespace
 
 Handlers::Handlers(uv_loop_t* loop, std::vector<HandlerSettings> settings, api::UserEvents* events,
-                   TagsOf tags_of)
-    : loop_(loop), wake_(loop), events_(events), tags_of_(std::move(tags_of)) {
+                   TagsOf tags_of, QueryHandlers::TextOf text_of)
+    : loop_(loop),
+      wake_(loop),
+      events_(events),
+      tags_of_(std::move(tags_of)),
+      queries_(loop, tags_of_, std::move(text_of), &stats_) {
   for (HandlerSettings& each : settings) {
     auto handler = std::make_unique<Handler>();
-    if (each.filter.wants_user_events()) handler->cursor = each.CursorName();
+    if (each.has_cursor()) handler->cursor = each.CursorName();
     handler->settings = std::move(each);
+    if (handler->settings.queries) queries_.Add(&handler->settings, &handler->of_queries);
     handlers_.push_back(std::move(handler));
   }
 }
@@ -56,8 +39,10 @@ Handlers::~Handlers() { MUSTER_CHECK(running_ == 0); }
 
 void Handlers::Start(api::EventHub* hub) {
   for (const auto& handler : handlers_) {
+    const std::optional<api::EventFilter>& filter = handler->settings.events;
+    if (!filter) continue;
     api::EventReader::Options options;
-    options.filter = handler->settings.filter;
+    options.filter = *filter;
     options.wake = [this] { wake_.Start(0, [this] { Continue(); }); };
     if (!handler->cursor.empty()) {
       const store::JournalCursor* const cursor = events_->FindCursor(handler->cursor);
@@ -81,7 +66,11 @@ void Handlers::Stop(std::function<void()> stopped) {
   }
   wake_.Stop();
   stopped_ = std::move(stopped);
-  if (running_ == 0) std::exchange(stopped_, nullptr)();
+  queries_.Stop([this] { TellIfStopped(); });
+}
+
+void Handlers::TellIfStopped() {
+  if (stopped_ && running_ == 0 && queries_.is_idle()) std::exchange(stopped_, nullptr)();
 }
 
 std::vector<api::Dns::Check> Handlers::Examine() const {
@@ -96,11 +85,17 @@ std::vector<api::Dns::Check> Handlers::Examine() const {
     if (const auto fault = runtime::FindProgramFault(path)) {
       faults.push_back(absl::StrCat(name, " cannot run: ", fault->fact));
       if (std::ranges::count(remedies, fault->remedy) == 0) remedies.push_back(fault->remedy);
-    } else if (handler.problem.empty()) {
       continue;
-    } else if (handler.failed_program == StateOfProgram(path)) {
+    }
+    const RunRecord* failed = nullptr;
+    for (const RunRecord* const record : {&handler.of_events, &handler.of_queries}) {
+      if (!record->problem().empty() && (failed == nullptr || record->IsAbout(path)))
+        failed = record;
+    }
+    if (failed == nullptr) continue;
+    if (failed->IsAbout(path)) {
       faults.push_back(
-          absl::StrCat("the last run of ", name, " (", path, ") failed: ", handler.problem));
+          absl::StrCat("the last run of ", name, " (", path, ") failed: ", failed->problem()));
       has_failed_run = true;
     } else {
       absl::StrAppend(&notes, "; note: ", name, " has not run since its program was changed");
@@ -141,7 +136,7 @@ bool Handlers::StartNext(Handler& handler) {
           HandleEnd(handler, place, result);
         });
     handler.process.RemindAfter(kSlow, [&handler, place = event->place] {
-      LOG(WARNING) << Line("handler.slow", handler.settings)
+      LOG(WARNING) << HandlerLine("handler.slow", handler.settings)
                           .Add("id", place.ToString())
                           .Add("detail", "it still runs after 30 s; its next events wait")
                           .text();
@@ -159,7 +154,7 @@ bool Handlers::Wants(Handler& handler, const api::StreamEvent& event) {
   if (event.type == "reset" || (event.type == "gap" && !is_asked_for)) {
     stats_.lost += std::max<uint64_t>(event.missed, 1);
     if (!std::exchange(handler.is_too_slow, true)) {
-      LOG(WARNING) << Line("handler.lost", handler.settings)
+      LOG(WARNING) << HandlerLine("handler.lost", handler.settings)
                           .Add("events", event.missed)
                           .Add("detail", event.data)
                           .text();
@@ -174,39 +169,11 @@ bool Handlers::Wants(Handler& handler, const api::StreamEvent& event) {
 void Handlers::HandleEnd(Handler& handler, const Sequence& place,
                          const runtime::ProgramRun::Result& result) {
   --running_;
-  if (handler.reader == nullptr) {  // Stop() has killed it
-    if (running_ == 0 && stopped_) std::exchange(stopped_, nullptr)();
-    return;
-  }
+  if (handler.reader == nullptr) return TellIfStopped();  // Stop() has killed it
   ++(result.problem.empty() ? stats_.succeeded : stats_.failed);
-  if (!result.problem.empty()) {
-    handler.failed_program = StateOfProgram(handler.settings.config.run[0]);
-  }
-  Report(handler, place, result);
+  handler.of_events.Note(handler.settings, "id", place.ToString(), result);
   Confirm(handler, place);
   Continue();
-}
-
-void Handlers::Report(Handler& handler, const Sequence& place,
-                      const runtime::ProgramRun::Result& result) {
-  if (result.is_flood && !std::exchange(handler.has_flooded, true)) {
-    LOG(WARNING) << Line("handler.flood", handler.settings)
-                        .Add("detail",
-                             "it prints more than 1 MiB for one event, and has to wait while the "
-                             "agent drops that; send its output to a file")
-                        .text();
-  }
-  if (result.problem == handler.problem) return;
-  handler.problem = result.problem;
-  if (result.problem.empty()) {
-    LOG(INFO) << Line("handler.works", handler.settings).text();
-    return;
-  }
-  LOG(WARNING) << Line("handler.failed", handler.settings)
-                      .Add("id", place.ToString())
-                      .Add("detail", result.problem)
-                      .Add("output", result.output)
-                      .text();
 }
 
 void Handlers::Confirm(Handler& handler, const Sequence& place) {
@@ -214,8 +181,9 @@ void Handlers::Confirm(Handler& handler, const Sequence& place) {
   const absl::Status moved = events_->SetCursor(handler.cursor, place);
   if (handler.cursor_hold == nullptr) handler.cursor_hold = events_->HoldCursor(handler.cursor);
   if (moved.ok()) return;
-  LOG(WARNING)
-      << Line("handler.cursor", handler.settings).Add("detail", ToStd(moved.message())).text();
+  LOG(WARNING) << HandlerLine("handler.cursor", handler.settings)
+                      .Add("detail", ToStd(moved.message()))
+                      .text();
 }
 
 }  // namespace muster::agent

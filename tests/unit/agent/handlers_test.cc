@@ -38,10 +38,12 @@ class HandlersTest : public testing::Test {
     std::vector<HandlerSettings> settings = ResolveHandlers(configs, &problems);
     ASSERT_TRUE(problems.empty()) << problems[0];
     handlers_ = std::make_unique<Handlers>(
-        loop_.get(), std::move(settings), &events_, [this](const HostId& id) {
+        loop_.get(), std::move(settings), &events_,
+        [this](const HostId& id) {
           const int64_t index = agent_.backend.IndexOf(id);
           return index < 0 ? nullptr : &agent_.backend.members[static_cast<size_t>(index)].tags;
-        });
+        },
+        nullptr);
     handlers_->Start(&agent_.hub);
   }
   void Stop() {
@@ -272,6 +274,13 @@ TEST(MemoryFileTest, IsReadFromItsBeginning) {
   std::string read(content.size() + 1, '\0');
   EXPECT_EQ(::read(file, read.data(), read.size()), static_cast<ssize_t>(content.size()));
   close(file);
+}
+
+TEST(HandlerSettingsTest, TheNameOfACursorIsStored) {
+  std::vector<absl::Status> problems;
+  const auto handlers = ResolveHandlers({{{"user"}, "a", {"role=web"}, {"/bin/true"}}}, &problems);
+  ASSERT_EQ(handlers.size(), 1u);
+  EXPECT_EQ(handlers[0].CursorName(), "handler:fe70e1fe4faa32bf");
 }
 
 TEST(HandlerSettingsTest, MistakesAreNamed) {

@@ -1,0 +1,115 @@
+#include "src/agent/handlers/query_handlers.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "src/base/check.h"
+#include "src/core/guest_ports.h"
+#include "src/core/node.h"
+
+namespace muster::agent {
+namespace {
+
+// The standard error stays on this host, and `problem` names neither the program nor its arguments.
+core::QueryResult ResultOfRun(const runtime::ProgramRun::Result& run) {
+  if (run.problem.empty()) return {.data = run.data};
+  return {.status = core::QueryResult::Status::kFailed,
+          .data = run.data.size() <= core::asking::kQueryBytesMax ? run.data : "",
+          .detail = run.problem,
+          .exit_code = static_cast<uint32_t>(run.exit_code)};
+}
+
+}  // namespace
+
+QueryHandlers::QueryHandlers(uv_loop_t* loop, TagsOf tags_of, TextOf text_of,
+                             api::HandlerStats* stats)
+    : loop_(loop), tags_of_(std::move(tags_of)), text_of_(std::move(text_of)), stats_(stats) {
+  for (Slot& slot : slots_) slot.process.KeepData(core::asking::kQueryBytesMax);
+  posts_.Start(loop);
+}
+
+QueryHandlers::~QueryHandlers() { MUSTER_CHECK(is_idle()); }
+
+void QueryHandlers::Add(const HandlerSettings* settings, RunRecord* record) {
+  handlers_.push_back({settings, record});
+}
+
+void QueryHandlers::Stop(std::function<void()> stopped) {
+  waiting_.clear();
+  for (Slot& slot : slots_) {
+    slot.job.reply = nullptr;
+    slot.process.Kill();
+  }
+  stopped_ = std::move(stopped);
+  if (is_idle()) std::exchange(stopped_, nullptr)();
+}
+
+bool QueryHandlers::is_idle() const {
+  return std::none_of(slots_.begin(), slots_.end(),
+                      [](const Slot& slot) { return slot.process.is_running(); });
+}
+
+bool QueryHandlers::Take(const api::Queries::Incoming& query, Reply reply) {
+  const wire::Tags* const tags = tags_of_(query.from);
+  const auto first = std::find_if(handlers_.begin(), handlers_.end(), [&](const Handler& handler) {
+    return handler.settings->WantsQuery(query.name, tags);
+  });
+  if (first == handlers_.end()) return false;
+  waiting_.push_back({*first, query, std::move(reply)});
+  Wake();
+  return true;
+}
+
+void QueryHandlers::Drop(uint64_t id) {
+  std::erase_if(waiting_, [id](const Job& job) { return job.query.id == id; });
+}
+
+// The start of a program blocks the loop for a moment. So each turn has at most one.
+void QueryHandlers::Wake() {
+  if (waiting_.empty() || std::exchange(is_woken_, true)) return;
+  posts_.Post([this] {
+    is_woken_ = false;
+    StartNext();
+  });
+}
+
+bool QueryHandlers::HasRoomFor(const Job& job) const {
+  size_t of_handler = 0;
+  size_t of_name = 0;
+  for (const Slot& slot : slots_) {
+    if (!slot.process.is_running()) continue;
+    if (slot.job.handler.settings == job.handler.settings) ++of_handler;
+    if (slot.job.query.name == job.query.name) ++of_name;
+  }
+  return of_handler < kOfOneHandlerMax && of_name < kOfOneNameMax;
+}
+
+void QueryHandlers::StartNext() {
+  const auto slot = std::find_if(slots_.begin(), slots_.end(),
+                                 [](const Slot& each) { return !each.process.is_running(); });
+  if (slot == slots_.end()) return;
+  const auto next = std::find_if(waiting_.begin(), waiting_.end(),
+                                 [this](const Job& job) { return HasRoomFor(job); });
+  if (next == waiting_.end()) return;
+  slot->job = std::move(*next);
+  waiting_.erase(next);
+  const HandlerSettings& settings = *slot->job.handler.settings;
+  slot->process.Start(
+      loop_, settings.config.run, runtime::OpenMemoryFile(text_of_(slot->job.query) + "\n"),
+      settings.timeout,
+      [this, slot](const runtime::ProgramRun::Result& result) { HandleEnd(*slot, result); });
+  Wake();
+}
+
+void QueryHandlers::HandleEnd(Slot& slot, const runtime::ProgramRun::Result& result) {
+  const Job job = std::exchange(slot.job, Job());
+  if (job.reply) {
+    job.reply(ResultOfRun(result));
+    ++(result.problem.empty() ? stats_->succeeded : stats_->failed);
+    job.handler.record->Note(*job.handler.settings, "query", job.query.name, result);
+  }
+  Wake();
+  if (stopped_ && is_idle()) std::exchange(stopped_, nullptr)();
+}
+
+}  // namespace muster::agent

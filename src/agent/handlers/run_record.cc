@@ -1,0 +1,63 @@
+#include "src/agent/handlers/run_record.h"
+
+#include <glog/logging.h>
+#include <sys/stat.h>
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "src/base/secret_text.h"
+#include "src/runtime/programs/program_check.h"
+
+namespace muster::agent {
+namespace {
+
+// What is no program may be a whole command line.
+std::string ShownPath(const std::string& path) {
+  return runtime::FindProgramFault(path) ? WithoutSecrets(path) : path;
+}
+
+// It changes when somebody repairs the program.
+std::string StateOfProgram(const std::string& path) {
+  if (const auto fault = runtime::FindProgramFault(path)) return fault->fact;
+  struct stat info {};
+  if (stat(path.c_str(), &info) != 0) return "";
+  return absl::StrCat(info.st_ino, " ", info.st_ctim.tv_sec, " ", info.st_ctim.tv_nsec);
+}
+
+}  // namespace
+
+runtime::LogLine HandlerLine(const char* event, const HandlerSettings& handler) {
+  runtime::LogLine line;
+  line.Add("event", event).Add("run", ShownPath(handler.config.run[0]));
+  return line;
+}
+
+void RunRecord::Note(const HandlerSettings& handler, std::string_view key, std::string_view value,
+                     const runtime::ProgramRun::Result& result) {
+  if (!result.problem.empty()) failed_program_ = StateOfProgram(handler.config.run[0]);
+  if (result.is_flood && !std::exchange(has_flooded_, true)) {
+    LOG(WARNING) << HandlerLine("handler.flood", handler)
+                        .Add("detail",
+                             "it prints more than 1 MiB in one run, and has to wait while the "
+                             "agent drops that; send its output to a file")
+                        .text();
+  }
+  if (result.problem == problem_) return;
+  problem_ = result.problem;
+  if (problem_.empty()) {
+    LOG(INFO) << HandlerLine("handler.works", handler).text();
+    return;
+  }
+  LOG(WARNING) << HandlerLine("handler.failed", handler)
+                      .Add(key, value)
+                      .Add("detail", problem_)
+                      .Add("output", result.output)
+                      .text();
+}
+
+bool RunRecord::IsAbout(const std::string& path) const {
+  return failed_program_ == StateOfProgram(path);
+}
+
+}  // namespace muster::agent
