@@ -442,7 +442,9 @@ Parsed Parser::Parse() {
     NoteFlags();
     ApplyEnvironment();
     if (global_.timeout_given && !Selected()->keeps_signals && sources_.on_time_limit) {
-      sources_.on_time_limit(global_);
+      GlobalOptions limited = global_;
+      limited.timeout += Selected()->overtime();
+      sources_.on_time_limit(limited);
     }
     if (settings_ != nullptr) {
       std::vector<Failure> problems = ApplyFile();
@@ -483,7 +485,8 @@ std::vector<OptionDef> GlobalDefs(GlobalOptions* g) {
                           {"never", ColorMode::kNever}},
                          &g->output.color)},
       {"--timeout", "DURATION",
-       "how long the command may take; default: 10s, but no limit for --watch, 'events' and 'feed'",
+       "how long the command may take; default: 10s, but 5s for the answers to 'query', and no "
+       "limit for --watch, 'events' and 'feed'",
        [g](const std::string& text) {
          std::optional<Duration> limit;
          std::string problem = SpanSetter(&limit)(text);
@@ -523,6 +526,8 @@ std::vector<CommandDef> CommandDefs() {
   topic = "Events";
   add("events.md", {EventsCommand(), SendCommand(), RetainedCommand(), CursorsListCommand(),
                     CursorsRemoveCommand()});
+  topic = "Ask the members";
+  add("queries.md", {QueryCommand()});
   topic = "Clean up after hosts that are gone";
   add("operating.md", {ForceLeaveCommand()});
   add("datastores.md", {PresenceListCommand(), PresencePurgeCommand()});

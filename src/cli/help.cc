@@ -31,6 +31,7 @@ const CommandText kProgramText = {
   muster history --since 1h             explain what happened in the last hour
   muster events -o jsonl                print changes as they happen, as JSON
   muster send cache.drop user:7         send an event to all members
+  muster query version                  ask all members, and group their answers
   muster run --service web:80 -- ./web  run a program, and let all members find it
   muster sim --members 500 --loss 5%    simulate a cluster of this size and packet loss
 )",

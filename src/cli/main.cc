@@ -80,12 +80,29 @@ class ClientTransport : public Transport {
       const std::function<bool(std::string_view line)>& on_line) override {
     return streams_->Stream(path, timeout, on_line);
   }
+  absl::StatusOr<api::Response> PostStream(
+      std::string_view path, std::string_view body, Duration timeout,
+      const std::function<bool(std::string_view line)>& on_line) override {
+    return streams_->Stream("POST", path, body, timeout, on_line);
+  }
 
  private:
   const cli::Connect connect_;
   std::unique_ptr<api::Client> client_;
   std::unique_ptr<api::Client> streams_;
 };
+
+volatile std::sig_atomic_t was_interrupted = 0;
+
+// No output is lost, because it is not buffered.
+extern "C" void ExitAtInterrupt(int) { _exit(static_cast<int>(ExitCode::kInterrupted)); }
+extern "C" void NoteInterrupt(int) { was_interrupted = 1; }
+
+void OnInterrupt(void (*handler)(int)) {
+  struct sigaction action {};
+  action.sa_handler = handler;
+  sigaction(SIGINT, &action, nullptr);
+}
 
 class SystemProcess : public Process {
  public:
@@ -125,6 +142,9 @@ class SystemProcess : public Process {
     char own[256] = {};
     return name + "@" + (gethostname(own, sizeof own - 1) == 0 ? own : "HOST");
   }
+
+  void CatchInterrupt(bool on) override { OnInterrupt(on ? NoteInterrupt : ExitAtInterrupt); }
+  bool is_interrupted() const override { return was_interrupted != 0; }
 };
 
 Terminal DescribeTerminal() {
@@ -165,16 +185,6 @@ void ShowProgress(std::string_view line) {
   WriteAll(Output::Stream::kTalk, "\r\x1b[K" + std::string(line));
 }
 
-extern "C" void HandleInterrupt(int) { _exit(static_cast<int>(ExitCode::kInterrupted)); }
-
-// From now on, SIGINT ends the process at once with exit code 130. No output is lost, because it is
-// not buffered.
-void ExitOnInterrupt() {
-  struct sigaction action {};
-  action.sa_handler = HandleInterrupt;
-  sigaction(SIGINT, &action, nullptr);
-}
-
 // A client for the agent that the global flags choose.
 Result<api::Client> ClientFor(const GlobalOptions& global, Output* output) {
   const Result<std::string> url =
@@ -212,7 +222,9 @@ ExitCode RunClient(const CommandLine& line, Output& output) {
   SystemProcess process;
   Context context{
       transport, output, clock, process, line.global.timeout, line.global.timeout_given};
-  if (context.timeout_given) context.deadline = clock.Now() + context.timeout;
+  if (context.timeout_given) {
+    context.deadline = clock.Now() + context.timeout + line.command.overtime();
+  }
   return line.command.ask(context);
 }
 
@@ -243,7 +255,7 @@ void KeepTimeLimit(const GlobalOptions& global) {
 ExitCode RunCommandLine(const CommandLine& line) {
   Output output(line.global.output, DescribeTerminal(), WriteAll);
   if (const std::optional<Failure> failure = CheckOptions(line)) return output.Fail(*failure);
-  if (!line.command.keeps_signals) ExitOnInterrupt();
+  if (!line.command.keeps_signals) OnInterrupt(ExitAtInterrupt);
   if (line.command.keeps_signals && line.global.timeout_given) {
     output.Talk(
         "warning: --timeout does not limit this command; to stop it after a time, begin the line "

@@ -15,8 +15,8 @@ constexpr std::string_view kOperatingCommands[] = {
     "reload",   "restart",     "ping",        "reachability", "presence purge", "keys add",
     "keys use", "keys remove", "keys rotate", "keys replace"};
 // Their arguments can be a key, a payload, or those of another program.
-constexpr std::string_view kDiscreetCommands[] = {"keys add",     "keys use", "keys remove",
-                                                  "keys replace", "send",     "run"};
+constexpr std::string_view kDiscreetCommands[] = {
+    "keys add", "keys use", "keys remove", "keys replace", "send", "query", "run"};
 
 // A word with a blank is a command for a shell, which can hold a token.
 bool MayBeSecret(const std::string& word) {

@@ -87,6 +87,8 @@ constexpr std::pair<std::string_view, Offer> kOffers[] = {
     {"events --cursor", Offer::kCursors},
     {"send NAME", Offer::kEventNames},
     {"send --key", Offer::kEventKeys},
+    {"query --member", Offer::kMembers},
+    {"query --tag", Offer::kMemberTags},
     {"retained NAME-GLOB", Offer::kEventNames},
     {"cursors list NAME-GLOB", Offer::kCursors},
     {"cursors remove NAME-GLOB", Offer::kCursors},

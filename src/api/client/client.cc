@@ -292,7 +292,13 @@ absl::StatusOr<Response> Client::Call(std::string_view method, std::string_view 
 
 absl::StatusOr<Response> Client::Stream(std::string_view path, Duration timeout,
                                         const std::function<bool(std::string_view line)>& on_line) {
-  Transfer transfer(target_, {"GET", path, "", timeout, on_line});
+  return Stream("GET", path, "", timeout, on_line);
+}
+
+absl::StatusOr<Response> Client::Stream(std::string_view method, std::string_view path,
+                                        std::string_view body, Duration timeout,
+                                        const std::function<bool(std::string_view line)>& on_line) {
+  Transfer transfer(target_, {method, path, body, timeout, on_line});
   return Run(&transfer);
 }
 

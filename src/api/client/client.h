@@ -64,6 +64,10 @@ class Client {
   // the body.
   absl::StatusOr<Response> Stream(std::string_view path, Duration timeout,
                                   const std::function<bool(std::string_view line)>& on_line);
+  // The same for a request with a body.
+  absl::StatusOr<Response> Stream(std::string_view method, std::string_view path,
+                                  std::string_view body, Duration timeout,
+                                  const std::function<bool(std::string_view line)>& on_line);
 
   // Percent-encodes one part of a path or query.
   static std::string EscapePath(std::string_view segment);

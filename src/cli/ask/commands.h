@@ -33,6 +33,7 @@ CommandDef PageCommand();
 CommandDef EventsCommand();
 CommandDef HistoryCommand();
 CommandDef SendCommand();
+CommandDef QueryCommand();
 CommandDef RetainedCommand();
 CommandDef CursorsListCommand();
 CommandDef CursorsRemoveCommand();
@@ -45,6 +46,9 @@ CommandDef KeysRotateCommand();
 CommandDef KeysReplaceCommand();
 CommandDef PresenceListCommand();
 CommandDef PresencePurgeCommand();
+
+// The work of `status --all`.
+Outcome RunStatusOfAll(Context& context);
 
 // Replaces the program of the agent, and waits until the new one answers.
 Result<Answer<api::RestartAnswer>> RestartAgent(Context& context);

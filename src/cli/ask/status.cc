@@ -3,16 +3,21 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "src/api/schema/schema.h"
 #include "src/cli/ask/commands.h"
+#include "src/cli/ask/query_rules.h"
 #include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/show/cells.h"
 
 namespace muster::cli {
 namespace {
+
+struct StatusOptions {
+  bool check = false;
+  bool all = false;
+};
 
 // "2 of 4 peers agree; these do not: n2 (3s), n5 (1s)".
 std::string Agreement(const api::AgreementStatus& agreement, int64_t now_us) {
@@ -40,19 +45,11 @@ std::string Tally(const api::CountMap& counts, bool zeros) {
   return std::to_string(sum) + text;
 }
 
-std::string Bytes(uint64_t bytes) {
-  constexpr const char* kUnits[] = {"B", "kB", "MB", "GB", "TB"};
-  double value = static_cast<double>(bytes);
-  size_t unit = 0;
-  for (; value >= 1000 && unit + 1 < std::size(kUnits); ++unit) value /= 1000;
-  return absl::StrFormat("%.*f %s", unit == 0 ? 0 : 1, value, kUnits[unit]);
-}
-
 std::string Traffic(const api::Traffic& traffic) {
   return "UDP out " + std::to_string(traffic.udp_packets_out) + " packets, " +
-         Bytes(traffic.udp_bytes_out) + "; UDP in " + std::to_string(traffic.udp_packets_in) +
-         " packets, " + Bytes(traffic.udp_bytes_in) + "; TCP out " + Bytes(traffic.tcp_bytes_out) +
-         ", in " + Bytes(traffic.tcp_bytes_in);
+         FormatBytes(traffic.udp_bytes_out) + "; UDP in " + std::to_string(traffic.udp_packets_in) +
+         " packets, " + FormatBytes(traffic.udp_bytes_in) + "; TCP out " +
+         FormatBytes(traffic.tcp_bytes_out) + ", in " + FormatBytes(traffic.tcp_bytes_in);
 }
 
 // The state of the datastore, and the last and next refresh of this agent's row.
@@ -286,7 +283,15 @@ std::string Notes(const api::StatusAnswer& status, int64_t now_us) {
   return text;
 }
 
-Outcome RunStatus(Context& context, bool checks) {
+std::optional<Failure> CheckStatus(const StatusOptions& options) {
+  if (!options.all || !options.check) return std::nullopt;
+  return Failure{errors::kBadUsage, "--all and --check cannot be used together",
+                 "--check judges only this agent; --all shows which members are ready",
+                 "muster status --all"};
+}
+
+Outcome RunStatus(Context& context, const StatusOptions& options) {
+  if (options.all) return RunStatusOfAll(context);
   Output& output = context.output;
   const auto status = Ask<api::StatusAnswer>(context, "GET", kStatusPath);
   if (!status.ok()) return status.failure();
@@ -294,13 +299,13 @@ Outcome RunStatus(Context& context, bool checks) {
   const std::string problems = Problems(*status, now_us);
 
   PrintAnswer(output, status->body, status->name, [&] {
-    if (!checks) {
+    if (!options.check) {
       output.Data(RenderStatus(*status, now_us, output));
     } else if (problems.empty()) {
       output.DataLine("ok: " + Standing(*status, now_us) + Notes(*status, now_us));
     }
   });
-  if (!checks || problems.empty()) return ExitCode::kOk;
+  if (!options.check || problems.empty()) return ExitCode::kOk;
   return Failure{errors::kAgentHasProblem, "the agent '" + status->name + "' has a problem",
                  problems + Notes(*status, now_us), RemedyOf(*status)};
 }
@@ -310,6 +315,7 @@ const CommandText kStatusText = {"status", "",
                                  R"(  muster status
   muster status --check && echo fine        for scripts: exit code 3 if something is wrong
   muster status -o json
+  muster status --all                       ask every member, and print one row for each
 )",
                                  R"(--check passes if:
   - the agent is ready, and has joined or is the first of its cluster
@@ -317,16 +323,25 @@ const CommandText kStatusText = {"status", "",
   - no peer has had a different member list for 15 s
 Some problems are reported, but do not fail the check: a lost zone, a failing datastore, members
 that do not encrypt, and hosts that contact it with a different key.
+
+--all shows version, start, readiness, health, services and traffic of each member, and the sums. It
+needs no handler. The members have 5s to answer, or --timeout. The exit code is 0 if all members
+that are up have answered, ready or not; 4 if one is silent; else 1.
 )"};
 
 }  // namespace
 
 CommandDef StatusCommand() {
-  const auto values = std::make_shared<bool>();
-  return {kStatusText,
-          values,
-          {{"--check", "", "print one line; exit code 3 if something is wrong", values.get()}},
-          RunStatus};
+  const auto values = std::make_shared<StatusOptions>();
+  CommandDef command = {
+      kStatusText,
+      values,
+      {{"--check", "", "print one line; exit code 3 if something is wrong", &values->check},
+       {"--all", "", "ask all members, and print one row for each", &values->all}},
+      RunStatus,
+      CheckStatus};
+  command.overtime = [values] { return values->all ? kQueryOvertime : Duration::Zero(); };
+  return command;
 }
 
 }  // namespace muster::cli

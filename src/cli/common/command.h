@@ -143,6 +143,8 @@ struct CommandDef {
   std::any values;
   // Finds wrong options without an agent. Can be null.
   std::function<std::optional<Failure>()> check;
+  // How much longer than --timeout the command may take, if that is the time of other members.
+  std::function<Duration()> overtime = [] { return Duration::Zero(); };
   // One of these two is set.
   std::function<ExitCode(Context&)> ask;
   std::function<ExitCode(Outside&)> run;

@@ -200,15 +200,18 @@ Result<api::Response> CallKeepingBody(Context& context, std::string_view method,
 }
 
 std::optional<Failure> Stream(Context& context, std::string_view path, Duration timeout,
-                              const std::function<bool(std::string_view line)>& on_line) {
+                              const std::function<bool(std::string_view line)>& on_line,
+                              std::string_view body) {
   const std::string& url = context.transport.url();
   context.output.Detail("stream " + std::string(path) + " at " + url);
   bool stopped = false;
+  const auto take = [&](std::string_view line) {
+    stopped = !on_line(line);
+    return !stopped;
+  };
   const absl::StatusOr<api::Response> response =
-      context.transport.Stream(path, timeout, [&](std::string_view line) {
-        stopped = !on_line(line);
-        return !stopped;
-      });
+      body.empty() ? context.transport.Stream(path, timeout, take)
+                   : context.transport.PostStream(path, body, timeout, take);
   if (stopped) return std::nullopt;
   if (!response.ok()) {
     Failure failure = FailureOfStatus(response.status(), url, timeout);

@@ -46,6 +46,12 @@ class Transport {
   virtual absl::StatusOr<api::Response> Stream(
       std::string_view path, Duration timeout,
       const std::function<bool(std::string_view line)>& on_line) = 0;
+  // The same for the answer to a POST.
+  virtual absl::StatusOr<api::Response> PostStream(
+      std::string_view path, std::string_view /*body*/, Duration timeout,
+      const std::function<bool(std::string_view line)>& on_line) {
+    return Stream(path, timeout, on_line);
+  }
 };
 
 class Clock {
@@ -89,6 +95,10 @@ class Process {
   virtual std::optional<int> RunShell(const ShellCommand& command) = 0;
   // USER@HOST, with which ssh reaches this user and host from elsewhere.
   virtual std::string Login() = 0;
+  // While this is on, SIGINT does not end the process. It ends a request that waits, and sets
+  // is_interrupted().
+  virtual void CatchInterrupt(bool /*on*/) {}
+  virtual bool is_interrupted() const { return false; }
 };
 
 // What a command needs from outside. Only one thread uses it.
@@ -141,9 +151,11 @@ std::string BodyOf(Request request) {
 }
 
 // Reads a stream until `on_line` returns false. Any other end is a failure. If the agent has ended
-// the stream in good order, that failure is kUnreachable without `is_agent_gone`.
+// the stream in good order, that failure is kUnreachable without `is_agent_gone`. With a `body`,
+// the request is a POST.
 std::optional<Failure> Stream(Context& context, std::string_view path, Duration timeout,
-                              const std::function<bool(std::string_view line)>& on_line);
+                              const std::function<bool(std::string_view line)>& on_line,
+                              std::string_view body = {});
 
 // Pauses before the next try to reach an agent that is gone. False: no time is left for a try
 // before `end`, and `end` has come.

@@ -25,6 +25,7 @@ inline constexpr ErrorCode kAgentHasProblem{"agent_has_problem", Kind::kNotFound
 // The result.
 inline constexpr ErrorCode kNotAsExpected{"not_as_expected", Kind::kNotFound};
 inline constexpr ErrorCode kNoReceipts{"no_receipts", Kind::kDeadlineExceeded};
+inline constexpr ErrorCode kNotAllAnswered{"not_all_answered", Kind::kUnknown};
 inline constexpr ErrorCode kKeysUnfinished{"keys_unfinished", Kind::kUnknown};
 inline constexpr ErrorCode kLeakedKeyWorks{"leaked_key_works", Kind::kNotFound};
 inline constexpr ErrorCode kCommandFailed{"command_failed", Kind::kUnknown};

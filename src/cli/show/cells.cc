@@ -4,6 +4,7 @@
 #include <ctime>
 #include <optional>
 
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
 #include "src/base/error_codes.h"
 #include "src/base/older_errors.h"
@@ -35,6 +36,14 @@ std::string FormatMillis(double ms) {
   char text[32];
   std::snprintf(text, sizeof text, ms < 100 ? "%.1fms" : "%.0fms", ms);
   return text;
+}
+
+std::string FormatBytes(uint64_t bytes) {
+  constexpr const char* kUnits[] = {"B", "kB", "MB", "GB", "TB"};
+  double value = static_cast<double>(bytes);
+  size_t unit = 0;
+  for (; value >= 1000 && unit + 1 < std::size(kUnits); ++unit) value /= 1000;
+  return absl::StrFormat("%.*f %s", unit == 0 ? 0 : 1, value, kUnits[unit]);
 }
 
 std::string FormatTimeOfDay(std::string_view time) {

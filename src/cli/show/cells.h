@@ -25,6 +25,8 @@ Paint PaintOfStatus(const std::string& status);
 // "0.4ms"; "-" if it is unknown or the member is not up.
 std::string FormatRtt(const api::MemberAnswer& member);
 std::string FormatMillis(double ms);
+// "12 B", "1.5 MB".
+std::string FormatBytes(uint64_t bytes);
 // "-" if the agent that was asked does not know it.
 std::string FormatVersion(const api::MemberAnswer& member);
 // "10:35 CET", in the local time of this host; "?" if `time` is none.

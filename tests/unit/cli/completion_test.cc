@@ -157,6 +157,8 @@ TEST_F(CompletionTest, EachPlaceOffersWhatItTakes) {
       {"events --cursor ", "job"},
       {"cursors list ", "job"},
       {"cursors remove ", "job"},
+      {"query v --member ", "web-1 web-2 db-1"},
+      {"query v --tag role=", "role=web role=db"},
       {"retained ", "config motd"},
       {"send c", "config"},
       {"send config c", ""},

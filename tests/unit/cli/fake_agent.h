@@ -64,6 +64,12 @@ class FakeAgent : public Transport {
   absl::StatusOr<api::Response> Stream(
       std::string_view path, Duration timeout,
       const std::function<bool(std::string_view line)>& on_line) override;
+  absl::StatusOr<api::Response> PostStream(
+      std::string_view path, std::string_view body, Duration timeout,
+      const std::function<bool(std::string_view line)>& on_line) override {
+    requests_.push_back("BODY " + std::string(body));
+    return Stream(path, timeout, on_line);
+  }
 
  private:
   Reply Next(std::string_view method, std::string_view path);

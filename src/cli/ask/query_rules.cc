@@ -1,0 +1,78 @@
+#include "src/cli/ask/query_rules.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "src/api/schema/error_codes.h"
+#include "src/api/schema/queries.h"
+#include "src/api/schema/shared_limits.h"
+#include "src/base/strings.h"
+#include "src/cli/common/error_codes.h"
+#include "src/cli/common/terminal_text.h"
+#include "src/cli/show/query_results.h"
+
+namespace muster::cli {
+namespace {
+
+constexpr size_t kUnansweredNamesMax = 10;  // for each result
+
+// `member` is one of those with this result. Empty for a result of a later version.
+std::string RemedyOfResult(const std::string& result, const std::string& member) {
+  const std::string why = "'muster why " + ShellWord(member) + "'";
+  if (result == api::kQuerySilent) return "use a longer --timeout, or look at " + why;
+  if (result == api::kQueryGone) return "look at " + why;
+  if (result == api::kQueryFailed) {
+    return "look at the log on " + member + " ('sudo journalctl -u muster')";
+  }
+  if (result == api::kQueryNoHandler) {
+    return "check the name of the query, add a [[handler]] for it, or choose members with --tag";
+  }
+  if (result == api::kQueryTooOld) return "upgrade to Muster 0.10.0 or later";
+  if (result == api::kQueryDropped) return "ask fewer members at a time, with --tag or --member";
+  return "";
+}
+
+}  // namespace
+
+Result<Duration> QueryTime(const Context& context) {
+  const Duration time = context.TimeoutOr(api::kQueryTimeout);
+  if (time < Duration::Millis(1) || time > api::kWaitMax) {
+    return Failure{
+        errors::kBadUsage, "bad value for --timeout: " + FormatSpan(time),
+        "members can have from 1ms to " + FormatSpan(api::kWaitMax) + " to answer",
+        "--timeout " + FormatSpan(time > api::kWaitMax ? api::kWaitMax : api::kQueryTimeout)};
+  }
+  // A slow standard input can have used up some of the overtime.
+  constexpr Duration kForResults = Duration::Seconds(1);
+  const Duration left = context.WithinDeadline(time + kForResults) - kForResults;
+  if (left < Duration::Millis(1)) return StoppedAfter(context.timeout);
+  return left;
+}
+
+Failure ExplainOldAgent(const Context& context, Failure failure, const std::string& command) {
+  // Agents before 0.10.0 name no cause.
+  if (!failure.Is(errors::kUnknownPath) && !failure.Is(errors::kNotFound)) return failure;
+  return {errors::kMemberTooOld,
+          "the agent at " + context.transport.url() + " is too old for '" + command + "'",
+          "queries need Muster 0.10.0 or later; 'muster status' shows the agent's version",
+          "install the new version on its host, and run 'sudo muster restart' there"};
+}
+
+Outcome ConcludeQuery(int64_t asked, int64_t answered, bool timed_out,
+                      const Unanswered& unanswered) {
+  if (answered >= asked && !timed_out) return ExitCode::kOk;
+  std::vector<std::string> facts, remedies;
+  for (const auto& [result, names] : unanswered) {
+    facts.push_back(result + ": " + ListNames(names, kUnansweredNamesMax));
+    const std::string remedy = RemedyOfResult(result, std::ranges::min(names, NaturalLess));
+    if (!remedy.empty()) remedies.push_back((unanswered.size() > 1 ? result + ": " : "") + remedy);
+  }
+  return Failure{timed_out ? errors::kTimedOut : errors::kNotAllAnswered,
+                 absl::StrCat("only ", answered, " of ", Counted(asked, "member"), " answered",
+                              timed_out ? " in time" : ""),
+                 absl::StrJoin(facts, "; "), absl::StrJoin(remedies, "; ")};
+}
+
+}  // namespace muster::cli
