@@ -32,8 +32,8 @@ uint32_t OpenQuery::IndexOf(const Member* member) const {
 }
 
 void OpenQuery::Enter(Stage stage, Member* member) {
-  if (member->stage == Stage::kBatch) --batches_;
-  if (stage == Stage::kBatch) ++batches_;
+  if (member->stage == Stage::kBatch) pieces_ -= member->batch;
+  if (stage == Stage::kBatch) pieces_ += member->batch;
   if (member->stage == Stage::kInLine) {
     line_.erase(std::find(line_.begin(), line_.end(), IndexOf(member)));
   }
@@ -57,7 +57,7 @@ bool OpenQuery::CanAnswer(Member* member) {
   const MemberView* const view = tools_.view.Find(member->id);
   if (view == nullptr || !view->is_up()) {
     Finish(member, {Status::kGone});
-  } else if (wire::LevelOf(view->attributes()) < wire::Level::kFourth) {
+  } else if (view->level() < wire::Level::kFourth) {
     Finish(member, {member->boot == 0 ? Status::kTooOld : Status::kRestarted});
   } else if (member->boot == 0) {
     member->boot = view->attributes().boot;
@@ -87,16 +87,20 @@ bool OpenQuery::SendRequest(Duration hop_time) {
   return true;
 }
 
-bool OpenQuery::SendBatch(Duration hop_time) {
-  if (line_.empty()) return false;
+size_t OpenQuery::SendBatch(Duration hop_time) {
+  if (line_.empty()) return 0;
   Member& member = members_[line_.front()];
+  if (!CanAnswer(&member)) return 1;
+  const Parcel::Pieces& wanted =
+      member.answer != nullptr ? member.answer->parcel.missing() : member.wanted;
+  member.batch = static_cast<uint8_t>(std::clamp<size_t>(wanted.size(), 1, QueryMailer::kBatchMax));
   const QueryRef ref = Stamp(&member, Stage::kBatch, hop_time);
   if (member.answer != nullptr) {
-    mailer_.Send(member.id, Fetch{ref, member.answer->parcel.missing()});
+    mailer_.Send(member.id, Fetch{ref, wanted});
   } else {
-    mailer_.SendBatch<QueryPiece>(member.id, ref, parcel_, member.wanted);
+    mailer_.SendBatch<QueryPiece>(member.id, ref, parcel_, wanted);
   }
-  return true;
+  return member.batch;
 }
 
 // ---- Responses ----
@@ -191,14 +195,14 @@ size_t OpenQuery::bytes() const {
 }
 
 void OpenQuery::Check() const {
-  size_t batches = 0;
+  size_t pieces = 0;
   for (const Member& member : members_) {
     const bool waits = member.stage == Stage::kRequest || member.stage == Stage::kBatch;
     MUSTER_CHECK(due_.contains(IndexOf(&member)) == waits);
-    batches += member.stage == Stage::kBatch ? 1 : 0;
+    pieces += member.stage == Stage::kBatch ? member.batch : 0;
   }
   for (const uint32_t index : line_) MUSTER_CHECK(members_[index].stage == Stage::kInLine);
-  MUSTER_CHECK(batches == batches_ && due_.size() + line_.size() == open_);
+  MUSTER_CHECK(pieces == pieces_ && due_.size() + line_.size() == open_);
   MUSTER_CHECK(long_bytes_ <= kLongAnswersBytesMax);
 }
 

@@ -41,10 +41,10 @@ class OpenQuery {
   // Each serves one member. False: none is due. Without a response, the next try comes after
   // `hop_time` at the earliest.
   bool SendRequest(Duration hop_time);
-  bool SendBatch(Duration hop_time);
+  size_t SendBatch(Duration hop_time);  // returns the number of pieces; 0: none is due
   TimePoint next_request() const { return due_.next(); }
   bool has_batch() const { return !line_.empty(); }
-  size_t batches_under_way() const { return batches_; }
+  size_t pieces_under_way() const { return pieces_; }
 
   // When End() is due.
   TimePoint end() const { return open_ == 0 ? began_ : until_; }
@@ -68,6 +68,7 @@ class OpenQuery {
     Stage stage = Stage::kRequest;
     Status so_far = Status::kSilent;  // its result if the time ended now
     uint8_t silences = 0;             // in a row
+    uint8_t batch = 0;                // kBatch: its number of pieces
     Parcel::Pieces wanted = {};       // of the query
     std::unique_ptr<LongAnswer> answer = nullptr;
   };
@@ -95,7 +96,7 @@ class OpenQuery {
   DeadlineHeap<uint32_t> due_;   // kRequest and kBatch: when to send the request
   std::deque<uint32_t> line_;    // kInLine
   size_t open_ = 0;              // members without a result
-  size_t batches_ = 0;           // members in kBatch
+  size_t pieces_ = 0;            // of the members in kBatch
   size_t long_bytes_ = 0;        // of all long answers that were admitted
 };
 

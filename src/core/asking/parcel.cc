@@ -16,8 +16,8 @@ Parcel::Parcel(const Head& head) : bytes_(head.bytes(), '\0'), label_bytes_(head
 }
 
 void Parcel::Add(size_t index, std::string_view bytes) {
-  if (index >= count() || !missing_.contains(index) || bytes.size() != piece(index).size()) return;
-  bytes.copy(bytes_.data() + index * kPieceBytes, bytes.size());
+  if (index >= count() || !missing_.contains(index) || bytes.size() < piece(index).size()) return;
+  bytes.copy(bytes_.data() + index * kPieceBytes, piece(index).size());
   missing_.Flip(index);
 }
 

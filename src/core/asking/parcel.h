@@ -1,6 +1,8 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -29,8 +31,10 @@ class Parcel {
       f.Number(label_bytes);
       f.Number(data_bytes);
       f.Rest(piece);
+      const size_t size = std::min(bytes(), kPieceBytes);
       f.Check(label_bytes <= kQueryLabelBytesMax && data_bytes <= kQueryBytesMax &&
-              piece.size() == (bytes() < kPieceBytes ? bytes() : kPieceBytes));
+              piece.size() >= size);
+      piece = piece.substr(0, size);  // fields of a later version can follow
     }
   };
 
@@ -39,6 +43,10 @@ class Parcel {
     std::array<uint64_t, 2> bits = {};
 
     bool empty() const { return bits[0] == 0 && bits[1] == 0; }
+    size_t size() const {
+      return static_cast<size_t>(std::popcount(bits[0])) +
+             static_cast<size_t>(std::popcount(bits[1]));
+    }
     bool contains(size_t index) const { return (bits[index / 64] >> (index % 64) & 1) != 0; }
     void Flip(size_t index) { bits[index / 64] ^= uint64_t{1} << (index % 64); }
     template <typename Fields>
@@ -54,7 +62,7 @@ class Parcel {
   // One of which only the head has come.
   explicit Parcel(const Head& head);
 
-  // Ignores a piece that is there already, or has the wrong size.
+  // Ignores a piece that is there already, or too short. Fields of a later version can follow it.
   void Add(size_t index, std::string_view bytes);
   // Frees its memory.
   void Clear();

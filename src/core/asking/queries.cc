@@ -69,9 +69,9 @@ bool Queries::OnPacket(const HostId& from, std::string_view body) {
 }
 
 bool Queries::has_room_for_batch() const {
-  size_t batches = 0;
-  for (const auto& query : lanes_) batches += query == nullptr ? 0 : query->batches_under_way();
-  return batches < kBatchesMax;
+  size_t pieces = QueryMailer::kBatchMax;
+  for (const auto& query : lanes_) pieces += query == nullptr ? 0 : query->pieces_under_way();
+  return pieces <= kBatchesMax * QueryMailer::kBatchMax;
 }
 
 TimePoint Queries::next(TimePoint pause_until) const {
@@ -93,7 +93,7 @@ size_t Queries::Send(size_t room) {
     size_t cost = 0;
     if (query != nullptr && tools_.turn.now < query->end()) {
       if (query->SendRequest(hop_time)) ++cost;
-      if (has_room_for_batch() && query->SendBatch(hop_time)) cost += QueryMailer::kBatchMax;
+      if (has_room_for_batch()) cost += query->SendBatch(hop_time);
     }
     room -= std::min(room, cost);
     idle = cost == 0 ? idle + 1 : 0;

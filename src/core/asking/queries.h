@@ -20,7 +20,8 @@ namespace muster::core::asking {
 // The queries of users: passes each message to its part, and lets the own queries send in turn.
 class Queries : public QueryPort {
  public:
-  // Of all queries together. So at most 150 kB of pieces are under way, however thin a link is.
+  // Full batches under way, of all queries together: about 120 kB. Short ones count by their
+  // pieces.
   static constexpr size_t kBatchesMax = 8;
 
   explicit Queries(const GuestTools& tools)
