@@ -79,6 +79,7 @@ const char* RuleName(Rule rule) {
       "incarnation", "transition",  "forgotten",  "self",        "datagram",
       "deadline",    "promise",     "thin-air",   "bounds",      "agreement",
       "convergence", "event-order", "event-lost", "same-events", "services",
+      "query-once",  "query-bytes", "query-end",  "query-truth", "all-answer",
   };
   static_assert(std::size(kNames) == kRuleCount);
   return kNames[static_cast<size_t>(rule)];
@@ -276,6 +277,10 @@ void Checkers::ObserveEvent(TimePoint at, const core::EventReport& report,
   if (seen.holder >= 0) {
     Report(at, Rule::kEventLost, text("was given up"), ", but host ", seen.holder + 1, " has it");
   }
+}
+
+void Checkers::ObserveQueryFault(TimePoint at, Rule rule, const std::string& text) {
+  Report(at, rule, text);
 }
 
 void Checkers::ObserveSettled(TimePoint at, Rule rule, TimePoint calm_since, bool all_agree) {

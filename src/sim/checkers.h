@@ -36,8 +36,13 @@ enum class Rule : uint8_t {
   kEventLost,    // there is no gap for an event that another host still has
   kSameEvents,   // soon after that, all have had the same events, and retain the same
   kServices,     // ... and hold the newest services of each member
+  kQueryOnce,    // a host takes a query at most once, and only if it is asked and has level 4
+  kQueryBytes,   // payloads and answers arrive byte for byte
+  kQueryEnd,     // each asked member has one result; then the query ends, by its timeout
+  kQueryTruth,   // the reason for a missing answer is true
+  kAllAnswer,    // when all faults are over, all members answer a query
 };
-inline constexpr int kRuleCount = 15;
+inline constexpr int kRuleCount = 20;
 const char* RuleName(Rule rule);
 
 // How long members may take to agree when all faults are over and all of them run. The slowest case
@@ -135,6 +140,8 @@ class Checkers {
   void ObserveEvent(TimePoint at, const core::EventReport& report, const EventObservation& seen);
   // All have agreed on the members since `calm_since`. `rule`: kSameEvents or kServices.
   void ObserveSettled(TimePoint at, Rule rule, TimePoint calm_since, bool all_agree);
+  // For the rules on queries, which QueryChecker applies.
+  void ObserveQueryFault(TimePoint at, Rule rule, const std::string& text);
   // The state of all hosts from now on; see SilenceLog::Record.
   void ObserveHosts(TimePoint at, std::vector<SilenceLog::HostState> hosts,
                     SilencePaths paths = {}) {

@@ -86,6 +86,8 @@ void Cluster::Handle(const SimEvent& event) {
       return events_.HandleWrite(event);
     case SimEvent::Kind::kOffer:
       return bursts_.HandleOffer(event);
+    case SimEvent::Kind::kAnswer:
+      return queries_.HandleAnswer(event);
   }
 }
 

@@ -19,6 +19,7 @@
 #include "src/sim/journal.h"
 #include "src/sim/processes.h"
 #include "src/sim/user_events.h"
+#include "src/sim/user_queries.h"
 #include "src/sim/world/network.h"
 #include "src/sim/world/sim_host.h"
 #include "src/sim/world/world.h"
@@ -106,6 +107,8 @@ class Cluster {
   Services& services() { return services_; }
   UserEvents& events() { return events_; }
   Bursts& bursts() { return bursts_; }
+  UserQueries& queries() { return queries_; }
+  Processes& processes() { return processes_; }
   Journal& journal() { return journal_; }
   const StreamTable& streams() const { return world_.streams; }
   Checkers& checkers() { return checkers_; }
@@ -132,6 +135,7 @@ class Cluster {
   Services services_{&world_, &processes_};
   UserEvents events_{&world_, &processes_, &services_, &checkers_};
   Bursts bursts_;
+  UserQueries queries_{&world_, &processes_, &checkers_};
 };
 
 }  // namespace muster::sim

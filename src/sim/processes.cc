@@ -31,7 +31,7 @@ void Processes::Boot(int host) {
   const uint64_t boot = kBootOrigin + static_cast<uint64_t>(wall.micros() + host);
   machine.Boot(now, boot, rng_.Next(), &world_.pool, world_.hosts.KeysOf(host));
   world_.deadlines.Begin(host);
-  world_.hosts.NoteStart(host);
+  world_.hosts.NoteStart(host, boot);
   inspector_.NoteHosts();
 }
 
@@ -53,6 +53,27 @@ void Processes::StartTogether() {
     core::Node* node = world_.hosts[host].node();
     Call(host, [node, &all](Process& process, TimePoint now, Outputs& out) {
       if (node != nullptr) node->AdoptTable(now, all, out.effects());
+      process.OnStart(now, out);
+    });
+  }
+}
+
+void Processes::StartAround(int hub) {
+  const int size = world_.hosts.count();
+  const auto add = [this](int host, core::MemberTable* table) {
+    (void)table->Apply(world_.now(), world_.hosts.NodeAt(host).members().self().ToUpdate(true));
+  };
+  for (int host = 0; host < size; ++host) Boot(host);
+  for (int host = 0; host < size; ++host) {
+    core::MemberTable known(&world_.pool, world_.hosts.size(), 0);
+    if (host == hub) {
+      for (int other = 0; other < size; ++other) add(other, &known);
+    } else {
+      add(host, &known);
+      add(hub, &known);
+    }
+    Call(host, [&](Process& process, TimePoint now, Outputs& out) {
+      world_.hosts.NodeAt(host).AdoptTable(now, known, out.effects());
       process.OnStart(now, out);
     });
   }
@@ -264,7 +285,9 @@ void Processes::Finish(int host) {
   if (!reports.empty()) world_.reports.Add(host, machine.run(), reports);
   for (const core::AskReport& report : outputs_.effects().ask_reports()) {
     if (report.kind == core::AskReport::Kind::kQuestion) ++machine.questions;
+    if (report.kind == core::AskReport::Kind::kAnswer) ++machine.answers;
   }
+  if (listener_) listener_(host, outputs_.effects());
   if (outputs_.exits()) exit = Exit::kLeft;
   outputs_.Clear();
   world_.deadlines.NoteCall(host);

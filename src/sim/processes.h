@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <string_view>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "src/base/address.h"
@@ -39,6 +40,9 @@ class Processes : public StreamTable::Receiver {
   // Starts all hosts for the first time. Hosts with core::Node know each other from the start, and
   // must have the same cluster name. Other protocols start as in Start.
   void StartTogether();
+  // The same, but only `hub` knows all hosts. Each other host knows just `hub`, and takes little
+  // memory. All must run core::Node.
+  void StartAround(int hub);
   // Does nothing if no process runs.
   void End(int host, Exit exit);
 
@@ -49,7 +53,9 @@ class Processes : public StreamTable::Receiver {
   void Call(int host, const Input& call) {
     SimHost& machine = world_.hosts[host];
     outputs_.set_blocked(machine.is_blocked());
+    called_ = host;
     call(*machine.process(), world_.LocalTime(host), outputs_);
+    called_ = -1;
     Finish(host);
   }
   // The same for a host that runs a core::Node.
@@ -57,6 +63,11 @@ class Processes : public StreamTable::Receiver {
   absl::Status CallNode(int host, const NodeCall& call);
   // Runs a command, in which the host may call the guests of its node.
   void Command(int host, const std::function<void()>& command);
+  // The host whose process runs at this moment; -1: none.
+  int called() const { return called_; }
+  // Gets the output of every call. It must not call a process.
+  using Listener = std::function<void(int host, const core::Effects&)>;
+  void SetListener(Listener listener) { listener_ = std::move(listener); }
 
   // ---- Events that are due ----
   void DeliverDatagram(const SimEvent& event);
@@ -106,6 +117,8 @@ class Processes : public StreamTable::Receiver {
   Rng rng_;
   const bool checks_;
   uint64_t calls_ = 0;
+  int called_ = -1;
+  Listener listener_;
   Outputs outputs_;  // outputs of the current call
 };
 

@@ -1,5 +1,6 @@
 // 10,000 simulated members that start together fit into 8 GiB: 145 KB for each member, and 70 bytes
-// for each pair. Counts the bytes that operator new has given out.
+// for each pair. A node that asks all of them stays within its stated memory.
+// Counts the bytes that operator new has given out.
 
 #include <malloc.h>
 
@@ -7,16 +8,23 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
+#include <iostream>
 #include <new>
 #include <string>
+#include <string_view>
+#include <unordered_set>
+#include <utility>
 
 #include "gtest/gtest.h"
 #include "src/base/time.h"
+#include "src/core/asking/query_port.h"
 #include "src/core/common/effects.h"
 #include "src/core/common/member_record.h"
 #include "src/core/gossip/rumour_queue.h"
 #include "src/core/members/member_table.h"
 #include "src/core/shown/shown_view.h"
+#include "src/sim/cluster.h"
+#include "src/sim/processes.h"
 #include "src/sim/run/plan.h"
 #include "src/sim/run/run.h"
 #include "src/sim/world/timeline.h"
@@ -33,16 +41,55 @@ int64_t BytesAt(void* memory) {
   return static_cast<int64_t>(malloc_usable_size(memory) + sizeof(size_t));
 }
 
+// The blocks that the process of one host has allocated. They count until anybody frees them.
+class HostHeap;
+HostHeap* g_host_heap = nullptr;  // null while it changes, since it allocates too
+
+class HostHeap {
+ public:
+  HostHeap(const muster::sim::Processes& processes, int host) : processes_(processes), host_(host) {
+    g_host_heap = this;
+  }
+  HostHeap(const HostHeap&) = delete;
+  HostHeap& operator=(const HostHeap&) = delete;
+  ~HostHeap() { g_host_heap = nullptr; }
+
+  void Add(void* memory) {
+    if (processes_.called() != host_) return;
+    g_host_heap = nullptr;
+    blocks_.insert(memory);
+    g_host_heap = this;
+    bytes_ += BytesAt(memory);
+    peak_ = std::max(peak_, bytes_);
+  }
+  void Remove(void* memory) {
+    g_host_heap = nullptr;
+    if (blocks_.erase(memory) > 0) bytes_ -= BytesAt(memory);
+    g_host_heap = this;
+  }
+  int64_t bytes() const { return bytes_; }
+  int64_t peak() const { return peak_; }
+
+ private:
+  const muster::sim::Processes& processes_;
+  int host_;
+  std::unordered_set<void*> blocks_;
+  int64_t bytes_ = 0;
+  int64_t peak_ = 0;
+};
+
 void* Allocate(size_t bytes) {
   void* memory = std::malloc(std::max<size_t>(bytes, 1));
   if (memory == nullptr) std::abort();
   g_bytes += BytesAt(memory);
   g_peak_bytes = std::max(g_peak_bytes, g_bytes);
+  if (g_host_heap != nullptr) g_host_heap->Add(memory);
   return memory;
 }
 
 [[gnu::noinline]] void Free(void* memory) {
   if (memory != nullptr) g_bytes -= BytesAt(memory);
+  if (g_host_heap != nullptr) g_host_heap->Remove(memory);
   std::free(memory);
 }
 
@@ -126,6 +173,81 @@ TEST(MemoryTest, AFrameThatHasArrivedTakesNoRoom) {
   event.bytes.assign(60'000, 'x');
   ASSERT_TRUE(timeline.Step(timeline.now(), [](const SimEvent&) {}));
   EXPECT_LE(g_bytes - before, 100);
+}
+
+// Host 0 asks 10,000 others. These are whole nodes, but full tables would take gigabytes. So each
+// knows only host 0, and does not learn more: its timers stand still, and streams do not connect.
+class QueryMemoryTest : public ::testing::Test {
+ protected:
+  // The figures of src/core/asking/QUERIES.md.
+  static constexpr int64_t kPerMember = 160;
+  static constexpr int64_t kPerLongAnswer = 200;
+  static constexpr int64_t kPerLateResult = 600;
+  static constexpr int64_t kLongAnswers = core::asking::kLongAnswersBytesMax;
+  // The datagrams of one call, and one answer on its way to the host.
+  static constexpr int64_t kBuffers = 256 * int64_t{1'024};
+
+  static ClusterConfig Config() {
+    ClusterConfig config;
+    config.record_events = false;
+    config.watched_observers_max = 0;
+    return config;
+  }
+  QueryMemoryTest() {
+    for (int host = 0; host <= kMany; ++host) cluster_.AddHost("n" + std::to_string(host));
+    cluster_.processes().StartAround(0);
+    for (int host = 1; host <= kMany; ++host) {
+      cluster_.faults().SetLateness(host, Duration::Seconds(3'600));
+    }
+    cluster_.network().SetFilter(
+        [](int, int, Transports transport, std::string_view) { return transport == kTcp; });
+  }
+
+  // Returns the results, and sets `peak_`.
+  QueryCounts Ask(const Conduct& conduct, Duration timeout = Duration::Seconds(5)) {
+    QueryOrder order{.timeout = timeout, .conduct = [conduct](int) { return conduct; }};
+    for (int host = 1; host <= kMany; ++host) order.hosts.push_back(host);
+    const HostHeap heap(cluster_.processes(), 0);
+    const TimePoint began = cluster_.now();
+    const int query = cluster_.queries().Ask(0, std::move(order));
+    EXPECT_TRUE(cluster_.RunUntil([&] { return cluster_.queries().is_over(query); }, timeout));
+    EXPECT_EQ(cluster_.checkers().violation_count(), 0U);
+    EXPECT_EQ(cluster_.host(0).queries()->bytes().asking, 0U);
+    peak_ = heap.peak();
+    left_ = heap.bytes();
+    std::cout << "peak " << peak_ << " bytes, " << left_ << " left, after "
+              << FormatDuration(cluster_.now() - began) << "\n";
+    return cluster_.queries().counts(query);
+  }
+
+  Cluster cluster_{Config()};
+  int64_t peak_ = 0;
+  int64_t left_ = 0;  // after the end
+};
+
+TEST_F(QueryMemoryTest, TenThousandMembersAnswer) {
+  EXPECT_EQ(Ask({.bytes = 100})[QueryStatus::kAnswered], kMany);
+  EXPECT_LE(peak_, kPerMember * kMany + kBuffers);
+  EXPECT_GE(peak_, int64_t{sizeof(HostId)} * kMany);
+  EXPECT_LE(left_, kBuffers);
+}
+
+TEST_F(QueryMemoryTest, OfTenThousandLongestAnswers16MiBArrive) {
+  const QueryCounts results = Ask({.bytes = core::asking::kQueryBytesMax});
+  EXPECT_EQ(results[QueryStatus::kAnswered], 256);
+  EXPECT_EQ(results[QueryStatus::kDropped], kMany - 256);
+  EXPECT_LE(peak_, kPerMember * kMany + kLongAnswers + kPerLongAnswer * 256 + kBuffers);
+  EXPECT_LE(left_, kBuffers);
+}
+
+TEST_F(QueryMemoryTest, TenThousandLongAnswersThatJustFitArrive) {
+  EXPECT_EQ(Ask({.bytes = kLongAnswers / kMany})[QueryStatus::kAnswered], kMany);
+  EXPECT_LE(peak_, (kPerMember + kPerLongAnswer) * kMany + kLongAnswers + kBuffers);
+}
+
+TEST_F(QueryMemoryTest, TenThousandResultsComeAtTheTimeout) {
+  EXPECT_EQ(Ask({.is_mute = true}, Duration::Seconds(2))[QueryStatus::kRunning], kMany);
+  EXPECT_LE(peak_, (kPerMember + kPerLateResult) * kMany + kBuffers);
 }
 
 }  // namespace

@@ -207,6 +207,7 @@ void Swarm::Collect() {
   report_.violations = cluster_->checkers().violations();
   report_.network = cluster_->network().counts();
   report_.bursts = cluster_->bursts().counts();
+  report_.queries = cluster_->queries().counts();
   report_.streams = cluster_->streams().counts();
   report_.host_faults = cluster_->faults().counts();
   for (int host = 0; host < hosts_; ++host) {
@@ -251,6 +252,7 @@ SwarmReport Swarm::Run() {
     cluster_->RunFor(Duration::Millis(rng_.Between(50, 2'000)));
     cluster_->Inspect();
     RunRepairs();
+    SendQuery(number);
     SendEvents(number);
     SendBurst(number);
     ChangeServices(number);
@@ -259,6 +261,7 @@ SwarmReport Swarm::Run() {
   }
   Mend();
   Calm();
+  if (plan_.sends_queries && report_.stayed_calm) CallRoll();
   if (HasBursts() && report_.stayed_calm) Flood();
   Collect();
   return report_;

@@ -50,8 +50,9 @@ struct SwarmPlan {
   std::vector<int> faults = {};  // numbers, in order of time
   bool sends_events = true;
   bool changes_services = true;
-  bool sends_bursts = true;   // only with events
-  bool has_zones = true;      // only two of five seeds have any
+  bool sends_bursts = true;  // only with events
+  bool has_zones = true;     // only two of five seeds have any
+  bool sends_queries = true;
   bool has_tomorrow = false;  // every third member runs a later version (tomorrow.h)
 };
 // The arguments for swarm_test that repeat this run: "--seed=17 --members=9 --faults=3,17".
@@ -63,6 +64,7 @@ struct SwarmReport {
   uint64_t power_cuts = 0;
   uint64_t events_sent = 0;
   BurstCounts bursts;
+  QueryCounts queries;
   uint64_t events_recovered = 0;  // by members that had missed them
   bool stayed_calm = false;       // no member was suspected after the faults were over
   std::string disagreement;       // the different views, if it did not converge
@@ -132,6 +134,10 @@ class Swarm {
   void Flood();
   // A random member has other services, now and then.
   void ChangeServices(int number);
+  // Now and then, a random member asks some others or all. They answer in every possible way.
+  void SendQuery(int number);
+  // A random member asks all, and all must answer.
+  void CallRoll();
   // In every fourth run, half of the hosts lose power at once, and start without their seeds.
   void CutPower();
   void Mend();

@@ -23,6 +23,7 @@ std::string PlanArguments(const SwarmPlan& plan) {
   if (!plan.sends_events) text += " --no-events";
   if (!plan.changes_services) text += " --no-services";
   if (!plan.sends_bursts) text += " --no-bursts";
+  if (!plan.sends_queries) text += " --no-queries";
   if (!plan.has_zones) text += " --no-zones";
   if (plan.has_tomorrow) text += " --tomorrow";
   if (!plan.all_faults) absl::StrAppend(&text, " --faults=", absl::StrJoin(plan.faults, ","));

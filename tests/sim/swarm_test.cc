@@ -3,6 +3,7 @@
 //   --members=N, --faults=A,B,C          use only these members or faults
 //   --no-events, --no-services           no member sends events, or has services
 //   --no-bursts, --no-zones              no member sends bursts, or has a zone
+//   --no-queries                         no member sends queries
 //   --tomorrow                           every third member runs a later version
 //   --packets=A-B                        log every packet between these milliseconds
 //   --minimise                           look for the smallest part of a run that still fails
@@ -36,10 +37,10 @@ constexpr uint64_t kDefaultSeeds = 12;
 //   - a member was kept out because of a fault that was over
 //   - a host read on after it was killed
 //   - lost packets made a probe fail on all paths just before its target fell silent
-// They are runs without events, services and zones.
+// They are runs without events, services, zones and queries.
 constexpr uint64_t kKeptSeeds[] = {100, 105, 111, 119, 127, 144, 167, 174, 288,  380,
                                    436, 538, 623, 645, 666, 703, 885, 980, 1423, 2563};
-// The same for runs with events, but without bursts, services and zones:
+// The same for runs with events, but without bursts, services, zones and queries:
 //   - a slow line carried so many repeated events that its host answered no probe in time
 //   - a new member gave up an event that seemed older than itself
 //   - a late answer of a failed member left the note "partly reachable" for ever
@@ -69,7 +70,7 @@ SwarmPlan PlanFor(uint64_t seed) {
   };
   if (is_in(kKeptSeeds)) plan.sends_events = false;
   if (is_in(kKeptSeeds) || is_in(kKeptSeedsWithEvents)) {
-    plan.changes_services = plan.sends_bursts = plan.has_zones = false;
+    plan.changes_services = plan.sends_bursts = plan.has_zones = plan.sends_queries = false;
   }
   return plan;
 }
@@ -173,6 +174,13 @@ TEST(SwarmSweepTest, EveryFaultFired) {
         {"events recovered", report.events_recovered},
         {"events in bursts", report.bursts.taken},
         {"refusals in bursts", report.bursts.refusals},
+        {"queries answered", report.queries[QueryStatus::kAnswered]},
+        {"queries failed", report.queries[QueryStatus::kFailed]},
+        {"queries without a handler", report.queries[QueryStatus::kNoHandler]},
+        {"queries to a member that is gone", report.queries[QueryStatus::kGone]},
+        {"queries to a member that restarts", report.queries[QueryStatus::kRestarted]},
+        {"queries to a silent member", report.queries[QueryStatus::kSilent]},
+        {"queries still running", report.queries[QueryStatus::kRunning]},
         {"bytes between zones", network.bytes_between_zones},
         {"services changed", report.services_changed}};
     if (sums.empty()) sums.resize(counts.size());
@@ -246,6 +254,8 @@ bool ReadArguments(int argc, char** argv) {
       Part().sends_bursts = false;
     } else if (argument == "--no-zones") {
       Part().has_zones = false;
+    } else if (argument == "--no-queries") {
+      Part().sends_queries = false;
     } else if (argument == "--tomorrow") {
       Part().has_tomorrow = true;
     } else if (argument == "--minimise") {

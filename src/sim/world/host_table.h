@@ -46,8 +46,11 @@ class HostTable {
   struct Run {
     int host = -1;
     TimePoint ended_at = TimePoint::Never();  // Never(): it runs
+    uint64_t boot = 0;
   };
-  void NoteStart(int host) { runs_[(*this)[host].disk().id] = {host, TimePoint::Never()}; }
+  void NoteStart(int host, uint64_t boot = 0) {
+    runs_[(*this)[host].disk().id] = {host, TimePoint::Never(), boot};
+  }
   void NoteEnd(int host, TimePoint at);
   const Run* FindRun(const HostId& id) const { return runs_.Find(id); }
   int HostOf(const HostId& id) const;  // the host that last ran this id; -1: none

@@ -74,7 +74,8 @@ void SimHost::Boot(TimePoint now, uint64_t boot, uint64_t seed, core::RecordPool
     start.former = disk_.members;
     start.guests = {
         core::events::MakeGuest(disk_.events.Begin(now, config_.event_limits), &events_),
-        core::events::MakeGuest(StartWithPatches(), &services_), core::asking::MakeGuest(&asking_)};
+        core::events::MakeGuest(StartWithPatches(), &services_),
+        core::asking::MakeGuest(&asking_, &queries_)};
     auto process = std::make_unique<CoreProcess>(options, IdentityOf(*this, boot), seed, now, pool,
                                                  start, config_.seeds);
     if (!disk_.services.empty()) process->BeginWith([this] { PublishServices(); });
@@ -100,6 +101,7 @@ void SimHost::End(TimePoint now, Exit exit) {
   events_ = nullptr;
   services_ = nullptr;
   asking_ = nullptr;
+  queries_ = nullptr;
   sealer_.reset();
   process_.reset();
   state_ = ProcessState::kStopped;

@@ -97,6 +97,7 @@ class SimHost {
   core::events::Port* events() { return events_; }  // of node()
   const core::events::Port* services() const { return services_; }
   core::asking::Port* asking() { return asking_; }
+  core::asking::QueryPort* queries() const { return queries_; }
   // Tells all members the services on its disk. Only within a command of node().
   void PublishServices();
   // Of a process that has a key; otherwise null.
@@ -144,6 +145,7 @@ class SimHost {
 
   HostClock clock;
   uint64_t questions = 0;  // that other members have put to it, in all runs
+  uint64_t answers = 0;    // to its own questions
   Traffic traffic;
 
  private:
@@ -155,6 +157,7 @@ class SimHost {
   core::events::Port* events_ = nullptr;
   core::events::Port* services_ = nullptr;
   core::asking::Port* asking_ = nullptr;
+  core::asking::QueryPort* queries_ = nullptr;
   std::optional<seal::DatagramSealer> sealer_;
   ProcessState state_ = ProcessState::kStopped;
   bool machine_is_up_ = true;

@@ -111,6 +111,7 @@ struct SimEvent {
     kWrite,     // process `run` has written its reports on user events
     kRead,      // the process reads its next waiting input; `run` counts the backlogs
     kOffer,     // a user offers process `run` the next events of a burst
+    kAnswer,    // process `run` answers a query; `connection` says which one
   };
   enum class Step : uint8_t {
     kSynRetry,   // the opener sends its first segment again

@@ -1,0 +1,96 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "src/base/ids.h"
+#include "src/base/time.h"
+#include "src/core/guest_ports.h"
+#include "src/sim/checkers.h"
+#include "src/wire/level.h"
+
+namespace muster::sim {
+
+using QueryStatus = core::QueryResult::Status;
+
+// The number of results with each status.
+struct QueryCounts {
+  std::array<uint32_t, static_cast<size_t>(QueryStatus::kInTransit) + 1> by_status = {};
+
+  uint32_t& operator[](QueryStatus status) { return by_status.at(static_cast<size_t>(status)); }
+  uint32_t operator[](QueryStatus status) const {
+    return by_status.at(static_cast<size_t>(status));
+  }
+};
+
+// The rules on queries. It numbers the queries of all hosts from 0. All their texts follow from
+// that number, so it compares them byte for byte and stores none. It gets plain observations.
+class QueryChecker {
+ public:
+  // A member at the moment of its result.
+  struct Standing {
+    bool is_up = true;  // this and the next two: in the table of the asking member
+    wire::Level level = wire::kOwnLevel;
+    uint64_t boot = 0;
+    uint64_t true_boot = 0;  // of its latest process
+  };
+  struct Member {
+    uint64_t boot = 0;  // in the table of the asking member, when the query began
+    bool has_taken = false;
+    std::optional<QueryStatus> said = {};  // its answer, with `bytes`
+    size_t bytes = 0;
+    std::optional<QueryStatus> result = {};
+  };
+  struct Query {
+    HostId asker;
+    TimePoint until;  // by the clock of the asking host
+    size_t payload_bytes = 0;
+    std::map<HostId, Member> members = {};
+    size_t results = 0;
+    size_t long_bytes = 0;  // of the long answers that members have given
+    bool is_over = false;
+  };
+
+  explicit QueryChecker(Checkers* checkers) : checkers_(*checkers) {}
+
+  static std::string Name(int number);
+  static std::string Payload(int number, size_t bytes);
+  static core::QueryResult Answer(int number, const HostId& member, QueryStatus status,
+                                  size_t bytes);
+
+  int count() const { return static_cast<int>(queries_.size()); }
+  const Query& query(int number) const { return queries_.at(static_cast<size_t>(number)); }
+
+  // ---- The asking host; `local` is the time by its clock ----
+  int ObserveBegin(Query query);  // returns its number
+  void ObserveCancel(int number) { At(number).is_over = true; }
+  // `number` can be -1 in these two: the host has begun no query with the id in the report.
+  void ObserveResult(TimePoint at, TimePoint local, int number, const core::QueryReport& report,
+                     const Standing& standing);
+  void ObserveEnd(TimePoint at, int number);
+  // The next deadline of its node, after any call while the query is open.
+  void ObserveDeadline(TimePoint at, TimePoint local, int number, TimePoint next);
+
+  // ---- A host that is asked ----
+  // Returns the number of the query; -1 if this member has no reason to answer.
+  int ObserveTake(TimePoint at, const HostId& member, wire::Level level,
+                  const core::QueryReport& report);
+  void ObserveAnswer(int number, const HostId& member, const core::QueryResult& answer);
+
+ private:
+  Query& At(int number) { return queries_.at(static_cast<size_t>(number)); }
+  // False, with a violation, if no such query is open.
+  bool IsOpen(TimePoint at, int number);
+  void Report(TimePoint at, Rule rule, int number, const HostId& member, std::string_view what);
+
+  Checkers& checkers_;
+  std::deque<Query> queries_;
+};
+
+}  // namespace muster::sim
