@@ -14,6 +14,8 @@
 #include <regex>
 #include <set>
 #include <string>
+#include <thread>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -203,8 +205,32 @@ class ApiExamples : public testing::Test {
     EXPECT_TRUE(read.ok()) << read.status();
     return id;
   }
+  // Answers the query that another client asks meanwhile. Returns its line and the agent's reply.
+  std::pair<std::string, std::string> AnswerAQuery(const std::string& body) {
+    std::pair<std::string, std::string> seen;
+    absl::StatusOr<api::Client> client = api::Client::Create(agent().url());
+    absl::StatusOr<api::Client> asker = api::Client::Create(agent().url());
+    if (!client.ok() || !asker.ok()) return seen;
+    std::jthread asking;
+    const auto read = client->Stream("/v1/queries?name=version", kSoon, [&](std::string_view line) {
+      const Json query = Json::parse(line);
+      if (query["type"] == "hello") {
+        asking = std::jthread([&asker] {
+          EXPECT_TRUE(asker->Call("POST", "/v1/queries", R"({"name": "version"})", kSoon).ok());
+        });
+        return true;
+      }
+      const std::string target = "/v1/queries/" + query.value("id", "") + "/answer";
+      seen = {std::string(line), RealAnswer({"POST", target, body, ""})};
+      return false;
+    });
+    EXPECT_TRUE(read.ok()) << read.status();
+    return seen;
+  }
   std::string RealAnswer(const ApiExample& example) {
     if (example.target == "/v1/events") return FirstEvent(example.target);
+    if (example.target == "/v1/queries?name=version") return AnswerAQuery("{}").first;
+    if (example.target == "/v1/queries/7-52/answer") return AnswerAQuery(example.body).second;
     std::string body = absl::StrReplaceAll(example.body, {{"10.0.1.1", "127.0.7."}});
     if (body.find("3-118") != std::string::npos) {
       body = absl::StrReplaceAll(body, {{"3-118", IdOfUserEvent()}});

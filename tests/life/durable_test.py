@@ -27,7 +27,8 @@ CHANGES = {
 # These store nothing in the data folder, or have tests of their own.
 OTHERS = """DELETE /v1/members/{name}, POST /v1/members/{name}/ping, PUT /v1/self/away,
     POST /v1/join, POST /v1/leave, POST /v1/reload, POST /v1/restart, POST /v1/reachability,
-    POST /v1/doctor, DELETE /v1/presence/{name}, POST /v1/keys"""
+    POST /v1/doctor, DELETE /v1/presence/{name}, POST /v1/keys, POST /v1/queries,
+    POST /v1/queries/{name}/answer"""
 
 
 def prepare(host):

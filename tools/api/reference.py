@@ -32,9 +32,12 @@ class Sources:
 
     @staticmethod
     def read() -> "Sources":
+        # The other headers derive structs from those of schema.h.
+        headers = sorted(TOP.glob("src/api/schema/*.h"), key=lambda h: (h.name != "schema.h", h))
+        meanings = [TOP / "tools/api/meanings.toml", TOP / "tools/api/fields.toml"]
         return Sources((TOP / "src/api/requests/routes.cc").read_text(),
-                       "".join(map(Path.read_text, sorted(TOP.glob("src/api/schema/*.h")))),
-                       (TOP / "tools/api/meanings.toml").read_text())
+                       "".join(map(Path.read_text, headers)),
+                       "".join(map(Path.read_text, meanings)))
 
 
 def _link(title: str, text: str) -> str:
@@ -69,7 +72,7 @@ class Reference:
                 return str(text)
         if not field.comment or _NAMES_CODE.search(field.comment):
             raise Mistake(f"{field.struct}.{field.name} has no meaning for users: write a comment "
-                          f"after it, or add it to [field.{field.struct}] in meanings.toml")
+                          f"after it, or add it to [field.{field.struct}] in fields.toml")
         return field.comment
 
     def type(self, kind: str, is_plural: bool = False) -> str:
@@ -153,5 +156,5 @@ class Reference:
         meant = {f"{struct}.{name}"
                  for struct, meanings in self.table["field"].items() for name in meanings}
         if gone := sorted(meant - self.shown):
-            raise Mistake(f"no route has the field {gone[0]}: remove it from meanings.toml")
+            raise Mistake(f"no route has the field {gone[0]}: remove it from fields.toml")
         return text

@@ -176,6 +176,11 @@ TEST(LongRequests, AreThoseWhoseClientDecidesTheirEnd) {
   EXPECT_TRUE(is_long("HEAD", "/v1/status?index=1&wait=1s"));
   EXPECT_TRUE(is_long("PUT", "/v1/services/web:80?hold"));
   EXPECT_TRUE(is_long("POST", "/v1/user-events", R"({"name":"a","wait":"all"})"));
+  EXPECT_TRUE(is_long("POST", "/v1/queries"));
+  EXPECT_TRUE(is_long("GET", "/v1/queries?name=a"));
+  EXPECT_TRUE(is_long("GET", "/v1/status/all"));
+  EXPECT_FALSE(is_long("GET", "/v1/status"));
+  EXPECT_FALSE(is_long("POST", "/v1/queries/3-1/answer"));
   EXPECT_FALSE(is_long("POST", "/v1/user-events", R"({"name":"a"})"));
   EXPECT_FALSE(is_long("PUT", "/v1/services/web:80?hold=0"));
   EXPECT_FALSE(is_long("GET", "/v1/members?name=wait"));

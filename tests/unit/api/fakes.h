@@ -19,6 +19,7 @@
 #include "src/api/schema/json.h"
 #include "src/core/common/event.h"
 #include "tests/unit/api/fake_history.h"
+#include "tests/unit/api/fake_queries.h"
 #include "tests/unit/api/fake_services.h"
 #include "tests/unit/api/fake_user_events.h"
 
@@ -148,7 +149,7 @@ class FakeBackend : public Backend {
   // This member is "n1" with id 0...01, epoch 3; others are added as n2, n3, ...
   explicit FakeBackend(AgentInfo info = {"0.1.0", "lan", TimePoint::FromMicros(1'000'000)})
       : Backend({&events, &past, &directory, &all_keys, &inquiry, nullptr, &keys, &folder_state,
-                 &handler_stats},
+                 &handler_stats, nullptr, nullptr, nullptr, &asking},
                 std::move(info)) {
     AddMember("n1");
   }
@@ -276,6 +277,7 @@ class FakeBackend : public Backend {
   FakeServices directory;
   FakeClusterKeys all_keys;
   FakeInquiries inquiry;
+  FakeQueries asking;
   FakeEncryption keys;
   std::vector<std::string> join_targets;
   JoinResult join_result;
