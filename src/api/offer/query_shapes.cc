@@ -46,7 +46,7 @@ std::string_view ResultWord(QueryStatus status) {
   return kQuerySilent;
 }
 
-std::string ResultDetail(const core::QueryResult& result, Duration timeout) {
+std::string ResultDetail(const core::QueryResult& result) {
   if (result.status == QueryStatus::kAnswered) return "";
   if (!result.detail.empty()) return result.detail;
   switch (result.status) {
@@ -67,25 +67,23 @@ std::string ResultDetail(const core::QueryResult& result, Duration timeout) {
                           core::asking::kLongAnswersBytesMax >> 20,
                           " MiB together; ask fewer members at a time");
     case QueryStatus::kSilent:
-      return absl::StrCat("nothing has come from it within ", FormatDuration(timeout));
+      return "nothing has come from it in time";
     case QueryStatus::kBusy:
       return "it had too many open queries to take this one; ask again later";
     case QueryStatus::kRunning:
-      return absl::StrCat("it has taken the query, but no answer has come within ",
-                          FormatDuration(timeout));
+      return "it has taken the query, but no answer has come in time";
     case QueryStatus::kInTransit:
-      return absl::StrCat("the payload or the answer was still on its way after ",
-                          FormatDuration(timeout), "; use a longer timeout");
+      return "the payload or the answer was still on its way; use a longer timeout";
   }
   return result.exit_code == 0
              ? "its program has failed"
              : absl::StrCat("its program has ended with exit code ", result.exit_code);
 }
 
-QueryResultAnswer ResultShape(core::QueryResult result, Duration timeout) {
+QueryResultAnswer ResultShape(core::QueryResult result) {
   QueryResultAnswer answer;
   answer.result = ResultWord(result.status);
-  if (result.status != QueryStatus::kAnswered) answer.detail = ResultDetail(result, timeout);
+  if (result.status != QueryStatus::kAnswered) answer.detail = ResultDetail(result);
   const bool has_failed = result.status == QueryStatus::kFailed;
   if (has_failed && result.exit_code != 0) answer.exit_code = result.exit_code;
   if (has_failed || result.status == QueryStatus::kAnswered) {

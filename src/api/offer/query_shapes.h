@@ -8,7 +8,6 @@
 #include "src/api/offer/backend.h"
 #include "src/api/offer/queries.h"
 #include "src/api/schema/queries.h"
-#include "src/base/time.h"
 #include "src/core/guest_ports.h"
 #include "src/core/node.h"
 
@@ -22,11 +21,11 @@ inline constexpr const char* kQueryResults[] = {kQueryAnswered, kQueryFailed, kQ
 
 // One of kQueryResults.
 std::string_view ResultWord(core::QueryResult::Status status);
-// Why a member has not answered a query with this timeout; empty if it has. Equal causes have equal
-// texts, so that readers can group them.
-std::string ResultDetail(const core::QueryResult& result, Duration timeout);
+// Why a member has not answered; empty if it has. Equal causes have equal texts, so that
+// readers can group them.
+std::string ResultDetail(const core::QueryResult& result);
 // Without `member` and `after_ms`.
-QueryResultAnswer ResultShape(core::QueryResult result, Duration timeout);
+QueryResultAnswer ResultShape(core::QueryResult result);
 
 IncomingQuery IncomingShape(const Backend& backend, Queries::Incoming query);
 // The `id` of IncomingQuery, such as "3-17". It names the run, so that a late answer never meets a

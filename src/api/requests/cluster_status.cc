@@ -50,7 +50,7 @@ class StatusQuery : public QueryRun {
       }
     }
     row.result = ResultWord(result.status);
-    if (!row.load) row.detail = ResultDetail(result, order().timeout);
+    if (!row.load) row.detail = ResultDetail(result);
     return ToJson(std::move(row));
   }
   Json FrameJson() const override {

@@ -40,7 +40,7 @@ class UserQuery : public QueryRun {
     frame_.timed_out |= word == kQuerySilent;
   }
   Json RowJson(const Listed& member, core::QueryResult result, TimePoint at) override {
-    QueryResultAnswer row = ResultShape(std::move(result), order().timeout);
+    QueryResultAnswer row = ResultShape(std::move(result));
     row.member = {member.shown, member.member.id().ToHex()};
     row.after_ms = static_cast<double>((at - began()).micros()) / 1000;
     return ToJson(std::move(row));

@@ -105,21 +105,21 @@ TEST(QueryShapes, EachStatusHasItsWordAndADetailOfItsOwn) {
       {Became::kGone, "gone", "failed, left"},
       {Became::kRestarted, "gone", "restarted"},
       {Became::kDropped, "dropped", "16 MiB together; ask fewer members"},
-      {Became::kSilent, "silent", "nothing has come from it within 5s"},
+      {Became::kSilent, "silent", "nothing has come from it in time"},
       {Became::kBusy, "silent", "too many"},
       {Became::kRunning, "silent", "has taken the query"},
-      {Became::kInTransit, "silent", "on its way after 5s"},
+      {Became::kInTransit, "silent", "still on its way"},
   };
   for (const auto& [status, word, detail] : cases) {
-    const QueryResultAnswer row = ResultShape({.status = status}, kQueryTimeout);
+    const QueryResultAnswer row = ResultShape({.status = status});
     EXPECT_EQ(row.result, word);
     EXPECT_NE(row.detail.value_or("").find(detail), std::string::npos) << detail;
     EXPECT_EQ(row.payload.has_value(), status == Became::kFailed) << detail;
     EXPECT_FALSE(row.exit_code);
   }
-  EXPECT_EQ(ResultDetail({.status = Became::kFailed, .exit_code = 7}, kQueryTimeout),
+  EXPECT_EQ(ResultDetail({.status = Became::kFailed, .exit_code = 7}),
             "its program has ended with exit code 7");
-  EXPECT_FALSE(ResultShape({.detail = "odd"}, kQueryTimeout).detail);
+  EXPECT_FALSE(ResultShape({.detail = "odd"}).detail);
 }
 
 TEST_F(AskingTest, ChoosesEachMemberThatIsUpOnce) {
