@@ -69,10 +69,11 @@ Outcome ConcludeQuery(int64_t asked, int64_t answered, bool timed_out,
     const std::string remedy = RemedyOfResult(result, std::ranges::min(names, NaturalLess));
     if (!remedy.empty()) remedies.push_back((unanswered.size() > 1 ? result + ": " : "") + remedy);
   }
-  return Failure{timed_out ? errors::kTimedOut : errors::kNotAllAnswered,
-                 absl::StrCat("only ", answered, " of ", Counted(asked, "member"), " answered",
-                              timed_out ? " in time" : ""),
-                 absl::StrJoin(facts, "; "), absl::StrJoin(remedies, "; ")};
+  return Failure{
+      timed_out ? errors::kTimedOut : errors::kNotAllAnswered,
+      absl::StrCat(Duration::SaturatingSub(asked, answered), " of ", Counted(asked, "member"),
+                   " did not answer", timed_out ? " in time" : ""),
+      absl::StrJoin(facts, "; "), absl::StrJoin(remedies, "; ")};
 }
 
 }  // namespace muster::cli

@@ -28,8 +28,11 @@ bool StatusRowLess(const api::MemberStatusRow& a, const api::MemberStatusRow& b)
   return rank(a) != rank(b) ? rank(a) < rank(b) : NaturalLess(a.name, b.name);
 }
 
-std::string NoteOfRow(const api::MemberStatusRow& row) {
-  return IsMissed(row) ? row.result : row.not_ready.value_or("");
+// The result stands here, because a narrow window loses the last columns.
+Table::Cell ReadyCell(const api::MemberStatusRow& row) {
+  if (IsMissed(row)) return {row.result, Paint::kBad};
+  if (!row.ready) return "-";
+  return *row.ready ? Table::Cell("yes", Paint::kGood) : Table::Cell("no", Paint::kBad);
 }
 
 // "3 members: 2 answered, 2 ready", and a line with the sums.
@@ -51,7 +54,7 @@ std::string RenderAll(const api::ClusterStatusAnswer& all, int64_t now_us, const
   std::vector<api::MemberStatusRow> rows = all.members;
   std::ranges::stable_sort(rows, StatusRowLess);
   const bool has_notes =
-      std::ranges::any_of(rows, [](const auto& row) { return !NoteOfRow(row).empty(); });
+      std::ranges::any_of(rows, [](const auto& row) { return row.not_ready.has_value(); });
   const bool wide = output.is_wide();
   Table table = {"NAME",  "STATUS",       "VERSION",           "STARTED",
                  "READY", "HEALTH",       "SERVICES",          "OUT",
@@ -61,20 +64,17 @@ std::string RenderAll(const api::ClusterStatusAnswer& all, int64_t now_us, const
   };
   for (const api::MemberStatusRow& row : rows) {
     const api::IfSet<api::MemberLoad>& load = row.load;
-    const bool is_ready = row.ready.value_or(false);
     table.AddRow({row.name + (row.id == all.self ? " *" : ""),
                   {row.status, PaintOfStatus(row.status)},
                   row.version.empty() ? "-" : row.version,
                   FormatAgo(row.started.value_or(""), now_us),
-                  row.ready
-                      ? Table::Cell(is_ready ? "yes" : "no", is_ready ? Paint::kGood : Paint::kBad)
-                      : Table::Cell("-"),
+                  ReadyCell(row),
                   {number(row.health), row.health.value_or(0) > 0 ? Paint::kWarning : Paint::kNone},
                   load ? absl::StrCat(load->services_up, "/", load->services) : "-",
                   load ? FormatBytes(load->bytes_out) : "-",
                   load ? FormatBytes(load->bytes_in) : "-",
                   number(row.members_up),
-                  {NoteOfRow(row), Paint::kWarning},
+                  {row.not_ready.value_or(""), Paint::kWarning},
                   row.detail.value_or("")});
   }
   return table.Render(output, SummaryOfAll(all), Table::Fit::kList);

@@ -175,7 +175,11 @@ void QueryResults::Add(const api::QueryResultAnswer& result) {
   }
   said.is_binary = LooksBinary(said.bytes);
   if (!said.is_binary && said.bytes.ends_with('\n')) said.bytes.pop_back();
-  if (result.exit_code) absl::StrAppend(&said.result, " (exit ", *result.exit_code, ")");
+  if (result.exit_code) {
+    absl::StrAppend(&said.result, " (exit ", *result.exit_code, ")");
+    // The same words are not shown twice.
+    if (said.detail == absl::StrCat("exit code ", *result.exit_code)) said.detail.clear();
+  }
   names_[std::move(said)].push_back(result.member.name.empty() ? result.member.id
                                                                : result.member.name);
 }

@@ -26,7 +26,7 @@ def both_hosts_read_the_payload(page):
 @after("sudo muster query installed jq\n")
 def the_third_host_is_accounted_for(page):
     assert_rows(page, "2 web-1, web-2 answered jq", "1 web-3 no_handler",
-                "error: only 2 of 3 members answered")
+                "error: 1 of 3 members did not answer")
 
 
 @before("sudo muster status --all")

@@ -117,7 +117,7 @@ TEST_F(QueryTest, EachMemberIsAccountedFor) {
             "1  e  gone             (why)\n"
             "1  f  dropped          (why)\n"
             "1  g  later            (why)\n");
-  for (const char* part : {"error: only 1 of 7 members answered\n", "later: g", "muster why e",
+  for (const char* part : {"error: 6 of 7 members did not answer\n", "later: g", "muster why e",
                            "too_old: upgrade", "dropped: ask fewer", "the log on b"}) {
     EXPECT_TRUE(HasPart(err_, part));
   }
@@ -262,8 +262,9 @@ TEST_F(StatusOfAllTest, AMemberThatIsUpMustAnswer) {
   Script(R"("asked":3)", R"(,{"name":"d","status":"alive","result":"too_old"})");
   Script(R"("asked":3,"timed_out":true)", R"(,{"name":"d","status":"suspect","result":"silent"})");
   EXPECT_EQ(Run("status --all"), ExitCode::kError);
-  EXPECT_TRUE(HasPart(err_, "only 2 of 3 members answered\n  too_old: d\n"));
+  EXPECT_TRUE(HasPart(err_, "1 of 3 members did not answer\n  too_old: d\n"));
   EXPECT_EQ(Run("status --all"), ExitCode::kTimedOut);
+  EXPECT_TRUE(HasPart(out_, " silent "));
   EXPECT_TRUE(HasPart(out_, "Sums without a, d: "));
 }
 
