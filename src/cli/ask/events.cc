@@ -256,6 +256,7 @@ const CommandText kEventsText = {
   self.probation, self.started, self.stopped, self.paused, self.clock, agreement, store.failed,
   store.recovered, store.replaced, history.lost, cluster.merged, user, gap, reset
 The command runs until you interrupt it, or until --timeout. If the agent stops, the exit code is 5.
+A [[handler]] can also name the type 'query', which is not an event: see 'muster query --help'.
 
 User events are sent by 'muster send'. If this agent misses some for good, it reports a 'gap' with
 their numbers. In that case, discard any state that you derived from those events.
