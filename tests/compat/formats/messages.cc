@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/agent/inquiries/inquiry_messages.h"
 #include "src/agent/keys/key_messages.h"
+#include "src/agent/queries/query_texts.h"
 #include "src/agent/services/service_set.h"
 #include "src/base/check.h"
 #include "src/core/asking/asking.h"
@@ -377,6 +378,8 @@ void AddQueries(Messages& messages) {
   messages["query/long_reply"] = OfGuest(asking::Reply{ref, 1, 3, {6, 65'536, piece}});
   messages["query/query_piece"] = OfGuest(asking::QueryPiece{ref, 2, "rest"});
   messages["query/answer_piece"] = OfGuest(asking::AnswerPiece{ref, 2, "rest"});
+  const api::MemberSummary summary{Duration::Millis(300), "away", 1, 2, 4, 3, uint64_t{1} << 40, 6};
+  messages["query/summary"] = Sample(summary, agent::EncodeSummary, agent::DecodeSummary);
 }
 
 }  // namespace
