@@ -28,6 +28,11 @@ def gets_its_own_event(page):
     job.expect("0 entries are left")
 
 
+@after("node ask.mjs")
+def accounts_for_each_host(page):
+    assert "web-1 answered v" in page.output and page.output.count("no_handler") == 2, page.output
+
+
 def finish(page):
     job = page.job("node watch.mjs", page.web1)
     job.expect("web-1 web-2 web-3")

@@ -13,6 +13,8 @@ const NO_BATCHES_MS = 10_000; // after the route was refused; the agent can be u
 const TURN_BYTES = 4_096; // the least that the agent reads of a request in one turn of its loop
 const TRANSIT = { ms: 500, bytesPerMs: 100 }; // assumed if a request's arrival cannot be seen
 
+const DETAIL_BYTES = 256; // of the reason for a failed query
+
 // After these errors, the same request can work later.
 const PASSING = new Set(['unreachable', 'lost', 'timeout', 'busy', 'unavailable']);
 
@@ -93,9 +95,7 @@ export class Client {
   }
 
   async send(name, payload = '', { key, retain, wait, timeout = 5_000, retry, signal } = {}) {
-    const body = { name, key, retain };
-    if (payload instanceof Uint8Array) body.payload_base64 = toBase64(payload);
-    else body.payload = payload;
+    const body = { name, key, retain, ...payloadField(payload) };
     if (wait !== undefined) Object.assign(body, { wait: String(wait), timeout: `${timeout}ms` });
     signal?.throwIfAborted();
     return this.#sender.add(body, REQUEST_MS + timeout, retry, signal);
@@ -115,6 +115,117 @@ export class Client {
     const events = this.#userEvents(options);
     const { value: hello } = await events.next();
     return Object.assign(events, { hasNewCursor: hello.new_cursor === true });
+  }
+
+  async query(name, payload = '', { tags, members, timeout = 5_000, onResult, signal } = {}) {
+    const body = JSON.stringify({
+      name, ...payloadField(payload), tags, members, timeout: `${timeout}ms`,
+    });
+    const headers = { 'content-type': 'application/json' };
+    const options = { headers, body, patience: REQUEST_MS + timeout, signal };
+    const results = [];
+    for await (const lines of this.#lines('POST', '/v1/queries?stream=1', options)) {
+      for (const line of lines) {
+        signal?.throwIfAborted();
+        if (line.asked !== undefined) return { ...line, results };
+        results.push(withPayload(line));
+        await onResult?.(results.at(-1));
+      }
+    }
+    throw new MusterError('lost', `the agent at ${this.agent} stopped before the end of the query`);
+  }
+
+  async answer(name, handler, { signal } = {}) {
+    if (typeof handler !== 'function') {
+      throw new MusterError('bad_request', `the handler for '${name}' is not a function`,
+        { hint: 'call answer(name, (query) => payload)' });
+    }
+    signal?.throwIfAborted();
+    const abort = new AbortController();
+    const stop = () => abort.abort();
+    signal?.addEventListener('abort', stop);
+    let ended;
+    await new Promise((resolve, reject) => {
+      let isOpen = false;
+      ended = this.#answerAll(name, handler, abort.signal, () => {
+        isOpen = true;
+        resolve();
+      }).catch((error) => {
+        if (!isOpen) reject(signal?.aborted ? signal.reason : error);
+        else if (!abort.signal.aborted) throw error;
+      }).finally(() => signal?.removeEventListener('abort', stop));
+    });
+    return {
+      ended,
+      stop() {
+        stop();
+        return ended;
+      },
+    };
+  }
+
+  // Ends only with an error.
+  async #answerAll(name, handler, signal, onOpen) {
+    const retries = this.#retries(signal);
+    for (;;) {
+      signal.throwIfAborted();
+      const connection = new AbortController();
+      const close = (error) => connection.abort(error);
+      const cancel = () => close(signal.reason);
+      signal.addEventListener('abort', cancel);
+      const running = new Set();
+      try {
+        const options = { patience: SILENCE_MS, signal: connection.signal };
+        for await (const lines of this.#lines('GET', `/v1/queries${query({ name })}`, options)) {
+          retries.reset();
+          for (const line of lines) {
+            connection.signal.throwIfAborted();
+            if (line.type === 'hello') onOpen();
+            else if (line.type === 'query') this.#answerOne(line, handler, running).catch(close);
+          }
+        }
+        throw new MusterError('lost', `the agent at ${this.agent} closed the stream of queries`);
+      } catch (error) {
+        // Queries end with their connection. No late answer may reach the agent's next run.
+        for (const abort of running) abort.abort(error);
+        await retries.wait(error);
+      } finally {
+        signal.removeEventListener('abort', cancel);
+      }
+    }
+  }
+
+  // Throws if the agent takes neither the answer nor a failure.
+  async #answerOne(line, handler, running) {
+    const abort = new AbortController();
+    const { signal } = abort;
+    running.add(abort);
+    // Both times are the agent's, whose clock can differ from this one.
+    const timer = setTimeout(() => abort.abort(new MusterError('timeout',
+      'the asking member waits no longer')), Date.parse(line.deadline) - Date.parse(line.time));
+    signal.addEventListener('abort', () => {
+      clearTimeout(timer);
+      running.delete(abort);
+    });
+    const path = `/v1/queries/${encodeURIComponent(line.id)}/answer`;
+    const reply = (fields) => this.#persist(
+      () => this.#call('POST', path, { body: JSON.stringify(fields), signal }), signal,
+    ).catch((error) => {
+      if (!signal.aborted && error.code !== 'not_found') throw error; // else nobody waits
+    });
+    try {
+      const payload = await handler({ ...withPayload(line), signal }) ?? '';
+      if (typeof payload !== 'string' && !(payload instanceof Uint8Array)) {
+        throw new TypeError(`the handler returned a value of type ${typeof payload}; `
+          + 'return a string or a Uint8Array, such as JSON.stringify(value)');
+      }
+      await reply(payloadField(payload));
+    } catch (error) {
+      await reply({ error: detailOf(error) });
+    } finally {
+      clearTimeout(timer);
+      running.delete(abort);
+    }
   }
 
   // The first result is the event `hello`, when the stream is open.
@@ -164,21 +275,27 @@ export class Client {
         const headers = { accept: 'application/jsonl' };
         if (place.after) headers['last-event-id'] = place.after;
         const options = { headers, patience: SILENCE_MS, signal: place.signal };
-        let rest = '';
-        for await (const text of this.#read('GET', `/v1/events${query(filter)}`, options)) {
-          // A large value comes in many pieces. Only the new piece is searched.
-          const lines = text.split('\n');
-          lines[0] = rest + lines[0];
-          rest = lines.pop();
-          if (lines.length === 0) continue;
+        for await (const events of this.#lines('GET', `/v1/events${query(filter)}`, options)) {
           retries.reset();
-          yield lines.map((line) => JSON.parse(line));
+          yield events;
         }
         throw new MusterError('lost', `the agent at ${this.agent} closed the event stream`);
       } catch (error) {
         if (error.code === 'not_found' && place.after) place.after = undefined;
         else await retries.wait(error);
       }
+    }
+  }
+
+  // An answer of JSON lines, as lists of values that arrived together.
+  async *#lines(method, path, options) {
+    let rest = '';
+    for await (const text of this.#read(method, path, options)) {
+      // A large value comes in many pieces. Only the new piece is searched.
+      const lines = text.split('\n');
+      lines[0] = rest + lines[0];
+      rest = lines.pop();
+      if (lines.length > 0) yield lines.map((line) => JSON.parse(line));
     }
   }
 
@@ -525,6 +642,16 @@ function query({ nearMin, ...values }) {
   const set = Object.entries({ near_min: nearMin, ...values })
     .filter(([, value]) => value !== undefined);
   return set.length ? `?${new URLSearchParams(set)}` : '';
+}
+
+// Short and valid UTF-8, so that the agent takes it.
+function detailOf(error) {
+  const bytes = new TextEncoder().encode(String(error) || 'the handler has failed');
+  return new TextDecoder().decode(bytes.subarray(0, DETAIL_BYTES), { stream: true });
+}
+
+function payloadField(payload) {
+  return payload instanceof Uint8Array ? { payload_base64: toBase64(payload) } : { payload };
 }
 
 function withPayload(event) {

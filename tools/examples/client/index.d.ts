@@ -159,6 +159,70 @@ export interface Subscription extends AsyncGenerator<UserEvent | Gap, never, voi
   readonly hasNewCursor: boolean;
 }
 
+export interface QueryOptions extends Cancellable {
+  /** Such as ['role=web|db']; each value is a regular expression. A member must match all. */
+  tags?: string[];
+  /** Names, ids, or patterns such as 'web-*'. A member must match one. */
+  members?: string[];
+  /** The longest wait for answers in ms. The default is 5,000. */
+  timeout?: number;
+  /** Gets each result as it comes. A promise is awaited. An exception ends the query. */
+  onResult?: (result: QueryResult) => unknown;
+}
+
+/** What has become of a query at one member. */
+export interface QueryResult {
+  member: Sender;
+  /**
+   * 'failed': its program has failed. 'too_old': its agent knows no queries. 'gone': it failed,
+   * left or restarted. 'dropped': its answer found no room.
+   */
+  result: 'answered' | 'failed' | 'no_handler' | 'too_old' | 'silent' | 'gone' | 'dropped';
+  /** With 'answered' and 'failed'. */
+  payload?: Payload;
+  /** With 'failed', if the program has one. */
+  exit_code?: number;
+  /** Why it has not answered, for people. */
+  detail?: string;
+  /** Since the query began. */
+  after_ms: number;
+}
+
+export interface QueryOutcome {
+  name: string;
+  asked: number;
+  answered: number;
+  /** A member is silent. */
+  timed_out: boolean;
+  /** One for each member that was asked, in the order of their arrival. */
+  results: QueryResult[];
+  /** Why the list of members may be wrong. */
+  warning?: string;
+}
+
+export interface Query {
+  type: 'query';
+  id: string;
+  time: string;
+  name: string;
+  payload: Payload;
+  from: Sender;
+  /** When the asking member stops to wait. */
+  deadline: string;
+  /** Aborts at the deadline, at `stop`, and when the connection to the agent breaks. */
+  signal: AbortSignal;
+}
+
+/** Returns the answer, of up to 64 KiB. No value is an empty answer. */
+export type QueryHandler = (query: Query) => Payload | void | Promise<Payload | void>;
+
+export interface Answering {
+  /** Stops at once, as `signal` does. Queries that have no answer yet fail. */
+  stop(): Promise<void>;
+  /** Resolves after a stop. Rejects if the agent refuses this program later, as 'forbidden'. */
+  readonly ended: Promise<void>;
+}
+
 export interface Options {
   /** For an agent at http: or https:, from its file of --http-tokens. */
   token?: string;
@@ -221,4 +285,18 @@ export class Muster {
   subscribe(options?: SubscribeOptions): Promise<Subscription>;
   /** Confirms an event and all events before it. */
   confirm(cursor: string, id: string, options?: Cancellable): Promise<void>;
+
+  /**
+   * Asks the members that are up, this one too. Resolves when each has a result, also if some have
+   * not answered. Rejects with 'not_found' if no member matches. A query is never repeated.
+   */
+  query(name: string, payload?: Payload, options?: QueryOptions): Promise<QueryOutcome>;
+  /**
+   * Answers the queries with this name, or a pattern such as 'cache.*'. Resolves when the agent
+   * sends them here. Connects again by itself.
+   *
+   * Calls of `handler` can overlap. If it throws, the asking member gets the result 'failed', with
+   * the first 256 bytes of the error's text.
+   */
+  answer(name: string, handler: QueryHandler, options?: Cancellable): Promise<Answering>;
 }

@@ -149,7 +149,10 @@ test('calls that wait for a silent member keep their places, and wait side by si
     ...(at % 3 !== 2 && { wait: 'all', timeout: 60_000 }),
     ...(at === 3 && { key: 'large', retain: true }),
   });
-  cluster.agent(2).pause();
+  // On a busy machine, the pause can be longer than the tolerance of the others.
+  const silent = await cluster.startAgent(5, '--tolerance=60s');
+  for (const muster of [here, there]) await seen(muster.watch(), 'n5', 'alive');
+  silent.pause();
   let answered = 0;
   const calls = payloads.map((payload, at) => (
     here.send('waited', payload, optionsOf(at)).then(() => { answered += 1; })));
@@ -157,12 +160,13 @@ test('calls that wait for a silent member keep their places, and wait side by si
     await calls.at(-1);
     assert.equal(answered, 10);
   } finally {
-    cluster.agent(2).resume();
+    silent.resume();
   }
   await Promise.all(calls);
   for (const payload of payloads) assert.ok((await next(events)).payload === payload);
   await events.return();
   await here.send('waited', '', { key: 'large', retain: true });
+  await silent.stop();
 });
 
 test('over TCP, the client may read, but not write', async () => {

@@ -23,5 +23,19 @@ for await (const services of muster.watchServices({ name: 'web', status: 'up' })
 const { member } = await muster.owner('nightly', { service: 'web', nearMin: 2 });
 await muster.services({ near: true, member: member?.name });
 
+const answering = await muster.answer('cache.*', async ({ name, from, signal }) => {
+  signal.throwIfAborted();
+  return `${from.name} asks for ${name}`;
+});
+await muster.answer('ping', () => {}, { signal: stop.signal });
+const { results } = await muster.query('cache.size', '', {
+  tags: ['role=web'], members: ['web-*'], timeout: 1_000, onResult: ({ after_ms }) => after_ms,
+});
+results.filter(({ result }) => result === 'failed').map(({ member, detail }) => member.id + detail);
+await answering.stop();
+
+// @ts-expect-error An answer is text or bytes.
+await muster.answer('cache.size', () => 17);
+
 // @ts-expect-error A payload is text or bytes.
 await muster.send('cache.drop', { id: 17 });
