@@ -13,6 +13,7 @@ const std::vector<Figure>& AllFigures() {
       {"restart", "restart from disk, alive at all others", MeasureRestart},
       {"idle", "memory, CPU, switches and traffic of idle agents", MeasureIdle},
       {"events", "user events: latency, losses and CPU per delivery", MeasureEvents},
+      {"query", "a query until the last answer of a script arrives", MeasureQuery},
       {"services", "SIGKILL of a program under `muster run`, known at all agents", MeasureServices},
       {"sealed", "what a cluster key costs, beside agents without one", MeasureSealed},
       {"loss-lan", "false failures at 30 % packet loss, lan", MeasureLossLan},

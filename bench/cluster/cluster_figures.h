@@ -20,8 +20,8 @@ inline double SecondsOf(int64_t us) { return static_cast<double>(us) / 1e6; }
 struct Settings {
   size_t agents = 0;  // 0: the sizes of the table
   int kills = 30;     // crashes per detection figure, of agents or programs
-  int repeats = 5;    // starts, leaves and restarts per figure
-  std::string serf;   // path of a serf binary to measure too (`idle`, `events`); empty: none
+  int repeats = 5;    // starts, leaves, restarts and queries per figure
+  std::string serf;   // path of a serf binary to measure too; empty: none
 };
 
 // A part of the table that is measured together.
@@ -42,6 +42,7 @@ void MeasureLeave(const Settings& settings, Report* report);
 void MeasureRestart(const Settings& settings, Report* report);
 void MeasureIdle(const Settings& settings, Report* report);
 void MeasureEvents(const Settings& settings, Report* report);
+void MeasureQuery(const Settings& settings, Report* report);
 void MeasureServices(const Settings& settings, Report* report);
 void MeasureSealed(const Settings& settings, Report* report);
 void MeasureLossLan(const Settings& settings, Report* report);

@@ -110,6 +110,28 @@ EventDialect ServiceDialect(const std::string& type) {
   return dialect;
 }
 
+EventDialect MusterQueryDialect(Duration timeout) {
+  const std::string body =
+      absl::StrCat(R"({"name":"bench","timeout":")", timeout.millis_ceil(), "ms\"}");
+  EventDialect dialect;
+  dialect.subscribe = absl::StrCat(
+      "POST /v1/queries?stream=1 HTTP/1.0\r\nContent-Length: ", body.size(), "\r\n\r\n", body);
+  dialect.subscribed = " 200 OK";
+  return dialect;
+}
+
+EventDialect SerfQueryDialect(Duration timeout) {
+  std::string nanos = "\xd3";  // msgpack's int 64
+  for (int shift = 56; shift >= 0; shift -= 8) {
+    nanos.push_back(static_cast<char>((timeout.micros() * 1000) >> shift));
+  }
+  EventDialect dialect;
+  dialect.subscribe = absl::StrCat(SerfRequest("query"), "\x82", Packed("Name"), Packed("bench"),
+                                   Packed("Timeout"), nanos);
+  dialect.subscribed = "Seq\x01";
+  return dialect;
+}
+
 // ---- Numbers of events ----
 
 std::string PayloadOf(size_t event) {

@@ -27,6 +27,10 @@ EventDialect SerfDialect();    // its RPC protocol, with msgpack
 // Events of this type about services. The service has the event's number in its name; see
 // ServiceOf. There is nothing to send.
 EventDialect ServiceDialect(const std::string& type);
+// The stream is that of the answers to one query with the name "bench". Each answer is an event.
+// There is nothing to send.
+EventDialect MusterQueryDialect(Duration timeout);
+EventDialect SerfQueryDialect(Duration timeout);
 
 // "#000017#...": a payload of 100 bytes that names the event.
 std::string PayloadOf(size_t event);

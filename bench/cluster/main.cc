@@ -36,9 +36,9 @@ int Main(int argc, char** argv) {
       ->check(CLI::Range(5, 400));
   app.add_option("--kills", settings.kills, "crashes per detection figure")
       ->check(CLI::Range(1, 10'000));
-  app.add_option("--repeat", settings.repeats, "starts, leaves and restarts per figure")
+  app.add_option("--repeat", settings.repeats, "starts, leaves, restarts and queries per figure")
       ->check(CLI::Range(1, 10'000));
-  app.add_option("--serf", settings.serf, "a serf binary to measure too, for idle and events")
+  app.add_option("--serf", settings.serf, "a serf binary to measure too: idle, events, query")
       ->check(CLI::ExistingFile);
   app.add_option("--binary", binary, "the muster program")->check(CLI::ExistingFile);
   CLI11_PARSE(app, argc, argv);

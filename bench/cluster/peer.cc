@@ -19,7 +19,8 @@ std::string Rpc(size_t index) { return "-rpc-addr=" + RpcAddress(index); }
 
 }  // namespace
 
-absl::Status SerfFleet::Start(const std::string& binary, size_t count) {
+absl::Status SerfFleet::Start(const std::string& binary, size_t count,
+                              const std::function<std::string(size_t index)>& flag_of) {
   const std::string seed = absl::StrCat(e2e::AddressOf(kFirstAddress), ":7947");
   for (size_t i = 0; i < count; ++i) {
     e2e::ProcessOptions options;
@@ -29,8 +30,10 @@ absl::Status SerfFleet::Start(const std::string& binary, size_t count) {
                     absl::StrCat("-bind=", e2e::AddressOf(kFirstAddress + i), ":7947"),
                     Rpc(i),
                     "-profile=lan",
+                    "-retry-interval=1s",
                     "-log-level=err"};
     if (i > 0) options.argv.push_back("-retry-join=" + seed);
+    if (flag_of) options.argv.push_back(flag_of(i));
     options.stderr_path = folder_.path() + "/log";
     absl::StatusOr<e2e::Process> process = e2e::Process::Start(options);
     if (!process.ok()) return process.status();

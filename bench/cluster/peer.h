@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -13,8 +14,9 @@ namespace muster::bench {
 // addresses and port 7947, so that our packet counters do not see them.
 class SerfFleet {
  public:
-  // Starts `count` agents and waits until each sees all.
-  absl::Status Start(const std::string& binary, size_t count);
+  // Starts `count` agents and waits until each sees all. `flag_of` gives one more flag for each.
+  absl::Status Start(const std::string& binary, size_t count,
+                     const std::function<std::string(size_t index)>& flag_of = nullptr);
   std::vector<pid_t> pids() const;
   // Where each agent takes requests of clients: "IP:PORT".
   std::vector<std::string> rpc_addresses() const;
