@@ -81,6 +81,8 @@ const CommandDef* CaseNamed(std::string_view name) {
       {"page", Typed({"page"})},
       {"status", Typed({"status"})},
       {"status check", Typed({"status", "--check"})},
+      {"status all", Typed({"status", "--all"})},
+      {"query", Typed({"query", "x"})},
       {"join", Typed({"join", "10.0.0.1"})},
       {"leave", Typed({"leave"})},
       {"reachability", Typed({"reachability"})},
