@@ -14,7 +14,7 @@
 namespace muster::bench::stores {
 namespace {
 
-// The mean of 27 s to 30 s; see src/agent/presence_plan.h.
+// The mean of 27 s to 30 s; see src/agent/datastore/presence_plan.h.
 constexpr Duration kRefreshEvery = Duration::Millis(28'500);
 constexpr double kRefreshesPerHour = 3600 / 28.5;
 constexpr size_t kMembers = 10;

@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/base/check.h"
-#include "src/store/presence_factory.h"
-#include "src/store/presence_store.h"
+#include "src/store/datastore/presence_factory.h"
+#include "src/store/datastore/presence_store.h"
 
 namespace muster::bench::stores {
 

@@ -10,8 +10,7 @@
 #include <utility>
 
 #include "src/agent/common/config.h"
-#include "src/agent/common/host_facts.h"
-#include "src/agent/common/start_failure.h"
+#include "src/agent/common/print_failure.h"
 #include "src/agent/restart/descriptor_limit.h"
 #include "src/agent/restart/handover.h"
 #include "src/agent/running_agent.h"
@@ -22,6 +21,8 @@
 #include "src/api/server.h"
 #include "src/base/error.h"
 #include "src/base/version.h"
+#include "src/member/common/host_facts.h"
+#include "src/member/common/start_failure.h"
 #include "src/runtime/event_log.h"
 #include "src/runtime/programs/descriptors.h"
 
@@ -54,7 +55,7 @@ bool HasSecrets(const Preparation& prepared) {
 ExitCode CheckAndRun(const Config& config) {
   const Handover handover = Handover::Take();
   runtime::NoteGivenDescriptors();  // again: those that were handed over are our own
-  Preparation prepared = Prepare(config, ReadHostFacts());
+  Preparation prepared = Prepare(config, member::ReadHostFacts());
   prepared.Note(prepared.settings.no_address);
   if (!prepared.problems.empty()) {
     PrintFailure(prepared.problems[0]);

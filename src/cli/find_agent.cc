@@ -17,13 +17,13 @@
 #include <vector>
 
 #include "absl/strings/str_join.h"
-#include "src/agent/common/host_facts.h"
 #include "src/api/schema/error_codes.h"
 #include "src/base/user_text.h"
 #include "src/cli/common/command_context.h"
 #include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/common/user_file.h"
+#include "src/member/common/host_facts.h"
 
 namespace muster::cli {
 namespace {
@@ -161,7 +161,7 @@ Result<std::string> FindAgent(const AgentPlaces& places) {
     const std::string own_closed = std::move(found.closed);
     found = Look(places.service_bases);
     // The package keeps its data folder closed, and its socket elsewhere.
-    if (found.live.empty() && places.service_bases.size() > 1 && agent::HasPackagedAgent()) {
+    if (found.live.empty() && places.service_bases.size() > 1 && member::HasPackagedAgent()) {
       found = Look({places.service_bases.back()});
     }
     if (!own_closed.empty()) found.closed = own_closed;
@@ -202,7 +202,7 @@ Failure ClosedAgent(const std::string& path) {
   const bool is_socket = closed == path;
   const bool admits_group = (info.st_mode & (is_socket ? S_IWGRP : S_IXGRP)) != 0;
   const std::string group = admits_group ? NameOfGroup(info.st_gid) : kUsualGroup;
-  const std::string user = agent::NameOfUser(geteuid());
+  const std::string user = member::NameOfUser(geteuid());
   const std::string where =
       is_socket ? "the agent's socket " + closed : "an agent may run in " + closed + ", which";
   Failure failure{errors::kSocketForbidden, "not permitted to talk to the agent", "",
@@ -210,7 +210,7 @@ Failure ClosedAgent(const std::string& path) {
   failure.root_may = true;
   failure.note = "to avoid sudo: ";
   if (!admits_group) {
-    failure.fact = where + " is open to the user " + agent::NameOfUser(info.st_uid) + " only";
+    failure.fact = where + " is open to the user " + member::NameOfUser(info.st_uid) + " only";
     failure.note += "restart that agent with --socket-group " + group + ", and join that group";
   } else if (IsListed(geteuid(), info.st_gid)) {
     failure.fact = where + " is open to the group " + group + "; you joined it after your login";

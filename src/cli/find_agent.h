@@ -12,11 +12,11 @@ namespace muster::cli {
 struct AgentPlaces {
   // --agent or MUSTER_AGENT: PATH, HOST:PORT, unix:PATH or http[s]://HOST:PORT; can be empty
   std::string given;
-  std::string data_base;  // agent::DefaultDataBase(); empty: unknown
-  std::string run_base;   // agent::SpareSocketBase(); can be empty
+  std::string data_base;  // member::DefaultDataBase(); empty: unknown
+  std::string run_base;   // member::SpareSocketBase(); can be empty
   // Makes a relative path absolute, from the folder where the user is.
   std::function<std::string(const std::string&)> from_user_folder;
-  // agent::ServiceBases(): where to look if this user runs no agent.
+  // member::ServiceBases(): where to look if this user runs no agent.
   std::vector<std::string> service_bases = {};
 };
 

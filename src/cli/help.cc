@@ -197,7 +197,7 @@ Outcome RunMan(Outside& outside, const ManOptions& options) {
     return ExitCode::kOk;
   }
   for (const auto& [name, page] : pages) {
-    const std::string path = agent::FromUserFolder(options.folder) + "/" + PageName(name) + ".1";
+    const std::string path = member::FromUserFolder(options.folder) + "/" + PageName(name) + ".1";
     errno = 0;
     std::ofstream file(path, std::ios::binary);
     file << page;

@@ -188,8 +188,8 @@ void ShowProgress(std::string_view line) {
 // A client for the agent that the global flags choose.
 Result<api::Client> ClientFor(const GlobalOptions& global, Output* output) {
   const Result<std::string> url =
-      FindAgent({global.agent, agent::DefaultDataBase(), agent::SpareSocketBase(),
-                 agent::FromUserFolder, agent::ServiceBases()});
+      FindAgent({global.agent, member::DefaultDataBase(), member::SpareSocketBase(),
+                 member::FromUserFolder, member::ServiceBases()});
   if (!url.ok()) return url.failure();
   absl::StatusOr<api::Client> client = api::Client::Create(*url);
   if (!client.ok()) {
@@ -199,10 +199,10 @@ Result<api::Client> ClientFor(const GlobalOptions& global, Output* output) {
                        .OrTry("use --agent PATH, HOST:PORT or https://HOST:PORT"));
   }
   if (!global.token_file.empty()) {
-    const std::string path = agent::FromUserFolder(global.token_file);
+    const std::string path = member::FromUserFolder(global.token_file);
     Result<std::string> token = ReadToken(path);
     if (!token.ok()) return token.failure();
-    const std::string warning = agent::WarnOfOpenSecret(path).Line();
+    const std::string warning = member::WarnOfOpenSecret(path).Line();
     if (!warning.empty()) output->Talk("warning: " + TerminalSafe(warning));
     client->set_token(*std::move(token));
   }
@@ -215,7 +215,7 @@ ExitCode RunClient(const CommandLine& line, Output& output) {
   if (failure && line.command.waits_for_agent && failure->is_agent_gone) {
     // Waiting does not heal a wrong token file.
     const std::string& file = line.global.token_file;
-    failure = file.empty() ? std::nullopt : ReadToken(agent::FromUserFolder(file)).error();
+    failure = file.empty() ? std::nullopt : ReadToken(member::FromUserFolder(file)).error();
   }
   if (failure) return output.Fail(*failure);
   SystemClock clock;
@@ -275,7 +275,7 @@ ExitCode RunCommandLine(const CommandLine& line) {
 int Main(const char* program, std::vector<std::string> args) {
   runtime::NoteGivenDescriptors();
   Parsed parsed = ParseCommandLine(
-      {std::move(args), GetEnv, agent::FromUserFolder, DefaultConfigFile, program, KeepTimeLimit});
+      {std::move(args), GetEnv, member::FromUserFolder, DefaultConfigFile, program, KeepTimeLimit});
   if (const auto* failure = std::get_if<Failure>(&parsed)) {
     WriteAll(Output::Stream::kTalk, FormatFailure(*failure));
     return static_cast<int>(failure->exit);

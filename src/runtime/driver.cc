@@ -1,6 +1,5 @@
 #include "src/runtime/driver.h"
 
-#include <glog/logging.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -214,7 +213,7 @@ absl::Status Driver::Impl::BindAllInterfaces(const Address& advertised) {
   dialling.ipv6_error =
       Error(errors::kNoIpv6, cause.fact, "remove that cause, then run: muster restart")
           .At(cause.what);
-  LOG(WARNING) << DetailLine("ipv6.failed", dialling.ipv6_error.Line());
+  LogWarning(DetailLine("ipv6.failed", dialling.ipv6_error.Line()));
   return absl::OkStatus();
 }
 
@@ -226,7 +225,7 @@ void Driver::Impl::FitSockets() {
   if (with_ipv6 != udp.bound().is_v4() || !dialling.ipv6_error.ok()) return;
   // It fails only if another program takes the port between two system calls.
   MUSTER_CHECK(BindAllInterfaces(advertised).ok());
-  LOG(INFO) << DetailLine("sockets.moved", "listening on " + udp.bound().ToString());
+  LogInfo(DetailLine("sockets.moved", "listening on " + udp.bound().ToString()));
 }
 
 void Driver::Impl::AddIpv6() {

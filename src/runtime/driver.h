@@ -64,7 +64,7 @@ class Driver {
     core::Identity identity;
     core::NodeStart start;   // the node's guests and former members
     uint64_t seed = 0;       // for the node's random choices
-    bool log_events = true;  // one glog line per event
+    bool log_events = true;  // one line of the log per event
     // How this agent talks to others, and proves to be itself. The objects must outlive the driver.
     seal::Credentials credentials;
     // Gets what the node reports of user events, in order. It must not call the driver.

@@ -1,7 +1,5 @@
 #include "src/runtime/event_log.h"
 
-#include <glog/logging.h>
-
 #include <algorithm>
 #include <cstdio>
 #include <utility>
@@ -85,6 +83,12 @@ void AddChange(const Event& event, LogLine* line) {
 bool IsMemberChange(EventType type) {
   return (type >= EventType::kMemberJoined && type <= EventType::kMemberReaped) ||
          type == EventType::kVerdictHeld || type == EventType::kMemberAway;
+}
+
+LogSink* log_sink = nullptr;
+
+bool IsWanted(LogLevel level) {
+  return level != LogLevel::kNone && log_sink != nullptr && log_sink->Wants(level);
 }
 
 }  // namespace
@@ -212,30 +216,27 @@ std::string FormatStranger(const Address& address, uint64_t count, std::string_v
 }
 
 void LogStranger(const Address& address, uint64_t count, std::string_view why) {
-  LOG(WARNING) << FormatStranger(address, count, why);
+  LogWarning(FormatStranger(address, count, why));
+}
+
+void SetLogSink(LogSink* sink) { log_sink = sink; }
+
+void Log(LogLevel level, std::string_view line) {
+  if (IsWanted(level)) log_sink->Write(level, line);
 }
 
 void LogEvent(const Event& event) {
-  switch (EventLogLevel(event)) {
-    case LogLevel::kNone:
-      break;
-    case LogLevel::kDebug:
-      VLOG(1) << kDebugLine << FormatEvent(event);
-      break;
-    case LogLevel::kInfo:
-      LOG(INFO) << FormatEvent(event);
-      break;
-    case LogLevel::kWarning:
-      LOG(WARNING) << FormatEvent(event);
-      break;
-  }
+  const LogLevel level = EventLogLevel(event);
+  if (!IsWanted(level)) return;
+  log_sink->Write(level,
+                  std::string(level == LogLevel::kDebug ? kDebugLine : "") + FormatEvent(event));
 }
 
 void JoinWatch::Check() {
   if (timer_.is_active()) return;
   const std::string line = failure_();
   if (line.empty()) return;
-  LOG(WARNING) << line;
+  LogWarning(line);
   timer_.Start(kEveryMs, [this] { Check(); });
 }
 

@@ -46,7 +46,22 @@ enum class LogLevel {
   kDebug,
   kInfo,
   kWarning,
+  kError,
 };
+
+// Takes the lines of `runtime` and of the member, on any thread.
+class LogSink {
+ public:
+  virtual ~LogSink() = default;
+  virtual bool Wants(LogLevel level) const = 0;
+  virtual void Write(LogLevel level, std::string_view line) = 0;
+};
+// Call it before there is a second thread. Null, as at first: lines are dropped.
+void SetLogSink(LogSink* sink);
+void Log(LogLevel level, std::string_view line);
+inline void LogInfo(std::string_view line) { Log(LogLevel::kInfo, line); }
+inline void LogWarning(std::string_view line) { Log(LogLevel::kWarning, line); }
+inline void LogError(std::string_view line) { Log(LogLevel::kError, line); }
 
 LogLevel EventLogLevel(const core::Event& event);
 std::string FormatEvent(const core::Event& event);

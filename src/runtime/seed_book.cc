@@ -1,7 +1,6 @@
 #include "src/runtime/seed_book.h"
 
 #include <fcntl.h>
-#include <glog/logging.h>
 #include <netdb.h>
 #include <pthread.h>
 
@@ -199,7 +198,7 @@ void SeedBook::Run(Seed* seed, const Resolver::Done& done) {
     // A member runs it again and again, and no join fails that would report the problem.
     const std::string& fact = printed.problem.fact;
     if (std::exchange(seed->logged, fact) != fact && !fact.empty()) {
-      LOG(WARNING) << DetailLine("join.command", problem.At(seed->target.text).Line());
+      LogWarning(DetailLine("join.command", problem.At(seed->target.text).Line()));
     }
     printed.peers.empty() ? done({}, problem) : ResolveAll(printed.peers, done);
   };

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "src/store/presence_factory.h"
-#include "src/store/presence_store.h"
+#include "src/store/datastore/presence_factory.h"
+#include "src/store/datastore/presence_store.h"
 #include "tests/e2e/harness/waiting.h"
 
 namespace muster::e2e {

@@ -8,7 +8,7 @@
 
 #include "absl/status/status.h"
 #include "src/base/time.h"
-#include "src/store/presence_store.h"
+#include "src/store/datastore/presence_store.h"
 #include "tests/store/contract/session.h"
 
 namespace muster::e2e {

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "src/base/check.h"
-#include "src/store/postgresql_connection.h"
-#include "src/store/presence_factory.h"
-#include "src/store/redis_url.h"
+#include "src/store/datastore/postgresql_connection.h"
+#include "src/store/datastore/presence_factory.h"
+#include "src/store/datastore/redis_url.h"
 #include "tests/fuzz/fuzz_target.h"
 
 namespace muster::store {

@@ -8,7 +8,7 @@
 
 #include "proto/presence.pb.h"
 #include "src/base/check.h"
-#include "src/store/presence_store.h"
+#include "src/store/datastore/presence_store.h"
 #include "tests/fuzz/fuzz_target.h"
 
 namespace muster::store {

@@ -3,14 +3,14 @@
 #include <optional>
 #include <string_view>
 
-#include "src/agent/keys/key_messages.h"
 #include "src/base/check.h"
+#include "src/member/keys/key_messages.h"
 #include "src/seal/cluster_key.h"
 #include "tests/fuzz/fuzz_target.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  using muster::agent::ParseKeyChange;
-  using muster::agent::ParseKeyState;
+  using muster::member::ParseKeyChange;
+  using muster::member::ParseKeyState;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   if (const auto change = ParseKeyChange(text)) {
     const std::string again = ToText(*change);

@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "src/base/check.h"
-#include "src/store/postgresql_connection.h"
-#include "src/store/postgresql_errors.h"
-#include "src/store/postgresql_store.h"
+#include "src/store/datastore/postgresql_connection.h"
+#include "src/store/datastore/postgresql_errors.h"
+#include "src/store/datastore/postgresql_store.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/unit/store/sample_records.h"
 

@@ -13,9 +13,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "proto/presence.pb.h"
-#include "src/agent/services/service_set.h"
+#include "src/member/services/service_set.h"
+#include "src/store/datastore/presence_store.h"
 #include "src/store/journal/journal_tables.h"
-#include "src/store/presence_store.h"
 #include "src/wire/codec.h"
 #include "tests/unit/store/sample_records.h"
 #include "tests/unit/wire/sample_messages.h"
@@ -164,13 +164,13 @@ void WriteJournalRows(const std::filesystem::path& folder) {
 
 void WriteServiceSets(const std::filesystem::path& folder) {
   const TimePoint now = TimePoint::FromMicros(5'000'000);
-  const agent::Service db = {
+  const member::Service db = {
       "db", 5432, api::ServiceStatus::kDown, "exit code 1", TimePoint::FromMicros(1), {}};
-  const agent::Service web = {"web", 8080, api::ServiceStatus::kUp, "", now, {{"env", "prod"}}};
-  Write(folder, "two", agent::EncodeServices({db, web}, now));
-  Write(folder, "none", agent::EncodeServices({}, now));
-  Write(folder, "change", agent::EncodeServiceChange({web}, now, {db}, now));
-  Write(folder, "not_sorted", agent::EncodeServices({web, db}, now));
+  const member::Service web = {"web", 8080, api::ServiceStatus::kUp, "", now, {{"env", "prod"}}};
+  Write(folder, "two", member::EncodeServices({db, web}, now));
+  Write(folder, "none", member::EncodeServices({}, now));
+  Write(folder, "change", member::EncodeServiceChange({web}, now, {db}, now));
+  Write(folder, "not_sorted", member::EncodeServices({web, db}, now));
 }
 
 }  // namespace

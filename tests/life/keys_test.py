@@ -1,4 +1,4 @@
-"""Hosts that miss the end of `keys replace`. tests/unit/agent/key_service_test.cc has all steps."""
+"""Hosts that miss the end of `keys replace`. tests/unit/member/key_service_test.cc has all steps."""
 
 import signal
 import subprocess

@@ -8,7 +8,7 @@
 #include <array>
 #include <string>
 
-#include "src/store/presence_store.h"
+#include "src/store/datastore/presence_store.h"
 
 namespace muster::store {
 namespace {

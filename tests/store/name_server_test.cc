@@ -17,8 +17,8 @@
 #include <thread>
 
 #include "absl/strings/str_cat.h"
-#include "src/store/error_codes.h"
-#include "src/store/presence_store.h"
+#include "src/store/datastore/error_codes.h"
+#include "src/store/datastore/presence_store.h"
 #include "tests/store/contract/session.h"
 #include "tests/store/servers/impostor.h"
 

@@ -10,10 +10,10 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "src/store/error_codes.h"
-#include "src/store/postgresql_connection.h"
-#include "src/store/presence_factory.h"
-#include "src/store/presence_store.h"
+#include "src/store/datastore/error_codes.h"
+#include "src/store/datastore/postgresql_connection.h"
+#include "src/store/datastore/presence_factory.h"
+#include "src/store/datastore/presence_store.h"
 #include "tests/e2e/harness/child_process.h"
 #include "tests/store/postgresql_fixture.h"
 

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "src/base/time.h"
-#include "src/store/presence_store.h"
+#include "src/store/datastore/presence_store.h"
 #include "tests/store/contract/session.h"
 #include "tests/store/servers/postgresql_server.h"
 

@@ -13,9 +13,9 @@
 #include "absl/strings/str_cat.h"
 #include "src/base/strings.h"
 #include "src/base/time.h"
-#include "src/store/error_codes.h"
-#include "src/store/postgresql_connection.h"
-#include "src/store/presence_store.h"
+#include "src/store/datastore/error_codes.h"
+#include "src/store/datastore/postgresql_connection.h"
+#include "src/store/datastore/presence_store.h"
 #include "tests/store/contract/session.h"
 #include "tests/store/servers/impostor.h"
 

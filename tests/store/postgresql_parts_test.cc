@@ -12,10 +12,10 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "src/store/bytes_received.h"
-#include "src/store/error_codes.h"
-#include "src/store/postgresql_connection.h"
-#include "src/store/postgresql_errors.h"
+#include "src/store/datastore/bytes_received.h"
+#include "src/store/datastore/error_codes.h"
+#include "src/store/datastore/postgresql_connection.h"
+#include "src/store/datastore/postgresql_errors.h"
 
 namespace muster::store {
 namespace {

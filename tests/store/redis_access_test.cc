@@ -13,7 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "src/base/time.h"
-#include "src/store/redis_store.h"
+#include "src/store/datastore/redis_store.h"
 #include "tests/e2e/harness/waiting.h"
 #include "tests/store/contract/session.h"
 #include "tests/store/servers/impostor.h"

@@ -9,8 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "src/base/rng.h"
 #include "src/base/strings.h"
-#include "src/store/redis_connection.h"
-#include "src/store/redis_store.h"
+#include "src/store/datastore/redis_connection.h"
+#include "src/store/datastore/redis_store.h"
 #include "tests/store/contract/session.h"
 #include "tests/store/servers/impostor.h"
 

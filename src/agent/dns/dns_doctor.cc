@@ -40,7 +40,7 @@ constexpr char kDnsmasqFile[] = "/etc/dnsmasq.d/muster.conf";
 // ---- The files of this host ----
 
 std::vector<std::string> LinesOf(const std::string& path) {
-  const std::string text = ReadSmallFile(path, kResolverFileBytesMax).value_or("");
+  const std::string text = member::ReadSmallFile(path, kResolverFileBytesMax).value_or("");
   std::vector<std::string> lines = absl::StrSplit(text, '\n');
   for (std::string& line : lines) absl::StripAsciiWhitespace(&line);
   return lines;

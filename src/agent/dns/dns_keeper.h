@@ -8,7 +8,6 @@
 #include "absl/status/status.h"
 #include "src/agent/dns/dns_doctor.h"
 #include "src/agent/dns/name_table.h"
-#include "src/agent/services/service_keeper.h"
 #include "src/api/offer/backend.h"
 #include "src/api/offer/parts.h"
 #include "src/base/address.h"
@@ -16,6 +15,7 @@
 #include "src/core/node.h"
 #include "src/dns/server.h"
 #include "src/dns/settings.h"
+#include "src/member/services/service_keeper.h"
 #include "src/runtime/driver.h"
 #include "src/runtime/loop/handle.h"
 
@@ -29,7 +29,7 @@ class DnsKeeper : public api::Dns {
   struct Sources {
     const runtime::Driver* driver = nullptr;
     const api::Backend* backend = nullptr;
-    ServiceKeeper* services = nullptr;
+    member::ServiceKeeper* services = nullptr;
   };
   DnsKeeper(dns::Settings settings, Sources sources);
   ~DnsKeeper() override { Close(); }

@@ -38,7 +38,7 @@ EventKeeper::EventKeeper(const Options& options)
       backlog_(options.limits),
       cursors_(runtime::MonotonicNow) {
   posts_.Start(folder_.loop());
-  folder_.OnFlush(FolderWriter::kEvents, [this] { Hurry(); });
+  folder_.OnFlush(member::FolderWriter::kEvents, [this] { Hurry(); });
   start_.events_max = options.limits.events_max;
   start_.bytes_max = options.limits.bytes_max;
   Load(options.epoch);
@@ -51,7 +51,7 @@ void EventKeeper::Load(uint64_t epoch) {
     LOG(WARNING) << runtime::DetailLine("events.replaced", notice);
   }
   is_failing_ = !loaded.ok();
-  folder_.Note(FolderWriter::kEvents, loaded.status());
+  folder_.Note(member::FolderWriter::kEvents, loaded.status());
   store::JournalBatch past;
   if (loaded.ok()) {
     start_.away = loaded->away;
@@ -128,7 +128,7 @@ void EventKeeper::SendAll(std::span<const core::events::Draft> drafts,
 }
 
 std::string EventKeeper::Unsaved() const {
-  return std::string(folder_.outcome(FolderWriter::kEvents).message());
+  return std::string(folder_.outcome(member::FolderWriter::kEvents).message());
 }
 
 void EventKeeper::TakeReceipts(const EventReport& report) {
@@ -236,7 +236,7 @@ void EventKeeper::OnTimer() {
   if (!backlog_.is_writing()) return BeginWrite();
   // The second time, the disk does not only take a moment.
   if (std::exchange(is_late_, true)) {
-    folder_.Note(FolderWriter::kEvents,
+    folder_.Note(member::FolderWriter::kEvents,
                  Error(errors::kDiskHangs, "cannot write events.db: the disk does not answer"));
   }
   StartTimer(kRetryMs);
@@ -255,7 +255,8 @@ void EventKeeper::BeginWrite() {
   const store::JournalBatch& batch = backlog_.BeginWrite();
   if (node_.port != nullptr && !is_failing_) node_.port->SetBehind(false);
   folder_.Write(
-      FolderWriter::kEvents, [this, &batch, now = Now()] { return journal_.Write(batch, now); },
+      member::FolderWriter::kEvents,
+      [this, &batch, now = Now()] { return journal_.Write(batch, now); },
       [this](const absl::Status& status) { EndWrite(status); });
 }
 

@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "src/agent/common/folder_writer.h"
 #include "src/agent/events/cursor_table.h"
 #include "src/agent/events/event_backlog.h"
 #include "src/api/offer/parts.h"
@@ -21,6 +20,7 @@
 #include "src/base/user_event.h"
 #include "src/core/guest_ports.h"
 #include "src/core/node.h"
+#include "src/member/common/folder_writer.h"
 #include "src/runtime/loop/post_queue.h"
 #include "src/runtime/loop/timer.h"
 #include "src/store/journal/journal.h"
@@ -55,7 +55,7 @@ class EventKeeper : public api::UserEvents {
   static constexpr uint64_t kSweepMs = uint64_t{3600} * 1000;
 
   struct Options {
-    FolderWriter* folder = nullptr;
+    member::FolderWriter* folder = nullptr;
     store::JournalLimits limits = {};
     HostId self;
     uint64_t epoch = 0;  // of this run
@@ -127,7 +127,7 @@ class EventKeeper : public api::UserEvents {
   void Release(const Sequence& last);
 
   const HostId self_;
-  FolderWriter& folder_;
+  member::FolderWriter& folder_;
   core::events::Start start_;
   Node node_;
 

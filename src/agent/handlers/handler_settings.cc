@@ -5,10 +5,10 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "src/agent/common/start_failure.h"
 #include "src/base/error.h"
 #include "src/base/hash.h"
 #include "src/base/strings.h"
+#include "src/member/common/start_failure.h"
 
 namespace muster::agent {
 namespace {
@@ -30,12 +30,13 @@ absl::StatusOr<HandlerSettings> ResolveHandler(const HandlerConfig& config, size
   HandlerSettings settings;
   settings.config = config;
   if (config.run.empty() || !config.run[0].starts_with('/')) {
-    return UsageError(what, "'run' must begin with the absolute path of a program", kRunExample);
+    return member::UsageError(what, "'run' must begin with the absolute path of a program",
+                              kRunExample);
   }
   for (const std::string& type : config.types) {
     if (type != "hello" && type != "reset") continue;
-    return UsageError(what, absl::StrCat("handlers get no event of the type '", type, "'"),
-                      "leave it out");
+    return member::UsageError(what, absl::StrCat("handlers get no event of the type '", type, "'"),
+                              "leave it out");
   }
   std::vector<std::string> types = config.types;
   const bool wants_queries = std::erase(types, "query") > 0;
@@ -66,7 +67,7 @@ absl::StatusOr<HandlerSettings> ResolveHandler(const HandlerConfig& config, size
     }
     *steps += pattern->program_size();
     if (*steps > kPatternStepsMax) {
-      return UsageError(
+      return member::UsageError(
           absl::StrCat("the patterns for tags are too large, from [[handler]] number ", number,
                        " on"),
           absl::StrCat("together they compile to more than ", kPatternStepsMax, " steps"),
@@ -76,8 +77,8 @@ absl::StatusOr<HandlerSettings> ResolveHandler(const HandlerConfig& config, size
                                std::make_shared<const api::Pattern>(*std::move(pattern)));
   }
   if (!ParseDuration(config.timeout, &settings.timeout) || settings.timeout <= Duration::Zero()) {
-    return UsageError(what, absl::StrCat("bad timeout '", config.timeout, "'"),
-                      "write a number and a unit, for example timeout = \"30s\"");
+    return member::UsageError(what, absl::StrCat("bad timeout '", config.timeout, "'"),
+                              "write a number and a unit, for example timeout = \"30s\"");
   }
   return settings;
 }
@@ -87,9 +88,9 @@ absl::StatusOr<HandlerSettings> ResolveHandler(const HandlerConfig& config, size
 std::vector<HandlerSettings> ResolveHandlers(const std::vector<HandlerConfig>& configs,
                                              std::vector<absl::Status>* problems) {
   const auto refuse = [problems](const char* what, size_t count, size_t limit) {
-    problems->push_back(UsageError(absl::StrCat("too many ", what, " in the config file: ", count),
-                                   absl::StrCat("the limit is ", limit),
-                                   "let one program handle several kinds of events"));
+    problems->push_back(member::UsageError(
+        absl::StrCat("too many ", what, " in the config file: ", count),
+        absl::StrCat("the limit is ", limit), "let one program handle several kinds of events"));
   };
   if (configs.size() > kHandlersMax) {
     refuse("handlers", configs.size(), kHandlersMax);

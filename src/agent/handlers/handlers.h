@@ -11,11 +11,11 @@
 #include "src/agent/handlers/handler_settings.h"
 #include "src/agent/handlers/query_handlers.h"
 #include "src/agent/handlers/run_record.h"
-#include "src/agent/queries/query_taker.h"
 #include "src/api/offer/event_hub.h"
 #include "src/api/offer/parts.h"
 #include "src/base/ids.h"
 #include "src/base/user_event.h"
+#include "src/member/queries/query_taker.h"
 #include "src/runtime/loop/timer.h"
 #include "src/runtime/programs/program_run.h"
 
@@ -39,7 +39,7 @@ class Handlers {
   // maybe within the call. Suspend the QueryHub first.
   void Stop(std::function<void()> stopped);
 
-  QueryTaker* query_taker() { return &queries_; }
+  member::QueryTaker* query_taker() { return &queries_; }
   const api::HandlerStats& stats() const { return stats_; }
   // For `muster doctor`: one check, or none without handlers. It looks at the programs' files.
   std::vector<api::Dns::Check> Examine() const;

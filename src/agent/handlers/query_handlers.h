@@ -12,16 +12,16 @@
 
 #include "src/agent/handlers/handler_settings.h"
 #include "src/agent/handlers/run_record.h"
-#include "src/agent/queries/query_taker.h"
 #include "src/api/offer/parts.h"
 #include "src/api/offer/queries.h"
+#include "src/member/queries/query_taker.h"
 #include "src/runtime/loop/post_queue.h"
 #include "src/runtime/programs/program_run.h"
 
 namespace muster::agent {
 
 // Answers queries with the output of the handlers that name the type `query`.
-class QueryHandlers : public QueryTaker {
+class QueryHandlers : public member::QueryTaker {
  public:
   // Programs at a time, beside those for events. The lower limits keep room for other handlers, and
   // for other names of the same handler.

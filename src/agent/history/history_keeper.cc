@@ -68,13 +68,13 @@ std::vector<api::SelfEvent> RunWatch::Look(const Clocks& now, int64_t due_us) {
 
 // ---- HistoryKeeper ----
 
-HistoryKeeper::HistoryKeeper(FolderWriter* folder)
+HistoryKeeper::HistoryKeeper(member::FolderWriter* folder)
     : folder_(*folder),
       file_(folder->path()),
       last_run_(file_.ReadEnd()),
       touch_(folder->loop(), runtime::Timer::kBackground),
       run_watch_(Clocks::Now()) {
-  folder_.OnFlush(FolderWriter::kHistory, [this] { Write(); });
+  folder_.OnFlush(member::FolderWriter::kHistory, [this] { Write(); });
 }
 
 void HistoryKeeper::Start(bool is_restart, std::function<void(const api::SelfEvent&)> tell,
@@ -135,7 +135,8 @@ void HistoryKeeper::Write() {
     const absl::Status status = writing_.empty() ? file_.Touch() : file_.Append(writing_);
     return status.ok() && file_.is_full() ? Tidy().status() : status;
   };
-  folder_.Write(FolderWriter::kHistory, write, [this](const auto& status) { EndWrite(status); });
+  folder_.Write(member::FolderWriter::kHistory, write,
+                [this](const auto& status) { EndWrite(status); });
 }
 
 void HistoryKeeper::EndWrite(const absl::Status& status) {

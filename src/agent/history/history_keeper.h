@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "src/agent/common/folder_writer.h"
 #include "src/agent/history/history_file.h"
 #include "src/api/offer/parts.h"
 #include "src/base/time.h"
+#include "src/member/common/folder_writer.h"
 #include "src/runtime/loop/handle.h"
 #include "src/runtime/loop/timer.h"
 
@@ -60,7 +60,7 @@ class HistoryKeeper : public api::History {
   static constexpr uint64_t kTouchEveryMs = 10'000;
 
   // Reads the end of the file. Blocks, so call it before the loop runs.
-  explicit HistoryKeeper(FolderWriter* folder);
+  explicit HistoryKeeper(member::FolderWriter* folder);
 
   // `tell` must show an event to readers, and so give it to Add(). The first one is "self.started".
   // `next_deadline`: when other work wakes the loop at the latest. The keeper looks at the clocks
@@ -78,7 +78,7 @@ class HistoryKeeper : public api::History {
   void EndWrite(const absl::Status& status);
   void TellOfLoss(size_t events, const std::string& why);
 
-  FolderWriter& folder_;
+  member::FolderWriter& folder_;
   HistoryFile file_;  // only the jobs of the folder use it, after the constructor
   const HistoryFile::End last_run_;
   runtime::Timer touch_;

@@ -15,6 +15,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "src/agent/common/glog_sink.h"
 #include "src/base/check.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
@@ -101,6 +102,7 @@ absl::Status StartLogging(LogLevel level, LogFormat format, const std::string& l
     google::SetLogDestination(static_cast<google::LogSeverity>(severity), "");
   }
   google::AddLogSink(new Sink(file_writer != nullptr ? file_writer : &LogWriter::StandardError()));
+  GlogSink::Install();
   SetCheckPrinter([](std::string_view line) { LogWriter::StandardError().Write(line); });
   FlushAtCrashes();
   return absl::OkStatus();

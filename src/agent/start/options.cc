@@ -82,7 +82,7 @@ constexpr Option kOptions[] = {
      "on (default with a key), off (default without one), or accept: also talk to members that "
      "have no key yet",
      [](const Settings& s) {
-       return std::string(s.keys.encryption ? EncryptionName(*s.keys.encryption) : "");
+       return std::string(s.keys.encryption ? member::EncryptionName(*s.keys.encryption) : "");
      }},
     {"--record-ttl", "DURATION", &Config::record_ttl,
      "how long this host's row stays in the datastore after its last refresh; default: 1h",

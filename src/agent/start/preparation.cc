@@ -14,14 +14,14 @@
 #include "absl/strings/str_cat.h"
 #include "src/agent/common/config.h"
 #include "src/agent/common/error_codes.h"
-#include "src/agent/common/start_failure.h"
 #include "src/base/error_codes.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
 #include "src/base/user_text.h"
+#include "src/member/common/start_failure.h"
 #include "src/runtime/loop/clock.h"
 #include "src/runtime/programs/program_check.h"
-#include "src/store/presence_factory.h"
+#include "src/store/datastore/presence_factory.h"
 
 namespace muster::agent {
 namespace {
@@ -41,12 +41,12 @@ absl::Status Located(const absl::Status& problem, const Config& config) {
 }
 
 bool HoldsText(const std::string& path, const std::string& text) {
-  return absl::StrContains(ReadSmallFile(path, kConfigFileBytesMax).value_or(""), text);
+  return absl::StrContains(member::ReadSmallFile(path, kConfigFileBytesMax).value_or(""), text);
 }
 
 // The group of the socket may list hosts. That must not give it a secret.
 std::string WarnOfReaders(const std::string& path, const Settings& settings) {
-  std::string warning = WarnOfOpenSecret(path).Line();
+  std::string warning = member::WarnOfOpenSecret(path).Line();
   struct stat info {};
   if (!warning.empty() || stat(path.c_str(), &info) != 0) return warning;
   if (info.st_gid != settings.group_id || (info.st_mode & S_IRGRP) == 0) return "";
@@ -57,7 +57,7 @@ std::string WarnOfReaders(const std::string& path, const Settings& settings) {
 // The datastore's URL can hold a password. Then a warning if others can read the file with it.
 std::string WarnOfOpenUrl(const Config& config, const Settings& settings) {
   if (!settings.datastore_file.empty()) return WarnOfReaders(settings.datastore_file, settings);
-  const std::string file = FromUserFolder(config.config_file);
+  const std::string file = member::FromUserFolder(config.config_file);
   const bool is_there =
       settings.datastore.has_secret() && !file.empty() && HoldsText(file, config.datastore);
   return is_there ? WarnOfReaders(file, settings) : "";
@@ -93,7 +93,7 @@ Error FileMistake(const absl::Status& cause, std::string what, const char* flag,
                   const std::string& path) {
   Error error = Error::Of(cause);
   if (error.Is(errors::kFileForbidden)) {
-    const std::string user = NameOfUser(geteuid());
+    const std::string user = member::NameOfUser(geteuid());
     absl::StrAppend(&error.fact, " for the agent's user, ", user);
     error.remedy =
         absl::StrCat("keep it in a folder that this user may enter, and run: sudo chown ", user,
@@ -106,8 +106,9 @@ absl::StatusOr<std::string> ReadFileOf(const char* flag, const std::string& path
   const auto mistake = [&](const absl::Status& cause) {
     return FileMistake(cause, absl::StrCat("cannot use ", flag, " ", path), flag, path);
   };
-  if (const Error open = WarnOfOpenSecret(path); is_secret && !open.ok()) return mistake(open);
-  const absl::StatusOr<std::string> text = ReadSmallFile(path, kTokenFileBytesMax);
+  if (const Error open = member::WarnOfOpenSecret(path); is_secret && !open.ok())
+    return mistake(open);
+  const absl::StatusOr<std::string> text = member::ReadSmallFile(path, kTokenFileBytesMax);
   if (!text.ok()) return mistake(text.status());
   const absl::StatusOr<std::string_view> plain = UserText(*text);
   if (!plain.ok()) return mistake(plain.status());
@@ -116,12 +117,12 @@ absl::StatusOr<std::string> ReadFileOf(const char* flag, const std::string& path
 
 }  // namespace
 
-Preparation Prepare(const Config& config, const HostFacts& host) {
+Preparation Prepare(const Config& config, const member::HostFacts& host) {
   Preparation prepared{
       CheckSettings(config, host), {}, {}, FindBrokenPrograms(config), config.warnings};
   const Settings& settings = prepared.settings;
   prepared.Note(FindDatastore(settings).status());
-  prepared.Take(ReadKeys(settings.keys), &prepared.keys);
+  prepared.Take(member::ReadKeys(settings.keys), &prepared.keys);
   prepared.Take(ReadHttpAccess(settings.http), &prepared.access);
   for (absl::Status& problem : prepared.problems) problem = Located(problem, config);
   absl::Status& no_address = prepared.settings.no_address;
@@ -140,7 +141,7 @@ absl::StatusOr<store::DatastoreUrl> ReadDatastoreFile(const std::string& path) {
     return FileMistake(cause.OrTry("write one URL"), "cannot read the datastore's URL from " + path,
                        "", path);
   };
-  const absl::StatusOr<std::string> read = ReadSmallFile(path, kUrlFileBytesMax);
+  const absl::StatusOr<std::string> read = member::ReadSmallFile(path, kUrlFileBytesMax);
   if (const Error cause = Error::Of(read.status()); !cause.ok()) {
     if (cause.Is(errors::kFileTooLarge))
       return mistake(cause.WithRemedy("write only the URL into this file"));
@@ -150,7 +151,7 @@ absl::StatusOr<store::DatastoreUrl> ReadDatastoreFile(const std::string& path) {
   }
   const absl::StatusOr<std::string_view> text = OnlyValue(*read);
   if (!text.ok()) return mistake(Error::Of(text.status()));
-  absl::StatusOr<store::DatastoreUrl> url = store::ParseDatastoreUrl(*text, FromUserFolder);
+  absl::StatusOr<store::DatastoreUrl> url = store::ParseDatastoreUrl(*text, member::FromUserFolder);
   if (!url.ok()) return mistake(Error::Of(url.status()));
   return url;
 }

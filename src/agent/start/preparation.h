@@ -6,11 +6,11 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "src/agent/common/config.h"
-#include "src/agent/common/host_facts.h"
-#include "src/agent/keys/key_settings.h"
 #include "src/agent/start/settings.h"
 #include "src/api/access/tokens.h"
-#include "src/store/presence_store.h"
+#include "src/member/common/host_facts.h"
+#include "src/member/keys/key_settings.h"
+#include "src/store/datastore/presence_store.h"
 
 namespace muster::agent {
 
@@ -18,7 +18,7 @@ namespace muster::agent {
 // has three lines, see ../common/start_failure.h. kInvalidArgument: a value is wrong. If there are
 // any, the other fields are not whole.
 struct Preparation : CheckedSettings {
-  StartKeys keys;
+  member::StartKeys keys;
   api::HttpAccess access;
   // Programs of the config file that cannot run. The agent starts all the same, because they may
   // be installed later. Three lines each.
@@ -28,7 +28,7 @@ struct Preparation : CheckedSettings {
 };
 
 // Reads the files that the options name. Writes nothing.
-Preparation Prepare(const Config& config, const HostFacts& host);
+Preparation Prepare(const Config& config, const member::HostFacts& host);
 
 // Reads the URL from a --datastore-file. White space around it is ignored. Errors have three lines.
 // They name the file, but never its contents, which can be a password.

@@ -41,35 +41,37 @@ EventHub::~EventHub() { MUSTER_CHECK(readers_ == 0); }
 void EventHub::Publish(TimePoint now, const core::Event& event) {
   for (Watcher* watcher : watchers_) watcher->OnEvent(now, event);
   if (!IsPublic(event.type)) return;
-  EventAnswer answer = EventShape(*backend_, event, accusers_.NamesOf(event.by));
   // The member list and `why` show this time, too.
-  answer.time = FormatTime(backend_->ToUnixMicros(now));
-  Place(std::move(answer), event.member, event.record ? event.record->attributes.name : "");
+  Place(EventShape(*backend_, event, accusers_.NamesOf(event.by)), backend_->ToUnixMicros(now),
+        event.member, event.record ? event.record->attributes.name : "");
 }
 
 void EventHub::Publish(StoreEvent event, const std::string& detail) {
-  Place(EventShape(*backend_, event, detail));
+  Place(EventShape(*backend_, event, detail), backend_->now_us());
 }
 
-void EventHub::Publish(const SelfEvent& event) { Place(EventShape(*backend_, event)); }
+void EventHub::Publish(const SelfEvent& event) {
+  Place(EventShape(*backend_, event), backend_->now_us());
+}
 
 void EventHub::Publish(const ServiceChange& change) {
   for (Watcher* watcher : watchers_) watcher->OnServices(&change);
-  Place(EventShape(*backend_, change), change.instance.member);
+  Place(EventShape(*backend_, change), backend_->now_us(), change.instance.member);
 }
 
 void EventHub::NoteServicesChanged() {
   for (Watcher* watcher : watchers_) watcher->OnServices(nullptr);
 }
 
-void EventHub::Place(EventAnswer answer, const HostId& member, std::string name) {
+void EventHub::Place(EventAnswer answer, int64_t unix_us, const HostId& member, std::string name) {
   if (is_closed_) return;
   StreamEvent event;
   event.type = answer.type;
   event.member = member;
   event.name = name.empty() && answer.member ? answer.member->name : std::move(name);
   if (answer.service) event.service = answer.service->name;
-  event.time_us = ParseTime(answer.time).value_or(backend_->now_us());
+  // Whole milliseconds, as in its text: the history finds an event by the time that users saw.
+  event.time_us = std::max<int64_t>(unix_us, 0) / 1000 * 1000;
   answer.time = FormatTime(event.time_us);
   backend_->user_events()->Publish(
       [this, event = std::move(event), answer = std::move(answer)](const Sequence& place) mutable {

@@ -34,8 +34,10 @@ struct SharedEvent : StreamEvent {
   std::string head;  // see ServerSentHead
 };
 
-// The events of this agent. They go one way: from the core and the agent's parts into the hub, and
-// from there to the history and to any number of readers. User events come from the journal.
+// The events of this agent, in one order. Those of the core and of the agent's parts come in here,
+// and go out to UserEvents::Publish, which gives them their position among the user events. Then
+// they come back, and go to the history and to any number of readers. User events come from the
+// journal.
 //
 // Each reader reads at its own pace, and a slow reader never delays the others. An event reaches
 // only the readers that want it. It is deleted here when they have read it, or when there are too
@@ -94,7 +96,8 @@ class EventHub {
 
   // Gives the event its place when all earlier events are published. `name`: that of the member,
   // if the answer does not have it.
-  void Place(EventAnswer answer, const HostId& member = {}, std::string name = "");
+  // `unix_us`: when it happened.
+  void Place(EventAnswer answer, int64_t unix_us, const HostId& member = {}, std::string name = "");
   // Does nothing if no reader wants the event.
   void Keep(StreamEvent event);
   void Add(EventReader* reader);

@@ -22,8 +22,11 @@
 #include "src/base/user_event.h"
 #include "src/core/guest_ports.h"
 #include "src/core/node.h"
+#include "src/member/model/cluster_keys.h"
+#include "src/member/model/findings.h"
+#include "src/member/model/inquiries.h"
+#include "src/store/datastore/presence_store.h"
 #include "src/store/journal/journal_entry.h"
-#include "src/store/presence_store.h"
 #include "src/wire/message.h"
 
 // The parts of the agent that this folder asks. The agent implements them; tests use fakes. Use
@@ -31,12 +34,11 @@
 
 namespace muster::api {
 
-// Whether the agent can write its data folder.
-struct DataFolderState {
-  std::string path;
-  Error error;      // of the last write
-  TimePoint since;  // when writing began to fail
-};
+using model::ClusterKeys;
+using model::DataFolderState;
+using model::Encryption;
+using model::EncryptionState;
+using model::Inquiries;
 
 // What the handlers of the config file have done in this run.
 struct HandlerStats {
@@ -161,116 +163,6 @@ enum class StoreEvent : uint8_t {
   kReplaced,   // damaged data was moved aside, and a new store was created
 };
 
-// The keys of the cluster. A key can go in, but only ids of keys come out (8 hex digits).
-class ClusterKeys {
- public:
-  virtual ~ClusterKeys() = default;
-
-  enum class Action : uint8_t { kList, kAdd, kUse, kRemove, kRotate, kReplace };
-  // What a user wants.
-  struct Order {
-    Action action = Action::kList;
-    // kAdd: the text of a key; empty: a new key is made. kUse, kRemove: the id of a key. kRotate:
-    // the id that the last answer named; empty: the agent decides. kReplace: the text of a key.
-    std::string key;
-    bool is_forced = false;  // also if members are missing
-  };
-
-  // The keys of a member.
-  struct Member {
-    HostId id;
-    std::vector<std::string> keys;  // it sends with the first one; empty: it has not answered
-    std::string encryption;         // off, accept, on
-    std::string error;              // why it has not done what the order says
-  };
-  struct Result {
-    absl::Status status;  // an error: nothing was changed
-
-    std::string key;  // the id of the key that was added, used or removed
-    int gates = 0;    // kRotate, kReplace: how many of the three gates are passed
-    std::vector<Member> members;
-    std::vector<std::string> open = {};  // what keeps the cluster from having just one key
-  };
-  static constexpr int kGates = 3;
-
-  // Takes seconds if members do not answer.
-  virtual void Run(Order order, std::function<void(const Result&)> done) = 0;
-};
-
-// How this agent is protected, for `muster status` and the metrics.
-struct EncryptionState {
-  // A host that has no key in common with this agent.
-  struct Stranger {
-    std::string address;  // without a port if it called over TCP
-    std::string key;      // id of its key; empty: it is not sealed
-    std::string advice;   // what does not fit, and what to do
-    TimePoint last;       // when it was last heard
-    uint64_t count = 0;   // datagrams and streams
-  };
-  std::string mode = "off";         // off, accept, on
-  std::string key;                  // id of the key that this agent sends with; empty: it has none
-  size_t keys = 0;                  // all that it has
-  size_t plain_members = 0;         // members that are up and not sealed
-  Error error;                      // of the key file, when it was last read again
-  std::vector<Stranger> strangers;  // the last few
-};
-
-// The keys of this agent.
-class Encryption {
- public:
-  virtual ~Encryption() = default;
-  virtual EncryptionState state() const = 0;
-
-  // Adds keys, each as in a key file, and sends with the first one. `done` runs later, on the loop,
-  // when they are on disk. True: the agent began without encryption, and uses them after a restart.
-  // kInvalidArgument: not a key. kFailedPrecondition: other members would be cut off, or the
-  // settings forbid encryption.
-  using Installed = std::function<void(const absl::StatusOr<bool>& needs_restart)>;
-  virtual void Install(const std::vector<std::string>& keys, Installed done) = 0;
-};
-
-// What this agent asks other members for its users. It takes seconds if members do not answer.
-class Inquiries {
- public:
-  virtual ~Inquiries() = default;
-
-  // What one member has seen of the silences of another one. Times are by this agent's monotonic
-  // clock. Ids in the evidence can be half ids.
-  struct Testimony {
-    HostId from;
-    core::Evidence evidence;
-  };
-  struct Testimonies {
-    absl::Status status;  // an error: nobody was asked
-    std::vector<Testimony> all;
-  };
-  // Asks all members about `subject`.
-  virtual void CollectEvidence(const HostId& subject,
-                               std::function<void(const Testimonies&)> done) = 0;
-
-  // What a few other members and this host say about this host.
-  struct Peer {
-    HostId id;
-    bool gets_udp = false;  // it answered a probe over UDP alone
-    bool gets_tcp = false;
-    bool has_answered = false;  // the next three are known
-    bool reaches_udp = false;   // this agent answered its probe over UDP alone
-    bool reaches_tcp = false;
-    Duration clock_lead = Duration();  // of its wall clock over ours; negative: it is behind
-  };
-  struct Checkup {
-    absl::Status status;  // an error: no member was asked
-    std::vector<Peer> peers;
-    std::vector<Address> own_addresses;  // of this host, without ports
-    bool is_link_down = false;           // of the interface that has the advertised address
-    uint64_t descriptors = 0;            // open in this process
-    uint64_t descriptors_max = 0;
-    uint64_t disk_free = 0;  // bytes, on the disk of the data folder
-    bool is_disk_known = false;
-  };
-  virtual void Examine(std::function<void(const Checkup&)> done) = 0;
-};
-
 // The agent's DNS server.
 class Dns {
  public:
@@ -287,12 +179,7 @@ class Dns {
   virtual State state() const = 0;
 
   // For `muster doctor`. It takes seconds if the host's resolver does not answer.
-  struct Check {
-    std::string name;
-    std::string finding;
-    std::string remedy = {};  // set: something is wrong; later lines are the content of a file
-    bool is_wrong = false;    // also without a remedy
-  };
+  using Check = model::Finding;
   using Examined = std::function<void(const std::vector<Check>& checks)>;
   virtual void Examine(Examined done) = 0;
 };

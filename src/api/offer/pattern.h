@@ -30,6 +30,7 @@ class Pattern {
   static absl::StatusOr<Pattern> Glob(std::string_view text);
 
   bool Matches(std::string_view text) const;
+  bool operator()(std::string_view text) const { return Matches(text); }
   size_t program_size() const { return static_cast<size_t>(regex_->ProgramSize()); }
 
  private:

@@ -1,129 +1,18 @@
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <memory>
-#include <optional>
-#include <string>
-#include <tuple>
-#include <vector>
+#include "src/api/schema/service_key.h"          // IWYU pragma: export
+#include "src/member/model/service_directory.h"  // IWYU pragma: export
 
-#include "absl/status/status.h"
-#include "src/api/schema/service_key.h"
-#include "src/base/address.h"
-#include "src/base/ids.h"
-#include "src/base/time.h"
-#include "src/runtime/checks/check_options.h"
-#include "src/wire/message.h"
+// The services of the member, as the API offers them.
 
 namespace muster::api {
 
-enum class ServiceStatus : uint8_t {
-  kUp,
-  kDraining,  // it still answers, but wants no new clients
-  kDown,
-  kUnknown,  // its member runs a later version, and says what this agent cannot read
-};
-
-// A program that listens on a port of a member, as this agent knows it.
-struct ServiceInstance {
-  std::string name;  // of the service, such as "web"
-  uint16_t port = 0;
-  ServiceStatus status = ServiceStatus::kUp;
-  std::string reason;  // why it is down, such as "exit code 1" or "the member failed"
-  TimePoint since;     // the last change of its status
-  wire::Tags tags;     // of the service, not of the member
-  HostId member = {};
-  Address ip = {};  // its own, with port 0; unset: it is at the address of its member
-
-  // Where clients connect.
-  Address At(const Address& of_member) const {
-    return (ip.is_set() ? ip : of_member).WithPort(port);
-  }
-
-  ServiceKey key() const { return {name, port, ip}; }
-  // Of two services of one member.
-  bool IsBefore(const ServiceInstance& other) const {
-    return std::tie(name, port, ip) < std::tie(other.name, other.port, other.ip);
-  }
-  friend bool operator==(const ServiceInstance&, const ServiceInstance&) = default;
-};
-
-// The services of one member, by name, port and IP.
-using ServiceSet = std::vector<ServiceInstance>;
-// It never changes: a change of the member makes a new set. So readers need no copy.
-using SharedServices = std::shared_ptr<const ServiceSet>;
-
-struct ServiceChange {
-  ServiceInstance instance;
-  std::optional<ServiceStatus> before;
-};
-
-// A server that balancers should go on using, although its member is missing.
-struct KeptServer {
-  ServiceInstance instance;  // as it was when it was up
-  std::string member_name;
-  Address member_address;
-  bool has_accepted = false;  // a connection; false: it is being asked for the first time
-  std::string member_zone = {};
-};
-
-// The API's interface to services. The agent implements it; tests use a fake. Use it only on the
-// loop's thread.
-class ServiceDirectory {
- public:
-  static constexpr size_t kPerHostMax = 64;
-
-  virtual ~ServiceDirectory() = default;
-
-  // The services of each member that has any, by member id. Those that went down stay for ten
-  // minutes.
-  virtual std::vector<SharedServices> all() const = 0;
-  // Null or empty if this member has none.
-  virtual SharedServices of(const HostId& member) const = 0;
-  // By member id.
-  virtual std::vector<KeptServer> kept() const = 0;
-  // Rises with each change of all() or kept(), also if a member failed.
-  virtual uint64_t version() const = 0;
-  // False for a moment after the start: the sets of other members are on their way.
-  virtual bool is_complete() const = 0;
-
-  // A service of this host, as a program or a user describes it.
-  struct Order {
-    std::string name;
-    uint16_t port = 0;
-    wire::Tags tags;
-    // "tcp" or "http:/PATH": the agent checks it, and it is down until a check succeeds. Empty: the
-    // caller says how it is.
-    std::string check;
-    Duration every = Duration::Seconds(2);
-    std::optional<int> failures;  // of checks in a row, until it is down; unset: the default
-    ServiceStatus status = ServiceStatus::kUp;  // without a check
-    std::string reason;                         // of kDown
-    Address ip = {};                            // as in ServiceInstance
-    runtime::CheckOptions check_options = {};
-
-    ServiceKey key() const { return {name, port, ip}; }
-  };
-  // The last order for a service of this host. Nullopt: there is no such service, or it was
-  // released.
-  virtual std::optional<Order> FindOrder(const ServiceKey& key) const = 0;
-  // The services of this host with this name and port, whatever their address.
-  virtual std::vector<ServiceKey> FindKeys(const std::string& name, uint16_t port) const = 0;
-
-  // 0: no connection holds the service.
-  using Holder = uint64_t;
-
-  // Registers a service or changes it. With a holder, it lives until Release(). Without one, a held
-  // service keeps its holder, and any other is kept until Remove(), also across restarts.
-  // kInvalidArgument: a value is wrong. kAlreadyExists: another connection holds the service, or it
-  // is in the config file. kFailedPrecondition: 64 services are there already.
-  virtual absl::Status Put(const Order& order, Holder holder) = 0;
-  // The connection has ended, so the program has, too. Does nothing if the service has another
-  // holder now.
-  virtual void Release(const ServiceKey& key, Holder holder) = 0;
-  // kNotFound: this host has no such service. kFailedPrecondition: it is in the config file.
-  virtual absl::Status Remove(const ServiceKey& key) = 0;
-};
+using model::KeptServer;
+using model::ServiceChange;
+using model::ServiceDirectory;
+using model::ServiceInstance;
+using model::ServiceSet;
+using model::ServiceStatus;
+using model::SharedServices;
 
 }  // namespace muster::api

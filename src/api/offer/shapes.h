@@ -10,7 +10,7 @@
 #include "src/api/offer/service_directory.h"
 #include "src/api/schema/schema.h"
 #include "src/base/time.h"
-#include "src/store/presence_store.h"
+#include "src/store/datastore/presence_store.h"
 #include "src/wire/message.h"
 
 // Fills in the answers of ../schema/schema.h.

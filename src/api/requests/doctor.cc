@@ -21,7 +21,7 @@
 #include "src/api/requests/routes.h"
 #include "src/base/error_codes.h"
 #include "src/base/user_event.h"
-#include "src/store/presence_store.h"
+#include "src/store/datastore/presence_store.h"
 #include "src/wire/attributes.h"
 #include "src/wire/level.h"
 

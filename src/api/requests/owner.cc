@@ -12,8 +12,8 @@
 #include "src/api/offer/near.h"
 #include "src/api/offer/shapes.h"
 #include "src/api/requests/routes.h"
-#include "src/api/services/rendezvous.h"
 #include "src/base/status_macros.h"
+#include "src/member/model/rendezvous.h"
 #include "src/wire/level.h"
 
 // The owner of a key.
@@ -41,8 +41,8 @@ class OwnerSearch {
       : context_(context),
         filter_(std::move(filter)),
         members_(context.backend),
-        all_{Rendezvous(key)},
-        near_{Rendezvous(key)},
+        all_{model::Rendezvous(key)},
+        near_{model::Rendezvous(key)},
         own_zone_(
             std::make_shared<std::string>(ZoneOfMember(context.backend, context.backend.self()))),
         choice_(*own_zone_, filter_.near_min()) {
@@ -56,7 +56,7 @@ class OwnerSearch {
     if (filter_.near_min() > 0) answer_.near = choice_.stays_near();
     const Drawing& drawing = answer_.near.value_or(false) ? near_ : all_;
     answer_.candidates = drawing.candidates;
-    if (const std::optional<Rendezvous::Candidate>& owner = drawing.rendezvous.owner()) {
+    if (const std::optional<model::Rendezvous::Candidate>& owner = drawing.rendezvous.owner()) {
       answer_.member = ReferTo(backend, owner->member);
       if (services_) answer_.address = AddressOf(*owner).ToString();
     }
@@ -73,10 +73,10 @@ class OwnerSearch {
 
  private:
   struct Drawing {
-    Rendezvous rendezvous;
+    model::Rendezvous rendezvous;
     int64_t candidates = 0;
 
-    void Add(const Rendezvous::Candidate& candidate) {
+    void Add(const model::Rendezvous::Candidate& candidate) {
       rendezvous.Add(candidate);
       ++candidates;
     }
@@ -96,7 +96,7 @@ class OwnerSearch {
     if (member.is_up() && filter_.tags().Matches(member.attributes().tags)) Add({member.id()});
     return true;
   }
-  void Add(const Rendezvous::Candidate& candidate) {
+  void Add(const model::Rendezvous::Candidate& candidate) {
     all_.Add(candidate);
     has_own_address_ = has_own_address_ || candidate.ip.is_set();
     if (filter_.near_min() == 0) return;
@@ -104,7 +104,7 @@ class OwnerSearch {
     choice_.Count(zone);
     if (zone == *own_zone_) near_.Add(candidate);
   }
-  Address AddressOf(const Rendezvous::Candidate& owner) const {
+  Address AddressOf(const model::Rendezvous::Candidate& owner) const {
     ServiceInstance service;
     service.member = owner.member;
     service.port = owner.port;

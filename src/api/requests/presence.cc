@@ -8,7 +8,7 @@
 #include "src/api/offer/parts.h"
 #include "src/api/offer/shapes.h"
 #include "src/api/requests/routes.h"
-#include "src/store/error_codes.h"
+#include "src/store/datastore/error_codes.h"
 
 // Lists and removes rows of the datastore.
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "src/base/error_codes.h"
+#include "src/member/schema/error_codes.h"  // IWYU pragma: export
 
 // The causes that the API and its client know. src/manual/trouble.md explains each one.
 
@@ -8,10 +9,7 @@ namespace muster::errors {
 
 // The request.
 inline constexpr ErrorCode kBadHttp{"bad_http", Kind::kInvalidArgument};
-inline constexpr ErrorCode kBadJson{"bad_json", Kind::kInvalidArgument};
-inline constexpr ErrorCode kBadService{"bad_service", Kind::kInvalidArgument};
 inline constexpr ErrorCode kAmbiguousService{"ambiguous_service", Kind::kFailedPrecondition};
-inline constexpr ErrorCode kBadField{"bad_field", Kind::kInvalidArgument};
 inline constexpr ErrorCode kBadParameter{"bad_parameter", Kind::kInvalidArgument};
 inline constexpr ErrorCode kBadPattern{"bad_pattern", Kind::kInvalidArgument};
 inline constexpr ErrorCode kRequestTooLarge{"request_too_large", Kind::kOutOfRange};

@@ -9,6 +9,7 @@
 #include "src/api/schema/json.h"
 #include "src/base/error.h"
 #include "src/base/time.h"
+#include "src/member/schema/service_reasons.h"
 
 // The events of this agent, in streams and in the history.
 
@@ -584,12 +585,11 @@ struct DoctorAnswer {
 
 // Requests and answers about services.
 
-// Why a service is down whose program may be well.
-inline constexpr char kMemberFailed[] = "the member failed";
-inline constexpr char kMemberAway[] = "the member is away";
-inline constexpr char kMemberLeft[] = "the member left";
-// Why a service is down that was taken from the list.
-inline constexpr char kServiceRemoved[] = "it was removed";
+using model::kMemberAway;
+using model::kMemberFailed;
+using model::kMemberLeft;
+using model::kServiceRemoved;
+
 // Why a server is kept.
 inline constexpr char kServerAccepts[] = "it accepts connections";
 inline constexpr char kServerIsAsked[] = "it is being asked";

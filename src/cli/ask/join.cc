@@ -4,8 +4,6 @@
 #include <vector>
 
 #include "src/agent/common/config.h"
-#include "src/agent/common/host_facts.h"
-#include "src/agent/keys/key_settings.h"
 #include "src/api/schema/error_codes.h"
 #include "src/api/schema/schema.h"
 #include "src/base/error_codes.h"
@@ -15,6 +13,8 @@
 #include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/common/user_file.h"
+#include "src/member/common/host_facts.h"
+#include "src/member/keys/key_settings.h"
 #include "src/runtime/peer_target.h"
 
 namespace muster::cli {
@@ -57,9 +57,9 @@ Result<std::vector<std::string>> ReadKeys(const Context& context, const std::str
                    "this agent is at " + context.transport.url(),
                    "run this on the agent's host, with --agent unix:PATH"};
   }
-  const std::string path = agent::FromUserFolder(file);
-  const agent::ActingAsOwner owner(path);  // with sudo, the file is still that of the user
-  const absl::StatusOr<seal::KeyRing> ring = agent::ReadKeyFile(path);
+  const std::string path = member::FromUserFolder(file);
+  const member::ActingAsOwner owner(path);  // with sudo, the file is still that of the user
+  const absl::StatusOr<seal::KeyRing> ring = member::ReadKeyFile(path);
   if (!ring.ok()) {
     return Failure(ExitCode::kUsage, Error::Of(ring.status()).During("cannot use the key file"));
   }

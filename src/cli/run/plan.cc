@@ -12,13 +12,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "src/agent/common/config.h"
-#include "src/agent/common/host_facts.h"
-#include "src/agent/services/service_set.h"
 #include "src/api/schema/error_codes.h"
 #include "src/api/schema/service_key.h"
 #include "src/base/strings.h"
 #include "src/cli/common/command.h"
 #include "src/cli/common/error_codes.h"
+#include "src/member/common/host_facts.h"
+#include "src/member/services/service_set.h"
 
 namespace muster::cli {
 namespace {
@@ -51,7 +51,7 @@ int SignalNamed(const std::string& text) {
 // An IP, or the first lasting one of an interface, IPv4 before IPv6.
 absl::StatusOr<Address> ReadOwnAddress(const std::string& text) {
   if (text.empty()) return Address();
-  const agent::HostFacts host = agent::ReadHostFacts();
+  const member::HostFacts host = member::ReadHostFacts();
   if (std::ranges::count(host.interfaces, text) == 0) {
     absl::StatusOr<Address> ip = api::ParseServiceIp(text);
     if (ip.ok() || Address::Parse(text).ok()) return ip;
@@ -61,7 +61,7 @@ absl::StatusOr<Address> ReadOwnAddress(const std::string& text) {
         "write an IP, or one of these interfaces: " + absl::StrJoin(host.interfaces, ", "));
   }
   for (const bool is_v4 : {true, false}) {
-    for (const agent::InterfaceAddress& each : host.addresses) {
+    for (const member::InterfaceAddress& each : host.addresses) {
       const bool fits = each.interface == text && each.address.is_v4() == is_v4;
       if (fits && !each.is_passing() && !each.address.is_link_local()) return each.address;
     }
@@ -108,7 +108,7 @@ Result<Plan> ReadPlan(const RunOptions& options) {
   plan.tags = *std::move(tags);
   std::sort(plan.tags.begin(), plan.tags.end());
   const std::string name = plan.service.substr(0, plan.service.rfind(':'));
-  if (const absl::Status valid = agent::CheckService(name, plan.port, plan.tags); !valid.ok()) {
+  if (const absl::Status valid = member::CheckService(name, plan.port, plan.tags); !valid.ok()) {
     return Failure(ExitCode::kUsage,
                    Error::Of(valid).During("'" + plan.service + "' cannot be a service"));
   }
@@ -117,7 +117,7 @@ Result<Plan> ReadPlan(const RunOptions& options) {
     return Failure(ExitCode::kUsage, Error::Of(ip.status()).During("bad value for --address"));
   plan.ip = *ip;
   runtime::CheckOptions check_options = options.check_options;
-  check_options.ca = agent::FromUserFolder(check_options.ca);
+  check_options.ca = member::FromUserFolder(check_options.ca);
   plan.check_text = options.check.empty() ? "tcp" : options.check;
   absl::StatusOr<runtime::CheckTarget> check =
       runtime::ParseCheck(plan.check_text, check_options, runtime::CheckSource::kCommandLine);

@@ -6,11 +6,11 @@
 #include <vector>
 
 #include "src/agent/common/config.h"
-#include "src/agent/common/host_facts.h"
 #include "src/base/time.h"
 #include "src/cli/common/command.h"
 #include "src/cli/common/failure.h"
 #include "src/cli/common/output.h"
+#include "src/member/common/host_facts.h"
 
 // `muster agent`, and `muster config check` and `muster config show`, which need no agent.
 
@@ -39,11 +39,11 @@ std::vector<OptionDef> AgentDefs(agent::Config* config, std::vector<OptionDef> o
 
 // Prints all that would stop an agent with these options.
 ExitCode RunConfigCheck(Output& output, const SettingsOptions& options,
-                        const agent::HostFacts& host);
+                        const member::HostFacts& host);
 
 // Prints the options with their defaults, as a config file.
 ExitCode RunConfigShow(Output& output, const SettingsOptions& options,
-                       const agent::HostFacts& host);
+                       const member::HostFacts& host);
 
 CommandDef AgentCommand();
 CommandDef ConfigCheckCommand();

@@ -56,7 +56,7 @@ Setting SettingOf(const OptionDef& def, const agent::Config& config) {
 
 Setting SettingOf(const agent::HandlerConfig& handler, const agent::Config& config) {
   Setting setting{"handler", Json::object(), "[[handler]]",
-                  "file " + agent::FromUserFolder(config.config_file)};
+                  "file " + member::FromUserFolder(config.config_file)};
   std::vector<std::string> match;
   if (!handler.types.empty()) match.push_back("type = " + ToToml(handler.types));
   if (!handler.name.empty()) match.push_back("name = " + ToToml(handler.name));
@@ -71,9 +71,9 @@ Setting SettingOf(const agent::HandlerConfig& handler, const agent::Config& conf
   return setting;
 }
 
-Setting SettingOf(const agent::ServiceConfig& service, const agent::Config& config) {
+Setting SettingOf(const member::ServiceConfig& service, const agent::Config& config) {
   Setting setting{"service", Json::object(), "[[service]]",
-                  "file " + agent::FromUserFolder(config.config_file)};
+                  "file " + member::FromUserFolder(config.config_file)};
   setting.toml += "\nname = " + ToToml(service.name) + "\nport = " + ToToml(service.port) +
                   "\ncheck = " + ToToml(service.check) + "\nevery = " + ToToml(service.every);
   if (!service.tags.empty()) setting.toml += "\ntags = " + ToToml(service.tags);
@@ -108,7 +108,7 @@ std::vector<Setting> SettingsOf(agent::Config* config) {
   for (const agent::HandlerConfig& handler : config->handlers) {
     settings.push_back(SettingOf(handler, *config));
   }
-  for (const agent::ServiceConfig& service : config->services) {
+  for (const member::ServiceConfig& service : config->services) {
     settings.push_back(SettingOf(service, *config));
   }
   return settings;
@@ -150,8 +150,8 @@ Json RenderJson(const std::vector<Setting>& settings, bool origin) {
 
 // Adds what the unit of the package sets, if the config file is that of its agent.
 agent::Config AsTheServiceSeesIt(agent::Config config) {
-  if (config.config_file != agent::kServiceConfigFile || !agent::HasPackagedAgent()) return config;
-  const std::vector<std::string> bases = agent::ServiceBases();
+  if (config.config_file != agent::kServiceConfigFile || !member::HasPackagedAgent()) return config;
+  const std::vector<std::string> bases = member::ServiceBases();
   if (config.data_dir.empty()) config.data_dir = bases[0];
   std::string& origin = config.origins["--socket"];
   if (origin.empty() || origin.starts_with("file")) {
@@ -162,8 +162,8 @@ agent::Config AsTheServiceSeesIt(agent::Config config) {
 }
 
 // Files are judged for the owner of the data folder, who need not be the user of this command.
-agent::Preparation PrepareForOwner(const agent::Config& config, const agent::HostFacts& host) {
-  const agent::ActingAsOwner owner(agent::CheckSettings(config, host).settings.data_dir);
+agent::Preparation PrepareForOwner(const agent::Config& config, const member::HostFacts& host) {
+  const member::ActingAsOwner owner(agent::CheckSettings(config, host).settings.data_dir);
   agent::Preparation prepared = agent::Prepare(config, host);
   prepared.problems.insert(prepared.problems.end(), prepared.broken_programs.begin(),
                            prepared.broken_programs.end());
@@ -182,7 +182,7 @@ agent::Preparation PrepareForOwner(const agent::Config& config, const agent::Hos
 }
 
 // Judges only what was read from the config file. Else each mistake there brings false ones.
-agent::Preparation JudgeWhatWasRead(const SettingsOptions& options, const agent::HostFacts& host) {
+agent::Preparation JudgeWhatWasRead(const SettingsOptions& options, const member::HostFacts& host) {
   if (options.is_file_unread) return {};
   agent::Preparation prepared = PrepareForOwner(AsTheServiceSeesIt(options.agent), host);
   std::erase_if(prepared.problems, [&options](const absl::Status& problem) {
@@ -194,7 +194,7 @@ agent::Preparation JudgeWhatWasRead(const SettingsOptions& options, const agent:
 }  // namespace
 
 ExitCode RunConfigCheck(Output& output, const SettingsOptions& options,
-                        const agent::HostFacts& host) {
+                        const member::HostFacts& host) {
   const agent::Config& config = options.agent;
   const agent::Preparation prepared = JudgeWhatWasRead(options, host);
   std::vector<Failure> problems = options.problems.value_or(std::vector<Failure>());
@@ -223,7 +223,7 @@ ExitCode RunConfigCheck(Output& output, const SettingsOptions& options,
 }
 
 ExitCode RunConfigShow(Output& output, const SettingsOptions& options,
-                       const agent::HostFacts& host) {
+                       const member::HostFacts& host) {
   const agent::Config seen = AsTheServiceSeesIt(options.agent);
   const absl::StatusOr<agent::Settings> resolved = agent::ResolveSettings(seen, host);
   if (!resolved.ok()) return output.Fail(FailureOf(resolved.status()));
@@ -259,7 +259,7 @@ CommandDef ConfigCheckCommand() {
   CommandDef command = {kConfigCheckText, values,
                         AgentDefs(&values->agent, {{"FILE", "", "", &values->file}}),
                         [](Outside& outside, const SettingsOptions& options) {
-                          return RunConfigCheck(outside.output, options, agent::ReadHostFacts());
+                          return RunConfigCheck(outside.output, options, member::ReadHostFacts());
                         }};
   values->problems.emplace();
   return command;
@@ -284,7 +284,7 @@ CommandDef ConfigShowCommand() {
           AgentDefs(&values->agent,
                     {{"--origin", "", "show where each value comes from", &values->origin}}),
           [](Outside& outside, const SettingsOptions& options) {
-            return RunConfigShow(outside.output, options, agent::ReadHostFacts());
+            return RunConfigShow(outside.output, options, member::ReadHostFacts());
           }};
 }
 

@@ -214,7 +214,7 @@ std::vector<Slot> SlotsOf(agent::HandlerConfig* handler) {
           {.key = "timeout", .text = &handler->timeout}};
 }
 
-std::vector<Slot> SlotsOf(agent::ServiceConfig* service) {
+std::vector<Slot> SlotsOf(member::ServiceConfig* service) {
   return {{.key = "name", .text = &service->name},
           {.key = "port", .text = &service->port},
           {.key = "check", .text = &service->check},
@@ -299,11 +299,11 @@ Result<ConfigFile> ReadConfigFile(const std::string& path, const std::set<std::s
 
 std::string DefaultConfigFile(const agent::Config& config) {
   const std::string folder =
-      config.data_dir.empty() ? agent::DefaultDataBase() : agent::FromUserFolder(config.data_dir);
+      config.data_dir.empty() ? member::DefaultDataBase() : member::FromUserFolder(config.data_dir);
   std::error_code error;
   // If the file cannot be seen, the agent must say so.
   const bool is_there = std::filesystem::exists(agent::kServiceConfigFile, error) || error;
-  const bool is_service = folder == agent::ServiceBases()[0] && !IsBesideAnother(config);
+  const bool is_service = folder == member::ServiceBases()[0] && !IsBesideAnother(config);
   return is_there && is_service ? agent::kServiceConfigFile : "";
 }
 

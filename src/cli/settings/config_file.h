@@ -21,7 +21,7 @@ struct ConfigItem {
 struct ConfigFile {
   std::vector<ConfigItem> items;  // in the order of the file
   std::vector<agent::HandlerConfig> handlers;
-  std::vector<agent::ServiceConfig> services;
+  std::vector<member::ServiceConfig> services;
   std::multimap<int, Failure> problems;  // by line
   // Tables that lack a value because of a problem, such as "[[handler]], number 2".
   std::vector<std::string> unread_tables;

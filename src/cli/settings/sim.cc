@@ -39,7 +39,7 @@ struct Asked {
 
 Result<ScenarioFile> ReadScenario(const SimOptions& options) {
   if (options.scenario.empty()) return ScenarioFile{SimSettings(options)};
-  const std::string path = agent::FromUserFolder(options.scenario);
+  const std::string path = member::FromUserFolder(options.scenario);
   constexpr size_t kScenarioBytesMax = size_t{64} << 20;
   const Result<std::string> text = ReadUserFile(
       {"scenario", path, kScenarioBytesMax, ExitCode::kUsage, "check the path after --scenario"});
@@ -299,7 +299,7 @@ Json RunToJson(const Asked& asked, const sim::RunResult& result) {
 // The failure, if the report could not be written.
 std::optional<Failure> WriteReport(const Asked& asked, const sim::RunResult& result,
                                    const std::string& report) {
-  const std::string path = agent::FromUserFolder(report);
+  const std::string path = member::FromUserFolder(report);
   std::ofstream file(path, std::ios::binary | std::ios::trunc);
   file << sim::PageOf(asked.plan, result, asked.command);
   file.close();

@@ -12,10 +12,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "src/on_demand/authorities.h"
 #include "src/runtime/checks/ca_certificates.h"
 #include "src/runtime/checks/error_codes.h"
 #include "src/runtime/checks/http_answer.h"
-#include "tools/third_party/authorities.h"
 
 namespace muster::runtime {
 

@@ -11,7 +11,7 @@
 #include "src/base/status_macros.h"
 #include "src/store/disk/durable_file.h"
 #include "src/store/disk/error_codes.h"
-#include "src/store/disk/sqlite_files.h"
+#include "src/store/sqlite/sqlite_files.h"
 
 namespace muster::store {
 namespace {

@@ -10,10 +10,10 @@
 #include "absl/status/statusor.h"
 #include "src/base/time.h"
 #include "src/base/user_event.h"
-#include "src/store/disk/sqlite_connection.h"
 #include "src/store/journal/journal_entry.h"
 #include "src/store/journal/journal_tables.h"
 #include "src/store/journal/journal_trimmer.h"
+#include "src/store/sqlite/sqlite_connection.h"
 
 namespace muster::store {
 

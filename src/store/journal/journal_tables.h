@@ -10,9 +10,9 @@
 #include "absl/status/statusor.h"
 #include "src/base/time.h"
 #include "src/base/user_event.h"
-#include "src/store/disk/sqlite_connection.h"
-#include "src/store/disk/sqlite_files.h"
 #include "src/store/journal/journal_entry.h"
+#include "src/store/sqlite/sqlite_connection.h"
+#include "src/store/sqlite/sqlite_files.h"
 
 namespace muster::store {
 

@@ -7,16 +7,16 @@
 #include <cstring>
 
 #include "absl/strings/str_cat.h"
-#include "src/agent/inquiries/inquiry_messages.h"
-#include "src/agent/keys/key_messages.h"
-#include "src/agent/queries/query_texts.h"
-#include "src/agent/services/service_set.h"
 #include "src/base/check.h"
 #include "src/core/asking/asking.h"
 #include "src/core/asking/query_messages.h"
 #include "src/core/events/bundles.h"
 #include "src/core/events/patches.h"
 #include "src/core/guests/fields.h"
+#include "src/member/keys/key_messages.h"
+#include "src/member/queries/inquiry_messages.h"
+#include "src/member/queries/query_texts.h"
+#include "src/member/services/service_set.h"
 #include "src/seal/datagram_sealer.h"
 #include "src/seal/stream_sealer.h"
 #include "src/wire/codec.h"
@@ -259,20 +259,20 @@ void AddSecond(Messages& messages) {
 }
 
 void AddAgent(Messages& messages) {
-  const auto text = [](const auto& value) { return agent::ToText(value); };
-  using Change = agent::KeyChange;
-  messages["keys/list"] = Sample(Change(), text, agent::ParseKeyChange);
+  const auto text = [](const auto& value) { return member::ToText(value); };
+  using Change = member::KeyChange;
+  messages["keys/list"] = Sample(Change(), text, member::ParseKeyChange);
   messages["keys/add"] =
-      Sample(Change::Add(*seal::ClusterKey::FromText(kKeyText)), text, agent::ParseKeyChange);
-  messages["keys/use"] = Sample(Change{Change::Kind::kUse, 5}, text, agent::ParseKeyChange);
-  messages["keys/remove"] = Sample(Change{Change::Kind::kRemove, 5}, text, agent::ParseKeyChange);
-  messages["keys/state"] = Sample(agent::KeyState{seal::Encryption::kOn, {5, 6}, 6, "disk full"},
-                                  text, agent::ParseKeyState);
-  messages["reach/question"] = Sample(agent::Inquiry(), text, agent::ParseInquiry);
+      Sample(Change::Add(*seal::ClusterKey::FromText(kKeyText)), text, member::ParseKeyChange);
+  messages["keys/use"] = Sample(Change{Change::Kind::kUse, 5}, text, member::ParseKeyChange);
+  messages["keys/remove"] = Sample(Change{Change::Kind::kRemove, 5}, text, member::ParseKeyChange);
+  messages["keys/state"] = Sample(member::KeyState{seal::Encryption::kOn, {5, 6}, 6, "disk full"},
+                                  text, member::ParseKeyState);
+  messages["reach/question"] = Sample(member::Inquiry(), text, member::ParseInquiry);
   messages["reach/answer"] =
-      Sample(agent::ReachAnswer{true, false, 5}, text, agent::ParseReachAnswer);
+      Sample(member::ReachAnswer{true, false, 5}, text, member::ParseReachAnswer);
   messages["why/question"] =
-      Sample(agent::Inquiry{agent::Inquiry::Kind::kEvidence, Id(1)}, text, agent::ParseInquiry);
+      Sample(member::Inquiry{member::Inquiry::Kind::kEvidence, Id(1)}, text, member::ParseInquiry);
 
   core::Evidence evidence;
   evidence.subject = Id(1), evidence.is_accuser = true, evidence.pings = 5, evidence.streams = 6;
@@ -280,22 +280,22 @@ void AddAgent(Messages& messages) {
   evidence.began = kThen, evidence.last_try = evidence.ended = kThen + Duration::Seconds(4);
   evidence.votes = {1, 2, 3, 4}, evidence.relays = {{Id(2), true}}, evidence.reached_by = {Id(3)};
   messages["why/answer"] = Sample(
-      std::vector{evidence}, [](const auto& all) { return agent::EvidenceText(all, Id(1), kNow); },
-      [](std::string_view bytes) { return agent::ParseEvidence(bytes, Id(1), kNow); });
+      std::vector{evidence}, [](const auto& all) { return member::EvidenceText(all, Id(1), kNow); },
+      [](std::string_view bytes) { return member::ParseEvidence(bytes, Id(1), kNow); });
 
-  const agent::ServiceSet services = {
+  const member::ServiceSet services = {
       {"api", 9000, api::ServiceStatus::kUp, "", kThen, {{"v", "2"}}},
       {"db", 5432, api::ServiceStatus::kDraining, "", kThen, {}},
       {"web", 8080, api::ServiceStatus::kDown, "exit code 1", kThen, {}}};
   messages["services"] = Sample(
-      services, [](const auto& set) { return agent::EncodeServices(set, kNow); },
-      [](std::string_view bytes) { return agent::DecodeServices(bytes, kNow); });
-  agent::ServiceSet addressed = services;
+      services, [](const auto& set) { return member::EncodeServices(set, kNow); },
+      [](std::string_view bytes) { return member::DecodeServices(bytes, kNow); });
+  member::ServiceSet addressed = services;
   addressed[0].ip = Address::V4(0x0a010002, 0);
   addressed[2].ip = Address::Parse("fd00::2")->WithPort(0);
   messages["fourth/own_addresses"] = Sample(
-      addressed, [](const auto& set) { return agent::EncodeServices(set, kNow); },
-      [](std::string_view bytes) { return agent::DecodeServices(bytes, kNow); });
+      addressed, [](const auto& set) { return member::EncodeServices(set, kNow); },
+      [](std::string_view bytes) { return member::DecodeServices(bytes, kNow); });
 }
 
 // What version 3 of the formats has added.
@@ -309,27 +309,28 @@ void AddThird(Messages& messages) {
 
   // A patch as a whole: the change of a set, and the hash of the set that it leads to.
   constexpr TimePoint kBefore = kThen + Duration::Seconds(1);
-  const agent::Service db = {"db", 5432, api::ServiceStatus::kUp, "", kThen, {{"role", "main"}}};
-  const agent::ServiceSet old = {{"api", 9000, api::ServiceStatus::kUp, "", kThen, {}},
-                                 db,
-                                 {"web", 8080, api::ServiceStatus::kUp, "", kThen, {}}};
-  const agent::ServiceSet services = {
+  const member::Service db = {"db", 5432, api::ServiceStatus::kUp, "", kThen, {{"role", "main"}}};
+  const member::ServiceSet old = {{"api", 9000, api::ServiceStatus::kUp, "", kThen, {}},
+                                  db,
+                                  {"web", 8080, api::ServiceStatus::kUp, "", kThen, {}}};
+  const member::ServiceSet services = {
       db, {"web", 8080, api::ServiceStatus::kDown, "exit code 1", kBefore, {{"v", "2"}}}};
   UserEvent value;
-  value.version = 5, value.payload = agent::EncodeServices(old, kBefore);
-  const auto write = [=](const agent::ServiceSet& set) {
+  value.version = 5, value.payload = member::EncodeServices(old, kBefore);
+  const auto write = [=](const member::ServiceSet& set) {
     UserEvent next;
-    next.version = 6, next.payload = agent::EncodeServices(set, kNow);
-    const auto patch = core::events::MakePatch(agent::ApplyServiceChange, value, next,
-                                               agent::EncodeServiceChange(old, kBefore, set, kNow));
+    next.version = 6, next.payload = member::EncodeServices(set, kNow);
+    const auto patch =
+        core::events::MakePatch(member::ApplyServiceChange, value, next,
+                                member::EncodeServiceChange(old, kBefore, set, kNow));
     MUSTER_CHECK(patch != nullptr);
     return patch->payload;
   };
   const auto read = [=](std::string_view bytes) {
     UserEvent patch;
     patch.payload = bytes;
-    const UserEventRef next = core::events::ApplyPatch(agent::ApplyServiceChange, value, patch);
-    return agent::DecodeServices(next == nullptr ? "" : next->payload, kNow);
+    const UserEventRef next = core::events::ApplyPatch(member::ApplyServiceChange, value, patch);
+    return member::DecodeServices(next == nullptr ? "" : next->payload, kNow);
   };
   messages["third/services_patch"] = Sample(services, write, read);
 }
@@ -379,7 +380,7 @@ void AddQueries(Messages& messages) {
   messages["query/query_piece"] = OfGuest(asking::QueryPiece{ref, 2, "rest"});
   messages["query/answer_piece"] = OfGuest(asking::AnswerPiece{ref, 2, "rest"});
   const api::MemberSummary summary{Duration::Millis(300), "away", 1, 2, 4, 3, uint64_t{1} << 40, 6};
-  messages["query/summary"] = Sample(summary, agent::EncodeSummary, agent::DecodeSummary);
+  messages["query/summary"] = Sample(summary, member::EncodeSummary, member::DecodeSummary);
 }
 
 }  // namespace

@@ -2,7 +2,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "src/api/services/rendezvous.h"
 #include "src/core/events/forks.h"
 #include "src/core/events/mark_table.h"
 #include "src/core/events/retained.h"
@@ -10,6 +9,7 @@
 #include "src/core/members/member_table.h"
 #include "src/core/probing/rings.h"
 #include "src/core/syncing/sync.h"
+#include "src/member/model/rendezvous.h"
 #include "src/seal/cluster_key.h"
 #include "src/seal/host_key.h"
 #include "src/wire/attributes.h"
@@ -63,11 +63,11 @@ void AddTable(Results& results) {
 void AddOwners(Results& results) {
   for (const char* key : {"a", "nightly-backup", "user:7", "user:8"}) {
     for (const uint16_t port : {0, 8080}) {
-      api::Rendezvous choice(key);
+      model::Rendezvous choice(key);
       for (uint32_t number = 1; number <= kMembers; ++number) choice.Add({Id(number), port});
       results[absl::StrCat("owner/", key, "/", port)] = choice.owner()->member.ToHex();
     }
-    api::Rendezvous among_containers(key);
+    model::Rendezvous among_containers(key);
     for (uint32_t number = 1; number <= kMembers; ++number)
       among_containers.Add({Id(1), 80, Address::V4(0x0a010000 + number, 0)});
     results[absl::StrCat("owner/", key, "/containers")] = among_containers.owner()->ip.IpToString();

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_join.h"
-#include "src/store/presence_factory.h"
+#include "src/store/datastore/presence_factory.h"
 
 namespace muster::store::contract {
 namespace {

@@ -11,7 +11,7 @@
 #include "absl/status/status.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
-#include "src/store/presence_store.h"
+#include "src/store/datastore/presence_store.h"
 #include "tests/store/contract/session.h"
 
 // What presence_store.h promises, as tests that know no back end. README.md says how a back end

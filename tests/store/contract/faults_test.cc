@@ -8,8 +8,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "src/store/error_codes.h"
-#include "src/store/presence_factory.h"
+#include "src/store/datastore/error_codes.h"
+#include "src/store/datastore/presence_factory.h"
 #include "tests/store/contract/contract.h"
 #include "tests/store/servers/impostor.h"
 

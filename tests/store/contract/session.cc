@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "src/base/hash.h"
-#include "src/store/presence_factory.h"
+#include "src/store/datastore/presence_factory.h"
 
 namespace muster::store::contract {
 namespace {

@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
-#include "src/store/presence_store.h"
+#include "src/store/datastore/presence_store.h"
 #include "tests/store/contract/store_loop.h"
 
 namespace muster::store::contract {

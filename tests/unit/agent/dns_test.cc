@@ -14,18 +14,18 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "src/agent/common/folder_writer.h"
 #include "src/agent/dns/dns_doctor.h"
 #include "src/agent/dns/dns_keeper.h"
 #include "src/agent/dns/name_table.h"
-#include "src/agent/services/service_keeper.h"
 #include "src/api/offer/driver_backend.h"
 #include "src/base/error_codes.h"
 #include "src/dns/server.h"
+#include "src/member/common/folder_writer.h"
+#include "src/member/services/service_keeper.h"
 #include "src/runtime/driver.h"
 #include "src/runtime/sockaddr.h"
 #include "tests/testing/temp_folder.h"
-#include "tests/unit/agent/test_host.h"
+#include "tests/unit/member/test_host.h"
 #include "tests/unit/runtime/loop.h"
 
 namespace muster::agent {
@@ -330,8 +330,8 @@ class DnsKeeperTest : public testing::Test {
  protected:
   struct Agent {
     const TempFolder folder;
-    std::unique_ptr<FolderWriter> writer;
-    std::unique_ptr<ServiceKeeper> services;
+    std::unique_ptr<member::FolderWriter> writer;
+    std::unique_ptr<member::ServiceKeeper> services;
     std::unique_ptr<runtime::Driver> driver;
     std::unique_ptr<api::DriverBackend> backend;
     std::unique_ptr<DnsKeeper> dns;
@@ -343,10 +343,10 @@ class DnsKeeperTest : public testing::Test {
   // It joins member 1.
   Agent& Start(uint64_t number) {
     Agent& agent = agents_[number];
-    runtime::Driver::Config config = LoopbackMember(number, 1);
+    runtime::Driver::Config config = member::LoopbackMember(number, 1);
     if (number != 1) config.seeds = {agents_.at(1).driver->bound().ToString()};
-    agent.writer = std::make_unique<FolderWriter>(loop_.get(), agent.folder.path());
-    agent.services = std::make_unique<ServiceKeeper>(ServiceKeeper::Options{
+    agent.writer = std::make_unique<member::FolderWriter>(loop_.get(), agent.folder.path());
+    agent.services = std::make_unique<member::ServiceKeeper>(member::ServiceKeeper::Options{
         agent.writer.get(), config.identity.id, config.bind, [](const api::ServiceChange&) {}});
     core::events::Port* user_events = nullptr;
     config.start.guests = {core::events::MakeGuest({}, &user_events), agent.services->MakeGuest()};
@@ -370,7 +370,7 @@ class DnsKeeperTest : public testing::Test {
     agent.dns->Close();
     agent.services->Close(false);
     loop_.Close(*agent.driver);
-    EXPECT_TRUE(Flush(loop_, *agent.writer));
+    EXPECT_TRUE(member::Flush(loop_, *agent.writer));
     agents_.erase(number);
   }
   // Asks for the A records of the name, and returns the counter that rose: "found", "stale", ...
@@ -397,8 +397,8 @@ class DnsKeeperTest : public testing::Test {
     }
     return Ask(agent, name) == result;
   }
-  static ServiceKeeper::Order Web(uint16_t port) {
-    ServiceKeeper::Order order;
+  static member::ServiceKeeper::Order Web(uint16_t port) {
+    member::ServiceKeeper::Order order;
     order.name = "web";
     order.port = port;
     return order;

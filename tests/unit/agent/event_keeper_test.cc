@@ -14,7 +14,7 @@
 
 #include "src/runtime/loop/clock.h"
 #include "tests/testing/temp_folder.h"
-#include "tests/unit/agent/test_host.h"
+#include "tests/unit/member/test_host.h"
 #include "tests/unit/runtime/loop.h"
 
 namespace muster::agent {
@@ -126,7 +126,7 @@ class EventKeeperTest : public testing::Test {
   }
   void Stop() {
     keeper_->Close();
-    EXPECT_TRUE(Flush(loop_, writer_));
+    EXPECT_TRUE(member::Flush(loop_, writer_));
   }
 
   static std::string TextOf(const JournalEntry& entry) {
@@ -166,7 +166,7 @@ class EventKeeperTest : public testing::Test {
   const TempFolder temp_;
   const std::string folder_ = temp_.path();
   runtime::Loop loop_;
-  FolderWriter writer_{loop_.get(), folder_};
+  member::FolderWriter writer_{loop_.get(), folder_};
   uint64_t epoch_ = 4;
   std::unique_ptr<EventKeeper> keeper_;
   std::unique_ptr<FakeNode> node_;
@@ -293,7 +293,7 @@ TEST_F(EventKeeperTest, ARestartWaitsUntilEverythingIsWritten) {
       keeper_->Send(Draft("2"), [](const EventKeeper::Sent&) {});
       node_->Receive("3");
     }
-    ASSERT_TRUE(Flush(loop_, writer_));
+    ASSERT_TRUE(member::Flush(loop_, writer_));
     EXPECT_EQ(OnDisk().size(), before.size() + (is_writing ? 3 : 1));
   }
 }
@@ -402,7 +402,7 @@ TEST_F(EventKeeperTest, EventsDoNotWaitForASlowDisk) {
     node_->Receive("3");
     ASSERT_TRUE(WaitSeen({"peer:1", "self:2", "peer:3"}));
     EXPECT_EQ(OnDisk(), Strings{"peer:1"});
-    EXPECT_FALSE(Flush(loop_, writer_)) << "a stop or a restart does not wait either";
+    EXPECT_FALSE(member::Flush(loop_, writer_)) << "a stop or a restart does not wait either";
   }
   EXPECT_TRUE(loop_.RunUntil([&] { return OnDisk().size() == 3; }));
   EXPECT_EQ(OnDisk(), (Strings{"peer:1", "self:2", "peer:3"}));
@@ -430,7 +430,7 @@ TEST_F(EventKeeperTest, ManyEventsShareOneWaitForTheDisk) {
     EXPECT_EQ(OnDisk(), (Strings{"self:0", "self:1"}));
   });
   EXPECT_FALSE(sent);
-  ASSERT_TRUE(Flush(loop_, writer_));
+  ASSERT_TRUE(member::Flush(loop_, writer_));
   ASSERT_TRUE(sent);
   EXPECT_EQ(sent.value_or(EventKeeper::SentAll()).taken,
             (std::vector<Sequence>{{epoch_, 1}, {epoch_, 2}}));
@@ -442,7 +442,7 @@ TEST_F(EventKeeperTest, TheNodeLearnsWhenTheDiskIsBehind) {
   for (size_t i = 0; i < (EventKeeper::kBehindAfter + 1) * EventKeeper::kFullEvents; ++i)
     node_->Receive("x");
   EXPECT_TRUE(node_->is_behind);
-  ASSERT_TRUE(Flush(loop_, writer_));
+  ASSERT_TRUE(member::Flush(loop_, writer_));
   EXPECT_FALSE(node_->is_behind);
 }
 

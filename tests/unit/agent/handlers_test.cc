@@ -12,8 +12,8 @@
 
 #include "src/agent/handlers/handler_settings.h"
 #include "src/runtime/programs/program_run.h"
-#include "tests/testing/log_lines.h"
 #include "tests/testing/temp_folder.h"
+#include "tests/unit/agent/log_lines.h"
 #include "tests/unit/api/fakes.h"
 #include "tests/unit/runtime/loop.h"
 

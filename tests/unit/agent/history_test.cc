@@ -15,7 +15,7 @@
 #include "src/agent/history/history_index.h"
 #include "src/agent/history/history_keeper.h"
 #include "tests/testing/temp_folder.h"
-#include "tests/unit/agent/test_host.h"
+#include "tests/unit/member/test_host.h"
 #include "tests/unit/runtime/loop.h"
 
 namespace muster::agent {
@@ -333,7 +333,7 @@ class HistoryKeeperTest : public Folder {
   }
   // A slow build can need longer for a large batch than a stop would wait.
   void Drain() {
-    Flush(loop_, writer_);
+    member::Flush(loop_, writer_);
     uv_run(loop_.get(), UV_RUN_DEFAULT);
   }
   static int64_t TimeNow() { return Clocks::Now().wall_us; }
@@ -348,7 +348,7 @@ class HistoryKeeperTest : public Folder {
   }
 
   runtime::Loop loop_;
-  FolderWriter writer_{loop_.get(), folder_};
+  member::FolderWriter writer_{loop_.get(), folder_};
   std::unique_ptr<HistoryKeeper> keeper_;
   std::vector<std::string> told_;
   uint64_t number_ = 0;

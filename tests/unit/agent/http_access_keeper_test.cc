@@ -6,7 +6,7 @@
 #include <string>
 
 #include "tests/testing/certificates.h"
-#include "tests/testing/log_lines.h"
+#include "tests/unit/agent/log_lines.h"
 #include "tests/unit/runtime/loop.h"
 
 namespace muster::agent {

@@ -1,4 +1,4 @@
-#include "src/agent/presence_keeper.h"
+#include "src/agent/datastore/presence_keeper.h"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "src/runtime/loop/clock.h"
-#include "tests/unit/agent/test_host.h"
+#include "tests/unit/member/test_host.h"
 #include "tests/unit/runtime/loop.h"
 #include "tests/unit/store/memory_store.h"
 
@@ -43,7 +43,8 @@ class PresenceKeeperTest : public testing::Test {
   TestHost& Start(uint64_t number, std::optional<uint64_t> id = std::nullopt) {
     hosts_.push_back(std::make_unique<TestHost>());
     TestHost* const host = hosts_.back().get();
-    auto driver = runtime::Driver::Start(loop_.get(), LoopbackMember(id.value_or(number), number));
+    auto driver =
+        runtime::Driver::Start(loop_.get(), member::LoopbackMember(id.value_or(number), number));
     EXPECT_TRUE(driver.ok()) << driver.status();
     host->driver = *std::move(driver);
     PresenceKeeper::Options options;

@@ -1,4 +1,4 @@
-#include "src/agent/presence_plan.h"
+#include "src/agent/datastore/presence_plan.h"
 
 #include <algorithm>
 #include <cstddef>

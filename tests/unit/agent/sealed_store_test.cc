@@ -1,4 +1,4 @@
-#include "src/agent/keys/sealed_store.h"
+#include "src/agent/datastore/sealed_store.h"
 
 #include <gtest/gtest.h>
 

@@ -19,15 +19,15 @@ TEST(SecretsTest, AFileThatEverybodyCanReadIsNamedWithItsRemedy) {
   const std::string path = folder / "datastore";
   for (const mode_t mode : {0600, 0640, 0660}) {
     folder.Write("datastore", "redis://:secret@10.0.0.9", mode);
-    EXPECT_EQ(WarnOfOpenSecret(path).Line(), "") << mode;
+    EXPECT_EQ(member::WarnOfOpenSecret(path).Line(), "") << mode;
   }
   for (const mode_t mode : {0644, 0602}) {
     folder.Write("datastore", "redis://:secret@10.0.0.9", mode);
-    EXPECT_EQ(WarnOfOpenSecret(path).Line(),
+    EXPECT_EQ(member::WarnOfOpenSecret(path).Line(),
               "every user of this host can read or change the secret in " + path +
                   "; run: chmod o= " + path);
   }
-  EXPECT_EQ(WarnOfOpenSecret(folder / "none").Line(), "");
+  EXPECT_EQ(member::WarnOfOpenSecret(folder / "none").Line(), "");
 }
 
 TEST(SecretsTest, ACrashLeavesNoCoreDump) {

@@ -18,11 +18,11 @@ namespace {
 
 using Strings = std::vector<std::string>;
 
-HostFacts Host() {
-  HostFacts host;
+member::HostFacts Host() {
+  member::HostFacts host;
   host.host_name = "web-1";
   host.addresses = {{"lo", *Address::Parse("127.0.0.1")}, {"eth0", *Address::Parse("10.0.0.5")}};
-  for (InterfaceAddress& entry : host.addresses) entry.address = entry.address.WithPort(0);
+  for (member::InterfaceAddress& entry : host.addresses) entry.address = entry.address.WithPort(0);
   host.data_base = "/var/lib/muster";
   host.run_base = "/run/muster";
   return host;
@@ -48,13 +48,13 @@ Config With(const std::string& flags) {
   return config;
 }
 
-Settings Resolved(const std::string& flags, const HostFacts& host = Host()) {
+Settings Resolved(const std::string& flags, const member::HostFacts& host = Host()) {
   absl::StatusOr<Settings> settings = ResolveSettings(With(flags), host);
   EXPECT_TRUE(settings.ok()) << flags << ": " << settings.status();
   return settings.ok() ? *std::move(settings) : Settings();
 }
 
-absl::Status ErrorOf(const std::string& flags, const HostFacts& host = Host()) {
+absl::Status ErrorOf(const std::string& flags, const member::HostFacts& host = Host()) {
   return ResolveSettings(With(flags), host).status();
 }
 
@@ -313,7 +313,7 @@ TEST(SettingsTest, LimitsAreReachedExactly) {
 }
 
 TEST(SettingsTest, AMissingFactOfTheHostIsNotAUsageError) {
-  HostFacts host = Host();
+  member::HostFacts host = Host();
   host.data_base = "";
   EXPECT_EQ(ErrorOf("", host).code(), absl::StatusCode::kFailedPrecondition);
   host = Host();
@@ -322,7 +322,7 @@ TEST(SettingsTest, AMissingFactOfTheHostIsNotAUsageError) {
 }
 
 TEST(SettingsTest, ABadHostNameAsksForAName) {
-  HostFacts host = Host();
+  member::HostFacts host = Host();
   host.host_name = "bad_host!";
   EXPECT_NE(ErrorOf("", host).ToString().find("--name"), std::string::npos) << ErrorOf("", host);
 }
@@ -343,11 +343,11 @@ TEST(SettingsTest, DifferencesThatNeedARestart) {
 }
 
 TEST(SettingsTest, AnInterfaceCanBeAdvertised) {
-  HostFacts host = Host();
+  member::HostFacts host = Host();
   host.interfaces = {"lo", "eth0"};
   EXPECT_EQ(Resolved("--advertise=eth0", host).advertise.ToString(), "10.0.0.5:7946");
   EXPECT_EQ(Resolved("--advertise=eth0", host).address_rule,
-            (AddressRule{AddressRule::Versions::kByPeers, "eth0"}));
+            (member::AddressRule{member::AddressRule::Versions::kByPeers, "eth0"}));
   for (const std::string wrong : {"localhost", "web-1.example", "10.0.0.256", "10.0.0.0/24", "7946",
                                   "eth0:7946", "sixteen-letters-"}) {
     const absl::Status error = ErrorOf("--advertise=" + wrong, host);
@@ -366,12 +366,12 @@ TEST(SettingsTest, AMissingInterfaceIsNoMistake) {
 }
 
 TEST(SettingsTest, TheStateOfTheHostIsNoChangeOfTheSettings) {
-  HostFacts ipv6_only = Host(), offline = Host();
+  member::HostFacts ipv6_only = Host(), offline = Host();
   ipv6_only.addresses[1].address = Address::Parse("fd00::5")->WithPort(0);
   offline.addresses.pop_back();
   EXPECT_EQ(Resolved("", ipv6_only).bind.ToString(), "[::]:7946");
   for (const char* flags : {"", "--advertise=eth0", "--advertise=eth0 --bind=10.0.0.5"}) {
-    for (const HostFacts& host : {ipv6_only, offline}) {
+    for (const member::HostFacts& host : {ipv6_only, offline}) {
       EXPECT_EQ(FixedDifferences(Resolved(flags), Resolved(flags, host)), Strings{}) << flags;
     }
   }

@@ -17,14 +17,14 @@
 #include <string>
 
 #include "src/agent/common/config.h"
-#include "src/agent/common/host_facts.h"
-#include "src/agent/common/start_failure.h"
-#include "src/agent/own_identity.h"
 #include "src/agent/running_agent.h"
 #include "src/agent/start/logging.h"
 #include "src/base/check.h"
 #include "src/base/error_codes.h"
 #include "src/core/common/event.h"
+#include "src/member/common/host_facts.h"
+#include "src/member/common/start_failure.h"
+#include "src/member/own_identity.h"
 #include "tests/testing/error_parts.h"
 #include "tests/testing/temp_folder.h"
 
@@ -32,16 +32,18 @@ namespace muster::agent {
 namespace {
 
 TEST(FailureTest, ThreeLinesAtTheMost) {
-  EXPECT_EQ(FormatFailure(UsageError("what", "", "")), "error: what\n");
-  EXPECT_EQ(FormatFailure(UsageError("what", "fact", "a")), "error: what\n  fact\n  try: a\n");
-  EXPECT_EQ(FormatFailure(UsageError("", "fact", "a")), "error: fact\n  try: a\n");
-  EXPECT_EQ(FormatFailure(UsageError("a\n\x1b[31m", "", "")), "error: a??[31m\n");
+  EXPECT_EQ(member::FormatFailure(member::UsageError("what", "", "")), "error: what\n");
+  EXPECT_EQ(member::FormatFailure(member::UsageError("what", "fact", "a")),
+            "error: what\n  fact\n  try: a\n");
+  EXPECT_EQ(member::FormatFailure(member::UsageError("", "fact", "a")), "error: fact\n  try: a\n");
+  EXPECT_EQ(member::FormatFailure(member::UsageError("a\n\x1b[31m", "", "")), "error: a??[31m\n");
 }
 
 TEST(FailureTest, TheRemedyOfAParserWins) {
-  EXPECT_EQ(BadSetting("--a", "b", Error(errors::kBadAddress, "fact", "own"), "other").Line(),
-            "bad value for --a: 'b'; fact; own");
-  EXPECT_EQ(BadSetting("--a", "b", absl::DataLossError("fact"), "other").remedy, "other");
+  EXPECT_EQ(
+      member::BadSetting("--a", "b", Error(errors::kBadAddress, "fact", "own"), "other").Line(),
+      "bad value for --a: 'b'; fact; own");
+  EXPECT_EQ(member::BadSetting("--a", "b", absl::DataLossError("fact"), "other").remedy, "other");
 }
 
 TEST(StopReasonTest, NamesTheFactAndTheRemedy) {
@@ -50,11 +52,11 @@ TEST(StopReasonTest, NamesTheFactAndTheRemedy) {
   event.SetError(
       {errors::kNameTaken, "the name 'n1' is held; it is ours", "choose another --name"});
   EXPECT_EQ(
-      PartsOf(StopReason(event)),
+      PartsOf(member::StopReason(event)),
       "the cluster refused this agent\nthe name 'n1' is held; it is ours\nchoose another --name");
   event.type = core::EventType::kIsolationLasts;
   event.detail = "";
-  EXPECT_EQ(PartsOf(StopReason(event)),
+  EXPECT_EQ(PartsOf(member::StopReason(event)),
             "this agent is isolated, so it stops (--on-isolation exit)\n"
             "no other member answers\ncheck the network of this host, then start the agent again");
 }
@@ -75,36 +77,36 @@ TEST(RandomTest, BitsDiffer) { EXPECT_NE(RandomBits(), RandomBits()); }
 
 TEST(ConfigTest, UserFolders) {
   setenv("BUILD_WORKING_DIRECTORY", "/a/b", 1);
-  EXPECT_EQ(FromUserFolder("c"), "/a/b/c");
-  EXPECT_EQ(FromUserFolder("../c/./d"), "/a/c/d");
-  EXPECT_EQ(FromUserFolder("/c"), "/c");
-  EXPECT_EQ(FromUserFolder(""), "");
+  EXPECT_EQ(member::FromUserFolder("c"), "/a/b/c");
+  EXPECT_EQ(member::FromUserFolder("../c/./d"), "/a/c/d");
+  EXPECT_EQ(member::FromUserFolder("/c"), "/c");
+  EXPECT_EQ(member::FromUserFolder(""), "");
   unsetenv("BUILD_WORKING_DIRECTORY");
-  EXPECT_EQ(FromUserFolder("c"), (std::filesystem::current_path() / "c").string());
+  EXPECT_EQ(member::FromUserFolder("c"), (std::filesystem::current_path() / "c").string());
 }
 
 TEST(ConfigTest, DefaultDataBase) {
   if (geteuid() == 0) {
-    EXPECT_EQ(DefaultDataBase(), "/var/lib/muster");
+    EXPECT_EQ(member::DefaultDataBase(), "/var/lib/muster");
     return;
   }
   setenv("XDG_STATE_HOME", "/x/state", 1);
-  EXPECT_EQ(DefaultDataBase(), "/x/state/muster");
+  EXPECT_EQ(member::DefaultDataBase(), "/x/state/muster");
   setenv("XDG_STATE_HOME", "relative", 1);
   setenv("HOME", "/home/ann", 1);
-  EXPECT_EQ(DefaultDataBase(), "/home/ann/.local/state/muster");
+  EXPECT_EQ(member::DefaultDataBase(), "/home/ann/.local/state/muster");
 }
 
 TEST(HostFactsTest, ReadsThisHost) {
-  const HostFacts facts = ReadHostFacts();
+  const member::HostFacts facts = member::ReadHostFacts();
   EXPECT_FALSE(facts.host_name.empty());
-  for (const InterfaceAddress& entry : facts.addresses) {
+  for (const member::InterfaceAddress& entry : facts.addresses) {
     EXPECT_FALSE(entry.interface.empty());
     EXPECT_EQ(entry.address.port(), 0);
   }
-  EXPECT_EQ(FindGroup("root"), std::optional<gid_t>(0));
-  EXPECT_EQ(FindGroup("42"), std::optional<gid_t>(42));
-  EXPECT_FALSE(FindGroup("no-such-group").has_value());
+  EXPECT_EQ(member::FindGroup("root"), std::optional<gid_t>(0));
+  EXPECT_EQ(member::FindGroup("42"), std::optional<gid_t>(42));
+  EXPECT_FALSE(member::FindGroup("no-such-group").has_value());
 }
 
 // The statements of death tests run in a process of their own.

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "src/api/context/change_logs.h"
-#include "src/api/services/rendezvous.h"
+#include "src/member/model/rendezvous.h"
 #include "tests/unit/api/fakes.h"
 
 namespace muster::api {
@@ -15,21 +15,22 @@ namespace {
 constexpr int kKeys = 100'000;
 
 // Ids are hashes of public keys.
-std::vector<Rendezvous::Candidate> Candidates(size_t count) {
-  std::vector<Rendezvous::Candidate> candidates;
+std::vector<model::Rendezvous::Candidate> Candidates(size_t count) {
+  std::vector<model::Rendezvous::Candidate> candidates;
   for (size_t i = 1; i <= count; ++i) candidates.push_back({{Mix64(i), Mix64(~i)}});
   return candidates;
 }
 
-Rendezvous::Candidate OwnerOf(int key, const std::vector<Rendezvous::Candidate>& candidates) {
-  Rendezvous drawing("user:" + std::to_string(key));
-  for (const Rendezvous::Candidate& candidate : candidates) drawing.Add(candidate);
+model::Rendezvous::Candidate OwnerOf(int key,
+                                     const std::vector<model::Rendezvous::Candidate>& candidates) {
+  model::Rendezvous drawing("user:" + std::to_string(key));
+  for (const model::Rendezvous::Candidate& candidate : candidates) drawing.Add(candidate);
   return drawing.owner().value_or(Rendezvous::Candidate());
 }
 
 TEST(RendezvousTest, SharesAreWithinTenPercent) {
   const auto candidates = Candidates(32);
-  std::map<Rendezvous::Candidate, int> keys;
+  std::map<model::Rendezvous::Candidate, int> keys;
   for (int key = 0; key < kKeys; ++key) ++keys[OwnerOf(key, candidates)];
   ASSERT_EQ(keys.size(), candidates.size());
   const double even = double{kKeys} / 32;
@@ -42,8 +43,8 @@ TEST(RendezvousTest, AMemberThatGoesMovesOnlyItsOwnKeys) {
   rest.erase(rest.begin() + 7);
   int moved = 0;
   for (int key = 0; key < kKeys / 10; ++key) {
-    const Rendezvous::Candidate before = OwnerOf(key, all);
-    const Rendezvous::Candidate after = OwnerOf(key, rest);
+    const model::Rendezvous::Candidate before = OwnerOf(key, all);
+    const model::Rendezvous::Candidate after = OwnerOf(key, rest);
     EXPECT_EQ(before != after, before == all[7]) << key;
     moved += before == after ? 0 : 1;
   }
@@ -52,7 +53,7 @@ TEST(RendezvousTest, AMemberThatGoesMovesOnlyItsOwnKeys) {
 
 TEST(RendezvousTest, TheOrderOfTheCandidatesDoesNotMatter) {
   const auto candidates = Candidates(32);
-  const std::vector<Rendezvous::Candidate> reversed(candidates.rbegin(), candidates.rend());
+  const std::vector<model::Rendezvous::Candidate> reversed(candidates.rbegin(), candidates.rend());
   for (int key = 0; key < 1000; ++key) {
     EXPECT_EQ(OwnerOf(key, candidates), OwnerOf(key, reversed));
   }

@@ -6,7 +6,7 @@
 #include "src/api/offer/event_shapes.h"
 #include "src/api/offer/parts.h"
 #include "src/api/offer/shapes.h"
-#include "src/store/error_codes.h"
+#include "src/store/datastore/error_codes.h"
 #include "tests/unit/api/fakes.h"
 
 namespace muster::api {

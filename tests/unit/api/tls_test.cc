@@ -155,7 +155,7 @@ TEST_F(Tls, PlainHttpGetsA400) {
   EXPECT_EQ(Call("GET", "/v1/members").status, 200);
 }
 
-// libmicrohttpd would run all the time; see tools/third_party/gnutls_on_demand.cc.
+// libmicrohttpd would run all the time; see src/on_demand/gnutls_on_demand.cc.
 TEST_F(Tls, TheLoopSleepsWhileAHandshakeWaits) {
   BeginTcp();
   const auto client = Connect();

@@ -189,9 +189,9 @@ tags = { role = "main" }
 )");
   const agent::Config config = Good({"agent", "--config=muster.toml"}).As<SettingsOptions>().agent;
   ASSERT_EQ(config.services.size(), 2u);
-  EXPECT_EQ(config.services[0], (agent::ServiceConfig{"web", "8080", "tcp", "2s", {}}));
+  EXPECT_EQ(config.services[0], (member::ServiceConfig{"web", "8080", "tcp", "2s", {}}));
   EXPECT_EQ(config.services[1],
-            (agent::ServiceConfig{"db", "5432", "exec:pg_isready", "10s", {"role=main"}}));
+            (member::ServiceConfig{"db", "5432", "exec:pg_isready", "10s", {"role=main"}}));
 }
 
 TEST_F(CommandLineTest, MistakesInTablesAreNamedWithTheirLine) {

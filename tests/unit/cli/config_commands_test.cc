@@ -12,8 +12,8 @@
 namespace muster::cli {
 namespace {
 
-agent::HostFacts Host(const std::string& data_base) {
-  agent::HostFacts host;
+member::HostFacts Host(const std::string& data_base) {
+  member::HostFacts host;
   host.host_name = "web-1";
   host.addresses = {{"eth0", Address::Parse("10.0.0.5")->WithPort(0)}};
   host.data_base = data_base;

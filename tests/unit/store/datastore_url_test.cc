@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "src/store/error_codes.h"
-#include "src/store/postgresql_connection.h"
-#include "src/store/presence_factory.h"
-#include "src/store/presence_store.h"
-#include "src/store/redis_url.h"
+#include "src/store/datastore/error_codes.h"
+#include "src/store/datastore/postgresql_connection.h"
+#include "src/store/datastore/presence_factory.h"
+#include "src/store/datastore/presence_store.h"
+#include "src/store/datastore/redis_url.h"
 
 namespace muster::store {
 namespace {

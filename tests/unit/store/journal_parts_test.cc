@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "src/store/disk/sqlite_files.h"
 #include "src/store/journal/journal_tables.h"
 #include "src/store/journal/journal_trimmer.h"
+#include "src/store/sqlite/sqlite_files.h"
 #include "tests/unit/store/journal_place.h"
 
 namespace muster::store {

@@ -15,9 +15,9 @@
 
 #include "absl/strings/match.h"
 #include "src/base/rng.h"
-#include "src/store/disk/sqlite_connection.h"
-#include "src/store/disk/sqlite_files.h"
 #include "src/store/journal/journal_tables.h"
+#include "src/store/sqlite/sqlite_connection.h"
+#include "src/store/sqlite/sqlite_files.h"
 #include "tests/unit/store/journal_place.h"
 
 namespace muster::store {

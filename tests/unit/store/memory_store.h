@@ -12,7 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "src/runtime/loop/post_queue.h"
-#include "src/store/presence_store.h"
+#include "src/store/datastore/presence_store.h"
 
 namespace muster::store::fixtures {
 

@@ -1,11 +1,11 @@
-#include "src/store/network_errors.h"
+#include "src/store/datastore/network_errors.h"
 
 #include <gtest/gtest.h>
 
 #include <cerrno>
 
 #include "absl/strings/match.h"
-#include "src/store/error_codes.h"
+#include "src/store/datastore/error_codes.h"
 
 namespace muster::store {
 namespace {

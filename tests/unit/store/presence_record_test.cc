@@ -6,7 +6,7 @@
 #include <string>
 
 #include "proto/presence.pb.h"
-#include "src/store/presence_store.h"
+#include "src/store/datastore/presence_store.h"
 #include "tests/unit/store/sample_records.h"
 
 namespace muster::store {

@@ -3,8 +3,8 @@
 #include <string>
 
 #include "absl/strings/match.h"
-#include "src/store/error_codes.h"
-#include "src/store/redis_errors.h"
+#include "src/store/datastore/error_codes.h"
+#include "src/store/datastore/redis_errors.h"
 
 namespace muster::store {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "src/store/sqlite_rows.h"
+#include "src/store/datastore/sqlite_rows.h"
 
 namespace muster::store {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "src/store/presence_store.h"
+#include "src/store/datastore/presence_store.h"
 
 namespace muster::store::fixtures {
 

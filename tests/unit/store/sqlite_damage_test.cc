@@ -11,8 +11,8 @@
 
 #include "absl/strings/match.h"
 #include "src/base/rng.h"
-#include "src/store/disk/sqlite_files.h"
-#include "src/store/sqlite_store.h"
+#include "src/store/datastore/sqlite_store.h"
+#include "src/store/sqlite/sqlite_files.h"
 #include "tests/unit/store/sqlite_place.h"
 
 namespace muster::store {

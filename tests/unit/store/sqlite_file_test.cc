@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "src/store/disk/sqlite_files.h"
-#include "src/store/sqlite_rows.h"
-#include "src/store/sqlite_store.h"
+#include "src/store/datastore/sqlite_rows.h"
+#include "src/store/datastore/sqlite_store.h"
+#include "src/store/sqlite/sqlite_files.h"
 #include "tests/unit/store/sqlite_place.h"
 
 namespace muster::store {

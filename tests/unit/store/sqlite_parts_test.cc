@@ -7,10 +7,10 @@
 #include <utility>
 #include <vector>
 
+#include "src/store/datastore/sqlite_rows.h"
 #include "src/store/disk/error_codes.h"
-#include "src/store/disk/sqlite_connection.h"
-#include "src/store/disk/sqlite_files.h"
-#include "src/store/sqlite_rows.h"
+#include "src/store/sqlite/sqlite_connection.h"
+#include "src/store/sqlite/sqlite_files.h"
 #include "tests/unit/store/sqlite_place.h"
 
 namespace muster::store {

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "src/store/sqlite_store.h"
+#include "src/store/datastore/sqlite_store.h"
 #include "tests/unit/store/sample_records.h"
 
 namespace muster::store::fixtures {

@@ -8,8 +8,8 @@
 #include <cstdint>
 #include <string>
 
-#include "src/store/error_codes.h"
-#include "src/store/threaded_store.h"
+#include "src/store/datastore/error_codes.h"
+#include "src/store/datastore/threaded_store.h"
 #include "tests/unit/runtime/loop.h"
 
 namespace muster::store {

@@ -1,0 +1,26 @@
+#include "src/agent/common/glog_sink.h"
+
+#include <glog/logging.h>
+
+namespace muster::agent {
+
+void GlogSink::Install() {
+  static auto* const sink = new GlogSink();  // threads may log while the process ends
+  runtime::SetLogSink(sink);
+}
+
+bool GlogSink::Wants(runtime::LogLevel level) const {
+  return level != runtime::LogLevel::kDebug || VLOG_IS_ON(1);
+}
+
+void GlogSink::Write(runtime::LogLevel level, std::string_view line) {
+  if (level == runtime::LogLevel::kError) {
+    LOG(ERROR) << line;
+  } else if (level == runtime::LogLevel::kWarning) {
+    LOG(WARNING) << line;
+  } else {
+    LOG(INFO) << line;
+  }
+}
+
+}  // namespace muster::agent

@@ -1,0 +1,11 @@
+#pragma once
+
+#include "absl/status/status.h"
+#include "src/agent/common/print_failure.h"
+
+namespace muster::agent {
+
+// Prints FormatFailure() on standard error.
+void PrintFailure(const absl::Status& status);
+
+}  // namespace muster::agent

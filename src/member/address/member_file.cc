@@ -1,0 +1,170 @@
+#include "src/member/address/member_file.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "src/member/schema/json.h"
+#include "src/runtime/event_log.h"
+#include "src/runtime/loop/clock.h"
+#include "src/runtime/loop/worker.h"
+#include "src/store/disk/durable_file.h"
+#include "src/wire/attributes.h"
+#include "src/wire/codec.h"
+
+namespace muster::member {
+namespace {
+
+constexpr const char* kMemberFileName = "/members.jsonl";
+// Without a first member on disk, an agent that crashes cannot find its cluster.
+constexpr uint64_t kFirstMemberSavedMs = 20;
+constexpr int64_t kMicrosPerSecond = 1'000'000;
+
+// The fields have the meaning of those in api::MemberAnswer.
+struct SavedMember {
+  std::string name, id, address, status, incarnation;
+  model::IfSet<std::string> since;  // of a member that failed or left
+  model::StringMap tags;
+  std::string reason;
+  bool unconfirmed = false;
+  std::string agent;
+  MUSTER_JSON_FIELDS(name, id, address, status, incarnation, since, tags, reason, unconfirmed,
+                     agent)
+};
+
+// A member in a state of a later version is still a member.
+wire::State StateNamed(const std::string& name) {
+  for (int i = 0; i < wire::kStateCount; ++i) {
+    if (name == wire::StateName(static_cast<wire::State>(i))) return static_cast<wire::State>(i);
+  }
+  return wire::State::kAlive;
+}
+
+wire::Reason ReasonNamed(const std::string& text, bool is_unconfirmed) {
+  for (int i = 0; i < static_cast<int>(wire::Reason::kOther); ++i) {
+    const auto reason = static_cast<wire::Reason>(i);
+    if (text == wire::ReasonText(reason) && is_unconfirmed == wire::IsUnconfirmed(reason))
+      return reason;
+  }
+  return wire::Reason::kNone;
+}
+
+// Live members first. Those that were thrown out or replaced must not be dialled.
+std::vector<Address> PeersOf(const std::vector<wire::Update>& members) {
+  std::vector<Address> peers;
+  for (int state = 0; state < wire::kStateCount; ++state) {
+    for (const wire::Update& member : members) {
+      const bool is_wanted =
+          member.state < wire::State::kLeft || member.reason == wire::Reason::kLeft;
+      if (static_cast<int>(member.state) != state || !is_wanted || !member.attributes) continue;
+      peers.push_back(member.attributes->address);
+    }
+  }
+  return peers;
+}
+
+void WarnOfLostMembers(const std::string& error) {
+  runtime::LogWarning(runtime::DetailLine(
+      "members.lost", "members that do not come back may be missing from the list", error));
+}
+
+}  // namespace
+
+std::string MemberLine(const wire::Update& member, int64_t saved_us) {
+  const wire::Attributes attributes = member.attributes.value_or(wire::Attributes());
+  SavedMember saved;
+  saved.name = attributes.name;
+  saved.id = member.id.ToHex();
+  saved.address = attributes.address.ToString();
+  saved.status = wire::StateName(member.state);
+  saved.incarnation = member.incarnation.ToString();
+  if (member.state >= wire::State::kFailed) {
+    saved.since = model::FormatTime(saved_us - member.age_s * kMicrosPerSecond);
+  }
+  saved.tags = attributes.tags;
+  saved.reason = wire::ReasonText(member.reason);
+  saved.unconfirmed = wire::IsUnconfirmed(member.reason);
+  saved.agent = wire::VersionOf(attributes);
+  return model::DumpJson(model::ToJson(std::move(saved)));
+}
+
+std::optional<wire::Update> ReadMemberLine(std::string_view line, int64_t saved_us) {
+  const SavedMember saved = model::ReadAnswer<SavedMember>(line).value_or(SavedMember());
+  wire::Update member;
+  member.id = HostId::FromHex(saved.id).value_or(HostId());
+  wire::Attributes& attributes = member.attributes.emplace();
+  attributes.name = saved.name;
+  attributes.address = Address::Parse(saved.address).value_or(Address());
+  attributes.tags = saved.tags;
+  std::sort(attributes.tags.begin(), attributes.tags.end());
+  attributes.agent = saved.agent;
+  uint64_t incarnation = 0;
+  if (!member.id.is_whole() || !absl::SimpleAtoi(saved.incarnation, &incarnation) ||
+      wire::FindFault(attributes) != wire::AttributesFault::kNone) {
+    return std::nullopt;
+  }
+  member.incarnation = Incarnation::FromRaw(incarnation);
+  member.state = StateNamed(saved.status);
+  member.reason = ReasonNamed(saved.reason, saved.unconfirmed);
+  const int64_t age_us = saved_us - model::ParseTime(saved.since.value_or("")).value_or(saved_us);
+  member.age_s =
+      static_cast<uint32_t>(std::clamp<int64_t>(age_us / kMicrosPerSecond, 0, INT32_MAX));
+  return member;
+}
+
+FormerMembers ReadFormerMembers(const std::string& folder, const std::vector<Address>& peers) {
+  FormerMembers former{{}, peers};
+  if (peers.empty()) return former;
+  const std::string path = folder + kMemberFileName;
+  const absl::StatusOr<SavedLines> saved = ReadSavedLines(path);
+  if (!saved.ok()) {
+    WarnOfLostMembers(std::string(saved.status().message()));
+    return former;
+  }
+  if (saved->lines.empty() && saved->saved_us != 0) WarnOfLostMembers(path + " is empty");
+  for (const std::string& line : saved->lines) {
+    std::optional<wire::Update> member = ReadMemberLine(line, saved->saved_us);
+    if (!member || !member->attributes) continue;
+    std::erase(former.other_peers, member->attributes->address);
+    former.members.push_back(*std::move(member));
+  }
+  if (const size_t damaged = saved->lines.size() - former.members.size(); damaged > 0) {
+    WarnOfLostMembers(absl::StrCat("damaged lines in ", path, ": ", damaged));
+  }
+  return former;
+}
+
+MemberFile::MemberFile(FolderWriter* folder, const runtime::Driver& driver, KeepPeers keep_peers)
+    : path_(folder->path() + kMemberFileName),
+      driver_(driver),
+      keep_peers_(std::move(keep_peers)),
+      file_(folder, FolderWriter::kMembers, [this] { return TakeSnapshot(); }),
+      has_file_(driver.was_member()) {}
+
+void MemberFile::OnEvent(const core::Event& event) {
+  const bool is_passing = event.type == core::EventType::kMemberSuspected ||
+                          event.type == core::EventType::kMemberRefuted;
+  if (event.batch == 0 || is_passing || event.member == driver_.node().id()) return;
+  file_.Save(has_file_ ? file_.DelayFor(driver_.node().members().size()) : kFirstMemberSavedMs);
+}
+
+void MemberFile::Save() {
+  if (has_file_) file_.Write();
+}
+
+FolderWriter::Job MemberFile::TakeSnapshot() {
+  has_file_ = true;
+  std::vector<wire::Update> members = driver_.node().Memory(SIZE_MAX);
+  keep_peers_(PeersOf(members));
+  return [path = path_, members = std::move(members), now_us = runtime::UnixMicrosNow()] {
+    std::string text;
+    for (const wire::Update& member : members) {
+      runtime::Worker::GiveWay();
+      text += MemberLine(member, now_us) + "\n";
+    }
+    return store::ReplaceDurably(path, text);
+  };
+}
+
+}  // namespace muster::member

@@ -1,0 +1,49 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+namespace muster::member {
+
+// A [[service]] of the config file, as text.
+struct ServiceConfig {
+  std::string name;
+  std::string port;
+  std::string check = "tcp";
+  std::string every = "2s";
+  std::vector<std::string> tags = {};  // each K=V
+  std::string failures = {};
+  std::string address = {};
+  std::string check_host = {}, check_ca = {}, check_insecure = {}, check_status = {};
+
+  friend bool operator==(const ServiceConfig&, const ServiceConfig&) = default;
+};
+
+// The options of a member as text, named by the flags of `muster agent`. ../settings.h checks them.
+// An empty text means "not given".
+struct Config {
+  std::string name;                 // --name
+  std::string cluster = "default";  // --cluster
+  std::string bind;                 // --bind IP[:PORT]
+  std::string advertise;            // --advertise IP[:PORT], or an interface
+  std::vector<std::string> join;    // --join HOST[:PORT], repeated
+  std::string join_timeout;         // --join-timeout DURATION; not given: keep trying
+  std::string profile = "lan";      // --profile local|lan|wan
+  std::string tolerance;            // --tolerance DURATION
+  std::string restart_grace;        // --restart-grace DURATION
+  std::string forget_after;         // --forget-after DURATION; not given: 24h
+  std::vector<std::string> tags;    // --tag k=v, repeated
+  std::string zone;                 // --zone NAME
+  std::string data_dir;             // --data-dir DIR
+  std::string key_file;             // --key-file FILE; not given: "keys" in the data folder
+  std::string encryption;           // --encryption off|accept|on; not given: on with a key
+  std::string max_members;          // --max-members N
+  std::string min_members;          // --min-members N; not given: 1
+  std::string on_isolation;         // --on-isolation report|exit; not given: report
+  bool no_batch = false;            // --no-batch
+
+  // The config file has `tag` or [tags], maybe without any tag.
+  bool has_tags_in_file = false;
+};
+
+}  // namespace muster::member

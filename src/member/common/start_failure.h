@@ -1,0 +1,23 @@
+#pragma once
+
+#include <string>
+
+#include "absl/status/status.h"
+#include "src/base/error.h"
+
+namespace muster::member {
+
+// A mistake in the settings: what failed, the fact behind it, and what to try.
+Error UsageError(std::string what, std::string fact, std::string remedy);
+
+// The same for one option, such as "--tolerance".
+Error BadSetting(const char* flag, const std::string& value, std::string fact, std::string remedy);
+// For a parser's error. Its own remedy wins.
+Error BadSetting(const char* flag, const std::string& value, const absl::Status& cause,
+                 std::string remedy);
+
+// The text for the user: "error: WHAT", "  FACT" and "  try: REMEDY". Control characters become
+// '?'.
+std::string FormatFailure(const Error& error);
+
+}  // namespace muster::member

@@ -1,0 +1,39 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "src/base/error.h"
+
+namespace muster::member {
+
+// The base of the default data folders: "/var/lib/muster" for root, else "$XDG_STATE_HOME/muster",
+// else "$HOME/.local/state/muster". Empty if neither variable is set. An agent uses this folder
+// itself. With a loopback address it uses the subfolder "<IP>_<port>".
+std::string DefaultDataBase();
+
+// Where the agents of this host's services are: "/var/lib/muster" and "/run/muster".
+std::vector<std::string> ServiceBases();
+
+// Where an agent puts its API socket if its data folder is read-only, in the subfolder
+// "<IP>_<port>": "/run/muster" for root, else "$XDG_RUNTIME_DIR/muster". Empty if that is not set.
+std::string SpareSocketBase();
+
+// Makes a relative path absolute. It starts at $BUILD_WORKING_DIRECTORY, where the user called
+// `bazel run`, or else at the current folder. An empty path stays empty.
+std::string FromUserFolder(const std::string& path);
+
+// A warning with its remedy if every user of this host can read or change this file, which holds a
+// secret. Otherwise empty.
+Error WarnOfOpenSecret(const std::string& path);
+// `command` changes the mode or the owner of that file. A read-only mount needs another remedy.
+std::string RemedyForSecret(const std::string& path, const std::string& command);
+
+// Reads a whole file. kNotFound: the file cannot be opened, with the cause from FileError().
+// kOutOfRange: it is larger than `bytes_max`, or not a regular file. Pipes are refused, because
+// reading one would block until another process writes to it.
+absl::StatusOr<std::string> ReadSmallFile(const std::string& path, size_t bytes_max);
+
+}  // namespace muster::member

@@ -1,0 +1,173 @@
+#include "src/member/member.h"
+
+#include <cstdint>
+#include <utility>
+
+#include "src/base/error.h"
+#include "src/base/error_codes.h"
+#include "src/base/status_macros.h"
+#include "src/base/version.h"
+#include "src/runtime/loop/clock.h"
+
+namespace muster::member {
+
+Member::Member(uv_loop_t* loop, const Settings* settings, StartKeys keys,
+               const Inherited& inherited)
+    : loop_(loop),
+      settings_(*settings),
+      inherited_(inherited),
+      keys_(loop, settings_.keys, std::move(keys)),
+      folder_(loop, settings_.data_dir) {}
+
+// ---- The start ----
+
+absl::Status Member::Open() {
+  std::optional<wire::Tags> tags;
+  if (!settings_.keeps_last_tags) tags = settings_.tags;
+  MUSTER_ASSIGN_OR_RETURN(OwnIdentity opened, OpenIdentity(settings_.data_dir, settings_.cluster,
+                                                           tags, inherited_.lock));
+  identity_.emplace(std::move(opened));
+  return absl::OkStatus();
+}
+
+absl::StatusOr<runtime::Driver::Config> Member::ConfigureDriver() {
+  const std::vector<Address>& former_peers = identity_->record.peers;
+  address_ = std::make_unique<AddressKeeper>(settings_.address_rule, SeedAddresses(settings_.seeds),
+                                             former_peers);
+  MUSTER_ASSIGN_OR_RETURN(first_address_, address_->ChooseFirst(settings_.advertise));
+  FormerMembers former = ReadFormerMembers(settings_.data_dir, former_peers);
+  runtime::Driver::Config config;
+  config.bind = settings_.bind;
+  config.adds_ipv6 = settings_.adds_ipv6;
+  config.taken_over = inherited_.sockets;
+  config.seeds = settings_.seeds;
+  config.remembered = std::move(former.other_peers);
+  config.start.former = std::move(former.members);
+  config.options = settings_.options;
+  config.identity.id = identity_->record.id();
+  config.identity.epoch = identity_->record.epoch;
+  config.identity.cluster = settings_.cluster;
+  config.identity.attributes.name = settings_.name;
+  config.identity.attributes.address = first_address_;
+  config.identity.attributes.tags = AllTags(identity_->record);
+  config.identity.attributes.boot = static_cast<uint64_t>(runtime::UnixMicrosNow());
+  config.identity.attributes.agent = kVersion;
+  config.seed = RandomBits();
+  config.credentials = keys_.Provide(identity_->record.key.get());
+  // After a restart in place, the member has missed nothing, and must not be silent.
+  if (!is_restart()) {
+    std::vector<Address> peers = SeedAddresses(settings_.seeds);
+    peers.insert(peers.end(), former_peers.begin(), former_peers.end());
+    keys_.CatchUp(config.credentials.host, settings_.bind, peers);
+  }
+  return config;
+}
+
+absl::Status Member::Bind(const std::function<Hooks()>& make_hooks) {
+  MUSTER_ASSIGN_OR_RETURN(runtime::Driver::Config config, ConfigureDriver());
+  Hooks hooks = make_hooks();
+  services_ = std::make_unique<ServiceKeeper>(ServiceKeeper::Options{
+      &folder_, identity_->record.id(), first_address_, std::move(hooks.on_service_change),
+      std::move(hooks.on_services_moved)});
+  core::asking::Port* asking = nullptr;
+  core::asking::QueryPort* queries = nullptr;
+  config.start.guests = {core::events::MakeGuest(std::move(hooks.user_events), &user_events_),
+                         services_->MakeGuest(), core::asking::MakeGuest(&asking, &queries)};
+  config.on_event_reports = [this, tell = std::move(hooks.on_event_reports)](const auto& reports) {
+    tell(reports);
+    services_->OnReports(reports);
+  };
+  config.on_ask_reports = [this](const auto& reports) {
+    for (const core::AskReport& report : reports) OnAskReport(report);
+  };
+  config.on_query_reports = [this](const auto& reports) { queries_->OnReports(reports); };
+  MUSTER_ASSIGN_OR_RETURN(driver_, runtime::Driver::Start(loop_, std::move(config)));
+
+  const auto run = [this](const std::function<void()>& command) {
+    return driver_->Command(command);
+  };
+  keys_.Watch(driver_.get());
+  questions_ = std::make_unique<Questions>(loop_, asking, run);
+  inquiries_ = std::make_unique<Inquiries>(questions_.get(), driver_.get(), settings_.data_dir);
+  cluster_keys_ = std::make_unique<KeyService>(questions_.get(), &keys_,
+                                               KeyService::MembersOf(&driver_->node()));
+  queries_ = std::make_unique<QueryHub>(QueryHub::Options{
+      .loop = loop_, .port = queries, .run = run, .summary = std::move(hooks.summarize)});
+  services_->Start(driver_.get(), settings_.services, is_restart());
+  keeper_ = std::make_unique<IdentityKeeper>(&folder_, &*identity_, driver_.get());
+  members_ = std::make_unique<MemberFile>(
+      &folder_, *driver_, [this](auto peers) { keeper_->SetPeers(std::move(peers)); });
+  return absl::OkStatus();
+}
+
+void Member::Start(std::function<void(TimePoint now, const core::Event&)> before,
+                   std::function<void(const core::Event&)> after) {
+  driver_->AddListener([this, before = std::move(before), after = std::move(after)](
+                           TimePoint now, const core::Event& event) {
+    before(now, event);
+    OnEvent(event);
+    after(event);
+  });
+  address_->Start(driver_.get());
+}
+
+// ---- While it runs ----
+
+void Member::OnAskReport(const core::AskReport& report) {
+  if (report.kind != core::AskReport::Kind::kQuestion) {
+    questions_->OnReport(report);
+  } else if (!inquiries_->OnQuestion(report)) {
+    cluster_keys_->OnQuestion(report);
+  }
+}
+
+void Member::OnEvent(const core::Event& event) {
+  services_->OnEvent(event);
+  members_->OnEvent(event);
+  address_->OnEvent(event);
+  if (event.type == core::EventType::kEpochRaised) keeper_->RaiseEpoch(event.value);
+  if (event.type == core::EventType::kStopEvicted) has_said_goodbye_ = true;
+  if (event.type == core::EventType::kLeaveDone) {
+    has_said_goodbye_ = driver_->node().members().self().state != wire::State::kAway;
+  }
+}
+
+void Member::Save(FolderWriter::Done done) {
+  members_->Save();
+  folder_.Flush([this, done = std::move(done)](bool) { keeper_->Save(done); });
+}
+
+// ---- The end ----
+
+void Member::CloseServices() {
+  if (services_ == nullptr || std::exchange(are_services_closed_, true)) return;
+  services_->Close(has_said_goodbye_);
+}
+
+void Member::Close(std::function<void()> before_flush, std::function<void(bool clean)> closed) {
+  CloseServices();
+  auto close_parts = [this, before_flush = std::move(before_flush), closed = std::move(closed)] {
+    if (address_ != nullptr) address_->Close();
+    if (questions_ != nullptr) questions_->Close();
+    if (queries_ != nullptr) queries_->Close();
+    before_flush();
+    if (members_ != nullptr) members_->Save();
+    folder_.Flush(closed);
+  };
+  driver_ == nullptr ? close_parts() : driver_->Close(std::move(close_parts));
+}
+
+absl::Status StopReason(const core::Event& event) {
+  if (event.type == core::EventType::kIsolationLasts) {
+    return Error(errors::kIsolated, "this agent is isolated, so it stops (--on-isolation exit)",
+                 "no other member answers",
+                 "check the network of this host, then start the agent again");
+  }
+  const char* what = "this agent was evicted from the cluster";
+  if (event.type == core::EventType::kStopConflict)
+    what = "another agent has the same identity as this one";
+  if (event.type == core::EventType::kStopRefused) what = "the cluster refused this agent";
+  return event.error->During(what);
+}
+
+}  // namespace muster::member

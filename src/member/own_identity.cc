@@ -1,0 +1,156 @@
+#include "src/member/own_identity.h"
+
+#include <sys/random.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "src/base/check.h"
+#include "src/base/status_macros.h"
+#include "src/member/common/error_codes.h"
+#include "src/member/common/start_failure.h"
+#include "src/runtime/event_log.h"
+#include "src/seal/host_key.h"
+#include "src/wire/limits.h"
+
+namespace muster::member {
+namespace {
+
+// Peers distrust an epoch that is more than 1,024 above the last one (Options::epoch_jump_max).
+constexpr uint64_t kUnsavedEpochs = 512;
+
+// Whether a member can have so many tags.
+bool Fits(const wire::Tags& tags) {
+  size_t bytes = 0;
+  for (const auto& [key, value] : tags) bytes += key.size() + value.size();
+  return tags.size() <= wire::limits::kTagsMax && bytes <= wire::limits::kTagBytesMax;
+}
+
+}  // namespace
+
+absl::StatusOr<OwnIdentity> OpenIdentity(const std::string& folder, const std::string& cluster,
+                                         const std::optional<wire::Tags>& tags, int lock) {
+  MUSTER_ASSIGN_OR_RETURN(store::DataFolder locked, store::DataFolder::Open(folder, lock));
+  store::IdentityFile file(folder);
+  absl::StatusOr<store::IdentityFile::Loaded> loaded = file.Load();
+  if (absl::IsDataLoss(loaded.status())) return loaded.status();
+  if (!loaded.ok()) {
+    return Error::Of(loaded.status()).During("cannot read this host's identity");
+  }
+  if (!loaded->warning.empty()) {
+    runtime::LogWarning(runtime::DetailLine("identity.recovered", loaded->warning));
+  }
+  store::IdentityRecord record = std::move(loaded->record);
+  const bool is_new = record.key == nullptr;
+  if (is_new) record.key = std::make_shared<const seal::HostKey>(seal::HostKey::Make());
+  if (!is_new && record.cluster != cluster) {
+    runtime::LogWarning(runtime::LogLine()
+                            .Add("event", "cluster.changed")
+                            .Add("from", record.cluster)
+                            .Add("to", cluster)
+                            .Add("detail", "this host keeps its id, and forgets its peers")
+                            .text());
+    record.peers.clear();
+  }
+  record.cluster = cluster;
+  if (tags) record.tags = *tags;
+  if (!Fits(AllTags(record))) {
+    runtime::LogWarning(
+        runtime::LogLine()
+            .Add("event", "tags.dropped")
+            .Add("tags", absl::StrJoin(record.set_tags, ",", absl::PairFormatter("=")))
+            .Add("detail",
+                 "the tags of flags and config file leave no room for those "
+                 "that were set with 'muster tags set'")
+            .text());
+    record.set_tags.clear();
+  }
+  // Saved before it is used, so that two runs never share an epoch, even after a crash.
+  ++record.epoch;
+  absl::Status saved = file.Save(record);
+  if (!saved.ok() && is_new) {
+    return Error::Of(saved)
+        .During("cannot save this host's identity")
+        .OrTry("choose another folder with --data-dir DIR");
+  }
+  // Earlier runs may have used this epoch without saving it, so take one that is likely to be new.
+  // If peers know a higher one, the core goes above that when it joins.
+  if (!saved.ok()) record.epoch += RandomBits() % kUnsavedEpochs;
+  return OwnIdentity{std::move(locked), std::move(file), std::move(record), std::move(saved)};
+}
+
+uint64_t RandomBits() {
+  uint64_t bits = 0;
+  // getrandom() always returns all bytes if they are 256 or fewer.
+  MUSTER_CHECK(getrandom(&bits, sizeof bits, 0) == sizeof bits);
+  return bits;
+}
+
+wire::Tags AllTags(const store::IdentityRecord& record) {
+  std::map<std::string, std::string> all(record.set_tags.begin(), record.set_tags.end());
+  all.insert(record.tags.begin(), record.tags.end());  // keeps those that are there
+  return {all.begin(), all.end()};
+}
+
+IdentityKeeper::IdentityKeeper(FolderWriter* folder, OwnIdentity* identity, runtime::Driver* driver)
+    : record_(identity->record),
+      driver_(*driver),
+      file_(folder, FolderWriter::kIdentity, [identity] {
+        return [file = &identity->file, record = identity->record] { return file->Save(record); };
+      }) {
+  folder->Note(FolderWriter::kIdentity, identity->saved);
+  if (!identity->saved.ok()) file_.Save(KeptFile::kPauseMs);
+}
+
+void IdentityKeeper::SetPeers(std::vector<Address> peers) {
+  peers.resize(std::min(peers.size(), store::IdentityRecord::kPeersMax));
+  if (peers == record_.peers) return;
+  record_.peers = std::move(peers);
+  file_.Save(0);
+}
+
+void IdentityKeeper::RaiseEpoch(uint64_t epoch) {
+  if (epoch <= record_.epoch) return;
+  record_.epoch = epoch;
+  file_.Save(0);
+}
+
+// Tells the other members first, because that checks the limits.
+absl::Status IdentityKeeper::SetTags(const wire::Tags& configured, const wire::Tags& set) {
+  store::IdentityRecord wanted;
+  wanted.tags = configured;
+  wanted.set_tags = set;
+  MUSTER_RETURN_IF_ERROR(driver_.SetTags(AllTags(wanted)));
+  if (configured == record_.tags && set == record_.set_tags) return absl::OkStatus();
+  record_.tags = std::move(wanted.tags);
+  record_.set_tags = std::move(wanted.set_tags);
+  file_.Save(0);
+  return absl::OkStatus();
+}
+
+absl::Status IdentityKeeper::ChangeTags(const wire::Tags& set,
+                                        const std::vector<std::string>& remove,
+                                        const wire::Tags& named) {
+  std::map<std::string, std::string> tags(record_.set_tags.begin(), record_.set_tags.end());
+  wire::Tags configured = record_.tags;
+  for (const std::string& key : remove) {
+    const auto has_key = [&key](const auto& tag) { return tag.first == key; };
+    const bool is_named = std::any_of(named.begin(), named.end(), has_key);
+    const bool was_left_over = !is_named && std::erase_if(configured, has_key) > 0;
+    if (tags.erase(key) > 0 || was_left_over) continue;
+    return is_named ? Error(errors::kNoSuchTag,
+                            absl::StrCat("tag '", key, "' comes from a flag or the config file"),
+                            "remove it there")
+                    : Error(errors::kNoSuchTag, absl::StrCat("this member has no tag '", key, "'"),
+                            "'muster members' shows its tags");
+  }
+  for (const auto& [key, value] : set) tags[key] = value;
+  return SetTags(configured, {tags.begin(), tags.end()});
+}
+
+}  // namespace muster::member

@@ -1,0 +1,215 @@
+#include "src/member/queries/inquiries.h"
+
+#include <sys/resource.h>
+#include <uv.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <system_error>
+#include <utility>
+
+#include "src/base/error_codes.h"
+#include "src/core/node.h"
+#include "src/member/common/host_facts.h"
+#include "src/runtime/host_addresses.h"
+#include "src/runtime/loop/clock.h"
+
+namespace muster::member {
+namespace {
+
+// Each question can go to thousands of members. Questions about keys must still find room.
+constexpr size_t kRoundsMax = 2;
+constexpr Duration kEvidencePatience = Duration::Seconds(2);
+// The asked member needs up to three time-outs of a probe.
+constexpr Duration kReachPatience = Duration::Seconds(5);
+constexpr size_t kPeersAsked = 5;
+constexpr int kTries = 3;
+
+uint64_t CountDescriptors() {
+  std::error_code error;
+  uint64_t count = 0;
+  for (auto it = std::filesystem::directory_iterator("/proc/self/fd", error);
+       !error && it != std::filesystem::directory_iterator(); it.increment(error)) {
+    ++count;
+  }
+  return count;
+}
+
+// Pings over one path, until the member answers or no tries are left.
+void TryPath(const PathPing& ping, const HostId& id, core::PingPath path, int tries_left,
+             const std::function<void(bool is_answered)>& done) {
+  const absl::Status sent = ping(id, path, [=](bool is_answered) {
+    if (!is_answered && tries_left > 1) return TryPath(ping, id, path, tries_left - 1, done);
+    done(is_answered);
+  });
+  if (!sent.ok()) done(false);
+}
+
+}  // namespace
+
+// Collects the parts of a checkup. Owned by those that are still open.
+struct Inquiries::Examination {
+  Checkup result;
+  std::function<void(const Checkup&)> done;
+  ~Examination() { done(result); }
+
+  Peer& Of(const HostId& id) {
+    return *std::find_if(result.peers.begin(), result.peers.end(),
+                         [&id](const Peer& peer) { return peer.id == id; });
+  }
+};
+
+// ---- Questions of this agent ----
+
+void Inquiries::Ask(const std::vector<HostId>* some, const Inquiry& inquiry, Duration patience,
+                    Questions::Done done) {
+  const auto send = [&](core::asking::Port& port) -> absl::StatusOr<uint64_t> {
+    if (open_rounds_ >= kRoundsMax) {
+      return Error(errors::kBusy, "this agent is already asking the other members",
+                   "try again in a few seconds");
+    }
+    const std::string text = ToText(inquiry);
+    absl::StatusOr<uint64_t> number =
+        some == nullptr ? port.Ask(text, patience) : port.AskSome(*some, text, patience);
+    if (number.ok()) ++open_rounds_;
+    return number;
+  };
+  questions_->Ask(send, [this, done = std::move(done)](const Questions::Answers& answers) {
+    if (answers.status.ok()) --open_rounds_;
+    done(answers);
+  });
+}
+
+void Inquiries::CollectEvidence(const HostId& subject,
+                                std::function<void(const Testimonies&)> done) {
+  const auto collect = [this, subject, done = std::move(done)](const Questions::Answers& answers) {
+    if (!answers.status.ok()) return done({answers.status, {}});
+    Testimonies found;
+    for (const core::Evidence& evidence : driver_->node().evidence()) {
+      if (evidence.subject == subject) found.all.push_back({driver_->node().id(), evidence});
+    }
+    for (const Questions::Answer& answer : answers.all) {
+      const auto read = ParseEvidence(answer.text, subject, answer.at);
+      if (!read) continue;
+      for (const core::Evidence& evidence : *read) found.all.push_back({answer.from, evidence});
+    }
+    done(found);
+  };
+  Ask(nullptr, {Inquiry::Kind::kEvidence, subject}, kEvidencePatience, collect);
+}
+
+// The live members from a random place of the table.
+std::vector<HostId> Inquiries::SomePeers() const {
+  const std::vector<core::MemberView>& all = driver_->node().members().all();
+  const size_t begin = static_cast<size_t>(driver_->now().micros()) % all.size();
+  std::vector<HostId> peers;
+  for (size_t i = 0; i < all.size() && peers.size() < kPeersAsked; ++i) {
+    const core::MemberView& member = all[(begin + i) % all.size()];
+    if (member.state != wire::State::kAlive || member.id() == driver_->node().id()) continue;
+    peers.push_back(member.id());
+  }
+  return peers;
+}
+
+PathPing Inquiries::ping() const {
+  return [driver = driver_](const HostId& id, core::PingPath path,
+                            std::function<void(bool is_answered)> done) {
+    return driver->Ping(
+        id, [done = std::move(done)](bool is_answered, const auto&...) { done(is_answered); },
+        path);
+  };
+}
+
+void Inquiries::Examine(std::function<void(const Checkup&)> done) {
+  const auto examination = std::make_shared<Examination>();
+  // The last part can end within this call, or within a callback of the driver.
+  examination->done = [questions = questions_, done = std::move(done)](const Checkup& result) {
+    questions->Post([done, result] { done(result); });
+  };
+  Checkup& result = examination->result;
+  const std::vector<HostId> peers = SomePeers();
+  for (const HostId& id : peers) result.peers.push_back({.id = id});
+  for (const InterfaceAddress& own : ReadHostFacts().addresses) {
+    result.own_addresses.push_back(own.address);
+  }
+  const Address advertised = driver_->node().identity().attributes.address.WithPort(0);
+  result.is_link_down =
+      runtime::HostHas(advertised) && std::ranges::count(result.own_addresses, advertised) == 0;
+  rlimit limit{};
+  if (getrlimit(RLIMIT_NOFILE, &limit) == 0) result.descriptors_max = limit.rlim_cur;
+  result.descriptors = CountDescriptors();
+  ReadDisk(examination);
+  if (peers.empty()) return;
+  for (const HostId& id : peers) {
+    TryPaths(ping(), id, [examination, id](const PathsFound& found) {
+      examination->Of(id).gets_udp = found.has_udp;
+      examination->Of(id).gets_tcp = found.has_tcp;
+    });
+  }
+  Ask(&peers, {}, kReachPatience, [examination](const Questions::Answers& answers) {
+    examination->result.status = answers.status;
+    for (const Questions::Answer& answer : answers.all) {
+      const auto read = ParseReachAnswer(answer.text);
+      if (!read) continue;
+      Peer& peer = examination->Of(answer.from);
+      peer.has_answered = true;
+      peer.reaches_udp = read->has_udp;
+      peer.reaches_tcp = read->has_tcp;
+      peer.clock_lead = Duration::Micros(read->unix_us - answer.unix_us);
+    }
+  });
+}
+
+// On another thread, because a disk can hang.
+void Inquiries::ReadDisk(const std::shared_ptr<Examination>& examination) const {
+  struct Request {
+    uv_fs_t fs;
+    std::shared_ptr<Examination> examination;
+  };
+  auto* const request = new Request{{}, examination};
+  request->fs.data = request;
+  const int error = uv_fs_statfs(driver_->loop(), &request->fs, data_dir_.c_str(), [](uv_fs_t* fs) {
+    const std::unique_ptr<Request> ended(static_cast<Request*>(fs->data));
+    if (fs->result == 0) {
+      const auto* const disk = static_cast<const uv_statfs_t*>(fs->ptr);
+      ended->examination->result.disk_free = disk->f_bavail * disk->f_bsize;
+      ended->examination->result.is_disk_known = true;
+    }
+    uv_fs_req_cleanup(fs);
+  });
+  if (error != 0) delete request;
+}
+
+// ---- Questions of other members ----
+
+bool Inquiries::OnQuestion(const core::AskReport& report) {
+  const std::optional<Inquiry> inquiry = ParseInquiry(report.body);
+  if (!inquiry) return false;
+  questions_->Post([this, question = report.number, from = report.member, inquiry] {
+    if (inquiry->kind == Inquiry::Kind::kEvidence) {
+      return questions_->SendAnswer(
+          question, EvidenceText(driver_->node().evidence(), inquiry->subject, driver_->now()));
+    }
+    TryPaths(ping(), from, [this, question](const PathsFound& found) {
+      const ReachAnswer answer{found.has_udp, found.has_tcp, runtime::UnixMicrosNow()};
+      questions_->SendAnswer(question, ToText(answer));
+    });
+  });
+  return true;
+}
+
+void TryPaths(const PathPing& ping, const HostId& id, std::function<void(const PathsFound&)> done) {
+  // Owned by the pings that are under way.
+  const auto found = std::make_shared<PathsFound>();
+  const auto open_paths = std::make_shared<int>(2);
+  for (const core::PingPath path : {core::PingPath::kDatagram, core::PingPath::kStream}) {
+    TryPath(ping, id, path, kTries, [=](bool is_answered) {
+      (path == core::PingPath::kStream ? found->has_tcp : found->has_udp) = is_answered;
+      if (--*open_paths == 0) done(*found);
+    });
+  }
+}
+
+}  // namespace muster::member

@@ -1,0 +1,13 @@
+#pragma once
+
+#include "src/base/error_codes.h"
+
+// The causes for which a text is refused. src/manual/trouble.md explains each one.
+
+namespace muster::errors {
+
+inline constexpr ErrorCode kBadJson{"bad_json", Kind::kInvalidArgument};
+inline constexpr ErrorCode kBadField{"bad_field", Kind::kInvalidArgument};
+inline constexpr ErrorCode kBadService{"bad_service", Kind::kInvalidArgument};
+
+}  // namespace muster::errors

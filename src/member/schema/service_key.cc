@@ -1,0 +1,58 @@
+#include "src/member/schema/service_key.h"
+
+#include "absl/strings/str_cat.h"
+#include "src/base/error.h"
+#include "src/base/strings.h"
+#include "src/member/schema/error_codes.h"
+
+namespace muster::model {
+namespace {
+
+constexpr char kWriteAnIp[] =
+    "write the IP at which other hosts reach the program; 'ip -br address' lists those of its host "
+    "or container";
+
+// Multicast, and for IPv4 the reserved addresses above it, with the broadcast.
+bool IsOfNoHost(const Address& ip) {
+  return ip.is_unspecified() || (ip.is_v4() ? ip.v4() >> 24 >= 224 : ip.bytes()[0] == 0xff);
+}
+
+}  // namespace
+
+std::string ServiceKey::ToString() const {
+  return absl::StrCat(name, ":", port, ip.is_set() ? " at " + ip.IpToString() : "");
+}
+
+std::string ServiceKey::ToArguments() const {
+  return absl::StrCat(name, ":", port, ip.is_set() ? " --address " + ip.IpToString() : "");
+}
+
+absl::StatusOr<Address> ParseServiceIp(std::string_view text) {
+  if (text.empty()) return Address();
+  const std::string subject = absl::StrCat("address '", ToAbsl(text.substr(0, 100)), "' ");
+  const absl::StatusOr<Address> read = Address::Parse(text, 1);
+  if (!read.ok()) return Error(errors::kBadService, subject + "is not an IP address", kWriteAnIp);
+  // Without a port of its own, the result follows the default.
+  if (read->port() == Address::Parse(text, 2)->port()) {
+    return Error(errors::kBadService, subject + "has a port, but the service has its own",
+                 "write only " + read->IpToString());
+  }
+  if (IsOfNoHost(*read)) {
+    return Error(errors::kBadService, subject + "is not the address of one host", kWriteAnIp);
+  }
+  if (read->is_link_local()) {
+    return Error(errors::kBadService, subject + "is link-local, so no router forwards to it",
+                 kWriteAnIp);
+  }
+  return read->WithPort(0);
+}
+
+absl::Status CheckServiceIp(const Address& ip, const Address& host) {
+  if (!ip.is_loopback() || host.is_loopback()) return absl::OkStatus();
+  return Error(errors::kBadService,
+               absl::StrCat("address '", ip.IpToString(),
+                            "' is a loopback address, so other hosts would connect to themselves"),
+               kWriteAnIp);
+}
+
+}  // namespace muster::model

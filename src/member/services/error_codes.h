@@ -1,0 +1,14 @@
+#pragma once
+
+#include "src/base/error_codes.h"
+#include "src/member/schema/error_codes.h"
+
+// The causes for which a service is refused. src/manual/trouble.md explains each one.
+
+namespace muster::errors {
+
+inline constexpr ErrorCode kServiceHeld{"service_held", Kind::kAlreadyExists};
+inline constexpr ErrorCode kServiceInConfig{"service_in_config", Kind::kAlreadyExists};
+inline constexpr ErrorCode kTooManyServices{"too_many_services", Kind::kFailedPrecondition};
+
+}  // namespace muster::errors

@@ -1,0 +1,88 @@
+#pragma once
+
+#include <uv.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "src/base/address.h"
+#include "src/base/ids.h"
+#include "src/base/time.h"
+#include "src/member/model/service_directory.h"
+#include "src/runtime/checks/port_probe.h"
+#include "src/runtime/loop/timer.h"
+
+namespace muster::member {
+
+// Servers whose members are missing. If that may be a fault of Muster's own network, it asks the
+// servers themselves, and keeps those that accept a connection (DOUBT.md).
+class KeptServers {
+ public:
+  static constexpr size_t kAskedAtOnce = 64;
+  static constexpr Duration kAnswerWithin = Duration::Seconds(1);
+  static constexpr Duration kAskEvery = Duration::Seconds(5);
+
+  struct Hooks {
+    // False if the lists of members and services tell what has become of the server.
+    std::function<bool(const model::ServiceInstance&)> is_missing;
+    // All services of the cluster.
+    std::function<std::vector<model::SharedServices>()> all;
+    // kept() has changed by itself.
+    std::function<void()> changed;
+    // Each change of kept(), at once.
+    std::function<void(const model::KeptServer&, bool is_listed)> listed;
+  };
+  KeptServers(uv_loop_t* loop, Hooks hooks);
+
+  // The server was up until its member failed. `is_former`: or until this agent stopped.
+  void Lose(const model::KeptServer& server, bool is_former);
+  // Its member speaks for it again.
+  void Forget(const model::ServiceInstance& server);
+  // The state of this member may be different.
+  void Look(const HostId& member);
+
+  std::vector<model::KeptServer> kept() const;
+  uint64_t version() const { return version_; }
+
+  // This object must live until the next turn of the loop.
+  void Close();
+
+ private:
+  using Key = std::pair<HostId, model::ServiceKey>;
+  struct Lost {
+    model::KeptServer server;
+    TimePoint listed_at;  // last
+    TimePoint ask_at;
+    bool is_former = false;
+    bool is_listed = true;
+  };
+  static Key KeyOf(const model::ServiceInstance& server) { return {server.member, server.key()}; }
+
+  // Returns whether it was listed before.
+  bool SetListed(Lost* lost, bool is_listed);
+  void ReviewIn(Duration delay);
+  void Review();
+  std::set<std::string> DoubtfulServices() const;
+  void AskNext(runtime::PortProbe* probe);
+  void TakeAnswers();
+
+  uv_loop_t* const loop_;
+  Hooks hooks_;
+  runtime::Timer timer_;
+  std::map<Key, Lost> lost_;
+  // One round of questions. Its answers count together, so that readers get one change.
+  std::vector<std::unique_ptr<runtime::PortProbe>> probes_;
+  size_t asking_ = 0;
+  std::map<Key, Address> unasked_;
+  std::map<Key, bool> answers_;
+  uint64_t version_ = 0;
+};
+
+}  // namespace muster::member

@@ -1,0 +1,500 @@
+#include "src/member/services/own_services.h"
+
+#include <algorithm>
+#include <array>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "src/base/error_codes.h"
+#include "src/base/secret_text.h"
+#include "src/base/status_macros.h"
+#include "src/base/strings.h"
+#include "src/member/schema/error_codes.h"
+#include "src/member/services/error_codes.h"
+#include "src/member/services/service_doctor.h"
+#include "src/member/services/service_table.h"
+#include "src/runtime/checks/check_cause.h"
+#include "src/runtime/checks/check_command.h"
+#include "src/runtime/checks/error_codes.h"
+#include "src/runtime/event_log.h"
+#include "src/runtime/loop/clock.h"
+#include "src/runtime/peer_target.h"
+
+namespace muster::member {
+namespace {
+
+using model::ServiceStatus;
+
+constexpr std::array<const char*, 3> kOwnerNames = {"config", "api", "program"};  // by Owner
+constexpr char kUnchecked[] = "not checked yet";
+constexpr char kGone[] = "the program is gone";
+
+// The position of a name in its list; its size if it is not there.
+template <typename Names>
+size_t PositionOf(const std::string& name, const Names& names) {
+  return static_cast<size_t>(std::find(names.begin(), names.end(), name) - names.begin());
+}
+
+std::string TextOf(const model::ServiceDirectory::Order& order) { return order.key().ToString(); }
+
+model::IfSet<std::string> IfGiven(const std::string& text) {
+  return text.empty() ? model::IfSet<std::string>() : text;
+}
+
+// Other members get it, and show it on terminals.
+std::string Clean(std::string reason) {
+  reason.resize(std::min(reason.size(), kReasonBytesMax));
+  std::replace_if(
+      reason.begin(), reason.end(),
+      [](char c) { return static_cast<uint8_t>(c) < ' ' || c == 0x7f; }, '?');
+  return reason;
+}
+
+Error InConfigFile(const std::string& service, std::string remedy) {
+  return {errors::kServiceInConfig, service + " is a [[service]] in the config file of this agent",
+          std::move(remedy)};
+}
+
+void LogDropped(const std::string& service, std::string_view why) {
+  runtime::LogWarning(runtime::LogLine()
+                          .Add("event", "service.dropped")
+                          .Add("service", service)
+                          .Add("detail", why)
+                          .text());
+}
+
+}  // namespace
+
+// ---- The last run ----
+
+void OwnServices::Start(const std::vector<ServiceSettings>& configured, const SavedServices& saved,
+                        bool is_same_run) {
+  for (const ServiceSettings& each : configured) {
+    Own& own = services_[each.order.key()];
+    own.order = each.order;
+    own.owner = Owner::kConfig;
+    SetStatus(&own, ServiceStatus::kDown, kUnchecked);
+  }
+  for (const SavedServices::Entry& entry : saved.services) Restore(entry, is_same_run);
+  for (auto& [key, own] : services_) BeginCheck(key, &own);
+  AwaitHolders();
+  if (!services_.empty()) Changed(false);
+}
+
+void OwnServices::Restore(const SavedServices::Entry& entry, bool is_same_run) {
+  const size_t owner = PositionOf(entry.owner, kOwnerNames);
+  const size_t status = PositionOf(entry.status, kStatusNames);
+  Order order;
+  order.name = entry.name;
+  order.port = static_cast<uint16_t>(entry.port);
+  order.tags = entry.tags;
+  order.check = entry.check;
+  order.every = Duration::Millis(entry.every_ms);
+  order.check_options = {entry.check_host.value_or(""), entry.check_ca.value_or(""),
+                         entry.check_status.value_or(""), entry.check_insecure.value_or(false)};
+  const absl::StatusOr<Address> ip = model::ParseServiceIp(entry.address.value_or(""));
+  order.ip = ip.value_or(Address());
+  // The config file describes its services itself.
+  absl::Status valid = owner == static_cast<size_t>(Owner::kConfig)
+                           ? absl::OkStatus()
+                           : CheckOrder(order, runtime::CheckSource::kApi);
+  if (!ip.ok() || order.port != entry.port || owner == kOwnerNames.size()) {
+    valid = Error(errors::kBadService, "this version of Muster does not understand it");
+  }
+  const Key key = order.key();
+  const auto known = services_.find(key);
+  const bool is_configured = known != services_.end();
+  const bool is_program = owner == static_cast<size_t>(Owner::kProgram);
+  if (is_program && !is_same_run) return;
+  if (owner == static_cast<size_t>(Owner::kConfig) && !is_configured) return;
+  // What a caller of the API has said of it is nothing to a service of the config file.
+  const bool is_of_file = is_configured && known->second.owner == Owner::kConfig;
+  if (is_of_file && owner != static_cast<size_t>(Owner::kConfig)) return;
+  if (is_configured && known->second.order.check != entry.check) return;
+  if (!is_configured && entry.check.starts_with("exec:")) {
+    return LogDropped(TextOf(order),
+                      "its check is a command, and the config file does not have it");
+  }
+  if (valid.ok() && !is_configured) valid = MakeRoom();
+  if (!valid.ok()) {
+    // Older versions must not find an extended one in their file.
+    if (!entry.json.empty() && !entry.is_extended) unread_.push_back(entry.json);
+    return LogDropped(TextOf(order), ToStd(valid.message()));
+  }
+
+  Own& own = services_[key];
+  if (!is_configured) {
+    own.order = std::move(order);
+    own.owner = static_cast<Owner>(owner);
+    own.is_awaited = is_program;
+  }
+  own.json = entry.json;
+  const bool is_known = status < kStatusNames.size() && (is_same_run || own.order.check.empty());
+  own.order.status = is_known ? static_cast<ServiceStatus>(status) : ServiceStatus::kDown;
+  own.order.reason = is_known ? Clean(entry.reason) : kUnchecked;
+  const int64_t age_us = runtime::UnixMicrosNow() - entry.since_us;
+  own.since = runtime::MonotonicNow() - Duration::Micros(std::max<int64_t>(age_us, 0));
+}
+
+void OwnServices::MoveTo(const Address& address) {
+  options_.address = address;
+  for (auto& [key, own] : services_) {
+    if (own.check != nullptr) own.check->MoveTo(Where(key));
+  }
+}
+
+Address OwnServices::Where(const Key& key) const {
+  return (key.ip.is_set() ? key.ip : options_.address).WithPort(key.port);
+}
+
+void OwnServices::AwaitHolders() {
+  bool is_anybody_awaited = false;
+  for (auto& [key, own] : services_) {
+    if (std::exchange(own.holder, 0) != 0) own.is_awaited = true;
+    is_anybody_awaited = is_anybody_awaited || own.is_awaited;
+  }
+  if (!is_anybody_awaited) return;
+  come_back_.Start(kSeekAfterMs, [this] { SeekPrograms(); });
+}
+
+void OwnServices::SeekPrograms() {
+  come_back_.Start(kComeBackMs - kSeekAfterMs, [this] { EndPatience(); });
+  for (auto& [key, own] : services_) {
+    if (!own.is_awaited || own.check != nullptr) continue;
+    own.check = std::make_unique<runtime::ServiceCheck>(
+        options_.loop, runtime::CheckTarget(), Where(key), own.order.every,
+        [this, key = key](const runtime::CheckResult& result) {
+          if (result.kind != runtime::CheckResult::Kind::kRefused) return;
+          EndProgram(&services_.at(key));
+          Changed(false);
+        });
+  }
+}
+
+void OwnServices::EndPatience() {
+  for (auto& [key, own] : services_) {
+    if (own.is_awaited) EndProgram(&own);
+  }
+  Changed(false);
+}
+
+SavedServices OwnServices::saved() const {
+  SavedServices saved;
+  saved.saved_us = runtime::UnixMicrosNow();
+  const int64_t offset_us = saved.saved_us - runtime::MonotonicNow().micros();
+  for (const auto& [key, own] : services_) {
+    if (own.is_gone()) continue;
+    const Order& order = own.order;
+    SavedServices::Entry entry = {order.name,
+                                  order.port,
+                                  kOwnerNames[static_cast<size_t>(own.owner)],
+                                  order.check,
+                                  order.every.millis(),
+                                  kStatusNames[static_cast<size_t>(order.status)],
+                                  order.reason,
+                                  own.since.micros() + offset_us,
+                                  order.tags,
+                                  own.json};
+    const runtime::CheckOptions& options = order.check_options;
+    if (order.ip.is_set()) entry.address = order.ip.IpToString();
+    entry.check_host = IfGiven(options.host);
+    entry.check_ca = IfGiven(options.ca);
+    entry.check_status = IfGiven(options.status);
+    if (options.is_insecure) entry.check_insecure = true;
+    entry.is_extended = order.ip.is_set() || runtime::IsNewKindOfCheck(order.check, options);
+    saved.services.push_back(std::move(entry));
+  }
+  saved.unread = unread_;
+  return saved;
+}
+
+// ---- Users ----
+
+std::optional<OwnServices::Order> OwnServices::FindOrder(const model::ServiceKey& key) const {
+  const auto found = services_.find(key);
+  if (found == services_.end() || found->second.is_gone()) return std::nullopt;
+  Order order = found->second.order;
+  if (found->second.owner == Owner::kConfig) {
+    order.check.clear();  // it can hold a password
+    order.check_options = {};
+  }
+  return order;
+}
+
+std::vector<model::ServiceKey> OwnServices::FindKeys(const std::string& name, uint16_t port) const {
+  std::vector<Key> keys;
+  for (const auto& [key, own] : services_) {
+    if (key.name == name && key.port == port) keys.push_back(key);
+  }
+  return keys;
+}
+
+absl::Status OwnServices::CheckFromApi(const Order& order) const {
+  if (order.check.starts_with("exec:")) {
+    return Error(errors::kBadCheck,
+                 absl::StrCat("check '", order.check.substr(0, 100),
+                              "' is a command, and the agent runs commands only for a [[service]] "
+                              "of its config file"),
+                 "write tcp, http:/PATH or https:/PATH, or use 'muster run --check'");
+  }
+  MUSTER_RETURN_IF_ERROR(model::CheckServiceIp(order.ip, options_.address));
+  MUSTER_RETURN_IF_ERROR(CheckOrder(order, runtime::CheckSource::kApi));
+  if (order.check.empty()) return absl::OkStatus();
+  MUSTER_ASSIGN_OR_RETURN(
+      const runtime::CheckTarget target,
+      runtime::ParseCheck(order.check, order.check_options, runtime::CheckSource::kApi));
+  return runtime::CheckReach(target, Where(order.key()).WithPort(0));
+}
+
+absl::Status OwnServices::Put(const Order& order, Holder holder) {
+  MUSTER_RETURN_IF_ERROR(CheckFromApi(order));
+  const Key key = order.key();
+  const auto known = services_.find(key);
+  const bool is_known = known != services_.end();
+  if (!is_known) {
+    MUSTER_RETURN_IF_ERROR(MakeRoom());
+  } else if (known->second.owner == Owner::kConfig) {
+    return InConfigFile(TextOf(order), "change it there, or use another name or port");
+  } else if (const Holder other = known->second.holder;
+             holder != 0 && other != 0 && other != holder) {
+    const ServiceStatus status = known->second.order.status;
+    return Error(errors::kServiceHeld,
+                 absl::StrCat("another program holds ", TextOf(order), ", which is ",
+                              kStatusNames[static_cast<size_t>(status)], " since ",
+                              FormatDuration(runtime::MonotonicNow() - known->second.since)),
+                 status == ServiceStatus::kDraining
+                     ? "wait until that program has ended"
+                     : "stop that program, or use another name or port");
+  }
+
+  Own& own = services_[key];
+  const bool is_new = !is_known || own.is_gone();
+  const bool has_new_check = own.is_awaited || own.order.check != order.check ||
+                             own.order.every != order.every ||
+                             own.order.check_options != order.check_options;
+  if (holder != 0) {
+    own.owner = Owner::kProgram;
+    own.holder = holder;
+    own.is_awaited = false;
+  } else if (is_new) {
+    own.owner = Owner::kApi;
+  }
+  const Order before = std::exchange(own.order, order);
+  own.json.clear();
+  own.order.status = before.status;
+  own.order.reason = before.reason;
+  if (is_new || has_new_check) BeginCheck(key, &own);
+  if (order.check.empty()) {
+    if (SetStatus(&own, order.status, order.reason)) LogStatus(own);
+  } else if (is_new) {
+    SetStatus(&own, ServiceStatus::kDown, kUnchecked);
+  }
+  Changed(is_new || own.owner == Owner::kApi);
+  return absl::OkStatus();
+}
+
+absl::Status OwnServices::MakeRoom() {
+  if (services_.size() < model::ServiceDirectory::kPerHostMax) return absl::OkStatus();
+  // Other members remember without us that a program is gone.
+  const auto gone = std::find_if(services_.begin(), services_.end(),
+                                 [](const auto& each) { return each.second.is_gone(); });
+  if (gone == services_.end()) {
+    const bool are_all_configured =
+        std::all_of(services_.begin(), services_.end(),
+                    [](const auto& each) { return each.second.owner == Owner::kConfig; });
+    return Error(errors::kTooManyServices,
+                 absl::StrCat("this host already has ", services_.size(),
+                              " services, and that is the limit"),
+                 are_all_configured
+                     ? "remove a [[service]] from the config file, and run 'muster restart'"
+                     : "choose one in 'muster services', and stop its program or run 'muster "
+                       "deregister NAME:PORT'");
+  }
+  services_.erase(gone);
+  return absl::OkStatus();
+}
+
+void OwnServices::Release(const model::ServiceKey& key, Holder holder) {
+  const auto found = services_.find(key);
+  if (found == services_.end() || found->second.holder != holder) return;
+  EndProgram(&found->second);
+  Changed(true);
+}
+
+void OwnServices::EndProgram(Own* own) {
+  own->holder = 0;
+  own->is_awaited = false;
+  EndCheck(own);
+  // It may have said why it ends.
+  if (own->order.status == ServiceStatus::kDown) return;
+  SetStatus(own, ServiceStatus::kDown, kGone);
+  LogStatus(*own);
+}
+
+absl::Status OwnServices::Remove(const model::ServiceKey& key) {
+  const auto found = services_.find(key);
+  const std::string service = key.ToString();
+  if (found == services_.end()) {
+    // The commands of 0.9.0 look for "GET ".
+    return Error(errors::kNoSuchService, "this host has no service " + service,
+                 "GET /v1/services lists the services");
+  }
+  if (found->second.owner == Owner::kConfig) {
+    return InConfigFile(service, "remove it there, and run 'muster restart'")
+        .WithKind(errors::Kind::kFailedPrecondition);
+  }
+  // Otherwise it would run on, and its next word would register it again.
+  if (found->second.owner == Owner::kProgram && !found->second.is_gone()) {
+    return Error(errors::kServiceHeld, "a program holds " + service,
+                 "stop that program, and its service ends at once")
+        .WithKind(errors::Kind::kFailedPrecondition);
+  }
+  EndCheck(&found->second);
+  services_.erase(found);
+  Changed(true);
+  return absl::OkStatus();
+}
+
+ServiceSet OwnServices::set() const {
+  ServiceSet set;
+  for (const auto& [key, own] : services_) {
+    set.push_back({own.order.name,
+                   own.order.port,
+                   own.order.status,
+                   own.order.reason,
+                   own.since,
+                   own.order.tags,
+                   {},
+                   key.ip});
+  }
+  return set;
+}
+
+void OwnServices::Changed(bool is_urgent) {
+  const TimePoint oldest = runtime::MonotonicNow() - ServiceTable::kDownFor;
+  absl::erase_if(services_, [oldest](const auto& each) {
+    return each.second.is_gone() && each.second.since < oldest;
+  });
+  options_.changed(is_urgent);
+}
+
+// ---- Checks ----
+
+void OwnServices::BeginCheck(const Key& key, Own* own) {
+  EndCheck(own);
+  if (own->order.check.empty()) return;
+  runtime::CheckTarget target =
+      *runtime::ParseCheck(own->order.check, own->order.check_options, own->source());
+  target.failures = own->order.failures.value_or(target.failures);
+  target.has_own_address = key.ip.is_set();
+  own->check = std::make_unique<runtime::ServiceCheck>(
+      options_.loop, std::move(target), Where(key), own->order.every,
+      [this, key](const runtime::CheckResult& result) { HandleResult(key, result); });
+}
+
+void OwnServices::EndCheck(Own* own) {
+  own->result.reset();
+  runtime::ServiceCheck* const check = own->check.release();
+  if (check != nullptr) check->Close([check] { delete check; });
+}
+
+void OwnServices::HandleResult(const Key& key, const runtime::CheckResult& result) {
+  Own& own = services_.at(key);  // its check ends before it does
+  const bool has_changed =
+      SetStatus(&own, result.is_well() ? ServiceStatus::kUp : ServiceStatus::kDown, result.reason);
+  if (!has_changed && own.result) return;
+  own.result = result;
+  // A service can be down from the last run on, whose log may be gone.
+  if (has_changed || !result.is_well()) LogStatus(own);
+  if (has_changed) Changed(false);
+}
+
+bool OwnServices::SetStatus(Own* own, ServiceStatus status, std::string reason) {
+  reason = status == ServiceStatus::kDown ? Clean(std::move(reason)) : "";
+  const bool is_first = own->since == TimePoint();
+  if (!is_first && own->order.status == status && own->order.reason == reason) return false;
+  if (is_first || own->order.status != status) own->since = runtime::MonotonicNow();
+  own->order.status = status;
+  own->order.reason = std::move(reason);
+  return true;
+}
+
+// ---- Why a service is down ----
+
+void OwnServices::LogStatus(const Own& own) {
+  runtime::LogLine line;
+  line.Add("event", absl::StrCat("service.", kStatusNames[static_cast<size_t>(own.order.status)]))
+      .Add("service", TextOf(own.order));
+  if (own.order.status != ServiceStatus::kDown) {
+    runtime::LogInfo(line.text());
+    return;
+  }
+  line.Add("reason", own.order.reason);
+  // Callers of the API can change a status at any rate, and know their own reasons.
+  if (own.result) {
+    const Error cause = FindCause(own);
+    if (!cause.ok()) line.Add("cause", cause.code).Add("detail", cause.fact);
+    if (!cause.remedy.empty()) line.Add("try", cause.remedy);
+    const std::string output =
+        runtime::PlainLine(runtime::WithoutArguments(own.result->output, own.check->target().text));
+    if (!output.empty()) line.Add("output", output);
+  }
+  runtime::LogWarning(line.text());
+}
+
+Error OwnServices::FindCause(const Own& own) {
+  const Address where = Where(own.order.key());
+  if (own.result) {
+    return runtime::FindCause(own.check->target(), where, *own.result,
+                              [this] { return CurrentListeners(); });
+  }
+  if (own.is_gone()) {
+    return {errors::kNoListener, "its program has ended",
+            "start the program again, or run 'muster deregister " + own.order.key().ToArguments() +
+                "'"};
+  }
+
+  // The caller checks it. Its program need not use TCP, so only a listener proves something.
+  Error fault = runtime::FindListenerFault(
+      CurrentListeners(), where, runtime::IsLocalIp(where),
+      own.order.ip.is_set() ? runtime::AddressOf::kService : runtime::AddressOf::kHost);
+  return fault.Is(errors::kListensElsewhere) ? fault : Error();
+}
+
+// Many services can go down in one turn of the loop.
+const runtime::Listeners& OwnServices::CurrentListeners() {
+  const uint64_t now_ms = uv_now(options_.loop);
+  if (std::exchange(listeners_ms_, now_ms) != now_ms) listeners_ = runtime::Listeners::OfThisHost();
+  return listeners_;
+}
+
+std::vector<model::Finding> OwnServices::Examine() {
+  const TimePoint oldest = runtime::MonotonicNow() - ServiceTable::kDownFor;
+  std::vector<DownService> named;
+  size_t down = 0, total = 0;
+  for (const auto& [key, own] : services_) {
+    if (own.is_gone() && own.since < oldest) continue;  // no list shows it any more
+    ++total;
+    const bool is_unchecked = own.check != nullptr && !own.order.check.empty() && !own.result;
+    if (own.order.status != ServiceStatus::kDown || is_unchecked) continue;
+    if (++down > kDownServicesNamed) continue;
+    Error cause = FindCause(own);
+    if (own.result && !own.result->output.empty()) {
+      cause = cause.OrTry(
+          "read the check's output in the agent's log: sudo journalctl -u muster | grep "
+          "service.down");
+    } else if (own.holder != 0 && own.order.check.empty()) {
+      cause = cause.OrTry("read the log of the program that registered it, such as 'muster run'");
+    }
+    named.push_back({TextOf(own.order), own.order.reason, std::move(cause)});
+  }
+  if (total == 0) return {};
+  return {ServicesRow(named, down, total)};
+}
+
+void OwnServices::Close() {
+  come_back_.Close();  // it would start checks
+  for (auto& [key, own] : services_) EndCheck(&own);
+}
+
+}  // namespace muster::member

@@ -1,0 +1,129 @@
+#pragma once
+
+#include <uv.h>
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/container/btree_map.h"
+#include "absl/status/status.h"
+#include "src/base/address.h"
+#include "src/base/error.h"
+#include "src/base/time.h"
+#include "src/member/model/findings.h"
+#include "src/member/model/service_directory.h"
+#include "src/member/services/service_file.h"
+#include "src/member/services/service_set.h"
+#include "src/member/services/service_settings.h"
+#include "src/runtime/checks/check_result.h"
+#include "src/runtime/checks/listeners.h"
+#include "src/runtime/checks/service_check.h"
+#include "src/runtime/loop/timer.h"
+
+namespace muster::member {
+
+// The services of this host, and how they are. README.md has the rules.
+class OwnServices {
+ public:
+  using Order = model::ServiceDirectory::Order;
+  using Holder = model::ServiceDirectory::Holder;
+
+  // After a restart of the agent, so long programs have to connect again.
+  static constexpr uint64_t kComeBackMs = 10'000;
+  // After this time, those whose port refuses connections are gone. Not before: a program that runs
+  // can do so as well, for example because it uses UDP. But by then, it has connected again.
+  static constexpr uint64_t kSeekAfterMs = 1000;
+
+  struct Options {
+    uv_loop_t* loop = nullptr;
+    Address address;  // where other members reach this host; the port does not matter
+    // Something is different. `is_urgent`: a crash must not lose it.
+    std::function<void(bool is_urgent)> changed;
+  };
+  explicit OwnServices(Options options) : options_(std::move(options)) {}
+
+  // Takes over the services of the config file, and those of the last run. `is_same_run`: the
+  // programs have run on, so each service is as it was. Otherwise checks have to find out.
+  void Start(const std::vector<ServiceSettings>& configured, const SavedServices& saved,
+             bool is_same_run);
+
+  // As in model::ServiceDirectory.
+  std::optional<Order> FindOrder(const model::ServiceKey& key) const;
+  std::vector<model::ServiceKey> FindKeys(const std::string& name, uint16_t port) const;
+  absl::Status Put(const Order& order, Holder holder);
+  void Release(const model::ServiceKey& key, Holder holder);
+  absl::Status Remove(const model::ServiceKey& key);
+  // The API has closed all connections. Their programs run on, and will connect again.
+  void AwaitHolders();
+  // This host has another address now.
+  void MoveTo(const Address& address);
+
+  ServiceSet set() const;
+  SavedServices saved() const;
+  // For `muster doctor`: looks for the causes again. Empty if this host has no services.
+  std::vector<model::Finding> Examine();
+
+  // Ends all checks. Call it before the destructor.
+  void Close();
+
+ private:
+  using Key = model::ServiceKey;
+  enum class Owner : uint8_t {
+    kConfig,
+    kApi,      // until Remove()
+    kProgram,  // while it holds a connection
+  };
+  struct Own {
+    Order order;  // with the present status
+    Owner owner = Owner::kApi;
+    Holder holder = 0;        // of kProgram; 0: it is gone, or awaited
+    bool is_awaited = false;  // it has until the end of kComeBackMs
+    TimePoint since;          // the last change of the status
+    std::string json;         // SavedServices::Entry::json, until the next order
+    // The one that the order wants, or that of SeekPrograms().
+    std::unique_ptr<runtime::ServiceCheck> check;
+    // Of the order's check: the first result that had the present reason. Unset: none has come.
+    std::optional<runtime::CheckResult> result;
+
+    runtime::CheckSource source() const {
+      return owner == Owner::kConfig ? runtime::CheckSource::kConfigFile
+                                     : runtime::CheckSource::kApi;
+    }
+    bool is_gone() const { return owner == Owner::kProgram && holder == 0 && !is_awaited; }
+  };
+
+  void Restore(const SavedServices::Entry& entry, bool is_same_run);
+  absl::Status CheckFromApi(const Order& order) const;
+  // Where the checks of this service connect.
+  Address Where(const Key& key) const;
+  absl::Status MakeRoom();
+  // Starts the check that the order wants, and ends the old one.
+  void BeginCheck(const Key& key, Own* own);
+  void EndCheck(Own* own);
+  void HandleResult(const Key& key, const runtime::CheckResult& result);
+  // False: nothing has changed.
+  static bool SetStatus(Own* own, model::ServiceStatus status, std::string reason);
+  void LogStatus(const Own& own);
+  // Why a service is down, beyond its reason. No error: nothing more is known.
+  Error FindCause(const Own& own);
+  const runtime::Listeners& CurrentListeners();
+  // Checks whether awaited programs still listen.
+  void SeekPrograms();
+  void EndPatience();
+  void EndProgram(Own* own);
+  void Changed(bool is_urgent);
+
+  Options options_;
+  absl::btree_map<Key, Own> services_;
+  std::vector<std::string> unread_;  // as in SavedServices
+  runtime::Listeners listeners_;
+  std::optional<uint64_t> listeners_ms_;  // when they were read, by the loop's clock
+  runtime::Timer come_back_{options_.loop};
+};
+
+}  // namespace muster::member

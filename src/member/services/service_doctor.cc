@@ -1,0 +1,59 @@
+#include "src/member/services/service_doctor.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+
+namespace muster::member {
+namespace {
+
+constexpr char kServicesRow[] = "services";
+
+std::string FindingOf(const DownService& service) {
+  std::string text = service.name + " is down";
+  if (!service.reason.empty()) absl::StrAppend(&text, ": ", service.reason);
+  if (!service.cause.fact.empty()) absl::StrAppend(&text, " (", service.cause.fact, ")");
+  return text;
+}
+
+// Each remedy once, after the services that it is for.
+std::string RemediesOf(const std::vector<DownService>& named) {
+  if (named.size() == 1) return named[0].cause.remedy;
+  std::vector<std::string> parts;
+  for (const DownService& service : named) {
+    if (service.cause.remedy.empty()) continue;
+    std::vector<std::string> names;
+    for (const DownService& other : named) {
+      if (other.cause.remedy == service.cause.remedy) names.push_back(other.name);
+    }
+    if (names[0] != service.name) continue;
+    parts.push_back(absl::StrCat("for ", absl::StrJoin(names, ", "), ": ", service.cause.remedy));
+  }
+  return absl::StrJoin(parts, "; ");
+}
+
+}  // namespace
+
+model::Finding ServicesRow(const std::vector<DownService>& named, size_t down, size_t total) {
+  if (down == 0) {
+    return {kServicesRow,
+            absl::StrCat(total, total == 1 ? " service" : " services", " on this host, none down")};
+  }
+  std::vector<std::string> findings(named.size());
+  std::ranges::transform(named, findings.begin(), FindingOf);
+  if (down > named.size()) findings.push_back(absl::StrCat("and ", down - named.size(), " more"));
+  return {kServicesRow, absl::StrJoin(findings, "; "), RemediesOf(named), true};
+}
+
+model::Finding UnseenAddressesRow(const std::string& member, wire::Level level) {
+  const std::string who =
+      level == wire::Level::kFirst
+          ? absl::StrCat(member, " runs a version before 0.4.0, so other members")
+          : absl::StrCat("members before 0.10.0, such as ", member, ",");
+  return {"service addresses",
+          who + " do not see the services of this host that have an address of their own",
+          "upgrade the older members; 'muster members -o wide' shows their versions", true};
+}
+
+}  // namespace muster::member

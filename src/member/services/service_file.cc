@@ -1,0 +1,194 @@
+#include "src/member/services/service_file.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <iterator>
+#include <optional>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "src/base/error_codes.h"
+#include "src/base/status_macros.h"
+#include "src/member/schema/json.h"
+#include "src/member/schema/service_key.h"
+#include "src/runtime/event_log.h"
+#include "src/runtime/loop/clock.h"
+#include "src/runtime/loop/worker.h"
+#include "src/store/disk/durable_file.h"
+#include "src/wire/attributes.h"
+#include "src/wire/zone.h"
+
+namespace muster::member {
+namespace {
+
+constexpr char kServicesName[] = "/services.json";
+constexpr char kExtendedName[] = "/extended.json";
+constexpr char kServersName[] = "/servers.jsonl";
+constexpr char kAddressedName[] = "/addressed.jsonl";
+// More than 64 services with the longest texts take.
+constexpr size_t kBytesMax = size_t{1024} * 1024;
+
+std::string TextOfFile(const SavedServices& services) {
+  model::Json file = model::ToJson(services);
+  model::Json& list = file["services"];
+  for (size_t i = 0; i < services.services.size(); ++i) {
+    absl::StatusOr<model::Json> whole = model::ParseJson(services.services[i].json);
+    if (!whole.ok()) continue;  // this version has made it
+    whole->update(list[i]);
+    list[i] = *std::move(whole);
+  }
+  for (const std::string& entry : services.unread) list.push_back(*model::ParseJson(entry));
+  return model::DumpJson(file);
+}
+
+absl::StatusOr<SavedServices> ReadServicesOf(const std::string& path) {
+  MUSTER_ASSIGN_OR_RETURN(const auto text, store::ReadSmallFile(path, kBytesMax));
+  if (!text) return SavedServices();
+  const std::optional<SavedServices> saved = model::ReadAnswer<SavedServices>(*text);
+  if (saved) return *saved;
+  return Error(errors::kDamaged, path + " is damaged", "register these services again");
+}
+
+bool Exists(const std::string& path) { return access(path.c_str(), F_OK) == 0; }
+
+struct SavedHost {
+  std::string name, id;
+  model::TextOrNull address;
+  MUSTER_JSON_FIELDS(name, id, address)
+};
+
+struct SavedServer {
+  std::string service;
+  int64_t port = 0;
+  SavedHost member;
+  model::StringMap tags;
+  model::IfSet<std::string> zone, ip;
+  MUSTER_JSON_FIELDS(service, port, member, tags, zone, ip)
+};
+
+struct HostOfServers {
+  model::SharedServices services;
+  std::string name;
+  Address address;
+  std::string zone;
+};
+
+// The texts of both files.
+struct ServerLines {
+  std::string plain, addressed;
+
+  void Add(const model::ServiceInstance& server, const HostOfServers& host) {
+    const SavedHost member{host.name, server.member.ToHex(), host.address.ToString()};
+    SavedServer saved{server.name, server.port, member, server.tags, {}, {}};
+    if (!host.zone.empty()) saved.zone = host.zone;
+    if (server.ip.is_set()) saved.ip = server.ip.IpToString();
+    absl::StrAppend(saved.ip ? &addressed : &plain,
+                    model::DumpJson(model::ToJson(std::move(saved))), "\n");
+  }
+};
+
+std::optional<model::KeptServer> ReadServerLine(const std::string& line) {
+  const SavedServer saved = model::ReadAnswer<SavedServer>(line).value_or(SavedServer());
+  model::KeptServer server;
+  server.instance.name = saved.service;
+  server.instance.port = static_cast<uint16_t>(saved.port);
+  server.instance.since = runtime::MonotonicNow();
+  server.instance.tags = saved.tags;
+  server.instance.member = HostId::FromHex(saved.member.id).value_or(HostId());
+  server.member_name = saved.member.name;
+  server.member_address = Address::Parse(saved.member.address).value_or(Address());
+  server.member_zone = saved.zone.value_or("");
+  const absl::StatusOr<Address> ip = model::ParseServiceIp(saved.ip.value_or(""));
+  server.instance.ip = ip.value_or(Address());
+  const bool is_sound = ip.ok() && wire::IsValidName(saved.member.name) && !saved.service.empty() &&
+                        saved.port > 0 && saved.port <= UINT16_MAX &&
+                        server.instance.member.is_whole() && server.member_address.is_set();
+  return is_sound ? std::optional(std::move(server)) : std::nullopt;
+}
+
+void AddServersOf(const std::string& path, std::vector<model::KeptServer>* servers) {
+  const absl::StatusOr<SavedLines> saved = ReadSavedLines(path);
+  std::string error(saved.status().message());
+  for (const std::string& line : saved.value_or(SavedLines()).lines) {
+    if (std::optional<model::KeptServer> server = ReadServerLine(line)) {
+      servers->push_back(*std::move(server));
+    } else {
+      error = absl::StrCat(path, " has damaged lines");
+    }
+  }
+  if (!error.empty()) {
+    runtime::LogWarning(runtime::DetailLine(
+        "servers.lost", "servers may be missing until their members are back", error));
+  }
+}
+
+}  // namespace
+
+absl::StatusOr<SavedServices> ReadServices(const std::string& folder) {
+  MUSTER_ASSIGN_OR_RETURN(SavedServices all, ReadServicesOf(folder + kServicesName));
+  MUSTER_ASSIGN_OR_RETURN(SavedServices extended, ReadServicesOf(folder + kExtendedName));
+  // An older version has run in between, so nobody has watched these services.
+  const bool is_stale = extended.saved_us != all.saved_us;
+  for (SavedServices::Entry& entry : extended.services) {
+    if (is_stale && entry.owner != "api") continue;
+    if (is_stale && !entry.check.empty()) entry.status.clear();
+    entry.is_extended = true;
+    all.services.push_back(std::move(entry));
+  }
+  return all;
+}
+
+FolderWriter::Job WriteServices(const std::string& folder, SavedServices services) {
+  SavedServices extended{services.saved_us, services.has_stopped, {}};
+  std::ranges::copy_if(services.services, std::back_inserter(extended.services),
+                       &SavedServices::Entry::is_extended);
+  std::erase_if(services.services, [](const auto& entry) { return entry.is_extended; });
+  return [folder, services = std::move(services), extended = std::move(extended)] {
+    const std::string path = folder + kExtendedName;
+    if (!extended.services.empty() || Exists(path)) {
+      MUSTER_RETURN_IF_ERROR(store::ReplaceDurably(path, TextOfFile(extended)));
+    }
+    return store::ReplaceDurably(folder + kServicesName, TextOfFile(services));
+  };
+}
+
+FolderWriter::Job WriteServers(const std::string& folder, const model::ServiceDirectory& services,
+                               const core::MemberTable& members) {
+  std::vector<HostOfServers> hosts;
+  for (const model::SharedServices& set : services.all()) {
+    const core::MemberView* const member = members.Find(set->front().member);
+    if (member == nullptr || member == &members.self()) continue;
+    const wire::Attributes& host = member->attributes();
+    hosts.push_back({set, host.name, host.address, std::string(wire::ZoneOf(host.tags))});
+  }
+  return [folder, hosts = std::move(hosts), kept = services.kept()] {
+    ServerLines lines;
+    for (const HostOfServers& host : hosts) {
+      runtime::Worker::GiveWay();
+      for (const model::ServiceInstance& server : *host.services) {
+        if (server.status == model::ServiceStatus::kUp) lines.Add(server, host);
+      }
+    }
+    for (const model::KeptServer& server : kept) {
+      lines.Add(server.instance,
+                {nullptr, server.member_name, server.member_address, server.member_zone});
+    }
+    const std::string addressed = folder + kAddressedName;
+    if (!lines.addressed.empty() || Exists(addressed)) {
+      MUSTER_RETURN_IF_ERROR(store::ReplaceDurably(addressed, lines.addressed));
+    }
+    return store::ReplaceDurably(folder + kServersName, lines.plain);
+  };
+}
+
+std::vector<model::KeptServer> ReadServers(const std::string& folder) {
+  std::vector<model::KeptServer> servers;
+  AddServersOf(folder + kServersName, &servers);
+  AddServersOf(folder + kAddressedName, &servers);
+  return servers;
+}
+
+}  // namespace muster::member

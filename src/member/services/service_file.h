@@ -1,0 +1,56 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "src/core/node.h"
+#include "src/member/common/folder_writer.h"
+#include "src/member/model/service_directory.h"
+#include "src/member/schema/json.h"
+
+// The services in the data folder, for the next run. Reading waits for the disk, so do it before
+// the loop runs.
+namespace muster::member {
+
+// The services of this host as the data folder has them: in services.json, and in extended.json,
+// which older versions neither read nor change.
+struct SavedServices {
+  struct Entry {
+    std::string name;
+    int64_t port = 0;
+    std::string owner;  // "config", "api" or "program"
+    std::string check;
+    int64_t every_ms = 0;
+    std::string status;  // up, draining, down
+    std::string reason;
+    int64_t since_us = 0;  // wall clock
+    model::StringMap tags;
+    std::string json = {};  // the whole entry as it was read, also with fields of a later version
+    model::IfSet<std::string> address = {}, check_host = {}, check_ca = {}, check_status = {};
+    model::IfSet<bool> check_insecure = {};
+    bool is_extended = false;  // versions before 0.10.0 would misread it
+    MUSTER_JSON_FIELDS(name, port, owner, check, every_ms, status, reason, since_us, tags, address,
+                       check_host, check_ca, check_status, check_insecure)
+  };
+  int64_t saved_us = 0;      // wall clock
+  bool has_stopped = false;  // the agent stopped on purpose, and has said so to all members
+  std::vector<Entry> services;
+  std::vector<std::string> unread = {};  // whole entries that only a later version understands
+  MUSTER_JSON_FIELDS(saved_us, has_stopped, services)
+};
+
+// Without a file, the result is empty. Skips unknown fields.
+absl::StatusOr<SavedServices> ReadServices(const std::string& folder);
+// Writes `json` of each entry back, with the present values in it.
+FolderWriter::Job WriteServices(const std::string& folder, SavedServices services);
+
+// servers.jsonl: the servers of other members that balancers use (DOUBT.md). Those with an address
+// of their own are in addressed.jsonl, which older versions do not read. Logs what cannot be read.
+std::vector<model::KeptServer> ReadServers(const std::string& folder);
+// Copies what the file should hold now.
+FolderWriter::Job WriteServers(const std::string& folder, const model::ServiceDirectory& services,
+                               const core::MemberTable& members);
+
+}  // namespace muster::member

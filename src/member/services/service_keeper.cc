@@ -1,0 +1,266 @@
+#include "src/member/services/service_keeper.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "src/base/strings.h"
+#include "src/core/node.h"
+#include "src/member/schema/service_reasons.h"
+#include "src/member/services/service_doctor.h"
+#include "src/member/services/service_file.h"
+#include "src/member/services/service_set.h"
+#include "src/runtime/event_log.h"
+#include "src/runtime/loop/clock.h"
+#include "src/wire/message.h"
+#include "src/wire/zone.h"
+
+namespace muster::member {
+
+ServiceKeeper::ServiceKeeper(Options options)
+    : options_(std::move(options)),
+      timer_(options_.folder->loop()),
+      table_({[this](const HostId& member) { return StandingOf(member); },
+              [this](const model::ServiceChange& change) { HandleChange(change); },
+              [this](const HostId& member) { RemoveDead(member); },
+              [this](const ServiceSet& before, const ServiceSet& after) {
+                if (watcher_.shown) watcher_.shown(before, after);
+              }}),
+      own_({options_.folder->loop(), options_.address,
+            [this](bool is_urgent) { HandleOwnChange(is_urgent); }}),
+      file_(options_.folder, FolderWriter::kServices,
+            [this] {
+              SavedServices saved = own_.saved();
+              saved.has_stopped = is_goodbye_;
+              return WriteServices(options_.folder->path(), std::move(saved));
+            }),
+      publisher_(options_.folder->loop(), options_.self, [this] { return own_.set(); }),
+      kept_(options_.folder->loop(),
+            {[this](const model::ServiceInstance& server) { return IsMissing(server); },
+             [this] { return table_.all(); },
+             [this] {
+               SaveServers();
+               options_.wake_readers();
+             },
+             [this](const model::KeptServer& server, bool is_listed) {
+               if (watcher_.kept) watcher_.kept(server, is_listed);
+             }}),
+      server_file_(options_.folder, FolderWriter::kServers,
+                   [this] {
+                     return WriteServers(options_.folder->path(), *this, driver_->node().members());
+                   }),
+      started_(runtime::MonotonicNow()) {
+  posts_.Start(options_.folder->loop());
+}
+
+core::GuestMaker ServiceKeeper::MakeGuest() {
+  core::events::Start start = core::events::StartForServices();
+  start.apply_change = ApplyServiceChange;
+  return core::events::MakeGuest(std::move(start), &port_);
+}
+
+void ServiceKeeper::Start(runtime::Driver* driver, const std::vector<ServiceSettings>& configured,
+                          bool is_restart) {
+  driver_ = driver;
+  publisher_.Attach({port_, [driver](const auto& command) { return driver->Command(command); },
+                     [driver] { return driver->node().members().level(); }});
+  const std::string& folder = options_.folder->path();
+  absl::StatusOr<SavedServices> saved = ReadServices(folder);
+  if (!saved.ok()) {
+    runtime::LogWarning(runtime::DetailLine("services.lost",
+                                            "services that were set through the API are forgotten",
+                                            ToStd(saved.status().message())));
+    saved = SavedServices();
+  }
+  // After a crash, the programs run on, unless the host has restarted since.
+  const int64_t host_began_us = runtime::UnixMicrosNow() - runtime::UptimeMicrosNow();
+  const bool has_crashed = !saved->has_stopped && saved->saved_us > host_began_us;
+  own_.Start(configured, *saved, is_restart || has_crashed);
+  if (!driver->was_member()) return;
+  for (const model::KeptServer& server : ReadServers(folder)) kept_.Lose(server, true);
+}
+
+void ServiceKeeper::Watch(Watcher watcher) {
+  watcher_ = std::move(watcher);
+  if (!watcher_.shown) return;
+  for (const model::SharedServices& services : all()) watcher_.shown({}, *services);
+  for (const model::KeptServer& server : kept()) watcher_.kept(server, true);
+}
+
+// If no member answers after a restart, the servers of the last run are all that can be known.
+bool ServiceKeeper::is_complete() const {
+  if (driver_->join_state() == core::JoinState::kAlone || port_->has_caught_up()) return true;
+  const core::Node& node = driver_->node();
+  return driver_->was_member() && node.members().up_count() <= 1 &&
+         runtime::MonotonicNow() - started_ >= node.options().tolerance;
+}
+
+void ServiceKeeper::HandleChange(const model::ServiceChange& change) {
+  news_.push_back(change);
+  if (news_.size() == 1) posts_.Post([this] { Announce(); });
+  const model::ServiceInstance& service = change.instance;
+  if (service.member == options_.self) return;
+  SaveServers();
+  const core::MemberView* const member = driver_->node().member(service.member);
+  if (member == nullptr || service.reason != model::kMemberFailed) return kept_.Forget(service);
+  if (change.before != model::ServiceStatus::kUp) return;
+  model::KeptServer server{service, member->attributes().name, member->attributes().address};
+  server.member_zone = wire::ZoneOf(member->attributes().tags);
+  server.instance.status = model::ServiceStatus::kUp;
+  kept_.Lose(server, false);
+}
+
+bool ServiceKeeper::IsMissing(const model::ServiceInstance& server) const {
+  const ServiceTable::Standing standing = StandingOf(server.member);
+  if (!standing.is_known) return driver_->node().Knows(server.member);
+  if (!wire::IsUp(standing.state)) return standing.state == wire::State::kFailed;
+  // Its services follow the member within moments.
+  return table_.of(server.member) == nullptr &&
+         runtime::MonotonicNow() - standing.since < KeptServers::kAskEvery;
+}
+
+void ServiceKeeper::SaveServers() {
+  if (!is_closing_) server_file_.Save(server_file_.DelayFor(driver_->node().members().size()));
+}
+
+// An agent that joins a large cluster learns of thousands of services at once. Its loop must still
+// answer probes.
+void ServiceKeeper::Announce() {
+  for (size_t told = 0; told < kNewsAtOnce && !news_.empty(); ++told) {
+    options_.announce(news_.front());
+    news_.pop_front();
+  }
+  if (!news_.empty()) posts_.Post([this] { Announce(); });
+}
+
+// ---- This host ----
+
+void ServiceKeeper::HandleOwnChange(bool is_urgent) {
+  if (is_closing_) return;
+  table_.Set(runtime::MonotonicNow(), options_.self, own_.set());
+  Plan();
+  // Other saves wait, because a service can change its status all the time.
+  file_.Save(is_urgent ? 0 : KeptFile::kPauseMs);
+  // Members that see it leave know that its services are down.
+  if (!driver_->node().own_state().is_leaving) publisher_.Publish();
+}
+
+std::vector<model::Finding> ServiceKeeper::Examine() {
+  std::vector<model::Finding> checks = own_.Examine();
+  const core::MemberTable& members = driver_->node().members();
+  const wire::Level level = members.level();
+  if (level < wire::Level::kFourth && HasOwnAddress(own_.set())) {
+    const auto oldest = static_cast<size_t>(
+        members.IndexBelow(static_cast<wire::Level>(static_cast<int>(level) + 1)));
+    checks.push_back(UnseenAddressesRow(members[oldest].attributes().name, level));
+  }
+  return checks;
+}
+
+void ServiceKeeper::Close(bool is_goodbye) {
+  is_closing_ = true;
+  is_goodbye_ = is_goodbye;
+  if (!own_.saved().services.empty()) file_.Save(0);
+  own_.Close();
+  publisher_.Close();
+  kept_.Close();
+  timer_.Close();
+  posts_.Close();
+}
+
+// ---- Other members ----
+
+ServiceTable::Standing ServiceKeeper::StandingOf(const HostId& member) const {
+  const core::Node& node = driver_->node();
+  const int64_t index = node.members().IndexOf(member);
+  const core::MemberView* const shown =
+      index < 0 ? nullptr : node.shown(static_cast<size_t>(index));
+  if (shown == nullptr) return {};
+  return {true, shown->state, shown->since()};
+}
+
+void ServiceKeeper::OnEvent(const core::Event& event) {
+  if (is_closing_ || event.member.is_zero()) return;
+  table_.Look(runtime::MonotonicNow(), event.member);
+  Plan();
+  kept_.Look(event.member);
+  const wire::Level level = driver_->node().members().level();
+  if (std::exchange(level_, level) != level && HasOwnAddress(own_.set()))
+    posts_.Post([this] { HandleOwnChange(false); });
+  const bool may_have_moved = event.type == core::EventType::kMemberUpdated ||
+                              event.type == core::EventType::kMemberRestarted ||
+                              event.type == core::EventType::kMemberRefuted;
+  if (!may_have_moved) return;
+  if (event.member == options_.self) own_.MoveTo(event.record->attributes.address);
+  const model::SharedServices services = table_.of(event.member);
+  // The zone of this member decides what is near, even if it has no services.
+  if (event.member != options_.self && (services == nullptr || services->empty())) return;
+  ++moves_;
+  SaveServers();
+  posts_.Post(options_.wake_readers);
+}
+
+void ServiceKeeper::OnReports(const std::vector<core::EventReport>& reports) {
+  if (is_closing_) return;
+  for (const core::EventReport& report : reports) {
+    if (report.part != core::kServicesPart || !report.event || !report.is_shown) continue;
+    if (report.event->key == options_.self.ToHex()) {
+      // This may send, which is not possible here.
+      posts_.Post([this, held = report.event] { publisher_.Correct(*held); });
+    } else {
+      TakeSet(*report.event);
+    }
+  }
+  Plan();
+}
+
+void ServiceKeeper::TakeSet(const UserEvent& event) {
+  const std::optional<HostId> member = HostId::FromHex(event.key);
+  if (!member) return;
+  if (event.payload.empty()) {
+    // Somebody took a member for dead that is up here. It will send its set again.
+    const ServiceTable::Standing standing = StandingOf(*member);
+    if (!standing.is_known || !wire::IsUp(standing.state)) table_.Forget(*member);
+    return;
+  }
+  // Nobody speaks for another member.
+  const bool is_own = event.sender == *member;
+  std::optional<ServiceSet> services;
+  if (is_own) services = DecodeServices(event.payload, event.sent_at);
+  if (services) return table_.Set(runtime::MonotonicNow(), *member, *std::move(services));
+  if (is_own) table_.SetUnknown(runtime::MonotonicNow(), *member);
+  if (!std::exchange(has_told_of_refusal_, true)) {
+    runtime::LogWarning(
+        runtime::LogLine()
+            .Add("event", "services.refused")
+            .Add("member", member->ToHex())
+            .Add("sender", event.sender.ToHex())
+            .Add("detail", is_own ? "this agent cannot read them; do both run the same "
+                                    "version?"
+                                  : "they come from another member")
+            .text());
+  }
+}
+
+// The live member with the lowest id does it. A member that may be cut off does not know who is
+// dead.
+void ServiceKeeper::RemoveDead(const HostId& member) {
+  const core::Node& node = driver_->node();
+  if (!node.doubt().finding.empty()) return;
+  for (const core::MemberView& other : node.members().all()) {
+    if (other.is_up() && other.id() < options_.self) return;
+  }
+  publisher_.Remove(member);
+}
+
+void ServiceKeeper::Plan() {
+  const TimePoint next = table_.next();
+  if (next.is_never()) return timer_.Stop();
+  const Duration delay = std::max(next - runtime::MonotonicNow(), Duration());
+  timer_.Start(static_cast<uint64_t>(delay.millis_ceil()), [this] {
+    table_.Run(runtime::MonotonicNow());
+    Plan();
+  });
+}
+
+}  // namespace muster::member

@@ -1,0 +1,82 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "absl/container/btree_map.h"
+#include "src/base/deadline_heap.h"
+#include "src/base/ids.h"
+#include "src/base/time.h"
+#include "src/member/model/service_directory.h"
+#include "src/member/services/service_set.h"
+#include "src/wire/message.h"
+
+namespace muster::member {
+
+// All services of the cluster: what each member says of its own, and what is known of the member.
+class ServiceTable {
+ public:
+  // So long services are listed that are down, and so long the set of a dead member is kept.
+  static constexpr Duration kDownFor = Duration::Seconds(600);
+
+  // A member, as users see it. Of an unknown member, `since` does not matter.
+  struct Standing {
+    bool is_known = false;
+    wire::State state = wire::State::kAlive;
+    TimePoint since;  // the last change of its state
+  };
+  struct Hooks {
+    std::function<Standing(const HostId& member)> standing_of;
+    // A service has a new status, reason or tags, or it is new or gone. Not for services that
+    // were down all the time.
+    std::function<void(const model::ServiceChange& change)> changed;
+    // The member has been away for kDownFor. Comes again after the same time, until Forget().
+    std::function<void(const HostId& member)> member_is_dead;
+    // All changes of what users see of one member. It comes before `changed`, and can be null.
+    std::function<void(const ServiceSet& before, const ServiceSet& after)> shown = nullptr;
+  };
+  explicit ServiceTable(Hooks hooks) : hooks_(std::move(hooks)) {}
+  ServiceTable(const ServiceTable&) = delete;
+  ServiceTable& operator=(const ServiceTable&) = delete;
+
+  void Set(TimePoint now, const HostId& member, ServiceSet services);
+  // The member has a new set that cannot be read. So nothing is known of its old services.
+  void SetUnknown(TimePoint now, const HostId& member);
+  // Drops the set of a member.
+  void Forget(const HostId& member);
+  // The state of a member may be different.
+  void Look(TimePoint now, const HostId& member);
+
+  // As in model::ServiceDirectory.
+  std::vector<model::SharedServices> all() const;
+  model::SharedServices of(const HostId& member) const;
+  uint64_t version() const { return version_; }
+
+  // Never, if there are no services.
+  TimePoint next() const { return deadlines_.next(); }
+  void Run(TimePoint now);
+
+ private:
+  struct Host {
+    ServiceSet published;
+    model::SharedServices shown = std::make_shared<const ServiceSet>();  // what users see of it
+    bool is_up = true;  // at the last time when the member was known
+    TimePoint since;    // when this changed here
+    TimePoint dead_at = TimePoint::Never();
+  };
+
+  void Refresh(TimePoint now, const HostId& member, Host* host);
+  // What users see of a host with this standing.
+  ServiceSet Judge(TimePoint now, const Host& host, const Standing& standing) const;
+  void Show(ServiceSet wanted, Host* host);
+
+  Hooks hooks_;
+  absl::btree_map<HostId, Host> hosts_;
+  DeadlineHeap<HostId> deadlines_;
+  uint64_t version_ = 1;
+};
+
+}  // namespace muster::member

@@ -1,0 +1,185 @@
+#include "src/store/datastore/redis_errors.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <optional>
+#include <string>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "src/base/strings.h"
+#include "src/store/datastore/error_codes.h"
+#include "src/store/datastore/url_text.h"
+
+namespace muster::store {
+namespace {
+
+constexpr size_t kTextBytesMax = 200;
+
+struct Meaning {
+  std::string_view sign;
+  ErrorCode cause;
+  const char* remedy = "";
+  std::optional<absl::StatusCode> kind = {};  // unset: that of `cause`
+};
+
+constexpr char kAddLogin[] =
+    "add the login to the URL: redis://USER:PASSWORD@HOST, or redis://:PASSWORD@HOST";
+constexpr char kUseMaster[] =
+    "this is a replica: unless a failover is in progress, write its master into the URL; find it "
+    "with: redis-cli INFO replication";
+constexpr char kRedisWillRecover[] = "wait: the agent tries again by itself";
+
+// Errors that are known by their first word.
+constexpr Meaning kWords[] = {
+    {"NOAUTH", errors::kDatastoreLogin, kAddLogin},
+    {"WRONGPASS", errors::kDatastoreLogin, "correct the user and the password in the URL"},
+    {"NOPERM", errors::kDatastoreForbidden},
+    {"DENIED", errors::kRedisProtectedMode},
+    {"OOM", errors::kDatastoreFull,
+     "remove data from Redis, or raise its limit: redis-cli CONFIG SET maxmemory SIZE"},
+    {"READONLY", errors::kDatastoreReadOnly, kUseMaster},
+    {"MISCONF", errors::kDatastoreReadOnly,
+     "Redis cannot save to its disk, and its log says why: free space there, or let it write to "
+     "its folder"},
+    {"NOREPLICAS", errors::kDatastoreReadOnly,
+     "start the server's replicas, or lower min-replicas-to-write in redis.conf"},
+    {"MOVED", errors::kWrongServer,
+     "this is a Redis Cluster: write the node that its answer names into the datastore URL"},
+    {"NOSCRIPT", errors::kDatastoreError, "", absl::StatusCode::kNotFound},
+    {"LOADING", errors::kDatastoreNotReady, kRedisWillRecover},
+    {"BUSY", errors::kDatastoreNotReady,
+     "wait for the script of the other client, or end it: redis-cli SCRIPT KILL"},
+    {"MASTERDOWN", errors::kDatastoreNotReady, kUseMaster},
+    {"TRYAGAIN", errors::kDatastoreNotReady, kRedisWillRecover},
+    {"CLUSTERDOWN", errors::kDatastoreNotReady,
+     "start the failed nodes of the Redis Cluster; find them with: redis-cli CLUSTER NODES"},
+};
+
+// Errors that begin with ERR, and are known by a part of their text.
+constexpr Meaning kTexts[] = {
+    {"invalid password", errors::kDatastoreLogin, "correct the password in the URL"},
+    {"operation not permitted", errors::kDatastoreLogin, kAddLogin},
+    {"ACL failure in script", errors::kDatastoreForbidden},
+    {"user executing the script can't", errors::kDatastoreForbidden},
+    // CONFIG SET would need a connection, too.
+    {"max number of clients", errors::kTooManyClients,
+     "stop other clients of the server, or raise maxclients in its config file and restart it",
+     absl::StatusCode::kUnavailable},
+    {"DB index is out of range", errors::kNoSuchDatabase,
+     "use the database /0 in the URL, or raise databases in redis.conf"},
+    {"SELECT is not allowed in cluster mode", errors::kNoSuchDatabase,
+     "use the database /0 in the URL"},
+    {"ERR unknown command", errors::kWrongServer,
+     "a sentinel needs redis+sentinel://HOST/MASTER; a server must offer Lua scripts (EVAL)"},
+};
+
+// Null if the error is not known.
+const Meaning* MeaningOf(std::string_view reply) {
+  const std::string_view first = reply.substr(0, reply.find(' '));
+  for (const Meaning& word : kWords) {
+    if (first == word.sign) return &word;
+  }
+  for (const Meaning& text : kTexts) {
+    if (reply.find(text.sign) != std::string_view::npos) return &text;
+  }
+  // Redis 6 quotes an error within a script: "ERR Error running script (...): -OOM ...".
+  for (const Meaning& word : kWords) {
+    if (reply.find(absl::StrCat("-", ToAbsl(word.sign), " ")) != std::string_view::npos) {
+      return &word;
+    }
+  }
+  return nullptr;
+}
+
+std::string Printable(std::string_view reply, std::string_view secret) {
+  std::string text(reply);
+  // Replace the secret before the text is cut. Otherwise a part of it could remain.
+  if (!secret.empty()) text = absl::StrReplaceAll(text, {{ToAbsl(secret), "***"}});
+  if (text.size() > kTextBytesMax) text = text.substr(0, kTextBytesMax) + "...";
+  for (char& c : text) {
+    if (!absl::ascii_isprint(static_cast<unsigned char>(c))) c = '?';
+  }
+  return text;
+}
+
+// The command only adds rights, because other programs may share the user. It adds the keys only if
+// they are missing: Redis rejects a pattern for a user that has all keys.
+std::string RightsRemedy(std::string_view reply, std::string_view user) {
+  const bool is_plain = !user.empty() && std::ranges::all_of(user, IsHostByte);
+  return absl::StrCat(
+      "give the user the missing rights: redis-cli ACL SETUSER ", is_plain ? ToAbsl(user) : "USER",
+      absl::StrContains(ToAbsl(reply), " access ")
+          ? " '~muster:presence:*'"
+          : " +select +eval +evalsha +scan +time +type +hset +hget +hmget +hstrlen +pexpire +pttl "
+            "+del +zadd +zrem +zremrangebyscore +zrevrangebyscore +zcount +zscore");
+}
+
+Error ErrorOfMeaning(const Meaning& meaning, const std::string& fact) {
+  if (meaning.cause.name == errors::kRedisProtectedMode.name) {
+    // The server's own text is long, and first advises to turn the protection off.
+    return {meaning.cause,
+            "the server is in protected mode: it refuses other hosts while its user 'default' has "
+            "no password",
+            "on the server, run: redis-cli CONFIG SET requirepass PASSWORD; set requirepass in "
+            "redis.conf too; all clients without a user of their own then need this password"};
+  }
+  return Error(meaning.cause, fact, meaning.remedy)
+      .WithKind(meaning.kind.value_or(meaning.cause.kind));
+}
+
+const char* LoginRemedy(absl::string_view reply) {
+  if (absl::StrContains(reply, "without any password configured") ||
+      absl::StrContains(reply, "no password is set")) {
+    return "the server's user 'default' has no password: remove it from the URL, or name its user "
+           "there";
+  }
+  if (absl::StrContains(reply, "wrong number of arguments")) {
+    return "Redis 5 has no users: write redis://:PASSWORD@HOST";
+  }
+  return "correct the datastore URL, with special characters as %XX; or create or enable the user "
+         "on the server";
+}
+
+}  // namespace
+
+Error RedisError(std::string_view reply, std::string_view secret, std::string_view user) {
+  const Meaning* const meaning = MeaningOf(reply);
+  const std::string fact = "the server answered: " + Printable(reply, secret);
+  if (meaning == nullptr) return {errors::kDatastoreError, fact};
+  const Error error = ErrorOfMeaning(*meaning, fact);
+  return error.Is(errors::kDatastoreForbidden) ? error.WithRemedy(RightsRemedy(reply, user))
+                                               : error;
+}
+
+Error RedisAuthError(std::string_view reply) {
+  if (const Meaning* const meaning = MeaningOf(reply)) {
+    const Error error = ErrorOfMeaning(
+        *meaning, absl::StrCat("the server does not accept logins now: ", ToAbsl(meaning->sign)));
+    // Loading, too many clients or protected mode. The user and the password may be right.
+    if (error.kind == absl::StatusCode::kUnavailable ||
+        error.kind == absl::StatusCode::kPermissionDenied)
+      return error;
+  }
+  return {errors::kDatastoreLogin, "the server refused the user or the password",
+          LoginRemedy(ToAbsl(reply))};
+}
+
+Error AsSentinelError(const Error& error) {
+  if (error.Is(errors::kRedisProtectedMode)) {
+    return error.WithRemedy(
+        "set requirepass in sentinel.conf, restart the sentinel, and add sentinel_password=... to "
+        "the URL");
+  }
+  if (error.Is(errors::kDatastoreForbidden)) {
+    return error.WithRemedy("give the sentinel's user the right +sentinel|get-master-addr-by-name");
+  }
+  if (error.Is(errors::kWrongServer)) {
+    return error.WithRemedy("name the port of a sentinel; a server needs redis://HOST");
+  }
+  return error;
+}
+
+}  // namespace muster::store

@@ -1,0 +1,65 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "src/store/datastore/presence_store.h"
+#include "src/store/datastore/tls_session.h"
+
+namespace muster::store {
+
+struct RedisHost {
+  std::string name;  // or an IP, without brackets
+  uint16_t port = 0;
+
+  // Parses host[:port] or [ipv6][:port]. Errors are those of BackEnd::parse.
+  static absl::StatusOr<RedisHost> Parse(std::string_view text, uint16_t default_port);
+  std::string Shown() const;
+
+  friend bool operator==(const RedisHost&, const RedisHost&) = default;
+};
+
+struct RedisLogin {
+  std::string user;      // empty: none
+  std::string password;  // empty: none
+  // "redis://WORD@host". redis-cli takes the word for the password, other clients for the user. It
+  // stands in `password`, and both readings are tried.
+  bool may_be_user = false;
+
+  friend bool operator==(const RedisLogin&, const RedisLogin&) = default;
+};
+
+// A parsed URL, with all texts percent-decoded. It contains secrets: log or return only Shown().
+//
+//   redis[s]://[user[:password]@]host[:port][/db][?parameters]
+//   redis[s]+sentinel://[user[:password]@]host[:port][,host[:port]...]/master[/db][?parameters]
+struct RedisUrl {
+  static constexpr size_t kSentinelsMax = 16;
+
+  std::vector<RedisHost> hosts;  // the server, or the sentinels
+  std::string master;            // its name at the sentinels; empty without sentinels
+  RedisLogin login;
+  RedisLogin sentinel_login;
+  int database = 0;
+  bool has_tls = false;  // for the server and the sentinels
+  TlsSettings tls;
+
+  // Whether `text` starts with one of the four schemes.
+  static bool Claims(std::string_view text);
+  // Errors are those of BackEnd::parse. `resolve` makes the paths of files absolute.
+  static absl::StatusOr<RedisUrl> Parse(std::string_view text,
+                                        const PathResolver& resolve = nullptr);
+
+  // A URL that Parse reads as this one.
+  std::string Text() const;
+  // The same with "***" in place of each password.
+  std::string Shown() const;
+
+  friend bool operator==(const RedisUrl&, const RedisUrl&) = default;
+};
+
+}  // namespace muster::store

@@ -1,0 +1,87 @@
+#include "src/member/common/folder_writer.h"
+
+#include <gtest/gtest.h>
+
+#include <future>
+#include <string>
+
+#include "tests/unit/member/test_host.h"
+#include "tests/unit/runtime/loop.h"
+
+namespace muster::member {
+namespace {
+
+class FolderWriterTest : public testing::Test {
+ protected:
+  runtime::Loop loop_;
+  FolderWriter folder_{loop_.get(), "/data"};
+  char version_ = 'a';
+  std::string written_;
+  absl::Status disk_;
+  KeptFile file_{&folder_, FolderWriter::kServices, [this] {
+                   return [this, version = version_, disk = disk_] {
+                     if (disk.ok()) written_ += version;
+                     return disk;
+                   };
+                 }};
+};
+
+TEST_F(FolderWriterTest, FailsWhileAnyFileFails) {
+  EXPECT_EQ(folder_.state().path, "/data");
+  folder_.Note(FolderWriter::kEvents, absl::UnavailableError("events"));
+  const TimePoint since = folder_.state().since;
+  EXPECT_GT(since, TimePoint());
+  folder_.Note(FolderWriter::kIdentity, absl::UnavailableError("identity"));
+  EXPECT_EQ(folder_.state().error.Line(), "identity");
+  folder_.Note(FolderWriter::kIdentity, absl::OkStatus());
+  EXPECT_EQ(folder_.state().error.Line(), "events");
+  EXPECT_EQ(folder_.state().since, since);
+  folder_.Note(FolderWriter::kEvents, absl::OkStatus());
+  EXPECT_EQ(folder_.state().error.Line(), "");
+}
+
+TEST_F(FolderWriterTest, ADiskThatHangsHoldsUpNeitherThePoolNorAStop) {
+  std::promise<void> disk;
+  const auto hang = [answer = disk.get_future().share()] {
+    answer.wait();
+    return absl::OkStatus();
+  };
+  int open = FolderWriter::kFiles;  // more than the pool has threads
+  for (uint8_t file = 0; file < FolderWriter::kFiles; ++file) {
+    folder_.Write(FolderWriter::File{file}, hang, [&](const absl::Status&) { --open; });
+  }
+  uv_work_t job{};
+  uv_queue_work(
+      loop_.get(), &job, [](uv_work_t*) {}, [](uv_work_t* ended, int) { ended->data = ended; });
+  EXPECT_TRUE(loop_.RunUntil([&] { return job.data != nullptr; }));
+  EXPECT_FALSE(Flush(loop_, folder_));
+  EXPECT_EQ(open, FolderWriter::kFiles);
+  disk.set_value();
+  EXPECT_TRUE(Flush(loop_, folder_));
+  EXPECT_EQ(open, 0);
+}
+
+TEST_F(FolderWriterTest, AnUrgentVersionIsWrittenAtOnceAndTheLastOneByAFlush) {
+  for (const uint64_t within_ms : {KeptFile::kPauseMs, uint64_t{0}, uint64_t{0}}) {
+    file_.Save(within_ms);
+    ++version_;
+  }
+  file_.Save(KeptFile::kPauseMs);
+  EXPECT_TRUE(Flush(loop_, folder_));
+  EXPECT_EQ(written_, "bd");
+}
+
+TEST_F(FolderWriterTest, ADiskThatRefusesDelaysNoFlushAndIsTriedAgain) {
+  disk_ = absl::UnavailableError("full");
+  file_.Save(0);
+  EXPECT_TRUE(Flush(loop_, folder_));
+  EXPECT_EQ(folder_.state().error.Line(), "full");
+  EXPECT_EQ(uv_loop_alive(loop_.get()), 0) << "the agent can end";
+  disk_ = absl::OkStatus();
+  EXPECT_TRUE(Flush(loop_, folder_));
+  EXPECT_EQ(folder_.state().error.Line(), "");
+  EXPECT_EQ(written_, "a");
+}
+
+}  // namespace
+}  // namespace muster::member
