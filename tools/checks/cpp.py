@@ -1,4 +1,4 @@
-"""Just enough reading of C++ for the house rules: what is code, what functions and classes are."""
+"""Just enough reading of C++ for the house rules: what is code, and what functions are."""
 
 import re
 
@@ -15,23 +15,6 @@ _INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*[<"]([^>"\n]+)[>"]', re.MULTI
 _SCOPE = re.compile(r"[{};]")
 _TYPE = re.compile(r"\b(?:class|struct|union|enum)\b")
 _INITIALISERS = re.compile(r"\)\s*(?:noexcept\s*)?:(?!:)")
-_MACRO = r"[A-Z][A-Z0-9]*_[A-Z0-9_]+"
-_CLASS = re.compile(
-    r"""(?<!enum\s)\b(class|struct)\s+
-        (?:(?:alignas|%s)(?:\s*\([^()]*\))?\s+|\[\[[^\]]*\]\]\s*)*   # attributes
-        ((?:\w+::)*\w+(?:<[^;{}]*>)?)\s*(?:final\s*)?(?::[^;{}]*)?\{   # name and bases
-    """ % _MACRO, re.VERBOSE)
-_BRACKET = re.compile(r"[()\[\]{};]")
-_POINTER = re.compile(r"(?:\w+::)*[*&]")
-_NEXT_MEMBER = re.compile(r"\s*(?:[\w~}]|\[\[|::)")
-# These patterns are for declarations with empty brackets: f(int x) { g(); } has become f() {}.
-_ACCESS = re.compile(r"\b(public|protected|private)\s*:(?!:)")
-_ASIDE = re.compile(r"\b(?:alignas|decltype|explicit|noexcept|requires|__\w+)\s*\(\)"
-                    r"|\b%s(?:\s*\(\*?\))?|\[\]" % _MACRO)
-_TEMPLATE_ARGUMENTS = re.compile(r"<[^<>]*>")
-_NO_MEMBER = re.compile(r"\b(?:using|typedef|friend|static_assert)\b|^\W*$"
-                        r"|\b(?:class|struct|union|enum)\b\s*[\w:]*\s*(?:final\s*)?"
-                        r"(?::[^;{]*)?[;{]")
 
 
 def _blank(match):
@@ -41,6 +24,11 @@ def _blank(match):
 def strip(text):
     """The text with comments, strings and characters blanked; every line keeps its place."""
     return _TOKENS.sub(_blank, text)
+
+
+def without_directives(text):
+    """The same, with the lines for the preprocessor blanked too."""
+    return _DIRECTIVE.sub(_blank, strip(text))
 
 
 def texts(text):
@@ -98,7 +86,7 @@ def _kind(header, scopes):
 
 def functions(text):
     """(first line, number of lines, name) of each function with a body, signature included."""
-    code = _DIRECTIVE.sub(_blank, strip(text))
+    code = without_directives(text)
     scopes, starts = [], []
     header_start = 0
     for match in _SCOPE.finditer(code):
@@ -126,55 +114,3 @@ def functions(text):
             first, last = line_of(code, start), line_of(code, position)
             yield first, last - first + 1, name.group(1) if name else "function"
         header_start = position + 1
-
-
-def _declarations(code, start):
-    """The declarations in the class body that starts there, with their brackets emptied."""
-    depth, kept = 0, ""
-    for match in _BRACKET.finditer(code, start):
-        bracket, end = match.group(0), match.end()
-        if depth == 0:
-            kept += code[start:end]
-            if bracket == "(" and _POINTER.match(code, end):
-                kept += "*"   # (*name)(int) is a field
-        depth += (bracket in "([{") - (bracket in ")]}")
-        if depth < 0:
-            return
-        if depth == 0:
-            start = end
-            kept += bracket.strip(";")
-            if bracket == ";" or (bracket == "}" and _NEXT_MEMBER.match(code, end)):
-                yield kept
-                kept = ""
-
-
-def _members(declaration):
-    """(fields, methods) that a declaration with emptied brackets adds to its class."""
-    text = _ASIDE.sub(" ", _ACCESS.sub(" ", declaration))
-    if re.search(r"\boperator\b", text) and not re.search(r"\b(?:friend|using)\b", text):
-        return 0, 1
-    arguments = True
-    while arguments:   # from the innermost outwards
-        text, arguments = _TEMPLATE_ARGUMENTS.subn("", text)
-    if _NO_MEMBER.search(text):
-        return 0, 0
-    if re.match(r"[^={]*\w\s*\(\)", text):
-        return 0, 1
-    return (0 if re.search(r"\bstatic\b", text) else text.count(",") + 1), 0
-
-
-def classes(text):
-    """(line, name, fields, methods) of each class that has private fields."""
-    code = _DIRECTIVE.sub(_blank, strip(text))
-    for match in _CLASS.finditer(code):
-        access = "private" if match.group(1) == "class" else "public"
-        counts = {"public": 0, "protected": 0, "private": 0}
-        methods = 0
-        for declaration in _declarations(code, match.end()):
-            access = [access, *_ACCESS.findall(declaration)][-1]
-            added = _members(declaration)
-            counts[access] += added[0]
-            methods += added[1]
-        fields = sum(counts.values())
-        if fields > counts["public"]:
-            yield line_of(code, match.start()), match.group(2), fields, methods

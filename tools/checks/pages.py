@@ -12,6 +12,7 @@ from checks import markdown
 from checks import policy
 from checks.tree import Finding
 from checks.tree import Tree
+from checks.tree import is_code
 
 _SOURCE = re.compile(r"\.(?:cc|h|proto|bzl|bazel|BUILD|py|sh|md|[cm]?[jt]s|lua)$")
 _FILE_COLUMN = re.compile(r"(?:files?|folders?|headers?|sources?)\b")
@@ -64,6 +65,26 @@ def reachable(tree: Tree) -> Iterator[Finding]:
                 yield Finding(page, 1, f"{index} has no link to this page of the manual")
         elif page not in reached:
             yield Finding(page, 1, "no links lead here from README.md")
+
+
+def described(tree: Tree, folder: str) -> Iterator[Finding]:
+    """The folder has a page, or it is small and the nearest page above names it."""
+    if tree.text(f"{folder}/README.md").strip():
+        return
+    size = len({posixpath.splitext(path)[0] for path, text in tree.select(under=f"{folder}/")
+                if is_code(path, text) and not path.endswith("/BUILD.bazel")})
+    above = (_beside(folder, "../" * up + "README.md") for up in range(folder.count("/") + 1))
+    page = next((page for page in above if page in tree), _beside(folder, "README.md"))
+    name = posixpath.relpath(folder, posixpath.dirname(page) or ".")
+    named = {span for _, span in _parse(tree.text(page)).spans()}
+    if f"{folder}/README.md" in tree:
+        yield Finding(folder, 1, "its README.md is empty")
+    elif size > policy.SMALL_FOLDER:
+        yield Finding(folder, 1, f"no README.md, and {size} files of code; only a folder of at "
+                      f"most {policy.SMALL_FOLDER} is described on the page above")
+    elif (named.isdisjoint((name, f"{name}/"))
+          and all(path != folder for _, path, _ in _links(tree, page))):
+        yield Finding(folder, 1, f"no README.md, and {page} does not name `{name}/`")
 
 
 def _cells(text: str) -> Iterator[tuple[int, str, str]]:

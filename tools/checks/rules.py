@@ -4,6 +4,7 @@ import ast
 import os
 import re
 
+from checks import classes
 from checks import cpp
 from checks import errors
 from checks import markdown
@@ -66,15 +67,7 @@ def script_functions(path, text):
             yield (cpp.line_of(text, match.start()), match.group(0).count("\n") + 1, match.group(1))
 
 
-@rule("class-size")
-def class_size(tree):
-    """Classes with private state have few fields and methods. Plain structs may have any number."""
-    for path, text in tree.sources():
-        for line, name, fields, methods in cpp.classes(text):
-            if fields > policy.CLASS_FIELDS or methods > policy.CLASS_METHODS:
-                yield Finding(path, line, f"{name} has {fields} fields and {methods} methods; the "
-                              f"limits are {policy.CLASS_FIELDS} and {policy.CLASS_METHODS}: move "
-                              "each separate purpose to a class of its own")
+rule("class-size")(classes.class_size)
 
 
 @rule("line-length")
@@ -162,6 +155,9 @@ def headers(tree):
         for line, header in cpp.includes(text):
             if header.startswith("proto/") and path.endswith(".h"):
                 yield Finding(path, line, f"{header}: generated classes stay out of headers")
+            elif any(path.startswith(folder) and refused.match(header)
+                     for folder, refused in policy.REFUSED_HEADERS.items()):
+                yield Finding(path, line, f"{header}: {layer} must work without this header")
             elif not (header.startswith(("src/", "proto/")) or policy.HEADERS[layer].match(header)):
                 yield Finding(path, line, f"{header}: not a header that {layer} may include")
 
@@ -188,13 +184,12 @@ def top_level(tree):
 
 @rule("folders")
 def folders(tree):
-    """Every source folder and the other rooms have a README.md."""
+    """A folder has a README.md, or it is small and the page above names it."""
     found = {os.path.dirname(path) for path, _ in tree.sources("src/")}
     explained = found | {os.path.dirname(path) for path in tree.files
                          if re.match(r"(?:tests/[^/]+|proto|bench|tools)/[^/]+$", path)}
     for folder in sorted(explained):
-        if not tree.text(f"{folder}/README.md").strip():
-            yield Finding(folder, 1, "no README.md")
+        yield from pages.described(tree, folder)
     for path, text in tree.select("README.md"):
         lines = text.count("\n")
         limit = policy.TOP_README_LINES if path == "README.md" else policy.README_LINES
@@ -206,31 +201,6 @@ rule("links")(pages.links)
 rule("reachable")(pages.reachable)
 rule("table-files")(pages.table_files)
 rule("named-pages")(pages.named_pages)
-
-
-@rule("tested")
-def tested(tree):
-    """Every source below src/ is used by a file below tests/, or has an entry in the table.
-
-    Used: its header is included, or a test bears its name. The parts of a class that spans sources
-    (node_dispatch.cc) count with its header (node.h).
-    """
-    tests = dict(tree.sources("tests/"))
-    included = {name for text in tests.values() for _, name in cpp.includes(text)}
-    stems = {os.path.basename(path).removesuffix("_test.cc") for path in tests}
-    for path, _ in tree.select(".cc", under="src/"):
-        stem = path[:-len(".cc")]
-        while f"{stem}.h" not in tree and "_" in os.path.basename(stem):
-            stem = stem.rpartition("_")[0]
-        test = policy.TESTED_BY.get(path, policy.TESTED_BY.get(f"{stem}.cc"))
-        if test:
-            if test not in tree:
-                yield Finding(path, 1, f"its test {test} does not exist")
-        elif f"{stem}.h" not in included and os.path.basename(path)[:-len(".cc")] not in stems:
-            yield Finding(path, 1, "no test uses its header (else name its test in TESTED_BY)")
-    for path in policy.TESTED_BY:
-        if path not in tree and any(file.startswith("src/") for file in tree.files):
-            yield Finding(path, 1, "TESTED_BY names a file that is gone")
 
 
 @rule("assertions")

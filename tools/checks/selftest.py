@@ -3,7 +3,9 @@
 import os
 import subprocess
 import tempfile
+from unittest import mock
 
+from checks import classes
 from checks import cpp
 from checks import lint_test
 from checks import policy
@@ -18,7 +20,8 @@ KILL = "pk" + "ill"
 TAB = "\t"
 BLANK = " "
 
-TESTED_BY = {"src/cli/main.cc": "tests/e2e/agent_test.cc"}
+LARGE = {("src/core/a.h", "A"): (30, "a reason")}
+PAIR = "struct B { int x, y; };\n"
 
 
 def body(lines):
@@ -32,7 +35,12 @@ def private_class(fields=0, methods=0, more="", head="class A"):
             + " private:\n" + "  int x_ = 0;\n" * fields + "};\n}  // namespace a\n")
 
 
-# (rule, findings expected, files)
+def parts(number):
+    """The folder src/a/b, with that many headers and a source for each."""
+    return {f"src/a/b/c{n}.{suffix}": "" for n in range(number) for suffix in ("h", "cc")}
+
+
+# (rule, findings expected, files, LARGE_CLASSES if any)
 FORM = [
     ("file-size", 0, {"src/core/a.cc": "\n" * 700, "tests/unit/a.cc": "\n" * 800}),
     ("file-size", 1, {"src/core/a.cc": "\n" * 701}),
@@ -57,6 +65,22 @@ FORM = [
     ("class-size", 3, {f"{top}/a.h": private_class(26) for top in ("src", "tests", "bench")}),
     ("class-size", 0, {"src/core/a.h": private_class(0, 46, "  int x;\n" * 26)
                        + "struct B {\n" + "  int x;\n" * 26 + "};\n"}),
+    ("class-size", 0, {"src/core/a.h": private_class(23, 0, "struct { int a, b; } c;\n")}),
+    ("class-size", 1, {"src/core/a.h": private_class(24, 0, "struct { int a, b; } c;\n")}),
+    ("class-size", 1, {"src/core/a.h": private_class(1, 0, "struct B;\nstd::unique_ptr<B> b;\n"),
+                       "src/core/a.cc": "struct A::B {\n" + "  int x;\n" * 25 + "};\n"}),
+    ("class-size", 0, {"src/core/a.h": private_class(1, 0, "struct B;\nstd::unique_ptr<B> b;\n"),
+                       "src/sim/a.cc": "struct A::B {\n" + "  int x;\n" * 25 + "};\n"}),
+    ("class-size", 1, {"src/core/a.h": PAIR + private_class(24, 0, "B b;\n")}),
+    ("class-size", 1, {"src/core/a.h": PAIR + private_class(24, head="class A : private B")}),
+    ("class-size", 0, {"src/core/a.h": PAIR + private_class(24, 0, "A(const B& b);\nB b;\n")}),
+    ("class-size", 0, {"src/core/b.h": PAIR, "src/core/a.h": private_class(24, 0, "B b;\n")}),
+    ("class-size", 0, {"src/core/a.h": private_class(30)}, LARGE),
+    ("class-size", 1, {"src/core/a.h": private_class(31)}, LARGE),
+    ("class-size", 1, {"src/core/a.h": private_class(29)}, LARGE),
+    ("class-size", 1, {"src/core/a.h": private_class(25)}, LARGE),
+    ("class-size", 1, {"src/core/a.h": private_class(30, 46)}, LARGE),
+    ("class-size", 2, {"src/core/b.h": private_class(30)}, LARGE),
     ("line-length", 0, {"src/core/a.cc": "x" * 100 + "\n", "src/core/README.md": "x" * 300 + "\n"}),
     ("line-length", 1, {"src/core/a.cc": "x" * 101 + "\n"}),
     ("markdown-width", 0, {"README.md": "x" * 100 + "\n| " + "x" * 100 + " |\n\n    " + "x" * 100
@@ -88,7 +112,23 @@ MEMBERS = [
     (1, 0, "decltype(F(1)) a;"),
     (1, 0, "int a ABSL_GUARDED_BY(mutex_) = 0;"),
     (1, 0, "struct sockaddr_in a{};"),
-    (1, 0, "struct {\n  int x, y;\n} a;"),
+    (2, 0, "struct {\n  int x, y;\n} a;"),
+    (2, 0, "struct { int x, y; };"),
+    (2, 0, "union { int x; char y; } a;"),
+    (5, 0, "struct B { int x, y; } a, b{1, 2}, *c;"),
+    (4, 0, "struct B { int x, y; void F(); };\nconst B a;\nmutable A::B b{1, 2};"),
+    (4, 0, "struct B { int x, y; };\nstruct C { B b; struct { int x, y; } d; };\nC c;"),
+    (3, 0, "struct B { int x, y; };\nstruct C : B { int z; };\nC c;"),
+    (4, 0, "struct B { int x, y; };\nstd::optional<B> a;\nstd::unique_ptr<const B> b;"),
+    (5, 0, "struct B { int x, y; };\nstd::tuple<B, std::pair<int, int>, std::map<B, B>> a;"),
+    (3, 0, "struct B { int x, y; };\nstd::vector<B> a;\nstd::array<B, 2> b;\nB c[2];"),
+    (3, 0, "struct B { int x, y; };\nB* a;\nconst B& b;\nstd::unique_ptr<B[]> c;"),
+    (2, 0, "struct B { int x; std::unique_ptr<B> next; };\nB a;"),
+    (1, 0, "struct B : uv_loop_t {};\nB a;"),
+    (1, 0, "class B { int x, y; };\nB a;"),
+    (1, 0, "struct B { int x, y; };\nother::B a;"),
+    (1, 0, "enum { kA, kB } a;"),
+    (0, 1, "struct B { int x, y; };\nstruct B F() { return {}; }"),
     (1, 0, 'std::string a = "int b; }";  // int c; }'),
     (1, 0, "#if 1\nint a;\n#endif"),
     (1, 0, "mutable std::vector<\n    int> a;"),
@@ -134,7 +174,17 @@ WORDS = [
     ("stdio-streams", 1, {"src/sim/a.cc": "std::cout << 1;\n"}),
     ("log", 3, {"src/core/a.cc": "LOG(INFO) << 1;\nVLOG(2) << 1;\n",
                 "src/store/a.cc": "LOG_EVERY_N(INFO, 3) << 1;\n"}),
-    ("log", 0, {"src/runtime/a.cc": "LOG(INFO) << 1;\n", "src/core/a.cc": "CATALOG(1);\n"}),
+    ("log", 3, {f"src/{layer}/a.cc": "LOG(INFO) << 1;\n"
+                for layer in ("member/keys", "runtime", "on_demand")}),
+    ("log", 0, {"src/member/a.cc": "runtime::LogInfo(line);\n"}),
+    ("log", 0, {"src/agent/a.cc": "LOG(INFO) << 1;\n", "src/core/a.cc": "CATALOG(1);\n"}),
+    ("exit", 6, {"src/member/a.cc": "exit(1);\n::_exit(1);\nstd::_Exit(1);\nstd::quick_exit(1);\n"
+                 "std::abort();\nstd::terminate();\n"}),
+    ("exit", 0, {"src/member/a.cc": "host.exit();\nMUSTER_CHECK(x);  // abort()\n",
+                 "src/agent/a.cc": "exit(1);\n"}),
+    ("signals", 5, {"src/member/keys/a.cc": "std::signal(1, f);\nsigaction(1, &a, &b);\n"
+                    "raise(1);\nkill(0, 1);\nuv_signal_t s;\n"}),
+    ("signals", 0, {"src/member/a.cc": "ready.signal();\n", "src/agent/a.cc": "raise(1);\n"}),
     ("threads", 2, {"src/api/a.cc": "std::thread t;\nstd::async(f);\n"}),
     ("threads", 0, {"src/runtime/a.cc": "std::thread t;\n"}),
     ("locks", 3, {"src/agent/a.cc": "std::mutex m;\nstd::unique_lock l(m);\nabsl::Mutex n;\n"}),
@@ -170,6 +220,19 @@ LAYERS = [
                     "src/api/server.cc": '#include <curl/curl.h>\n'}),
     ("headers", 2, {"src/core/a.cc": '#include "b.h"\n', "src/novel/a.cc": "int x;\n"}),
     ("headers", 1, {"src/core/a.cc": '#include "tests/testing/fake.h"\n'}),
+    ("headers", 0, {"src/member/a.cc": '#include <uv.h>\n#include <sys/stat.h>\n'
+                    '#include "src/runtime/driver.h"\n',
+                    "src/member/schema/a.h": '#include "nlohmann/json.hpp"\n',
+                    "src/agent/a.cc": '#include <csignal>\n#include "src/api/server.h"\n'}),
+    ("headers", 5, {"src/member/keys/a.cc": '#include <glog/logging.h>\n#include <csignal>\n'
+                    '#include <signal.h>\n#include <sys/signalfd.h>\n#include "src/api/a.h"\n'}),
+    ("headers", 3, {"src/member/schema/a.h": '#include <uv.h>\n#include <unistd.h>\n'
+                    '#include "src/api/schema/a.h"\n'}),
+    ("headers", 1, {"src/runtime/a.cc": '#include <glog/logging.h>\n#include <uv.h>\n'}),
+    ("headers", 2, {"src/on_demand/a.cc": '#include <dlfcn.h>\n#include <string>\n'
+                    '#include <uv.h>\n'}),
+    ("headers", 3, {f"src/store/{folder}/a.cc": '#include <sqlite3.h>\n'
+                    for folder in ("sqlite", "datastore", "disk", "journal")}),
     ("visibility", 0, {"src/core/BUILD.bazel": 'visibility = ["//src/api:__pkg__", "//tests/x"]'}),
     ("visibility", 1, {"src/core/BUILD.bazel": 'visibility = ["//visibility:public"]'}),
 ]
@@ -181,18 +244,16 @@ COMPLETENESS = [
     ("top-level", 1, {"docs/a.md": ""}),
     ("folders", 0, {"src/core/a.cc": "", "src/core/README.md": "x"}),
     ("folders", 1, {"src/core/a.cc": "", "src/core/README.md": " \n"}),
+    ("folders", 0, {**parts(12), "src/a/README.md": "`b/`", "src/a/b/BUILD.bazel": ""}),
+    ("folders", 0, {**parts(1), "src/a/README.md": "[x](b/)"}),
+    ("folders", 0, {**parts(1), "src/README.md": "`a/b`"}),
+    ("folders", 0, {**parts(13), "src/a/b/README.md": "x"}),
+    ("folders", 1, {**parts(13), "src/a/README.md": "`b/`"}),
+    ("folders", 1, {**parts(12), "src/a/README.md": "`b/`", "src/a/b/c/d.py": ""}),
+    ("folders", 1, {**parts(1), "src/a/README.md": "b, `bc/`", "src/README.md": "`a/b/`"}),
+    ("folders", 1, {**parts(1), "src/a/README.md": "`b/`", "src/a/b/README.md": ""}),
     ("folders", 2, {"tests/unit/a_test.cc": "", "bench/README.md": "x\n", "bench/a.cc": "",
                     "src/api/README.md": "x\n" * 91}),
-    ("tested", 0, {"src/core/a.cc": "", "tests/unit/b_test.cc": '#include "src/core/a.h"\n'}),
-    ("tested", 0, {"src/core/a.cc": "", "tests/unit/a_test.cc": ""}),
-    ("tested", 1, {"src/core/a.cc": "", "tests/unit/b_test.cc": '#include "src/core/b.h"\n'}),
-    ("tested", 0, {"src/core/a_b_c.cc": "", "src/core/a.h": "",
-                   "tests/unit/x_test.cc": '#include "src/core/a.h"\n'}),
-    ("tested", 1, {"src/core/a_b.cc": "", "src/core/a_b.h": "", "src/core/a.h": "",
-                   "tests/unit/x_test.cc": '#include "src/core/a.h"\n'}),
-    ("tested", 0, {"src/cli/main.cc": "", "tests/e2e/agent_test.cc": ""}, TESTED_BY),
-    ("tested", 1, {"src/cli/main.cc": ""}, TESTED_BY),
-    ("tested", 2, {"src/core/a.cc": ""}, TESTED_BY),
     ("assertions", 0, {"tests/unit/a_test.cc": "EXPECT_EQ(1, F());\n"}),
     ("assertions", 1, {"tests/unit/a_test.cc": "F();  // EXPECT_EQ\n"}),
     ("scenarios", 0, {"tests/scenario/BUILD.bazel": SCENARIO,
@@ -306,14 +367,14 @@ def reading_classes():
     cases = [("class A", *case) for case in MEMBERS] + [(head, 0, 0, "") for head in HEADS]
     for head, fields, methods, declaration in cases:
         text = private_class(1, 1, declaration + "\n", head)
-        found = [counts for _, _, *counts in cpp.classes(text)]
+        found = [[size, each.methods] for each, size in classes.Sizes(Tree({"a.h": text}))][:1]
         yield ("reading classes", [[1 + fields, 1 + methods]], found, text)
 
 
-def hits(rule, files, tested_by=None):
-    """How often the rule hits a tree of those files, with that table of TESTED_BY."""
-    policy.TESTED_BY = tested_by or {}
-    return len(list(RULES[rule](Tree(files))))
+def hits(rule, files, large_classes=None):
+    """How often the rule hits a tree of those files, with that table of LARGE_CLASSES."""
+    with mock.patch.object(policy, "LARGE_CLASSES", large_classes or {}):
+        return len(list(RULES[rule](Tree(files))))
 
 
 def formatting():
