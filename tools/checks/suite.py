@@ -25,7 +25,14 @@ TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))
 BAZEL_OUTPUT = ["--curses=no", "--show_progress_rate_limit=30", "--noshow_loading_progress",
                 "--test_summary=none", "--keep_going"]
 NO_TESTS_FOUND = 4  # an exit code of Bazel
-FAILURE = re.compile(r"(?m)^FAIL(?:ED|:) (.*(?:\n(?!ok |FAIL|\d+ passed).{1,300}$){0,12})")
+# The text of a failure ends at an empty line, unless that line joins two tracebacks.
+FAILURE = re.compile(
+    r"""^(?:FAILED:?\ (?!\((?:failures|errors)=)|(?<====\n)ERROR:\ |FAIL:\ )
+        (.*(?:\n(?!ok\ |FAIL|\d+\ passed).+
+             |\n\n(?:During\ handling\ of|The\ above\ exception).*\n)*)
+    """, re.MULTILINE | re.VERBOSE)
+# How much of that text the summary shows. A traceback has its cause at the end.
+FIRST_LINES, LAST_LINES, COLUMNS = 6, 12, 300
 
 
 class Suite:
@@ -135,6 +142,15 @@ class Suite:
         return total
 
 
+def _both_ends(text: str) -> list[str]:
+    half = COLUMNS // 2
+    lines = [line if len(line) <= COLUMNS else f"{line[:half]} ... {line[-half:]}"
+             for line in text.split("\n") if line]
+    if (hidden := len(lines) - FIRST_LINES - LAST_LINES) > 1:
+        lines[FIRST_LINES:-LAST_LINES] = [f"... {hidden} more lines ..."]
+    return lines
+
+
 def count_script(command: str, output: str, exit_code: int) -> Count:
     """A script that does not close on 'N passed, N failed' has failed.
 
@@ -142,7 +158,7 @@ def count_script(command: str, output: str, exit_code: int) -> Count:
     """
     found = re.search(r"(\d+) passed, (\d+) failed\n\Z", output)
     passed, failed = map(int, found.groups()) if found else (0, 1)
-    names = [text.replace("\n", "\n      ") for text in FAILURE.findall(output)]
+    names = ["\n      ".join(_both_ends(text)) for text in FAILURE.findall(output)]
     return Count(passed, [f"{command} {names[n] if n < len(names) else n + 1}"
                           for n in range(max(failed, int(exit_code != 0)))])
 

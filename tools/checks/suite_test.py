@@ -74,6 +74,38 @@ class Stages(unittest.TestCase):
         self.assertEqual((self.top / "tools/setup.calls").read_text(), "setup test\nsetup \n")
 
 
+class Summary(unittest.TestCase):
+    def shown(self, output, failed=1):
+        count = suite.count_script("run", f"{output}3 passed, {failed} failed\n", 1)
+        return [text.split("\n      ") for text in count.failures]
+
+    def test_a_short_text_is_whole_and_ends_at_the_next_case(self):
+        self.assertEqual(self.shown("FAILED a\nwhy\nFAILED b\nok c\nFAILED: d\n\na log\n", 3),
+                         [["run a", "why"], ["run b"], ["run d"]])
+
+    def test_a_long_text_keeps_its_beginning_and_its_end(self):
+        lines = [f"line {n}" for n in range(100)]
+        self.assertEqual(self.shown("\n".join(["FAILED a", *lines, ""])),
+                         [["run a", *lines[:5], "... 83 more lines ...", *lines[-12:]]])
+
+    def test_a_long_line_keeps_both_ends_and_hides_no_other(self):
+        self.assertEqual(self.shown(f"FAILED a\n{'x' * 900}{'y' * 900}\nwhy\n"),
+                         [["run a", f"{'x' * 150} ... {'y' * 150}", "why"]])
+
+    def test_the_causes_that_unittest_prints_are_shown(self):
+        def breaks():
+            try:
+                raise KeyError("first")
+            except KeyError as error:
+                raise OSError("last") from error
+
+        output = io.StringIO()
+        cases = map(unittest.FunctionTestCase, (breaks, lambda: self.fail("wrong")))
+        unittest.TextTestRunner(output).run(unittest.TestSuite(cases))
+        self.assertEqual([lines[-1] for lines in self.shown(output.getvalue(), 2)],
+                         ["OSError: last", "AssertionError: wrong"])
+
+
 class Table(unittest.TestCase):
     def test_all_runs_what_the_unit_stage_leaves_to_others(self):
         targets = {target for name in stages.ALL
