@@ -1,4 +1,5 @@
-// Rules for JavaScript and TypeScript. Files below src/ run in browsers, all others in Node.
+// Rules for JavaScript and TypeScript. Files below src/ run in browsers, except the packages in
+// src/js. All others run in Node.
 
 const js = require('@eslint/js');
 const globals = require('globals');
@@ -6,7 +7,7 @@ const typescript = require('typescript-eslint');
 
 const SCRIPTS = ['**/*.js', '**/*.mjs', '**/*.cjs', '**/!(*.*)'];
 const TYPED = ['**/*.ts', '**/*.mts', '**/*.cts'];
-const BROWSER = ['src/**'];
+const BROWSER = ['src/*', 'src/!(js)/**'];
 
 const named = { argsIgnorePattern: '^_', varsIgnorePattern: '^_' };
 

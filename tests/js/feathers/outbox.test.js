@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
-import Outbox from '../outbox.cjs';
+import Outbox from '../../../src/js/feathers/outbox.cjs';
 
 const HOUR = 3_600_000;
 

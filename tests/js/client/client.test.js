@@ -1,4 +1,4 @@
-// The client against an agent that fails on demand. ../../test/ has the tests with real agents.
+// The client against an agent that fails on demand. agents.test.js has the tests with real agents.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';

@@ -7,7 +7,7 @@ import { after, before, test } from 'node:test';
 
 import { Muster } from 'muster-client';
 
-import { Cluster, until } from '../../testing/cluster.js';
+import { Cluster, until } from '../../../tools/examples/testing/cluster.js';
 
 let cluster;
 let here;

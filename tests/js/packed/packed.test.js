@@ -1,5 +1,6 @@
 // The files of `tools/examples/pack`, installed as a user does it: outside the checkout, with an
 // empty cache. npm knows only a stand-in registry, so the tests see each name that it asks for.
+// Users also install and run the packages through the links in tools/examples.
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -10,10 +11,10 @@ import { after, before, beforeEach, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
-import { Cluster } from '../../testing/cluster.js';
-import { Registry } from '../../testing/registry.js';
+import { Cluster, start } from '../../../tools/examples/testing/cluster.js';
+import { Registry } from './registry.js';
 
-const TOP = fileURLToPath(new URL('../..', import.meta.url));
+const EXAMPLES = fileURLToPath(new URL('../../../tools/examples', import.meta.url));
 
 let scratch;
 let cluster;
@@ -117,11 +118,58 @@ test('the Feathers package installs alone, asks for none of our names, and works
 });
 
 test('no folder that is copied out of the checkout asks for one of our names', async () => {
-  const { workspaces } = JSON.parse(await readFile(join(TOP, 'package.json')));
-  for (const name of workspaces) {
+  const { workspaces } = JSON.parse(await readFile(join(EXAMPLES, 'package.json')));
+  for (const name of ['client', 'feathers', ...workspaces]) {
     const folder = join(scratch, 'copies', name, name);
-    await cp(join(TOP, name), folder, { recursive: true });
+    await cp(join(EXAMPLES, name), folder, { recursive: true, dereference: true });
     await run(folder, 'npm', 'install', '--package-lock-only');
   }
   assert.deepEqual(ourNamesAsked(), []);
+});
+
+test('npm installs and packs the client by its path in tools/examples', async () => {
+  const path = join(EXAMPLES, 'client');
+  const archive = join(scratch, (await run(scratch, 'npm', 'pack', '--silent', path)).trim());
+  for (const [name, source] of Object.entries({ path, archive })) {
+    const folder = await project(`client-by-${name}`);
+    await run(folder, 'npm', 'install', source);
+    const said = await run(folder, 'node', '--input-type=module', '-e', `
+      import { Muster } from 'muster-client';
+      console.log((await new Muster().members())[0].name);`);
+    assert.equal(said, 'n1\n');
+  }
+  assert.deepEqual([...registry.asked], []);
+});
+
+test('npm installs the Feathers package by its path in tools/examples', async () => {
+  const folder = await project('feathers-by-path');
+  await run(folder, 'npm', 'install', join(EXAMPLES, 'feathers'));
+  assert.deepEqual(ourNamesAsked(), []);
+  const said = await run(folder, 'node', '-e', `
+    const sync = require('feathers-sync-muster');
+    import('feathers-sync-muster').then((all) => console.log(typeof sync, all.default === sync));`);
+  assert.equal(said, 'function true\n');
+});
+
+test('programs import and require files by their paths in tools/examples', async () => {
+  const said = await run(EXAMPLES, 'node', '-e', `
+    console.log(typeof require('./feathers/index.cjs'));
+    Promise.all([import('./client/index.js'), import('./client/browser.js')])
+      .then((files) => files.forEach(({ Muster }) => console.log(typeof Muster)));`);
+  assert.equal(said, 'function\nfunction\nfunction\n');
+});
+
+test('the examples of the packages run by their paths in tools/examples', async () => {
+  const agent = cluster.address(1);
+  const chat = await start('node', [join(EXAMPLES, 'feathers/example/app.js'), '0', agent],
+    /events of other hosts/);
+  await chat.stop();
+  const web = await start('node',
+    [join(EXAMPLES, 'client/example/server.js'), '0', agent.replace('unix:', '')], /ready/);
+  try {
+    const [url] = /http\S+/.exec(web.said[0]);
+    assert.match(await (await fetch(new URL('/client.js', url))).text(), /class Client/);
+  } finally {
+    await web.stop();
+  }
 });

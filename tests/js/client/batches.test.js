@@ -9,8 +9,8 @@ import { afterEach, beforeEach, test } from 'node:test';
 
 import { Muster } from 'muster-client';
 
-import { until } from '../../testing/cluster.js';
-import { Client, MusterError } from '../client.js';
+import { Client, MusterError } from '../../../src/js/client/client.js';
+import { until } from '../../../tools/examples/testing/cluster.js';
 import { FakeAgent } from './fake_agent.js';
 
 const RETRY = { retry: true };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import Frames from '../frames.cjs';
+import Frames from '../../../src/js/feathers/frames.cjs';
 import ReleasedFrames from './0.9.0/frames.cjs';
 
 const LARGE = '\u20ac'.repeat(60_000); // 3 bytes each

@@ -7,9 +7,9 @@ import { fileURLToPath } from 'node:url';
 import { Muster } from 'muster-client';
 import { io } from 'socket.io-client';
 
-import { Cluster, start, until } from '../../testing/cluster.js';
+import { Cluster, start, until } from '../../../tools/examples/testing/cluster.js';
 
-const PROGRAM = fileURLToPath(new URL('../example/app.js', import.meta.url));
+const PROGRAM = fileURLToPath(new URL('../../../src/js/feathers/example/app.js', import.meta.url));
 
 // An application, and a browser that is connected to it.
 class Site {

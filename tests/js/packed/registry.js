@@ -8,9 +8,9 @@ import http from 'node:http';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-const TOP = fileURLToPath(new URL('..', import.meta.url));
+const EXAMPLES = fileURLToPath(new URL('../../../tools/examples', import.meta.url));
 
-const readJson = (...path) => JSON.parse(readFileSync(join(TOP, ...path), 'utf8'));
+const readJson = (...path) => JSON.parse(readFileSync(join(EXAMPLES, ...path), 'utf8'));
 
 export class Registry {
   url;
@@ -33,7 +33,7 @@ export class Registry {
     this.asked.add(name);
     if (number !== undefined) {
       response.end(execFileSync('tar', ['-c', '--exclude=node_modules', '--transform=s/^./package/',
-        '-C', join(TOP, this.#folders[Number(number)]), '.'], { maxBuffer: 2 ** 28 }));
+        '-C', join(EXAMPLES, this.#folders[Number(number)]), '.'], { maxBuffer: 2 ** 28 }));
       return;
     }
     const versions = {};

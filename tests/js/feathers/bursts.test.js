@@ -6,7 +6,7 @@ import { after, before, test } from 'node:test';
 import { feathers } from '@feathersjs/feathers';
 import sync from 'feathers-sync-muster';
 
-import { Cluster, until } from '../../testing/cluster.js';
+import { Cluster, until } from '../../../tools/examples/testing/cluster.js';
 import released from './0.9.0/index.cjs';
 
 let cluster;

@@ -17,7 +17,7 @@ import socketio from '@feathersjs/socketio';
 import sync from 'feathers-sync-muster';
 import { io } from 'socket.io-client';
 
-import { Cluster, until } from '../../testing/cluster.js';
+import { Cluster, until } from '../../../tools/examples/testing/cluster.js';
 import released from './0.9.0/index.cjs';
 
 const TYPED = 'typed-by-the-user';

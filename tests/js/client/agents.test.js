@@ -8,10 +8,10 @@ import { fileURLToPath } from 'node:url';
 
 import { Muster } from 'muster-client';
 
-import { Cluster, start } from '../../testing/cluster.js';
-import { Muster as BrowserMuster } from '../browser.js';
+import { Muster as BrowserMuster } from '../../../src/js/client/browser.js';
+import { Cluster, start } from '../../../tools/examples/testing/cluster.js';
 
-const SERVER = fileURLToPath(new URL('../example/server.js', import.meta.url));
+const SERVER = fileURLToPath(new URL('../../../src/js/client/example/server.js', import.meta.url));
 
 let cluster;
 let here;
