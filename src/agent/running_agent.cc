@@ -141,7 +141,11 @@ absl::Status RunningAgent::StartMember(TimePoint started) {
   StartBackend(started);
   // Readers come first, so that they hear of an event that stops the agent.
   member_.Start(
-      [this](TimePoint now, const core::Event& event) { backend_->events().Publish(now, event); },
+      [this](TimePoint now, const core::Event& event) {
+        backend_->events().Publish(now, event);
+        if (presence_ != nullptr) presence_->OnEvent(event);
+        report_->OnEvent(event);
+      },
       [this](const core::Event& event) { OnEvent(event); });
   return absl::OkStatus();
 }
@@ -282,9 +286,7 @@ void RunningAgent::StartJoinLimit() {
 // ---- Events and signals ----
 
 void RunningAgent::OnEvent(const core::Event& event) {
-  if (presence_ != nullptr) presence_->OnEvent(event);
   if (dns_ != nullptr) dns_->OnEvent(event);
-  report_->OnEvent(event);
   switch (event.type) {
     case core::EventType::kLeaveDone:
       lifecycle_.OnLeft();

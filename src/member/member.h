@@ -48,7 +48,7 @@ class Member {
     runtime::Driver::Sockets sockets = {};
   };
 
-  // What the member needs of its owner.
+  // What the member needs of its owner. Here and below, no function may be empty.
   struct Hooks {
     // User events: those of the last run, and what the node reports. It must not call the member.
     core::events::Start user_events;
@@ -67,7 +67,7 @@ class Member {
   // Locks the data folder, and counts this start in the identity. Waits for the disk.
   absl::Status Open();
   // Chooses the address, and catches up with a replacement of keys. Then calls `make_hooks`, and
-  // binds the sockets. From now on, all parts below exist.
+  // binds the sockets. If that works, all parts below exist.
   absl::Status Bind(const std::function<Hooks()>& make_hooks);
   // From now on, each event of the node goes to `before`, then to the parts, then to `after`.
   // Queries wait until the owner has opened queries().

@@ -43,8 +43,9 @@ struct Settings {
   std::vector<std::string> notes;  // for the log: values that were chosen automatically
 };
 
-// Sets all but `data_dir`, `keys` and `services`, whose defaults are the owner's matter. Returns
-// the first problem of each group of options. Errors have three lines, see common/start_failure.h.
+// Sets all but `data_dir`, `keys` and `services`, which the owner resolves with its own defaults.
+// Returns the first problem of each group of options. Errors have three lines, see
+// common/start_failure.h.
 std::vector<absl::Status> CheckSettings(const Config& config, const HostFacts& host,
                                         Settings* settings);
 

@@ -14,12 +14,12 @@ int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   namespace agent = muster::agent;
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   const muster::TimePoint now = muster::TimePoint::FromMicros(int64_t{1} << 60);
-  const member::Service web = {"web", 8080, muster::api::ServiceStatus::kUp, "", now, {}};
+  const member::Service web = {"web", 8080, muster::model::ServiceStatus::kUp, "", now, {}};
   const std::string changed = member::ApplyServiceChange(member::EncodeServices({web}, now), bytes);
   MUSTER_CHECK(changed.empty() || member::DecodeServices(changed, now).has_value());
   const std::optional<member::ServiceSet> set = member::DecodeServices(bytes, now);
   if (!set) return 0;
-  MUSTER_CHECK(set->size() <= muster::api::ServiceDirectory::kPerHostMax);
+  MUSTER_CHECK(set->size() <= muster::model::ServiceDirectory::kPerHostMax);
   for (const member::Service& service : *set) {
     MUSTER_CHECK(member::CheckService(service.name, service.port, service.tags).ok());
     MUSTER_CHECK(service.reason.size() <= member::kReasonBytesMax);

@@ -165,8 +165,8 @@ void WriteJournalRows(const std::filesystem::path& folder) {
 void WriteServiceSets(const std::filesystem::path& folder) {
   const TimePoint now = TimePoint::FromMicros(5'000'000);
   const member::Service db = {
-      "db", 5432, api::ServiceStatus::kDown, "exit code 1", TimePoint::FromMicros(1), {}};
-  const member::Service web = {"web", 8080, api::ServiceStatus::kUp, "", now, {{"env", "prod"}}};
+      "db", 5432, model::ServiceStatus::kDown, "exit code 1", TimePoint::FromMicros(1), {}};
+  const member::Service web = {"web", 8080, model::ServiceStatus::kUp, "", now, {{"env", "prod"}}};
   Write(folder, "two", member::EncodeServices({db, web}, now));
   Write(folder, "none", member::EncodeServices({}, now));
   Write(folder, "change", member::EncodeServiceChange({web}, now, {db}, now));

@@ -1,7 +1,6 @@
 #pragma once
 
 #include "absl/status/status.h"
-#include "src/agent/common/print_failure.h"
 
 namespace muster::agent {
 

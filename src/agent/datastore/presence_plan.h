@@ -9,7 +9,7 @@
 namespace muster::agent {
 
 // Decides when the agent writes its own record to the datastore, and when it looks for the records
-// of others. Has no store and no clock. PRESENCE.md describes the whole life of a record.
+// of others. Has no store and no clock. README.md describes the whole life of a record.
 //
 //   start      look, and dial the hosts that were found. Write the own record when a host has
 //              answered, when no address is left to try, or after kFirstRefreshMax

@@ -38,7 +38,7 @@ struct HandlerSettings {
 };
 
 // The handlers that are right. Each mistake adds to `problems` a kInvalidArgument with three lines,
-// see ../common/start_failure.h.
+// see src/member/common/start_failure.h.
 std::vector<HandlerSettings> ResolveHandlers(const std::vector<HandlerConfig>& configs,
                                              std::vector<absl::Status>* problems);
 

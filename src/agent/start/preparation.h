@@ -15,8 +15,8 @@
 namespace muster::agent {
 
 // All that an agent checks and reads before it starts anything. The problems stop the agent. Each
-// has three lines, see ../common/start_failure.h. kInvalidArgument: a value is wrong. If there are
-// any, the other fields are not whole.
+// has three lines, see src/member/common/start_failure.h. kInvalidArgument: a value is wrong. If
+// there are any, the other fields are not whole.
 struct Preparation : CheckedSettings {
   member::StartKeys keys;
   api::HttpAccess access;

@@ -54,7 +54,7 @@ struct Settings : member::Settings {
 };
 
 // kInvalidArgument: a value is wrong (exit code 2). kFailedPrecondition: a default cannot be found
-// on this host. Errors have three lines, see start_failure.h.
+// on this host. Errors have three lines, see src/member/common/start_failure.h.
 absl::StatusOr<Settings> ResolveSettings(const Config& config, const member::HostFacts& host);
 
 // The same, but with all problems. A group of options, such as the tags, reports its first one.

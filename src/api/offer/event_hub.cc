@@ -41,9 +41,10 @@ EventHub::~EventHub() { MUSTER_CHECK(readers_ == 0); }
 void EventHub::Publish(TimePoint now, const core::Event& event) {
   for (Watcher* watcher : watchers_) watcher->OnEvent(now, event);
   if (!IsPublic(event.type)) return;
-  // The member list and `why` show this time, too.
-  Place(EventShape(*backend_, event, accusers_.NamesOf(event.by)), backend_->ToUnixMicros(now),
-        event.member, event.record ? event.record->attributes.name : "");
+  // The member list and `why` show this time, too, in whole milliseconds.
+  const int64_t unix_us = std::max<int64_t>(backend_->ToUnixMicros(now), 0) / 1000 * 1000;
+  Place(EventShape(*backend_, event, accusers_.NamesOf(event.by)), unix_us, event.member,
+        event.record ? event.record->attributes.name : "");
 }
 
 void EventHub::Publish(StoreEvent event, const std::string& detail) {
@@ -70,8 +71,7 @@ void EventHub::Place(EventAnswer answer, int64_t unix_us, const HostId& member, 
   event.member = member;
   event.name = name.empty() && answer.member ? answer.member->name : std::move(name);
   if (answer.service) event.service = answer.service->name;
-  // Whole milliseconds, as in its text: the history finds an event by the time that users saw.
-  event.time_us = std::max<int64_t>(unix_us, 0) / 1000 * 1000;
+  event.time_us = unix_us;
   answer.time = FormatTime(event.time_us);
   backend_->user_events()->Publish(
       [this, event = std::move(event), answer = std::move(answer)](const Sequence& place) mutable {

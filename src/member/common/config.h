@@ -19,8 +19,8 @@ struct ServiceConfig {
   friend bool operator==(const ServiceConfig&, const ServiceConfig&) = default;
 };
 
-// The options of a member as text, named by the flags of `muster agent`. ../settings.h checks them.
-// An empty text means "not given".
+// The options of a member as text, named by the flags of `muster agent`. ../settings.h says who
+// checks them. An empty text means "not given".
 struct Config {
   std::string name;                 // --name
   std::string cluster = "default";  // --cluster

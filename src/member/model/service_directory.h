@@ -68,7 +68,7 @@ struct KeptServer {
   std::string member_zone = {};
 };
 
-// The API's interface to services. The agent implements it; tests use a fake. Use it only on the
+// The services of the cluster. The member implements it; tests use a fake. Use it only on the
 // loop's thread.
 class ServiceDirectory {
  public:

@@ -93,7 +93,7 @@ Error WrongServerError(std::string fact) {
   return {errors::kWrongServer, std::move(fact), "check the host and port in the URL"};
 }
 
-// A process tries to load a library only once (tools/third_party).
+// A process tries to load a library only once (src/on_demand).
 Error LibraryMissingError(std::string_view library, std::string_view package) {
   return {errors::kLibraryMissing, absl::StrCat("cannot load ", ToAbsl(library)),
           absl::StrCat("install the package that has it (", ToAbsl(package),

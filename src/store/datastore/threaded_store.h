@@ -128,7 +128,7 @@ struct ClientParts {
 };
 
 // Describes one kind of datastore. Each back end defines it in its own file, and
-// presence_factory.cc lists them all. BACK_ENDS.md says how to add a back end.
+// presence_factory.cc lists them all. README.md says how to add a back end.
 struct BackEnd {
   std::string_view kind;         // one word, as `muster status` shows it
   std::string_view form;         // URL syntax, such as "redis://[user[:password]@]host[:port][/db]"

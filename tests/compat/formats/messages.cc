@@ -284,9 +284,9 @@ void AddAgent(Messages& messages) {
       [](std::string_view bytes) { return member::ParseEvidence(bytes, Id(1), kNow); });
 
   const member::ServiceSet services = {
-      {"api", 9000, api::ServiceStatus::kUp, "", kThen, {{"v", "2"}}},
-      {"db", 5432, api::ServiceStatus::kDraining, "", kThen, {}},
-      {"web", 8080, api::ServiceStatus::kDown, "exit code 1", kThen, {}}};
+      {"api", 9000, model::ServiceStatus::kUp, "", kThen, {{"v", "2"}}},
+      {"db", 5432, model::ServiceStatus::kDraining, "", kThen, {}},
+      {"web", 8080, model::ServiceStatus::kDown, "exit code 1", kThen, {}}};
   messages["services"] = Sample(
       services, [](const auto& set) { return member::EncodeServices(set, kNow); },
       [](std::string_view bytes) { return member::DecodeServices(bytes, kNow); });
@@ -309,12 +309,12 @@ void AddThird(Messages& messages) {
 
   // A patch as a whole: the change of a set, and the hash of the set that it leads to.
   constexpr TimePoint kBefore = kThen + Duration::Seconds(1);
-  const member::Service db = {"db", 5432, api::ServiceStatus::kUp, "", kThen, {{"role", "main"}}};
-  const member::ServiceSet old = {{"api", 9000, api::ServiceStatus::kUp, "", kThen, {}},
+  const member::Service db = {"db", 5432, model::ServiceStatus::kUp, "", kThen, {{"role", "main"}}};
+  const member::ServiceSet old = {{"api", 9000, model::ServiceStatus::kUp, "", kThen, {}},
                                   db,
-                                  {"web", 8080, api::ServiceStatus::kUp, "", kThen, {}}};
+                                  {"web", 8080, model::ServiceStatus::kUp, "", kThen, {}}};
   const member::ServiceSet services = {
-      db, {"web", 8080, api::ServiceStatus::kDown, "exit code 1", kBefore, {{"v", "2"}}}};
+      db, {"web", 8080, model::ServiceStatus::kDown, "exit code 1", kBefore, {{"v", "2"}}}};
   UserEvent value;
   value.version = 5, value.payload = member::EncodeServices(old, kBefore);
   const auto write = [=](const member::ServiceSet& set) {
@@ -379,7 +379,8 @@ void AddQueries(Messages& messages) {
   messages["query/long_reply"] = OfGuest(asking::Reply{ref, 1, 3, {6, 65'536, piece}});
   messages["query/query_piece"] = OfGuest(asking::QueryPiece{ref, 2, "rest"});
   messages["query/answer_piece"] = OfGuest(asking::AnswerPiece{ref, 2, "rest"});
-  const api::MemberSummary summary{Duration::Millis(300), "away", 1, 2, 4, 3, uint64_t{1} << 40, 6};
+  const model::MemberSummary summary{Duration::Millis(300), "away", 1, 2, 4, 3,
+                                     uint64_t{1} << 40,     6};
   messages["query/summary"] = Sample(summary, member::EncodeSummary, member::DecodeSummary);
 }
 

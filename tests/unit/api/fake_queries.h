@@ -25,7 +25,9 @@ class FakeQueries : public Queries {
     std::weak_ptr<void> handle;
   };
   struct Taker {
-    Pattern name;
+    struct {
+      NameFilter Matches;
+    } name;
     std::function<void(const Incoming&)> take;
     std::weak_ptr<void> handle;
   };
@@ -40,9 +42,9 @@ class FakeQueries : public Queries {
     asked.push_back({std::move(query), std::move(listener), handle});
     return handle;
   }
-  Handle Serve(Pattern name, std::function<void(const Incoming&)> take) override {
+  Handle Serve(NameFilter name, std::function<void(const Incoming&)> take) override {
     Handle handle = std::make_shared<int>();
-    takers.push_back({std::move(name), std::move(take), handle});
+    takers.push_back({{std::move(name)}, std::move(take), handle});
     return handle;
   }
   bool Answer(uint64_t id, core::QueryResult result) override {
