@@ -10,7 +10,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using muster::core::Evidence;
-  namespace agent = muster::agent;
+  namespace member = muster::member;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   const muster::HostId subject = {1, 2};
   const muster::TimePoint now = muster::TimePoint::FromMicros(int64_t{1} << 60);

@@ -5,13 +5,13 @@
 #include <string>
 #include <string_view>
 
-#include "src/api/offer/service_directory.h"
 #include "src/base/check.h"
+#include "src/member/model/service_directory.h"
 #include "src/member/services/service_set.h"
 #include "tests/fuzz/fuzz_target.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  namespace agent = muster::agent;
+  namespace member = muster::member;
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   const muster::TimePoint now = muster::TimePoint::FromMicros(int64_t{1} << 60);
   const member::Service web = {"web", 8080, muster::model::ServiceStatus::kUp, "", now, {}};

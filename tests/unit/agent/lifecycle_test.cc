@@ -17,7 +17,6 @@
 namespace muster::agent {
 namespace {
 
-using State = Lifecycle::State;
 using Calls = std::vector<std::string>;
 
 // An agent whose steps end only when the test says so.
@@ -105,11 +104,11 @@ class SteppedAgent : public Lifecycle::Steps {
 TEST(LifecycleTest, RestartsStepByStepAndRunsOnIfTheProgramIsNotReplaced) {
   SteppedAgent agent;
   agent.Restart();
-  EXPECT_EQ(agent.lifecycle.state(), State::kRestarting);
+  EXPECT_EQ(agent.lifecycle.state(), Lifecycle::State::kRestarting);
   agent.EndAllSteps();
   EXPECT_EQ(agent.answer, absl::StatusOr<std::string>("1.0"));
   EXPECT_EQ(agent.calls, (Calls{"try", "identity", "hand over", "save", "replace", "reopen"}));
-  EXPECT_EQ(agent.lifecycle.state(), State::kRunning);
+  EXPECT_EQ(agent.lifecycle.state(), Lifecycle::State::kRunning);
 }
 
 TEST(LifecycleTest, RunsOnAfterABadProgramOrABadDisk) {
@@ -122,7 +121,7 @@ TEST(LifecycleTest, RunsOnAfterABadProgramOrABadDisk) {
     ASSERT_TRUE(agent.answer.has_value());
     EXPECT_TRUE(absl::IsFailedPrecondition(agent.answer->status()));
     EXPECT_EQ(agent.Count("hand over"), 0u);
-    EXPECT_EQ(agent.lifecycle.state(), State::kRunning);
+    EXPECT_EQ(agent.lifecycle.state(), Lifecycle::State::kRunning);
   }
 }
 
@@ -165,7 +164,7 @@ class AtEachStepTest : public ::testing::TestWithParam<std::tuple<int, bool, boo
   void ExpectStop(ExitCode exit_code) {
     EXPECT_EQ(agent_.Count("replace"), 0u);
     EXPECT_EQ(agent_.Count("close"), 1u);
-    EXPECT_EQ(agent_.lifecycle.state(), State::kStopping);
+    EXPECT_EQ(agent_.lifecycle.state(), Lifecycle::State::kStopping);
     EXPECT_EQ(agent_.lifecycle.exit_code(), exit_code);
     EXPECT_FALSE(agent_.exited.has_value());
   }
@@ -176,7 +175,7 @@ class BeforeItLeavesTest : public AtEachStepTest {};
 
 TEST_P(AtEachStepTest, ASignalLeavesAndStops) {
   agent_.lifecycle.OnSignal(SIGTERM);
-  EXPECT_EQ(agent_.lifecycle.state(), State::kLeaving);
+  EXPECT_EQ(agent_.lifecycle.state(), Lifecycle::State::kLeaving);
   EndAll();
   ExpectStop(ExitCode::kOk);
 }

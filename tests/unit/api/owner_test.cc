@@ -25,7 +25,7 @@ model::Rendezvous::Candidate OwnerOf(int key,
                                      const std::vector<model::Rendezvous::Candidate>& candidates) {
   model::Rendezvous drawing("user:" + std::to_string(key));
   for (const model::Rendezvous::Candidate& candidate : candidates) drawing.Add(candidate);
-  return drawing.owner().value_or(Rendezvous::Candidate());
+  return drawing.owner().value_or(model::Rendezvous::Candidate());
 }
 
 TEST(RendezvousTest, SharesAreWithinTenPercent) {

@@ -47,8 +47,8 @@ struct TestHost {
   }
   static std::string TextOf(const model::ServiceInstance& service) {
     return absl::StrCat(service.name, ":", service.port, " ",
-                        model::ServiceStatusName(service.status),
-                        service.reason.empty() ? "" : ": ", service.reason);
+                        api::ServiceStatusName(service.status), service.reason.empty() ? "" : ": ",
+                        service.reason);
   }
   absl::Status Put(const std::string& name, uint16_t port, ServiceKeeper::Holder holder = 0) {
     ServiceKeeper::Order order;
