@@ -73,7 +73,7 @@ TEST(ServiceManagerTest, KnowsTheJournal) {
   unsetenv("JOURNAL_STREAM");
 }
 
-TEST(RandomTest, BitsDiffer) { EXPECT_NE(RandomBits(), RandomBits()); }
+TEST(RandomTest, BitsDiffer) { EXPECT_NE(member::RandomBits(), member::RandomBits()); }
 
 TEST(ConfigTest, UserFolders) {
   setenv("BUILD_WORKING_DIRECTORY", "/a/b", 1);

@@ -57,7 +57,7 @@ TEST(RendezvousTest, TheOrderOfTheCandidatesDoesNotMatter) {
   for (int key = 0; key < 1000; ++key) {
     EXPECT_EQ(OwnerOf(key, candidates), OwnerOf(key, reversed));
   }
-  EXPECT_FALSE(Rendezvous("x").owner());
+  EXPECT_FALSE(model::Rendezvous("x").owner());
 }
 
 // Agents of different releases must agree.
