@@ -7,11 +7,9 @@ import time
 from collections.abc import Callable
 from typing import TypeVar
 
+from tests.harness.agents import Failure
+
 BUFFER = bytearray(1 << 20)
-
-
-class Failure(Exception):
-    """The benchmark cannot go on."""
 
 
 class Client:

@@ -3,12 +3,8 @@
 import argparse
 import contextlib
 import ctypes
-import http.client
-import json
-import os
 import re
 import resource
-import socket
 import statistics
 import subprocess
 import sys
@@ -17,89 +13,53 @@ import time
 from collections.abc import Sequence
 from typing import Any
 
-import tomorrow
-from clients import Clients, Failure, Follower, Reader
+from clients import Clients, Follower, Reader
 from members import Members
+from tests.compat import tomorrow
+from tests.harness.agents import AgentHost, Answer, Failure
+from tests.harness.networks import enter_own_network
 
 AGENT, FIRST_MEMBER = "127.0.0.1", "127.0.0.2"
-CLONE_NEWUSER, CLONE_NEWNET = 0x10000000, 0x40000000
 SERVICES = 47  # that the waiters share
 TAG_CHANGES = 10
 # Events, and the pause after each. A lone event takes a system call for each follower.
 PACES = {"each alone": (20, 0.2), "50 a second": (200, 0.02), "without a pause": (200, 0.0)}
 COMMANDS = (["members"], ["status"], ["services"], ["history"], ["send", "bench.command"])
 LATE_MS = 100
+TRIES = 5  # of a request that the agent puts off
 LIBC = ctypes.CDLL(None, use_errno=True)
 
 
-def enter_own_network() -> None:
-    uid, gid = os.getuid(), os.getgid()
-    if LIBC.unshare(CLONE_NEWNET | (CLONE_NEWUSER if uid else 0)) != 0:
-        raise Failure(f"no network of our own: {os.strerror(ctypes.get_errno())}; "
-                      "run this as root, or allow user namespaces")
-    maps = {"setgroups": "deny", "uid_map": f"0 {uid} 1", "gid_map": f"0 {gid} 1"} if uid else {}
-    for name, line in maps.items():
-        with open(f"/proc/self/{name}", "w", encoding="ascii") as file:
-            file.write(line)
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-
-
-class Agent:
-    def __init__(self, binary: str, folder: str, name: str = "bench", address: str = AGENT,
-                 flags: Sequence[str] = ()) -> None:
-        self.binary, self.socket = binary, f"{folder}/data/agent.sock"
-        self.log = f"{folder}/log"
-        self.environment = {key: value for key, value in os.environ.items()
-                            if not key.startswith("MUSTER_")}
-        with open(self.log, "wb") as log:
-            self.process = subprocess.Popen(
-                [binary, "agent", f"--name={name}", f"--bind={address}", f"--advertise={address}",
-                 f"--data-dir={folder}/data", "--datastore=none", *flags],
-                stdout=log, stderr=log, env=self.environment)
+class Agent(AgentHost):
+    def __init__(self, binary: str, folder: str) -> None:
+        super().__init__(binary, "bench", f"{folder}/data",
+                         [f"--bind={AGENT}", f"--advertise={AGENT}", "--datastore=none"])
         self.clock = ctypes.c_int()
-        LIBC.clock_getcpuclockid(self.process.pid, ctypes.byref(self.clock))
 
-    def stop(self) -> None:
-        self.process.kill()
-        self.process.wait()
+    def start(self, *variables: str) -> None:
+        super().start(*variables)
+        LIBC.clock_getcpuclockid(self.agent.pid, ctypes.byref(self.clock))
 
-    def is_listening(self) -> bool:
-        if self.process.poll() is not None:
-            with open(self.log, encoding="utf-8") as log:
-                raise Failure(f"the agent has ended: {log.read()[-500:]}")
-        return os.path.exists(self.socket)
-
-    def ask(self, method: str, target: str, body: object = None, tries: int = 5) -> str:
-        with contextlib.closing(http.client.HTTPConnection("muster")) as connection:
-            connection.sock = socket.socket(socket.AF_UNIX)
-            connection.sock.settimeout(30)
-            connection.sock.connect(self.socket)
-            connection.request(method, target, json.dumps(body) if body else None)
-            answer = connection.getresponse()
-            text = answer.read().decode()
-        if answer.status == 429 and (pause := answer.getheader("Retry-After")) and tries > 1:
+    def request(self, method: str, path: str, body: str | None = None) -> Answer:
+        for _ in range(TRIES - 1):
+            answer = super().request(method, path, body)
+            if answer.status != 429 or not (pause := answer.headers["Retry-After"]):
+                return answer
             time.sleep(int(pause))  # the disk is behind with events
-            return self.ask(method, target, body, tries - 1)
-        if answer.status >= 300:
-            raise Failure(f"{method} {target}: {answer.status} {text}")
-        return text
+        return super().request(method, path, body)
 
     def status(self) -> dict[str, Any]:
-        return json.loads(self.ask("GET", "/v1/status"))
-
-    def command(self, words: list[str]) -> subprocess.Popen[bytes]:
-        return subprocess.Popen([self.binary, *words], stdout=subprocess.DEVNULL,
-                                env=self.environment | {"MUSTER_AGENT": f"unix:{self.socket}"})
+        return self.ask("GET", "/v1/status")
 
     def cpu_ms(self) -> float:
         return time.clock_gettime(self.clock.value) * 1000
 
     def memory_mib(self, field: str) -> float:
-        with open(f"/proc/{self.process.pid}/status", encoding="ascii") as status:
+        with open(f"/proc/{self.agent.pid}/status", encoding="ascii") as status:
             return int(re.findall(rf"{field}:\s*(\d+)", status.read())[0]) / 1024
 
     def forget_peak(self) -> None:
-        with open(f"/proc/{self.process.pid}/clear_refs", "w", encoding="ascii") as file:
+        with open(f"/proc/{self.agent.pid}/clear_refs", "w", encoding="ascii") as file:
             file.write("5")
 
 
@@ -124,7 +84,6 @@ class Crowd:
         print(f"{time.monotonic() - self.begin:3.0f} s  {figure}: {measured}", file=sys.stderr)
 
     def add_members(self, stack: contextlib.ExitStack) -> Members:
-        self.clients.read_until(self.agent.is_listening, "the agent starts")
         first = tomorrow.Member(FIRST_MEMBER, "first")
         stack.callback(first.stop)
         first.join(AGENT)
@@ -161,7 +120,7 @@ class Crowd:
         updates = [follower.count(b"member.updated") for follower in self.followers]
         self.tags += 1
         self.agent.ask("PUT", "/v1/self/tags", {"tags": {"round": str(self.tags)}})
-        running = [self.agent.command(words) for words in commands]
+        running = [self.agent.spawn(*self.agent.command(*words)) for words in commands]
         self.clients.read_until(
             lambda: all(each.answers > old for each, old in zip(self.readers, answers))
             and all(each.count(b"member.updated") > old
@@ -209,7 +168,7 @@ class Crowd:
     def run_commands(self) -> None:
         self.failed = [name for _ in range(3) for name in self.change_tag(COMMANDS)]
         for target in "/metrics", "/v1/health/live":
-            self.agent.ask("GET", target)
+            self.agent.ask_text("GET", target)
 
     def report_probes(self, members: Members) -> None:
         delays, missing, probes = members.take_notes()
@@ -235,7 +194,7 @@ class Crowd:
             self.lags_ms.append(self.agent.status()["loop_lag_ms"]["p99"])
         self.report_probes(members)
         failed = self.failed
-        if self.agent.command(["leave"]).wait(60) != 0:
+        if self.agent.run("leave")[0] != 0:
             failed.append("leave")
         self.report("commands that failed", " ".join(failed) or "none", "none", not failed)
 
@@ -246,7 +205,8 @@ def main(settings: argparse.Namespace) -> int:
         with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as stack:
             # The agent gets the limit of descriptors as it was, and must raise it by itself.
             agent = Agent(settings.binary, folder)
-            stack.callback(agent.stop)
+            stack.callback(agent.close)
+            agent.start()
             _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
             resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
             crowd = Crowd(settings, agent)

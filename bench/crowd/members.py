@@ -8,9 +8,10 @@ import struct
 import time
 from multiprocessing.connection import Connection
 
-import tomorrow
-from clients import Failure
-from tomorrow import ACK, GOSSIP, PART, PING, PULL, fixed, nested, number, parse, varint
+from tests.compat import tomorrow
+from tests.compat.tomorrow import ACK, GOSSIP, PART, PING, PULL
+from tests.compat.tomorrow import fixed, nested, number, parse, varint
+from tests.harness.agents import Failure
 
 PORT = 7947  # of all of them; the address says which one is meant
 IP_PKTINFO = 8

@@ -5,8 +5,6 @@ import contextlib
 import ctypes
 import dataclasses
 import functools
-import json
-import os
 import re
 import statistics
 import subprocess
@@ -15,19 +13,21 @@ import tempfile
 import time
 from collections.abc import Callable, Sequence
 
-import tomorrow
-import unpacked
-from clients import Failure
-from crowd import AGENT, LATE_MS, LIBC, Agent, enter_own_network
+from tests.compat import tomorrow
+from tests.dns import unpacked
+from tests.harness.agents import AgentHost, Failure
+from tests.harness.networks import enter_own_network
 
 DOMAIN = "muster.internal"
 MUSTER_PORT, UNBOUND_PORT = 8600, 8601
 SERVICES, INSTANCES = 1000, 3
 GROUPS = 16  # of hosts with the same services; a host can have 64
 RATE = 10_000
-SEED, PROBER = "127.1.0.1", "127.0.0.2"
+AGENT, SEED, PROBER = "127.0.0.1", "127.1.0.1", "127.0.0.2"
 PING_EVERY_S = 0.05
 PATIENCE_S = 60
+LATE_MS = 100
+LIBC = ctypes.CDLL(None)
 
 
 def wait_until(is_true: Callable[[], object], what: str) -> None:
@@ -38,8 +38,8 @@ def wait_until(is_true: Callable[[], object], what: str) -> None:
         time.sleep(0.1)
 
 
-def knows_all(agent: Agent) -> bool:
-    return len(json.loads(agent.ask("GET", "/v1/services"))["services"]) == SERVICES * INSTANCES
+def knows_all(agent: AgentHost) -> bool:
+    return len(agent.ask("GET", "/v1/services")["services"]) == SERVICES * INSTANCES
 
 
 def cpu_seconds(pid: int) -> float:
@@ -69,9 +69,9 @@ class Bench:
         self.rows: list[tuple[str, ...]] = []
         self.records = self.offer_services()
         # It starts last, because it shows the lag of its last 256 timers, and that work was hard.
-        self.agent = self.start_agent("bench", AGENT, f"--dns={AGENT}:{MUSTER_PORT}",
-                                      f"--join={SEED}")
-        wait_until(lambda: knows_all(self.agent), "the agent knows all services")
+        self.host = self.start_agent("bench", AGENT, f"--dns={AGENT}:{MUSTER_PORT}",
+                                     f"--join={SEED}")
+        wait_until(lambda: knows_all(self.host), "the agent knows all services")
 
     def report(self, figure: str, measured: str, check: str = "", is_met: object = True) -> None:
         self.rows.append((figure, measured, check, check and ("met" if is_met else "MISSED")))
@@ -83,11 +83,12 @@ class Bench:
 
     # ---- the servers ----
 
-    def start_agent(self, name: str, address: str, *flags: str) -> Agent:
-        os.mkdir(f"{self.folder}/{name}")
-        agent = Agent(self.settings.binary, f"{self.folder}/{name}", name, address, flags)
-        self.stack.callback(agent.stop)
-        wait_until(agent.is_listening, f"the agent {name} starts")
+    def start_agent(self, name: str, address: str, *flags: str) -> AgentHost:
+        agent = AgentHost(self.settings.binary, name, f"{self.folder}/{name}",
+                          [f"--bind={address}", f"--advertise={address}", "--datastore=none",
+                           *flags])
+        self.stack.callback(agent.close)
+        agent.start()
         return agent
 
     def offer_services(self) -> list[str]:
@@ -104,8 +105,7 @@ class Bench:
                 records += [f"{name} 0 A {address}", f"{name} 0 SRV 1 1 {port} {node}"]
         # Joined earlier, each agent would get each of the 3,000 changes.
         for agent in agents[1:]:
-            if agent.command(["join", SEED]).wait(60) != 0:
-                raise Failure("an agent cannot join")
+            agent.succeeds("join", SEED)
         for agent in agents:
             wait_until(functools.partial(knows_all, agent), "all hosts know all services")
         return records
@@ -150,7 +150,7 @@ class Bench:
                    int(said["Queries lost"]))
 
     def compare(self, unbound: int) -> None:
-        servers = [("Muster", MUSTER_PORT, self.agent.process.pid),
+        servers = [("Muster", MUSTER_PORT, self.host.agent.pid),
                    ("unbound", UNBOUND_PORT, unbound)]
         runs: dict[str, list[Run]] = {name: [] for name, _, _ in servers}
         for _ in range(self.settings.pairs):
@@ -169,13 +169,13 @@ class Bench:
         self.report("Muster to unbound: CPU a query", spread(costs, ".2f"))
 
     def lag_ms(self) -> float:
-        return self.agent.status()["loop_lag_ms"]["p99"]
+        return self.host.ask("GET", "/v1/status")["loop_lag_ms"]["p99"]
 
     def probe_under_load(self) -> None:
         prober = tomorrow.Member(PROBER, "prober")
         self.stack.callback(prober.stop)
         prober.join(AGENT)
-        target = tomorrow.fixed(9, int(self.agent.status()["id"][:16], 16))
+        target = tomorrow.fixed(9, int(self.host.ask("GET", "/v1/status")["id"][:16], 16))
         delays_ms: list[float] = []
         lags_ms = [self.lag_ms()]
 
@@ -192,7 +192,7 @@ class Bench:
                 lags_ms.append(self.lag_ms())
             time.sleep(PING_EVERY_S)
 
-        run = self.load(MUSTER_PORT, self.agent.process.pid, 10 * self.settings.seconds,
+        run = self.load(MUSTER_PORT, self.host.agent.pid, 10 * self.settings.seconds,
                         "-Q", str(RATE), meanwhile=ping)
         lag = max([*lags_ms, self.lag_ms()])
         self.report(f"at {RATE:,} a second: answered", f"{run.rate:,.0f} a second, {run.lost} lost,"

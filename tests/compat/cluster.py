@@ -4,6 +4,7 @@ import subprocess
 import tempfile
 
 import hosts
+from tests.harness import agents
 
 # Why an agent rejects a message that it does not understand.
 UNREADABLE = ("version", "flags", "checksum", "malformed", "limit", "state", "stream_protocol",
@@ -28,7 +29,7 @@ class Cluster:
 
     def __exit__(self, *_):
         for host in self.hosts:
-            host.stop()
+            host.close()
         self.folder.cleanup()
 
     def start(self, program, mark):
@@ -46,13 +47,12 @@ class Cluster:
     def restart(self, host, program):
         """As the Debian package does it: the agent replaces itself."""
         host.install(program)
-        host.muster("restart")
+        host.succeeds("restart")
 
     def kill(self, host, program):
         """The old agent has no time to prepare anything."""
         with host.sender.pause:
-            host.agent.kill()
-            host.agent.wait()
+            host.kill()
             host.install(program)
             host.start()
 
@@ -60,7 +60,7 @@ class Cluster:
 
     def expect_whole(self):
         """Waits until each agent shows all hosts as they are."""
-        hosts.wait_for(self.difference)
+        agents.wait_for(self.difference)
 
     def difference(self):
         views = {host.name: self.view(host) for host in self.hosts}
@@ -68,8 +68,7 @@ class Cluster:
         for name, view in views.items():
             for part, value in wanted.items():
                 if view[part] != value:
-                    logs = "".join(f"-- {host.name}:\n{host.log()}" for host in self.hosts)
-                    return f"{name} shows the {part} {view[part]}, not {value}\n{logs}"
+                    return f"{name} shows the {part} {view[part]}, not {value}"
         return ""
 
     def view(self, host):

@@ -9,7 +9,10 @@ import time
 import unittest
 
 import hosts
+import releases
 from cluster import UNREADABLE, Cluster
+from tests.harness import agents
+from tests.harness import programs
 
 MIB = 1 << 20
 READ_ONLY = ".read-only"  # the socket for readers
@@ -18,14 +21,8 @@ VALUES = {"api": b"".join(b"%09d\n" % n for n in range(10_100)),
           "full": b"".join(b"%c\1\2\3\4\5\6\7" % (n % 127) for n in range(MIB // 8))}
 
 
-def run(host: hosts.Host, *arguments: str, data: bytes = b"") -> tuple[int, str]:
-    done = subprocess.run(host.command(*arguments), input=data, stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT)
-    return done.returncode, done.stdout.decode()
-
-
 def send(host: hosts.Host, key: str, value: bytes, *flags: str) -> tuple[int, str]:
-    return run(host, "send", "config", "-", "--retain", f"--key={key}", *flags, data=value)
+    return host.run("send config - --retain", f"--key={key}", *flags, stdin=value.decode())
 
 
 def expect_values(host: hosts.Host, values: dict[str, bytes]) -> None:
@@ -34,11 +31,11 @@ def expect_values(host: hosts.Host, values: dict[str, bytes]) -> None:
         held = {event["key"]: event["payload"].encode() for event in events}
         return "" if held == values else f"{host.name} has {list(held)}, not {list(values)}"
 
-    hosts.wait_for(fault)
+    agents.wait_for(fault)
 
 
 def get(host: hosts.Host, path: str, accept: str) -> http.client.HTTPResponse:
-    connection = hosts.Connection(host.socket)
+    connection = agents.Connection(host.socket)
     connection.request("GET", path, headers={"Accept": accept, "Connection": "close"})
     return connection.getresponse()
 
@@ -47,7 +44,7 @@ def story(host: hosts.Host, last: str) -> list[str]:
     """What a reader gets from the start until the event `last`: names, keys, and "gap"."""
     seen: list[str] = []
     with get(host, "/v1/events?type=user&from_start=1", "application/jsonl") as stream:
-        end = time.monotonic() + hosts.DEADLINE
+        end = time.monotonic() + agents.DEADLINE
         while last not in seen:
             assert time.monotonic() < end and (stream.peek(1)), f"{host.name} has only {seen}"
             if stream.peek(1).startswith(b" "):  # a heartbeat
@@ -80,27 +77,26 @@ class LargeValues(unittest.TestCase):
             host.start()
 
     def replace(self, host: hosts.Host, program: str) -> None:
-        host.agent.kill()
-        host.agent.wait()
+        host.kill()
         host.install(program)
         host.start()
 
     def test_1_all_members_get_them(self) -> None:
         self.assertEqual(send(self.sender, "small", b"on", "--wait=4", "--timeout=20s")[0], 0)
-        self.away.muster("restart")  # it has written the event
+        self.away.succeeds("restart")  # it has written the event
         self.away.agent.kill()
         for key, value in VALUES.items():
             status, text = send(self.sender, key, value)
             self.assertEqual(status, 0, text)
         self.assertIn("has 1048577 bytes", send(self.sender, "more", b"x" * (MIB + 1))[1])
-        with contextlib.closing(hosts.Connection(self.sender.socket + READ_ONLY)) as reader:
+        with contextlib.closing(agents.Connection(self.sender.socket + READ_ONLY)) as reader:
             reader.request("POST", "/v1/user-events", b" " * MIB)
             self.assertEqual(reader.getresponse().status, 403)
-        hosts.wait_for(lambda: run(self.sender, "send", "after")[0] and "events come too fast")
+        agents.wait_for(lambda: self.sender.run("send after")[0] and "events come too fast")
         for host in self.sender, self.holder, self.back:
             self.assertEqual(story(host, "after"), ["small", "api", "full", "after"])
             expect_values(host, {"small": b"on", **VALUES})
-        self.assertIn("(1048576 bytes)", run(self.holder, "retained")[1])
+        self.assertIn("(1048576 bytes)", self.holder.run("retained")[1])
 
     def test_2_older_members_miss_nothing_else(self) -> None:
         self.replace(self.back, self.old)
@@ -108,7 +104,7 @@ class LargeValues(unittest.TestCase):
         self.late.install(self.old)
         self.late.start()
         expect_values(self.late, {"small": b"on"})
-        self.sender.muster("send", "last")
+        self.sender.succeeds("send", "last")
         for host in self.back, self.away:
             seen = story(host, "last")
             self.assertIn(seen, [["small", *["gap"] * n, "after", "last"] for n in (1, 2)])
@@ -136,7 +132,7 @@ class LargeValues(unittest.TestCase):
 
     def test_5_an_upgrade_brings_them(self) -> None:
         values = {"small": b"on", "api": b"short", "full": VALUES["full"]}
-        self.back.muster("restart")  # it has written the short value
+        self.back.succeeds("restart")  # it has written the short value
         for host in self.away, self.late:
             self.replace(host, self.new)
             expect_values(host, values)
@@ -153,15 +149,15 @@ def reads_large_values(program: str) -> bool:
     return tuple(int(part) for part in version.split(".")) >= (0, 8, 0)
 
 
-def all_tests(releases: dict[str, str], program: str) -> unittest.TestSuite:
-    """`releases`: the released programs by name. Each older one is tried plain and sealed."""
+def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:
+    """Each older release is tried plain and sealed."""
     suite = unittest.TestSuite()
-    for release, released_program in releases.items():
+    for release, released_program in releases.all_programs().items():
         if reads_large_values(released_program):
             continue
         for kind in ("plain", "sealed"):
             case = type(f"large_{kind}_with_{release}", (LargeValues,), {
-                "release": release, "old": released_program, "new": program,
+                "release": release, "old": released_program, "new": programs.tested(),
                 "is_sealed": kind == "sealed"})
-            suite.addTests(unittest.defaultTestLoader.loadTestsFromTestCase(case))
+            suite.addTests(loader.loadTestsFromTestCase(case))
     return suite

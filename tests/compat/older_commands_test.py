@@ -5,7 +5,9 @@ import subprocess
 import tempfile
 import unittest
 
+import releases
 from hosts import Host
+from tests.harness import programs
 
 
 class OlderCommands(unittest.TestCase):
@@ -23,10 +25,9 @@ class OlderCommands(unittest.TestCase):
 
     def start(self, number: int, key: str) -> Host:
         host = Host(self.folder, number, key, [])
+        self.addCleanup(host.close)
         host.install(self.new)
         host.start()
-        self.addCleanup(host.agent.wait)
-        self.addCleanup(host.agent.kill)
         return host
 
     def fails(self, code: int, words: str, *arguments: str) -> None:
@@ -56,8 +57,9 @@ class OlderCommands(unittest.TestCase):
         self.fails(3, "try: list the names with 'muster members'", "member", "nobody")
 
 
-def all_tests(releases: dict[str, str], program: str) -> unittest.TestSuite:
-    """`releases`: the released programs by name. Only the last one reads this many texts."""
-    release, old = list(releases.items())[-1]
-    case = type(f"commands_of_{release}", (OlderCommands,), {"old": old, "new": program})
-    return unittest.defaultTestLoader.loadTestsFromTestCase(case)
+def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:
+    """Only the last release reads this many texts."""
+    release, old = list(releases.all_programs().items())[-1]
+    case = type(f"commands_of_{release}", (OlderCommands,),
+                {"old": old, "new": programs.tested()})
+    return loader.loadTestsFromTestCase(case)

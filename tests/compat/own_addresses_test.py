@@ -4,7 +4,10 @@ import subprocess
 import unittest
 
 import hosts
+import releases
 from cluster import Cluster
+from tests.harness import agents
+from tests.harness import programs
 
 OWN = "127.38.1.1"
 
@@ -16,7 +19,7 @@ def shown(host: hosts.Host) -> dict[str, str]:
 
 
 def expect(host: hosts.Host, wanted: dict[str, str]) -> None:
-    hosts.wait_for(lambda: "" if shown(host) == wanted else f"{host.name} shows {shown(host)}")
+    agents.wait_for(lambda: "" if shown(host) == wanted else f"{host.name} shows {shown(host)}")
 
 
 class OwnAddresses(unittest.TestCase):
@@ -83,15 +86,14 @@ def version_of(program: str) -> tuple[int, ...]:
     return tuple(int(part) for part in version.split("."))
 
 
-def all_tests(releases: dict[str, str], program: str) -> unittest.TestSuite:
-    """`releases`: the released programs by name."""
+def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:
     suite = unittest.TestSuite()
-    for release, released_program in releases.items():
+    for release, released_program in releases.all_programs().items():
         version = version_of(released_program)
         if version >= (0, 10, 0):
             continue
         case = type(f"own_addresses_with_{release}", (OwnAddresses,), {
-            "release": release, "old": released_program, "new": program,
+            "release": release, "old": released_program, "new": programs.tested(),
             "skips_them": version >= (0, 4, 0)})
-        suite.addTests(unittest.defaultTestLoader.loadTestsFromTestCase(case))
+        suite.addTests(loader.loadTestsFromTestCase(case))
     return suite

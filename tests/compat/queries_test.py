@@ -2,9 +2,11 @@
 
 import unittest
 
-import hosts
+import releases
 from cluster import Cluster
 from own_addresses_test import version_of
+from tests.harness import agents
+from tests.harness import programs
 
 
 class Queries(unittest.TestCase):
@@ -16,8 +18,8 @@ class Queries(unittest.TestCase):
         for host, program in (asking, self.new), (other, self.new), (older, self.old):
             host.install(program)
             host.start()
-        hosts.wait_for(lambda: "" if len(asking.ask("GET", "/v1/members")["members"]) == 3
-                       else "not all have joined")
+        agents.wait_for(lambda: "" if len(asking.ask("GET", "/v1/members")["members"]) == 3
+                        else "not all have joined")
         rejected = older.ask("GET", "/v1/status")["rejected"]
 
         answer = asking.ask("POST", "/v1/queries", {"name": "version", "timeout": "30s"})
@@ -33,12 +35,11 @@ class Queries(unittest.TestCase):
                          rejected.get("malformed", 0))
 
 
-def all_tests(releases: dict[str, str], program: str) -> unittest.TestSuite:
-    """`releases`: the released programs by name."""
+def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:
     suite = unittest.TestSuite()
-    for release, released_program in releases.items():
+    for release, released_program in releases.all_programs().items():
         if version_of(released_program) < (0, 10, 0):
             case = type(f"queries_with_{release}", (Queries,),
-                        {"release": release, "old": released_program, "new": program})
-            suite.addTests(unittest.defaultTestLoader.loadTestsFromTestCase(case))
+                        {"release": release, "old": released_program, "new": programs.tested()})
+            suite.addTests(loader.loadTestsFromTestCase(case))
     return suite

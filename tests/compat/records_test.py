@@ -6,6 +6,7 @@ from pathlib import Path
 import facts
 import names
 import steps
+from tests.harness import programs
 
 HERE = Path(__file__).resolve().parent
 
@@ -32,10 +33,10 @@ class Record(unittest.TestCase):
         self.expect_all_of("stored.txt", steps.stored(self.record, self.program))
 
 
-def all_tests(_releases: dict[str, str], program: str) -> unittest.TestSuite:
-    suite = unittest.TestSuite()
+def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:
+    suite, program = unittest.TestSuite(), programs.tested()
     for record in sorted(HERE.glob("[0-9]*")):
         case = type(f"version_{record.name}", (Record,), {"record": record, "program": program})
-        suite.addTests(unittest.defaultTestLoader.loadTestsFromTestCase(case))
+        suite.addTests(loader.loadTestsFromTestCase(case))
     assert suite.countTestCases(), f"{HERE} has no record"
     return suite

@@ -1,13 +1,17 @@
 """Finds the released programs, or builds them from the repository's history."""
 
 import contextlib
+import json
 import os
 import shutil
 import subprocess
 import tempfile
 
-TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+from tests.harness import programs
+from tests.harness.programs import TOP
+
 CACHE = os.path.expanduser("~/.cache/muster-releases")
+FOUND = "RELEASED_PROGRAMS"  # how `run` passes the result of all_programs() to the tests
 
 # A released commit for each version of the formats on the network and on disk.
 COMMITS = {1: "e9d5b1d", 2: "3912bce5", 3: "bcd92e3a"}
@@ -30,13 +34,11 @@ def program(commit):
     return f"{CACHE}/{commit}/muster"
 
 
-def build(source, target="src/cli:muster"):
-    """Builds a program in this folder, and returns its path."""
-    subprocess.run(["bazel", "build", "--noshow_progress", "--ui_event_filters=-info",
-                    f"//{target}"], cwd=source, check=True)
-    run = subprocess.run(["bazel", "info", "bazel-bin"], cwd=source, check=True, text=True,
-                         stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
-    return os.path.join(run.stdout.strip(), target.replace(":", "/"))
+def all_programs():
+    """The program of each release, by its commit."""
+    if FOUND in os.environ:
+        return json.loads(os.environ[FOUND])
+    return {commit: program(commit) for commit in COMMITS.values()}
 
 
 def build_release(commit):
@@ -54,7 +56,7 @@ def build_release(commit):
             f"the PATH, or let MUSTER_RELEASES name a folder with the program {commit}/muster")
     print(f"building the release {commit}, which takes about 10 minutes", flush=True)
     with unpacked(commit) as source:
-        built = build(source)
+        built = programs.build(source)
         os.makedirs(f"{CACHE}/{commit}", exist_ok=True)
         shutil.copy(built, f"{CACHE}/{commit}/muster.new")
         os.replace(f"{CACHE}/{commit}/muster.new", f"{CACHE}/{commit}/muster")

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import facts
-import hosts
+from tests.harness import agents
 
 # The data folders that a record keeps: of a sealed agent, and of a plain one.
 KEPT = ("n1", "plain")
@@ -23,7 +23,7 @@ class Player:
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
-        self.agents: dict[str, subprocess.Popen[bytes]] = {}
+        self.hosts: dict[str, agents.AgentHost] = {}
         self.environment = {"PATH": f"{folder}/bin:{os.defpath}", "MUSTER_AGENT": "n1/agent.sock"}
 
     def play(self, name: str) -> facts.Facts:
@@ -38,32 +38,32 @@ class Player:
                 {"start": self.start, "kill": self.kill, "until": self.until}[verb](rest)
         return found
 
+    def host(self, name: str) -> agents.AgentHost:
+        if name not in self.hosts:
+            host = self.hosts[name] = agents.AgentHost("muster", name, f"{self.folder}/{name}")
+            host.directory, host.environment = self.folder, self.environment
+            host.log_file = f"{self.folder}/{name}.output"  # a config file may name NAME.log
+        return self.hosts[name]
+
     def start(self, name: str) -> None:
-        with open(self.folder / "log", "ab") as log:
-            self.agents[name] = subprocess.Popen(
-                ["muster", "agent", f"--config={name}.toml"], cwd=self.folder,
-                env=self.environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        self.host(name).launch(only=[f"--config={name}.toml"])
         self.until(f"muster members --agent {name}/agent.sock")
 
     def kill(self, name: str) -> None:
-        self.agents[name].kill()
-        self.agents.pop(name).wait()
+        self.hosts[name].kill()
 
     def until(self, line: str) -> None:
-        hosts.wait_for(lambda: "" if self.command(line)[0] == "exit code 0" else
-                       f"'{line}' fails\n{(self.folder / 'log').read_text()[-2000:]}")
+        agents.wait_for(lambda: "" if self.command(line)[0] == "exit code 0" else f"'{line}' fails")
 
     def command(self, line: str) -> tuple[str, str]:
         run = subprocess.run(line, shell=True, cwd=self.folder, env=self.environment, text=True,
-                             stdin=subprocess.DEVNULL, capture_output=True, timeout=hosts.DEADLINE)
+                             stdin=subprocess.DEVNULL, capture_output=True, timeout=agents.DEADLINE)
         return f"exit code {run.returncode}", run.stdout
 
     def request(self, line: str) -> tuple[str, str]:
-        with contextlib.closing(hosts.Connection(f"{self.folder}/n1/agent.sock")) as connection:
-            method, path, *body = line.split(" ")
-            connection.request(method, path, " ".join(body) or None)
-            answer = connection.getresponse()
-            return f"status {answer.status}", answer.read().decode()
+        method, path, *body = line.split(" ")
+        answer = self.hosts["n1"].request(method, path, " ".join(body) or None)
+        return f"status {answer.status}", answer.text
 
     def save_data(self, path: Path) -> None:
         with tarfile.open(path, "w:xz") as archive:
@@ -93,8 +93,8 @@ def player_for(record: Path, program: str) -> Iterator[Player]:
         try:
             yield player
         finally:
-            for agent in list(player.agents):
-                player.kill(agent)
+            for host in player.hosts.values():
+                host.close()
 
 
 def stored(record: Path, program: str) -> facts.Facts:

@@ -6,7 +6,10 @@ import tempfile
 import unittest
 
 import hosts
+import releases
 import tomorrow
+from tests.harness import agents
+from tests.harness import programs
 from tomorrow import nested, number, parse, text, varint
 
 LEFT_FOR_ANOTHER_REASON = 5 | 15 << 3
@@ -25,10 +28,9 @@ def services(*statuses):
 
 class Tomorrow(unittest.TestCase):
     """The member tells its news to `near` alone. So `far` has them from `near`."""
-    program = ""
-    releases = {}
 
     def setUp(self):
+        self.program = programs.tested()
         self.folder = self.enterContext(tempfile.TemporaryDirectory(prefix="muster-compat-"))
         self.near = self.start(21, self.program, [])
         self.far = self.start(22, self.program, [self.near.address])
@@ -36,7 +38,7 @@ class Tomorrow(unittest.TestCase):
 
     def start(self, host_number, program, peers):
         host = hosts.Host(self.folder, host_number, "", peers)
-        self.addCleanup(host.stop)
+        self.addCleanup(host.close)
         host.install(program)
         host.start()
         return host
@@ -49,7 +51,7 @@ class Tomorrow(unittest.TestCase):
         return member
 
     def expect(self, look, wanted):
-        hosts.wait_for(lambda: "" if (seen := look()) == wanted else f"{seen}, not {wanted}")
+        agents.wait_for(lambda: "" if (seen := look()) == wanted else f"{seen}, not {wanted}")
 
     def shown(self, host, name):
         return host.ask("GET", f"/v1/members/{name}", expected=(200, 404))
@@ -89,7 +91,7 @@ class Tomorrow(unittest.TestCase):
             self.expect(lambda: self.shown(self.far, "tomorrow")["tags"], {"type": str(kind)})
 
     def test_events(self):
-        reader = hosts.Connection(self.far.socket)
+        reader = agents.Connection(self.far.socket)
         self.addCleanup(reader.close)
         reader.request("GET", "/v1/events?type=user,gap")
         lines = reader.getresponse()
@@ -107,7 +109,7 @@ class Tomorrow(unittest.TestCase):
         def is_passed_on():
             self.member.pull_events(self.far.address)
             return any(each[24].endswith(b"a field") for each in self.heard_from_far(tomorrow.PART))
-        self.far.muster("restart")
+        self.far.succeeds("restart")
         self.member.heard.clear()
         self.expect(is_passed_on, True)
 
@@ -125,12 +127,7 @@ class Tomorrow(unittest.TestCase):
         self.member.send(self.near.address, tomorrow.GOSSIP,
                          self.member.record(LEFT_FOR_ANOTHER_REASON))
         self.expect(lambda: self.shown(self.far, "tomorrow")["status"], "left")
-        for host_number, program in enumerate(self.releases.values(), 40):
+        for host_number, program in enumerate(releases.all_programs().values(), 40):
             old = self.start(host_number, program, [self.near.address])
             self.expect(lambda: self.shown(old, self.far.name).get("status"), "alive")
             self.assertFalse(old.ask("GET", "/v1/status")["rejected"].get("malformed"))
-
-
-def all_tests(releases, program):
-    Tomorrow.releases, Tomorrow.program = releases, program
-    return unittest.defaultTestLoader.loadTestsFromTestCase(Tomorrow)

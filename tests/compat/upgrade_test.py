@@ -4,8 +4,10 @@ import glob
 import unittest
 
 import clients
-import hosts
+import releases
 from cluster import Cluster
+from tests.harness import agents
+from tests.harness import programs
 
 # None of these may be in the history of any host.
 TROUBLE = ("member.failed,member.left,member.leaving,member.reaped,service.down,service.draining,"
@@ -35,7 +37,7 @@ class Upgrade(unittest.TestCase):
                 self.assertEqual(each.ask("POST", "/v1/reachability")["missing"], [])
 
     def rotate_among_both_versions(self, host):
-        host.muster("keys", "rotate")
+        host.succeeds("keys", "rotate")
         members = host.ask("GET", "/v1/members")["members"]
         has_oldest = any(each["agent"] in ("0.1.0", "0.2.0") for each in members)
         for answer in host.ask("GET", "/v1/keys"), host.ask("POST", "/v1/doctor"):
@@ -73,20 +75,20 @@ class Upgrade(unittest.TestCase):
             last = {name: numbers[-1] for name, numbers in reader.numbers().items()}
             return "" if last == sent else f"{reader.host.name} has {last} of the events {sent}"
 
-        hosts.wait_for(missing)
+        agents.wait_for(missing)
         reader.stop()
         for name, numbers in reader.numbers().items():
             wrong = [pair for pair in zip([0, *numbers], numbers) if pair[1] != pair[0] + 1]
             self.assertEqual(wrong, [], f"{reader.host.name} has events of {name} out of order")
 
 
-def all_tests(releases, program):
-    """`releases`: the released programs by name. Each is tried plain and sealed."""
+def load_tests(loader, *_):
+    """Each release is tried plain and sealed."""
     suite = unittest.TestSuite()
-    for release, released_program in releases.items():
+    for release, released_program in releases.all_programs().items():
         for kind in ("plain", "sealed"):
             case = type(f"{kind}_with_{release}", (Upgrade,), {
-                "release": release, "released_program": released_program, "new_program": program,
-                "is_sealed": kind == "sealed"})
-            suite.addTests(unittest.defaultTestLoader.loadTestsFromTestCase(case))
+                "release": release, "released_program": released_program,
+                "new_program": programs.tested(), "is_sealed": kind == "sealed"})
+            suite.addTests(loader.loadTestsFromTestCase(case))
     return suite

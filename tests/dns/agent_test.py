@@ -14,8 +14,10 @@ from client import ips
 from client import manual
 from client import offer
 from client import serve
-from rack import read
-from rack import until
+from tests.life.rack import RackTest
+from tests.life.rack import ReleasedTest
+from tests.life.rack import read
+from tests.life.rack import until
 
 MUSTER_PORT = ("udp dport 7946", "tcp dport 7946", "tcp sport 7946")
 
@@ -37,119 +39,118 @@ for _ in range(20_000):
 """
 
 
-def test_the_first_steps_of_the_manual(rack):
-    client = Client(rack)
-    client.write(CONFIG, "")
-    client.host.start()
-    server = rack.start(1, PATIENT)[1]
-    offer(server)
-    client.write(CONFIG, manual(CONFIG))
-    client.host.says("restart", 0)
-    addresses, ports = (line.split() for line in re.findall(r"^dig (.*?) +#", MANUAL, re.M))
-    until(lambda: client.dig(*addresses).text, f"{server.ip}\n")
-    assert client.dig(*ports).text == "1 1 8080 n2.node.muster.internal.\n"
-
-
-def test_the_names_of_consul(rack):
-    client = Client(rack, manual(f"{CONFIG}, in place of Consul"))
-    client.host.start()
-    primary, replica = rack.start(2, PATIENT)[1:]
-    offer(primary, "db:5432", '{"status": "up", "tags": {"role": "primary"}}')
-    offer(replica, "db:5433")
-    for domain in "consul", "dc1.consul", "dc1.dc.consul":
-        targets = [f"1 1 5432 n2.node.{domain}.", f"1 1 5433 n3.node.{domain}."]
-        client.finds(ips([primary, replica]), f"db.service.{domain}")
-        client.finds([primary.ip], f"primary.db.service.{domain}")
-        client.finds(targets, f"_db._tcp.service.{domain}", "SRV")
-        client.finds(targets[:1], f"_db._primary.service.{domain}", "SRV")
-        client.finds([replica.ip], f"n3.node.{domain}")
-        client.finds(["10.0.1.11"], f"0a00010b.addr.{domain}")
-    assert client.dig("db.service.dc2.consul").status == "NXDOMAIN"
-    assert client.dig("db.service.muster.internal").status == "REFUSED"
-
-
-def test_in_a_cut_the_answers_are_those_of_feed(rack):
-    client = Client(rack)
-    client.host.start()
-    servers = rack.start(3, PATIENT)[1:]
-    running = [serve(host) for host in servers]
-    file = f"{rack.folder}/upstream"
-    client.host.spawn(*client.host.command(f"feed nginx --service web --to {file}"))
-
-    def both_have(some):
-        client.finds(ips(some), WEB)
-        until(lambda: sorted(re.findall(r"([\d.]+):8080", read(file))), ips(some))
-
-    def is_stale():
-        answer = client.dig(WEB)
-        assert answer.records(), answer.text
-        return "EDE: 3 (Stale Answer)" in answer.text
-
-    both_have(servers)
-    client.host.drop(*MUSTER_PORT)
-    until(lambda: is_stale() and "kept" in client.host.get("/v1/services"))
-    both_have(servers)
-    running[2].kill()
-    both_have(servers[:2])
-    # No server answers now. Both keep their last list.
-    client.host.drop("iif eth0")
-    until(lambda: is_stale() and not client.host.get("/v1/services").get("kept"))
-    both_have(servers[:2])
-    client.finds([servers[0].ip], "n2.node.muster.internal")
-    client.host.drop()
-    until(is_stale, False, seconds=60)
-    both_have(servers[:2])
-
-
-def test_a_restart_loses_no_query(rack):
-    client = Client(rack)
-    client.host.start()
-    servers = rack.start(2, PATIENT)[1:]
-    for host in servers:
-        offer(host)
-    client.finds(ips(servers), WEB)
-    results, end = f"{rack.folder}/results", f"{rack.folder}/end"
-    asker = client.host.spawn("sh", "-c", f'exec "$@" > {results}', "-", sys.executable, "-c",
-                              ASKER, end)
-    for _ in range(3):
-        count = len(read(results))
-        until(lambda: len(read(results)) > count)
+class AgentTest(RackTest):
+    def test_the_first_steps_of_the_manual(self):
+        client = Client(self.rack)
+        client.write(CONFIG, "")
+        client.host.start()
+        server = self.rack.start(1, PATIENT)[1]
+        offer(server)
+        client.write(CONFIG, manual(CONFIG))
         client.host.says("restart", 0)
-    count = len(read(results))
-    until(lambda: len(read(results)) > count + 1000)
-    os.mkdir(end)
-    assert asker.wait(60) == 0
-    lines = read(results).splitlines()
-    assert set(lines) == {"rcode 0 records 2"}, {line: lines.count(line) for line in set(lines)}
+        addresses, ports = (line.split() for line in re.findall(r"^dig (.*?) +#", MANUAL, re.M))
+        until(lambda: client.dig(*addresses).text, f"{server.ip}\n")
+        assert client.dig(*ports).text == "1 1 8080 n2.node.muster.internal.\n"
+
+    def test_the_names_of_consul(self):
+        client = Client(self.rack, manual(f"{CONFIG}, in place of Consul"))
+        client.host.start()
+        primary, replica = self.rack.start(2, PATIENT)[1:]
+        offer(primary, "db:5432", '{"status": "up", "tags": {"role": "primary"}}')
+        offer(replica, "db:5433")
+        for domain in "consul", "dc1.consul", "dc1.dc.consul":
+            targets = [f"1 1 5432 n2.node.{domain}.", f"1 1 5433 n3.node.{domain}."]
+            client.finds(ips([primary, replica]), f"db.service.{domain}")
+            client.finds([primary.ip], f"primary.db.service.{domain}")
+            client.finds(targets, f"_db._tcp.service.{domain}", "SRV")
+            client.finds(targets[:1], f"_db._primary.service.{domain}", "SRV")
+            client.finds([replica.ip], f"n3.node.{domain}")
+            client.finds(["10.0.1.11"], f"0a00010b.addr.{domain}")
+        assert client.dig("db.service.dc2.consul").status == "NXDOMAIN"
+        assert client.dig("db.service.muster.internal").status == "REFUSED"
+
+    def test_in_a_cut_the_answers_are_those_of_feed(self):
+        client = Client(self.rack)
+        client.host.start()
+        servers = self.rack.start(3, PATIENT)[1:]
+        running = [serve(host) for host in servers]
+        file = f"{self.rack.folder}/upstream"
+        client.host.spawn(*client.host.command(f"feed nginx --service web --to {file}"))
+
+        def both_have(some):
+            client.finds(ips(some), WEB)
+            until(lambda: sorted(re.findall(r"([\d.]+):8080", read(file))), ips(some))
+
+        def is_stale():
+            answer = client.dig(WEB)
+            assert answer.records(), answer.text
+            return "EDE: 3 (Stale Answer)" in answer.text
+
+        both_have(servers)
+        client.host.drop(*MUSTER_PORT)
+        until(lambda: is_stale() and "kept" in client.host.get("/v1/services"))
+        both_have(servers)
+        running[2].kill()
+        both_have(servers[:2])
+        # No server answers now. Both keep their last list.
+        client.host.drop("iif eth0")
+        until(lambda: is_stale() and not client.host.get("/v1/services").get("kept"))
+        both_have(servers[:2])
+        client.finds([servers[0].ip], "n2.node.muster.internal")
+        client.host.drop()
+        until(is_stale, False, seconds=60)
+        both_have(servers[:2])
+
+    def test_a_restart_loses_no_query(self):
+        client = Client(self.rack)
+        client.host.start()
+        servers = self.rack.start(2, PATIENT)[1:]
+        for host in servers:
+            offer(host)
+        client.finds(ips(servers), WEB)
+        results, end = f"{self.rack.folder}/results", f"{self.rack.folder}/end"
+        asker = client.host.spawn("sh", "-c", f'exec "$@" > {results}', "-", sys.executable, "-c",
+                                  ASKER, end)
+        for _ in range(3):
+            count = len(read(results))
+            until(lambda: len(read(results)) > count)
+            client.host.says("restart", 0)
+        count = len(read(results))
+        until(lambda: len(read(results)) > count + 1000)
+        os.mkdir(end)
+        assert asker.wait(60) == 0
+        lines = read(results).splitlines()
+        assert set(lines) == {"rcode 0 records 2"}, {line: lines.count(line) for line in set(lines)}
 
 
-def test_after_a_rollback_nobody_waits_for_an_answer(rack, first_release):
-    """The first release would keep a socket that it does not know, and never read it."""
-    client = Client(rack)
-    host = client.host
-    host.program = f"{client.root}/muster"
+class FirstReleaseTest(ReleasedTest):
+    def test_after_a_rollback_nobody_waits_for_an_answer(self):
+        """The first release would keep a socket that it does not know, and never read it."""
+        client = Client(self.rack)
+        host = client.host
+        host.program = f"{client.root}/muster"
 
-    def install(program):
-        subprocess.run(["install", program, f"{host.program}.new"], check=True)
-        os.replace(f"{host.program}.new", host.program)
+        def install(program):
+            subprocess.run(["install", program, f"{host.program}.new"], check=True)
+            os.replace(f"{host.program}.new", host.program)
 
-    install(rack.program)
-    host.start()
-    offer(host)
-    client.finds([host.ip], WEB)
-    install(first_release)
-    said = host.muster("restart")
-    assert not said.startswith("0 ") and "dns" in said, said
-    assert client.dig(WEB).records() == [host.ip]
+        install(self.rack.program)
+        host.start()
+        offer(host)
+        client.finds([host.ip], WEB)
+        install(self.first_release)
+        said = host.muster("restart")
+        assert not said.startswith("0 ") and "dns" in said, said
+        assert client.dig(WEB).records() == [host.ip]
 
-    client.write(CONFIG, "")
-    host.says("restart", 0)
-    assert os.path.samefile(f"/proc/{host.agent.pid}/exe", host.program)
-    for transport in "+notcp", "+tcp":
-        assert "connection refused" in (text := client.dig(WEB, transport).text), text
+        client.write(CONFIG, "")
+        host.says("restart", 0)
+        assert os.path.samefile(f"/proc/{host.agent.pid}/exe", host.program)
+        for transport in "+notcp", "+tcp":
+            assert "connection refused" in (text := client.dig(WEB, transport).text), text
 
-    install(rack.program)
-    host.says("restart", 0)
-    client.write(CONFIG, manual(CONFIG))
-    host.says("restart", 0)
-    client.finds([host.ip], WEB)
+        install(self.rack.program)
+        host.says("restart", 0)
+        client.write(CONFIG, manual(CONFIG))
+        host.says("restart", 0)
+        client.finds([host.ip], WEB)

@@ -10,8 +10,9 @@ from client import ips
 from client import manual
 from client import offer
 from client import serve
-from rack import meet
-from rack import until
+from tests.life.rack import RackTest
+from tests.life.rack import meet
+from tests.life.rack import until
 
 
 def start_haproxy(client):
@@ -30,78 +31,78 @@ def servers_of_haproxy(client):
     return sorted(f"{row[4]}:{row[18]}" for row in rows if row[5] == "2" and row[4] != "-")
 
 
-def test_balancers_follow_a_service_that_dies_drains_and_returns(rack):
-    client = Client(rack)
-    client.host.start()
-    first, second = rack.start(2, PATIENT)[1:]
-    running = {host: serve(host) for host in (first, second)}
-    client.install("nginx")
-    client.follow_manual("/etc/nginx/conf.d/web.conf")
-    client.start("nginx")
-    start_haproxy(client)
-
-    def all_use(*some):
-        client.finds(ips(some), WEB)
-        until(lambda: servers_of_haproxy(client), [f"{ip}:8080" for ip in ips(some)])
-        for port in 80, 8000:
-            until(lambda: client.requests(port), [f"200 {ip}" for ip in ips(some)])
-
-    all_use(first, second)
-    running[first].kill()
-    all_use(second)
-    running[second].terminate()
-    client.host.says("services web --status draining --expect 1", 0)
-    all_use(second)
-    running[first] = serve(first)
-    all_use(first)
-    running[first].kill()
-    running[second].kill()
-    until(lambda: client.dig(WEB).status, "NXDOMAIN")
-    until(lambda: client.requests(80), ["502"])
-    serve(second)
-    all_use(second)
-
-
-def test_120_instances(rack):
-    """40 members, each with three ports, and with a long name as AWS gives it."""
-    clients = [Client(rack), Client(rack)]
-    for client in clients:
+class BalancersTest(RackTest):
+    def test_balancers_follow_a_service_that_dies_drains_and_returns(self):
+        client = Client(self.rack)
         client.host.start()
-    servers = [rack.add("--profile=wan") for _ in range(40)]
-    ports = (8080, 8081, 8082)
-    for host in servers:
-        host.name = f"ip-{host.ip.replace('.', '-')}.eu-west-1.compute.internal"
-        host.launch()
-    meet([client.host for client in clients] + servers)
-    for host in servers:
-        for port in ports:
-            offer(host, f"web:{port}")
-    records = [f"1 1 {port} {host.name}.node.muster.internal."
-               for host in servers for port in ports]
-    for client in clients:
-        client.finds(records, WEB, "SRV", "+tcp")
+        first, second = self.rack.start(2, PATIENT)[1:]
+        running = {host: serve(host) for host in (first, second)}
+        client.install("nginx")
+        client.follow_manual("/etc/nginx/conf.d/web.conf")
+        client.start("nginx")
+        start_haproxy(client)
 
-    def cut(client):
-        answer = client.dig(WEB, "+noedns", "+ignore")
-        assert answer.is_cut and len(answer.records()) == 29, answer.text
-        return answer.records()
+        def all_use(*some):
+            client.finds(ips(some), WEB)
+            until(lambda: servers_of_haproxy(client), [f"{ip}:8080" for ip in ips(some)])
+            for port in 80, 8000:
+                until(lambda: client.requests(port), [f"200 {ip}" for ip in ips(some)])
 
-    client = clients[0]
-    assert cut(client) == cut(client) != cut(clients[1])
-    large = client.dig(WEB, "SRV", "+bufsize=32767", "+ignore")
-    assert not large.is_cut and large.records() == sorted(records), large.text
-    assert large.records("ADDITIONAL") == ips(servers), large.text
-    start_haproxy(client)
-    until(lambda: servers_of_haproxy(client),
-          sorted(f"{host.ip}:{port}" for host in servers for port in ports))
+        all_use(first, second)
+        running[first].kill()
+        all_use(second)
+        running[second].terminate()
+        client.host.says("services web --status draining --expect 1", 0)
+        all_use(second)
+        running[first] = serve(first)
+        all_use(first)
+        running[first].kill()
+        running[second].kill()
+        until(lambda: client.dig(WEB).status, "NXDOMAIN")
+        until(lambda: client.requests(80), ["502"])
+        serve(second)
+        all_use(second)
 
-    # glibc goes on over TCP, and musl does not. dnsmasq leaves no record in a cut answer.
-    client.start_dnsmasq()
-    until(client.glibc, ips(servers))
-    assert client.musl() == []
-    client = clients[1]
-    client.install("systemd-resolved")
-    client.follow_manual(RESOLVED)
-    client.start("systemd-resolved")
-    until(client.glibc, ips(servers))
-    assert len(found := client.musl()) == 29 and set(found) < set(ips(servers)), found
+    def test_120_instances(self):
+        """40 members, each with three ports, and with a long name as AWS gives it."""
+        clients = [Client(self.rack), Client(self.rack)]
+        for client in clients:
+            client.host.start()
+        servers = [self.rack.add("--profile=wan") for _ in range(40)]
+        ports = (8080, 8081, 8082)
+        for host in servers:
+            host.name = f"ip-{host.ip.replace('.', '-')}.eu-west-1.compute.internal"
+            host.launch()
+        meet([client.host for client in clients] + servers)
+        for host in servers:
+            for port in ports:
+                offer(host, f"web:{port}")
+        records = [f"1 1 {port} {host.name}.node.muster.internal."
+                   for host in servers for port in ports]
+        for client in clients:
+            client.finds(records, WEB, "SRV", "+tcp")
+
+        def cut(client):
+            answer = client.dig(WEB, "+noedns", "+ignore")
+            assert answer.is_cut and len(answer.records()) == 29, answer.text
+            return answer.records()
+
+        client = clients[0]
+        assert cut(client) == cut(client) != cut(clients[1])
+        large = client.dig(WEB, "SRV", "+bufsize=32767", "+ignore")
+        assert not large.is_cut and large.records() == sorted(records), large.text
+        assert large.records("ADDITIONAL") == ips(servers), large.text
+        start_haproxy(client)
+        until(lambda: servers_of_haproxy(client),
+              sorted(f"{host.ip}:{port}" for host in servers for port in ports))
+
+        # glibc goes on over TCP, and musl does not. dnsmasq leaves no record in a cut answer.
+        client.start_dnsmasq()
+        until(client.glibc, ips(servers))
+        assert client.musl() == []
+        client = clients[1]
+        client.install("systemd-resolved")
+        client.follow_manual(RESOLVED)
+        client.start("systemd-resolved")
+        until(client.glibc, ips(servers))
+        assert len(found := client.musl()) == 29 and set(found) < set(ips(servers)), found

@@ -8,9 +8,9 @@ import sys
 
 import stock
 import unpacked
-from rack import TOP
-from rack import read
-from rack import until
+from tests.life.rack import TOP
+from tests.life.rack import read
+from tests.life.rack import until
 
 WEB = "web.service.muster.internal"
 CONFIG = "/etc/muster/muster.toml"
@@ -135,7 +135,7 @@ class Client:
 
     def run(self, *command):
         return subprocess.run(
-            ["nsenter", f"--net=/run/netns/{self.host.network}", *self.host.before, *command],
+            [*self.host.namespace, *self.host.before, *command],
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
             timeout=120).stdout
 

@@ -11,7 +11,8 @@ from client import Client
 from client import ips
 from client import manual
 from client import offer
-from rack import until
+from tests.life.rack import RackTest
+from tests.life.rack import until
 
 OTHER_NAME, OTHER_IP = "www.example.com", "192.0.2.1"
 
@@ -67,117 +68,114 @@ def start_without_and_with(client, name, path):
     client.start(name)
 
 
-def test_dnsmasq(rack):
-    site = Site(rack)
-    client = site.client
-    client.install("dnsmasq")
-    client.write("/etc/dnsmasq.d/site.conf", f"server={site.start_name_server()}\n")
-    start_without_and_with(client, "dnsmasq", DNSMASQ)
-    site.look_ups_follow_the_service()
-    doctor_is_content(client)
-    client.append("/etc/dnsmasq.conf", "stop-dns-rebind\n")
-    client.start("dnsmasq")
-    until(client.glibc, ips(site.servers[:1]))
+class ResolversTest(RackTest):
+    def test_dnsmasq(self):
+        site = Site(self.rack)
+        client = site.client
+        client.install("dnsmasq")
+        client.write("/etc/dnsmasq.d/site.conf", f"server={site.start_name_server()}\n")
+        start_without_and_with(client, "dnsmasq", DNSMASQ)
+        site.look_ups_follow_the_service()
+        doctor_is_content(client)
+        client.append("/etc/dnsmasq.conf", "stop-dns-rebind\n")
+        client.start("dnsmasq")
+        until(client.glibc, ips(site.servers[:1]))
 
+    def test_unbound(self):
+        site = Site(self.rack)
+        client = site.client
+        client.install("unbound")
+        # In place of the Internet. Its answers are not signed.
+        client.write("/etc/unbound/unbound.conf.d/site.conf", f"""
+            server:
+              domain-insecure: "example.com"
+            forward-zone:
+              name: "."
+              forward-addr: {site.start_name_server()}
+            """)
+        start_without_and_with(client, "unbound", "/etc/unbound/unbound.conf.d/muster.conf")
+        site.look_ups_follow_the_service()
+        doctor_is_content(client)
 
-def test_unbound(rack):
-    site = Site(rack)
-    client = site.client
-    client.install("unbound")
-    # In place of the Internet. Its answers are not signed.
-    client.write("/etc/unbound/unbound.conf.d/site.conf", f"""
-        server:
-          domain-insecure: "example.com"
-        forward-zone:
-          name: "."
-          forward-addr: {site.start_name_server()}
-        """)
-    start_without_and_with(client, "unbound", "/etc/unbound/unbound.conf.d/muster.conf")
-    site.look_ups_follow_the_service()
-    doctor_is_content(client)
+    def test_resolved(self):
+        site = Site(self.rack)
+        client = site.client
+        client.install("systemd-resolved")
+        # networkd leaves the servers of a link in this file.
+        link = int(client.python("import socket; print(socket.if_nametoindex('eth0'))"))
+        client.write(f"/run/systemd/netif/links/{link}",
+                     "ADMIN_STATE=configured\nOPER_STATE=routable\n"
+                     f"DNS={site.start_name_server()}\n")
+        start_without_and_with(client, "systemd-resolved", RESOLVED)
+        site.look_ups_follow_the_service()
+        doctor_is_content(client)
 
+    def test_doctor_finds_the_trap_of_resolved(self):
+        site = Site(self.rack)
+        client, server = site.client, site.start_name_server()
+        client.install("systemd-resolved")
+        client.append("/etc/systemd/resolved.conf", f"DNS={server}\n")
+        client.follow_manual(RESOLVED)
+        client.start("systemd-resolved")
+        until(lambda: client.glibc(OTHER_NAME), [OTHER_IP])
+        client.finds(ips(site.servers), WEB)
+        assert client.glibc() == []
+        said = client.doctor()
+        assert all(part in said for part in ("DNS=", server, "dnsmasq")), said
 
-def test_resolved(rack):
-    site = Site(rack)
-    client = site.client
-    client.install("systemd-resolved")
-    # networkd leaves the servers of a link in this file.
-    link = int(client.python("import socket; print(socket.if_nametoindex('eth0'))"))
-    client.write(f"/run/systemd/netif/links/{link}",
-                 f"ADMIN_STATE=configured\nOPER_STATE=routable\nDNS={site.start_name_server()}\n")
-    start_without_and_with(client, "systemd-resolved", RESOLVED)
-    site.look_ups_follow_the_service()
-    doctor_is_content(client)
+    def test_a_host_without_a_resolver(self):
+        site = Site(self.rack)
+        client, server = site.client, site.start_name_server()
+        client.write("/etc/resolv.conf", f"nameserver {server}\n")
+        until(lambda: client.glibc(OTHER_NAME), [OTHER_IP])
+        lines = manual(DNSMASQ) + manual(f"{DNSMASQ}, at the end").replace("10.0.0.2", server)
+        assert " ".join(lines.split()) in (said := client.doctor()), said
+        client.install("dnsmasq")
+        client.write(DNSMASQ, lines)
+        client.start("dnsmasq")
+        client.follow_manual("/etc/resolv.conf")
+        site.look_ups_follow_the_service()
+        for kind in "service", "near":
+            client.append("/etc/resolv.conf", f"search example.com {kind}.muster.internal\n")
+            assert client.glibc("web") == client.musl("web") == ips(site.servers[:1])
+            if kind == "service":
+                doctor_is_content(client)
+        assert "hides 'search service.muster.internal'" in (said := client.doctor()), said
 
+    def test_the_agent_as_first_name_server_serves_glibc_and_doctor_names_the_limits(self):
+        site = Site(self.rack, 'dns = "127.0.0.2:53"')
+        client = site.client
+        client.write("/etc/resolv.conf",
+                     f"nameserver 127.0.0.2\nnameserver {site.start_name_server()}\n")
+        until(client.glibc, ips(site.servers))
+        until(lambda: client.glibc(OTHER_NAME), [OTHER_IP])
+        doctor_is_content(client)
+        assert "only for glibc" in (said := client.doctor()), said
+        client.append("/etc/resolv.conf", "options rotate\n")
+        assert "remove 'rotate'" in (said := client.doctor()), said
 
-def test_doctor_finds_the_trap_of_resolved(rack):
-    site = Site(rack)
-    client, server = site.client, site.start_name_server()
-    client.install("systemd-resolved")
-    client.append("/etc/systemd/resolved.conf", f"DNS={server}\n")
-    client.follow_manual(RESOLVED)
-    client.start("systemd-resolved")
-    until(lambda: client.glibc(OTHER_NAME), [OTHER_IP])
-    client.finds(ips(site.servers), WEB)
-    assert client.glibc() == []
-    said = client.doctor()
-    assert all(part in said for part in ("DNS=", server, "dnsmasq")), said
+    def test_glibc_prefers_near_addresses_in_its_subnet(self):
+        client = Client(self.rack)
+        client.host.start()
+        client.start_dnsmasq()
+        servers = [self.rack.add(PATIENT) for _ in range(4)]
+        for host in servers:
+            host.start()
+            offer(host)
+        until(client.glibc, ips(servers))
 
+        def firsts():
+            return collections.Counter(client.python(
+                "import socket\nfor _ in range(200): "
+                f"print(socket.getaddrinfo('{WEB}', 80)[0][4][0])").split())
 
-def test_a_host_without_a_resolver(rack):
-    site = Site(rack)
-    client, server = site.client, site.start_name_server()
-    client.write("/etc/resolv.conf", f"nameserver {server}\n")
-    until(lambda: client.glibc(OTHER_NAME), [OTHER_IP])
-    lines = manual(DNSMASQ) + manual(f"{DNSMASQ}, at the end").replace("10.0.0.2", server)
-    assert " ".join(lines.split()) in (said := client.doctor()), said
-    client.install("dnsmasq")
-    client.write(DNSMASQ, lines)
-    client.start("dnsmasq")
-    client.follow_manual("/etc/resolv.conf")
-    site.look_ups_follow_the_service()
-    for kind in "service", "near":
-        client.append("/etc/resolv.conf", f"search example.com {kind}.muster.internal\n")
-        assert client.glibc("web") == client.musl("web") == ips(site.servers[:1])
-        if kind == "service":
-            doctor_is_content(client)
-    assert "hides 'search service.muster.internal'" in (said := client.doctor()), said
-
-
-def test_the_agent_as_first_name_server_serves_glibc_and_doctor_names_the_limits(rack):
-    site = Site(rack, 'dns = "127.0.0.2:53"')
-    client = site.client
-    client.write("/etc/resolv.conf",
-                 f"nameserver 127.0.0.2\nnameserver {site.start_name_server()}\n")
-    until(client.glibc, ips(site.servers))
-    until(lambda: client.glibc(OTHER_NAME), [OTHER_IP])
-    doctor_is_content(client)
-    assert "only for glibc" in (said := client.doctor()), said
-    client.append("/etc/resolv.conf", "options rotate\n")
-    assert "remove 'rotate'" in (said := client.doctor()), said
-
-
-def test_glibc_prefers_near_addresses_in_its_subnet(rack):
-    client = Client(rack)
-    client.host.start()
-    client.start_dnsmasq()
-    servers = [rack.add(PATIENT) for _ in range(4)]
-    for host in servers:
-        host.start()
-        offer(host)
-    until(client.glibc, ips(servers))
-
-    def firsts():
-        return collections.Counter(client.python(
-            "import socket\nfor _ in range(200): "
-            f"print(socket.getaddrinfo('{WEB}', 80)[0][4][0])").split())
-
-    # 10.22.0.1 shares 30 bits with .2 and .3, and 29 with .4 and .5.
-    near = firsts()
-    assert sorted(near) == ips(servers[:2]), near
-    client.host.sh("ip address add 10.23.0.1/24 dev eth0\n"
-                   "ip route replace 10.22.0.0/24 dev eth0 src 10.23.0.1")
-    far = firsts()
-    assert sorted(far) == ips(servers), far
-    rack.diary += [f"first of 4 addresses, {where}: {sorted(count.items())}"
-                   for where, count in (("in the subnet", near), ("from another subnet", far))]
+        # 10.22.0.1 shares 30 bits with .2 and .3, and 29 with .4 and .5.
+        near = firsts()
+        assert sorted(near) == ips(servers[:2]), near
+        client.host.sh("ip address add 10.23.0.1/24 dev eth0\n"
+                       "ip route replace 10.22.0.0/24 dev eth0 src 10.23.0.1")
+        far = firsts()
+        assert sorted(far) == ips(servers), far
+        self.rack.diary += [f"first of 4 addresses, {where}: {sorted(count.items())}"
+                            for where, count in (("in the subnet", near),
+                                                 ("from another subnet", far))]

@@ -12,10 +12,11 @@ from client import SERVER
 from client import WEB
 from client import Client
 from client import manual
-from rack import meet
-from rack import read
-from rack import sh
-from rack import until
+from tests.life.rack import RackTest
+from tests.life.rack import meet
+from tests.life.rack import read
+from tests.life.rack import sh
+from tests.life.rack import until
 
 NEAR = "web.near.muster.internal"
 SITE = "web.example.com"
@@ -108,46 +109,48 @@ def start_nginx(client):
     client.host.spawn(*feed, "--exec", reload)
 
 
-def test_requests_stay_in_their_zone_while_it_has_servers(rack):
-    make_certificates(rack.folder)
-    front, fra, ams = (add_host(rack, zone) for zone in ("fra", "fra", "ams"))
-    lon = add_host(rack, "lon", near_min=2)
-    near = [Container(fra, number, "https:/health") for number in (1, 2)]
-    far = [Container(ams, 1, "https://{ip}/health"), Container(lon, 1, "https:/health")]
-    for host in rack.hosts:
-        host.start()
-    meet(rack.hosts)
-    for client in front, ams:
-        client.finds([each.ip for each in near + far], WEB)
-        start_nginx(client)
+class ZonesTest(RackTest):
+    def test_requests_stay_in_their_zone_while_it_has_servers(self):
+        make_certificates(self.rack.folder)
+        front, fra, ams = (add_host(self.rack, zone) for zone in ("fra", "fra", "ams"))
+        lon = add_host(self.rack, "lon", near_min=2)
+        near = [Container(fra, number, "https:/health") for number in (1, 2)]
+        far = [Container(ams, 1, "https://{ip}/health"), Container(lon, 1, "https:/health")]
+        for host in self.rack.hosts:
+            host.start()
+        meet(self.rack.hosts)
+        for client in front, ams:
+            client.finds([each.ip for each in near + far], WEB)
+            start_nginx(client)
 
-    def uses(client, some):
-        addresses = sorted(each.ip for each in some)
-        client.finds(addresses, NEAR)
-        names = [f"{socket.inet_aton(ip).hex()}.addr.muster.internal." for ip in addresses]
-        answer = client.dig("_web._tcp.near.muster.internal", "SRV")
-        assert answer.records() == [f"1 1 443 {name}" for name in names], answer.text
-        assert answer.records("ADDITIONAL") == addresses, answer.text
-        until(lambda: sorted(re.findall(r"([\d.]+):443", read(client.root + SERVERS))), addresses)
-        until(lambda: client.requests(80), [f"200 {ip}" for ip in addresses])
+        def uses(client, some):
+            addresses = sorted(each.ip for each in some)
+            client.finds(addresses, NEAR)
+            names = [f"{socket.inet_aton(ip).hex()}.addr.muster.internal." for ip in addresses]
+            answer = client.dig("_web._tcp.near.muster.internal", "SRV")
+            assert answer.records() == [f"1 1 443 {name}" for name in names], answer.text
+            assert answer.records("ADDITIONAL") == addresses, answer.text
+            until(lambda: sorted(re.findall(r"([\d.]+):443", read(client.root + SERVERS))),
+                  addresses)
+            until(lambda: client.requests(80), [f"200 {ip}" for ip in addresses])
 
-    uses(front, near)
-    uses(ams, far[:1])
-    lon.finds([each.ip for each in near + far], NEAR)  # its one server is below its minimum
-    front.finds([fra.host.ip], f"{fra.host.name}.node.muster.internal")
+        uses(front, near)
+        uses(ams, far[:1])
+        lon.finds([each.ip for each in near + far], NEAR)  # its one server is below its minimum
+        front.finds([fra.host.ip], f"{fra.host.name}.node.muster.internal")
 
-    near[0].kill()
-    uses(front, near[1:])
-    near[1].kill()
-    uses(front, far)
-    uses(ams, far[:1])
+        near[0].kill()
+        uses(front, near[1:])
+        near[1].kill()
+        uses(front, far)
+        uses(ams, far[:1])
 
-    near[0].start()
-    uses(front, near[:1])
-    near[1].start()
-    uses(front, near)
+        near[0].start()
+        uses(front, near[:1])
+        near[1].start()
+        uses(front, near)
 
-    front.host.says("tags set zone=ams", 0)
-    uses(front, far[:1])
-    lon.host.says("tags set zone=ams", 0)
-    uses(front, far)
+        front.host.says("tags set zone=ams", 0)
+        uses(front, far[:1])
+        lon.host.says("tags set zone=ams", 0)
+        uses(front, far)

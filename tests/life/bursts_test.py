@@ -4,6 +4,7 @@ import json
 import signal
 import subprocess
 
+from rack import RackTest
 from rack import read
 from rack import until
 
@@ -28,37 +29,36 @@ def send_lines(host, count):
     assert len(set(sent.stdout.split())) == count
 
 
-def test_a_burst_of_many_shares_arrives_in_order_and_shares_datagrams(rack):
-    sender, reader, _ = rack.start(3, SMALL_HISTORY, "--tolerance=8s")
-    seen = follow(reader)
-    send_lines(sender, 12_000)
-    until(lambda: seen() == [str(number) for number in range(12_000)])
-    assert int(reader.get("/v1/status")["traffic"]["udp_packets_out"]) < 12_000 / 4
+class BurstsTest(RackTest):
+    def test_a_burst_of_many_shares_arrives_in_order_and_shares_datagrams(self):
+        sender, reader, _ = self.rack.start(3, SMALL_HISTORY, "--tolerance=8s")
+        seen = follow(reader)
+        send_lines(sender, 12_000)
+        until(lambda: seen() == [str(number) for number in range(12_000)])
+        assert int(reader.get("/v1/status")["traffic"]["udp_packets_out"]) < 12_000 / 4
 
+    def test_a_sender_waits_for_a_frozen_member_but_not_for_a_frozen_reader(self):
+        sender, reader, frozen = self.rack.start(3, SMALL_HISTORY, "--tolerance=30s")
+        seen = follow(frozen)
+        follow(reader)
+        self.rack.processes[-1].send_signal(signal.SIGSTOP)
+        frozen.agent.send_signal(signal.SIGSTOP)
+        batch = json.dumps({"events": [{"name": "bulk", "payload": "x" * 300}] * 1000})
+        answer = sender.get("/v1/user-events/batch", "POST", batch)
+        assert answer["error"]["cause"] == "sending_too_fast", answer["error"]
+        taken = len(answer["ids"])
+        assert 0 < taken < 1000 and f"events[{taken}]" in answer["error"]["message"]
+        frozen.agent.send_signal(signal.SIGCONT)
+        send_lines(sender, 6000)
+        until(lambda: seen() == ["x" * 300] * taken + [str(number) for number in range(6000)])
 
-def test_a_sender_waits_for_a_frozen_member_but_not_for_a_frozen_reader(rack):
-    sender, reader, frozen = rack.start(3, SMALL_HISTORY, "--tolerance=30s")
-    seen = follow(frozen)
-    follow(reader)
-    rack.processes[-1].send_signal(signal.SIGSTOP)
-    frozen.agent.send_signal(signal.SIGSTOP)
-    batch = json.dumps({"events": [{"name": "bulk", "payload": "x" * 300}] * 1000})
-    answer = sender.get("/v1/user-events/batch", "POST", batch)
-    assert answer["error"]["cause"] == "sending_too_fast", answer["error"]
-    taken = len(answer["ids"])
-    assert 0 < taken < 1000 and f"events[{taken}]" in answer["error"]["message"]
-    frozen.agent.send_signal(signal.SIGCONT)
-    send_lines(sender, 6000)
-    until(lambda: seen() == ["x" * 300] * taken + [str(number) for number in range(6000)])
-
-
-def test_a_line_leaves_before_the_input_has_ended(rack):
-    host, = rack.start(1)
-    seen = follow(host)
-    with subprocess.Popen(host.command("send log - --lines"), stdin=subprocess.PIPE,
-                          stdout=subprocess.DEVNULL) as sender:
-        sender.stdin.write(b"first\nsec")
-        sender.stdin.flush()
-        until(seen, ["first"])
-        sender.stdin.write(b"ond")
-    until(seen, ["first", "second"])
+    def test_a_line_leaves_before_the_input_has_ended(self):
+        host, = self.rack.start(1)
+        seen = follow(host)
+        with subprocess.Popen(host.command("send log - --lines"), stdin=subprocess.PIPE,
+                              stdout=subprocess.DEVNULL) as sender:
+            sender.stdin.write(b"first\nsec")
+            sender.stdin.flush()
+            until(seen, ["first"])
+            sender.stdin.write(b"ond")
+        until(seen, ["first", "second"])

@@ -7,6 +7,7 @@ from down_services_test import PYTHON
 from down_services_test import logged
 from down_services_test import reasons
 from down_services_test import write
+from rack import RackTest
 from rack import meet
 from rack import read
 from rack import sh
@@ -97,113 +98,110 @@ def libraries(host):
     return [name for name in ("libgnutls", "libcurl", "libssl") if name in maps]
 
 
-def test_checks_ask_for_what_their_url_says_and_load_no_library(rack):
-    host = configured(
-        rack, path="http:/a?b", v4="HTTP://127.0.0.1:8080?c#d", v6="http://[::1]/v6",
-        local="http://localhost/local", site=("http:/site", {"host": "web.test"}),
-        moved="http:/302", login=("http:/401", {"status": "200,401"}),
-        strict=("http:/301", {"status": "200"}), shut="http://localhost:81/?token=hunter2")
-    serve(host, "0.0.0.0", 8080)
-    serve(host, "::1", 80)
-    host.start("http_proxy=http://127.0.0.1:9", "all_proxy=http://127.0.0.1:9")
-    until(lambda: up(host), {"path", "v4", "v6", "local", "site", "moved", "login"})
-    until(lambda: reasons(host),
-          {"strict": "HTTP status 301, expected 200", "shut": "connection refused"})
-    assert requests(rack) == {
-        f"/a?b {host.ip}:8080 None", "/?c 127.0.0.1:8080 None", "/v6 [::1] None",
-        "/local localhost None", "/site web.test None",
-        *(f"/{status} {host.ip}:8080 None" for status in (301, 302, 401))}, requests(rack)
-    said = host.says("doctor", 3, "follows no redirect", "no program listens on port 81",
-                     "correct the port in the URL")
-    assert "hunter2" not in said + host.log() + json.dumps(host.get("/v1/services"))
-    assert libraries(host) == []
+class ChecksTest(RackTest):
+    def test_checks_ask_for_what_their_url_says_and_load_no_library(self):
+        host = configured(
+            self.rack, path="http:/a?b", v4="HTTP://127.0.0.1:8080?c#d", v6="http://[::1]/v6",
+            local="http://localhost/local", site=("http:/site", {"host": "web.test"}),
+            moved="http:/302", login=("http:/401", {"status": "200,401"}),
+            strict=("http:/301", {"status": "200"}), shut="http://localhost:81/?token=hunter2")
+        serve(host, "0.0.0.0", 8080)
+        serve(host, "::1", 80)
+        host.start("http_proxy=http://127.0.0.1:9", "all_proxy=http://127.0.0.1:9")
+        until(lambda: up(host), {"path", "v4", "v6", "local", "site", "moved", "login"})
+        until(lambda: reasons(host),
+              {"strict": "HTTP status 301, expected 200", "shut": "connection refused"})
+        assert requests(self.rack) == {
+            f"/a?b {host.ip}:8080 None", "/?c 127.0.0.1:8080 None", "/v6 [::1] None",
+            "/local localhost None", "/site web.test None",
+            *(f"/{status} {host.ip}:8080 None" for status in (301, 302, 401))}, requests(self.rack)
+        said = host.says("doctor", 3, "follows no redirect", "no program listens on port 81",
+                         "correct the port in the URL")
+        assert "hunter2" not in said + host.log() + json.dumps(host.get("/v1/services"))
+        assert libraries(host) == []
 
+    def test_https_checks_say_what_is_wrong(self):
+        ca, certificate = make_certificate(self.rack)
+        host = configured(
+            self.rack, good=("https:/good", {"ca": ca, "host": "web.test"}),
+            blind=("https:/blind", {"insecure": True}), signer=("https:/", {"host": "web.test"}),
+            name=("https:/", {"ca": ca}), plain=("https://localhost:81", {"insecure": True}),
+            tls="http:/", lost="https://web.test/")
+        serve(host, "0.0.0.0", 8080, certificate)
+        serve(host, "127.0.0.1", 81)
+        host.start()
+        until(lambda: up(host), {"good", "blind"})
+        assert requests(self.rack) == {"/good web.test web.test", f"/blind {host.ip}:8080 None"}
+        for service, parts in {
+                "signer": ("check-ca",), "name": (f"is not for {host.ip}", "set check-host"),
+                "plain": ("change https to http",), "tls": ("change http to https",),
+                "lost": ("does not resolve", "web.test")}.items():
+            until(lambda: [part for part in parts if part not in str(logged(host, service))], [])
+        assert libraries(host) == ["libgnutls"]
+        host.stop()
 
-def test_https_checks_say_what_is_wrong(rack):
-    ca, certificate = make_certificate(rack)
-    host = configured(
-        rack, good=("https:/good", {"ca": ca, "host": "web.test"}),
-        blind=("https:/blind", {"insecure": True}), signer=("https:/", {"host": "web.test"}),
-        name=("https:/", {"ca": ca}), plain=("https://localhost:81", {"insecure": True}),
-        tls="http:/", lost="https://web.test/")
-    serve(host, "0.0.0.0", 8080, certificate)
-    serve(host, "127.0.0.1", 81)
-    host.start()
-    until(lambda: up(host), {"good", "blind"})
-    assert requests(rack) == {"/good web.test web.test", f"/blind {host.ip}:8080 None"}
-    for service, parts in {
-            "signer": ("check-ca",), "name": (f"is not for {host.ip}", "set check-host"),
-            "plain": ("change https to http",), "tls": ("change http to https",),
-            "lost": ("does not resolve", "web.test")}.items():
-        until(lambda: [part for part in parts if part not in str(logged(host, service))], [])
-    assert libraries(host) == ["libgnutls"]
-    host.stop()
+        os.mkdir(f"{self.rack.folder}/lib")
+        write(f"{self.rack.folder}/lib/libgnutls.so.30", "")
+        host.start(f"LD_LIBRARY_PATH={self.rack.folder}/lib")
+        until(lambda: reasons(host).get("good"), "the check cannot use TLS")
+        until(lambda: "install the package libgnutls30" in str(logged(host, "good")))
 
-    os.mkdir(f"{rack.folder}/lib")
-    write(f"{rack.folder}/lib/libgnutls.so.30", "")
-    host.start(f"LD_LIBRARY_PATH={rack.folder}/lib")
-    until(lambda: reasons(host).get("good"), "the check cannot use TLS")
-    until(lambda: "install the package libgnutls30" in str(logged(host, "good")))
+        os.remove(ca)
+        assert f"check-ca: cannot read {ca}" in host.muster(
+            f"config check {self.rack.folder}/muster.toml")
 
-    os.remove(ca)
-    assert f"check-ca: cannot read {ca}" in host.muster(f"config check {rack.folder}/muster.toml")
+    def test_run_checks_its_program_over_https(self):
+        ca, certificate = make_certificate(self.rack)
+        host, = self.rack.start(1)
+        run = host.spawn(*host.command(f"run --service web:8080 --check https:/ --check-ca {ca} "
+                                       "--check-host web.test --drain 0s --"),
+                         PYTHON, "-c", SERVER, "0.0.0.0", "8080", "/dev/null", certificate)
+        until(lambda: up(host), {"web"})
+        run.terminate()
+        assert run.wait(30) == 143
 
+    def test_checks_that_hang_hold_up_nothing(self):
+        names = {f"name{n}": f"http://slow{n}.test/" for n in range(32)}
+        ports = {f"port{n}": ("https:/", {"insecure": True}) for n in range(32)}
+        host = configured(self.rack, **names, **ports)
+        other = self.rack.add()
+        listen(host, 8080, SILENT)
+        host.start("RES_OPTIONS=timeout:30 attempts:5")
+        other.start()
+        meet(self.rack.hosts)
+        until(lambda: reasons(other),
+              {**dict.fromkeys(names, "the name in the URL did not resolve within 1.000s"),
+               **dict.fromkeys(ports, "no TLS handshake within 1.000s")})
+        stays(lambda: len(other.members()), 2, seconds=2)
+        assert len(os.listdir(f"/proc/{host.agent.pid}/task")) < 64 + 16
+        host.stop()
 
-def test_run_checks_its_program_over_https(rack):
-    ca, certificate = make_certificate(rack)
-    host, = rack.start(1)
-    run = host.spawn(*host.command(f"run --service web:8080 --check https:/ --check-ca {ca} "
-                                   "--check-host web.test --drain 0s --"),
-                     PYTHON, "-c", SERVER, "0.0.0.0", "8080", "/dev/null", certificate)
-    until(lambda: up(host), {"web"})
-    run.terminate()
-    assert run.wait(30) == 143
+    def test_a_check_from_the_api_stays_on_its_host(self):
+        host, other = self.rack.start(2)
+        serve(other, "0.0.0.0", 8080)
+        serve(host, "0.0.0.0", 8080)
 
+        def register(url):
+            return host.get("/v1/services/web:8080", "PUT",
+                            json.dumps({"check": url, "every": "200ms"}))
 
-def test_checks_that_hang_hold_up_nothing(rack):
-    names = {f"name{n}": f"http://slow{n}.test/" for n in range(32)}
-    ports = {f"port{n}": ("https:/", {"insecure": True}) for n in range(32)}
-    host = configured(rack, **names, **ports)
-    other = rack.add()
-    listen(host, 8080, SILENT)
-    host.start("RES_OPTIONS=timeout:30 attempts:5")
-    other.start()
-    meet(rack.hosts)
-    until(lambda: reasons(other),
-          {**dict.fromkeys(names, "the name in the URL did not resolve within 1.000s"),
-           **dict.fromkeys(ports, "no TLS handshake within 1.000s")})
-    stays(lambda: len(other.members()), 2, seconds=2)
-    assert len(os.listdir(f"/proc/{host.agent.pid}/task")) < 64 + 16
-    host.stop()
+        for url in (f"http://{other.ip}:8080/", "http://web.test/"):
+            assert "reaches only this host" in json.dumps(register(url)), url
+        host.sh("ip address add 10.22.0.99/32 dev eth0")
+        register("http://10.22.0.99:8080/")
+        until(lambda: up(host), {"web"})
+        host.sh("ip address del 10.22.0.99/32 dev eth0")
+        other.sh("ip address add 10.22.0.99/32 dev eth0")
+        down = {"web": "the URL of the check is not at this host or the service's address"}
+        until(lambda: reasons(host), down)
+        host.stop()
+        host.start()
+        until(lambda: reasons(host), down)
 
-
-def test_a_check_from_the_api_stays_on_its_host(rack):
-    host, other = rack.start(2)
-    serve(other, "0.0.0.0", 8080)
-    serve(host, "0.0.0.0", 8080)
-
-    def register(url):
-        return host.get("/v1/services/web:8080", "PUT",
-                        json.dumps({"check": url, "every": "200ms"}))
-
-    for url in (f"http://{other.ip}:8080/", "http://web.test/"):
-        assert "reaches only this host" in json.dumps(register(url)), url
-    host.sh("ip address add 10.22.0.99/32 dev eth0")
-    register("http://10.22.0.99:8080/")
-    until(lambda: up(host), {"web"})
-    host.sh("ip address del 10.22.0.99/32 dev eth0")
-    other.sh("ip address add 10.22.0.99/32 dev eth0")
-    down = {"web": "the URL of the check is not at this host or the service's address"}
-    until(lambda: reasons(host), down)
-    host.stop()
-    host.start()
-    until(lambda: reasons(host), down)
-
-
-def test_a_server_does_not_see_the_check_tcp(rack):
-    host = configured(rack, db="tcp")
-    listen(host, 8080, COUNTER)
-    host.start()
-    until(lambda: up(host), {"db"})
-    # Of ten checks. One gets through if the agent is held up just then, as at its start.
-    stays(lambda: host.log().count("the server has a client") < 3, seconds=2)
+    def test_a_server_does_not_see_the_check_tcp(self):
+        host = configured(self.rack, db="tcp")
+        listen(host, 8080, COUNTER)
+        host.start()
+        until(lambda: up(host), {"db"})
+        # Of ten checks. One gets through if the agent is held up just then, as at its start.
+        stays(lambda: host.log().count("the server has a client") < 3, seconds=2)

@@ -6,6 +6,7 @@ import shlex
 
 from programs_test import PYTHON
 from programs_test import write
+from rack import RackTest
 from rack import read
 from rack import sh
 from rack import until
@@ -68,12 +69,13 @@ def walk(rack, host, datastore, port):
     assert seen == wanted, seen
 
 
-def test_programs_inherit_no_descriptor_of_muster(rack):
-    """Each agent has SQLite files open, too: those of its data folder."""
-    rack.start(1)
-    with_redis, with_postgresql = rack.add(), rack.add()
-    os.symlink("/usr/bin/redis-check-rdb", f"{rack.folder}/redis-server")
-    with_redis.spawn(f"{rack.folder}/redis-server", "--save", "")
-    with_postgresql.spawn(PYTHON, "-c", SILENT_SERVER)
-    walk(rack, with_redis, "redis://127.0.0.1", 6379)
-    walk(rack, with_postgresql, "postgresql://muster@127.0.0.1/muster", 5432)
+class DescriptorsTest(RackTest):
+    def test_programs_inherit_no_descriptor_of_muster(self):
+        """Each agent has SQLite files open, too: those of its data folder."""
+        self.rack.start(1)
+        with_redis, with_postgresql = self.rack.add(), self.rack.add()
+        os.symlink("/usr/bin/redis-check-rdb", f"{self.rack.folder}/redis-server")
+        with_redis.spawn(f"{self.rack.folder}/redis-server", "--save", "")
+        with_postgresql.spawn(PYTHON, "-c", SILENT_SERVER)
+        walk(self.rack, with_redis, "redis://127.0.0.1", 6379)
+        walk(self.rack, with_postgresql, "postgresql://muster@127.0.0.1/muster", 5432)

@@ -3,6 +3,7 @@
 import os
 import sys
 
+from rack import RackTest
 from rack import meet
 from rack import read
 from rack import stays
@@ -55,65 +56,63 @@ def logged(host, service):
             if "service.down" in line and f"service={service}:8080" in line]
 
 
-def test_the_output_of_a_check_is_only_in_the_log(rack):
-    host = start_with_checks(rack, db=f"exec:{write_probe(rack)}")
-    other = rack.add()
-    other.start()
-    meet(rack.hosts)
-    until(lambda: reasons(other), {"db": "exit code 1"})
-    until(lambda: [LAG in line for line in logged(host, "db")], [True])
-    stays(lambda: len(logged(host, "db")), 1, seconds=1)
-    host.says("doctor", 3, "services wrong db:8080 is down: exit code 1", "agent's log")
-    assert "db:8080" not in other.muster("doctor")
-    for each in rack.hosts:
-        for line in ("doctor", "services", "status", "history"):
-            assert LAG not in each.muster(f"{line} -o json"), line
-    assert LAG not in other.log() + read(f"{host.data}/services.json")
+class DownServicesTest(RackTest):
+    def test_the_output_of_a_check_is_only_in_the_log(self):
+        host = start_with_checks(self.rack, db=f"exec:{write_probe(self.rack)}")
+        other = self.rack.add()
+        other.start()
+        meet(self.rack.hosts)
+        until(lambda: reasons(other), {"db": "exit code 1"})
+        until(lambda: [LAG in line for line in logged(host, "db")], [True])
+        stays(lambda: len(logged(host, "db")), 1, seconds=1)
+        host.says("doctor", 3, "services wrong db:8080 is down: exit code 1", "agent's log")
+        assert "db:8080" not in other.muster("doctor")
+        for each in self.rack.hosts:
+            for line in ("doctor", "services", "status", "history"):
+                assert LAG not in each.muster(f"{line} -o json"), line
+        assert LAG not in other.log() + read(f"{host.data}/services.json")
 
+    def test_a_missing_program_is_named_without_its_arguments(self):
+        host = start_with_checks(self.rack, path=f"exec:/no/such --password {SECRET}",
+                                 name=f"exec:no-such {SECRET}", quote=f"exec:test {SECRET} -gt 1")
+        until(lambda: reasons(host),
+              {"path": "exit code 127", "name": "exit code 127", "quote": "exit code 2"})
+        said = host.says("doctor", 3, "there is no program /no/such", "no program no-such in $PATH",
+                         "for path:8080: install it")
+        until(lambda: "there is no program /no/such" in str(logged(host, "path")))
+        until(lambda: "output=" in str(logged(host, "quote")))
+        assert SECRET not in said + host.log()
 
-def test_a_missing_program_is_named_without_its_arguments(rack):
-    host = start_with_checks(rack, path=f"exec:/no/such --password {SECRET}",
-                             name=f"exec:no-such {SECRET}", quote=f"exec:test {SECRET} -gt 1")
-    until(lambda: reasons(host),
-          {"path": "exit code 127", "name": "exit code 127", "quote": "exit code 2"})
-    said = host.says("doctor", 3, "there is no program /no/such", "no program no-such in $PATH",
-                     "for path:8080: install it")
-    until(lambda: "there is no program /no/such" in str(logged(host, "path")))
-    until(lambda: "output=" in str(logged(host, "quote")))
-    assert SECRET not in said + host.log()
+    def test_a_listener_on_the_loopback_is_named_until_it_moves(self):
+        host = start_with_checks(self.rack, web="tcp")
+        host.says("doctor", 3, "no program listens on port 8080")
+        program = listen(host, "127.0.0.1")
+        host.says("doctor", 3, "listens on 127.0.0.1:8080", f"listen on {host.ip} or on 0.0.0.0")
+        assert reasons(host) == {"web": "connection refused"}
+        program.kill()
+        program.wait()
+        listen(host, "0.0.0.0")
+        host.says("doctor", 0, "services ok 1 service on this host, none down")
 
+    def test_a_service_of_the_api_says_why_it_is_down(self):
+        host, = self.rack.start(1)
+        assert "services" not in [each["name"] for each in host.get("/v1/doctor", "POST")["checks"]]
+        listen(host, "127.0.0.1")
+        host.offer_web()
+        until(lambda: "listens on 127.0.0.1:8080" in str(logged(host, "web")))
+        host.says("doctor", 3,
+                  "web:8080 is down: connection refused (the program listens on 127.0.0.1")
+        host.get("/v1/services/web:8080", "PUT", '{"check": "", "status": "draining"}')
+        host.says("doctor", 0, "services ok")
+        host.get("/v1/services/web:8080", "DELETE")
+        host.get("/v1/services/job:9000", "PUT", '{"status": "down", "reason": "paused"}')
+        assert "try:" not in host.says("doctor", 3, "job:9000 is down: paused")
 
-def test_a_listener_on_the_loopback_is_named_until_it_moves(rack):
-    host = start_with_checks(rack, web="tcp")
-    host.says("doctor", 3, "no program listens on port 8080")
-    program = listen(host, "127.0.0.1")
-    host.says("doctor", 3, "listens on 127.0.0.1:8080", f"listen on {host.ip} or on 0.0.0.0")
-    assert reasons(host) == {"web": "connection refused"}
-    program.kill()
-    program.wait()
-    listen(host, "0.0.0.0")
-    host.says("doctor", 0, "services ok 1 service on this host, none down")
-
-
-def test_a_service_of_the_api_says_why_it_is_down(rack):
-    host, = rack.start(1)
-    assert "services" not in [each["name"] for each in host.get("/v1/doctor", "POST")["checks"]]
-    listen(host, "127.0.0.1")
-    host.offer_web()
-    until(lambda: "listens on 127.0.0.1:8080" in str(logged(host, "web")))
-    host.says("doctor", 3, "web:8080 is down: connection refused (the program listens on 127.0.0.1")
-    host.get("/v1/services/web:8080", "PUT", '{"check": "", "status": "draining"}')
-    host.says("doctor", 0, "services ok")
-    host.get("/v1/services/web:8080", "DELETE")
-    host.get("/v1/services/job:9000", "PUT", '{"status": "down", "reason": "paused"}')
-    assert "try:" not in host.says("doctor", 3, "job:9000 is down: paused")
-
-
-def test_muster_run_says_why_its_service_is_not_up(rack):
-    host, = rack.start(1)
-    host.spawn(*host.command("run --service web:8080 --"), *server("127.0.0.1"))
-    for port, check in ((1, write_probe(rack)), (2, "/no/such")):
-        host.spawn(*host.command(f"run --service db:{port} --check exec:{check} -- sleep 60"))
-    for part in ("listens on 127.0.0.1:8080", "the check printed: replica is",
-                 "there is no program /no/such"):
-        until(lambda: part in host.log())
+    def test_muster_run_says_why_its_service_is_not_up(self):
+        host, = self.rack.start(1)
+        host.spawn(*host.command("run --service web:8080 --"), *server("127.0.0.1"))
+        for port, check in ((1, write_probe(self.rack)), (2, "/no/such")):
+            host.spawn(*host.command(f"run --service db:{port} --check exec:{check} -- sleep 60"))
+        for part in ("listens on 127.0.0.1:8080", "the check printed: replica is",
+                     "there is no program /no/such"):
+            until(lambda: part in host.log())

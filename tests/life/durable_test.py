@@ -5,6 +5,7 @@ import os
 import re
 
 import routes
+from rack import RackTest
 from rack import meet
 from rack import save
 from rack import sh
@@ -43,52 +44,53 @@ def request_of(route):
     return route.split()[0], target, json.dumps(body) if body != "" else ""
 
 
-def test_a_kill_takes_back_no_confirmed_change(rack):
-    host = rack.add()
-    prepare(host)
-    writes = {each for each in routes.all_routes(host) if not each.startswith("GET")}
-    assert writes - set(CHANGES) == set(re.split(r",\s+", OTHERS))
-    for route, (_, _, where, shown) in CHANGES.items():
-        method, target, body = request_of(route)
-        assert routes.open_stream(host, target, body, method) == 200, route
-        host.kill()
-        host.start()
-        text = routes.ask(host, "GET", where)[2]
-        assert f'"{shown[1:]}"' not in text if shown[0] == "!" else shown in text, (route, text)
+class DurableTest(RackTest):
+    def test_a_kill_takes_back_no_confirmed_change(self):
+        host = self.rack.add()
+        prepare(host)
+        writes = {each for each in routes.all_routes(host) if not each.startswith("GET")}
+        assert writes - set(CHANGES) == set(re.split(r",\s+", OTHERS))
+        for route, (_, _, where, shown) in CHANGES.items():
+            method, target, body = request_of(route)
+            assert routes.open_stream(host, target, body, method) == 200, route
+            host.kill()
+            host.start()
+            text = routes.ask(host, "GET", where)[2]
+            assert f'"{shown[1:]}"' not in text if shown[0] == "!" else shown in text, (route, text)
 
-
-def test_on_a_full_disk_each_change_says_that_it_is_in_memory(rack):
-    host = rack.add()
-    sh(f"mkdir -m 700 {host.data}; mount -t tmpfs -o size=2m,mode=700 disk {host.data}")
-    prepare(host)
-    # Its log has grown enough for some more changes.
-    host.stop()
-    host.start()
-    sh(f"cat /dev/zero > {host.data}/filler 2>/dev/null || true")
-    for route in CHANGES:
-        status, header, text = routes.ask(host, *request_of(route))
-        assert (status, "in memory only" in header) == (200, True), (route, header, text)
-    host.says("tags set a=b", 0, "in memory only", "No space left")
-    os.remove(f"{host.data}/filler")
-    until(lambda: host.muster("tags rm a"), "0 role=kept")
-
-
-def test_each_file_that_was_emptied_is_reported(rack):
-    host = rack.start(2)[0]
-    host.get("/v1/services/web:80", "PUT", "{}")
-    host.get("/v1/user-events", "POST", '{"name": "deploy"}')
-    save(rack.hosts)
-    host.stop()
-    # A spare copy, which the agent writes again, and files that are empty in a healthy folder, too.
-    silent = ("identity.bak", "lock", "presence.db.lock", "servers.jsonl")
-    files = [each for each in sorted(os.listdir(host.data))
-             if os.path.isfile(f"{host.data}/{each}") and not each.endswith(("-wal", "-shm"))]
-    assert {"events.db", "history.jsonl", "members.jsonl", "services.json"} <= set(files), files
-    for name in set(files) - set(silent):
-        logged = len(host.log())
-        os.truncate(f"{host.data}/{name}", 0)
-        host.start()
-        until(lambda: (name, any(name in line and "level=warning" in line
-                                 for line in host.log()[logged:].splitlines())), (name, True), 10)
-        meet(rack.hosts)
+    def test_on_a_full_disk_each_change_says_that_it_is_in_memory(self):
+        host = self.rack.add()
+        sh(f"mkdir -m 700 {host.data}; mount -t tmpfs -o size=2m,mode=700 disk {host.data}")
+        prepare(host)
+        # Its log has grown enough for some more changes.
         host.stop()
+        host.start()
+        sh(f"cat /dev/zero > {host.data}/filler 2>/dev/null || true")
+        for route in CHANGES:
+            status, header, text = routes.ask(host, *request_of(route))
+            assert (status, "in memory only" in header) == (200, True), (route, header, text)
+        host.says("tags set a=b", 0, "in memory only", "No space left")
+        os.remove(f"{host.data}/filler")
+        until(lambda: host.muster("tags rm a"), "0 role=kept")
+
+    def test_each_file_that_was_emptied_is_reported(self):
+        host = self.rack.start(2)[0]
+        host.get("/v1/services/web:80", "PUT", "{}")
+        host.get("/v1/user-events", "POST", '{"name": "deploy"}')
+        save(self.rack.hosts)
+        host.stop()
+        # A spare copy, which the agent writes again, and files that are empty in a healthy
+        # folder, too.
+        silent = ("identity.bak", "lock", "presence.db.lock", "servers.jsonl")
+        files = [each for each in sorted(os.listdir(host.data))
+                 if os.path.isfile(f"{host.data}/{each}") and not each.endswith(("-wal", "-shm"))]
+        assert {"events.db", "history.jsonl", "members.jsonl", "services.json"} <= set(files), files
+        for name in set(files) - set(silent):
+            logged = len(host.log())
+            os.truncate(f"{host.data}/{name}", 0)
+            host.start()
+            until(lambda: (name, any(name in line and "level=warning" in line
+                                     for line in host.log()[logged:].splitlines())),
+                  (name, True), 10)
+            meet(self.rack.hosts)
+            host.stop()

@@ -1,5 +1,6 @@
 """Hosts with only IPv6, hosts with both IP versions, and addresses that do not stay."""
 
+from rack import RackTest
 from rack import TOP
 from rack import meet
 from rack import read
@@ -29,80 +30,78 @@ def start_ipv6_only(rack, *flags):
     return host
 
 
-def test_ipv6_peers_of_every_source_are_joined(rack):
-    store = f"--datastore=sqlite:{rack.folder}/shared.db"
-    first = start_ipv6_only(rack, store)
-    sh(f"echo {first.ip} six.test >> {TOP}/hosts")
-    for flag in (f"--join={first.ip}", "--join=six.test", f"--join=exec:echo {first.ip}", store):
-        add_dual_stack(rack, flag).start()
-    typed = add_dual_stack(rack)
-    typed.sh("echo 1 > /proc/sys/net/ipv6/bindv6only")
-    typed.start()
-    typed.says("join [fd22::1]:1", 1, "connection refused")
-    until(typed.members, [f"n6 {typed.ip}"])
-    typed.says(f"join {first.ip}", 0, "joined")
-    for host in rack.hosts[1:]:
-        host.ip = host.ipv6
-    meet(rack.hosts)
-    save([typed])
-    assert "warning" not in typed.says("restart", 0)
-    meet(rack.hosts)
-    first.says("send test --wait all", 0)
+class Ipv6Test(RackTest):
+    def test_ipv6_peers_of_every_source_are_joined(self):
+        store = f"--datastore=sqlite:{self.rack.folder}/shared.db"
+        first = start_ipv6_only(self.rack, store)
+        sh(f"echo {first.ip} six.test >> {TOP}/hosts")
+        for flag in (f"--join={first.ip}", "--join=six.test", f"--join=exec:echo {first.ip}",
+                     store):
+            add_dual_stack(self.rack, flag).start()
+        typed = add_dual_stack(self.rack)
+        typed.sh("echo 1 > /proc/sys/net/ipv6/bindv6only")
+        typed.start()
+        typed.says("join [fd22::1]:1", 1, "connection refused")
+        until(typed.members, [f"n6 {typed.ip}"])
+        typed.says(f"join {first.ip}", 0, "joined")
+        for host in self.rack.hosts[1:]:
+            host.ip = host.ipv6
+        meet(self.rack.hosts)
+        save([typed])
+        assert "warning" not in typed.says("restart", 0)
+        meet(self.rack.hosts)
+        first.says("send test --wait all", 0)
 
+    def test_ipv6_is_not_used_by_a_cluster_of_ipv4(self):
+        first, second = add_dual_stack(self.rack), add_dual_stack(self.rack, "--join=both.test")
+        sh(f"echo {first.ipv6} both.test >> {TOP}/hosts; echo {first.ip} both.test >> {TOP}/hosts")
+        for host in self.rack.hosts:
+            host.sh("ip -6 route add default via fd22::ffff")
+            host.start()
+        meet(self.rack.hosts)
+        assert listens_on_ipv6(first) == listens_on_ipv6(second) == [False, False]
 
-def test_ipv6_is_not_used_by_a_cluster_of_ipv4(rack):
-    first, second = add_dual_stack(rack), add_dual_stack(rack, "--join=both.test")
-    sh(f"echo {first.ipv6} both.test >> {TOP}/hosts; echo {first.ip} both.test >> {TOP}/hosts")
-    for host in rack.hosts:
-        host.sh("ip -6 route add default via fd22::ffff")
+        stranger = start_ipv6_only(self.rack)
+        first.says(f"join {stranger.ip}", 1, f"set --advertise {first.ipv6}")
+        assert listens_on_ipv6(first) == [True, True]
+        meet([first, second])
+        first.says("doctor", 0)
+
+        save([second])
+        second.stop()
+        second.sh(f"ip address del {second.ip}/24 dev eth0")
+        assert second.launch().wait(30) == 1
+        assert "IPv6, but all peers have IPv4" in second.log()
+
+    def test_ipv6_gives_way_to_an_ipv4_address_that_comes_late(self):
+        host = start_ipv6_only(self.rack)
+        host.sh("ip address add 10.22.0.1/24 dev eth0")
+        until(host.members, ["n1 10.22.0.1"])
+        assert listens_on_ipv6(host) == [False, False]
+        assert "warning" not in host.says("reload", 0)
+
+    def test_ipv6_behind_a_bind_of_ipv4_has_its_own_remedy(self):
+        first = start_ipv6_only(self.rack)
+        host = add_dual_stack(self.rack, "--bind=0.0.0.0", f"--join={first.ip}")
         host.start()
-    meet(rack.hosts)
-    assert listens_on_ipv6(first) == listens_on_ipv6(second) == [False, False]
+        host.says("status --check", 3, "other IP version", "try: start it without --bind")
+        host.says(f"join {first.ip}", 1, "other IP version", "try: start it without --bind")
+        host.stop()
+        host.flags, host.ip = host.flags[1:], host.ipv6
+        host.start()
+        meet(self.rack.hosts)
 
-    stranger = start_ipv6_only(rack)
-    first.says(f"join {stranger.ip}", 1, f"set --advertise {first.ipv6}")
-    assert listens_on_ipv6(first) == [True, True]
-    meet([first, second])
-    first.says("doctor", 0)
-
-    save([second])
-    second.stop()
-    second.sh(f"ip address del {second.ip}/24 dev eth0")
-    assert second.launch().wait(30) == 1
-    assert "IPv6, but all peers have IPv4" in second.log()
-
-
-def test_ipv6_gives_way_to_an_ipv4_address_that_comes_late(rack):
-    host = start_ipv6_only(rack)
-    host.sh("ip address add 10.22.0.1/24 dev eth0")
-    until(host.members, ["n1 10.22.0.1"])
-    assert listens_on_ipv6(host) == [False, False]
-    assert "warning" not in host.says("reload", 0)
-
-
-def test_ipv6_behind_a_bind_of_ipv4_has_its_own_remedy(rack):
-    first = start_ipv6_only(rack)
-    host = add_dual_stack(rack, "--bind=0.0.0.0", f"--join={first.ip}")
-    host.start()
-    host.says("status --check", 3, "other IP version", "try: start it without --bind")
-    host.says(f"join {first.ip}", 1, "other IP version", "try: start it without --bind")
-    host.stop()
-    host.flags, host.ip = host.flags[1:], host.ipv6
-    host.start()
-    meet(rack.hosts)
-
-
-def test_ipv6_addresses_that_pass_are_not_advertised(rack):
-    first = start_ipv6_only(rack)
-    host = rack.add()
-    host.flags = [f"--join={first.ip}"]
-    host.add_ipv6(is_only=True)
-    host.sh("cd /proc/sys/net/ipv6/conf/eth0; echo 0 > accept_dad; echo 2 > use_tempaddr\n"
-            "ip address change fd22::2/64 dev eth0 nodad mngtmpaddr\n"
-            "ip address add fd22::100/64 dev eth0 nodad preferred_lft 0")
-    host.start()
-    meet(rack.hosts)
-    host.sh("ip address add fd22::22/64 dev eth0 nodad\n"
-            "ip address change fd22::2/64 dev eth0 nodad preferred_lft 0")
-    host.ip = "fd22::22"
-    meet(rack.hosts)
+    def test_ipv6_addresses_that_pass_are_not_advertised(self):
+        first = start_ipv6_only(self.rack)
+        host = self.rack.add()
+        host.flags = [f"--join={first.ip}"]
+        host.add_ipv6(is_only=True)
+        host.sh("cd /proc/sys/net/ipv6/conf/eth0; echo 0 > accept_dad; echo 2 > use_tempaddr\n"
+                "ip address change fd22::2/64 dev eth0 nodad mngtmpaddr\n"
+                "ip address add fd22::100/64 dev eth0 nodad preferred_lft 0")
+        host.start()
+        meet(self.rack.hosts)
+        host.sh("ip address add fd22::22/64 dev eth0 nodad\n"
+                "ip address change fd22::2/64 dev eth0 nodad preferred_lft 0")
+        host.ip = "fd22::22"
+        meet(self.rack.hosts)

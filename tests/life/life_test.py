@@ -3,6 +3,7 @@
 import os
 import shutil
 
+from rack import RackTest
 from rack import meet
 from rack import places
 from rack import save
@@ -131,13 +132,12 @@ class Life:
         self.all_is_well()
 
 
-def test_the_life_of_two_hosts(rack):
-    Life(rack, 2).live()
+class LifeTest(RackTest):
+    def test_the_life_of_two_hosts(self):
+        Life(self.rack, 2).live()
 
+    def test_the_life_of_three_hosts(self):
+        Life(self.rack, 3).live()
 
-def test_the_life_of_three_hosts(rack):
-    Life(rack, 3).live()
-
-
-def test_the_life_of_five_hosts(rack):
-    Life(rack, 5).live()
+    def test_the_life_of_five_hosts(self):
+        Life(self.rack, 5).live()

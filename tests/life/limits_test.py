@@ -5,10 +5,11 @@ import os
 import subprocess
 import sys
 
-import hosts
+from rack import RackTest
 from rack import meet
 from rack import read
 from rack import until
+from tests.harness import agents
 
 MANUAL = f"{os.path.dirname(os.path.abspath(__file__))}/../../src/manual/configuration.md"
 CAPS = "ulimit -v 400000; ulimit -t 5"  # KiB, and seconds of CPU time
@@ -129,68 +130,66 @@ def expect_refusal(host, command, words):
         command, words, run.returncode, run.stderr[:1000])
 
 
-def test_each_limit_of_a_file_is_in_the_manual_and_in_its_refusal(rack):
-    table = rows_of_the_config_file() | rows_of_other_files()
-    section = read(MANUAL).partition("## Limits of files")[2].partition("\n## ")[0]
-    assert [line.strip("| ") for line in section.splitlines() if line.startswith("| ")] == [
-        "input | limit", *table]
-    for host in rack.start(4):
-        for port in range(1, 65):
-            assert host.get(f"/v1/services/web:{port}", "PUT", "{}").get("status") == "up"
-    host = rack.hosts[0]
-    until(lambda: len(host.get("/v1/services?status=up")["services"]), 256)
-    write(f"{rack.folder}/empty", "")
-    for cases in table.values():
-        for content, command, words in cases:
-            write(f"{rack.folder}/input", content)
-            expect_refusal(host, command, words)
+class LimitsTest(RackTest):
+    def test_each_limit_of_a_file_is_in_the_manual_and_in_its_refusal(self):
+        table = rows_of_the_config_file() | rows_of_other_files()
+        section = read(MANUAL).partition("## Limits of files")[2].partition("\n## ")[0]
+        assert [line.strip("| ") for line in section.splitlines() if line.startswith("| ")] == [
+            "input | limit", *table]
+        for host in self.rack.start(4):
+            for port in range(1, 65):
+                assert host.get(f"/v1/services/web:{port}", "PUT", "{}").get("status") == "up"
+        host = self.rack.hosts[0]
+        until(lambda: len(host.get("/v1/services?status=up")["services"]), 256)
+        write(f"{self.rack.folder}/empty", "")
+        for cases in table.values():
+            for content, command, words in cases:
+                write(f"{self.rack.folder}/input", content)
+                expect_refusal(host, command, words)
 
+    def test_a_limit_holds_for_each_certificate_of_redis(self):
+        large, small = f"{self.rack.folder}/large", f"{self.rack.folder}/small"
+        write(large, SPARSE)
+        write(small, "")
+        for files in (f"sslrootcert={large}", f"sslmode=require&sslcert={large}",
+                      f"sslmode=require&sslcert={small}&sslkey={large}"):
+            host = self.rack.add(f"--datastore=rediss://127.0.0.1:8080?{files}")
+            host.spawn(sys.executable, agents.WEB_SERVER, "127.0.0.1:8080")
+            until(lambda: "listening" in host.log())
+            host.start()
+        for host in self.rack.hosts:
+            until(lambda: "the limit is 16 MiB" in host.log())
 
-def test_a_limit_holds_for_each_certificate_of_redis(rack):
-    large, small = f"{rack.folder}/large", f"{rack.folder}/small"
-    write(large, SPARSE)
-    write(small, "")
-    for files in (f"sslrootcert={large}", f"sslmode=require&sslcert={large}",
-                  f"sslmode=require&sslcert={small}&sslkey={large}"):
-        host = rack.add(f"--datastore=rediss://127.0.0.1:8080?{files}")
-        host.spawn(sys.executable, hosts.WEB_SERVER, "127.0.0.1:8080")
-        until(lambda: "listening" in host.log())
+    def test_no_pipe_or_device_passes_a_limit_or_stops_an_agent(self):
+        pipe = f"{self.rack.folder}/pipe"
+        os.mkfifo(pipe, 0o600)
+        write(f"{self.rack.folder}/empty", "")
+        host = self.rack.add(f"--config={pipe}")
+        # With a password in it, the agent looks at the file a second time.
+        host.spawn("sh", "-c", f"""echo 'datastore = "redis://:secret@127.0.0.1:1"' > {pipe}""")
         host.start()
-    for host in rack.hosts:
-        until(lambda: "the limit is 16 MiB" in host.log())
+        host.says("reload", 1, "it is a pipe")
+        host.get("/v1/services/web:1", "PUT", "{}")
+        for command in (f"{CHECK} --key-file=#", f"{CHECK} --datastore-file=#",
+                        f"{HTTP} --tls-cert=# --tls-key=empty",
+                        "feed nginx --service web --once --to #"):
+            for path in (pipe, "/dev/zero"):
+                expect_refusal(host, command.replace("#", path), "regular file")
+        for flags in ("--http-tokens=pipe", "--tls-cert=empty --tls-key=pipe"):
+            expect_refusal(host, f"{HTTP} {flags}", "regular file")
 
-
-def test_no_pipe_or_device_passes_a_limit_or_stops_an_agent(rack):
-    pipe = f"{rack.folder}/pipe"
-    os.mkfifo(pipe, 0o600)
-    write(f"{rack.folder}/empty", "")
-    host = rack.add(f"--config={pipe}")
-    # With a password in it, the agent looks at the file a second time.
-    host.spawn("sh", "-c", f"""echo 'datastore = "redis://:secret@127.0.0.1:1"' > {pipe}""")
-    host.start()
-    host.says("reload", 1, "it is a pipe")
-    host.get("/v1/services/web:1", "PUT", "{}")
-    for command in (f"{CHECK} --key-file=#", f"{CHECK} --datastore-file=#",
-                    f"{HTTP} --tls-cert=# --tls-key=empty",
-                    "feed nginx --service web --once --to #"):
-        for path in (pipe, "/dev/zero"):
-            expect_refusal(host, command.replace("#", path), "regular file")
-    for flags in ("--http-tokens=pipe", "--tls-cert=empty --tls-key=pipe"):
-        expect_refusal(host, f"{HTTP} {flags}", "regular file")
-
-
-def test_a_hosts_file_gives_this_hosts_names_to_no_other_member(rack):
-    own, other = rack.add(), rack.add()
-    other.name = "LocalHost"
-    for host, services in ((own, ["web"]), (other, ["web", "N1", "ip6-loopback"])):
-        host.start()
-        for name in services:
-            assert host.get(f"/v1/services/{name}:80", "PUT", "{}").get("status") == "up"
-    meet(rack.hosts)
-    until(lambda: len(own.get("/v1/services?status=up")["services"]), 4)
-    run = subprocess.run(
-        ["unshare", "--uts", "sh", "-ec", 'hostname n1; exec "$@"', "-",
-         *own.command("feed hosts --service '*' --allow-dots --to - --once")],
-        capture_output=True, text=True, timeout=60, check=True)
-    assert run.stdout.splitlines()[1:] == ["10.22.0.1 n1 web", "10.22.0.2 web"], run.stdout
-    assert "left out: 'LocalHost', 'N1', 'ip6-loopback';" in run.stderr, run.stderr
+    def test_a_hosts_file_gives_this_hosts_names_to_no_other_member(self):
+        own, other = self.rack.add(), self.rack.add()
+        other.name = "LocalHost"
+        for host, services in ((own, ["web"]), (other, ["web", "N1", "ip6-loopback"])):
+            host.start()
+            for name in services:
+                assert host.get(f"/v1/services/{name}:80", "PUT", "{}").get("status") == "up"
+        meet(self.rack.hosts)
+        until(lambda: len(own.get("/v1/services?status=up")["services"]), 4)
+        run = subprocess.run(
+            ["unshare", "--uts", "sh", "-ec", 'hostname n1; exec "$@"', "-",
+             *own.command("feed hosts --service '*' --allow-dots --to - --once")],
+            capture_output=True, text=True, timeout=60, check=True)
+        assert run.stdout.splitlines()[1:] == ["10.22.0.1 n1 web", "10.22.0.2 web"], run.stdout
+        assert "left out: 'LocalHost', 'N1', 'ip6-loopback';" in run.stderr, run.stderr

@@ -2,6 +2,7 @@
 
 import re
 
+from rack import RackTest
 from rack import meet
 from rack import until
 
@@ -12,29 +13,30 @@ def count(text):
     return len(re.findall(LOST, text))
 
 
-def test_a_lost_zone_is_one_fact(rack):
-    for zone in ("fra", "fra", "lon", "ams", "ams"):
-        rack.add(f"--zone={zone}").start()
-    meet(rack.hosts)
-    here, inside = rack.hosts[0], rack.hosts[3]
-    here.says("doctor", 0, "members are up in ams, fra, lon")
+class LostZoneTest(RackTest):
+    def test_a_lost_zone_is_one_fact(self):
+        for zone in ("fra", "fra", "lon", "ams", "ams"):
+            self.rack.add(f"--zone={zone}").start()
+        meet(self.rack.hosts)
+        here, inside = self.rack.hosts[0], self.rack.hosts[3]
+        here.says("doctor", 0, "members are up in ams, fra, lon")
 
-    for host in rack.hosts[3:]:
-        host.drop("iif eth0 ip saddr 10.22.0.1-10.22.0.3")
-    for host in rack.hosts[:3]:
-        host.drop("iif eth0 ip saddr 10.22.0.4-10.22.0.5")
-    for line, code in (("status", 0), ("status --check", 0), ("doctor", 3), ("why n4", 0),
-                       ("history n5", 0), ("history", 0)):
-        assert count(here.says(line, code, "zone ams")) == 1, here.said
-    assert here.said.count("failed") == 1 and "so far" in here.said, here.said
-    assert "Zone fra" in here.muster("status")
-    # One member is too few to say anything about its zone.
-    assert "zone lon" not in inside.says("status", 0, "zone fra: all 2 members failed")
+        for host in self.rack.hosts[3:]:
+            host.drop("iif eth0 ip saddr 10.22.0.1-10.22.0.3")
+        for host in self.rack.hosts[:3]:
+            host.drop("iif eth0 ip saddr 10.22.0.4-10.22.0.5")
+        for line, code in (("status", 0), ("status --check", 0), ("doctor", 3), ("why n4", 0),
+                           ("history n5", 0), ("history", 0)):
+            assert count(here.says(line, code, "zone ams")) == 1, here.said
+        assert here.said.count("failed") == 1 and "so far" in here.said, here.said
+        assert "Zone fra" in here.muster("status")
+        # One member is too few to say anything about its zone.
+        assert "zone lon" not in inside.says("status", 0, "zone fra: all 2 members failed")
 
-    for host in rack.hosts:
-        host.drop()
-    meet(rack.hosts)
-    for line in ("status", "status --check", "doctor", "why n4"):
-        assert "zone ams" not in here.says(line, 0), here.said
-    until(lambda: "so far" in here.muster("history"), False)
-    assert count(here.muster("history")) == 1
+        for host in self.rack.hosts:
+            host.drop()
+        meet(self.rack.hosts)
+        for line in ("status", "status --check", "doctor", "why n4"):
+            assert "zone ams" not in here.says(line, 0), here.said
+        until(lambda: "so far" in here.muster("history"), False)
+        assert count(here.muster("history")) == 1

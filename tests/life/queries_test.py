@@ -6,6 +6,7 @@ import string
 import subprocess
 
 from programs_test import write
+from rack import RackTest
 from rack import meet
 from rack import read
 from rack import stays
@@ -62,16 +63,16 @@ def ask_from_each(rack):
     return (packets(rack, "in") - arrived) / (packets(rack, "out") - sent)
 
 
-def test_a_query_runs_once_on_all_hosts_at_30_percent_loss(rack):
-    start_with_loss(rack)
-    share = ask_from_each(rack)
-    assert share < 0.8, share
+class QueriesTest(RackTest):
+    def test_a_query_runs_once_on_all_hosts_at_30_percent_loss(self):
+        start_with_loss(self.rack)
+        share = ask_from_each(self.rack)
+        assert share < 0.8, share
 
-
-def test_a_query_runs_once_on_all_hosts_if_packets_are_doubled_and_lost(rack):
-    start_with_loss(rack)
-    for host in rack.hosts:
-        host.sh("nft 'table ip twice { chain c { type filter hook postrouting priority 0; "
-                "oif eth0 dup to ip daddr; }; }'")
-    share = ask_from_each(rack)
-    assert 1.1 < share < 1.6, share
+    def test_a_query_runs_once_on_all_hosts_if_packets_are_doubled_and_lost(self):
+        start_with_loss(self.rack)
+        for host in self.rack.hosts:
+            host.sh("nft 'table ip twice { chain c { type filter hook postrouting priority 0; "
+                    "oif eth0 dup to ip daddr; }; }'")
+        share = ask_from_each(self.rack)
+        assert 1.1 < share < 1.6, share

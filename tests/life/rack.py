@@ -5,12 +5,21 @@ import os
 import shlex
 import shutil
 import subprocess
+import sys
 import tempfile
 import time
+import unittest
 
-import hosts
+from tests.compat import releases
+from tests.harness import agents
+from tests.harness import networks
+from tests.harness import programs
+from tests.harness import suites
 
 TOP = "/run/life"
+PROGRAM = f"{TOP}/muster"  # a copy that all users reach
+AT_ONCE = 6
+RELEASED = "--released"
 
 
 def sh(script):
@@ -18,13 +27,13 @@ def sh(script):
 
 
 def prepare(program):
-    """Only in a mount namespace of its own. Returns a copy of the program that all users reach."""
+    """Only in a mount namespace of its own."""
     sh(f"mount -t tmpfs -o mode=755 life /run; mkdir {TOP}; ip netns add first")
     if os.path.islink("/etc/resolv.conf") and not os.path.exists("/etc/resolv.conf"):
         sh('install -D /dev/null "$(readlink -m /etc/resolv.conf)"')
     for name, text in (("hosts", "127.0.0.1 localhost"), ("resolv.conf", "nameserver 127.0.0.1")):
         sh(f"echo {text} > {TOP}/{name}; mount --bind {TOP}/{name} /etc/{name}")
-    return shutil.copy(program, f"{TOP}/muster")
+    shutil.copy(program, PROGRAM)
 
 
 def until(look, wanted=True, seconds=30):
@@ -50,17 +59,15 @@ def read(path):
         return ""
 
 
-class Host:
+class Host(agents.AgentHost):
     def __init__(self, rack, number):
+        super().__init__(rack.program, f"n{number}", f"{rack.folder}/n{number}",
+                         ["--join=10.22.0.1"])
         self.rack = rack
-        self.name = f"n{number}"
         self.ip = f"10.22.0.{number}"
         self.network = f"{rack.switch}-{number}"
-        self.data = f"{rack.folder}/{self.name}"
-        self.socket = f"{self.data}/agent.sock"
-        self.program = rack.program
-        self.before = []  # words in front of each program that it starts
-        self.flags = ["--join=10.22.0.1"]
+        self.namespace = ["nsenter", f"--net=/run/netns/{self.network}"]
+        self.processes = rack.processes
         sh(f"ip netns add {self.network}")
         self.sh(f"ip link add eth0 type veth peer name {self.name} netns {rack.switch}\n"
                 f"ip link set lo up; ip link set eth0 up; ip address add {self.ip}/24 dev eth0")
@@ -69,14 +76,7 @@ class Host:
     # ---- the machine ----
 
     def sh(self, script):
-        sh(f"nsenter --net=/run/netns/{self.network} sh -ec {shlex.quote(script)}")
-
-    def spawn(self, *command):
-        with open(f"{self.data}.log", "ab") as log:
-            self.rack.processes.append(subprocess.Popen(
-                ["nsenter", f"--net=/run/netns/{self.network}", *self.before, *command],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log))
-        return self.rack.processes[-1]
+        sh(shlex.join([*self.namespace, "sh", "-ec", script]))
 
     def drop(self, *rules):
         """Replaces the firewall for what comes in."""
@@ -107,52 +107,31 @@ class Host:
 
     # ---- the agent ----
 
-    def launch(self, *variables):
-        self.agent = self.spawn("env", *variables, self.program, "agent", "--profile=local",
-                                f"--name={self.name}", f"--data-dir={self.data}", *self.flags)
-        return self.agent
-
-    def start(self, *variables):
-        self.launch(*variables)
-        until(lambda: "live" in self.get("/v1/health/live"))
-
-    def kill(self):
-        self.agent.kill()
-        self.agent.wait()
-
-    def stop(self):
-        self.agent.terminate()
-        assert self.agent.wait(30) == 0
+    def all_flags(self):
+        return ["--profile=local", *super().all_flags()]
 
     def reinstall(self):
         shutil.rmtree(self.data)
         self.start()
 
-    def log(self):
-        return read(f"{self.data}.log")
-
     def get(self, path, method="GET", body=None):
-        connection = hosts.Connection(self.socket)
         try:
-            connection.request(method, path, body)
-            return json.load(connection.getresponse())
+            return json.loads(self.request(method, path, body).text)
         except OSError:
             return {}
-        finally:
-            connection.close()
 
     def offer_web(self):
         answer = self.get("/v1/services/web:8080", "PUT", '{"check": "tcp", "every": "200ms"}')
         assert answer.get("service") == "web", answer
 
-    def command(self, line):
-        return [self.rack.program, f"--agent={self.socket}", *shlex.split(line)]
+    def command(self, line, *words):
+        """Commands are those of the program under test, whichever program the agent runs."""
+        return [self.rack.program, *super().command(line, *words)[1:]]
 
     def muster(self, line):
         """The exit code, and all that the command prints, on one line."""
-        run = subprocess.run(self.command(line), stdin=subprocess.DEVNULL, text=True, timeout=60,
-                             stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        return f"{run.returncode} {' '.join(run.stdout.split())}"
+        code, said = self.run(line)
+        return f"{code} {' '.join(said.split())}"
 
     def says(self, line, code, *parts):
         """Waits until the command ends so."""
@@ -190,22 +169,18 @@ def save(some):
 
 
 class Rack:
-    def __init__(self, program):
+    def __init__(self, diary):
         self.folder = tempfile.mkdtemp(dir=TOP)
         self.switch = os.path.basename(self.folder)
         self.program = f"{self.folder}/muster"
-        self.hosts, self.processes, self.diary = [], [], []
+        self.hosts, self.processes, self.diary = [], [], diary
         os.chmod(self.folder, 0o755)
-        os.link(program, self.program)
+        os.link(PROGRAM, self.program)
         sh(f"ip netns add {self.switch}; ip -n {self.switch} link add br0 up type bridge")
 
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        for process in self.processes:
-            process.kill()
-            process.wait()
+    def close(self):
+        for host in self.hosts:
+            host.close()
 
     def add(self, *flags):
         """One more host. Its agent does not run yet."""
@@ -219,6 +194,31 @@ class Rack:
         meet(self.hosts)
         return list(self.hosts)
 
-    def logs(self):
-        return "\n".join(f"{host.name}: {line}" for host in self.hosts
-                         for line in host.log().splitlines()[-8:])
+
+class RackTest(unittest.TestCase):
+    """Each test has a rack of its own."""
+
+    def setUp(self):
+        self.diary = []
+        self.rack = Rack(self.diary)
+        self.addCleanup(self.rack.close)
+
+
+class ReleasedTest(RackTest):
+    """Runs only with --released, because the first release may have to be built."""
+
+    def setUp(self):
+        super().setUp()
+        self.first_release = os.environ["FIRST_RELEASE"]
+
+
+def run_tests(folder, variables=dict):
+    """`variables()` is called while the machine's network is there. The tests get its result."""
+    words, is_released = [word for word in sys.argv[1:] if word != RELEASED], RELEASED in sys.argv
+    networks.isolate(lambda: {
+        "PATH": os.environ["PATH"], programs.TESTED: programs.tested(), **variables(),
+        "FIRST_RELEASE": releases.program(releases.COMMITS[1]) if is_released else ""})
+    prepare(programs.tested())
+    tests = [test for test in suites.discover(folder, words)
+             if isinstance(test, ReleasedTest) == is_released]
+    return suites.run(suites.SideBySide(tests, AT_ONCE))

@@ -3,7 +3,7 @@
 import json
 import socket
 
-import hosts
+from tests.harness import agents
 
 # They end the agent or its run, so a walk asks them only on purpose.
 ENDING = ("POST /v1/leave", "POST /v1/restart")
@@ -11,7 +11,7 @@ ENDING = ("POST /v1/leave", "POST /v1/restart")
 
 def ask(host, method, target, body=b"", headers=None):
     """The status, the header and the body. Of an endless answer, only what comes at once."""
-    connection = hosts.Connection(host.socket)
+    connection = agents.Connection(host.socket)
     try:
         connection.request(method, target, body, headers or {})
         answer = connection.getresponse()
@@ -52,7 +52,7 @@ def walk(host, subjects, bodies, values=("1", "?")):
 
 def open_stream(host, target, body="", method="GET"):
     """Returns the status, and closes the connection at once."""
-    connection = hosts.Connection(host.socket)
+    connection = agents.Connection(host.socket)
     try:
         connection.request(method, target, body)
         return connection.getresponse().status

@@ -4,6 +4,7 @@ import os
 import re
 
 import routes
+from rack import RackTest
 from rack import read
 from rack import until
 
@@ -70,66 +71,65 @@ def shown(text, key):
     return re.findall(rf".{{0,60}}(?:{MARK}|{re.escape(key[-20:-4])}).{{0,20}}", text)[:1]
 
 
-def test_no_answer_and_no_log_shows_a_secret(rack):
-    host = start_with_secrets(rack)
-    key = read(f"{rack.folder}/keys").strip()
-    host.says("send hello", 0)
-    until(lambda: "handler.failed" in host.log())
-    cursor = host.get("/v1/cursors")["cursors"][0]["name"]
-    answers = list(routes.walk(host, ["db:5432", "n1", cursor], BODIES))
-    assert len(answers) > 300
-    leaks = [(request, shown(str(answer), key)) for request, answer in answers]
-    assert not any(each[1] for each in leaks), [each for each in leaks if each[1]]
-    assert shown(host.log() + read(f"{host.data}/history.jsonl"), key) == []
+class SecretsTest(RackTest):
+    def test_no_answer_and_no_log_shows_a_secret(self):
+        host = start_with_secrets(self.rack)
+        key = read(f"{self.rack.folder}/keys").strip()
+        host.says("send hello", 0)
+        until(lambda: "handler.failed" in host.log())
+        cursor = host.get("/v1/cursors")["cursors"][0]["name"]
+        answers = list(routes.walk(host, ["db:5432", "n1", cursor], BODIES))
+        assert len(answers) > 300
+        leaks = [(request, shown(str(answer), key)) for request, answer in answers]
+        assert not any(each[1] for each in leaks), [each for each in leaks if each[1]]
+        assert shown(host.log() + read(f"{host.data}/history.jsonl"), key) == []
 
+    def test_no_mistake_in_a_closed_file_shows_its_secret(self):
+        host = start_with_secrets(self.rack)
+        key = read(f"{self.rack.folder}/keys").strip()
+        files = [*(("muster.toml", each) for each in MISTAKES),
+                 *(("tokens", each) for each in WRONG_TOKENS),
+                 *(("keys", each)
+                   for each in (key[:-1], key + "x", f"key = {key}", f"{key} {key}"))]
+        leaks = []
+        for name, text in files:
+            good, logged = read(f"{self.rack.folder}/{name}"), len(host.log())
+            write(f"{self.rack.folder}/{name}", text)
+            said = str([routes.ask(host, "POST", path) for path in ("/v1/reload", "/v1/restart")])
+            until(lambda: "live" in host.get("/v1/health/live"))
+            said += str([routes.ask(host, "GET", path) for path in ("/v1/status", "/v1/history")])
+            leaks += [(text[:80], each) for each in shown(said + host.log()[logged:], key)]
+            write(f"{self.rack.folder}/{name}", good)
+        assert leaks == [], "\n".join(map(str, leaks))
 
-def test_no_mistake_in_a_closed_file_shows_its_secret(rack):
-    host = start_with_secrets(rack)
-    key = read(f"{rack.folder}/keys").strip()
-    files = [*(("muster.toml", each) for each in MISTAKES),
-             *(("tokens", each) for each in WRONG_TOKENS),
-             *(("keys", each) for each in (key[:-1], key + "x", f"key = {key}", f"{key} {key}"))]
-    leaks = []
-    for name, text in files:
-        good, logged = read(f"{rack.folder}/{name}"), len(host.log())
-        write(f"{rack.folder}/{name}", text)
-        said = str([routes.ask(host, "POST", path) for path in ("/v1/reload", "/v1/restart")])
-        until(lambda: "live" in host.get("/v1/health/live"))
-        said += str([routes.ask(host, "GET", path) for path in ("/v1/status", "/v1/history")])
-        leaks += [(text[:80], each) for each in shown(said + host.log()[logged:], key)]
-        write(f"{rack.folder}/{name}", good)
-    assert leaks == [], "\n".join(map(str, leaks))
+    def test_no_request_changes_what_the_config_file_names(self):
+        host = start_with_secrets(self.rack)
 
+        def state():
+            service = host.get("/v1/services?name=db&status=down")["services"]
+            cursors = host.get("/v1/cursors?name=handler:*")["cursors"]
+            return ([(each["status"], each["reason"], each["tags"]) for each in service],
+                    [(each["name"], each["after"]) for each in cursors])
 
-def test_no_request_changes_what_the_config_file_names(rack):
-    host = start_with_secrets(rack)
+        until(lambda: "exit" in str(state()))
+        before = state()
+        cursor = before[1][0][0]
+        host.says("tags set a=b", 0)  # an event that the handler passes over
+        newest = re.search(r"id: (\S+)", routes.ask(host, "GET", "/v1/events")[2])[1]
+        bodies = [each for each in BODIES if each != {"name": "hello"}] + [{"after": newest}]
+        list(routes.walk(host, ["db:5432", "db", "*", cursor], bodies, values=("1", cursor)))
+        status, _, text = routes.ask(host, "GET", f"/v1/events?cursor={cursor}",
+                                     headers={"Last-Event-ID": newest})
+        assert (status, "[[handler]]" in text) == (409, True), text
+        assert state() == before
 
-    def state():
-        service = host.get("/v1/services?name=db&status=down")["services"]
-        cursors = host.get("/v1/cursors?name=handler:*")["cursors"]
-        return ([(each["status"], each["reason"], each["tags"]) for each in service],
-                [(each["name"], each["after"]) for each in cursors])
-
-    until(lambda: "exit" in str(state()))
-    before = state()
-    cursor = before[1][0][0]
-    host.says("tags set a=b", 0)  # an event that the handler passes over
-    newest = re.search(r"id: (\S+)", routes.ask(host, "GET", "/v1/events")[2])[1]
-    bodies = [each for each in BODIES if each != {"name": "hello"}] + [{"after": newest}]
-    list(routes.walk(host, ["db:5432", "db", "*", cursor], bodies, values=("1", cursor)))
-    status, _, text = routes.ask(host, "GET", f"/v1/events?cursor={cursor}",
-                                 headers={"Last-Event-ID": newest})
-    assert (status, "[[handler]]" in text) == (409, True), text
-    assert state() == before
-
-
-def test_cursors_of_programs_leave_room_for_a_new_handler(rack):
-    host = rack.add(f"--config={rack.folder}/muster.toml")
-    write(f"{rack.folder}/muster.toml", "")
-    host.start()
-    for number in range(1024):
-        routes.open_stream(host, f"/v1/events?cursor=reader{number}")
-    host.says("doctor", 3, "1024 of 1024 cursors")
-    write(f"{rack.folder}/muster.toml", SECRETS["handler"])
-    host.says("restart", 0)
-    assert len(host.get("/v1/cursors?name=handler:*")["cursors"]) == 1
+    def test_cursors_of_programs_leave_room_for_a_new_handler(self):
+        host = self.rack.add(f"--config={self.rack.folder}/muster.toml")
+        write(f"{self.rack.folder}/muster.toml", "")
+        host.start()
+        for number in range(1024):
+            routes.open_stream(host, f"/v1/events?cursor=reader{number}")
+        host.says("doctor", 3, "1024 of 1024 cursors")
+        write(f"{self.rack.folder}/muster.toml", SECRETS["handler"])
+        host.says("restart", 0)
+        assert len(host.get("/v1/cursors?name=handler:*")["cursors"]) == 1

@@ -1,6 +1,5 @@
 """The page of real agents, in a network namespace: a kill, a frozen agent, a split network."""
 
-import os
 import signal
 import subprocess
 import tempfile
@@ -9,6 +8,8 @@ import unittest
 from browser import Browser
 from page_test import HEADLINE
 from page_test import TRUST
+from tests.harness import agents
+from tests.harness import programs
 
 
 def address(number):
@@ -23,21 +24,16 @@ class AgentsTest(unittest.TestCase):
         self.addCleanup(folder.cleanup)
         self.browser = Browser()
         self.addCleanup(self.browser.__exit__)
-        self.agents = {}
-        self.socket = f"{folder.name}/1/agent.sock"
+        self.hosts = {}
         for number in range(1, 8):
-            command = [os.environ["MUSTER_PROGRAM"], "agent", f"--name=n{number}",
-                       f"--advertise={address(number)}", f"--http={address(number)}:8500",
-                       f"--data-dir={folder.name}/{number}", "--datastore=none", "--profile=local",
-                       f"--tag=zone={'a' if number < 4 else 'b'}"]
+            host = self.hosts[number] = agents.AgentHost(
+                programs.tested(), f"n{number}", f"{folder.name}/{number}",
+                [f"--advertise={address(number)}", f"--http={address(number)}:8500",
+                 "--datastore=none", "--profile=local", f"--tag=zone={'a' if number < 4 else 'b'}"])
             if number > 1:
-                command.append(f"--join={address(1)}")
-            log = open(f"{folder.name}/{number}.log", "wb")
-            self.addCleanup(log.close)
-            agent = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-            self.addCleanup(agent.wait)
-            self.addCleanup(agent.kill)
-            self.agents[number] = agent
+                host.flags.append(f"--join={address(1)}")
+            self.addCleanup(host.close)
+            host.launch()
 
     def expect(self, headline, trust="."):
         script = f"/^{headline}$/.test({HEADLINE}) && /{trust}/.test({TRUST})"
@@ -45,20 +41,19 @@ class AgentsTest(unittest.TestCase):
                         f"{headline!r}, {trust!r}: {self.browser.run(f'[{HEADLINE}, {TRUST}]')}")
 
     def forget(self, number):
-        self.agents[number].kill()
-        subprocess.run([os.environ["MUSTER_PROGRAM"], "force-leave", f"n{number}", "--prune",
-                        f"--agent={self.socket}"], check=True)
+        self.hosts[number].kill()
+        self.hosts[1].succeeds(f"force-leave n{number} --prune")
 
     def test_what_it_says(self):
         self.open(1)
         self.expect(r"All 7 members are up\.", "All 6 members that it hears agree")
         with self.assertRaisesRegex(RuntimeError, "TrustedHTML"):  # the agent sends the policy
             self.browser.run("document.body.innerHTML = 'x'")
-        self.agents[7].kill()
+        self.hosts[7].kill()
         self.expect(r"n7 failed at .* Its process is gone\. 6 others are up\.")
         self.forget(7)
         self.expect(r"All 6 members are up\.")
-        self.agents[6].send_signal(signal.SIGSTOP)
+        self.hosts[6].agent.send_signal(signal.SIGSTOP)
         self.expect(r"n6 failed at .* Its process is frozen\. 5 others are up\.")
         self.forget(6)
         self.expect(r"All 5 members are up\.")

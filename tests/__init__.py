@@ -1,0 +1,1 @@
+"""Scripts import from here, as in `from tests.harness import agents`: see harness/README.md."""

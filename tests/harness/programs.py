@@ -1,0 +1,24 @@
+"""Finds or builds the program under test."""
+
+import os
+import subprocess
+from pathlib import Path
+
+TOP = str(Path(__file__).resolve().parents[2])
+
+# MUSTER_PROGRAM under a name that an agent does not take for a setting.
+TESTED = "TESTED_PROGRAM"
+
+
+def build(source: str, target: str = "src/cli:muster") -> str:
+    """Builds a program in this folder, and returns its path."""
+    subprocess.run(["bazel", "build", "--noshow_progress", "--ui_event_filters=-info",
+                    f"//{target}"], cwd=source, check=True)
+    run = subprocess.run(["bazel", "info", "bazel-bin"], cwd=source, check=True, text=True,
+                         stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+    return os.path.join(run.stdout.strip(), target.replace(":", "/"))
+
+
+def tested() -> str:
+    """The program that MUSTER_PROGRAM names. Without that variable, it is built."""
+    return os.path.abspath(os.environ.get(TESTED) or os.environ.get("MUSTER_PROGRAM") or build(TOP))
