@@ -65,6 +65,8 @@ def rows_of_the_config_file():
         "`[[handler]]` tables | 10,000": [(many(HANDLER, 10001), CONFIG, "is 10000")],
         "handlers that get user events; each needs a cursor | 1,024": [
             (many(HANDLER + 'match.type = "user"\n', 1025), CONFIG, "is 1024")],
+        "handlers that answer queries | 1,024": [
+            (many(HANDLER + 'match = { type = "query", name = "q#" }\n', 1025), CONFIG, "is 1024")],
         "a pattern of a handler | 128 bytes": [
             (HANDLER + f'match.{key} = "{"x" * 129}"', CONFIG, "most 128")
             for key in ("name", "tags.role")],
