@@ -6,7 +6,7 @@ import sys
 import textwrap
 import unittest
 from collections.abc import Iterable, Iterator
-from typing import Any
+from typing import Any, TextIO
 
 from tests.harness import networks
 from tests.harness.agents import REPORTED
@@ -74,6 +74,10 @@ class Result(unittest.TextTestResult):
         self.logs |= other.logs
 
 
+def runner_for(stream: TextIO) -> unittest.TextTestRunner:
+    return unittest.TextTestRunner(stream, descriptions=False, verbosity=2, resultclass=Result)
+
+
 class SideBySide(unittest.TestSuite):
     """Runs each of its tests or suites in a thread, with a network of its own. Needs root."""
 
@@ -86,7 +90,8 @@ class SideBySide(unittest.TestSuite):
         def run_one(test: unittest.TestCase | unittest.TestSuite) -> tuple[Result, str]:
             networks.enter_own_network()
             text = io.StringIO()
-            own = Result(unittest.TextTestRunner(text).stream, False, 2)
+            own = runner_for(text)._makeResult()
+            assert isinstance(own, Result)
             unittest.TestSuite([test]).run(own)
             return own, text.getvalue()
 
@@ -101,9 +106,8 @@ class SideBySide(unittest.TestSuite):
 
 def run(suite: unittest.TestSuite) -> int:
     """Ends with "N passed, N failed", and returns the exit code. A skipped test has failed."""
-    result = unittest.TextTestRunner(sys.stdout, False, 2, resultclass=Result).run(suite)
+    result = runner_for(sys.stdout).run(suite)
     assert isinstance(result, Result)
-    failed = sum(map(len, (result.failures, result.errors, result.skipped,
-                           result.unexpectedSuccesses)))
+    failed = len([*result.failures, *result.errors, *result.skipped, *result.unexpectedSuccesses])
     print(f"{result.passed} passed, {failed} failed", flush=True)
     return 0 if result.passed and not failed else 1
