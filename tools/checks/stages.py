@@ -48,14 +48,14 @@ FUZZERS = ["//tests/fuzz/..."]
 # Sanitizers watch code that reads bytes from outside, or talks to the system. The core and the
 # simulator are slow under sanitizers, so only the scenarios and the swarm reach their code here.
 SANITIZED = ["//tests/sim:swarm_test", *FUZZERS, *(f"//tests/{folder}/..." for folder in (
-    "unit/agent", "unit/api", "unit/base", "unit/cli", "unit/dns", "unit/runtime", "unit/store",
-    "unit/wire", "scenario", "store"))]
+    "unit/agent", "unit/api", "unit/base", "unit/cli", "unit/dns", "unit/member", "unit/runtime",
+    "unit/store", "unit/wire", "scenario", "store"))]
 # Sanitizers make tests about three times slower. In seconds, for small to enormous tests.
 SANITIZED_TIMEOUTS = "--test_timeout=180,600,1800,3600"
 
 # All parts that have threads: the worker, the log, name lookups, the data folder, the datastores.
-THREADED = ["//tests/unit/agent/...", "//tests/unit/runtime:all", "//tests/unit/store/...",
-            "//tests/store/..."]
+THREADED = ["//tests/unit/agent/...", "//tests/unit/member/...", "//tests/unit/runtime:all",
+            "//tests/unit/store/...", "//tests/store/..."]
 
 WITH_RAPIDCHECK: dict[str, tuple[Need, ...]] = {"//tests/property/...": (needs.RAPIDCHECK,)}
 WITH_SERVERS: dict[str, tuple[Need, ...]] = dict.fromkeys([
