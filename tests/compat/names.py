@@ -1,5 +1,6 @@
-"""The names that users write into their programs: of the command line, the client, errors."""
+"""The names that users write into their programs: of the command line, the clients, errors."""
 
+import json
 import re
 import subprocess
 from pathlib import Path
@@ -61,5 +62,18 @@ def of_errors(source: Path) -> Facts:
     return {"causes of errors": set(re.findall(r'ErrorCode k\w+\{\s*"(\w+)"', "".join(texts)))}
 
 
+def of_openapi(source: Path) -> Facts:
+    """The names that generators give to functions, classes and types."""
+    file = source / "src/manual/openapi.json"
+    if not file.exists():  # before 0.10.0
+        return {}
+    description = json.loads(file.read_text())
+    operations = {f"{method.upper()} {path} {each['tags'][0]} {each['operationId']}"
+                  for path, methods in description["paths"].items()
+                  for method, each in methods.items()}
+    return {"OpenAPI operations": operations,
+            "OpenAPI schemas": set(description["components"]["schemas"])}
+
+
 def of_all(program: str, source: Path) -> Facts:
-    return of_program(program) | of_client(source) | of_errors(source)
+    return of_program(program) | of_client(source) | of_errors(source) | of_openapi(source)

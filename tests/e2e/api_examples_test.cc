@@ -291,6 +291,8 @@ TEST_F(ApiExamples, AreReal) {
     ASSERT_TRUE(shown_json.is_structured()) << example.answer;
     ASSERT_TRUE(real_json.is_structured()) << real;
     EXPECT_EQ(Invented(shown_json, real_json), "");
+    // The OpenAPI standard defines these fields, and tests/js/openapi checks them against it.
+    if (example.target == "/v1/openapi.json") continue;
     EXPECT_EQ(reference.Lacking(reference.SectionOf(example), real_json), "");
   }
   EXPECT_EQ(agent().WaitExit(kSoon), 0) << "the last request is the leave";

@@ -15,6 +15,10 @@ class Route:
     parameters: list[str]
     summary: str
 
+    @property
+    def needs(self) -> str:
+        return "Needs no right." if self.right == "none" else f"Needs the right `{self.right}`."
+
 
 @dataclasses.dataclass(frozen=True)
 class Field:

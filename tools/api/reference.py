@@ -40,6 +40,11 @@ class Sources:
                        "".join(map(Path.read_text, meanings)))
 
 
+def bodies_of(entry: dict[str, Any]) -> dict[str, str]:
+    """The type of a route's answer, by its media type."""
+    return entry["body"] if "body" in entry else {"application/json": entry["answer"]}
+
+
 def _link(title: str, text: str) -> str:
     anchor = re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-")
     return f"[{text}](#{anchor})"
@@ -104,27 +109,31 @@ class Reference:
             raise Mistake(f"meanings.toml names the struct {struct}, which the schema lacks")
         return _table([head, "type", "meaning"], list(self.rows(struct)))
 
-    def parameters(self, route: Route, own: dict[str, str]) -> list[list[str]]:
+    def parameters(self, route: Route, own: dict[str, str]) -> dict[str, str]:
         names = (["{name}"] if "{name}" in route.name else []) + route.parameters
         meanings = self.table["parameter"] | own
         for name in [*names, *own]:
             if name not in names or name not in meanings:
                 raise Mistake(f"only one of routes.cc and meanings.toml has the parameter '{name}' "
                               f"of {route.name}: add it there, or remove it")
-        return [[f"`{name}`", meanings[name]] for name in names]
+        return {name: meanings[name] for name in names}
 
     def route(self, name: str, entry: dict[str, Any]) -> Iterator[str]:
         route = self.routes[name]
-        right = "no right" if route.right == "none" else f"the right `{route.right}`"
         yield f"### {name}"
-        yield _prose(f"{route.summary[0].upper()}{route.summary[1:]}. Needs {right}. "
+        yield _prose(f"{route.summary[0].upper()}{route.summary[1:]}. {route.needs} "
                      + entry.get("note", ""))
-        if rows := self.parameters(route, entry.get("parameter", {})):
-            yield _table(["parameter", "meaning"], rows)
+        if meanings := self.parameters(route, entry.get("parameter", {})):
+            yield _table(["parameter", "meaning"],
+                         [[f"`{each}`", meaning] for each, meaning in meanings.items()])
         if "request" in entry:
             yield self.fields(entry["request"], "request field")
-        if "answer" not in entry and "answer_is" not in entry:
-            raise Mistake(f"{name} has no answer in meanings.toml: add `answer` or `answer_is`")
+        if "answer" not in entry and not {"answer_is", "body"} <= entry.keys():
+            raise Mistake(f"{name} has no answer in meanings.toml: add `answer`, or `answer_is` "
+                          "and `body`")
+        # The page describes these in words.
+        for kind in [*bodies_of(entry).values(), entry.get("error", "")]:
+            self.shown.update(self.table["union"].get(kind, {}).get("of", [kind]))
         if "answer_is" in entry:
             yield _prose(f"The response is {entry['answer_is']}.")
         if "answer" in entry:

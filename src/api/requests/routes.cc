@@ -3,7 +3,9 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/cord.h"
 #include "absl/strings/str_split.h"
+#include "src/api/openapi/description.h"
 #include "src/api/schema/schema.h"
 #include "src/base/strings.h"
 
@@ -21,6 +23,11 @@ Outcome ListRoutes(Context&, Call&) {
     row.summary = route.summary;
   }
   return MakeReply(std::move(answer));
+}
+
+// The answer points into the constant, so a slow client holds no copy of it.
+Outcome DescribeRoutes(Context&, Call&) {
+  return Reply{.body = absl::MakeCordFromExternal(ToAbsl(OpenApiDescription()), [] {})};
 }
 
 constexpr Route kRoutes[] = {
@@ -86,6 +93,8 @@ constexpr Route kRoutes[] = {
     {"GET", "/v1/health/live", Right::kNone, "", ShowLive, "answers while the agent runs"},
     {"GET", "/v1/health/ready", Right::kNone, "", ShowReady,
      "says whether this host has joined and sees enough members"},
+    {"GET", "/v1/openapi.json", Right::kRead, "", DescribeRoutes,
+     "describes all routes in OpenAPI 3.1"},
     {"GET", "/metrics", Right::kRead, "", ShowMetrics, "shows metrics for Prometheus"},
     {"GET", "/", Right::kNone, "at span by", ShowPage, "shows the cluster in a browser"},
     {"GET", "/page/{name}", Right::kNone, "", ShowPage, "returns a file of that page"},

@@ -3,6 +3,7 @@
 import json
 import re
 
+from disks import USER
 from reader import after
 from reader import before
 
@@ -52,6 +53,11 @@ def the_stream_is_open(page):
 def the_reader_gets_the_event(page):
     assert answers(page)[0]["received"] == 3, page.output
     page.job(STREAM, page.web1).expect('"payload":"user:7"')
+
+
+@after("> openapi.json")
+def the_package_has_the_same_file(page):
+    page.web1.run(f"cmp /home/{USER}/openapi.json /usr/share/doc/muster/manual/openapi.json")
 
 
 @before("update=1")

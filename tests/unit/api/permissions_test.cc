@@ -38,6 +38,7 @@ const std::map<std::string, Right> kNeeded = {
     {"GET /", Right::kNone},
     {"GET /page/{name}", Right::kNone},
     {"GET /v1", Right::kRead},
+    {"GET /v1/openapi.json", Right::kRead},
     {"GET /v1/members", Right::kRead},
     {"GET /v1/members/{name}", Right::kRead},
     {"DELETE /v1/members/{name}", Right::kOperate},

@@ -1,0 +1,192 @@
+// Real responses match the description. The tests are one story: n1 and n2 run, n3 and n4 fail.
+
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+
+import { until } from '../../../tools/examples/testing/cluster.js';
+import { startAgents, TOKENS } from './agents.js';
+import { DescribedApi, expectMatch } from './described.js';
+
+const LINES = 'application/jsonl';
+const PATIENCE = { timeout: 60_000 };
+
+let cluster;
+let api;
+let routes; // as the agent's own table has them
+
+before(async () => {
+  let url;
+  ({ cluster, url } = await startAgents(['a', 'a', 'b', 'b']));
+  api = await DescribedApi.read(url, TOKENS.operate);
+  ({ routes } = await api.call('listRoutes'));
+  await until('each host has a row', async () => (await api.call('listPresence')).rows[3]);
+  await Promise.all([cluster.kill(3), cluster.kill(4)]);
+  await until('two members have failed',
+    async () => (await api.call('listMembers', { status: ['failed', 'left'] })).members[1]);
+});
+
+after(() => cluster?.stop());
+
+async function next(items) {
+  return (await items.next()).value;
+}
+
+async function revalidate(id, values = {}) {
+  await api.call(id, { ...values, 'If-None-Match': 'W/"0"' });
+  await api.call(id, { ...values, 'If-None-Match': '*', expect: 304 });
+}
+
+// Tries both ways to ask for a change.
+async function follow(id, values = {}) {
+  const { headers } = await api.respond(id, values);
+  await api.call(id, { ...values, wait: '1ms', index: headers.get('Muster-Version') });
+  await revalidate(id, values);
+}
+
+test('the description has the routes of the agent, with their parameters and rights', () => {
+  const described = [...api.operations.values()].map(({ method, path, parameters, security }) => [
+    `${method} ${path}`, security[0]?.token[0] ?? 'none',
+    parameters.filter((each) => each.in === 'query').map(({ name }) => name)]);
+  const real = routes.map((each) => [`${each.method} ${each.path}`, each.right, each.parameters]);
+  assert.deepEqual(described.sort(), real.sort());
+});
+
+test('a wrong type, a missing field and an unknown field are found', async () => {
+  const { schema } = api.operations.get('listMembers').responses[200].content['application/json'];
+  const real = await api.call('listMembers');
+  const members = [{ ...real.members[0], extra: 1 }];
+  for (const change of [{ version: 1 }, { version: 'a' }, { self: undefined }, { members }]) {
+    assert.throws(() => expectMatch(schema, { ...real, ...change }), /does not match/);
+  }
+});
+
+test('members', PATIENCE, async () => {
+  const filter = { status: ['alive', 'failed'], tag: ['role', 'zone=a'], name: 'n*', limit: 1 };
+  const { next_cursor: cursor } = await api.call('listMembers', filter);
+  const { members } = await api.call('listMembers', { ...filter, cursor });
+  assert.deepEqual(members.map(({ name }) => name), ['n2']);
+  await follow('listMembers');
+  for (const name of ['n2', 'n3']) {
+    await follow('getMember', { name });
+    await api.call('explainMember', { name });
+  }
+  await api.call('pingMember', { name: 'n2' });
+  await api.call('checkReachability', { timeout: '5s' });
+  await api.call('getClusterStatus', { timeout: '5s' });
+});
+
+test('this agent', PATIENCE, async () => {
+  await follow('getStatus');
+  await api.call('getLiveness');
+  await api.call('getReadiness');
+  await api.call('runDoctor');
+  await api.call('setTags', { body: { tags: { rack: 'r7' }, remove: [] } });
+  await api.call('setAway', { body: { duration: '5m' } });
+  await api.call('getMember', { name: 'n1' });
+  assert.equal((await api.call('getReadiness', { expect: 503 })).ready, false);
+  await api.call('setAway', { body: { duration: '0s' } });
+  const addresses = [cluster.ip(2), cluster.ip(3)];
+  const { results } = await api.call('joinCluster', { body: { addresses } });
+  assert.equal(results.filter(({ problem }) => problem).length, 1);
+  await api.call('reloadAgent');
+});
+
+test('services', PATIENCE, async () => {
+  const name = 'web:8080';
+  await api.call('putService', { name, body: { tags: { v: '2' } } });
+  await api.call('putService', { name, update: true, body: { status: 'up' } });
+  const held = await api.call('putService', { name: 'a:80', hold: true, notices: true, body: {} });
+  assert.equal((await next(held)).service, 'a');
+  await held.return();
+  const choice = { tag: ['v=2'], near: true, near_min: 1 };
+  const { services } = await api.call('listServices',
+    { name: 'web', status: ['up', 'draining'], member: 'n1', ...choice });
+  assert.equal(services.length, 1);
+  await follow('listServices');
+  assert.equal((await api.call('listPrometheusTargets', { service: 'web', ...choice })).length, 1);
+  await revalidate('listPrometheusTargets');
+  await api.call('getOwner', { name: 'user/7' });
+  await api.call('getOwner', { name: 'user/7', service: 'web', ...choice });
+  assert.equal((await api.call('getOwner', { name: 'a', service: 'none' })).member, null);
+  await api.call('removeService', { name, address: '' });
+});
+
+test('events', PATIENCE, async () => {
+  await api.call('sendEvent', { body: { name: 'a', payload: 'b', wait: 'all', timeout: '5s' } });
+  const retained = { name: 'last', key: 'k', retain: true, payload_base64: '/w==' };
+  await api.call('sendEvents', { body: { events: [retained] } });
+  assert.equal((await api.call('listRetainedEvents', { name: '*' })).events.length, 1);
+  let id;
+  for (const way of [{ accept: LINES, cursor: 'c', from_start: true }, { since: '1h' }]) {
+    const types = new Set();
+    for await (const event of await api.call('streamEvents', way)) {
+      types.add(event.type);
+      ({ id } = event);
+      if (event.name === retained.name) break;
+    }
+    for (const type of ['hello', 'member.failed', 'service.up', 'user']) assert.ok(types.has(type));
+  }
+  const resume = { type: ['user', 'member.failed'], name: '*', accept: 'text/event-stream' };
+  for (const [last, type] of [[id, 'hello'], ['999999-1', 'reset']]) {
+    const events = await api.call('streamEvents', { ...resume, 'Last-Event-ID': last });
+    assert.equal((await next(events)).type, type);
+    await events.return();
+  }
+  assert.ok((await api.call('listHistory')).length > 0);
+  await api.call('listHistory',
+    { since: '1h', until: '0s', name: 'n*', type: ['member.failed', 'member.left'], limit: 5 });
+  await api.call('setCursor', { name: 'c', body: { after: id } });
+  await until('the cursor has no reader',
+    async () => (await api.call('listCursors', { name: 'c' })).cursors[0].readers === 0);
+  await api.call('removeCursors', { name: 'c' });
+});
+
+test('queries', PATIENCE, async () => {
+  const queries = await api.call('streamQueries', { name: 'version' });
+  assert.equal((await next(queries)).type, 'hello');
+  const answer = async (body) => api.call('answerQuery', { name: (await next(queries)).id, body });
+  const body = { name: 'version', members: ['n1', 'n2', 'n3'], timeout: '20s' };
+  const [whole] = await Promise.all([api.call('sendQuery', { body }), answer({ payload: '1' })]);
+  assert.deepEqual(whole.results.map(({ result }) => result), ['answered', 'no_handler', 'gone']);
+  const lines = await api.call('sendQuery', { body, stream: true });
+  await answer({ error: 'broken', exit_code: 3 });
+  let last;
+  for await (last of lines);
+  assert.equal(last.asked, 3);
+  await queries.return();
+});
+
+test('the metrics, the page and the description itself', PATIENCE, async () => {
+  assert.match(await api.call('getMetrics'), /muster_members/);
+  await api.call('getPage', { at: '2026-01-01T00:00:00Z', span: '1h', by: 'zone' });
+  for (const name of ['page.js', 'page.css', 'page.html']) await api.call('getPageFile', { name });
+  await api.call('getOpenApi');
+});
+
+test('errors', PATIENCE, async () => {
+  await api.call('listMembers', { status: ['odd'], expect: 400 });
+  await api.call('reloadAgent', { token: TOKENS.use, expect: 403 });
+  await api.call('getMember', { name: 'nobody', expect: 404 });
+  await api.call('streamEvents', { accept: LINES, 'Last-Event-ID': '999999-1', expect: 404 });
+  const events = [{ name: 'a' }, { name: '?' }];
+  assert.equal((await api.call('sendEvents', { body: { events }, expect: 400 })).ids.length, 1);
+  await api.call('sendEvents', { body: { events }, token: TOKENS.read, expect: 403 });
+});
+
+test('the datastore, keys, and the end of members', PATIENCE, async () => {
+  await api.call('listKeys');
+  await api.call('removePresence', { name: 'n3' });
+  await api.call('forceLeave', { name: 'n*', prune: true, evict: false });
+  await api.call('changeKeys', { body: { action: 'add', force: true } });
+  const { started } = await api.call('getStatus');
+  await api.call('restartAgent');
+  await until('the agent is back', async () => {
+    const status = await api.call('getStatus').catch(() => ({ started }));
+    return status.started !== started && status.ready;
+  });
+  await api.call('leaveCluster');
+});
+
+test('each route was tried, with each parameter and each media type', () => {
+  assert.deepEqual([...api.untried], []);
+});
