@@ -190,6 +190,7 @@ TEST_F(QueriesTest, AMemberThatIsRolledBackGetsNoMorePieces) {
   Tap();
   while (!queries().is_over(query)) {
     std::vector<bool> is_old;
+    is_old.reserve(kMembers);
     for (int host = 0; host < kMembers; ++host) {
       is_old.push_back(cluster_->ViewOf(0, cluster_->node(host).id())->level() < wire::kOwnLevel);
     }

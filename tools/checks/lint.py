@@ -131,6 +131,8 @@ class ClangTidy:
                          "-xc++", *self.options, "-I."]
             command = ["clang-tidy", "--quiet", f"--config-file={TOP}/.clang-tidy", *arguments,
                        "-isystem", self.generated]
+            if path in alone:  # the users of a header's names are elsewhere
+                command.insert(1, "--checks=-misc-unused-using-decls")
             yield Run(command, path, self.memory(arguments, path))
 
 

@@ -12,7 +12,7 @@ namespace {
 
 using QueryStatus = core::QueryResult::Status;
 
-void SetQueryPayload(std::string bytes, auto* answer) {
+void SetQueryPayload(std::string&& bytes, auto* answer) {
   if (IsUtf8(bytes)) {
     answer->payload = std::move(bytes);
   } else {

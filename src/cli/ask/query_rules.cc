@@ -67,7 +67,8 @@ Outcome ConcludeQuery(int64_t asked, int64_t answered, bool timed_out,
   for (const auto& [result, names] : unanswered) {
     facts.push_back(result + ": " + ListNames(names, kUnansweredNamesMax));
     const std::string remedy = RemedyOfResult(result, std::ranges::min(names, NaturalLess));
-    if (!remedy.empty()) remedies.push_back((unanswered.size() > 1 ? result + ": " : "") + remedy);
+    if (!remedy.empty())
+      remedies.push_back(unanswered.size() > 1 ? absl::StrCat(result, ": ", remedy) : remedy);
   }
   return Failure{
       timed_out ? errors::kTimedOut : errors::kNotAllAnswered,

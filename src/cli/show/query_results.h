@@ -30,7 +30,7 @@ class QueryResults {
     std::string detail;
     std::string bytes;  // a text has lost its last line end
     bool is_binary = false;
-    auto operator<=>(const Said&) const = default;
+    auto operator<=>(const Said&) const = default;  // NOLINT(modernize-use-nullptr): a false find
   };
 
  private:

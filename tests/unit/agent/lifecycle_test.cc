@@ -27,8 +27,8 @@ class SteppedAgent : public Lifecycle::Steps {
   }
   // False: no step of a restart waits.
   bool EndStep() {
-    if (waiting == nullptr) return false;
-    std::exchange(waiting, nullptr)();
+    if (waiting_ == nullptr) return false;
+    std::exchange(waiting_, nullptr)();
     return true;
   }
   void EndAllSteps() {
@@ -36,14 +36,14 @@ class SteppedAgent : public Lifecycle::Steps {
     }
   }
   void EndLeave() {
-    if (!is_leaving || std::exchange(has_left, true)) return;
+    if (!is_leaving_ || std::exchange(has_left_, true)) return;
     lifecycle.OnLeft();
-    if (api_knows_leave) lifecycle.Stop(ExitCode::kOk);
+    if (api_knows_leave_) lifecycle.Stop(ExitCode::kOk);
   }
   // As POST /v1/leave. The API serves open connections until it is handed over.
   void LeaveByApi() {
-    api_knows_leave = !is_leaving && !is_api_closed;
-    is_leaving = true;
+    api_knows_leave_ = !is_leaving_ && !is_api_closed_;
+    is_leaving_ = true;
   }
   size_t Count(const char* call) const {
     return static_cast<size_t>(std::count(calls.begin(), calls.end(), call));
@@ -56,12 +56,12 @@ class SteppedAgent : public Lifecycle::Steps {
     Begin("identity", [this, saved] { saved(disk); });
   }
   void HandOverApi(Lifecycle::Then then) override {
-    is_api_closed = true;
+    is_api_closed_ = true;
     Begin("hand over", std::move(then));
   }
   bool ChangesCluster() override { return changes_cluster; }
   bool LeaveOldCluster() override {
-    is_leaving = true;
+    is_leaving_ = true;
     Begin("leave old", [this] { EndLeave(); });
     return true;
   }
@@ -69,16 +69,16 @@ class SteppedAgent : public Lifecycle::Steps {
   void ReplaceProgram() override { calls.emplace_back("replace"); }
   absl::Status ReopenApi() override {
     calls.emplace_back("reopen");
-    is_api_closed = false;
+    is_api_closed_ = false;
     return reopening;
   }
-  bool is_member_leaving() const override { return is_leaving; }
-  void Leave(int /*signal*/) override { is_leaving = true; }
+  bool is_member_leaving() const override { return is_leaving_; }
+  void Leave(int /*signal*/) override { is_leaving_ = true; }
   void BeginStop(bool /*was_leaving*/) override {
-    if (!calls.empty() && calls.back() == "try") waiting = nullptr;
+    if (!calls.empty() && calls.back() == "try") waiting_ = nullptr;
   }
   void Close() override {
-    EXPECT_FALSE(is_api_closed);
+    EXPECT_FALSE(is_api_closed_);
     calls.emplace_back("close");
   }
   void ExitAtOnce(ExitCode exit_code) override { exited = exit_code; }
@@ -94,11 +94,11 @@ class SteppedAgent : public Lifecycle::Steps {
  private:
   void Begin(const char* call, Lifecycle::Then then) {
     calls.emplace_back(call);
-    waiting = std::move(then);
+    waiting_ = std::move(then);
   }
 
-  Lifecycle::Then waiting;
-  bool is_leaving = false, has_left = false, is_api_closed = false, api_knows_leave = false;
+  Lifecycle::Then waiting_;
+  bool is_leaving_ = false, has_left_ = false, is_api_closed_ = false, api_knows_leave_ = false;
 };
 
 TEST(LifecycleTest, RestartsStepByStepAndRunsOnIfTheProgramIsNotReplaced) {

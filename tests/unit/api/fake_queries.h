@@ -26,7 +26,8 @@ class FakeQueries : public Queries {
   };
   struct Taker {
     struct {
-      NameFilter Matches;
+      NameFilter filter;
+      bool Matches(std::string_view text) const { return filter(text); }
     } name;
     std::function<void(const Incoming&)> take;
     std::weak_ptr<void> handle;
