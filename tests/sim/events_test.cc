@@ -149,6 +149,32 @@ TEST_F(EventsTest, TheFirstGapOfASenderAlsoCoversItsEarlierRuns) {
   EXPECT_TRUE(Seen(3)[0].starts_with("gap 1-1 ")) << Seen(3)[0];
 }
 
+TEST_F(EventsTest, ANewMemberDoesNotCallTheEventsBetweenItsValuesLost) {
+  Start(3);
+  ASSERT_TRUE(Send(0, "first", "a").status.ok());
+  ASSERT_TRUE(Agree(Duration::Seconds(1)));
+  cluster_.RunFor(Duration::Seconds(1));
+  cluster_.faults().Crash(2);
+  ASSERT_TRUE(Send(0, "between").status.ok());
+  ASSERT_TRUE(Send(0, "last", "b").status.ok());
+  cluster_.RunFor(Duration::Seconds(5));
+  const int fresh = cluster_.AddHost("fresh");
+  cluster_.config(fresh).seeds = {DefaultAddress(0)};
+  cluster_.Start(fresh);
+  cluster_.RunFor(Duration::Seconds(5));
+  ASSERT_EQ(cluster_.events().port(fresh).retained().size(), 2u);
+  for (const int host : {0, 1}) {
+    cluster_.faults().Crash(host);
+    cluster_.config(host).seeds = {DefaultAddress(fresh)};
+  }
+  cluster_.config(2).seeds = {DefaultAddress(fresh)};
+  cluster_.faults().Restart(2, {});
+  cluster_.RunFor(Duration::Seconds(60));
+  cluster_.faults().Restart(1, {});
+  cluster_.RunFor(Duration::Seconds(5));
+  EXPECT_EQ(Seen(2), (Lines{"first", "between", "last"}));
+}
+
 // The sender loses its disk, and no other member has one of its events. Host 3 is away meanwhile.
 class LostEventTest : public EventsTest {
  protected:

@@ -13,6 +13,17 @@ namespace {
 // Ages are rounded, and grow by the time on the way.
 constexpr Duration kSlack = Duration::Seconds(1);
 
+// Whether this member has waited for the events that it lacks before `later`. It wants all events
+// of a sender after one that was sent during its run. An older event proves nothing: a new member
+// fetches old values, but not the events between them.
+bool HasWaitedBefore(const UserEvent& later, const History& history, TimePoint started) {
+  for (UserEventRef event = history.After(later.sender, Sequence());
+       event->sequence < later.sequence; event = history.After(later.sender, event->sequence)) {
+    if (event->sent_at >= started) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 void Pulls::Want(const Mark& mark, const HostId& holder, bool is_of_burst) {
@@ -277,8 +288,7 @@ void Supplier::OnPull(const Source& source, const Pull& pull) {
 void Supplier::ShowWayOn(const Source& source, const Pull& pull, None* none) {
   UserEventRef later = stores_.history.After(pull.subject, pull.after);
   if (later == nullptr || later->sequence > stores_.marks.LatestOf(pull.subject)) return;
-  if (stores_.history.After(pull.subject, Sequence()) != later) {
-    // We have events from before the hole, so we have waited for it, and given up.
+  if (HasWaitedBefore(*later, stores_.history, turn_.started)) {
     none->lost = later->previous;
     none->since = later->sent_at;
     return;
