@@ -204,6 +204,23 @@ TEST_F(SealedTest, ADatagramThatNeverArrivedIsWorthlessAfterADay) {
   EXPECT_EQ(cluster_.host(0).questions, 0u);
 }
 
+TEST_F(SealedTest, ANewHostAtAnOldAddressOpensDatagramsBeforeItHasSentAny) {
+  StartAll();
+  cluster_.RunFor(Duration::Seconds(10));
+  // Host 2 hears of the new host only from others.
+  cluster_.network().SetFilter([](int from, int to, Transports transport, std::string_view) {
+    return from == 4 && to == 2 && transport == kUdp;
+  });
+  cluster_.faults().Restart(4, {.lost_disk = true, .no_seeds = false, .address = Address()});
+  const HostId fresh = cluster_.host(4).disk().id;
+  ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.node(2).member(fresh) != nullptr; },
+                                Duration::Seconds(30)));
+  const uint64_t before = cluster_.host(4).questions;
+  cluster_.events().Ask(2, "use 1a2b3c4d", false);
+  cluster_.RunFor(Duration::Seconds(1));
+  EXPECT_EQ(cluster_.host(4).questions, before + 1);
+}
+
 TEST_F(SealedTest, ASecretTravelsInNoDatagram) {
   StartAll();
   cluster_.RunFor(Duration::Seconds(5));

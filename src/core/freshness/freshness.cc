@@ -71,6 +71,8 @@ const MemberView* Freshness::MemberAt(const Address& address) {
 
 void Freshness::Label(const Address* to, wire::Packet* packet) {
   packet->for_run = packet->from_run = 0;
+  const bool is_ping = packet->type == wire::PacketType::kPing;
+  if (!is_ping) packet->target_prefix = 0;
   // An ack is no larger than the ping of an older version.
   const bool is_direct_ack = packet->type == wire::PacketType::kAck && packet->target.is_zero();
   if (is_direct_ack && askers_run_ == 0) return;
@@ -83,7 +85,11 @@ void Freshness::Label(const Address* to, wire::Packet* packet) {
   }
   const MemberView* receiver =
       packet->target_prefix != 0 ? view_.Find({packet->target_prefix, 0}) : MemberAt(*to);
-  if (receiver != nullptr) packet->for_run = RunOf(receiver->id(), receiver->attributes().boot);
+  if (receiver == nullptr) return;
+  packet->for_run = RunOf(receiver->id(), receiver->attributes().boot);
+  // The host seals for this id; only a ping also carries it. Without an id, the host takes the last
+  // sender from that address, which may have been replaced since.
+  if (!is_ping) packet->target_prefix = receiver->id().hi;
 }
 
 }  // namespace muster::core
