@@ -88,11 +88,11 @@ class ServiceCheckTest : public testing::Test {
                                             });
     EXPECT_TRUE(results_.empty()) << "a result within the constructor";
   }
-  // The next result.
+  // The next result. More may have come behind it.
   std::string Next() {
     const size_t before = results_.size();
     EXPECT_TRUE(loop_.RunUntil([&] { return results_.size() > before; }));
-    return results_.empty() ? "no result" : results_.back();
+    return results_.size() > before ? results_[before] : "no result";
   }
 
   Loop loop_;
@@ -142,10 +142,14 @@ TEST_F(ServiceCheckTest, HttpWantsAGoodStatus) {
 TEST_F(ServiceCheckTest, ACheckThatHangsHasFailedAndNeverOverlapsItself) {
   const Listener listener(&loop_, "");
   Start("http:/health", listener.address);
-  EXPECT_EQ(Next(), "no answer within 1.000s");
-  EXPECT_EQ(listener.connections(), 1u);
-  EXPECT_EQ(Next(), "no answer within 1.000s");
-  EXPECT_EQ(listener.connections(), 2u);
+  // The next try can begin right after a result. So this looks after each turn of the loop.
+  bool has_overlapped = false;
+  EXPECT_TRUE(loop_.RunUntil([&] {
+    has_overlapped |= listener.connections() > results_.size() + 1;
+    return results_.size() >= 2 && listener.connections() >= 2;
+  }));
+  EXPECT_FALSE(has_overlapped);
+  for (const std::string& result : results_) EXPECT_EQ(result, "no answer within 1.000s");
 }
 
 TEST_F(ServiceCheckTest, ACommandSaysItByItsExitCode) {
