@@ -1,4 +1,4 @@
-"""Which files differ from the last release. The slowest checks look only at these."""
+"""Which files differ from policy.LAST_CHECKED. The slowest checks look only at these."""
 
 import os
 import subprocess
@@ -7,16 +7,16 @@ from collections.abc import Iterable
 from checks import policy
 
 
-def since_release(top: str, settings: Iterable[str] = ()) -> set[str] | None:
+def since_check(top: str, settings: Iterable[str] = ()) -> set[str] | None:
     """The paths that have changed or are new, also those that are not committed.
 
-    None means that all files must be checked: the clone lacks the release, or one of the check's
+    None means that all files must be checked: the clone lacks that commit, or one of the check's
     own `settings` files has changed, or MUSTER_ALL_FILES is set.
     """
     if os.environ.get("MUSTER_ALL_FILES"):
         return None
     paths: set[str] = set()
-    for command in (["diff", "--name-only", "-z", policy.LAST_RELEASE, "--"],
+    for command in (["diff", "--name-only", "-z", policy.LAST_CHECKED, "--"],
                     ["ls-files", "--others", "--exclude-standard", "-z"]):
         done = subprocess.run(["git", "-c", f"safe.directory={top}", *command], cwd=top, text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)

@@ -98,7 +98,7 @@ class Suite:
     def _targets(self, work: Bazel) -> list[str]:
         if self._patterns:
             return self._patterns
-        if work.only_changed and (changed := changes.since_release(TOP)) is not None:
+        if work.only_changed and (changed := changes.since_check(TOP)) is not None:
             return [f"//{package}:all" for package in changes.packages(TOP, changed)]
         return [*work.targets, *(f"-{pattern}" for pattern, needed in work.optional.items()
                                  if not self._can_run(pattern, needed))]

@@ -131,7 +131,7 @@ class Changes(unittest.TestCase):
     def setUp(self):
         self.top = self.enterContext(tempfile.TemporaryDirectory())
         self.enterContext(mock.patch.dict(os.environ, MUSTER_ALL_FILES=""))
-        self.enterContext(mock.patch.object(policy, "LAST_RELEASE", "release"))
+        self.enterContext(mock.patch.object(policy, "LAST_CHECKED", "release"))
         self.sh("git init -q; mkdir -p src/a/inner src/b src/c; git config user.name test\n"
                 "git config user.email test@localhost\n"
                 "touch rules src/a/BUILD.bazel src/b/BUILD.bazel src/c/BUILD.bazel src/b/b.cc\n"
@@ -142,14 +142,14 @@ class Changes(unittest.TestCase):
 
     def test_committed_and_new_files_count(self):
         self.sh("echo 1 > src/b/b.cc; git commit -qam second; touch src/a/inner/a.h src/c/c.md")
-        changed = changes.since_release(self.top, ["rules"])
+        changed = changes.since_check(self.top, ["rules"])
         self.assertEqual(changed, {"src/b/b.cc", "src/a/inner/a.h", "src/c/c.md"})
         self.assertEqual(changes.packages(self.top, changed), ["src/a", "src/b"])
 
     def test_new_rules_are_checked_on_all_files(self):
         self.sh("echo 1 > rules")
-        self.assertIsNone(changes.since_release(self.top, ["rules"]))
+        self.assertIsNone(changes.since_check(self.top, ["rules"]))
 
-    def test_without_the_release_all_files_are_checked(self):
+    def test_without_that_commit_all_files_are_checked(self):
         self.sh("git tag -d release >/dev/null")
-        self.assertIsNone(changes.since_release(self.top))
+        self.assertIsNone(changes.since_check(self.top))
