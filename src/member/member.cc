@@ -68,7 +68,7 @@ absl::Status Member::Bind(const std::function<Hooks()>& make_hooks) {
   Hooks hooks = make_hooks();
   services_ = std::make_unique<ServiceKeeper>(ServiceKeeper::Options{
       &folder_, identity_->record.id(), first_address_, std::move(hooks.on_service_change),
-      std::move(hooks.on_services_moved)});
+      std::move(hooks.on_services_moved), settings_.serves_host});
   core::asking::Port* asking = nullptr;
   core::asking::QueryPort* queries = nullptr;
   config.start.guests = {core::events::MakeGuest(std::move(hooks.user_events), &user_events_),

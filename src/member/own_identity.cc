@@ -31,10 +31,20 @@ bool Fits(const wire::Tags& tags) {
   return tags.size() <= wire::limits::kTagsMax && bytes <= wire::limits::kTagBytesMax;
 }
 
+OwnIdentity IdentityInMemory(const std::string& cluster, const wire::Tags& tags) {
+  store::IdentityRecord record;
+  record.key = std::make_shared<const seal::HostKey>(seal::HostKey::Make());
+  record.epoch = 1;
+  record.cluster = cluster;
+  record.tags = tags;
+  return {store::DataFolder::None(), store::IdentityFile(""), std::move(record), absl::OkStatus()};
+}
+
 }  // namespace
 
 absl::StatusOr<OwnIdentity> OpenIdentity(const std::string& folder, const std::string& cluster,
                                          const std::optional<wire::Tags>& tags, int lock) {
+  if (folder.empty()) return IdentityInMemory(cluster, tags.value_or(wire::Tags()));
   MUSTER_ASSIGN_OR_RETURN(store::DataFolder locked, store::DataFolder::Open(folder, lock));
   store::IdentityFile file(folder);
   absl::StatusOr<store::IdentityFile::Loaded> loaded = file.Load();

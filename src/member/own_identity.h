@@ -19,7 +19,7 @@ namespace muster::member {
 
 // The identity of a starting agent, and the data folder that holds it.
 struct OwnIdentity {
-  store::DataFolder folder;  // locked
+  store::DataFolder folder;  // locked, if there is one
   store::IdentityFile file;
   store::IdentityRecord record;  // with the epoch of this start
   absl::Status saved;            // an error if the record is only in memory
@@ -29,7 +29,7 @@ struct OwnIdentity {
 // read-only disk. If the last run was in another cluster, the host keeps its id, but forgets the
 // peers. `tags` are those that flags or config file name. If it is unset, those of the last run
 // stay. Errors have three lines. `lock` is the lock's descriptor if the previous program of this
-// process left it open, else -1.
+// process left it open, else -1. Without a folder, the identity is new and only in memory.
 absl::StatusOr<OwnIdentity> OpenIdentity(const std::string& folder, const std::string& cluster,
                                          const std::optional<wire::Tags>& tags = {}, int lock = -1);
 

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "src/base/error.h"
 #include "src/base/secret_text.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
@@ -185,6 +186,53 @@ absl::Status ResolveCompany(const Config& config, Settings* settings) {
                     "use report (keep running) or exit");
 }
 
+// Checks the rules of the wire format. Other agents check them too, and refuse a member that breaks
+// them.
+absl::Status CheckAttributes(const Settings& settings) {
+  wire::Attributes attributes;
+  attributes.name = settings.name;
+  // Any address will do to check the rest.
+  attributes.address = settings.no_address.ok() ? settings.advertise : *Address::Parse("127.0.0.1");
+  attributes.tags = settings.tags;
+  attributes.boot = 1;
+  attributes.tolerance_ms = static_cast<uint32_t>(settings.options.tolerance.millis());
+  attributes.agent = kVersion;
+  const std::string broken = wire::CheckAttributes(attributes);
+  if (broken.empty()) return absl::OkStatus();
+  return UsageError("other agents would refuse this name, address or tags", broken,
+                    "change the --name, --advertise or --tag that it names");
+}
+
+}  // namespace
+
+absl::Status CheckCount(const char* what, const char* flag, size_t count, size_t limit,
+                        const char* remedy) {
+  if (count <= limit) return absl::OkStatus();
+  return UsageError(absl::StrCat("too many ", what, " ", flag, ": ", count),
+                    absl::StrCat("the limit is ", limit), remedy)
+      .WithSetting(flag);
+}
+
+absl::StatusOr<Duration> ParseTimeSetting(const char* flag, const std::string& value) {
+  Duration parsed;
+  if (ParseDuration(value, &parsed) && parsed > Duration::Zero()) return parsed;
+  return BadSetting(flag, value, "it must be a duration above zero",
+                    "write a number and a unit, for example 500ms, 4s or 2m");
+}
+
+absl::StatusOr<size_t> ParseLogLevel(const std::string& value) {
+  const auto* const level = std::find(kLogLevels.begin(), kLogLevels.end(), value);
+  if (level != kLogLevels.end()) return static_cast<size_t>(level - kLogLevels.begin());
+  return BadSetting("--log-level", value, "there is no such level",
+                    "use debug, info, warning or error");
+}
+
+std::string IpAsWord(const Address& address) {
+  std::string text = address.IpToString();
+  std::replace(text.begin(), text.end(), ':', '-');
+  return text;
+}
+
 absl::Status ResolveTags(const Config& config, Settings* settings) {
   size_t bytes = 0;
   for (const std::string& tag : config.tags) {
@@ -224,46 +272,6 @@ absl::Status ResolveTags(const Config& config, Settings* settings) {
         "remove tags that other hosts do not need");
   }
   return absl::OkStatus();
-}
-
-// Checks the rules of the wire format. Other agents check them too, and refuse a member that breaks
-// them.
-absl::Status CheckAttributes(const Settings& settings) {
-  wire::Attributes attributes;
-  attributes.name = settings.name;
-  // Any address will do to check the rest.
-  attributes.address = settings.no_address.ok() ? settings.advertise : *Address::Parse("127.0.0.1");
-  attributes.tags = settings.tags;
-  attributes.boot = 1;
-  attributes.tolerance_ms = static_cast<uint32_t>(settings.options.tolerance.millis());
-  attributes.agent = kVersion;
-  const std::string broken = wire::CheckAttributes(attributes);
-  if (broken.empty()) return absl::OkStatus();
-  return UsageError("other agents would refuse this name, address or tags", broken,
-                    "change the --name, --advertise or --tag that it names");
-}
-
-}  // namespace
-
-absl::Status CheckCount(const char* what, const char* flag, size_t count, size_t limit,
-                        const char* remedy) {
-  if (count <= limit) return absl::OkStatus();
-  return UsageError(absl::StrCat("too many ", what, " ", flag, ": ", count),
-                    absl::StrCat("the limit is ", limit), remedy)
-      .WithSetting(flag);
-}
-
-absl::StatusOr<Duration> ParseTimeSetting(const char* flag, const std::string& value) {
-  Duration parsed;
-  if (ParseDuration(value, &parsed) && parsed > Duration::Zero()) return parsed;
-  return BadSetting(flag, value, "it must be a duration above zero",
-                    "write a number and a unit, for example 500ms, 4s or 2m");
-}
-
-std::string IpAsWord(const Address& address) {
-  std::string text = address.IpToString();
-  std::replace(text.begin(), text.end(), ':', '-');
-  return text;
 }
 
 absl::Status ResolveJoin(const Config& config, Settings* settings) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <optional>
 #include <string>
@@ -37,9 +38,10 @@ struct Settings {
   bool exit_if_isolated = false;
   wire::Tags tags;               // sorted
   bool keeps_last_tags = false;  // neither flags nor config file speak of tags
-  std::string data_dir;
+  std::string data_dir;          // empty: nothing is kept, and each start is a new member
   KeySettings keys;
   std::vector<ServiceSettings> services;
+  bool serves_host = true;         // as in ServiceKeeper::Options
   std::vector<std::string> notes;  // for the log: values that were chosen automatically
 };
 
@@ -49,7 +51,8 @@ struct Settings {
 std::vector<absl::Status> CheckSettings(const Config& config, const HostFacts& host,
                                         Settings* settings);
 
-// Two of those groups. They do not depend on the host.
+// Three of those groups. They do not depend on the host.
+absl::Status ResolveTags(const Config& config, Settings* settings);
 absl::Status ResolveJoin(const Config& config, Settings* settings);
 absl::Status ResolveTiming(const Config& config, Settings* settings);
 
@@ -62,6 +65,9 @@ inline constexpr size_t kListEntriesMax = 10'000;  // of an option that can be r
 absl::Status CheckCount(const char* what, const char* flag, size_t count, size_t limit,
                         const char* remedy);
 absl::StatusOr<Duration> ParseTimeSetting(const char* flag, const std::string& value);
+inline constexpr std::array<const char*, 4> kLogLevels = {"debug", "info", "warning", "error"};
+// Its place in kLogLevels.
+absl::StatusOr<size_t> ParseLogLevel(const std::string& value);
 // An IP for use in a name or path. IPv6 colons are not allowed there.
 std::string IpAsWord(const Address& address);
 

@@ -265,13 +265,8 @@ absl::StatusOr<dns::Settings> ResolveDns(const Config& config) {
 }
 
 absl::Status ResolveLogging(const Config& config, Settings* settings) {
-  constexpr std::string_view kLevels[] = {"debug", "info", "warning", "error"};  // by LogLevel
-  const auto* const level = std::ranges::find(kLevels, config.log_level);
-  if (level == std::end(kLevels)) {
-    return member::BadSetting("--log-level", config.log_level, "there is no such level",
-                              "use debug, info, warning or error");
-  }
-  settings->log_level = static_cast<LogLevel>(level - kLevels);
+  MUSTER_ASSIGN_OR_RETURN(const size_t level, member::ParseLogLevel(config.log_level));
+  settings->log_level = static_cast<LogLevel>(level);
   if (config.log_format == "json") settings->log_format = LogFormat::kJson;
   if (config.log_format.empty() || config.log_format == "json" || config.log_format == "text") {
     return absl::OkStatus();

@@ -124,6 +124,7 @@ KeptFile::KeptFile(FolderWriter* folder, FolderWriter::File file,
 }
 
 void KeptFile::Save(uint64_t within_ms) {
+  if (folder_.path().empty()) return;
   due_ms_ = std::min(due_ms_, timer_.now_ms() + within_ms);
   Plan();
 }
@@ -144,6 +145,7 @@ void KeptFile::Plan() {
 }
 
 void KeptFile::Write(FolderWriter::Done done) {
+  if (folder_.path().empty()) return done ? done(absl::OkStatus()) : void();
   ++writes_;
   timer_.Stop();
   due_ms_ = kSaved;

@@ -41,6 +41,7 @@ class FolderWriter {
   using Job = std::function<absl::Status()>;  // runs on the thread
   using Done = std::function<void(const absl::Status& written)>;
 
+  // An empty path: there is no folder, and a KeptFile writes nothing.
   FolderWriter(uv_loop_t* loop, std::string path);
 
   uv_loop_t* loop() const { return loop_; }

@@ -79,7 +79,8 @@ std::optional<Encryption> ParseEncryption(std::string_view name) {
 absl::StatusOr<KeySettings> ResolveKeys(const Config& config, const std::string& data_dir) {
   KeySettings settings;
   settings.is_default_file = config.key_file.empty();
-  settings.file = settings.is_default_file ? data_dir + "/keys" : FromUserFolder(config.key_file);
+  settings.file = FromUserFolder(config.key_file);
+  if (settings.is_default_file && !data_dir.empty()) settings.file = data_dir + "/keys";
   settings.encryption = ParseEncryption(config.encryption);
   if (!config.encryption.empty() && !settings.encryption) {
     return BadSetting("--encryption", config.encryption, "there is no such mode",
@@ -89,6 +90,13 @@ absl::StatusOr<KeySettings> ResolveKeys(const Config& config, const std::string&
 }
 
 absl::StatusOr<StartKeys> ReadKeys(const KeySettings& settings) {
+  if (settings.file.empty()) {
+    const Encryption wanted = settings.encryption.value_or(Encryption::kOff);
+    if (wanted == Encryption::kOff) return StartKeys();
+    return UsageError(absl::StrCat("--encryption ", EncryptionName(wanted), " needs a key"),
+                      "there is no key file", "name one with --key-file FILE")
+        .WithSetting("--encryption");
+  }
   seal::KeyId replacement = 0;
   absl::StatusOr<seal::KeyRing> ring =
       ReadKeyFile(settings.file, settings.is_default_file, &replacement);

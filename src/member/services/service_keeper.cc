@@ -64,6 +64,7 @@ void ServiceKeeper::Start(runtime::Driver* driver, const std::vector<ServiceSett
   driver_ = driver;
   publisher_.Attach({port_, [driver](const auto& command) { return driver->Command(command); },
                      [driver] { return driver->node().members().level(); }});
+  if (!options_.serves_host) return;
   const std::string& folder = options_.folder->path();
   absl::StatusOr<SavedServices> saved = ReadServices(folder);
   if (!saved.ok()) {
@@ -99,7 +100,7 @@ void ServiceKeeper::HandleChange(const model::ServiceChange& change) {
   news_.push_back(change);
   if (news_.size() == 1) posts_.Post([this] { Announce(); });
   const model::ServiceInstance& service = change.instance;
-  if (service.member == options_.self) return;
+  if (service.member == options_.self || !options_.serves_host) return;
   SaveServers();
   const core::MemberView* const member = driver_->node().member(service.member);
   if (member == nullptr || service.reason != model::kMemberFailed) return kept_.Forget(service);
@@ -120,7 +121,8 @@ bool ServiceKeeper::IsMissing(const model::ServiceInstance& server) const {
 }
 
 void ServiceKeeper::SaveServers() {
-  if (!is_closing_) server_file_.Save(server_file_.DelayFor(driver_->node().members().size()));
+  if (is_closing_ || !options_.serves_host) return;
+  server_file_.Save(server_file_.DelayFor(driver_->node().members().size()));
 }
 
 // An agent that joins a large cluster learns of thousands of services at once. Its loop must still
@@ -140,7 +142,7 @@ void ServiceKeeper::HandleOwnChange(bool is_urgent) {
   table_.Set(runtime::MonotonicNow(), options_.self, own_.set());
   Plan();
   // Other saves wait, because a service can change its status all the time.
-  file_.Save(is_urgent ? 0 : KeptFile::kPauseMs);
+  if (options_.serves_host) file_.Save(is_urgent ? 0 : KeptFile::kPauseMs);
   // Members that see it leave know that its services are down.
   if (!driver_->node().own_state().is_leaving) publisher_.Publish();
 }
@@ -160,7 +162,7 @@ std::vector<model::Finding> ServiceKeeper::Examine() {
 void ServiceKeeper::Close(bool is_goodbye) {
   is_closing_ = true;
   is_goodbye_ = is_goodbye;
-  if (!own_.saved().services.empty()) file_.Save(0);
+  if (options_.serves_host && !own_.saved().services.empty()) file_.Save(0);
   own_.Close();
   publisher_.Close();
   kept_.Close();

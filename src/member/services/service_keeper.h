@@ -41,6 +41,9 @@ class ServiceKeeper : public model::ServiceDirectory {
     std::function<void(const model::ServiceChange& change)> announce;
     // The same for a change that is no event: of kept servers, or of an address.
     std::function<void()> wake_readers = [] {};
+    // False: the member is inside the only program that it serves. Its services end with it, and no
+    // balancer reads it. So it uses no files, and keeps no servers of missing members.
+    bool serves_host = true;
   };
   explicit ServiceKeeper(Options options);
 

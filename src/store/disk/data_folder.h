@@ -30,6 +30,9 @@ class DataFolder {
   // `taken_over` is the lock's descriptor if the previous program of this process left it open.
   static absl::StatusOr<DataFolder> Open(const std::string& path, int taken_over = -1);
 
+  // For a member without a folder.
+  static DataFolder None() { return {"", -1}; }
+
   const std::string& path() const { return path_; }
   int lock_fd() const { return lock_.get(); }  // stays ours
   // Lets a group reach the socket in the folder, but not list the folder: mode 0710.
