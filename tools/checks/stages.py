@@ -12,7 +12,7 @@ class Bazel:
     targets: list[str]
     options: tuple[str, ...] = ()
     command: str = "test"
-    only_changed: bool = False  # only the packages that differ from the last release
+    only_changed: bool = False  # only the packages that differ from policy.LAST_CHECKED
     as_root: bool = False       # an ordinary user runs the tests in a user namespace
     # Targets that need more than their stage, which can run without them.
     optional: dict[str, tuple[Need, ...]] = dataclasses.field(default_factory=dict)
@@ -48,14 +48,15 @@ FUZZERS = ["//tests/fuzz/..."]
 # Sanitizers watch code that reads bytes from outside, or talks to the system. The core and the
 # simulator are slow under sanitizers, so only the scenarios and the swarm reach their code here.
 SANITIZED = ["//tests/sim:swarm_test", *FUZZERS, *(f"//tests/{folder}/..." for folder in (
-    "unit/agent", "unit/api", "unit/base", "unit/cli", "unit/dns", "unit/member", "unit/runtime",
-    "unit/store", "unit/wire", "scenario", "store"))]
+    "unit/agent", "unit/api", "unit/base", "unit/cli", "unit/dns", "unit/embed", "unit/member",
+    "unit/runtime", "unit/store", "unit/wire", "scenario", "store"))]
 # Sanitizers make tests about three times slower. In seconds, for small to enormous tests.
 SANITIZED_TIMEOUTS = "--test_timeout=180,600,1800,3600"
 
-# All parts that have threads: the worker, the log, name lookups, the data folder, the datastores.
-THREADED = ["//tests/unit/agent/...", "//tests/unit/member/...", "//tests/unit/runtime:all",
-            "//tests/unit/store/...", "//tests/store/..."]
+# All parts that have threads: the worker, the log, name lookups, the data folder, the datastores,
+# the library.
+THREADED = ["//tests/unit/agent/...", "//tests/unit/embed/...", "//tests/unit/member/...",
+            "//tests/unit/runtime:all", "//tests/unit/store/...", "//tests/store/..."]
 
 WITH_RAPIDCHECK: dict[str, tuple[Need, ...]] = {"//tests/property/...": (needs.RAPIDCHECK,)}
 WITH_SERVERS: dict[str, tuple[Need, ...]] = dict.fromkeys([
@@ -82,12 +83,15 @@ STAGES = {
         ["tools/examples/monitoring/test"]), needs.programs("promtool")),
     "api": Stage("the reference of the API fits the sources", Scripts(["tools/api/test"])),
     "dns": Stage("real programs find services by name", Scripts(["tests/dns/run"]), HOSTS),
+    "library": Stage("libmuster beside agents, and in other programs", Scripts(
+        ["tests/library/run"]), HOSTS),
     "package": Stage("Debian package on clean hosts", Scripts(["tools/debian/test"]), HOSTS),
     "page": Stage("the page, in Chromium", Scripts(["tests/page/run"]), HOSTS),
     "manual": Stage("the commands of the manual, on clean hosts", Scripts(
         ["tests/manual/run"]), HOSTS),
     "compat": Stage("released programs beside this one", Scripts(
-        ["tests/compat/run", "tests/life/run --released", "tests/dns/run --released"]), HOSTS),
+        ["tests/compat/run", "tests/life/run --released", "tests/dns/run --released",
+         "tests/library/run --released"]), HOSTS),
     "bazel": Stage("Muster as a dependency of another workspace", Scripts(
         ["tools/bazel/test Bazel4Test"], uses_program=False)),
     "modules": Stage("Bazel 7 and 9, and Muster as a module", Scripts(
@@ -113,8 +117,8 @@ STAGES = {
 
 # These mostly wait, so they run side by side. `life` does not: its agents forgive only a second of
 # silence.
-SIDE_BY_SIDE = [("e2e", "examples", "metrics", "api", "dns"), ("package", "page", "manual"),
-                ("bazel", "modules")]
+SIDE_BY_SIDE = [("e2e", "examples", "metrics", "api", "dns", "library"),
+                ("package", "page", "manual"), ("bazel", "modules")]
 
 # What `tools/test` runs: today's behaviour. `tools/setup test` installs what these need.
 DEFAULT = ["unit", "life", "e2e", "examples", "metrics", "api", "dns"]

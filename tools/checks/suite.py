@@ -122,7 +122,8 @@ class Suite:
     def _build_program(self) -> bool:
         if self._program is None:
             with self._progress.running("the build"):
-                done = subprocess.run([f"{TOP}/tools/build", "//:muster", "//tools/debian:linked"],
+                done = subprocess.run([f"{TOP}/tools/build", "//:muster", "//tools/debian:linked",
+                                       "//src/embed:libmuster.so.0"],
                                       stdout=subprocess.PIPE, text=True)
             folder = done.stdout.strip()
             self._program = {} if done.returncode != 0 else {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "src/base/check.h"
+#include "src/runtime/loop/thread_owner.h"
 
 namespace muster::runtime {
 namespace {
@@ -30,7 +31,11 @@ void Worker::Push(std::function<void()> work, std::function<void()> done, Rank r
   waiting_[rank].push_back({std::move(work), std::move(done)});
   held.unlock();
   wake_.notify_one();
-  const auto serve = [](void* self) { static_cast<Worker*>(self)->Serve(); };
+  const auto serve = [](void* self) {
+    auto* const worker = static_cast<Worker*>(self);
+    thread_owner = worker->owner_;
+    worker->Serve();
+  };
   if (thread_ || uv_thread_create(&thread_.emplace(), serve, this) == 0) return;
   // The system gives us no thread. The loop does this job, and the next one tries again.
   thread_.reset();

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "src/runtime/loop/handle.h"
+#include "src/runtime/loop/thread_owner.h"
 
 namespace muster::runtime {
 
@@ -47,6 +48,7 @@ class Worker {
   void TellEnded();
 
   uv_loop_t* const loop_;
+  void* const owner_ = thread_owner;
   std::optional<uv_thread_t> thread_;
   size_t open_jobs_ = 0;  // until `done` has run
 

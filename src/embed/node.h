@@ -1,0 +1,67 @@
+#pragma once
+
+#include <sys/types.h>
+#include <unistd.h>
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "src/embed/running_member.h"
+#include "src/embed/views.h"
+#include "src/runtime/embedding/loop_thread.h"
+#include "src/runtime/embedding/mailbox.h"
+#include "src/runtime/event_log.h"
+#include "src/runtime/loop/guarded.h"
+
+namespace muster::embed {
+
+// A RunningMember on a thread of its own, and the queue of what it tells the program. Any other
+// thread may call any method. Once the member has stopped, errors are of the kind kCancelled.
+class Node final : private runtime::LogSink {
+ public:
+  static constexpr runtime::Mailbox<Notice>::Limits kQueue = {32'768, size_t{16} << 20};
+
+  static absl::StatusOr<std::shared_ptr<Node>> Open(const std::vector<std::string>& settings);
+  // Stops the member, and waits for its thread. Call it once.
+  static void Close(std::shared_ptr<Node> node);
+  Node();  // only for Open()
+
+  // Both run their argument on the member's thread, and wait for its result.
+  absl::Status Call(const std::function<absl::Status(RunningMember&)>& command);
+  absl::Status Await(const std::function<void(RunningMember&, RunningMember::Done)>& command);
+  absl::Status Leave(int ms);
+
+  int fd() const { return queue_.fd(); }
+  std::optional<Notice> Next(int ms) { return is_in_child() ? std::nullopt : queue_.Take(ms); }
+  uint64_t resets() const { return queue_.overflows(); }
+
+ private:
+  // A child of fork() has this object, but not its thread.
+  bool is_in_child() const { return getpid() != process_; }
+  absl::Status Start(const std::vector<std::string>& texts);
+  void Stop(const Error& why);
+  void Tell(Notice notice, bool is_last = false);
+
+  // ---- runtime::LogSink ----
+  bool Wants(runtime::LogLevel level) const override;
+  void Write(runtime::LogLevel level, std::string_view line) override;
+
+  const pid_t process_ = getpid();
+  std::atomic<size_t> log_level_ = 0;
+  runtime::Mailbox<Notice> queue_;
+  runtime::Guarded<std::optional<absl::Status>> left_;  // the result of the leave
+  runtime::LoopThread thread_;
+  std::unique_ptr<RunningMember> member_;  // only for that thread
+  std::shared_ptr<Node> given_up_;         // itself, if that thread never ends
+};
+
+}  // namespace muster::embed

@@ -1,0 +1,198 @@
+#include "src/embed/results.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdio>
+#include <cstring>
+#include <memory>
+#include <memory_resource>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "src/base/error.h"
+#include "src/member/common/start_failure.h"
+#include "src/member/model/rendezvous.h"
+
+namespace muster::embed {
+namespace {
+
+// A muster_member, and what only muster_owner() reads.
+struct Entry {
+  muster_member shown;
+  model::Rendezvous::Candidate candidate;
+};
+
+// The memory of one result. Its address stands right before what the program gets.
+class Arena {
+ public:
+  template <typename T>
+  T* New(size_t count = 1) {
+    // NOLINTNEXTLINE(bugprone-sizeof-expression): many of them are pointers
+    auto* const first = static_cast<T*>(memory_.allocate(count * sizeof(T), alignof(T)));
+    std::uninitialized_value_construct_n(first, count);
+    return first;
+  }
+  template <typename T>
+  T* NewHead(size_t count = 1) {
+    static_assert(alignof(T) == alignof(void*));
+    // NOLINTNEXTLINE(bugprone-sizeof-expression)
+    void** const words = New<void*>(1 + count * sizeof(T) / sizeof(void*));
+    words[0] = this;
+    auto* const head = static_cast<T*>(static_cast<void*>(words + 1));
+    std::uninitialized_value_construct_n(head, count);
+    return head;
+  }
+  static Arena* Of(const void* head) { return static_cast<Arena* const*>(head)[-1]; }
+
+  const char* Copy(std::string_view text) {
+    char* const copy = New<char>(text.size() + 1);
+    std::copy(text.begin(), text.end(), copy);
+    return copy;
+  }
+  const muster_member* Copy(const Peer& peer) {
+    const char** const tags = New<const char*>(peer.tags.size() + 1);
+    for (size_t i = 0; i < peer.tags.size(); ++i) {
+      tags[i] = Copy(absl::StrCat(peer.tags[i].first, "=", peer.tags[i].second));
+    }
+    auto* const entry = New<Entry>();
+    *entry = {{.id = Copy(peer.candidate.member.ToHex()),
+               .name = Copy(peer.name),
+               .address = peer.address.is_set() ? Copy(peer.address.ToString()) : "",
+               .status = peer.status,
+               .tags = tags,
+               .is_up = peer.is_up ? 1 : 0,
+               .is_self = peer.is_self ? 1 : 0,
+               .zone = Copy(peer.zone)},
+              peer.candidate};
+    return &entry->shown;
+  }
+  muster_event Copy(const Notice& notice) {
+    const UserEvent* const user = notice.user.get();
+    return {.type = notice.type,
+            .member = notice.peer ? Copy(*notice.peer) : nullptr,
+            .detail = Copy(notice.detail),
+            .name = Copy(user == nullptr ? notice.name : user->name),
+            .key = user == nullptr ? "" : Copy(user->key),
+            .payload = user == nullptr ? "" : Copy(user->payload),
+            .size = user == nullptr ? 0 : user->payload.size(),
+            .is_retained = user != nullptr && user->is_retained() ? 1 : 0,
+            .value = notice.value};
+  }
+
+ private:
+  std::pmr::monotonic_buffer_resource memory_{std::pmr::new_delete_resource()};
+};
+
+// `fill` gets the arena, and the `count` zeroed values that the program will get.
+template <typename T, typename Fill>
+T* Make(size_t count, Fill fill) {
+  auto arena = std::make_unique<Arena>();
+  T* const head = arena->NewHead<T>(count);
+  fill(*arena, head);
+  [[maybe_unused]] const Arena* const owned_by_head = arena.release();
+  return head;
+}
+
+bool HasTag(const muster_member& member, const char* wanted) {
+  for (const char* const* tag = member.tags; *tag != nullptr; ++tag) {
+    if (std::strcmp(*tag, wanted) == 0) return true;
+  }
+  return false;
+}
+
+int CodeOf(absl::StatusCode kind) {
+  switch (kind) {
+    case absl::StatusCode::kOk:
+      return MUSTER_OK;
+    case absl::StatusCode::kInvalidArgument:
+    case absl::StatusCode::kOutOfRange:
+      return MUSTER_INVALID;
+    case absl::StatusCode::kResourceExhausted:
+      return MUSTER_BUSY;
+    case absl::StatusCode::kDeadlineExceeded:
+      return MUSTER_TIMEOUT;
+    case absl::StatusCode::kCancelled:
+      return MUSTER_STOPPED;
+    default:
+      return MUSTER_FAILED;
+  }
+}
+
+// Never cuts within a character of UTF-8.
+void Shorten(std::string* text, size_t bytes) {
+  constexpr std::string_view kMore = "...";
+  if (text->size() <= bytes) return;
+  size_t end = bytes - kMore.size();
+  while (end > 0 && (static_cast<unsigned char>((*text)[end]) & 0xc0) == 0x80) --end;
+  text->resize(end);
+  *text += kMore;
+}
+
+}  // namespace
+
+const muster_list* MakeResult(const Roster& roster) {
+  return Make<muster_list>(1, [&roster](Arena& arena, muster_list* list) {
+    const muster_member** const at = arena.New<const muster_member*>(roster.peers.size() + 1);
+    for (size_t i = 0; i < roster.peers.size(); ++i) at[i] = arena.Copy(roster.peers[i]);
+    *list = {roster.peers.size(), at, arena.Copy(roster.doubt)};
+  });
+}
+
+const muster_event* MakeResult(const Notice& notice) {
+  return Make<muster_event>(
+      1, [&notice](Arena& arena, muster_event* event) { *event = arena.Copy(notice); });
+}
+
+const muster_event* const* MakeResult(const std::vector<Notice>& notices) {
+  return Make<const muster_event*>(notices.size() + 1, [&](Arena& arena, const muster_event** at) {
+    for (const Notice& notice : notices) {
+      auto* const event = arena.New<muster_event>();
+      *event = arena.Copy(notice);
+      *at++ = event;
+    }
+  });
+}
+
+const char* const* MakeResult(const std::vector<std::string>& texts) {
+  return Make<const char*>(texts.size() + 1, [&texts](Arena& arena, const char** at) {
+    for (const std::string& text : texts) *at++ = arena.Copy(text);
+  });
+}
+
+void FreeResult(const void* result) {
+  if (result != nullptr) delete Arena::Of(result);
+}
+
+const muster_member* OwnerIn(const muster_list& list, const char* key, const char* tag) {
+  model::Rendezvous rendezvous(key);
+  const muster_member* owner = nullptr;
+  for (size_t i = 0; i < list.count; ++i) {
+    const muster_member& member = *list.at[i];
+    if (member.is_up == 0 || (tag != nullptr && !HasTag(member, tag))) continue;
+    const model::Rendezvous::Candidate& own = reinterpret_cast<const Entry&>(member).candidate;
+    rendezvous.Add(own);
+    if (rendezvous.owner() == own) owner = &member;
+  }
+  return owner;
+}
+
+int FillError(const absl::Status& status, muster_error* error) {
+  const int code = CodeOf(status.code());
+  if (error == nullptr) return code;
+  Error parts = Error::Of(status);
+  constexpr size_t kRoom = sizeof error->text - sizeof "\n  \n  try: ";
+  Shorten(&parts.remedy, kRoom / 2);
+  Shorten(&parts.what, kRoom / 4);
+  Shorten(&parts.fact, kRoom - parts.remedy.size() - parts.what.size());
+  const std::string lines = member::FormatFailure(parts);
+  const std::string text(absl::StripSuffix(absl::StripPrefix(lines, "error: "), "\n"));
+  error->code = code;
+  std::snprintf(error->cause, sizeof error->cause, "%s", parts.code.c_str());
+  std::snprintf(error->text, sizeof error->text, "%s", text.c_str());
+  return code;
+}
+
+}  // namespace muster::embed

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <muster.h>
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "src/embed/views.h"
+
+// Turns views into the structs of muster.h. A result owns all that it points to.
+
+namespace muster::embed {
+
+const muster_list* MakeResult(const Roster& roster);
+const muster_event* MakeResult(const Notice& notice);
+const muster_event* const* MakeResult(const std::vector<Notice>& notices);
+const char* const* MakeResult(const std::vector<std::string>& texts);
+void FreeResult(const void* result);
+
+// `list` is a result. `tag` is "key=value", or null.
+const muster_member* OwnerIn(const muster_list& list, const char* key, const char* tag);
+
+// Returns the code. If the text is too long, the remedy stays whole. `error` may be null.
+int FillError(const absl::Status& status, muster_error* error);
+
+}  // namespace muster::embed

@@ -1,0 +1,244 @@
+#include "src/embed/running_member.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "src/base/status_macros.h"
+#include "src/member/common/config.h"
+#include "src/member/common/error_codes.h"
+#include "src/member/model/cluster_keys.h"
+#include "src/member/model/service_directory.h"
+#include "src/member/schema/error_codes.h"
+#include "src/member/services/service_set.h"
+#include "src/member/settings.h"
+#include "src/runtime/embedding/error_codes.h"
+#include "src/runtime/event_log.h"
+#include "src/runtime/loop/clock.h"
+#include "src/wire/zone.h"
+
+namespace muster::embed {
+namespace {
+
+using Result = std::optional<absl::Status>;
+
+// The program holds all its services.
+constexpr model::ServiceDirectory::Holder kProgram = 1;
+
+absl::StatusOr<model::ServiceDirectory::Order> ReadService(const std::string& text) {
+  model::ServiceDirectory::Order order;
+  const size_t colon = text.rfind(':');
+  uint32_t port = 0;
+  if (colon == std::string::npos || !absl::SimpleAtoi(text.substr(colon + 1), &port) || port == 0 ||
+      port > UINT16_MAX) {
+    return Error(errors::kBadService,
+                 absl::StrCat("'", text, "' is not NAME:PORT, with a port from 1 to 65535"),
+                 "write for example web:8080");
+  }
+  order.name = text.substr(0, colon);
+  order.port = static_cast<uint16_t>(port);
+  return order;
+}
+
+absl::Status ResultOfLeave(const core::Event& done) {
+  if (done.asked == 0 || done.value > 0) return absl::OkStatus();
+  return Error(errors::kTimedOut,
+               "no member has confirmed the leave, so they may report this one as failed",
+               "remove it there with 'muster force-leave'");
+}
+
+absl::Status ResultOfReplacement(const core::Node& node, const model::ClusterKeys::Result& result) {
+  if (!result.status.ok() || result.gates == model::ClusterKeys::kGates) return result.status;
+  const auto name_of = member::KeyService::MembersOf(&node).name_of;
+  std::vector<std::string> missing;
+  for (const model::ClusterKeys::Member& each : result.members) {
+    if (!each.error.empty()) missing.push_back(absl::StrCat(name_of(each.id), ": ", each.error));
+  }
+  return Error(errors::kKeyNotEverywhere, "the key is taken, but the leaked one may still work",
+               absl::StrJoin(missing, "; "),
+               "give the new key to these members; if only strangers and dead hosts are left, "
+               "call again with MUSTER_FORCE")
+      .WithKind(errors::Kind::kResourceExhausted);
+}
+
+}  // namespace
+
+RunningMember::RunningMember(uv_loop_t* loop, Settings settings, member::StartKeys keys,
+                             Hooks hooks)
+    : loop_(loop),
+      settings_(std::move(settings)),
+      hooks_(std::move(hooks)),
+      started_(runtime::MonotonicNow()),
+      member_(loop, &settings_, std::move(keys), {}),
+      waits_(loop) {}
+
+// ---- Start and end ----
+
+absl::Status RunningMember::Start() {
+  MUSTER_RETURN_IF_ERROR(member_.Open());
+  MUSTER_RETURN_IF_ERROR(member_.Bind([this] {
+    uv_update_time(loop_);  // the disk, or a replacement of keys, may have taken seconds
+    return member::Member::Hooks{
+        .user_events = {},
+        .on_event_reports =
+            [this](const auto& reports) {
+              for (const core::EventReport& report : reports) Tell(NoticeOf(node(), report));
+            },
+        .on_service_change = [this](const auto& change) { Tell(NoticeOf(node(), change)); },
+        .on_services_moved = [] {},
+        .summarize = [this] { return SummaryOf(member_, started_); }};
+  }));
+  fork_guard_.Watch(&member_.driver(), member_.identity().folder.lock_fd());
+  member_.Start([this](TimePoint, const core::Event& event) { Tell(NoticeOf(node(), event)); },
+                [this](const core::Event& event) { OnEvent(event); });
+  member_.queries().Open(Duration::Zero());
+  for (const std::string& note : settings_.notes) {
+    runtime::LogInfo(runtime::DetailLine("note", note));
+  }
+  member_.own_keys().WarnIfOpen();
+  return absl::OkStatus();
+}
+
+void RunningMember::Stop(const Error& why) {
+  if (std::exchange(is_stopped_, true)) return;
+  hooks_.on_stop(why);
+  waits_.Close();
+  fork_guard_.Stop();
+  member_.Close([] {}, [](bool) {});
+}
+
+void RunningMember::Tell(std::optional<Notice> notice) const {
+  if (notice) hooks_.tell(*std::move(notice));
+}
+
+void RunningMember::OnEvent(const core::Event& event) {
+  switch (event.type) {
+    case core::EventType::kLeaveDone:
+      hooks_.on_left(ResultOfLeave(event));
+      return Stop({errors::kMemberStopped,
+                   member_.has_said_goodbye() ? "it left the cluster" : "it is away"});
+    case core::EventType::kStopConflict:
+    case core::EventType::kStopRefused:
+    case core::EventType::kStopEvicted:
+      return Stop(Error::Of(member::StopReason(event)));
+    default:
+      return;
+  }
+}
+
+// ---- Commands that wait ----
+
+bool RunningMember::IsReady() const {
+  const bool has_values = member_.user_events().has_caught_up() || node().members().up_count() <= 1;
+  return !IsJoining(member_) && member_.services().is_complete() && has_values;
+}
+
+void RunningMember::AwaitReady(int ms, Done done) {
+  const auto look = [this, ms](bool is_late) -> Result {
+    if (IsReady()) return absl::OkStatus();
+    if (!is_late) return std::nullopt;
+    const Error last = member_.driver().last_join_error();
+    const Error slow(errors::kTimedOut,
+                     IsJoining(member_) ? "no peer has answered yet" : "values are on their way",
+                     "wait longer");
+    return (last.ok() ? slow : last)
+        .During(absl::StrCat("not ready within ", ms, " ms"))
+        .WithKind(errors::Kind::kDeadlineExceeded);
+  };
+  waits_.Add(ms, look, std::move(done));
+}
+
+void RunningMember::Join(const std::string& host, int ms, Done done) {
+  struct Attempt {
+    Result result;  // one address that works is enough
+    bool is_over = false;
+  };
+  const auto attempt = std::make_shared<Attempt>();
+  member_.driver().Join(
+      {host},
+      [attempt](const std::string& target, const Address&, const Error& error) {
+        if (error.ok() || !attempt->result) {
+          attempt->result = error.ok() ? error : error.During("cannot join " + target);
+        }
+        attempt->is_over = attempt->is_over || error.ok();
+      },
+      [attempt] { attempt->is_over = true; });
+  const auto look = [this, attempt](bool) {
+    return attempt->is_over && !node().showing().is_arriving ? attempt->result : std::nullopt;
+  };
+  waits_.Add(ms, look, std::move(done));
+}
+
+void RunningMember::Leave(int ms, Done done) {
+  if (!std::exchange(is_leaving_, true)) {
+    const auto is_drained = [this](bool) -> Result {
+      if (member_.user_events().stats().waiting > 0 && node().members().up_count() > 1) return {};
+      return absl::OkStatus();
+    };
+    waits_.Add(kDrainMs, is_drained, [this](const absl::Status& drained) {
+      if (!drained.ok()) {
+        runtime::LogWarning(runtime::DetailLine("leaving", "some own events have not left"));
+      }
+      // It fails only if the member is stopping already.
+      member_.driver().Leave().IgnoreError();
+    });
+  }
+  waits_.Add(
+      ms, [](bool) { return Result(); }, std::move(done));
+}
+
+void RunningMember::ReplaceKey(std::string key, bool is_forced, Done done) {
+  member_.cluster_keys().Run({model::ClusterKeys::Action::kReplace, std::move(key), is_forced},
+                             [this, done = std::move(done)](const auto& result) {
+                               done(ResultOfReplacement(node(), result));
+                             });
+}
+
+// ---- Other commands ----
+
+absl::Status RunningMember::SetTags(std::vector<std::string> tags) {
+  member::Config config;
+  config.tags = std::move(tags);
+  config.zone = wire::ZoneOf(settings_.tags);
+  member::Settings checked;
+  MUSTER_RETURN_IF_ERROR(member::ResolveTags(config, &checked));
+  return member_.ConfigureTags(checked.tags);
+}
+
+absl::Status RunningMember::Offer(const std::string& service,
+                                  const std::optional<std::string>& status) {
+  MUSTER_ASSIGN_OR_RETURN(model::ServiceDirectory::Order order, ReadService(service));
+  member::ServiceKeeper& services = member_.services();
+  if (!status) {
+    if (!services.FindOrder(order.key())) {
+      return Error(errors::kNoSuchService, "this member does not offer " + service)
+          .WithKind(errors::Kind::kInvalidArgument);
+    }
+    services.Release(order.key(), kProgram);
+    return services.Remove(order.key());
+  }
+  const auto& names = member::kStatusNames;
+  const auto* const name = std::find(names.begin(), names.end(), *status);
+  if (name == names.end()) {
+    return Error(errors::kBadService, absl::StrCat("there is no status '", *status, "'"),
+                 "use up, draining or down");
+  }
+  order.status = static_cast<model::ServiceStatus>(name - names.begin());
+  return services.Put(order, kProgram);
+}
+
+absl::Status RunningMember::Send(core::events::Draft draft) {
+  if (is_leaving_) return Error(errors::kMemberStopped, "this member is leaving the cluster");
+  core::events::SendResult result;
+  MUSTER_RETURN_IF_ERROR(member_.driver().Command([&] {
+    result = member_.user_events().Send(std::move(draft));
+    if (result.status.ok()) member_.user_events().Written(result.sequence);
+  }));
+  return result.status;
+}
+
+}  // namespace muster::embed

@@ -1,0 +1,142 @@
+#include "src/embed/settings.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+#include <system_error>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
+#include "src/base/secret_text.h"
+#include "src/base/status_macros.h"
+#include "src/member/common/config.h"
+#include "src/member/common/start_failure.h"
+#include "src/member/keys/key_settings.h"
+#include "src/runtime/peer_target.h"
+
+namespace muster::embed {
+namespace {
+
+struct Config : member::Config {
+  std::string log_level = "warning";
+};
+
+struct Option {
+  const char* key;
+  std::string Config::*value = nullptr;
+  std::vector<std::string> Config::*list = nullptr;
+};
+
+constexpr Option kOptions[] = {
+    {"name", &Config::name},
+    {"cluster", &Config::cluster},
+    {"bind", &Config::bind},
+    {"advertise", &Config::advertise},
+    {"join", nullptr, &Config::join},
+    {"profile", &Config::profile},
+    {"tolerance", &Config::tolerance},
+    {"restart-grace", &Config::restart_grace},
+    {"forget-after", &Config::forget_after},
+    {"max-members", &Config::max_members},
+    {"tag", nullptr, &Config::tags},
+    {"zone", &Config::zone},
+    {"data-dir", &Config::data_dir},
+    {"key-file", &Config::key_file},
+    {"encryption", &Config::encryption},
+    {"log-level", &Config::log_level},
+};
+
+Error UnknownSetting(const std::string& key) {
+  const auto add_key = [](std::string* out, const Option& option) { *out += option.key; };
+  return member::UsageError(absl::StrCat("unknown setting '", key.substr(0, 40), "'"),
+                            "the library has " + absl::StrJoin(kOptions, ", ", add_key),
+                            "use one of these; for all others, run 'muster agent'");
+}
+
+absl::StatusOr<Config> ReadConfig(const std::vector<std::string>& texts) {
+  Config config;
+  std::map<std::string, int> given;
+  for (size_t i = 0; i < texts.size(); ++i) {
+    absl::string_view text = texts[i];
+    const bool is_flag = absl::ConsumePrefix(&text, "--");
+    const size_t end = std::min(text.find_first_of(is_flag ? "= " : "="), text.size());
+    const std::string key(text.substr(0, end));
+    const Option* const option =
+        std::find_if(std::begin(kOptions), std::end(kOptions),
+                     [&key](const Option& each) { return each.key == key; });
+    if (option == std::end(kOptions)) return UnknownSetting(key);
+    std::string value(text.substr(std::min(end + 1, text.size())));
+    if (is_flag && end == text.size() && i + 1 < texts.size()) value = texts[++i];
+    if (value.empty() || texts[i].size() > Settings::kTextBytesMax) {
+      return member::UsageError(
+          absl::StrCat("the setting '", key, "' ", value.empty() ? "has no value" : "is too long"),
+          absl::StrCat("a setting is KEY=VALUE, in at most ", Settings::kTextBytesMax, " bytes"),
+          "correct it, or leave it out");
+    }
+    if (option->list != nullptr) {
+      (config.*option->list).push_back(std::move(value));
+    } else if (++given[key] == 1) {
+      config.*option->value = std::move(value);
+    } else {
+      return member::UsageError(absl::StrCat("the setting '", key, "' is given twice"),
+                                "only 'join' and 'tag' can be repeated", "keep one value");
+    }
+  }
+  return config;
+}
+
+// What the agent allows, and a guest in a program does not.
+absl::Status CheckForLibrary(const Config& config) {
+  if (config.name.empty()) {
+    return member::UsageError("the member has no name", "several members can share a host",
+                              "add the setting name=NAME, with a name that no other member has");
+  }
+  for (const std::string& peer : config.join) {
+    if (!runtime::PeerTarget::IsCommand(peer)) continue;
+    return member::BadSetting("--join", WithoutSecrets(peer), "the library runs no command",
+                              "run it yourself, and give each peer to muster_join()");
+  }
+  return absl::OkStatus();
+}
+
+// The program may change its folder later.
+std::string Absolute(const std::string& path) {
+  std::error_code error;
+  const std::filesystem::path whole = std::filesystem::absolute(path, error);
+  return error ? path : whole.lexically_normal().string();
+}
+
+}  // namespace
+
+absl::StatusOr<Settings> ReadSettings(const std::vector<std::string>& texts,
+                                      const member::HostFacts& host) {
+  MUSTER_RETURN_IF_ERROR(member::CheckCount("values in", "the settings", texts.size(),
+                                            member::kListEntriesMax, "end the list with NULL"));
+  MUSTER_ASSIGN_OR_RETURN(Config config, ReadConfig(texts));
+  MUSTER_RETURN_IF_ERROR(CheckForLibrary(config));
+  // The agent's checks know no free port, so they see the default one.
+  const bool takes_free_port = config.bind.ends_with(":0") &&
+                               Address::Parse(config.bind.substr(0, config.bind.size() - 2)).ok() &&
+                               !Address::Parse(config.bind).ok();
+  if (takes_free_port) config.bind.resize(config.bind.size() - 2);
+  config.key_file = Absolute(config.key_file);
+
+  Settings settings;
+  const std::vector<absl::Status> problems = member::CheckSettings(config, host, &settings);
+  if (!problems.empty()) return problems.front();
+  MUSTER_RETURN_IF_ERROR(settings.no_address);
+  if (takes_free_port) {
+    settings.bind = settings.bind.WithPort(0);
+    settings.advertise = settings.advertise.WithPort(0);
+  }
+  settings.keeps_last_tags = false;
+  settings.serves_host = false;
+  settings.data_dir = Absolute(config.data_dir);
+  MUSTER_ASSIGN_OR_RETURN(settings.keys, member::ResolveKeys(config, settings.data_dir));
+  MUSTER_ASSIGN_OR_RETURN(settings.log_level, member::ParseLogLevel(config.log_level));
+  return settings;
+}
+
+}  // namespace muster::embed

@@ -1,0 +1,14 @@
+#pragma once
+
+#include "src/base/error_codes.h"
+
+// The causes that only a member inside another program knows. src/manual/trouble.md explains each.
+
+namespace muster::errors {
+
+inline constexpr ErrorCode kMemberStopped{"member_stopped", Kind::kCancelled};
+inline constexpr ErrorCode kMemberBroken{"member_broken", Kind::kCancelled};
+inline constexpr ErrorCode kOtherProtobuf{"other_protobuf", Kind::kFailedPrecondition};
+inline constexpr ErrorCode kStdioClosed{"stdio_closed", Kind::kFailedPrecondition};
+
+}  // namespace muster::errors

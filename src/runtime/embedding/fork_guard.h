@@ -1,0 +1,49 @@
+#pragma once
+
+#include <sys/types.h>
+#include <uv.h>
+
+#include <array>
+
+#include "src/base/address.h"
+#include "src/runtime/driver.h"
+#include "src/runtime/loop/handle.h"
+
+namespace muster::runtime {
+
+// Closes a member's sockets and its lock in each child of fork(). Otherwise the child would hold
+// them after a crash: the others would take the member for frozen, and it could not start again.
+// Use it on the loop's thread.
+class ForkGuard {
+ public:
+  ForkGuard();
+  ~ForkGuard();
+  ForkGuard(const ForkGuard&) = delete;
+  ForkGuard& operator=(const ForkGuard&) = delete;
+
+  // Follows the sockets of `driver`, until Stop(). `lock` may be -1.
+  void Watch(const Driver* driver, int lock);
+  void Stop() { each_turn_.Close(); }
+  // Closes them in this process, for a loop that will never run again.
+  void CloseAll() const;
+
+ private:
+  // The number alone could be that of another file by now.
+  struct Descriptor {
+    int fd = -1;
+    dev_t device = 0;
+    ino_t inode = 0;
+
+    static Descriptor Of(int fd);
+    bool operator==(const Descriptor&) const = default;
+  };
+  void Look();
+
+  const Driver* driver_ = nullptr;
+  int lock_ = -1;
+  Address bound_;
+  Handle<uv_prepare_t> each_turn_;
+  std::array<Descriptor, 3> held_;  // changes only under the lock of all guards
+};
+
+}  // namespace muster::runtime
