@@ -54,7 +54,7 @@ absl::Status Node::Start(const std::vector<std::string>& texts) {
   log_level_ = settings.log_level;
   RunningMember::Hooks hooks{
       .tell = [this](Notice notice) { Tell(std::move(notice)); },
-      .on_left = [this](const absl::Status& result) { left_.Exchange(result); },
+      .on_left = [this](const absl::Status& result) { left_.Exchange(Error::Of(result)); },
       .on_stop =
           [this](const Error& why) { thread_.Quit(why.WithKind(errors::Kind::kCancelled)); }};
   member_ = std::make_unique<RunningMember>(thread_.loop(), std::move(settings), std::move(keys),
@@ -95,7 +95,8 @@ absl::Status Node::Call(const std::function<absl::Status(RunningMember&)>& comma
 absl::Status Node::Leave(int ms) {
   absl::Status status = Await(
       [ms](RunningMember& member, RunningMember::Done done) { member.Leave(ms, std::move(done)); });
-  return absl::IsCancelled(status) && !is_in_child() ? left_.Get().value_or(status) : status;
+  if (!absl::IsCancelled(status) || is_in_child()) return status;
+  return left_.Get().value_or(Error::Of(status));
 }
 
 void Node::Tell(Notice notice, bool is_last) {

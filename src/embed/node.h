@@ -58,7 +58,7 @@ class Node final : private runtime::LogSink {
   const pid_t process_ = getpid();
   std::atomic<size_t> log_level_ = 0;
   runtime::Mailbox<Notice> queue_;
-  runtime::Guarded<std::optional<absl::Status>> left_;  // the result of the leave
+  runtime::Guarded<std::optional<Error>> left_;  // the result of the leave
   runtime::LoopThread thread_;
   std::unique_ptr<RunningMember> member_;  // only for that thread
   std::shared_ptr<Node> given_up_;         // itself, if that thread never ends

@@ -76,11 +76,12 @@ absl::Status LoopThread::Start(Hooks hooks) {
 }
 
 absl::Status LoopThread::Call(Task task) {
-  const auto result = std::make_shared<std::optional<absl::Status>>();
+  // An Error is a deep copy. Copies of a status would share their memory between the threads.
+  const auto result = std::make_shared<std::optional<Error>>();
   Post([this, result, task = std::move(task)] {
     task([this, result](const absl::Status& status) {
       const std::lock_guard held(mutex_);
-      *result = status;
+      *result = Error::Of(status);
       changed_.notify_all();
     });
   });

@@ -4,9 +4,13 @@
 #include <poll.h>
 
 #include <cstddef>
+#include <cstdint>
+#include <memory>
 #include <string>
+#include <utility>
 
 #include "src/embed/node.h"
+#include "src/runtime/event_log.h"
 #include "tests/unit/embed/guest.h"
 
 namespace muster::embed {
@@ -133,13 +137,21 @@ TEST(LibraryTest, ALongErrorKeepsItsRemedy) {
 }
 
 TEST(LibraryTest, OneResetReplacesWhatTheProgramHasNotRead) {
-  Guest guest("one");
-  for (size_t i = 0; i < Node::kQueue.count / 2 + 100; ++i) {
-    ASSERT_EQ(muster_offer(guest.get(), "web:1", "up", nullptr), MUSTER_OK);
-    ASSERT_EQ(muster_offer(guest.get(), "web:1", "down", nullptr), MUSTER_OK);
+  const std::shared_ptr<Node> node = *Node::Open({"name=one", "bind=127.0.0.1:0"});
+  // Too many, and then too large.
+  for (const auto& [count, bytes] :
+       {std::pair<size_t, size_t>{Node::kQueue.count + 1, 1}, {17, Node::kQueue.bytes / 16}}) {
+    while (node->Next(0)) continue;
+    const absl::Status logged = node->Call([count = count, bytes = bytes](RunningMember&) {
+      for (size_t i = 0; i < count; ++i) runtime::LogError(std::string(bytes, 'x'));
+      return absl::OkStatus();
+    });
+    ASSERT_TRUE(logged.ok());
+    EXPECT_STREQ(node->Next(0).value_or(Notice()).type, "reset");
+    EXPECT_EQ(node->Next(0).value_or(Notice()).name, "error");
   }
-  ASSERT_EQ(muster_ready(guest.get(), kLongMs, nullptr), MUSTER_OK);
-  EXPECT_STREQ(Owned<muster_event>(muster_next(guest.get(), 0))->type, "reset");
+  EXPECT_EQ(node->resets(), 2u);
+  Node::Close(node);
 }
 
 }  // namespace
