@@ -1,0 +1,55 @@
+"""The shared object and its two headers."""
+
+import re
+
+from embedded import HEADERS
+from embedded import LibraryTest
+from embedded import SOURCES
+from embedded import STRICT
+from embedded import succeed
+from embedded import write_key
+from tests.harness.programs import TOP
+from tests.life.rack import read
+from tools.examples.library import muster
+
+# So no glog, SQLite or GnuTLS.
+MAY_BE_NEEDED = (r"(ld-linux.*|lib(c|m|pthread|dl|rt|gcc_s|atomic|stdc\+\+|"
+                 r"uv|protobuf-lite|absl_\w+|sodium|xxhash))\.so\..*")
+
+
+def functions():
+    header = re.sub(r"/\*.*?\*/", "", read(f"{TOP}/src/embed/include/muster.h"), flags=re.DOTALL)
+    return sorted(re.findall(r"\b(muster_\w+)\(", header))
+
+
+class FilesTest(LibraryTest):
+    def test_it_needs_only_a_few_libraries(self):
+        dynamic = succeed("readelf", "--dynamic", self.library)
+        needed = re.findall(r"\(NEEDED\).*\[(.*)\]", dynamic)
+        self.assertIn("libuv.so.1", needed)
+        self.assertEqual([name for name in needed if not re.fullmatch(MAY_BE_NEEDED, name)], [])
+        self.assertIn("soname: [libmuster.so.0]", dynamic)
+        self.assertIn("NODELETE", dynamic)
+        self.assertNotIn("undefined symbol", succeed("ldd", "-r", self.library))
+
+    def test_it_exports_only_the_functions_of_its_header(self):
+        lines = succeed("nm", "--dynamic", "--extern-only", "--defined-only", self.library)
+        self.assertEqual(sorted(line.split()[-1] for line in lines.splitlines()),
+                         ["MUSTER_0", *(f"{name}@@MUSTER_0" for name in functions())])
+
+    def test_both_wrappers_have_each_function(self):
+        python, cpp = read(muster.__file__), read(f"{TOP}/src/embed/include/muster.hpp")
+        self.assertEqual([name for name in functions() if f"().{name}" not in python], [])
+        self.assertEqual([name for name in functions() if name not in cpp], ["muster_version"])
+
+    def test_the_c_header_is_c99_and_cpp11(self):
+        for language, standard in ("c", "c99"), ("c++", "c++11"):
+            said = succeed("gcc", f"-x{language}", f"-std={standard}", *STRICT, HEADERS,
+                           "-fsyntax-only", "-", input="#include <muster.h>\n" * 2)
+            self.assertEqual(said, "")
+
+    def test_a_cpp17_program_uses_every_method(self):
+        program = self.build("g++", "every_method", "-std=c++17", *STRICT,
+                             SOURCES / "every_method.cpp", "-lmuster")
+        files = [write_key(self.rack.add(), self.key) for _ in range(2)]
+        self.assertEqual(succeed(program, *files, self.new_key().strip()), "")
