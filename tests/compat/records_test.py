@@ -4,6 +4,7 @@ import unittest
 from pathlib import Path
 
 import facts
+import library
 import names
 import steps
 from tests.harness import programs
@@ -33,10 +34,17 @@ class Record(unittest.TestCase):
         self.expect_all_of("stored.txt", steps.stored(self.record, self.program))
 
 
+class RecordWithLibrary(Record):
+    def test_library(self) -> None:
+        built = library.beside(self.program) or programs.build(programs.TOP, library.TARGET)
+        self.expect_all_of("library.txt", library.of_library(built, HERE.parents[1]))
+
+
 def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:
     suite, program = unittest.TestSuite(), programs.tested()
     for record in sorted(HERE.glob("[0-9]*")):
-        case = type(f"version_{record.name}", (Record,), {"record": record, "program": program})
+        base = RecordWithLibrary if (record / "library.txt").exists() else Record
+        case = type(f"version_{record.name}", (base,), {"record": record, "program": program})
         suite.addTests(loader.loadTestsFromTestCase(case))
     assert suite.countTestCases(), f"{HERE} has no record"
     return suite

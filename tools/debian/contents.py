@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Lists the Debian packages whose code is linked into the program.
+"""Lists the Debian packages whose code is linked into the program, or into the library.
 
-  contents.py LINKED VERSION ARCH FOLDER
+  contents.py LINKED VERSION ARCH FOLDER PACKAGE
 
-LINKED is what Bazel builds from //tools/debian:linked. Writes into FOLDER:
+PACKAGE is muster or libmuster0. LINKED is what Bazel builds from //tools/debian:linked, or from
+//tools/debian:linked_in_library. Writes into FOLDER:
   sbom.cdx.json   the packages with versions and licences, as CycloneDX
   copyright       our licence, and theirs, which they want to see in each copy
 Prints their source packages, for the control field Static-Built-Using.
@@ -20,10 +21,11 @@ import sys
 TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 
-def contained(labels):
-    """The Debian packages of those libraries whose code ends up in the program."""
+def contained(labels, kind):
+    """The Debian packages of those libraries whose code ends up in the binary."""
     libraries = runpy.run_path(os.path.join(TOP, "tools/third_party/libraries.bzl"))["LIBRARIES"]
     linked = [libraries[label.rpartition(":")[2]] for label in labels if label.startswith("@")]
+    linked = [library for library in linked if kind == "program" or not library.get("shared")]
     return sorted({package for library in linked if "archives" in library or "inline" in library
                    for package in library["packages"]})
 
@@ -72,9 +74,10 @@ def component(package, architecture):
     return entry, text, f"{source} (= {source_version})"
 
 
-def main(linked, version, architecture, folder):
+def main(linked, version, architecture, folder, name):
+    kind = "program" if name == "muster" else "library"
     with open(linked, encoding="utf-8") as opened:
-        packages = contained(opened.read().split())
+        packages = contained(opened.read().split(), kind)
     if not packages:
         sys.exit(f"contents.py: no library in {linked}")
 
@@ -85,14 +88,15 @@ def main(linked, version, architecture, folder):
         entry, text, source = component(package, architecture)
         sources.add(source)
         components.append(entry)
-        texts.append(f"The program contains code of the Debian package {package}:\n\n{text}")
+        texts.append(f"The {kind} contains code of the Debian package {package}:\n\n{text}")
     with open(os.path.join(folder, "copyright"), "w", encoding="utf-8") as opened:
         opened.write(("\n" + "-" * 80 + "\n\n").join(texts))
     sbom = {
         "bomFormat": "CycloneDX",
         "specVersion": "1.4",
         "version": 1,
-        "metadata": {"component": {"type": "application", "name": "muster", "version": version,
+        "metadata": {"component": {"type": "application" if kind == "program" else kind,
+                                   "name": name, "version": version,
                                    "licenses": [{"license": {"id": "MIT"}}]}},
         "components": components,
     }
@@ -103,6 +107,6 @@ def main(linked, version, architecture, folder):
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 5:
+    if len(sys.argv) != 6:
         sys.exit(__doc__)
     main(*sys.argv[1:])

@@ -1,0 +1,87 @@
+"""What a program that was built with libmuster relies on: exports, prototypes, layouts, names."""
+
+import functools
+import os
+import re
+import subprocess
+import tempfile
+from pathlib import Path
+
+from facts import Facts
+
+TARGET = "src/embed:libmuster.so.0"
+HEADER = "src/embed/include/muster.h"
+# The program allocates these, so their size is fixed. All other structs may grow at the end.
+FIXED_SIZE = ("muster_error",)
+
+# Prints a section, a tab and a fact on each line.
+PRINTER = r"""
+#include <muster.h>
+#include <stdio.h>
+#include <string.h>
+
+#define FIELD(type, name) printf("structs\t%s.%s at %zu has %zu bytes\n", #type, #name, \
+                                 offsetof(type, name), sizeof(((type *)0)->name));
+#define SIZE(type) printf("structs\t%s has %zu bytes\n", #type, sizeof(type));
+#define VALUE(name) printf("constants\t%s is %d\n", #name, name);
+
+int main(void) {
+#include "parts.h"
+  muster_error error;
+  muster_node *node = muster_open((const char *[]){"name=a", "bind=127.0.0.1:0", NULL}, &error);
+  if (node == NULL) return fprintf(stderr, "%s\n", error.text), 1;
+  for (const char *const *each = muster_counters(node); *each != NULL; ++each) {
+    printf("counters\t%.*s\n", (int)strcspn(*each, "="), *each);
+  }
+  muster_close(node);
+
+  /* The error for an unknown setting lists the known ones. */
+  muster_open((const char *[]){"unknown=1", NULL}, &error);
+  for (char *name = strtok(strrchr(error.text, ':') + 1, ", "); name; name = strtok(NULL, ", ")) {
+    printf("settings\t%s\n", name);
+  }
+}
+"""
+
+
+def beside(program: str) -> str | None:
+    """The library of the build that has this program, unless MUSTER_LIBRARY names another."""
+    path = Path(program).parent.parent / "embed/libmuster.so.0"
+    return os.environ.get("MUSTER_LIBRARY") or (str(path) if path.exists() else None)
+
+
+def _parts(header: str) -> str:
+    """A call of the printer's macros for each field and each constant."""
+    code = re.sub(r"/\*.*?\*/", "", header, flags=re.DOTALL)
+    calls = [f"SIZE({name})" for name in FIXED_SIZE]
+    for body, struct in re.findall(r"typedef struct \{(.*?)\} (\w+);", code, re.DOTALL):
+        calls += [f"FIELD({struct}, {name})" for name in re.findall(r"(\w+)(?:\[\w+\])?[,;]", body)]
+    for body in re.findall(r"enum \{(.*?)\}", code, re.DOTALL):
+        calls += [f"VALUE({name})" for name in re.findall(r"(\w+)[^,]*", body)]
+    return "\n".join(calls) + "\n"
+
+
+@functools.cache
+def of_library(library: str, source: Path) -> Facts:
+    """`source`: the top of the source tree that `library` was built from."""
+    header = source / HEADER
+    with tempfile.TemporaryDirectory() as folder:
+        def output_of(*command: str) -> str:
+            return subprocess.check_output(command, cwd=folder, text=True, timeout=60)
+
+        Path(folder, "libmuster.so.0").symlink_to(os.path.abspath(library))
+        Path(folder, "printer.c").write_text(PRINTER)
+        Path(folder, "parts.h").write_text(_parts(header.read_text()))
+        output_of("gcc", f"-I{header.parent}", "-aux-info", "prototypes", "-o", "printer",
+                  "printer.c", "libmuster.so.0", f"-Wl,-rpath,{folder}")
+        prototypes = Path(folder, "prototypes").read_text()
+        found = {
+            "library soname": set(re.findall(r"SONAME +(\S+)",
+                                             output_of("objdump", "-p", "libmuster.so.0"))),
+            "library exports": set(re.findall(r" T (\S+)",
+                                              output_of("nm", "-D", "libmuster.so.0"))),
+            "library prototypes": set(re.findall(r"/muster\.h:.*\*/ extern (.*);", prototypes))}
+        for line in output_of("./printer").splitlines():
+            section, fact = line.split("\t")
+            found.setdefault(f"library {section}", set()).add(fact)
+    return found
