@@ -28,16 +28,21 @@ PRINTER = r"""
 int main(void) {
 #include "parts.h"
   muster_error error;
-  muster_node *node = muster_open((const char *[]){"name=a", "bind=127.0.0.1:0", NULL}, &error);
+  const char *settings[] = {"name=a", "bind=127.0.0.1:0", "log-level=info", NULL};
+  muster_node *node = muster_open(settings, &error);
   if (node == NULL) return fprintf(stderr, "%s\n", error.text), 1;
   for (const char *const *each = muster_counters(node); *each != NULL; ++each) {
     printf("counters\t%.*s\n", (int)strcspn(*each, "="), *each);
   }
+  muster_send(node, "note", NULL, "", 0, 0, NULL);
+  muster_leave(node, -1, NULL);
+  for (const muster_event *e; (e = muster_next(node, -1));) printf("events\t%s\n", e->type);
   muster_close(node);
 
   /* The error for an unknown setting lists the known ones. */
   muster_open((const char *[]){"unknown=1", NULL}, &error);
-  for (char *name = strtok(strrchr(error.text, ':') + 1, ", "); name; name = strtok(NULL, ", ")) {
+  char *known = strtok(strstr(error.text, "name, "), "\n");
+  for (char *name = strtok(known, ", "); name != NULL; name = strtok(NULL, ", ")) {
     printf("settings\t%s\n", name);
   }
 }
