@@ -80,11 +80,11 @@ def of_library(library: str, source: Path) -> Facts:
         output_of("gcc", f"-I{header.parent}", "-aux-info", "prototypes", "-o", "printer",
                   "printer.c", "libmuster.so.0", f"-Wl,-rpath,{folder}")
         prototypes = Path(folder, "prototypes").read_text()
+        symbols = output_of("nm", "-D", "libmuster.so.0").replace("@@", "@")
         found = {
             "library soname": set(re.findall(r"SONAME +(\S+)",
                                              output_of("objdump", "-p", "libmuster.so.0"))),
-            "library exports": set(re.findall(r" T (\S+)",
-                                              output_of("nm", "-D", "libmuster.so.0"))),
+            "library exports": set(re.findall(r" T (\S+)", symbols)),
             "library prototypes": set(re.findall(r"/muster\.h:.*\*/ extern (.*);", prototypes))}
         for line in output_of("./printer").splitlines():
             section, fact = line.split("\t")

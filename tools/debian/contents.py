@@ -3,8 +3,8 @@
 
   contents.py LINKED VERSION ARCH FOLDER PACKAGE
 
-PACKAGE is muster or libmuster0. LINKED is what Bazel builds from //tools/debian:linked, or from
-//tools/debian:linked_in_library. Writes into FOLDER:
+PACKAGE is muster or libmuster0. LINKED is its file of //tools/debian:linked.
+Writes into FOLDER:
   sbom.cdx.json   the packages with versions and licences, as CycloneDX
   copyright       our licence, and theirs, which they want to see in each copy
 Prints their source packages, for the control field Static-Built-Using.
