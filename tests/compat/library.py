@@ -10,6 +10,7 @@ from pathlib import Path
 from facts import Facts
 
 TARGET = "src/embed:libmuster.so.0"
+TESTED = "TESTED_LIBRARY"  # the variable with the path of this version's library
 HEADER = "src/embed/include/muster.h"
 # The program allocates these, so their size is fixed. All other structs may grow at the end.
 FIXED_SIZE = ("muster_error",)
@@ -47,12 +48,6 @@ int main(void) {
   }
 }
 """
-
-
-def beside(program: str) -> str | None:
-    """The library of the build that has this program, unless MUSTER_LIBRARY names another."""
-    path = Path(program).parent.parent / "embed/libmuster.so.0"
-    return os.environ.get("MUSTER_LIBRARY") or (str(path) if path.exists() else None)
 
 
 def _parts(header: str) -> str:

@@ -1,5 +1,6 @@
 """This program offers, answers and opens all that each recorded version did."""
 
+import os
 import unittest
 from pathlib import Path
 
@@ -36,7 +37,7 @@ class Record(unittest.TestCase):
 
 class RecordWithLibrary(Record):
     def test_library(self) -> None:
-        built = library.beside(self.program) or programs.build(programs.TOP, library.TARGET)
+        built = os.environ[library.TESTED]
         self.expect_all_of("library.txt", library.of_library(built, HERE.parents[1]))
 
 
