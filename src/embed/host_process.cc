@@ -80,7 +80,7 @@ std::string ProtobufOf(const void* address) {
 
 // The loader binds each call to the first definition in the program, and only then to our library.
 absl::Status CheckProtobuf() {
-  static const int kInThisLibrary = 0;
+  static constexpr int kInThisLibrary = 0;
   void* const self = dlopen(FileOf(&kInThisLibrary).c_str(), RTLD_LAZY | RTLD_NOLOAD);
   if (self == nullptr) return absl::OkStatus();  // it is a part of the program
   link_map* library = nullptr;

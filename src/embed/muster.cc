@@ -1,6 +1,6 @@
 // The functions of muster.h. They check and copy their arguments, and let no exception out.
 
-#include <muster.h>
+#include "src/embed/include/muster.h"
 
 #include <cstddef>
 #include <cstring>
@@ -101,6 +101,7 @@ absl::Status Read(Node& node, View* view, Take take) {
 // In a namespace, GCC does not take their visibility from the header.
 #pragma GCC visibility push(default)
 extern "C" {
+// NOLINTBEGIN(readability-identifier-naming): the names of C
 
 const char* muster_version() { return kVersion; }
 
@@ -241,6 +242,7 @@ const char* const* muster_counters(muster_node* node) {
 
 void muster_free(const void* result) { FreeResult(result); }
 
+// NOLINTEND(readability-identifier-naming)
 }  // extern "C"
 #pragma GCC visibility pop
 

@@ -1,11 +1,10 @@
 #pragma once
 
-#include <muster.h>
-
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "src/embed/include/muster.h"
 #include "src/embed/views.h"
 
 // Turns views into the structs of muster.h. A result owns all that it points to.

@@ -56,7 +56,7 @@ def linter_of(path: str, text: str) -> str | None:
     """The linter for a file, by its suffix or by the first line of a script."""
     is_script = text.startswith("#!") and "." not in os.path.basename(path)
     interpreter = text.split("\n", 1)[0] if is_script else ""
-    if path.endswith((".cc", ".h")):
+    if path.endswith((".c", ".cc", ".h", ".hpp")):
         return "clang-tidy"
     if path.endswith(".py") or "python" in interpreter:
         return "flake8"
@@ -127,8 +127,9 @@ class ClangTidy:
         alone = headers.difference(*map(self.includes, sources))
         for path in [*sources, *sorted(alone)]:
             shown = "|".join(re.escape(name) for name in self.includes(path) if name in headers)
+            language = ["-xc"] if path.endswith(".c") else ["-xc++", *self.options]
             arguments = [path, *([f"--header-filter=(^|/)({shown})$"] if shown else []), "--",
-                         "-xc++", *self.options, "-I."]
+                         *language, "-I.", "-Isrc/embed/include"]
             command = ["clang-tidy", "--quiet", f"--config-file={TOP}/.clang-tidy", *arguments,
                        "-isystem", self.generated]
             if path in alone:  # the users of a header's names are elsewhere

@@ -13,6 +13,7 @@
 extern "C" {
 #endif
 #pragma GCC visibility push(default)
+/* NOLINTBEGIN(readability-identifier-naming,modernize-use-using): this is C */
 
 enum {
   MUSTER_OK = 0,
@@ -109,6 +110,7 @@ const char* const* muster_counters(muster_node* node);
 
 void muster_free(const void* result);
 
+/* NOLINTEND(readability-identifier-naming,modernize-use-using) */
 #pragma GCC visibility pop
 #ifdef __cplusplus
 }

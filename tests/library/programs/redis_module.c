@@ -19,6 +19,7 @@ static int CountUp(void *context, void **words, int count) {
   return reply_with_number(context, up);
 }
 
+/* NOLINTNEXTLINE(readability-identifier-naming): Redis gives the name */
 int RedisModule_OnLoad(void *context, void **words, int count) {
   int (*find)(const char *name, void *function) = *(int (**)(const char *, void *))context;
   void (*name_module)(void *context, const char *name, int version, int api);
@@ -42,6 +43,7 @@ int RedisModule_OnLoad(void *context, void **words, int count) {
   return node == NULL;
 }
 
+/* NOLINTNEXTLINE(readability-identifier-naming): Redis gives the name */
 int RedisModule_OnUnload(void *context) {
   (void)context;
   muster_leave(node, 30000, NULL);

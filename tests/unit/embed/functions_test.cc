@@ -1,6 +1,5 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <muster.h>
 #include <poll.h>
 
 #include <cstddef>
@@ -9,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "src/embed/include/muster.h"
 #include "src/embed/node.h"
 #include "src/runtime/event_log.h"
 #include "tests/unit/embed/guest.h"

@@ -1,12 +1,13 @@
 #pragma once
 
 #include <gtest/gtest.h>
-#include <muster.h>
 
 #include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "src/embed/include/muster.h"
 
 namespace muster::embed {
 

@@ -1,6 +1,5 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <muster.h>
 
 #include <atomic>
 #include <functional>
@@ -13,6 +12,7 @@
 #include <vector>
 
 #include "src/base/check.h"
+#include "src/embed/include/muster.h"
 #include "src/embed/node.h"
 #include "src/runtime/embedding/error_codes.h"
 #include "src/runtime/loop/worker.h"
