@@ -49,8 +49,11 @@ constexpr Option kOptions[] = {
 };
 
 Error UnknownSetting(const std::string& key) {
+  // A longer text may be a secret in the wrong place.
+  const std::string shown =
+      key.size() <= 24 ? "'" + key + "'" : absl::StrCat("of ", key.size(), " bytes");
   const auto add_key = [](std::string* out, const Option& option) { *out += option.key; };
-  return member::UsageError(absl::StrCat("unknown setting '", key.substr(0, 40), "'"),
+  return member::UsageError("unknown setting " + shown,
                             "the library has " + absl::StrJoin(kOptions, ", ", add_key),
                             "use one of these; for all others, run 'muster agent'");
 }
@@ -121,6 +124,10 @@ absl::StatusOr<Settings> ReadSettings(const std::vector<std::string>& texts,
                                Address::Parse(config.bind.substr(0, config.bind.size() - 2)).ok() &&
                                !Address::Parse(config.bind).ok();
   if (takes_free_port) config.bind.resize(config.bind.size() - 2);
+  if (takes_free_port && Address::Parse(config.advertise, 0).value_or(Address()).port() != 0) {
+    return member::BadSetting("--advertise", config.advertise, "'bind' takes any free port",
+                              "leave the port out here, or name one in 'bind'");
+  }
   config.key_file = Absolute(config.key_file);
 
   Settings settings;

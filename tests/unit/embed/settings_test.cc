@@ -39,6 +39,11 @@ TEST(LibrarySettingsTest, PortZeroIsAnyFreePort) {
     EXPECT_EQ(settings->bind.port(), 0);
     EXPECT_EQ(settings->advertise.port(), 0);
   }
+  const auto with = [](const char* advertise) {
+    return ReadSettings({"name=one", "bind=0.0.0.0:0", advertise}, member::HostFacts());
+  };
+  EXPECT_EQ(with("advertise=127.0.0.1")->advertise.port(), 0);
+  EXPECT_EQ(Error::Of(with("advertise=127.0.0.1:9").status()).setting, "--advertise");
 }
 
 TEST(LibrarySettingsTest, EachMistakeIsNamed) {
@@ -48,6 +53,7 @@ TEST(LibrarySettingsTest, EachMistakeIsNamed) {
       {{"name"}, "'name' has no value"},
       {{"--name"}, "'name' has no value"},
       {{"name=a", "http=127.0.0.1"}, "unknown setting 'http'"},
+      {{std::string(43, 'k') + "="}, "unknown setting of 43 bytes"},
       {{"name=a", "join=exec:true"}, "runs no command"},
       {{"name=a", "log-level=loud"}, "bad value for --log-level: 'loud'"},
       {{"name=a", "tolerance=5"}, "bad value for --tolerance: '5'"},
