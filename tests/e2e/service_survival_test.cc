@@ -23,6 +23,13 @@ constexpr Duration kAtOnce = Duration::Seconds(2);
 // How long an agent that has started again waits for the programs that it knew.
 constexpr Duration kReunion = Duration::Seconds(10);
 
+// A program that holds its service does not wait for the disk.
+bool WaitSaved(const Agent& agent, const std::string& name) {
+  return WaitUntil(Duration::Seconds(10), [&] {
+    return ReadFile(agent.data_folder() + "/services.json").find(name) != std::string::npos;
+  });
+}
+
 // n3 has a service of each kind: one in its config file, one set through the API, and one under
 // `muster run`.
 TEST(ServiceSurvival, ARestartOrCrashOfTheAgentTakesNothingDown) {
@@ -74,6 +81,7 @@ TEST(ServiceSurvival, AProgramThatEndedWithoutItsAgentIsDownAfterTheReturn) {
   WebServer web(cluster[2], "web:8080", {kRarely});
   ASSERT_TRUE(WaitService(&cluster, web.address(), "up")) << web.command().Messages();
   ASSERT_TRUE(cluster[2].WaitRemembers(Duration::Seconds(10)));
+  ASSERT_TRUE(WaitSaved(cluster[2], "web"));
   cluster[2].Kill();
   web.command().Signal(SIGKILL);
   EXPECT_TRUE(WaitUntil(Duration::Seconds(5), [&] { return !web.running(); }));

@@ -62,6 +62,9 @@ class RedisTest(LibraryTest):
         self.ask("BGSAVE")
         child = int(read(f"/proc/{self.redis.pid}/task/{self.redis.pid}/children"))
         self.addCleanup(os.kill, child, signal.SIGKILL)
+        # Otherwise it ends within a second after its parent.
+        until(lambda: "bgsave" in read(f"/proc/{child}/cmdline"))
+        os.kill(child, signal.SIGSTOP)
         self.agent.succeeds("send during-the-save --wait all --timeout 30s")
         self.redis.kill()
         self.redis.wait()
