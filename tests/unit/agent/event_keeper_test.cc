@@ -442,7 +442,12 @@ TEST_F(EventKeeperTest, TheNodeLearnsWhenTheDiskIsBehind) {
   for (size_t i = 0; i < (EventKeeper::kBehindAfter + 1) * EventKeeper::kFullEvents; ++i)
     node_->Receive("x");
   EXPECT_TRUE(node_->is_behind);
-  ASSERT_TRUE(member::Flush(loop_, writer_));
+  // A flush waits a second, and so many events can take longer.
+  bool is_written = false;
+  for (int second = 0; second < 30 && !is_written; ++second) {
+    is_written = member::Flush(loop_, writer_);
+  }
+  ASSERT_TRUE(is_written);
   EXPECT_FALSE(node_->is_behind);
 }
 
