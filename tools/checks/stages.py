@@ -52,7 +52,6 @@ SANITIZED = ["//tests/sim:swarm_test", *FUZZERS, *(f"//tests/{folder}/..." for f
     "unit/runtime", "unit/store", "unit/wire", "scenario", "store"))]
 # Sanitizers make tests about three times slower. In seconds, for small to enormous tests.
 SANITIZED_TIMEOUTS = "--test_timeout=180,600,1800,3600"
-CHECKED = Bazel(SANITIZED, ("--config=clang", SANITIZED_TIMEOUTS), as_root=True)
 
 # All parts that have threads: the worker, the log, name lookups, the data folder, the datastores,
 # the library.
@@ -106,8 +105,9 @@ STAGES = {
     "threads": Stage("parts with threads, under the thread sanitizer", Bazel(
         THREADED, ("--config=threads", *AT_ONCE), as_root=True),
         (needs.GOOGLETEST, needs.NAMESPACES, *needs.SERVERS)),
-    "checked": Stage("tests with sanitizers (clang)", CHECKED,
-                     (needs.GOOGLETEST, needs.NAMESPACES, *needs.programs("clang"))),
+    "checked": Stage("tests with sanitizers (clang)", Bazel(
+        SANITIZED, ("--config=clang", SANITIZED_TIMEOUTS), as_root=True),
+        (needs.GOOGLETEST, needs.NAMESPACES, *needs.programs("clang"))),
     "files": Stage("each source by itself (clang, layers)", Bazel(
         ["//src/..."], ("--config=files", "--output_groups=compilation_outputs"), "build",
         only_changed=True), needs.programs("clang")),
@@ -119,9 +119,6 @@ STAGES = {
 # silence.
 SIDE_BY_SIDE = [("e2e", "examples", "metrics", "api", "dns", "library"),
                 ("package", "page", "manual"), ("bazel", "modules")]
-
-# From the first stage on, the second one is compiled whenever a core is idle.
-HEAD_START = ("package", "checked")
 
 # What `tools/test` runs: today's behaviour. `tools/setup test` installs what these need.
 DEFAULT = ["unit", "life", "e2e", "examples", "metrics", "api", "dns"]

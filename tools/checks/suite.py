@@ -1,7 +1,6 @@
 """Runs stages of tools/test, and adds up what they found; see there for the arguments."""
 
 import concurrent.futures
-import contextlib
 import itertools
 import os
 import re
@@ -11,7 +10,6 @@ import tempfile
 import time
 
 from checks import changes
-from checks import head_start
 from checks import needs
 from checks import stages
 from checks.progress import Progress
@@ -59,15 +57,15 @@ class Suite:
 
     def run(self, names: list[str]) -> None:
         possible = [name for name in names if self._can_run(name, STAGES[name].needs)]
-        early, late = stages.HEAD_START
-        with contextlib.ExitStack() as ahead:
-            for _, group in itertools.groupby(possible, _company):
-                together = list(group)
-                if early in together and late in possible[possible.index(early):]:
-                    ahead.enter_context(head_start.building(stages.CHECKED, TOP))
-                if late in together:
-                    ahead.close()
-                self._run_together(together)
+        for _, group in itertools.groupby(possible, _company):
+            together = list(group)
+            print("== " + ", ".join(STAGES[name].title for name in together), flush=True)
+            if any(isinstance(work := STAGES[name].work, Scripts) and work.uses_program
+                   for name in together) and not self._build_program():
+                self._add("build", Count(0, ["//:muster (does not build)"]), 0)
+                continue
+            with concurrent.futures.ThreadPoolExecutor(len(together)) as pool:
+                list(pool.map(self._run_stage, together))
 
     def report(self) -> None:
         for title, lines in (("failed:", self.total.failures),
@@ -84,15 +82,6 @@ class Suite:
             self.left_out[line] = all(need.is_optional for need in missing)
             print(f"== left out: {line}", flush=True)
         return not missing
-
-    def _run_together(self, names: list[str]) -> None:
-        print("== " + ", ".join(STAGES[name].title for name in names), flush=True)
-        if any(isinstance(work := STAGES[name].work, Scripts) and work.uses_program
-               for name in names) and not self._build_program():
-            self._add("build", Count(0, ["//:muster (does not build)"]), 0)
-            return
-        with concurrent.futures.ThreadPoolExecutor(len(names)) as pool:
-            list(pool.map(self._run_stage, names))
 
     def _run_stage(self, name: str) -> None:
         work, start = STAGES[name].work, time.monotonic()
