@@ -39,6 +39,8 @@ def _without(patterns: list[str]) -> list[str]:
 # Tests that mostly wait, for real agents or real servers. So more run at once than there are cores.
 WAITING = ["//tests/e2e/...", "//tests/hardening/...", "//tests/store/..."]
 AT_ONCE = ("--jobs=8", "--local_test_jobs=8")
+# Where only some tests wait, they run beside the compilers, and not in their place.
+BESIDE_COMPILERS = ("--jobs=HOST_CPUS*3", "--local_test_jobs=HOST_CPUS*2")
 
 SWEEPS = ["//tests/sim:swarm_of_seeds_test"]
 BENCHMARKS = ["//bench/..."]
@@ -67,10 +69,8 @@ HOSTS = (needs.ROOT, *needs.NETWORK_TOOLS)
 
 # In the order in which they run.
 STAGES = {
-    "tidy": Stage("house rules and linters", Scripts(
-        ["tools/tidy --selftest", "tools/tidy", "tools/checks/test"], uses_program=False)),
     "unit": Stage("build, unit tests and simulator", Bazel(
-        ["//...", *_without(WAITING + SWEEPS + BENCHMARKS + FUZZERS)],
+        ["//...", *_without(WAITING + SWEEPS + BENCHMARKS + FUZZERS)], BESIDE_COMPILERS,
         optional=WITH_RAPIDCHECK), (needs.GOOGLETEST,)),
     "life": Stage("small clusters, and what happens to their hosts", Scripts(
         ["tests/life/run"]), HOSTS),
@@ -85,6 +85,8 @@ STAGES = {
     "dns": Stage("real programs find services by name", Scripts(["tests/dns/run"]), HOSTS),
     "library": Stage("libmuster beside agents, and in other programs", Scripts(
         ["tests/library/run"]), HOSTS),
+    "tidy": Stage("house rules and linters", Scripts(
+        ["tools/tidy --selftest", "tools/tidy", "tools/checks/test"], uses_program=False)),
     "package": Stage("Debian package on clean hosts", Scripts(["tools/debian/test"]), HOSTS),
     "page": Stage("the page, in Chromium", Scripts(["tests/page/run"]), HOSTS),
     "manual": Stage("the commands of the manual, on clean hosts", Scripts(
@@ -92,11 +94,11 @@ STAGES = {
     "compat": Stage("released programs beside this one", Scripts(
         ["tests/compat/run", "tests/life/run --released", "tests/dns/run --released",
          "tests/library/run --released"]), HOSTS),
+    "sweeps": Stage("many seeds of the simulator", Bazel(SWEEPS), (needs.GOOGLETEST,)),
     "bazel": Stage("Muster as a dependency of another workspace", Scripts(
         ["tools/bazel/test Bazel4Test"], uses_program=False)),
     "modules": Stage("Bazel 7 and 9, and Muster as a module", Scripts(
         ["tools/bazel/test Bazel7Test Bazel9Test"], uses_program=False), (needs.MICROMAMBA,)),
-    "sweeps": Stage("many seeds of the simulator", Bazel(SWEEPS), (needs.GOOGLETEST,)),
     "bench": Stage("the benchmarks build, and their short forms run", Bazel(BENCHMARKS),
                    (needs.GOOGLETEST, needs.BENCHMARK, *needs.SERVERS)),
     "burst": Stage("a burst of Feathers records, beside Redis", Scripts(
@@ -106,7 +108,7 @@ STAGES = {
         THREADED, ("--config=threads", *AT_ONCE), as_root=True),
         (needs.GOOGLETEST, needs.NAMESPACES, *needs.SERVERS)),
     "checked": Stage("tests with sanitizers (clang)", Bazel(
-        SANITIZED, ("--config=clang", SANITIZED_TIMEOUTS), as_root=True),
+        SANITIZED, ("--config=clang", SANITIZED_TIMEOUTS, *BESIDE_COMPILERS), as_root=True),
         (needs.GOOGLETEST, needs.NAMESPACES, *needs.programs("clang"))),
     "files": Stage("each source by itself (clang, layers)", Bazel(
         ["//src/..."], ("--config=files", "--output_groups=compilation_outputs"), "build",
@@ -115,10 +117,10 @@ STAGES = {
         ["tools/releasing/test"], uses_program=False), (needs.ROOT,)),
 }
 
-# These mostly wait, so they run side by side. `life` does not: its agents forgive only a second of
-# silence.
+# Some of these wait, so they run side by side. The agents of `life` and `compat` forgive only a
+# second of silence, so nothing beside them may use the disk.
 SIDE_BY_SIDE = [("e2e", "examples", "metrics", "api", "dns", "library"),
-                ("package", "page", "manual"), ("bazel", "modules")]
+                ("tidy", "package", "page", "manual"), ("compat", "sweeps"), ("bazel", "modules")]
 
 # What `tools/test` runs: today's behaviour. `tools/setup test` installs what these need.
 DEFAULT = ["unit", "life", "e2e", "examples", "metrics", "api", "dns"]
