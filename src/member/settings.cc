@@ -287,7 +287,8 @@ absl::Status ResolveJoin(const Config& config, Settings* settings) {
       const std::string shown = WithoutSecrets(peer);
       return BadSetting("--join", shown,
                         absl::StrReplaceAll(Error::Of(target.status()).fact, {{peer, shown}}),
-                        "write a peer's IP, IP:PORT, NAME or NAME:PORT, or exec:COMMAND");
+                        "write a peer's IP, IP:PORT, NAME or NAME:PORT; an agent also takes"
+                        " exec:COMMAND");
     }
     settings->seeds.push_back(peer);
   }

@@ -208,7 +208,7 @@ struct Packet {
   // kPing: `target_prefix` is the first half of the id that must answer. Zero: any agent at the
   // address answers. Ring 0 is a probe outside the rings; relayed pings have ring kRingRelay.
   // kPingRequest: `target` and its address. kAck and kNack through a relay, kVoteRequest, kVote:
-  // `target` is the subject.
+  // `target` is the subject. Other types do not carry `target_prefix`; the host seals them for it.
   uint64_t target_prefix = 0;
   HostId target;
   Address target_address;

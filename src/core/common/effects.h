@@ -42,7 +42,7 @@ class Effects {
     // Not 0: the ping of a probe. If the host could not send it at once, it must call
     // Node::HandleLateSend(sent_at, sequence) when the ping leaves.
     uint32_t probe_sequence;
-    // First half of the id of the only member that may answer. 0: the node names nobody.
+    // First half of the id of the member that this is meant for. 0: the node names nobody.
     uint64_t receiver;
   };
   enum class StreamVerb : uint8_t { kOpen, kSend, kClose };
