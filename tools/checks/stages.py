@@ -39,7 +39,7 @@ def _without(patterns: list[str]) -> list[str]:
 # Tests that mostly wait, for real agents or real servers. So more run at once than there are cores.
 WAITING = ["//tests/e2e/...", "//tests/hardening/...", "//tests/store/..."]
 AT_ONCE = ("--jobs=8", "--local_test_jobs=8")
-# Where only some tests wait, they run beside the compilers, and not in their place.
+# Some tests wait, and must not keep a compiler from running.
 BESIDE_COMPILERS = ("--jobs=HOST_CPUS*3", "--local_test_jobs=HOST_CPUS*2")
 
 SWEEPS = ["//tests/sim:swarm_of_seeds_test"]
