@@ -29,7 +29,7 @@ def call(*command, **options):
 
 
 def debian_root():
-    """A clean root made by debootstrap, from ~/.cache if it is there."""
+    """A clean root made by mmdebstrap, from ~/.cache if it is there."""
     cache = os.path.join(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"),
                          "muster-debian")
     os.makedirs(os.path.dirname(cache), exist_ok=True)
@@ -45,7 +45,9 @@ def _root_in(cache):
     shutil.rmtree(cache, ignore_errors=True)
     os.makedirs(cache)
     new = os.path.join(cache, "new")
-    call("debootstrap", "--variant=minbase", "--include=systemd-sysv", "bookworm", new, MIRROR)
+    # Without the hook, the root would also get Perl, which a minimal Debian lacks.
+    call("mmdebstrap", "--variant=minbase", "--include=systemd-sysv",
+         "--hook-dir=/usr/share/mmdebstrap/hooks/merged-usr", "bookworm", new, MIRROR)
     with open(os.path.join(new, "etc/apt/apt.conf.d/test"), "w", encoding="utf-8") as opened:
         opened.write('Acquire::Languages "none";\n')
     call("chroot", new, "apt-get", "update")
