@@ -11,6 +11,7 @@ import hosts
 
 TOP = Path(__file__).resolve().parents[2]
 EXAMPLE_LINES = 30
+LIBRARY_BYTES = 2_500_000
 # The host has no terminal and no sudo. The other settings save time.
 AS_ROOT = """sudo() { "$@"; }
 apt() { apt-get --yes --no-install-recommends -o Dpkg::Options::=--force-unsafe-io "$@"; }
@@ -34,6 +35,12 @@ def _type(host: hosts.Host, block: str) -> None:
                  f"sh -c {shlex.quote(script)}")
     else:
         host.run(AS_ROOT + block, online="apt install" in block)
+
+
+def check_size(host: hosts.Host) -> None:
+    """Of the library that is installed on `host`."""
+    size = int(host.run("stat -L -c %s /usr/lib/*/libmuster.so.0"))
+    assert size <= LIBRARY_BYTES, f"the library has {size} bytes; its limit is {LIBRARY_BYTES}"
 
 
 def follow(host: hosts.Host, other: hosts.Host) -> None:
