@@ -15,12 +15,11 @@ def muster_fuzz_target(name, deps):
         srcs = [
             name + "_fuzz.cc",
             "fuzz_target.h",
-            "replay.cc",
         ],
         args = ["tests/fuzz/corpus/" + name],
         data = native.glob(["corpus/" + name + "/**"]),
         tags = ["fuzz"],
-        deps = deps,
+        deps = deps + [":replay"],
     )
     muster_cc_binary(
         name = name + "_fuzz",

@@ -1,0 +1,110 @@
+"""The compiler flags of each folder, in each build.
+
+They stand here and not in .bazelrc. So they also hold for generated files and in workspaces that
+use this one, and code of others is compiled without our warnings.
+
+Folders differ in two ways, which together are their *variant*: the level, and the role.
+"""
+
+load("@system//:compiler.bzl", "IS_GCC", "IS_TESTED_COMPILER")
+
+_FLAGS = [
+    "-std=c++20",
+    "-Wno-unknown-warning-option",  # clang does not know some of the names below
+    "-Wall",
+    "-Wextra",
+    "-Wshadow",
+    "-Wnon-virtual-dtor",
+    "-Woverloaded-virtual",
+    "-Wimplicit-fallthrough",
+    "-Werror",
+    # GCC 12 warns wrongly about uninitialised values in abseil's templates. The checked build with
+    # clang finds the real ones.
+    "-Wno-maybe-uninitialized",
+    # GCC takes what follows a #line for a header.
+    "-Wno-subobject-linkage",
+] + ([
+    # GCC collects its garbage from 768 MiB on, not from 256. That saves a tenth of its time.
+    "--param=ggc-min-heapsize=393216",
+] if IS_GCC else [])
+
+_LEVELS = {
+    "optimised": [],
+    "small": ["-Os"],
+    "quick": ["-O0", "-U_FORTIFY_SOURCE"],
+    "threads": ["-O0", "-U_FORTIFY_SOURCE", "-fsanitize=thread", "-g1"],
+}
+
+_ROLES = {
+    "program": [],
+    # The program uses the same objects as libmuster.so, so nothing is compiled twice.
+    "library": ["-fPIC", "-fvisibility=hidden", "-fvisibility-inlines-hidden"],
+    "tests": [],
+}
+
+def _below(parent, names):
+    return ["%s/%s/" % (parent, name) for name in names.split(" ")]
+
+_LIBRARY = _below("src", "base core embed member runtime seal store/disk wire")
+
+# These parts of the library run seldom, or wait for the system. Its size has a limit.
+_SMALL = _below("src", "embed member/address member/keys store/disk") + _below(
+    "src/runtime",
+    "checks programs",
+)
+
+# Test cases spend their time in what they test, and are compiled in half the time so. In these
+# folders, that also holds for their helpers.
+_QUICK_TESTS = _below("tests", "compat e2e fuzz scenario store testing unit")
+
+# With sanitizers, these layers compile in half the time so, and their tests mostly wait.
+_QUICK_WHEN_CHECKED = _below("src", "agent api cli dns embed member runtime store")
+
+# The thread sanitizer watches these. All other objects are those of the normal build.
+_THREADED = (_below("src", "agent embed member runtime store") + _below("tests", "store testing") +
+             _below("tests/unit", "agent embed member runtime store"))
+
+VARIANTS = [struct(level = level, role = role) for level in _LEVELS for role in _ROLES]
+
+def _setting(name):
+    return str(Label("//tools/bazel:" + name))
+
+def _is_in(folders):
+    return any([(native.package_name() + "/").startswith(each) for each in folders])
+
+def is_tested_setup():
+    """Another compiler, or the flags of another workspace, may bring what we have not seen."""
+    return IS_TESTED_COMPILER and native.repository_name() == "@"
+
+def variants_of_folder(has_cases):
+    """The variant of a target of the current package in each build, as the argument of a select."""
+    is_quick = has_cases or _is_in(_QUICK_TESTS)
+    role = "library" if _is_in(_LIBRARY) else "tests" if is_quick else "program"
+    usual = "quick" if is_quick else "optimised"
+    normal = "small" if _is_in(_SMALL) else usual
+    levels = {
+        _setting("normal"): normal,
+        _setting("checked"): "quick" if _is_in(_QUICK_WHEN_CHECKED) else usual,
+        _setting("files"): "quick",
+        _setting("threads"): "threads" if _is_in(_THREADED) else normal,
+        "//conditions:default": usual,
+    }
+    return {build: struct(level = level, role = role) for build, level in levels.items()}
+
+def flags_of(variant):
+    """What sets the variant apart."""
+    return _LEVELS[variant.level] + _ROLES[variant.role]
+
+def library_flags():
+    """For generated classes that are a part of libmuster.so."""
+    return ["-std=c++20"] + _ROLES["library"]
+
+def common_flags():
+    """What all variants share."""
+    return [each for each in _FLAGS if is_tested_setup() or each != "-Werror"] + select({
+        _setting("with_ablation"): ["-DMUSTER_ABLATION"],
+        "//conditions:default": [],
+    }) + select({
+        _setting("with_seeded_bugs"): ["-DMUSTER_SEEDED_BUGS"],
+        "//conditions:default": [],
+    })

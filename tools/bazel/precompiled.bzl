@@ -1,0 +1,93 @@
+"""The headers of others that most sources read, compiled once for each variant of flags.bzl.
+
+A source gets `-include VARIANT.cc`. Both compilers read VARIANT.cc.gch in its place, if it is
+there. The bytes of that file differ from build to build, but the objects are the same. So it is no
+input of the compiler's action, where it would spoil the cache: the copy of the source waits for it.
+"""
+
+load("@rules_cc//cc:defs.bzl", "cc_library")
+load("@system//:compiler.bzl", "IS_GCC")
+load("//tools/third_party:libraries.bzl", "COMMON_CLASSES")
+load(":flags.bzl", "VARIANTS", "common_flags", "flags_of", "is_tested_setup")
+
+_PACKAGE = "tools/bazel"
+
+# clang is told to keep no times, because a cache may come from another machine. It is also told to
+# name our file by a relative path, because Bazel refuses an absolute one in a list of includes.
+_TO_WRITE = ["-x", "c++-header"] + ([] if IS_GCC else [
+    "-fpch-instantiate-templates",
+    "-Xclang -fno-pch-timestamp",
+    "-Xclang -relocatable-pch",
+    "-isysroot /proc/self/cwd",
+])
+_TO_READ = ["-Winvalid-pch"] + ([] if IS_GCC else ["-isysroot ."])
+
+_INSTANTIATE = "\n".join(["static_assert(sizeof(%s) > 0);" % each for each in COMMON_CLASSES])
+
+def _text(variant):
+    return "precompiled/%s_%s.cc" % (variant.level, variant.role)
+
+def precompiled_headers(name):
+    """The library `name` has the text of each variant. Each is compiled when a source needs it."""
+    for variant in VARIANTS:
+        text = _text(variant)
+        stem = text[:-len(".cc")]
+        includes = "common_test_headers.h" if variant.role == "tests" else "common_headers.h"
+        native.genrule(
+            name = stem + "_text",
+            srcs = ["@system//:" + includes, name + "_checksum"],
+            outs = [text],
+            cmd = "(cat $(SRCS); echo '%s') > $@" % _INSTANTIATE,
+        )
+
+        # By the rule for sources, so it has exactly their flags. Its "object" is what we want.
+        cc_library(
+            name = stem,
+            srcs = [text],
+            copts = common_flags() + flags_of(variant) + _TO_WRITE,
+            tags = ["manual"],
+        )
+        native.filegroup(
+            name = stem + "_object",
+            srcs = [stem],
+            output_group = "compilation_outputs",
+            tags = ["manual"],
+        )
+        native.genrule(
+            name = stem + "_gch",
+            srcs = [stem + "_object"],
+            outs = [text + ".gch"],
+            cmd = "cp $< $@",
+            tags = ["manual"],
+            visibility = ["//:__subpackages__"],
+        )
+
+    # After an upgrade of the compiler or of one of the headers, what was precompiled is of no use.
+    native.genrule(
+        name = name + "_checksum",
+        srcs = ["@system//:behind_common_headers"],
+        outs = ["precompiled/checksum.txt"],
+        cmd = 'echo "// $$(cat $(SRCS) | sha256sum)" > $@',
+    )
+    cc_library(
+        name = name,
+        textual_hdrs = [_text(variant) for variant in VARIANTS],
+        visibility = ["//:__subpackages__"],
+    )
+
+def precompiled_for(variants, is_wanted):
+    """The `copts` and `deps` for a target with these variants, and what its sources `wait_for`."""
+    if not is_wanted or not is_tested_setup():
+        return struct(copts = [], deps = [], wait_for = [])
+    copts, wait_for = {}, {}
+    for build, variant in variants.items():
+        if build.endswith(":files"):  # it looks for missing includes
+            copts[build], wait_for[build] = [], []
+            continue
+        copts[build] = _TO_READ + ["-include $(BINDIR)/%s/%s" % (_PACKAGE, _text(variant))]
+        wait_for[build] = ["//%s:%s.gch" % (_PACKAGE, _text(variant))]
+    return struct(
+        copts = select(copts),
+        deps = ["//%s:precompiled" % _PACKAGE],
+        wait_for = select(wait_for),
+    )
