@@ -3,17 +3,17 @@
 #
 #   start.sh FOLDER PORT ORIGIN AGENT
 #   start.sh /tmp/gateway 8080 http://127.0.0.1:3000 unix:/run/muster/agent.sock
+#   start.sh unpack      only downloads what is missing
 #
 # If the packages libnginx-mod-http-lua and lua-cjson are not installed, they and nginx are unpacked
 # to ~/.cache/muster-nginx. So no service starts.
 set -euo pipefail
 here=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")" && pwd)
 
-if (($# != 4)); then
+if (($# != 4)) && [[ $* != unpack ]]; then
   printf 'usage: start.sh FOLDER PORT ORIGIN AGENT\n' >&2
   exit 2
 fi
-folder=$1 port=$2 origin=$3 agent=$4
 
 root=
 if [[ ! -e /usr/lib/nginx/modules/ngx_http_lua_module.so ]] ||
@@ -24,7 +24,9 @@ if [[ ! -e /usr/lib/nginx/modules/ngx_http_lua_module.so ]] ||
   export LD_LIBRARY_PATH=$libraries LUA_PATH="$root/usr/share/lua/5.1/?.lua;;"
   export LUA_CPATH="$libraries/lua/5.1/?.so;;"
 fi
+if [[ $* == unpack ]]; then exit; fi
 
+folder=$1 port=$2 origin=$3 agent=$4
 mkdir -p "$folder"
 ln -sfn "$root/usr/lib/nginx/modules" "$folder/modules"
 ln -sf "$here/entities.lua" "$folder/"

@@ -1,9 +1,11 @@
 // A real Prometheus finds the backends in both ways of the manual, and has no other settings.
 
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 
 import { PROGRAM, start, until } from '../../testing/cluster.js';
 import { Site } from '../site.js';
@@ -12,7 +14,9 @@ const UNPACK = fileURLToPath(new URL('../../unpack', import.meta.url));
 const PATIENCE_MS = 60_000; // a change passes up to three timers of 5 s in Prometheus
 
 test('Prometheus follows a service', async () => {
-  const { said: [root] } = await start(UNPACK, ['muster-prometheus', 'prometheus'], /^\//);
+  // A download may take longer than a start.
+  const unpacked = await promisify(execFile)(UNPACK, ['muster-prometheus', 'prometheus']);
+  const root = unpacked.stdout.trim();
   const site = await Site.start();
   let feed;
   let prometheus;

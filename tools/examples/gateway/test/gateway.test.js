@@ -1,10 +1,12 @@
 // Two gateways with an agent each, while an application changes its entities.
 
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import http from 'node:http';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 
 import { Muster } from 'muster-client';
 
@@ -26,6 +28,7 @@ class Site {
   programs = [];
 
   static async open(...options) {
+    await promisify(execFile)(GATEWAY, ['unpack']); // a download may take longer than a start
     const site = new Site();
     site.cluster = await Cluster.start(2, ...options);
     site.origin = await site.#run('node', [ORIGIN, '0', site.cluster.address(1)], /^ready/);
