@@ -16,11 +16,17 @@ void ItemList::Add(std::string_view item) {
   if (!empty()) block_.push_back(',');
   block_.append(item);
   if (shared_ == nullptr) {
-    if (block_.size() >= kBlockBytes) full_.Append(std::exchange(block_, {}));
+    if (block_.size() >= kBlockBytes) EndBlock();
     return;
   }
   // An item ends its block by its own bytes, so lists that differ in some items share the rest.
-  if (std::hash<std::string_view>()(item) % kBlockBytes < item.size()) {
+  if (std::hash<std::string_view>()(item) % kBlockBytes < item.size()) EndBlock();
+}
+
+void ItemList::EndBlock() {
+  if (shared_ == nullptr || block_.empty()) {
+    full_.Append(std::exchange(block_, {}));
+  } else {
     full_.Append(shared_->Share(std::exchange(block_, {})));
   }
 }
@@ -28,7 +34,7 @@ void ItemList::Add(std::string_view item) {
 void ItemList::AddShared(const absl::Cord& items) {
   if (items.empty()) return;
   Add("");
-  full_.Append(std::exchange(block_, {}));
+  EndBlock();
   full_.Append(items);
 }
 
@@ -48,8 +54,8 @@ absl::Cord ItemList::PutInto(std::string_view frame, std::string_view key) {
 
 absl::Cord ItemList::PutAt(std::string_view text, size_t at) {
   absl::Cord whole(ToAbsl(text.substr(0, at)));
+  EndBlock();
   whole.Append(std::exchange(full_, {}));
-  whole.Append(std::exchange(block_, {}));
   whole.Append(ToAbsl(text.substr(at)));
   return whole;
 }

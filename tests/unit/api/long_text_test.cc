@@ -36,6 +36,20 @@ TEST(LongText, ListsShareTheBlocksInWhichTheyAreEqual) {
   EXPECT_EQ(blocks.size(), 0u);
 }
 
+// It ends wherever the list does, so it can be much longer than the others.
+TEST(LongText, ListsShareTheirLastBlockToo) {
+  SharedBlocks blocks;
+  const auto list = [&blocks] {
+    ItemList items(&blocks);
+    items.Add(std::string(1000, '1'));
+    return items.AsReply().body;
+  };
+  const absl::Cord one = list(), other = list();
+  EXPECT_EQ(one, "[" + std::string(1000, '1') + "]\n");
+  EXPECT_EQ(other, one);
+  EXPECT_EQ(blocks.size(), 1u);
+}
+
 TEST(LongText, ItemsMayTakeManyBlocks) {
   ItemList items;
   std::string expected = "{\"rows\":[";
