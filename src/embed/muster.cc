@@ -192,7 +192,8 @@ int muster_send(muster_node* node, const char* name, const char* key, const void
   return With(node, error, [=](Node& open) -> absl::Status {
     MUSTER_RETURN_IF_ERROR(CheckFlags(flags, MUSTER_RETAIN, "MUSTER_RETAIN"));
     if (payload == nullptr && size > 0) {
-      return Error(errors::kBadEvent, absl::StrCat("the payload is NULL, but its size is ", size));
+      return Error(errors::kBadEvent, absl::StrCat("the payload is NULL, but its size is ", size),
+                   "pass the payload, or the size 0");
     }
     core::events::Draft draft{TextOf(name), TextOf(key), "", flags == MUSTER_RETAIN};
     if (const size_t max = UserEvent::PayloadBytesMax(draft.is_retained); size > max) {

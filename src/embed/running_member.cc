@@ -215,7 +215,8 @@ absl::Status RunningMember::Offer(const std::string& service,
   member::ServiceKeeper& services = member_.services();
   if (!status) {
     if (!services.FindOrder(order.key())) {
-      return Error(errors::kNoSuchService, "this member does not offer " + service)
+      return Error(errors::kNoSuchService, "this member does not offer " + service,
+                   "pass the name and the port that you have offered")
           .WithKind(errors::Kind::kInvalidArgument);
     }
     services.Release(order.key(), kProgram);
