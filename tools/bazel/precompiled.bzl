@@ -57,7 +57,7 @@ def precompiled_headers(name):
             name = stem + "_gch",
             srcs = [stem + "_object"],
             outs = [text + ".gch"],
-            cmd = "cp $< $@",
+            cmd = "cp $(SRCS) $@",
             tags = ["manual"],
             visibility = ["//:__subpackages__"],
         )
