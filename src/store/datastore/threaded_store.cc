@@ -189,7 +189,9 @@ std::optional<absl::StatusOr<StoreThread::Addresses>> StoreThread::SlowName::Col
   if (question == nullptr) return std::nullopt;
   pollfd answered = {question->answered, POLLIN, 0};
   if (poll(&answered, 1, 0) <= 0) return std::nullopt;
-  const absl::StatusOr<Addresses> answer = std::exchange(question, nullptr)->answer.Get();
+  // Taken, not copied: copies of a status share their memory, and its thread may still run.
+  const absl::StatusOr<Addresses> answer =
+      std::exchange(question, nullptr)->answer.Exchange(Addresses());
   // Other errors say nothing about the host, so the last answer stays.
   if (answer.ok() || HasCause(answer.status(), errors::kNameUnknown)) last_answer = answer;
   return answer;
