@@ -11,30 +11,30 @@
 #include "src/base/strings.h"
 
 namespace muster::api {
+namespace {
+
+// Clears `block`. `shared` can be null.
+absl::Cord TakeBlock(std::string* block, SharedBlocks* shared) {
+  std::string text = std::exchange(*block, {});
+  return shared == nullptr ? absl::Cord(std::move(text)) : shared->Share(std::move(text));
+}
+
+}  // namespace
 
 void ItemList::Add(std::string_view item) {
   if (!empty()) block_.push_back(',');
   block_.append(item);
-  if (shared_ == nullptr) {
-    if (block_.size() >= kBlockBytes) EndBlock();
-    return;
-  }
   // An item ends its block by its own bytes, so lists that differ in some items share the rest.
-  if (std::hash<std::string_view>()(item) % kBlockBytes < item.size()) EndBlock();
-}
-
-void ItemList::EndBlock() {
-  if (shared_ == nullptr || block_.empty()) {
-    full_.Append(std::exchange(block_, {}));
-  } else {
-    full_.Append(shared_->Share(std::exchange(block_, {})));
-  }
+  const bool ends_block = shared_ == nullptr
+                              ? block_.size() >= kBlockBytes
+                              : std::hash<std::string_view>()(item) % kBlockBytes < item.size();
+  if (ends_block) full_.Append(TakeBlock(&block_, shared_));
 }
 
 void ItemList::AddShared(const absl::Cord& items) {
   if (items.empty()) return;
   Add("");
-  EndBlock();
+  full_.Append(std::exchange(block_, {}));
   full_.Append(items);
 }
 
@@ -54,8 +54,8 @@ absl::Cord ItemList::PutInto(std::string_view frame, std::string_view key) {
 
 absl::Cord ItemList::PutAt(std::string_view text, size_t at) {
   absl::Cord whole(ToAbsl(text.substr(0, at)));
-  EndBlock();
   whole.Append(std::exchange(full_, {}));
+  whole.Append(TakeBlock(&block_, shared_));
   whole.Append(ToAbsl(text.substr(at)));
   return whole;
 }

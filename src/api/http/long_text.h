@@ -38,7 +38,6 @@ class ItemList {
   absl::Cord PutInto(std::string_view frame, std::string_view key);
 
  private:
-  void EndBlock();
   // `text` with all items at the place `at`.
   absl::Cord PutAt(std::string_view text, size_t at);
 
