@@ -77,11 +77,12 @@ std::string ErrorResponse(const std::string& severity, const std::string& text) 
                                    text, zero, zero));
 }
 
-// `text` again and again, cut at `bytes`.
-std::string Repeated(const std::string& text, size_t bytes) {
-  std::string all = text;
-  all.reserve(bytes);
-  while (all.size() < bytes) all.append(all, 0, bytes - all.size());
+// `begin`, and then `text` again and again, cut at `bytes`.
+std::string Repeated(const std::string& text, size_t bytes, const std::string& begin = "") {
+  std::string all = begin + text;
+  const size_t size = begin.size() + bytes;
+  all.reserve(size);
+  while (all.size() < size) all.append(all, begin.size(), size - all.size());
   return all;
 }
 
@@ -100,6 +101,13 @@ class PostgresqlHostile : public ::testing::Test {
               return bytes[0] == 'P' ? answer : bytes[0] == 'X' ? "" : welcome;
             }};
   }
+  // It answers the next statement with `flood_`. A copy of that would use up the store's time.
+  Impostor Flooder() {
+    return {session_.loop().get(), [this](int, std::string_view bytes) -> std::string {
+              if (bytes.empty() || bytes[0] == 'X') return "";
+              return bytes[0] == 'P' ? std::exchange(flood_, {}) : Welcome();
+            }};
+  }
   // How an upsert, a scan and an erase end; at once, all of them.
   std::vector<absl::Status> AllThree(PresenceStore* store) {
     const TimePoint begin = session_.loop().Now();
@@ -110,6 +118,7 @@ class PostgresqlHostile : public ::testing::Test {
     return ends;
   }
 
+  std::string flood_;
   contract::Session session_;
 };
 
@@ -131,12 +140,13 @@ TEST_F(PostgresqlHostile, NoAnswerTakesMoreMemoryThanAnyOfOurs) {
       {"", Message('N', absl::StrCat("M", std::string(9000, 'x'), std::string(2, '\0')))},
   };
   for (const auto& [begin, again] : sayings) {
-    const std::string flood = begin + Repeated(again, kFlood);
-    const Impostor impostor = Host(Welcome(), flood);
+    const Impostor impostor = Flooder();
     PresenceStore* store = Open(impostor);
     for (int connection = 1; connection <= 2; ++connection) {
+      flood_ = Repeated(again, kFlood, begin);
+      const char kind = flood_[0];
       const absl::Status end = session_.Scan(store).status();
-      EXPECT_EQ(end.code(), StatusCode::kFailedPrecondition) << flood[0] << ": " << end;
+      EXPECT_EQ(end.code(), StatusCode::kFailedPrecondition) << kind << ": " << end;
       EXPECT_TRUE(HasCause(end, errors::kWrongServer)) << end;
       EXPECT_EQ(impostor.connections(), connection) << "not worth keeping";
     }
@@ -158,8 +168,8 @@ TEST_F(PostgresqlHostile, NorDoesAGreeting) {
 }
 
 TEST_F(PostgresqlHostile, NorWhatComesUnasked) {
-  const Impostor impostor = Host(Welcome(), absl::StrCat(Columns(1), Row({Number(7, 8)}), End(),
-                                                         Endless('N'), std::string(kFlood, 'S')));
+  flood_ = Repeated("S", kFlood, Columns(1) + Row({Number(7, 8)}) + End() + Endless('N'));
+  const Impostor impostor = Flooder();
   EXPECT_EQ(session_.Upsert(Open(impostor), MakeRecord(1)).value(), 7u);
   EXPECT_TRUE(session_.loop().RunUntil([&] { return impostor.open() == 0; }, Duration::Seconds(3)))
       << "it goes on listening";

@@ -105,7 +105,7 @@ STAGES = {
         ["bench/feathers/run --short"]),
         (needs.NAMESPACES, *needs.programs("node", "npm", "redis-check-rdb", "ip"))),
     "threads": Stage("parts with threads, under the thread sanitizer", Bazel(
-        THREADED, ("--config=threads", *AT_ONCE), as_root=True),
+        THREADED, ("--config=threads", *BESIDE_COMPILERS), as_root=True),
         (needs.GOOGLETEST, needs.NAMESPACES, *needs.SERVERS)),
     "checked": Stage("tests with sanitizers (clang)", Bazel(
         SANITIZED, ("--config=clang", SANITIZED_TIMEOUTS, *BESIDE_COMPILERS), as_root=True),

@@ -231,9 +231,10 @@ TEST_P(PresenceContract, AThousandRows) {
   PresenceStore* store = Open();
   size_t done = 0;
   size_t failed = 0;
-  // Always a few on their way, never more than may wait.
+  // Always a few on their way. The time of an operation also runs while it waits for the others.
+  constexpr size_t kOnTheirWay = 8;
   for (size_t n = 0; n < kRows; ++n) {
-    const bool room = session_->loop().RunUntil([&] { return n - done < PresenceStore::kQueueMax; },
+    const bool room = session_->loop().RunUntil([&] { return n - done < kOnTheirWay; },
                                                 PresenceStore::kOperationBudget);
     ASSERT_TRUE(room);
     store->Upsert(MakeRecord(n), Duration::Seconds(3600), [&](const absl::StatusOr<size_t>& live) {
