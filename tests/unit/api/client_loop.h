@@ -75,7 +75,7 @@ class TestLoop {
       done = true;
       uv_async_send(&async_);
     });
-    EXPECT_TRUE(RunUntil([&] { return done.load(); }));
+    EXPECT_TRUE(RunUntil([&] { return done.load(); }, 100'000));
     uv_idle_stop(&idle_);
     thread.join();
   }

@@ -19,7 +19,8 @@
 
 namespace muster::api {
 
-inline constexpr Duration kPatience = Duration::Seconds(10);
+// Only a test that hangs waits so long. With sanitizers, long answers can take 20 s.
+inline constexpr Duration kPatience = Duration::Seconds(40);
 
 // An HTTP server on a real socket, for a fake agent.
 class Http : public testing::Test {
