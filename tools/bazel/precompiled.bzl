@@ -1,8 +1,8 @@
 """The headers of others that most sources read, compiled once for each variant of flags.bzl.
 
 A source gets `-include VARIANT.cc`. Both compilers read VARIANT.cc.gch in its place, if it is
-there. The bytes of that file differ from build to build, but the objects are the same. So it is no
-input of the compiler's action, where it would spoil the cache: the copy of the source waits for it.
+there. That file has other bytes after each build, but gives the same objects. As an input of the
+compiler it would spoil the cache, so it is an input of the rule that copies the source.
 """
 
 load("@rules_cc//cc:defs.bzl", "cc_library")
