@@ -34,7 +34,9 @@ def other_protobuf():
     CACHE.mkdir(parents=True, exist_ok=True)
     with open(f"{prefix}.lock", "w", encoding="utf-8") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if not (prefix / "complete").exists():
+        # conda writes the prefix into its files, so a cache that was moved is of no use.
+        complete = prefix / "complete"
+        if not complete.exists() or complete.read_text() != str(prefix):
             if not shutil.which("micromamba"):
                 print("skipped: protobuf_test.CondaTest, which needs micromamba", flush=True)
                 return ""
@@ -42,7 +44,7 @@ def other_protobuf():
             subprocess.run(["micromamba", "create", "--yes", "--quiet", "--prefix", prefix,
                             "--override-channels", "--channel", "conda-forge",
                             f"libprotobuf-static={OTHER_PROTOBUF}"], check=True)
-            (prefix / "complete").touch()
+            complete.write_text(str(prefix))
     return str(prefix)
 
 

@@ -36,8 +36,11 @@ def from_conda(version: str) -> Bazel:
     CACHE.mkdir(parents=True, exist_ok=True)
     with open(CACHE / "lock", "w", encoding="utf-8") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if not (prefix / "complete").exists():
+        # conda writes the prefix into its files, so a cache that was moved is of no use.
+        complete = prefix / "complete"
+        if not complete.exists() or complete.read_text() != str(prefix):
             _install(version, prefix)
+            complete.write_text(str(prefix))
     base = next(prefix.glob("share/bazel/install/*/A-server.jar")).parent
     startup = ["--nosystem_rc", f"--server_javabase={prefix}/lib/jvm"]
     # Bazel 9 finds its libraries only from the package's install base. Bazel 4 calls that corrupt.
@@ -56,4 +59,3 @@ def _install(version: str, prefix: Path) -> None:
                           stderr=subprocess.STDOUT, text=True)
     if done.returncode != 0:
         raise NotInstalled(f"micromamba cannot install Bazel {version}\n{done.stdout}")
-    (prefix / "complete").touch()
