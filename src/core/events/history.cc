@@ -15,9 +15,10 @@ History::History(size_t events_max, size_t bytes_max)
 
 void History::Add(const UserEventRef& event) {
   const HostId& sender = event->sender;
-  const auto [place, is_new] = events_.try_emplace(Key{sender, event->sequence}, Held{event});
-  if (!is_new) return;
   const size_t bytes = event->BytesIn(bytes_max_);
+  const auto [place, is_new] =
+      events_.try_emplace(Key{sender, event->sequence}, Held{event, bytes});
+  if (!is_new) return;
   bytes_ += bytes;
   Share& share = shares_[sender];
   ++share.events;
@@ -57,9 +58,9 @@ void History::DropOldestOf(const HostId& sender) {
   const UserEvent& event = *first->second.event;
   Share& share = shares_[sender];
   --share.events;
-  share.bytes -= event.BytesIn(bytes_max_);
+  share.bytes -= first->second.bytes;
   share.dropped = std::max(share.dropped, event.sequence);
-  bytes_ -= event.BytesIn(bytes_max_);
+  bytes_ -= first->second.bytes;
   horizon_ = std::max(horizon_, event.sent_at);
   first = events_.erase(first);
   if (share.events == 0) {
@@ -119,7 +120,7 @@ TimePoint History::RoomInShareAt(const HostId& sender, size_t bytes,
                                                       left.bytes + bytes > share_bytes_max_);
        ++it) {
     --left.events;
-    left.bytes -= it->second.event->BytesIn(bytes_max_);
+    left.bytes -= it->second.bytes;
     if (it->first.sequence > confirmed) at = std::max(at, it->second.event->sent_at + kYoung);
   }
   return at;
@@ -128,7 +129,7 @@ TimePoint History::RoomInShareAt(const HostId& sender, size_t bytes,
 void History::Forget(const HostId& sender) {
   for (auto it = events_.lower_bound({sender, Sequence()});
        it != events_.end() && it->first.sender == sender; it = events_.erase(it)) {
-    bytes_ -= it->second.event->BytesIn(bytes_max_);
+    bytes_ -= it->second.bytes;
   }
   shares_.Erase(sender);
   std::erase(large_, sender);
@@ -138,7 +139,7 @@ void History::Forget(const HostId& sender) {
 void History::Check() const {
   MUSTER_CHECK(events_.size() <= events_max_ && bytes_ <= bytes_max_);
   size_t bytes = 0;
-  for (const auto& [key, held] : events_) bytes += held.event->BytesIn(bytes_max_);
+  for (const auto& [key, held] : events_) bytes += held.bytes;
   MUSTER_CHECK(bytes == bytes_);
 }
 

@@ -77,6 +77,7 @@ class History {
   };
   struct Held {
     UserEventRef event;
+    size_t bytes = 0;          // what it counts here; a walk then need not read the events
     Range passed_on = {1, 0};  // empty
   };
   using Events = absl::btree_map<Key, Held>;
