@@ -53,7 +53,7 @@ _SMALL = (_below("src", "embed member/address member/keys store/disk") +
 
 # Test cases spend their time in what they test, and are compiled in half the time so. In these
 # folders, that also holds for their helpers.
-_QUICK_TESTS = _below("tests", "compat e2e fuzz scenario store testing unit")
+_QUICK_TESTS = _below("tests", "compat e2e fuzz scenario store testing unit") + ["bench/soak/"]
 
 # With sanitizers, these layers compile in half the time so, and their tests mostly wait.
 _QUICK_WHEN_CHECKED = _below("src", "agent api cli dns embed member runtime store")
@@ -97,9 +97,16 @@ def library_flags():
     """For generated classes that are a part of libmuster.so."""
     return ["-std=c++20"] + _ROLES["library"]
 
+def common_deps():
+    """The files that common_flags() name."""
+    return select({_setting("checked"): [_setting("not_sanitized")], "//conditions:default": []})
+
 def common_flags():
     """What all variants share."""
     return [each for each in _FLAGS if is_tested_setup() or each != "-Werror"] + select({
+        _setting("checked"): ["-fsanitize-ignorelist=tools/bazel/not_sanitized.txt"],
+        "//conditions:default": [],
+    }) + select({
         _setting("with_ablation"): ["-DMUSTER_ABLATION"],
         "//conditions:default": [],
     }) + select({

@@ -8,7 +8,7 @@ compiler it would spoil the cache, so it is an input of the rule that copies the
 load("@rules_cc//cc:defs.bzl", "cc_library")
 load("@system//:compiler.bzl", "IS_GCC")
 load("//tools/third_party:libraries.bzl", "COMMON_CLASSES")
-load(":flags.bzl", "VARIANTS", "common_flags", "flags_of", "is_tested_setup")
+load(":flags.bzl", "VARIANTS", "common_deps", "common_flags", "flags_of", "is_tested_setup")
 
 _PACKAGE = "tools/bazel"
 
@@ -46,6 +46,7 @@ def precompiled_headers(name):
             srcs = [text],
             copts = common_flags() + flags_of(variant) + _TO_WRITE,
             tags = ["manual"],
+            deps = common_deps(),
         )
         native.filegroup(
             name = stem + "_object",
