@@ -11,7 +11,6 @@
 
 #include "src/agent/common/config.h"
 #include "src/agent/common/print_failure.h"
-#include "src/agent/restart/descriptor_limit.h"
 #include "src/agent/restart/handover.h"
 #include "src/agent/running_agent.h"
 #include "src/agent/signals.h"
@@ -24,6 +23,7 @@
 #include "src/member/common/host_facts.h"
 #include "src/member/common/start_failure.h"
 #include "src/runtime/event_log.h"
+#include "src/runtime/programs/descriptor_limit.h"
 #include "src/runtime/programs/descriptors.h"
 
 namespace muster::agent {
@@ -39,7 +39,7 @@ void PrepareProcess() {
   setenv("UV_THREADPOOL_SIZE", "1", 0);
   // If a client disconnects, only the write fails.
   std::signal(SIGPIPE, SIG_IGN);
-  RaiseDescriptorLimit(api::Server::kDescriptors);
+  runtime::RaiseDescriptorLimit(api::Server::kDescriptors);
   // This must come before the first thread, too.
   Signals::Block();
 }

@@ -17,9 +17,8 @@ void HttpAccessKeeper::Start(Duration period) {
   timer_.Repeat(static_cast<uint64_t>(period_.millis_ceil()), [this] { Warn(); });
 }
 
-absl::Status HttpAccessKeeper::Reload() {
+absl::Status HttpAccessKeeper::Take(absl::StatusOr<api::HttpAccess> fresh) {
   if (settings_.tokens_file.empty() && settings_.certificate_file.empty()) return absl::OkStatus();
-  absl::StatusOr<api::HttpAccess> fresh = ReadHttpAccess(settings_);
   if (!fresh.ok()) {
     const std::string detail =
         absl::StrCat("the old tokens and certificate stay valid: ", fresh.status().message());

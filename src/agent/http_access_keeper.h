@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "src/agent/start/preparation.h"
 #include "src/api/access/tokens.h"
 #include "src/base/time.h"
@@ -26,9 +27,9 @@ class HttpAccessKeeper {
   // Warns again after each period, as long as the certificate expires soon or has expired.
   void Start(Duration period = kDay);
 
-  // Reads the files again, if there are any. If they are wrong, the log says so, and the old access
-  // stays.
-  absl::Status Reload();
+  // Takes what ReadHttpAccess() has read again, if there are files. If they are wrong, the log says
+  // so, and the old access stays.
+  absl::Status Take(absl::StatusOr<api::HttpAccess> fresh);
   const api::HttpAccess& access() const { return access_; }
 
  private:

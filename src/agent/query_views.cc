@@ -5,7 +5,6 @@
 #include "absl/strings/str_join.h"
 #include "src/api/offer/query_shapes.h"
 #include "src/api/offer/service_directory.h"
-#include "src/api/offer/standing.h"
 #include "src/api/schema/json.h"
 
 namespace muster::agent {
@@ -14,7 +13,7 @@ api::MemberSummary OwnSummary(const api::Backend& backend) {
   const api::StatusView status = backend.status();
   api::MemberSummary summary;
   summary.uptime = backend.now() - backend.info().started;
-  summary.not_ready = absl::StrJoin(api::Readiness(backend, status).reasons, ", ");
+  summary.not_ready = absl::StrJoin(backend.Judge().not_ready, ", ");
   summary.health = static_cast<uint32_t>(status.health);
   summary.members_up = static_cast<uint32_t>(status.up());
   if (const api::SharedServices own = backend.services()->of(backend.self())) {

@@ -47,6 +47,9 @@ constexpr Duration kReconnectTime = Duration::Seconds(2);
 // The other members get no answer while the log is flushed for a restart.
 constexpr int kFlushMillisMax = 100;
 
+// For the config file and the files that it names. The installed program gets as long.
+constexpr uint64_t kRereadMs = Trial::kLimitMs;
+
 bool HasServiceManager() { return std::getenv("NOTIFY_SOCKET") != nullptr; }
 
 // Creates the folder of the spare socket, and the one above. The server reports errors.
@@ -66,11 +69,19 @@ absl::Status TryNewListener(const char* flag, const Address& wanted, const Addre
 
 }  // namespace
 
+// The files of the settings, as they are now.
+struct RunningAgent::Reread {
+  absl::StatusOr<api::HttpAccess> access;
+  absl::StatusOr<Settings> settings;  // only with a config file
+  std::vector<std::string> warnings;
+};
+
 RunningAgent::RunningAgent(const Config& config, Settings settings, member::StartKeys keys,
                            api::HttpAccess access, const Handover& handover)
     : config_(config),
       settings_(std::move(settings)),
       handover_(handover),
+      disk_(&loop_, kRereadMs),
       member_(&loop_, &settings_, std::move(keys), {handover.lock, {handover.udp, handover.tcp}}),
       http_access_(&loop_, settings_.http, std::move(access)) {
   member_.own_keys().OnSecret(ForbidCoreDumps);
@@ -88,7 +99,7 @@ absl::Status RunningAgent::Start() {
   const bool rejoins =
       handover_.is_restart() && member_.driver().join_state() == core::JoinState::kJoining;
   MUSTER_RETURN_IF_ERROR(signals_.Start(&loop_, rejoins ? kRejoinMs : 0,
-                                        [this](int signal) { HandleSignal(signal); }));
+                                        std::bind_front(&RunningAgent::HandleSignal, this)));
   has_run_ = true;
   handlers_->Start(&backend_->events());
   member_.queries().Open(handover_.is_restart() ? kReconnectTime : Duration::Zero());
@@ -96,6 +107,9 @@ absl::Status RunningAgent::Start() {
       handover_.is_restart(),
       [this](const api::SelfEvent& event) { backend_->events().Publish(event); },
       [this] { return node().NextDeadline(); });
+  binding_->Start([this](const std::string& news) {
+    backend_->events().Publish(api::SelfEvent{"cluster.data", news, 0});
+  });
   http_access_.Start();
   StartJoinLimit();
   report_->TellListening(settings_, server_->urls());
@@ -107,6 +121,7 @@ absl::Status RunningAgent::Start() {
 
 absl::Status RunningAgent::OpenFolder() {
   MUSTER_RETURN_IF_ERROR(member_.Open());
+  binding_ = std::make_unique<ClusterBinding>(&member_);
   if (!settings_.group_id || !settings_.socket_path.starts_with(settings_.data_dir + "/")) {
     return absl::OkStatus();
   }
@@ -122,11 +137,17 @@ absl::Status RunningAgent::StartMember(TimePoint started) {
         EventKeeper::Options{&member_.folder(), settings_.event_limits, record.id(), record.epoch});
     history_ = std::make_unique<HistoryKeeper>(&member_.folder());
     return member::Member::Hooks{
-        .user_events = events_->TakeStart(),
+        .user_events = binding_->TakeStart(events_.get()),
         .on_event_reports = [this](const auto& reports) { events_->OnReports(reports); },
         .on_service_change = [this](const auto& change) { backend_->events().Publish(change); },
         .on_services_moved = [this] { backend_->events().NoteServicesChanged(); },
-        .summarize = [this] { return OwnSummary(*backend_); }};
+        .summarize = [this] { return OwnSummary(*backend_); },
+        .add_facts =
+            [this](standing::Facts* facts) {
+              facts->min_members = static_cast<size_t>(settings_.min_members);
+              facts->stops_if_isolated = settings_.exit_if_isolated;
+              if (presence_ != nullptr) facts->rows = presence_->sightings();
+            }};
   }));
   settings_.advertise = member_.first_address();
   events_->Attach({&member_.user_events(),
@@ -160,7 +181,8 @@ void RunningAgent::StartHandlers() {
         const core::MemberView* const member = node().members().Find(id);
         return member == nullptr ? nullptr : &member->attributes().tags;
       },
-      [this](const api::Queries::Incoming& query) { return QueryInput(*backend_, query); });
+      [this](const api::Queries::Incoming& query) { return QueryInput(*backend_, query); },
+      &member_.folder());
   member_.queries().AddTaker(handlers_->query_taker());
 }
 
@@ -175,7 +197,8 @@ void RunningAgent::StartBackend(TimePoint started) {
   parts.encryption = &member_.own_keys();
   parts.folder = &member_.folder().state();
   parts.handlers = &handlers_->stats();
-  parts.address_fault = &member_.address_fault();
+  parts.facts = [this] { return member_.facts(); };
+  parts.judge = [this] { return member_.Judge(); };
   parts.change_tags = [this](const auto& set, const auto& remove) {
     return member_.ChangeTags(set, remove);
   };
@@ -190,10 +213,9 @@ void RunningAgent::StartBackend(TimePoint started) {
   info.version = kVersion;
   info.profile = core::ProfileName(settings_.profile);
   info.started = started;
-  info.min_members = static_cast<size_t>(settings_.min_members);
-  info.stops_if_isolated = settings_.exit_if_isolated;
   backend_ =
       std::make_unique<api::DriverBackend>(&member_.driver(), std::move(parts), std::move(info));
+  backend_->events().RecallMembers();
 }
 
 absl::Status RunningAgent::StartPresence() {
@@ -245,11 +267,14 @@ absl::Status RunningAgent::StartServer() {
   options.access = http_access_.access();
   options.on_left = [this] { Stop(ExitCode::kOk); };
   options.on_reload = [this](api::Reloaded done) { Reload(std::move(done)); };
-  options.on_restart = [this](const api::ProgramTried& tried) { lifecycle_.Restart(tried); };
-  options.on_examine = [this] {
-    std::vector<api::Dns::Check> checks = handlers_->Examine();
-    for (api::Dns::Check& check : member_.services().Examine()) checks.push_back(std::move(check));
-    return checks;
+  options.on_end_request = [this](int process) { handlers_->NoteRequest(process); };
+  options.on_restart = std::bind_front(&RunningAgent::Restart, this);
+  options.on_examine = [this](api::Dns::Examined done) {
+    handlers_->Examine([this, done = std::move(done)](std::vector<api::Dns::Check> checks) {
+      for (const api::Dns::Check& check : member_.services().Examine()) checks.push_back(check);
+      if (const auto check = binding_->Examine()) checks.push_back(*check);
+      done(checks);
+    });
   };
   options.taken_over = {handover_.api, handover_.http};
   absl::StatusOr<std::unique_ptr<api::Server>> server = api::Server::Start(options);
@@ -287,6 +312,7 @@ void RunningAgent::StartJoinLimit() {
 
 void RunningAgent::OnEvent(const core::Event& event) {
   if (dns_ != nullptr) dns_->OnEvent(event);
+  binding_->OnChange();
   switch (event.type) {
     case core::EventType::kLeaveDone:
       lifecycle_.OnLeft();
@@ -311,9 +337,12 @@ void RunningAgent::OnEvent(const core::Event& event) {
   }
 }
 
-void RunningAgent::HandleSignal(int signal) {
+void RunningAgent::HandleSignal(int signal, pid_t sender) {
   if (signal == SIGHUP) return Reload([](const auto&) {});
-  if (signal == SIGQUIT) ExitAtOnce(ExitCode::kOk);
+  if (signal == SIGQUIT) {
+    return handlers_->NoteSignal(sender, [this] { ExitAtOnce(ExitCode::kOk); });
+  }
+  handlers_->NoteSignal(sender, [] {});
   lifecycle_.OnSignal(signal);
 }
 
@@ -328,9 +357,30 @@ void RunningAgent::Leave(int signal) {
 
 void RunningAgent::Reload(api::Reloaded done) {
   ReopenLog(settings_.log_file);
-  const absl::Status access = http_access_.Reload();
+  disk_.Ask(
+      [http = settings_.http, reload = config_.reload] {
+        Reread files;
+        files.access = ReadHttpAccess(http);
+        if (!reload) return files;
+        const absl::StatusOr<Config> fresh = reload();
+        files.settings =
+            fresh.ok() ? ResolveSettings(*fresh, member::ReadHostFacts()) : fresh.status();
+        if (fresh.ok()) files.warnings = fresh->warnings;
+        return files;
+      },
+      [this, done = std::move(done)](const Error& unread, Reread files) {
+        if (!unread.ok()) {
+          const absl::Status failure = unread.At("cannot read the files of the settings");
+          files = {failure, failure, {}};
+        }
+        TakeFiles(files, done);
+      });
+}
+
+void RunningAgent::TakeFiles(const Reread& files, api::Reloaded done) {
+  const absl::Status access = http_access_.Take(files.access);
   if (access.ok() && server_ != nullptr) server_->SetAccess(http_access_.access());
-  const absl::StatusOr<std::vector<std::string>> fixed = ReloadConfig();
+  const absl::StatusOr<std::vector<std::string>> fixed = TakeConfig(files);
   if (!fixed.ok())
     LOG(ERROR) << runtime::DetailLine("reload.failed", ToStd(fixed.status().message()));
   member_.own_keys().Reload([access, fixed, done = std::move(done)](const absl::Status& keys) {
@@ -344,20 +394,18 @@ void RunningAgent::Reload(api::Reloaded done) {
   });
 }
 
-absl::StatusOr<std::vector<std::string>> RunningAgent::ReloadConfig() {
+absl::StatusOr<std::vector<std::string>> RunningAgent::TakeConfig(const Reread& files) {
   if (!config_.reload) {
     LOG(INFO) << runtime::DetailLine("reload",
                                      "no tags and log level were read: there is no --config file");
     return std::vector<std::string>();
   }
-  const absl::StatusOr<Config> fresh = config_.reload();
-  MUSTER_RETURN_IF_ERROR(fresh.status());
-  const absl::StatusOr<Settings> wanted = ResolveSettings(*fresh, member::ReadHostFacts());
+  const absl::StatusOr<Settings>& wanted = files.settings;
   MUSTER_RETURN_IF_ERROR(wanted.status());
   if (!wanted->keeps_last_tags && wanted->tags != member_.identity().record.tags) {
     MUSTER_RETURN_IF_ERROR(member_.ConfigureTags(wanted->tags));
   }
-  for (const std::string& warning : fresh->warnings)
+  for (const std::string& warning : files.warnings)
     LOG(WARNING) << runtime::DetailLine("reload.warning", warning);
   settings_.tags = wanted->tags;
   settings_.log_level = wanted->log_level;
@@ -370,22 +418,48 @@ absl::StatusOr<std::vector<std::string>> RunningAgent::ReloadConfig() {
 
 // ---- A restart ----
 
+void RunningAgent::Restart(const std::string& restore, const api::ProgramTried& tried) {
+  const auto answer = [this, tried](const absl::StatusOr<std::string>& version) {
+    if (lifecycle_.state() == Lifecycle::State::kRunning && !is_member_leaving()) {
+      handlers_->ForgetRequests();
+      if (!version.ok()) binding_->OrderRestore("", [](const absl::Status&) {});
+    }
+    tried(version);
+  };
+  if (restore.empty()) return lifecycle_.Restart(answer);
+  binding_->OrderRestore(restore, [this, answer](const absl::Status& ordered) {
+    ordered.ok() ? lifecycle_.Restart(answer) : answer(ordered);
+  });
+}
+
 void RunningAgent::TryProgram(Lifecycle::Tried tried) {
   absl::StatusOr<Program> program = Program::OfThisProcess();
   if (!program.ok()) return tried(program.status());
   program_ = *std::move(program);
   trial_.Start(&loop_, program_, [this, tried = std::move(tried)](const auto& version) {
-    const absl::Status usable = version.ok() ? TryNewAddresses() : absl::OkStatus();
-    tried(usable.ok() ? version : usable);
+    if (!version.ok()) return tried(version);
+    disk_.Ask(
+        [config = config_]() -> std::optional<Settings> {
+          const absl::StatusOr<Config> fresh = config.reload ? config.reload() : config;
+          // The installed program has accepted the file. It may know options that this one does
+          // not.
+          if (!fresh.ok()) return std::nullopt;
+          return CheckSettings(*fresh, member::ReadHostFacts()).settings;
+        },
+        [this, tried, version](const Error& unread, const std::optional<Settings>& wanted) {
+          if (!unread.ok()) {
+            return tried(unread.At("cannot read the files of the settings")
+                             .WithKind(errors::Kind::kFailedPrecondition));
+          }
+          next_cluster_ = wanted ? wanted->cluster : settings_.cluster;
+          const absl::Status usable = wanted ? TryNewAddresses(*wanted) : absl::OkStatus();
+          tried(usable.ok() ? version : usable);
+        });
   });
 }
 
-absl::Status RunningAgent::TryNewAddresses() {
-  // The installed program has accepted the file. It may know options that this one does not.
-  const absl::StatusOr<Config> fresh = config_.reload ? config_.reload() : config_;
-  if (!fresh.ok()) return absl::OkStatus();
+absl::Status RunningAgent::TryNewAddresses(const Settings& wanted) {
   const member::HostFacts host = member::ReadHostFacts();
-  const Settings wanted = CheckSettings(*fresh, host).settings;
   absl::Status tried = TryDnsAddress(&loop_, wanted.dns, settings_.dns.address);
   tried.Update(TryNewListener("--bind", wanted.bind, settings_.bind));
   tried.Update(TryNewListener("--http", wanted.http.address, settings_.http.address));
@@ -400,6 +474,7 @@ absl::Status RunningAgent::TryNewAddresses() {
 
 void RunningAgent::HandOverApi(Lifecycle::Then then) {
   member_.queries().Suspend("its agent is restarting");
+  handlers_->NoteRestart();
   handlers_->Stop([] {});
   server_->HandOver([this, then = std::move(then)](const api::Server::Sockets& sockets) {
     handover_.api = sockets.unix_socket;
@@ -410,12 +485,10 @@ void RunningAgent::HandOverApi(Lifecycle::Then then) {
 }
 
 bool RunningAgent::ChangesCluster() {
-  if (!config_.reload) return false;
-  const absl::StatusOr<Config> fresh = config_.reload();
-  if (!fresh.ok() || fresh->cluster == settings_.cluster) return false;
+  if (next_cluster_ == settings_.cluster) return false;
   LOG(INFO) << runtime::DetailLine(
       "leaving", absl::StrCat("the restart changes the cluster from '", settings_.cluster, "' to '",
-                              fresh->cluster, "'"));
+                              next_cluster_, "'"));
   return true;
 }
 
@@ -476,7 +549,9 @@ void RunningAgent::Exit(ExitCode exit_code, const char* why) {
 void RunningAgent::BeginStop(bool was_leaving) {
   if (!was_leaving && report_ != nullptr) report_->TellStopping();
   join_limit_.Close();
+  if (binding_ != nullptr) binding_->Close();
   trial_.Cancel();
+  disk_.Close();
 }
 
 void RunningAgent::Close() {

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "src/agent/common/config.h"
 #include "src/agent/datastore/presence_keeper.h"
 #include "src/agent/dns/dns_keeper.h"
+#include "src/agent/events/cluster_binding.h"
 #include "src/agent/events/event_keeper.h"
 #include "src/agent/handlers/handlers.h"
 #include "src/agent/history/history_keeper.h"
@@ -29,6 +31,7 @@
 #include "src/base/time.h"
 #include "src/core/node.h"
 #include "src/member/member.h"
+#include "src/runtime/loop/errands.h"
 #include "src/runtime/loop/timer.h"
 
 namespace muster::agent {
@@ -61,10 +64,13 @@ class RunningAgent : private Lifecycle::Steps {
 
   void OnEvent(const core::Event& event);
   void StopWithMessage(const core::Event& event, ExitCode exit_code);
-  void HandleSignal(int signal);
+  void HandleSignal(int signal, pid_t sender);
+  void Restart(const std::string& restore, const api::ProgramTried& tried);
   void Reload(api::Reloaded done);
+  struct Reread;
+  void TakeFiles(const Reread& files, api::Reloaded done);
   // Returns the settings that have changed, but need a restart.
-  absl::StatusOr<std::vector<std::string>> ReloadConfig();
+  absl::StatusOr<std::vector<std::string>> TakeConfig(const Reread& files);
 
   // ---- Lifecycle::Steps ----
   void TryProgram(Lifecycle::Tried tried) override;
@@ -83,7 +89,7 @@ class RunningAgent : private Lifecycle::Steps {
   void Close() override;
   void ExitAtOnce(ExitCode exit_code) override { Exit(exit_code, "at once, without leaving"); }
 
-  absl::Status TryNewAddresses();
+  absl::Status TryNewAddresses(const Settings& wanted);
   void ClosePresence();
   // `is_store_closed` false: the datastore hangs in a disk operation.
   void CloseMember(bool is_store_closed);
@@ -104,9 +110,12 @@ class RunningAgent : private Lifecycle::Steps {
   Handover handover_;  // descriptors to take over
   Program program_;    // of a restart
   Trial trial_;
+  std::string next_cluster_;  // of a restart
+  runtime::Errands disk_;     // reads the files of the settings again
   member::Member member_;
   HttpAccessKeeper http_access_;
   std::unique_ptr<EventKeeper> events_;
+  std::unique_ptr<ClusterBinding> binding_;
   std::unique_ptr<HistoryKeeper> history_;
   std::unique_ptr<SelfReport> report_;
   std::unique_ptr<PresenceKeeper> presence_;

@@ -50,7 +50,7 @@ void Signals::Release() {
 void Signals::Read() {
   signalfd_siginfo info;
   while (fd_ >= 0 && read(fd_, &info, sizeof info) == sizeof info) {
-    on_signal_(static_cast<int>(info.ssi_signo));
+    on_signal_(static_cast<int>(info.ssi_signo), static_cast<pid_t>(info.ssi_pid));
   }
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <sys/types.h>
 #include <uv.h>
 
 #include <cstdint>
@@ -17,7 +18,7 @@ namespace muster::agent {
 // for the new program.
 class Signals {
  public:
-  using OnSignal = std::function<void(int signal)>;
+  using OnSignal = std::function<void(int signal, pid_t sender)>;  // 0: no process here
 
   // Call it before there is a second thread: each thread gets the blocked signals of its creator.
   static void Block();

@@ -63,7 +63,8 @@ absl::Status Server::Listen() {
   if (rlimit files{}; getrlimit(RLIMIT_NOFILE, &files) == 0) {
     options_.limits = FitToDescriptors(options_.limits, files.rlim_cur, tcp_fd >= 0 ? 3 : 2);
   }
-  long_places_ = std::make_unique<LongPlaces>(&options_.limits);
+  long_places_ = std::make_unique<LongPlaces>(
+      &options_.limits, [this](const Request& request) { return service_->WouldHold(request); });
   service_ = std::make_unique<Service>(options_.backend, &options_.backend->events(),
                                        Addresses{urls_, read_listener_ ? read_path : ""},
                                        options_.limits, [this] { Arm(); });
@@ -73,6 +74,7 @@ absl::Status Server::Listen() {
   context.on_restart = options_.on_restart;
   context.on_reload = options_.on_reload;
   context.on_examine = options_.on_examine;
+  context.on_end_request = options_.on_end_request;
   MUSTER_RETURN_IF_ERROR(Serve(unix_listener_->ReleaseFd(), nullptr));
   if (tcp_fd >= 0) MUSTER_RETURN_IF_ERROR(Serve(tcp_fd, options_.access.certificate));
   return read_listener_ ? Serve(read_listener_->ReleaseFd(), nullptr) : absl::OkStatus();
@@ -122,6 +124,7 @@ void Server::HandOver(std::function<void(const Sockets&)> done) {
   Sockets sockets;
   sockets.unix_socket = listeners_[0]->StopAccepting();
   if (options_.http.is_set()) sockets.http = listeners_[1]->StopAccepting();
+  service_->context().held.End();
   service_->context().After(kLastRequests, [this, sockets, done = std::move(done)] {
     unix_listener_->KeepFile();
     Close([sockets, done] { done(sockets); });

@@ -47,8 +47,11 @@ class Server {
     // For POST /v1/restart. After a version, call HandOver at once.
     RestartProgram on_restart;
     ReloadFiles on_reload;
-    // Further checks for POST /v1/doctor.
-    std::function<std::vector<Dns::Check>()> on_examine;
+    // Further checks for POST /v1/doctor. `done` may run within the call.
+    std::function<void(Dns::Examined done)> on_examine;
+    // Learns which process asks for a restart or a leave, before that begins. 0: none that the
+    // agent can see. -1: one of this host, over TCP.
+    std::function<void(int process)> on_end_request;
     // Left open by the previous program of this process. Used if they have the right address. The
     // server closes the others, also if it does not start.
     Sockets taken_over;

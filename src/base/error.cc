@@ -7,6 +7,7 @@
 
 #include "absl/strings/cord.h"
 #include "src/base/error_codes.h"
+#include "src/base/secret_text.h"
 #include "src/base/strings.h"
 
 namespace muster {
@@ -102,8 +103,8 @@ Error Error::WithSetting(std::string name) const {
   return changed;
 }
 
-std::string Error::Summary() const { return JoinParts({what, fact}, "; "); }
+std::string Error::Summary() const { return HideSecrets(JoinParts({what, fact}, "; ")); }
 
-std::string Error::Line() const { return JoinParts({what, fact, remedy}, "; "); }
+std::string Error::Line() const { return HideSecrets(JoinParts({what, fact, remedy}, "; ")); }
 
 }  // namespace muster

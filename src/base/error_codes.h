@@ -58,6 +58,7 @@ inline constexpr ErrorCode kOtherCluster{"other_cluster", Kind::kUnavailable};
 inline constexpr ErrorCode kNameTaken{"name_taken", Kind::kUnavailable};
 inline constexpr ErrorCode kAddressTaken{"address_taken", Kind::kUnavailable};
 inline constexpr ErrorCode kIdTaken{"id_taken", Kind::kUnavailable};
+inline constexpr ErrorCode kPeerNotReachable{"peer_not_reachable", Kind::kUnavailable};
 inline constexpr ErrorCode kNotReachable{"not_reachable", Kind::kUnavailable};
 inline constexpr ErrorCode kClusterFull{"cluster_full", Kind::kUnavailable};
 inline constexpr ErrorCode kJoinCommandFailed{"join_command_failed", Kind::kUnavailable};

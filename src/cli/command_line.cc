@@ -16,6 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_replace.h"
 #include "src/base/error_codes.h"
+#include "src/base/secret_text.h"
 #include "src/base/strings.h"
 #include "src/base/version.h"
 #include "src/cli/ask/commands.h"
@@ -116,6 +117,7 @@ class Parser {
   Failure FailureOf(const CLI::Error& error) const;
   Failure Corrected(const Failure& failure) const;
   void NoteFlags();
+  std::vector<std::string> RepeatedFlags() const;
   void ApplyEnvironment();
   std::vector<Failure> ApplyFile();
   std::optional<Failure> ApplyItem(const ConfigItem& item, const std::string& path);
@@ -180,6 +182,7 @@ void Parser::Bind(CLI::App* app, const OptionDef& def, const CommandDef* command
     };
     option = app->add_option_function<std::string>(NameForParser(def), set);
     option->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
+    if (def.adds_up) option->join(',');
   }
   option->required(def.required);
   bound_.push_back({&def, option, command});
@@ -319,6 +322,16 @@ void Parser::NoteFlags() {
   }
 }
 
+std::vector<std::string> Parser::RepeatedFlags() const {
+  std::vector<std::string> flags;
+  for (const Bound& bound : bound_) {
+    const OptionDef& def = *bound.def;
+    if (def.is_list() || def.adds_up || std::holds_alternative<bool*>(def.target)) continue;
+    if (bound.option->count() > 1) flags.push_back(def.flag());
+  }
+  return flags;
+}
+
 void Parser::ApplyEnvironment() {
   for (const Bound& bound : bound_) {
     if (!Applies(bound) || bound.def->layers == Layers::kNone) continue;
@@ -377,7 +390,13 @@ std::vector<Failure> Parser::ApplyFile() {
   }
   Result<ConfigFile> file = ReadConfigFile(path, settings);
   settings_->is_file_unread = !file.ok();
-  if (!file.ok()) return {WithSudo(file.failure(), global_.output.sudo)};
+  if (!file.ok()) {
+    Failure failure = WithSudo(file.failure(), global_.output.sudo);
+    if (failure.Is(errors::kNoSuchFile)) {
+      failure.what = HideValue(failure.what, settings_->agent.config_file);
+    }
+    return {failure};
+  }
   settings_->unread_tables = file->unread_tables;
   settings_->agent.warnings = file->warnings;
   for (const ConfigItem& item : file->items) {
@@ -462,7 +481,18 @@ Parsed Parser::Parse() {
   } catch (const CLI::Error& error) {
     return Corrected(FailureOf(error));
   }
-  return CommandLine{*Selected(), global_};
+  return CommandLine{*Selected(), global_, RepeatedFlags()};
+}
+
+// An argument that the parser refuses can be a token without its flag, or behind a wrong one.
+void HideRefusedArguments(const std::vector<std::string>& args, Failure* failure) {
+  for (std::string_view value : args) {
+    if (value.starts_with('-'))
+      value.remove_prefix(std::min(value.find('='), value.size() - 1) + 1);
+    for (std::string* part : {&failure->what, &failure->fact, &failure->remedy}) {
+      *part = HideValue(*part, value);
+    }
+  }
 }
 
 }  // namespace
@@ -544,6 +574,9 @@ std::vector<CommandDef> CommandDefs() {
 
 Parsed ParseCommandLine(const Sources& sources) {
   Parsed parsed = Parser(sources).Parse();
+  if (auto* const failure = std::get_if<Failure>(&parsed)) {
+    HideRefusedArguments(sources.args, failure);
+  }
   const auto* const line = std::get_if<CommandLine>(&parsed);
   auto* const settings = line != nullptr ? line->command.ValuesAs<SettingsOptions>() : nullptr;
   if (settings != nullptr && !settings->agent.config_file.empty()) {

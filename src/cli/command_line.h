@@ -32,6 +32,7 @@ std::vector<CommandDef> CommandDefs();
 struct CommandLine {
   CommandDef command;
   GlobalOptions global;
+  std::vector<std::string> repeated = {};  // flags of which only the last value counts
 };
 
 // Finds wrong options without an agent.

@@ -33,6 +33,7 @@
 #include "src/cli/run/shell_command.h"
 #include "src/cli/settings/config_file.h"
 #include "src/cli/time_limit.h"
+#include "src/member/common/start_failure.h"
 #include "src/runtime/programs/descriptors.h"
 
 namespace muster::cli {
@@ -70,6 +71,7 @@ class ClientTransport : public Transport {
     return std::nullopt;
   }
   void ContinueAfter(const std::string& id) override { streams_->set_last_event_id(id); }
+  void OnPause(const std::function<bool()>& on_pause) override { streams_->set_on_pause(on_pause); }
   const std::string& url() const override { return client_->url(); }
   absl::StatusOr<api::Response> Call(std::string_view method, std::string_view path,
                                      std::string_view body, Duration timeout) override {
@@ -185,6 +187,14 @@ void ShowProgress(std::string_view line) {
   WriteAll(Output::Stream::kTalk, "\r\x1b[K" + std::string(line));
 }
 
+// The token in the file that --token-file names.
+Result<std::string> ReadTokenOption(const std::string& value) {
+  const std::string path = member::FromUserFolder(value);
+  const absl::Status named = member::CheckSecretFile("--token-file", value, path);
+  if (!named.ok()) return Failure(ExitCode::kError, Error::Of(named));
+  return ReadToken(path);
+}
+
 // A client for the agent that the global flags choose.
 Result<api::Client> ClientFor(const GlobalOptions& global, Output* output) {
   const Result<std::string> url =
@@ -200,7 +210,7 @@ Result<api::Client> ClientFor(const GlobalOptions& global, Output* output) {
   }
   if (!global.token_file.empty()) {
     const std::string path = member::FromUserFolder(global.token_file);
-    Result<std::string> token = ReadToken(path);
+    Result<std::string> token = ReadTokenOption(global.token_file);
     if (!token.ok()) return token.failure();
     const std::string warning = member::WarnOfOpenSecret(path).Line();
     if (!warning.empty()) output->Talk("warning: " + TerminalSafe(warning));
@@ -215,7 +225,7 @@ ExitCode RunClient(const CommandLine& line, Output& output) {
   if (failure && line.command.waits_for_agent && failure->is_agent_gone) {
     // Waiting does not heal a wrong token file.
     const std::string& file = line.global.token_file;
-    failure = file.empty() ? std::nullopt : ReadToken(member::FromUserFolder(file)).error();
+    failure = file.empty() ? std::nullopt : ReadTokenOption(file).error();
   }
   if (failure) return output.Fail(*failure);
   SystemClock clock;
@@ -255,6 +265,9 @@ void KeepTimeLimit(const GlobalOptions& global) {
 ExitCode RunCommandLine(const CommandLine& line) {
   Output output(line.global.output, DescribeTerminal(), WriteAll);
   if (const std::optional<Failure> failure = CheckOptions(line)) return output.Fail(*failure);
+  for (const std::string& flag : line.repeated) {
+    output.Talk("warning: " + flag + " is repeated; only its last value counts");
+  }
   if (!line.command.keeps_signals) OnInterrupt(ExitAtInterrupt);
   if (line.command.keeps_signals && line.global.timeout_given) {
     output.Talk(

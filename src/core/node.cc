@@ -20,7 +20,8 @@ Node::Impl::Impl(const Options& options, Identity identity, uint64_t seed, TimeP
              options.batching && !Without(Mechanism::kBatching)),
       gossip_(&turn_, view_, pool->pieces()),
       streams_(&turn_),
-      detours_(&turn_, view_, &streams_),
+      sources_(&turn_, view_, &streams_),
+      detours_(&turn_, view_, &streams_, &sources_),
       freshness_(&turn_, view_),
       hearing_(&turn_, view_),
       rounds_(&turn_, view_),
@@ -34,12 +35,14 @@ Node::Impl::Impl(const Options& options, Identity identity, uint64_t seed, TimeP
       challenger_(&turn_, view_, this),
       reconciler_(&turn_, view_, &peers_, &gossip_, &streams_, &comparer_, judge_, this),
       self_(&turn_, &view_, links_.best, &gossip_, &streams_, this),
+      reach_(&turn_, &view_, &gossip_),
       leaving_(&turn_, view_, &gossip_, &streams_, this),
       joining_(&turn_, view_, &streams_),
       arrivals_{Healer(&turn_, view_, &joining_, &prober_),
                 Recall(&turn_, view_, &hearing_, &joining_, this, start.former),
                 Successors(&turn_, view_, this),
-                Doorkeeper(&turn_, view_, &streams_, &hearing_, &prober_, this)},
+                Doorkeeper(&turn_, view_, &streams_, &hearing_, &prober_, this),
+                Welcomes(view_, streams_, &prober_)},
       guests_(&turn_, view_, &streams_) {
   MUSTER_CHECK(options.Validate().ok());
   MUSTER_CHECK(turn_.identity.id.is_whole());
@@ -48,7 +51,7 @@ Node::Impl::Impl(const Options& options, Identity identity, uint64_t seed, TimeP
 
 void Node::Impl::Check() const {
   const auto check = [](const auto&... parts) { (parts.Check(), ...); };
-  check(view_, shown_, gossip_, streams_, detours_, hearing_, rounds_, relaying_, prober_,
+  check(view_, shown_, gossip_, streams_, sources_, detours_, hearing_, rounds_, relaying_, prober_,
         links_.broken, links_.best, freshness_, comparer_, sick_, judge_, voter_, challenger_,
         reconciler_, self_, leaving_, joining_, arrivals_.healer, arrivals_.recall, arrivals_.door,
         guests_);
@@ -171,11 +174,13 @@ std::vector<wire::Update> Node::Memory(size_t max) const {
 }
 bool Node::Knows(const HostId& id) const { return impl_->arrivals_.recall.Knows(id); }
 Awaited Node::awaited() const {
-  return {impl_->arrivals_.recall.Awaited(), impl_->arrivals_.recall.not_back(),
-          impl_->hearing_.awaits_first_sign()};
+  return {impl_->arrivals_.recall.Awaited(), impl_->arrivals_.recall.not_back()};
 }
 OwnState Node::own_state() const {
-  return {impl_->hearing_.is_isolated(), impl_->turn_.is_leaving(), impl_->self_.is_on_probation()};
+  return {impl_->hearing_.is_isolated(),       impl_->turn_.is_leaving(),
+          impl_->self_.is_on_probation(),      impl_->hearing_.is_awaiting(),
+          impl_->hearing_.awaits_first_sign(), impl_->turn_.proofs,
+          impl_->reach_.refused_as()};
 }
 JoinState Node::join_state() const { return impl_->joining_.state(); }
 const Error& Node::last_join_error() const { return impl_->joining_.last_error(); }

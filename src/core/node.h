@@ -49,8 +49,7 @@ enum class PingPath : uint8_t {
 // The members of the last run that this run has not heard of yet.
 struct Awaited {
   std::vector<const wire::Update*> members;
-  size_t not_back = 0;       // those of them that had not failed before
-  bool has_no_sign = false;  // members are missed, and no host has answered or refused in this run
+  size_t not_back = 0;  // those of them that had not failed before
 };
 
 // How far the view that users see has come.
@@ -65,6 +64,11 @@ struct OwnState {
   bool is_leaving = false;
   // Barred by the others as lossy or flapping. The node returns by itself when it is well.
   bool is_on_probation = false;
+  bool awaits_former = false;  // a member of the last run has neither been heard of nor refused
+  bool has_no_sign = false;  // members are missed, and no host has answered or refused in this run
+  Proofs proofs = {};
+  // No probe arrives, and a member has tested our address in vain. It saw us at this address.
+  Address refused_as = {};
 };
 
 // What a node gets at its start beside its identity. A guest that needs something of the last run

@@ -77,6 +77,9 @@ void Node::Impl::Begin(TimePoint now, Effects* effects) {
   self_.BeginCall();
   freshness_.BeginCall();
   const TimePoint last = std::exchange(turn_.now, now);
+  sources_.BeginCall();
+  detours_.BeginCall();
+  reach_.BeginCall();
   if (now - last <= kLateHost) return;
   const TimePoint expected = std::max(NextDeadline(), last);
   if (now <= expected || now - expected <= kLateHost) return;
@@ -99,9 +102,11 @@ void Node::Impl::End() {
   links_.best.NoteSilence(hearing_.no_echo_since());
   links_.best.NoteLosses();
   self_.SetNotes(links_.broken.notes());
+  if (reach_.is_reached()) joining_.CancelKnock();
   gossip_.Flush();
   shown_.SetCutOff(hearing_.is_deaf(), hearing_.deaf_since());
   ShowDue();
+  comparer_.UpdateProofs();
   turn_.out.End();
   if (in_.frame.updates.capacity() > kKeptUpdates) in_.frame = wire::StreamMessage();
 }
@@ -153,24 +158,46 @@ void Node::Impl::HandlePacket(const Address& from, std::string_view bytes, bool 
       packet.target_prefix != turn_.identity.id.hi) {
     return turn_.Reject(wire::Reject::kNotForUs);
   }
-  Source source{packet.sender, from, view_.IsAt(packet.sender, from)};
-  if (!is_on_stream && !freshness_.OnDatagram(from, packet))
-    return AnswerStale(source, bytes.size());
+  if (is_on_stream && packet.type == wire::PacketType::kPull) sources_.OnPull(packet);
+  Source source = sources_.Identify(packet.sender, from);
+  source.is_detoured = is_on_stream;
+  source.epoch = packet.epoch;
+  if (is_on_stream) return HearPacket(source, bytes.size());
+  if (freshness_.OnDatagram(source.from, packet)) {
+    HearPacket(source, bytes.size());
+  } else {
+    AnswerStale(source, bytes.size());
+  }
+  if (source.known) return;
+  const std::string waiting = sources_.OnUnknown(from, packet, bytes);
+  if (!waiting.empty()) HandlePacket(from, waiting);
+}
+
+void Node::Impl::HearPacket(Source source, size_t bytes) {
+  wire::Packet& packet = in_.packet;
+  if (packet.type == wire::PacketType::kPing) reach_.OnReached();
   const bool is_from_member =
       prober_.IsHeardBy(source, packet) && hearing_.OnMessage(packet.sender);
   if (is_from_member) shown_.NoteHeard(packet.sender);
   if (source.known) {
-    if (!is_on_stream) links_.best.OnDatagram(packet.sender);
+    if (!source.is_detoured) links_.best.OnDatagram(packet.sender);
     if (is_from_member) prober_.OnSignOfLife(packet.sender);
+    detours_.OnPacket(source);
     view_.NoteHealth(packet.sender, packet.health);
   }
   source.answered = packet.type == wire::PacketType::kAck ? prober_.IsAnswer(source, packet)
                                                           : gossip_.IsAnswer(source, packet);
   if (source.answered) view_.ProveEpoch(packet.sender, packet.epoch);
   HearAll(&packet.updates, source, nullptr);
-  source.is_misled = self_.IsMisheld();
-  Dispatch(source, bytes.size());
-  if (packet.type != wire::PacketType::kPing) gossip_.Correct(source, packet.epoch, bytes.size());
+  source.is_misled = self_.IsMisheld() && reach_.is_reached();
+  Dispatch(source, bytes);
+  if (packet.type != wire::PacketType::kPing) gossip_.Correct(source, packet.epoch, bytes);
+  KnockIfUnreached(packet.sender);
+}
+
+void Node::Impl::KnockIfUnreached(const HostId& heard) {
+  const MemberView* member = reach_.is_reached() ? nullptr : view_.FindOther(heard);
+  if (member != nullptr && reach_.TakeKnock(self_.IsMisheld())) joining_.KnockSoon(heard);
 }
 
 // The datagram was recorded, or its sender has not heard of our run yet.
@@ -194,6 +221,7 @@ void Node::Impl::Dispatch(const Source& source, size_t bytes) {
   switch (packet.type) {
     case wire::PacketType::kPing:
       prober_.OnPing(source, packet, bytes);
+      comparer_.OnProbeFrom(packet.sender);
       if (!source.known) return OnPingOfStranger(source);
       gossip_.WantMore(packet.sender);
       if (packet.view.has_value()) CompareCells(packet.sender, *packet.view, false);
@@ -206,7 +234,11 @@ void Node::Impl::Dispatch(const Source& source, size_t bytes) {
     case wire::PacketType::kAck:
       if (relaying_.OnAck(source, packet) || !prober_.OnAck(source, packet) || !source.known) break;
       if (packet.view.has_value()) CompareCells(packet.sender, *packet.view, true);
-      guests_.OnDigests(source, packet);
+      // An ack to a stranger has no digests. Only a peer with our table surely knows us.
+      if (packet.digests != decltype(packet.digests)() ||
+          packet.view == view_.table().view_cell()) {
+        guests_.OnDigests(source, packet);
+      }
       break;
     case wire::PacketType::kNack:
       prober_.OnNack(source, packet);
@@ -288,18 +320,43 @@ void Node::Impl::HandleStreamMessage(StreamId stream, std::string_view body) {
     if (role == StreamRole::kInbound && frame.type == wire::StreamType::kJoin) {
       arrivals_.door.OnWrongCluster(stream);
     }
-  } else if (reject != wire::Reject::kNone || is_our_own) {
-    turn_.Reject(reject == wire::Reject::kNone ? wire::Reject::kState : reject);
+  } else if (reject != wire::Reject::kNone) {
+    turn_.Reject(reject);
+  } else if (is_our_own) {
+    return OnOwnFrame(stream, role);
   } else if (!found->proven.is_zero() && found->proven != frame.sender) {
     turn_.Reject(wire::Reject::kImpostor);
   } else {
     if (frame.unread != wire::Reject::kNone) turn_.Reject(frame.unread);
     if (hearing_.OnMessage(frame.sender)) shown_.NoteHeard(frame.sender);
+    sources_.OnFrame(stream, frame);
     if (Dispatch(stream, role)) return;
     turn_.Reject(wire::Reject::kStreamProtocol);
   }
   HandleStreamClosed(stream,
                      reject == wire::Reject::kVersion ? StreamEnd::kNewer : StreamEnd::kBroken);
+}
+
+// We hold both ends of this connection. The end that has accepted a join tells the other one.
+void Node::Impl::OnOwnFrame(StreamId stream, StreamRole role) {
+  turn_.Reject(wire::Reject::kState);
+  if (role == StreamRole::kInbound && in_.frame.type == wire::StreamType::kJoin) {
+    turn_.out.DraftFrame(wire::StreamType::kReceipt);
+    turn_.out.SendFrame(stream);
+  }
+  HandleStreamClosed(
+      stream, StreamEnd::kBroken,
+      {errors::kOwnAddress, "this address leads back to this agent",
+       "name another host; if others use this address for this host, give it to --advertise"});
+}
+
+void Node::Impl::OnStreamAck(StreamId stream) {
+  wire::StreamMessage& ack = in_.frame;
+  const Source source = view_.OnStream(ack.sender, streams_.Find(stream)->peer, true);
+  if (!prober_.OnStreamAck(stream, &ack)) return;
+  if (ack.view.has_value()) CompareCells(ack.sender, *ack.view, true);
+  if (source.known && detours_.IsNeeded(source.from)) guests_.OnUnknownDigests(source);
+  KnockIfUnreached(ack.sender);
 }
 
 // False: such a message is not allowed on this stream now.
@@ -311,13 +368,17 @@ bool Node::Impl::Dispatch(StreamId stream, StreamRole role) {
       return is_inbound && OnJoin(stream);
     case wire::StreamType::kJoinAnswer:
       if (role != StreamRole::kJoin) return false;
-      OnWelcome(stream);
+      if (!arrivals_.welcomes.Hold(stream, frame)) OnWelcome(stream, &frame);
       return true;
     case wire::StreamType::kPing: {
       if (!is_inbound) return false;
+      // The answer tells the sender that another host has this address now.
+      const bool is_for_us = frame.target.is_zero() || frame.target == turn_.identity.id;
+      is_for_us ? reach_.OnReached() : frame.updates.clear();
       Source source = view_.OnStream(frame.sender, streams_.Find(stream)->peer, false);
       HearAll(&frame.updates, source, nullptr);
       source.is_misled = self_.IsMisheld();
+      comparer_.OnProbeFrom(frame.sender);
       prober_.OnStreamPing(stream, source);
       return true;
     }
@@ -327,9 +388,7 @@ bool Node::Impl::Dispatch(StreamId stream, StreamRole role) {
         return true;
       }
       if (role != StreamRole::kProbe) return false;
-      if (prober_.OnStreamAck(stream, &frame) && frame.view.has_value()) {
-        CompareCells(frame.sender, *frame.view, true);
-      }
+      OnStreamAck(stream);
       return true;
     case wire::StreamType::kSyncSummary:
     case wire::StreamType::kSyncCells:
@@ -382,14 +441,17 @@ bool Node::Impl::OnJoin(StreamId stream) {
 }
 
 // A peer answered our request to join.
-void Node::Impl::OnWelcome(StreamId stream) {
-  wire::StreamMessage& answer = in_.frame;
+void Node::Impl::OnWelcome(StreamId stream, wire::StreamMessage* welcome) {
+  wire::StreamMessage& answer = *welcome;
   const bool is_first = !joining_.has_joined();
   if (answer.verdict == wire::JoinVerdict::kOther)
     arrivals_.recall.OnRefusal(streams_.Find(stream)->peer);
+  if (answer.verdict == wire::JoinVerdict::kUnreachable) reach_.OnRefusal(answer.seen_as);
   if (!joining_.OnAnswer(stream, answer)) return;
+  reach_.OnReached();
   if (!arrivals_.recall.Knows(answer.sender)) joining_.NoteMerge(stream, answer);
   arrivals_.recall.OnWelcome(answer);
+  comparer_.OnWelcome(answer.sender);
   if (is_first) shown_.NoteArrival();
   self_.RaiseEpochAbove(answer.epoch_known);
   // If there are no other members yet, do not queue this as news.
@@ -402,6 +464,7 @@ void Node::Impl::OnWelcome(StreamId stream) {
   if (answer.view.has_value()) {
     const MemberView* peer = view_.Find(answer.sender);
     if (peer != nullptr) peers_.Note(turn_.now, answer.sender, *answer.view, ours);
+    if (*answer.view == ours) comparer_.OnMatch();
     if (answer.view->count > kCompareWithSeedBelow) {
       if (const MemberView* other = view_.DrawOne(answer.sender)) peer = other;
     }
@@ -411,13 +474,22 @@ void Node::Impl::OnWelcome(StreamId stream) {
   if (is_first) comparer_.CompareUntilEqual();
 }
 
+// The advertised address of the other side was probed: that of a joiner, or that of a door.
+void Node::Impl::OnJoinProbed(StreamId stream, bool has_answered) {
+  std::optional<Welcomes::Waiting> welcome = arrivals_.welcomes.Take(stream);
+  if (!welcome) return arrivals_.door.OnJoiner(stream, has_answered);
+  if (has_answered) return OnWelcome(stream, &welcome->answer);
+  joining_.OnStreamEnded(stream, StreamEnd::kTimedOut, welcome->if_silent);
+}
+
 void Node::Impl::HandleStreamClosed(StreamId stream, StreamEnd end, const Error& why) {
   const Streams::Stream* found = streams_.Find(stream);
   if (found == nullptr) return;
   const StreamRole role = found->role;
   if (role == StreamRole::kJoin) {
     if (end == StreamEnd::kRefused) arrivals_.recall.OnRefusal(found->peer);
-    return joining_.OnStreamEnded(stream, end, why);
+    const std::optional<Welcomes::Waiting> welcome = arrivals_.welcomes.Take(stream);
+    return joining_.OnStreamEnded(stream, end, welcome ? welcome->if_silent : why);
   }
   arrivals_.door.OnStreamEnded(stream);
   streams_.Close(stream);
@@ -505,8 +577,9 @@ bool Node::Impl::Merge(const wire::Update& claim, const Source& source,
   sick_.OnChange(change);
   hearing_.OnChange();
   arrivals_.recall.OnChange(change);
-  arrivals_.successors.OnChange(change, claim);
+  arrivals_.successors.OnChange(change);
   links_.broken.OnChange(change);
+  sources_.OnChange(change);
   detours_.OnChange(change);
   shown_.Changed(change, claim);
   if (!gossip_.TellChange(change, claim, source.sender, untold)) reconciler_.OnMass();
@@ -525,8 +598,8 @@ bool Node::Impl::Merge(const wire::Update& claim, const Source& source,
 
 void Node::Impl::Forget(const HostId& id) {
   const auto forget = [&id](auto&... parts) { (parts.Forget(id), ...); };
-  forget(shown_, gossip_, freshness_, hearing_, rounds_, relaying_, prober_, links_.best, peers_,
-         sick_, judge_, voter_, challenger_, arrivals_.recall);
+  forget(shown_, gossip_, sources_, freshness_, hearing_, rounds_, relaying_, prober_, links_.best,
+         peers_, sick_, judge_, voter_, challenger_, arrivals_.recall);
 }
 
 void Node::Impl::Expired(const MemberView& tombstone) {
@@ -541,6 +614,7 @@ void Node::Impl::Expired(const MemberView& tombstone) {
 void Node::Impl::Answered(const Flight& flight, AnswerPath path) {
   links_.broken.OnAnswer(flight, path);
   links_.best.OnAnswer(flight, path);
+  detours_.OnAnswer(flight, path);
   const bool is_own_path = path == AnswerPath::kDatagram || path == AnswerPath::kStream;
   if (is_own_path) judge_.OnRoundTrip(flight.sent);
   if (!IsForDoor(flight.kind)) judge_.OnAnswer(flight.target);
@@ -551,8 +625,7 @@ void Node::Impl::Sampled(const HostId& id) { sick_.Review(id); }
 void Node::Impl::Ended(const Flight& flight, const ProbeAnswer& answer) {
   if (flight.kind == ProbeKind::kVote) return voter_.OnProbeEnded(flight, answer);
   if (flight.kind == ProbeKind::kDoor) return arrivals_.door.OnHolder(flight.request, answer);
-  if (flight.kind == ProbeKind::kJoiner)
-    return arrivals_.door.OnJoiner(flight.request, answer.answered);
+  if (flight.kind == ProbeKind::kJoiner) return OnJoinProbed(flight.request, answer.answered);
   if (!answer.answered) judge_.OnSilence(flight);
 }
 

@@ -9,6 +9,7 @@
 #include "src/core/common/streams.h"
 #include "src/core/common/turn.h"
 #include "src/core/detours/detours.h"
+#include "src/core/detours/sources.h"
 #include "src/core/freshness/freshness.h"
 #include "src/core/gossip/gossip.h"
 #include "src/core/guests/guests.h"
@@ -17,6 +18,7 @@
 #include "src/core/joining/joining.h"
 #include "src/core/joining/recall.h"
 #include "src/core/joining/successors.h"
+#include "src/core/joining/welcomes.h"
 #include "src/core/judging/judge.h"
 #include "src/core/judging/sick_list.h"
 #include "src/core/judging/voter.h"
@@ -30,6 +32,7 @@
 #include "src/core/probing/relaying.h"
 #include "src/core/probing/rounds.h"
 #include "src/core/self/leaving.h"
+#include "src/core/self/reach.h"
 #include "src/core/self/self.h"
 #include "src/core/shown/shown_view.h"
 #include "src/core/syncing/comparer.h"
@@ -72,12 +75,17 @@ class Node::Impl : private Claims, private ProbeResults {
   void HandleStreamOpened(StreamId stream, const Address& peer, const HostId& proven);
   void HandleStreamMessage(StreamId stream, std::string_view body);
   void HandleStreamClosed(StreamId stream, StreamEnd end, const Error& why = {});
+  void HearPacket(Source source, size_t bytes);
   void Dispatch(const Source& source, size_t bytes);
   void OnPingOfStranger(const Source& source);
   void AnswerStale(Source source, size_t bytes);
   bool Dispatch(StreamId stream, StreamRole role);
   bool OnJoin(StreamId stream);
-  void OnWelcome(StreamId stream);
+  void OnWelcome(StreamId stream, wire::StreamMessage* welcome);
+  void OnJoinProbed(StreamId stream, bool has_answered);
+  void OnOwnFrame(StreamId stream, StreamRole role);
+  void OnStreamAck(StreamId stream);
+  void KnockIfUnreached(const HostId& heard);
   void CompareCells(const HostId& peer, const wire::ViewCell& theirs, bool is_answer);
 
   // ---- Claims ----
@@ -115,6 +123,7 @@ class Node::Impl : private Claims, private ProbeResults {
   ShownView shown_;
   Gossip gossip_;
   Streams streams_;
+  Sources sources_;
   Detours detours_;
   Freshness freshness_;
   Hearing hearing_;
@@ -133,6 +142,7 @@ class Node::Impl : private Claims, private ProbeResults {
   Challenger challenger_;
   Reconciler reconciler_;
   Self self_;
+  Reach reach_;
   Leaving leaving_;
   Joining joining_;
   struct {
@@ -140,6 +150,7 @@ class Node::Impl : private Claims, private ProbeResults {
     Recall recall;
     Successors successors;
     Doorkeeper door;
+    Welcomes welcomes;
   } arrivals_;  // how other members come in, or come back
   Guests guests_;
 };

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "src/base/error.h"
+#include "src/base/secret_text.h"
 #include "src/member/common/start_failure.h"
 #include "src/member/model/rendezvous.h"
 
@@ -183,6 +184,8 @@ int FillError(const absl::Status& status, muster_error* error) {
   const int code = CodeOf(status.code());
   if (error == nullptr) return code;
   Error parts = Error::Of(status);
+  // Before the cut, which could leave a piece of a key.
+  for (std::string* part : {&parts.what, &parts.fact, &parts.remedy}) *part = HideSecrets(*part);
   constexpr size_t kRoom = sizeof error->text - sizeof "\n  \n  try: ";
   Shorten(&parts.remedy, kRoom / 2);
   Shorten(&parts.what, kRoom / 4);

@@ -16,6 +16,7 @@
 #include "src/member/schema/error_codes.h"
 #include "src/member/services/service_set.h"
 #include "src/member/settings.h"
+#include "src/member/standing/lists.h"
 #include "src/runtime/embedding/error_codes.h"
 #include "src/runtime/event_log.h"
 #include "src/runtime/loop/clock.h"
@@ -51,7 +52,19 @@ absl::Status ResultOfLeave(const core::Event& done) {
                "remove it there with 'muster force-leave'");
 }
 
+void LogLeft(const model::ClusterKeys::Result& result) {
+  for (const model::ClusterKeys::Absentee& each : result.left) {
+    runtime::LogWarning(runtime::LogLine()
+                            .Add("event", "keys.missed")
+                            .Add("member", each.name)
+                            .Add("detail", "it left by itself, and may return with only old keys")
+                            .Add("try", model::ClusterKeys::kHowToGetKeys)
+                            .text());
+  }
+}
+
 absl::Status ResultOfReplacement(const core::Node& node, const model::ClusterKeys::Result& result) {
+  if (result.gates == model::ClusterKeys::kGates) LogLeft(result);
   if (!result.status.ok() || result.gates == model::ClusterKeys::kGates) return result.status;
   const auto name_of = member::KeyService::MembersOf(&node).name_of;
   std::vector<std::string> missing;
@@ -90,7 +103,8 @@ absl::Status RunningMember::Start() {
             },
         .on_service_change = [this](const auto& change) { Tell(NoticeOf(node(), change)); },
         .on_services_moved = [] {},
-        .summarize = [this] { return SummaryOf(member_, started_); }};
+        .summarize = [this] { return SummaryOf(member_, started_); },
+        .add_facts = [](standing::Facts* facts) { facts->self = "this member"; }};
   }));
   fork_guard_.Watch(&member_.driver(), member_.identity().folder.lock_fd());
   member_.Start([this](TimePoint, const core::Event& event) { Tell(NoticeOf(node(), event)); },
@@ -132,18 +146,14 @@ void RunningMember::OnEvent(const core::Event& event) {
 
 // ---- Commands that wait ----
 
-bool RunningMember::IsReady() const {
-  const bool has_values = member_.user_events().has_caught_up() || node().members().up_count() <= 1;
-  return !IsJoining(member_) && member_.services().is_complete() && has_values;
-}
-
 void RunningMember::AwaitReady(int ms, Done done) {
   const auto look = [this, ms](bool is_late) -> Result {
-    if (IsReady()) return absl::OkStatus();
+    const standing::Facts facts = member_.facts();
+    if (HasAllLists(facts)) return absl::OkStatus();
     if (!is_late) return std::nullopt;
-    const Error last = member_.driver().last_join_error();
+    const Error last = facts.key_refusal.ok() ? facts.join_error : facts.key_refusal;
     const Error slow(errors::kTimedOut,
-                     IsJoining(member_) ? "no peer has answered yet" : "values are on their way",
+                     !facts.has_company ? "no peer has answered yet" : "values are on their way",
                      "wait longer");
     return (last.ok() ? slow : last)
         .During(absl::StrCat("not ready within ", ms, " ms"))

@@ -61,7 +61,6 @@ class RunningMember {
   const core::Node& node() const { return member_.driver().node(); }
   void Tell(std::optional<Notice> notice) const;
   void OnEvent(const core::Event& event);
-  bool IsReady() const;
 
   uv_loop_t* const loop_;
   const Settings settings_;

@@ -50,8 +50,9 @@ constexpr Option kOptions[] = {
 
 Error UnknownSetting(const std::string& key) {
   // A longer text may be a secret in the wrong place.
-  const std::string shown =
-      key.size() <= 24 ? "'" + key + "'" : absl::StrCat("of ", key.size(), " bytes");
+  const std::string shown = key.size() <= 24 && !MayBeToken(key)
+                                ? "'" + key + "'"
+                                : absl::StrCat("of ", key.size(), " bytes");
   const auto add_key = [](std::string* out, const Option& option) { *out += option.key; };
   return member::UsageError("unknown setting " + shown,
                             "the library has " + absl::StrJoin(kOptions, ", ", add_key),
@@ -128,6 +129,7 @@ absl::StatusOr<Settings> ReadSettings(const std::vector<std::string>& texts,
     return member::BadSetting("--advertise", config.advertise, "'bind' takes any free port",
                               "leave the port out here, or name one in 'bind'");
   }
+  MUSTER_RETURN_IF_ERROR(member::CheckSecretFile("--key-file", config.key_file, config.key_file));
   config.key_file = Absolute(config.key_file);
 
   Settings settings;

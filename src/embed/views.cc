@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "src/member/services/service_set.h"
+#include "src/member/standing/lists.h"
 #include "src/runtime/driver.h"
 #include "src/wire/codec.h"
 #include "src/wire/zone.h"
@@ -53,12 +54,8 @@ Notice UserNotice(const core::Node& node, const UserEventRef& event) {
   return {.type = "user", .peer = PeerOf(node, event->sender), .user = event};
 }
 
-std::string DoubtOf(const member::Member& member) {
-  if (!member.address_fault().finding.empty()) return member.address_fault().ToText();
-  std::string doubt = member.driver().node().doubt().ToText();
-  if (!doubt.empty() || !IsJoining(member)) return doubt;
-  const Error error = member.driver().last_join_error();
-  return error.ok() ? "this member has not joined" : "this member has not joined: " + error.Line();
+std::string DoubtOf(const member::Member& member, standing::List list) {
+  return ListDoubt(member.facts(), list).ToText();
 }
 
 Roster Sorted(Roster roster) {
@@ -82,7 +79,9 @@ size_t Notice::bytes() const {
 
 Roster MembersOf(const member::Member& member) {
   const core::Node& node = member.driver().node();
-  Roster roster{{}, DoubtOf(member)};
+  Roster roster{{}, DoubtOf(member, standing::List::kMembers)};
+  // The result of muster_retained() has no room for it.
+  if (roster.doubt.empty()) roster.doubt = DoubtOf(member, standing::List::kValues);
   for (size_t i = 0; i < node.members().size(); ++i) {
     const core::MemberView* const shown = node.shown(i);
     if (shown == nullptr || shown->state == wire::State::kPruned) continue;
@@ -95,10 +94,7 @@ Roster MembersOf(const member::Member& member) {
 }
 
 Roster ServersOf(const member::Member& member, const std::string& service) {
-  Roster roster{{}, DoubtOf(member)};
-  if (roster.doubt.empty() && !member.services().is_complete()) {
-    roster.doubt = "this member has just started, and may not know all services yet";
-  }
+  Roster roster{{}, DoubtOf(member, standing::List::kServices)};
   for (const model::SharedServices& of_one : member.services().all()) {
     for (const model::ServiceInstance& each : *of_one) {
       if (each.name == service) roster.peers.push_back(ServerOf(member.driver().node(), each));
@@ -155,21 +151,11 @@ Notice NoticeOf(const core::Node& node, const model::ServiceChange& change) {
           ServerOf(node, service)};
 }
 
-bool IsJoining(const member::Member& member) {
-  const runtime::Driver& driver = member.driver();
-  return driver.node().showing().is_arriving ||
-         (driver.join_state() == core::JoinState::kJoining && !driver.was_member());
-}
-
 model::MemberSummary SummaryOf(const member::Member& member, TimePoint started) {
   const core::Node& node = member.driver().node();
-  std::vector<std::string> reasons;
-  if (IsJoining(member)) reasons.emplace_back("joining");
-  if (node.members().self().state == wire::State::kAway) reasons.emplace_back("away");
-  if (node.own_state().is_leaving) reasons.emplace_back("leaving");
   const runtime::Traffic traffic = member.driver().traffic();
   model::MemberSummary summary{.uptime = member.driver().now() - started,
-                               .not_ready = absl::StrJoin(reasons, ", "),
+                               .not_ready = absl::StrJoin(member.Judge().not_ready, ", "),
                                .health = node.members().self().health,
                                .members_up = static_cast<uint32_t>(UpCount(node)),
                                .bytes_out = traffic.udp_bytes_out + traffic.tcp_bytes_out,

@@ -61,8 +61,6 @@ std::optional<Notice> NoticeOf(const core::Node& node, const core::Event& event)
 std::optional<Notice> NoticeOf(const core::Node& node, const core::EventReport& report);
 Notice NoticeOf(const core::Node& node, const model::ServiceChange& change);
 
-// It has never been a member, or users do not see the members that it has found yet.
-bool IsJoining(const member::Member& member);
 model::MemberSummary SummaryOf(const member::Member& member, TimePoint started);
 // "name=value"
 std::vector<std::string> CountersOf(const member::Member& member);

@@ -7,6 +7,7 @@
 #include "src/base/error_codes.h"
 #include "src/base/status_macros.h"
 #include "src/base/version.h"
+#include "src/member/standing/lists.h"
 #include "src/runtime/loop/clock.h"
 
 namespace muster::member {
@@ -69,13 +70,17 @@ absl::Status Member::Bind(const std::function<Hooks()>& make_hooks) {
   services_ = std::make_unique<ServiceKeeper>(ServiceKeeper::Options{
       &folder_, identity_->record.id(), first_address_, std::move(hooks.on_service_change),
       std::move(hooks.on_services_moved), settings_.serves_host});
+  add_facts_ = std::move(hooks.add_facts);
+  const bool is_confined = hooks.user_events.confinement != nullptr;
+  core::events::Port* events = nullptr;
   core::asking::Port* asking = nullptr;
   core::asking::QueryPort* queries = nullptr;
-  config.start.guests = {core::events::MakeGuest(std::move(hooks.user_events), &user_events_),
+  config.start.guests = {core::events::MakeGuest(std::move(hooks.user_events), &events),
                          services_->MakeGuest(), core::asking::MakeGuest(&asking, &queries)};
   config.on_event_reports = [this, tell = std::move(hooks.on_event_reports)](const auto& reports) {
     tell(reports);
     services_->OnReports(reports);
+    user_events_->OnReports(reports, driver_->node().id());
   };
   config.on_ask_reports = [this](const auto& reports) {
     for (const core::AskReport& report : reports) OnAskReport(report);
@@ -86,6 +91,7 @@ absl::Status Member::Bind(const std::function<Hooks()>& make_hooks) {
   const auto run = [this](const std::function<void()>& command) {
     return driver_->Command(command);
   };
+  StartUserEvents(events, is_confined);
   keys_.Watch(driver_.get());
   questions_ = std::make_unique<Questions>(loop_, asking, run);
   inquiries_ = std::make_unique<Inquiries>(questions_.get(), driver_.get(), settings_.data_dir);
@@ -98,6 +104,18 @@ absl::Status Member::Bind(const std::function<Hooks()>& make_hooks) {
   members_ = std::make_unique<MemberFile>(
       &folder_, *driver_, [this](auto peers) { keeper_->SetPeers(std::move(peers)); });
   return absl::OkStatus();
+}
+
+void Member::StartUserEvents(core::events::Port* port, bool is_confined) {
+  user_events_ = std::make_unique<EarlyValues>(
+      loop_,
+      EarlyValues::Node{port, [this](const auto& command) { return driver_->Command(command); },
+                        [this] { return IsWhole(facts(), standing::List::kValues); },
+                        settings_.serves_host});
+  if (driver_->was_member() || is_confined) return;
+  for (const UserEventRef& value : port->retained()) {
+    if (value->sender == driver_->node().id()) user_events_->Defend(value);
+  }
 }
 
 void Member::Start(std::function<void(TimePoint now, const core::Event&)> before,
@@ -113,6 +131,26 @@ void Member::Start(std::function<void(TimePoint now, const core::Event&)> before
 
 // ---- While it runs ----
 
+standing::Facts Member::facts() const {
+  standing::Facts facts = standing::FactsOf(driver_->node(), driver_->now());
+  facts.address_fault = address_->fault();
+  if (facts.join == core::JoinState::kAlone) facts.join = driver_->join_state();
+  facts.was_member = driver_->was_member();
+  facts.join_error = driver_->last_join_error();
+  facts.key_refusal = refusals_.of_key();
+  facts.command_refusal = refusals_.of_command();
+  facts.services = services_->proof();
+  facts.events = user_events_->proof();
+  add_facts_(&facts);
+  return facts;
+}
+
+standing::Standing Member::Judge() const {
+  standing::Details details = standing::DetailsOf(driver_->node(), driver_->now());
+  details.is_first_host = driver_->joins_only_itself() && driver_->node().members().size() == 1;
+  return standing::Judge(facts(), details);
+}
+
 void Member::OnAskReport(const core::AskReport& report) {
   if (report.kind != core::AskReport::Kind::kQuestion) {
     questions_->OnReport(report);
@@ -122,6 +160,7 @@ void Member::OnAskReport(const core::AskReport& report) {
 }
 
 void Member::OnEvent(const core::Event& event) {
+  refusals_.OnEvent(event, driver_->node().id());
   services_->OnEvent(event);
   members_->OnEvent(event);
   address_->OnEvent(event);
@@ -148,6 +187,7 @@ void Member::Close(std::function<void()> before_flush, std::function<void(bool c
   CloseServices();
   auto close_parts = [this, before_flush = std::move(before_flush), closed = std::move(closed)] {
     if (address_ != nullptr) address_->Close();
+    if (user_events_ != nullptr) user_events_->Close();
     if (questions_ != nullptr) questions_->Close();
     if (queries_ != nullptr) queries_->Close();
     before_flush();

@@ -17,6 +17,7 @@
 #include "src/member/address/address_keeper.h"
 #include "src/member/address/member_file.h"
 #include "src/member/common/folder_writer.h"
+#include "src/member/early_values.h"
 #include "src/member/keys/key_service.h"
 #include "src/member/keys/own_keys.h"
 #include "src/member/model/cluster_keys.h"
@@ -28,6 +29,9 @@
 #include "src/member/queries/questions.h"
 #include "src/member/services/service_keeper.h"
 #include "src/member/settings.h"
+#include "src/member/standing/facts.h"
+#include "src/member/standing/refusals.h"
+#include "src/member/standing/standing.h"
 #include "src/runtime/driver.h"
 #include "src/wire/message.h"
 
@@ -58,6 +62,8 @@ class Member {
     std::function<void()> on_services_moved;
     // The answer to `muster status --all`.
     std::function<model::MemberSummary()> summarize;
+    // Adds what only the owner knows.
+    std::function<void(standing::Facts*)> add_facts;
   };
 
   // `loop` and `settings` must outlive the member.
@@ -77,7 +83,7 @@ class Member {
   // ---- Parts ----
   // Members, and the commands join, leave, away and ping.
   runtime::Driver& driver() const { return *driver_; }
-  core::events::Port& user_events() const { return *user_events_; }
+  EarlyValues& user_events() const { return *user_events_; }
   ServiceKeeper& services() const { return *services_; }
   QueryHub& queries() const { return *queries_; }
   model::Inquiries& inquiries() const { return *inquiries_; }
@@ -88,8 +94,10 @@ class Member {
   OwnIdentity& identity() { return *identity_; }
   // The advertised address that Bind() has chosen. The member can move on from it.
   const Address& first_address() const { return first_address_; }
-  // Has a finding while the host lacks the address that it advertises.
-  const core::Doubt& address_fault() const { return address_->fault(); }
+
+  // ---- How it stands (standing/README.md) ----
+  standing::Facts facts() const;
+  standing::Standing Judge() const;
 
   // ---- Commands that change the identity: as in IdentityKeeper ----
   absl::Status ConfigureTags(const wire::Tags& tags) { return keeper_->ConfigureTags(tags); }
@@ -112,6 +120,7 @@ class Member {
  private:
   bool is_restart() const { return inherited_.lock >= 0; }
   absl::StatusOr<runtime::Driver::Config> ConfigureDriver();
+  void StartUserEvents(core::events::Port* port, bool is_confined);
   void OnAskReport(const core::AskReport& report);
   void OnEvent(const core::Event& event);
 
@@ -131,7 +140,9 @@ class Member {
   std::unique_ptr<QueryHub> queries_;
   std::unique_ptr<ServiceKeeper> services_;
   std::unique_ptr<runtime::Driver> driver_;
-  core::events::Port* user_events_ = nullptr;
+  std::unique_ptr<EarlyValues> user_events_;
+  standing::Refusals refusals_;
+  std::function<void(standing::Facts*)> add_facts_;
   bool has_said_goodbye_ = false;
   bool are_services_closed_ = false;
 };

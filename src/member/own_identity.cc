@@ -58,6 +58,8 @@ absl::StatusOr<OwnIdentity> OpenIdentity(const std::string& folder, const std::s
   store::IdentityRecord record = std::move(loaded->record);
   const bool is_new = record.key == nullptr;
   if (is_new) record.key = std::make_shared<const seal::HostKey>(seal::HostKey::Make());
+  std::string former_cluster;
+  std::vector<Address> former_peers;
   if (!is_new && record.cluster != cluster) {
     runtime::LogWarning(runtime::LogLine()
                             .Add("event", "cluster.changed")
@@ -65,7 +67,8 @@ absl::StatusOr<OwnIdentity> OpenIdentity(const std::string& folder, const std::s
                             .Add("to", cluster)
                             .Add("detail", "this host keeps its id, and forgets its peers")
                             .text());
-    record.peers.clear();
+    former_cluster = record.cluster;
+    former_peers.swap(record.peers);
   }
   record.cluster = cluster;
   if (tags) record.tags = *tags;
@@ -91,7 +94,8 @@ absl::StatusOr<OwnIdentity> OpenIdentity(const std::string& folder, const std::s
   // Earlier runs may have used this epoch without saving it, so take one that is likely to be new.
   // If peers know a higher one, the core goes above that when it joins.
   if (!saved.ok()) record.epoch += RandomBits() % kUnsavedEpochs;
-  return OwnIdentity{std::move(locked), std::move(file), std::move(record), std::move(saved)};
+  return OwnIdentity{std::move(locked), std::move(file),           std::move(record),
+                     std::move(saved),  std::move(former_cluster), std::move(former_peers)};
 }
 
 uint64_t RandomBits() {

@@ -23,6 +23,9 @@ struct OwnIdentity {
   store::IdentityFile file;
   store::IdentityRecord record;  // with the epoch of this start
   absl::Status saved;            // an error if the record is only in memory
+  // Of the last run, if that was in another cluster.
+  std::string former_cluster = {};
+  std::vector<Address> former_peers = {};
 };
 
 // Opens the data folder, and counts this start. With an old identity this also works on a full or

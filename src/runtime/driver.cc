@@ -1,7 +1,5 @@
 #include "src/runtime/driver.h"
 
-#include <sys/socket.h>
-
 #include <algorithm>
 #include <cstdint>
 #include <cstdlib>
@@ -17,15 +15,13 @@
 #include "src/base/error_codes.h"
 #include "src/base/status_macros.h"
 #include "src/core/node.h"
+#include "src/runtime/dialler.h"
 #include "src/runtime/event_log.h"
-#include "src/runtime/join_remedy.h"
 #include "src/runtime/loop/clock.h"
 #include "src/runtime/loop/drain_timer.h"
 #include "src/runtime/loop/post_queue.h"
 #include "src/runtime/loop/timer.h"
-#include "src/runtime/peer_target.h"
-#include "src/runtime/seed_book.h"
-#include "src/runtime/sockaddr.h"
+#include "src/runtime/socket_binder.h"
 #include "src/runtime/stream_table.h"
 #include "src/runtime/udp_socket.h"
 #include "src/seal/cluster_key.h"
@@ -33,9 +29,6 @@
 namespace muster::runtime {
 namespace {
 
-constexpr uint64_t kLookupRetryFirstMs = 500;
-// A larger cluster waits one second for each member, so that DNS gets one question a second.
-constexpr uint64_t kLookupEverySeconds = 30;
 // With port 0 the system chooses a UDP port. If that port is busy on TCP, try again this often.
 constexpr int kFreePortTries = 16;
 
@@ -44,63 +37,14 @@ absl::Status Closed() {
       .WithKind(errors::Kind::kFailedPrecondition);
 }
 
-Address AllInterfaces(bool with_ipv6, uint16_t port) {
-  return with_ipv6 ? Address::V6({}, port) : Address::V4(0, port);
-}
-
-bool HasIpv6(const std::vector<Address>& addresses) {
-  return !std::ranges::all_of(addresses, &Address::is_v4);
-}
-
-// The peers that are known without a look-up.
-std::vector<Address> FirstPeers(const Driver::Config& config, const SeedBook& seeds) {
-  std::vector<Address> peers = seeds.addresses();
-  peers.insert(peers.end(), config.remembered.begin(), config.remembered.end());
-  for (const wire::Update& member : config.start.former) {
-    if (member.attributes && member.state < wire::State::kLeft) {
-      peers.push_back(member.attributes->address);
-    }
-  }
-  return peers;
-}
-
-// One Join command, shared by all its attempts. Reports each result, and the end of the last
-// attempt.
-struct JoinBatch {
-  Driver::JoinResult on_result;
-  std::function<void()> on_done;
-  size_t open = 0;  // attempts
-
-  void Result(const std::string& target, const Address& address, const Error& error) const {
-    if (on_result) on_result(target, address, error);
-  }
-  void End() {
-    if (--open == 0 && on_done) on_done();
-  }
-};
-
-// A command that the core answers later with events.
-struct Request {
-  size_t answers = 0;  // still to come
-  std::function<void(const core::Event&)> on_answer;
-};
-
 }  // namespace
 
 // The parts of a driver. Every input takes the same path: call the core, then Flush().
 struct Driver::Impl : StreamTable::Handler {
-  Impl(uv_loop_t* uv_loop, Config settings);
+  Impl(uv_loop_t* uv_loop, const Config& config);
 
-  absl::Status Open();
-
-  // Sockets.
-  absl::Status Bind(const Address& bind);
-  absl::Status BindAllInterfaces(const Address& advertised);
-  void FitSockets();
-  void AddIpv6();
+  absl::Status Open(Config* config);
   void AddIpv6ForMember(const Address& to);
-  void PrepareDialling(const std::vector<Address>& addresses);
-  Error ExplainJoinError(const Error& error, const Address& peer) const;
 
   // Inputs.
   void OnPacket(const Address& from, std::string_view bytes);
@@ -126,20 +70,12 @@ struct Driver::Impl : StreamTable::Handler {
   void Dispatch();
   void Tell(TimePoint at, const core::Event& event);
 
-  // Seeds.
-  void SetSeeds();
-  void RefreshNames();
-  void NamesRefreshed();
-  core::JoinState join_state() const;
-  Error last_join_error() const;
-  std::string JoinFailure() const;
-
-  // One target of a Join. `error` is set if it did not resolve.
-  void JoinAddresses(const std::string& target, const std::vector<Address>& addresses,
-                     const Error& error, const std::shared_ptr<JoinBatch>& batch);
-
   uv_loop_t* loop;
-  Config config;
+  const seal::Credentials credentials;
+  const bool log_events;
+  const decltype(Config::on_event_reports) on_event_reports;
+  const decltype(Config::on_ask_reports) on_ask_reports;
+  const decltype(Config::on_query_reports) on_query_reports;
   core::RecordPool pool;
   core::Effects effects;
   std::unique_ptr<core::Node> node;
@@ -149,22 +85,10 @@ struct Driver::Impl : StreamTable::Handler {
   StreamTable streams;
   DrainTimer timer;
   PostQueue posts;
-  Resolver resolver;
-  std::unique_ptr<SeedBook> seeds;
-  JoinWatch join_watch{loop, [this] { return JoinFailure(); }};
-  Timer lookup_retry{loop};  // active if a seed has a name
-  uint64_t lookup_retry_ms = 0;
-  bool was_member = false;
-  struct {
-    std::function<void(const std::vector<Address>&)> before = [](const auto&) {};
-    std::function<void(const Address&)> in_vain = [](const auto&) {};
-    bool has_ipv6_peer = false;
-    Error ipv6_error;  // why the sockets could not move to [::]
-    Error last_error;  // of an attempt to join, with its remedy
-  } dialling;
+  SocketBinder sockets{loop, &udp, &streams, this};
+  Dialler dialler{loop, &sockets, &posts, &effects, [this] { Flush(); }};
   LagMeter lag;
-  // By the type of the event that answers, and its Event::request.
-  std::map<std::pair<core::EventType, uint64_t>, Request> requests;
+  std::map<uint64_t, PingResult> pings;  // by Event::request
   WallOffset wall_offset;
 
   std::deque<Listener> listeners;  // a deque, because a listener may add another one
@@ -179,104 +103,52 @@ struct Driver::Impl : StreamTable::Handler {
   bool closed = false;
 };
 
-Driver::Impl::Impl(uv_loop_t* uv_loop, Config settings)
-    : loop(uv_loop), config(std::move(settings)) {
+Driver::Impl::Impl(uv_loop_t* uv_loop, const Config& config)
+    : loop(uv_loop),
+      credentials(config.credentials),
+      log_events(config.log_events),
+      on_event_reports(config.on_event_reports),
+      on_ask_reports(config.on_ask_reports),
+      on_query_reports(config.on_query_reports) {
   timer.Start(
       loop, [this] { return udp.HasInput(); },
       [this](TimePoint scheduled, bool drained) { OnDue(scheduled, drained); });
   posts.Start(loop);
 }
 
-// Opens the sockets, or replaces them.
-absl::Status Driver::Impl::Bind(const Address& bind) {
-  Sockets& old = config.taken_over;
-  MUSTER_RETURN_IF_ERROR(
-      udp.Open(loop, bind, TakeOverSocket(std::exchange(old.udp, -1), SOCK_DGRAM, bind)));
-  const int tcp = TakeOverSocket(std::exchange(old.tcp, -1), SOCK_STREAM, udp.bound());
-  if (node != nullptr) return streams.Rebind(udp.bound(), tcp);
+// A stranger that only claims an IPv6 address is no reason to listen there.
+void Driver::Impl::AddIpv6ForMember(const Address& to) {
+  if (to.is_v4() || sockets.has_ipv6_peer()) return;
+  if (!node->members().FindByAddress(to).empty()) sockets.AddIpv6();
+}
+
+absl::Status Driver::Impl::Open(Config* config) {
+  MUSTER_RETURN_IF_ERROR(sealing.Start(credentials, config->identity, log_events));
+  sealing.Configure(&config->options);
+  MUSTER_RETURN_IF_ERROR(config->options.Validate());
+  MUSTER_RETURN_IF_ERROR(dialler.Configure(*config));
+
   StreamTable::Limits limits;
   // One more than the node keeps. When the extra stream arrives, the node decides which one to
   // close. Otherwise it would wait in the backlog until the budget of some stream ends.
-  limits.inbound_max = static_cast<size_t>(config.options.streams_max) + 1;
-  limits.inbound_budget = config.options.stream_budget;
-  return streams.Listen(loop, udp.bound(), limits, this, config.credentials, tcp);
-}
-
-absl::Status Driver::Impl::BindAllInterfaces(const Address& advertised) {
-  const uint16_t port = node != nullptr ? udp.bound().port() : config.bind.port();
-  const bool with_ipv6 = dialling.has_ipv6_peer || !advertised.is_v4();
-  absl::Status bound = Bind(AllInterfaces(with_ipv6, port));
-  if (bound.ok() || !with_ipv6 || (node == nullptr && !advertised.is_v4())) return bound;
-  // The host may have no IPv6, or another program has that port. The IPv4 peers must not suffer.
-  MUSTER_RETURN_IF_ERROR(Bind(AllInterfaces(false, port)));
-  const Error cause = Error::Of(bound);
-  dialling.ipv6_error =
-      Error(errors::kNoIpv6, cause.fact, "remove that cause, then run: muster restart")
-          .At(cause.what);
-  LogWarning(DetailLine("ipv6.failed", dialling.ipv6_error.Line()));
-  return absl::OkStatus();
-}
-
-void Driver::Impl::FitSockets() {
-  if (!config.adds_ipv6 || closing) return;
-  const Address& advertised = node->identity().attributes.address;
-  resolver.set_prefers_ipv4(advertised.is_v4());
-  const bool with_ipv6 = dialling.has_ipv6_peer || !advertised.is_v4();
-  if (with_ipv6 != udp.bound().is_v4() || !dialling.ipv6_error.ok()) return;
-  // It fails only if another program takes the port between two system calls.
-  MUSTER_CHECK(BindAllInterfaces(advertised).ok());
-  LogInfo(DetailLine("sockets.moved", "listening on " + udp.bound().ToString()));
-}
-
-void Driver::Impl::AddIpv6() {
-  if (!std::exchange(dialling.has_ipv6_peer, true)) FitSockets();
-}
-
-// A stranger that only claims an IPv6 address is no reason to listen there.
-void Driver::Impl::AddIpv6ForMember(const Address& to) {
-  if (to.is_v4() || dialling.has_ipv6_peer) return;
-  if (!node->members().FindByAddress(to).empty()) AddIpv6();
-}
-
-void Driver::Impl::PrepareDialling(const std::vector<Address>& addresses) {
-  if (HasIpv6(addresses)) AddIpv6();
-  dialling.before(addresses);
-}
-
-// The core does not know what the sockets can reach.
-Error Driver::Impl::ExplainJoinError(const Error& error, const Address& peer) const {
-  const Address& own = node->identity().attributes.address;
-  if (CanReach(udp.bound(), peer)) return WithJoinRemedy(error, peer, own);
-  const Error other = config.adds_ipv6 ? dialling.ipv6_error : OtherVersionError(udp.bound());
-  return other.ok() ? error : other.At(peer.ToString());
-}
-
-absl::Status Driver::Impl::Open() {
-  MUSTER_RETURN_IF_ERROR(sealing.Start(config.credentials, config.identity, config.log_events));
-  sealing.Configure(&config.options);
-  MUSTER_RETURN_IF_ERROR(config.options.Validate());
-  std::vector<PeerTarget> targets;
-  for (const std::string& text : config.seeds) {
-    MUSTER_ASSIGN_OR_RETURN(targets.emplace_back(), PeerTarget::ParseSetting(text));
-  }
-  seeds = std::make_unique<SeedBook>(&resolver, std::move(targets));
-  dialling.has_ipv6_peer = HasIpv6(FirstPeers(config, *seeds));
-  Address& advertised = config.identity.attributes.address;
-  MUSTER_RETURN_IF_ERROR(config.adds_ipv6 ? BindAllInterfaces(advertised) : Bind(config.bind));
-  resolver.Start(loop, config.adds_ipv6 ? AllInterfaces(true, 0) : udp.bound());
-  resolver.set_prefers_ipv4(config.adds_ipv6 && advertised.is_v4());
+  limits.inbound_max = static_cast<size_t>(config->options.streams_max) + 1;
+  limits.inbound_budget = config->options.stream_budget;
+  const Sockets old = std::exchange(config->taken_over, {});
+  Address& advertised = config->identity.attributes.address;
+  MUSTER_RETURN_IF_ERROR(
+      sockets.Open({config->bind, config->adds_ipv6, old.udp, old.tcp, limits, credentials},
+                   advertised, dialler.HasIpv6Peer(config->start.former)));
   if (advertised.port() == 0) advertised = advertised.WithPort(udp.bound().port());
-  was_member = !config.start.former.empty();
-  node = std::make_unique<core::Node>(config.options, config.identity, config.seed, MonotonicNow(),
-                                      &pool, std::exchange(config.start, {}));
+
+  node = std::make_unique<core::Node>(config->options, config->identity, config->seed,
+                                      MonotonicNow(), &pool, config->start);
   MUSTER_RETURN_IF_ERROR(udp.StartReading(
       [this](const Address& from, std::string_view bytes) { OnPacket(from, bytes); },
       [this](uint32_t sequence) {
         node->HandleLateSend(MonotonicNow(), sequence);
         Flush();
       }));
-  SetSeeds();
-  if (seeds->has_names()) RefreshNames();
+  dialler.Start(node.get());
   return absl::OkStatus();
 }
 
@@ -309,7 +181,7 @@ void Driver::Impl::OnWrongKey(core::StreamId stream, const Address& peer, seal::
   const bool is_ours = stream % 2 != 0;
   sealing.NoteStranger(now, is_ours ? peer : peer.WithPort(0), theirs);
   node->HandleStreamClosed(now, stream, core::StreamEnd::kWrongKey, effects,
-                           seal::KeyMismatch(config.credentials, theirs));
+                           seal::KeyMismatch(credentials, theirs));
   Flush();
 }
 
@@ -344,7 +216,7 @@ void Driver::Impl::Flush() {
 
 void Driver::Impl::CarryOut() {
   if (effects.empty()) return;
-  if (config.credentials.encryption != seal::Encryption::kOff) {
+  if (credentials.encryption != seal::Encryption::kOff) {
     const TimePoint now = MonotonicNow();
     if (sealing.NoteClocks(TimePoint::FromMicros(UnixMicrosNow()) - now))
       node->RenewEpoch(now, effects);
@@ -374,20 +246,17 @@ void Driver::Impl::CarryOut() {
     events.push_back({now, event});
     if (event.type == core::EventType::kSelfIsolated && node->own_state().is_isolated) {
       events.back().event.detail = node->doubt().ToText();
-    } else if (event.type == core::EventType::kJoinTried && event.error != nullptr) {
-      const Error error = ExplainJoinError(*event.error, event.address);
-      events.back().event.SetError(error);
-      if (*event.error == node->last_join_error()) dialling.last_error = error;
     }
+    dialler.Explain(&events.back().event);
   }
-  if (!effects.event_reports().empty() && config.on_event_reports) {
-    config.on_event_reports(effects.event_reports());
+  if (!effects.event_reports().empty() && on_event_reports) {
+    on_event_reports(effects.event_reports());
   }
-  if (!effects.ask_reports().empty() && config.on_ask_reports) {
-    config.on_ask_reports(effects.ask_reports());
+  if (!effects.ask_reports().empty() && on_ask_reports) {
+    on_ask_reports(effects.ask_reports());
   }
-  if (!effects.query_reports().empty() && config.on_query_reports) {
-    config.on_query_reports(effects.query_reports());
+  if (!effects.query_reports().empty() && on_query_reports) {
+    on_query_reports(effects.query_reports());
   }
   effects.Clear();
 }
@@ -405,94 +274,16 @@ void Driver::Impl::Dispatch() {
 }
 
 void Driver::Impl::Tell(TimePoint at, const core::Event& event) {
-  if (config.log_events) LogEvent(event);
+  if (log_events) LogEvent(event);
   for (size_t i = 0; i < listeners.size() && !closing; ++i) listeners[i](at, event);
   if (closing) return;
-  if (const auto request = requests.find({event.type, event.request}); request != requests.end()) {
-    posts.Post([on_answer = request->second.on_answer, event] { on_answer(event); });
-    if (--request->second.answers == 0) requests.erase(request);
+  dialler.OnEvent(event);
+  if (event.type != core::EventType::kPingDone) return;
+  if (const auto ping = pings.extract(event.request)) {
+    posts.Post([on_result = ping.mapped(), event] {
+      on_result(event.value != 0, event.elapsed, event.paths);
+    });
   }
-  if (event.type == core::EventType::kSeedsWanted) {
-    join_watch.Check();
-    if (seeds->has_names()) RefreshNames();
-  }
-}
-
-void Driver::Impl::SetSeeds() {
-  PrepareDialling(seeds->addresses());
-  node->SetSeeds(MonotonicNow(), seeds->addresses(), config.remembered, effects);
-  Flush();
-}
-
-void Driver::Impl::RefreshNames() {
-  // A slow command must not hold up the addresses of the others.
-  const auto changed = [this] {
-    if (!closing) SetSeeds();
-  };
-  if (!closing) seeds->Refresh([this] { NamesRefreshed(); }, changed);
-}
-
-void Driver::Impl::NamesRefreshed() {
-  if (closing) return;
-  join_watch.Check();
-  const auto ceiling_ms = static_cast<uint64_t>(config.options.join_retry_max.millis());
-  lookup_retry_ms =
-      lookup_retry_ms == 0 ? kLookupRetryFirstMs : std::min(2 * lookup_retry_ms, ceiling_ms);
-  // While it tries addresses in vain, the node itself asks for names again.
-  if (!seeds->addresses().empty()) {
-    lookup_retry_ms = 1000 * std::max<uint64_t>(kLookupEverySeconds, node->members().up_count());
-  }
-  lookup_retry.Start(lookup_retry_ms, [this] { RefreshNames(); });
-}
-
-core::JoinState Driver::Impl::join_state() const {
-  const core::JoinState state = node->join_state();
-  if (state != core::JoinState::kAlone) return state;
-  return seeds->has_names() && seeds->addresses().empty() ? core::JoinState::kJoining : state;
-}
-
-Error Driver::Impl::last_join_error() const {
-  if (node->join_state() == core::JoinState::kJoined) return {};
-  return node->last_join_error().ok() ? seeds->error() : dialling.last_error;
-}
-
-std::string Driver::Impl::JoinFailure() const {
-  if (!config.log_events || join_state() != core::JoinState::kJoining) return "";
-  const std::string error = last_join_error().Line();
-  if (error.empty()) return "";
-  std::vector<std::string> tried = seeds->texts();
-  for (const Address& address : config.remembered) tried.push_back(address.ToString());
-  for (const wire::Update* member : node->awaited().members) {
-    tried.push_back(member->attributes->address.ToString());
-  }
-  return FormatJoinFailure(tried, error);
-}
-
-void Driver::Impl::JoinAddresses(const std::string& target, const std::vector<Address>& addresses,
-                                 const Error& error, const std::shared_ptr<JoinBatch>& batch) {
-  Error failure = error;
-  if (failure.ok()) {
-    PrepareDialling(addresses);
-    const absl::StatusOr<uint64_t> request = node->Join(MonotonicNow(), addresses, effects);
-    if (request.ok()) {
-      const auto on_tried = [this, batch, target](const core::Event& tried) {
-        if (tried.error != nullptr) dialling.in_vain(tried.address);
-        batch->Result(target, tried.address, tried.error != nullptr ? *tried.error : Error());
-        batch->End();
-      };
-      batch->open += addresses.size();
-      requests[{core::EventType::kJoinTried, *request}] = {addresses.size(), on_tried};
-      Flush();
-      batch->End();
-      return;
-    }
-    failure = Error::Of(request.status());
-  }
-  posts.Post([target, failure, batch, addresses] {
-    if (addresses.empty()) batch->Result(target, Address(), failure);
-    for (const Address& address : addresses) batch->Result(target, address, failure);
-    batch->End();
-  });
 }
 
 Driver::Driver() = default;
@@ -500,13 +291,13 @@ Driver::Driver() = default;
 Driver::~Driver() { MUSTER_CHECK(impl_ == nullptr || impl_->closed); }
 
 absl::StatusOr<std::unique_ptr<Driver>> Driver::Start(uv_loop_t* loop, Config config) {
-  auto impl = std::make_unique<Impl>(loop, std::move(config));
-  const int tries = impl->config.bind.port() == 0 ? kFreePortTries : 1;
+  auto impl = std::make_unique<Impl>(loop, config);
+  const int tries = config.bind.port() == 0 ? kFreePortTries : 1;
   for (int i = 1;; ++i) {
-    const absl::Status opened = impl->Open();
+    const absl::Status opened = impl->Open(&config);
     if (opened.ok()) break;
     if (opened.code() != absl::StatusCode::kAlreadyExists || i >= tries) return opened;
-    impl = std::make_unique<Impl>(loop, impl->config);
+    impl = std::make_unique<Impl>(loop, config);
   }
   std::unique_ptr<Driver> driver(new Driver);
   driver->impl_ = std::move(impl);
@@ -518,11 +309,8 @@ void Driver::Close(std::function<void()> done) {
   impl_->closing = true;
   impl_->events.clear();
   impl_->udp.Close();
-  impl_->resolver.Close();
   impl_->timer.Close();
   impl_->posts.Close();
-  impl_->join_watch.Close();
-  impl_->lookup_retry.Close();
   const auto closed = [this, done = std::move(done)] {
     impl_->closed = true;
     if (done) done();  // it may destroy this object
@@ -533,7 +321,7 @@ void Driver::Close(std::function<void()> done) {
   const auto count_down = [open, later] {
     if (--*open == 0) later();
   };
-  impl_->seeds->Close(count_down);
+  impl_->dialler.Close(count_down);
   impl_->streams.Close(count_down);
 }
 
@@ -541,22 +329,7 @@ void Driver::AddListener(Listener listener) { impl_->listeners.push_back(std::mo
 
 void Driver::Join(const std::vector<std::string>& targets, JoinResult on_result,
                   std::function<void()> on_done) {
-  if (impl_->closing) return;
-  const auto batch = std::make_shared<JoinBatch>(
-      JoinBatch{std::move(on_result), std::move(on_done), targets.size() + 1});
-  for (const std::string& text : targets) {
-    const absl::StatusOr<PeerTarget> target = PeerTarget::Parse(text);
-    if (!target.ok()) {
-      impl_->JoinAddresses(text, {}, Error::Of(target.status()), batch);
-      continue;
-    }
-    impl_->resolver.Resolve(*target,
-                            [impl = impl_.get(), text, batch](const std::vector<Address>& addresses,
-                                                              const Error& error) {
-                              impl->JoinAddresses(text, addresses, error, batch);
-                            });
-  }
-  impl_->posts.Post([batch] { batch->End(); });
+  if (!impl_->closing) impl_->dialler.Join(targets, std::move(on_result), std::move(on_done));
 }
 
 absl::Status Driver::Leave() { return impl_->Call(&core::Node::Leave); }
@@ -571,7 +344,8 @@ absl::Status Driver::SetTags(wire::Tags tags) {
 
 absl::Status Driver::SetAddress(const Address& address) {
   MUSTER_RETURN_IF_ERROR(impl_->Call(&core::Node::SetAddress, address));
-  impl_->FitSockets();
+  if (!impl_->closing) impl_->sockets.SetAdvertised(node().identity().attributes.address);
+  impl_->dialler.OnMove();
   return absl::OkStatus();
 }
 
@@ -583,8 +357,7 @@ void Driver::SetSource(const Address& source) {
 
 void Driver::WatchDialling(std::function<void(const std::vector<Address>&)> before,
                            std::function<void(const Address&)> in_vain) {
-  impl_->dialling.before = std::move(before);
-  impl_->dialling.in_vain = std::move(in_vain);
+  impl_->dialler.WatchDialling(std::move(before), std::move(in_vain));
 }
 
 absl::Status Driver::SetAway(Duration length) { return impl_->Call(&core::Node::SetAway, length); }
@@ -593,19 +366,13 @@ absl::Status Driver::Ping(const HostId& id, PingResult on_result, core::PingPath
   if (impl_->closing) return Closed();
   const absl::StatusOr<uint64_t> request =
       impl_->node->Ping(MonotonicNow(), id, impl_->effects, path);
-  const auto on_done = [on_result = std::move(on_result)](const core::Event& done) {
-    if (on_result) on_result(done.value != 0, done.elapsed, done.paths);
-  };
-  if (request.ok()) impl_->requests[{core::EventType::kPingDone, *request}] = {1, on_done};
+  if (request.ok() && on_result) impl_->pings[*request] = std::move(on_result);
   impl_->Flush();
   return request.status();
 }
 
 void Driver::SetHints(std::vector<Address> addresses) {
-  if (impl_->closing) return;
-  impl_->PrepareDialling(addresses);
-  impl_->node->SetHints(MonotonicNow(), std::move(addresses), impl_->effects);
-  impl_->Flush();
+  if (!impl_->closing) impl_->dialler.SetHints(std::move(addresses));
 }
 
 absl::Status Driver::Command(const std::function<void()>& command) {
@@ -615,16 +382,13 @@ absl::Status Driver::Command(const std::function<void()>& command) {
   return absl::OkStatus();
 }
 
-core::JoinState Driver::join_state() const { return impl_->join_state(); }
+core::JoinState Driver::join_state() const { return impl_->dialler.join_state(); }
 
-Error Driver::last_join_error() const { return impl_->last_join_error(); }
+Error Driver::last_join_error() const { return impl_->dialler.last_join_error(); }
 
-bool Driver::joins_only_itself() const {
-  return impl_->seeds->error().ok() &&
-         impl_->seeds->addresses() == std::vector{node().identity().attributes.address};
-}
+bool Driver::joins_only_itself() const { return impl_->dialler.joins_only_itself(); }
 
-bool Driver::was_member() const { return impl_->was_member; }
+bool Driver::was_member() const { return impl_->dialler.was_member(); }
 
 const core::Node& Driver::node() const { return *impl_->node; }
 

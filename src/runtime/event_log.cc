@@ -6,6 +6,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "src/base/secret_text.h"
 #include "src/base/strings.h"
 #include "src/base/time.h"
 #include "src/wire/codec.h"
@@ -97,10 +98,12 @@ LogLine& LogLine::Add(std::string_view key, std::string_view value) {
   if (!text_.empty()) text_ += ' ';
   text_ += key;
   text_ += '=';
-  if (IsPlain(value)) {
-    text_ += value;
+  // A name can look random, but the whole cluster knows it.
+  const std::string shown = key == "member" ? std::string(value) : HideSecrets(value);
+  if (IsPlain(shown)) {
+    text_ += shown;
   } else {
-    AppendQuoted(value, &text_);
+    AppendQuoted(shown, &text_);
   }
   return *this;
 }

@@ -33,9 +33,9 @@ std::string RemedyIfUnreachable(const Address& peer, const Address& own) {
                         ": add one, or name a peer that has an IPv", peer.is_v4() ? 6 : 4,
                         " address");
   }
-  return "check that the address is right, that its host runs, and that this host has a route: ip "
-         "route get " +
-         peer.IpToString();
+  return absl::StrCat(
+      "check that the address is right, that its host runs, that no firewall rejects port ",
+      peer.port(), ", and that this host has a route: ip route get ", peer.IpToString());
 }
 
 }  // namespace
@@ -47,7 +47,9 @@ Error WithJoinRemedy(const Error& error, const Address& peer, const Address& own
       {errors::kPeerRefuses, RemedyIfRefused(peer)},
       {errors::kPeerSilent, "check that the host runs, that UDP and TCP reach its " + port +
                                 ", and that its agent does not hang"},
-      {errors::kPeerHungUp, "check that " + port + " there is that of an agent, and read its log"},
+      {errors::kPeerHungUp, "check that " + port +
+                                " there is that of an agent, and read its log; behind a proxy, "
+                                "also check that the host runs"},
       {errors::kPeerNotMuster, "name the port of an agent: another program has " + port + " there"},
       {errors::kPeerBusy, "try again in a few seconds"},
       {errors::kOwnAddress, "name another host: the first host of a cluster joins nobody"},

@@ -355,12 +355,16 @@ void Processes::Transmit(int host, const Effects::Datagram& datagram, std::strin
   machine.traffic.sent_bytes += bytes.size();
   const TimePoint now = world_.now();
   checkers_.ObserveDatagram(now, host, bytes.size(), machine.process()->DatagramBytesMax());
-  const int target = world_.hosts.HostAt(to);
+  const Nats& nats = world_.network.nats();
+  int target = world_.hosts.HostAt(to);
+  if (target < 0 || !nats.Of(target).forwards_udp) target = nats.HostBehind(to);
   if (target < 0) return;
+  const Address from = nats.SourceOf(host, machine.config().address);
+  const Address& inner = to == nats.Of(target).source ? world_.hosts[target].config().address : to;
   const Network::Fate fate = world_.network.DatagramFate(now, host, target, bytes);
   for (int copy = 0; copy < fate.copies; ++copy) {
-    std::string& sent = world_.timeline.PushDatagram(now + fate.delay[copy], target,
-                                                     machine.config().address, to, bytes);
+    std::string& sent =
+        world_.timeline.PushDatagram(now + fate.delay[copy], target, from, inner, bytes);
     if (fate.corrupt && copy == 0) world_.network.Corrupt(&sent);
   }
 }

@@ -71,8 +71,9 @@ class Reader(Worker):
 
         After its agent was killed, a reader can get an event again. It then has the same id.
         """
-        with open(self.path, encoding="utf-8") as file:
-            events = [json.loads(line) for line in file if line.endswith("\n")]
+        # The file grows. Read line by line, the rest of a half-written line would look like a line.
+        with open(self.path, "rb") as file:
+            events = [json.loads(line) for line in file.read().split(b"\n")[:-1]]
         found = {}
         for event in {event["id"]: event for event in events}.values():
             if event["type"] != "user" or event["name"] == "number":

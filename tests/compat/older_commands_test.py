@@ -7,6 +7,7 @@ import unittest
 
 import releases
 from hosts import Host
+from own_addresses_test import version_of
 from tests.harness import programs
 
 
@@ -30,14 +31,14 @@ class OlderCommands(unittest.TestCase):
         host.start()
         return host
 
-    def fails(self, code: int, words: str, *arguments: str) -> None:
+    def fails(self, code: int, pattern: str, *arguments: str) -> None:
         run = subprocess.run([self.old, f"--agent={self.host.socket}", *arguments], text=True,
                              stdin=subprocess.DEVNULL, capture_output=True, timeout=60)
         self.assertEqual(run.returncode, code, run.stderr)
-        self.assertIn(words, run.stderr)
+        self.assertRegex(run.stderr, pattern)
 
     def test_join(self) -> None:
-        self.fails(1, "try: name another host; the first", "join", self.host.address)
+        self.fails(1, "try: name another host[;:] the first", "join", self.host.address)
         self.fails(1, "try: start an agent at that address", "join", "127.38.0.203")
         sealed = self.start(202, subprocess.check_output([self.new, "keygen"], text=True))
         self.fails(1, f"then: muster join {sealed.address}:7946 --key-file FILE", "join",
@@ -58,8 +59,11 @@ class OlderCommands(unittest.TestCase):
 
 
 def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:
-    """Only the last release reads this many texts."""
-    release, old = list(releases.all_programs().items())[-1]
-    case = type(f"commands_of_{release}", (OlderCommands,),
-                {"old": old, "new": programs.tested()})
-    return loader.loadTestsFromTestCase(case)
+    """Releases before 0.9.0 read fewer texts."""
+    suite = unittest.TestSuite()
+    for release, old in releases.all_programs().items():
+        if version_of(old) >= (0, 9, 0):
+            case = type(f"commands_of_{release}", (OlderCommands,),
+                        {"release": release, "old": old, "new": programs.tested()})
+            suite.addTests(loader.loadTestsFromTestCase(case))
+    return suite

@@ -1,4 +1,4 @@
-"""Finds the released programs, or builds them from the repository's history."""
+"""Finds the released programs and libraries, or builds them from the repository's history."""
 
 import contextlib
 import json
@@ -14,24 +14,45 @@ CACHE = os.path.expanduser("~/.cache/muster-releases")
 FOUND = "RELEASED_PROGRAMS"  # how `run` passes the result of all_programs() to the tests
 
 # A released commit for each version of the formats on the network and on disk.
-COMMITS = {1: "e9d5b1d", 2: "3912bce5", 3: "bcd92e3a"}
+COMMITS = {1: "e9d5b1d", 2: "3912bce5", 3: "bcd92e3a", 4: "6f47cd7c"}
+# The releases that have libmuster.
+WITH_LIBRARY = [commit for version, commit in COMMITS.items() if version >= 4]
+
+PROGRAM = "muster"
+LIBRARY = "libmuster.so.0"
+HEADERS = ["include/muster.h", "include/muster.hpp"]
 
 
 class MissingError(Exception):
     """There is no released program, and none can be built. The text names the remedy."""
 
 
-def program(commit):
-    """The program of a release. It is built if neither MUSTER_RELEASES nor CACHE has it."""
+def files_of(commit):
+    return [PROGRAM, LIBRARY, *HEADERS] if commit in WITH_LIBRARY else [PROGRAM]
+
+
+def folder_with(commit, names):
+    """A release's folder with these files. It is built if neither MUSTER_RELEASES nor CACHE has
+    them."""
     given = os.environ.get("MUSTER_RELEASES")
     if given and not os.path.isdir(given):
         raise MissingError(f"MUSTER_RELEASES is {given}, but there is no such folder: correct it, "
                            "or unset it to build the releases")
-    if given and os.access(f"{given}/{commit}/muster", os.X_OK):
-        return os.path.abspath(f"{given}/{commit}/muster")
-    if not os.path.exists(f"{CACHE}/{commit}/muster"):
-        build_release(commit)
-    return f"{CACHE}/{commit}/muster"
+    for place in filter(None, [given, CACHE]):
+        if all(os.access(f"{place}/{commit}/{name}", os.X_OK if name == PROGRAM else os.R_OK)
+               for name in names):
+            return os.path.abspath(f"{place}/{commit}")
+    build_release(commit)
+    return f"{CACHE}/{commit}"
+
+
+def program(commit):
+    return f"{folder_with(commit, [PROGRAM])}/{PROGRAM}"
+
+
+def library_folder(commit):
+    """It has LIBRARY and HEADERS."""
+    return folder_with(commit, [LIBRARY, *HEADERS])
 
 
 def all_programs():
@@ -42,24 +63,31 @@ def all_programs():
 
 
 def build_release(commit):
-    """Builds the program of this commit, and keeps it in CACHE."""
+    """Builds the files of this release, and keeps them in CACHE."""
+    remedy = "let MUSTER_RELEASES name a folder with " + ", ".join(
+        f"{commit}/{name}" for name in files_of(commit))
     known = subprocess.run(["git", "cat-file", "-e", f"{commit}^{{commit}}"], cwd=TOP,
                            stderr=subprocess.DEVNULL)
     if known.returncode != 0:
         raise MissingError(
             f"cannot build the release {commit}, because this copy of the repository lacks that "
-            "commit: run 'git fetch --unshallow', or let MUSTER_RELEASES name a folder with the "
-            f"program {commit}/muster")
-    if not subprocess.getoutput("bazel --version").startswith("bazel 4."):
+            f"commit: run 'git fetch --unshallow', or {remedy}")
+    # Debian builds its Bazel 4 without a version label.
+    if not subprocess.getoutput("bazel --version").startswith(("bazel 4.", "bazel no_version")):
         raise MissingError(
             f"cannot build the release {commit}, because it needs Bazel 4: put Debian's first on "
-            f"the PATH, or let MUSTER_RELEASES name a folder with the program {commit}/muster")
+            f"the PATH, or {remedy}")
     print(f"building the release {commit}, which takes about 10 minutes", flush=True)
     with unpacked(commit) as source:
-        built = programs.build(source)
-        os.makedirs(f"{CACHE}/{commit}", exist_ok=True)
-        shutil.copy(built, f"{CACHE}/{commit}/muster.new")
-        os.replace(f"{CACHE}/{commit}/muster.new", f"{CACHE}/{commit}/muster")
+        built = {PROGRAM: programs.build(source)}
+        if commit in WITH_LIBRARY:
+            built[LIBRARY] = programs.build(source, f"src/embed:{LIBRARY}")
+            built |= {name: f"{source}/src/embed/{name}" for name in HEADERS}
+        for name, path in built.items():
+            kept = f"{CACHE}/{commit}/{name}"
+            os.makedirs(os.path.dirname(kept), exist_ok=True)
+            shutil.copy(path, f"{kept}.new")
+            os.replace(f"{kept}.new", kept)
 
 
 @contextlib.contextmanager

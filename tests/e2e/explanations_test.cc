@@ -152,9 +152,10 @@ TEST_F(Doctor, AWrongAddressAndADeadDatastore) {
   const size_t agent =
       cluster_.Add({}, {"--advertise=10.9.9.9", "--datastore=redis://127.0.7.99:6379/0"});
   ASSERT_OK(cluster_.StartAgent(agent));
-  const std::string address = Wrong(cluster_[agent], "address");
+  // Without a witness, it may be the right address of a NAT.
+  const std::string address = cluster_[agent].Run({"doctor"}).out;
   EXPECT_TRUE(Has(address, "10.9.9.9:7946, which is not an address of this host")) << address;
-  EXPECT_TRUE(Has(address, "--advertise")) << address;
+  EXPECT_FALSE(Has(address, "--advertise")) << address;
   std::string datastore;
   EXPECT_TRUE(WaitUntil(
       kSoon, [&] { return Has(datastore = Wrong(cluster_[agent], "datastore"), "fails: "); },

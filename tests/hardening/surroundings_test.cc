@@ -33,10 +33,12 @@ constexpr Duration kStarted = Duration::Seconds(20);
 // ---- Handlers ----
 
 size_t ChildrenOf(pid_t pid) {
-  std::istringstream children(
-      e2e::ReadFile(absl::StrCat("/proc/", pid, "/task/", pid, "/children")));
   size_t count = 0;
-  for (std::string child; children >> child;) ++count;
+  for (const auto& thread :
+       std::filesystem::directory_iterator(absl::StrCat("/proc/", pid, "/task"))) {
+    std::istringstream children(e2e::ReadFile(thread.path() / "children"));
+    for (std::string child; children >> child;) ++count;
+  }
   return count;
 }
 

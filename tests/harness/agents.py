@@ -40,8 +40,8 @@ def clean_environment() -> dict[str, str]:
 class Connection(http.client.HTTPConnection):
     """To the API socket of an agent."""
 
-    def __init__(self, path: str) -> None:
-        super().__init__("muster", timeout=DEADLINE)
+    def __init__(self, path: str, seconds: float = DEADLINE) -> None:
+        super().__init__("muster", timeout=seconds)
         self.path = path
 
     def connect(self) -> None:

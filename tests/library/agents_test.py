@@ -1,4 +1,4 @@
-"""Agents treat an embedded member as one of them: today's, and those of the last release."""
+"""Agents treat an embedded member as one of them. released_test.py repeats this with releases."""
 
 import json
 import os
@@ -8,7 +8,6 @@ from embedded import error_of
 from embedded import failures
 from embedded import shown
 from tests.harness import agents
-from tests.life.rack import ReleasedTest
 from tests.life.rack import read
 from tests.life.rack import until
 from tools.examples.library import muster
@@ -94,7 +93,7 @@ class BesideAgents:
         self.assertEqual(json.loads(self.said(first, "why n2 -o json"))["missing"], [])
         member.kill()
         until(lambda: shown(first, "n3"), [("failed", "process gone")])
-        self.assertIn("refuses connections to 10.22.0.3", self.said(first, "why n3"))
+        self.assertIn("10.22.0.3:7946 are refused", self.said(first, "why n3"))
 
     def test_owner(self):
         first, second = self.start_agent(), self.start_agent("tag=role=db")
@@ -173,9 +172,3 @@ class BesideAgents:
 
 class TodayTest(BesideAgents, LibraryTest):
     pass
-
-
-class LastReleaseTest(BesideAgents, LibraryTest, ReleasedTest):
-    def setUp(self):
-        super().setUp()
-        self.rack.program = os.environ["LAST_RELEASE"]

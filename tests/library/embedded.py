@@ -177,18 +177,29 @@ class LibraryTest(rack.RackTest):
     def setUp(self):
         super().setUp()
         self.folder = self.rack.folder
-        self.library = shutil.copy(os.environ["TESTED_LIBRARY"], f"{self.folder}/libmuster.so.0")
+        self.library = f"{self.folder}/libmuster.so.0"
+        self.install_library(os.environ["TESTED_LIBRARY"])
         os.symlink("libmuster.so.0", f"{self.folder}/libmuster.so")
         self.key = self.new_key()
+
+    def install_library(self, path):
+        """Programs that start from now on load this one."""
+        shutil.copy(path, f"{self.library}.new")
+        os.replace(f"{self.library}.new", self.library)
 
     def new_key(self):
         return succeed(self.rack.program, "keygen")
 
-    def build(self, compiler, name, *arguments):
+    def build(self, compiler, name, *arguments, headers=HEADERS):
         """Returns the path of the result. `-lmuster` finds the library."""
-        succeed(compiler, HEADERS, f"-L{self.folder}", f"-Wl,-rpath,{self.folder}", "-o", name,
+        succeed(compiler, headers, f"-L{self.folder}", f"-Wl,-rpath,{self.folder}", "-o", name,
                 *map(str, arguments), cwd=self.folder)
         return f"{self.folder}/{name}"
+
+    def check_every_method(self, program):
+        """Runs a build of programs/every_method.cpp."""
+        files = [write_key(self.rack.add(), self.key) for _ in range(2)]
+        self.assertEqual(succeed(program, *files, self.new_key().strip()), "")
 
     def add_host(self, *settings):
         host = self.rack.add(*(f"--{each}" for each in (*TIMING, *settings)))

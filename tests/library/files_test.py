@@ -7,7 +7,6 @@ from embedded import LibraryTest
 from embedded import SOURCES
 from embedded import STRICT
 from embedded import succeed
-from embedded import write_key
 from tests.harness.programs import TOP
 from tests.life.rack import read
 from tools.examples.library import muster
@@ -51,5 +50,4 @@ class FilesTest(LibraryTest):
     def test_a_cpp17_program_uses_every_method(self):
         program = self.build("g++", "every_method", "-std=c++17", *STRICT,
                              SOURCES / "every_method.cpp", "-lmuster")
-        files = [write_key(self.rack.add(), self.key) for _ in range(2)]
-        self.assertEqual(succeed(program, *files, self.new_key().strip()), "")
+        self.check_every_method(program)

@@ -1,6 +1,7 @@
 """Finds or fetches what the tests need, while the machine's network is there."""
 
 import fcntl
+import json
 import os
 import shutil
 import subprocess
@@ -14,6 +15,8 @@ from tests.life import rack
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
 # Debian has 3.21. conda-forge has this version also as a static archive.
 OTHER_PROTOBUF = "6.33.5"
+# Released agents of this format and of later ones run beside the library.
+OLDEST_FORMAT = 3
 
 
 def library():
@@ -50,6 +53,9 @@ def other_protobuf():
 
 def variables():
     if rack.RELEASED in sys.argv:
-        last = releases.program(releases.COMMITS[max(releases.COMMITS)])
-        return {"TESTED_LIBRARY": library(), "LAST_RELEASE": last}
+        agents = {commit: releases.program(commit)
+                  for version, commit in releases.COMMITS.items() if version >= OLDEST_FORMAT}
+        libraries = {commit: releases.library_folder(commit) for commit in releases.WITH_LIBRARY}
+        return {"TESTED_LIBRARY": library(), "RELEASED_AGENTS": json.dumps(agents),
+                "RELEASED_LIBRARIES": json.dumps(libraries)}
     return {"TESTED_LIBRARY": library(), "OTHER_PROTOBUF": other_protobuf()}

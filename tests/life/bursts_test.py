@@ -12,10 +12,10 @@ from rack import until
 SMALL_HISTORY = "--event-history-bytes=1MiB"
 
 
-def follow(host):
+def follow(host, *flags):
     file = f"{host.data}.events"
     host.spawn("sh", "-c", f'exec "$@" >{file}', "-",
-               *host.command("events --type user,hello -o jsonl"))
+               *host.command("events --type user,hello -o jsonl", *flags))
     until(lambda: "hello" in read(file))
     return lambda: [event.get("payload", event["type"]).rstrip(".") for event in
                     map(json.loads, read(file).split("\n")[1:-1])]
@@ -36,6 +36,15 @@ class BurstsTest(RackTest):
         send_lines(sender, 12_000)
         until(lambda: seen() == [str(number) for number in range(12_000)])
         assert int(reader.get("/v1/status")["traffic"]["udp_packets_out"]) < 12_000 / 4
+
+    def test_a_reader_with_a_cursor_gets_a_burst_and_confirms_it_in_few_requests(self):
+        sender, reader = self.rack.start(2, SMALL_HISTORY, "--tolerance=8s")
+        seen = follow(reader, "--cursor=audit", "--verbose")
+        send_lines(sender, 12_000)
+        until(lambda: seen() == [str(number) for number in range(12_000)])
+        last = json.loads(read(f"{reader.data}.events").splitlines()[-1])["id"]
+        until(lambda: reader.get("/v1/cursors")["cursors"][0]["after"], last)
+        assert 0 < reader.log().count("PUT /v1/cursors/audit") < 12_000 / 4
 
     def test_a_sender_waits_for_a_frozen_member_but_not_for_a_frozen_reader(self):
         sender, reader, frozen = self.rack.start(3, SMALL_HISTORY, "--tolerance=30s")

@@ -1,8 +1,9 @@
-"""Hosts that miss the end of `keys replace`.
+"""Hosts that miss a rotation, or the end of `keys replace`.
 
 tests/unit/member/key_service_test.cc has all steps.
 """
 
+import json
 import signal
 import subprocess
 
@@ -22,6 +23,34 @@ def replace(host, key, flags=""):
 
 
 class KeysTest(RackTest):
+    def test_a_rotation_names_rebooting_hosts_and_its_remedy_brings_them_back(self):
+        old = subprocess.check_output([self.rack.program, "keygen"], text=True)
+        for _ in range(4):
+            host = self.rack.add()
+            host.flags += ["--no-batch", f"--key-file={write(host.data + '.keys', old, 0o600)}"]
+            host.start()
+        first, second, early, late = self.rack.hosts
+        meet(self.rack.hosts)
+        save(self.rack.hosts)
+        for host in early, late:
+            host.agent.terminate()
+            host.agent.wait()
+        until(lambda: len(first.members("left")), 2)
+
+        first.says("keys rotate", 0, "3 of 3", "miss this change: n3, n4", "'muster reload'")
+        answer = json.loads(subprocess.check_output(first.command("keys rotate -o json -q")))
+        assert [each["name"] for each in answer["left"]] == ["n3", "n4"], answer
+        assert "copy the key file" in answer["left_hint"], answer
+
+        early.start()
+        early.says("doctor", 3, "uses the key")
+        for host in early, late:
+            write(f"{host.data}.keys", read(f"{first.data}.keys"), 0o600)
+        early.says("reload", 0)
+        late.start()
+        meet([first, second, early, late])
+        assert "left" not in first.says("keys rotate", 0)
+
     def test_a_leaked_key_does_not_return_with_a_host(self):
         old, new = (subprocess.check_output([self.rack.program, "keygen"], text=True)
                     for _ in range(2))

@@ -7,6 +7,7 @@ from rack import RackTest
 from rack import ReleasedTest
 from rack import TOP
 from rack import meet
+from rack import places
 from rack import save
 from rack import sh
 from rack import stays
@@ -91,6 +92,17 @@ class PlacesTest(RackTest):
             fixed.says(line, code, "advertises 10.22.0.3, but no longer has it",
                        "change --advertise")
         assert "event=address.gone" in fixed.log()
+
+    def test_a_host_moves_while_all_others_have_left(self):
+        first, second = self.rack.add(), self.rack.add()
+        first.flags.remove("--join=10.22.0.1")
+        first.start()
+        second.start()
+        meet([first, second])
+        second.stop()
+        until(lambda: first.members("left"), places([second]))
+        first.move("10.22.0.21")
+        until(first.members, places([first]))
 
     def test_an_interface_that_is_missing_is_no_mistake(self):
         host, config = self.rack.add(), f"{self.rack.folder}/muster.toml"

@@ -2,9 +2,7 @@
 
 import json
 import os
-import shlex
 import shutil
-import subprocess
 import sys
 import tempfile
 import time
@@ -15,24 +13,19 @@ from tests.harness import agents
 from tests.harness import networks
 from tests.harness import programs
 from tests.harness import suites
+from tests.harness import switches
 
 TOP = "/run/life"
 PROGRAM = f"{TOP}/muster"  # a copy that all users reach
 AT_ONCE = 6
 RELEASED = "--released"
 
-
-def sh(script):
-    subprocess.run(["sh", "-ec", script], check=True, stdin=subprocess.DEVNULL)
+sh = switches.sh
 
 
 def prepare(program):
     """Only in a mount namespace of its own."""
-    sh(f"mount -t tmpfs -o mode=755 life /run; mkdir {TOP}; ip netns add first")
-    if os.path.islink("/etc/resolv.conf") and not os.path.exists("/etc/resolv.conf"):
-        sh('install -D /dev/null "$(readlink -m /etc/resolv.conf)"')
-    for name, text in (("hosts", "127.0.0.1 localhost"), ("resolv.conf", "nameserver 127.0.0.1")):
-        sh(f"echo {text} > {TOP}/{name}; mount --bind {TOP}/{name} /etc/{name}")
+    switches.prepare(TOP)
     shutil.copy(program, PROGRAM)
 
 
@@ -65,24 +58,21 @@ class Host(agents.AgentHost):
                          ["--join=10.22.0.1"])
         self.rack = rack
         self.ip = f"10.22.0.{number}"
-        self.network = f"{rack.switch}-{number}"
-        self.namespace = ["nsenter", f"--net=/run/netns/{self.network}"]
+        self._network = switches.Network(rack.bridge, self.name, self.ip)
+        self.network, self.namespace = self._network.name, list(self._network.words)
         self.processes = rack.processes
-        sh(f"ip netns add {self.network}")
-        self.sh(f"ip link add eth0 type veth peer name {self.name} netns {rack.switch}\n"
-                f"ip link set lo up; ip link set eth0 up; ip address add {self.ip}/24 dev eth0")
-        sh(f"ip -n {rack.switch} link set {self.name} master br0 up")
 
     # ---- the machine ----
 
     def sh(self, script):
-        sh(shlex.join([*self.namespace, "sh", "-ec", script]))
+        self._network.sh(script)
+
+    def entered(self):
+        return self._network.entered()
 
     def drop(self, *rules):
         """Replaces the firewall for what comes in."""
-        lines = "".join(f"{rule} drop; " for rule in rules)
-        self.sh(f"nft 'flush ruleset; table ip t {{ chain c {{ type filter hook input priority 0; "
-                f"{lines}}}; }}'")
+        self._network.drop(*rules)
 
     def power_off(self):
         self.drop("iif eth0")
@@ -93,7 +83,7 @@ class Host(agents.AgentHost):
         self.start()
 
     def move(self, ip):
-        self.sh(f"ip address del {self.ip}/24 dev eth0; ip address add {ip}/24 dev eth0")
+        self._network.move(self.ip, ip)
         self.ip = ip
 
     def add_ipv6(self, is_only=False):
@@ -176,7 +166,7 @@ class Rack:
         self.hosts, self.processes, self.diary = [], [], diary
         os.chmod(self.folder, 0o755)
         os.link(PROGRAM, self.program)
-        sh(f"ip netns add {self.switch}; ip -n {self.switch} link add br0 up type bridge")
+        self.bridge = switches.Switch(self.switch)
 
     def close(self):
         for host in self.hosts:

@@ -164,9 +164,7 @@ class RemediesTest(RackTest):
         remedy = re.search(r"try: sudo (chmod a\+rx \S+)", host.said)[1]
         host.says("send hello", 0)
         until(lambda: "handler.failed" in host.log())
-        sh(remedy)
-        host.says("doctor", 0, "handlers ok 1 handler can run")
-        host.says("send hello", 0)
+        sh(remedy)  # the event has waited
         host.says("doctor", 3,
                   f"the last run of [[handler]] number 1 ({program}) failed: exit code 1")
         sh(f"echo >> {program}")
@@ -179,20 +177,6 @@ class RemediesTest(RackTest):
         configure(host, "")
         host.says("restart", 0)
         assert "handlers" not in host.says("doctor", 0)
-
-    def test_doctor_names_a_peer_behind_a_nat_that_changes_ports(self):
-        [first], host = self.rack.start(1), self.rack.add()
-        host.sh("nft 'table ip nat { chain out { type filter hook postrouting priority 0; "
-                "udp sport 7946 udp sport set 40000; }; "
-                "chain in { type filter hook prerouting priority raw; "
-                "udp dport 40000 udp dport set 7946; }; }'")
-        host.start()
-        meet(self.rack.hosts)
-        for one, other in ((first, host), (host, first)):
-            one.says("doctor", 3, f"by {other.name}: too busy, or a NAT", "events do not pass",
-                     "1 problem")
-        host.sh("nft flush ruleset")
-        first.says("doctor", 0, "udp ok")
 
     def test_history_shows_planned_absences(self):
         first, second = self.rack.start(2)

@@ -2,6 +2,7 @@
 
 import os
 import re
+import subprocess
 
 import routes
 from rack import RackTest
@@ -101,6 +102,47 @@ class SecretsTest(RackTest):
             leaks += [(text[:80], each) for each in shown(said + host.log()[logged:], key)]
             write(f"{self.rack.folder}/{name}", good)
         assert leaks == [], "\n".join(map(str, leaks))
+
+    def test_no_message_quotes_a_secret_in_the_wrong_place(self):
+        host = start_with_secrets(self.rack)
+        key = "q3Zk+8vT1/xLw0aYb7NcR5mUe2HsJd9PfG4oKi6tXyA="
+        config = f"{self.rack.folder}/wrong.toml"
+        leaks = []
+
+        def look(secret, words, **variables):
+            run = subprocess.run([self.rack.program, *words], env={**os.environ, **variables},
+                                 cwd=self.rack.folder, stdin=subprocess.DEVNULL, text=True,
+                                 stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60)
+            assert run.returncode != 0, (words, run.stdout)
+            if secret[10:24].lower() in run.stdout.lower():
+                leaks.append((words, run.stdout))
+
+        agent = [f"--agent={host.socket}"]
+        for secret in key, TOKEN:
+            for name in ("encryption", "key-file", "http-tokens", "http-read", "datastore-file",
+                         "datastore", "bind", "tolerance", "profile", "tag", "log-level"):
+                write(config, f'http = "127.0.0.1:7981"\n{name} = "{secret}"')
+                look(secret, ["config", "check", config, "-o", "json"])
+                look(secret, ["config", "show", "--http=127.0.0.1:7981", f"--{name}={secret}"])
+            for table in ('[[handler]]\nrun = ["/bin/true"]\ntimeout',
+                          '[[service]]\nname = "db"\nport'):
+                write(config, f'{table} = "{secret}"')
+                look(secret, ["config", "check", config])
+            look(secret, ["config", "check"], MUSTER_KEY_FILE=secret)
+            look(secret, ["members", *agent], MUSTER_TOKEN_FILE=secret)
+            for words in ([secret], ["status", secret], ["config", "check", secret],
+                          ["members", "-o", secret], ["members", "--token-file", secret],
+                          ["keys", "use", secret], ["join", "10.22.0.2", "--key-file", secret]):
+                look(secret, [*words, *agent])
+        for command in "why", "member", "join", "force-leave":
+            look(key, [command, key, "-v", *agent])
+        assert leaks == [], "\n".join(map(str, leaks))
+
+        write(f"{self.rack.folder}/muster.toml", f'encryption = "{key}"')
+        said = host.says("restart", 1, "a key belongs in a file") + host.muster("reload")
+        said += str(routes.ask(host, "GET", f"/v1/members?status={key}"))
+        until(lambda: "reload.failed" in host.log())
+        assert shown(said + host.log(), key) == []
 
     def test_no_request_changes_what_the_config_file_names(self):
         host = start_with_secrets(self.rack)

@@ -54,7 +54,7 @@ class AgentsTest(unittest.TestCase):
         self.forget(7)
         self.expect(r"All 6 members are up\.")
         self.hosts[6].agent.send_signal(signal.SIGSTOP)
-        self.expect(r"n6 failed at .* Its process is frozen\. 5 others are up\.")
+        self.expect(r"n6 failed at .* Its process is frozen\. .*proxy.* 5 others are up\.")
         self.forget(6)
         self.expect(r"All 5 members are up\.")
         self.split(f"{address(1)}-{address(3)}", f"{address(4)}-{address(5)}")

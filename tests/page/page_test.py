@@ -18,7 +18,8 @@ SIZE_MAX = 48_000  # of all files of the page
 SENTENCES = {
     "well": (r"All 27 members are up\.", r"All 26 members that it hears agree\."),
     "kill": (r"db-b2 failed at \d\d:\d\d UTC\. Its process is gone\. 26 others are up\.", ""),
-    "frozen": (r"db-b2 failed at \d\d:\d\d UTC\. Its process is frozen\. 26 others are up\.", ""),
+    "frozen": (r"db-b2 failed at \d\d:\d\d UTC\. Its process is frozen\. .*proxy.* "
+               r"26 others are up\.", ""),
     "suspected": (r"db-b2 does not answer now\. It may still recover\. 26 others are up\.", ""),
     "majority": (r"All 9 members in zone b failed at \d\d:\d\d UTC\. Their hosts are unreachable\. "
                  r"17 others are up\.", r"Seen by web-a1 in cluster prod\."),

@@ -92,6 +92,7 @@ class Story:
         return {"name": next(iter(self.members)), "cluster": "prod", "members": counts,
                 "view": {"version": str(len(self.events) + 1)},
                 "agreement": {"peers": peers, "agreeing": peers, "differing": []},
+                "findings": [],
                 "isolated": False, "warning": None, **self.status}
 
     def answer_why(self, host):

@@ -19,19 +19,8 @@ class Generator {
   }
 
   History Run(const std::vector<Kind>& only) && {
-    using enum Kind;
-    const std::vector<Kind> usual = {kCut, kCut, kCut,   kSemi,   kPause,   kLoss,
-                                     kOff, kOff, kLeave, kRemove, kRestore, kChurn};
-    const std::vector<Kind>& kinds = only.empty() ? usual : only;
-    DrawCluster();
-    for (int count = In(1, 5); count > 0; --count) AddTrouble(kinds[rng_.Below(kinds.size())]);
-    if (history_.members >= 5 && only.empty() && In(0, 9) == 0) BeginWithASickHost();
-    if (history_.forget_after == kDay && history_.members <= 7 && In(0, 3) == 0) {
-      history_.dead = In(200, 600);
-      Delay(60);
-    }
-    std::ranges::stable_sort(history_.troubles, {}, &Trouble::at);
-    return std::move(history_);
+    DrawUsual(only);
+    return Sorted();
   }
 
   History RunWide(const std::vector<Kind>& only) && {
@@ -46,11 +35,41 @@ class Generator {
     for (int count = In(1, 5); count > 0; --count) AddTrouble(kinds[rng_.Below(kinds.size())]);
     if (history_.profile != 0 && In(0, 1) == 0) SplitIntoZones();
     if (history_.profile == 2) Stretch(3);
+    return Sorted();
+  }
+
+  // A usual history, with one or two troubles of NATs and firewalls besides.
+  History RunNat(const std::vector<Kind>& only) && {
+    using enum Kind;
+    constexpr Kind kKinds[] = {kPort, kSource, kDialOut, kTcp};
+    DrawUsual(only);
+    for (int count = In(1, 2); count > 0; --count) {
+      AddTrouble(kKinds[rng_.Below(std::size(kKinds))]);
+      if (history_.dead > 0) history_.troubles.back().at += 60;
+    }
+    return Sorted();
+  }
+
+ private:
+  History Sorted() {
     std::ranges::stable_sort(history_.troubles, {}, &Trouble::at);
     return std::move(history_);
   }
 
- private:
+  void DrawUsual(const std::vector<Kind>& only) {
+    using enum Kind;
+    const std::vector<Kind> usual = {kCut, kCut, kCut,   kSemi,   kPause,   kLoss,
+                                     kOff, kOff, kLeave, kRemove, kRestore, kChurn};
+    const std::vector<Kind>& kinds = only.empty() ? usual : only;
+    DrawCluster();
+    for (int count = In(1, 5); count > 0; --count) AddTrouble(kinds[rng_.Below(kinds.size())]);
+    if (history_.members >= 5 && only.empty() && In(0, 9) == 0) BeginWithASickHost();
+    if (history_.forget_after == kDay && history_.members <= 7 && In(0, 3) == 0) {
+      history_.dead = In(200, 600);
+      Delay(60);
+    }
+  }
+
   int In(int low, int high) { return static_cast<int>(rng_.Between(low, high)); }
   int AnyHost() { return In(0, history_.members - 1); }
   std::vector<int> OneHost() { return {In(0, 2) == 0 ? unlucky_ : AnyHost()}; }
@@ -117,6 +136,12 @@ class Generator {
         trouble.how = In(0, 1);
         break;
       case Kind::kPause:
+      case Kind::kDialOut:
+        break;
+      case Kind::kPort:
+      case Kind::kSource:
+      case Kind::kTcp:
+        ShapeLasting(&trouble);
         break;
       case Kind::kLoss:
         trouble.how = In(50, 85);
@@ -160,6 +185,15 @@ class Generator {
     if (who == 0 && In(0, 2) == 0 && MayOneMoreGo()) trouble->length = kForGood;
   }
 
+  // Such links are good, so the trouble need not end.
+  void ShapeLasting(Trouble* trouble) {
+    const bool is_nat = trouble->kind != Kind::kTcp;
+    const int who = In(0, is_nat ? 3 : 2);
+    if (who > 1) trouble->hosts = who == 2 ? rack_ : all_;
+    trouble->length = In(0, 1) == 0 ? kForGood : In(60, 150);
+    if (trouble->kind == Kind::kPort && who <= 1) trouble->how = In(0, 1);
+  }
+
   void ShapeChurn(Trouble* trouble) {
     trouble->hosts.clear();
     const bool is_wave = In(0, 1) == 0;
@@ -196,6 +230,10 @@ class Generator {
 }  // namespace
 
 History Generate(int seed, const std::vector<Kind>& only) { return Generator(seed).Run(only); }
+
+History GenerateNat(int seed, const std::vector<Kind>& only) {
+  return Generator(seed).RunNat(only);
+}
 
 History GenerateWide(int seed, const std::vector<Kind>& only) {
   return Generator(seed).RunWide(only);

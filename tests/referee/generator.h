@@ -13,5 +13,7 @@ History Generate(int seed, const std::vector<Kind>& only = {});
 // Other histories. They also have tags and services, new addresses, absences, each profile, and two
 // zones with a slow link.
 History GenerateWide(int seed, const std::vector<Kind>& only = {});
+// That of Generate(), with NATs and firewalls besides.
+History GenerateNat(int seed, const std::vector<Kind>& only = {});
 
 }  // namespace muster::referee

@@ -89,9 +89,8 @@ void GroundTruth::Update() {
 
 bool GroundTruth::Passes(int a, int b) const {
   const sim::Network& network = cluster_.network();
-  return !network.has_cuts() ||
-         !(network.Blocked(a, b, sim::kUdp) || network.Blocked(b, a, sim::kUdp) ||
-           network.Blocked(a, b, sim::kTcp) || network.Blocked(b, a, sim::kTcp));
+  return network.nats().Of(a).forwards_tcp && network.nats().Of(b).forwards_tcp &&
+         !network.Blocked(a, b, sim::kTcp) && !network.Blocked(b, a, sim::kTcp);
 }
 
 void GroundTruth::UpdateLinksTo(int subject) {

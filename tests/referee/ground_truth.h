@@ -38,7 +38,7 @@ class GroundTruth {
 
     double probation() const { return kProbation * (spells > 2 ? 2 : 1); }
   };
-  // Good: both agents are healthy, and all packets pass between them.
+  // Good: both agents are healthy, and each reaches the other, if only over TCP.
   struct Link {
     bool is_good = false;
     double good_since = 0;

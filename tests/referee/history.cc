@@ -14,8 +14,9 @@ namespace muster::referee {
 namespace {
 
 // In the order of Kind.
-constexpr std::array<std::string_view, 11> kKindNames = {
-    "cut", "semi", "pause", "loss", "off", "leave", "remove", "restore", "churn", "move", "away"};
+constexpr std::array<std::string_view, 15> kKindNames = {
+    "cut",   "semi", "pause", "loss", "off",    "leave",   "remove", "restore",
+    "churn", "move", "away",  "port", "source", "dialout", "tcp"};
 constexpr int kMembersMax = 64;
 
 absl::Status Refuse(const std::string& what, const std::string& why) {

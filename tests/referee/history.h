@@ -26,7 +26,11 @@ enum class Kind {
   kRestore,
   kChurn,
   kMove,
-  kAway
+  kAway,
+  kPort,
+  kSource,
+  kDialOut,
+  kTcp
 };
 
 std::string_view KindName(Kind kind);

@@ -129,7 +129,11 @@ bool ListReferee::MustBeDamped(const Trouble& trouble) const {
                      trouble.gap <= 20;
   const bool loses = trouble.kind == Kind::kLoss && trouble.how >= 70 &&
                      trouble.length >= std::max(60.0, 15 * history_.Tolerance());
-  return (flaps || loses) && trouble.hosts.size() == 1 && truth_.members() >= 5 &&
+  const bool is_deaf = trouble.kind == Kind::kCut && trouble.how == 1;
+  const bool is_unreached = (is_deaf || trouble.kind == Kind::kDialOut) && trouble.times == 1 &&
+                            trouble.length >= bounds_.wrong_for;
+  return (((flaps || loses) && truth_.members() >= 5) || is_unreached) &&
+         trouble.hosts.size() == 1 &&
          std::ranges::all_of(history_.troubles, [&](const Trouble& other) {
            return &other == &trouble || other.at > trouble.End();
          });
@@ -137,11 +141,15 @@ bool ListReferee::MustBeDamped(const Trouble& trouble) const {
 
 void ListReferee::JudgeDamping(const Trouble& trouble) {
   const int subject = trouble.hosts[0];
+  const bool is_unreached = trouble.kind != Kind::kLoss && trouble.times == 1;
+  if (is_unreached && lists_.SaysAllIsWell(subject)) {
+    Wrong("5 honest: unreached", HostName(subject) + " says that all is well");
+  }
   for (int observer = 0; observer < truth_.members(); ++observer) {
     const Lists::Entry& entry = lists_.entry(observer, subject);
     const int returns = pairs_[observer][subject].returns;
     const bool is_out = !entry.state || entry.state == State::kFailed;
-    if (observer == subject || (returns <= 1 && is_out)) continue;
+    if (observer == subject || (returns <= (is_unreached ? 0 : 1) && is_out)) continue;
     Wrong(trouble.kind == Kind::kLoss ? "6 damping: lossy" : "6 damping: flapping",
           absl::StrCat(Shows(observer, subject), "; returns: ", returns));
   }

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "src/core/node.h"
+#include "src/member/standing/lists.h"
+#include "src/member/standing/standing.h"
 #include "src/wire/codec.h"
 
 namespace muster::referee {
@@ -61,10 +63,9 @@ std::optional<double> Lists::SawLeftAt(int observer, int subject) const {
 
 bool Lists::SaysAllIsWell(int host) const {
   const core::Node& node = cluster_.node(host);
-  const core::Agreement agreement = node.agreement(cluster_.LocalTime(host));
-  return agreement.agreeing == agreement.peers && !node.own_state().is_isolated &&
-         !node.own_state().is_on_probation && node.join_state() != core::JoinState::kJoining &&
-         (node.identity().attributes.notes & wire::kAllNotes) == 0 && node.doubt().finding.empty();
+  const standing::Facts facts = standing::FactsOf(node, cluster_.LocalTime(host));
+  return standing::Judge(facts, standing::DetailsOf(node, facts.now)).findings.empty() &&
+         GeneralDoubt(facts).finding.empty();
 }
 
 }  // namespace muster::referee

@@ -32,6 +32,7 @@ struct Request {
   std::string minimise;
   std::vector<std::string> only;
   bool is_wide = false;
+  bool has_nats = false;
   bool lists = false;
   bool logs = false;
   bool checks = false;
@@ -52,6 +53,7 @@ Findings PlayNamed(const History& history, const PlayOptions& options) {
 }
 
 History HistoryOf(int seed, const Request& request, const std::vector<Kind>& only) {
+  if (request.has_nats) return GenerateNat(seed, only);
   return request.is_wide ? GenerateWide(seed, only) : Generate(seed, only);
 }
 
@@ -127,6 +129,8 @@ int main(int argc, char** argv) {
   app.add_option("--only", request.only, "only these kinds of trouble")->delimiter(',');
   app.add_flag("--wide", request.is_wide,
                "the seeds with tags, services, moves, absences and zones");
+  app.add_flag("--nat", request.has_nats, "the usual seeds, with NATs and firewalls")
+      ->excludes("--wide");
   app.add_flag("--list", request.lists, "print each finding");
   app.add_flag("--log", request.logs, "print the events of the members");
   app.add_flag("--check", request.checks, "check the invariants of each core after each input");

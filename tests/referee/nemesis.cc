@@ -53,6 +53,12 @@ void Nemesis::Begin(const Trouble& trouble) {
       return Move(trouble);
     case Kind::kAway:
       return GoAway(trouble);
+    case Kind::kPort:
+    case Kind::kSource:
+    case Kind::kDialOut:
+      return Translate(trouble);
+    case Kind::kTcp:
+      return Cut(trouble.length, trouble.hosts, kNobody, true, true, sim::kUdp);
   }
 }
 
@@ -68,6 +74,23 @@ void Nemesis::Cut(int length, const std::vector<int>& hosts, int spared, bool in
   };
   if (in) cut(rest, hosts);
   if (out) cut(hosts, rest);
+}
+
+// A later NAT of a host replaces the earlier one.
+void Nemesis::Translate(const Trouble& trouble) {
+  sim::Nats& nats = cluster_.network().nats();
+  for (const int host : trouble.hosts) {
+    const int spare = kSpareAddresses + moves_++;
+    const Address source =
+        trouble.kind == Kind::kPort
+            ? cluster_.config(host).address.WithPort(static_cast<uint16_t>(spare))
+            : sim::DefaultAddress(spare);
+    const bool forwards = trouble.kind != Kind::kDialOut;
+    nats.Set(host, {source, forwards && trouble.how == 0, forwards});
+    After(trouble.length, [&nats, host, source] {
+      if (nats.Of(host).source == source) nats.Remove(host);
+    });
+  }
 }
 
 void Nemesis::Pause(const Trouble& trouble) {

@@ -25,6 +25,7 @@ class Nemesis {
   void Begin(const Trouble& trouble);
   void Cut(int length, const std::vector<int>& hosts, int spared, bool in, bool out,
            sim::Transports transports);
+  void Translate(const Trouble& trouble);
   void Pause(const Trouble& trouble);
   void Lose(const Trouble& trouble);
   void TurnOff(const Trouble& trouble);

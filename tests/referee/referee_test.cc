@@ -1,13 +1,15 @@
 #include <gtest/gtest.h>
 
 #include <fstream>
-#include <map>
+#include <functional>
+#include <iostream>
+#include <sstream>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_split.h"
 #include "tests/referee/generator.h"
 #include "tests/referee/history.h"
 #include "tests/referee/minimiser.h"
@@ -18,7 +20,8 @@ namespace {
 
 constexpr int kSeeds = 300;
 constexpr int kWideSeeds = 100;
-constexpr int kSeedsInACase = 25;
+// For each of the three. README.md says how it follows from the rates. It never grows.
+constexpr int kMostWrong = 6;
 
 // The properties that are broken, such as "2 5". Empty if none is.
 std::string Broken(const Findings& findings) {
@@ -34,43 +37,55 @@ std::string Describe(const History& history, const Findings& findings) {
          absl::StrJoin(findings.all(), "\n", absl::PairFormatter(" | "));
 }
 
-std::map<int, std::string> KnownWrong(const std::string& list) {
-  std::map<int, std::string> known;
-  std::ifstream file("tests/referee/" + list);
-  EXPECT_TRUE(file.is_open());
-  for (std::string line; std::getline(file, line);) {
-    if (line.starts_with('#')) continue;
-    const std::pair<std::string, std::string> row = absl::StrSplit(line, ": ");
-    known[std::stoi(row.first)] = row.second;
-  }
-  return known;
+// New seeds for each new core, so that no rule can be made to fit them. The same program plays the
+// same seeds, so a result can be repeated.
+int FirstFreshSeed() {
+  constexpr int kFirst = 1'000'000;  // people use those below
+  constexpr size_t kChoices = 1'000'000'000;
+  std::ostringstream program;
+  program << std::ifstream("/proc/self/exe", std::ios::binary).rdbuf();
+  EXPECT_FALSE(program.view().empty());
+  return kFirst + static_cast<int>(std::hash<std::string_view>()(program.view()) % kChoices);
 }
 
-// A seed that has become right must leave the list, so that it cannot go wrong again unseen.
-void ExpectOnlyKnownWrong(decltype(Generate) generate, const std::string& list, int first) {
-  std::map<int, std::string> known = KnownWrong(list);
-  for (int seed = first; seed < first + kSeedsInACase; ++seed) {
+// Prints each wrong history, and counts them.
+int WrongAmongFresh(decltype(Generate) generate, int count) {
+  const int first = FirstFreshSeed();
+  std::cout << "seeds " << first << " to " << first + count - 1 << "\n" << std::flush;
+  int wrong = 0;
+  for (int seed = first; seed < first + count; ++seed) {
     const History history = generate(seed, {});
     const Findings findings = Play(history);
-    EXPECT_EQ(Broken(findings), known[seed]) << Describe(history, findings);
+    if (findings.all().empty()) continue;
+    ++wrong;
+    std::cout << Describe(history, findings) << "\n";
   }
+  return wrong;
 }
 
-class Seeds : public testing::TestWithParam<int> {};
-class WideSeeds : public Seeds {};
+TEST(FreshSeeds, FewAreWrong) { EXPECT_LE(WrongAmongFresh(Generate, kSeeds), kMostWrong); }
 
-TEST_P(Seeds, OnlyTheKnownOnesAreWrong) {
-  ExpectOnlyKnownWrong(Generate, "known_wrong.txt", GetParam());
+TEST(FreshSeeds, FewWideOnesAreWrong) {
+  EXPECT_LE(WrongAmongFresh(GenerateWide, kWideSeeds), kMostWrong);
 }
 
-TEST_P(WideSeeds, OnlyTheKnownOnesAreWrong) {
-  ExpectOnlyKnownWrong(GenerateWide, "known_wrong_wide.txt", GetParam());
+TEST(FreshSeeds, FewWithNatsAreWrong) {
+  EXPECT_LE(WrongAmongFresh(GenerateNat, kWideSeeds), kMostWrong);
 }
 
-INSTANTIATE_TEST_SUITE_P(From, Seeds, testing::Range(1, kSeeds, kSeedsInACase),
-                         testing::PrintToStringParamName());
-INSTANTIATE_TEST_SUITE_P(From, WideSeeds, testing::Range(1, kWideSeeds, kSeedsInACase),
-                         testing::PrintToStringParamName());
+// The same troubles with other random draws, and with each trouble a second earlier and later.
+std::vector<History> Neighbours(const History& history) {
+  std::vector<History> all;
+  for (const int step : {-1, 1}) {
+    all.push_back(history);
+    all.back().seed += step;
+    for (size_t index = 0; index < history.troubles.size(); ++index) {
+      all.push_back(history);
+      all.back().troubles[index].at += step;
+    }
+  }
+  return all;
+}
 
 class Histories : public testing::TestWithParam<std::pair<const char*, const char*>> {};
 
@@ -79,6 +94,15 @@ TEST_P(Histories, BreakNoPropertyAndNoInvariant) {
   ASSERT_TRUE(history.ok()) << history.status();
   const Findings findings = Play(*history, {.checks_cores = true});
   EXPECT_EQ(Broken(findings), "") << Describe(*history, findings);
+}
+
+TEST_P(Histories, HaveOnlyRightNeighbours) {
+  const absl::StatusOr<History> history = ParseHistory(GetParam().second);
+  ASSERT_TRUE(history.ok()) << history.status();
+  for (const History& neighbour : Neighbours(*history)) {
+    const Findings findings = Play(neighbour);
+    EXPECT_EQ(Broken(findings), "") << Describe(neighbour, findings);
+  }
 }
 
 INSTANTIATE_TEST_SUITE_P(
@@ -143,7 +167,32 @@ INSTANTIATE_TEST_SUITE_P(
                   "hosts=3"),
         std::pair("AHostGoesAwayDuringASecondSplit",
                   "seed=672 n=11 join=1 rtt=94 zone=1,11; cut at=25 len=19 times=2 gap=7 "
-                  "hosts=1,11; away at=57 len=112 hosts=4"),
+                  "hosts=1,11; away at=57 len=112 hosts=4")),
+    [](const auto& parameter) { return parameter.param.first; });
+
+INSTANTIATE_TEST_SUITE_P(
+    NatsAndLateNews, Histories,
+    testing::Values(
+        std::pair("AllSourcesChange",
+                  "n=12 join=1 key=1 changes=1; source at=10 len=9999 hosts=1,2,3,4,5,6; port "
+                  "at=10 len=9999 hosts=7,8,9,10,11,12; off at=60 len=20 hosts=3"),
+        std::pair(
+            "OnlyANewSourcePortLeadsToAHost",
+            "n=4 join=1 changes=1; port at=10 len=9999 how=1 hosts=3; off at=60 len=20 hosts=3"),
+        std::pair("HostsBehindNatsRestartDuringASplit",
+                  "n=4; source at=10 len=9999 hosts=1,2,3,4; cut at=20 len=126 hosts=2,3; off "
+                  "at=30 len=20 how=1 hosts=2,3"),
+        std::pair("AHostOnlyDialsOut", "n=4 join=1 changes=1; dialout at=10 len=120 hosts=1"),
+        std::pair(
+            "AHostWithoutUdpFreezesTwice",
+            "n=5 join=1; tcp at=10 len=9999 hosts=4; pause at=30 len=9 times=2 gap=15 hosts=4"),
+        std::pair("ASplitEndsForTcpAlone",
+                  "seed=291 n=11; tcp at=50 len=9999 hosts=2,11; cut at=73 len=20 hosts=2,11"),
+        std::pair("AStreamBringsASuspicionWithItsVerdict",
+                  "seed=695 n=8 join=1; cut at=39 len=6 times=2 gap=13 hosts=4,6; tcp at=40 "
+                  "len=102 hosts=4,6"),
+        std::pair("ABarArrivesLate",
+                  "n=4 join=1; pause at=15 len=49 hosts=2; cut at=61 len=22 how=1 hosts=1,2"),
         std::pair("AVoteEndsAfterTheVerdict",
                   "seed=70541 n=5 forget=64 join=0 ppm=1000; loss at=37 len=22 how=74 hosts=4; "
                   "semi at=43 len=19 hosts=4,2; loss at=65 len=64 how=79 hosts=4")),
@@ -151,7 +200,7 @@ INSTANTIATE_TEST_SUITE_P(
 
 TEST(HistoryText, EachHistoryIsReadAsItWasPrinted) {
   for (int seed = 1; seed <= kSeeds; ++seed) {
-    for (const History& history : {Generate(seed), GenerateWide(seed)}) {
+    for (const History& history : {Generate(seed), GenerateWide(seed), GenerateNat(seed)}) {
       const absl::StatusOr<History> read = ParseHistory(ToText(history));
       ASSERT_TRUE(read.ok()) << read.status();
       EXPECT_TRUE(*read == history) << ToText(*read);
@@ -171,7 +220,7 @@ TEST(HistoryText, WrongWordsAreNamed) {
   EXPECT_EQ(error("n=4; cut at=1 hosts=5"), "'cut' needs at least 1 hosts, of 1 to 4");
 }
 
-// The list of known seeds means nothing if the seeds change their meaning.
+// A seed in a report means nothing if the seeds change their meaning.
 TEST(Generator, ASeedKeepsItsHistory) {
   EXPECT_EQ(
       ToText(Generate(3)),

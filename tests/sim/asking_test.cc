@@ -132,12 +132,17 @@ TEST_F(AskingTest, AllAnswerOnceAlthoughPacketsGetLost) {
                                 Duration::Seconds(60)));
   cluster_.RunFor(Duration::Seconds(5));
 
+  // At such a loss, the join itself could take longer than the question.
+  const int late = Add("late");
+  cluster_.Start(late);
+  ASSERT_TRUE(cluster_.RunUntil([&] { return UpAt(0) > kMembers; }, Duration::Seconds(1),
+                                Duration::Micros(10)));
+  ASSERT_EQ(UpAt(3), kMembers);
+
   cluster_.network().SetLoss(300'000);
   cluster_.faults().Crash(kCrashed);
   Notes& asker = notes_[3];
-  asker.ask_at = cluster_.LocalTime(3) + Duration::Millis(1);
-  const int late = Add("late");
-  cluster_.Start(late);
+  asker.ask_at = cluster_.LocalTime(3) + Duration::Micros(1);
   ASSERT_TRUE(cluster_.RunUntil([&] { return asker.has_ended; }, Duration::Seconds(30)));
 
   EXPECT_EQ(asker.missing, std::vector<HostId>{IdOf(kCrashed)});

@@ -129,5 +129,42 @@ TEST_F(CatchUpTest, BothSidesHaveChanged) {
   EXPECT_TRUE(cluster_.checkers().violations().empty());
 }
 
+TEST_F(CatchUpTest, TwoThatStartTogetherAreNotWholeBesideASettledMember) {
+  for (const char* name : {"settled", "new1", "new2"}) cluster_.AddHost(name);
+  cluster_.Start(0);
+  ASSERT_TRUE(cluster_.events().Send(0, {"config", "main", "value", true}).status.ok());
+  cluster_.RunFor(Duration::Seconds(20));
+  cluster_.config(2).seeds = {DefaultAddress(1)};
+  cluster_.Start(1);
+  cluster_.Start(2);
+  cluster_.RunFor(Duration::Seconds(1));
+  ASSERT_TRUE(cluster_.Join(1, {DefaultAddress(0)}).ok());
+  const auto is_whole = [this] {
+    return cluster_.node(2).members().size() == 3 && cluster_.events().port(2).proof().is_whole;
+  };
+  ASSERT_TRUE(cluster_.RunUntil(is_whole, Duration::Seconds(5), Duration::Micros(100)));
+  EXPECT_EQ(cluster_.events().port(2).retained().size(), 1u);
+}
+
+TEST_F(CatchUpTest, AWitnessThatHasRestartedTooProvesNothing) {
+  Start(4);
+  cluster_.services().Set(0, "web");
+  for (int round = 0; round < 60; ++round) {
+    cluster_.RunFor(Duration::Seconds(15));
+    for (int host = 1; host < 4; ++host) {
+      cluster_.faults().Restart(host, RestartOptions());
+      cluster_.RunFor(Duration::Millis(round));
+    }
+    for (int step = 0; step < 2000; ++step) {
+      cluster_.RunFor(Duration::Micros(250));
+      for (int host = 1; host < 4; ++host) {
+        const auto& services = cluster_.services().port(host);
+        if (!services.proof().is_whole || cluster_.node(host).members().size() < 4) continue;
+        ASSERT_FALSE(services.retained().empty()) << "round " << round << ", host " << host;
+      }
+    }
+  }
+}
+
 }  // namespace
 }  // namespace muster::sim

@@ -69,7 +69,7 @@ TEST(Doubt, OneMemberKnowsNobody) {
   Scene scene(1);
   scene.MuchLater();
   EXPECT_EQ(scene.Warning(), "");
-  EXPECT_FALSE(scene.n1().awaited().has_no_sign);
+  EXPECT_FALSE(scene.n1().own_state().has_no_sign);
 }
 
 TEST(Doubt, AllSilentForLessThanATolerance) {
@@ -229,7 +229,7 @@ TEST_P(DoubtAmong, NoneAnswersAfterAStart) {
   scene_.At(1501);
   EXPECT_EQ(scene_.Shown(State::kFailed), others_);
   EXPECT_TRUE(scene_.n1().own_state().is_isolated);
-  EXPECT_TRUE(scene_.n1().awaited().has_no_sign);
+  EXPECT_TRUE(scene_.n1().own_state().has_no_sign);
   EXPECT_FALSE(scene_.WouldExit());
 }
 

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <filesystem>
+#include <fstream>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -81,6 +82,27 @@ TEST_F(JournalFaultTest, AFullDisk) {
     disk_->Fill();
     ExpectReadsFirstAndWritesLater(absl::StatusCode::kResourceExhausted, [this] { disk_->Free(); });
     for (const char* suffix : {"", "-wal", "-shm"}) std::filesystem::remove(path() + suffix);
+  }
+}
+
+// As after a power cut: nothing syncs the index of the log.
+TEST_F(JournalFaultTest, AFullDiskWithALogButWithoutItsIndex) {
+  LeaveEvents(true);
+  std::filesystem::remove(path() + "-shm");
+  disk_->Fill();
+  ExpectReadsFirstAndWritesLater(absl::StatusCode::kResourceExhausted, [this] { disk_->Free(); });
+}
+
+TEST_F(JournalFaultTest, AnEmptyOrDamagedFileIsBegunAnewWhenThereIsRoom) {
+  for (const char* content : {"", "damaged"}) {
+    std::ofstream(path()) << content;
+    disk_->Fill();
+    Journal journal(folder_, {});
+    ASSERT_TRUE(journal.Load(now()).ok()) << content;
+    EXPECT_EQ(journal.TakeNotices().size(), 1u);
+    EXPECT_FALSE(journal.Write(Batch(1, Event(1, 1)), now()).ok());
+    disk_->Free();
+    EXPECT_TRUE(journal.Write(Batch(1, Event(1, 1)), now()).ok());
   }
 }
 

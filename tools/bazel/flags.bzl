@@ -98,8 +98,11 @@ def library_flags():
     return ["-std=c++20"] + _ROLES["library"]
 
 def common_deps():
-    """The files that common_flags() name."""
-    return select({_setting("checked"): [_setting("not_sanitized")], "//conditions:default": []})
+    """The checksum of the system, and the files that common_flags() name."""
+    return [str(Label("//tools/third_party:checksum"))] + select({
+        _setting("checked"): [_setting("not_sanitized")],
+        "//conditions:default": [],
+    })
 
 def common_flags():
     """What all variants share."""

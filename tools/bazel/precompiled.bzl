@@ -28,14 +28,14 @@ def _text(variant):
     return "precompiled/%s_%s.cc" % (variant.level, variant.role)
 
 def precompiled_headers(name):
-    """The library `name` has the text of each variant. Each is compiled when a source needs it."""
+    """`name`_ROLE has the texts of that role. Each is compiled when a source needs it."""
     for variant in VARIANTS:
         text = _text(variant)
         stem = text[:-len(".cc")]
         includes = "common_test_headers.h" if variant.role == "tests" else "common_headers.h"
         native.genrule(
             name = stem + "_text",
-            srcs = ["@system//:" + includes, name + "_checksum"],
+            srcs = ["@system//:" + includes],
             outs = [text],
             cmd = "(cat $(SRCS); echo '%s') > $@" % _INSTANTIATE,
         )
@@ -63,18 +63,13 @@ def precompiled_headers(name):
             visibility = ["//:__subpackages__"],
         )
 
-    # After an upgrade of the compiler or of one of the headers, what was precompiled is of no use.
-    native.genrule(
-        name = name + "_checksum",
-        srcs = ["@system//:behind_common_headers"],
-        outs = ["precompiled/checksum.txt"],
-        cmd = 'echo "// $$(cat $(SRCS) | sha256sum)" > $@',
-    )
-    cc_library(
-        name = name,
-        textual_hdrs = [_text(variant) for variant in VARIANTS],
-        visibility = ["//:__subpackages__"],
-    )
+    # Apart, because the texts for tests change with GoogleTest, and the program's cache must not.
+    for role in {variant.role: None for variant in VARIANTS}:
+        cc_library(
+            name = "%s_%s" % (name, role),
+            textual_hdrs = [_text(variant) for variant in VARIANTS if variant.role == role],
+            visibility = ["//:__subpackages__"],
+        )
 
 def precompiled_for(variants, is_wanted):
     """The `copts` and `deps` for a target with these variants, and what its sources `wait_for`."""
@@ -89,6 +84,6 @@ def precompiled_for(variants, is_wanted):
         wait_for[build] = ["//%s:%s.gch" % (_PACKAGE, _text(variant))]
     return struct(
         copts = select(copts),
-        deps = ["//%s:precompiled" % _PACKAGE],
+        deps = ["//%s:precompiled_%s" % (_PACKAGE, variants.values()[0].role)],
         wait_for = select(wait_for),
     )

@@ -5,6 +5,7 @@ import fcntl
 import os
 import shutil
 import subprocess
+import time
 from pathlib import Path
 
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "muster-bazel-versions"
@@ -59,3 +60,8 @@ def _install(version: str, prefix: Path) -> None:
                           stderr=subprocess.STDOUT, text=True)
     if done.returncode != 0:
         raise NotInstalled(f"micromamba cannot install Bazel {version}\n{done.stdout}")
+    # Bazel trusts its unpacked files only if their times lie ten years ahead. Otherwise it replaces
+    # them by ones that do not find conda's libraries. A copy from another file system has no times.
+    ahead = time.time() + 10 * 365 * 86400
+    for path in prefix.glob("share/bazel/install/*/**/*"):
+        os.utime(path, (ahead, ahead))

@@ -43,6 +43,7 @@ ROOT = Need("root", lambda: os.geteuid() == 0)
 NAMESPACES = Need("root or user namespaces", lambda: ROOT.is_met() or _output(
     "unshare", "--map-root-user", "--net", "--mount", "true") is not None)
 NETWORK_TOOLS = programs("ip", "nft")
+LOOP_DEVICES = Need("loop devices", lambda: os.path.exists("/dev/loop-control"), is_optional=True)
 GOOGLETEST = _library("libgmock.a")
 RAPIDCHECK = _library("librapidcheck.a")
 BENCHMARK = _library("libbenchmark.so")

@@ -11,6 +11,7 @@ import xml.etree.ElementTree as ElementTree
 class Count:
     passed: int = 0
     failures: list = dataclasses.field(default_factory=list)    # one name each
+    logs: dict = dataclasses.field(default_factory=dict)        # of the failures that have one
 
     @property
     def failed(self):
@@ -19,6 +20,7 @@ class Count:
     def add(self, other):
         self.passed += other.passed
         self.failures += other.failures
+        self.logs |= other.logs
 
 
 def count_cases(label, status, xml):
@@ -79,7 +81,11 @@ def count_events(lines, exit_code):
                 count.failures.append(f"{what} ({reason})")
     for (label, _, _), result in last.items():
         xml = _read(result.get("testActionOutput", []), "test.xml")
-        count.add(count_cases(label, result.get("status", "NO_STATUS"), xml))
+        cases = count_cases(label, result.get("status", "NO_STATUS"), xml)
+        if cases.failures:
+            log = _read(result.get("testActionOutput", []), "test.log") or ""
+            cases.logs = dict.fromkeys(cases.failures, log)
+        count.add(cases)
     if exit_code != 0 and not count.failures:
         count.failures.append(f"bazel (exit code {exit_code})")
     return count

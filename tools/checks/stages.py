@@ -52,8 +52,6 @@ FUZZERS = ["//tests/fuzz/..."]
 SANITIZED = ["//tests/sim:swarm_test", *FUZZERS, *(f"//tests/{folder}/..." for folder in (
     "unit/agent", "unit/api", "unit/base", "unit/cli", "unit/dns", "unit/embed", "unit/member",
     "unit/runtime", "unit/store", "unit/wire", "scenario", "store"))]
-# Sanitizers make tests about three times slower. In seconds, for small to enormous tests.
-SANITIZED_TIMEOUTS = "--test_timeout=180,600,1800,3600"
 
 # All parts that have threads: the worker, the log, name lookups, the data folder, the datastores,
 # the library.
@@ -94,6 +92,9 @@ STAGES = {
     "compat": Stage("released programs beside this one", Scripts(
         ["tests/compat/run", "tests/life/run --released", "tests/dns/run --released",
          "tests/library/run --released"]), HOSTS),
+    "field": Stage("histories with real agents, disks and commands", Scripts(
+        ["tests/field/selftest", "tools/field --wave"]),
+        (*HOSTS, needs.LOOP_DEVICES, *needs.programs("mkfs.ext4", "redis-check-rdb"))),
     "sweeps": Stage("many seeds of the simulator", Bazel(SWEEPS), (needs.GOOGLETEST,)),
     "bazel": Stage("Muster as a dependency of another workspace", Scripts(
         ["tools/bazel/test Bazel4Test"], uses_program=False)),
@@ -108,7 +109,7 @@ STAGES = {
         THREADED, ("--config=threads", *BESIDE_COMPILERS), as_root=True),
         (needs.GOOGLETEST, needs.NAMESPACES, *needs.SERVERS)),
     "checked": Stage("tests with sanitizers (clang)", Bazel(
-        SANITIZED, ("--config=clang", SANITIZED_TIMEOUTS, *BESIDE_COMPILERS), as_root=True),
+        SANITIZED, ("--config=clang", *BESIDE_COMPILERS), as_root=True),
         (needs.GOOGLETEST, needs.NAMESPACES, *needs.programs("clang"))),
     "files": Stage("each source by itself (clang, layers)", Bazel(
         ["//src/..."], ("--config=files", "--output_groups=compilation_outputs"), "build",
@@ -118,8 +119,9 @@ STAGES = {
 }
 
 # Some of these wait, so they run side by side. The agents of `life` and `compat` forgive only a
-# second of silence, so nothing beside them may use the disk.
-SIDE_BY_SIDE = [("e2e", "examples", "metrics", "api", "dns", "library"),
+# second of silence, so nothing beside them may use the disk. No stage of DEFAULT runs beside
+# another stage, which would bring its packages.
+SIDE_BY_SIDE = [("e2e", "examples", "metrics", "api", "dns"),
                 ("tidy", "package", "page", "manual"), ("compat", "sweeps"), ("bazel", "modules")]
 
 # What `tools/test` runs: today's behaviour. `tools/setup test` installs what these need.

@@ -12,6 +12,7 @@ import time
 from checks import changes
 from checks import needs
 from checks import stages
+from checks.explain import explain
 from checks.progress import Progress
 from checks.results import Count
 from checks.results import count_events
@@ -21,9 +22,9 @@ from checks.stages import Scripts
 
 TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-# Few lines, no moving display, and only failures.
+# Few lines, no moving display, and no logs: explain.py shows what has failed.
 BAZEL_OUTPUT = ["--curses=no", "--show_progress_rate_limit=30", "--noshow_loading_progress",
-                "--test_summary=none", "--keep_going"]
+                "--test_summary=none", "--test_output=summary", "--keep_going"]
 NO_TESTS_FOUND = 4  # an exit code of Bazel
 # The text of a failure ends at an empty line, unless that line joins two tracebacks.
 FAILURE = re.compile(
@@ -87,6 +88,8 @@ class Suite:
         work, start = STAGES[name].work, time.monotonic()
         with self._progress.running(name):
             count = self._bazel(work) if isinstance(work, Bazel) else self._scripts(work)
+        if isinstance(work, Scripts):
+            count.failures = [f"{each}\n      repeat: tools/test {name}" for each in count.failures]
         self._add(name, count, time.monotonic() - start)
 
     def _add(self, name: str, count: Count, seconds: float) -> None:
@@ -107,16 +110,23 @@ class Suite:
         targets = self._targets(work)
         if not targets:
             return Count()
-        options = [*BAZEL_OUTPUT, *work.options]
+        options = [*work.options]
         if work.as_root and not needs.ROOT.is_met():
             options.append("--run_under=unshare --map-root-user")
         with tempfile.NamedTemporaryFile("r", suffix=".json") as events:
             code = subprocess.run(
-                ["bazel", work.command, *options, f"--build_event_json_file={events.name}", "--",
-                 *targets], cwd=TOP, stdin=subprocess.DEVNULL).returncode
+                ["bazel", work.command, *BAZEL_OUTPUT, *options,
+                 f"--build_event_json_file={events.name}", "--", *targets],
+                cwd=TOP, stdin=subprocess.DEVNULL).returncode
             count = count_events(events.read().splitlines(), code)
         if code == NO_TESTS_FOUND:
             count.failures = ["no test in " + " ".join(targets)]
+        for index, name in enumerate(count.failures):
+            if name in count.logs:
+                text, repeat = explain(name, count.logs[name], options)
+                print(f"FAILED {name}\n{text}\nrepeat: {repeat}\n", flush=True)
+                count.failures[index] = "\n      ".join(
+                    [name, *_both_ends(text), f"repeat: {repeat}"])
         return count
 
     def _build_program(self) -> bool:
@@ -179,10 +189,12 @@ def main(arguments: list[str]) -> int:
     names = names or (["unit"] if patterns else stages.DEFAULT)
 
     suite = Suite(patterns)
-    if suite.set_up(names):
-        suite.run(names)
-    else:
-        suite.total.failures.append("tools/setup")
+    # The default stages come first, so they see only their own packages.
+    for _, part in itertools.groupby(names, stages.DEFAULT.__contains__):
+        if not suite.set_up(together := list(part)):
+            suite.total.failures.append("tools/setup")
+            break
+        suite.run(together)
     # What the caller has asked for must run, and a run without any test is no success.
     suite.total.failures += [f"left out: {line}" for line, is_optional in suite.left_out.items()
                              if not suite.total.passed or (words and not is_optional)]

@@ -13,6 +13,7 @@ from checks import changes
 from checks import policy
 from checks import stages
 from checks import suite
+from checks.explain import explain
 from checks.needs import Need
 from checks.progress import Progress
 from checks.stages import Scripts
@@ -73,6 +74,36 @@ class Stages(unittest.TestCase):
         self.expect(["bad"], 1, "1 passed, 1 failed")
         self.assertEqual((self.top / "tools/setup.calls").read_text(), "setup test\nsetup \n")
 
+    def test_the_default_stages_run_before_the_others_get_their_packages(self):
+        (self.top / "good").write_text('#!/bin/sh\necho good >> "${0%/*}/tools/setup.calls"\n'
+                                       "echo 2 passed, 0 failed\n")
+        self.assertIn("repeat: tools/test bad\n", self.expect(["all"], 1, "3 passed, 2 failed"))
+        self.assertEqual((self.top / "tools/setup.calls").read_text(), "setup test\ngood\nsetup \n")
+
+
+class Explanation(unittest.TestCase):
+    LOG = ("[==========] Running 3 tests\n[ RUN      ] A.Good\nnoise\n[       OK ] A.Good (0 ms)\n"
+           "[ RUN      ] A.Bad/1\na.cc:7: Failure\nwhy\n[  FAILED  ] A.Bad/1, where x (0 ms)\n"
+           "[ RUN      ] A.Last\nlast words\n")
+
+    def test_a_failed_case_has_only_its_own_lines(self):
+        self.assertEqual(explain("//a:b A.Bad/1", self.LOG, ["--jobs=8", "--config=clang"]),
+                         ("a.cc:7: Failure\nwhy",
+                          "bazel test --config=clang //a:b --test_filter=A.Bad/1"))
+
+    def test_a_crash_or_a_hang_names_the_case_that_was_running(self):
+        self.assertEqual(explain("//a:b (timeout)", self.LOG, []),
+                         ("it ended during A.Last\nlast words",
+                          "bazel test //a:b --test_filter=A.Last"))
+
+    def test_a_leak_is_reported_after_the_last_case(self):
+        log = f"{self.LOG}[       OK ] A.Last (1 ms)\n[  PASSED  ] 3 tests.\nleaked\n"
+        self.assertEqual(explain("//a:b (failed)", log, []), ("leaked", "bazel test //a:b"))
+
+    def test_a_program_without_cases_shows_its_log(self):
+        self.assertEqual(explain("//a:b .a/b", "wrong\n", ["--run_under=a b"]),
+                         ("wrong", "bazel test '--run_under=a b' //a:b"))
+
 
 class Summary(unittest.TestCase):
     def shown(self, output, failed=1):
@@ -112,6 +143,11 @@ class Table(unittest.TestCase):
                    for target in getattr(stages.STAGES[name].work, "targets", [])}
         self.assertIn("//...", targets)
         self.assertLessEqual({target[1:] for target in targets if target[0] == "-"}, targets)
+
+    def test_no_default_stage_runs_beside_one_with_more_packages(self):
+        for names in stages.SIDE_BY_SIDE:
+            self.assertEqual(len({name in stages.DEFAULT for name in names}), 1, names)
+        self.assertEqual(stages.ALL[:len(stages.DEFAULT)], stages.DEFAULT)
 
     def test_the_help_names_each_stage(self):
         said = subprocess.check_output([TOP / "tools/test", "--help"], text=True)

@@ -24,7 +24,8 @@ TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))
 def contained(labels, kind):
     """The Debian packages of those libraries whose code ends up in the binary."""
     libraries = runpy.run_path(os.path.join(TOP, "tools/third_party/libraries.bzl"))["LIBRARIES"]
-    linked = [libraries[label.rpartition(":")[2]] for label in labels if label.startswith("@")]
+    names = {label.rpartition(":")[2] for label in labels if label.startswith("@")}
+    linked = [libraries[name] for name in names - {"program"}]  # it is only a checksum
     linked = [library for library in linked if kind == "program" or not library.get("shared")]
     return sorted({package for library in linked if "archives" in library or "inline" in library
                    for package in library["packages"]})

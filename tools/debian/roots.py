@@ -9,8 +9,11 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from collections.abc import Callable
 from collections.abc import Iterator
 
+TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.realpath(__file__))))
+GIT = ["git", "-c", f"safe.directory={TOP}", "-C", TOP]
 ARCHITECTURES = ("amd64", "arm64")
 UBUNTU_KEYRING = "/usr/share/keyrings/ubuntu-archive-keyring.gpg"
 # debootstrap has one script for all versions of Ubuntu, and may not know the newer names.
@@ -134,22 +137,65 @@ def _configure(suite: Suite, root: str) -> None:
                       "Acquire::Check-Date", "Acquire::Check-Valid-Until")
     write(root, "etc/apt/apt.conf.d/muster", f'{settings}\nAcquire::Languages "none";\n')
     write(root, "etc/dpkg/dpkg.cfg.d/muster", "force-unsafe-io\n")
-    run(root, "apt-get -qq update && apt-get -qq install --no-install-recommends systemd-sysv &&"
-              " apt-get clean")
+
+
+def _kept(name: str, make: Callable[[str], None]) -> str:
+    root = path(name)
+    with locked(root):
+        if not os.path.isdir(root):
+            # Only a complete root gets the name.
+            new = root + ".new"
+            remove(new)
+            make(new)
+            os.rename(new, root)
+    return root
+
+
+def minimal(suite: Suite) -> str:
+    """A root with apt alone, and without its lists, like the image of a container.
+
+    Do not change it.
+    """
+    def make(root: str) -> None:
+        _debootstrap(suite, root)
+        _configure(suite, root)
+        run(root, "apt-get clean && find /var/lib/apt/lists -type f -delete")
+
+    return _kept(f"{suite.name}-minimal", make)
 
 
 def clean(suite: Suite) -> str:
     """A root with apt and systemd alone. Do not change it."""
-    root = path(suite.name)
-    with locked(root):
-        if not os.path.isdir(root):
-            # Only a complete root gets the name. debootstrap may have left /proc mounted.
-            new = root + ".new"
-            output("rm", "-rf", "--one-file-system", new)
-            _debootstrap(suite, new)
-            _configure(suite, new)
-            os.rename(new, root)
-    return root
+    def make(root: str) -> None:
+        output("cp", "--archive", minimal(suite), root)
+        run(root, "apt-get -qq update && apt-get -qq install --no-install-recommends systemd-sysv"
+                  " && apt-get clean")
+
+    return _kept(suite.name, make)
+
+
+def remove(root: str) -> None:
+    """debootstrap may have left /proc mounted."""
+    output("rm", "-rf", "--one-file-system", root)
+
+
+def copy(source: str, root: str) -> None:
+    """Makes a root that may be changed. No package starts its service there."""
+    remove(root)
+    output("cp", "--archive", source, root)
+    write(root, "usr/sbin/policy-rc.d", "#!/bin/sh\nexit 101\n")
+    os.chmod(os.path.join(root, "usr/sbin/policy-rc.d"), 0o755)
+
+
+def copy_sources(folder: str) -> None:
+    """All files that git does not ignore, with the changes that are not committed."""
+    shutil.rmtree(folder, ignore_errors=True)
+    names = output(*GIT, "ls-files", "-z", "--cached", "--others", "--exclude-standard")
+    for name in filter(None, names.split("\0")):
+        source, target = os.path.join(TOP, name), os.path.join(folder, name)
+        if os.path.isfile(source) or os.path.islink(source):
+            os.makedirs(os.path.dirname(target), exist_ok=True)
+            shutil.copy(source, target, follow_symlinks=False)
 
 
 def foreign_script(suite: Suite, architecture: str) -> str:

@@ -78,6 +78,7 @@ void PresenceKeeper::OnEvent(const core::Event& event) {
     return;
   }
   const TimePoint now = options_.driver->now();
+  if (event.batch != 0) outsiders_.DropMembers();
   const bool is_cut_off = event.type == core::EventType::kSelfIsolated && event.value == 1;
   const core::Node& node = options_.driver->node();
   const bool is_last = event.type == core::EventType::kMemberFailed &&
@@ -141,7 +142,8 @@ void PresenceKeeper::Looked(absl::StatusOr<store::PresenceScan> scan) {
   is_cut_ = scan->is_cut;
   status_.rows = is_cut_ ? std::max(status_.rows, scan->rows.size()) : scan->rows.size();
   status_.damaged_rows += scan->damaged;
-  status_.unsealed_rows = scan->unsealed;
+  status_.unsealed_rows = scan->unsealed.size();
+  outsiders_.TakeScan(now, *scan);
   matched_ = 0;
   std::vector<Address> hints;
   size_t erases = 0;
@@ -160,6 +162,14 @@ void PresenceKeeper::Looked(absl::StatusOr<store::PresenceScan> scan) {
   if (has_strangers || has_hints_) options_.driver->SetHints(std::move(hints));
   has_hints_ = has_strangers;
   plan_.LookDone(now, Count(), has_strangers);
+  // This agent may be the one that is left out. It must see whether the rows stay fresh, and
+  // whether a new key opens them.
+  const standing::Sightings rows = outsiders_.At(now);
+  if (rows.readable + rows.unreadable >= std::max<size_t>(Count().up, 1)) {
+    plan_.LookBy(now + PresencePlan::kLookEvery);
+  } else if (status_.unsealed_rows > 0 && Count().up <= 1) {
+    plan_.LookBy(now + PresencePlan::kLookLater);
+  }
   if (options_.driver->join_state() != core::JoinState::kJoining) plan_.Settled(now);
   Arm();
 }
@@ -266,6 +276,14 @@ const store::PresenceStatus& PresenceKeeper::status() const {
   const TimePoint next = plan_.next_refresh();
   status_.next_refresh = store_ == nullptr || next.is_never() ? TimePoint() : next;
   return status_;
+}
+
+standing::Sightings PresenceKeeper::sightings() const {
+  standing::Sightings rows = outsiders_.At(options_.driver->now());
+  const bool has_no_scan = store_ != nullptr && status_.looks == 0;
+  rows.is_first_look = has_no_scan && status_.look_errors == 0;
+  rows.is_unread = has_no_scan && status_.kind != "sqlite";
+  return rows;
 }
 
 absl::Status PresenceKeeper::Named(const absl::Status& error) const {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "src/agent/datastore/outsiders.h"
 #include "src/agent/datastore/presence_plan.h"
 #include "src/api/offer/parts.h"
 #include "src/base/ids.h"
@@ -55,6 +56,8 @@ class PresenceKeeper : public api::Presence {
   void Purge(const HostId& id, Incarnation upto, Purged purged) override;
   void Forget(const HostId& id) override;
 
+  standing::Sightings sightings() const;
+
  private:
   void RunDue();
   void Arm();
@@ -81,6 +84,7 @@ class PresenceKeeper : public api::Presence {
   Options options_;
   std::unique_ptr<store::PresenceStore> store_;  // null: none
   PresencePlan plan_;
+  Outsiders outsiders_{&options_.driver->node()};
   runtime::Timer timer_;  // the next operation, or the time limit of a stop
   // Mutable because status() returns a reference and updates two fields first.
   mutable store::PresenceStatus status_;

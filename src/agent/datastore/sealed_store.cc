@@ -42,10 +42,11 @@ class SealedStore final : public store::PresenceStore {
   void Scan(ScanDone done) override {
     store_->Scan([this, done = std::move(done)](absl::StatusOr<store::PresenceScan> scan) {
       if (scan.ok()) {
-        unsealed_ = std::erase_if(scan->rows, [this](const store::PresenceRow& row) {
-          return !Accepts(store::SealedText(row.record), row.record.seal);
-        });
-        scan->unsealed = unsealed_;
+        for (store::PresenceRow& row : std::exchange(scan->rows, {})) {
+          const bool is_ours = Accepts(store::SealedText(row.record), row.record.seal);
+          (is_ours ? scan->rows : scan->unsealed).push_back(std::move(row));
+        }
+        unsealed_ = scan->unsealed.size();
       }
       done(std::move(scan));
     });

@@ -32,6 +32,7 @@ using DnsCheck = api::Dns::Check;
 
 constexpr uint16_t kDnsPort = 53;
 constexpr size_t kResolverFileBytesMax = 64 * 1024;
+constexpr uint64_t kResolverFilesPatienceMs = 2000;
 constexpr size_t kNamesListedMax = 20;
 constexpr int kFirstSystemdWithDelegates = 258;
 constexpr char kResolvedFile[] = "/etc/systemd/resolved.conf.d/muster.conf";
@@ -353,12 +354,14 @@ struct DnsDoctor::Examination {
 };
 
 DnsDoctor::DnsDoctor(uv_loop_t* loop) : DnsDoctor(loop, Host()) {}
-DnsDoctor::DnsDoctor(uv_loop_t* loop, Host host) : loop_(loop), host_(std::move(host)) {}
+DnsDoctor::DnsDoctor(uv_loop_t* loop, Host host)
+    : loop_(loop), host_(std::move(host)), disk_(loop, kResolverFilesPatienceMs) {}
 DnsDoctor::~DnsDoctor() = default;
 
 void DnsDoctor::Close() {
   is_closed_ = true;
   examination_.reset();
+  disk_.Close();
 }
 
 void DnsDoctor::Examine(DnsPatient patient, api::Dns::Examined done) {
@@ -437,26 +440,36 @@ void DnsDoctor::NoteAnswer() {
 
 void DnsDoctor::Finish() {
   const std::unique_ptr<Examination> ended = std::move(examination_);
+  ended->socket.Close();  // before a thread can get the same descriptor
   const dns::Settings& settings = ended->patient.settings;
   const std::string silence =
       "no answer within " +
       FormatDuration(Duration::Millis(static_cast<int64_t>(host_.patience_ms)));
   const std::string at = absl::StrCat(ended->names[0], " at ", settings.address.ToString());
-  std::vector<DnsCheck> checks;
+  const auto tell = [waiting = ended->waiting,
+                     names = CheckNames(ended->patient.not_carried)](std::vector<DnsCheck> checks) {
+    checks.push_back(names);
+    for (const api::Dns::Examined& done : waiting) done(checks);
+  };
   if (const std::string fault = ended->agent_fault.value_or(silence); !fault.empty()) {
-    checks.push_back({"dns", absl::StrCat("the agent does not answer for ", at, ": ", fault),
-                      absl::StrCat("let UDP and TCP port ", settings.address.port(),
-                                   " through on the interface lo")});
-  } else {
-    checks.push_back({"dns", absl::StrCat("the agent answers for ", at)});
-    size_t shown = 0;  // the first name that is not found
-    while (shown < ended->names.size() && ended->system_faults[shown] == "") ++shown;
-    shown %= ended->names.size();
-    checks.push_back(CheckResolver(host_.root, settings, ended->names[shown],
-                                   ended->system_faults[shown].value_or(silence)));
+    return tell({{"dns", absl::StrCat("the agent does not answer for ", at, ": ", fault),
+                  absl::StrCat("let UDP and TCP port ", settings.address.port(),
+                               " through on the interface lo")}});
   }
-  checks.push_back(CheckNames(ended->patient.not_carried));
-  for (const api::Dns::Examined& done : ended->waiting) done(checks);
+  size_t shown = 0;  // the first name that is not found
+  while (shown < ended->names.size() && ended->system_faults[shown] == "") ++shown;
+  shown %= ended->names.size();
+  disk_.Ask(
+      [root = host_.root, settings, name = ended->names[shown],
+       fault = ended->system_faults[shown].value_or(silence)] {
+        return CheckResolver(root, settings, name, fault);
+      },
+      [tell, at](const Error& unread, DnsCheck resolver) {
+        if (!unread.ok()) {
+          resolver = {"resolver", "cannot read its files: " + unread.fact, unread.remedy, true};
+        }
+        tell({{"dns", absl::StrCat("the agent answers for ", at)}, resolver});
+      });
 }
 
 }  // namespace muster::agent

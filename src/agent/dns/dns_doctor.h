@@ -12,6 +12,7 @@
 #include "src/base/address.h"
 #include "src/base/error.h"
 #include "src/dns/settings.h"
+#include "src/runtime/loop/errands.h"
 
 namespace muster::agent {
 
@@ -52,6 +53,7 @@ class DnsDoctor {
 
   uv_loop_t* const loop_;
   const Host host_;
+  runtime::Errands disk_;  // reads the files of the resolvers
   std::unique_ptr<Examination> examination_;
   bool is_closed_ = false;
 };

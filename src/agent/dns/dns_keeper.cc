@@ -6,6 +6,7 @@
 #include "src/api/offer/near.h"
 #include "src/api/offer/shapes.h"
 #include "src/base/status_macros.h"
+#include "src/member/standing/lists.h"
 #include "src/wire/message.h"
 
 namespace muster::agent {
@@ -105,14 +106,12 @@ void DnsKeeper::Refresh() {
 }
 
 void DnsKeeper::RefreshStanding(bool has_changed) {
-  const api::Backend& backend = *sources_.backend;
-  // The services of members that users do not see yet are in no list.
-  const bool is_arriving = sources_.driver->node().showing().is_arriving;
-  const bool is_complete = sources_.services->is_complete() && !is_arriving;
+  if (is_doubtful_ && is_complete_ && !has_changed) return;
+  const standing::Facts facts = sources_.backend->facts();
+  const bool is_complete = IsWhole(facts, standing::List::kServices);
   const bool was_complete = std::exchange(is_complete_, is_complete);
   if (is_doubtful_ && !has_changed && is_complete == was_complete) return;
-  std::string warning = backend.doubt().finding;
-  if (warning.empty() && !is_complete) warning = api::kServicesIncomplete;
+  std::string warning = ListDoubt(facts, standing::List::kServices).finding;
   is_doubtful_ = !warning.empty();
   table_.SetStanding({is_complete, std::move(warning)});
 }

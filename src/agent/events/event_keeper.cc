@@ -12,6 +12,7 @@
 #include "src/core/node.h"
 #include "src/runtime/event_log.h"
 #include "src/runtime/loop/clock.h"
+#include "src/store/journal/journal_shelf.h"
 
 namespace muster::agent {
 namespace {
@@ -26,15 +27,23 @@ constexpr Duration kAwayCredibleMax = Duration::Seconds(int64_t{365} * 24 * 3600
 
 store::JournalTime Now() { return {runtime::UnixMicrosNow(), runtime::MonotonicNow()}; }
 
+void LogNotices(const std::vector<std::string>& notices) {
+  for (const std::string& notice : notices) {
+    LOG(WARNING) << runtime::DetailLine("events.replaced", notice);
+  }
+}
+
 }  // namespace
 
 // ---- Start and end ----
 
 EventKeeper::EventKeeper(const Options& options)
     : self_(options.self),
+      patience_ms_(options.patience_ms),
       folder_(*options.folder),
       journal_(folder_.path(), options.limits),
       timer_(folder_.loop(), runtime::Timer::kBackground),
+      sync_timer_(folder_.loop(), runtime::Timer::kBackground),
       backlog_(options.limits),
       cursors_(runtime::MonotonicNow) {
   posts_.Start(folder_.loop());
@@ -47,18 +56,18 @@ EventKeeper::EventKeeper(const Options& options)
 
 void EventKeeper::Load(uint64_t epoch) {
   absl::StatusOr<store::Journal::Contents> loaded = journal_.Load(Now());
-  for (const std::string& notice : journal_.TakeNotices()) {
-    LOG(WARNING) << runtime::DetailLine("events.replaced", notice);
-  }
+  LogNotices(journal_.TakeNotices());
   is_failing_ = !loaded.ok();
   folder_.Note(member::FolderWriter::kEvents, loaded.status());
   store::JournalBatch past;
   if (loaded.ok()) {
     start_.away = loaded->away;
     past = std::move(loaded->state);
+    // A full disk can have kept the epoch of an earlier run from being saved.
+    epoch = std::max(epoch, loaded->newest.epoch + 1);
+  } else {
+    unread_.emplace(Sequence{epoch, 0});
   }
-  // A full disk can have kept the epoch of an earlier run from being saved.
-  if (!past.entries.empty()) epoch = std::max(epoch, past.entries.back().place.epoch + 1);
   stream_ = EventStream({epoch, 0});
   for (store::JournalCursor& cursor : past.cursors) {
     if (start_.away > kAwayCredibleMax) cursor.read_at.reset();
@@ -73,9 +82,80 @@ void EventKeeper::Load(uint64_t epoch) {
   start_.retained = std::move(past.retained);
 }
 
+// Takes the place of a write. The batch waits, so that it reaches the file with its gaps.
+void EventKeeper::LoadLate() {
+  const auto load = [this, now = Now(), start = unread_->start()] {
+    absl::StatusOr<store::Journal::Contents> loaded = journal_.LoadLate(now, start);
+    return std::make_pair(std::move(loaded), journal_.TakeNotices());
+  };
+  const auto take = [this](auto result) {
+    auto& [loaded, notices] = result;
+    LogNotices(notices);
+    if (!loaded.ok()) {
+      folder_.Note(member::FolderWriter::kEvents, loaded.status());
+      return EndWrite(loaded.status());
+    }
+    backlog_.EndWrite(false);
+    TakePast(*std::move(loaded));
+    BeginWrite();
+  };
+  folder_.Run(load, take, runtime::Worker::kUrgent);
+}
+
+void EventKeeper::TakePast(store::Journal::Contents past) {
+  store::JournalBatch& next = backlog_.next();
+  std::optional<Sequence> skipped_after;
+  for (store::JournalCursor& cursor : past.state.cursors) {
+    if (cursors_.Find(cursor.name) != nullptr) {
+      // Its reader has got newer events. So the old ones become gaps.
+      skipped_after = std::min(skipped_after.value_or(kEnd), cursor.after);
+    } else if (std::ranges::count(next.ended_cursors, cursor.name) == 0) {
+      if (past.away > kAwayCredibleMax) cursor.read_at.reset();
+      cursors_.Restore(std::move(cursor), &next);
+    }
+  }
+  for (JournalEntry& gap : unread_->Read(past.state, skipped_after)) {
+    AddEntry(std::move(gap), runtime::MonotonicNow());
+  }
+  if (past.state.retained.empty()) return;
+  LOG(WARNING) << runtime::DetailLine(
+      "events.reopened",
+      "events.db can be read now; retained values that no other member has are missing until "
+      "`muster restart`");
+}
+
+void EventKeeper::SetAside(const std::string& cluster, std::function<void()> forget,
+                           member::FolderWriter::Done done) {
+  if (backlog_.is_writing()) {
+    // This job ends after that of the batch.
+    const auto again = [this, cluster, forget, done](bool) {
+      if (!is_closing_) SetAside(cluster, forget, done);
+    };
+    return folder_.Run([] { return true; }, again, runtime::Worker::kUrgent);
+  }
+  store::JournalBatch last = backlog_.BeginWrite();
+  ShowAll();
+  backlog_.EndWrite(true);
+  unread_.reset();
+  const auto move = [this, cluster, last = std::move(last), now = Now(),
+                     shelf = store::JournalShelf(folder_.path())] {
+    journal_.Write(last, now).IgnoreError();  // the senders were told if the disk fails
+    return journal_.BeginAnew([&] { return shelf.SetAside(cluster); }, now);
+  };
+  folder_.Run(move, std::move(done), runtime::Worker::kUrgent);
+  for (const api::CursorState& cursor : cursors_.List()) {
+    backlog_.next().cursors.push_back(*cursors_.Find(cursor.name));
+  }
+  has_written_ = false;
+  released_ = Sequence();
+  forget();
+  Plan();
+}
+
 void EventKeeper::Close() {
   is_closing_ = true;
   timer_.Close();
+  sync_timer_.Close();
   posts_.Close();
   ShowAll();  // member events behind them belong to the history
 }
@@ -83,7 +163,9 @@ void EventKeeper::Close() {
 void EventKeeper::Hurry() {
   if (backlog_.is_writing()) return;
   cursors_.Sweep(&backlog_.next());
-  if (backlog_.has_next() && !is_failing_) BeginWrite();
+  // The disk may have got room just before a restart.
+  const bool may_write = !is_failing_ || timer_.now_ms() >= last_write_ms_ + kPauseMs;
+  if (backlog_.has_next() && may_write) BeginWrite();
   if (is_closing_) folder_.Run([this] { journal_.Close(); });
 }
 
@@ -191,6 +273,10 @@ void EventKeeper::Take(const EventReport& report) {
     case EventReport::Kind::kBegin:
       next.senders.push_back({report.sender, report.last, report.sent_at});
   }
+  if (!unread_ || report.kind != EventReport::Kind::kBegin) return;
+  if (auto gap = unread_->PassOver(report.sender, report.last)) {
+    AddEntry(*std::move(gap), runtime::MonotonicNow());
+  }
 }
 
 void EventKeeper::AddEntry(JournalEntry entry, TimePoint time) {
@@ -251,9 +337,10 @@ void EventKeeper::BeginWrite() {
     next_sweep_ms_ = last_write_ms_ + kSweepMs;
     cursors_.Sweep(&backlog_.next());
   }
-  StartTimer(kPatienceMs);
+  StartTimer(patience_ms_);
   const store::JournalBatch& batch = backlog_.BeginWrite();
   if (node_.port != nullptr && !is_failing_) node_.port->SetBehind(false);
+  if (unread_ && !unread_->is_read()) return LoadLate();
   folder_.Write(
       member::FolderWriter::kEvents,
       [this, &batch, now = Now()] { return journal_.Write(batch, now); },
@@ -266,6 +353,8 @@ void EventKeeper::EndWrite(const absl::Status& status) {
   has_written_ = has_written_ || status.ok();
   timer_.Stop();
   if (status.ok()) {
+    if (is_closing_) folder_.Run([this] { journal_.Close(); });
+    if (!sync_timer_.is_active()) sync_timer_.Start(kSyncMs, [this] { Sync(); });
     ShowUntil(backlog_.writing_until());
     backlog_.EndWrite(true);
   } else {
@@ -274,6 +363,17 @@ void EventKeeper::EndWrite(const absl::Status& status) {
     backlog_.Shorten(stream_.newest());
   }
   Plan();
+}
+
+void EventKeeper::Sync() {
+  const auto take = [this](const absl::Status& synced) {
+    if (synced.ok()) return;
+    // The next batch that is written ends the error, and brings another sync.
+    folder_.Note(member::FolderWriter::kEvents, synced);
+    is_failing_ = true;
+    Plan();
+  };
+  folder_.Run([this] { return journal_.Sync(); }, take, runtime::Worker::kUrgent);
 }
 
 // ---- Readers ----

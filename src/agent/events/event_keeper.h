@@ -5,6 +5,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
@@ -13,6 +14,7 @@
 #include "absl/status/status.h"
 #include "src/agent/events/cursor_table.h"
 #include "src/agent/events/event_backlog.h"
+#include "src/agent/events/unread_past.h"
 #include "src/api/offer/parts.h"
 #include "src/base/ids.h"
 #include "src/base/lookup_map.h"
@@ -36,12 +38,17 @@ namespace muster::agent {
 // one. Otherwise it begins kPauseMs after the last one. Without readers, it waits for
 // kPauseWithoutReadersMs: after a crash, the node fetches these events again.
 //
+// A sync follows kSyncMs after the first batch that has none. So it does not delay the sender, and
+// an idle keeper has nothing to sync.
+//
 // If the disk fails, or a batch takes longer than kPatienceMs, events go on without being written.
 // They wait in memory, and are written when the disk works again.
 class EventKeeper : public api::UserEvents {
  public:
   static constexpr uint64_t kPauseMs = 100;
   static constexpr uint64_t kPauseWithoutReadersMs = 1000;
+  // With the longest pause, this leaves the disk 500 ms of the 2 s that the manual promises.
+  static constexpr uint64_t kSyncMs = 500;
   static constexpr uint64_t kPatienceMs = 200;
   static constexpr uint64_t kRetryMs = 5000;
   // A batch of this size begins at once. With kBehindAfter times as much, senders wait for this
@@ -59,9 +66,10 @@ class EventKeeper : public api::UserEvents {
     store::JournalLimits limits = {};
     HostId self;
     uint64_t epoch = 0;  // of this run
+    uint64_t patience_ms = kPatienceMs;
   };
   // Reads the file. Blocks, so call it before the loop runs. If the file cannot be used, the keeper
-  // works without it.
+  // works without it, and tries again every kRetryMs.
   explicit EventKeeper(const Options& options);
 
   // What the node's guest needs. Call it once.
@@ -79,6 +87,14 @@ class EventKeeper : public api::UserEvents {
   void OnReports(const std::vector<core::EventReport>& reports);
 
   void ReserveForHandler(const std::string& cursor) { cursors_.ReserveForHandler(cursor); }
+
+  // Whether this run has begun without its file.
+  bool lacks_past() const { return unread_.has_value(); }
+  // Moves the file to the shelf, as that of `cluster`, and goes on with a new one. Readers keep
+  // their places. `forget` must make the node's guest begin anew. It runs when no batch is under
+  // way.
+  void SetAside(const std::string& cluster, std::function<void()> forget,
+                member::FolderWriter::Done done);
 
   // Shows what waits. The next Flush() of the folder writes it, and closes the file. The keeper
   // must live until the loop has ended.
@@ -109,6 +125,8 @@ class EventKeeper : public api::UserEvents {
   };
 
   void Load(uint64_t epoch);
+  void LoadLate();
+  void TakePast(store::Journal::Contents past);
   void Take(const core::EventReport& report);
   void AddEntry(store::JournalEntry entry, TimePoint time);
   bool HasBatches(size_t count);  // whether so many full ones wait
@@ -117,6 +135,7 @@ class EventKeeper : public api::UserEvents {
   void OnTimer();
   void BeginWrite();
   void EndWrite(const absl::Status& status);
+  void Sync();
   void ShowUntil(const Sequence& last);
   void ShowAll();
   void Hurry();
@@ -127,13 +146,16 @@ class EventKeeper : public api::UserEvents {
   void Release(const Sequence& last);
 
   const HostId self_;
+  const uint64_t patience_ms_;
   member::FolderWriter& folder_;
   core::events::Start start_;
   Node node_;
 
   store::Journal journal_;  // only the jobs of the folder use it
   runtime::PostQueue posts_;
-  runtime::Timer timer_;  // for the next batch, or for the patience with the present one
+  runtime::Timer timer_;       // for the next batch, or for the patience with the present one
+  runtime::Timer sync_timer_;  // active while a batch is written, but not synced
+  std::optional<UnreadPast> unread_;  // set if this run began without its file
   EventBacklog backlog_;
   bool is_urgent_ = false;   // somebody waits for the next batch
   bool is_failing_ = false;  // the last batch was not written

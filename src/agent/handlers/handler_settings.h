@@ -28,6 +28,7 @@ struct HandlerSettings {
   std::optional<api::Pattern> queries;     // their names; unset: it gets none
   std::vector<std::pair<std::string, std::shared_ptr<const api::Pattern>>> tags;  // all must match
   Duration timeout;
+  std::string shown_path = {};  // of its program, for the log; Handlers sets it
 
   bool MatchesTags(const wire::Tags& of_member) const;
   // `of_member`: the tags of the asking member; null: it is unknown.

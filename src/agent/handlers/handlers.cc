@@ -3,35 +3,78 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "src/api/schema/json.h"
+#include "src/api/schema/schema.h"
 #include "src/base/check.h"
+#include "src/base/secret_text.h"
 #include "src/base/strings.h"
-#include "src/runtime/programs/program_check.h"
 
 namespace muster::agent {
 namespace {
 
 constexpr Duration kSlow = Duration::Seconds(30);
+constexpr uint64_t kProgramFilesPatienceMs = 3000;
+// After a program could not start. Each further pause is twice as long.
+constexpr uint64_t kStartPauseMinMs = 100;
+constexpr uint64_t kStartPauseMaxMs = 5000;
+
+bool NamesType(const HandlerSettings& settings, const std::string& type) {
+  const std::vector<std::string>& types = settings.config.types;
+  return types.empty() || std::find(types.begin(), types.end(), type) != types.end();
+}
+
+int TriesOf(const HandlerTries::Record& tries, const api::StreamEvent& event) {
+  return tries.place == event.place ? tries.count : 0;
+}
+
+// The gap that names just this user event.
+api::StreamEvent GapOfEvent(const api::StreamEvent& event) {
+  const auto lost =
+      api::ReadAnswer<api::UserEventAnswer>(event.data).value_or(api::UserEventAnswer());
+  api::UserEventAnswer gap;
+  gap.id = lost.id;
+  gap.time = lost.time;
+  gap.type = "gap";
+  gap.from = lost.from;
+  gap.first = gap.last = lost.sequence;
+  return {event.place, "gap", api::DumpJson(api::ToJson(std::move(gap)))};
+}
 
 }  // namespace
 
 Handlers::Handlers(uv_loop_t* loop, std::vector<HandlerSettings> settings, api::UserEvents* events,
-                   TagsOf tags_of, QueryHandlers::TextOf text_of)
+                   TagsOf tags_of, QueryHandlers::TextOf text_of, member::FolderWriter* folder)
     : loop_(loop),
       wake_(loop),
       events_(events),
       tags_of_(std::move(tags_of)),
+      disk_(loop, kProgramFilesPatienceMs),
+      tries_(loop, folder),
       queries_(loop, tags_of_, std::move(text_of), &stats_) {
+  std::set<std::string> cursors;
   for (HandlerSettings& each : settings) {
-    auto handler = std::make_unique<Handler>();
-    if (each.has_cursor()) handler->cursor = each.CursorName();
+    auto handler = std::make_unique<Handler>(loop, &disk_);
+    if (each.has_cursor()) cursors.insert(handler->cursor = each.CursorName());
+    // What is no program may be a whole command line.
+    const std::string& path = each.config.run[0];
+    each.shown_path = WithoutSecrets(path);
+    if (each.shown_path != path && !ProgramFile::At(path).fault) each.shown_path = path;
     handler->settings = std::move(each);
     if (handler->settings.queries) queries_.Add(&handler->settings, &handler->of_queries);
     handlers_.push_back(std::move(handler));
+  }
+  std::map<std::string, HandlerTries::Record> records = tries_.Load(cursors);
+  for (const auto& handler : handlers_) {
+    // A later place is from a former identity.
+    const HandlerTries::Record& record = records[handler->cursor];
+    if (record.place <= events_->newest()) handler->tries = record;
   }
 }
 
@@ -47,19 +90,32 @@ void Handlers::Start(api::EventHub* hub) {
     if (!handler->cursor.empty()) {
       const store::JournalCursor* const cursor = events_->FindCursor(handler->cursor);
       options.after = cursor != nullptr ? cursor->after : events_->newest();
+      // The cursor is written later than the try, so it can lack events that were handled before.
+      if (const Sequence& begun = handler->tries.place; begun.is_set()) {
+        options.after = std::max(*options.after, {begun.epoch, begun.number - 1});
+      }
       Confirm(*handler, *options.after);
     }
+    handler->asked = Asked::kNo;
     handler->reader = std::make_unique<api::EventReader>(hub, std::move(options));
   }
   Continue();
 }
 
 void Handlers::Stop(std::function<void()> stopped) {
+  const bool is_of_operator =
+      std::ranges::none_of(handlers_, [](const auto& each) { return each->asked != Asked::kNo; });
   for (const auto& handler : handlers_) {
     // The reader has passed events that the handler does not want.
-    if (handler->reader != nullptr && !handler->process.is_running()) {
-      Confirm(*handler, handler->reader->place());
+    if (handler->reader != nullptr && !handler->event) Confirm(*handler, handler->reader->place());
+    if (handler->asked == Asked::kNo) TakeBackTry(*handler);
+    if (handler->reader != nullptr && is_of_operator && handler->tries.given_up.is_set()) {
+      handler->tries.given_up = Sequence();
+      tries_.Save(handler->cursor, handler->tries);
     }
+    handler->is_counted = false;
+    handler->event.reset();
+    handler->pause.Stop();
     handler->reader.reset();
     handler->cursor_hold.reset();
     handler->process.Kill();
@@ -73,85 +129,193 @@ void Handlers::TellIfStopped() {
   if (stopped_ && running_ == 0 && queries_.is_idle()) std::exchange(stopped_, nullptr)();
 }
 
-std::vector<api::Dns::Check> Handlers::Examine() const {
-  if (handlers_.empty()) return {};
+void Handlers::NoteRequest(pid_t process) {
+  for (const auto& handler : handlers_) {
+    if (!handler->process.is_running()) continue;
+    if (process == kUnknownProcess) handler->asked = std::max(handler->asked, Asked::kPerhaps);
+    if (handler->process.Includes(process)) handler->asked = Asked::kYes;
+  }
+}
+
+void Handlers::ForgetRequests() {
+  if (is_ending_) return;
+  for (const auto& handler : handlers_) handler->asked = Asked::kNo;
+}
+
+void Handlers::NoteRestart() {
+  for (const auto& handler : handlers_) {
+    if (handler->asked != Asked::kYes || !handler->event) continue;
+    LOG(INFO) << HandlerLine("handler.restart", handler->settings)
+                     .Add("id", handler->event->place.ToString())
+                     .Add("detail", "it has restarted the agent; its event counts as handled")
+                     .text();
+    Confirm(*handler, handler->event->place);
+  }
+}
+
+void Handlers::NoteSignal(pid_t process, std::function<void()> noted) {
+  is_ending_ = true;
+  NoteRequest(process);
+  for (const auto& handler : handlers_) {
+    if (handler->asked == Asked::kNo) TakeBackTry(*handler);
+  }
+  tries_.WhenSaved(std::move(noted));
+}
+
+void Handlers::Examine(Examined done) {
+  if (handlers_.empty()) return done({});
+  std::vector<std::string> paths;
+  for (const auto& handler : handlers_) paths.push_back(handler->settings.config.run[0]);
+  disk_.Ask(
+      [paths = std::move(paths)] {
+        std::vector<ProgramFile> files;
+        for (const std::string& path : paths) files.push_back(ProgramFile::At(path));
+        return files;
+      },
+      [this, done = std::move(done)](const Error& unread, const std::vector<ProgramFile>& files) {
+        if (unread.ok()) return done({Judge(files)});
+        done({{"handlers", "cannot look at their programs: " + unread.fact, unread.remedy, true}});
+      });
+}
+
+api::Dns::Check Handlers::Judge(const std::vector<ProgramFile>& files) const {
   std::vector<std::string> faults, remedies;
+  const auto find = [&](const std::string& fault, const std::string& remedy) {
+    faults.push_back(fault);
+    if (std::ranges::count(remedies, remedy) == 0) remedies.push_back(remedy);
+  };
   std::string notes;
-  bool has_failed_run = false;
   for (size_t i = 0; i < handlers_.size(); ++i) {
     const Handler& handler = *handlers_[i];
-    const std::string& path = handler.settings.config.run[0];
     const std::string name = absl::StrCat("[[handler]] number ", i + 1);
-    if (const auto fault = runtime::FindProgramFault(path)) {
-      faults.push_back(absl::StrCat(name, " cannot run: ", fault->fact));
-      if (std::ranges::count(remedies, fault->remedy) == 0) remedies.push_back(fault->remedy);
+    const std::string named = absl::StrCat(name, " (", handler.settings.shown_path, ")");
+    if (handler.tries.given_up.is_set()) {
+      find(
+          absl::StrCat("the event ", handler.tries.given_up.ToString(), " was given up: the agent ",
+                       "has ended ", kTriesMax, " times while ", named, " ran for it"),
+          "make sure that the program does not kill or stop the agent, and does not use up the "
+          "memory; then send the event again; 'muster restart' clears this finding");
+    }
+    if (const std::optional<Error>& fault = files[i].fault) {
+      find(absl::StrCat(name, " cannot run: ", fault->fact), fault->remedy);
       continue;
     }
     const RunRecord* failed = nullptr;
     for (const RunRecord* const record : {&handler.of_events, &handler.of_queries}) {
-      if (!record->problem().empty() && (failed == nullptr || record->IsAbout(path)))
+      if (!record->problem().empty() && (failed == nullptr || record->IsAbout(files[i])))
         failed = record;
     }
     if (failed == nullptr) continue;
-    if (failed->IsAbout(path)) {
-      faults.push_back(
-          absl::StrCat("the last run of ", name, " (", path, ") failed: ", failed->problem()));
-      has_failed_run = true;
+    if (failed->IsAbout(files[i])) {
+      find(absl::StrCat("the last run of ", named, " failed: ", failed->problem(),
+                        handler.event && handler.pause_ms > 0 ? "; its events wait" : ""),
+           "read its output in the agent's log ('sudo journalctl -u muster | grep "
+           "handler.failed'), and fix it; a successful run, a change to the program, or 'muster "
+           "restart' clears this finding");
     } else {
       absl::StrAppend(&notes, "; note: ", name, " has not run since its program was changed");
     }
   }
-  if (has_failed_run) {
-    remedies.emplace_back(
-        "read its output in the agent's log ('sudo journalctl -u muster | grep handler.failed'), "
-        "and fix it; a successful run, a change to the program, or 'muster restart' clears this "
-        "finding");
-  }
   if (!faults.empty()) {
-    return {{"handlers", absl::StrJoin(faults, "; "), absl::StrJoin(remedies, "; ")}};
+    return {"handlers", absl::StrJoin(faults, "; "), absl::StrJoin(remedies, "; ")};
   }
   const size_t count = handlers_.size();
-  return {
-      {"handlers", absl::StrCat(count, count == 1 ? " handler" : " handlers", " can run", notes)}};
+  return {"handlers",
+          absl::StrCat(count, count == 1 ? " handler" : " handlers", " can run", notes)};
 }
 
 void Handlers::Continue() {
   size_t without_event = 0;
-  while (running_ < kRunningMax && without_event < handlers_.size()) {
+  while (running_ < kRunningMax && !is_last_try_ && without_event++ < handlers_.size()) {
     Handler& handler = *handlers_[turn_];
+    const bool is_free =
+        handler.reader != nullptr && !handler.is_busy && !handler.pause.is_active();
+    if (is_free && (handler.event || TakeNext(handler))) {
+      // The last try runs alone, so no event is given up for the fault of another handler.
+      const bool is_last = TriesOf(handler.tries, *handler.event) % kTriesMax == kTriesMax - 1;
+      if (is_last && running_ > 0) return;
+      is_last_try_ = is_last;
+      without_event = 0;
+      BeginTry(handler);
+    }
     turn_ = (turn_ + 1) % handlers_.size();
-    const bool is_free = handler.reader != nullptr && !handler.process.is_running();
-    without_event = is_free && StartNext(handler) ? 0 : without_event + 1;
   }
 }
 
-bool Handlers::StartNext(Handler& handler) {
-  while (const std::optional<api::StreamEvent> event = handler.reader->Next()) {
+bool Handlers::TakeNext(Handler& handler) {
+  handler.pause_ms = 0;
+  while (std::optional<api::StreamEvent> event = handler.reader->Next()) {
     if (!Wants(handler, *event)) continue;
-    ++running_;
-    handler.process.Start(
-        loop_, handler.settings.config.run, runtime::OpenMemoryFile(event->data + "\n"),
-        handler.settings.timeout,
-        [this, &handler, place = event->place](const runtime::ProgramRun::Result& result) {
-          HandleEnd(handler, place, result);
-        });
-    handler.process.RemindAfter(kSlow, [&handler, place = event->place] {
-      LOG(WARNING) << HandlerLine("handler.slow", handler.settings)
-                          .Add("id", place.ToString())
-                          .Add("detail", "it still runs after 30 s; its next events wait")
-                          .text();
-    });
-    return true;
+    const bool is_hopeless = TriesOf(handler.tries, *event) >= kTriesMax;
+    handler.event = is_hopeless ? GiveUp(handler, *event) : std::move(event);
+    if (handler.event) return true;
   }
   handler.is_too_slow = false;
   return false;
 }
 
+std::optional<api::StreamEvent> Handlers::GiveUp(Handler& handler, const api::StreamEvent& event) {
+  stats_.lost += std::max<uint64_t>(event.missed, 1);
+  LOG(WARNING) << HandlerLine("handler.given_up", handler.settings)
+                      .Add("id", event.place.ToString())
+                      .Add("detail", "the agent has ended during each try; the event is given up")
+                      .text();
+  handler.tries.given_up = event.place;
+  tries_.Save(handler.cursor, handler.tries);
+  // The gap has tries of its own.
+  const bool gets_gap = event.type == "user" && NamesType(handler.settings, "gap");
+  if (gets_gap && handler.tries.count < 2 * kTriesMax) return GapOfEvent(event);
+  Confirm(handler, event.place);
+  return std::nullopt;
+}
+
+void Handlers::BeginTry(Handler& handler) {
+  ++running_;
+  handler.is_busy = true;
+  // Without a cursor, no event comes again.
+  if (handler.cursor.empty() || is_ending_) return Launch(handler);
+  const int earlier = TriesOf(handler.tries, *handler.event);
+  if (earlier % kTriesMax > 0 && handler.pause_ms == 0) {
+    LOG(WARNING) << HandlerLine("handler.again", handler.settings)
+                        .Add("id", handler.event->place.ToString())
+                        .Add("detail", "the agent has ended during the last run for this event")
+                        .text();
+  }
+  handler.tries.place = handler.event->place;
+  handler.tries.count = earlier + 1;
+  handler.is_counted = true;
+  tries_.Save(handler.cursor, handler.tries);
+  tries_.WhenSaved([this, &handler] { Launch(handler); });
+}
+
+void Handlers::TakeBackTry(Handler& handler) {
+  if (!std::exchange(handler.is_counted, false)) return;
+  --handler.tries.count;
+  tries_.Save(handler.cursor, handler.tries);
+}
+
+void Handlers::Launch(Handler& handler) {
+  if (handler.reader == nullptr) return Release(handler);  // Stop() has come first
+  handler.process.Start(
+      loop_, handler.settings.config.run, runtime::OpenMemoryFile(handler.event->data + "\n"),
+      handler.settings.timeout,
+      [this, &handler](const runtime::ProgramRun::Result& result) { HandleEnd(handler, result); });
+  handler.process.RemindAfter(kSlow, [&handler, place = handler.event->place] {
+    LOG(WARNING) << HandlerLine("handler.slow", handler.settings)
+                        .Add("id", place.ToString())
+                        .Add("detail", "it still runs after 30 s; its next events wait")
+                        .text();
+  });
+}
+
+void Handlers::Release(Handler& handler) {
+  --running_;
+  handler.is_busy = is_last_try_ = false;
+  stopped_ ? TellIfStopped() : Continue();
+}
+
 bool Handlers::Wants(Handler& handler, const api::StreamEvent& event) {
-  const std::vector<std::string>& types = handler.settings.config.types;
-  const bool is_asked_for =
-      types.empty() || std::find(types.begin(), types.end(), event.type) != types.end();
-  if (event.type == "reset" || (event.type == "gap" && !is_asked_for)) {
+  if (event.type == "reset" || (event.type == "gap" && !NamesType(handler.settings, "gap"))) {
     stats_.lost += std::max<uint64_t>(event.missed, 1);
     if (!std::exchange(handler.is_too_slow, true)) {
       LOG(WARNING) << HandlerLine("handler.lost", handler.settings)
@@ -166,14 +330,27 @@ bool Handlers::Wants(Handler& handler, const api::StreamEvent& event) {
   return tags != nullptr && handler.settings.MatchesTags(*tags);
 }
 
-void Handlers::HandleEnd(Handler& handler, const Sequence& place,
-                         const runtime::ProgramRun::Result& result) {
-  --running_;
-  if (handler.reader == nullptr) return TellIfStopped();  // Stop() has killed it
-  ++(result.problem.empty() ? stats_.succeeded : stats_.failed);
+void Handlers::HandleEnd(Handler& handler, const runtime::ProgramRun::Result& result) {
+  // A supervisor such as systemd sends its signal to the programs, too. Their events come again.
+  if (is_ending_ && !result.problem.empty() && !handler.cursor.empty()) handler.reader.reset();
+  if (handler.reader == nullptr) return Release(handler);
+  const Sequence place = handler.event->place;
+  const bool has_started = result.start_error == 0;
+  if (has_started || handler.pause_ms == 0) {
+    ++(result.problem.empty() ? stats_.succeeded : stats_.failed);
+  }
   handler.of_events.Note(handler.settings, "id", place.ToString(), result);
-  Confirm(handler, place);
-  Continue();
+  handler.asked = Asked::kNo;
+  if (has_started) {
+    handler.is_counted = false;
+    handler.event.reset();
+    Confirm(handler, place);
+  } else {
+    TakeBackTry(handler);
+    handler.pause_ms = std::clamp(2 * handler.pause_ms, kStartPauseMinMs, kStartPauseMaxMs);
+    handler.pause.Start(handler.pause_ms, [this] { Continue(); });
+  }
+  Release(handler);
 }
 
 void Handlers::Confirm(Handler& handler, const Sequence& place) {

@@ -1,14 +1,24 @@
 #include "src/agent/handlers/query_handlers.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <utility>
 
 #include "src/base/check.h"
 #include "src/core/guest_ports.h"
 #include "src/core/node.h"
+#include "src/runtime/loop/clock.h"
 
 namespace muster::agent {
 namespace {
+
+constexpr Duration kPauseAfterLack = Duration::Millis(200);
+
+// Of descriptors, processes or memory; or the program's file is being written.
+bool IsPassingLack(int error) {
+  return error == EMFILE || error == ENFILE || error == EAGAIN || error == ENOMEM ||
+         error == ETXTBSY;
+}
 
 // The standard error stays on this host, and `problem` names neither the program nor its arguments.
 core::QueryResult ResultOfRun(const runtime::ProgramRun::Result& run) {
@@ -23,7 +33,11 @@ core::QueryResult ResultOfRun(const runtime::ProgramRun::Result& run) {
 
 QueryHandlers::QueryHandlers(uv_loop_t* loop, TagsOf tags_of, TextOf text_of,
                              api::HandlerStats* stats)
-    : loop_(loop), tags_of_(std::move(tags_of)), text_of_(std::move(text_of)), stats_(stats) {
+    : loop_(loop),
+      tags_of_(std::move(tags_of)),
+      text_of_(std::move(text_of)),
+      stats_(stats),
+      pause_(loop) {
   for (Slot& slot : slots_) slot.process.KeepData(core::asking::kQueryBytesMax);
   posts_.Start(loop);
 }
@@ -36,6 +50,7 @@ void QueryHandlers::Add(const HandlerSettings* settings, RunRecord* record) {
 
 void QueryHandlers::Stop(std::function<void()> stopped) {
   waiting_.clear();
+  pause_.Stop();
   for (Slot& slot : slots_) {
     slot.job.reply = nullptr;
     slot.process.Kill();
@@ -62,9 +77,12 @@ bool QueryHandlers::Take(const api::Queries::Incoming& query, Reply reply) {
 
 void QueryHandlers::Drop(uint64_t id) {
   std::erase_if(waiting_, [id](const Job& job) { return job.query.id == id; });
+  for (Slot& slot : slots_) {
+    if (slot.job.query.id == id) slot.job.is_dropped = true;
+  }
 }
 
-// The start of a program blocks the loop for a moment. So each turn has at most one.
+// The start of a program costs the loop a few system calls. So each turn has at most one.
 void QueryHandlers::Wake() {
   if (waiting_.empty() || std::exchange(is_woken_, true)) return;
   posts_.Post([this] {
@@ -87,7 +105,7 @@ bool QueryHandlers::HasRoomFor(const Job& job) const {
 void QueryHandlers::StartNext() {
   const auto slot = std::find_if(slots_.begin(), slots_.end(),
                                  [](const Slot& each) { return !each.process.is_running(); });
-  if (slot == slots_.end()) return;
+  if (slot == slots_.end() || pause_.is_active()) return;
   const auto next = std::find_if(waiting_.begin(), waiting_.end(),
                                  [this](const Job& job) { return HasRoomFor(job); });
   if (next == waiting_.end()) return;
@@ -101,11 +119,22 @@ void QueryHandlers::StartNext() {
   Wake();
 }
 
+bool QueryHandlers::PutBack(const Job& job, const runtime::ProgramRun::Result& result) {
+  // The last try leaves time to tell the asking member why it has failed.
+  const bool has_time = runtime::MonotonicNow() + kPauseAfterLack * 5 < job.query.until;
+  if (!IsPassingLack(result.start_error) || job.is_dropped || !has_time) return false;
+  waiting_.push_front(job);
+  pause_.Start(static_cast<uint64_t>(kPauseAfterLack.millis()), [this] { Wake(); });
+  return true;
+}
+
 void QueryHandlers::HandleEnd(Slot& slot, const runtime::ProgramRun::Result& result) {
   const Job job = std::exchange(slot.job, Job());
   if (job.reply) {
-    job.reply(ResultOfRun(result));
-    ++(result.problem.empty() ? stats_->succeeded : stats_->failed);
+    if (!PutBack(job, result)) {
+      job.reply(ResultOfRun(result));
+      ++(result.problem.empty() ? stats_->succeeded : stats_->failed);
+    }
     job.handler.record->Note(*job.handler.settings, "query", job.query.name, result);
   }
   Wake();

@@ -16,6 +16,7 @@
 #include "src/api/offer/queries.h"
 #include "src/member/queries/query_taker.h"
 #include "src/runtime/loop/post_queue.h"
+#include "src/runtime/loop/timer.h"
 #include "src/runtime/programs/program_run.h"
 
 namespace muster::agent {
@@ -58,6 +59,7 @@ class QueryHandlers : public member::QueryTaker {
     Handler handler;
     api::Queries::Incoming query;
     Reply reply;  // null: Stop() has killed its program
+    bool is_dropped = false;
   };
   struct Slot {
     Job job;
@@ -67,6 +69,8 @@ class QueryHandlers : public member::QueryTaker {
   void Wake();
   bool HasRoomFor(const Job& job) const;
   void StartNext();
+  // True: the program could not start, and the query waits again.
+  bool PutBack(const Job& job, const runtime::ProgramRun::Result& result);
   void HandleEnd(Slot& slot, const runtime::ProgramRun::Result& result);
 
   uv_loop_t* const loop_;
@@ -77,6 +81,7 @@ class QueryHandlers : public member::QueryTaker {
   std::deque<Job> waiting_;  // the core limits them
   std::array<Slot, kRunningMax> slots_;
   runtime::PostQueue posts_;
+  runtime::Timer pause_;  // after a lack that kept a program from starting
   bool is_woken_ = false;
   std::function<void()> stopped_;
 };

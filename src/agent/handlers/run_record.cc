@@ -6,36 +6,29 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "src/base/secret_text.h"
 #include "src/runtime/programs/program_check.h"
 
 namespace muster::agent {
-namespace {
 
-// What is no program may be a whole command line.
-std::string ShownPath(const std::string& path) {
-  return runtime::FindProgramFault(path) ? WithoutSecrets(path) : path;
-}
-
-// It changes when somebody repairs the program.
-std::string StateOfProgram(const std::string& path) {
-  if (const auto fault = runtime::FindProgramFault(path)) return fault->fact;
+ProgramFile ProgramFile::At(const std::string& path) {
+  if (const auto fault = runtime::FindProgramFault(path)) return {fault, fault->fact};
   struct stat info {};
-  if (stat(path.c_str(), &info) != 0) return "";
-  return absl::StrCat(info.st_ino, " ", info.st_ctim.tv_sec, " ", info.st_ctim.tv_nsec);
+  if (stat(path.c_str(), &info) != 0) return {};
+  return {{}, absl::StrCat(info.st_ino, " ", info.st_ctim.tv_sec, " ", info.st_ctim.tv_nsec)};
 }
-
-}  // namespace
 
 runtime::LogLine HandlerLine(const char* event, const HandlerSettings& handler) {
   runtime::LogLine line;
-  line.Add("event", event).Add("run", ShownPath(handler.config.run[0]));
+  line.Add("event", event).Add("run", handler.shown_path);
   return line;
 }
 
 void RunRecord::Note(const HandlerSettings& handler, std::string_view key, std::string_view value,
                      const runtime::ProgramRun::Result& result) {
-  if (!result.problem.empty()) failed_program_ = StateOfProgram(handler.config.run[0]);
+  if (!result.problem.empty()) {
+    disk_->Ask([path = handler.config.run[0]] { return ProgramFile::At(path); },
+               [this](const Error&, const ProgramFile& file) { failed_version_ = file.version; });
+  }
   if (result.is_flood && !std::exchange(has_flooded_, true)) {
     LOG(WARNING) << HandlerLine("handler.flood", handler)
                         .Add("detail",
@@ -56,8 +49,8 @@ void RunRecord::Note(const HandlerSettings& handler, std::string_view key, std::
                       .text();
 }
 
-bool RunRecord::IsAbout(const std::string& path) const {
-  return failed_program_ == StateOfProgram(path);
+bool RunRecord::IsAbout(const ProgramFile& file) const {
+  return failed_version_.empty() || failed_version_ == file.version;
 }
 
 }  // namespace muster::agent

@@ -45,6 +45,14 @@ void DropOldServices(std::deque<api::StreamEvent>* events, size_t kept) {
   });
 }
 
+// For a file or a folder. A missing one has nothing to sync, and some file systems cannot do it.
+absl::Status SyncPath(const std::string& path) {
+  const store::Descriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+  const bool is_synced = file.get() >= 0 && fsync(file.get()) == 0;
+  if (is_synced || errno == ENOENT || errno == EINVAL) return absl::OkStatus();
+  return store::FileError("sync", path, errno);
+}
+
 // Reads the lines of a file from an offset, in pieces.
 class LineReader {
  public:
@@ -108,12 +116,22 @@ absl::Status HistoryFile::Append(std::string_view lines) {
   const bool is_torn = size > 0 && pread(fd, &last, 1, size - 1) == 1 && last != '\n';
   absl::Status written = store::WriteAll(fd, path_, std::string(is_torn ? "\n" : "").append(lines));
   if (written.ok()) {
+    is_synced_ = false;
+    if (size == 0) is_name_synced_ = false;
     lines_ += static_cast<size_t>(std::count(lines.begin(), lines.end(), '\n'));
   } else {
     // If this fails, too, some lines will be there twice.
     [[maybe_unused]] const int truncated = ftruncate(fd, size);
   }
   return written;
+}
+
+absl::Status HistoryFile::Sync() {
+  if (!is_synced_) MUSTER_RETURN_IF_ERROR(SyncPath(path_));
+  is_synced_ = true;
+  if (!is_name_synced_) MUSTER_RETURN_IF_ERROR(SyncPath(path_.substr(0, path_.rfind('/') + 1)));
+  is_name_synced_ = true;
+  return absl::OkStatus();
 }
 
 absl::Status HistoryFile::Touch() {
@@ -149,13 +167,14 @@ absl::StatusOr<size_t> HistoryFile::Tidy(int64_t now_us) {
     DropOldServices(&events, kKept / 2);
     if (events.size() > kKept) events.erase(events.begin(), events.end() - kKept);
   }
-  lines_ = events.size();
+  lines_ = lines_before;
   index_ = {};
-  if (lines_ != lines_before) {
+  if (events.size() != lines_before) {
     std::string text;
     for (const api::StreamEvent& event : events) text.append(event.data).push_back('\n');
     MUSTER_RETURN_IF_ERROR(store::ReplaceDurably(path_, text));
   }
+  lines_ = events.size();
   struct stat info {};
   if (stat(path_.c_str(), &info) != 0) return damaged;
   indexed_inode_ = info.st_ino;

@@ -62,6 +62,8 @@ class HistoryFile {
 
   // Adds whole lines. After an error, none of them is in the file.
   absl::Status Append(std::string_view lines);
+  // Makes the appended lines safe from a power cut. Does nothing if there are no new ones.
+  absl::Status Sync();
   // Notes that the agent runs now.
   absl::Status Touch();
 
@@ -85,6 +87,8 @@ class HistoryFile {
   HistoryIndex index_;  // Read() adds the lines that are new
   uint64_t indexed_inode_ = 0;
   uint64_t lines_read_ = 0;
+  bool is_synced_ = true;
+  bool is_name_synced_ = true;  // false: Append() may have created the file
 };
 
 }  // namespace muster::agent

@@ -73,8 +73,12 @@ HistoryKeeper::HistoryKeeper(member::FolderWriter* folder)
       file_(folder->path()),
       last_run_(file_.ReadEnd()),
       touch_(folder->loop(), runtime::Timer::kBackground),
+      sync_(folder->loop(), runtime::Timer::kBackground),
       run_watch_(Clocks::Now()) {
-  folder_.OnFlush(member::FolderWriter::kHistory, [this] { Write(); });
+  // A start that fails must leave no empty file. The next one would take that for a loss.
+  folder_.OnFlush(member::FolderWriter::kHistory, [this] {
+    if (tell_ || !waiting_.empty()) WriteAndSync();
+  });
 }
 
 void HistoryKeeper::Start(bool is_restart, std::function<void(const api::SelfEvent&)> tell,
@@ -87,9 +91,11 @@ void HistoryKeeper::Start(bool is_restart, std::function<void(const api::SelfEve
     LOG(WARNING) << runtime::DetailLine("history.lost", loss);
     tell_({"history.lost", loss, 0});
   }
-  folder_.Run([this] { return Tidy().value_or(0); },
-              [this](size_t damaged) { TellOfLoss(damaged, "the file was damaged"); });
-  touch_.Repeat(kTouchEveryMs, [this] { Write(); });
+  TidyAndTell();
+  touch_.Repeat(kTouchEveryMs, [this] {
+    if (is_untidy_) TidyAndTell();
+    Write();
+  });
   before_sleep_.Open(this, uv_prepare_init, folder_.loop());  // it cannot fail
   uv_unref(before_sleep_.base());
   uv_prepare_start(before_sleep_.get(), [](uv_prepare_t* handle) {
@@ -102,6 +108,15 @@ absl::StatusOr<size_t> HistoryKeeper::Tidy() {
   // This reads the whole file. Without the call, the heap would keep some megabytes.
   malloc_trim(0);
   return damaged;
+}
+
+void HistoryKeeper::TidyAndTell() {
+  is_untidy_ = false;
+  folder_.Run([this] { return Tidy(); },
+              [this](const absl::StatusOr<size_t>& damaged) {
+                is_untidy_ = !damaged.ok();
+                TellOfLoss(damaged.value_or(0), "the file was damaged");
+              });
 }
 
 void HistoryKeeper::LookAtClocks() {
@@ -131,23 +146,37 @@ void HistoryKeeper::Add(const api::StreamEvent& event) {
 void HistoryKeeper::Write() {
   if (std::exchange(is_writing_, true)) return;
   writing_ = std::exchange(waiting_, {});
-  const auto write = [this] {
-    const absl::Status status = writing_.empty() ? file_.Touch() : file_.Append(writing_);
-    return status.ok() && file_.is_full() ? Tidy().status() : status;
+  const bool with_sync = std::exchange(is_sync_due_, false);
+  const auto write = [this, with_sync] {
+    absl::Status status = writing_.empty() ? file_.Touch() : file_.Append(writing_);
+    is_appended_ = status.ok();
+    if (is_appended_ && file_.is_full()) status = Tidy().status();
+    // Without new lines, it does nothing, unless the last sync has failed.
+    if (with_sync || writing_.empty()) status.Update(file_.Sync());
+    return status;
   };
-  folder_.Write(member::FolderWriter::kHistory, write,
-                [this](const auto& status) { EndWrite(status); });
+  folder_.Write(member::FolderWriter::kHistory, write, [this, with_sync](const auto& status) {
+    if (is_appended_ && !writing_.empty() && !with_sync && !sync_.is_active()) {
+      sync_.Start(kSyncMs, [this] { WriteAndSync(); });
+    }
+    EndWrite(status);
+  });
+}
+
+void HistoryKeeper::WriteAndSync() {
+  sync_.Stop();
+  is_sync_due_ = true;
+  Write();
 }
 
 void HistoryKeeper::EndWrite(const absl::Status& status) {
   is_writing_ = false;
   const absl::Status before = std::exchange(status_, status);
   const std::string written = std::exchange(writing_, {});
-  if (!status.ok()) {
-    waiting_.insert(0, written);
-    return;
-  }
-  if (!waiting_.empty()) Write();
+  const bool is_appended = is_appended_;  // the next job writes that field
+  if (!is_appended) waiting_.insert(0, written);
+  if (is_sync_due_ || (status.ok() && !waiting_.empty())) Write();
+  if (!is_appended) return;
   TellOfLoss(std::exchange(lost_, 0),
              before.ok() ? "too many at once" : std::string(before.message()));
 }

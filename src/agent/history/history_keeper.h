@@ -58,6 +58,8 @@ class HistoryKeeper : public api::History {
   static constexpr size_t kWaitingBytesMax = size_t{16} * 1024 * 1024;
   // After a crash, the next run knows the end of this one so exactly.
   static constexpr uint64_t kTouchEveryMs = 10'000;
+  // A sync follows so long after the first batch that has none.
+  static constexpr uint64_t kSyncMs = 1000;
 
   // Reads the end of the file. Blocks, so call it before the loop runs.
   explicit HistoryKeeper(member::FolderWriter* folder);
@@ -73,8 +75,10 @@ class HistoryKeeper : public api::History {
 
  private:
   absl::StatusOr<size_t> Tidy();  // runs in a job
+  void TidyAndTell();
   void LookAtClocks();
   void Write();
+  void WriteAndSync();
   void EndWrite(const absl::Status& status);
   void TellOfLoss(size_t events, const std::string& why);
 
@@ -82,6 +86,7 @@ class HistoryKeeper : public api::History {
   HistoryFile file_;  // only the jobs of the folder use it, after the constructor
   const HistoryFile::End last_run_;
   runtime::Timer touch_;
+  runtime::Timer sync_;  // active while a batch is written, but not synced
   runtime::Handle<uv_prepare_t> before_sleep_;
   RunWatch run_watch_;
   std::function<TimePoint()> next_deadline_;
@@ -90,7 +95,10 @@ class HistoryKeeper : public api::History {
   std::string waiting_;  // lines that are not on disk yet
   std::string writing_;  // the present batch
   bool is_writing_ = false;
-  size_t lost_ = 0;  // events that did not fit into waiting_
+  bool is_appended_ = false;  // the file has the present batch, even if its job has failed later
+  bool is_sync_due_ = false;  // with the next batch
+  bool is_untidy_ = false;    // Tidy() has failed, so the next touch tries again
+  size_t lost_ = 0;           // events that did not fit into waiting_
   absl::Status status_;
 };
 

@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <csignal>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -22,12 +21,13 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "src/agent/common/error_codes.h"
-#include "src/agent/restart/descriptor_limit.h"
 #include "src/base/error_codes.h"
 #include "src/base/older_errors.h"
 #include "src/base/strings.h"
 #include "src/base/system_error.h"
+#include "src/runtime/programs/descriptor_limit.h"
 #include "src/runtime/programs/descriptors.h"
+#include "src/runtime/programs/environment.h"
 #include "src/runtime/programs/program_check.h"
 
 namespace muster::agent {
@@ -72,10 +72,7 @@ std::optional<std::string> RestOfLine(const std::string& text, const std::string
 
 // The environment of this process for a program that gets `handover`.
 std::vector<std::string> EnvironmentWith(const Handover& handover) {
-  std::vector<std::string> environment;
-  for (char** variable = environ; *variable != nullptr; ++variable) {
-    environment.emplace_back(*variable);
-  }
+  std::vector<std::string> environment = runtime::WholeEnvironment();
   environment.push_back(handover.ToVariable());
   return environment;
 }
@@ -165,7 +162,7 @@ absl::Status Program::Replace(const Handover& handover) const {
   }
   const std::vector<std::string> environment = EnvironmentWith(passed);
   int error = 0;
-  WithFirstDescriptorLimit([&] {
+  runtime::WithFirstDescriptorLimit([&] {
     execve(path.c_str(), PointersTo(arguments).data(), PointersTo(environment).data());
     error = errno;
   });
@@ -186,44 +183,18 @@ void Trial::Start(uv_loop_t* loop, const Program& program, Done done) {
   path_ = program.path;
   // Both standard streams go to one pipe, which has room for more than an error.
   int pipe[2] = {-1, -1};
-  int error = uv_pipe(pipe, UV_NONBLOCK_PIPE, 0);
+  runtime::Child::Order order = {path_, program.arguments, EnvironmentWith({.is_trial = true})};
+  order.error = -uv_pipe(pipe, UV_NONBLOCK_PIPE, 0);
   output_fd_ = pipe[0];
-  uv_stdio_container_t streams[3] = {};
-  streams[0].flags = UV_IGNORE;
-  for (const int stream : {STDOUT_FILENO, STDERR_FILENO}) {
-    streams[stream].flags = UV_INHERIT_FD;
-    streams[stream].data.fd = pipe[1];
-  }
-  const std::vector<std::string> environment = EnvironmentWith({.is_trial = true});
-  std::vector<char*> variables = PointersTo(environment);
-  std::vector<char*> arguments = PointersTo(program.arguments);
-  uv_process_options_t options{};
-  options.file = path_.c_str();
-  options.args = arguments.data();
-  options.env = variables.data();
-  options.stdio_count = 3;
-  options.stdio = streams;
-  options.exit_cb = OnExit;
-  process_.data = this;
-  // It fails only for lack of descriptors. The time limit holds all the same.
-  lifeline_.Open(SIGKILL);
-  // If there is no pipe, this fails as well.
-  if (const int spawned = lifeline_.Spawn(loop, &process_, options); error == 0) error = spawned;
-  if (pipe[1] >= 0) close(pipe[1]);
-  if (error != 0) {
-    return Finish(runtime::FindProgramFault(path_)
-                      .value_or(runtime::SpawnError(-error))
-                      .At("cannot start " + path_)
-                      .WithKind(errors::Kind::kFailedPrecondition));
-  }
-  limit_.emplace(loop).Start(kLimitMs, [this] { uv_process_kill(&process_, SIGKILL); });
+  order.streams = {open("/dev/null", O_RDONLY | O_CLOEXEC), pipe[1], pipe[1]};
+  if (order.streams[STDIN_FILENO] < 0) order.error = errno;
+  child_.Start(loop, std::move(order), [this](const runtime::Child::End& end) { Finish(end); });
+  limit_.emplace(loop).Start(kLimitMs, [this] { child_.Kill(); });
 }
 
 void Trial::Cancel() {
-  if (!done_) return;
   done_ = nullptr;
-  const bool runs = uv_is_active(reinterpret_cast<uv_handle_t*>(&process_));
-  if (runs) uv_process_kill(&process_, SIGKILL);
+  child_.Kill();
 }
 
 std::string Trial::ReadOutput() const {
@@ -233,39 +204,36 @@ std::string Trial::ReadOutput() const {
   return text;
 }
 
-void Trial::OnExit(uv_process_t* process, int64_t exit_status, int signal) {
-  auto* const self = static_cast<Trial*>(process->data);
-  const std::string output = self->ReadOutput();
+absl::StatusOr<std::string> Trial::Judge(const runtime::Child::End& end) {
+  const bool is_late = !limit_->is_active();
+  if (end.start_error != 0 && !is_late) {
+    return end.fault.value_or(runtime::SpawnError(end.start_error))
+        .At("cannot start " + path_)
+        .WithKind(errors::Kind::kFailedPrecondition);
+  }
+  const std::string output = ReadOutput();
   // The exit code alone proves little. For example, an empty file is a shell script that succeeds.
   const std::optional<std::string> version = RestOfLine(output, kPassed);
-  if (exit_status == 0 && signal == 0 && version) {
-    self->taken_ = RestOfLine(output, kTakes).value_or(kTakenByFirst);
-    return self->Finish(*version);
+  if (end.exit_code == 0 && end.signal == 0 && version) {
+    taken_ = RestOfLine(output, kTakes).value_or(kTakenByFirst);
+    return *version;
   }
-  std::string ended = absl::StrCat("exit code ", exit_status);
-  if (signal != 0) ended = absl::StrCat("ended by signal ", signal);
-  if (self->limit_ && !self->limit_->is_active()) {
-    ended = absl::StrCat("it did not end within ", kLimitMs / 1000, " s");
-  }
+  std::string ended = absl::StrCat("exit code ", end.exit_code);
+  if (end.signal != 0) ended = absl::StrCat("ended by signal ", end.signal);
+  if (is_late) ended = absl::StrCat("it did not end within ", kLimitMs / 1000, " s");
   const std::string words = OneLine(output);
   // Commands read this sentence: see ReadOlderBrokenProgram().
-  self->Finish(Error(errors::kNewProgramFails,
-                     absl::StrCat(self->path_, " does not start with the options of this agent: ",
-                                  ended, words.empty() ? "" : ": ", words),
-                     "install a program that starts, or correct the agent's settings"));
+  return Error(errors::kNewProgramFails,
+               absl::StrCat(path_, " does not start with the options of this agent: ", ended,
+                            words.empty() ? "" : ": ", words),
+               "install a program that starts, or correct the agent's settings");
 }
 
-void Trial::Finish(absl::StatusOr<std::string> result) {
-  result_ = std::move(result);
-  lifeline_.Release();
+void Trial::Finish(const runtime::Child::End& end) {
+  const absl::StatusOr<std::string> result = Judge(end);
   if (output_fd_ >= 0) close(std::exchange(output_fd_, -1));
-  uv_close(reinterpret_cast<uv_handle_t*>(&process_), OnClosed);
   limit_.reset();
-}
-
-void Trial::OnClosed(uv_handle_t* handle) {
-  auto* const self = static_cast<Trial*>(handle->data);
-  if (const Done done = std::exchange(self->done_, nullptr)) done(self->result_);
+  if (const Done done = std::exchange(done_, nullptr)) done(result);
 }
 
 }  // namespace muster::agent

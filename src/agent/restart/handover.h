@@ -12,7 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "src/runtime/loop/timer.h"
-#include "src/runtime/programs/lifeline.h"
+#include "src/runtime/programs/child.h"
 
 namespace muster::agent {
 
@@ -77,18 +77,15 @@ class Trial {
   static std::string PassedLines(const std::string& version);
 
  private:
-  static void OnExit(uv_process_t* process, int64_t exit_status, int signal);
-  static void OnClosed(uv_handle_t* handle);
   std::string ReadOutput() const;
-  void Finish(absl::StatusOr<std::string> result);
+  absl::StatusOr<std::string> Judge(const runtime::Child::End& end);
+  void Finish(const runtime::Child::End& end);
 
-  uv_process_t process_;
+  runtime::Child child_;
   std::optional<runtime::Timer> limit_;
-  runtime::Lifeline lifeline_;
   int output_fd_ = -1;
   std::string path_;
   std::string taken_;
-  absl::StatusOr<std::string> result_;
   Done done_;
 };
 

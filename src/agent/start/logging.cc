@@ -17,6 +17,7 @@
 #include "absl/time/time.h"
 #include "src/agent/common/glog_sink.h"
 #include "src/base/check.h"
+#include "src/base/secret_text.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
 #include "src/base/system_error.h"
@@ -111,7 +112,8 @@ absl::Status StartLogging(LogLevel level, LogFormat format, const std::string& l
 void Announce(const std::string& text, const std::string& fields) {
   const std::string line = Format("info", fields);
   if (file_writer != nullptr) file_writer->Write(line);
-  LogWriter::StandardError().Write(log_format == LogFormat::kJson ? line : text + "\n");
+  LogWriter::StandardError().Write(log_format == LogFormat::kJson ? line
+                                                                  : HideSecrets(text) + "\n");
 }
 
 void SetLogLevel(LogLevel level) {

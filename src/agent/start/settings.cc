@@ -7,11 +7,14 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "src/api/offer/near.h"
 #include "src/base/error_codes.h"
+#include "src/base/secret_text.h"
 #include "src/base/status_macros.h"
 #include "src/base/strings.h"
 #include "src/dns/settings.h"
@@ -92,7 +95,9 @@ absl::Status ResolveRecordTtl(const Config& config, Settings* settings) {
 }
 
 absl::Status ResolveDatastore(const Config& config, Settings* settings) {
-  settings->datastore_file = member::FromUserFolder(config.datastore_file);
+  const std::string file = member::FromUserFolder(config.datastore_file);
+  MUSTER_RETURN_IF_ERROR(member::CheckSecretFile("--datastore-file", config.datastore_file, file));
+  settings->datastore_file = file;
   if (!config.datastore_file.empty()) {
     if (!config.datastore.empty()) {
       return member::UsageError("both --datastore and --datastore-file are given",
@@ -214,6 +219,11 @@ absl::StatusOr<HttpSettings> ResolveHttp(const Config& config) {
   settings.tokens_file = member::FromUserFolder(config.http_tokens);
   settings.certificate_file = member::FromUserFolder(config.tls_cert);
   settings.key_file = member::FromUserFolder(config.tls_key);
+  MUSTER_RETURN_IF_ERROR(
+      member::CheckSecretFile("--http-tokens", config.http_tokens, settings.tokens_file));
+  MUSTER_RETURN_IF_ERROR(
+      member::CheckSecretFile("--tls-cert", config.tls_cert, settings.certificate_file));
+  MUSTER_RETURN_IF_ERROR(member::CheckSecretFile("--tls-key", config.tls_key, settings.key_file));
   return settings;
 }
 
@@ -275,6 +285,28 @@ absl::Status ResolveLogging(const Config& config, Settings* settings) {
                             "use text or json");
 }
 
+// The errors of [[handler]] and [[service]] quote the value that they refuse. Names stay, because
+// they say which table is meant.
+void HideValuesOfTables(const Config& config, std::vector<absl::Status>* problems) {
+  if (problems->empty()) return;
+  std::string values;
+  for (const HandlerConfig& handler : config.handlers) {
+    absl::StrAppend(&values, " ", handler.timeout, " ", absl::StrJoin(handler.types, " "));
+  }
+  for (const member::ServiceConfig& service : config.services) {
+    absl::StrAppend(&values, " ", service.port, " ", service.check, " ", service.every, " ",
+                    service.failures, " ", service.address, " ", service.check_ca, " ",
+                    service.check_insecure, " ", service.check_status);
+  }
+  for (absl::Status& problem : *problems) {
+    Error error = Error::Of(problem);
+    for (std::string* part : {&error.what, &error.fact, &error.remedy}) {
+      *part = HideValue(*part, values);
+    }
+    problem = error;
+  }
+}
+
 }  // namespace
 
 CheckedSettings CheckSettings(const Config& config, const member::HostFacts& host) {
@@ -292,6 +324,7 @@ CheckedSettings CheckSettings(const Config& config, const member::HostFacts& hos
   settings.handlers = ResolveHandlers(config.handlers, &checked.problems);
   settings.services =
       member::ResolveServices(config.services, &checked.problems, settings.advertise);
+  HideValuesOfTables(config, &checked.problems);
   return checked;
 }
 

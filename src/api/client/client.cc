@@ -76,6 +76,9 @@ class Transfer {
   // kInvalidArgument: the path is not escaped. kInternal: there is no libcurl.
   absl::Status AddTo(CURLM* multi);
   CURL* handle() const { return easy_; }
+  bool is_stream() const { return on_line_ != nullptr; }
+  // Whether bytes of the body have come since the last call.
+  bool TakeProgress() { return std::exchange(has_progress_, false); }
   // The answer, or why there is none. Call it once, when libcurl has finished with `result`.
   absl::StatusOr<Response> Finish(CURLcode result);
 
@@ -95,6 +98,7 @@ class Transfer {
   std::string line_;  // its beginning
   Response response_;
   bool stopped_ = false;               // on_line returned false
+  bool has_progress_ = false;          // see TakeProgress()
   bool too_long_ = false;              // no agent sends so much
   char detail_[CURL_ERROR_SIZE] = "";  // of the last error
 };
@@ -197,6 +201,7 @@ bool Transfer::DeliverLines(std::string_view data) {
 
 // Returns how many bytes were taken. Any other number than all ends the transfer.
 size_t Transfer::Take(std::string_view data) {
+  has_progress_ = true;
   long status = 0;  // NOLINT: libcurl's own type
   curl_easy_getinfo(easy_, CURLINFO_RESPONSE_CODE, &status);
   if (on_line_ && status == 200) return DeliverLines(data) ? data.size() : 0;
@@ -277,6 +282,11 @@ absl::StatusOr<Response> Client::Run(Transfer* transfer) {
     if (left == 0) {
       const CURLMsg* const done = curl_multi_info_read(multi_.get(), &left);
       return transfer->Finish(done != nullptr ? done->data.result : CURLE_OK);
+    }
+    if (on_pause_ && transfer->is_stream()) {
+      // libcurl reads only a part of what the socket has.
+      if (transfer->TakeProgress()) continue;
+      if (!on_pause_()) return transfer->Finish(CURLE_OK);
     }
     errno = 0;
     curl_multi_poll(multi_.get(), nullptr, 0, kLongestWaitMs, nullptr);

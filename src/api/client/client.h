@@ -49,6 +49,9 @@ class Client {
   void set_token(std::string token) { target_.token = std::move(token); }
   // Sent as "Last-Event-ID".
   void set_last_event_id(std::string id) { target_.last_event_id = std::move(id); }
+  // Runs when a stream has passed on all lines that have arrived, before it waits for more. It
+  // returns false to stop the stream, as `on_line` does. Can be null.
+  void set_on_pause(std::function<bool()> on_pause) { on_pause_ = std::move(on_pause); }
   const std::string& url() const { return target_.url; }
 
   // `path` begins with "/v1/" or "/metrics" and is already escaped (see EscapePath). An HTTP error
@@ -81,6 +84,7 @@ class Client {
   absl::StatusOr<Response> Run(Transfer* transfer);
 
   ClientTarget target_;
+  std::function<bool()> on_pause_;
   std::unique_ptr<void, MultiDeleter> multi_;  // of libcurl; keeps the connection between calls
 };
 

@@ -49,12 +49,13 @@ Context::~Context() {
 }
 
 Call::Call(Context& context, std::shared_ptr<Exchange> exchange, RequestTarget target,
-           std::string subject)
+           std::string subject, std::optional<standing::List> list)
     : context_(context),
       alive_(context.weak_from_this()),
       exchange_(std::move(exchange)),
       target_(std::move(target)),
-      subject_(std::move(subject)) {}
+      subject_(std::move(subject)),
+      list_(list) {}
 
 Call::~Call() {
   if (counter_ != nullptr && !alive_.expired()) --*counter_;
@@ -78,6 +79,19 @@ void Call::Queue(Step step) {
   });
 }
 
+void Call::QueueRead(Step step) {
+  auto queue = [self = shared_from_this(), step = std::move(step)] {
+    self->Queue([own = self.get(), step] {
+      own->Warn();
+      return step();
+    });
+  };
+  if (!list_ || !exchange_->is_long() || !IsOnItsWay(context_.backend.facts(), *list_)) {
+    return queue();
+  }
+  context_.held.Add(*list_, standing::kHoldMax, std::move(queue));
+}
+
 Outcome Call::InSteps(Step step) {
   context_.slices.Add(exchange_, [this, run = Later(std::move(step))]() mutable {
     run();
@@ -94,9 +108,9 @@ Outcome Call::Read(const std::shared_ptr<Topic>& topic) {
   }
   // One change can wake all waiters, so each answer goes through the queue.
   const auto wake = [this, self = shared_from_this(), topic](bool has_news) {
-    Queue([this, topic, has_news]() -> Outcome {
-      exchange_->Warn(context_.backend.warning());
-      return has_news ? topic->latest()->ReplyTo(request()) : ReadNow(topic);
+    const bool is_final = has_news && (!list_ || IsWhole(context_.backend.facts(), *list_));
+    QueueRead([this, topic, is_final]() -> Outcome {
+      return is_final ? topic->latest()->ReplyTo(request()) : ReadNow(topic);
     });
   };
   const TimePoint deadline = context_.backend.now() + wait->longest;
@@ -133,10 +147,12 @@ Outcome Call::WhenSaved(Stored what, Step then) {
 }
 
 void Call::WarnOfUnsaved(std::string_view why) {
-  const std::string doubt = context_.backend.warning();
-  std::string text =
-      absl::StrCat(doubt, doubt.empty() ? "" : "; ",
-                   "this change is in memory only, until the disk works again: ", ToAbsl(why));
+  Warn(absl::StrCat("this change is in memory only, until the disk works again: ", ToAbsl(why)));
+}
+
+void Call::Warn(const std::string& more) {
+  std::string text = context_.backend.warning(list_);
+  absl::StrAppend(&text, text.empty() || more.empty() ? "" : "; ", more);
   // It travels as one line of the header.
   std::ranges::replace_if(text, absl::ascii_iscntrl, ' ');
   exchange_->Warn(std::move(text));

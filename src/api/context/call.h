@@ -14,6 +14,7 @@
 #include "src/api/access/tokens.h"
 #include "src/api/context/change_logs.h"
 #include "src/api/context/edition.h"
+#include "src/api/context/held_reads.h"
 #include "src/api/context/open_queries.h"
 #include "src/api/context/roster.h"
 #include "src/api/context/schedule.h"
@@ -73,11 +74,11 @@ struct Context : std::enable_shared_from_this<Context> {
   VerdictLog verdicts;
   CandidateLog candidates{backend.info().started};  // for the owners of keys
   Waiters waiters{&timers};
+  HeldReads held{&backend, &timers};
   Slices slices{&limits, &timers, [this] { return backend.now(); }};
   Topics topics{&backend, &timers, &slices, &waiters};
   std::weak_ptr<Rosters> rosters;  // the topics of member lists own them
   LeaveProgress leave;
-  Error refused_join;  // why a peer refused `muster join`; until another member changes
   EventCounts event_counts;
   size_t checks_running = 0;
   size_t presence_calls = 0;                   // requests that wait for the datastore
@@ -86,7 +87,8 @@ struct Context : std::enable_shared_from_this<Context> {
   std::function<void()> on_left;
   RestartProgram on_restart;
   ReloadFiles on_reload;
-  std::function<std::vector<Dns::Check>()> on_examine;
+  std::function<void(Dns::Examined done)> on_examine;
+  std::function<void(int process)> on_end_request;
 };
 
 // What a handler says: a reply, an error that becomes one, or kLater.
@@ -102,7 +104,7 @@ class Call : public std::enable_shared_from_this<Call> {
   using Step = std::function<Outcome()>;
 
   Call(Context& context, std::shared_ptr<Exchange> exchange, RequestTarget target,
-       std::string subject);
+       std::string subject, std::optional<standing::List> list = std::nullopt);
   ~Call();
 
   const std::shared_ptr<Exchange>& exchange() const { return exchange_; }
@@ -124,6 +126,9 @@ class Call : public std::enable_shared_from_this<Call> {
   }
   // Runs `step` once, in the queue of all requests.
   void Queue(Step step);
+  // The same for a step that reads the state. It first waits for a list that is on its way, and
+  // gives the answer its warning.
+  void QueueRead(Step step);
   // Runs `step` again and again, until it has the answer. Each does a small piece of the work.
   Outcome InSteps(Step step);
   // Answers with `frame`. Its empty field `list` gets the shapes of the things, one a step.
@@ -148,6 +153,7 @@ class Call : public std::enable_shared_from_this<Call> {
 
  private:
   void Conclude(Outcome outcome);
+  void Warn(const std::string& more = "");
   Outcome ReadNow(const std::shared_ptr<Topic>& topic);
 
   Context& context_;
@@ -155,6 +161,7 @@ class Call : public std::enable_shared_from_this<Call> {
   std::shared_ptr<Exchange> exchange_;
   RequestTarget target_;
   std::string subject_;
+  std::optional<standing::List> list_;  // that the answer shows
   Timers::Id deadline_ = 0;
   size_t* counter_ = nullptr;  // in the context
   bool is_answered_ = false;

@@ -78,7 +78,11 @@ void Topics::Look(const std::shared_ptr<Topic>& topic) {
 }
 
 void Topics::LookAtAll(bool is_heartbeat) {
-  const std::string before = std::exchange(warning_, backend_->warning());
+  // A list that is whole again in a moment is no reason to end a wait.
+  constexpr standing::List kList = standing::List::kServices;
+  const bool is_passing = IsOnItsWay(backend_->facts(), kList);
+  const std::string before =
+      std::exchange(warning_, is_passing ? backend_->warning() : backend_->warning(kList));
   // A reader can have missed a warning between two reads, because it has no version.
   const bool warns = !warning_.empty() && (is_heartbeat || warning_ != before);
   for (const auto& [key, topic] : topics_) {

@@ -65,8 +65,11 @@ void Connections::BeginAnswer(Connection* connection, const Request& request, Ti
   connection->has_completed = true;
   const Peer& peer = connection->peer;
   const bool has_long_place = connection->stage == Stage::kResting;
-  if (IsLong(request)) {
-    if (has_long_place || places_->Take(peer.caller)) return Move(connection, Stage::kLong, now);
+  const bool is_long = IsLong(request);
+  if ((is_long || places_->WouldWait(request)) && (has_long_place || places_->Take(peer.caller))) {
+    return Move(connection, Stage::kLong, now);
+  }
+  if (is_long) {
     connection->refusal = places_->Refusal(peer.caller);
     return Move(connection, Stage::kWaiting, now);
   }

@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/api/schema/schema.h"
 #include "src/base/error.h"
+#include "src/base/secret_text.h"
 
 namespace muster::api {
 namespace {
@@ -52,7 +53,7 @@ Reply MakeReply(const Json& json) { return {.body = absl::Cord(DumpJson(json) + 
 Reply MakeError(const Error& error) {
   const HttpCode http = HttpCodeOf(error.kind);
   ErrorAnswer answer{{http.name, error.Summary(), {}, error.code}};
-  if (!error.remedy.empty()) answer.error.hint = error.remedy;
+  if (!error.remedy.empty()) answer.error.hint = HideSecrets(error.remedy);
   Reply reply = MakeReply(std::move(answer));
   reply.status = http.status;
   return reply;

@@ -40,6 +40,7 @@ struct Request {
   std::string if_none_match;
   std::string last_event_id;
   std::string body;
+  int process = 0;  // of the client, on a unix socket; 0: unknown
 };
 
 // One complete answer. Empty header fields are not sent.
@@ -90,6 +91,8 @@ class Exchange {
  public:
   virtual ~Exchange() = default;
   virtual const Request& request() const = 0;
+  // Whether it may wait, because it takes no place of a short request.
+  virtual bool is_long() const { return true; }
   // Sends this along with the answer. Call it before the answer.
   virtual void Warn(std::string warning) = 0;
   // Call one of these two, once. Nothing is sent before the caller returns to the event loop, so

@@ -164,7 +164,7 @@ void HideCookies(MHD_Connection* connection, const char* target) {
   MHD_set_connection_value(connection, MHD_HEADER_KIND, kEmptyCookie, empty);
 }
 
-HttpExchange::HttpExchange(uv_loop_t* loop, MHD_Connection* connection, Caller caller,
+HttpExchange::HttpExchange(uv_loop_t* loop, MHD_Connection* connection, const Peer& peer,
                            std::string target, const Limits* limits, WriteQueue* writes,
                            std::function<void()> kick)
     : loop_(loop),
@@ -172,7 +172,8 @@ HttpExchange::HttpExchange(uv_loop_t* loop, MHD_Connection* connection, Caller c
       limits_(limits),
       writes_(writes),
       kick_(std::move(kick)) {
-  request_.caller = caller;
+  request_.caller = peer.caller;
+  request_.process = peer.process;
   request_.target = std::move(target);
   const MHD_ConnectionInfo* info =
       MHD_get_connection_info(connection_, MHD_CONNECTION_INFO_CONNECTION_FD);
@@ -256,6 +257,7 @@ MHD_Result HttpExchange::Receive(const char* data, size_t size) {
 MHD_Result HttpExchange::Finish(const std::function<void(std::shared_ptr<Exchange>)>& handle,
                                 bool is_long) {
   is_complete_ = true;
+  is_long_ = is_long;
   if (is_abandoned_) return MHD_NO;
   if (!std::exchange(dispatched_, true)) handle(shared_from_this());
   if (has_answer()) return Send();

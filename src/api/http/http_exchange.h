@@ -35,7 +35,7 @@ void HideCookies(MHD_Connection* connection, const char* target);
 class HttpExchange : public Exchange, public std::enable_shared_from_this<HttpExchange> {
  public:
   // `kick` schedules an MHD_run. `limits` and `writes` must outlive the connection.
-  HttpExchange(uv_loop_t* loop, MHD_Connection* connection, Caller caller, std::string target,
+  HttpExchange(uv_loop_t* loop, MHD_Connection* connection, const Peer& peer, std::string target,
                const Limits* limits, WriteQueue* writes, std::function<void()> kick);
 
   // ---- For the server ----
@@ -70,6 +70,7 @@ class HttpExchange : public Exchange, public std::enable_shared_from_this<HttpEx
 
   // ---- Exchange ----
   const Request& request() const override { return request_; }
+  bool is_long() const override { return is_long_; }
   void Warn(std::string warning) override { warning_ = std::move(warning); }
   void Answer(Reply reply) override;
   void AnswerStream(std::string content_type, std::shared_ptr<ByteSource> source) override;
@@ -94,7 +95,8 @@ class HttpExchange : public Exchange, public std::enable_shared_from_this<HttpEx
   std::function<void()> kick_;
   Request request_;
   size_t body_bytes_ = 0;  // received, including dropped bytes
-  int calls_ = 0;          // of Finish
+  bool is_long_ = false;
+  int calls_ = 0;  // of Finish
   bool is_large_ = false;
   bool is_chunked_ = true;
   bool is_complete_ = false;

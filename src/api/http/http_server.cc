@@ -185,8 +185,8 @@ HttpServer::Holder* HttpServer::NewExchange(MHD_Connection* connection, const ch
   Connection* const client = Find(connection);
   client->has_asked = true;
   HideCookies(connection, target);
-  auto* holder = new Holder(std::make_shared<HttpExchange>(
-      loop_, connection, client->peer.caller, target, limits_, &writes_, [this] { Kick(); }));
+  auto* holder = new Holder(std::make_shared<HttpExchange>(loop_, connection, client->peer, target,
+                                                           limits_, &writes_, [this] { Kick(); }));
   exchanges_.insert(holder->get());
   return holder;
 }

@@ -1,6 +1,8 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
+#include <utility>
 
 #include "src/api/http/api_limits.h"
 #include "src/api/http/exchange.h"
@@ -16,8 +18,12 @@ bool IsLong(const Request& request);
 class LongPlaces {
  public:
   // `limits` must outlive this object.
-  explicit LongPlaces(const Limits* limits) : limits_(limits) {}
+  explicit LongPlaces(const Limits* limits,
+                      std::function<bool(const Request&)> would_wait = nullptr)
+      : limits_(limits), would_wait_(std::move(would_wait)) {}
 
+  // Whether this short request would rather wait now. Without a place, it is answered at once.
+  bool WouldWait(const Request& request) const { return would_wait_ && would_wait_(request); }
   // False if there is no place for this caller.
   bool Take(Caller caller);
   void Release() { --taken_; }
@@ -29,6 +35,7 @@ class LongPlaces {
   size_t MaxFor(Caller caller) const;
 
   const Limits* limits_;
+  std::function<bool(const Request&)> would_wait_;
   size_t taken_ = 0;
 };
 

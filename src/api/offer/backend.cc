@@ -19,8 +19,8 @@ std::string Backend::NameOf(const HostId& id, std::string if_unknown) const {
   return index < 0 ? std::move(if_unknown) : DisplayName(static_cast<size_t>(index));
 }
 
-bool Backend::is_address_gone() const {
-  return parts_.address_fault != nullptr && !parts_.address_fault->finding.empty();
+std::string Backend::warning(std::optional<standing::List> list) const {
+  return (list ? ListDoubt(facts(), *list) : GeneralDoubt(facts())).ToText();
 }
 
 EncryptionState Backend::encryption_state() const {

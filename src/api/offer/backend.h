@@ -19,6 +19,8 @@
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/core/node.h"
+#include "src/member/standing/lists.h"
+#include "src/member/standing/standing.h"
 #include "src/runtime/driver.h"
 #include "src/wire/message.h"
 
@@ -29,8 +31,6 @@ struct AgentInfo {
   std::string version;  // of the software
   std::string profile;  // "local", "lan", "wan"
   TimePoint started;
-  size_t min_members = 1;          // with fewer, this host is not ready
-  bool stops_if_isolated = false;  // --on-isolation exit
 };
 
 // The agent's state at one moment, for GET /v1/status, the metrics and `doctor`.
@@ -49,7 +49,6 @@ struct StatusView {
   core::JoinState join = core::JoinState::kAlone;
   Error last_join_error;
   bool was_member = false;  // in its last run
-  bool joins_only_itself = false;
   std::array<uint64_t, wire::kRejectCount> rejected{};
   runtime::LoopLag loop_lag;
   runtime::Traffic traffic;
@@ -95,10 +94,11 @@ class Backend {
   // When an absent member should be back. Never: it is not away.
   virtual TimePoint back_at(const HostId& id) const = 0;
   virtual StatusView status() const = 0;
-  // Why the list of members may be wrong; empty if nothing speaks against it.
-  core::Doubt doubt() const { return is_address_gone() ? *parts_.address_fault : node_doubt(); }
-  std::string warning() const { return doubt().ToText(); }
-  bool is_address_gone() const;
+  virtual standing::Facts facts() const = 0;
+  virtual standing::Standing Judge() const = 0;
+  // Why any answer may be wrong, or one with this list. Empty if nothing speaks against it.
+  std::string warning(std::optional<standing::List> list = std::nullopt) const;
+  bool is_address_gone() const { return !facts().address_fault.finding.empty(); }
   virtual core::Awaited awaited() const = 0;
 
   // ---- Parts ----
@@ -135,9 +135,6 @@ class Backend {
       std::function<void(bool answered, Duration rtt, const std::vector<std::string>& tried)>;
   virtual absl::Status Ping(const HostId& id, PingResult on_result) = 0;
 
- protected:
-  virtual core::Doubt node_doubt() const = 0;
-
  private:
   Parts parts_;
   AgentInfo info_;
@@ -147,8 +144,9 @@ class Backend {
 using ProgramTried = std::function<void(const absl::StatusOr<std::string>& version)>;
 
 // Tries the installed program. `tried` runs once, on the loop. After a version, the agent stops to
-// accept clients before the loop goes on.
-using RestartProgram = std::function<void(ProgramTried tried)>;
+// accept clients before the loop goes on. `restore`: the cluster whose journal the new program
+// takes from the shelf; can be empty.
+using RestartProgram = std::function<void(const std::string& restore, ProgramTried tried)>;
 
 // Reads the agent's files again, as after SIGHUP. `done` gets the first error, or the settings that
 // have changed and need a restart.

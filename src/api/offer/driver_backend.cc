@@ -31,15 +31,22 @@ StatusView DriverBackend::status() const {
   status.health = members.self().health;
   status.away = members.self().state == wire::State::kAway;
   status.notes = node.identity().attributes.notes;
-  // The agent is not ready until users see the members that it found.
-  status.join = node.showing().is_arriving ? core::JoinState::kJoining : driver_->join_state();
+  status.join = facts().join;
   status.last_join_error = driver_->last_join_error();
   status.was_member = driver_->was_member();
-  status.joins_only_itself = driver_->joins_only_itself();
   status.rejected = node.stats().rejected;
   status.loop_lag = driver_->loop_lag();
   status.traffic = driver_->traffic();
   return status;
+}
+
+standing::Facts DriverBackend::facts() const {
+  return parts().facts ? parts().facts() : standing::FactsOf(driver_->node(), now());
+}
+
+standing::Standing DriverBackend::Judge() const {
+  if (parts().judge) return parts().judge();
+  return standing::Judge(facts(), standing::DetailsOf(driver_->node(), now()));
 }
 
 absl::Status DriverBackend::Leave() {

@@ -44,6 +44,8 @@ class DriverBackend : public Backend {
     return driver_->node().members().BackAt(id);
   }
   StatusView status() const override;
+  standing::Facts facts() const override;
+  standing::Standing Judge() const override;
   core::Awaited awaited() const override { return driver_->node().awaited(); }
 
   void Join(const std::vector<std::string>& targets, JoinResult on_result,
@@ -62,8 +64,6 @@ class DriverBackend : public Backend {
   }
 
  private:
-  core::Doubt node_doubt() const override { return driver_->node().doubt(); }
-
   runtime::Driver* const driver_;
   EventHub events_{this};
 };

@@ -38,12 +38,25 @@ SharedEvent::SharedEvent(StreamEvent event)
 
 EventHub::~EventHub() { MUSTER_CHECK(readers_ == 0); }
 
+void EventHub::RecallMembers() {
+  std::set<HostId>& former = former_.emplace();
+  for (const wire::Update* member : backend_->awaited().members) {
+    if (member->state != wire::State::kFailed) former.insert(member->id);
+  }
+}
+
 void EventHub::Publish(TimePoint now, const core::Event& event) {
   for (Watcher* watcher : watchers_) watcher->OnEvent(now, event);
   if (!IsPublic(event.type)) return;
   // The member list and `why` show this time, too, in whole milliseconds.
   const int64_t unix_us = std::max<int64_t>(backend_->ToUnixMicros(now), 0) / 1000 * 1000;
-  Place(EventShape(*backend_, event, accusers_.NamesOf(event.by)), unix_us, event.member,
+  EventAnswer answer = EventShape(*backend_, event, accusers_.NamesOf(event.by));
+  if (former_ && event.batch != 0) {
+    if (event.type == core::EventType::kMemberJoined)
+      answer.known = former_->contains(event.member);
+    former_->erase(event.member);
+  }
+  Place(std::move(answer), unix_us, event.member,
         event.record ? event.record->attributes.name : "");
 }
 
@@ -198,6 +211,7 @@ std::shared_ptr<const SharedEvent> EventReader::TakeNew() {
     EventHub::Kept& kept = hub_->log_[unread_.front() - hub_->first_];
     unread_.pop_front();
     --kept.unread;
+    if (kept.event->place <= on_disk_until_) continue;
     place_ = kept.event->place;
     if (!kept.is_replaced) event = kept.event;
   }
@@ -219,6 +233,12 @@ void EventReader::ReadJournal() {
       if (bytes >= kPageBytes) break;
     }
     const size_t full = bytes >= kPageBytes ? events.size() : kPageEvents;
+    // A gap has the place of its last event, so the hub may have that event, but not the first.
+    // The reader therefore stays with the journal until its end.
+    if (!events.empty()) {
+      const Sequence end = events.size() < full ? events.back().place : hub_->newest();
+      on_disk_until_ = std::max(on_disk_until_, end);
+    }
     ReadHistory(std::move(events), full);
   });
 }

@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -65,6 +66,8 @@ class EventHub {
   EventHub(const EventHub&) = delete;
   EventHub& operator=(const EventHub&) = delete;
 
+  // From now on, `member.joined` says whether the last run had that member. Call it at the start.
+  void RecallMembers();
   // Must get every event of the driver, in order, inside the driver's callback.
   void Publish(TimePoint now, const core::Event& event);
   // `detail` is text for users, without secrets.
@@ -109,6 +112,7 @@ class EventHub {
 
   const Backend* backend_;
   Accusers accusers_;
+  std::optional<std::set<HostId>> former_;  // live in the last run, and without an event in this
   Backlog backlog_;
   bool is_closed_ = false;
   std::vector<Watcher*> watchers_;

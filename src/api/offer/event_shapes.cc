@@ -53,6 +53,11 @@ void AddMemberEvent(const Backend& backend, const core::Event& event, EventAnswe
   answer->incarnation = event.incarnation.ToString();
   answer->reason = wire::ReasonText(event.reason);
   if (wire::IsUnconfirmed(event.reason)) answer->unconfirmed = true;
+  if (event.has_foreign_listener) {
+    answer->detail =
+        "something else listens at its address: another program, or a proxy that does not reach "
+        "its agent";
+  }
   answer->batch = event.batch;
 }
 

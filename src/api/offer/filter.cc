@@ -1,5 +1,6 @@
 #include "src/api/offer/filter.h"
 
+#include <algorithm>
 #include <tuple>
 
 #include "absl/strings/numbers.h"
@@ -32,7 +33,7 @@ uint32_t StatesOf(std::string_view word) {
 }  // namespace
 
 absl::Status MemberFilter::ParseStatus(std::string_view text) {
-  states_ = 0;
+  if (states_ == ~uint32_t{0}) states_ = 0;
   for (const absl::string_view word : absl::StrSplit(ToAbsl(text), ',')) {
     const uint32_t states = StatesOf(ToStd(word));
     if (states == 0) {
@@ -101,7 +102,7 @@ std::string MemberFilter::CursorAfter(const core::MemberView& member) {
 }
 
 absl::Status ServiceFilter::ParseStatus(std::string_view text) {
-  statuses_ = 0;
+  if (statuses_ == ~uint32_t{0}) statuses_ = 0;
   for (const absl::string_view word : absl::StrSplit(ToAbsl(text), ',')) {
     const std::optional<ServiceStatus> status = ParseServiceStatus(ToStd(word));
     if (!status) {
@@ -109,6 +110,24 @@ absl::Status ServiceFilter::ParseStatus(std::string_view text) {
                    absl::StrCat("status '", word, "' is not one of up, draining, down, unknown"));
     }
     statuses_ |= Bit(*status);
+  }
+  return absl::OkStatus();
+}
+
+// No name holds a comma or a colon. A comma between brackets belongs to its pattern.
+absl::Status ServiceFilter::ParseNames(std::string_view key, std::string_view text) {
+  names_.clear();
+  bool is_in_brackets = false;
+  for (size_t begin = 0, end = 0; end <= text.size(); ++end) {
+    if (end < text.size() && (is_in_brackets || text[end] != ',')) {
+      is_in_brackets = is_in_brackets ? text[end] != ']' : text[end] == '[';
+      continue;
+    }
+    const std::string_view glob = text.substr(begin, end - begin);
+    Name& name = names_.emplace_back();
+    name.has_port = glob.find(':') != std::string_view::npos;
+    MUSTER_RETURN_IF_ERROR(patterns_.Take(key, Pattern::Glob(glob), &name.pattern));
+    begin = end + 1;
   }
   return absl::OkStatus();
 }
@@ -134,10 +153,7 @@ absl::Status ServiceFilter::ParseParameter(const Backend& backend, std::string_v
   if (key == "tag") return tags_.Add(value, &patterns_);
   if (key == "near") return ParseNear(value);
   if (key == "near_min") return ParseNearMin(value);
-  if (key == "name" || key == "service") {
-    has_port_ = value.find(':') != std::string_view::npos;  // no name holds a colon
-    return patterns_.Take(key, Pattern::Glob(value), &name_);
-  }
+  if (key == "name" || key == "service") return ParseNames(key, value);
   if (key != "member") return absl::OkStatus();
   const absl::StatusOr<size_t> index = FindMember(backend, value);
   if (index.ok()) member_ = backend.view(*index).id();
@@ -157,7 +173,10 @@ void ServiceFilter::LeaveOutDown() {
 }
 
 bool ServiceFilter::MatchesName(const std::string& name, uint16_t port) const {
-  return !name_ || name_->Matches(has_port_ ? absl::StrCat(name, ":", port) : name);
+  return names_.empty() || std::ranges::any_of(names_, [&](const Name& each) {
+           return each.pattern &&
+                  each.pattern->Matches(each.has_port ? absl::StrCat(name, ":", port) : name);
+         });
 }
 
 bool ServiceFilter::Matches(const ServiceInstance& service) const {

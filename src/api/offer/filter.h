@@ -71,7 +71,7 @@ class ServiceFilter {
   bool MatchesButForStatus(const ServiceInstance& service) const;
   // 0: all zones count alike.
   size_t near_min() const { return near_min_.value_or(is_near_ ? 1 : 0); }
-  bool has_name() const { return name_.has_value(); }
+  bool has_name() const { return !names_.empty(); }
   bool MatchesName(const std::string& name, uint16_t port) const;
   const std::optional<HostId>& member() const { return member_; }
   const TagFilter& tags() const { return tags_; }
@@ -79,14 +79,18 @@ class ServiceFilter {
  private:
   absl::Status ParseParameter(const Backend& backend, std::string_view key, std::string_view value);
   absl::Status ParseStatus(std::string_view text);
+  absl::Status ParseNames(std::string_view key, std::string_view text);
   absl::Status ParseNear(std::string_view text);
   absl::Status ParseNearMin(std::string_view text);
 
   bool is_near_ = false;
   std::optional<size_t> near_min_;
   uint32_t statuses_ = ~uint32_t{0};  // one bit per ServiceStatus
-  std::optional<Pattern> name_;
-  bool has_port_ = false;  // name_ is for "web:8080"
+  struct Name {
+    std::optional<Pattern> pattern;
+    bool has_port = false;  // as in "web:8080"
+  };
+  std::vector<Name> names_;  // one must match
   std::optional<HostId> member_;
   TagFilter tags_;
   PatternBudget patterns_;

@@ -25,6 +25,7 @@
 #include "src/member/model/cluster_keys.h"
 #include "src/member/model/findings.h"
 #include "src/member/model/inquiries.h"
+#include "src/member/standing/standing.h"
 #include "src/store/datastore/presence_store.h"
 #include "src/store/journal/journal_entry.h"
 #include "src/wire/message.h"
@@ -194,11 +195,10 @@ struct Parts {
   ServiceDirectory* services = nullptr;
   ClusterKeys* cluster_keys = nullptr;
   Inquiries* inquiries = nullptr;
-  Presence* presence = nullptr;                // null: no datastore
-  Encryption* encryption = nullptr;            // null: no keys
-  const DataFolderState* folder = nullptr;     // null: unknown
-  const HandlerStats* handlers = nullptr;      // null: none
-  const core::Doubt* address_fault = nullptr;  // null: unknown
+  Presence* presence = nullptr;             // null: no datastore
+  Encryption* encryption = nullptr;         // null: no keys
+  const DataFolderState* folder = nullptr;  // null: unknown
+  const HandlerStats* handlers = nullptr;   // null: none
   // As Backend::ChangeTags.
   std::function<absl::Status(const wire::Tags& set, const std::vector<std::string>& remove)>
       change_tags = nullptr;
@@ -206,6 +206,9 @@ struct Parts {
   Queries* queries = nullptr;
   // `done` runs when all changes of this kind are on disk, or with the reason why they are not.
   std::function<void(Stored what, std::function<void(const absl::Status&)> done)> save = nullptr;
+  // As in member::Member. Null: only what the node knows counts.
+  std::function<standing::Facts()> facts = nullptr;
+  std::function<standing::Standing()> judge = nullptr;
 };
 
 }  // namespace muster::api

@@ -9,7 +9,6 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "src/api/offer/near.h"
-#include "src/api/offer/standing.h"
 #include "src/api/offer/zones.h"
 #include "src/core/node.h"
 #include "src/wire/attributes.h"
@@ -43,6 +42,16 @@ AgreementStatus AgreementOf(const Backend& backend, const StatusView& status) {
         {backend.NameOf(peer.id, peer.id.ToHex()), FormatTime(backend.ToUnixMicros(peer.since))});
   }
   return agreement;
+}
+
+void AddStanding(const standing::Standing& standing, StatusAnswer* answer) {
+  answer->ready = standing.is_ready();
+  answer->findings = std::vector<FindingAnswer>();
+  for (const standing::Finding& each : standing.findings) {
+    answer->findings->push_back({std::string(each.claim), each.text, each.remedy});
+    if (each.is_fault && !answer->fault) answer->fault = FaultAnswer{each.text, each.remedy};
+  }
+  if (!answer->fault && !standing.remark.empty()) answer->remark = standing.remark;
 }
 
 EncryptionAnswer EncryptionOf(const Backend& backend) {
@@ -101,7 +110,7 @@ Json MemberShape(const Backend& backend, const core::MemberView& member, std::st
 
 MembersAnswer MembersShape(const Backend& backend) {
   MembersAnswer answer{backend.cluster(), backend.self().ToHex(), backend.version(), {}, {}, {}};
-  if (std::string warning = backend.warning(); !warning.empty())
+  if (std::string warning = backend.warning(standing::List::kMembers); !warning.empty())
     answer.warning = std::move(warning);
   if (const size_t count = backend.awaited().not_back; count > 0)
     answer.not_back = static_cast<int64_t>(count);
@@ -130,17 +139,12 @@ StatusAnswer StatusShape(const Backend& backend, const Addresses& addresses, Tim
   answer.health = status.health;
   answer.isolated = status.own.is_isolated;
   answer.probation = status.own.is_on_probation;
-  answer.ready = Readiness(backend, status).ready;
   answer.notes = wire::NoteNames(status.notes);
   answer.warning = backend.warning();
   answer.join = {JoinStateName(status.join), status.last_join_error.Line()};
   answer.join.problem = Problem::Of(status.last_join_error);
   if (status.was_member) answer.join.was_member = true;
-  if (std::optional<FaultAnswer> fault = FindFault(backend, status)) {
-    answer.fault = *std::move(fault);
-  } else if (std::string remark = RemarkOnOthers(backend, status); !remark.empty()) {
-    answer.remark = std::move(remark);
-  }
+  AddStanding(backend.Judge(), &answer);
   if (std::string zone = OwnZone(backend); !zone.empty()) answer.zone = std::move(zone);
   for (const LostZone& lost : FindLostZones(backend, status)) {
     if (!answer.lost_zones) answer.lost_zones = std::vector<LostZoneAnswer>();
@@ -285,9 +289,19 @@ Json PrometheusShape(ServiceAnswer service) {
   return {{"targets", Json::array({service.address})}, {"labels", std::move(labels)}};
 }
 
-std::string ServicesWarning(const Backend& backend) {
-  if (std::string warning = backend.warning(); !warning.empty()) return warning;
-  return backend.services()->is_complete() ? "" : kServicesIncomplete;
+ReadyAnswer ReadyShape(const Backend& backend) {
+  const standing::Standing standing = backend.Judge();
+  ReadyAnswer answer{standing.is_ready(), standing.not_ready, {}};
+  // Programs look for this word, also if a finding names the cause of the isolation instead.
+  if (backend.facts().own.is_isolated) answer.warnings.emplace_back("isolated");
+  for (const standing::Finding& finding : standing.findings) {
+    const auto has_it = [&](const auto& words) {
+      return std::ranges::count(words, finding.label) > 0;
+    };
+    if (!has_it(answer.reasons) && !has_it(answer.warnings))
+      answer.warnings.push_back(finding.label);
+  }
+  return answer;
 }
 
 uint64_t ServicesVersion(const Backend& backend) {

@@ -63,10 +63,7 @@ ServiceAnswer ServiceShape(const Backend& backend, const KeptServer& server);
 // A group of targets for Prometheus (http_sd).
 Json PrometheusShape(ServiceAnswer service);
 
-inline constexpr char kServicesIncomplete[] =
-    "this agent has just started, and may not know all services yet";
-// Why the list may be wrong; empty if nothing speaks against it.
-std::string ServicesWarning(const Backend& backend);
+ReadyAnswer ReadyShape(const Backend& backend);
 
 // The version of the services that clients see. It also rises with each restart of the agent, so
 // that the `index` of a client is never ahead of it.

@@ -3,7 +3,7 @@
 
 import { drawChart } from './chart.js';
 import { $, fill, h, showMember, showMembers, showRetained } from './panel.js';
-import { Story, clip, headline, join, many, utc } from './story.js';
+import { Story, clip, headline, many, utc } from './story.js';
 
 const SPANS = { '10m': ['10 minutes', 10], '1h': ['hour', 60], '6h': ['6 hours', 360],
   '1d': ['day', 1440], '7d': ['week', 10_080] };
@@ -136,7 +136,7 @@ function say({ tone, lead, rest = '', aside = '' }, ...trust) {
 
 // How far one can trust this host.
 function trust({ isIsolated, hasLostMost }) {
-  const { name, cluster, agreement: { peers, agreeing, differing } } = status;
+  const { name, cluster, agreement: { peers }, findings } = status;
   const line = ['Seen by ', { b: clip(name) }, ` in cluster ${clip(cluster)}. `];
   if (isIsolated || hasLostMost) {
     line.unshift({ b: 'This page may be wrong. ' }, isIsolated
@@ -145,10 +145,8 @@ function trust({ isIsolated, hasLostMost }) {
   }
   if (still !== null) {
     line.unshift({ b: `This was at ${utc(still, 0)}. ` });
-  } else if (agreeing < peers) {
-    const names = join(differing.slice(0, 3).map((each) => each.name));
-    line.push({ b: `${peers - agreeing} of ${many(peers, 'member')}` },
-      ` that it hears have another list: ${names}.`);
+  } else if (findings.length > 0) {
+    if (!isIsolated) line.push({ b: 'It has a problem: ' }, `${findings[0].finding}.`);
   } else if (peers > 0) {
     line.push(peers === 1 ? 'The other member agrees.'
       : `All ${many(peers, 'member')} that it hears agree.`);
@@ -222,7 +220,7 @@ function drawPicture(t) {
   if (still === null) {
     moment.isIsolated = status.isolated;
     moment.lostZones = status.lost_zones;
-    moment.hasLostMost ||= Boolean(status.warning);
+    moment.hasLostMost ||= Boolean(status.warning) && (status.isolated || !status.fault);
   }
   if (found.story !== story.sorted || t - found.t > 10_000) {
     found = { story: story.sorted, t, all: story.incidents(from, t), open: story.incidents(t, t) };

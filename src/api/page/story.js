@@ -6,7 +6,8 @@ const WORDS = { failed: 'failed', suspect: 'was silent, but recovered in time', 
   away: 'went away, as planned' };
 const CAUSES = {
   'process gone': ['Its process is gone.', 'Their processes are gone.'],
-  'process frozen': ['Its process is frozen.', 'Their processes are frozen.'],
+  'process frozen': ['Its process is frozen. Behind a proxy, its host may be down.',
+    'Their processes are frozen. Behind a proxy, their hosts may be down.'],
   'host unreachable': ['Its host is unreachable.', 'Their hosts are unreachable.'],
 };
 

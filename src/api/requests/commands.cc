@@ -85,6 +85,11 @@ void TellHost(Context& context, Duration delay) {
   });
 }
 
+void TellWhoAsksForEnd(const Context& context, const Request& request) {
+  if (!context.on_end_request) return;
+  context.on_end_request(request.caller == Caller::kLoopback ? -1 : request.process);
+}
+
 }  // namespace
 
 Outcome DoJoin(Context& context, Call& call) {
@@ -105,6 +110,7 @@ Outcome DoJoin(Context& context, Call& call) {
 }
 
 Outcome DoLeave(Context& context, Call& call) {
+  TellWhoAsksForEnd(context, call.request());
   LeaveProgress& leave = context.leave;
   if (!leave.outcome) {
     const absl::Status begun = context.backend.Leave();
@@ -173,18 +179,22 @@ Outcome DoReload(Context& context, Call& call) {
 }
 
 Outcome DoRestart(Context& context, Call& call) {
-  context.on_restart(call.Later([&context](const absl::StatusOr<std::string>& version) {
-    if (!version.ok()) {
-      const Error error = Error::Of(version.status());
-      return MakeError(error.WithRemedy(
-          absl::StrCat("the old program keeps running (muster ", context.backend.info().version,
-                       ")", error.remedy.empty() ? "" : "; ", error.remedy)));
-    }
-    Reply reply = MakeReply(RestartAnswer{*version, getpid()});
-    // The client's next request must come over a new connection, which the new program accepts.
-    reply.is_last = true;
-    return reply;
-  }));
+  TellWhoAsksForEnd(context, call.request());
+  const std::string* const restore = call.target().Find("restore");
+  context.on_restart(
+      restore == nullptr ? "" : *restore,
+      call.Later([&context](const absl::StatusOr<std::string>& version) {
+        if (!version.ok()) {
+          const Error error = Error::Of(version.status());
+          return MakeError(error.WithRemedy(
+              absl::StrCat("the old program keeps running (muster ", context.backend.info().version,
+                           ")", error.remedy.empty() ? "" : "; ", error.remedy)));
+        }
+        Reply reply = MakeReply(RestartAnswer{*version, getpid()});
+        // The client's next request must come over a new connection, which the new program accepts.
+        reply.is_last = true;
+        return reply;
+      }));
   return kLater;
 }
 

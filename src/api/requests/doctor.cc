@@ -15,11 +15,11 @@
 #include "src/api/access/certificate.h"
 #include "src/api/http/api_limits.h"
 #include "src/api/offer/parts.h"
-#include "src/api/offer/standing.h"
 #include "src/api/offer/zones.h"
 #include "src/api/requests/limit_use.h"
 #include "src/api/requests/routes.h"
 #include "src/base/error_codes.h"
+#include "src/base/secret_text.h"
 #include "src/base/user_event.h"
 #include "src/store/datastore/presence_store.h"
 #include "src/wire/attributes.h"
@@ -44,7 +44,7 @@ struct Patient {
   const Checkup& checkup;
   StatusView status;
   Validity certificate;
-  Error refused_join;
+  standing::Standing standing;
   std::vector<LostZone> lost_zones;
 
   std::string NameOf(const HostId& id) const { return backend.NameOf(id, id.ToHexPrefix(8)); }
@@ -60,6 +60,17 @@ struct Patient {
     const std::optional<core::MemberView> member = backend.Find(peer.id);
     return member && member->attributes().address.is_v4() != status.address.is_v4();
   }
+  // Such a member drops packets that do not come from the advertised address and port.
+  bool NeedsSameSource(const Peer& peer) const {
+    const std::optional<core::MemberView> member = backend.Find(peer.id);
+    return member && (member->level() < wire::Level::kFourth ||
+                      wire::VersionOf(member->attributes()) == "0.10.0");
+  }
+  const standing::Finding* FindNotReached() const {
+    const auto found = std::ranges::find(
+        standing.findings, std::string_view(standing::kNotReachedLabel), &standing::Finding::label);
+    return found == standing.findings.end() ? nullptr : &*found;
+  }
   // Its silence to the question of the checkup proves nothing.
   bool IsOlder(const Peer& peer) const {
     const std::optional<core::MemberView> member = backend.Find(peer.id);
@@ -69,8 +80,8 @@ struct Patient {
 
 CheckAnswer Ok(std::string finding) { return {"", "ok", std::move(finding), ""}; }
 CheckAnswer Skipped(std::string finding) { return {"", "skipped", std::move(finding), ""}; }
-CheckAnswer Wrong(std::string finding, std::string remedy) {
-  return {"", "wrong", std::move(finding), std::move(remedy)};
+CheckAnswer Wrong(const std::string& finding, const std::string& remedy) {
+  return {"", "wrong", HideSecrets(finding), HideSecrets(remedy)};
 }
 
 std::string Count(size_t count, const char* noun) {
@@ -84,12 +95,6 @@ std::string List(std::vector<std::string> names) {
                       more > 0 ? absl::StrCat(" and ", more, " more") : "");
 }
 
-CheckAnswer RefusedJoin(const Error& refusal) {
-  return Wrong("this agent is alone, and its last join was refused: " + refusal.Summary(),
-               absl::StrCat(refusal.remedy, refusal.remedy.empty() ? "" : "; then ",
-                            "join again, or run 'muster restart' to stay alone"));
-}
-
 // Then "most members failed at once" would only repeat the check of the zones.
 bool DoZonesExplainWarning(const Patient& subject) {
   size_t members = 0;
@@ -100,12 +105,12 @@ bool DoZonesExplainWarning(const Patient& subject) {
 
 CheckAnswer CheckJoin(const Patient& subject) {
   const StatusView& status = subject.status;
-  if (const auto fault = FindFault(subject.backend, status))
-    return Wrong(fault->finding, fault->remedy);
-  const std::string remark = RemarkOnOthers(subject.backend, status);
+  for (const standing::Finding& finding : subject.standing.findings) {
+    if (finding.claim == standing::kJoinedClaim) return Wrong(finding.text, finding.remedy);
+  }
+  const std::string& remark = subject.standing.remark;
   const size_t alive = status.count(wire::State::kAlive);
   const size_t others = status.away ? alive : alive - std::min<size_t>(alive, 1);
-  if (others == 0 && !subject.refused_join.ok()) return RefusedJoin(subject.refused_join);
   if (others == 0 && !remark.empty()) return Ok(remark);
   const bool has_note = !remark.empty() && !DoZonesExplainWarning(subject);
   return Ok(absl::StrCat("this agent sees ", Count(others, "other live member"),
@@ -156,13 +161,12 @@ CheckAnswer CheckClock(const Patient& subject) {
       "and events are inconsistent");
 }
 
-// For peers that answer probes, but not the question. Like user events, questions and answers count
-// only if they come from the advertised address and port. Probes count from anywhere.
+// For peers that answer probes, but not the question. Where it does not pass, user events do not.
 CheckAnswer SilentPeers(const Patient& subject, const std::string& found, bool is_udp) {
   const std::string finding =
       absl::StrCat(found, "; probes are answered, but not the question of this check, by ",
                    List(subject.Names([](const Peer& p) { return !p.has_answered; })));
-  if (!is_udp) return Skipped(finding);
+  if (!is_udp || subject.FindNotReached() != nullptr) return Skipped(finding);
   const auto foreign = subject.Names(
       [&subject](const Peer& p) { return !p.has_answered && subject.HasOtherIpVersion(p); });
   if (!foreign.empty()) {
@@ -172,13 +176,18 @@ CheckAnswer SilentPeers(const Patient& subject, const std::string& found, bool i
   }
   const auto current =
       subject.Names([&subject](const Peer& p) { return !p.has_answered && !subject.IsOlder(p); });
+  const auto older = subject.Names(
+      [&subject](const Peer& p) { return !p.has_answered && subject.NeedsSameSource(p); });
+  if (older.empty()) {
+    return Wrong(finding + ": too busy, or a proxy or firewall lets only some packets through",
+                 "run this again; 'muster send test --wait all' shows whether events pass");
+  }
   const std::string causes = absl::StrCat(
       finding, ": too busy", current.empty() ? ", too old" : "",
-      ", or a NAT on either side changes the source port of UDP, and then user events do not pass");
+      ", or a NAT changes the source of packets between ", subject.NameOf(subject.backend.self()),
+      " and ", List(older), ", and then user events do not pass before 0.10.1");
   if (current.empty()) return Skipped(causes);
-  return Wrong(causes,
-               "run this again; if it persists, let the NAT keep the source port, or connect the "
-               "hosts by a VPN; 'muster send test --wait all' shows whether events pass");
+  return Wrong(causes, "run this again; if it persists, upgrade " + List(older));
 }
 
 std::string RemedyForPath(const Patient& subject, const char* transport, bool Peer::*gets) {
@@ -233,30 +242,32 @@ CheckAnswer CheckAddress(const Patient& subject) {
                  "check its cable or tunnel, and bring it up; 'ip address' shows its state");
   }
   if (subject.backend.is_address_gone()) {
-    const core::Doubt gone = subject.backend.doubt();
+    const core::Doubt gone = subject.backend.facts().address_fault;
     return Wrong(gone.finding, gone.remedy);
   }
+  if (const standing::Finding* found = subject.FindNotReached())
+    return Wrong(found->text, found->remedy);
   const bool has_answer = std::ranges::any_of(subject.checkup.peers, &Peer::has_answered);
   const auto probed = subject.Names([](const Peer& p) { return p.gets_udp || p.gets_tcp; });
-  if (!has_answer && !probed.empty()) {
-    // The check of UDP says what this can mean.
+  if (!has_answer && (!probed.empty() || !is_own)) {
+    // Without a witness, an address behind a NAT looks like a wrong one.
     return Skipped(absl::StrCat("no member said whether it reaches this agent at ", text,
                                 is_own ? "" : ", which is not an address of this host"));
   }
-  if (is_own && !has_answer) return Ok(absl::StrCat(text, " belongs to this host"));
+  if (!has_answer) return Ok(absl::StrCat(text, " belongs to this host"));
   std::vector<std::string> candidates;
   for (const Address& candidate : own) {
     if (candidate.is_loopback() || candidate.is_link_local()) continue;
     candidates.push_back(candidate.IpToString());
   }
   if (!is_own) {
-    return Wrong(absl::StrCat("other members are told to use ", text,
-                              ", which is not an address of this host"),
-                 absl::StrCat("bring up its interface, or start the agent again with ",
-                              candidates.empty() ? "the right --advertise" : "--advertise=",
-                              absl::StrJoin(candidates, " or "),
-                              "; behind a NAT or in a container, forward port ", address.port(),
-                              " instead"));
+    return Wrong(
+        absl::StrCat("other members are told to use ", text,
+                     ", which is not an address of this host"),
+        absl::StrCat("behind a NAT or in a container, forward port ", address.port(),
+                     "; without a NAT, bring up its interface, or start the agent again with ",
+                     candidates.empty() ? "the right --advertise" : "--advertise=",
+                     absl::StrJoin(candidates, " or ")));
   }
   return Wrong(absl::StrCat("no member reaches this agent at ", text),
                absl::StrCat("let UDP and TCP port ", address.port(),
@@ -394,25 +405,11 @@ std::string WeakerMembers(const Backend& backend) {
       "was started there, and a snapshot can repeat nonces; upgrade them");
 }
 
-void NoteRefusedJoin(const core::Event& event, const HostId& self, Error* refusal) {
-  if (event.batch != 0 && event.member != self) *refusal = {};
-  if (event.type != core::EventType::kJoinTried || event.request == 0) return;
-  if (event.error == nullptr) {
-    *refusal = {};
-    return;
-  }
-  constexpr ErrorCode kWithoutAnswer[] = {
-      errors::kPeerRefuses,  errors::kPeerUnreachable, errors::kPeerSilent, errors::kOwnAddress,
-      errors::kAgentLeaving, errors::kOtherIpVersion,  errors::kNoIpv6};
-  if (std::ranges::count(kWithoutAnswer, event.error->code, &ErrorCode::name) == 0)
-    *refusal = *event.error;
-}
-
 DoctorAnswer Diagnose(const Backend& backend, const Checkup& checkup, const Validity& certificate,
-                      const std::vector<Dns::Check>& more, const Error& refused_join) {
+                      const std::vector<Dns::Check>& more) {
   const StatusView status = backend.status();
-  const Patient subject{backend,     checkup,      status,
-                        certificate, refused_join, FindLostZones(backend, status)};
+  const Patient subject{backend,     checkup,         status,
+                        certificate, backend.Judge(), FindLostZones(backend, status)};
   const std::pair<const char*, std::optional<CheckAnswer>> checks[] = {
       {"cluster", CheckJoin(subject)},
       {"udp", CheckPath(subject, "UDP", &Peer::gets_udp, &Peer::reaches_udp)},
@@ -435,6 +432,17 @@ DoctorAnswer Diagnose(const Backend& backend, const Checkup& checkup, const Vali
     answer.checks.back().name = name;
     answer.ok = answer.ok && check->result != "wrong";
   }
+  // The tests of UDP and of the address say more exactly why members do not reach this one.
+  const bool has_bad_path = std::ranges::any_of(answer.checks, [](const CheckAnswer& check) {
+    return (check.name == "udp" || check.name == "address") && check.result == "wrong";
+  });
+  for (const standing::Finding& finding : subject.standing.findings) {
+    if (finding.claim == standing::kJoinedClaim) continue;
+    if (finding.claim == standing::kReachableClaim && has_bad_path) continue;
+    answer.checks.push_back(Wrong(finding.text, finding.remedy));
+    answer.checks.back().name = "evidence";
+    answer.ok = false;
+  }
   for (const Dns::Check& check : more) {
     const bool is_wrong = check.is_wrong || !check.remedy.empty();
     answer.checks.push_back(is_wrong ? Wrong(check.finding, check.remedy) : Ok(check.finding));
@@ -447,31 +455,33 @@ DoctorAnswer Diagnose(const Backend& backend, const Checkup& checkup, const Vali
 // POST /v1/doctor: checks this host and its network.
 
 Outcome ExamineHost(Context& context, Call& call) {
-  using DnsChecks = std::vector<Dns::Check>;
-  auto answer = call.Later([&context](const Checkup& checkup, const DnsChecks& dns) {
-    if (!checkup.status.ok()) return MakeError(checkup.status);
-    std::vector<Dns::Check> more;
-    if (context.on_examine) more = context.on_examine();
+  using Checks = std::vector<Dns::Check>;
+  struct Results {
+    std::optional<Checkup> checkup;
+    std::optional<Checks> of_agent, of_dns;
+  };
+  const auto results = std::make_shared<Results>();
+  // All parts run at once, because each can take seconds. The last one answers.
+  auto answer = call.Later([&context, results]() -> Outcome {
+    if (!results->checkup || !results->of_agent || !results->of_dns) return kLater;
+    if (!results->checkup->status.ok()) return MakeError(results->checkup->status);
+    Checks more = *results->of_agent;
     more.insert(more.begin(), CheckLimitUses(LimitUses(context)));
-    more.insert(more.end(), dns.begin(), dns.end());
-    return MakeReply(
-        Diagnose(context.backend, checkup, context.certificate(), more, context.refused_join));
+    more.insert(more.end(), results->of_dns->begin(), results->of_dns->end());
+    return MakeReply(Diagnose(context.backend, *results->checkup, context.certificate(), more));
   });
-  // Both run at once, because each can take seconds. The later one answers.
-  const auto results =
-      std::make_shared<std::pair<std::optional<Checkup>, std::optional<DnsChecks>>>();
-  context.backend.inquiries()->Examine([results, answer](const Checkup& checkup) mutable {
-    results->first = checkup;
-    if (results->second) answer(checkup, *results->second);
-  });
-  if (context.backend.dns() == nullptr) {
-    results->second.emplace();
-    return kLater;
-  }
-  context.backend.dns()->Examine([results, answer](const DnsChecks& dns) mutable {
-    results->second = dns;
-    if (results->first) answer(*results->first, dns);
-  });
+  const auto fill = [results, answer](auto Results::*part) {
+    return [results, answer, part](const auto& found) mutable {
+      (*results).*part = found;
+      answer();
+    };
+  };
+  Dns* const dns = context.backend.dns();
+  if (dns == nullptr) results->of_dns.emplace();
+  if (!context.on_examine) results->of_agent.emplace();
+  context.backend.inquiries()->Examine(fill(&Results::checkup));
+  if (dns != nullptr) dns->Examine(fill(&Results::of_dns));
+  if (context.on_examine) context.on_examine(fill(&Results::of_agent));
   return kLater;
 }
 

@@ -12,13 +12,9 @@
 namespace muster::api {
 
 // Says what is wrong with this host, and what to do about it. `more`: checks that parts of the
-// agent have made. `refused_join`: from NoteRefusedJoin.
+// agent have made.
 DoctorAnswer Diagnose(const Backend& backend, const Inquiries::Checkup& checkup,
-                      const Validity& certificate, const std::vector<Dns::Check>& more = {},
-                      const Error& refused_join = {});
-
-// Keeps in `refusal` why a peer has refused a join that a user asked for. Must get every event.
-void NoteRefusedJoin(const core::Event& event, const HostId& self, Error* refusal);
+                      const Validity& certificate, const std::vector<Dns::Check>& more = {});
 
 // What a key cannot protect because of older members, and the remedy. Empty: there are none.
 std::string WeakerMembers(const Backend& backend);

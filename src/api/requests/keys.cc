@@ -32,6 +32,13 @@ Outcome AnswerKeys(const Backend& backend, Call& call, bool is_rotation,
   if (!result.key.empty()) frame.key = result.key;
   if (!result.open.empty()) frame.open = result.open;
   if (is_rotation) frame.gates = result.gates;
+  if (!result.left.empty()) {
+    frame.left.emplace();
+    for (const ClusterKeys::Absentee& member : result.left) {
+      frame.left->push_back(Refer(member.name, member.id, member.address));
+    }
+    frame.left_hint = ClusterKeys::kHowToGetKeys;
+  }
   const auto shape = [&backend](const ClusterKeys::Member& member) {
     const std::string sends_with = member.keys.empty() ? "" : member.keys.front();
     return KeysMember{StatusOf(backend, member.id), sends_with, member.keys, member.encryption,

@@ -17,7 +17,6 @@
 #include "src/api/offer/query_shapes.h"
 #include "src/api/offer/service_directory.h"
 #include "src/api/offer/shapes.h"
-#include "src/api/offer/standing.h"
 #include "src/api/offer/zones.h"
 #include "src/base/strings.h"
 #include "src/wire/codec.h"
@@ -77,8 +76,13 @@ void AddAgent(const Backend& backend, const StatusView& status, const Validity& 
                  {"profile", backend.info().profile}});
   families->Gauge("muster_start_time_seconds", "Unix time of the agent's start.",
                   Seconds(backend.ToUnixMicros(backend.info().started)));
-  families->Gauge("muster_ready", "1 while the agent is ready.")
-      .Add(Readiness(backend, status).ready);
+  const standing::Standing standing = backend.Judge();
+  families->Gauge("muster_ready", "1 while the agent is ready.", standing.is_ready());
+  families->Gauge("muster_findings", "Findings of 'status --check', by the claim that they deny.");
+  for (const std::string_view claim : standing::kClaims) {
+    families->Add(std::ranges::count(standing.findings, claim, &standing::Finding::claim),
+                  {{"claim", std::string(claim)}});
+  }
   families->Gauge("muster_isolated", "1 while the agent hears no other member.",
                   status.own.is_isolated);
   families->Gauge("muster_health", "Health of this agent, from 0 (good) to 8 (bad).",

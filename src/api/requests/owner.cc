@@ -65,7 +65,8 @@ class OwnerSearch {
     answer_.agreeing = status.agreeing();
     if (status.agreement.hears_nobody) answer_.hears_nobody = true;
     answer_.settled_ms = (backend.now() - context_.candidates.LastChange(filter_)).millis();
-    std::string warning = services_ ? ServicesWarning(backend) : backend.warning();
+    std::string warning =
+        backend.warning(services_ ? standing::List::kServices : standing::List::kMembers);
     if (warning.empty() && has_own_address_) warning = WarnOfOlderMember(backend);
     if (!warning.empty()) answer_.warning = std::move(warning);
     return MakeReply(answer_);

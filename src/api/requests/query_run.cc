@@ -70,7 +70,7 @@ bool QueryRun::Choose() {
 
 absl::Status QueryRun::Begin() {
   began_ = backend_.now();
-  warning_ = backend_.warning();
+  warning_ = backend_.warning(standing::List::kMembers);
   core::asking::Query query{order_.name, std::move(order_.payload), {}, order_.timeout};
   for (uint32_t i = 0; i < members_.size(); ++i) {
     if (!members_[i].member.is_up()) continue;
@@ -110,7 +110,8 @@ void QueryRun::Take(size_t index, core::QueryResult result) {
 
 void QueryRun::Finish() {
   stage_ = Stage::kEnded;
-  if (std::string now = backend_.warning(); !now.empty()) warning_ = std::move(now);
+  if (std::string now = backend_.warning(standing::List::kMembers); !now.empty())
+    warning_ = std::move(now);
   if (order_.is_stream) return Wake();
   if (const std::shared_ptr<Exchange> client = exchange()) {
     client->Warn(warning_);

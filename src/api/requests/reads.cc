@@ -9,7 +9,6 @@
 #include "src/api/offer/filter.h"
 #include "src/api/offer/lookup.h"
 #include "src/api/offer/shapes.h"
-#include "src/api/offer/standing.h"
 #include "src/api/requests/member_list.h"
 #include "src/api/requests/metrics.h"
 #include "src/api/requests/routes.h"
@@ -65,6 +64,7 @@ void WriteStatus(const Context& context, Edition& edition) {
   Reply reply = MakeReply(status);
   status.traffic = {};
   status.fault.reset();
+  for (FindingAnswer& each : *status.findings) each.finding.clear();
   status.loop_lag_ms = {};
   for (StrangerAnswer& stranger : status.encryption.strangers) {
     stranger.last.clear();
@@ -104,7 +104,7 @@ Outcome ShowStatus(Context& context, Call& call) {
 Outcome ShowLive(Context&, Call&) { return MakeReply(LiveAnswer()); }
 
 Outcome ShowReady(Context& context, Call&) {
-  const ReadyAnswer answer = Readiness(context.backend, context.backend.status());
+  const ReadyAnswer answer = ReadyShape(context.backend);
   Reply reply = MakeReply(answer);
   reply.status = answer.ready ? 200 : 503;
   return reply;

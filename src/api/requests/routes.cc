@@ -51,7 +51,7 @@ constexpr Route kRoutes[] = {
     {"POST", "/v1/leave", Right::kOperate, "", DoLeave, "leaves the cluster, and stops the agent"},
     {"POST", "/v1/reload", Right::kOperate, "", DoReload,
      "reads keys, tokens, certificate, tags and log level again"},
-    {"POST", "/v1/restart", Right::kOperate, "", DoRestart,
+    {"POST", "/v1/restart", Right::kOperate, "restore", DoRestart,
      "switches the agent to the installed program"},
     {"POST", "/v1/reachability", Right::kOperate, "timeout", CheckReachability,
      "probes all members that are up, and names those that do not answer directly"},

@@ -12,7 +12,6 @@
 #include "src/api/http/rights.h"
 #include "src/api/offer/event_shapes.h"
 #include "src/api/offer/shapes.h"
-#include "src/api/requests/doctor.h"
 #include "src/api/requests/routes.h"
 #include "src/api/schema/error_codes.h"
 #include "src/base/error_codes.h"
@@ -50,6 +49,21 @@ std::optional<Reply> FindRoute(const Request& request, const RequestTarget& targ
                            absl::StrCat("use ", allow)});
   reply.allow = allow;
   return reply;
+}
+
+// The list that the answer is made from.
+std::optional<standing::List> ListOf(const Route& route, const RequestTarget& target) {
+  const auto handler = route.handler;
+  if (handler == ListRetained) return standing::List::kValues;
+  if (handler == ListServices || handler == ListPrometheusTargets ||
+      (handler == FindOwner && target.Find("service") != nullptr)) {
+    return standing::List::kServices;
+  }
+  if (handler == ListMembers || handler == ShowMember || handler == FindOwner ||
+      handler == AskMembers || handler == ShowClusterStatus) {
+    return standing::List::kMembers;
+  }
+  return std::nullopt;
 }
 
 std::optional<Reply> CheckParameters(const Route& route, const RequestTarget& target) {
@@ -92,9 +106,25 @@ void Service::HandleRequest(std::shared_ptr<Exchange> exchange) {
   if (!refusal) refusal = CheckPermission(request, route->right, context.access);
   if (!refusal) refusal = CheckParameters(*route, *target);
   if (refusal) return exchange->Answer(*std::move(refusal));
-  const auto call =
-      std::make_shared<Call>(context, std::move(exchange), *std::move(target), std::move(subject));
-  call->Queue([&context, route, own = call.get()] { return route->handler(context, *own); });
+  const std::optional<standing::List> list = ListOf(*route, *target);
+  const auto call = std::make_shared<Call>(context, std::move(exchange), *std::move(target),
+                                           std::move(subject), list);
+  call->QueueRead([&context, route, own = call.get()] { return route->handler(context, *own); });
+}
+
+bool Service::WouldHold(const Request& request) const {
+  const standing::Facts facts = context_->backend.facts();
+  const auto is_on_its_way = std::bind_front(standing::IsOnItsWay, std::cref(facts));
+  // Both of them wait for the members.
+  if (!is_on_its_way(standing::List::kServices) && !is_on_its_way(standing::List::kValues)) {
+    return false;
+  }
+  const absl::StatusOr<RequestTarget> target = RequestTarget::Parse(request.target);
+  const Route* route = nullptr;
+  std::string subject;
+  if (!target.ok() || FindRoute(request, *target, &route, &subject)) return false;
+  const std::optional<standing::List> list = ListOf(*route, *target);
+  return list && is_on_its_way(*list);
 }
 
 void Service::OnEvent(TimePoint now, const core::Event& event) {
@@ -111,7 +141,6 @@ void Service::OnEvent(TimePoint now, const core::Event& event) {
   if (event.type == core::EventType::kStopEvicted) TellHolders(kHostIsEvicted);
   if (event.type == core::EventType::kIsolationLasts) TellHolders(kHostIsIsolated);
   if (event.type == core::EventType::kSelfIsolated && event.value == 0) TellHolders("");
-  NoteRefusedJoin(event, context_->backend.self(), &context_->refused_join);
   context_->verdicts.Note(now, event);
   if (IsPublic(event.type)) {
     ++context_->event_counts[event.type];
@@ -167,6 +196,7 @@ void Service::Stop() {
   context_->timers.set_on_earlier(nullptr);
   for (Stream* stream : context_->streams) stream->End();
   context_->queries.ForEach(&LazyAnswer::End);
+  context_->held.End();
   context_->waiters.Clear();
   context_->slices.Clear();
   context_->topics.Clear();

@@ -31,6 +31,8 @@ class Service : private EventHub::Watcher {
   Context& context() { return *context_; }
   // The answer can come later.
   void HandleRequest(std::shared_ptr<Exchange> exchange);
+  // Whether the request reads a list that is on its way. It waits if it has a long place.
+  bool WouldHold(const Request& request) const;
   TimePoint NextDeadline() const;
   void Run(TimePoint now);
   // Ends all streams. Later requests get 503. Run() has nothing left to do.

@@ -39,10 +39,10 @@ Reply KeepTargets(const std::string& warning) {
 // What an answer says besides the services.
 ServicesAnswer FrameOf(const Backend& backend, const ServiceFilter& filter) {
   ServicesAnswer frame;
-  if (std::string warning = ServicesWarning(backend); !warning.empty()) {
+  if (std::string warning = backend.warning(standing::List::kServices); !warning.empty()) {
     frame.warning = std::move(warning);
   }
-  if (backend.services()->is_complete()) {
+  if (IsWhole(backend.facts(), standing::List::kServices)) {
     std::vector<ServiceAnswer> kept = KeptServersOf(backend, filter);
     if (frame.warning || !kept.empty()) frame.kept = std::move(kept);
   }
@@ -247,7 +247,8 @@ Outcome ListServices(Context& context, Call& call) {
 
 Outcome ListPrometheusTargets(Context& context, Call& call) {
   const Backend& backend = context.backend;
-  if (!backend.services()->is_complete()) return KeepTargets(ServicesWarning(backend));
+  if (!IsWhole(backend.facts(), standing::List::kServices))
+    return KeepTargets(backend.warning(standing::List::kServices));
   auto filter = ServiceFilter::Parse(backend, call.target().query);
   if (!filter.ok()) return FilterError(filter.status());
   filter->LeaveOutDown();

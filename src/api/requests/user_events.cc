@@ -135,9 +135,13 @@ Outcome ListRetained(Context& context, Call& call) {
   if (const std::string* const glob = call.target().Find("name")) {
     MUSTER_ASSIGN_OR_RETURN(name, Pattern::Glob(*glob));
   }
-  return call.InSteps([&context, name, events = context.backend.user_events()->retained(),
+  RetainedAnswer frame;
+  if (std::string warning = context.backend.warning(standing::List::kValues); !warning.empty()) {
+    frame.warning = std::move(warning);
+  }
+  return call.InSteps([&context, name, frame, events = context.backend.user_events()->retained(),
                        items = ItemList(&context.blocks), next = size_t{0}]() mutable -> Outcome {
-    if (next == events.size()) return items.AsReply(RetainedAnswer(), &RetainedAnswer::events);
+    if (next == events.size()) return items.AsReply(frame, &RetainedAnswer::events);
     const UserEvent& event = *events[next++];
     if (name && !name->Matches(event.name)) return kLater;
     items.Add(DumpJson(ToJson(RetainedShape(context.backend, event))));

@@ -63,14 +63,15 @@ Cause OfFailure(const core::MemberView& member, const std::string& name) {
   const std::string port = std::to_string(member.attributes().address.port());
   switch (wire::CauseOf(member.reason)) {
     case Reason::kProcessGone:
-      return {absl::StrCat(name, " failed because its agent does not run: the host is up, but ",
-                           "refuses connections to ", address, "."),
-              "start the agent on that host; its log says why it ended"};
+      return {
+          absl::StrCat(name, " failed because its agent does not run, or a firewall rejects ",
+                       "its port: connections to ", address, " are refused."),
+          "start the agent on that host; its log says why it ended. If it runs, open port " + port};
     case Reason::kProcessFrozen:
       return {
-          absl::StrCat(name, " failed because its agent hangs: the host accepts connections to ",
-                       address, ", but nobody answers."),
-          "look at the load, the memory and the disks of that host, then restart its agent"};
+          absl::StrCat(name, " failed because its agent hangs, or a proxy hides that its host is ",
+                       "down: connections to ", address, " are accepted, but nobody answers."),
+          "if that host runs, look at its load, memory and disks, then restart its agent"};
     case Reason::kHostUnreachable:
       return {absl::StrCat(name, " failed because nothing answers at ", address,
                            ": the host is down, or the network to it is broken."),
@@ -93,7 +94,8 @@ Cause OfFailure(const core::MemberView& member, const std::string& name) {
 Cause OfForeignListener(const core::MemberView& member, const std::string& name) {
   return {absl::StrCat(name, " failed because something else listens at ",
                        member.attributes().address.ToString(),
-                       ": another program, or an agent with another cluster, key or id."),
+                       ": another program, an agent with another cluster, key or id, or a proxy "
+                       "that does not reach its agent."),
           absl::StrCat("find out which host has this address now. If ", name,
                        " is gone for good: muster force-leave ", name)};
 }

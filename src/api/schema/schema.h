@@ -6,8 +6,10 @@
 #include <utility>
 #include <vector>
 
+#include "src/api/schema/findings.h"
 #include "src/api/schema/json.h"
 #include "src/base/error.h"
+#include "src/base/secret_text.h"
 #include "src/base/time.h"
 #include "src/member/schema/service_reasons.h"
 
@@ -43,16 +45,17 @@ struct EventAnswer {
   IfSet<std::string> reason;
   IfSet<bool> unconfirmed;
   IfSet<uint64_t> batch;
+  IfSet<bool> known;  // of `member.joined`: it was a live member in this agent's last run
   // Events of this agent:
   IfSet<int64_t> health;
   IfSet<bool> isolated, probation, agreeing;
   IfSet<std::string> last_ran;  // until then this agent ran; it did not until `time`
-  IfSet<std::string> detail;    // of the datastore, or why a stream has lost events
+  IfSet<std::string> detail;    // of the datastore, a failure, or why a stream has lost events
   IfSet<uint64_t> version;
   IfSet<bool> new_cursor;  // of `hello`: the cursor did not exist, or had expired
   MUSTER_JSON_FIELDS(id, time, type, member, service, from, to, incarnation, by, reason,
                      unconfirmed, batch, health, isolated, probation, agreeing, last_ran, detail,
-                     version, new_cursor)
+                     version, new_cursor, known)
 };
 
 // The requests and answers of the HTTP API, for the agent and the commands. Fields can be added,
@@ -129,7 +132,8 @@ struct Problem {
   MUSTER_JSON_FIELDS(cause, message, hint)
 
   static IfSet<Problem> Of(const Error& error) {
-    return error.ok() ? IfSet<Problem>() : Problem{error.code, error.Summary(), error.remedy};
+    if (error.ok()) return {};
+    return Problem{error.code, error.Summary(), HideSecrets(error.remedy)};
   }
 };
 
@@ -205,12 +209,6 @@ struct JoinStatus {
   IfSet<bool> was_member = {};  // then `joining` is no fault
   IfSet<Problem> problem = {};
   MUSTER_JSON_FIELDS(state, last_error, problem, was_member)
-};
-
-// Why this agent has no place in its cluster.
-struct FaultAnswer {
-  std::string finding, remedy;
-  MUSTER_JSON_FIELDS(finding, remedy)
 };
 
 struct LoopLag {
@@ -297,10 +295,11 @@ struct StatusAnswer {
   IfSet<DnsAnswer> dns;
   IfSet<std::string> zone = {};  // of this member
   IfSet<std::vector<LostZoneAnswer>> lost_zones = {};
+  IfSet<std::vector<FindingAnswer>> findings = {};  // unset: the agent is older than 0.10.1
   MUSTER_JSON_FIELDS(name, id, cluster, version, started, address, api, profile, tolerance_ms,
                      members, view, agreement, health, isolated, probation, ready, notes, warning,
                      join, rejected, loop_lag_ms, traffic, encryption, data_folder, store,
-                     read_socket, fault, remark, dns, zone, lost_zones)
+                     read_socket, fault, remark, dns, zone, lost_zones, findings)
 
   int64_t members_up() const {
     int64_t up = 0;
@@ -312,7 +311,8 @@ struct StatusAnswer {
   // At this moment, all peers have this agent's member list, and the agent is not joining.
   bool agrees() const {
     return agreement.agreeing >= agreement.peers && agreement.differing.empty() &&
-           !agreement.hears_nobody.value_or(false) && join.state != "joining" && !isolated;
+           !agreement.hears_nobody.value_or(false) && join.state != "joining" && !isolated &&
+           !fault;
   }
 };
 
@@ -431,7 +431,8 @@ struct BatchAnswer {
 
 struct RetainedAnswer {
   std::vector<UserEventAnswer> events;
-  MUSTER_JSON_FIELDS(events)
+  IfSet<std::string> warning = {};  // why values may be missing or old
+  MUSTER_JSON_FIELDS(events, warning)
 };
 
 // The request and the answer.
@@ -475,7 +476,9 @@ struct KeysAnswer {
   IfSet<int64_t> gates;    // of a rotation: how many of its three gates are passed
   std::vector<KeysMember> members;
   IfSet<std::vector<std::string>> open;  // what the keys do not protect yet, for people
-  MUSTER_JSON_FIELDS(key, gates, members, open)
+  IfSet<std::vector<MemberReference>> left;
+  IfSet<std::string> left_hint;
+  MUSTER_JSON_FIELDS(key, gates, members, open, left, left_hint)
 };
 
 struct KeysRequest {

@@ -16,6 +16,9 @@ namespace {
 // How long a reader with a cursor waits for an agent that was killed.
 constexpr Duration kWaitForAgent = Duration::Seconds(30);
 
+// Printed events are confirmed together when the stream pauses. Without a pause, after this time.
+constexpr Duration kConfirmEvery = Duration::Seconds(1);
+
 struct EventsOptions {
   std::vector<std::string> types;
   std::string name;   // a glob
@@ -55,6 +58,7 @@ class EventReader {
   void Print(const api::EventAnswer& event, std::string_view line);
   bool RunCommand(const api::EventAnswer& event, std::string_view line);
   bool Confirm();
+  bool ConfirmPrinted() { return confirm_by_.is_never() || Confirm(); }
 
   Context& context_;
   Output& output_;
@@ -62,6 +66,7 @@ class EventReader {
   std::vector<std::string> types_;
   std::optional<Failure> failure_;
   std::string last_id_;  // of the last event that was handled, or of the first `hello`
+  TimePoint confirm_by_ = TimePoint::Never();  // never: no printed event waits for that
   bool has_used_cursor_ = false;
   bool is_unconfirmed_ = false;  // the agent was gone when last_id_ was to be confirmed
   bool has_skipped_ = false;
@@ -72,8 +77,11 @@ std::optional<Failure> EventReader::Read(Duration limit) {
   // A killed agent can have lost the last confirmations, or a new cursor.
   const bool continues = Sequence::FromString(last_id_).has_value();
   if (continues) context_.transport.ContinueAfter(last_id_);
+  context_.transport.OnPause([this] { return ConfirmPrinted(); });
   std::optional<Failure> failure =
       Stream(context_, Path(), limit, [this](std::string_view line) { return Take(line); });
+  context_.transport.OnPause(nullptr);
+  ConfirmPrinted();
   if (!continues || !failure || failure->exit != ExitCode::kNoMatch) return failure;
   return Failure{errors::kEventsLost, "the agent is back, but without its events",
                  "it does not have the event " + last_id_ + ": its data folder is new",
@@ -114,7 +122,11 @@ bool EventReader::Take(std::string_view line) {
     return false;
   }
   last_id_ = event->id;
-  return is_hello || Confirm();
+  if (is_hello) return true;
+  if (!options_.exec.empty()) return Confirm();
+  const TimePoint now = context_.clock.Now();
+  confirm_by_ = std::min(confirm_by_, now + kConfirmEvery);
+  return now < confirm_by_ || Confirm();
 }
 
 void EventReader::Greet(const api::EventAnswer& hello, std::string_view line) {
@@ -177,11 +189,13 @@ bool EventReader::RunCommand(const api::EventAnswer& event, std::string_view lin
 }
 
 bool EventReader::Confirm() {
+  confirm_by_ = TimePoint::Never();
   if (options_.cursor.empty()) return true;
   const Result<api::Response> moved =
       Call(context_, "PUT", "/v1/cursors/" + api::Client::EscapePath(options_.cursor),
            BodyOf(api::CursorPosition{last_id_}));
-  is_unconfirmed_ = !moved.ok() && moved.failure().is_agent_gone;
+  is_unconfirmed_ =
+      !moved.ok() && (moved.failure().is_agent_gone || moved.failure().Is(errors::kAgentStopping));
   if (!moved.ok() && !is_unconfirmed_) failure_ = moved.failure();
   return !failure_;
 }
@@ -218,6 +232,9 @@ Outcome RunEvents(Context& context, const EventsOptions& options) {
   std::optional<TimePoint> back_by;  // set while a killed agent is awaited
   while (true) {
     std::optional<Failure> failure = reader.Read(left);
+    // A restart has cut off the request. The new program takes the next one.
+    const bool is_cut_off = failure && failure->Is(errors::kAgentStopping) && !reader.failure();
+    if (is_cut_off && !options.cursor.empty()) failure = reader.Read(left);
     if (reader.failure()) return *reader.failure();
     if (!failure && !reader.has_skipped()) return ExitCode::kOk;
     if (reader.has_used_cursor()) {
@@ -254,7 +271,7 @@ const CommandText kEventsText = {
   member.leaving, member.left, member.returned, member.updated, member.restarted, member.reaped,
   service.up, service.draining, service.down, conflict, self.health, self.isolated,
   self.probation, self.started, self.stopped, self.paused, self.clock, agreement, store.failed,
-  store.recovered, store.replaced, history.lost, cluster.merged, user, gap, reset
+  store.recovered, store.replaced, history.lost, cluster.merged, cluster.data, user, gap, reset
 The command runs until you interrupt it, or until --timeout. If the agent stops, the exit code is 5.
 A [[handler]] can also name the type 'query', which is not an event: see 'muster query --help'.
 

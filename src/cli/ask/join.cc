@@ -14,6 +14,7 @@
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/common/user_file.h"
 #include "src/member/common/host_facts.h"
+#include "src/member/common/start_failure.h"
 #include "src/member/keys/key_settings.h"
 #include "src/runtime/peer_target.h"
 
@@ -59,6 +60,8 @@ Result<std::vector<std::string>> ReadKeys(const Context& context, const std::str
   }
   const std::string path = member::FromUserFolder(file);
   const member::ActingAsOwner owner(path);  // with sudo, the file is still that of the user
+  const absl::Status named = member::CheckSecretFile("--key-file", file, path);
+  if (!named.ok()) return FailureOf(named);
   const absl::StatusOr<seal::KeyRing> ring = member::ReadKeyFile(path);
   if (!ring.ok()) {
     return Failure(ExitCode::kUsage, Error::Of(ring.status()).During("cannot use the key file"));

@@ -82,6 +82,17 @@ void WarnOfCutOff(Output& output, const api::KeysAnswer& answer) {
   output.Talk("cut off until they get the key file of another member: " + TerminalSafe(names));
 }
 
+void WarnOfLeft(Output& output, const api::KeysAnswer& answer) {
+  if (!answer.left) return;
+  std::string names;
+  for (const api::MemberReference& member : *answer.left) {
+    names += (names.empty() ? "" : ", ") + member.name;
+  }
+  output.Talk("warning: members that left by themselves miss this change: " + TerminalSafe(names) +
+              "\n  A host also leaves when it reboots. With only old keys, it cannot join again." +
+              "\n  try: " + TerminalSafe(answer.left_hint.value_or("")));
+}
+
 Outcome ChangeKeys(Context& context, api::KeysRequest request, const std::string& done) {
   const bool is_forced = request.force.value_or(false);
   const auto answer = Send(context, std::move(request));
@@ -92,6 +103,7 @@ Outcome ChangeKeys(Context& context, api::KeysRequest request, const std::string
     if (laggards.empty()) context.output.DataLine(done + TerminalSafe(key));
   });
   if (is_forced) WarnOfCutOff(context.output, *answer);
+  WarnOfLeft(context.output, *answer);
   if (laggards.empty()) return ExitCode::kOk;
   return Failure{errors::kKeysUnfinished, "some members have not done it", laggards,
                  "fix them, and run the command again"};
@@ -191,6 +203,7 @@ Outcome RunKeysRotate(Context& context, const KeysOptions& options) {
     }
     if (answer->gates.value_or(0) >= kGates) {
       PrintAnswer(output, answer->body, key, [] {});
+      WarnOfLeft(output, *answer);
       return ExitCode::kOk;
     }
     if (const std::string laggards = Laggards(*answer, options.force); !laggards.empty()) {
@@ -224,7 +237,10 @@ Outcome RunKeysReplace(Context& context, const KeysOptions& options) {
   PrintAnswer(output, answer->body, answer->key.value_or(""), [&] {
     if (is_done) output.Data(ReplacedText(*answer));
   });
-  if (is_done) return ExitCode::kOk;
+  if (is_done) {
+    WarnOfLeft(output, *answer);
+    return ExitCode::kOk;
+  }
   return Failure{errors::kLeakedKeyWorks,
                  "this agent has the new key, but the leaked key still works",
                  Laggards(*answer, false),
@@ -297,6 +313,9 @@ it and stops. Run it again, on any host, to continue.
 
 Failed members can come back with the old key. So the rotation does not begin while members are
 missing. Start them, or remove them with 'muster force-leave'.
+
+A member that left by itself does not stop the rotation, but it may only be rebooting. The command
+names it, and says how it gets the new key.
 
 Do not use this after a key has leaked: the thief can be a member, and would get the new key too.
 Use 'muster keys replace' instead.

@@ -275,10 +275,11 @@ CommandDef MembersCommand() {
       kMembersText,
       values,
       {{"NAME-GLOB", "", "", &values->glob},
-       {"--status", "LIST",
-        "only members with this status: alive (includes suspect), alive! (without suspect), "
-        "suspect, away, failed, leaving or left; separate several with commas",
-        &values->status},
+       AddingUp(
+           {"--status", "LIST",
+            "only members with this status: alive (includes suspect), alive! (without suspect), "
+            "suspect, away, failed, leaving or left; separate several with commas",
+            &values->status}),
        {"--tag", "K=REGEX",
         "only members whose tag K fully matches REGEX; if repeated, all must match", &values->tags},
        {"--sort", "ORDER", "status (default), name, address, since (latest first) or rtt",

@@ -1,4 +1,5 @@
 #include <cstdlib>
+#include <memory>
 #include <string>
 
 #include "src/api/schema/schema.h"
@@ -70,10 +71,12 @@ void TellOfNewCluster(Output& output, const api::StatusAnswer& before,
 }
 
 Result<Answer<api::RestartAnswer>> ReplaceProgram(Context& context, const api::StatusAnswer& before,
-                                                  bool awaits_cluster) {
+                                                  bool awaits_cluster,
+                                                  const std::string& restore = "") {
   // An agent with a new cluster has forgotten its peers, so ask now.
   const std::string peer = AddressOfPeer(context, before);
-  auto answer = Ask<api::RestartAnswer>(context, "POST", "/v1/restart");
+  auto answer = Ask<api::RestartAnswer>(context, "POST",
+                                        WithQuery("/v1/restart", {{"restore", restore}}, {}));
   if (!answer.ok()) return ExplainFailedStart(answer.failure());
   const TimePoint deadline = context.clock.Now() + kBackWithin;
   for (;; context.clock.Pause(kLookForReturnEvery)) {
@@ -109,10 +112,14 @@ Outcome RunReload(Context& context) {
   return ExitCode::kOk;
 }
 
-Outcome RunRestart(Context& context) {
+struct RestartOptions {
+  std::string restore;
+};
+
+Outcome RunRestart(Context& context, const RestartOptions& options) {
   const auto before = Ask<api::StatusAnswer>(context, "GET", kStatusPath);
   if (!before.ok()) return before.failure();
-  const auto answer = ReplaceProgram(context, *before, before->members_up() > 1);
+  const auto answer = ReplaceProgram(context, *before, before->members_up() > 1, options.restore);
   if (!answer.ok()) return answer.failure();
   PrintAnswer(context.output, answer->body, "", [&] {
     context.output.DataLine("restarted: muster " + TerminalSafe(answer->version) + ", process " +
@@ -155,6 +162,15 @@ Result<Answer<api::RestartAnswer>> RestartAgent(Context& context) {
 
 CommandDef ReloadCommand() { return {kReloadText, RunReload}; }
 
-CommandDef RestartCommand() { return {kRestartText, RunRestart}; }
+CommandDef RestartCommand() {
+  const auto values = std::make_shared<RestartOptions>();
+  return {kRestartText,
+          values,
+          {{"--restore", "CLUSTER",
+            "use the events, values and cursors again that were set aside when this host left that "
+            "cluster; the present members get them",
+            &values->restore}},
+          RunRestart};
+}
 
 }  // namespace muster::cli

@@ -180,7 +180,7 @@ Outcome RunSend(Context& context, const SendOptions& options) {
     return Failure{errors::kNoReceipts, receipts,
                    "a member without a receipt may have the event, or get it later",
                    "use a longer --timeout; 'muster reachability' names broken links, and 'muster "
-                   "doctor' finds a NAT or mixed IP versions"};
+                   "doctor' tests the network"};
   }
   context.output.Talk(TerminalSafe(receipts));
   return ExitCode::kOk;

@@ -247,9 +247,10 @@ CommandDef ServicesCommand() {
       kServicesText,
       values,
       {{"NAME-GLOB", "", "", &values->glob},
-       {"--status", "STATES",
-        "only services with this status: up, draining or down; separate several with commas",
-        &values->status},
+       AddingUp(
+           {"--status", "STATES",
+            "only services with this status: up, draining or down; separate several with commas",
+            &values->status}),
        {"--tag", "K=REGEX",
         "only services whose tag K fully matches REGEX; if repeated, all must match",
         &values->tags},

@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "src/api/schema/schema.h"
 #include "src/cli/ask/commands.h"
+#include "src/cli/ask/older_findings.h"
 #include "src/cli/ask/query_rules.h"
 #include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
@@ -98,17 +99,6 @@ std::vector<std::string> FormatStrangers(const api::EncryptionAnswer& encryption
 }
 
 // What a note means for this agent.
-std::string ExplainStatus(const std::string& note) {
-  if (note == "no udp") {
-    return "no udp: UDP packets to or from this host are lost, TCP works; let UDP through to the "
-           "port of each member";
-  }
-  if (note == "partly reachable") {
-    return "partly reachable: some members cannot reach this host; look at 'muster reachability'";
-  }
-  return TerminalSafe(note);
-}
-
 std::string DataFolder(const api::DataFolderAnswer& folder, int64_t now_us) {
   return "failing for " + FormatSince(folder.since, now_us) + ": " + TerminalSafe(folder.error);
 }
@@ -180,7 +170,10 @@ std::string RenderStatus(const api::StatusAnswer& status, int64_t now_us, const 
                  status.isolated ? Paint::kBad : Paint::kNone);
   if (status.probation) table.AddField("Probation", "yes", Paint::kBad);
   for (const std::string& note : status.notes)
-    table.AddField("Note", ExplainStatus(note), Paint::kWarning);
+    table.AddField("Note", TerminalSafe(ExplainNote(note)), Paint::kWarning);
+  if (status.fault && !status.isolated && status.join.state != "joining") {
+    table.AddField("Finding", status.fault->finding, Paint::kBad);
+  }
   table.AddField("Health",
                  std::to_string(status.health) + (status.health == 0 ? " (good)" : " (0 is good)"),
                  status.health == 0 ? Paint::kNone : Paint::kWarning);
@@ -208,52 +201,18 @@ std::string RenderStatus(const api::StatusAnswer& status, int64_t now_us, const 
   return table.Render(output);
 }
 
-// What is wrong with the agent; empty if nothing is.
-std::string Problems(const api::StatusAnswer& status, int64_t now_us) {
-  std::vector<std::string> problems;
-  // Agents before 0.5.0 name no fault.
-  if (status.fault) {
-    problems.push_back(status.fault->finding);
-  } else if (status.isolated) {
-    problems.push_back("isolated: no other member answers");
-  }
-  if (status.probation) {
-    problems.push_back(
-        "on probation: the others report this agent as failed, because it lost too many packets or "
-        "failed repeatedly; it returns when its network has been good for a while");
-  }
-  if (!status.ready) problems.push_back("not ready");
-  for (const std::string& note : status.notes) problems.push_back(ExplainStatus(note));
-  if (status.join.state == "joining" && !status.fault && !status.join.was_member) {
-    problems.push_back("still joining" +
-                       (status.join.last_error.empty() ? "" : ": " + status.join.last_error));
-  }
-  if (status.agreement.agreeing < status.agreement.peers)
-    problems.push_back(Agreement(status.agreement, now_us));
-  return absl::StrJoin(problems, "; ");
-}
-
-// For the first of the problems. A command that it names must be able to see that problem.
-std::string RemedyOf(const api::StatusAnswer& status) {
-  if (status.fault) return status.fault->remedy;
-  if (status.isolated) return "check the network of this host; 'muster doctor' tests it";
-  if (status.probation) {
-    return "check the load and the network of this host; on another host, 'muster why " +
-           status.name + "' has the evidence";
-  }
-  if (std::ranges::count(status.notes, "no udp") > 0) {
-    return "let UDP through to " + status.address + ", and from it; 'muster doctor' tests that";
-  }
-  if (!status.notes.empty()) return "'muster reachability' on this host names the broken links";
+// What is wrong with the agent, the likeliest cause first.
+std::vector<api::FindingAnswer> Problems(const api::StatusAnswer& status, int64_t now_us) {
+  std::vector<api::FindingAnswer> problems =
+      status.findings ? *status.findings
+                      : FindingsOfOlderAgent(status, Agreement(status.agreement, now_us));
   if (!status.ready) {
-    return "look at 'muster members': fewer than --min-members are up, or this one is away or "
-           "leaving";
+    problems.insert(problems.begin() + (problems.empty() ? 0 : 1),
+                    {"", "not ready",
+                     "look at 'muster members': fewer than --min-members are up, or this one is "
+                     "away or leaving"});
   }
-  if (status.join.state == "joining") {
-    return status.join.problem ? std::string(status.join.problem->hint)
-                               : std::string("'muster doctor' says why it has not joined");
-  }
-  return "compare 'muster members' on this host and on the peers that do not agree";
+  return problems;
 }
 
 std::string Standing(const api::StatusAnswer& status, int64_t now_us) {
@@ -296,7 +255,7 @@ Outcome RunStatus(Context& context, const StatusOptions& options) {
   const auto status = Ask<api::StatusAnswer>(context, "GET", kStatusPath);
   if (!status.ok()) return status.failure();
   const int64_t now_us = context.clock.UnixMicros();
-  const std::string problems = Problems(*status, now_us);
+  const std::vector<api::FindingAnswer> problems = Problems(*status, now_us);
 
   PrintAnswer(output, status->body, status->name, [&] {
     if (!options.check) {
@@ -306,8 +265,10 @@ Outcome RunStatus(Context& context, const StatusOptions& options) {
     }
   });
   if (!options.check || problems.empty()) return ExitCode::kOk;
+  std::string text;
+  for (const api::FindingAnswer& each : problems) text += (text.empty() ? "" : "; ") + each.finding;
   return Failure{errors::kAgentHasProblem, "the agent '" + status->name + "' has a problem",
-                 problems + Notes(*status, now_us), RemedyOf(*status)};
+                 text + Notes(*status, now_us), problems[0].remedy};
 }
 
 const CommandText kStatusText = {"status", "",
@@ -320,6 +281,7 @@ const CommandText kStatusText = {"status", "",
                                  R"(--check passes if:
   - the agent is ready, and has joined or is the first of its cluster
   - it is not isolated and not on probation
+  - within 15 s, a member has reached it, and peers have confirmed its members, services and events
   - no peer has had a different member list for 15 s
 Some problems are reported, but do not fail the check: a lost zone, a failing datastore, members
 that do not encrypt, and hosts that contact it with a different key.

@@ -136,6 +136,7 @@ const CommandText kWhyText = {
   LAST ANSWER     when it last answered that member
   UDP, TCP        probes without an answer, and what came back. TCP 'refused' means that the host
                   is up, but its agent is not. 'accepted, then silent' means that the agent hangs.
+                  A firewall can refuse, too, and a proxy can accept for a host that is down.
   THROUGH OTHERS  members that probed it on behalf of that member
   OTHERS SAY      what the other members answered when they were asked
 Times are in UTC. The changes survive a restart of this agent. The command asks all members for

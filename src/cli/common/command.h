@@ -59,6 +59,7 @@ struct OptionDef {
   std::variant<bool*, std::string*, std::vector<std::string>*, Setter> target;
   Layers layers = Layers::kNone;
   bool required = false;
+  bool adds_up = false;  // repeated values reach the target as one text, with commas
 
   bool is_positional() const { return !flags.starts_with('-'); }
   bool is_list() const { return std::holds_alternative<std::vector<std::string>*>(target); }
@@ -71,6 +72,11 @@ struct OptionDef {
 template <typename Target>
 OptionDef Required(const char* name, Target* target) {
   return {name, "", "", target, Layers::kNone, true};
+}
+
+inline OptionDef AddingUp(OptionDef def) {
+  def.adds_up = true;
+  return def;
 }
 
 // Finds the agent.

@@ -39,6 +39,8 @@ class Transport {
   virtual std::optional<Failure> Connect() { return std::nullopt; }
   // Later streams begin after the event with this id.
   virtual void ContinueAfter(const std::string& /*id*/) {}
+  // For later streams, as api::Client::set_on_pause. The function can use Call().
+  virtual void OnPause(const std::function<bool()>& /*on_pause*/) {}
   virtual const std::string& url() const = 0;
   virtual absl::StatusOr<api::Response> Call(std::string_view method, std::string_view path,
                                              std::string_view body, Duration timeout) = 0;

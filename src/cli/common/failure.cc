@@ -2,6 +2,7 @@
 
 #include "src/api/schema/json.h"
 #include "src/base/error.h"
+#include "src/base/secret_text.h"
 #include "src/cli/common/terminal_text.h"
 
 namespace muster::cli {
@@ -51,14 +52,14 @@ std::string FormatFailure(const Failure& failure) {
   if (!failure.fact.empty()) text += "  " + TerminalSafe(failure.fact) + "\n";
   if (!failure.remedy.empty()) text += "  try: " + TerminalSafe(failure.remedy) + "\n";
   if (!failure.note.empty()) text += "  " + TerminalSafe(failure.note) + "\n";
-  return text;
+  return HideSecrets(text);
 }
 
 std::string FailureJson(const Failure& failure) {
   const api::Json error = {{"cause", failure.code},
-                           {"message", failure.what},
-                           {"fact", failure.fact},
-                           {"hint", failure.remedy}};
+                           {"message", HideSecrets(failure.what)},
+                           {"fact", HideSecrets(failure.fact)},
+                           {"hint", HideSecrets(failure.remedy)}};
   // Only ASCII, because standard error is often a terminal.
   return api::Json{{"error", error}}.dump(-1, ' ', true, api::Json::error_handler_t::replace);
 }

@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "src/api/schema/json.h"
+#include "src/base/secret_text.h"
 #include "src/cli/common/terminal_text.h"
 
 namespace muster::cli {
@@ -171,11 +172,11 @@ void Output::Data(std::string_view text) {
 void Output::DataLine(std::string_view line) { Data(WithLineEnd(line)); }
 
 void Output::Talk(std::string_view line) {
-  if (!options_.quiet) writer_(Stream::kTalk, WithLineEnd(line));
+  if (!options_.quiet) writer_(Stream::kTalk, WithLineEnd(HideSecrets(line)));
 }
 
 void Output::Detail(std::string_view line) {
-  if (options_.verbose) writer_(Stream::kTalk, WithLineEnd(line));
+  if (options_.verbose) writer_(Stream::kTalk, WithLineEnd(HideSecrets(line)));
 }
 
 void Output::Warn(std::string_view warning) {

@@ -76,7 +76,7 @@ void Delivery::Take(std::string text, std::vector<Instance> instances) {
 bool Delivery::Run() {
   if (!has_list_) return false;
   const bool has_haproxy_all =
-      haproxy_ && haproxy_problem_.Note(haproxy_->Update(options_.service, instances_));
+      haproxy_ && haproxy_problem_.Note(haproxy_->UpdateAll(options_.service, instances_));
   if (context_.clock.Now() >= next_look_) {
     const Result<bool> changed = Write();
     const bool is_urgent = !changed.ok() && options_.check.empty();

@@ -226,7 +226,7 @@ Result<std::string> Feed::Render(const std::vector<Instance>& up) {
   if (options_.kind == "nginx") return NginxServers(up);
   if (options_.kind == "hosts") return RenderHosts(up);
   if (options_.kind == "haproxy") {
-    return HaproxyBackend(options_.service, up, !options_.haproxy_socket.empty());
+    return HaproxyBackends(options_.service, up, !options_.haproxy_socket.empty());
   }
   // The same answer as for Prometheus itself.
   const std::string path = WithQuery(
@@ -278,7 +278,7 @@ std::optional<Failure> CheckFeed(const FeedOptions& options) {
   }
   if (kind == "haproxy" && options.service.find_first_of("*?[") != std::string::npos) {
     return Failure{errors::kBadUsage, "haproxy needs the name of one service",
-                   "its backend gets this name", "run 'muster feed' for each service"};
+                   "its backend gets this name", "repeat --service for each service"};
   }
   if (!options.haproxy_socket.empty() && kind != "haproxy") {
     return Failure{errors::kBadUsage, "--haproxy-socket is only for haproxy", "",
@@ -368,8 +368,9 @@ CommandDef FeedCommand() {
       kFeedText,
       values,
       {Required("KIND", &values->kind),
-       {"--service", "NAME", "the service; except for haproxy, also a glob such as 'web-*'",
-        &values->service, Layers::kNone, true},
+       AddingUp({"--service", "NAME",
+                 "the service; repeat it for more; except for haproxy, also a glob such as 'web-*'",
+                 &values->service, Layers::kNone, true}),
        {"--to", "FILE", "the file to write; '-' is standard output", &values->to},
        {"--tag", "K=REGEX",
         "only instances whose tag K fully matches REGEX; if repeated, all must match",

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_split.h"
 #include "src/cli/common/terminal_text.h"
 
 namespace muster::cli {
@@ -72,6 +73,30 @@ std::string HaproxyBackend(const std::string& service, const std::vector<Instanc
             std::to_string(count + std::max(count, kSpareSlotsMin)) + " 0.0.0.0:80 disabled\n";
   }
   return text;
+}
+
+std::string HaproxyBackends(const std::string& services, const std::vector<Instance>& instances,
+                            bool has_slots) {
+  std::string text = kHead;
+  const size_t head = text.size();
+  for (const auto& [service, own] : ByBackend(services, instances)) {
+    text += HaproxyBackend(service, own, has_slots).substr(head);
+  }
+  return text;
+}
+
+std::map<std::string, std::vector<Instance>> ByBackend(const std::string& services,
+                                                       const std::vector<Instance>& instances) {
+  std::map<std::string, std::vector<Instance>> backends;
+  const std::set<std::string> names = absl::StrSplit(services, ',');
+  for (const std::string& name : names) {
+    std::vector<Instance>& own = backends[name];
+    for (const Instance& each : instances) {
+      const std::string with_port = each.service + ":" + std::to_string(each.address.port());
+      if (name == each.service || name == with_port) own.push_back(each);
+    }
+  }
+  return backends;
 }
 
 std::string HostsLines(

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -41,6 +42,12 @@ std::string NginxServers(const std::vector<Instance>& instances);
 // and there are spare ones, so that a running HAProxy can take other instances without a reload.
 std::string HaproxyBackend(const std::string& service, const std::vector<Instance>& instances,
                            bool has_slots);
+// The same for each of `services`, which has commas between them.
+std::string HaproxyBackends(const std::string& services, const std::vector<Instance>& instances,
+                            bool has_slots);
+// The instances of each of `services`, also of those that have none.
+std::map<std::string, std::vector<Instance>> ByBackend(const std::string& services,
+                                                       const std::vector<Instance>& instances);
 
 // "IP MEMBER SERVICE..." for each address, with the names that `admit` accepts. The own address of
 // a service does not get the name of its member.

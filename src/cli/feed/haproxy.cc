@@ -221,6 +221,16 @@ Result<std::string> HaproxySocket::Ask(const std::string& command) const {
   return answer;
 }
 
+std::optional<Failure> HaproxySocket::UpdateAll(const std::string& services,
+                                                const std::vector<Instance>& instances) {
+  std::optional<Failure> first;
+  for (const auto& [backend, own] : ByBackend(services, instances)) {
+    const std::optional<Failure> failure = Update(backend, own);
+    if (!first) first = failure;
+  }
+  return first;
+}
+
 std::optional<Failure> HaproxySocket::Update(const std::string& backend,
                                              const std::vector<Instance>& instances) {
   const Result<std::string> state = Ask("show servers state " + backend);
@@ -235,7 +245,7 @@ std::optional<Failure> HaproxySocket::Update(const std::string& backend,
         "give it a backend '" + backend + "' with 'server-template " + backend +
             " 1-20 0.0.0.0:80 disabled'"};
   }
-  for (const HaproxyServer& slot : holds_.Mark(&slots, instances)) {
+  for (const HaproxyServer& slot : holds_[backend].Mark(&slots, instances)) {
     const std::string name = TerminalSafe(backend + "/" + slot.name);
     output_->Talk(name + " (" + slot.address.ToString() + ") was set to '" + WordOf(slot.state) +
                   "' in HAProxy, and stays that way until: set server " + name + " state ready");
@@ -244,7 +254,7 @@ std::optional<Failure> HaproxySocket::Update(const std::string& backend,
   for (const std::string& command : plan.commands) {
     const Result<std::string> answer = Ask(command);
     if (answer.ok() && IsDone(Trim(*answer))) continue;
-    holds_.Disown(SlotOf(command));
+    holds_[backend].Disown(SlotOf(command));
     if (!answer.ok()) return answer.failure();
     return Failure{errors::kHaproxyRefuses, "HAProxy refused '" + command + "'",
                    std::string(Trim(*answer)), RemedyFor(*answer, backend)};

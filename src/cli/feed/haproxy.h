@@ -65,11 +65,14 @@ class HaproxySocket {
   // Brings the servers of `backend` in step with the instances. It compares them with what HAProxy
   // has now, so it also works after a restart of HAProxy. Fails if some instance has no server.
   std::optional<Failure> Update(const std::string& backend, const std::vector<Instance>& instances);
+  // The same for each of `services`, which has commas between them.
+  std::optional<Failure> UpdateAll(const std::string& services,
+                                   const std::vector<Instance>& instances);
 
  private:
   std::string path_;
   Output* output_;
-  OperatorHolds holds_;
+  std::map<std::string, OperatorHolds> holds_;  // by backend
 };
 
 }  // namespace muster::cli

@@ -46,6 +46,8 @@ struct Plan {
   // restarts, and a program needs time to start.
   Duration warn_without_agent_after = Duration::Seconds(1);
   Duration warn_without_answer_after = Duration::Seconds(5);
+  // The program has ended. Nobody wants to wait for an agent that hangs.
+  Duration last_word_for = Duration::Millis(500);
 };
 
 // Checks all options. The agent could refuse a wrong service only after its program has started.

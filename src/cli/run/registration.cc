@@ -16,8 +16,6 @@ namespace {
 constexpr uint64_t kRetryMs = 200;
 // For an answer of the agent, except the one that holds the service.
 constexpr Duration kAnswerFor = Duration::Seconds(2);
-// The program has ended. Nobody wants to wait for an agent that hangs.
-constexpr Duration kLastWordFor = Duration::Millis(500);
 // The agent can read a request after it has lost our connection. Then it must not register the
 // service again, for ever.
 constexpr char kUpdate[] = "?update=1";
@@ -205,7 +203,7 @@ void Registration::End(const std::string& reason) {
   client_->Send({.method = "PUT",
                  .path = path_ + kUpdate,
                  .body = BodyOf(RequestFor(*plan_, {"down", reason})),
-                 .timeout = kLastWordFor,
+                 .timeout = plan_->last_word_for,
                  .done = [this](const absl::StatusOr<api::Response>&) { client_->Close(); }});
 }
 

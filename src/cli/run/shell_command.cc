@@ -7,9 +7,13 @@
 
 #include <cstdlib>
 #include <ctime>
+#include <string>
+#include <vector>
 
+#include "src/base/strings.h"
 #include "src/runtime/loop/clock.h"
 #include "src/runtime/programs/descriptors.h"
+#include "src/runtime/programs/environment.h"
 #include "src/runtime/programs/lifeline.h"
 #include "src/runtime/programs/program_run.h"
 
@@ -73,6 +77,9 @@ class TerminalLoan {
   if (output >= 0) dup2(output, STDOUT_FILENO);
   // What the command leaves running must not hold a pipe or a lock of our caller.
   close_range(STDERR_FILENO + 1, ~0U, 0);
+  const std::vector<std::string> inherited = runtime::EnvironmentOfCommands();
+  std::vector<char*> variables = PointersTo(inherited);
+  environ = variables.data();
   for (const auto& [name, value] : command.variables) setenv(name.c_str(), value.c_str(), 1);
   // If our parent ignores these, the command would get errors from the terminal, and no loan.
   signal(SIGTTIN, SIG_DFL);

@@ -12,6 +12,7 @@
 #include "src/agent/start/settings.h"
 #include "src/api/schema/json.h"
 #include "src/base/error_codes.h"
+#include "src/base/secret_text.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/settings/agent_options.h"
 #include "src/cli/settings/config_file.h"
@@ -47,8 +48,9 @@ Setting SettingOf(const OptionDef& def, const agent::Config& config) {
     setting.value = **list;
     if (!(*list)->empty()) value = ToToml(**list);
   } else if (auto* const text = std::get_if<std::string*>(&def.target)) {
-    setting.value = **text;
-    if (!(*text)->empty()) value = ToToml(**text);
+    const std::string shown = setting.key == "name" ? **text : HideSecrets(**text);
+    setting.value = shown;
+    if (!shown.empty()) value = ToToml(shown);
   }
   if (!value.empty()) setting.toml = setting.key + " = " + value;
   return setting;
@@ -204,12 +206,14 @@ ExitCode RunConfigCheck(Output& output, const SettingsOptions& options,
     Json list = Json::array();
     for (const Failure& problem : problems) {
       list.push_back({{"cause", problem.code},
-                      {"message", problem.what},
-                      {"fact", problem.fact},
-                      {"hint", problem.remedy}});
+                      {"message", HideSecrets(problem.what)},
+                      {"fact", HideSecrets(problem.fact)},
+                      {"hint", HideSecrets(problem.remedy)}});
     }
-    output.DataLine(api::DumpJson(
-        {{"valid", problems.empty()}, {"problems", list}, {"warnings", prepared.warnings}}));
+    Json warnings = Json::array();
+    for (const std::string& warning : prepared.warnings) warnings.push_back(HideSecrets(warning));
+    output.DataLine(
+        api::DumpJson({{"valid", problems.empty()}, {"problems", list}, {"warnings", warnings}}));
     return exit;
   }
   for (const Failure& problem : problems) output.Fail(problem);
@@ -273,7 +277,7 @@ const CommandText kConfigShowText = {
 )",
     R"(Takes the flags of 'muster agent', including those from the environment and from --config.
 The output is a config file with all defaults filled in. Options that are off are left out.
-Passwords are hidden.
+Passwords are hidden, and so are values that look like a key.
 
 With --origin, each line ends with 'flag', 'environment NAME', 'file FILE, line N' or 'default'.
 )"};

@@ -50,7 +50,7 @@ std::string ChangeOf(const api::EventAnswer& event) {
   for (const std::string& name : event.by.value_or(std::vector<std::string>())) {
     text += std::exchange(separator, ", ") + name;
   }
-  const std::string reason = event.reason.value_or("");
+  const std::string reason = event.detail.value_or(event.reason.value_or(""));
   text += (text.empty() || reason.empty() ? "" : ": ") + reason;
   return text + (event.unconfirmed.value_or(false) ? " (unconfirmed)" : "");
 }
@@ -72,7 +72,7 @@ std::string DetailOfEvent(const api::EventAnswer& event, std::string_view line) 
     return DetailOfUserEvent(
         api::ReadAnswer<api::UserEventAnswer>(line).value_or(api::UserEventAnswer()));
   }
-  if (event.detail) return *event.detail;
+  if (event.detail && !event.to) return *event.detail;
   if (event.agreeing) return *event.agreeing ? "all peers agree" : "some peers differ";
   if (event.isolated) return *event.isolated ? "hears nobody" : "hears others again";
   if (event.probation) {

@@ -16,14 +16,18 @@ using api::EventAnswer;
 
 // Changes within this time can belong together.
 constexpr int64_t kTogetherUs = 5'000'000;
-// After its start, an agent finds the other members within this time.
+// Before 0.10.1, events do not say `known`. Then a join so soon after a start is taken for one.
 constexpr int64_t kArrivalUs = 30'000'000;
 
 std::string ExplainIncident(const EventAnswer& event) {
+  if (event.type == "member.failed" && event.detail) return *event.detail;
   const std::string reason = event.reason.value_or("");
   static const std::map<std::string, std::string> kMeanings = {
-      {"process gone", "its agent is gone: the host answers, but refuses connections"},
-      {"process frozen", "its agent is frozen: the host accepts connections, but nobody answers"},
+      {"process gone",
+       "its agent is gone, or a firewall rejects its port: connections are refused"},
+      {"process frozen",
+       "its agent is frozen, or a proxy hides that the host is down: connections are accepted, but "
+       "nobody answers"},
       {"host unreachable", "the host is down, or cut off from the network"},
       {"lossy", "its network lost 40 % of the packets or more"},
       {"flapping", "it failed again soon after its return"},
@@ -248,9 +252,9 @@ void Finder::Leave(const EventAnswer& event) {
 void Finder::Joined(const EventAnswer& event) {
   Return(event);
   // After a restart, this agent meets all members again.
-  if (!present_.insert(event.member->id).second) return;
-  if (start_ && now_us_ - found_[*start_].end_us < kArrivalUs) return;  // it found them
-  Add(event, "joined", "");
+  const bool was_seen = !present_.insert(event.member->id).second;
+  const bool is_after_start = start_ && now_us_ - found_[*start_].end_us < kArrivalUs;
+  if (!event.known.value_or(was_seen || is_after_start)) Add(event, "joined", "");
 }
 
 void Finder::Started(const EventAnswer& event) {
@@ -359,7 +363,7 @@ void Finder::TakeSelf(const EventAnswer& event, const std::string& type) {
     incident.begin_us = api::ParseTime(event.last_ran.value_or("")).value_or(now_us_);
     Toggle(event, false, "", "");
   } else if (type == "self.clock" || type == "history.lost" || type == "store.replaced" ||
-             type == "cluster.merged") {
+             type.starts_with("cluster.")) {
     Find(type + event.id, now_us_, "", event.reason.value_or(event.detail.value_or("")));
   }
 }

@@ -7,7 +7,7 @@
 namespace muster::cli {
 namespace {
 
-// After its start, an agent has met the members again within this time.
+// Before 0.10.1, events do not say `known`. Then a join so soon after a start is taken for one.
 constexpr int64_t kMeetingUs = 30'000'000;
 
 std::string ZoneIn(const api::StringMap& tags) {
@@ -59,7 +59,7 @@ void ZoneReplay::Rewind(const std::vector<api::EventAnswer>& events,
     if (!IsAboutStatus(event)) continue;
     std::string before = event.from.value_or("");
     // It is new only to this run of the agent.
-    if (before.empty() && time_us < meets_until_us) before = "alive";
+    if (before.empty() && event.known.value_or(time_us < meets_until_us)) before = "alive";
     list_.try_emplace(event.member->id, Entry{ZoneIn(event.member->tags), before, "", 0, ""});
   }
   for (const api::MemberAnswer& member : members) {

@@ -69,7 +69,11 @@ QueryRef OpenQuery::Stamp(Member* member, Stage stage, Duration hop_time) {
   const TimePoint now = tools_.turn.now;
   const Duration longest = std::min((until_ - began_) / kTriesMin, kWaitMax);
   const Duration doubled = hop_time * (int64_t{1} << member->silences);
-  if (doubled < longest) ++member->silences;
+  if (doubled < longest) {
+    ++member->silences;
+  } else if (member->stamp != 0 && member->so_far == Status::kSilent) {
+    tools_.turn.out.Insist(tools_.view.Find(member->id)->attributes().address);
+  }
   Enter(stage, member);
   due_.Set(IndexOf(member), now + std::max(hop_time, std::min(doubled, longest)));
   member->stamp = static_cast<uint64_t>((now - began_).micros()) + 1;
@@ -110,7 +114,10 @@ OpenQuery::Member* OpenQuery::Hear(const HostId& from, const QueryRef& ref) {
       std::lower_bound(members_.begin(), members_.end(), from,
                        [](const Member& member, const HostId& id) { return member.id < id; });
   if (found == members_.end() || found->id != from || found->boot == 0) return nullptr;
-  if (ref.stamp != 0 && ref.stamp <= found->stamp) {
+  const MemberView* member = tools_.view.Find(from);
+  // A stream that loses packets delivers old requests late. That is no round trip.
+  if (ref.stamp != 0 && ref.stamp <= found->stamp &&
+      (member == nullptr || !tools_.turn.out.IsCopyingTo(member->attributes().address))) {
     const TimePoint sent = began_ + Duration::Micros(static_cast<int64_t>(ref.stamp - 1));
     mailer_.AddRoundTrip(from, tools_.turn.now - sent);
   }

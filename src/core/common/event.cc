@@ -18,6 +18,7 @@ void Event::AddTo(Digest* digest) const {
   digest->Add(incarnation.raw());
   digest->Add(by);
   digest->Add(static_cast<uint64_t>(reason));
+  if (has_foreign_listener) digest->Add(uint64_t{1});
   digest->Add(version);
   digest->Add(batch);
   digest->Add(value);

@@ -64,8 +64,9 @@ struct Event {
   Incarnation incarnation;
   uint32_t by = 0;  // first 32 bits of the accuser's id; 0: nobody
   wire::Reason reason = wire::Reason::kNone;
-  uint64_t version = 0;  // Showing::version after the change
-  uint64_t batch = 0;    // users see changes with the same number as one; 0: no change
+  bool has_foreign_listener = false;  // wire::kForeignListener
+  uint64_t version = 0;               // Showing::version after the change
+  uint64_t batch = 0;                 // users see changes with the same number as one; 0: no change
   uint64_t value = 0;
   uint64_t asked = 0;
   uint64_t request = 0;  // the id that the command returned

@@ -22,9 +22,9 @@ enum class ProbeKind : uint8_t {
   kOwnPath,    // to a member that is not suspected: its answer proves that our own path works
   kUser,       // for a user's command
   kDoor,       // to the member whose name or address a joiner claims; on all paths at once
-  kJoiner,     // to the address that a joiner advertises
+  kJoiner,     // to the address that the other side of a join advertises
   kConfirm,    // others claim a far higher epoch for the target; only its own answer is believed
-  kHeal,       // to a failed member's address; direct only
+  kHeal,       // to a failed member's address; without relays
 };
 
 // Probes that measure how many packets their target loses.

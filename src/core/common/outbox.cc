@@ -76,19 +76,32 @@ size_t Outbox::Room() {
   return room > pieces_.size() ? room - pieces_.size() : 0;
 }
 
-uint32_t Outbox::Send(const Address& to, bool is_probe) {
-  Stamp();
+void Outbox::TakeSequence() {
   if (++sequence_ == 0) ++sequence_;  // 0 means "no probe" to hosts
   packet_.sequence = sequence_;
-  const StreamId detour = detour_ == nullptr || wire::IsProbe(packet_.type) ? 0 : detour_->To(to);
+}
+
+uint32_t Outbox::Send(const Address& to, bool is_probe) {
+  if (detour_ == nullptr || wire::IsProbe(packet_.type)) return SendDatagram(to, is_probe);
+  StreamId detour = detour_->To(to);
   if (detour != 0) {
-    SendOver(detour);
-    return sequence_;
+    TakeSequence();
+  } else {
+    SendDatagram(to);
+    detour = detour_->CopyTo(to);
   }
+  if (detour != 0) SendOver(detour);
+  return sequence_;
+}
+
+uint32_t Outbox::SendDatagram(const Address& to, bool is_probe) {
+  Stamp();
+  TakeSequence();
   if (labels_ != nullptr) labels_->Label(&to, &packet_);
   const size_t size = codec_.EncodePacket(packet_, pieces_, &effects_->arena());
   MUSTER_CHECK(size <= datagram_max_);
-  effects_->AddDatagram(to, size, is_probe ? sequence_ : 0, packet_.target_prefix);
+  effects_->AddDatagram(detour_ == nullptr ? to : detour_->DatagramTo(to), size,
+                        is_probe ? sequence_ : 0, packet_.target_prefix);
   ++stats_->packets_out;
   ++stats_->packets_out_by_type[static_cast<size_t>(packet_.type)];
   stats_->bytes_out += size;
@@ -108,11 +121,11 @@ void Outbox::SendOver(StreamId stream, uint8_t part, std::string_view body) {
   wire::Packet& packet = Draft(wire::PacketType::kPart);
   packet.part = part;
   packet.body = body;
-  Stamp();
   SendOver(stream);
 }
 
 void Outbox::SendOver(StreamId stream) {
+  Stamp();
   wire::StreamMessage frame;
   frame.type = wire::StreamType::kPacket;
   packet_.for_run = packet_.from_run = 0;

@@ -21,6 +21,12 @@ class Detour {
   virtual ~Detour() = default;
   // The stream that leads to `to`. 0: datagrams reach it.
   virtual StreamId To(const Address& to) = 0;
+  // The stream for a copy of a datagram that may not reach `to`. 0: it needs none.
+  virtual StreamId CopyTo(const Address& to) = 0;
+  virtual bool IsCopyingTo(const Address& to) const = 0;  // such a stream was used lately
+  virtual void Insist(const Address& to) = 0;
+  // Where a datagram for `to` has to go.
+  virtual const Address& DatagramTo(const Address& to) const = 0;
 };
 
 // Says which run of its receiver a packet is for.
@@ -67,6 +73,18 @@ class Outbox {
   // Sends the draft; returns its sequence number.
   uint32_t Send(const Address& to, bool is_probe = false);
 
+  // Several requests to this member got no answer. The next packets of this call also take a
+  // stream.
+  void Insist(const Address& to) {
+    if (detour_ != nullptr) detour_->Insist(to);
+  }
+  bool IsCopyingTo(const Address& to) const {
+    return detour_ != nullptr && detour_->IsCopyingTo(to);
+  }
+  // As Send, but never over a stream.
+  uint32_t SendDatagram(const Address& to, bool is_probe = false);
+  // Sends the draft with its own sequence over a stream of the role kDetour.
+  void SendOver(StreamId stream);
   // Sends `body` to a guest of the receiver.
   uint32_t SendTo(const Address& to, uint8_t part, std::string_view body);
 
@@ -88,7 +106,7 @@ class Outbox {
 
  private:
   void Stamp();
-  void SendOver(StreamId stream);
+  void TakeSequence();
   size_t RoomBesidePacket();
   bool SendFrame(StreamId stream, wire::StreamMessage* frame, std::string_view pieces);
 

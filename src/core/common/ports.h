@@ -27,6 +27,8 @@ struct Source {
   bool answered = false;   // it answers what we sent to that address, so the address is not forged
   bool on_stream = false;  // not a datagram; then `from` is the member's address, if it is known
   bool is_misled = false;  // it is wrong about us, so the answer states our own claim
+  bool is_detoured = false;  // a datagram that came on a stream, where it may have waited for long
+  uint64_t epoch = 0;        // of the sender of a datagram
 };
 
 // Interfaces that lead from the parts up to the node. The node implements them.

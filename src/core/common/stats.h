@@ -64,7 +64,29 @@ struct Doubt {
   std::string remedy;
   TimePoint since;  // when the silence began, if this member is cut off
 
-  std::string ToText() const { return finding.empty() ? "" : finding + "; " + remedy; }
+  std::string ToText() const { return remedy.empty() ? finding : finding + "; " + remedy; }
+};
+
+// The latest evidence that this member has all that a peer has, of one kind of data.
+struct Proof {
+  TimePoint at;           // zero: there was none; progress in a repair counts, too
+  bool is_whole = false;  // it has had all that a peer had, since the last meeting
+};
+
+// What this member has seen of its own place in the cluster.
+struct Proofs {
+  // A member that has run for so long has caught up.
+  static constexpr Duration kSettled = Duration::Seconds(10);
+
+  TimePoint started;  // this run
+  // The last *meeting*: the first company of this run, its first settled member, or a join to
+  // members that it did not have.
+  TimePoint met_at = TimePoint::Never();
+  HostId welcomed_by;  // at that meeting; zero: the other member came to this one
+  // Since when evidence can be expected: this member is up, and another one is alive.
+  TimePoint due_since = TimePoint::Never();
+  TimePoint probed_at;  // by another member
+  Proof list;
 };
 
 enum class JoinState : uint8_t {

@@ -31,6 +31,7 @@ class Streams : public Part {
   void Accept(StreamId stream, const Address& peer, const HostId& proven = HostId());
   // Null if there is none. Valid until the next Open, Accept or Close.
   const Stream* Find(StreamId stream) const { return streams_.Find(stream); }
+  void SetPeer(StreamId stream, const Address& peer) { streams_.Find(stream)->peer = peer; }
   void SetBusy(StreamId stream, bool is_busy);
   // Does nothing if there is no such stream.
   void Close(StreamId stream);

@@ -70,6 +70,7 @@ struct Turn {
   const TimePoint started;
   Identity identity;  // changed by Self alone
   Stats stats;
+  Proofs proofs;  // changed by Comparer alone
   Rng rng;
   Outbox out;
   Awareness health;

@@ -2,10 +2,13 @@
 
 #include <algorithm>
 
+#include "src/core/events/forks.h"
+
 namespace muster::core::events {
 
 void Checks::OnNews(const HostId& subject) {
   ShowDigest();
+  catch_up_.OnMark(subject, marks_.LatestOf(subject));
   const auto known = std::find(news_.begin() + static_cast<ptrdiff_t>(told_), news_.end(), subject);
   if (known != news_.end()) return;
   if (news_.size() == kMarksMax) {
@@ -17,6 +20,9 @@ void Checks::OnNews(const HostId& subject) {
 }
 
 void Checks::Run() {
+  if (turn_.now >= catch_up_.ask_at()) {
+    if (const MemberView* peer = catch_up_.TakeAsk()) SendAsk(peer->attributes().address);
+  }
   if (turn_.now < check_at_) return;
   if (const MemberView* peer = roster_.MateAfter(is_second_ ? 2 : 1)) {
     MarkList list;
@@ -41,17 +47,16 @@ void Checks::Run() {
 }
 
 void Checks::OnDigest(const Source& source, uint32_t theirs) {
-  if (caught_up_at_.is_never()) caught_up_at_ = turn_.now + kCatchUpMax;
-  if (theirs == marks_.digest()) caught_up_at_ = std::min(caught_up_at_, turn_.now);
-  if (theirs == 0 || theirs == marks_.digest() || turn_.now < next_ask_) return;
-  SendAsk(source);
+  if (!catch_up_.Believes(source)) return;
+  if (theirs == 0 || theirs == marks_.digest()) return catch_up_.OnMatch(source.sender);
+  if (turn_.now >= next_ask_ || theirs == Guest::kUnknownDigest) SendAsk(source.from);
 }
 
-void Checks::SendAsk(const Source& source) {
+void Checks::SendAsk(const Address& to) {
   Ask ask = marks_.Sums();
   ask.after = asked_until_;
   next_ask_ = turn_.now + mailer_.hop_time() * kHopsBetweenAsks;
-  mailer_.Send(source.from, ask);
+  mailer_.Send(to, ask);
 }
 
 void Checks::OnMarks(const Source& source, const MarkList& list, bool is_news) {
@@ -59,13 +64,28 @@ void Checks::OnMarks(const Source& source, const MarkList& list, bool is_news) {
     if (!is_news) OnDigest(source, list.digest);
     return;
   }
+  if (!catch_up_.Believes(source)) return;
+  Audit(source.sender, list);
   const bool has_more = list.marks.size() == kMarksMax;
   asked_until_ = has_more ? list.marks.back().subject.hi : 0;
-  if (!is_news) {
+  if (has_more && (is_news || !catch_up_.is_whole())) {
+    SendAsk(source.from);
+  } else if (!is_news) {
     next_ask_ = turn_.now + kPause;
-  } else if (has_more) {
-    SendAsk(source);
   }
+}
+
+void Checks::Audit(const HostId& peer, const MarkList& list) {
+  catch_up_.BeginList(peer, asked_until_ == 0);
+  for (const Mark& mark : list.marks) {
+    // A branch has nothing to fetch, and nobody takes what the others will forget soon. The mark of
+    // an old value looks like that of an old removal, which is forgotten within two hours.
+    const Duration overdue = turn_.now - kMemory - mark.sent_at;
+    const bool is_void = mark.is_value ? overdue > Duration() && overdue < kForgottenWithin
+                                       : overdue > Duration() || ForkOf(mark.subject);
+    if (!is_void && marks_.LatestOf(mark.subject) < mark.latest) catch_up_.Owe(mark);
+  }
+  catch_up_.EndList(list.marks.size() < kMarksMax);
 }
 
 void Checks::OnAsk(const Source& source, const Ask& ask) {

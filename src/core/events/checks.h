@@ -9,6 +9,7 @@
 #include "src/base/time.h"
 #include "src/core/common/ports.h"
 #include "src/core/common/turn.h"
+#include "src/core/events/catch_up.h"
 #include "src/core/events/mailer.h"
 #include "src/core/events/mark_table.h"
 #include "src/core/events/messages.h"
@@ -31,7 +32,7 @@ class Checks {
   // Under constant traffic digests always differ, because some events are on their way.
   static constexpr int kHopsBetweenAsks = 5;
   static constexpr Duration kPause = Duration::Seconds(1);  // if an answer had nothing new
-  static constexpr Duration kCatchUpMax = Duration::Seconds(10);
+  static constexpr Duration kForgottenWithin = Duration::Seconds(2 * 3600);  // after kMemory
   // Under constant traffic, lists would cost more than the events. So after each pair of them comes
   // a rest, for so long a mark. Digests still find what is missing.
   static constexpr Duration kRestPerMark = Duration::Millis(250);
@@ -43,7 +44,8 @@ class Checks {
         mailer_(*mailer),
         roster_(*roster),
         marks_(marks),
-        retained_(retained) {}
+        retained_(retained),
+        catch_up_(tools.turn, tools.view) {}
 
   // The mark of this subject has changed.
   void OnNews(const HostId& subject);
@@ -53,18 +55,17 @@ class Checks {
   // `is_news`: we lack something in the list.
   void OnMarks(const Source& source, const MarkList& list, bool is_news);
   void OnAsk(const Source& source, const Ask& ask);
-  // Whether a peer has had the same as we since the start. Under constant traffic, that may never
-  // happen, so some time among peers also counts.
-  bool has_caught_up() const { return turn_.now >= caught_up_at_; }
+  Proof proof() const { return catch_up_.proof(); }
 
-  TimePoint next() const { return check_at_; }
+  TimePoint next() const { return std::min(check_at_, catch_up_.ask_at()); }
   void Run();
 
  private:
   TimePoint FirstCheck() const {
     return std::max(turn_.now + mailer_.hop_time() * kHopsUntilFirst, rests_until_);
   }
-  void SendAsk(const Source& source);
+  void SendAsk(const Address& to);
+  void Audit(const HostId& peer, const MarkList& list);
   // A member does not hear of a value that it cannot read. It would pull it again and again.
   bool IsHidden(const Mark& mark, const HostId& reader) const;
 
@@ -74,11 +75,11 @@ class Checks {
   Roster& roster_;
   const MarkTable& marks_;
   const Retained& retained_;
+  CatchUp catch_up_;
   std::vector<HostId> news_;  // subjects, newest last; at most kMarksMax
   size_t told_ = 0;           // of news_, in the first check
   TimePoint check_at_ = TimePoint::Never();
   bool is_second_ = false;  // the next check
-  TimePoint caught_up_at_ = TimePoint::Never();
   TimePoint rests_until_;
   TimePoint next_ask_;
   uint64_t asked_until_ = 0;  // where the next list begins

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/base/error_codes.h"
 #include "src/core/events/bundles.h"
+#include "src/core/events/confined_events.h"
 #include "src/core/events/forks.h"
 #include "src/core/events/patches.h"
 #include "src/wire/level.h"
@@ -515,6 +516,11 @@ SendResult Events::Send(Draft draft) {
     // To remove a key that is not there takes no record.
     const UserEventRef old = retained_.Find(subject);
     draft.is_retained = old != nullptr && !old->is_removal();
+    if (draft.is_early && !draft.is_retained) {
+      result.status = retained_.CheckRoom(turn_.now, draft.name, draft.key, bytes);
+      if (!result.status.ok()) return result;
+      draft.is_retained = true;
+    }
   } else if (draft.is_retained) {
     result.status = retained_.CheckRoom(turn_.now, draft.name, draft.key, bytes);
     if (!result.status.ok()) return result;
@@ -539,7 +545,7 @@ SendResult Events::Send(Draft draft) {
   }
 
   if (draft.is_retained) {
-    draft_event->version = outgoing_.VersionAfter(retained_.Find(subject).get());
+    draft_event->version = outgoing_.VersionAfter(retained_.Find(subject).get(), draft.is_early);
   }
   const auto patch = draft.receipts == 0 ? PatchFor(*draft_event, draft.change) : nullptr;
   if (patch != nullptr) outgoing_.Stamp(patch.get());
@@ -613,6 +619,10 @@ Stats Events::stats() const {
   return stats;
 }
 
+std::optional<bool> IsEpochBefore(uint64_t epoch, uint64_t boot) {
+  return UniqueNumbers::IsBefore(epoch, boot);
+}
+
 Start StartForServices() {
   Start start;
   // Nobody asks for old events. This is room for all members to send at once.
@@ -627,9 +637,12 @@ Start StartForServices() {
 
 GuestMaker MakeGuest(Start start, Port** port) {
   return [start = std::move(start), port](const GuestTools& tools) {
-    auto guest = std::make_unique<Events>(tools, start);
-    *port = guest.get();
-    return guest;
+    const auto offer = [port](auto guest) -> std::unique_ptr<Guest> {
+      *port = guest.get();
+      return guest;
+    };
+    return start.confinement == nullptr ? offer(std::make_unique<Events>(tools, start))
+                                        : offer(std::make_unique<ConfinedEvents>(tools, start));
   };
 }
 

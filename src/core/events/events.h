@@ -40,7 +40,7 @@ class Events : public Guest, public Port {
   void SetBehind(bool is_behind) override { confirmations_.set_behind(is_behind); }
   std::vector<UserEventRef> retained() const override { return retained_.all(); }
   Stats stats() const override;
-  bool has_caught_up() const override { return checks_.has_caught_up(); }
+  Proof proof() const override { return checks_.proof(); }
 
   // ---- Guest ----
   void OnPacket(const Source& source, std::string_view body) override;

@@ -13,11 +13,11 @@ void Outgoing::SetLast(const Sequence& sequence, TimePoint sent_at) {
   last_sent_at_ = sent_at;
 }
 
-uint64_t Outgoing::VersionAfter(const UserEvent* old) const {
+uint64_t Outgoing::VersionAfter(const UserEvent* old, bool is_early) const {
   const uint64_t version = old == nullptr ? 0 : old->version;
   const bool is_of_this_run = old != nullptr && old->sender == turn_.identity.id &&
                               first_stamped_ <= old->sequence && old->sequence <= last_stamped_;
-  if (!is_of_this_run && !numbers_.is_first_run()) return numbers_.Above(version);
+  if (!is_of_this_run && (is_early || !numbers_.is_first_run())) return numbers_.Above(version);
   return std::min(version + 1, Incarnation::kEpochMax);  // a version is also the epoch of a mark
 }
 

@@ -32,8 +32,8 @@ class Outgoing {
   void SetLast(const Sequence& sequence, TimePoint sent_at);
   const Sequence& last() const { return last_; }
   bool has_sent() const { return first_stamped_.is_set(); }  // in this run
-  // The version of a value that replaces `old`, which may be null.
-  uint64_t VersionAfter(const UserEvent* old) const;
+  // The version of a value that replaces `old`, which may be null. `is_early`: as in Draft.
+  uint64_t VersionAfter(const UserEvent* old, bool is_early = false) const;
   // How long until an event of this size can be accepted. Zero: now. It depends on this member's
   // share of the history, and on the line here. `is_confirming`: confirmed events make room.
   Duration WaitFor(size_t bytes, bool is_confirming = false) const;

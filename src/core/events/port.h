@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/base/user_event.h"
+#include "src/core/common/stats.h"
 #include "src/core/guests/guest_maker.h"
 
 // All that hosts see of an events guest, beside core::EventReport. README.md has their contract.
@@ -33,6 +35,19 @@ struct RetainedWords {
 // bytes from other members, and must give the same result on each of them.
 using ApplyChange = std::string (*)(std::string_view old, std::string_view change);
 
+// Keeps what a guest has from its last run among some members (CATCH_UP.md). Use it only within
+// Node::Command.
+class Confinement {
+ public:
+  virtual ~Confinement() = default;
+  // This member may get the events.
+  virtual void Admit(const HostId& member) = 0;
+  // All members may get them.
+  virtual void Lift() = 0;
+  // The guest forgets all, and goes on as a new member, without a confinement.
+  virtual void BeginAnew() = 0;
+};
+
 // What the guest needs at its start.
 struct Start {
   // How much history is kept for members that were away. One sender may fill a quarter.
@@ -54,6 +69,8 @@ struct Start {
   std::vector<SenderMark> senders;
   std::vector<UserEventRef> history;   // at most the limits above; in any order
   std::vector<UserEventRef> retained;  // the newest of each name and key, removals too
+  // Not null: the guest is confined. The pointer is set like that of its port.
+  Confinement** confinement = nullptr;
 };
 
 // An event that a user wants to send.
@@ -70,6 +87,9 @@ struct Draft {
   // Optional: how a retained payload differs from our last one, for Start::apply_change. If all
   // members can use it, it travels in place of the payload. Reports always have the whole payload.
   std::string change = {};
+  // Others may hold a value of this key that this member has not seen yet. This one is to replace
+  // it.
+  bool is_early = false;
 };
 
 struct SendResult {
@@ -118,9 +138,13 @@ class Port {
   // ---- Views, at any time ----
   virtual std::vector<UserEventRef> retained() const = 0;  // by name and key, without removals
   virtual Stats stats() const = 0;
-  // False while this member, after its start, may still lack values that others hold.
-  virtual bool has_caught_up() const = 0;
+  // That this member has had all that a peer has (CATCH_UP.md).
+  virtual Proof proof() const = 0;
 };
+
+// Whether events of this epoch are from before the run with this Attributes::boot. Unset: the epoch
+// is the sender's start count, as in a first run and in older versions, and has no time.
+std::optional<bool> IsEpochBefore(uint64_t epoch, uint64_t boot);
 
 // The start of the guest for services: one retained event a member, and nothing on disk.
 Start StartForServices();

@@ -10,6 +10,8 @@
 namespace muster::core::events {
 namespace {
 
+// Without progress. Far members ignore pulls for a large event that is still on its way.
+constexpr Duration kTcpAfter = Duration::Seconds(10);
 // Ages are rounded, and grow by the time on the way.
 constexpr Duration kSlack = Duration::Seconds(1);
 
@@ -62,6 +64,11 @@ void Pulls::Restart(Wanted* wanted, const HostId& holder) {
   wanted->lost = Sequence();
 }
 
+void Pulls::SpeedUp(Wanted* wanted) {
+  wanted->run = std::min<uint8_t>(wanted->run * 2, kRunMax);
+  wanted->waits = 1;
+}
+
 void Pulls::StopAsking(Wanted* wanted) {
   if (std::exchange(wanted->is_asking, false)) --asking_;
 }
@@ -81,6 +88,12 @@ void Pulls::OnProgress(const HostId& subject, const Sequence& latest) {
     if (!has_pulled && wanted->burst_patience != Duration() && due_.contains(subject)) {
       return due_.Set(subject, std::max(due_.at(subject), turn_.now + wanted->burst_patience));
     }
+    // The end of the run had overtaken its start. That is no reason to wait, or to slow down.
+    if (std::exchange(wanted->has_early_end, false) && wanted->is_asking) {
+      StopAsking(wanted);
+      SpeedUp(wanted);
+      due_.Set(subject, turn_.now);
+    }
     return Restart(wanted, wanted->to);
   }
   Erase(subject);
@@ -91,10 +104,10 @@ void Pulls::OnEndOfRun(const HostId& subject, const Source& source) {
   Wanted* wanted = wanted_.Find(subject);
   if (wanted == nullptr || !wanted->is_asking || wanted->to != source.sender) return;
   mailer_.AddRoundTripTo(source.sender, turn_.now - wanted->sent);
-  // Without progress, the start of the run was lost. The timeout asks another member.
-  if (stores_.marks.LatestOf(subject) == wanted->after) return;
-  wanted->run = std::min<uint8_t>(wanted->run * 2, kRunMax);
-  wanted->waits = 1;
+  // Without progress, the start of the run is late or lost. The timeout asks another member.
+  wanted->has_early_end = stores_.marks.LatestOf(subject) == wanted->after;
+  if (wanted->has_early_end) return;
+  SpeedUp(wanted);
   SendPull(subject, wanted);
 }
 
@@ -110,7 +123,8 @@ std::optional<Sequence> Pulls::OnNone(const Source& source, const None& none) {
     return std::nullopt;
   }
   if (wanted->lost.is_set()) return wanted->lost;
-  const bool may_return = view_.table().count(wire::State::kFailed) > 0;
+  const MemberTable& table = view_.table();
+  const bool may_return = table.count(wire::State::kFailed) + table.count(wire::State::kAway) > 0;
   const Duration patience = may_return ? kPatienceWithFailed : kPatience;
   if (turn_.now - wanted->began < patience && !wanted->mark.is_value) {
     wanted->refused.clear();
@@ -160,6 +174,7 @@ void Pulls::SendPull(const HostId& subject, Wanted* wanted) {
   }
   if (!wanted->is_asking) ++asking_;
   wanted->is_asking = true;
+  wanted->has_early_end = false;
   wanted->to = to->id();
   wanted->after = stores_.marks.LatestOf(subject);
   Pull pull;
@@ -180,6 +195,9 @@ void Pulls::SendPull(const HostId& subject, Wanted* wanted) {
   }
   wanted->sent = turn_.now;
   due_.Set(subject, turn_.now + std::min(mailer_.HopTimeTo(wanted->to) * wanted->waits, kPause));
+  // A gap needs the word of each member.
+  if (!pull.is_value && wanted->waits > 1 && turn_.now - wanted->began > kTcpAfter)
+    turn_.out.Insist(to->attributes().address);
   mailer_.Send(to->attributes().address, pull);
 }
 

@@ -32,14 +32,14 @@ namespace muster::core::events {
 // wait, so that a slow line is not filled with answers.
 //
 // We ask the member that told us of the event, then the sender, then the others in their order. If
-// none of them has it, nobody can say that it is lost as long as a member is failed: it may come
-// back with the event, for example after a partition.
+// none of them has it, nobody can say that it is lost as long as a member is failed or away: it may
+// come back with the event, for example after a partition.
 class Pulls {
  public:
   static constexpr size_t kAtOnce = 8;        // subjects
   static constexpr size_t kRefusalsMax = 64;  // of all members, if there are fewer
   // Until then, an event that no member has had may still be on its way; or until the second time,
-  // if a member is failed.
+  // if a member is failed or away.
   static constexpr Duration kPatience = History::kYoung;
   static constexpr Duration kPatienceWithFailed = Duration::Seconds(600);
   // Then we stop asking for a value. If a member has it, the checks find it again.
@@ -92,6 +92,7 @@ class Pulls {
 
     Duration burst_patience;  // zero: it is no burst
     bool has_asked_mate = false;
+    bool has_early_end = false;  // of the run that was asked for
 
     bool is_asking = false;
     HostId to;          // whom we ask
@@ -107,6 +108,7 @@ class Pulls {
   const MemberView* Choose(Wanted* wanted);
   void AskNext();
   void SendPull(const HostId& subject, Wanted* wanted);
+  static void SpeedUp(Wanted* wanted);
   void StopAsking(Wanted* wanted);
   void Erase(const HostId& subject);
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 
 #include "src/base/ids.h"
 #include "src/base/time.h"
@@ -27,7 +28,14 @@ class UniqueNumbers {
     return std::min(time > known && time < kTimeMax ? time : skipped, Incarnation::kEpochMax);
   }
 
+  // Unset: the number, or those of the run that began at `boot`, are no times.
+  static std::optional<bool> IsBefore(uint64_t number, uint64_t boot) {
+    if (number < kTimeMin || boot / kStepUs >= kTimeMax) return std::nullopt;
+    return number < boot / kStepUs;
+  }
+
  private:
+  static constexpr uint64_t kTimeMin = 100'000'000'000;  // the year 2001
   static constexpr uint64_t kStepUs = 10'000;
   static constexpr uint64_t kSkipMax = 10'000;
   // The year 2144. A clock that is far ahead must not use up all numbers.

@@ -30,6 +30,9 @@ class Gossip : public Part {
                   std::vector<RecordToSend>* untold);
   // Gossips the record of a live member. False as above.
   bool TellRecord(const RecordToSend& record, const HostId& source);
+  void TellOwnRecord() {
+    Tell(view_.table().self(), RumourClass::kRefutation, true, turn_.identity.id);
+  }
   void Forget(const HostId& id) {
     rumours_.Drop(id);
     of_second_level_.erase(id);

@@ -45,6 +45,10 @@ void Guests::OnDigests(const Source& source, const wire::Packet& packet) {
   for (size_t i = 0; i < count; ++i) all_[i]->OnDigest(source, packet.digests[i]);
 }
 
+void Guests::OnUnknownDigests(const Source& source) {
+  for (const std::unique_ptr<Guest>& guest : all_) guest->OnDigest(source, Guest::kUnknownDigest);
+}
+
 TimePoint Guests::next() const {
   TimePoint next = TimePoint::Never();
   for (const std::unique_ptr<Guest>& guest : all_) next = std::min(next, guest->next());

@@ -25,6 +25,9 @@ namespace muster::core {
 // with Outbox::SendTo and SendOver, which take its number.
 class Guest {
  public:
+  // For OnDigest: the peer has answered over TCP, which shows none. No true digest is even.
+  static constexpr uint32_t kUnknownDigest = 2;
+
   virtual ~Guest() = default;
 
   // A datagram from a known member.
@@ -100,6 +103,7 @@ class Guests {
   // The same. Guests read only packets, so this ends the stream.
   bool OnFrame(StreamId stream, const wire::StreamMessage& frame);
   void OnDigests(const Source& source, const wire::Packet& packet);
+  void OnUnknownDigests(const Source& source);
 
   TimePoint next() const;
   void Run();

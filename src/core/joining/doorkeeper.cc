@@ -72,6 +72,7 @@ bool Doorkeeper::OnJoin(StreamId stream, const wire::StreamMessage& message,
   if (!HasPlaceFor(joiner.id)) return refuse(wire::JoinVerdict::kFull, own_id);
   if (held != nullptr &&
       joiner.incarnation.epoch() > held->incarnation.epoch() + turn_.options.epoch_jump_max &&
+      streams_.Find(stream)->proven.is_zero() &&
       streams_.Find(stream)->peer.IpToString() != joiner.attributes->address.IpToString()) {
     turn_.Reject(wire::Reject::kEpochJump);
     return refuse(wire::JoinVerdict::kRetry, HostId());
@@ -207,7 +208,7 @@ void Doorkeeper::Admit(StreamId stream, const wire::Update& joiner, uint64_t rec
   answer.seen_as = streams_.Find(stream)->peer;
   answer.view = table.view_cell();
   const wire::Level reader = wire::LevelOf(*joiner.attributes);
-  view_.AppendFor(reader, table.self(), true, &pieces);
+  view_.AppendOwn(reader, &pieces);
   held = table.Find(joiner.id);
   if (held != nullptr && held->incarnation >= joiner.incarnation) {
     view_.AppendAccusation(joiner.id, &pieces, true);  // so that it can refute

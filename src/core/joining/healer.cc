@@ -18,6 +18,8 @@ constexpr uint64_t kTriesPerSecond = 3;  // by the whole cluster
 // With more failed members than this, two of three tries go to the most promising ones.
 constexpr size_t kFewFailed = 8;
 constexpr uint64_t kPromisingMin = 4;
+// A split can end for TCP alone.
+constexpr uint64_t kTcpEvery = 3;
 
 }  // namespace
 
@@ -58,7 +60,11 @@ void Healer::Run() {
   if (rank >= failed) return joining_.Try(lost[rank - failed], 0);
   const MemberView& member = FailedOfRank(rank);
   if (member.attributes().name.empty()) return;
-  prober_.Probe(member, {.kind = ProbeKind::kHeal, .paths = Prober::Paths::kDirect});
+  const bool lacks_udp =
+      ((member.attributes().notes | turn_.identity.attributes.notes) & wire::kNoUdp) != 0;
+  const bool uses_tcp = ++pings_ % kTcpEvery == 0 || lacks_udp;
+  prober_.Probe(member, {.kind = ProbeKind::kHeal,
+                         .paths = uses_tcp ? Prober::Paths::kOwnAtOnce : Prober::Paths::kDirect});
 }
 
 // A member behind a split has failed lately, and has run for longer than a short-lived host. Either

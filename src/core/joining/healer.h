@@ -29,6 +29,7 @@ class Healer : public Part {
   const View& view_;
   Joining& joining_;
   Prober& prober_;
+  uint64_t pings_ = 0;
   TimePoint try_at_ = TimePoint::Never();
 };
 

@@ -49,8 +49,8 @@ Error VerdictError(const wire::StreamMessage& answer, const Identity& self) {
       return {errors::kNotReachable,
               "you advertise " + ip + "; I see you as " + seen + " and nothing answers at " +
                   own.address.ToString(),
-              (seen == ip ? "" : "set --advertise " + seen + ", or ") +
-                  "let UDP and TCP through to that port"};
+              "let UDP and TCP through to that port" +
+                  (seen == ip ? "" : "; if others cannot use " + ip + ", set --advertise " + seen)};
     }
     case wire::JoinVerdict::kOther:
       return {errors::kPeerNewer, "refused for a reason that this version does not know",
@@ -72,6 +72,14 @@ Error OtherClusterError(const wire::StreamMessage& answer, const Identity& self)
   return WithVersions({errors::kOtherCluster, "belongs to cluster '" + answer.cluster +
                                                   "', this agent to '" + self.cluster + "'"},
                       self, answer.version);
+}
+
+Error UnreachableDoorError(const wire::Attributes& door, const Address& dialled) {
+  const std::string advertised = door.address.ToString();
+  return {errors::kPeerNotReachable,
+          "'" + door.name + "' advertises " + advertised + ", where it does not answer",
+          "on '" + door.name + "', set --advertise " + dialled.ToString() +
+              "; or let UDP and TCP through to " + advertised};
 }
 
 Error StreamEndError(StreamEnd end, const Error& why, const Identity& self) {

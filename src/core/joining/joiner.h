@@ -25,9 +25,10 @@ class Joiner {
   struct Attempt {
     StreamId stream = 0;
     Address address;
-    uint64_t request = 0;  // the id of a user's command; 0: our own attempt
-    bool hint = false;     // from a datastore
-    HostId target = {};    // the member that is expected there; zero: any host will do
+    uint64_t request = 0;   // the id of a user's command; 0: our own attempt
+    bool hint = false;      // from a datastore
+    HostId target = {};     // the member that is expected there; zero: any host will do
+    bool is_knock = false;  // of a member, whom no refusal stops
   };
 
   Joiner(const Address& self, Duration retry_max) : self_(self), retry_max_(retry_max) {}

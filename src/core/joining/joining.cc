@@ -15,6 +15,8 @@ namespace muster::core {
 namespace {
 
 constexpr Duration kStrangerEvery = Duration::Seconds(1);
+// A host that was slow first reads the probes that have waited for it.
+constexpr Duration kKnockAfter = Duration::Millis(50);
 // After a move, so many members are dialled so often, until one has taken the new address.
 constexpr size_t kRejoinThrough = 3;
 constexpr Duration kRejoinEvery = Duration::Seconds(1);
@@ -87,7 +89,9 @@ void Joining::OnMove() {
 void Joining::Rejoin() {
   std::vector<const MemberView*> members;
   for (const MemberView& member : view_.table().all()) {
-    const bool may_answer = view_.others_up() > 0 ? member.is_up() : !member.has_left();
+    // A member that has left by itself may only reboot, and then knows only our old address.
+    const bool may_return = !member.has_left() || member.reason == wire::Reason::kLeft;
+    const bool may_answer = view_.others_up() > 0 ? member.is_up() : may_return;
     if (may_answer && !member.is_nameless() && member.id() != turn_.identity.id) {
       members.push_back(&member);
     }
@@ -101,6 +105,21 @@ void Joining::Rejoin() {
     if (joiner_.IsTrying(address)) continue;
     Start({.address = address, .target = member->id()}, turn_.options.stream_budget);
   }
+}
+
+void Joining::KnockSoon(const HostId& member) {
+  knock_at_ = turn_.now + kKnockAfter;
+  knock_door_ = member;
+}
+
+void Joining::Knock() {
+  CancelKnock();
+  const MemberView* member = view_.FindOther(knock_door_);
+  if (member == nullptr || member->is_nameless() || turn_.is_leaving()) return;
+  const Address& address = member->attributes().address;
+  if (joiner_.IsTrying(address)) return;
+  Start({.address = address, .target = member->id(), .is_knock = true},
+        turn_.options.stream_budget);
 }
 
 void Joining::OnStranger(const Address& address) {
@@ -145,6 +164,7 @@ void Joining::Start(Joiner::Attempt attempt, Duration budget) {
 }
 
 void Joining::Run() {
+  if (knock_at_ <= turn_.now) Knock();
   if (rejoin_at_ <= turn_.now) Rejoin();
   if (joiner_.next_round() <= turn_.now) {
     const bool is_new_round = !joiner_.is_in_round();
@@ -170,7 +190,7 @@ void Joining::OnStreamOpened(StreamId stream) {
   join.cluster = turn_.identity.cluster;
   join.target = joiner_.Find(stream)->target;
   // A join needs the whole record, also if the table has a member that cannot read all of it.
-  view_.AppendFor(wire::kOwnLevel, view_.table().self(), true, &turn_.out.pieces());
+  view_.AppendOwn(wire::kOwnLevel, &turn_.out.pieces());
   turn_.out.SendFrame(stream);
 }
 
@@ -227,7 +247,7 @@ void Joining::EndAttempt(StreamId stream, const Error& error, const HostId& hold
   event.value = error.ok() ? 1 : 0;
   if (!error.ok()) event.SetError(error);
   // A final refusal stops an agent that has not joined yet. Other agents only report it.
-  if (!is_final || attempt.request != 0 || joiner_.joined()) return;
+  if (!is_final || attempt.request != 0 || attempt.is_knock || joiner_.joined()) return;
   Event& stop = turn_.out.effects().AddEvent(EventType::kStopRefused);
   stop.address = attempt.address;
   stop.member = holder;

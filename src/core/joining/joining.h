@@ -48,6 +48,9 @@ class Joining : public Part {
   void OnPingById(const HostId& id, const Address& address);
   // A tombstone has ended. If its member had failed, it may only be behind a long split.
   void OnForgotten(const MemberView& tombstone);
+  // Joins again through this member, so that it tests our address.
+  void KnockSoon(const HostId& member);
+  void CancelKnock() { knock_at_ = TimePoint::Never(); }
   // Our address is new. Members believe that only if we join again.
   void OnMove();
   // We have joined without an attempt (Node::AdoptTable).
@@ -73,7 +76,7 @@ class Joining : public Part {
   std::vector<Address> LostAddresses() const;
 
   TimePoint next() const {
-    return std::min({joiner_.next_round(), hints_.next_wave(), rejoin_at_});
+    return std::min({joiner_.next_round(), hints_.next_wave(), rejoin_at_, knock_at_});
   }
   void Run();
   void Check() const;
@@ -85,6 +88,7 @@ class Joining : public Part {
   };
   void Start(Joiner::Attempt attempt, Duration budget);
   void Rejoin();
+  void Knock();
   void EndAttempt(StreamId stream, const Error& error, const HostId& holder = HostId(),
                   bool is_final = false);
 
@@ -97,6 +101,8 @@ class Joining : public Part {
   Strangers strangers_;
   const TimePoint remembers_until_;  // later, the healer pings former members as failed ones
   TimePoint rejoin_at_ = TimePoint::Never();
+  TimePoint knock_at_ = TimePoint::Never();
+  HostId knock_door_;
   TimePoint next_stranger_;  // anybody can send such a ping, so we seldom believe it
 };
 

@@ -173,7 +173,9 @@ void Recall::OnWelcome(const wire::StreamMessage& answer) {
 
 void Recall::OnRefusal(const Address& address) {
   const HostId id = joining_.RememberedAt(address);
-  if (id.is_zero()) return;
+  const MemberView* member = view_.Find(id);
+  // The old address of a member says nothing of its agent.
+  if (id.is_zero() || (member != nullptr && member->attributes().address != address)) return;
   hearing_.NoteRefusal(id, address);
   const auto found = former_.find(id);
   if (found == former_.end() || !wire::MayStillRun(found->second.reason)) return;
@@ -218,7 +220,7 @@ void Recall::StateReplaced() {
   LookupSet<std::string> names;
   LookupSet<Address> addresses;
   for (const MemberView& member : view_.table().all()) {
-    if (!member.is_up()) continue;
+    if (member.is_tombstone()) continue;
     names.Insert(member.attributes().name);
     addresses.Insert(member.attributes().address);
   }

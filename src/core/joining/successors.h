@@ -4,7 +4,6 @@
 #include "src/core/common/ports.h"
 #include "src/core/common/turn.h"
 #include "src/core/members/view.h"
-#include "src/wire/message.h"
 
 namespace muster::core {
 
@@ -15,7 +14,7 @@ class Successors : public Part {
   Successors(Turn* turn, const View& view, Claims* claims)
       : Part(turn), view_(view), claims_(*claims) {}
 
-  void OnChange(const Change& change, const wire::Update& claim);
+  void OnChange(const Change& change);
 
   TimePoint next() const { return look_at_; }
   void Run();

@@ -79,6 +79,7 @@ void Challenger::Challenge(const wire::Update& claim, const Source& source) {
     open.tries = kTries;
     open.next_at = turn_.now + turn_.options.period / 8;
   }
+  open.is_of_suspect = member != nullptr && member->state == wire::State::kSuspect;
   all_.push_back(open);
   Ask(open);
 }
@@ -86,6 +87,7 @@ void Challenger::Challenge(const wire::Update& claim, const Source& source) {
 void Challenger::Ask(const Open& challenge) {
   const MemberView* member = view_.Find(challenge.claim.id);
   if (member == nullptr) return;
+  if (challenge.tries > 1) turn_.out.Insist(member->attributes().address);
   turn_.out.Draft(wire::PacketType::kGossip);
   wire::EncodeShortUpdate(wire::ForLevel(challenge.claim, view_.table().level()),
                           &turn_.out.pieces());
@@ -114,7 +116,8 @@ void Challenger::Run() {
   for (size_t i = 0; i < all_.size();) {
     Open& open = all_[i];
     const MemberView* member = view_.Find(open.claim.id);
-    const bool is_settled = member == nullptr || member->state != wire::State::kAlive ||
+    const bool is_settled = member == nullptr || !member->is_up() ||
+                            (member->state == wire::State::kSuspect && !open.is_of_suspect) ||
                             member->incarnation > open.claim.incarnation;
     if (!is_settled && open.next_at > turn_.now) {
       ++i;

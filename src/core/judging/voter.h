@@ -60,6 +60,7 @@ class Challenger : public Part {
     HostId source;      // the member that sent the claim
     TimePoint next_at;  // when to ask again, or to believe it
     int tries = 0;
+    bool is_of_suspect = false;
   };
   void Ask(const Open& challenge);
 

@@ -132,9 +132,13 @@ View::Admission View::Admit(const wire::Update& claim, const Source& source) con
     const bool may_evict = turn_.now >= next_eviction_;
     return AreTombstonesFull() && !may_evict ? Admission::kTableFull : Admission::kMerge;
   }
+  // A stream that was cut delivers a suspicion and its verdict together.
+  const bool is_unwarned = member->state == wire::State::kAlive ||
+                           (source.is_detoured && member->state == wire::State::kSuspect &&
+                            turn_.now - member->since() < turn_.options.period);
   // We heard of no suspicion before: a partition healed, or the rumour is late or false.
   const bool is_sudden =
-      claim.state == wire::State::kFailed && member->state == wire::State::kAlive &&
+      claim.state == wire::State::kFailed && is_unwarned &&
       CompareClaims({claim.incarnation, claim.state}, {member->incarnation, member->state}) > 0;
   return is_sudden ? Admission::kChallenge : Admission::kMerge;
 }
@@ -222,6 +226,8 @@ MemberView View::Entry(const wire::Update& claim) const {
 }
 
 wire::Update View::Told(const MemberView& member, bool is_full) const {
+  if (withheld_at_ && &member == &table_.self() && member.is_up())
+    return withheld_at_->ToUpdate(is_full);
   wire::Update claim = member.ToUpdate(is_full);
   if (const Verdict* verdict = verdicts_.Find(claim.id)) {
     claim.by = verdict->by;
@@ -248,6 +254,12 @@ wire::Update View::Told(const MemberView& member, bool is_full) const {
 void View::AppendFor(wire::Level reader, const MemberView& member, bool is_full,
                      std::string* pieces, const wire::CommonAttributes* common) const {
   wire::EncodeUpdate(wire::ForLevel(Told(member, is_full), reader), pieces, common);
+}
+
+void View::AppendOwn(wire::Level reader, std::string* pieces) const {
+  const MemberView& self = table_.self();
+  wire::EncodeUpdate(wire::ForLevel(self.is_up() ? self.ToUpdate(true) : Told(self, true), reader),
+                     pieces);
 }
 
 void View::AppendShort(const HostId& id, std::string* pieces) const {

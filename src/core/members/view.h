@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -83,6 +84,12 @@ class View : public Part {
   // The same for one reader.
   void AppendFor(wire::Level reader, const MemberView& member, bool is_full, std::string* pieces,
                  const wire::CommonAttributes* common = nullptr) const;
+  // Our present record, for a join, in which the other side tests our address.
+  void AppendOwn(wire::Level reader, std::string* pieces) const;
+  // While it is on, Told() keeps to our present entry, unless we leave or go away.
+  void Withhold(bool is_on) { withheld_at_ = is_on ? std::optional(table_.self()) : std::nullopt; }
+  // That entry. Null: it is off.
+  const MemberView* withheld_at() const { return withheld_at_ ? &*withheld_at_ : nullptr; }
   // The short form, for packets only. Appends nothing if the member is unknown.
   void AppendShort(const HostId& id, std::string* pieces) const;
   // Appends what we know of a member that is not alive. Everything that we send to the member has
@@ -124,6 +131,7 @@ class View : public Part {
   Claims& claims_;
   RecordPool* pool_;
   MemberTable table_;
+  std::optional<MemberView> withheld_at_;
   LookupMap<HostId, Verdict> verdicts_;
   LookupMap<HostId, TimePoint> silent_since_;
   DeadlineHeap<HostId> ending_;  // others that are leaving or away

@@ -25,8 +25,10 @@ BestLink::BestLink(Turn* turn, const View& view, Prober* prober)
       well_since_(turn->now - turn->options.probation_max) {}
 
 void BestLink::OnAnswer(const Flight& flight, AnswerPath path) {
-  if (path != AnswerPath::kDatagram || flight.done || !view_.Has(flight.target)) return;
+  const bool is_own_path = path == AnswerPath::kDatagram || path == AnswerPath::kStream;
+  if (!is_own_path || flight.done || !view_.Has(flight.target)) return;
   last_answerer_ = flight.target;
+  if (answers_in_a_row_ == 0 || flight.target == peer_) uses_tcp_ = path == AnswerPath::kStream;
   is_answered_ |= flight.target == peer_ && flight.kind == ProbeKind::kOwnPath;
 }
 
@@ -35,7 +37,9 @@ void BestLink::OnStall(Duration stall) {
 }
 
 void BestLink::NoteSilence(TimePoint no_echo_since) {
-  if (turn_.mode != Turn::Mode::kOnProbation || no_echo_since.is_never()) return;
+  if (no_echo_since.is_never()) return;
+  if (turn_.now - no_echo_since > turn_.options.period / 2) unanswered_at_ = turn_.now;
+  if (turn_.mode != Turn::Mode::kOnProbation) return;
   if (turn_.now - no_echo_since > turn_.options.period * kPeriodsForAGoodLink) {
     well_since_ = turn_.now;
   }
@@ -75,7 +79,9 @@ void BestLink::Run() {
   if (answers_in_a_row_ == 0) peer_ = last_answerer_.is_zero() ? last_heard_ : last_answerer_;
   last_answerer_ = HostId();
   if (const MemberView* member = view_.FindOther(peer_)) {
-    prober_.Probe(*member, {.kind = ProbeKind::kOwnPath, .paths = Prober::Paths::kDirect});
+    prober_.Probe(*member,
+                  {.kind = ProbeKind::kOwnPath,
+                   .paths = uses_tcp_ ? Prober::Paths::kOwnAtOnce : Prober::Paths::kDirect});
   }
 }
 

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <algorithm>
+
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/core/common/ports.h"
@@ -18,6 +20,8 @@ class BestLink : public Part {
 
   // Since when the host has always had a good link.
   TimePoint well_since() const { return well_since_; }
+  // The same, but a sickness that may just be beginning counts, too.
+  TimePoint sure_since() const { return std::max(well_since_, unanswered_at_); }
 
   void OnDatagram(const HostId& sender) { last_heard_ = sender; }
   void OnAnswer(const Flight& flight, AnswerPath path);
@@ -41,9 +45,11 @@ class BestLink : public Part {
   HostId last_answerer_;  // since the last ping
   int answers_in_a_row_ = 0;
   bool is_answered_ = false;
-  TimePoint lossy_at_;  // the last time at which many probes were lost
-  TimePoint good_at_;   // the last time at which the link was good
+  bool uses_tcp_ = false;  // the last answer came that way
+  TimePoint lossy_at_;     // the last time at which many probes were lost
+  TimePoint good_at_;      // the last time at which the link was good
   TimePoint well_since_;
+  TimePoint unanswered_at_;  // the last time at which nothing had come back for a while
   TimePoint ping_at_ = TimePoint::Never();
 };
 

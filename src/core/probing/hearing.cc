@@ -93,6 +93,11 @@ void Hearing::SetAwaiting(bool is_awaiting) {
 
 // While there is nobody to hear, a silence does not count.
 void Hearing::OnChange() {
+  // The old address of a member says nothing of its agent.
+  const MemberView* refuser = last_refuser_.is_zero() ? nullptr : view_.Find(last_refuser_);
+  if (refuser != nullptr && refuser->attributes().address != last_refusers_address_) {
+    last_refuser_ = HostId();
+  }
   const bool had_others_up = std::exchange(has_others_up_, view_.others_up() > 0);
   if (has_others_up_ && !had_others_up) {
     messages_ = {turn_.now};

@@ -55,6 +55,7 @@ class Hearing : public Part {
   void OnChange();
   // Whether members of the last run are missed that the table does not have.
   void SetAwaiting(bool is_awaiting);
+  bool is_awaiting() const { return is_awaiting_; }
   // We asked a member for an answer.
   void NoteProbe();
   // Something has come back, so others hear us.
@@ -91,9 +92,9 @@ class Hearing : public Part {
   TimePoint isolated_since() const { return Begin(signs_); }
   // Members are missed, and there was no sign of life in this run.
   bool awaits_first_sign() const { return misses_others_ && !has_had_sign_; }
-  // Members are missed, and no message came for a tolerance, whatever else showed a sign of life.
+  // Members are up or missed, and no message came for a tolerance. A refusal is no message.
   bool HearsNobody(TimePoint now) const {
-    return misses_others_ && now - last_heard() >= turn_.options.tolerance;
+    return (misses_others_ || has_others_up_) && now - last_heard() >= turn_.options.tolerance;
   }
   // Members are up, and no message came for a tolerance.
   bool is_deaf() const { return is_deaf_; }

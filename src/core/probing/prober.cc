@@ -28,9 +28,16 @@ constexpr Duration kLastLookMax = Duration::Millis(250);
 constexpr size_t kRelayCandidates = 12;
 constexpr uint8_t kHealthyEnough = 3;
 constexpr Duration kStreamBudget = Duration::Seconds(2);  // for a ping over TCP
+// It takes a round trip each for the connection, the greeting and the ping.
+constexpr int64_t kTripsOfStream = 3;
 // When the ping is repeated, in eighths of the wait for relays. Early, because a burst of loss is
 // short.
 constexpr int64_t kRepeatAt[Flight::kRepeats] = {1, 3};
+
+// Such a member loses no packets: it has said why they are missing.
+bool HasNotes(const MemberView* member) {
+  return member != nullptr && (member->attributes().notes & wire::kAllNotes) != 0;
+}
 
 }  // namespace
 
@@ -89,6 +96,7 @@ bool Prober::Probe(const MemberView& target, const Order& order) {
   }
   SendPing(*flight);
   if (order.paths == Paths::kAllAtOnce) GoIndirect(*flight);
+  if (order.paths == Paths::kOwnAtOnce) GoIndirect(*flight, false);
   if (is_last_look) {
     const Duration patience = std::clamp(AckTimeoutOf(target) * 4, kLastLookMin, kLastLookMax);
     flight->deadline = turn_.now + std::max(patience, turn_.options.ack_timeout_min);
@@ -288,6 +296,8 @@ void Prober::AnswerOtherwise(Flight& flight, AnswerPath path) {
   ++turn_.stats.probes_relayed;
   if (flight.done) {
     losses_.Late(flight.target);
+  } else if (HasNotes(view_.Find(flight.target))) {
+    losses_.Forget(flight.target);
   } else {
     losses_.Spoke(flight.target);
     if (IsSample(flight.kind)) {
@@ -320,9 +330,7 @@ void Prober::OnChange(const Change& change) {
   if (change.index == 0) return;
   // The state or incarnation is new, so the old silence is over.
   if (member.state == wire::State::kAlive) losses_.Spoke(member.id());
-  // A member without UDP loses no packets: it has said why they are missing.
-  const bool lacks_udp = (member.attributes().notes & wire::kNoUdp) != 0;
-  if (member.is_tombstone() || lacks_udp) losses_.Forget(member.id());
+  if (member.is_tombstone() || HasNotes(&member)) losses_.Forget(member.id());
 }
 
 void Prober::Forget(const HostId& id) {
@@ -409,7 +417,7 @@ void Prober::AskRelays(Flight& flight, int count) {
   }
 }
 
-void Prober::GoIndirect(Flight& flight) {
+void Prober::GoIndirect(Flight& flight, bool may_relay) {
   flight.indirect = true;
   flight.indirect_at = turn_.now;
   if (IsSample(flight.kind)) losses_.NotInTime(turn_.now);
@@ -418,11 +426,16 @@ void Prober::GoIndirect(Flight& flight) {
   const Duration trip =
       AckTimeout(common_rtt_, turn_.options.ack_timeout_min, turn_.options.ack_timeout_max);
   flight.deadline = turn_.now + turn_.health.ScaleTimeout(trip) + turn_.options.relay_patience();
+  if (const MemberView* target = view_.Find(flight.target)) {
+    flight.deadline = std::max(
+        flight.deadline,
+        turn_.now + std::min(SmoothedRtt(*target), turn_.options.ack_timeout_max) * kTripsOfStream);
+  }
   // A vote needs no relays, because many observers vote. No relay knows a joiner. A user can ask
   // for an answer over TCP alone.
   const bool needs_relays = flight.kind != ProbeKind::kVote && flight.kind != ProbeKind::kJoiner &&
                             !(flight.kind == ProbeKind::kUser && flight.needs_stream);
-  if (needs_relays) AskRelays(flight, turn_.options.relays);
+  if (needs_relays && may_relay) AskRelays(flight, turn_.options.relays);
   flight.first_relays = flight.relay_count;
   flight.stream = streams_.Open(flight.address, StreamRole::kProbe, kStreamBudget);
   flight.ends_at = flight.deadline;
@@ -592,7 +605,7 @@ const Flight* Prober::OnStreamEnded(StreamId stream, StreamEnd end) {
   // A frozen process closes nothing.
   flight->stream_foreign = end != StreamEnd::kRefused && end != StreamEnd::kUnreachable &&
                            end != StreamEnd::kTimedOut && end != StreamEnd::kSilent;
-  if (end != StreamEnd::kRefused) return nullptr;
+  if (end != StreamEnd::kRefused || flight->kind == ProbeKind::kHeal) return nullptr;
   // The host refused the connection. So our path works, and the agent is not running.
   flight->stream_refused = true;
   if (flight->kind != ProbeKind::kJoiner) hearing_.NoteRefusal(flight->target, flight->address);

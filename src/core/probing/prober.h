@@ -31,6 +31,7 @@ class Prober : public Part {
     kDirect,       // the ping alone
     kDirectFirst,  // then relays and a stream, if the ping is not answered in time
     kAllAtOnce,
+    kOwnAtOnce,  // the ping and a stream, but no relays
   };
   struct Order {
     ProbeKind kind = ProbeKind::kRing;
@@ -94,7 +95,7 @@ class Prober : public Part {
   void AskWhetherCutOff();
   Flight* Start(const MemberView& target, const Order& order);
   void SendPing(Flight& flight);
-  void GoIndirect(Flight& flight);
+  void GoIndirect(Flight& flight, bool may_relay = true);
   void AskRelays(Flight& flight, int count);
   bool AsksAgain(const Flight& flight) const;
   void AskAgain(Flight& flight);

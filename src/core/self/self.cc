@@ -55,6 +55,10 @@ bool Self::WasSick() const {
 void Self::OnClaim(const wire::Update& claim, const Source& source) {
   const MemberView& self = view_.table().self();
   const Incarnation own = self.incarnation;
+  // Another agent with our id asks us. Only we can stop, if we are the younger one.
+  if (source.sender == claim.id && source.on_stream && claim.attributes.has_value()) {
+    return AskWhoHasOurId(claim.attributes->address);
+  }
   if (claim.incarnation < own) {
     // Our refutation has not got through, and we may have become sick since.
     if (claim.state == wire::State::kFailed && WasSick()) comebacks_.Note(turn_.now);
@@ -90,8 +94,10 @@ void Self::OnClaim(const wire::Update& claim, const Source& source) {
   }
   // A bar that is false from the start is a claim like any other, and lengthens no later one.
   const bool was_sick = WasSick();
-  const bool is_due =
-      probation_.on() || claim.reason != wire::Reason::kFlapping || comebacks_.IsRelapse(turn_.now);
+  // A bar from behind a split can arrive when we have long been well.
+  const bool is_timely = turn_.now - best_link_.sure_since() < turn_.options.tolerance;
+  const bool is_due = probation_.on() || claim.reason != wire::Reason::kFlapping ||
+                      (is_timely && comebacks_.IsRelapse(turn_.now));
   if (was_sick && claim.state >= wire::State::kSuspect) comebacks_.Note(turn_.now);
   if (was_sick && is_due && claim.incarnation.is_barred() && is_of_this_epoch &&
       claim.state == wire::State::kFailed) {
@@ -262,6 +268,7 @@ void Self::AskWhoHasOurId(const Address& address) {
 
 void Self::OnStreamOpened(StreamId stream) {
   turn_.out.DraftFrame(wire::StreamType::kPing).view = view_.table().view_cell();
+  view_.AppendOwn(wire::Level::kFirst, &turn_.out.pieces());
   turn_.out.SendFrame(stream);
 }
 

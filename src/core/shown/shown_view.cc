@@ -146,6 +146,7 @@ void ShownView::Show(const Batcher::Held& change) {
   const bool is_veiled = to != member->state;
   event.by = is_veiled ? 0 : change.by;
   event.reason = is_veiled ? kCutOffReason : change.reason;
+  event.has_foreign_listener = !is_veiled && member->has_foreign_listener;
   losses_.Note(now_, event.from, event.to);
   Stamp(&event);
 }

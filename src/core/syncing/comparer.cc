@@ -1,6 +1,7 @@
 #include "src/core/syncing/comparer.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "src/base/check.h"
 
@@ -30,6 +31,7 @@ bool Comparer::OnCell(const HostId& peer, const wire::ViewCell& theirs, bool is_
   peers_.Note(turn_.now, peer, theirs, ours);
   shown_.NoteNews();
   const bool is_equal = theirs == ours;
+  if (is_equal) OnMatch();
   if (is_comparing() && is_answer) {
     agreed_in_a_row_ = is_equal ? agreed_in_a_row_ + 1 : 0;
     // All members have the same table, so they know what we still have to tell.
@@ -42,6 +44,11 @@ bool Comparer::OnCell(const HostId& peer, const wire::ViewCell& theirs, bool is_
 void Comparer::OnChange(const Change& change) {
   const MemberView& member = view_.table()[change.index];
   if (member.is_tombstone() && change.index != 0) peers_.Forget(member.id());
+  // Members that have started with us cannot show what we lack.
+  const uint64_t settled_at =
+      member.attributes().boot + static_cast<uint64_t>(Proofs::kSettled.micros());
+  const bool is_elder = member.is_up() && settled_at <= turn_.identity.attributes.boot;
+  if (is_elder && !std::exchange(has_met_elder_, true)) turn_.proofs.met_at = turn_.now;
   peers_.OwnCellChanged(turn_.now, view_.table().view_cell());
   Report();
 }
@@ -96,6 +103,26 @@ Agreement Comparer::agreement(TimePoint now) const {
     }
   }
   return result;
+}
+
+void Comparer::OnWelcome(const HostId& peer) {
+  if (view_.others_up() > 0 && view_.Has(peer)) return;
+  turn_.proofs.met_at = turn_.now;
+  turn_.proofs.welcomed_by = peer;
+  turn_.proofs.list.is_whole = false;
+}
+
+void Comparer::OnProbeFrom(const HostId& peer) {
+  if (view_.FindOther(peer) != nullptr) turn_.proofs.probed_at = turn_.now;
+}
+
+void Comparer::UpdateProofs() {
+  Proofs& proofs = turn_.proofs;
+  if (view_.others_up() > 0) proofs.met_at = std::min(proofs.met_at, turn_.now);
+  if (proofs.list.at >= proofs.met_at && !shown_.holds_arrivals()) proofs.list.is_whole = true;
+  const bool is_due =
+      turn_.mode == Turn::Mode::kMember && view_.table().count(wire::State::kAlive) > 1;
+  proofs.due_since = is_due ? std::min(proofs.due_since, turn_.now) : TimePoint::Never();
 }
 
 void Comparer::Check() const {

@@ -24,7 +24,9 @@ class Comparer : public Part {
         peers_(*peers),
         gossip_(*gossip),
         prober_(*prober),
-        shown_(*shown) {}
+        shown_(*shown) {
+    turn->proofs.started = turn->started;
+  }
 
   // Notes the view cell of a peer. `is_answer`: it came in an answer, so it is up to date. Returns
   // whether the tables differ.
@@ -38,6 +40,15 @@ class Comparer : public Part {
   void HurryForUsers();
 
   Agreement agreement(TimePoint now) const;
+
+  // ---- Turn::proofs ----
+  // `peer` has admitted us. Call it before its answer is merged.
+  void OnWelcome(const HostId& peer);
+  void OnProbeFrom(const HostId& peer);
+  // We have all that a peer had a moment ago.
+  void OnMatch() { turn_.proofs.list.at = turn_.now; }
+  // Ends each call of the node, after users have been shown what is due.
+  void UpdateProofs();
 
   TimePoint next() const { return ask_at_; }
   void Run();
@@ -55,6 +66,7 @@ class Comparer : public Part {
   TimePoint ask_at_ = TimePoint::Never();
   int tries_left_ = 0;
   int agreed_in_a_row_ = 0;
+  bool has_met_elder_ = false;
   bool does_any_differ_ = false;  // lastingly, as last reported
 };
 

@@ -16,6 +16,8 @@ using wire::limits::kLeavesPerRange;
 // Gossip may still bring the latest news. Tables are compared only after this long without a
 // change.
 constexpr Duration kQuietFor = Duration::Millis(100);
+// Steady changes leave no such time. Tables that keep differing for this long are compared anyway.
+constexpr Duration kPutOffMax = Duration::Seconds(5);
 // While there is more news than gossip can tell, tables are fetched this often.
 constexpr Duration kMassEvery = Duration::Millis(200);
 // If the sizes of the tables differ by more than this, gossip would bring the last members late.
@@ -65,12 +67,20 @@ void Reconciler::OnDifference(const HostId& peer) {
   if (turn_.is_leaving() || exchanges_.has_own() || !peers_.WorthReconciling(peer, ours)) return;
   // While many changes come in, fetch a table now and then. Do not wait for quiet.
   const bool is_far = turn_.now < mass_until_ || peers_.CountApart(peer, ours) > kFarApart;
-  const Duration quiet_for = turn_.now - last_change_;
-  if (is_far ? turn_.now - last_begun_ < kMassEvery : quiet_for < kQuietFor) return;
-  // The difference may be only the rumours that still wait.
-  if (!is_far && gossip_.size() > 0 && quiet_for < turn_.options.period * 2) return;
+  if (is_far ? turn_.now - last_begun_ < kMassEvery : WaitsForGossip()) return;
   if (turn_.bulk.AvailableAt(turn_.now, 1) > turn_.now) return;
   BeginWith(peer, view_.Find(peer)->attributes().address, false, peers_.CountOf(peer));
+}
+
+bool Reconciler::WaitsForGossip() {
+  if (turn_.now >= std::exchange(differs_until_, turn_.now + kPutOffMax))
+    differs_since_ = turn_.now;
+  const bool lacks_list = turn_.proofs.list.at < turn_.proofs.met_at;
+  const Duration patience = lacks_list ? turn_.options.period : kPutOffMax;
+  if (turn_.now - differs_since_ >= patience) return false;
+  const Duration quiet_for = turn_.now - last_change_;
+  // The difference may be only the rumours that still wait.
+  return quiet_for < (gossip_.size() > 0 ? turn_.options.period * 2 : kQuietFor);
 }
 
 void Reconciler::OnTombstoneCell(const Source& peer, const wire::ViewCell& theirs) {
@@ -104,6 +114,7 @@ void Reconciler::OnMass() {
 void Reconciler::BeginWith(const HostId& peer, const Address& address, bool of_tombstones,
                            size_t their_count) {
   last_begun_ = turn_.now;
+  if (!of_tombstones) differs_since_ = turn_.now;
   const MemberTable& table = view_.table();
   const StreamId stream = streams_.Open(address, StreamRole::kSync, turn_.options.stream_budget);
   SyncSession* session = exchanges_.Begin(stream, peer, of_tombstones, table.version());
@@ -361,6 +372,7 @@ void Reconciler::End(StreamId stream, bool is_complete) {
   const bool has_changed = table.version() != session->version_before;
   if (has_changed) ++turn_.stats.syncs_changed;
   TellOn(*session);
+  if (session->initiator && is_complete && !session->ranges.tombstones) comparer_.OnMatch();
   if (session->initiator && is_complete && !has_changed) {
     if (session->ranges.tombstones) {
       futile_ours_ = table.tombstone_cell();

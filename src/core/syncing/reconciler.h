@@ -49,6 +49,8 @@ class Reconciler : public Part {
   void Check() const;
 
  private:
+  // Notes a difference. True: gossip may still bring it.
+  bool WaitsForGossip();
   void BeginWith(const HostId& peer, const Address& address, bool of_tombstones,
                  size_t their_count);
   SyncSession* Accept(StreamId stream, const wire::StreamMessage& message);
@@ -94,6 +96,9 @@ class Reconciler : public Part {
   TimePoint last_begun_;
   TimePoint last_change_;  // when the table last changed
   TimePoint mass_until_;
+  // A series of differences without an exchange: its start, and when it ends without another one.
+  TimePoint differs_since_;
+  TimePoint differs_until_;
 };
 
 }  // namespace muster::core

@@ -37,15 +37,18 @@ export class Client {
   #open;
   #token;
   #onRetry;
+  #onWarning;
+  #warnings = {}; // the last one of each kind of answer
   #sender;
 
-  constructor(agent, open, { token, onRetry } = {}) {
+  constructor(agent, open, { token, onRetry, onWarning } = {}) {
     this.agent = agent;
     this.#open = open;
     this.#token = token;
     this.#onRetry = onRetry ?? ((error, attempt) => {
       if (attempt === 1) console.warn(`muster: ${error.message}; trying again`);
     });
+    this.#onWarning = onWarning ?? ((warning) => console.warn(`muster: ${warning}`));
     this.#sender = new Sender((...request) => this.#call(...request), this.#onRetry);
   }
 
@@ -58,15 +61,31 @@ export class Client {
   }
 
   async members({ signal, ...filter } = {}) {
-    return (await this.#call('GET', `/v1/members${query(filter)}`, { signal })).members;
+    const answer = await this.#call('GET', `/v1/members${query(filter)}`, { signal });
+    return this.#list('members', answer);
   }
 
   async services({ signal, ...filter } = {}) {
-    return (await this.#call('GET', `/v1/services${query(filter)}`, { signal })).services;
+    const answer = await this.#call('GET', `/v1/services${query(filter)}`, { signal });
+    return this.#list('services', answer);
   }
 
-  owner(key, { signal, ...filter } = {}) {
-    return this.#call('GET', `/v1/owner/${encodeURIComponent(key)}${query(filter)}`, { signal });
+  async owner(key, { signal, ...filter } = {}) {
+    const path = `/v1/owner/${encodeURIComponent(key)}${query(filter)}`;
+    const answer = await this.#call('GET', path, { signal });
+    this.#warn('owner', answer.warning);
+    return answer;
+  }
+
+  #warn(what, warning) {
+    const last = this.#warnings[what];
+    this.#warnings[what] = warning;
+    if (warning && warning !== last) this.#onWarning(warning);
+  }
+
+  #list(what, { [what]: items, warning }) {
+    this.#warn(what, warning);
+    return warning ? Object.defineProperty(items, 'warning', { value: warning }) : items;
   }
 
   watch(filter) {
@@ -78,7 +97,8 @@ export class Client {
   }
 
   async *#watch(what, { signal, ...filter } = {}) {
-    const read = () => this.#call('GET', `/v1/${what}${query(filter)}`, { signal });
+    const read = (more) => this.#persist(
+      () => this.#call('GET', `/v1/${what}${query({ ...filter, ...more })}`, { signal }), signal);
     let seen; // version of the list
     // What is near also changes when a member moves to another zone.
     const moves = filter.near || filter.nearMin ? ['member.updated', 'member.restarted'] : [];
@@ -88,9 +108,15 @@ export class Client {
       const isOld = ({ type, version }) =>
         type.includes('.') && !moves.includes(type) && Number(version) <= seen;
       if (events.every(isOld)) continue;
-      const list = await this.#persist(read, signal);
+      let list = await read();
+      yield this.#list(what, list);
+      // No event tells that a warning has ended.
+      while (list.warning) {
+        const { version, warning } = list;
+        list = await read({ wait: '1s', index: version });
+        if (list.version !== version || list.warning !== warning) yield this.#list(what, list);
+      }
       seen = Number(list.version);
-      yield list[what];
     }
   }
 
@@ -102,8 +128,8 @@ export class Client {
   }
 
   async retained({ name, signal } = {}) {
-    const { events } = await this.#call('GET', `/v1/retained${query({ name })}`, { signal });
-    return events.map(withPayload);
+    const answer = await this.#call('GET', `/v1/retained${query({ name })}`, { signal });
+    return this.#list('events', { ...answer, events: answer.events.map(withPayload) });
   }
 
   async confirm(cursor, id, { signal } = {}) {

@@ -231,7 +231,12 @@ export interface Options {
    * default prints a warning at the first attempt.
    */
   onRetry?: (error: MusterError, attempt: number) => void;
+  /** Called once for each new reason why a list or an owner may be wrong. The default prints it. */
+  onWarning?: (warning: string) => void;
 }
+
+/** `warning` says why the list may be wrong. */
+export type List<Item> = Item[] & { readonly warning?: string };
 
 export class MusterError extends Error {
   /**
@@ -256,24 +261,24 @@ export class Muster {
   constructor(agent?: string, options?: Options);
   readonly agent: string;
 
-  members(filter?: MemberFilter): Promise<Member[]>;
+  members(filter?: MemberFilter): Promise<List<Member>>;
   /** Takes a name or an id. */
   member(name: string, options?: Cancellable): Promise<Member>;
   /** The status of the agent, as `muster status -o json` prints it. */
   status(options?: Cancellable): Promise<Record<string, unknown>>;
   /** The list now, and again after each change. Connects again by itself. */
-  watch(filter?: MemberFilter): AsyncGenerator<Member[], never, void>;
+  watch(filter?: MemberFilter): AsyncGenerator<List<Member>, never, void>;
 
-  services(filter?: ServiceFilter): Promise<Service[]>;
+  services(filter?: ServiceFilter): Promise<List<Service>>;
   /** The member or instance that owns a key. It is a hint, not a lock. */
   owner(key: string, filter?: OwnerFilter): Promise<Owner>;
   /** As `watch`, for services. */
-  watchServices(filter?: ServiceFilter): AsyncGenerator<Service[], never, void>;
+  watchServices(filter?: ServiceFilter): AsyncGenerator<List<Service>, never, void>;
 
   /** Events keep the order of the calls. Calls that overlap share requests, which is faster. */
   send(name: string, payload?: Payload, options?: SendOptions): Promise<Sent>;
   /** The latest value of each retained key. */
-  retained(options?: { name?: string } & Cancellable): Promise<Omit<UserEvent, 'id'>[]>;
+  retained(options?: { name?: string } & Cancellable): Promise<List<Omit<UserEvent, 'id'>>>;
 
   /**
    * Resolves when the stream is open: you get every event from then on. Connects again by itself,

@@ -16,6 +16,8 @@ using Versions = AddressRule::Versions;
 using Candidates = std::vector<InterfaceAddress>;
 
 constexpr int kSubnetBytes = 8;  // of IPv6
+// No network has these addresses (RFC 5737, RFC 3849), so only a default route leads there.
+constexpr const char* kNowhere[] = {"203.0.113.254", "2001:db8:ffff::1"};
 
 // Null if the address can be chosen.
 const char* WhyUnusable(const InterfaceAddress& candidate, const AddressRule& rule) {
@@ -43,7 +45,10 @@ absl::Status NoUsableAddress(const HostFacts& host, const AddressRule& rule) {
       absl::StrJoin(host.addresses, ", ", [&rule](std::string* text, const InterfaceAddress& each) {
         const char* const why = WhyUnusable(each, rule);
         absl::StrAppend(text, each.address.IpToString(), " (", each.interface, ", ",
-                        why != nullptr ? why : "IPv6, but all peers have IPv4", ")");
+                        why != nullptr                  ? why
+                        : each.is_on_container_bridge() ? "a container bridge"
+                                                        : "IPv6, but all peers have IPv4",
+                        ")");
       });
   return Error(
       errors::kNoAddress, "found no address where other hosts can reach this one",
@@ -73,6 +78,19 @@ bool NeedsIpv6(const HostFacts& host, const AddressRule& rule, const Candidates&
   };
   return !std::ranges::all_of(usable, &Address::is_v4, &InterfaceAddress::address) &&
          is_ipv6_cluster && std::ranges::any_of(peers, has_route);
+}
+
+// Other hosts have the same address on their own bridge. So it counts only if a route leads through
+// it, or if the host has nothing else.
+void DropIdleBridges(const HostFacts& host, std::vector<Address> targets, Candidates* usable) {
+  if (std::ranges::all_of(*usable, &InterfaceAddress::is_on_container_bridge)) return;
+  for (const char* nowhere : kNowhere) targets.push_back(*Address::Parse(nowhere));
+  std::erase_if(*usable, [&](const InterfaceAddress& own) {
+    return own.is_on_container_bridge() &&
+           std::ranges::none_of(targets, [&](const Address& target) {
+             return target.WithPort(0) != own.address && host.source_towards(target) == own.address;
+           });
+  });
 }
 
 // The kernel names the best address for dialling out. Another one there may stay longer.
@@ -108,6 +126,7 @@ absl::StatusOr<AddressChoice> ChooseAddress(const HostFacts& host, const Address
   peers.insert(peers.end(), members.begin(), members.end());
   Candidates usable = host.addresses;
   std::erase_if(usable, [&rule](const auto& each) { return WhyUnusable(each, rule) != nullptr; });
+  DropIdleBridges(host, peers, &usable);
   if (rule.versions == Versions::kByPeers) {
     const bool is_ipv6 = NeedsIpv6(host, rule, usable, peers, members);
     std::erase_if(usable, [is_ipv6](const auto& each) { return each.address.is_v4() == is_ipv6; });
@@ -126,8 +145,7 @@ absl::StatusOr<AddressChoice> ChooseAddress(const HostFacts& host, const Address
     if (own == usable.end()) continue;
     return Chosen(Steadiest(*own, usable), Basis::kPeer, "it leads to " + peer.IpToString());
   }
-  // No network has these addresses (RFC 5737, RFC 3849), so only a default route leads there.
-  for (const char* nowhere : {"203.0.113.254", "2001:db8:ffff::1"}) {
+  for (const char* nowhere : kNowhere) {
     const auto own = find(host.source_towards(*Address::Parse(nowhere)));
     if (own == usable.end()) continue;
     return Chosen(Steadiest(*own, usable), Basis::kDefaultRoute, "it has the default route");

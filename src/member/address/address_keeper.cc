@@ -31,6 +31,15 @@ const InterfaceAddress* FindOwn(const HostFacts& host, const Address& address) {
   return own == host.addresses.end() ? nullptr : &*own;
 }
 
+std::vector<Address> AddressesOf(const core::MemberTable& members, bool have_left) {
+  std::vector<Address> addresses;
+  for (size_t i = 1; i < members.size() && addresses.size() < kRoutesAskedMax; ++i) {
+    if (members[i].has_left() == have_left && !members[i].is_nameless())
+      addresses.push_back(members[i].attributes().address);
+  }
+  return addresses;
+}
+
 }  // namespace
 
 absl::StatusOr<Address> AddressKeeper::ChooseFirst(const Address& configured) {
@@ -105,12 +114,7 @@ void AddressKeeper::Look() {
 }
 
 std::vector<Address> AddressKeeper::MemberAddresses() const {
-  std::vector<Address> addresses;
-  const core::MemberTable& members = driver_->node().members();
-  for (size_t i = 1; i < members.size() && addresses.size() < kRoutesAskedMax; ++i) {
-    if (!members[i].has_left() && !members[i].is_nameless())
-      addresses.push_back(members[i].attributes().address);
-  }
+  std::vector<Address> addresses = AddressesOf(driver_->node().members(), /*have_left=*/false);
   return addresses.empty() ? former_ : addresses;
 }
 
@@ -144,13 +148,18 @@ void AddressKeeper::ChooseAgain() {
   if (!rule_) return;
   const HostFacts host = ReadHostFacts();
   const std::vector<Address> members = MemberAddresses();
-  const auto choice = ChooseAddress(host, RuleNow(members), peers_, members);
-  if (!choice.ok()) return;
   const InterfaceAddress* const own = FindOwn(host, advertised());
+  // The bridge was all that the host had, so it binds to no IP version.
+  const bool is_on_bridge = own != nullptr && own->is_on_container_bridge() && !home_.is_set();
+  // Members that have left may only be rebooting. If there are no others, they show the network.
+  const auto choice = ChooseAddress(
+      host, is_on_bridge ? *rule_ : RuleNow(members), peers_,
+      members.empty() ? AddressesOf(driver_->node().members(), /*have_left=*/true) : members);
+  if (!choice.ok()) return;
   const bool is_better_beside =
       own != nullptr && !own->address.is_v4() && own->interface == choice->own.interface &&
       (choice->own.address.is_v4() || choice->own.lifetime < own->lifetime);
-  if (choice->basis == AddressChoice::Basis::kGuess && !is_better_beside) return;
+  if (choice->basis == AddressChoice::Basis::kGuess && !is_better_beside && !is_on_bridge) return;
   if (own != nullptr && home_.is_set() && choice->own.is_passing()) return;
   leads_to_peer_ = choice->basis == AddressChoice::Basis::kPeer;
   const Address address = choice->own.address.WithPort(advertised().port());

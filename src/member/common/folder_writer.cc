@@ -84,7 +84,8 @@ void FolderWriter::Note(File file, const absl::Status& written) {
   }
 }
 
-void FolderWriter::Flush(std::function<void(bool clean)> flushed) {
+void FolderWriter::Flush(std::function<void(bool clean)> flushed, uint64_t patience_ms) {
+  patience_ms_ = patience_ms;
   flushed_ = std::move(flushed);
   ++flushes_;
   // A file that is being written takes its next batch only in the second round.
@@ -107,7 +108,7 @@ void FolderWriter::HurryAll(int rounds) {
 }
 
 void FolderWriter::WaitForDisk() {
-  patience_.Start(kPatienceMs, [this] { std::exchange(flushed_, nullptr)(false); });
+  patience_.Start(patience_ms_, [this] { std::exchange(flushed_, nullptr)(false); });
 }
 
 // ---- KeptFile ----

@@ -33,7 +33,7 @@ namespace muster::member {
 class FolderWriter {
  public:
   enum File : uint8_t { kIdentity, kEvents, kHistory, kServices, kMembers, kServers, kFiles };
-  // So long Flush() waits for each job.
+  // By default, Flush() waits so long for each job.
   static constexpr uint64_t kPatienceMs = 1000;
 
   static constexpr uint64_t kSaveMs = 2000;
@@ -75,7 +75,7 @@ class FolderWriter {
   void OnFlush(File file, std::function<void()> hurry) { hurry_[file] = std::move(hurry); }
   // Writes all that waits, for a restart or a stop. `flushed` runs later, on the loop, unless
   // another Flush() begins first. clean == false: the disk hangs, so the loop will not end.
-  void Flush(std::function<void(bool clean)> flushed);
+  void Flush(std::function<void(bool clean)> flushed, uint64_t patience_ms = kPatienceMs);
 
  private:
   struct Saver {
@@ -96,6 +96,7 @@ class FolderWriter {
   std::array<std::function<void()>, kFiles> hurry_;
   uint64_t flushes_ = 0;
   std::function<void(bool clean)> flushed_;
+  uint64_t patience_ms_ = kPatienceMs;  // of the last Flush()
   runtime::Timer patience_;
   std::deque<std::shared_ptr<Saver>> savers_;  // oldest first
   runtime::Timer late_saves_{loop_, runtime::Timer::kBackground};

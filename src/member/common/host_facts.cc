@@ -7,6 +7,9 @@
 #include <unistd.h>
 #include <uv.h>
 
+#include <algorithm>
+#include <string_view>
+
 #include "absl/strings/numbers.h"
 #include "src/base/check.h"
 #include "src/member/common/user_files.h"
@@ -14,6 +17,19 @@
 #include "src/runtime/sockaddr.h"
 
 namespace muster::member {
+
+bool InterfaceAddress::is_on_container_bridge() const {
+  static constexpr std::string_view kPrefixes[] = {
+      "docker",  "podman", "nerdctl", "cni",     "cbr",   "nomad",        "lxcbr", "lxdbr",
+      "incusbr", "virbr",  "flannel", "cilium_", "kube-", "vxlan.calico", "weave"};
+  // Docker names its other networks "br-" and twelve digits of their id. "br-lan" is none.
+  constexpr size_t kDockerNameSize = 15;
+  const bool is_of_docker = interface.starts_with("br-") && interface.size() == kDockerNameSize &&
+                            interface.find_first_not_of("0123456789abcdef", 3) == std::string::npos;
+  return is_of_docker || std::ranges::any_of(kPrefixes, [this](std::string_view prefix) {
+           return interface.starts_with(prefix);
+         });
+}
 
 HostFacts ReadHostFacts() {
   HostFacts facts;
@@ -48,7 +64,7 @@ HostFacts ReadHostFacts() {
 std::optional<gid_t> FindGroup(const std::string& group) {
   gid_t number = 0;
   if (absl::SimpleAtoi(group, &number)) return number;
-  // getgrnam() is not thread-safe, but no other thread runs at the start.
+  // getgrnam() is not thread-safe, but only one thread at a time checks settings.
   const struct group* found = getgrnam(group.c_str());
   if (found == nullptr) return std::nullopt;
   return found->gr_gid;

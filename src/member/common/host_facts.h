@@ -20,6 +20,8 @@ struct InterfaceAddress {
 
   // It will go, or is not there yet, so it is no address at which to be found.
   bool is_passing() const { return lifetime > runtime::Lifetime::kLeased; }
+  // By its name, the interface leads to the containers or virtual machines of this host.
+  bool is_on_container_bridge() const;
 };
 
 // The facts about this host that the default settings need. Tests make up their own.

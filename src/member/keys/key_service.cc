@@ -2,10 +2,14 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <string_view>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -73,6 +77,27 @@ seal::KeyId KeyUnderWay(const std::vector<MemberKeys>& members) {
   return found != 0 && NextStep(members, found).kind != RotationStep::Kind::kDone ? found : 0;
 }
 
+std::vector<model::ClusterKeys::Absentee> LeftByThemselves(const std::vector<wire::Update>& known,
+                                                           const std::string& own_name) {
+  std::set<std::string_view> taken = {own_name};
+  for (const wire::Update& member : known) {
+    if (wire::IsUp(member.state)) taken.insert(member.attributes->name);
+  }
+  std::vector<model::ClusterKeys::Absentee> left;
+  for (const wire::Update& member : known) {
+    if (member.state != wire::State::kLeaving && member.state != wire::State::kLeft) continue;
+    const bool is_removed = member.reason == wire::Reason::kForced ||
+                            member.reason == wire::Reason::kEvicted ||
+                            member.reason == wire::Reason::kReplaced;
+    if (is_removed || taken.contains(member.attributes->name)) continue;
+    left.push_back({member.id, member.attributes->name, member.attributes->address});
+  }
+  std::ranges::sort(left, [](const auto& a, const auto& b) {
+    return std::tie(a.name, a.id) < std::tie(b.name, b.id);
+  });
+  return left;
+}
+
 KeyService::Members KeyService::MembersOf(const core::Node* node) {
   // Members that can come back with the keys that they had.
   const auto failed = [node] {
@@ -87,7 +112,11 @@ KeyService::Members KeyService::MembersOf(const core::Node* node) {
     const int64_t index = node->members().IndexOf(id);
     return index < 0 ? id.ToHex() : node->members().DisplayName(static_cast<size_t>(index));
   };
-  return {node->id(), failed, name_of};
+  // After a restart of all agents, the table lacks the members that had left before.
+  const auto left = [node] {
+    return LeftByThemselves(node->Memory(SIZE_MAX), node->members().self().attributes().name);
+  };
+  return {node->id(), failed, name_of, left};
 }
 
 void KeyService::Run(Order order, Done done) {
@@ -352,6 +381,7 @@ KeyService::Result KeyService::ResultOf(const Answers& answers, seal::KeyId key)
   missing.erase(std::unique(missing.begin(), missing.end()), missing.end());
   for (const HostId& id : missing) result.members.push_back({id, {}, "", "it does not answer"});
   result.open = OpenPoints(answers);
+  if (key != 0) result.left = members_.left();  // a list changes no key
   return result;
 }
 

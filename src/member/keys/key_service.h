@@ -15,6 +15,7 @@
 #include "src/member/model/cluster_keys.h"
 #include "src/member/queries/questions.h"
 #include "src/seal/cluster_key.h"
+#include "src/wire/message.h"
 
 namespace muster::member {
 
@@ -43,6 +44,11 @@ RotationStep NextStep(const std::vector<MemberKeys>& members, seal::KeyId to);
 // none, so a rotation begins with a new key.
 seal::KeyId KeyUnderWay(const std::vector<MemberKeys>& members);
 
+// Those of core::Node::Memory() that left by themselves, sorted by name. A host that was set up
+// again under its name is none of them.
+std::vector<model::ClusterKeys::Absentee> LeftByThemselves(const std::vector<wire::Update>& known,
+                                                           const std::string& own_name);
+
 // Carries out what users want of the cluster's keys. First it asks all members for their keys. Then
 // it refuses what would cut members off. Also answers the other members.
 class KeyService : public model::ClusterKeys {
@@ -57,6 +63,7 @@ class KeyService : public model::ClusterKeys {
     HostId self;
     std::function<std::vector<HostId>()> failed;  // they may come back
     std::function<std::string(const HostId&)> name_of;
+    std::function<std::vector<Absentee>()> left;
   };
   static Members MembersOf(const core::Node* node);
 

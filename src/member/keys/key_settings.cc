@@ -14,6 +14,8 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
 #include "src/base/error_codes.h"
+#include "src/base/secret_text.h"
+#include "src/base/status_macros.h"
 #include "src/base/strings.h"
 #include "src/member/common/start_failure.h"
 #include "src/member/common/user_files.h"
@@ -80,11 +82,14 @@ absl::StatusOr<KeySettings> ResolveKeys(const Config& config, const std::string&
   KeySettings settings;
   settings.is_default_file = config.key_file.empty();
   settings.file = FromUserFolder(config.key_file);
+  MUSTER_RETURN_IF_ERROR(CheckSecretFile("--key-file", config.key_file, settings.file));
   if (settings.is_default_file && !data_dir.empty()) settings.file = data_dir + "/keys";
   settings.encryption = ParseEncryption(config.encryption);
   if (!config.encryption.empty() && !settings.encryption) {
     return BadSetting("--encryption", config.encryption, "there is no such mode",
-                      "use on, off, or accept (talks to members with and without a key)");
+                      MayBeToken(config.encryption)
+                          ? "a key belongs in a file with mode 600; name that file with --key-file"
+                          : "use on, off, or accept (talks to members with and without a key)");
   }
   return settings;
 }

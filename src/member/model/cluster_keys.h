@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "src/base/address.h"
 #include "src/base/error.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
@@ -38,6 +39,17 @@ class ClusterKeys {
     std::string encryption;         // off, accept, on
     std::string error;              // why it has not done what the order says
   };
+  // A member that left by itself. Each reboot does that, so it may return, with its old keys.
+  struct Absentee {
+    HostId id;
+    std::string name;
+    Address address;
+  };
+  static constexpr char kHowToGetKeys[] =
+      "copy the key file of a member over that of the host (with the package: "
+      "/var/lib/muster/keys), and keep its owner and mode; if the agent runs there, run 'muster "
+      "reload'";
+
   struct Result {
     absl::Status status;  // an error: nothing was changed
 
@@ -45,6 +57,7 @@ class ClusterKeys {
     int gates = 0;    // kRotate, kReplace: how many of the three gates are passed
     std::vector<Member> members;
     std::vector<std::string> open = {};  // what keeps the cluster from having just one key
+    std::vector<Absentee> left = {};     // they were not asked; sorted by name
   };
   static constexpr int kGates = 3;
 

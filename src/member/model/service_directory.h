@@ -85,8 +85,6 @@ class ServiceDirectory {
   virtual std::vector<KeptServer> kept() const = 0;
   // Rises with each change of all() or kept(), also if a member failed.
   virtual uint64_t version() const = 0;
-  // False for a moment after the start: the sets of other members are on their way.
-  virtual bool is_complete() const = 0;
 
   // A service of this host, as a program or a user describes it.
   struct Order {

@@ -402,8 +402,9 @@ void OwnServices::HandleResult(const Key& key, const runtime::CheckResult& resul
   Own& own = services_.at(key);  // its check ends before it does
   const bool has_changed =
       SetStatus(&own, result.is_well() ? ServiceStatus::kUp : ServiceStatus::kDown, result.reason);
-  if (!has_changed && own.result) return;
-  own.result = result;
+  // The cause can change while the reason stays.
+  const bool had_result = std::exchange(own.result, result).has_value();
+  if (!has_changed && had_result) return;
   // A service can be down from the last run on, whose log may be gone.
   if (has_changed || !result.is_well()) LogStatus(own);
   if (has_changed) Changed(false);

@@ -45,11 +45,9 @@ ServiceKeeper::ServiceKeeper(Options options)
              [this](const model::KeptServer& server, bool is_listed) {
                if (watcher_.kept) watcher_.kept(server, is_listed);
              }}),
-      server_file_(options_.folder, FolderWriter::kServers,
-                   [this] {
-                     return WriteServers(options_.folder->path(), *this, driver_->node().members());
-                   }),
-      started_(runtime::MonotonicNow()) {
+      server_file_(options_.folder, FolderWriter::kServers, [this] {
+        return WriteServers(options_.folder->path(), *this, driver_->node().members());
+      }) {
   posts_.Start(options_.folder->loop());
 }
 
@@ -86,14 +84,6 @@ void ServiceKeeper::Watch(Watcher watcher) {
   if (!watcher_.shown) return;
   for (const model::SharedServices& services : all()) watcher_.shown({}, *services);
   for (const model::KeptServer& server : kept()) watcher_.kept(server, true);
-}
-
-// If no member answers after a restart, the servers of the last run are all that can be known.
-bool ServiceKeeper::is_complete() const {
-  if (driver_->join_state() == core::JoinState::kAlone || port_->has_caught_up()) return true;
-  const core::Node& node = driver_->node();
-  return driver_->was_member() && node.members().up_count() <= 1 &&
-         runtime::MonotonicNow() - started_ >= node.options().tolerance;
 }
 
 void ServiceKeeper::HandleChange(const model::ServiceChange& change) {
@@ -178,7 +168,7 @@ ServiceTable::Standing ServiceKeeper::StandingOf(const HostId& member) const {
   const core::MemberView* const shown =
       index < 0 ? nullptr : node.shown(static_cast<size_t>(index));
   if (shown == nullptr) return {};
-  return {true, shown->state, shown->since()};
+  return {true, shown->state, shown->since(), shown->attributes().boot, shown->incarnation.epoch()};
 }
 
 void ServiceKeeper::OnEvent(const core::Event& event) {
@@ -229,7 +219,9 @@ void ServiceKeeper::TakeSet(const UserEvent& event) {
   const bool is_own = event.sender == *member;
   std::optional<ServiceSet> services;
   if (is_own) services = DecodeServices(event.payload, event.sent_at);
-  if (services) return table_.Set(runtime::MonotonicNow(), *member, *std::move(services));
+  if (services) {
+    return table_.Set(runtime::MonotonicNow(), *member, *std::move(services), event.sequence.epoch);
+  }
   if (is_own) table_.SetUnknown(runtime::MonotonicNow(), *member);
   if (!std::exchange(has_told_of_refusal_, true)) {
     runtime::LogWarning(

@@ -80,7 +80,6 @@ class ServiceKeeper : public model::ServiceDirectory {
   model::SharedServices of(const HostId& member) const override { return table_.of(member); }
   std::vector<model::KeptServer> kept() const override { return kept_.kept(); }
   uint64_t version() const override { return table_.version() + kept_.version() + moves_; }
-  bool is_complete() const override;
   std::optional<Order> FindOrder(const model::ServiceKey& key) const override {
     return own_.FindOrder(key);
   }
@@ -90,6 +89,8 @@ class ServiceKeeper : public model::ServiceDirectory {
   absl::Status Put(const Order& order, Holder holder) override { return own_.Put(order, holder); }
   void Release(const model::ServiceKey& key, Holder holder) override { own_.Release(key, holder); }
   absl::Status Remove(const model::ServiceKey& key) override { return own_.Remove(key); }
+
+  core::Proof proof() const { return port_->proof(); }
 
  private:
   static constexpr size_t kNewsAtOnce = 64;
@@ -117,7 +118,6 @@ class ServiceKeeper : public model::ServiceDirectory {
   SetPublisher publisher_;
   KeptServers kept_;
   KeptFile server_file_;
-  TimePoint started_;
   uint64_t moves_ = 0;  // changes of members with services, which may have a new address
   wire::Level level_ = wire::kOwnLevel;  // of the cluster, at the last event
   bool has_told_of_refusal_ = false;

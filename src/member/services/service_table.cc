@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "src/core/guest_ports.h"
 #include "src/member/schema/service_reasons.h"
 
 namespace muster::member {
@@ -17,8 +18,9 @@ const char* WhyDown(const ServiceTable::Standing& standing) {
 
 }  // namespace
 
-void ServiceTable::Set(TimePoint now, const HostId& member, ServiceSet services) {
+void ServiceTable::Set(TimePoint now, const HostId& member, ServiceSet services, uint64_t epoch) {
   Host& host = hosts_[member];
+  if (std::exchange(host.epoch, epoch) != epoch) host.boot = 0;
   for (Service& service : services) service.member = member;
   host.published = std::move(services);
   Refresh(now, member, &host);
@@ -26,6 +28,7 @@ void ServiceTable::Set(TimePoint now, const HostId& member, ServiceSet services)
 
 void ServiceTable::SetUnknown(TimePoint now, const HostId& member) {
   Host& host = hosts_[member];
+  host.epoch = 0;
   for (Service& service : host.published) {
     service.status = ServiceStatus::kUnknown;
     service.reason = kWhyUnknown;
@@ -58,13 +61,24 @@ void ServiceTable::Run(TimePoint now) {
   }
 }
 
+bool ServiceTable::IsOfEarlierRun(const Host& host, const Standing& standing) {
+  if (const std::optional<bool> known = core::events::IsEpochBefore(host.epoch, standing.boot)) {
+    return *known;
+  }
+  // The epoch of a member can also rise within a run.
+  return host.epoch != 0 && host.epoch < standing.epoch && host.boot != standing.boot;
+}
+
 void ServiceTable::Refresh(TimePoint now, const HostId& member, Host* host) {
   const Standing standing = hooks_.standing_of(member);
   const bool is_up = standing.is_known && wire::IsUp(standing.state);
-  if (standing.is_known && is_up != host->is_up) {
-    host->is_up = is_up;
-    host->since = standing.since;
-  }
+  if (host->boot == 0) host->boot = standing.boot;
+  // After a partition, the services return with their member. After a new start, only its word
+  // brings them back. A restart in place never takes them down.
+  const bool was_up = host->why_down == nullptr;
+  if (is_up && !IsOfEarlierRun(*host, standing)) host->why_down = nullptr;
+  if (!is_up && standing.is_known) host->why_down = WhyDown(standing);
+  if (was_up != (host->why_down == nullptr)) host->since = standing.since;
   if (is_up) {
     host->dead_at = TimePoint::Never();
   } else if (host->dead_at.is_never()) {
@@ -89,11 +103,10 @@ ServiceSet ServiceTable::Judge(TimePoint now, const Host& host, const Standing& 
   for (const Service& published : host.published) {
     Service service = published;
     if (service.status != ServiceStatus::kDown) {
-      // When the member came back, so did its services.
       service.since = std::max(service.since, host.since);
-      if (!host.is_up) {
+      if (host.why_down != nullptr) {
         service.status = ServiceStatus::kDown;
-        service.reason = WhyDown(standing);
+        service.reason = host.why_down;
         service.since = host.since;
       }
     }

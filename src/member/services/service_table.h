@@ -27,6 +27,9 @@ class ServiceTable {
     bool is_known = false;
     wire::State state = wire::State::kAlive;
     TimePoint since;  // the last change of its state
+    // Of its present run.
+    uint64_t boot = 0;
+    uint64_t epoch = 0;
   };
   struct Hooks {
     std::function<Standing(const HostId& member)> standing_of;
@@ -42,7 +45,8 @@ class ServiceTable {
   ServiceTable(const ServiceTable&) = delete;
   ServiceTable& operator=(const ServiceTable&) = delete;
 
-  void Set(TimePoint now, const HostId& member, ServiceSet services);
+  // `epoch`: of the event that has brought the set; 0: it is of the present run.
+  void Set(TimePoint now, const HostId& member, ServiceSet services, uint64_t epoch = 0);
   // The member has a new set that cannot be read. So nothing is known of its old services.
   void SetUnknown(TimePoint now, const HostId& member);
   // Drops the set of a member.
@@ -63,11 +67,14 @@ class ServiceTable {
   struct Host {
     ServiceSet published;
     model::SharedServices shown = std::make_shared<const ServiceSet>();  // what users see of it
-    bool is_up = true;  // at the last time when the member was known
-    TimePoint since;    // when this changed here
+    uint64_t epoch = 0;                                                  // as in Set()
+    uint64_t boot = 0;               // of the member, when this set was first seen with it
+    const char* why_down = nullptr;  // all its services; null: they are as the member says
+    TimePoint since;                 // when they went down or came back
     TimePoint dead_at = TimePoint::Never();
   };
 
+  static bool IsOfEarlierRun(const Host& host, const Standing& standing);
   void Refresh(TimePoint now, const HostId& member, Host* host);
   // What users see of a host with this standing.
   ServiceSet Judge(TimePoint now, const Host& host, const Standing& standing) const;

@@ -2,13 +2,11 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "src/base/error_codes.h"
-#include "src/runtime/checks/check_command.h"
 #include "src/runtime/checks/error_codes.h"
 #include "src/runtime/programs/program_check.h"
 
@@ -82,10 +80,7 @@ Error ExplainHttpStatus(const CheckTarget& target, int status) {
                        target.Option("status"))};
 }
 
-Error ExplainExitCode(const std::string& command, int exit_code) {
-  if (const std::string program(ProgramOfCommand(command)); !program.empty()) {
-    if (const std::optional<Error> fault = FindCommandFault(program)) return *fault;
-  }
+Error ExplainExitCode(int exit_code) {
   if (exit_code == kProgramNotFound) {
     return {errors::kNoSuchFile, "a program or library that the check needs was not found",
             "install it, or correct its path"};
@@ -183,7 +178,7 @@ Error FindCause(const CheckTarget& target, const Address& where, const CheckResu
     case CheckResult::Kind::kHttpStatus:
       return ExplainHttpStatus(target, result.number);
     case CheckResult::Kind::kExitCode:
-      return ExplainExitCode(target.text, result.number);
+      return ExplainExitCode(result.number);
     case CheckResult::Kind::kSystemError:
       return ExplainSystemError(target, dialed, owner, result.number);
     case CheckResult::Kind::kWell:

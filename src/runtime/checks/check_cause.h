@@ -15,7 +15,6 @@
 namespace muster::runtime {
 
 // `where`: the address of the service. `listeners` is called only if the connection was refused.
-// Also reads the start of a command's program, so do not call this for each result.
 Error FindCause(const CheckTarget& target, const Address& where, const CheckResult& result,
                 const std::function<Listeners()>& listeners);
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "src/runtime/programs/program_check.h"
 
 namespace muster::runtime {
 namespace {
@@ -81,6 +82,11 @@ std::string_view ProgramOfCommand(std::string_view command) {
   const bool is_redirection = command.starts_with('>') || command.starts_with('<');
   if (!is_plain || is_redirection || std::ranges::count(kShellsOwn, word) > 0) return {};
   return word;
+}
+
+Error FindFaultOfCommand(std::string_view command) {
+  const std::string program(ProgramOfCommand(command));
+  return program.empty() ? Error() : FindCommandFault(program).value_or(Error());
 }
 
 std::string WithoutArguments(std::string_view output, std::string_view command) {

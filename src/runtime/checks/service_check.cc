@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "src/runtime/checks/check_command.h"
+
 namespace muster::runtime {
 namespace {
 
@@ -17,11 +19,15 @@ constexpr Duration kTimeoutMax = Duration::Seconds(10);
 constexpr Duration kRetryAfter = Duration::Millis(100);
 // The longest pause after a failure that does not count yet.
 constexpr Duration kConfirmAfter = Duration::Seconds(1);
+// A failed command waits this long for its cause.
+constexpr uint64_t kCausePatienceMs = 1000;
 
 CheckResult ResultOfRun(const ProgramRun::Result& run) {
   using Kind = CheckResult::Kind;
   if (run.problem.empty()) return {};
-  if (run.start_error != 0) return {Kind::kSystemError, run.problem, run.start_error};
+  if (run.start_error != 0 && !run.is_late) {
+    return {Kind::kSystemError, run.problem, run.start_error};
+  }
   if (run.exit_code != 0) return {Kind::kExitCode, run.problem, run.exit_code, run.output};
   return {run.is_late ? Kind::kTimedOut : Kind::kOther, run.problem, 0, run.output};
 }
@@ -35,7 +41,8 @@ ServiceCheck::ServiceCheck(uv_loop_t* loop, CheckTarget target, Address where, D
       where_(where),
       every_(every),
       done_(std::move(done)),
-      pause_(kRetryAfter) {
+      pause_(kRetryAfter),
+      disk_(loop, kCausePatienceMs) {
   if (target_.kind == CheckTarget::Kind::kHttp) http_ = std::make_unique<HttpProbe>(loop, &target_);
   Schedule(Duration::Zero());
 }
@@ -50,12 +57,23 @@ void ServiceCheck::Begin() {
   const auto end = [this](const CheckResult& result) { End(result); };
   if (target_.kind == CheckTarget::Kind::kExec) {
     program_.Start(loop_, {"/bin/sh", "-c", target_.text}, open("/dev/null", O_RDONLY | O_CLOEXEC),
-                   timeout, [this](const ProgramRun::Result& run) { End(ResultOfRun(run)); });
+                   timeout,
+                   [this](const ProgramRun::Result& run) { EndCommand(ResultOfRun(run)); });
   } else if (http_ != nullptr) {
     http_->Start(where_, timeout, end);
   } else {
     probe_.Start(loop_, where_, "", timeout, end);
   }
+}
+
+void ServiceCheck::EndCommand(const CheckResult& result) {
+  if (closed_ || result.kind != CheckResult::Kind::kExitCode) return End(result);
+  disk_.Ask([command = target_.text] { return FindFaultOfCommand(command); },
+            [this, result](const Error& unread, const Error& fault) {
+              CheckResult explained = result;
+              explained.cause = unread.ok() ? fault : unread;
+              End(explained);
+            });
 }
 
 void ServiceCheck::End(const CheckResult& result) {

@@ -11,6 +11,7 @@
 #include "src/runtime/checks/check_target.h"  // IWYU pragma: export
 #include "src/runtime/checks/http_probe.h"
 #include "src/runtime/checks/port_probe.h"
+#include "src/runtime/loop/errands.h"
 #include "src/runtime/loop/timer.h"
 #include "src/runtime/programs/program_run.h"
 
@@ -37,6 +38,7 @@ class ServiceCheck {
  private:
   void Schedule(Duration delay);
   void Begin();
+  void EndCommand(const CheckResult& result);
   void End(const CheckResult& result);
 
   uv_loop_t* const loop_;
@@ -52,6 +54,7 @@ class ServiceCheck {
   PortProbe probe_;
   std::unique_ptr<HttpProbe> http_;  // only for an HTTP check
   ProgramRun program_;
+  Errands disk_;
   std::function<void()> closed_;  // set: no result comes any more
 };
 

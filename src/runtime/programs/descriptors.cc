@@ -37,7 +37,7 @@ void ForEachDescriptor(const Visit& visit) {
       const char* const name = entry->d_name;
       int fd = -1;
       std::from_chars(name, name + std::strlen(name), fd);
-      if (fd >= 0) visit(fd);
+      if (fd >= 0 && fd != folder) visit(fd);
       at += entry->d_reclen;
     }
   }
@@ -56,6 +56,12 @@ void NoteGivenDescriptors() {
 void CloseOwnDescriptorsOnExec() {
   ForEachDescriptor([](int fd) {
     if (std::ranges::find(given, fd) == given.end()) fcntl(fd, F_SETFD, FD_CLOEXEC);
+  });
+}
+
+void CloseOwnDescriptors(int kept) {
+  ForEachDescriptor([kept](int fd) {
+    if (fd > STDERR_FILENO && fd != kept && std::ranges::find(given, fd) == given.end()) close(fd);
   });
 }
 

@@ -12,4 +12,7 @@ void NoteGivenDescriptors();
 // The next exec closes all other descriptors. It may be called between fork and exec.
 void CloseOwnDescriptorsOnExec();
 
+// For a child, between vfork and exec: closes them now, except for `kept` and the standard streams.
+void CloseOwnDescriptors(int kept);
+
 }  // namespace muster::runtime

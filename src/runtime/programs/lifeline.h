@@ -1,7 +1,6 @@
 #pragma once
 
 #include <sys/types.h>
-#include <uv.h>
 
 namespace muster::runtime {
 
@@ -22,9 +21,6 @@ class Lifeline {
   // `target`: a process, or a process group as a negative number. The child must call this itself,
   // between fork and exec: the parent can be killed before it gets that far.
   void Tie(pid_t target) const;
-  // uv_spawn() for a child that is tied before its program begins. With UV_PROCESS_DETACHED, its
-  // whole group is tied. It inherits none of our own descriptors. Call Open() first.
-  int Spawn(uv_loop_t* loop, uv_process_t* process, const uv_process_options_t& options) const;
   // No signal is sent any more.
   void Release();
 

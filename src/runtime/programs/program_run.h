@@ -2,6 +2,7 @@
 
 #include <uv.h>
 
+#include <array>
 #include <cstddef>
 #include <functional>
 #include <optional>
@@ -11,7 +12,7 @@
 
 #include "src/base/time.h"
 #include "src/runtime/loop/timer.h"
-#include "src/runtime/programs/lifeline.h"
+#include "src/runtime/programs/child.h"
 
 namespace muster::runtime {
 
@@ -20,8 +21,7 @@ namespace muster::runtime {
 // -1: there is no memory, or no descriptor.
 int OpenMemoryFile(std::string_view content);
 
-// One run of a program: without a shell, in a process group of its own. The group is killed if
-// this process ends first.
+// One run of a program, as a Child: without a shell, and with EnvironmentOfCommands().
 //
 // The output is read in small portions, ten times a second. So a program that floods it has to
 // wait, and the loop does not.
@@ -53,18 +53,20 @@ class ProgramRun {
   void RemindAfter(Duration after, std::function<void()> remind);
   bool is_running() const { return done_ != nullptr; }
   // Kills the group, if the program still runs.
-  void Kill();
+  void Kill() { child_.Kill(); }
+  // Whether `process` is the program that runs, or was started by it.
+  bool Includes(pid_t process) const { return child_.Includes(process); }
 
  private:
-  int Spawn(uv_loop_t* loop, const std::vector<std::string>& run, int input);
+  // Returns 0, or the errno.
+  int OpenPipes(std::array<int, 3>* streams);
   void Tick();
   void ReadOutput();
-  void HandleExit(int64_t exit_status, int signal);
-  void Finish(std::string problem);
+  std::string ProblemOf(const Child::End& end) const;
+  void Finish(const Child::End& end);
 
-  uv_process_t process_;
+  Child child_;
   std::optional<Timer> ticks_;
-  Lifeline lifeline_;
   int output_fd_ = -1;
   int data_fd_ = -1;
   size_t data_max_ = 0;

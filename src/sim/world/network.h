@@ -12,6 +12,7 @@
 
 #include "src/base/rng.h"
 #include "src/base/time.h"
+#include "src/sim/world/nat.h"
 
 namespace muster::sim {
 
@@ -117,6 +118,8 @@ class Network {
   void SetHostRate(int host, const LinkRate& egress, const LinkRate& ingress);
   void SetNoise(uint32_t duplicate_ppm, uint32_t corrupt_ppm, uint32_t reorder_ppm);
   void SetFilter(Filter filter) { filter_ = std::move(filter); }
+  Nats& nats() { return nats_; }
+  const Nats& nats() const { return nats_; }
 
   // ---- Zones ----
   // Each host begins in zone 0.
@@ -211,6 +214,7 @@ class Network {
   std::map<std::pair<int, int>, Line> links_;  // by the zones of sender and receiver
   std::vector<CutSet> cuts_;
   Filter filter_;
+  Nats nats_;
   CutId next_cut_ = 1;
   NetworkCounts counts_;
   uint64_t changes_ = 0;

@@ -72,8 +72,9 @@ void StreamTable::Open(int host, StreamId stream, const Address& to, Duration bu
   const uint32_t slot = Allocate();
   Connection& c = connections_[slot];
   c.to = to;
-  c.opener = hosts_[host].config().address.WithPort(
-      static_cast<uint16_t>(kFirstPort + next_port_++ % kPorts));
+  c.opener = network_.nats()
+                 .SourceOf(host, hosts_[host].config().address)
+                 .WithPort(static_cast<uint16_t>(kFirstPort + next_port_++ % kPorts));
   c.ends[0] = {host, stream, true, 0};
   MUSTER_CHECK(by_id_[static_cast<size_t>(host)].Insert(stream, slot));
   ++counts_.opened;
@@ -86,7 +87,8 @@ void StreamTable::SendSyn(uint32_t connection) {
   Connection& c = connections_[connection];
   const int target = hosts_.HostAt(c.to);
   Duration delay;
-  if (target >= 0 && network_.SegmentPasses(now(), c.ends[0].host, target, {}, &delay)) {
+  if (target >= 0 && network_.nats().Of(target).forwards_tcp &&
+      network_.SegmentPasses(now(), c.ends[0].host, target, {}, &delay)) {
     Schedule(now() + delay, Step::kSyn, connection, 1).host = target;
   }
   Schedule(now() + c.syn_timeout, Step::kSynRetry, connection, 0);

@@ -62,10 +62,10 @@ struct PresenceRow {
 };
 
 struct PresenceScan {
-  std::vector<PresenceRow> rows;  // one for each host; sorted by age, then by id
-  size_t damaged = 0;             // rows that could not be read
-  size_t unsealed = 0;            // rows left out, because no member of this cluster wrote them
-  bool is_cut = false;            // there were too many live rows; the oldest are left out
+  std::vector<PresenceRow> rows;           // one for each host; sorted by age, then by id
+  size_t damaged = 0;                      // rows that could not be read
+  std::vector<PresenceRow> unsealed = {};  // left out, because no member of this cluster wrote them
+  bool is_cut = false;                     // there were too many live rows; the oldest are left out
 };
 
 // The presence records of one cluster. Each host has one row, which expires a TTL after its last

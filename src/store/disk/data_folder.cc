@@ -78,16 +78,27 @@ absl::Status CheckFiles(const std::string& folder) {
   return absl::OkStatus();
 }
 
+// Like mkdir(), but a power cut does not take the new folder. A parent that we may not read, or
+// that cannot be synced, is no error.
+int MakeDurably(const std::string& path, mode_t mode) {
+  if (mkdir(path.c_str(), mode) != 0) return -1;
+  const int parent = open((path + "/..").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (parent < 0) return 0;
+  fsync(parent);
+  close(parent);
+  return 0;
+}
+
 // Creates `path` and its parents, unless they exist.
 absl::Status MakeFolder(const std::string& path) {
   for (size_t slash = path.find('/', 1); slash != std::string::npos;
        slash = path.find('/', slash + 1)) {
     const std::string parent = path.substr(0, slash);
-    if (mkdir(parent.c_str(), kParentMode) != 0 && errno != EEXIST) {
+    if (MakeDurably(parent, kParentMode) != 0 && errno != EEXIST) {
       return Failure("create", path, errno);
     }
   }
-  if (mkdir(path.c_str(), kFolderMode) != 0 && errno != EEXIST) {
+  if (MakeDurably(path, kFolderMode) != 0 && errno != EEXIST) {
     return Failure("create", path, errno);
   }
   struct stat info {};

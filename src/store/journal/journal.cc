@@ -2,6 +2,7 @@
 
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <iterator>
 #include <map>
@@ -64,6 +65,7 @@ absl::Status Journal::Use(SqliteConnection opened) {
 }
 
 void Journal::Close() {
+  if (can_write_) sync_error_.Update(connection_->SyncLog());
   trimmer_.reset();
   tables_.reset();
   connection_.reset();
@@ -81,17 +83,48 @@ absl::StatusOr<Journal::Contents> Journal::Load(const JournalTime& now) {
     unusable_ = error == ENOENT ? absl::OkStatus() : FileError("read", path_, error);
   } else {
     unusable_ = Open(now, &contents);
-    if (!unusable_.ok() && OpenToRead().ok() && ReadAll(now, &contents).ok()) {
-      unusable_ = absl::OkStatus();
-    }
+    if (!unusable_.ok()) unusable_ = LoadWithoutRoom(unusable_, now, &contents);
   }
   if (!unusable_.ok()) {
+    Close();
+    needs_restart_ = Error::Of(unusable_).Is(errors::kUnknownFormat);
     const Error cause = Error::Of(unusable_).OrTry("fix that");
     unusable_ = cause.WithRemedy(cause.remedy + "; then `muster restart`");
     return unusable_;
   }
+  // The last run may have ended between a write and its sync.
+  if (can_write_) sync_error_.Update(connection_->SyncLog());
   Rest();
   return contents;
+}
+
+absl::Status Journal::LoadWithoutRoom(const absl::Status& failure, const JournalTime& now,
+                                      Contents* contents) {
+  struct stat info {};
+  const bool exists = stat(path_.c_str(), &info) == 0;
+  // If it has no content, or was damaged and renamed, the first Write() begins a new file.
+  if (exists ? S_ISREG(info.st_mode) && info.st_size == 0 : errno == ENOENT) {
+    if (exists) notices_.push_back(path_ + " was empty; what it held before is lost");
+    Close();
+    *contents = {};
+    clock_.Begin(now);
+    return absl::OkStatus();
+  }
+  return OpenToRead().ok() && ReadAll(now, contents).ok() ? absl::OkStatus() : failure;
+}
+
+absl::StatusOr<Journal::Contents> Journal::LoadLate(const JournalTime& now, const Sequence& start) {
+  if (needs_restart_) return unusable_;
+  Error cause = Error::Of(unusable_);
+  MUSTER_ASSIGN_OR_RETURN(Contents contents, Load(now));
+  // A new sign of life would make the next run trust these values.
+  const bool is_outdated = contents.away > kRemovalsKeptFor && !contents.state.retained.empty();
+  if (!is_outdated && contents.newest <= start) return contents;
+  Close();
+  needs_restart_ = true;
+  cause.fact = path_ + " could not be read when the agent started";
+  unusable_ = cause.WithRemedy("`muster restart` reads it");
+  return unusable_;
 }
 
 absl::Status Journal::Open(const JournalTime& now, Contents* contents) {
@@ -130,7 +163,12 @@ absl::Status Journal::ReadAll(const JournalTime& now, Contents* contents) {
   if (!notes_readers) {
     for (JournalCursor& cursor : contents->state.cursors) cursor.read_at.reset();
   }
-  return CountRows(&contents->state.entries);
+  MUSTER_RETURN_IF_ERROR(CountRows(&contents->state.entries));
+  if (!contents->state.entries.empty()) contents->newest = contents->state.entries.back().place;
+  for (const JournalCursor& cursor : contents->state.cursors) {
+    contents->newest = std::max(contents->newest, cursor.after);
+  }
+  return absl::OkStatus();
 }
 
 absl::Status Journal::ReadState(const JournalTime& now, JournalBatch* state,
@@ -184,6 +222,14 @@ absl::Status Journal::Write(const JournalBatch& batch, const JournalTime& now) {
   if (with_life_sign) life_sign_ = now.monotonic;
   if (batch.entries.empty()) Rest();
   return absl::OkStatus();
+}
+
+absl::Status Journal::Sync() {
+  absl::Status status = can_write_ ? connection_->SyncLog() : absl::OkStatus();
+  // The kernel does not write these pages of the log again. The checkpoint copies them to the file.
+  if (!status.ok()) Close();
+  status.Update(std::exchange(sync_error_, absl::OkStatus()));
+  return status;
 }
 
 absl::Status Journal::OpenToWrite() {
@@ -258,6 +304,16 @@ absl::Status Journal::Judge(absl::Status status) {
 
 // Frees memory when there is nothing to do. In a cluster without events, the file is closed. Under
 // load, the page cache stays: it halves the cost of a small batch.
+absl::Status Journal::BeginAnew(const std::function<absl::Status()>& move_away,
+                                const JournalTime& now) {
+  Close();
+  life_sign_.reset();
+  const Error error = Error::Of(move_away());
+  if (error.ok()) return Load(now).status();
+  needs_restart_ = true;
+  return unusable_ = error.WithRemedy(error.OrTry("fix that").remedy + "; then `muster restart`");
+}
+
 void Journal::Rest() {
   if (trimmer_ && trimmer_->is_empty()) {
     Close();

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -22,7 +23,7 @@ namespace muster::store {
 // one thread at a time.
 //
 // It is a SQLite file in WAL mode, without a sync for each batch. So a killed agent loses nothing
-// that was written; a power cut can lose the last seconds. README.md has the reasons.
+// that was written; a power cut can lose what came after Sync(). README.md has the reasons.
 class Journal {
  public:
   // The oldest removals and senders that Load() returns. The core forgets them after a week, so it
@@ -42,23 +43,34 @@ class Journal {
     JournalBatch state;  // all that the core and the cursors need
     // Since the last run, or a little longer: see kLifeSignEvery. Max(): the file is new.
     Duration away = Duration::Max();
+    Sequence newest;  // the highest place that an entry or a cursor names
   };
   // Reads the file at the start. This also works on a full or read-only disk. A damaged file is
   // renamed, as presence.db is. A missing one is no error: the first Write() creates it. After any
-  // other error, all later calls fail with it, because this run knows nothing of the file.
+  // other error, later calls fail with it, because this run knows nothing of the file.
   absl::StatusOr<Contents> Load(const JournalTime& now);
+  // Another try, after Load() has failed. The places of this run are above `start`. Fails for good
+  // if only a new run can continue the file.
+  absl::StatusOr<Contents> LoadLate(const JournalTime& now, const Sequence& start);
 
   // Writes a batch. Then drops the oldest events beyond the limits. After an error, try again: the
   // disk may be full only for a while. An empty batch is a sign of life.
   absl::Status Write(const JournalBatch& batch, const JournalTime& now);
+
+  // Makes all batches until now safe from a power cut. It writes nothing new.
+  absl::Status Sync();
 
   // The next `max` shown entries after `after`, in order. Leaves out an event if a later one has
   // the same name and key. In the place of dropped events there is a gap for each sender. It can
   // begin too early, but never too late.
   absl::StatusOr<std::vector<JournalEntry>> Read(const Sequence& after, size_t max);
 
-  // Writes the log back. Later calls open the file again.
+  // Syncs, and writes the log back. Later calls open the file again.
   void Close();
+
+  // Goes on with a new file, after `move_away` has moved the closed one. If that fails, so do all
+  // later calls.
+  absl::Status BeginAnew(const std::function<absl::Status()>& move_away, const JournalTime& now);
 
   // What users must know, since the last call: a damaged file was replaced.
   std::vector<std::string> TakeNotices() { return std::exchange(notices_, {}); }
@@ -67,6 +79,8 @@ class Journal {
   absl::Status Use(SqliteConnection opened);
   absl::Status Open(const JournalTime& now, Contents* contents);
   absl::Status OpenToRead();
+  absl::Status LoadWithoutRoom(const absl::Status& failure, const JournalTime& now,
+                               Contents* contents);
   absl::Status ReadAll(const JournalTime& now, Contents* contents);
   // Leaves out what the core has forgotten, and returns its keys.
   absl::Status ReadState(const JournalTime& now, JournalBatch* state,
@@ -82,6 +96,8 @@ class Journal {
   const std::string path_;
   const JournalLimits limits_;
   absl::Status unusable_ = absl::FailedPreconditionError("events.db was not loaded");
+  bool needs_restart_ = false;  // LoadLate() is of no use
+  absl::Status sync_error_;     // of Load() or Close(); the next Sync() returns it
   std::vector<std::string> notices_;
   JournalClock clock_;
   std::optional<TimePoint> life_sign_;  // the last one of this run

@@ -75,7 +75,34 @@ Error SqliteCause(int primary, const std::string& words) {
   }
 }
 
+// `which`: SQLITE_FCNTL_FILE_POINTER or SQLITE_FCNTL_JOURNAL_POINTER. Null: it is not open.
+sqlite3_file* FileOf(sqlite3* database, int which) {
+  sqlite3_file* file = nullptr;
+  const bool has_file = sqlite3_file_control(database, "main", which, &file) == SQLITE_OK;
+  return has_file && file != nullptr && file->pMethods != nullptr ? file : nullptr;
+}
+
+// A transaction begins with a store into the mapped -shm file. On a frozen disk, that page fault
+// would wait with the lock of the process's memory, and so stop other threads. A write of no bytes
+// changes nothing, and waits for the same thaw without that lock.
+void AwaitThaw(sqlite3* database) {
+  sqlite3_file* const file = FileOf(database, SQLITE_FCNTL_FILE_POINTER);
+  if (file != nullptr) file->pMethods->xWrite(file, "", 0, 0);
+}
+
+void AwaitThawBeforeTransaction(sqlite3* database) {
+  if (sqlite3_txn_state(database, nullptr) == SQLITE_TXN_NONE) AwaitThaw(database);
+}
+
+int CloseDatabase(sqlite3* database) {
+  AwaitThaw(database);  // for the checkpoint
+  return sqlite3_close_v2(database);
+}
+
 }  // namespace
+
+SqliteConnection::SqliteConnection(sqlite3* database, std::string path)
+    : database_(database, CloseDatabase), path_(std::move(path)) {}
 
 absl::StatusOr<SqliteConnection> SqliteConnection::Open(const std::string& path) {
   absl::StatusOr<SqliteConnection> connection = OpenName(path, SQLITE_OPEN_READWRITE, path);
@@ -94,8 +121,13 @@ absl::StatusOr<SqliteConnection> SqliteConnection::OpenToRead(const std::string&
   // Without a log, SQLite wants to create one, even if it only reads. `immutable` prevents that.
   struct stat log {};
   const bool has_log = stat((path + "-wal").c_str(), &log) == 0 && log.st_size > 0;
-  return OpenName(name + (has_log ? "?mode=ro" : "?immutable=1"),
-                  SQLITE_OPEN_READONLY | SQLITE_OPEN_URI, path);
+  MUSTER_ASSIGN_OR_RETURN(SqliteConnection connection,
+                          OpenName(name + (has_log ? "?mode=ro&vfs=unix-none" : "?immutable=1"),
+                                   SQLITE_OPEN_READONLY | SQLITE_OPEN_URI, path));
+  // The index of the log is then in memory: a -shm file would need room. A connection that only
+  // reads cannot take the lock of this mode, so it uses `unix-none`.
+  MUSTER_RETURN_IF_ERROR(connection.Execute("PRAGMA locking_mode=EXCLUSIVE"));
+  return connection;
 }
 
 absl::StatusOr<SqliteConnection> SqliteConnection::OpenName(const std::string& name, int flags,
@@ -117,6 +149,7 @@ absl::StatusOr<SqliteConnection> SqliteConnection::OpenName(const std::string& n
 absl::Status SqliteConnection::Configure() { return Execute(kSettings); }
 
 absl::Status SqliteConnection::Execute(const char* sql) {
+  AwaitThawBeforeTransaction(get());
   const int result = sqlite3_exec(get(), sql, nullptr, nullptr, nullptr);
   return result == SQLITE_OK ? absl::OkStatus() : ErrorOf(result);
 }
@@ -147,11 +180,8 @@ absl::StatusOr<std::string> SqliteConnection::QueryText(const char* sql) {
 
 SqliteConnection::Header SqliteConnection::ReadHeader() {
   Header header;
-  sqlite3_file* file = nullptr;
-  if (sqlite3_file_control(get(), "main", SQLITE_FCNTL_FILE_POINTER, &file) != SQLITE_OK ||
-      file == nullptr || file->pMethods == nullptr) {
-    return header;
-  }
+  sqlite3_file* const file = FileOf(get(), SQLITE_FCNTL_FILE_POINTER);
+  if (file == nullptr) return header;
   sqlite3_int64 size = 0;
   if (file->pMethods->xFileSize(file, &size) == SQLITE_OK) header.file_bytes = size;
   std::array<uint8_t, 100> bytes{};
@@ -169,6 +199,13 @@ bool SqliteConnection::HasMoved() {
 
 void SqliteConnection::CheckpointOnClose() {
   sqlite3_db_config(get(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 0, nullptr);
+}
+
+absl::Status SqliteConnection::SyncLog() {
+  sqlite3_file* const log = FileOf(get(), SQLITE_FCNTL_JOURNAL_POINTER);
+  errno = 0;
+  if (log == nullptr || log->pMethods->xSync(log, SQLITE_SYNC_NORMAL) == SQLITE_OK) return {};
+  return FileError("sync", path_, errno != 0 ? errno : EIO);
 }
 
 void SqliteConnection::ReleaseMemory() { sqlite3_db_release_memory(get()); }
@@ -225,6 +262,7 @@ void SqliteStatement::BindValue(int parameter, const sqlite3_value* value) {
 
 absl::StatusOr<bool> SqliteStatement::Step() {
   if (result_ != SQLITE_OK) return connection_->ErrorOf(result_);
+  AwaitThawBeforeTransaction(connection_->get());
   const int result = sqlite3_step(statement_);
   if (result == SQLITE_ROW) return true;
   if (result == SQLITE_DONE) return false;

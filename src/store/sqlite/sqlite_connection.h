@@ -32,7 +32,8 @@ class SqliteConnection {
   };
 
   static absl::StatusOr<SqliteConnection> Open(const std::string& path);
-  // Also works on a full or read-only disk. The calls that write fail.
+  // Also works on a full or read-only disk. The calls that write fail. It takes no lock, so no
+  // other process may write the file.
   static absl::StatusOr<SqliteConnection> OpenToRead(const std::string& path);
 
   // Sets the pragmas of this connection. May read the file.
@@ -50,6 +51,8 @@ class SqliteConnection {
   // From now on, the last process that closes the file writes its log back. Before this call,
   // closing leaves the file as it is, so that a damaged file stays as evidence.
   void CheckpointOnClose();
+  // Makes all transactions until now safe from a power cut.
+  absl::Status SyncLog();
   // Frees the page cache.
   void ReleaseMemory();
 
@@ -58,8 +61,7 @@ class SqliteConnection {
   const std::string& path() const { return path_; }
 
  private:
-  SqliteConnection(sqlite3* database, std::string path)
-      : database_(database, sqlite3_close_v2), path_(std::move(path)) {}
+  SqliteConnection(sqlite3* database, std::string path);
   static absl::StatusOr<SqliteConnection> OpenName(const std::string& name, int flags,
                                                    const std::string& path);
   std::unique_ptr<sqlite3, int (*)(sqlite3*)> database_;

@@ -135,7 +135,10 @@ test('a burst of calls takes few requests', async () => {
   const browser = new BrowserMuster(`http://127.0.0.1:${proxy.address().port}`);
   const payloads = Array.from({ length: 2_001 }, (_, at) => `${at}`);
   await Promise.all(payloads.map((payload) => browser.send('burst', payload)))
-    .finally(() => proxy.close().closeAllConnections());
+    .finally(() => {
+      proxy.close();
+      proxy.closeAllConnections();
+    });
   for (const payload of payloads) assert.equal((await next(events)).payload, payload);
   await events.return();
   assert.deepEqual(statuses, [200, 200, 200]);

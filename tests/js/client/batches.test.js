@@ -47,6 +47,10 @@ const taken = () => agent.log.map(({ name }) => name).join('');
 const requests = () => agent.requests.map(({ body }) => (
   (body.events ?? [body]).map(({ name }) => name ?? '?').join('')));
 
+// A call with `wait` has its own connection. So it can arrive among the turns that follow it.
+const callsAndTurns = () => [
+  requests().filter((each) => each !== '?'), requests().filter((each) => each === '?').length];
+
 function refuseOnce(name, refusal) {
   agent.judge = (event) => {
     if (event.name !== name) return undefined;
@@ -189,7 +193,7 @@ test('calls with `wait` keep their places, and their receipts hold no later call
   agent.delay = ({ body }) => body.wait && receipts;
   const calls = send('aBCde', { B: WAIT, C: WAIT });
   await calls.at(-1);
-  assert.deepEqual(requests(), ['a', 'B', '?', 'C', '?', 'de']);
+  assert.deepEqual(callsAndTurns(), [['a', 'B', 'C', 'de'], 2]);
   confirm();
   await Promise.all(calls);
 });
@@ -200,7 +204,8 @@ test('the agent gets more turns to read a long call with `wait`', async () => {
   const long = outcomes([muster.send('A', 'x'.repeat(10_000), { ...WAIT, signal: stop.signal })]);
   await muster.send('b');
   stop.abort();
-  assert.deepEqual([await long, requests()], [['AbortError'], ['A', '?', '?', '?', 'b']]);
+  assert.deepEqual([await long, callsAndTurns()], [['AbortError'], [['A', 'b'], 3]]);
+  assert.equal(requests().at(-1), 'b');
 });
 
 test('no call overtakes a call with `wait` that was refused', async () => {

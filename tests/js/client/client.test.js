@@ -113,6 +113,19 @@ test('services are watched as members are', async () => {
   await lists.return();
 });
 
+test('a list has its warning, and a watcher yields again when that ends', async () => {
+  const warnings = [];
+  muster = new Muster(agent.path, { onWarning: (warning) => warnings.push(warning) });
+  agent.warning = 'just started';
+  const lists = muster.watchServices();
+  assert.equal((await next(lists)).warning, 'just started');
+  assert.equal((await muster.services()).warning, 'just started');
+  agent.warning = undefined;
+  assert.equal((await next(lists)).warning, undefined);
+  assert.deepEqual(warnings, ['just started']);
+  await lists.return();
+});
+
 test('a refusal is an Error with code and hint', async () => {
   const refusal = { error: { code: 'bad_request', message: 'no such name', hint: 'use letters' } };
   agent.refusals.push([400, {}, refusal]);

@@ -10,6 +10,7 @@ export class FakeAgent {
   cursors = {};
   services = []; // each change needs a new version
   version = 1;
+  warning; // of the services
   requests = [];
   authorization; // of the last request
   refusals = []; // answers to the next requests: [status, headers, body]
@@ -67,7 +68,8 @@ export class FakeAgent {
       this.cursors[pathname.slice('/v1/cursors/'.length)] = body.after;
       response.end(JSON.stringify(body));
     } else if (pathname === '/v1/services') {
-      response.end(JSON.stringify({ version: `${this.version}`, services: this.services }));
+      const { services, warning } = this;
+      response.end(JSON.stringify({ version: `${this.version}`, services, warning }));
     } else {
       await this.delay(asked);
       response.end('{}');

@@ -15,6 +15,8 @@ import { Cluster, start } from '../../../tools/examples/testing/cluster.js';
 import { Registry } from './registry.js';
 
 const EXAMPLES = fileURLToPath(new URL('../../../tools/examples', import.meta.url));
+// For a package that is installed from its folder; see src/js/README.md.
+const LINKED = '--install-links=false';
 
 let scratch;
 let cluster;
@@ -122,7 +124,7 @@ test('no folder that is copied out of the checkout asks for one of our names', a
   for (const name of ['client', 'feathers', ...workspaces]) {
     const folder = join(scratch, 'copies', name, name);
     await cp(join(EXAMPLES, name), folder, { recursive: true, dereference: true });
-    await run(folder, 'npm', 'install', '--package-lock-only');
+    await run(folder, 'npm', 'install', '--package-lock-only', LINKED);
   }
   assert.deepEqual(ourNamesAsked(), []);
 });
@@ -143,7 +145,7 @@ test('npm installs and packs the client by its path in tools/examples', async ()
 
 test('npm installs the Feathers package by its path in tools/examples', async () => {
   const folder = await project('feathers-by-path');
-  await run(folder, 'npm', 'install', join(EXAMPLES, 'feathers'));
+  await run(folder, 'npm', 'install', LINKED, join(EXAMPLES, 'feathers'));
   assert.deepEqual(ourNamesAsked(), []);
   const said = await run(folder, 'node', '-e', `
     const sync = require('feathers-sync-muster');

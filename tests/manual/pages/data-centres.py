@@ -1,4 +1,4 @@
-"""web-3 is the second zone. Its link breaks and heals, and then it stands behind a NAT."""
+"""web-3 is the second zone. Its link breaks and heals."""
 
 import re
 
@@ -6,22 +6,6 @@ from reader import after, before, wait_for
 
 CUT = """nft 'add table inet cut; add chain inet cut in { type filter hook input priority 0; };
     add rule inet cut in iif eth0 drop'"""
-NAT = """nft -f - <<END
-table ip outer {
-  chain in {
-    type filter hook prerouting priority raw;
-    ip daddr 192.0.2.7 ip daddr set 10.0.1.13
-  }
-  chain inside {
-    type nat hook output priority -100;
-    ip daddr 192.0.2.7 dnat to 10.0.1.13
-  }
-  chain out {
-    type filter hook postrouting priority 0;
-    oif eth0 ip saddr set 192.0.2.7
-  }
-}
-END"""
 OWNER = "muster -q owner job -o name 2>/dev/null"
 VALUE = "muster retained config -o json | jq -r '.events[].payload'"
 
@@ -80,18 +64,3 @@ def a_real_split_heals(page):
 def the_simulated_split_heals(page):
     for line in ("False failures  0 ", "Other failures  400 ", "30 members shown as up"):
         assert line in page.output, page.output
-
-
-@before("advertise =")
-def a_nat_is_set_up(page):
-    for host in (page.web1, page.web2):
-        host.run("ip route add 192.0.2.7 via 10.0.1.13")
-    page.web3.run("ip route add 192.0.2.7 dev eth0")
-    page.web3.run(NAT)
-
-
-@after("muster doctor")
-def events_pass_the_nat(page):
-    page.web1.expect("muster members --status 'alive!'", "192.0.2.7:7946")
-    for host in (page.web1, page.web3):
-        host.expect("muster send hello --wait all", "3 of 3")

@@ -67,6 +67,8 @@ def compare_files(page):
         muster -q wait --for 'count>=1' --timeout 1m --agent /tmp/plain/agent.sock &&
         ls /tmp/plain; kill $!""").split())
     fleeting = {"identity.new", "presence.db-journal"}  # they are there only for a moment
+    fleeting.add("tries")  # only a host with a handler has it
+    fleeting.update(("cluster.json", "events-of-staging.db"))  # see tests/life/clusters_test.py
     in_code = set(fleeting)
     for path in glob.glob("src/agent/**/*.cc", root_dir=TOP, recursive=True) + glob.glob(
             "src/store/**/*.[ch]*", root_dir=TOP, recursive=True):

@@ -114,8 +114,8 @@ MUSTER = Image(int(dockerfile(r"^USER (.*)")), int(dockerfile(r"useradd .*--gid 
                dockerfile(r"^VOLUME (.*)").split())
 # A web server stands in for nginx, with the user and the port of that image.
 IMAGES = {"muster": MUSTER,
-          "nginxinc/nginx-unprivileged": Image(101, 101, "python3 -m http.server 8080".split(),
-                                               [], [])}
+          "nginxinc/nginx-unprivileged": Image(
+              101, 101, "python3 -m http.server --bind :: 8080".split(), [], [])}
 USERS = {"passwd": f"root:x:0:0::/root:\nmuster:x:{MUSTER.uid}:{MUSTER.gid}::/var/lib/muster:\n",
          "group": f"root:x:0:\nusers:x:100:\nmuster:x:{MUSTER.gid}:\n"}
 
@@ -162,6 +162,7 @@ class Pod:
 
     def __init__(self, host, spec, files, has_fs_group):
         self.host, self.spec, self.files, self.has_fs_group = host, spec, files, has_fs_group
+        self.address = host.address
         self.group = spec["securityContext"]["fsGroup"]
         self.containers = {each["name"]: each for each in spec["containers"]}
 
@@ -200,13 +201,19 @@ class Pod:
         self.host.run(f"chgrp -hR {self.group} {folder} && chmod -R ug+{rights} {folder} && "
                       f"find {folder} -type d -exec chmod ug+x,g+s {{}} +")
 
+    def _value_of(self, variable):
+        if "value" in variable:
+            return variable["value"]
+        assert variable["valueFrom"] == {"fieldRef": {"fieldPath": "status.podIP"}}
+        return self.address.strip("[]")
+
     def _command_line(self, container, command):
         mounts = {}
         for mount in container["volumeMounts"]:
             source = f"/node/{mount['name']}/{mount.get('subPath', '')}"
             self.host.run(f"test -d {source}")  # else the kubelet would create it, for root
             mounts[mount["mountPath"]] = source
-        variables = [f"{each['name']}={each['value']}" for each in container.get("env", ())]
+        variables = [f"{each['name']}={self._value_of(each)}" for each in container.get("env", ())]
         return inside(image_of(container), mounts, command, self.group, variables)
 
 
@@ -242,7 +249,7 @@ def expect_a_cluster(page, pods):
         pod.expect("muster", "muster services web --status up --expect 3")
         agent = pod.containers["muster"]
         for probe in agent["livenessProbe"]["httpGet"], agent["readinessProbe"]["httpGet"]:
-            page.web1.expect(f"curl -fsS http://{pod.host.address}:{probe['port']}{probe['path']}")
+            page.web1.expect(f"curl -fsS http://{pod.address}:{probe['port']}{probe['path']}")
     ids = [pod.expect("muster", f"muster member {pod.host.name} -o json | jq -er .id")
            for pod in pods]
     key, = {pod.expect("muster", "muster status | grep Encryption", "on, key") for pod in pods}
@@ -271,15 +278,42 @@ def the_pods_form_a_cluster(page):
     pods[0].expect("web", "muster send hello --wait all")
     pods[0].expect("web", "! muster leave", "right 'operate'")
 
-    # The keys on the volumes can be newer than the secret, so they must stay.
-    secret["keys"] = page.web1.run("muster keygen --quiet")
+    rotate_while_scaled_down(page, pods, secret, ids, key)
+    start_anew_with_ipv6(page, pods, service["metadata"]["name"])
+
+
+def rotate_while_scaled_down(page, pods, secret, ids, old_key):
     pods[2].stop()
     pods[0].expect("muster", "muster members --status left", "web-3")
-    for pod in pods[:2]:
+    pods[0].expect("muster", "muster keys rotate")
+    # The keys on its volume are newer than the secret, so they must stay.
+    pods[1].stop()
+    pods[1].start()
+    pods[1].expect("muster", "muster send hello --wait all", "2 of 2")
+    secret["keys"] = page.web1.run("cat /node/data/agent/keys")
+    pods[2].start()
+    same_ids, key = expect_a_cluster(page, pods)
+    assert same_ids == ids and key != old_key
+    for pod in pods:
         pod.stop()
     for pod in pods:
         pod.start()
     assert expect_a_cluster(page, pods) == (ids, key)
+
+
+def start_anew_with_ipv6(page, pods, service):
+    ips = [f"fd01::{number}" for number in range(1, len(pods) + 1)]
+    for pod, ip in zip(pods, ips, strict=True):
+        pod.stop()
+        pod.address = f"[{ip}]"
+        pod.host.run(f"rm -r /node/data && mkdir -m 777 /node/data && "
+                     f"ip address add {ip}/64 dev eth0 nodad")
+        names = pod.host.run(f"grep -v ' {service}$' /etc/hosts")
+        pod.host.write("/etc/hosts", names + "".join(f"\n{each} {service}\n" for each in ips))
+    for pod in pods:
+        pod.start()
+    expect_a_cluster(page, pods)
+    pods[0].expect("muster", "muster members", "[fd01::3]:7946")
 
 
 @before("docker compose up")

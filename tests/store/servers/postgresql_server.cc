@@ -114,8 +114,9 @@ PostgresqlServer::~PostgresqlServer() {
 
 std::vector<std::string> PostgresqlServer::AsServer(std::vector<std::string> command) const {
   if (geteuid() != 0) return command;
-  const std::vector<std::string> mapped = {"/usr/bin/unshare", "--user", "--map-user=1000",
-                                           "--map-group=1000", "--"};
+  // initdb looks up its user, and a minimal system has no ordinary one.
+  const std::vector<std::string> mapped = {"/usr/bin/unshare", "--user", "--map-user=nobody",
+                                           "--map-group=65534", "--"};
   command.insert(command.begin(), mapped.begin(), mapped.end());
   return command;
 }

@@ -391,7 +391,7 @@ class DnsKeeperTest : public testing::Test {
   }
   bool Until(const Agent& agent, const std::string& name, const std::string& result) {
     // Each question turns the loop.
-    const uint64_t end_ms = uv_now(loop_.get()) + 20'000;
+    const uint64_t end_ms = uv_now(loop_.get()) + runtime::Loop::kLimitMs;
     while (Ask(agent, name) != result && uv_now(loop_.get()) < end_ms) {
       loop_.RunUntil([] { return false; }, 20);
     }

@@ -1,10 +1,10 @@
 #include "src/agent/events/event_keeper.h"
 
 #include <gtest/gtest.h>
-#include <sqlite3.h>
 
 #include <algorithm>
 #include <filesystem>
+#include <future>
 #include <memory>
 #include <optional>
 #include <string>
@@ -97,7 +97,7 @@ class FakeNode : public core::events::Port {
   core::events::Stats stats() const override { return {}; }
   void SetBehind(bool now) override { is_behind = now; }
   bool is_behind = false;
-  bool has_caught_up() const override { return true; }
+  core::Proof proof() const override { return {}; }
 
   bool is_closed = false;
   Sequence written;
@@ -114,10 +114,11 @@ class EventKeeperTest : public testing::Test {
   void SetUp() override { Start(); }
   void TearDown() override { Stop(); }
 
-  void Start() {
+  // By default the keeper waits for the disk, however busy the machine is.
+  void Start(uint64_t patience_ms = runtime::Loop::kLimitMs) {
     ++epoch_;
-    keeper_ = std::make_unique<EventKeeper>(
-        EventKeeper::Options{.folder = &writer_, .self = kSelf, .epoch = epoch_});
+    keeper_ = std::make_unique<EventKeeper>(EventKeeper::Options{
+        .folder = &writer_, .self = kSelf, .epoch = epoch_, .patience_ms = patience_ms});
     start_ = keeper_->TakeStart();
     node_ = std::make_unique<FakeNode>(epoch_);
     node_->Attach(keeper_.get());
@@ -181,6 +182,7 @@ TEST_F(EventKeeperTest, AnOwnEventIsOnDiskBeforeItLeavesAndBeforeAnybodySeesIt) 
     EXPECT_FALSE(node_->written.is_set());
   });
   bool is_done = false;
+  ASSERT_EQ(uv_loop_alive(loop_.get()), 0);
   keeper_->Send(Draft("1"), [&](const EventKeeper::Sent& sent) {
     is_done = true;
     EXPECT_TRUE(sent.result.status.ok());
@@ -189,7 +191,8 @@ TEST_F(EventKeeperTest, AnOwnEventIsOnDiskBeforeItLeavesAndBeforeAnybodySeesIt) 
   });
   EXPECT_FALSE(is_done);
   EXPECT_FALSE(node_->written.is_set());
-  ASSERT_TRUE(loop_.RunUntil([&] { return is_done; }, EventKeeper::kPauseWithoutReadersMs / 2));
+  EXPECT_NE(uv_loop_alive(loop_.get()), 0) << "the write begins at once";
+  ASSERT_TRUE(loop_.RunUntil([&] { return is_done; }));
   EXPECT_EQ(on_disk, Strings{"self:1"});
 }
 
@@ -378,31 +381,35 @@ TEST_F(EventKeeperTest, EventsGoOnWithoutADisk) {
   EXPECT_EQ(Read({}), (Strings{"self:1", "peer:2"})) << "and not twice";
 }
 
-// Holds the lock of the file, so that writers wait.
+// Holds up the thread of the folder, so that writes wait.
 class Blockade {
  public:
-  explicit Blockade(const std::string& folder) {
-    EXPECT_EQ(sqlite3_open((folder + "/events.db").c_str(), &database_), SQLITE_OK);
-    EXPECT_EQ(sqlite3_exec(database_, "BEGIN IMMEDIATE", nullptr, nullptr, nullptr), SQLITE_OK);
+  explicit Blockade(member::FolderWriter* folder) {
+    folder->Run([end = end_.get_future().share()] { return end.get(); }, [](bool) {},
+                runtime::Worker::kUrgent);
   }
-  ~Blockade() { sqlite3_close(database_); }
+  ~Blockade() { end_.set_value(true); }
 
  private:
-  sqlite3* database_ = nullptr;
+  std::promise<bool> end_;
 };
 
 TEST_F(EventKeeperTest, EventsDoNotWaitForASlowDisk) {
+  Stop();
+  Start(EventKeeper::kPatienceMs);
   node_->Receive("1");
   ASSERT_TRUE(WaitSeen({"peer:1"}));
+  ASSERT_TRUE(member::Flush(loop_, writer_));
   {
-    const Blockade blockade(folder_);
+    const Blockade blockade(&writer_);
     keeper_->Send(Draft("2"), [](const EventKeeper::Sent&) {});
     ASSERT_TRUE(WaitSeen({"peer:1", "self:2"}));
-    EXPECT_EQ(node_->written, (Sequence{5, 1}));
+    EXPECT_EQ(node_->written, (Sequence{epoch_, 1}));
     node_->Receive("3");
     ASSERT_TRUE(WaitSeen({"peer:1", "self:2", "peer:3"}));
     EXPECT_EQ(OnDisk(), Strings{"peer:1"});
-    EXPECT_FALSE(member::Flush(loop_, writer_)) << "a stop or a restart does not wait either";
+    EXPECT_FALSE(member::Flush(loop_, writer_, member::FolderWriter::kPatienceMs))
+        << "a stop or a restart does not wait either";
   }
   EXPECT_TRUE(loop_.RunUntil([&] { return OnDisk().size() == 3; }));
   EXPECT_EQ(OnDisk(), (Strings{"peer:1", "self:2", "peer:3"}));
@@ -418,6 +425,45 @@ TEST_F(EventKeeperTest, AnUnreadableFileIsToldAtTheStart) {
       << writer_.state().error.Line();
   node_->Receive("1");
   EXPECT_TRUE(WaitSeen({"peer:1"}));
+}
+
+TEST_F(EventKeeperTest, AFileThatIsReadLateGivesGapsAndNoOldEventBehindNewerOnes) {
+  for (const char* name : {"idle", "eager"}) ASSERT_TRUE(keeper_->SetCursor(name, {}).ok());
+  node_->Receive("stored");
+  Stop();
+  const std::string file = folder_ + "/events.db";
+  std::filesystem::rename(file, file + ".away");
+  std::filesystem::create_directory(file);
+  Start();
+  ASSERT_TRUE(keeper_->SetCursor("eager", keeper_->newest()).ok());
+  node_->Report({.kind = EventReport::Kind::kBegin, .sender = kPeer, .last = {7, 4}});
+  node_->Report({.event = node_->Event(kPeer, {7, 5}, "new")});
+  ASSERT_TRUE(WaitSeen({"peer:new"}));
+
+  Strings gaps;
+  keeper_->Listen([&](const JournalEntry& gap) {
+    gaps.push_back(gap.first.ToString() + ".." + gap.last.ToString());
+  });
+  std::filesystem::remove(file);
+  std::filesystem::rename(file + ".away", file);
+  ASSERT_TRUE(loop_.RunUntil([&] { return writer_.state().error.ok(); }));
+  EXPECT_EQ(gaps, (Strings{"7-1..7-1", "7-2..7-4"}));
+  EXPECT_EQ(Read(keeper_->FindCursor("eager")->after), (Strings{"peer:new", "peer:gap"}))
+      << "the journal unites neighbouring gaps";
+  ASSERT_NE(keeper_->FindCursor("idle"), nullptr);
+  EXPECT_EQ(Read(keeper_->FindCursor("idle")->after, 2), (Strings{"peer:stored", "peer:new"}));
+
+  node_->Report({.kind = EventReport::Kind::kBegin, .sender = {3, 3}, .last = {2, 9}});
+  EXPECT_TRUE(loop_.RunUntil([&] { return gaps.size() == 3 && gaps[2] == "1-1..2-9"; }));
+  keeper_->Listen(nullptr);
+}
+
+TEST_F(EventKeeperTest, PlacesRiseAboveEachCursor) {
+  ASSERT_TRUE(keeper_->SetCursor("job", keeper_->newest()).ok());
+  Stop();
+  epoch_ = 1;
+  Start();
+  EXPECT_EQ(keeper_->newest(), (Sequence{6, 0}));
 }
 
 TEST_F(EventKeeperTest, ManyEventsShareOneWaitForTheDisk) {
@@ -442,12 +488,7 @@ TEST_F(EventKeeperTest, TheNodeLearnsWhenTheDiskIsBehind) {
   for (size_t i = 0; i < (EventKeeper::kBehindAfter + 1) * EventKeeper::kFullEvents; ++i)
     node_->Receive("x");
   EXPECT_TRUE(node_->is_behind);
-  // A flush waits a second, and so many events can take longer.
-  bool is_written = false;
-  for (int second = 0; second < 30 && !is_written; ++second) {
-    is_written = member::Flush(loop_, writer_);
-  }
-  ASSERT_TRUE(is_written);
+  ASSERT_TRUE(member::Flush(loop_, writer_));
   EXPECT_FALSE(node_->is_behind);
 }
 

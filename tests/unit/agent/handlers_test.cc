@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <memory>
 #include <sstream>
@@ -11,6 +12,8 @@
 #include <vector>
 
 #include "src/agent/handlers/handler_settings.h"
+#include "src/member/common/folder_writer.h"
+#include "src/runtime/loop/timer.h"
 #include "src/runtime/programs/program_run.h"
 #include "tests/testing/temp_folder.h"
 #include "tests/unit/agent/log_lines.h"
@@ -43,7 +46,7 @@ class HandlersTest : public testing::Test {
           const int64_t index = agent_.backend.IndexOf(id);
           return index < 0 ? nullptr : &agent_.backend.members[static_cast<size_t>(index)].tags;
         },
-        nullptr);
+        nullptr, &writer_);
     handlers_->Start(&agent_.hub);
   }
   void Stop() {
@@ -51,7 +54,30 @@ class HandlersTest : public testing::Test {
     bool stopped = false;
     handlers_->Stop([&] { stopped = true; });
     EXPECT_TRUE(loop_.RunUntil([&] { return stopped; }));
+    // A write can be followed by one more.
+    for (int round = 0; round < 2; ++round) {
+      bool is_written = false;
+      writer_.Run([] { return true; }, [&](bool) { is_written = true; });
+      EXPECT_TRUE(loop_.RunUntil([&] { return is_written; }));
+    }
     handlers_.reset();
+  }
+  // Ends the agent as a kill does: the file of the tries stays as it is.
+  void Crash() {
+    const std::string tries = Read("tries");
+    Stop();
+    temp_.Write("tries", tries);
+  }
+  std::string Finding() {
+    std::string finding;
+    handlers_->Examine([&](const auto& checks) { finding = checks.at(0).finding; });
+    EXPECT_TRUE(Until([&] { return !finding.empty(); }));
+    return finding;
+  }
+  bool UntilLines(const std::string& file, int count) {
+    runtime::Timer ticks(loop_.get());
+    ticks.Repeat(5, [] {});
+    return Until([&] { return std::ranges::count(Read(file), '\n') >= count; });
   }
   bool Until(const std::function<bool()>& condition) {
     return loop_.RunUntil([&] {
@@ -61,6 +87,17 @@ class HandlersTest : public testing::Test {
   }
   bool UntilEnded(uint64_t runs) {
     return Until([&] { return handlers_->stats().succeeded + handlers_->stats().failed >= runs; });
+  }
+  // Each run has a timer that reads its output.
+  bool RunsProgram() {
+    bool is_found = false;
+    const auto look = [](uv_handle_t* handle, void* found) {
+      if (handle->type != UV_TIMER) return;
+      const uint64_t period = uv_timer_get_repeat(reinterpret_cast<uv_timer_t*>(handle));
+      if (period == runtime::ProgramRun::kPauseMs) *static_cast<bool*>(found) = true;
+    };
+    uv_walk(loop_.get(), look, &is_found);
+    return is_found;
   }
   void Fail(size_t member) {
     core::Event event;
@@ -75,6 +112,7 @@ class HandlersTest : public testing::Test {
   const TempFolder temp_;
   const std::string folder_ = temp_.path();
   runtime::Loop loop_;
+  member::FolderWriter writer_{loop_.get(), folder_};
   api::ServiceHarness agent_;
   api::FakeUserEvents& events_ = agent_.backend.events;
   std::unique_ptr<Handlers> handlers_;
@@ -123,6 +161,9 @@ TEST_F(HandlersTest, AHangingGroupIsKilled) {
   config.timeout = "300ms";
   Start({config});
   events_.Arrive("a");
+  ASSERT_TRUE(Until([&] { return RunsProgram(); }));
+  // The timeout cannot end the program while its loop stands still.
+  ASSERT_TRUE(runtime::Loop().RunUntil([&] { return Read("child").ends_with('\n'); }));
   ASSERT_TRUE(UntilEnded(1));
   EXPECT_EQ(handlers_->stats().failed, 1u);
   EXPECT_EQ(log_.Count("did not end within"), 1);
@@ -217,6 +258,98 @@ TEST_F(HandlersTest, EventsThatADifferentHandlerMissedAreNotRepeated) {
   events_.Arrive("new");
   ASSERT_TRUE(UntilEnded(3));
   EXPECT_EQ(Read("b").find("while stopped"), std::string::npos) << "new handlers begin at now";
+}
+
+TEST_F(HandlersTest, AProgramThatCouldNotStartRunsLater) {
+  HandlerConfig config;
+  config.run = {temp_ / "program"};
+  Start({config});
+  events_.Arrive("one");
+  events_.Arrive("two");
+  ASSERT_TRUE(Until([&] { return log_.Count("it did not start") == 1; }));
+  temp_.Write("new", "#!/bin/sh\ncat >> " + temp_ / "seen" + "\n", 0755);
+  std::filesystem::rename(temp_ / "new", temp_ / "program");
+  ASSERT_TRUE(Until([&] { return handlers_->stats().succeeded == 2; }));
+  EXPECT_LT(Read("seen").find("one"), Read("seen").find("two"));
+  EXPECT_EQ(handlers_->stats().failed, 1u);
+  EXPECT_EQ(handlers_->stats().lost, 0u);
+}
+
+// It hangs in the event "poison".
+constexpr char kHangsInPoison[] =
+    "read -r line; echo \"$line\" >> seen; case $line in *poison*) exec sleep 1000;; esac";
+
+TEST_F(HandlersTest, AnEventThatKeepsEndingTheAgentBecomesAGap) {
+  const HandlerConfig config = Shell(kHangsInPoison, {"user", "gap"});
+  for (int run = 1; run <= Handlers::kTriesMax; ++run) {
+    Start({config});
+    if (run == 1) events_.Arrive("poison");
+    ASSERT_TRUE(UntilLines("seen", run));
+    Crash();
+  }
+  const api::Json poison = *api::ParseJson(Read("seen").substr(0, Read("seen").find('\n')));
+  std::filesystem::remove(temp_ / "seen");
+  Start({config});
+  ASSERT_TRUE(UntilEnded(1));
+  const api::Json gap = *api::ParseJson(Read("seen"));
+  EXPECT_EQ(gap["type"], "gap");
+  EXPECT_EQ(gap["from"], poison["from"]);
+  EXPECT_EQ(gap["first"], poison["sequence"]);
+  EXPECT_EQ(gap["last"], poison["sequence"]);
+  EXPECT_EQ(handlers_->stats().lost, 1u);
+  events_.Arrive("next");
+  ASSERT_TRUE(UntilEnded(2));
+  Crash();
+  Start({config});
+  EXPECT_NE(Finding().find("was given up"), std::string::npos) << "also after a later success";
+  Stop();
+  Start({config});
+  EXPECT_EQ(Finding(), "1 handler can run");
+}
+
+TEST_F(HandlersTest, AStopOfTheOperatorIsNoTry) {
+  for (int run = 1; run <= 2 * Handlers::kTriesMax; ++run) {
+    Start({Shell(kHangsInPoison)});
+    if (run == 1) events_.Arrive("poison");
+    ASSERT_TRUE(UntilLines("seen", run));
+    handlers_->NoteRequest(getpid());
+    handlers_->NoteRestart();
+    Stop();
+  }
+  EXPECT_EQ(log_.Count("handler.again"), 0);
+}
+
+TEST_F(HandlersTest, TheLastTryRunsAlone) {
+  const std::vector<HandlerConfig> configs = {
+      Shell(kHangsInPoison), Shell("echo >> other; test -e go || exec sleep 1000")};
+  for (int run = 1; run < Handlers::kTriesMax; ++run) {
+    Start(configs);
+    if (run == 1) events_.Arrive("poison");
+    ASSERT_TRUE(UntilLines("seen", run) && UntilLines("other", run));
+    Crash();
+  }
+  Start(configs);
+  ASSERT_TRUE(UntilLines("seen", Handlers::kTriesMax));
+  Crash();
+  Touch("go");
+  Start(configs);
+  ASSERT_TRUE(UntilEnded(1));
+  EXPECT_EQ(handlers_->stats().lost, 1u) << "only the first handler has lost the event";
+}
+
+TEST_F(HandlersTest, AHandlerThatRestartsTheAgentIsDone) {
+  const HandlerConfig config =
+      Shell("cat >> seen; test -e pid && exit; sleep 1000 & echo $! > pid; wait");
+  Start({config});
+  events_.Arrive("deploy");
+  ASSERT_TRUE(UntilLines("pid", 1));
+  handlers_->NoteRequest(std::stoi(Read("pid")));
+  handlers_->NoteRestart();
+  Stop();
+  Start({config});
+  events_.Arrive("next");
+  ASSERT_TRUE(UntilEnded(1));
+  EXPECT_EQ(Read("seen").find("deploy"), Read("seen").rfind("deploy"));
 }
 
 class SmallQueue : public HandlersTest {

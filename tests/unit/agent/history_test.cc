@@ -2,6 +2,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <csignal>
 #include <filesystem>
 #include <fstream>
@@ -331,9 +332,8 @@ class HistoryKeeperTest : public Folder {
         },
         [] { return TimePoint::Never(); });
   }
-  // A slow build can need longer for a large batch than a stop would wait.
   void Drain() {
-    member::Flush(loop_, writer_);
+    EXPECT_TRUE(member::Flush(loop_, writer_));
     uv_run(loop_.get(), UV_RUN_DEFAULT);
   }
   static int64_t TimeNow() { return Clocks::Now().wall_us; }
@@ -399,6 +399,25 @@ TEST_F(HistoryKeeperTest, EventsWaitWhileTheDiskFails) {
   EXPECT_EQ(Read(), "2 3");
   const std::string content = Content();
   EXPECT_EQ(std::count(content.begin(), content.end(), '\n'), 2);
+}
+
+TEST_F(HistoryKeeperTest, NoEventIsWrittenTwiceIfTheFileCannotBeCut) {
+  std::string lines;
+  const int64_t now_us = TimeNow();
+  while (number_ < HistoryFile::kEntriesMax) lines += Event(++number_, now_us).data + "\n";
+  Write(lines);
+  // In the place of the shorter copy.
+  std::filesystem::create_directory(folder_ + "/history.jsonl.new");
+  Start();
+  Drain();
+  keeper_->Add(Event(++number_, TimeNow()));
+  Drain();
+  EXPECT_FALSE(writer_.state().error.ok());
+  EXPECT_EQ(static_cast<uint64_t>(std::ranges::count(Content(), '\n')), number_);
+  std::filesystem::remove(folder_ + "/history.jsonl.new");
+  Drain();
+  EXPECT_TRUE(writer_.state().error.ok());
+  EXPECT_LT(static_cast<size_t>(std::ranges::count(Content(), '\n')), HistoryFile::kEntriesMax);
 }
 
 TEST_F(HistoryKeeperTest, LossIsAPartOfTheHistory) {

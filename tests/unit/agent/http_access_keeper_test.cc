@@ -41,7 +41,7 @@ TEST_F(HttpAccessKeeperTest, WarnsUntilTheCertificateIsReplaced) {
   EXPECT_TRUE(loop_.RunUntil([&] { return log_.Count(warning) >= 3; }));
 
   Write(90);
-  EXPECT_TRUE(keeper.Reload().ok());
+  EXPECT_TRUE(keeper.Take(ReadHttpAccess(settings_)).ok());
   const api::Validity& validity = keeper.access().certificate->validity();
   EXPECT_EQ(validity.Fault(validity.begins), "");
   const int before = log_.Count(warning);
@@ -55,7 +55,7 @@ TEST_F(HttpAccessKeeperTest, AWrongFileChangesNothing) {
   HttpAccessKeeper keeper(loop_.get(), settings_, Read());
   const auto before = keeper.access().certificate;
   ASSERT_EQ(std::remove(settings_.key_file.c_str()), 0);
-  EXPECT_FALSE(keeper.Reload().ok());
+  EXPECT_FALSE(keeper.Take(ReadHttpAccess(settings_)).ok());
   EXPECT_EQ(keeper.access().certificate, before);
   EXPECT_EQ(log_.Count("the old tokens and certificate stay valid"), 1);
 }
@@ -63,7 +63,7 @@ TEST_F(HttpAccessKeeperTest, AWrongFileChangesNothing) {
 TEST_F(HttpAccessKeeperTest, WithoutFilesThereIsNothingToRead) {
   HttpAccessKeeper keeper(loop_.get(), HttpSettings(), api::HttpAccess());
   keeper.Start();
-  EXPECT_TRUE(keeper.Reload().ok());
+  EXPECT_TRUE(keeper.Take(api::HttpAccess()).ok());
   EXPECT_TRUE(log_.lines.empty());
 }
 

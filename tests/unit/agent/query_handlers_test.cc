@@ -1,11 +1,14 @@
 #include "src/agent/handlers/query_handlers.h"
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,7 +17,6 @@
 #include "src/agent/handlers/handlers.h"
 #include "src/agent/handlers/run_record.h"
 #include "src/agent/query_views.h"
-#include "src/runtime/loop/timer.h"
 #include "tests/testing/temp_folder.h"
 #include "tests/unit/agent/log_lines.h"
 #include "tests/unit/api/fakes.h"
@@ -64,6 +66,12 @@ class QueryHandlersTest : public member::HubRig {
       agent_.Settle();
       return handlers_->stats().succeeded >= runs;
     });
+  }
+  std::string Finding() {
+    std::string finding;
+    handlers_->Examine([&](const auto& checks) { finding = checks.at(0).finding; });
+    EXPECT_TRUE(loop_.RunUntil([&] { return !finding.empty(); }));
+    return finding;
   }
   // Asks, and lets all programs start that have room.
   void Flood(const std::string& name, int count) {
@@ -136,8 +144,6 @@ TEST_F(QueryHandlersTest, AProgramNeedsNoTurnOfTheLoopToPrintItsAnswer) {
   Flood("a", 1);
   ASSERT_EQ(started_.size(), 1u);
   runtime::Loop other;
-  runtime::Timer ticks(other.get());
-  ticks.Repeat(5, [] {});
   EXPECT_TRUE(other.RunUntil([&] { return std::filesystem::exists(temp_ / "printed"); }));
 }
 
@@ -164,11 +170,25 @@ TEST_F(QueryHandlersTest, TheLogAndTheDoctorKnowOfAFailure) {
   AnswerTo(Arrive("a"));
   for (int i = 0; i < 2; ++i) AnswerTo(Arrive("a"));
   EXPECT_EQ(log_.Count("query=a detail=\"exit code 1\" output=\"no such key"), 1);
-  EXPECT_NE(handlers_->Examine()[0].finding.find("failed: exit code 1"), std::string::npos);
+  EXPECT_NE(Finding().find("failed: exit code 1"), std::string::npos);
   temp_.Write("well", "x");
   AnswerTo(Arrive("a"));
-  EXPECT_EQ(handlers_->Examine()[0].finding, "1 handler can run");
+  EXPECT_EQ(Finding(), "1 handler can run");
   EXPECT_EQ(log_.Count("private"), 0);
+}
+
+TEST_F(QueryHandlersTest, AProgramThatCouldNotStartAnswersLater) {
+  const std::string program = temp_.Write("program", "#!/bin/sh\necho late\n", 0755);
+  const int writer = open(program.c_str(), O_WRONLY | O_CLOEXEC);  // so it cannot be run
+  Start({{{"query"}, "", {}, {program}}});
+  std::optional<core::QueryResult> answer;
+  ASSERT_TRUE(handlers_->query_taker()->Take({1, {}, "a", "", TimePoint::Never()},
+                                             [&](const auto& result) { answer = result; }));
+  EXPECT_TRUE(loop_.RunUntil([&] { return log_.Count("it did not start") == 1; }));
+  close(writer);
+  ASSERT_TRUE(loop_.RunUntil([&] { return answer.has_value(); }));
+  EXPECT_EQ(answer->data, "late\n");
+  EXPECT_EQ(handlers_->stats().failed, 0u);
 }
 
 TEST_F(QueryHandlersTest, OneProgramStartsInEachTurn) {

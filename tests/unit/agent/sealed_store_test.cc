@@ -70,11 +70,11 @@ TEST_F(SealedStoreTest, RowsWithAnotherSealAreLeftOutAndCounted) {
   const PresenceScan scan = Scan(ours_);
   ASSERT_EQ(scan.rows.size(), 1u);
   EXPECT_EQ(scan.rows[0].record.id, SampleRecord(1).id);
-  EXPECT_EQ(scan.unsealed, 2u);
+  EXPECT_EQ(scan.unsealed.size(), 2u);
   EXPECT_EQ(scan.damaged, 0u);
   EXPECT_EQ(Upsert(ours_, SampleRecord(1)), 1u) << "the others do not count any more";
   EXPECT_EQ(Upsert(ours_, SampleRecord(4)), 2u);
-  EXPECT_EQ(Scan(theirs_).unsealed, 2u);
+  EXPECT_EQ(Scan(theirs_).unsealed.size(), 2u);
 }
 
 TEST_F(SealedStoreTest, RowsNeedTheChecksumOfAKnownKey) {
@@ -88,15 +88,15 @@ TEST_F(SealedStoreTest, RowsNeedTheChecksumOfAKnownKey) {
   EXPECT_NE(write(Open(&both, Encryption::kAccept)).seal, "");
   EXPECT_EQ(write(Open(&both, Encryption::kOff)).seal, "");
   const store::PresenceRecord good = write(ours_);
-  EXPECT_EQ(Scan(Open(&both)).unsealed, 0u);
+  EXPECT_EQ(Scan(Open(&both)).unsealed.size(), 0u);
   std::vector<store::PresenceRecord> bad(3, good);
   bad[0].name += "x";
   bad[1].seal.erase(0, 1);
   bad[2].seal = "";
   for (const store::PresenceRecord& record : bad) {
     Upsert(plain, record);
-    EXPECT_EQ(Scan(ours_).unsealed, 1u);
-    EXPECT_EQ(Scan(Open(&our_ring_, Encryption::kAccept)).unsealed, 0u);
+    EXPECT_EQ(Scan(ours_).unsealed.size(), 1u);
+    EXPECT_EQ(Scan(Open(&our_ring_, Encryption::kAccept)).unsealed.size(), 0u);
   }
 }
 

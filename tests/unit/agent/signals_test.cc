@@ -16,7 +16,10 @@ TEST(SignalsTest, AreReadFromTheLoopAfterTheHold) {
   runtime::Loop loop;
   Signals signals;
   std::vector<int> seen;
-  const auto note = [&](int signal) { seen.push_back(signal); };
+  const auto note = [&](int signal, pid_t sender) {
+    seen.push_back(signal);
+    EXPECT_EQ(sender, getpid());
+  };
   kill(getpid(), SIGTERM);  // as during a restart
   ASSERT_TRUE(signals.Start(loop.get(), 60'000, note).ok());
   uv_run(loop.get(), UV_RUN_NOWAIT);

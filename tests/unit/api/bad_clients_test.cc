@@ -27,25 +27,27 @@ class BadClients : public Http {
     }
     return false;
   }
-  static Limits ShortTime() {
-    Limits limits;
-    limits.request_for = Duration::Millis(100);
-    return limits;
-  }
+  static Limits LongTime() { return {.request_for = kPatience}; }
+  // Also for the connections that are open. Call it when the requests that must pass have arrived.
+  void ShortenTime() { limits_.request_for = Duration::Millis(100); }
 };
 
 TEST_F(BadClients, ARequestThatNeverEndsIsCutOff) {
   for (const bool is_second : {false, true}) {
-    is_second ? BeginTcp(ShortTime()) : Begin(ShortTime());
+    is_second ? BeginTcp(LongTime()) : Begin(LongTime());
     for (const char* begin :
          {"GET /v1/members HTTP/1.1\r\nX-Filler: ",
           "POST /v1/join HTTP/1.1\r\nHost: x\r\nContent-Length: 50000\r\n\r\n"}) {
-      loop_.RunClient([&] {
-        const auto client = Connect();
-        if (is_second) {
+      limits_.request_for = kPatience;
+      const auto client = Connect();
+      if (is_second) {
+        loop_.RunClient([&] {
           client->Send("HEAD /v1/health/live HTTP/1.1\r\nHost: localhost\r\n\r\n");
           EXPECT_NE(client->ReadUntil("\r\n\r\n").find("HTTP/1.1 200 "), std::string::npos);
-        }
+        });
+      }
+      ShortenTime();
+      loop_.RunClient([&] {
         client->Send(begin);
         EXPECT_TRUE(IsCutOff(client.get())) << begin << is_second;
       });
@@ -55,11 +57,13 @@ TEST_F(BadClients, ARequestThatNeverEndsIsCutOff) {
 }
 
 TEST_F(BadClients, StreamsAndBlockingReadsOutliveTheLimit) {
-  Begin(ShortTime());
+  Begin(LongTime());
   const auto stream = OpenStream();
   const auto waiter = Connect();
   waiter->Send("GET /v1/members?wait=500s&index=99 HTTP/1.1\r\nHost: x\r\n\r\n");
-  ASSERT_TRUE(loop_.RunUntil([&] { return server_->connections() == 2; }));
+  ASSERT_TRUE(loop_.RunUntil([&] { return places_.taken() == 2; }));
+  ASSERT_EQ(server_->connections(), 2u);
+  ShortenTime();
   // A connection that came later is closed first.
   EXPECT_EQ(Raw(""), "");
   EXPECT_TRUE(loop_.RunUntil([&] { return server_->connections() == 2; }));

@@ -196,6 +196,16 @@ TEST_F(ClientTest, StreamStopsWhenItsReaderHasEnough) {
   EXPECT_EQ(lines, 2);
 }
 
+TEST_F(ClientTest, StreamPausesBehindTheLinesThatHaveArrived) {
+  AnswerWith("HTTP/1.1 200 OK\r\n\r\n1\n2\n3\n", true);
+  int lines = 0;
+  client_.set_on_pause([&] { return lines == 0; });
+  const absl::StatusOr<Response> end =
+      client_.Stream("/v1/events", Duration::Max(), [&](auto) { return ++lines > 0; });
+  EXPECT_TRUE(end.ok()) << end.status();
+  EXPECT_EQ(lines, 3);
+}
+
 TEST_F(ClientTest, StreamHandsARefusalBack) {
   AnswerWith("HTTP/1.1 429 Busy\r\nContent-Length: 6\r\n\r\n{\"e\":}");
   const absl::StatusOr<Response> end = client_.Stream("/v1/events", kPatience, [](auto) {

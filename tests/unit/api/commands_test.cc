@@ -246,7 +246,9 @@ TEST_F(Commands, SetAway) {
 class Restart : public testing::Test, protected ServiceHarness {
  protected:
   Restart() {
-    service.context().on_restart = [this](ProgramTried tried) { tried_ = std::move(tried); };
+    service.context().on_restart = [this](const std::string&, ProgramTried tried) {
+      tried_ = std::move(tried);
+    };
   }
 
   ProgramTried tried_;

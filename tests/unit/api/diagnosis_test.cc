@@ -114,7 +114,12 @@ TEST_F(DiagnosisTest, APeerThatAnswersOnlyProbesIsNamed) {
   EXPECT_NE(Of("udp").finding.find("by n2, n3: too busy, too old, or a NAT"), std::string::npos);
   EXPECT_TRUE(Diagnose(backend_, checkup_, certificate_).ok) << "they run an older version";
   backend_.members[1].agent = "0.9.0";
-  ExpectWrong("udp", "by n2, n3: too busy, or a NAT", "keep the source port");
+  ExpectWrong("udp", "the source of packets between n1 and n2, n3", "upgrade n2, n3");
+  backend_.members[1].agent = "0.10.1";
+  backend_.members[2].agent = "0.10.0";
+  ExpectWrong("udp", "between n1 and n3,", "upgrade n3");
+  backend_.members[2].agent = "0.10.1";
+  ExpectWrong("udp", "by n2, n3: too busy, or a proxy", "run this again");
 }
 
 TEST_F(DiagnosisTest, MixedIpVersionsAreNotBlamedOnANat) {
@@ -136,6 +141,8 @@ TEST_F(DiagnosisTest, Address) {
               "--advertise=10.0.1.9");
   checkup_.peers[0].reaches_tcp = true;
   EXPECT_EQ(Of("address").result, "ok") << "address translation";
+  checkup_.peers.clear();
+  EXPECT_EQ(Of("address").result, "skipped") << "there is no witness";
 }
 
 TEST_F(DiagnosisTest, Clock) {

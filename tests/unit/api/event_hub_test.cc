@@ -244,5 +244,22 @@ TEST_F(Hub, TheDiskMayAnswerTooLate) {
   EXPECT_EQ(wakes_, 0);
 }
 
+TEST_F(Hub, AReaderGetsAGapThatEndsAfterItsStart) {
+  User();
+  const auto reader = Read({}, "", Sequence{3, 0});
+  User();
+  User();
+  // The journal drops the first two events before the reader's first page.
+  std::vector<store::JournalEntry>& journal = backend_.events.entries;
+  journal.erase(journal.begin());
+  journal[0].kind = store::JournalEntry::Kind::kGap;
+  journal[0].event = nullptr;
+  EXPECT_FALSE(reader->Next());
+  AnswerDisk();
+  User();
+  EXPECT_EQ(reader->Next().value_or(StreamEvent()).type, "gap");
+  EXPECT_EQ(All(*reader), "3-3 3-4");
+}
+
 }  // namespace
 }  // namespace muster::api

@@ -40,7 +40,6 @@ class FakeServices : public ServiceDirectory {
   }
   uint64_t version() const override { return version_now; }
   std::vector<KeptServer> kept() const override { return kept_now; }
-  bool is_complete() const override { return is_complete_now; }
   std::optional<Order> FindOrder(const ServiceKey& key) const override {
     for (const auto& [order, holder] : orders) {
       if (order.key() == key) return order;
@@ -93,7 +92,6 @@ class FakeServices : public ServiceDirectory {
   std::vector<ServiceInstance> services;
   std::vector<std::pair<Order, Holder>> orders;  // of this host
   uint64_t version_now = 0;
-  bool is_complete_now = true;
   std::vector<KeptServer> kept_now;
   absl::Status refusal;  // of the next orders
 

@@ -149,7 +149,7 @@ class FakeBackend : public Backend {
   // This member is "n1" with id 0...01, epoch 3; others are added as n2, n3, ...
   explicit FakeBackend(AgentInfo info = {"0.1.0", "lan", TimePoint::FromMicros(1'000'000)})
       : Backend({&events, &past, &directory, &all_keys, &inquiry, nullptr, &keys, &folder_state,
-                 &handler_stats, nullptr, nullptr, nullptr, &asking},
+                 &handler_stats, nullptr, nullptr, &asking},
                 std::move(info)) {
     AddMember("n1");
   }
@@ -212,7 +212,32 @@ class FakeBackend : public Backend {
     return view;
   }
 
-  core::Doubt node_doubt() const override { return doubt_now; }
+  standing::Facts facts() const override {
+    const StatusView view = status();
+    standing::Facts facts = more_facts;
+    facts.now = time;
+    facts.address = view.address;
+    facts.own = view.own;
+    facts.is_away = view.away;
+    facts.notes = view.notes;
+    facts.up = view.up();
+    facts.silence = doubt_now;
+    facts.join = view.join;
+    facts.was_member = view.was_member;
+    facts.join_error = view.last_join_error;
+    return facts;
+  }
+  standing::Standing Judge() const override {
+    standing::Details details;
+    details.not_back = not_back.not_back;
+    return standing::Judge(facts(), details);
+  }
+  // It has just joined, and has the members, but neither services nor values.
+  void Meet() {
+    more_facts.has_company = status_view.own.proofs.list.is_whole = true;
+    status_view.own.proofs.met_at = time;
+    more_facts.services = more_facts.events = core::Proof();
+  }
   core::Awaited awaited() const override { return not_back; }
 
   void Join(const std::vector<std::string>& targets, JoinResult on_result,
@@ -269,6 +294,7 @@ class FakeBackend : public Backend {
   std::deque<FakeMember> members;  // references stay valid
   StatusView status_view;          // its counts come from the members
   core::Doubt doubt_now;
+  standing::Facts more_facts;  // that status_view lacks
   DataFolderState folder_state;
   HandlerStats handler_stats;
   core::Awaited not_back;

@@ -453,7 +453,8 @@ TEST_F(Http, AcceptsClientsAgainOnceThereAreDescriptors) {
   loop_.RunClient([&] { is_answered = client->WaitReadable(200); });
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &before), 0);
   EXPECT_FALSE(is_answered) << "there was a free descriptor, so this proves nothing";
-  loop_.RunClient([&] { is_answered = client->WaitReadable(5000); });
+  loop_.RunClient(
+      [&] { is_answered = client->WaitReadable(static_cast<int>(kPatience.millis())); });
   EXPECT_TRUE(is_answered);
 }
 

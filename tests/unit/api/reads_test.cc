@@ -3,7 +3,6 @@
 #include <string>
 #include <vector>
 
-#include "src/api/offer/standing.h"
 #include "tests/unit/api/fakes.h"
 
 namespace muster::api {
@@ -221,14 +220,14 @@ TEST_F(Reads, ALoneSurvivorStaysReady) {
 }
 
 TEST(MinMembers, FewerAreNotReady) {
-  FakeBackend backend({"0.1.0", "lan", TimePoint(), 3});
+  FakeBackend backend;
+  backend.more_facts.min_members = 3;
   backend.AddMember("n2").state = wire::State::kSuspect;
   FakeMember& third = backend.AddMember("n3");
-  EXPECT_TRUE(Readiness(backend, backend.status()).reasons.empty());
+  EXPECT_TRUE(backend.Judge().not_ready.empty());
   for (const wire::State gone : {wire::State::kFailed, wire::State::kLeaving, wire::State::kLeft}) {
     third.state = gone;
-    EXPECT_EQ(Readiness(backend, backend.status()).reasons,
-              std::vector<std::string>{"2 of 3 members"});
+    EXPECT_EQ(backend.Judge().not_ready, std::vector<std::string>{"2 of 3 members"});
   }
 }
 

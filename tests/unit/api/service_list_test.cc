@@ -164,11 +164,31 @@ TEST_F(ServiceLists, ADoubtNeverEmptiesTheListOfPrometheus) {
   EXPECT_EQ(Get("/v1/sd/prometheus?service=mail")->body()[0]["targets"][0], "10.0.0.9:25");
   EXPECT_EQ(Get("/v1/services?name=mail")->body()["kept"][0]["reason"], kServerAccepts);
   EXPECT_EQ(Get("/v1/services?name=web")->body()["kept"], Json::array());
-  backend.doubt_now = {};
-  backend.directory.is_complete_now = false;
-  EXPECT_EQ(Get("/v1/sd/prometheus?service=web")->status(), 503);
-  EXPECT_EQ(Get("/v1/services")->body()["warning"],
+}
+
+TEST_F(ServiceLists, AListThatIsNotWholeIsHeldAndThenHasAWarning) {
+  backend.Meet();
+  const auto targets = Get("/v1/sd/prometheus?service=web");
+  const auto services = Get("/v1/services");
+  const auto owner = Get("/v1/owner/a?service=web");
+  const auto values = Get("/v1/retained");
+  EXPECT_FALSE(Get("/v1/members")->body().contains("warning"));
+  Advance(standing::kHoldMax);
+  EXPECT_EQ(targets->status(), 503);
+  EXPECT_EQ(services->body()["warning"],
             "this agent has just started, and may not know all services yet");
+  EXPECT_EQ(owner->body()["warning"], services->body()["warning"]);
+  EXPECT_TRUE(values->body().contains("warning"));
+}
+
+TEST_F(ServiceLists, AHeldListIsAnsweredWhenItIsWhole) {
+  backend.Meet();
+  const auto services = Get("/v1/services");
+  Advance(Duration::Seconds(1));
+  backend.more_facts.services->is_whole = true;
+  Advance(HeldReads::kLookEvery);
+  EXPECT_EQ(services->status(), 200);
+  EXPECT_FALSE(services->body().contains("warning"));
 }
 
 TEST_F(ServiceLists, StreamsAndTheHistoryTellOfChanges) {

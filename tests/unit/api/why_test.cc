@@ -65,9 +65,10 @@ TEST_F(WhyRequests, SaysTheCauseTheVerdictsAndTheEvidence) {
   const Json why = Ask({absl::OkStatus(), {Seen(2, true)}});
   EXPECT_EQ(backend.inquiry.questions.back().first, IdOf(4));
   EXPECT_EQ(why["cause"],
-            "n4 failed because its agent does not run: the host is up, but refuses connections to "
-            "10.0.0.4:7946.");
-  EXPECT_EQ(why["advice"], "start the agent on that host; its log says why it ended");
+            "n4 failed because its agent does not run, or a firewall rejects its port: connections "
+            "to 10.0.0.4:7946 are refused.");
+  EXPECT_EQ(why["advice"],
+            "start the agent on that host; its log says why it ended. If it runs, open port 7946");
   ASSERT_EQ(why["verdicts"].size(), 2u);
   EXPECT_EQ(DumpJson(why["verdicts"][0]),
             R"({"time":"1970-01-01T00:00:05.000Z","type":"member.failed","by":["n2"],)"

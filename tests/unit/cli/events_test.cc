@@ -161,8 +161,9 @@ TEST_F(UserEventsTest, EveryOptionReachesTheAgent) {
   EXPECT_TRUE(HasPart(err_, "the cursor 'web' is new: it begins with the oldest event"));
 }
 
-TEST_F(UserEventsTest, ACursorMovesAfterEachPrintedEvent) {
-  agent_.On("STREAM /v1/events", Hello(false) + User("3-2", "a") + User("3-3", "b"));
+TEST_F(UserEventsTest, ACursorMovesOnceForTheEventsThatArriveTogether) {
+  agent_.On("STREAM /v1/events",
+            Hello(false) + "\n" + User("3-1", "a") + User("3-2", "b") + "\n\n" + User("3-3", "c"));
   agent_.On("STREAM /v1/events", Reply{.error = absl::UnavailableError("refused")});
   agent_.On("PUT /v1/cursors/web", "{}");
   EXPECT_EQ(Run("events --cursor=web"), ExitCode::kUnreachable);
@@ -170,6 +171,17 @@ TEST_F(UserEventsTest, ACursorMovesAfterEachPrintedEvent) {
                                                    R"(PUT /v1/cursors/web {"after":"3-3"})"}));
   EXPECT_EQ(agent_.requests().back(), "STREAM /v1/events?cursor=web")
       << "it connects again, because the agent can have restarted";
+}
+
+TEST_F(UserEventsTest, ACursorAlsoMovesInAStreamWithoutAPause) {
+  agent_.On("STREAM /v1/events",
+            Reply{.body = User("3-1", "a") + User("3-2", "b") + User("3-3", "c") + User("3-4", "d"),
+                  .error = absl::DeadlineExceededError("no complete answer"),
+                  .line_takes = Duration::Millis(600)});
+  agent_.On("PUT /v1/cursors/web", "{}");
+  EXPECT_EQ(Run("events --cursor=web --timeout=1m"), ExitCode::kTimedOut);
+  EXPECT_EQ(Confirmed(), (std::vector<std::string>{R"(PUT /v1/cursors/web {"after":"3-3"})",
+                                                   R"(PUT /v1/cursors/web {"after":"3-4"})"}));
 }
 
 class LostAgentTest : public UserEventsTest {

@@ -54,6 +54,8 @@ absl::StatusOr<api::Response> FakeAgent::Stream(
   std::string_view rest = reply.body;
   while (!rest.empty()) {
     const size_t end = std::min(rest.find('\n'), rest.size());
+    if (end == 0 && on_pause_ && !on_pause_()) break;
+    clock_->Advance(reply.line_takes);
     if (!on_line(rest.substr(0, end))) break;
     rest.remove_prefix(std::min(end + 1, rest.size()));
   }

@@ -39,9 +39,10 @@ class FakeClock : public Clock {
 struct Reply {
   int status = 200;
   std::string body = {};
-  absl::Status error = absl::OkStatus();  // instead of an answer
-  Duration takes = Duration::Zero();      // moves the clock
-  bool waits = false;                     // uses the time in ?wait= instead of `takes`
+  absl::Status error = absl::OkStatus();   // instead of an answer
+  Duration takes = Duration::Zero();       // moves the clock
+  bool waits = false;                      // uses the time in ?wait= instead of `takes`
+  Duration line_takes = Duration::Zero();  // each line of a stream moves the clock
 };
 
 // An agent with prepared replies. Each request ("GET /v1/members", with or without its query) gets
@@ -57,10 +58,11 @@ class FakeAgent : public Transport {
   Duration last_timeout() const { return last_timeout_; }
 
   void ContinueAfter(const std::string& id) override { requests_.push_back("AFTER " + id); }
+  void OnPause(const std::function<bool()>& on_pause) override { on_pause_ = on_pause; }
   const std::string& url() const override { return url_; }
   absl::StatusOr<api::Response> Call(std::string_view method, std::string_view path,
                                      std::string_view body, Duration timeout) override;
-  // Passes on the lines of the body, then returns the error.
+  // Passes on the lines of the body, then returns the error. It pauses before an empty line.
   absl::StatusOr<api::Response> Stream(
       std::string_view path, Duration timeout,
       const std::function<bool(std::string_view line)>& on_line) override;
@@ -80,6 +82,7 @@ class FakeAgent : public Transport {
   std::map<std::string, size_t> told_;
   std::vector<std::string> requests_;
   Duration last_timeout_;
+  std::function<bool()> on_pause_;
 };
 
 // An error of the API.

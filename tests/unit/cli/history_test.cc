@@ -22,8 +22,8 @@ class HistoryTest : public CommandTest {
 TEST_F(HistoryTest, ALineForEachIncident) {
   EXPECT_EQ(OutputOf("history"),
             "TIME                  LASTED  NOTICED BY  WHAT HAPPENED\n"
-            "2026-11-20T11:58:00Z  41s     n3          web-\\x1b2 failed: its agent is gone: the "
-            "host answers, but refuses connections\n");
+            "2026-11-20T11:58:00Z  41s     n3          web-\\x1b2 failed: its agent is gone, or a "
+            "firewall rejects its port: connections are refused\n");
   EXPECT_EQ(Run("history --no-headers"), ExitCode::kOk);
   EXPECT_TRUE(out_.starts_with("2026-11-20T11:58:00Z"));
 }

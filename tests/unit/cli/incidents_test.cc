@@ -69,7 +69,8 @@ TEST_F(Incidents, ACrashFromTheFirstSignToTheReturn) {
   Fail(4, "db-2", "process gone");
   At(41, "member.returned", "db-2");
   EXPECT_EQ(Found(),
-            "0+41: db-2 failed (its agent is gone: the host answers, but refuses connections) by "
+            "0+41: db-2 failed (its agent is gone, or a firewall rejects its port: connections are "
+            "refused) by "
             "web-1\n");
 }
 
@@ -81,7 +82,8 @@ TEST_F(Incidents, MembersThatFallTogetherShareALine) {
   At(11, "member.returned", "c");
   const std::string unreachable = " (the host is down, or cut off from the network";
   const std::string frozen =
-      "3+...: e failed (its agent is frozen: the host accepts connections, but nobody answers) by "
+      "3+...: e failed (its agent is frozen, or a proxy hides that the host is down: connections "
+      "are accepted, but nobody answers) by "
       "web-1\n";
   EXPECT_EQ(Found(),
             "0+...: a b c d failed together [ b d ]" + unreachable + ") by web-1\n" + frozen);
@@ -123,11 +125,11 @@ TEST_F(Incidents, NothingIsKnownWhileTheAgentDoesNotRun) {
   At(61, "member.joined", "a");
   At(61, "member.joined", "b");
   At(200, "member.joined", "c");
-  EXPECT_EQ(
-      Found(),
-      "0+?: a failed (its agent is gone: the host answers, but refuses connections) by web-1\n"
-      "10+50: n1 (this agent) did not run (the host restarted)\n"
-      "200: c joined\n");
+  EXPECT_EQ(Found(),
+            "0+?: a failed (its agent is gone, or a firewall rejects its port: connections are "
+            "refused) by web-1\n"
+            "10+50: n1 (this agent) did not run (the host restarted)\n"
+            "200: c joined\n");
 }
 
 TEST_F(Incidents, AStopHasItsReason) {
@@ -180,7 +182,8 @@ TEST_F(Incidents, TheServicesOfAMemberThatFailsAddNothing) {
   At(20, "member.returned", "a");
   ServiceAt(20, "up", "down", "a");
   EXPECT_EQ(Found(),
-            "9+11: a failed (its agent is gone: the host answers, but refuses connections) by "
+            "9+11: a failed (its agent is gone, or a firewall rejects its port: connections are "
+            "refused) by "
             "web-1\n");
 }
 

@@ -35,8 +35,15 @@ TEST(ShellCommandTest, ACommandThatHangsIsKilledWithAllThatItHasStarted) {
   const int reader = open(pipe.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
   ASSERT_GE(reader, 0);
 
-  const std::string command = "trap '' TERM; exec 3>" + pipe + "; echo >&3; sleep 1000 & wait";
-  EXPECT_EQ(RunShellCommand({command, "", Duration::Millis(500)}), std::nullopt);
+  ShellCommand command{"trap '' TERM; exec 3>" + pipe + "; echo >&3; sleep 1000 & wait", "",
+                       Duration::Millis(500)};
+  // The limit cannot end the command during this call.
+  command.slow = Duration::Zero();
+  command.on_slow = [reader] {
+    pollfd begun = {reader, POLLIN, 0};
+    poll(&begun, 1, static_cast<int>(kLong.millis()));
+  };
+  EXPECT_EQ(RunShellCommand(command), std::nullopt);
   char line = 0;
   EXPECT_EQ(read(reader, &line, 1), 1) << "the command has begun";
   pollfd end = {reader, 0, 0};

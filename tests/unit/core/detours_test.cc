@@ -13,7 +13,10 @@ using Verb = Effects::StreamVerb;
 
 class DetoursHarness : public PartHarness {
  public:
-  DetoursHarness() : streams(&turn), detours(&turn, view, &streams) { Meet(3); }
+  DetoursHarness()
+      : streams(&turn), sources(&turn, view, &streams), detours(&turn, view, &streams, &sources) {
+    Meet(3);
+  }
 
   // Member `n` says of itself whether it lacks UDP.
   void SetNote(uint64_t n, uint64_t counter, bool lacks_udp) {
@@ -28,6 +31,7 @@ class DetoursHarness : public PartHarness {
   }
 
   Streams streams;
+  Sources sources;
   Detours detours;
 
  protected:
@@ -49,6 +53,18 @@ TEST(DetoursTest, DatagramsToAMemberWithoutUdpGoByOneStream) {
   ASSERT_EQ(wire::Codec("default").DecodePacket(frames[0].body, &packet), wire::Reject::kNone);
   EXPECT_EQ(packet.type, PacketType::kVoteRequest);
   EXPECT_EQ(packet.target, IdOf(3));
+}
+
+TEST(DetoursTest, ASuccessorKeepsItsDetourWhenTheFormerHostGoes) {
+  DetoursHarness h;
+  h.SetNote(1, 1, true);
+  wire::Update successor = Full(2, kFirst + 1, wire::State::kAlive);
+  successor.attributes->address = PartHarness::AddressOf(1);
+  successor.attributes->notes = wire::kNoUdp;
+  successor.attributes_hash = wire::AttributesHash(*successor.attributes);
+  h.Merge(successor);
+  h.Merge(Full(1, kFirst + 2, wire::State::kLeft));
+  EXPECT_NE(h.detours.To(PartHarness::AddressOf(1)), 0u);
 }
 
 TEST(DetoursTest, WithoutUdpHereAllDatagramsGoByStreamButProbes) {

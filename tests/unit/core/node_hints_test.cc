@@ -71,12 +71,14 @@ TEST_F(NodeHintsTest, TheFirstAnswerEndsTheWaves) {
   answer.type = wire::StreamType::kJoinAnswer;
   answer.verdict = wire::JoinVerdict::kAccepted;
   answer.updates = {Full(1, NodeHarness::kFirst, wire::State::kAlive)};
+  answer.updates[0].attributes->address = first[0].to;
+  answer.updates[0].attributes_hash = wire::AttributesHash(*answer.updates[0].attributes);
   h_.Stream(first[0].stream, 1, answer);
   EXPECT_EQ(h_.node().join_state(), JoinState::kJoined);
   // What remains is left to healing: one a second at the most.
   size_t joins = 0;
   for (const Effects::StreamAction& dial : Dials(Duration::Seconds(3))) {
-    joins += dial.to != NodeHarness::AddressOf(1) ? 1 : 0;
+    joins += dial.to != first[0].to ? 1 : 0;
   }
   EXPECT_LE(joins, 3u);
 }

@@ -97,11 +97,7 @@ class Client {
 
  private:
   Bytes ReadSome(size_t most) {
-    // The loop does not watch this socket, so its last turn may come before the bytes.
-    for (int tries = 0; tries < 1000 && !has_input(); ++tries) {
-      loop_->RunUntil([this] { return has_input(); }, 10);
-    }
-    EXPECT_TRUE(has_input());
+    EXPECT_TRUE(has_input() || loop_->RunUntil([this] { return has_input(); }));
     Bytes bytes(most);
     const ssize_t size = recv(fd_, bytes.data(), most, MSG_DONTWAIT);
     bytes.resize(size < 0 ? 0 : static_cast<size_t>(size));

@@ -44,7 +44,7 @@ TEST(AddressChoiceTest, Rules) {
       {{}, "198.51.100.7", "10.9.9.9", "198.51.100.7 eth0: it leads to 10.9.9.9"},
       {{}, "198.51.100.7", "127.0.0.2", "198.51.100.7 eth0: it has the default route"},
       {{}, "198.51.100.7", "172.26.64.1", "198.51.100.7 eth0: it has the default route"},
-      {{}, "169.254.7.7", "10.9.9.9", "172.26.64.1 nomad: the first address of this host"},
+      {{}, "169.254.7.7", "10.9.9.9", "198.51.100.7 eth0: the first address of this host"},
       {{Versions::kBoth, "eth1"}, "198.51.100.7", "10.9.9.9", "10.0.0.5 eth1: its first address"},
       {{Versions::kBoth, "wg0"}, "", "10.0.0.9", "fd00::2 wg0: its first address"},
   };
@@ -124,6 +124,21 @@ TEST(AddressChoiceTest, NothingUsableListsTheCandidates) {
   }
   EXPECT_NE(std::string(ChooseAddress({}, {}, {}).status().message()).find("no address at all"),
             std::string::npos);
+}
+
+TEST(AddressChoiceTest, AContainerBridgeCountsOnlyWithARouteOrAlone) {
+  const auto chosen = [](const HostFacts& host, const std::vector<Address>& peers = {}) {
+    return ChooseAddress(host, {Versions::kByPeers}, peers).value().own.interface;
+  };
+  for (const char* bridge : {"docker0", "br-3f9a0c12d4e5", "cni-podman0", "virbr0"}) {
+    const HostFacts host = HostWith({{bridge, "172.17.0.1"}, {"eth0", "10.0.0.5"}});
+    EXPECT_EQ(chosen(host), "eth0");
+    EXPECT_EQ(chosen(host, {Ip("172.17.0.1")}), "eth0");
+    EXPECT_EQ(chosen(host, {Ip("172.17.0.2")}), bridge);
+    EXPECT_EQ(chosen(HostWith({{bridge, "172.17.0.1"}, {"eth0", "fd00::5"}})), "eth0");
+    EXPECT_EQ(chosen(HostWith({{bridge, "172.17.0.1"}})), bridge);
+  }
+  EXPECT_EQ(chosen(HostWith({{"br-lan", "10.0.0.5"}, {"eth0", "fd00::5"}}, "fd00::5")), "br-lan");
 }
 
 }  // namespace

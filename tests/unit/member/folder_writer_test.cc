@@ -54,7 +54,7 @@ TEST_F(FolderWriterTest, ADiskThatHangsHoldsUpNeitherThePoolNorAStop) {
   uv_queue_work(
       loop_.get(), &job, [](uv_work_t*) {}, [](uv_work_t* ended, int) { ended->data = ended; });
   EXPECT_TRUE(loop_.RunUntil([&] { return job.data != nullptr; }));
-  EXPECT_FALSE(Flush(loop_, folder_));
+  EXPECT_FALSE(Flush(loop_, folder_, FolderWriter::kPatienceMs));
   EXPECT_EQ(open, FolderWriter::kFiles);
   disk.set_value();
   EXPECT_TRUE(Flush(loop_, folder_));

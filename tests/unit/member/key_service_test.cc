@@ -108,6 +108,7 @@ class Agents {
     EXPECT_TRUE(loop_.RunUntil([&] { return is_read; }));
   }
 
+  std::vector<model::ClusterKeys::Absentee> left;
   std::set<int> failed;                                 // the others know it
   std::set<int> silent;                                 // nobody knows why
   int thief = -1;                                       // may lose contact
@@ -160,7 +161,7 @@ class Agents {
       return ids;
     };
     const auto name_of = [](const HostId& id) { return "n" + std::to_string(id.hi); };
-    return {IdOf(index), failed_ids, name_of};
+    return {IdOf(index), failed_ids, name_of, [this] { return left; }};
   }
   void Add(int index, const std::string& key, seal::Encryption encryption) {
     std::filesystem::create_directory(FolderOf(index));
@@ -288,6 +289,53 @@ TEST(KeyServiceTest, MissingMembersForbidARotationUnlessItIsForced) {
     if (member.keys.empty()) cut_off.insert(member.id);
   }
   EXPECT_EQ(cut_off, (std::set<HostId>{IdOf(4), IdOf(9), IdOf(17)}));
+}
+
+TEST(KeyServiceTest, EachChangeSucceedsAndNamesTheMembersThatLeft) {
+  Agents agents(2);
+  agents.left = {{IdOf(7), "n8", Address()}};
+  EXPECT_TRUE(agents.Run(0, {}).left.empty()) << "a list changes nothing";
+  const std::string old_key = agents.FirstOf(0);
+  const Result added = agents.Run(0, {Action::kAdd, "", false});
+  const std::string replacement = seal::ClusterKey::Make().ToText();
+  const std::vector<Result> results = {added, agents.Run(0, {Action::kUse, added.key, false}),
+                                       agents.Run(0, {Action::kRemove, old_key, false}),
+                                       agents.Rotate(0),
+                                       agents.Run(0, {Action::kReplace, replacement, false})};
+  for (const Result& result : results) {
+    EXPECT_TRUE(result.status.ok()) << result.status;
+    ASSERT_EQ(result.left.size(), 1u);
+    EXPECT_EQ(result.left[0].name, "n8");
+  }
+  EXPECT_EQ(results[3].gates, 3);
+}
+
+TEST(KeyServiceTest, OnlyMembersThatLeftByThemselvesMayReturn) {
+  using wire::Reason;
+  using wire::State;
+  std::vector<wire::Update> known;
+  const auto add = [&known](const char* name, State state, Reason reason) {
+    wire::Update member;
+    member.id = IdOf(static_cast<int>(known.size()));
+    member.state = state;
+    member.reason = reason;
+    member.attributes = wire::Attributes();
+    member.attributes->name = name;
+    known.push_back(member);
+  };
+  add("stopping", State::kLeaving, Reason::kLeft);
+  add("rebooting", State::kLeft, Reason::kLeft);
+  add("failed", State::kFailed, Reason::kProcessGone);
+  add("forced", State::kLeft, Reason::kForced);
+  add("evicted", State::kLeft, Reason::kEvicted);
+  add("replaced", State::kLeft, Reason::kReplaced);
+  add("pruned", State::kPruned, Reason::kLeft);
+  add("reinstalled", State::kLeft, Reason::kLeft);
+  add("reinstalled", State::kAlive, Reason::kNone);
+  add("own", State::kLeft, Reason::kLeft);
+  std::vector<std::string> names;
+  for (const auto& member : LeftByThemselves(known, "own")) names.push_back(member.name);
+  EXPECT_EQ(names, (std::vector<std::string>{"rebooting", "stopping"}));
 }
 
 TEST(KeyServiceTest, AnAgentThatCannotWriteItsFileIsNamedAndHoldsTheRotation) {

@@ -244,8 +244,7 @@ TEST_F(DriverTest, ASilentMemberFails) {
   };
   ASSERT_TRUE(first->driver->Ping(id, keep).ok());
   EXPECT_TRUE(loop_.RunUntil([&tried] { return tried.starts_with("udp: no answer"); })) << tried;
-  EXPECT_TRUE(
-      loop_.RunUntil([f = first, id] { return f->Holds(id, wire::State::kFailed); }, 20'000));
+  EXPECT_TRUE(loop_.RunUntil([f = first, id] { return f->Holds(id, wire::State::kFailed); }));
   EXPECT_TRUE(first->Saw(core::EventType::kMemberFailed, id));
 }
 
@@ -262,13 +261,14 @@ TEST_F(DriverTest, ALeaverIsShownAsLeft) {
 TEST_F(DriverTest, PingTellsTheRoundTripOnce) {
   const auto [first, second] = StartPair();
   int answers = 0;
+  const TimePoint before = MonotonicNow();
   ASSERT_TRUE(first->driver
                   ->Ping(second->id(),
-                         [&answers](bool answered, Duration rtt, const auto&) {
+                         [&](bool answered, Duration rtt, const auto&) {
                            ++answers;
                            EXPECT_TRUE(answered);
                            EXPECT_GT(rtt, Duration::Zero());
-                           EXPECT_LT(rtt, Duration::Seconds(1));
+                           EXPECT_LE(rtt, MonotonicNow() - before);
                          })
                   .ok());
   EXPECT_EQ(answers, 0) << "never within the call";
@@ -291,7 +291,7 @@ TEST_F(DriverTest, JoinAnswersForEachAddressAndThenEnds) {
       },
       [&done] { done = true; });
   EXPECT_TRUE(results.empty()) << "never within the call";
-  EXPECT_TRUE(loop_.RunUntil([&done] { return done; }, 20'000));
+  EXPECT_TRUE(loop_.RunUntil([&done] { return done; }));
   std::sort(results.begin(), results.end());
   EXPECT_EQ(results,
             (std::vector<std::string>{"127.0.0.1:1 address failed", first.address() + " address ok",

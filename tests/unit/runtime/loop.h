@@ -3,13 +3,20 @@
 #include <gtest/gtest.h>
 #include <uv.h>
 
+#include <cstdint>
 #include <functional>
+#include <optional>
+
+#include "src/runtime/loop/timer.h"
 
 namespace muster::runtime {
 
 // A loop that runs until a condition is true. The destructor checks that all handles were closed.
 class Loop {
  public:
+  // Only a test that fails waits so long.
+  static constexpr uint64_t kLimitMs = 30'000;
+
   Loop() { uv_loop_init(&loop_); }
   Loop(const Loop&) = delete;
   Loop& operator=(const Loop&) = delete;
@@ -21,20 +28,20 @@ class Loop {
   uv_loop_t* get() { return &loop_; }
 
   // Checks `condition` after each turn. Returns false if it does not become true in time.
-  bool RunUntil(const std::function<bool()>& condition, uint64_t limit_ms = 10'000) {
-    bool expired = false;
-    uv_timer_t limit;
-    uv_timer_init(&loop_, &limit);
-    limit.data = &expired;
-    uv_timer_start(
-        &limit, [](uv_timer_t* timer) { *static_cast<bool*>(timer->data) = true; }, limit_ms, 0);
-    while (!condition() && !expired) uv_run(&loop_, UV_RUN_ONCE);
-    bool closed = false;
-    limit.data = &closed;
-    uv_close(reinterpret_cast<uv_handle_t*>(&limit),
-             [](uv_handle_t* handle) { *static_cast<bool*>(handle->data) = true; });
-    while (!closed) uv_run(&loop_, UV_RUN_NOWAIT);
-    return condition();
+  // Timers run in the order of their deadlines. So the result never depends on a timer that is due
+  // after the limit, even if the process was paused until both were due.
+  bool RunUntil(const std::function<bool()>& condition, uint64_t limit_ms = kLimitMs) {
+    std::optional<bool> at_limit;
+    Timer limit(&loop_);
+    limit.Start(limit_ms, [&] { at_limit = condition(); });
+    // A new file does not wake the loop. Nor does a timer that runs before the wait of its turn.
+    Timer tick(&loop_);
+    tick.Repeat(kTickMs, [] {});
+    while (!at_limit && !condition()) uv_run(&loop_, UV_RUN_ONCE);
+    limit.Stop();
+    tick.Stop();
+    uv_run(&loop_, UV_RUN_NOWAIT);
+    return at_limit.value_or(true);
   }
 
   // Closes a part of the runtime, and waits until it is closed.
@@ -46,6 +53,8 @@ class Loop {
   }
 
  private:
+  static constexpr uint64_t kTickMs = 10;
+
   uv_loop_t loop_;
 };
 

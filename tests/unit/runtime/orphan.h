@@ -2,6 +2,7 @@
 
 #include <poll.h>
 #include <pthread.h>
+#include <sched.h>
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -28,7 +29,10 @@ inline bool EndsWithParentKilledAtFork(const std::function<void(uv_loop_t* loop)
     uv_loop_t loop;
     uv_loop_init(&loop);
     start(&loop);
-    _exit(0);
+    // A thread starts the program with vfork(), which has no such hook.
+    siginfo_t child{};
+    while (waitid(P_ALL, 0, &child, WEXITED | WNOHANG | WNOWAIT) != 0) sched_yield();
+    raise(SIGKILL);
   }
   close(held[1]);
   int status = 0;

@@ -1,5 +1,6 @@
 // The parts that deal with other programs: their start, their end, and systemd.
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -9,17 +10,22 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <cstddef>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "src/runtime/loop/errands.h"
+#include "src/runtime/programs/environment.h"
 #include "src/runtime/programs/lifeline.h"
 #include "src/runtime/programs/notify_socket.h"
 #include "src/runtime/programs/program_check.h"
 #include "src/runtime/programs/program_run.h"
+#include "tests/testing/temp_folder.h"
 #include "tests/unit/runtime/loop.h"
 #include "tests/unit/runtime/orphan.h"
 
@@ -43,6 +49,13 @@ int FateOfChild(bool releases) {
   int status = 0;
   waitpid(child, &status, 0);
   return WTERMSIG(status);
+}
+
+int AwaitEndOf(int pipe) {
+  char byte = 0;
+  const auto size = static_cast<int>(read(pipe, &byte, 1));
+  close(pipe);
+  return size;
 }
 
 TEST(LifelineTest, SignalsOnlyWhileItIsTied) {
@@ -70,6 +83,86 @@ TEST(ProgramRunTest, RemindsOnceOfASlowProgram) {
   run.Kill();
   EXPECT_TRUE(loop.RunUntil([&] { return has_ended; }));
   EXPECT_EQ(reminders, 1);
+}
+
+// execve() waits for the lease on this program, as it would for a mount that hangs.
+class SlowProgramTest : public testing::Test {
+ protected:
+  void SetUp() override {
+    lease_ = open(path_.c_str(), O_RDONLY | O_CLOEXEC);
+    fcntl(lease_, F_SETSIG, SIGURG);  // it is ignored
+    ASSERT_EQ(fcntl(lease_, F_SETLEASE, F_WRLCK), 0);
+    run_.Start(loop_.get(), {path_}, OpenMemoryFile(""), Duration::Seconds(1000),
+               [this](const ProgramRun::Result& result) { result_ = result; });
+    ASSERT_TRUE(loop_.RunUntil([this] { return fcntl(lease_, F_GETLEASE) != F_WRLCK; }));
+  }
+  void TearDown() override { close(lease_); }
+  bool UntilEnded() {
+    return loop_.RunUntil([this] { return result_.has_value(); });
+  }
+
+  const TempFolder folder_;
+  const std::string path_ = folder_.Write("program", "#!/bin/sh\necho here\n", 0755);
+  int lease_ = -1;
+  Loop loop_;
+  ProgramRun run_;
+  std::optional<ProgramRun::Result> result_;
+};
+
+TEST_F(SlowProgramTest, TheLoopTurnsWhileItStarts) {
+  EXPECT_FALSE(result_);
+  fcntl(lease_, F_SETLEASE, F_UNLCK);
+  ASSERT_TRUE(UntilEnded());
+  EXPECT_EQ(result_->problem, "");
+  EXPECT_EQ(result_->output, "here\n");
+}
+
+TEST_F(SlowProgramTest, ItCanBeKilledAndThenHasNotStarted) {
+  run_.Kill();
+  ASSERT_TRUE(UntilEnded());
+  EXPECT_EQ(result_->start_error, ECANCELED);
+}
+
+TEST(ErrandsTest, NothingWaitsForWorkThatHangs) {
+  int ends[2];
+  ASSERT_EQ(pipe2(ends, O_CLOEXEC), 0);
+  Loop loop;
+  Errands errands(loop.get(), 1);
+  std::vector<std::string> results;
+  const auto take = [&](const Error& error, int) { results.push_back(error.fact); };
+  errands.Ask([fd = ends[0]] { return AwaitEndOf(fd); }, take);
+  errands.Ask([] { return 1; }, take);
+  uv_run(loop.get(), UV_RUN_DEFAULT);
+  EXPECT_EQ(results, std::vector<std::string>(2, "the disk does not answer"));
+  close(ends[1]);
+}
+
+TEST(ErrandsTest, ResultsComeInOrderUntilItIsClosed) {
+  Loop loop;
+  Errands errands(loop.get(), Errands::kForEver);
+  std::vector<int> results;
+  for (int i = 1; i <= 3; ++i) {
+    errands.Ask([i] { return i; },
+                [&](const Error&, int result) {
+                  results.push_back(result);
+                  if (result == 2) errands.Close();
+                });
+  }
+  uv_run(loop.get(), UV_RUN_DEFAULT);
+  EXPECT_EQ(results, (std::vector<int>{1, 2}));
+}
+
+TEST(EnvironmentTest, FindsEachKindOfPassword) {
+  for (const char* const url :
+       {"redis://:a@db", "redis://word@db", "REDISS://u:a@db/1", "postgresql://u:a@db/muster",
+        "postgres://db/m?password=a", "postgresql://db/m?sslmode=require&pass%77ord=a",
+        "redis+sentinel://db/m?sentinel_password=a", "rediss://db?sslpassword=a", "u:a@db"}) {
+    EXPECT_TRUE(HoldsPassword(url)) << url;
+  }
+  for (const char* const url : {"", "none", "sqlite:/a@b/c.db", "redis://db:6379/1",
+                                "postgresql://u@db:5432/m?sslmode=require&passfile=/a"}) {
+    EXPECT_FALSE(HoldsPassword(url)) << url;
+  }
 }
 
 TEST(ProgramCheckTest, SaysWhyAProgramCannotRun) {

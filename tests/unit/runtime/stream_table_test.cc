@@ -247,7 +247,7 @@ TEST_F(StreamTableTest, BudgetsEndStreamsOnBothSides) {
   const TimePoint begin = MonotonicNow();
   client_.Open(1, address_, Duration::Millis(30));
   client_.Send(1, Frame("hello"));
-  EXPECT_LE(client_.next_deadline() - begin, Duration::Millis(130));
+  EXPECT_LE(client_.next_deadline(), MonotonicNow() + Duration::Millis(30));
   ASSERT_TRUE(loop_.RunUntil([this] { return !at_server_.opened.empty(); }));
   // The table has no timer, so the test runs its deadlines.
   client_.HandleDeadlines(begin);

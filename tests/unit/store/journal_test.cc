@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <fstream>
 #include <iterator>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -462,6 +463,48 @@ TEST_F(JournalTest, AFolderInItsPlaceIsAnError) {
   const absl::Status status = journal.Load(now()).status();
   EXPECT_TRUE(absl::StrContains(status.message(), path())) << status;
   EXPECT_EQ(journal.Write(Batch(1, Event(1, 1)), now()), status);
+}
+
+class UnreadableJournal : public JournalTest {
+ protected:
+  // The start fails, and then the cause goes away.
+  absl::StatusOr<Journal::Contents> LoadLate(const Sequence& start) {
+    std::filesystem::rename(path(), path() + ".away");
+    std::filesystem::create_directory(path());
+    EXPECT_FALSE(journal_.emplace(folder_, JournalLimits()).Load(now()).ok());
+    EXPECT_FALSE(journal_->LoadLate(now(), start).ok());
+    std::filesystem::remove(path());
+    std::filesystem::rename(path() + ".away", path());
+    return journal_->LoadLate(now(), start);
+  }
+
+  std::optional<Journal> journal_;
+};
+
+TEST_F(UnreadableJournal, IsReadLater) {
+  ASSERT_TRUE(Open()->Write(Batch(1, Event(1, 1)), now()).ok());
+  const absl::StatusOr<Journal::Contents> loaded = LoadLate({3, 1});
+  ASSERT_TRUE(loaded.ok()) << loaded.status();
+  EXPECT_EQ(loaded->newest, (Sequence{3, 1}));
+  EXPECT_TRUE(journal_->Write(Batch(2, Event(1, 2)), now()).ok());
+  EXPECT_TRUE(journal_->Sync().ok());
+  EXPECT_EQ(Lines(journal_->Read({}, 10)), (Strings{"3-1 n1:1", "3-2 n1:2"}));
+}
+
+TEST_F(UnreadableJournal, NeedsARestartIfItsEventsWouldComeBehindNewerOnes) {
+  ASSERT_TRUE(Open()->Write(Batch(1, Event(1, 1)), now()).ok());
+  const absl::Status status = LoadLate({3, 0}).status();
+  EXPECT_EQ(status.message(),
+            path() + " could not be read when the agent started; `muster restart` reads it");
+  EXPECT_EQ(journal_->Write(Batch(1, Event(1, 2)), now()), status);
+}
+
+TEST_F(UnreadableJournal, NeedsARestartIfItsValuesMayBeRemoved) {
+  JournalBatch batch;
+  batch.retained.push_back(Entry(1, Keyed(1, 1, "key")).event);
+  ASSERT_TRUE(Open()->Write(batch, now()).ok());
+  Pass(Journal::kMemory);
+  EXPECT_FALSE(LoadLate({4, 0}).ok());
 }
 
 class LargeValueOnDisk : public JournalTest {

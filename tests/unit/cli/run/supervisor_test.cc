@@ -19,7 +19,6 @@
 #include "src/cli/run/child_program.h"
 #include "src/cli/run/health.h"
 #include "src/cli/run/shell_command.h"
-#include "src/runtime/loop/timer.h"
 #include "tests/testing/temp_folder.h"
 #include "tests/unit/cli/run/socket_agent.h"
 #include "tests/unit/runtime/loop.h"
@@ -37,6 +36,13 @@ std::string Down(const std::string& reason) {
   return R"(?update=1 {"check":"","status":"down","reason":")" + reason + R"("})";
 }
 
+// A script that needs this signal and the file "end" to exit with 7. So it does not end before the
+// agent has heard of the drain, however long that takes.
+std::string EndsAfter(const std::string& signal) {
+  return "trap 'until test -e end; do sleep 0.02; done; rm end; exit 7' " + signal +
+         "; touch up; while :; do sleep 0.02; done";
+}
+
 // Real programs and a real socket. A program is ready when it has made the file "up", which is what
 // the check looks for.
 class SupervisorTest : public testing::Test {
@@ -48,7 +54,7 @@ class SupervisorTest : public testing::Test {
     options_.tags = {"role=a"};
     options_.check = "exec:test -e " + folder_ + "/up";
     options_.every = Duration::Millis(100);
-    options_.drain = Duration::Millis(100);
+    options_.drain = Duration::Seconds(1);
   }
   ~SupervisorTest() override {
     agent_->Close();
@@ -66,8 +72,9 @@ class SupervisorTest : public testing::Test {
   void StartCommand() {
     Result<Plan> plan = ReadPlan(options_);
     ASSERT_TRUE(plan.ok()) << FormatFailure(plan.failure());
-    plan->warn_without_agent_after = Duration::Millis(300);
-    plan->warn_without_answer_after = Duration::Millis(300);
+    plan->warn_without_agent_after = warn_without_agent_after_;
+    plan->warn_without_answer_after = warn_without_answer_after_;
+    plan->last_word_for = Duration::Millis(runtime::Loop::kLimitMs);
     supervisor_ = std::make_unique<Supervisor>(
         loop_.get(), *std::move(plan), &output_, [this]() -> Result<api::Client> {
           if (!finds_agent_) return Failure{errors::kNoAgent, "no agent runs", "", ""};
@@ -76,11 +83,7 @@ class SupervisorTest : public testing::Test {
     supervisor_->Start();
   }
   // Runs the loop until the condition is true.
-  bool Until(const std::function<bool()>& condition) {
-    runtime::Timer tick(loop_.get());  // a new file does not wake the loop
-    tick.Repeat(10, [] {});
-    return loop_.RunUntil(condition);
-  }
+  bool Until(const std::function<bool()>& condition) { return loop_.RunUntil(condition); }
   bool UntilFile(const std::string& name) {
     return Until([&] { return std::filesystem::exists(folder_ + "/" + name); });
   }
@@ -106,6 +109,9 @@ class SupervisorTest : public testing::Test {
   std::unique_ptr<SocketAgent> agent_;
   RunOptions options_;
   bool finds_agent_ = true;
+  // A test that expects a warning shortens its time.
+  Duration warn_without_agent_after_ = Duration::Seconds(3600);
+  Duration warn_without_answer_after_ = Duration::Seconds(3600);
   std::string messages_;
   Output output_{{}, {}, [this](Output::Stream, std::string_view text) {
                    messages_ += text;
@@ -155,12 +161,14 @@ TEST_F(SupervisorTest, TheServiceFollowsItsCheck) {
 
 TEST_F(SupervisorTest, DrainsBeforeTheProgramGetsTheSignal) {
   agent_->Open();
-  Start("trap 'touch hup' HUP; trap 'exit 7' TERM; touch up; while :; do sleep 0.02; done");
+  Start("trap 'touch hup' HUP; " + EndsAfter("TERM"));
   ASSERT_TRUE(UntilLog(1));
   kill(getpid(), SIGHUP);
   ASSERT_TRUE(UntilFile("hup"));
   EXPECT_EQ(agent_->log.size(), 1u) << "only signals that end it change the service";
   kill(getpid(), SIGTERM);
+  ASSERT_TRUE(UntilLog(2));
+  Touch("end");
   ASSERT_TRUE(UntilLog(4));
   EXPECT_EQ(agent_->log, (Strings{kUp, kDraining, Down("exit code 7"), "gone"}));
   EXPECT_EQ(Finish(), 7);
@@ -172,9 +180,11 @@ TEST_F(SupervisorTest, TheStopSignalComesAfterTheDrain) {
     std::filesystem::remove(folder_ + "/up");
     agent_->log.clear();
     agent_->Open();
-    Start("trap 'exit 7' QUIT; touch up; while :; do sleep 0.02; done");
+    Start(EndsAfter("QUIT"));
     ASSERT_TRUE(UntilLog(1));
     kill(getpid(), signal);
+    ASSERT_TRUE(UntilLog(2));
+    Touch("end");
     ASSERT_TRUE(UntilLog(4));
     EXPECT_EQ(agent_->log, (Strings{kUp, kDraining, Down("exit code 7"), "gone"}));
     EXPECT_EQ(Finish(), 7);
@@ -216,6 +226,7 @@ TEST_F(SupervisorTest, AParentThatBlocksSignalsDoesNotMatter) {
 }
 
 TEST_F(SupervisorTest, RunsOnWithoutAnAgent) {
+  warn_without_agent_after_ = Duration::Seconds(3);  // far longer than the short absence below
   finds_agent_ = false;
   Start("touch up; until test -e end; do sleep 0.02; done");
   ASSERT_TRUE(UntilFile("up"));
@@ -253,6 +264,7 @@ TEST_F(SupervisorTest, AServiceThatSomebodyRemovedComesBack) {
 
 TEST_F(SupervisorTest, AnAgentThatRefusesTheServiceEndsTheProgram) {
   // 429 can be a short trouble, so it counts later.
+  warn_without_agent_after_ = Duration::Millis(300);
   for (const int status : {400, 429}) {
     agent_->Open();
     agent_->status = status;
@@ -265,6 +277,7 @@ TEST_F(SupervisorTest, AnAgentThatRefusesTheServiceEndsTheProgram) {
 }
 
 TEST_F(SupervisorTest, AnAgentThatComesLaterCannotEndTheProgram) {
+  warn_without_agent_after_ = Duration::Millis(300);
   Start("touch up; until test -e end; do sleep 0.02; done");
   ASSERT_TRUE(UntilFile("up"));
   agent_->status = 400;
@@ -327,7 +340,9 @@ TEST_F(SupervisorTest, APortThatIsTaken) {
 }
 
 TEST_F(SupervisorTest, SaysWhyAProgramIsNotUp) {
+  warn_without_answer_after_ = Duration::Millis(300);
   options_.check = "exec:exit 9";
+  options_.every = Duration::Seconds(10);  // also the timeout of a check
   agent_->Open();
   Start("until test -e end; do sleep 0.02; done");
   ASSERT_TRUE(Until([this] { return !messages_.empty(); }));

@@ -82,6 +82,12 @@ TEST_F(PullsTest, AFailedMemberMayComeBackWithTheEvent) {
   EXPECT_EQ(RefuseAll(), Sequence());
 }
 
+TEST_F(PullsTest, AMemberThatIsAwayMayComeBackWithTheEvent) {
+  h_.Merge(Full(5, PartHarness::kFirst, wire::State::kAway));
+  h_.Pass(Pulls::kPatience);
+  EXPECT_EQ(RefuseAll(), std::nullopt);
+}
+
 TEST_F(PullsTest, EndsWhenTheEventIsThere) {
   EXPECT_EQ(Asked(), 3u);
   marks_.Set({IdOf(9), false, {1, 2}, At(0)});

@@ -82,6 +82,7 @@ class ServiceKeeperTest : public testing::Test {
                                }});
     runtime::Driver::Config config = LoopbackMember(host.id.hi, ++host.epoch);
     config.identity.epoch = host.epoch;
+    config.options.tolerance = Duration::Seconds(60);  // a restart waits for the disk
     for (const TestHost* const other : hosts()) {
       if (other->driver != nullptr) config.seeds.push_back(other->driver->bound().ToString());
     }

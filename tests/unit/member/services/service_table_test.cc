@@ -178,5 +178,27 @@ TEST_F(ServiceTableTest, AMemberThatIsNotKnownYetHasNoServices) {
   EXPECT_EQ(dead_, std::vector<HostId>{stranger});
 }
 
+TEST_F(ServiceTableTest, AHostThatReturnsHasNoServiceUpBeforeItsNewRunSaysSo) {
+  constexpr uint64_t kBoot = 1'800'000'000'000'000;
+  // The epoch of a set is a start count, or a time in steps of 10 ms.
+  for (const auto& [first, second] :
+       {std::pair<uint64_t, uint64_t>{1, 3}, {kBoot / 10'000, kBoot / 10'000 + 300}}) {
+    const auto become = [this](State state, uint64_t run, uint64_t epoch) {
+      standings_[kWeb1] = {true, state, now_, kBoot + run * 1'000'000, epoch};
+      table_.Look(now_, kWeb1);
+      return table_.of(kWeb1) != nullptr && table_.of(kWeb1)->at(0).status == ServiceStatus::kUp;
+    };
+    become(State::kAlive, 0, 1);
+    table_.Set(now_, kWeb1, {At(80)}, first);
+    EXPECT_FALSE(become(State::kFailed, 0, 1));
+    EXPECT_TRUE(become(State::kAlive, 0, 2)) << "after a partition";
+    EXPECT_TRUE(become(State::kAlive, 1, 2)) << "a restart in place";
+    EXPECT_FALSE(become(State::kLeft, 1, 2));
+    EXPECT_FALSE(become(State::kAlive, 2, 3));
+    table_.Set(now_, kWeb1, {At(80)}, second);
+    EXPECT_TRUE(become(State::kAlive, 2, 3));
+  }
+}
+
 }  // namespace
 }  // namespace muster::member

@@ -39,7 +39,7 @@ class FakePort : public core::events::Port {
   core::events::Stats stats() const override { return {}; }
   void SetBehind(bool now) override { is_behind = now; }
   bool is_behind = false;
-  bool has_caught_up() const override { return true; }
+  core::Proof proof() const override { return {}; }
 
   absl::Status refusal;
   Duration retry_after;

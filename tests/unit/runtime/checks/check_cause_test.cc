@@ -39,7 +39,8 @@ Error RefusalAt(const char* where, std::initializer_list<const char*> listeners,
 }
 
 Error CauseOfCommand(const std::string& command, CheckResult::Kind kind, int number) {
-  return FindCause({CheckTarget::Kind::kExec, command}, Address(), {kind, "", number}, nullptr);
+  const CheckResult result = {kind, "", number, "", FindFaultOfCommand(command)};
+  return FindCause({CheckTarget::Kind::kExec, command}, Address(), result, nullptr);
 }
 
 TEST(ListenersTest, ReadsTheTablesOfTheKernel) {

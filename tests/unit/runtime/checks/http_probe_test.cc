@@ -89,7 +89,7 @@ class HttpProbeTest : public testing::Test {
     EXPECT_TRUE(MakeTestCertificate(folder_ / "", name, "127.0.0.1,DNS:web.test", days));
     return folder_ / name;
   }
-  std::string Try(HttpProbe* probe, Duration timeout = Duration::Seconds(9)) {
+  std::string Try(HttpProbe* probe, Duration timeout = Duration::Millis(Loop::kLimitMs)) {
     std::optional<std::string> reason;
     probe->Start(server_.address, timeout, [&](const CheckResult& end) { reason = end.reason; });
     EXPECT_TRUE(loop_.RunUntil([&] { return reason.has_value(); }));

@@ -13,6 +13,7 @@
 #include <filesystem>
 #include <fstream>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -77,14 +78,19 @@ class ServiceCheckTest : public testing::Test {
   ~ServiceCheckTest() override {
     if (check_ != nullptr) loop_.Close(*check_);
   }
-  void Start(const std::string& check, const Address& where, Duration every = Duration::Millis(1)) {
+  // `every` is also the timeout of a check. Without it, checks have the longest timeout, and follow
+  // each other soon.
+  void Start(const std::string& check, const Address& where,
+             std::optional<Duration> every = std::nullopt) {
     const absl::StatusOr<CheckTarget> target = ParseCheck(check);
     ASSERT_TRUE(target.ok()) << target.status();
     results_.clear();
-    check_ = std::make_unique<ServiceCheck>(loop_.get(), *target, where, every,
-                                            [this](const CheckResult& result) {
+    check_ = std::make_unique<ServiceCheck>(loop_.get(), *target, where,
+                                            every.value_or(Duration::Seconds(10)),
+                                            [this, every](const CheckResult& result) {
                                               results_.push_back(result.reason);
                                               last_ = result;
+                                              if (!every) check_->Hurry();
                                             });
     EXPECT_TRUE(results_.empty()) << "a result within the constructor";
   }
@@ -141,7 +147,7 @@ TEST_F(ServiceCheckTest, HttpWantsAGoodStatus) {
 
 TEST_F(ServiceCheckTest, ACheckThatHangsHasFailedAndNeverOverlapsItself) {
   const Listener listener(&loop_, "");
-  Start("http:/health", listener.address);
+  Start("http:/health", listener.address, Duration::Millis(1));
   // The next try can begin right after a result. So this looks after each turn of the loop.
   bool has_overlapped = false;
   EXPECT_TRUE(loop_.RunUntil([&] {
@@ -196,7 +202,7 @@ TEST_F(ServiceCheckTest, AClosedPortCountsAtOnceAndAHurriedCheckFindsIt) {
 }
 
 TEST_F(ServiceCheckTest, ACommandThatHangsIsKilled) {
-  Start("exec:sleep 1000", Address());
+  Start("exec:sleep 1000", Address(), Duration::Millis(1));
   EXPECT_EQ(Next(), "it did not end within 1.000s and was killed");
 }
 

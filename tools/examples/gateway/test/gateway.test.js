@@ -27,13 +27,11 @@ class Site {
   gateways = []; // their URLs
   programs = [];
 
-  static async open(...options) {
+  async open(...options) {
     await promisify(execFile)(GATEWAY, ['unpack']); // a download may take longer than a start
-    const site = new Site();
-    site.cluster = await Cluster.start(2, ...options);
-    site.origin = await site.#run('node', [ORIGIN, '0', site.cluster.address(1)], /^ready/);
-    for (const number of [1, 2]) await site.addGateway(site.origin, number);
-    return site;
+    this.cluster = await Cluster.start(2, ...options);
+    this.origin = await this.#run('node', [ORIGIN, '0', this.cluster.address(1)], /^ready/);
+    for (const number of [1, 2]) await this.addGateway(this.origin, number);
   }
 
   // Returns its URL.
@@ -56,7 +54,7 @@ class Site {
 
   async close() {
     for (const program of this.programs) await program.stop();
-    await this.cluster.stop();
+    await this.cluster?.stop();
   }
 
   async change(path, value) {
@@ -79,8 +77,9 @@ class Site {
 // Runs a test, and stops all programs after it.
 function testSite(name, options, body) {
   test(name, async () => {
-    const site = await Site.open(...options);
+    const site = new Site();
     try {
+      await site.open(...options);
       await body(site);
     } finally {
       await site.close();

@@ -6,13 +6,16 @@
 // The soft limit of file descriptors. The agent raises it only for itself: a program that uses
 // select() breaks with descriptors above 1023, and some programs close each possible one.
 
-namespace muster::agent {
+namespace muster::runtime {
 
-// Raises the limit to `wanted`, as far as the hard limit allows. Never lowers it. Children of this
-// process get the limit that it had before. Call it before the first thread.
+// Raises the limit to `wanted`, as far as the hard limit allows. Never lowers it. Call it before
+// the first thread.
 void RaiseDescriptorLimit(size_t wanted);
+
+// For a child, between vfork and exec: goes back to the limit from before.
+void UseFirstDescriptorLimit();
 
 // Runs `replace` with the limit from before, so that the next program of this process finds that.
 void WithFirstDescriptorLimit(const std::function<void()>& replace);
 
-}  // namespace muster::agent
+}  // namespace muster::runtime

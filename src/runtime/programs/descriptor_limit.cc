@@ -1,11 +1,10 @@
-#include "src/agent/restart/descriptor_limit.h"
+#include "src/runtime/programs/descriptor_limit.h"
 
-#include <pthread.h>
 #include <sys/resource.h>
 
 #include <algorithm>
 
-namespace muster::agent {
+namespace muster::runtime {
 namespace {
 
 // Both are 0 until the limit is raised.
@@ -29,9 +28,9 @@ void RaiseDescriptorLimit(size_t wanted) {
   if (possible <= files.rlim_cur || !ReplaceSoftLimit(files.rlim_cur, possible)) return;
   first_limit = files.rlim_cur;
   raised_limit = possible;
-  // uv_spawn has no option for limits, but it calls fork().
-  pthread_atfork(nullptr, nullptr, [] { ReplaceSoftLimit(raised_limit, first_limit); });
 }
+
+void UseFirstDescriptorLimit() { ReplaceSoftLimit(raised_limit, first_limit); }
 
 void WithFirstDescriptorLimit(const std::function<void()>& replace) {
   const bool is_lowered = ReplaceSoftLimit(raised_limit, first_limit);
@@ -39,4 +38,4 @@ void WithFirstDescriptorLimit(const std::function<void()>& replace) {
   if (is_lowered) ReplaceSoftLimit(first_limit, raised_limit);
 }
 
-}  // namespace muster::agent
+}  // namespace muster::runtime

@@ -1,0 +1,21 @@
+#pragma once
+
+#include <string>
+
+#include "src/api/schema/json.h"
+
+namespace muster::api {
+
+// Why this agent has no place in its cluster.
+struct FaultAnswer {
+  std::string finding, remedy;
+  MUSTER_JSON_FIELDS(finding, remedy)
+};
+
+// A claim of "ok" that is false, or has no recent evidence.
+struct FindingAnswer {
+  std::string claim, finding, remedy;
+  MUSTER_JSON_FIELDS(claim, finding, remedy)
+};
+
+}  // namespace muster::api

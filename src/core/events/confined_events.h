@@ -1,0 +1,55 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "src/base/ids.h"
+#include "src/base/lookup_map.h"
+#include "src/core/events/events.h"
+#include "src/core/events/port.h"
+#include "src/core/guests/guests.h"
+
+namespace muster::core::events {
+
+// An events guest that is silent while a member may be there that must not get its events.
+class ConfinedEvents : public Guest, public Port, public Confinement {
+ public:
+  ConfinedEvents(const GuestTools& tools, const Start& start);
+
+  // ---- Confinement ----
+  void Admit(const HostId& member) override;
+  void Lift() override { is_lifted_ = true; }
+  void BeginAnew() override;
+
+  // ---- Port ----
+  SendResult Send(Draft draft) override;
+  void Written(const Sequence& last) override;
+  void SetBehind(bool is_behind) override { events_->SetBehind(is_behind); }
+  std::vector<UserEventRef> retained() const override { return events_->retained(); }
+  Stats stats() const override { return events_->stats(); }
+  Proof proof() const override { return events_->proof(); }
+
+  // ---- Guest ----
+  void OnPacket(const Source& source, std::string_view body) override;
+  void OnDigest(const Source& source, uint32_t theirs) override;
+  TimePoint next() const override;
+  void Run() override;
+  void Check() const override { events_->Check(); }
+
+ private:
+  bool IsSilent() const;
+
+  GuestTools tools_;
+  Start as_new_;  // only the limits
+  std::optional<Events> events_;
+  LookupSet<HostId> admitted_;
+  bool is_lifted_ = false;
+  Sequence written_;  // during the silence
+  // Of the table, when has_stranger_ was computed. 0: never.
+  mutable uint64_t revision_ = 0;
+  mutable bool has_stranger_ = false;
+};
+
+}  // namespace muster::core::events

@@ -1,0 +1,81 @@
+#include "src/member/standing/facts.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "src/wire/codec.h"
+
+namespace muster::standing {
+namespace {
+
+constexpr Duration kPatienceMin = Duration::Seconds(15);
+
+std::string Disagreement(const core::Node& node, TimePoint now) {
+  const core::Agreement agreement = node.agreement(now);
+  std::vector<std::string> names;
+  for (const core::Differing& peer : agreement.differing) {
+    if (!peer.is_lasting) continue;
+    const auto index = static_cast<size_t>(node.members().IndexOf(peer.id));
+    names.push_back(
+        absl::StrCat(node.members().DisplayName(index), " (", (now - peer.since).seconds(), "s)"));
+  }
+  if (names.empty()) return "";
+  return absl::StrCat(agreement.peers - names.size(), " of ", agreement.peers,
+                      " peers agree; these do not: ", absl::StrJoin(names, ", "));
+}
+
+std::string OneFailure(const core::Node& node) {
+  if (node.shown_count(wire::State::kFailed) != 1 || node.shown_count(wire::State::kAlive) > 1) {
+    return "";
+  }
+  for (size_t i = 0; i < node.members().size(); ++i) {
+    const core::MemberView* const member = node.shown(i);
+    if (member == nullptr || member->state != wire::State::kFailed) continue;
+    const bool refuses = wire::CauseOf(member->reason) == wire::Reason::kProcessGone;
+    return absl::StrCat(node.members().DisplayName(i), " failed: ",
+                        refuses ? "its host refuses connections; start its agent"
+                                : wire::ReasonText(member->reason));
+  }
+  return "";
+}
+
+}  // namespace
+
+// It is longer than a silent member takes to fail.
+Duration Facts::patience() const { return std::max(kPatienceMin, tolerance * 15 / 4); }
+
+bool Facts::IsOverdue(TimePoint evidence) const {
+  return !own.proofs.due_since.is_never() &&
+         now - std::max(evidence, own.proofs.due_since) >= patience();
+}
+
+Facts FactsOf(const core::Node& node, TimePoint now) {
+  const core::MemberView& self = node.members().self();
+  Facts facts;
+  facts.now = now;
+  facts.tolerance = node.options().tolerance;
+  facts.address = self.attributes().address;
+  facts.own = node.own_state();
+  facts.is_away = self.state == wire::State::kAway;
+  facts.notes = node.identity().attributes.notes;
+  facts.up = node.shown_count(wire::State::kAlive) + node.shown_count(wire::State::kSuspect);
+  facts.has_company = node.members().up_count() > (self.is_up() ? 1u : 0u);
+  facts.silence = node.doubt();
+  // It has not joined until users see the members that it has found.
+  facts.join = node.showing().is_arriving ? core::JoinState::kJoining : node.join_state();
+  return facts;
+}
+
+Details DetailsOf(const core::Node& node, TimePoint now) {
+  const core::Awaited awaited = node.awaited();
+  return {
+      .name = node.members().DisplayName(0),
+      .disagreement = Disagreement(node, now),
+      .failure = OneFailure(node),
+      .not_back = awaited.not_back,
+      .expects_others = !awaited.members.empty() || node.members().count(wire::State::kFailed) > 0};
+}
+
+}  // namespace muster::standing

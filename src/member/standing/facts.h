@@ -1,0 +1,77 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "src/base/address.h"
+#include "src/base/error.h"
+#include "src/base/time.h"
+#include "src/core/node.h"
+
+namespace muster::standing {
+
+// What a datastore shows of hosts that are no members here. Only fresh rows count.
+struct Sightings {
+  bool is_first_look = false;  // it has neither answered nor failed yet
+  bool is_unread = false;      // a server that has not been read in this run
+  size_t readable = 0;
+  size_t unreadable = 0;                 // written with another key
+  bool was_one_refreshed = false;        // a readable row, after `since`
+  TimePoint since = TimePoint::Never();  // when such rows were first seen
+  bool were_at_start = false;            // that was at the first look
+};
+
+// What takes a walk over the members. Only Judge() reads it.
+struct Details {
+  std::string name;
+  std::string disagreement;     // names the peers whose list has differed for long
+  std::string failure;          // of the one failed member, if this one is alone
+  size_t not_back = 0;          // members of the last run
+  bool expects_others = false;  // some member has failed, or is not back
+  bool is_first_host = false;   // `join` names only this member, and it knows no other
+};
+
+// All that is known of this member's place in its cluster, at one moment.
+struct Facts {
+  const char* self = "this agent";  // in texts
+  TimePoint now;
+  Duration tolerance;
+  size_t min_members = 1;
+  bool stops_if_isolated = false;
+
+  Address address;
+  core::OwnState own;
+  bool is_away = false;
+  uint32_t notes = 0;        // bits of wire::Note
+  size_t up = 1;             // members that users see as up, with this one
+  bool has_company = false;  // another member is up, whether users see it or not
+  core::Doubt address_fault;
+  core::Doubt silence;  // as core::Node::doubt
+
+  core::JoinState join = core::JoinState::kAlone;
+  bool was_member = false;  // in its last run
+  Error join_error;
+  Error key_refusal;      // of a peer that it has dialled by itself
+  Error command_refusal;  // of a peer that a command has named
+  Sightings rows;
+
+  // Unset: this member does not keep them.
+  std::optional<core::Proof> services;
+  std::optional<core::Proof> events;
+
+  Duration uptime() const { return now - own.proofs.started; }
+  bool has_met() const { return !own.proofs.met_at.is_never(); }
+  bool is_joining_first() const { return join == core::JoinState::kJoining && !was_member; }
+  // So long a claim may go without evidence.
+  Duration patience() const;
+  // Whether evidence was due for that long, and the last one is older.
+  bool IsOverdue(TimePoint evidence) const;
+};
+
+// As far as the node knows. While all is well, FactsOf() allocates nothing and walks no table.
+Facts FactsOf(const core::Node& node, TimePoint now);
+Details DetailsOf(const core::Node& node, TimePoint now);
+
+}  // namespace muster::standing

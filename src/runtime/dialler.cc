@@ -1,0 +1,222 @@
+#include "src/runtime/dialler.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "src/base/status_macros.h"
+#include "src/runtime/join_remedy.h"
+#include "src/runtime/loop/clock.h"
+#include "src/runtime/peer_target.h"
+
+namespace muster::runtime {
+namespace {
+
+constexpr uint64_t kLookupRetryFirstMs = 500;
+// A larger cluster waits one second for each member, so that DNS gets one question a second.
+constexpr uint64_t kLookupEverySeconds = 30;
+
+bool HasIpv6(const std::vector<Address>& addresses) {
+  return !std::ranges::all_of(addresses, &Address::is_v4);
+}
+
+}  // namespace
+
+// One Join command, shared by all its attempts. Reports each result, and the end of the last
+// attempt.
+struct Dialler::Batch {
+  Driver::JoinResult on_result;
+  std::function<void()> on_done;
+  size_t open = 0;  // attempts
+
+  void Result(const std::string& target, const Address& address, const Error& error) const {
+    if (on_result) on_result(target, address, error);
+  }
+  void End() {
+    if (--open == 0 && on_done) on_done();
+  }
+};
+
+Dialler::Dialler(uv_loop_t* loop, SocketBinder* sockets, PostQueue* posts, core::Effects* effects,
+                 std::function<void()> flush)
+    : loop_(loop),
+      sockets_(*sockets),
+      posts_(*posts),
+      effects_(*effects),
+      flush_(std::move(flush)) {}
+
+absl::Status Dialler::Configure(const Driver::Config& config) {
+  std::vector<PeerTarget> targets;
+  for (const std::string& text : config.seeds) {
+    MUSTER_ASSIGN_OR_RETURN(targets.emplace_back(), PeerTarget::ParseSetting(text));
+  }
+  seeds_ = std::make_unique<SeedBook>(&resolver_, std::move(targets));
+  remembered_ = config.remembered;
+  logs_ = config.log_events;
+  was_member_ = !config.start.former.empty();
+  return absl::OkStatus();
+}
+
+bool Dialler::HasIpv6Peer(const std::vector<wire::Update>& former) const {
+  const auto is_ipv6 = [](const wire::Update& member) {
+    return member.attributes && member.state < wire::State::kLeft &&
+           !member.attributes->address.is_v4();
+  };
+  return HasIpv6(seeds_->addresses()) || HasIpv6(remembered_) ||
+         std::ranges::any_of(former, is_ipv6);
+}
+
+void Dialler::Start(core::Node* node) {
+  node_ = node;
+  resolver_.Start(loop_, sockets_.widest());
+  OnMove();
+  SetSeeds();
+  if (seeds_->has_names()) RefreshNames();
+}
+
+void Dialler::Close(std::function<void()> closed) {
+  is_closed_ = true;
+  resolver_.Close();
+  watch_.Close();
+  lookup_retry_.Close();
+  seeds_->Close(std::move(closed));
+}
+
+void Dialler::WatchDialling(std::function<void(const std::vector<Address>&)> before,
+                            std::function<void(const Address&)> in_vain) {
+  before_ = std::move(before);
+  in_vain_ = std::move(in_vain);
+}
+
+void Dialler::Prepare(const std::vector<Address>& addresses) {
+  if (HasIpv6(addresses) && !is_closed_) sockets_.AddIpv6();
+  before_(addresses);
+}
+
+void Dialler::SetHints(std::vector<Address> addresses) {
+  Prepare(addresses);
+  node_->SetHints(MonotonicNow(), std::move(addresses), effects_);
+  flush_();
+}
+
+void Dialler::SetSeeds() {
+  Prepare(seeds_->addresses());
+  node_->SetSeeds(MonotonicNow(), seeds_->addresses(), remembered_, effects_);
+  flush_();
+}
+
+void Dialler::RefreshNames() {
+  // A slow command must not hold up the addresses of the others.
+  const auto changed = [this] {
+    if (!is_closed_) SetSeeds();
+  };
+  if (!is_closed_) seeds_->Refresh([this] { NamesRefreshed(); }, changed);
+}
+
+void Dialler::NamesRefreshed() {
+  if (is_closed_) return;
+  watch_.Check();
+  const auto ceiling_ms = static_cast<uint64_t>(node_->options().join_retry_max.millis());
+  lookup_retry_ms_ =
+      lookup_retry_ms_ == 0 ? kLookupRetryFirstMs : std::min(2 * lookup_retry_ms_, ceiling_ms);
+  // While it tries addresses in vain, the node itself asks for names again.
+  if (!seeds_->addresses().empty()) {
+    lookup_retry_ms_ = 1000 * std::max<uint64_t>(kLookupEverySeconds, node_->members().up_count());
+  }
+  lookup_retry_.Start(lookup_retry_ms_, [this] { RefreshNames(); });
+}
+
+core::JoinState Dialler::join_state() const {
+  const core::JoinState state = node_->join_state();
+  if (state != core::JoinState::kAlone) return state;
+  return seeds_->has_names() && seeds_->addresses().empty() ? core::JoinState::kJoining : state;
+}
+
+Error Dialler::last_join_error() const {
+  if (node_->join_state() == core::JoinState::kJoined) return {};
+  return node_->last_join_error().ok() ? seeds_->error() : last_error_;
+}
+
+std::string Dialler::JoinFailure() const {
+  if (!logs_ || join_state() != core::JoinState::kJoining) return "";
+  const std::string error = last_join_error().Line();
+  if (error.empty()) return "";
+  std::vector<std::string> tried = seeds_->texts();
+  for (const Address& address : remembered_) tried.push_back(address.ToString());
+  for (const wire::Update* member : node_->awaited().members) {
+    tried.push_back(member->attributes->address.ToString());
+  }
+  return FormatJoinFailure(tried, error);
+}
+
+void Dialler::JoinAddresses(const std::string& target, const std::vector<Address>& addresses,
+                            const Error& error, const std::shared_ptr<Batch>& batch) {
+  Error failure = error;
+  if (failure.ok()) {
+    Prepare(addresses);
+    const absl::StatusOr<uint64_t> request = node_->Join(MonotonicNow(), addresses, effects_);
+    if (request.ok()) {
+      batch->open += addresses.size();
+      requests_[*request] = {target, addresses.size(), batch};
+      flush_();
+      batch->End();
+      return;
+    }
+    failure = Error::Of(request.status());
+  }
+  posts_.Post([target, failure, batch, addresses] {
+    if (addresses.empty()) batch->Result(target, Address(), failure);
+    for (const Address& address : addresses) batch->Result(target, address, failure);
+    batch->End();
+  });
+}
+
+void Dialler::Join(const std::vector<std::string>& targets, Driver::JoinResult on_result,
+                   std::function<void()> on_done) {
+  const auto batch =
+      std::make_shared<Batch>(Batch{std::move(on_result), std::move(on_done), targets.size() + 1});
+  for (const std::string& text : targets) {
+    const absl::StatusOr<PeerTarget> target = PeerTarget::Parse(text);
+    if (!target.ok()) {
+      JoinAddresses(text, {}, Error::Of(target.status()), batch);
+      continue;
+    }
+    resolver_.Resolve(
+        *target, [this, text, batch](const std::vector<Address>& addresses, const Error& error) {
+          JoinAddresses(text, addresses, error, batch);
+        });
+  }
+  posts_.Post([batch] { batch->End(); });
+}
+
+bool Dialler::joins_only_itself() const {
+  return seeds_->error().ok() &&
+         seeds_->addresses() == std::vector{node_->identity().attributes.address};
+}
+
+void Dialler::Explain(core::Event* event) {
+  if (event->type != core::EventType::kJoinTried || event->error == nullptr) return;
+  const Address& peer = event->address;
+  const Error of_sockets = sockets_.WhyOutOfReach(peer);
+  const Error error =
+      of_sockets.ok() ? WithJoinRemedy(*event->error, peer, node_->identity().attributes.address)
+                      : of_sockets.At(peer.ToString());
+  if (*event->error == node_->last_join_error()) last_error_ = error;
+  event->SetError(error);
+}
+
+void Dialler::OnEvent(const core::Event& event) {
+  if (event.type == core::EventType::kSeedsWanted) {
+    watch_.Check();
+    if (seeds_->has_names()) RefreshNames();
+  }
+  const auto found = requests_.find(event.request);
+  if (event.type != core::EventType::kJoinTried || found == requests_.end()) return;
+  posts_.Post([this, request = found->second, peer = event.address, error = event.error] {
+    if (error != nullptr) in_vain_(peer);
+    request.batch->Result(request.target, peer, error != nullptr ? *error : Error());
+    request.batch->End();
+  });
+  if (--found->second.answers == 0) requests_.erase(found);
+}
+
+}  // namespace muster::runtime

@@ -1,0 +1,97 @@
+#pragma once
+
+#include <uv.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "src/base/address.h"
+#include "src/base/error.h"
+#include "src/core/node.h"
+#include "src/runtime/driver.h"
+#include "src/runtime/event_log.h"
+#include "src/runtime/loop/post_queue.h"
+#include "src/runtime/loop/timer.h"
+#include "src/runtime/seed_book.h"
+#include "src/runtime/socket_binder.h"
+
+namespace muster::runtime {
+
+// Gives a node the addresses to join through: of settings, commands and datastores. It looks up
+// their names, and says why a join fails. Driver documents the methods of the same name.
+class Dialler {
+ public:
+  // `flush` carries out the `effects` of a call of the node.
+  Dialler(uv_loop_t* loop, SocketBinder* sockets, PostQueue* posts, core::Effects* effects,
+          std::function<void()> flush);
+
+  absl::Status Configure(const Driver::Config& config);
+  // Among the peers that are known without a look-up.
+  bool HasIpv6Peer(const std::vector<wire::Update>& former) const;
+  // Call it when the sockets are open.
+  void Start(core::Node* node);
+  // `closed` as in SeedBook::Close.
+  void Close(std::function<void()> closed);
+
+  void Join(const std::vector<std::string>& targets, Driver::JoinResult on_result,
+            std::function<void()> on_done);
+  void SetHints(std::vector<Address> addresses);
+  void WatchDialling(std::function<void(const std::vector<Address>&)> before,
+                     std::function<void(const Address&)> in_vain);
+
+  // Adds what the core cannot know to the error of a failed attempt.
+  void Explain(core::Event* event);
+  void OnEvent(const core::Event& event);
+  void OnMove() { resolver_.set_prefers_ipv4(sockets_.prefers_ipv4()); }
+
+  core::JoinState join_state() const;
+  Error last_join_error() const;
+  bool joins_only_itself() const;
+  bool was_member() const { return was_member_; }
+
+ private:
+  struct Batch;
+  // One target of a Join.
+  struct Request {
+    std::string target;
+    size_t answers = 0;  // still to come
+    std::shared_ptr<Batch> batch;
+  };
+
+  void Prepare(const std::vector<Address>& addresses);
+  void SetSeeds();
+  void RefreshNames();
+  void NamesRefreshed();
+  std::string JoinFailure() const;
+  // `error` is set if the target did not resolve.
+  void JoinAddresses(const std::string& target, const std::vector<Address>& addresses,
+                     const Error& error, const std::shared_ptr<Batch>& batch);
+
+  uv_loop_t* const loop_;
+  SocketBinder& sockets_;
+  PostQueue& posts_;
+  core::Effects& effects_;
+  const std::function<void()> flush_;
+  core::Node* node_ = nullptr;
+  Resolver resolver_;
+  std::unique_ptr<SeedBook> seeds_;
+  std::vector<Address> remembered_;
+  JoinWatch watch_{loop_, [this] { return JoinFailure(); }};
+  Timer lookup_retry_{loop_};  // active if a seed has a name
+  uint64_t lookup_retry_ms_ = 0;
+  std::map<uint64_t, Request> requests_;  // by core::Event::request
+  std::function<void(const std::vector<Address>&)> before_ = [](const auto&) {};
+  std::function<void(const Address&)> in_vain_ = [](const auto&) {};
+  Error last_error_;  // with its remedy
+  bool logs_ = false;
+  bool was_member_ = false;
+  bool is_closed_ = false;
+};
+
+}  // namespace muster::runtime

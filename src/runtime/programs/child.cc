@@ -1,0 +1,182 @@
+#include "src/runtime/programs/child.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <atomic>
+#include <cerrno>
+#include <fstream>
+#include <mutex>
+#include <tuple>
+#include <utility>
+
+#include "src/base/strings.h"
+#include "src/runtime/programs/descriptor_limit.h"
+#include "src/runtime/programs/descriptors.h"
+#include "src/runtime/programs/lifeline.h"
+#include "src/runtime/programs/program_check.h"
+
+namespace muster::runtime {
+namespace {
+
+constexpr size_t kChildStackBytes = size_t{256} * 1024;
+
+// 0: unknown. Unlike `stat`, this file does not wait for a process that is in execve().
+pid_t ParentOf(pid_t process) {
+  std::ifstream status("/proc/" + std::to_string(process) + "/status");
+  pid_t parent = 0;
+  for (std::string key; status >> key && key != "PPid:";) std::getline(status, key);
+  status >> parent;
+  return parent;
+}
+
+}  // namespace
+
+// What the loop shares with the thread, and with the child until its program begins.
+struct Child::Life {
+  void Run();
+  pid_t Fork(char* const* arguments, char* const* environment, int report);
+  [[noreturn]] void Become(char* const* arguments, char* const* environment, int report);
+  int Spawn();
+  void Await();
+  void CloseStreams();
+  void Kill();
+
+  Order order;
+  End end;
+  Lifeline lifeline;
+  std::mutex reaping;  // so no signal goes to a later process with the same id
+  std::atomic<pid_t> group = 0;
+  std::atomic<bool> is_killed = false;
+};
+
+void Child::Life::Run() {
+  // No handler of ours may run in the child, which shares our memory.
+  sigset_t all;
+  sigfillset(&all);
+  pthread_sigmask(SIG_SETMASK, &all, nullptr);
+  end.start_error = order.error != 0 ? order.error : Spawn();
+  CloseStreams();
+  const bool is_cancelled = is_killed;
+  if (group != 0) Await();
+  lifeline.Release();
+  if (end.start_error != 0) {
+    end.fault = FindProgramFault(order.path);
+  } else if (is_cancelled && end.signal == SIGKILL) {
+    end.start_error = ECANCELED;
+  }
+}
+
+int Child::Life::Spawn() {
+  if (const int error = lifeline.Open(SIGKILL); error != 0) return error;
+  // The child writes a byte when it has its group, and later its error. Memory alone would not do:
+  // emulators and sanitizers turn vfork() into fork().
+  int report[2];
+  if (pipe2(report, O_CLOEXEC) != 0) return errno;
+  const std::vector<char*> arguments = PointersTo(order.arguments);
+  const std::vector<char*> environment = PointersTo(order.environment);
+  const pid_t child = Fork(arguments.data(), environment.data(), report[1]);
+  int error = child < 0 ? errno : 0;
+  close(report[1]);
+  if (child > 0) {
+    char has_group = 0;
+    std::ignore = read(report[0], &has_group, 1);
+    group = child;
+    if (is_killed) Kill();
+    std::ignore = read(report[0], &error, sizeof error);
+  }
+  close(report[0]);
+  return error;
+}
+
+// It has a frame of its own, because the child runs on this stack.
+[[gnu::noinline]] pid_t Child::Life::Fork(char* const* arguments, char* const* environment,
+                                          int report) {
+  const pid_t child = vfork();
+  if (child == 0) Become(arguments, environment, report);
+  return child;
+}
+
+// Only system calls are allowed here: no lock, and no allocation.
+void Child::Life::Become(char* const* arguments, char* const* environment, int report) {
+  const pid_t self = setsid();
+  lifeline.Tie(-self);
+  group = self;
+  std::ignore = write(report, "g", 1);
+  if (is_killed) kill(self, SIGKILL);
+  for (size_t stream = 0; stream < order.streams.size(); ++stream) {
+    dup2(order.streams[stream], static_cast<int>(stream));
+  }
+  // Not only at the exec: while that hangs, the child must hold no socket, lock or lifeline.
+  CloseOwnDescriptors(report);
+  UseFirstDescriptorLimit();
+  for (int number = 1; number < NSIG; ++number) signal(number, SIG_DFL);
+  sigset_t none;
+  sigemptyset(&none);
+  sigprocmask(SIG_SETMASK, &none, nullptr);
+  execvpe(order.path.c_str(), arguments, environment);
+  const int error = errno;
+  std::ignore = write(report, &error, sizeof error);
+  _exit(kProgramNotFound);
+}
+
+void Child::Life::Await() {
+  const pid_t child = group;
+  siginfo_t info{};
+  while (waitid(P_PID, static_cast<id_t>(child), &info, WEXITED | WNOWAIT) != 0 && errno == EINTR) {
+  }
+  (info.si_code == CLD_EXITED ? end.exit_code : end.signal) = info.si_status;
+  {
+    const std::lock_guard held(reaping);
+    group = 0;
+  }
+  waitpid(child, nullptr, 0);
+}
+
+void Child::Life::CloseStreams() {
+  const auto [input, output, errors] = std::exchange(order.streams, {-1, -1, -1});
+  for (const int fd : {input, output, errors == output ? -1 : errors}) {
+    if (fd >= 0) close(fd);
+  }
+}
+
+void Child::Life::Kill() {
+  is_killed = true;
+  const std::lock_guard held(reaping);
+  if (const pid_t leader = group; leader > 0) kill(-leader, SIGKILL);
+}
+
+void Child::Start(uv_loop_t* loop, Order order, Done done) {
+  // If our parent has ignored the signal, the kernel would drop the exit code.
+  struct sigaction action {};
+  sigaction(SIGCHLD, nullptr, &action);
+  if (action.sa_handler == SIG_IGN) signal(SIGCHLD, SIG_DFL);
+  life_ = std::make_shared<Life>();
+  life_->order = std::move(order);
+  thread_.emplace(loop, Errands::kForEver, kChildStackBytes)
+      .Push([life = life_] { life->Run(); },
+            [this, done = std::move(done)](int error) {
+              const std::shared_ptr<Life> life = std::exchange(life_, nullptr);
+              life->CloseStreams();
+              if (error != 0) life->end.start_error = error;
+              done(life->end);
+            });
+}
+
+void Child::Kill() {
+  if (life_ != nullptr) life_->Kill();
+}
+
+bool Child::Includes(pid_t process) const {
+  const pid_t leader = life_ != nullptr ? life_->group.load() : 0;
+  // The session covers a process whose parent has ended. The parents cover one that has left the
+  // session, as under sudo.
+  for (; leader > 0 && process > 1; process = ParentOf(process)) {
+    if (getsid(process) == leader) return true;
+  }
+  return false;
+}
+
+}  // namespace muster::runtime

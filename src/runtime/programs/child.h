@@ -1,0 +1,55 @@
+#pragma once
+
+#include <sys/types.h>
+#include <uv.h>
+
+#include <array>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "src/base/error.h"
+#include "src/runtime/loop/errands.h"
+
+namespace muster::runtime {
+
+// A child process in a session of its own. Its group is killed if this process ends first. It
+// inherits none of our own descriptors.
+//
+// A thread starts it and waits for its end, so the loop never waits for a program's file. That
+// thread uses vfork(). fork() would wait for each thread that hangs in a page fault, and would hold
+// the locks of malloc() meanwhile.
+class Child {
+ public:
+  struct Order {
+    std::string path;
+    std::vector<std::string> arguments;  // the first is the program's name
+    std::vector<std::string> environment;
+    std::array<int, 3> streams = {-1, -1, -1};  // they are closed here; two can be the same
+    int error = 0;                              // the errno, if the caller could not open one
+  };
+  struct End {
+    int start_error = 0;  // the errno, if the program never began; ECANCELED after Kill()
+    std::optional<Error> fault = {};  // of the program's file, if that explains `start_error`
+    int exit_code = 0;
+    int signal = 0;
+  };
+  using Done = std::function<void(const End& end)>;
+
+  // `done` runs later, on the loop. It may start the next child, or destroy this object.
+  void Start(uv_loop_t* loop, Order order, Done done);
+  // Kills the group, also if the program is still being loaded. Does nothing after its end.
+  void Kill();
+  // Whether `process` is this child, or was started by it.
+  bool Includes(pid_t process) const;
+
+ private:
+  struct Life;
+
+  std::shared_ptr<Life> life_;  // null: there is no child
+  std::optional<Errands> thread_;
+};
+
+}  // namespace muster::runtime

@@ -1,0 +1,57 @@
+#pragma once
+
+#include <uv.h>
+
+#include "absl/status/status.h"
+#include "src/base/address.h"
+#include "src/base/error.h"
+#include "src/runtime/stream_table.h"
+#include "src/runtime/udp_socket.h"
+#include "src/seal/cluster_key.h"
+
+namespace muster::runtime {
+
+// Opens the two gossip sockets, and moves them to [::] when IPv6 is needed (README.md, rule 6).
+class SocketBinder {
+ public:
+  // As in Driver::Config.
+  struct Config {
+    Address bind;
+    bool adds_ipv6 = false;
+    int old_udp = -1;
+    int old_tcp = -1;
+    StreamTable::Limits limits;
+    seal::Credentials credentials;
+  };
+
+  SocketBinder(uv_loop_t* loop, UdpSocket* udp, StreamTable* streams, StreamTable::Handler* handler)
+      : loop_(loop), udp_(*udp), streams_(*streams), handler_(handler) {}
+
+  absl::Status Open(const Config& config, const Address& advertised, bool has_ipv6_peer);
+  void SetAdvertised(const Address& advertised);
+  void AddIpv6();
+
+  bool has_ipv6_peer() const { return has_ipv6_peer_; }
+  bool prefers_ipv4() const { return config_.adds_ipv6 && advertises_ipv4_; }
+  // The widest address that the sockets may get.
+  Address widest() const;
+  // Why the sockets cannot reach this peer. None: they can, or no cause is known.
+  Error WhyOutOfReach(const Address& peer) const;
+
+ private:
+  absl::Status Bind(const Address& bind);
+  absl::Status BindAllInterfaces();
+  void Fit();
+
+  uv_loop_t* const loop_;
+  UdpSocket& udp_;
+  StreamTable& streams_;
+  StreamTable::Handler* const handler_;
+  Config config_;
+  Error ipv6_error_;  // why the sockets could not move to [::]
+  bool is_open_ = false;
+  bool advertises_ipv4_ = true;
+  bool has_ipv6_peer_ = false;
+};
+
+}  // namespace muster::runtime

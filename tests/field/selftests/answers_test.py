@@ -1,0 +1,34 @@
+"""The rules for what a watcher reads."""
+
+from answer_rules import MEMBERS, VALUES, AnswerJudge, Reading
+from ledger import VALUE, Ledger, Sent
+from made_up import ClusterTest
+
+
+class AnswersTest(ClusterTest):
+    def setUp(self):
+        super().setUp()
+        self.ledger = Ledger()
+        self.answers = AnswerJudge(self.truth, self.views, self.ledger, self.log)
+
+    def read(self, rows=None, **more):
+        reading = Reading(self.time, self.shown[self.a] if rows is None else rows, {}, **more)
+        self.live(1)
+        self.answers.read(self.a, reading)
+
+    def test_a_short_list_after_a_start_needs_a_warning(self):
+        self.read()
+        self.stop(self.a)
+        self.start(self.a)
+        self.read({}, warned=frozenset([MEMBERS]))
+        self.assert_broken()
+        self.read({})
+        self.assert_broken("unwarned")
+
+    def test_a_value_that_stays_away_needs_a_finding(self):
+        self.ledger.sent.append(Sent(self.b, 1, VALUE, self.time, "key", "id2:1-1", self.time))
+        for _ in range(30):
+            self.read(warned=frozenset([VALUES]), says_ok=False)
+        self.assert_broken()
+        self.read(warned=frozenset([VALUES]))
+        self.assert_broken("false ok")

@@ -1,0 +1,179 @@
+"""The text of a history, the generator, the wave, the minimiser, and the verdict of a run."""
+
+import contextlib
+import io
+import unittest
+from collections.abc import Callable, Iterable
+
+import command
+import verdicts
+from catalogue import KINDS
+from generator import generate, is_fair
+from history import BadHistory, History, parse
+from minimiser import Play, minimise
+from outcome import Outcome, Verdict
+
+SEEDS = range(300)
+WAVE_END = 45  # seconds; with the longest calm, the wave then takes less than 4 minutes
+
+
+def outcome(letter: str) -> Outcome:
+    """Right, wrong, wrong in another way, void with a finding, void without one, or broken."""
+    return {"r": Outcome(""), "w": Outcome("", {"p": ["it is wrong"]}),
+            "o": Outcome("", {"other": ["it differs"]}),
+            "v": Outcome("", {"p": ["it is late"]}, stall=3), "s": Outcome("", stall=3),
+            "b": Outcome("", crashes=["KeyError"], stall=3)}[letter]
+
+
+def playing(letter_of: Callable[[History], str]) -> Play:
+    return lambda histories: [outcome(letter_of(each)) for each in histories]
+
+
+def in_turn(letters: Iterable[str]) -> Play:
+    remaining = iter(letters)
+    return playing(lambda _: next(remaining))
+
+
+class TextTest(unittest.TestCase):
+    def test_each_history_is_one_line_that_reads_back(self) -> None:
+        for seed in SEEDS:
+            history = generate(seed, KINDS)
+            self.assertNotIn("\n", str(history))
+            self.assertEqual(parse(str(history), KINDS), history)
+
+    def test_what_is_left_out_has_its_default(self) -> None:
+        self.assertEqual(str(parse("; cut at=3 hosts=1;", KINDS)),
+                         "seed=0 n=3 join=list key=0 forget=0 keep=0 work=1; "
+                         "cut at=3 len=0 hosts=1 how=all")
+
+    def test_errors_name_the_value(self) -> None:
+        for line, named in {
+                "n=99": "n=99", "n=three": "n=three", "seed=-1": "seed=-1", "n=3 n=4": "n=4",
+                "size=3": "size=3", "join=dns": "join=dns", "n=3; burn at=1 hosts=1": "'burn'",
+                "n=3; cut at=x hosts=1": "at=x:", "n=3; cut at=1": "hosts= is missing",
+                "n=3; cut at=1 hosts=4": "hosts=4:", "n=3; cut at=1 hosts=1,1": "hosts=1,1:",
+                "n=3; link at=1 hosts=1": "hosts=1:", "n=3; cut at=1 hosts=1 how=ip": "how=ip:",
+                "n=3; kill at=1 hosts=1 how=9": "how=9:", "n=3; store at=1 hosts=1": "join=list",
+                "n=3; cut at hosts=1": "'at'"}.items():
+            with self.subTest(line), self.assertRaisesRegex(BadHistory, named):
+                parse(line, KINDS)
+
+    def test_errors_of_the_command_name_the_value(self) -> None:
+        for words, named in ((["--seeds", "9-3"], "'9-3'"), (["many"], "'many'"),
+                             (["5", "--kinds", "cut,fire"], "'fire'"),
+                             (["5", "--jobs", "0"], "'0'"), (["--history", "n=1"], "n=1"),
+                             (["5", "--minimise", "keys"], "'keys'"),
+                             (["--serf", "--history", "work=1"], "work=1")):
+            with contextlib.redirect_stderr(io.StringIO()) as said, self.assertRaises(SystemExit):
+                command.parse_arguments(words)
+            self.assertIn(named, said.getvalue().splitlines()[-1])
+
+
+class GeneratorTest(unittest.TestCase):
+    def test_a_seed_is_one_history(self) -> None:
+        self.assertEqual(generate(7, KINDS), generate(7, dict(reversed(KINDS.items()))))
+        self.assertNotEqual(generate(7, KINDS).steps, generate(8, KINDS).steps)
+
+    def test_seeds_draw_every_kind(self) -> None:
+        self.assertEqual({step.kind for seed in SEEDS for step in generate(seed, KINDS).steps},
+                         set(KINDS))
+
+    def test_each_kind_can_be_drawn_alone(self) -> None:
+        for name, kind in KINDS.items():
+            self.assertEqual({step.kind for step in generate(1, {name: kind}).steps}, {name})
+
+    def test_common_histories_have_only_common_steps(self) -> None:
+        for seed in SEEDS:
+            history = generate(seed, KINDS, is_common=True)
+            self.assertTrue(all(KINDS[step.kind].is_common for step in history.steps), history)
+
+    def test_the_wave_has_every_kind_and_is_short(self) -> None:
+        wave = command.read_wave()
+        self.assertEqual({step.kind for each in wave for step in each.steps}, set(KINDS))
+        for history in wave:
+            self.assertLessEqual(history.end(), WAVE_END, history)
+            self.assertTrue(is_fair(list(history.steps), history.n, KINDS), history)
+
+
+class MinimiserTest(unittest.TestCase):
+    LARGE = parse("n=6 join=redis key=1 forget=60; cut at=9 len=25 hosts=1,2; "
+                  "full at=20 len=40 hosts=3,6; store at=21 hosts=1; power at=22 len=12 hosts=5,6; "
+                  "tags at=30 hosts=2", KINDS)
+    SMALL = ("seed=0 n=3 join=list key=0 forget=0 keep=0 work=1; full at=3 len=10 hosts=3; "
+             "power at=5 len=6 hosts=3 how=0")
+
+    @staticmethod
+    def letter(history: History) -> str:
+        """It is wrong if a host with a disk that is full for 10 s loses its power."""
+        full = {host for step in history.steps for host in step.hosts
+                if step.kind == "full" and step.len >= 10}
+        return "w" if any(step.kind == "power" and full & set(step.hosts)
+                          for step in history.steps) else "r"
+
+    def assert_small(self, play: Play) -> None:
+        smallest = str(minimise(self.LARGE, "p", KINDS, play))
+        self.assertRegex(smallest, self.SMALL.replace("hosts=3", "hosts=[123]"))
+
+    def with_first_plays(self, letters: str) -> Play:
+        plays: dict[History, list[str]] = {}
+        return playing(lambda history: (plays.setdefault(history, list(letters))
+                                        or [self.letter(history)]).pop())
+
+    def test_it_keeps_only_what_is_needed(self) -> None:
+        self.assert_small(playing(self.letter))
+
+    def test_void_plays_are_no_tries(self) -> None:
+        self.assert_small(self.with_first_plays("vvv"))
+
+    def test_a_fault_need_not_show_at_each_play(self) -> None:
+        self.assert_small(self.with_first_plays("r"))
+
+    def test_another_property_does_not_count(self) -> None:
+        self.assert_small(playing(lambda history: self.letter(history).replace("r", "o")))
+
+    def test_a_history_that_is_never_wrong(self) -> None:
+        for letter in "rv":
+            self.assertIsNone(minimise(self.LARGE, "p", KINDS, playing(lambda _: letter)))
+
+    def test_the_smallest_history_stays(self) -> None:
+        small = parse(self.SMALL, KINDS)
+        self.assertEqual(minimise(small, "p", KINDS, playing(self.letter)), small)
+
+
+class VerdictsTest(unittest.TestCase):
+    def counts(self, summary: verdicts.Summary) -> str:
+        return str(summary).splitlines()[-1]
+
+    def wave(self, count: int, letters: str) -> verdicts.Summary:
+        return verdicts.of_wave([History(seed) for seed in range(count)], in_turn(letters))
+
+    def test_a_crash_is_not_void(self) -> None:
+        self.assertIs(outcome("b").verdict(), Verdict.BROKEN)
+        self.assertEqual(self.counts(verdicts.of_run([*map(outcome, "rb")])), "1 passed, 1 failed")
+        self.assertEqual(self.counts(self.wave(2, "rb")), "1 passed, 1 failed")
+        self.assertEqual(self.counts(self.wave(1, "wrbr")), "0 passed, 1 failed")
+
+    def test_a_void_history_neither_passes_nor_fails(self) -> None:
+        summary = verdicts.of_run([*map(outcome, "rrwv")])
+        self.assertEqual(self.counts(summary), "2 passed, 1 failed")
+
+    def test_too_many_void_histories_prove_nothing(self) -> None:
+        for summary in (verdicts.of_run([*map(outcome, "rss")]), self.wave(3, "rssss")):
+            self.assertIn("proves nothing", str(summary))
+            self.assertEqual(self.counts(summary), "1 passed, 1 failed")
+
+    def test_the_wave_replays_a_void_history(self) -> None:
+        self.assertEqual(self.counts(self.wave(2, "ssrr")), "2 passed, 0 failed")
+
+    def test_a_confirmed_finding_fails_the_wave(self) -> None:
+        for letters in ("wwrw", "vwww"):
+            self.assertEqual(self.counts(self.wave(1, letters)), "0 passed, 1 failed")
+
+    def test_an_unconfirmed_finding_is_printed(self) -> None:
+        for letters in ("wrrr", "wrwr", "woor", "wvvr"):
+            summary = self.wave(1, letters)
+            self.assertIn("it is wrong", str(summary))
+            self.assertEqual(self.counts(summary), "1 passed, 0 failed")
+
+    def test_a_finding_whose_replays_are_void_does_not_pass(self) -> None:
+        self.assertEqual(self.counts(self.wave(3, "rrwvvv")), "2 passed, 0 failed")

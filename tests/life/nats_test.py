@@ -1,0 +1,99 @@
+"""Hosts behind NATs, firewalls and proxies, and what they say."""
+
+import contextlib
+import re
+import socket
+import threading
+
+from rack import RackTest
+from rack import ReleasedTest
+from rack import meet
+from rack import stays
+from rack import until
+
+INNER = "172.17.0.2"
+
+
+def change_source_port(host):
+    host.sh("nft 'table ip nat { chain out { type filter hook postrouting priority 0; "
+            "udp sport 7946 udp sport set 40000; }; "
+            "chain in { type filter hook prerouting priority raw; "
+            "udp dport 40000 udp dport set 7946; }; }'")
+
+
+class NatTest(RackTest):
+    def test_all_passes_a_nat_that_changes_ports(self):
+        self.rack.start(1)
+        host = self.rack.add()
+        change_source_port(host)
+        host.start()
+        meet(self.rack.hosts)
+        for each in self.rack.hosts:
+            each.says("send hello --wait all", 0, "2 of 2")
+            each.says("doctor", 0, "udp ok")
+
+    def test_a_first_host_with_its_inner_address_is_told_on_both_sides(self):
+        first, second = self.rack.add(), self.rack.add()
+        first.flags, second.flags = [f"--advertise={INNER}"], []
+        for host in self.rack.hosts:
+            host.start()
+        said = second.says(f"join {first.ip}", 1, f"'n1' advertises {INNER}:7946", "on 'n1', set")
+        first.says("doctor", 3, "address wrong", f"set --advertise {first.ip}")
+        assert "address wrong" not in second.muster("doctor")
+        first.stop()
+        first.flags = re.search(r"--advertise [\d.:]+", said)[0].split()
+        first.start()
+        second.says(f"join {first.ip}", 0)
+        meet(self.rack.hosts)
+        for host in self.rack.hosts:
+            host.says("status --check", 0)
+
+    def test_a_host_that_only_dials_out_fails_once_and_says_why(self):
+        first, _, host = self.rack.start(3)
+        host.sh("nft 'table ip in { chain in { type filter hook prerouting priority -400; "
+                "meta l4proto { tcp, udp } th dport 7946 drop; }; }'")
+        change_source_port(host)
+        until(lambda: first.members("failed"), [f"n3 {host.ip}"])
+        host.says("status --check", 3, "but they do not reach it at", "let UDP and TCP through")
+        host.says("tags set load=1", 0)
+        stays(lambda: first.log().count("event=member.returned member=n3"), 0)
+        host.sh("nft delete table ip in")
+        first.says("members --status alive --tag load=1", 0, "n3")
+
+    def test_a_join_names_a_firewall_and_an_address_that_leads_back(self):
+        [first], host = self.rack.start(1), self.rack.add()
+        host.flags = []
+        host.start()
+        first.sh("nft 'table inet f { chain in { type filter hook input priority 0; "
+                 "tcp dport 7946 reject with icmpx type admin-prohibited; }; }'")
+        host.says(f"join {first.ip}", 1, "no firewall rejects port 7946")
+        host.says("join 127.0.0.1", 1, "leads back to this agent")
+
+    def test_history_knows_that_a_proxy_has_answered(self):
+        first, _, host = self.rack.start(3)
+        with host.entered():
+            proxy = socket.create_server(("", 15001))
+        self.addCleanup(proxy.close)
+
+        def hang_up():
+            with contextlib.suppress(OSError):  # the test has ended
+                for _ in range(1000):
+                    proxy.accept()[0].close()
+        threading.Thread(target=hang_up, daemon=True).start()
+        host.sh("nft 'table ip nat { chain in { type nat hook prerouting priority -100; "
+                "tcp dport 7946 redirect to 15001; }; }'")
+        host.kill()
+        for command in ("why n3", "history"):
+            first.says(command, 0, "else listens", "a proxy that does not reach its agent")
+
+
+class OlderMemberTest(ReleasedTest):
+    def test_an_older_member_stays_and_is_named(self):
+        old, host = self.rack.add(), self.rack.add()
+        old.program = self.first_release
+        change_source_port(host)
+        for each in self.rack.hosts:
+            each.start()
+        meet(self.rack.hosts)
+        until(lambda: "between n2 and n1" in host.muster("doctor"))
+        assert "member.failed" not in old.log() + host.log()
