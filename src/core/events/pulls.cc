@@ -118,14 +118,17 @@ std::optional<Sequence> Pulls::OnNone(const Source& source, const None& none) {
     wanted->lost = wanted->lost.is_set() ? std::min(wanted->lost, none.lost) : none.lost;
   }
   wanted->refused.push_back(source.sender);
+  // A member that has gone since its refusal must not count in place of one that has not answered.
+  std::erase_if(wanted->refused, [this](const HostId& id) {
+    const MemberView* member = view_.Find(id);
+    return member == nullptr || !member->is_up();
+  });
   if (wanted->refused.size() < std::min(kRefusalsMax, view_.others_up())) {
     SendPull(none.subject, wanted);
     return std::nullopt;
   }
   if (wanted->lost.is_set()) return wanted->lost;
-  const MemberTable& table = view_.table();
-  const bool may_return = table.count(wire::State::kFailed) + table.count(wire::State::kAway) > 0;
-  const Duration patience = may_return ? kPatienceWithFailed : kPatience;
+  const Duration patience = MayReturn(wanted->mark) ? kPatienceWithFailed : kPatience;
   if (turn_.now - wanted->began < patience && !wanted->mark.is_value) {
     wanted->refused.clear();
     wanted->asked = 0;
@@ -137,6 +140,13 @@ std::optional<Sequence> Pulls::OnNone(const Source& source, const None& none) {
   Erase(none.subject);
   AskNext();
   return Sequence();
+}
+
+bool Pulls::MayReturn(const Mark& mark) const {
+  const MemberTable& table = view_.table();
+  if (table.count(wire::State::kFailed) + table.count(wire::State::kAway) > 0) return true;
+  // The sender was forgotten while it was failed, or this run has not met it yet.
+  return view_.Find(mark.subject) == nullptr && turn_.now - mark.sent_at < kPatienceWithFailed;
 }
 
 const MemberView* Pulls::Choose(Wanted* wanted) {

@@ -33,7 +33,7 @@ namespace muster::core::events {
 //
 // We ask the member that told us of the event, then the sender, then the others in their order. If
 // none of them has it, nobody can say that it is lost as long as a member is failed or away: it may
-// come back with the event, for example after a partition.
+// come back with the event, for example after a partition. So may a sender that is not in the list.
 class Pulls {
  public:
   static constexpr size_t kAtOnce = 8;        // subjects
@@ -104,6 +104,8 @@ class Pulls {
   // How long after its sending an event may still be on its way.
   Duration PatienceFor(const Mark& mark, const HostId& holder);
   void Restart(Wanted* wanted, const HostId& holder);
+  // Whether a member that cannot be asked now may come back with the event.
+  bool MayReturn(const Mark& mark) const;
   // Whom to ask next. Null: all have refused, or there is nobody.
   const MemberView* Choose(Wanted* wanted);
   void AskNext();

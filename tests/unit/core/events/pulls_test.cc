@@ -69,12 +69,30 @@ TEST_F(PullsTest, AnEventThatMembersHadAndDroppedIsLostWhenAllSaySo) {
 }
 
 TEST_F(PullsTest, AnEventThatNobodyHadMayStillCome) {
+  h_.Merge(Full(9, PartHarness::kFirst, wire::State::kLeft));
   EXPECT_EQ(RefuseAll(), std::nullopt);
   h_.Pass(Pulls::kPatience);
   EXPECT_EQ(RefuseAll(), Sequence());
 }
 
+TEST_F(PullsTest, AForgottenSenderMayComeBackWithTheEvent) {
+  h_.Pass(Pulls::kPatience);
+  EXPECT_EQ(RefuseAll(), std::nullopt);
+  h_.Pass(Pulls::kPatienceWithFailed);
+  EXPECT_EQ(RefuseAll(), Sequence());
+}
+
+TEST_F(PullsTest, TheRefusalOfAMemberThatHasLeftDoesNotStandForAnother) {
+  const uint64_t first = Asked();
+  EXPECT_EQ(Refuse(first, {1, 2}), std::nullopt);
+  uint64_t asked = Packets();
+  h_.Merge(Full(first, PartHarness::kFirst, wire::State::kLeft));
+  for (int i = 0; i < 2; ++i, asked = Packets()) EXPECT_EQ(Refuse(asked, {1, 2}), std::nullopt);
+  EXPECT_EQ(Refuse(asked, {1, 2}), (Sequence{1, 2}));
+}
+
 TEST_F(PullsTest, AFailedMemberMayComeBackWithTheEvent) {
+  h_.Merge(Full(9, PartHarness::kFirst, wire::State::kLeft));
   h_.Merge(Full(5, PartHarness::kFirst, wire::State::kFailed));
   h_.Pass(Pulls::kPatience);
   EXPECT_EQ(RefuseAll(), std::nullopt);
@@ -83,6 +101,7 @@ TEST_F(PullsTest, AFailedMemberMayComeBackWithTheEvent) {
 }
 
 TEST_F(PullsTest, AMemberThatIsAwayMayComeBackWithTheEvent) {
+  h_.Merge(Full(9, PartHarness::kFirst, wire::State::kLeft));
   h_.Merge(Full(5, PartHarness::kFirst, wire::State::kAway));
   h_.Pass(Pulls::kPatience);
   EXPECT_EQ(RefuseAll(), std::nullopt);
