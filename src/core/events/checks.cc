@@ -48,6 +48,9 @@ void Checks::Run() {
 
 void Checks::OnDigest(const Source& source, uint32_t theirs) {
   if (!catch_up_.Believes(source)) return;
+  // An ack also lacks the digest if the peer has not proved our source yet, as behind a NAT.
+  const bool may_be_hidden = theirs == 0 && source.answered;
+  if (may_be_hidden && !(catch_up_.is_whole() && marks_.empty())) return;
   if (theirs == 0 || theirs == marks_.digest()) return catch_up_.OnMatch(source.sender);
   if (turn_.now >= next_ask_ || theirs == Guest::kUnknownDigest) SendAsk(source.from);
 }

@@ -53,6 +53,21 @@ class GuestTest : public ::testing::Test {
   Events guest_;
 };
 
+TEST_F(GuestTest, AnAckWithoutADigestDoesNotShowThatThePeerHasNothing) {
+  h_.Meet(1);
+  h_.Pass(Duration::Seconds(1));
+  h_.turn.proofs.met_at = h_.turn.now;
+  Source peer = h_.From(1);
+  peer.answered = true;
+  guest_.OnDigest(peer, 0);
+  EXPECT_FALSE(guest_.proof().is_whole);
+  Receive(MarkList());
+  EXPECT_TRUE(guest_.proof().is_whole) << "the answer to a question does";
+  h_.Pass(Duration::Seconds(1));
+  guest_.OnDigest(peer, 0);
+  EXPECT_EQ(guest_.proof().at, h_.turn.now) << "a cluster without events asks nothing at rest";
+}
+
 // In these tests, a change is what the payload gets at its end.
 std::string Append(std::string_view old, std::string_view change) {
   return std::string(old) + std::string(change);
