@@ -7,6 +7,7 @@
 
 #include "src/base/check.h"
 #include "src/base/error.h"
+#include "src/base/lookup_map.h"
 #include "src/base/strings.h"
 #include "src/base/version.h"
 #include "src/runtime/event_log.h"
@@ -18,10 +19,46 @@ namespace {
 // Every agent removes rows of hosts that left. This limits how many it removes after one scan.
 constexpr size_t kErasesPerLook = 32;
 
-// True also if the member is already hidden from the list.
-bool HasLeft(wire::State state) {
-  return state == wire::State::kLeft || state == wire::State::kPruned;
-}
+// Operators remove many hosts at a time. These share one scan.
+constexpr Duration kLookAfterForget = Duration::Seconds(1);
+// The age of a leave travels in whole seconds.
+constexpr Duration kLeaveSlack = Duration::Seconds(2);
+
+// Finds the rows of hosts that have left, for one scan.
+class Leavers {
+ public:
+  Leavers(const core::Node& node, TimePoint now) : node_(node), now_(now) {}
+
+  bool Has(const store::PresenceRow& row) {
+    const store::PresenceRecord& record = row.record;
+    const core::MemberView* const member = node_.member(record.id);
+    if (member == nullptr) return node_.Knows(record.id) && HadLeftInLastRun(record);
+    if (!member->has_left()) return false;
+    if (record.incarnation <= member->incarnation) return true;
+    // The list can have a lower incarnation than the row: the host raised it while it was cut off,
+    // or the list is from disk. An operator means all that the host did before the command.
+    const bool was_removed =
+        member->reason == wire::Reason::kForced || member->reason == wire::Reason::kEvicted;
+    return was_removed && now_ - row.age + kLeaveSlack < member->since();
+  }
+
+ private:
+  // After a restart of all hosts, no list has such a member.
+  bool HadLeftInLastRun(const store::PresenceRecord& record) {
+    if (!std::exchange(has_read_memory_, true)) {
+      for (const wire::Update& member : node_.Memory(SIZE_MAX)) {
+        if (member.state >= wire::State::kLeft) remembered_[member.id] = member.incarnation;
+      }
+    }
+    const Incarnation* const left = remembered_.Find(record.id);
+    return left != nullptr && record.incarnation <= *left;
+  }
+
+  const core::Node& node_;
+  const TimePoint now_;
+  bool has_read_memory_ = false;
+  LookupMap<HostId, Incarnation> remembered_;
+};
 
 }  // namespace
 
@@ -147,12 +184,11 @@ void PresenceKeeper::Looked(absl::StatusOr<store::PresenceScan> scan) {
   matched_ = 0;
   std::vector<Address> hints;
   size_t erases = 0;
+  Leavers leavers(options_.driver->node(), now);
   for (const store::PresenceRow& row : scan->rows) {
-    const core::MemberView* member = options_.driver->node().member(row.record.id);
-    if (member != nullptr && HasLeft(member->state) &&
-        row.record.incarnation <= member->incarnation) {
+    if (leavers.Has(row)) {
       --status_.rows;
-      if (erases++ < kErasesPerLook) Erase(row.record.id, member->incarnation);
+      if (erases++ < kErasesPerLook) Erase(row.record.id, row.record.incarnation);
     } else if (IsStranger(row)) {
       hints.push_back(row.record.address);
     }
@@ -243,7 +279,12 @@ void PresenceKeeper::Forget(const HostId& id) {
   if (closing_ || store_ == nullptr) return;
   const core::MemberView* member = options_.driver->node().member(id);
   // A pruned member is still in the table. Its incarnation tells which rows are old.
-  if (member != nullptr) Erase(id, member->incarnation);
+  if (member == nullptr) return;
+  store_->Erase(id, member->incarnation, [this](const absl::StatusOr<bool>& removed) {
+    // The row may have a higher incarnation. Only a look shows whether it is older than the leave.
+    if (removed.ok() && !*removed) plan_.LookBy(options_.driver->now() + kLookAfterForget);
+    Erased(removed);
+  });
 }
 
 void PresenceKeeper::List(Listed listed) {

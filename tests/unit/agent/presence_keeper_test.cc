@@ -43,8 +43,9 @@ class PresenceKeeperTest : public testing::Test {
   TestHost& Start(uint64_t number, std::optional<uint64_t> id = std::nullopt) {
     hosts_.push_back(std::make_unique<TestHost>());
     TestHost* const host = hosts_.back().get();
-    auto driver =
-        runtime::Driver::Start(loop_.get(), member::LoopbackMember(id.value_or(number), number));
+    runtime::Driver::Config config = member::LoopbackMember(id.value_or(number), number);
+    config.start.former = former_;
+    auto driver = runtime::Driver::Start(loop_.get(), std::move(config));
     EXPECT_TRUE(driver.ok()) << driver.status();
     host->driver = *std::move(driver);
     PresenceKeeper::Options options;
@@ -102,7 +103,7 @@ class PresenceKeeperTest : public testing::Test {
   }
 
   // A row of a host that does not exist.
-  void Plant(uint64_t id, const Address& address, Incarnation incarnation) {
+  void Plant(uint64_t id, const Address& address, Incarnation incarnation, Duration age = {}) {
     store::PresenceRecord record;
     record.cluster = "default";
     record.id = {id, 1};
@@ -110,11 +111,24 @@ class PresenceKeeperTest : public testing::Test {
     record.address = address;
     record.incarnation = incarnation;
     record.agent = "test";
-    table_.rows[record.id] = {record, runtime::MonotonicNow(), Duration::Seconds(3600)};
+    table_.rows[record.id] = {record, runtime::MonotonicNow() - age, Duration::Seconds(3600)};
+  }
+
+  // A member of the last run, for the next Start(). Returns its address, at which nobody listens.
+  Address Remember(uint64_t id, Incarnation incarnation, wire::State state) {
+    wire::Update& member = former_.emplace_back();
+    member.id = {id, 1};
+    member.incarnation = incarnation;
+    member.state = state;
+    if (state == wire::State::kLeft) member.reason = wire::Reason::kForced;
+    member.attributes = member::LoopbackMember(id, 1).identity.attributes;
+    member.attributes->address = Address::V4(kLoopback + static_cast<uint32_t>(id), 1);
+    return member.attributes->address;
   }
 
   runtime::Loop loop_;
   store::fixtures::MemoryTable table_;
+  std::vector<wire::Update> former_;
   std::vector<std::unique_ptr<TestHost>> hosts_;
 };
 
@@ -217,6 +231,35 @@ TEST_F(PresenceKeeperTest, RowsOfHostsThatLeftAreRemovedUnlessTheyStartedAgain) 
   stays.keeper->Purge(gone, Incarnation::FromRaw(~uint64_t{0}),
                       [&](const absl::StatusOr<bool>& there) { removed = there.ok() && *there; });
   EXPECT_TRUE(loop_.RunUntil([&] { return removed; }));
+}
+
+TEST_F(PresenceKeeperTest, AForcedLeaveTakesEachRowThatWasWrittenBeforeIt) {
+  const Duration minute = Duration::Seconds(60);
+  const Incarnation known = Incarnation::Of(3, 0);
+  Plant(2, Remember(2, known, wire::State::kAlive), known, minute);
+  Plant(3, Remember(3, known, wire::State::kAlive), Incarnation::Of(4, 7), minute);
+  const Address returns = Remember(4, known, wire::State::kAlive);
+  TestHost& host = Start(1);
+  ASSERT_TRUE(loop_.RunUntil([&] { return host.keeper->status().refreshes > 0; }));
+  for (const uint64_t id : {2u, 3u, 4u}) {
+    ASSERT_TRUE(host.driver->ForceLeave({id, 1}, /*prune=*/id == 2, /*evict=*/false).ok());
+    host.keeper->Forget({id, 1});
+  }
+  Plant(4, returns, Incarnation::Of(4, 0));
+  EXPECT_TRUE(loop_.RunUntil([&] { return host.keeper->status().erases == 2; }));
+  EXPECT_EQ(Rows(host).size(), 2u);
+  EXPECT_EQ(table_.rows.count({4, 1}), 1u) << "it has started after the command";
+}
+
+TEST_F(PresenceKeeperTest, RowsOfHostsThatLeftInTheLastRunAreRemovedUnlessTheyStartedAgain) {
+  const Incarnation known = Incarnation::Of(3, 0);
+  Plant(2, Remember(2, known, wire::State::kLeft), known);
+  Plant(3, Remember(3, known, wire::State::kLeft), Incarnation::Of(4, 0));
+  Plant(4, Remember(4, known, wire::State::kFailed), known);
+  TestHost& host = Start(1);
+  ASSERT_TRUE(loop_.RunUntil([&] { return host.keeper->status().refreshes > 0; }));
+  EXPECT_EQ(Rows(host).size(), 3u);
+  EXPECT_EQ(table_.rows.count({2, 1}), 0u);
 }
 
 TEST_F(PresenceKeeperTest, ThePrunedHaveLeftToo) {
