@@ -276,7 +276,7 @@ absl::Status RunningAgent::StartServer() {
       done(checks);
     });
   };
-  options.taken_over = {handover_.api, handover_.http};
+  options.taken_over = {handover_.api, handover_.http, handover_.api_read};
   absl::StatusOr<std::unique_ptr<api::Server>> server = api::Server::Start(options);
   if (!server.ok() && !member_.identity().saved.ok() && !spare.empty()) {
     // A read-only folder takes no socket, but `muster status` must be able to say so.
@@ -479,6 +479,7 @@ void RunningAgent::HandOverApi(Lifecycle::Then then) {
   server_->HandOver([this, then = std::move(then)](const api::Server::Sockets& sockets) {
     handover_.api = sockets.unix_socket;
     handover_.http = sockets.http;
+    handover_.api_read = sockets.read_socket;
     // Mostly their programs have ended meanwhile. The new program could not wait for them.
     handlers_->Stop(then);
   });
@@ -492,10 +493,10 @@ bool RunningAgent::ChangesCluster() {
   return true;
 }
 
-void RunningAgent::SaveAll(Lifecycle::Then then) {
+void RunningAgent::SaveAll(std::function<void(bool is_saved)> then) {
   // A connection that is accepted now would end before its query is read.
   if (dns_ != nullptr) dns_->SetPaused(true);
-  member_.folder().Flush([then = std::move(then)](bool) { then(); });
+  member_.folder().Flush(std::move(then), member::FolderWriter::kSaveMs);
 }
 
 void RunningAgent::ReplaceProgram() {
@@ -507,7 +508,8 @@ void RunningAgent::ReplaceProgram() {
                              handover_.api,
                              handover_.http,
                              dns.udp,
-                             dns.tcp};
+                             dns.tcp,
+                             handover_.api_read};
   LOG(INFO) << runtime::DetailLine("restart", program_.path);
   FlushLog(kFlushMillisMax);
   const absl::Status failed = program_.Replace(handover.Only(trial_.taken()));

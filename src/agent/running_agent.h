@@ -80,7 +80,7 @@ class RunningAgent : private Lifecycle::Steps {
   void HandOverApi(Lifecycle::Then then) override;
   bool ChangesCluster() override;
   bool LeaveOldCluster() override { return backend_->Leave().ok(); }
-  void SaveAll(Lifecycle::Then then) override;
+  void SaveAll(std::function<void(bool is_saved)> then) override;
   void ReplaceProgram() override;
   absl::Status ReopenApi() override;
   bool is_member_leaving() const override { return node().own_state().is_leaving; }

@@ -44,21 +44,23 @@ absl::Status Server::Listen() {
   absl::StatusOr<UnixListener> opened = UnixListener::Open(
       options_.socket_path, options_.socket_group, options_.taken_over.unix_socket);
   const int old_http = options_.taken_over.http;
+  const int old_reads = options_.taken_over.read_socket;
   // Clients would wait there for ever.
+  if (old_reads >= 0 && !opened.ok()) close(old_reads);
   if (old_http >= 0 && (!opened.ok() || !options_.http.is_set())) close(old_http);
   if (!opened.ok()) return opened.status();
   unix_listener_ = std::make_unique<UnixListener>(*std::move(opened));
   urls_.push_back("unix:" + options_.socket_path);
+  // The longer path may not fit. `muster page` then says so.
+  const std::string read_path = options_.socket_path + kReadOnlySuffix;
+  if (auto reads = UnixListener::Open(read_path, options_.socket_group, old_reads); reads.ok()) {
+    read_listener_ = std::make_unique<UnixListener>(*std::move(reads));
+  }
   int tcp_fd = -1;
   if (options_.http.is_set()) {
     MUSTER_ASSIGN_OR_RETURN(tcp_fd, ListenTcp(options_.http, &http_address_, old_http));
     const char* const scheme = options_.access.certificate != nullptr ? "https://" : "http://";
     urls_.push_back(scheme + http_address_.ToString());
-  }
-  // The longer path may not fit. `muster page` then says so.
-  const std::string read_path = options_.socket_path + kReadOnlySuffix;
-  if (auto reads = UnixListener::Open(read_path, options_.socket_group); reads.ok()) {
-    read_listener_ = std::make_unique<UnixListener>(*std::move(reads));
   }
   if (rlimit files{}; getrlimit(RLIMIT_NOFILE, &files) == 0) {
     options_.limits = FitToDescriptors(options_.limits, files.rlim_cur, tcp_fd >= 0 ? 3 : 2);
@@ -124,9 +126,11 @@ void Server::HandOver(std::function<void(const Sockets&)> done) {
   Sockets sockets;
   sockets.unix_socket = listeners_[0]->StopAccepting();
   if (options_.http.is_set()) sockets.http = listeners_[1]->StopAccepting();
+  if (read_listener_) sockets.read_socket = listeners_.back()->StopAccepting();
   service_->context().held.End();
   service_->context().After(kLastRequests, [this, sockets, done = std::move(done)] {
     unix_listener_->KeepFile();
+    if (read_listener_) read_listener_->KeepFile();
     Close([sockets, done] { done(sockets); });
   });
 }

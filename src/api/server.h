@@ -32,6 +32,7 @@ class Server {
   struct Sockets {
     int unix_socket = -1;
     int http = -1;
+    int read_socket = -1;
   };
   struct Options {
     DriverBackend* backend = nullptr;  // must outlive the server

@@ -25,8 +25,10 @@ Member::Member(uv_loop_t* loop, const Settings* settings, StartKeys keys,
 absl::Status Member::Open() {
   std::optional<wire::Tags> tags;
   if (!settings_.keeps_last_tags) tags = settings_.tags;
+  // The other members keep probing during a restart in place.
+  if (is_restart()) folder_.LimitWaits(FolderWriter::kSaveMs);
   MUSTER_ASSIGN_OR_RETURN(OwnIdentity opened, OpenIdentity(settings_.data_dir, settings_.cluster,
-                                                           tags, inherited_.lock));
+                                                           tags, inherited_.lock, &folder_));
   identity_.emplace(std::move(opened));
   return absl::OkStatus();
 }

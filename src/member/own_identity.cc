@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "src/base/check.h"
+#include "src/base/error_codes.h"
 #include "src/base/status_macros.h"
 #include "src/member/common/error_codes.h"
 #include "src/member/common/start_failure.h"
@@ -40,10 +41,22 @@ OwnIdentity IdentityInMemory(const std::string& cluster, const wire::Tags& tags)
   return {store::DataFolder::None(), store::IdentityFile(""), std::move(record), absl::OkStatus()};
 }
 
+absl::Status SaveUnlessItHangs(FolderWriter* writer, const store::IdentityRecord& record,
+                               store::IdentityFile* file) {
+  // The job can outlive this call, so it works on copies.
+  const auto copy = std::make_shared<store::IdentityFile>(*file);
+  const std::optional<absl::Status> saved =
+      writer->Await([copy, record] { return copy->Save(record); });
+  if (!saved) return Error(errors::kDiskHangs, "cannot write identity: the disk does not answer");
+  *file = *copy;
+  return *saved;
+}
+
 }  // namespace
 
 absl::StatusOr<OwnIdentity> OpenIdentity(const std::string& folder, const std::string& cluster,
-                                         const std::optional<wire::Tags>& tags, int lock) {
+                                         const std::optional<wire::Tags>& tags, int lock,
+                                         FolderWriter* writer) {
   if (folder.empty()) return IdentityInMemory(cluster, tags.value_or(wire::Tags()));
   MUSTER_ASSIGN_OR_RETURN(store::DataFolder locked, store::DataFolder::Open(folder, lock));
   store::IdentityFile file(folder);
@@ -85,7 +98,8 @@ absl::StatusOr<OwnIdentity> OpenIdentity(const std::string& folder, const std::s
   }
   // Saved before it is used, so that two runs never share an epoch, even after a crash.
   ++record.epoch;
-  absl::Status saved = file.Save(record);
+  absl::Status saved =
+      is_new || writer == nullptr ? file.Save(record) : SaveUnlessItHangs(writer, record, &file);
   if (!saved.ok() && is_new) {
     return Error::Of(saved)
         .During("cannot save this host's identity")

@@ -32,9 +32,11 @@ struct OwnIdentity {
 // read-only disk. If the last run was in another cluster, the host keeps its id, but forgets the
 // peers. `tags` are those that flags or config file name. If it is unset, those of the last run
 // stay. Errors have three lines. `lock` is the lock's descriptor if the previous program of this
-// process left it open, else -1. Without a folder, the identity is new and only in memory.
+// process left it open, else -1. Without a folder, the identity is new and only in memory. With a
+// `writer`, an old identity is saved by its Await(), and a disk that hangs counts as a full one.
 absl::StatusOr<OwnIdentity> OpenIdentity(const std::string& folder, const std::string& cluster,
-                                         const std::optional<wire::Tags>& tags = {}, int lock = -1);
+                                         const std::optional<wire::Tags>& tags = {}, int lock = -1,
+                                         FolderWriter* writer = nullptr);
 
 // From the system's random source. Aborts if there is none.
 uint64_t RandomBits();

@@ -110,3 +110,33 @@ class DisksTest(RackTest):
             assert "-1" not in waits_for_a_thaw(host)
         finally:
             sh(f"fsfreeze -u {host.data}")
+
+    def test_a_new_program_answers_on_a_disk_that_freezes_as_it_starts(self) -> None:
+        sender, host = self.rack.add(), self.add_with_disk()
+        link = Path(f"{host.data}.program")
+        link.symlink_to(host.program)
+        host.program = str(link)
+        host.flags += [f"--log-file={host.data}/log", "--socket-group=0"]
+        sender.start()
+        host.start()
+        meet([sender, host])
+        host.run("events --type user --cursor audit --timeout 2s")
+        sender.succeeds("send config kept --key k --retain --wait all")
+        link.unlink()
+        link.write_text(f'#!/bin/sh\n[ "$MUSTER_HANDOVER" = trial ] || fsfreeze -f {host.data}\n'
+                        f'exec {self.rack.program} "$@"\n')
+        link.chmod(0o755)
+
+        def values() -> list[str]:
+            return [each["payload"] for each in host.get("/v1/retained")["events"]]
+
+        try:
+            host.succeeds("restart")
+            host.says("status", 0, "the disk does not answer")
+            meet([sender, host])
+            sender.succeeds("send row frozen --wait all")
+            until(values, ["kept"])
+        finally:
+            sh(f"fsfreeze -u {host.data}")
+        until(lambda: host.get("/v1/status")["data_folder"]["error"], None)
+        host.says("events --type user --cursor audit -o jsonl --timeout 2s", 4, "kept", "frozen")

@@ -45,7 +45,7 @@ ClusterBinding::ClusterBinding(member::Member* member)
       timer_(member->folder().loop()) {
   ReadNote();
   NoteChange();
-  WarnIfUnsaved(SaveJob()());
+  SaveAtStart();
   if (!note_.restore.empty()) Restore();
 }
 
@@ -88,7 +88,7 @@ void ClusterBinding::Restore() {
                        shelf_.PathOf(note_.cluster));
   note_.restore.clear();
   Settle();
-  WarnIfUnsaved(SaveJob()());
+  SaveAtStart();
 }
 
 core::events::Start ClusterBinding::TakeStart(EventKeeper* events) {
@@ -97,7 +97,7 @@ core::events::Start ClusterBinding::TakeStart(EventKeeper* events) {
   if (note_.cluster == cluster_) return start;
   if (!events->lacks_past() && start.senders.empty() && start.retained.empty()) {
     Settle();
-    WarnIfUnsaved(SaveJob()());
+    SaveAtStart();
   } else {
     start.confinement = &confinement_;
   }
@@ -125,6 +125,11 @@ member::FolderWriter::Job ClusterBinding::SaveJob() const {
     const bool is_gone = access(path.c_str(), F_OK) != 0 || unlink(path.c_str()) == 0;
     return is_gone ? absl::OkStatus() : store::FileError("remove", path, errno);
   };
+}
+
+// If the disk hangs, the note is written when it answers, before all later writes.
+void ClusterBinding::SaveAtStart() {
+  WarnIfUnsaved(member_.folder().Await(SaveJob()).value_or(absl::OkStatus()));
 }
 
 void ClusterBinding::Save() { member_.folder().Run(SaveJob(), WarnIfUnsaved); }

@@ -53,6 +53,7 @@ class ClusterBinding {
   void Restore();
   // Writes the note as it is now, or removes the file if it is not needed.
   member::FolderWriter::Job SaveJob() const;
+  void SaveAtStart();
   void Save();
   void Settle() { note_ = {cluster_, "", {}, {}, note_.restore}; }
   void Decide();

@@ -55,8 +55,13 @@ EventKeeper::EventKeeper(const Options& options)
 }
 
 void EventKeeper::Load(uint64_t epoch) {
-  absl::StatusOr<store::Journal::Contents> loaded = journal_.Load(Now());
-  LogNotices(journal_.TakeNotices());
+  auto awaited = folder_.Await([this] { return journal_.Load(Now()); });
+  if (awaited) {
+    LogNotices(journal_.TakeNotices());
+  } else {
+    awaited.emplace(Error(errors::kDiskHangs, "cannot read events.db: the disk does not answer"));
+  }
+  absl::StatusOr<store::Journal::Contents>& loaded = *awaited;
   is_failing_ = !loaded.ok();
   folder_.Note(member::FolderWriter::kEvents, loaded.status());
   store::JournalBatch past;
@@ -85,6 +90,7 @@ void EventKeeper::Load(uint64_t epoch) {
 // Takes the place of a write. The batch waits, so that it reaches the file with its gaps.
 void EventKeeper::LoadLate() {
   const auto load = [this, now = Now(), start = unread_->start()] {
+    journal_.Close();  // a load that hung at the start has ended since
     absl::StatusOr<store::Journal::Contents> loaded = journal_.LoadLate(now, start);
     return std::make_pair(std::move(loaded), journal_.TakeNotices());
   };

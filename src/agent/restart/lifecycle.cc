@@ -53,8 +53,15 @@ void Lifecycle::LeaveOldCluster() {
 }
 
 void Lifecycle::Replace() {
-  steps_.SaveAll([this] {
-    if (!is_ending()) steps_.ReplaceProgram();
+  steps_.SaveAll([this](bool is_saved) {
+    if (is_ending()) return RunOn();
+    // execve() would wait for the thread that the disk holds, and the member would be silent.
+    if (is_saved || leaves_cluster_) {
+      steps_.ReplaceProgram();
+    } else {
+      LOG(ERROR) << runtime::DetailLine(
+          "restart.failed", "the disk does not answer; run 'muster restart' when it does");
+    }
     RunOn();
   });
 }

@@ -35,7 +35,8 @@ class Lifecycle {
     virtual bool ChangesCluster() = 0;
     // False: no leave has begun.
     virtual bool LeaveOldCluster() = 0;
-    virtual void SaveAll(Then then) = 0;
+    // False: the disk hangs.
+    virtual void SaveAll(std::function<void(bool is_saved)> then) = 0;
     // Returns only if it fails.
     virtual void ReplaceProgram() = 0;
     virtual absl::Status ReopenApi() = 0;

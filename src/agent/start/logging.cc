@@ -63,7 +63,10 @@ class Sink : public google::LogSink {
 };
 
 absl::StatusOr<int> OpenLogFile(const std::string& path) {
-  const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
+  // With O_CREAT, open() can wait for a frozen disk even if the file exists.
+  constexpr int kFlags = O_WRONLY | O_APPEND | O_CLOEXEC;
+  int fd = open(path.c_str(), kFlags);
+  if (fd < 0 && errno == ENOENT) fd = open(path.c_str(), kFlags | O_CREAT, 0640);
   if (fd >= 0) return fd;
   return FileError(errno, path)
       .During("cannot write the log file " + path)

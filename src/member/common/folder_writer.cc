@@ -1,8 +1,12 @@
 #include "src/member/common/folder_writer.h"
 
+#include <poll.h>
+#include <pthread.h>
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <atomic>
+#include <ctime>
 
 #include "absl/strings/str_split.h"
 #include "src/base/error_codes.h"
@@ -31,6 +35,46 @@ void FolderWriter::Write(File file, Job write, Done done) {
     done(written);
   };
   Run(std::move(write), end, RankOf(file));
+}
+
+struct FolderWriter::Awaited {
+  // The CPU time of the job's thread. It stands still while the disk hangs, but not while a large
+  // file is read.
+  int64_t ProgressNs() const {
+    timespec used{};
+    if (has_begun) clock_gettime(clock, &used);
+    return int64_t{used.tv_sec} * 1'000'000'000 + used.tv_nsec;
+  }
+
+  clockid_t clock = CLOCK_MONOTONIC;
+  std::atomic<bool> has_begun = false;
+  std::atomic<bool> has_ended = false;
+};
+
+bool FolderWriter::AwaitJob(std::function<void()> work) {
+  if (!wait_limit_ms_) {
+    work();
+    return true;
+  }
+  const bool is_behind_hang = awaited_ != nullptr && !awaited_->has_ended;
+  awaited_ = std::make_shared<Awaited>();
+  const auto run = [job = awaited_, work = std::move(work)] {
+    pthread_getcpuclockid(pthread_self(), &job->clock);
+    job->has_begun = true;
+    work();
+    job->has_ended = true;
+  };
+  worker_.Push(
+      run, [] {}, runtime::Worker::kUrgent);
+  if (is_behind_hang) return false;
+  const Duration patience = Duration::Millis(static_cast<int64_t>(*wait_limit_ms_));
+  TimePoint moved = runtime::MonotonicNow();
+  for (int64_t progress = 0; !awaited_->has_ended; poll(nullptr, 0, 1)) {
+    const int64_t before = std::exchange(progress, awaited_->ProgressNs());
+    if (progress != before) moved = runtime::MonotonicNow();
+    if (runtime::MonotonicNow() - moved > patience) return false;
+  }
+  return true;
 }
 
 void FolderWriter::Save(File file, Done done) {

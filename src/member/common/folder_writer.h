@@ -64,6 +64,17 @@ class FolderWriter {
   void Run(std::function<void()> work) {
     worker_.Push(std::move(work), [] {});
   }
+  // For the start, before the loop runs: waits for the result of `work`. Unset: the disk hangs, and
+  // `work` ends later on the thread. That can happen only after LimitWaits().
+  template <typename Work>
+  auto Await(Work work) {
+    using Result = std::optional<decltype(work())>;
+    const auto result = std::make_shared<Result>();
+    const bool has_ended = AwaitJob([result, work = std::move(work)] { result->emplace(work()); });
+    return has_ended ? std::move(*result) : Result();
+  }
+  // From now on, Await() gives up on a job that gets no further for so long.
+  void LimitWaits(uint64_t patience_ms) { wait_limit_ms_ = patience_ms; }
   // For an outcome that is not that of Write().
   void Note(File file, const absl::Status& written);
 
@@ -83,7 +94,9 @@ class FolderWriter {
     uint64_t until_ms;
     Done done;  // null: it has run
   };
+  struct Awaited;
   static runtime::Worker::Rank RankOf(File file);
+  bool AwaitJob(std::function<void()> work);
   void Hurry(const std::shared_ptr<Saver>& saver, int rounds);
   void EndLateSaves();
   void HurryAll(int rounds);
@@ -94,6 +107,8 @@ class FolderWriter {
   model::DataFolderState state_;
   std::array<absl::Status, kFiles> outcomes_;
   std::array<std::function<void()>, kFiles> hurry_;
+  std::optional<uint64_t> wait_limit_ms_;
+  std::shared_ptr<Awaited> awaited_;  // the last job of Await()
   uint64_t flushes_ = 0;
   std::function<void(bool clean)> flushed_;
   uint64_t patience_ms_ = kPatienceMs;  // of the last Flush()

@@ -22,6 +22,7 @@ namespace muster::store {
 namespace {
 
 constexpr mode_t kFolderMode = 0700;
+constexpr mode_t kModeWithGroup = 0710;
 constexpr mode_t kParentMode = 0755;
 
 Error Failure(const std::string& what, const std::string& path, int error) {
@@ -78,9 +79,11 @@ absl::Status CheckFiles(const std::string& folder) {
   return absl::OkStatus();
 }
 
-// Like mkdir(), but a power cut does not take the new folder. A parent that we may not read, or
-// that cannot be synced, is no error.
+// Like mkdir(), but a power cut does not take the new folder. A path that exists is no error. Nor
+// is a parent that we may not read, or that cannot be synced.
 int MakeDurably(const std::string& path, mode_t mode) {
+  // On a frozen disk, mkdir() waits even if the folder exists.
+  if (access(path.c_str(), F_OK) == 0) return 0;
   if (mkdir(path.c_str(), mode) != 0) return -1;
   const int parent = open((path + "/..").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (parent < 0) return 0;
@@ -89,8 +92,9 @@ int MakeDurably(const std::string& path, mode_t mode) {
   return 0;
 }
 
-// Creates `path` and its parents, unless they exist.
-absl::Status MakeFolder(const std::string& path) {
+// Creates `path` and its parents, unless they exist. `is_in_use`: by the previous program of this
+// process. Its group then keeps its access, and no chmod() waits for a frozen disk.
+absl::Status MakeFolder(const std::string& path, bool is_in_use) {
   for (size_t slash = path.find('/', 1); slash != std::string::npos;
        slash = path.find('/', slash + 1)) {
     const std::string parent = path.substr(0, slash);
@@ -104,8 +108,9 @@ absl::Status MakeFolder(const std::string& path) {
   struct stat info {};
   if (stat(path.c_str(), &info) != 0) return Failure("read", path, errno);
   if (!S_ISDIR(info.st_mode)) return Failure("use", path, ENOTDIR);
-  if ((info.st_mode & 0777) != kFolderMode && IsOurs(path) &&
-      chmod(path.c_str(), kFolderMode) != 0 && errno != EROFS) {
+  const mode_t mode = info.st_mode & 0777;
+  const bool is_right = mode == kFolderMode || (is_in_use && mode == kModeWithGroup);
+  if (!is_right && IsOurs(path) && chmod(path.c_str(), kFolderMode) != 0 && errno != EROFS) {
     const Error failure = Failure("set the mode of", path, errno);
     if (!failure.Is(errors::kFileForbidden) || info.st_uid == geteuid()) return failure;
     return failure.WithRemedy(
@@ -170,9 +175,9 @@ absl::StatusOr<DataFolder> DataFolder::Open(const std::string& path, int taken_o
     return Error(errors::kBadValue,
                  absl::StrCat("data folder '", path, "' is not an absolute path"));
   }
-  MUSTER_RETURN_IF_ERROR(MakeFolder(path));
   // The lock of another folder is of no use.
   if (taken_over >= 0 && !IsFile(taken_over, path + "/lock")) close(std::exchange(taken_over, -1));
+  MUSTER_RETURN_IF_ERROR(MakeFolder(path, taken_over >= 0));
   const int fd = taken_over >= 0 ? taken_over : OpenLock(path);
   if (fd < 0 && errno == ELOOP) {
     return Error(errors::kBadPath, "cannot lock the data folder " + path,
@@ -187,6 +192,8 @@ absl::StatusOr<DataFolder> DataFolder::Open(const std::string& path, int taken_o
                  Holder(fd) + " holds it; two agents cannot share an identity",
                  "stop that agent, or give this one its own folder with --data-dir DIR");
   }
+  // The file has the id of this process, and a write could wait for a frozen disk.
+  if (taken_over >= 0) return folder;
   // This fails on a disk that is full or read-only. The pid is only for error texts.
   const std::string pid = absl::StrCat(getpid(), "\n");
   static_cast<void>(ftruncate(fd, 0) == 0 && pwrite(fd, pid.data(), pid.size(), 0) > 0);
@@ -194,12 +201,11 @@ absl::StatusOr<DataFolder> DataFolder::Open(const std::string& path, int taken_o
 }
 
 absl::Status DataFolder::AdmitGroup(uint32_t group_id) const {
-  constexpr mode_t kMode = 0710;
   struct stat info {};
-  const bool is_done =
-      stat(path_.c_str(), &info) == 0 && info.st_gid == group_id && (info.st_mode & 0777) == kMode;
+  const bool is_done = stat(path_.c_str(), &info) == 0 && info.st_gid == group_id &&
+                       (info.st_mode & 0777) == kModeWithGroup;
   if (is_done || (chown(path_.c_str(), static_cast<uid_t>(-1), group_id) == 0 &&
-                  chmod(path_.c_str(), kMode) == 0)) {
+                  chmod(path_.c_str(), kModeWithGroup) == 0)) {
     return absl::OkStatus();
   }
   const Error failure = Failure("set the group of", path_, errno);

@@ -65,7 +65,9 @@ class SteppedAgent : public Lifecycle::Steps {
     Begin("leave old", [this] { EndLeave(); });
     return true;
   }
-  void SaveAll(Lifecycle::Then then) override { Begin("save", std::move(then)); }
+  void SaveAll(std::function<void(bool)> then) override {
+    Begin("save", [this, then] { then(!disk_hangs); });
+  }
   void ReplaceProgram() override { calls.emplace_back("replace"); }
   absl::Status ReopenApi() override {
     calls.emplace_back("reopen");
@@ -87,6 +89,7 @@ class SteppedAgent : public Lifecycle::Steps {
   absl::StatusOr<std::string> program = "1.0";
   absl::Status disk, reopening;
   bool changes_cluster = false;
+  bool disk_hangs = false;
   Calls calls;
   std::optional<absl::StatusOr<std::string>> answer;
   std::optional<ExitCode> exited;
@@ -122,6 +125,19 @@ TEST(LifecycleTest, RunsOnAfterABadProgramOrABadDisk) {
     EXPECT_TRUE(absl::IsFailedPrecondition(agent.answer->status()));
     EXPECT_EQ(agent.Count("hand over"), 0u);
     EXPECT_EQ(agent.lifecycle.state(), Lifecycle::State::kRunning);
+  }
+}
+
+TEST(LifecycleTest, KeepsItsProgramIfTheDiskHangsUnlessItHasLeftItsCluster) {
+  for (const bool has_left : {false, true}) {
+    SteppedAgent agent;
+    agent.disk_hangs = true;
+    agent.changes_cluster = has_left;
+    agent.Restart();
+    agent.EndAllSteps();
+    EXPECT_EQ(agent.Count("replace"), has_left ? 1u : 0u);
+    EXPECT_EQ(agent.Count("reopen"), 1u);
+    EXPECT_EQ(agent.lifecycle.state() == Lifecycle::State::kRunning, !has_left);
   }
 }
 

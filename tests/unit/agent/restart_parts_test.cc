@@ -154,8 +154,8 @@ TEST_F(ProgramTest, AProgramGetsOnlyTheSocketsThatItNames) {
   EXPECT_EQ(Try(Script("#!/bin/sh\necho 'ready to start: muster 9.0.0'\n"
                        "echo 'takes over: lock,later,api'\n")),
             "version 9.0.0");
-  const Handover all = {5, 6, 7, 8, 9, 10, 11};
-  EXPECT_TRUE(all.ToVariable().ends_with(",http=9,dns-udp=10,dns-tcp=11"));
+  const Handover all = {5, 6, 7, 8, 9, 10, 11, 12};
+  EXPECT_TRUE(all.ToVariable().ends_with(",http=9,dns-udp=10,dns-tcp=11,api-read=12"));
   EXPECT_EQ(all.Only(trial_.taken()).ToVariable(), "MUSTER_HANDOVER=lock=5,api=8");
   EXPECT_EQ(all.Only(Handover::Names()).ToVariable(), all.ToVariable());
 }

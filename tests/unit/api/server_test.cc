@@ -342,6 +342,7 @@ TEST_F(ServerTest, AHandOverRefusesNobody) {
   waiting.Send("GET /v1/health/live HTTP/1.1\r\nHost: x\r\n\r\n");
   ASSERT_TRUE(loop_.RunUntil([&] { return sockets.http >= 0; }));
   EXPECT_TRUE(RawClient(folder_.socket()).connected()) << "while there is no server";
+  EXPECT_TRUE(RawClient(folder_.socket() + ".read-only").connected());
 
   Server::Options options = At(folder_.socket());
   options.http = server_->http_address();

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <future>
+#include <optional>
 #include <string>
 
 #include "tests/unit/member/test_host.h"
@@ -59,6 +60,23 @@ TEST_F(FolderWriterTest, ADiskThatHangsHoldsUpNeitherThePoolNorAStop) {
   disk.set_value();
   EXPECT_TRUE(Flush(loop_, folder_));
   EXPECT_EQ(open, 0);
+}
+
+TEST_F(FolderWriterTest, AStartGivesUpOnJobsThatHangAndTheyEndLaterInTheirOrder) {
+  EXPECT_EQ(folder_.Await([] { return 1; }), 1);
+  folder_.LimitWaits(runtime::Loop::kLimitMs);
+  EXPECT_EQ(folder_.Await([] { return 2; }), 2);
+  folder_.LimitWaits(10);
+  std::promise<void> disk;
+  const auto hang = [this, answer = disk.get_future().share()] {
+    answer.wait();
+    return written_ += 'a';
+  };
+  EXPECT_EQ(folder_.Await(hang), std::nullopt);
+  EXPECT_EQ(folder_.Await([this] { return written_ += 'b'; }), std::nullopt);
+  disk.set_value();
+  EXPECT_TRUE(Flush(loop_, folder_));
+  EXPECT_EQ(written_, "ab");
 }
 
 TEST_F(FolderWriterTest, AnUrgentVersionIsWrittenAtOnceAndTheLastOneByAFlush) {
