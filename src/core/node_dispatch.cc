@@ -4,6 +4,7 @@
 
 #include "src/base/check.h"
 #include "src/base/error.h"
+#include "src/base/error_codes.h"
 #include "src/core/common/seeded_bug.h"
 #include "src/core/node_impl.h"
 
