@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <memory>
 #include <string_view>
 #include <utility>
 
@@ -25,6 +26,7 @@ namespace {
 constexpr size_t kDroppedMax = 32;
 // How often a server without a free descriptor tries to accept clients again.
 constexpr uint64_t kRouseEveryMs = 1000;
+constexpr int64_t kCloseTickMs = 10;
 
 // Turns off the decoding of libmicrohttpd. RequestTarget decodes more strictly.
 size_t LeaveEscaped(void*, MHD_Connection*, char* text) { return std::string_view(text).size(); }
@@ -280,8 +282,11 @@ void HttpServer::Close(std::function<void()> done) {
     }
     exchange->EndStream();
   }
-  close_timer_.Start(static_cast<uint64_t>(limits_->close_for.millis_ceil()),
-                     [this] { StopDaemon(); });
+  // The limit is for clients that do not read. A stall of this process counts as only one tick.
+  const auto rest_ms = std::make_shared<int64_t>(limits_->close_for.millis_ceil());
+  close_timer_.Repeat(kCloseTickMs, [this, rest_ms] {
+    if ((*rest_ms -= kCloseTickMs) <= 0) StopDaemon();
+  });
   Kick();
 }
 

@@ -12,6 +12,7 @@
 
 #include "absl/status/status.h"
 #include "src/api/client/client.h"
+#include "src/runtime/loop/timer.h"
 #include "tests/unit/api/http_fixture.h"
 
 namespace muster::api {
@@ -405,6 +406,22 @@ TEST_F(Http, CloseAnswersWhatWaitsAndEndsStreams) {
   const std::string answer = waiter->ReadAll();
   EXPECT_TRUE(answer.starts_with("HTTP/1.1 503 ") || answer.empty()) << answer;
   EXPECT_FALSE(RawClient(folder_.socket()).connected());
+}
+
+TEST_F(Http, CloseEndsAStreamInOrderAlthoughTheServerStalls) {
+  Begin({.close_for = Duration::Millis(100)});
+  const auto stream = OpenStream();
+  bool is_closed = false;
+  harness_->service.Stop();
+  server_->Close([&] { is_closed = true; });
+  // The server's loop stands still while another one runs.
+  TestLoop other;
+  runtime::Timer stall(other.get());
+  stall.Start(200, [] {});
+  EXPECT_TRUE(other.RunUntil([&] { return !stall.is_active(); }));
+  EXPECT_TRUE(loop_.RunUntil([&] { return is_closed; }));
+  server_.reset();
+  EXPECT_TRUE(stream->ReadAll().ends_with("\r\n0\r\n\r\n"));
 }
 
 TEST_F(Http, CloseDoesNotWaitForAClientThatDoesNotRead) {
