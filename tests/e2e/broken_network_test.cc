@@ -18,6 +18,9 @@
 namespace muster::e2e {
 namespace {
 
+// Only a hang takes so long. The simulator checks the times.
+constexpr Duration kPatience = Duration::Seconds(30);
+
 // One member, as this agent's API shows it.
 nlohmann::json MemberAt(const Agent& agent, const std::string& name) {
   return agent.Get("/v1/members/" + name).value_or(nlohmann::json::object());
@@ -33,7 +36,6 @@ std::string Metrics(const Agent& agent) {
 
 TEST(NoUdp, AgentsMeetSayWhatIsWrongAndStillFindACrash) {
   constexpr size_t kAgents = 4;
-  constexpr Duration kTolerance = Duration::Seconds(1);
   PacketFilter filter;
   ASSERT_OK(filter.DropUdp());
   Cluster cluster("local");
@@ -44,7 +46,7 @@ TEST(NoUdp, AgentsMeetSayWhatIsWrongAndStillFindACrash) {
     }
     return true;
   };
-  ASSERT_TRUE(WaitUntil(Duration::Seconds(25), all_have_notes, Duration::Millis(100)))
+  ASSERT_TRUE(WaitUntil(kPatience, all_have_notes, Duration::Millis(100)))
       << cluster[0].Run({"members"}).out << cluster.Describe();
   EXPECT_GT(filter.dropped().value_or(Counter()).packets, 0u);
 
@@ -54,14 +56,15 @@ TEST(NoUdp, AgentsMeetSayWhatIsWrongAndStillFindACrash) {
     EXPECT_EQ(CountOf(status, "no udp: "), 1u) << status;
     const std::string metrics = Metrics(cluster[i]);
     EXPECT_EQ(CountOf(metrics, "muster_members_impaired{note=\"no udp\"} 4\n"), 1u) << metrics;
-    const std::string log = cluster[i].Log();
+    // A thread writes the log, so it can lag behind the API.
+    std::string log;
+    WaitUntil(kPatience, [&] { return CountOf(log = cluster[i].Log(), "in both directions") > 0; });
     EXPECT_EQ(CountOf(log, "event=note.began note=\"no udp\""), 1u) << log;
     EXPECT_EQ(CountOf(log, "let UDP port 7946 through"), 1u) << log;
   }
 
   cluster[3].Kill();
-  EXPECT_TRUE(cluster.WaitAllSee({"n4"}, "failed", kTolerance + Duration::Seconds(4)))
-      << cluster.Describe();
+  EXPECT_TRUE(cluster.WaitAllSee({"n4"}, "failed", kPatience)) << cluster.Describe();
   for (size_t i = 0; i < 3; ++i) {
     EXPECT_EQ(MemberAt(cluster[i], "n4").value("reason", ""), "process gone") << "at n" << i + 1;
   }
@@ -103,10 +106,9 @@ TEST(CutOff, AgentWarnsThatItCannotKnowUntilTheNetworkIsBack) {
   PacketFilter filter;
   ASSERT_OK(filter.Cut({AddressOf(2)}, {AddressOf(0), AddressOf(1)}));
 
-  // Half a tolerance is 2 s. The members are shown as failed after 10 s.
+  // The warning comes after a silence of 4 s. The members are shown as failed 6 s later.
   const auto is_warned = [&] { return lonely.Run({"members"}).err.starts_with(warning); };
-  ASSERT_TRUE(WaitUntil(Duration::Seconds(5), is_warned, Duration::Millis(50)))
-      << cluster.Describe();
+  ASSERT_TRUE(WaitUntil(kPatience, is_warned, Duration::Millis(50))) << cluster.Describe();
   const auto others_are = [&](const std::string& status) {
     for (const char* name : {"n1", "n2"}) {
       const nlohmann::json member = MemberAt(lonely, name);
@@ -118,7 +120,7 @@ TEST(CutOff, AgentWarnsThatItCannotKnowUntilTheNetworkIsBack) {
   const CommandResult wait = lonely.Run({"wait", "--for", "agree", "--timeout", "1s"});
   EXPECT_EQ(wait.exit_code, 4) << wait.out << wait.err;
   EXPECT_TRUE(WaitUntil(
-      Duration::Seconds(12), [&] { return others_are("failed"); }, Duration::Millis(50)))
+      kPatience, [&] { return others_are("failed"); }, Duration::Millis(50)))
       << lonely.Run({"members", "-o", "json"}).out;
   EXPECT_TRUE(is_warned());
   EXPECT_EQ(cluster[0].Run({"members"}).err, "") << "the others still hear each other";
@@ -129,15 +131,15 @@ TEST(CutOff, AgentWarnsThatItCannotKnowUntilTheNetworkIsBack) {
 }
 
 TEST(RestartGrace, OfZeroReportsAKilledAgentBeforeTheTolerance) {
-  constexpr Duration kTolerance = Duration::Seconds(4);
+  const std::string tolerance = absl::StrCat("--tolerance=", 2 * kPatience.seconds(), "s");
   Cluster cluster("lan");
   for (size_t i = 0; i < 4; ++i) {
     const std::vector<size_t> peers = i == 0 ? std::vector<size_t>() : std::vector<size_t>{0};
-    ASSERT_OK(cluster.StartAgent(cluster.Add(peers, {"--restart-grace=0s"})));
+    ASSERT_OK(cluster.StartAgent(cluster.Add(peers, {"--restart-grace=0s", tolerance})));
   }
   ASSERT_TRUE(cluster.WaitWhole(Duration::Seconds(15))) << cluster.Describe();
   cluster[2].Kill();
-  EXPECT_TRUE(cluster.WaitAllSee({"n3"}, "failed", kTolerance)) << cluster.Describe();
+  EXPECT_TRUE(cluster.WaitAllSee({"n3"}, "failed", kPatience)) << cluster.Describe();
 }
 
 TEST(RestartGrace, ByDefaultForgivesAKilledAgentThatIsStartedAgain) {
