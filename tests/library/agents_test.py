@@ -93,7 +93,11 @@ class BesideAgents:
         self.assertEqual(json.loads(self.said(first, "why n2 -o json"))["missing"], [])
         member.kill()
         until(lambda: shown(first, "n3"), [("failed", "process gone")])
-        self.assertIn("10.22.0.3:7946 are refused", self.said(first, "why n3"))
+        # Releases put these facts into different sentences.
+        cause = first.ask("GET", "/v1/members/n3/why")["cause"]
+        for fact in "its agent does not run", "connections to 10.22.0.3:7946", "refuse":
+            self.assertIn(fact, cause)
+        self.assertIn(cause, self.said(first, "why n3"))
 
     def test_owner(self):
         first, second = self.start_agent(), self.start_agent("tag=role=db")
