@@ -30,6 +30,7 @@ from tests.harness import programs
 
 WAVE = Path(__file__).resolve().with_name("wave.txt")
 RELEASE = releases.COMMITS[3]  # for the step `rollback`
+LAST_RELEASE = releases.COMMITS[max(releases.COMMITS)]
 JOBS_PER_CORE = 10
 
 
@@ -81,13 +82,16 @@ def parse_arguments(words: list[str]) -> argparse.Namespace:
                         help="seeds draw only these steps, such as power,restore,clock")
     parser.add_argument("--common", action="store_true",
                         help="seeds draw only what Serf has, too")
-    parser.add_argument("--serf", action="store_true", help="plays them with Serf")
+    other = parser.add_mutually_exclusive_group()
+    other.add_argument("--serf", action="store_true", help="plays them with Serf")
+    other.add_argument("--mixed", action="store_true",
+                       help="plays them with the last release on each even host")
     parser.add_argument("--jobs", type=_count, default=JOBS_PER_CORE * (os.cpu_count() or 1),
                         help="histories at a time (%(default)s)")
     parser.add_argument("--out", type=Path, metavar="FOLDER",
                         help="for results.jsonl and the logs of findings (a new temporary one)")
     arguments = parser.parse_args(words)
-    arguments.common |= arguments.serf
+    arguments.common |= arguments.serf or arguments.mixed
     if arguments.minimise and len(arguments.history or []) != 1:
         parser.error(f"--minimise '{arguments.minimise}' needs one --history")
     if arguments.common and not any(KINDS[name].is_common for name in arguments.kinds):
@@ -135,7 +139,8 @@ def main(words: list[str]) -> int:
         if lack := _lack(arguments):
             raise releases.MissingError(lack)
         rolls_back = any(step.kind == "rollback" for each in histories for step in each.steps)
-        release = releases.program(RELEASE) if rolls_back else ""
+        commit = LAST_RELEASE if arguments.mixed else RELEASE
+        release = releases.program(commit) if rolls_back or arguments.mixed else ""
     except releases.MissingError as error:
         print(f"tools/field: {error}\n0 passed, 1 failed", file=sys.stderr)
         return 1
@@ -145,7 +150,8 @@ def main(words: list[str]) -> int:
         # A build may replace the program while the histories play.
         program = shutil.copy(programs.tested(), f"{folder}/muster")
         keeps_logs = bool(arguments.history) and not arguments.minimise
-        pool = Pool(Job("", program, release, arguments.serf, "", keeps_logs), out, arguments.jobs)
+        job = Job("", program, release, arguments.serf, "", keeps_logs, arguments.mixed)
+        pool = Pool(job, out, arguments.jobs)
         if arguments.minimise:
             return _minimise(histories[0], arguments.minimise, pool)
         summary = (verdicts.of_wave(histories, pool.play) if arguments.wave else

@@ -68,9 +68,10 @@ class Muster(Product):
     names_sick_hosts = True
 
     def __init__(self, history: History, diary: Diary, folder: Path, program: str,
-                 release: str) -> None:
+                 release: str, is_mixed: bool) -> None:
+        """`is_mixed`: the even hosts run `release` from the start."""
         super().__init__(history, diary)
-        self._program, self._release = program, release
+        self._program, self._release, self._is_mixed = program, release, is_mixed
         self._settings: dict[Machine, Settings] = {}
         self._configuring = threading.Lock()
         self._notify = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)  # that of systemd
@@ -90,7 +91,7 @@ class Muster(Product):
         def unit(line: str, *words: str) -> list[str]:
             return self._command(host, *line.split(), *words)
 
-        self._settings[host] = Settings()
+        self._settings[host] = Settings(self._is_mixed and host.facts.number % 2 == 0)
         self.configure(host)
         host.environment |= {"MUSTER_AGENT": f"unix:{host.home}/sock",
                              "NOTIFY_SOCKET": self._notify.getsockname()}

@@ -18,10 +18,11 @@ class Job:
     """One play of a history."""
     history: str
     program: str      # Muster; with `is_serf`, it is only the idle agent of stalls.py
-    release: str      # the program for the step `rollback`
+    release: str      # the program for the step `rollback`, or for `is_mixed`
     is_serf: bool
     logs: str         # a new folder
     keeps_logs: bool  # also without a finding
+    is_mixed: bool    # the even hosts run `release`
 
 
 @dataclasses.dataclass

@@ -57,7 +57,7 @@ class Player:
         self._truth = Truth(lambda: time.monotonic() - start)
         self._diary = Diary(self._truth.now, open(LOGS / "diary", "w", buffering=1))
         product = Serf(self._history, self._diary) if job.is_serf else Muster(
-            self._history, self._diary, FOLDER, job.program, job.release)
+            self._history, self._diary, FOLDER, job.program, job.release, job.is_mixed)
         self._rack = Rack(self._history, product, self._truth, self._diary, FOLDER, LOGS)
         self._idle_agent = agents.AgentHost(job.program, "idle", f"{FOLDER}/idle",
                                             ["--advertise=127.0.0.1", "--datastore=none"])
