@@ -1,8 +1,5 @@
 #include "bench/gauntlet/ablation_scenarios.h"
 
-#include <algorithm>
-#include <iterator>
-
 #include "src/core/common/ablation.h"
 
 namespace muster::gauntlet {
@@ -29,25 +26,14 @@ std::vector<Variant> Variants(Mode muster) {
 bool MechanismBits(const std::vector<std::string>& names, uint32_t* bits, std::string* unknown) {
   *bits = 0;
   for (const std::string& name : names) {
-    const auto* found =
-        std::find(std::begin(core::kMechanismNames), std::end(core::kMechanismNames), name);
-    if (found == std::end(core::kMechanismNames)) {
+    if (core::MechanismBit(name) == 0) {
       *unknown = name;
       return false;
     }
-    *bits |= uint32_t{1} << (found - std::begin(core::kMechanismNames));
+    *bits |= core::MechanismBit(name);
   }
   return true;
 }
-
-#ifdef MUSTER_ABLATION
-bool Ablate(uint32_t bits) {
-  core::ablated_mechanisms = bits;
-  return true;
-}
-#else
-bool Ablate(uint32_t bits) { return bits == 0; }
-#endif
 
 std::vector<std::string> AblationScenarios() { return {"S2", "S4", "S6", "S7", "S8", "S9", "S10"}; }
 
@@ -59,7 +45,7 @@ std::string RunAblation(const std::vector<Scenario>& scenarios, Mode muster,
     std::string rows;
     bool is_first = true;
     for (const Variant& variant : Variants(muster)) {
-      (void)Ablate(variant.off);
+      core::Ablate(variant.off);
       const ScenarioRun run = RunScenario(scenario, {variant.mode}, options, variant.name + ", ");
       rows += "| " + variant.name + " |";
       int columns = 0;
@@ -77,7 +63,7 @@ std::string RunAblation(const std::vector<Scenario>& scenarios, Mode muster,
       text += "\n";
     }
     text += rows;
-    (void)Ablate(0);
+    core::Ablate(0);
   }
   return text;
 }

@@ -11,9 +11,6 @@ namespace muster::gauntlet {
 // The bits of core::ablated_mechanisms for these names (src/core/common/ablation.h). Returns false
 // and sets `*unknown` if a name is unknown.
 bool MechanismBits(const std::vector<std::string>& names, uint32_t* bits, std::string* unknown);
-// Turns off these mechanisms in all nodes that are created from now on. Returns false if the
-// program was built without --define muster_ablation=on.
-bool Ablate(uint32_t bits);
 
 // The scenarios that show the effect of a mechanism.
 std::vector<std::string> AblationScenarios();

@@ -116,13 +116,13 @@ TEST(Ablation, NamesAreBitsAndNeedABuildOfTheirOwn) {
   uint32_t bits = 0;
   std::string unknown;
   ASSERT_TRUE(MechanismBits({"votes", "evidence-gate", "repeats"}, &bits, &unknown));
-  EXPECT_EQ(bits, 1u | 2u | 1u << (core::kMechanisms - 1));
+  EXPECT_EQ(bits, 1u | 2u | 1u << static_cast<int>(core::Mechanism::kRepeats));
   EXPECT_FALSE(MechanismBits({"votes", "magic"}, &bits, &unknown));
   EXPECT_EQ(unknown, "magic");
-  EXPECT_TRUE(Ablate(0));
-  EXPECT_EQ(Ablate(1), core::kCanAblate);
+  EXPECT_TRUE(core::Ablate(0));
+  EXPECT_EQ(core::Ablate(1), core::kCanAblate);
   EXPECT_EQ(core::Without(core::Mechanism::kVotes), core::kCanAblate);
-  Ablate(0);
+  core::Ablate(0);
 }
 
 TEST(Modes, EveryNameIsItsOwn) {

@@ -13,6 +13,7 @@
 #include "bench/gauntlet/gauntlet_report.h"
 #include "bench/gauntlet/runner.h"
 #include "bench/gauntlet/scenario.h"
+#include "src/core/common/ablation.h"
 #include "src/sim/report/report.h"
 
 namespace muster::gauntlet {
@@ -77,7 +78,7 @@ bool AreExpected(const std::string& path, const std::vector<Outcome>& outcomes) 
 
 int Ablation(const std::vector<Scenario>& scenarios, const std::vector<Mode>& modes,
              RunOptions run_options) {
-  if (!Ablate(1)) return Refuse("build with --define muster_ablation=on");
+  if (!core::Ablate(1)) return Refuse("build with --define muster_ablation=on");
   run_options.scale = Scale::kSmoke;
   const bool is_e = modes.size() == 1 && modes.front() == Mode::kMusterE;
   const Mode muster = is_e ? Mode::kMusterE : Mode::kMusterF;
@@ -145,7 +146,7 @@ int Run(const Options& options) {
   if (words.is_ablation) return Ablation(scenarios, modes, run_options);
   uint32_t off = 0;
   if (!MechanismBits(options.without, &off, &unknown)) return Refuse("no mechanism " + unknown);
-  if (!Ablate(off)) return Refuse("--without: build with --define muster_ablation=on");
+  if (!core::Ablate(off)) return Refuse("--without: build with --define muster_ablation=on");
   if (modes.empty()) modes.assign(std::begin(kAllModes), std::end(kAllModes));
   return RunAll(scenarios, modes, run_options, options);
 }

@@ -23,25 +23,25 @@ Node::Impl::Impl(const Options& options, Identity identity, uint64_t seed, TimeP
       sources_(&turn_, view_, &streams_),
       detours_(&turn_, view_, &streams_, &sources_),
       freshness_(&turn_, view_),
-      hearing_(&turn_, view_),
+      network_(&turn_, &view_, &prober_),
       rounds_(&turn_, view_),
-      relaying_(&turn_, view_, &hearing_),
-      prober_(&turn_, &view_, &gossip_, &streams_, &hearing_, &rounds_, this, this),
-      links_{Links(&turn_, view_, &prober_), BestLink(&turn_, view_, &prober_)},
+      relaying_(&turn_, view_, &network_),
+      prober_(&turn_, &view_, &gossip_, &streams_, &network_, &rounds_, this, this),
       comparer_(&turn_, view_, &peers_, &gossip_, &prober_, &shown_),
       sick_(&turn_, view_, &rounds_, prober_.losses(), this),
-      judge_(&turn_, &view_, hearing_, &rounds_, &prober_, &sick_, peers_, this),
-      voter_(&turn_, view_, hearing_, &prober_, &judge_),
-      challenger_(&turn_, view_, this),
+      judge_(&turn_, &view_, network_, &rounds_, &prober_, &sick_, peers_, this),
+      voter_(&turn_, view_, network_.hearing(), &prober_, &judge_),
+      challenger_(&turn_, view_, network_.hearing(), this),
       reconciler_(&turn_, view_, &peers_, &gossip_, &streams_, &comparer_, judge_, this),
-      self_(&turn_, &view_, links_.best, &gossip_, &streams_, this),
+      self_(&turn_, &view_, &network_, &gossip_, &streams_, this),
       reach_(&turn_, &view_, &gossip_),
       leaving_(&turn_, view_, &gossip_, &streams_, this),
-      joining_(&turn_, view_, &streams_),
-      arrivals_{Healer(&turn_, view_, &joining_, &prober_),
-                Recall(&turn_, view_, &hearing_, &joining_, this, start.former),
+      book_(&turn_, view_, start.former),
+      joining_(&turn_, view_, book_, &streams_),
+      arrivals_{Healer(&turn_, view_, book_, &joining_, &prober_),
+                Recall(&turn_, view_, &network_, &book_, this, start.former),
                 Successors(&turn_, view_, this),
-                Doorkeeper(&turn_, view_, &streams_, &hearing_, &prober_, this),
+                Doorkeeper(&turn_, view_, &streams_, &network_, &prober_, this),
                 Welcomes(view_, streams_, &prober_)},
       guests_(&turn_, view_, &streams_) {
   MUSTER_CHECK(options.Validate().ok());
@@ -51,10 +51,9 @@ Node::Impl::Impl(const Options& options, Identity identity, uint64_t seed, TimeP
 
 void Node::Impl::Check() const {
   const auto check = [](const auto&... parts) { (parts.Check(), ...); };
-  check(view_, shown_, gossip_, streams_, sources_, detours_, hearing_, rounds_, relaying_, prober_,
-        links_.broken, links_.best, freshness_, comparer_, sick_, judge_, voter_, challenger_,
-        reconciler_, self_, leaving_, joining_, arrivals_.healer, arrivals_.recall, arrivals_.door,
-        guests_);
+  check(view_, shown_, gossip_, streams_, sources_, detours_, network_, rounds_, relaying_, prober_,
+        freshness_, comparer_, sick_, judge_, voter_, challenger_, reconciler_, self_, leaving_,
+        joining_, arrivals_.healer, arrivals_.recall, arrivals_.door, guests_);
 }
 
 Node::Node(const Options& options, Identity identity, uint64_t seed, TimePoint now,
@@ -67,8 +66,8 @@ void Node::AdoptTable(TimePoint now, const MemberTable& table, Effects& effects)
   impl_->view_.Adopt(table);
   impl_->rounds_.Rebuild();
   impl_->joining_.SetJoined();
-  impl_->hearing_.OnChange();
-  impl_->hearing_.OnWelcome();
+  impl_->network_.OnTable();
+  impl_->network_.OnWelcome();
 }
 
 // ---- Commands ----
@@ -177,23 +176,27 @@ Awaited Node::awaited() const {
   return {impl_->arrivals_.recall.Awaited(), impl_->arrivals_.recall.not_back()};
 }
 OwnState Node::own_state() const {
-  return {impl_->hearing_.is_isolated(),       impl_->turn_.is_leaving(),
-          impl_->self_.is_on_probation(),      impl_->hearing_.is_awaiting(),
-          impl_->hearing_.awaits_first_sign(), impl_->turn_.proofs,
+  const Hearing& hearing = impl_->network_.hearing();
+  return {impl_->network_.state() == OwnNetwork::State::kCutOff,
+          impl_->turn_.is_leaving(),
+          impl_->self_.is_on_probation(),
+          hearing.is_awaiting(),
+          hearing.awaits_first_sign(),
+          impl_->turn_.proofs,
           impl_->reach_.refused_as()};
 }
 JoinState Node::join_state() const { return impl_->joining_.state(); }
 const Error& Node::last_join_error() const { return impl_->joining_.last_error(); }
 Agreement Node::agreement(TimePoint now) const {
-  if (impl_->hearing_.HearsNobody(now)) return {.differing = {}, .hears_nobody = true};
+  if (impl_->network_.hearing().HearsNobody(now)) return {.differing = {}, .hears_nobody = true};
   return impl_->comparer_.agreement(now);
 }
 size_t Node::queue_depth() const { return impl_->gossip_.size(); }
 uint64_t Node::digest() const { return impl_->turn_.out.digest().value(); }
 
 Doubt Node::doubt() const {
-  const Hearing& hearing = impl_->hearing_;
-  if (!hearing.is_isolated()) {
+  const Hearing& hearing = impl_->network_.hearing();
+  if (impl_->network_.state() != OwnNetwork::State::kCutOff) {
     return impl_->shown_.has_lost_most() ? impl_->shown_.DescribeLoss() : Doubt();
   }
   std::vector<std::string_view> missed;

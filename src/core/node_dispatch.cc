@@ -14,7 +14,7 @@
 namespace muster::core {
 namespace {
 
-// A host this late doubts itself. A probe this late is void (judging/README.md, "Evidence gate").
+// A host this late doubts itself. A probe this late is void (network/README.md, "Evidence gate").
 constexpr Duration kLateHost = Duration::Millis(250);
 // Room for this many updates of a frame is kept between calls. A large table takes hundreds of
 // kilobytes.
@@ -84,7 +84,7 @@ void Node::Impl::Begin(TimePoint now, Effects* effects) {
   if (now - last <= kLateHost) return;
   const TimePoint expected = std::max(NextDeadline(), last);
   if (now <= expected || now - expected <= kLateHost) return;
-  view_.TellOwnHealth(turn_.health.LoopLag());
+  network_.AddDoubts(1);
   if (now - expected > turn_.options.period) NoteStall(now - expected);
 }
 
@@ -95,17 +95,15 @@ void Node::Impl::NoteStall(Duration stall) {
   judge_.OnStall(stall);
   challenger_.OnStall(kLateHost);
   prober_.OnStall();
-  hearing_.OnStall(stall);
-  links_.best.OnStall(stall);
+  comparer_.OnStall(stall);
+  network_.OnStall(stall);
 }
 
 void Node::Impl::End() {
-  links_.best.NoteSilence(hearing_.no_echo_since());
-  links_.best.NoteLosses();
-  self_.SetNotes(links_.broken.notes());
+  self_.SetNotes(network_.notes());
   if (reach_.is_reached()) joining_.CancelKnock();
   gossip_.Flush();
-  shown_.SetCutOff(hearing_.is_deaf(), hearing_.deaf_since());
+  shown_.SetCutOff(network_.hearing().is_deaf(), network_.hearing().deaf_since());
   ShowDue();
   comparer_.UpdateProofs();
   turn_.out.End();
@@ -177,11 +175,10 @@ void Node::Impl::HandlePacket(const Address& from, std::string_view bytes, bool 
 void Node::Impl::HearPacket(Source source, size_t bytes) {
   wire::Packet& packet = in_.packet;
   if (packet.type == wire::PacketType::kPing) reach_.OnReached();
-  const bool is_from_member =
-      prober_.IsHeardBy(source, packet) && hearing_.OnMessage(packet.sender);
+  const bool is_from_member = network_.OnPacket(
+      source, packet.type == wire::PacketType::kAck || packet.type == wire::PacketType::kNack);
   if (is_from_member) shown_.NoteHeard(packet.sender);
   if (source.known) {
-    if (!source.is_detoured) links_.best.OnDatagram(packet.sender);
     if (is_from_member) prober_.OnSignOfLife(packet.sender);
     detours_.OnPacket(source);
     view_.NoteHealth(packet.sender, packet.health);
@@ -235,7 +232,7 @@ void Node::Impl::Dispatch(const Source& source, size_t bytes) {
     case wire::PacketType::kAck:
       if (relaying_.OnAck(source, packet) || !prober_.OnAck(source, packet) || !source.known) break;
       if (packet.view.has_value()) CompareCells(packet.sender, *packet.view, true);
-      // An ack to a stranger has no digests. Only a peer with our table surely knows us.
+      // An ack to a stranger has no digests, and a peer with another table may not know us.
       if (packet.digests != decltype(packet.digests)() ||
           packet.view == view_.table().view_cell()) {
         guests_.OnDigests(source, packet);
@@ -248,6 +245,8 @@ void Node::Impl::Dispatch(const Source& source, size_t bytes) {
       gossip_.OnPull(source, packet);
       break;
     case wire::PacketType::kGossip:
+      if (source.known && packet.tombstones)
+        reconciler_.OnTombstoneCell(source, *packet.tombstones);
       break;
     case wire::PacketType::kVoteRequest:
       voter_.OnRequest(source, packet);
@@ -329,7 +328,7 @@ void Node::Impl::HandleStreamMessage(StreamId stream, std::string_view body) {
     turn_.Reject(wire::Reject::kImpostor);
   } else {
     if (frame.unread != wire::Reject::kNone) turn_.Reject(frame.unread);
-    if (hearing_.OnMessage(frame.sender)) shown_.NoteHeard(frame.sender);
+    if (network_.OnFrame(frame.sender)) shown_.NoteHeard(frame.sender);
     sources_.OnFrame(stream, frame);
     if (Dispatch(stream, role)) return;
     turn_.Reject(wire::Reject::kStreamProtocol);
@@ -356,7 +355,10 @@ void Node::Impl::OnStreamAck(StreamId stream) {
   const Source source = view_.OnStream(ack.sender, streams_.Find(stream)->peer, true);
   if (!prober_.OnStreamAck(stream, &ack)) return;
   if (ack.view.has_value()) CompareCells(ack.sender, *ack.view, true);
-  if (source.known && detours_.IsNeeded(source.from)) guests_.OnUnknownDigests(source);
+  if (source.known && detours_.IsNeeded(source.from)) {
+    guests_.OnUnknownDigests(source);
+    reconciler_.OfferTombstoneCell(source);
+  }
   KnockIfUnreached(ack.sender);
 }
 
@@ -459,7 +461,7 @@ void Node::Impl::OnWelcome(StreamId stream, wire::StreamMessage* welcome) {
   std::vector<RecordToSend> untold;
   HearAll(&answer.updates, view_.OnStream(answer.sender, streams_.Find(stream)->peer, true),
           view_.others_up() == 0 ? &untold : nullptr);
-  hearing_.OnWelcome();
+  network_.OnWelcome();
   joining_.Finish(stream);
   const wire::ViewCell ours = view_.table().view_cell();
   if (answer.view.has_value()) {
@@ -532,6 +534,7 @@ void Node::Impl::Hear(const wire::Update& claim, const Source& source,
     case View::Admission::kMerge:
       break;
   }
+  if (challenger_.Contradicts(claim)) return challenger_.Challenge(claim, source);
   wire::Update merged = claim;
   if (HasBug(SeededBug::kHearsayVerdict) && claim.state == wire::State::kSuspect) {
     merged.state = wire::State::kFailed;
@@ -564,7 +567,7 @@ void Node::Impl::Accept(const wire::Update& claim, const HostId& source) {
 
 bool Node::Impl::Merge(const wire::Update& claim, const Source& source,
                        std::vector<RecordToSend>* untold, bool is_full) {
-  if (const std::optional<wire::Update> left = arrivals_.recall.Overrule(claim)) {
+  if (const std::optional<wire::Update> left = book_.Overrule(claim)) {
     return Merge(*left, {.sender = turn_.identity.id});
   }
   Change change = view_.Merge(claim, source);
@@ -576,10 +579,10 @@ bool Node::Impl::Merge(const wire::Update& claim, const Source& source,
   rounds_.OnChange(change);
   prober_.OnChange(change);
   sick_.OnChange(change);
-  hearing_.OnChange();
+  network_.OnChange(change);
+  book_.OnChange(change);
   arrivals_.recall.OnChange(change);
   arrivals_.successors.OnChange(change);
-  links_.broken.OnChange(change);
   sources_.OnChange(change);
   detours_.OnChange(change);
   shown_.Changed(change, claim);
@@ -599,25 +602,21 @@ bool Node::Impl::Merge(const wire::Update& claim, const Source& source,
 
 void Node::Impl::Forget(const HostId& id) {
   const auto forget = [&id](auto&... parts) { (parts.Forget(id), ...); };
-  forget(shown_, gossip_, sources_, freshness_, hearing_, rounds_, relaying_, prober_, links_.best,
-         peers_, sick_, judge_, voter_, challenger_, arrivals_.recall);
+  forget(shown_, gossip_, sources_, freshness_, network_, rounds_, relaying_, prober_, peers_,
+         sick_, voter_, challenger_);
 }
 
 void Node::Impl::Expired(const MemberView& tombstone) {
   Forget(tombstone.id());
-  joining_.OnForgotten(tombstone);
-  hearing_.OnChange();
+  book_.OnExpired(tombstone);
+  network_.OnTable();
   if (tombstone.state != wire::State::kPruned) shown_.Reaped(tombstone);
 }
 
 // ---- Probes ----
 
 void Node::Impl::Answered(const Flight& flight, AnswerPath path) {
-  links_.broken.OnAnswer(flight, path);
-  links_.best.OnAnswer(flight, path);
   detours_.OnAnswer(flight, path);
-  const bool is_own_path = path == AnswerPath::kDatagram || path == AnswerPath::kStream;
-  if (is_own_path) judge_.OnRoundTrip(flight.sent);
   if (!IsForDoor(flight.kind)) judge_.OnAnswer(flight.target);
 }
 

@@ -13,6 +13,7 @@
 #include "src/core/freshness/freshness.h"
 #include "src/core/gossip/gossip.h"
 #include "src/core/guests/guests.h"
+#include "src/core/joining/address_book.h"
 #include "src/core/joining/doorkeeper.h"
 #include "src/core/joining/healer.h"
 #include "src/core/joining/joining.h"
@@ -24,10 +25,8 @@
 #include "src/core/judging/voter.h"
 #include "src/core/members/peer_cells.h"
 #include "src/core/members/view.h"
+#include "src/core/network/own_network.h"
 #include "src/core/node.h"
-#include "src/core/probing/best_link.h"
-#include "src/core/probing/hearing.h"
-#include "src/core/probing/links.h"
 #include "src/core/probing/prober.h"
 #include "src/core/probing/relaying.h"
 #include "src/core/probing/rounds.h"
@@ -108,9 +107,9 @@ class Node::Impl : private Claims, private ProbeResults {
 
   // The parts with deadlines, in the order in which they run.
   auto timed() {
-    return std::tie(joining_, prober_, links_.broken, links_.best, relaying_, judge_, challenger_,
-                    view_, shown_, comparer_, arrivals_.healer, arrivals_.recall,
-                    arrivals_.successors, self_, gossip_, leaving_, hearing_, guests_);
+    return std::tie(joining_, prober_, network_, relaying_, judge_, challenger_, view_, shown_,
+                    comparer_, arrivals_.healer, arrivals_.recall, arrivals_.successors, self_,
+                    gossip_, leaving_, guests_);
   }
 
   Turn turn_;
@@ -126,14 +125,10 @@ class Node::Impl : private Claims, private ProbeResults {
   Sources sources_;
   Detours detours_;
   Freshness freshness_;
-  Hearing hearing_;
+  OwnNetwork network_;
   Rounds rounds_;
   Relaying relaying_;
   Prober prober_;
-  struct {
-    Links broken;
-    BestLink best;
-  } links_;  // of this host
   PeerCells peers_;
   Comparer comparer_;
   SickList sick_;
@@ -144,6 +139,7 @@ class Node::Impl : private Claims, private ProbeResults {
   Self self_;
   Reach reach_;
   Leaving leaving_;
+  AddressBook book_;
   Joining joining_;
   struct {
     Healer healer;

@@ -72,6 +72,11 @@ inline constexpr uint16_t kForeignListener = 1;
 constexpr bool MayStillRun(Reason reason) {
   return IsUnconfirmed(reason) && CauseOf(reason) != Reason::kProcessGone;
 }
+// A member that has left by itself may run again. One that was thrown out, replaced or hidden is
+// not expected.
+constexpr bool MayReturn(State state, Reason reason) {
+  return state < State::kLeft || (state == State::kLeft && reason == Reason::kLeft);
+}
 
 // What a member says of its own network. The values travel: never renumber.
 enum Note : uint32_t {

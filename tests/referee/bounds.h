@@ -4,9 +4,10 @@
 
 namespace muster::referee {
 
-inline constexpr double kTick = 0.5;     // between two looks at the lists
-inline constexpr double kUnaware = 15;   // how much longer the agent may say that all is well
-inline constexpr int kProbation = 30;    // twice that after a relapse; a run allows no more
+inline constexpr double kTick = 0.5;    // between two looks at the lists
+inline constexpr double kUnaware = 15;  // how much longer the agent may say that all is well
+inline constexpr int kProbation = 30;   // each further one is twice as long
+inline constexpr int kProbationMax = 600;
 inline constexpr double kRelapse = 150;  // troubles of a host that are further apart do not add up
 inline constexpr int kCalm = 100;        // after the last trouble; then events are compared
 

@@ -8,6 +8,10 @@ namespace muster::referee {
 
 std::string HostName(int host) { return absl::StrCat("n", host + 1); }
 
+double GroundTruth::Host::probation() const {
+  return std::min(kProbation << std::clamp(probations - 1, 0, 5), kProbationMax);
+}
+
 GroundTruth::GroundTruth(sim::Cluster* cluster, const History& history)
     : cluster_(*cluster),
       start_(cluster->now()),
@@ -29,13 +33,24 @@ bool GroundTruth::IsHealthy(int host) const {
   return Runs(host) && hosts_[host].losses == 0 && !hosts_[host].is_leaving;
 }
 
+bool GroundTruth::IsLaterRun(int host, uint64_t epoch, uint64_t than) const {
+  return std::ranges::any_of(hosts_[host].first_epochs,
+                             [&](uint64_t first) { return than < first && first <= epoch; });
+}
+
+double GroundTruth::DampedUntil() const {
+  return std::ranges::max(hosts_, {}, &Host::damped_until).damped_until;
+}
+
 void GroundTruth::OnStart(int host) {
   Host& truth = hosts_[host];
   truth.should_run = true;
   truth.is_leaving = false;
   ++truth.starts;
   truth.healthy_since = Now();
+  truth.first_epochs.push_back(cluster_.node(host).identity().epoch);
   truth.damped_until = 0;  // a new start ends a probation
+  truth.probations = 0;
   truth.away_until = std::min(truth.away_until, Now());
   OnMove(host);
 }
@@ -94,30 +109,29 @@ bool GroundTruth::Passes(int a, int b) const {
 }
 
 void GroundTruth::UpdateLinksTo(int subject) {
-  int others = 0;
-  int cut = 0;
+  bool has_good_link = false;
   for (int observer = 0; observer < members_; ++observer) {
     if (observer == subject) continue;
-    const bool passes = Runs(observer) && Runs(subject) && Passes(observer, subject);
-    others += Runs(observer) ? 1 : 0;
-    cut += Runs(observer) && !passes ? 1 : 0;
     Link& link = links_[observer][subject];
-    const bool is_good = passes && IsHealthy(observer) && IsHealthy(subject);
+    const bool is_good = IsHealthy(observer) && IsHealthy(subject) && Passes(observer, subject);
+    has_good_link |= is_good;
     if (is_good && !link.is_good) link.good_since = Now();
     link.is_good = is_good;
   }
-  // A trouble is the host's own if it loses packets, stands still, or lacks half of the others.
+  // A host is sick if it loses packets, or if it twice has no good link to anybody.
   Host& truth = hosts_[subject];
-  const bool is_troubled =
-      !IsStopped(subject) && (truth.losses > 0 || !Runs(subject) || (cut > 0 && cut * 2 >= others));
-  const bool is_alone = is_troubled && (!IsHealthy(subject) || cut == others);
-  if ((is_troubled && !truth.is_troubled) || (is_alone && !truth.is_alone)) {
-    if (Now() - truth.troubled_at > kRelapse) truth.spells = 0;
+  const bool is_troubled = !IsStopped(subject) && !has_good_link;
+  const bool was_damped = truth.spells >= 2 && truth.is_troubled;
+  if (is_troubled && !truth.is_troubled) {
+    if (Now() - truth.troubled_at > kRelapse && Now() > truth.damped_until) truth.spells = 0;
     ++truth.spells;
   }
   if (truth.losses > 0 && is_troubled) truth.spells = std::max(truth.spells, 2);
+  // Another probation can only begin after the one before has ended. That can be before the host
+  // has noticed this trouble.
+  if (truth.spells >= 2 && is_troubled && !was_damped && Now() + kUnaware >= truth.damped_until)
+    ++truth.probations;
   truth.is_troubled = is_troubled;
-  truth.is_alone = is_alone;
 }
 
 }  // namespace muster::referee

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -33,10 +34,12 @@ class GroundTruth {
     double damped_until = 0;
     int spells = 0;  // recent troubles of its own
     bool is_troubled = false;
-    bool is_alone = false;
+    int probations = 0;  // that it can have had lately
     double troubled_at = -1000;
 
-    double probation() const { return kProbation * (spells > 2 ? 2 : 1); }
+    std::vector<uint64_t> first_epochs;  // of its runs
+
+    double probation() const;
   };
   // Good: both agents are healthy, and each reaches the other, if only over TCP.
   struct Link {
@@ -55,6 +58,11 @@ class GroundTruth {
   bool Runs(int host) const { return cluster_.host(host).is_running(); }
   bool IsStopped(int host) const;  // not merely paused
   bool IsHealthy(int host) const;
+
+  // Whether the host has started again between these two epochs.
+  bool IsLaterRun(int host, uint64_t epoch, uint64_t than) const;
+  // The last time at which a host may be kept out.
+  double DampedUntil() const;
 
   void OnStart(int host);
   void OnStop(int host);

@@ -78,12 +78,13 @@ void ListReferee::JudgeLeft(int observer, int subject) {
   const double now = truth_.Now();
   const GroundTruth::Host& host = truth_.host(subject);
   Pair& pair = pairs_[observer][subject];
-  if (lists_.entry(observer, subject).state != State::kFailed) {
+  const Lists::Entry& entry = lists_.entry(observer, subject);
+  if (entry.state != State::kFailed) {
     pair.not_failed_at = now;
     return;
   }
   if (host.should_run) return;
-  if (lists_.SawLeftAt(observer, subject)) {
+  if (lists_.SawLeftAt(observer, subject, entry)) {
     const bool is_forgotten = now - host.ended_at > history_.forget_after - 2;
     return Wrong(is_forgotten ? "3 left: forgotten, then failed" : "3 left: failed again",
                  Shows(observer, subject));
@@ -94,7 +95,7 @@ void ListReferee::JudgeLeft(int observer, int subject) {
   if (now - host.ended_at > remembered_by_all) return;
   for (int other = 0; other < truth_.members(); ++other) {
     if (other == observer || other == subject || !truth_.link(observer, other).is_good) continue;
-    const std::optional<double> saw_left_at = lists_.SawLeftAt(other, subject);
+    const std::optional<double> saw_left_at = lists_.SawLeftAt(other, subject, entry);
     if (!saw_left_at) continue;
     const double due_from =
         std::max({*saw_left_at, truth_.link(observer, other).good_since,

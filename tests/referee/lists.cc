@@ -46,18 +46,20 @@ void Lists::Read(int observer) {
     const core::MemberView* member = node.shown(i);
     const int subject = member == nullptr ? -1 : cluster_.HostOf(member->id());
     if (subject < 0) continue;
-    list.entries[subject] = {member->state, member->reason};
-    if (member->has_left() && !SawLeftAt(observer, subject) && !truth_.host(subject).should_run) {
+    list.entries[subject] = {member->state, member->reason, member->incarnation.epoch()};
+    if (member->has_left() && !SawLeftAt(observer, subject, list.entries[subject]) &&
+        !truth_.host(subject).should_run) {
       list.saw_left[subject] = {truth_.Now(), truth_.host(subject).starts,
-                                truth_.host(observer).restores};
+                                truth_.host(observer).restores, member->incarnation.epoch()};
     }
   }
 }
 
-std::optional<double> Lists::SawLeftAt(int observer, int subject) const {
+std::optional<double> Lists::SawLeftAt(int observer, int subject, const Entry& entry) const {
   const SawLeft& saw = lists_[observer].saw_left[subject];
   if (saw.starts != truth_.host(subject).starts) return std::nullopt;
   if (saw.restores != truth_.host(observer).restores) return std::nullopt;
+  if (truth_.IsLaterRun(subject, entry.epoch, saw.epoch)) return std::nullopt;
   return saw.at;
 }
 

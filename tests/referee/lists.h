@@ -19,6 +19,7 @@ class Lists {
   struct Entry {
     std::optional<wire::State> state;  // none: not listed
     wire::Reason reason = wire::Reason::kNone;
+    uint64_t epoch = 0;
 
     bool IsUp() const { return state && wire::IsUp(*state); }
     std::string ToText() const;
@@ -30,8 +31,9 @@ class Lists {
   void Read();
   const Entry& entry(int observer, int subject) const { return lists_[observer].entries[subject]; }
   // When the observer first showed the subject as left. None if the subject has run since, or the
-  // observer has got an older disk.
-  std::optional<double> SawLeftAt(int observer, int subject) const;
+  // observer has got an older disk. `left` is said of one run, so also if `entry` is of a later
+  // one.
+  std::optional<double> SawLeftAt(int observer, int subject, const Entry& entry) const;
   // As `muster status --check`, and without any warning.
   bool SaysAllIsWell(int host) const;
 
@@ -40,6 +42,7 @@ class Lists {
     double at = 0;
     int starts = -1;    // of the subject
     int restores = -1;  // of the observer
+    uint64_t epoch = 0;
   };
   struct List {
     std::tuple<uint32_t, uint64_t, uint64_t, size_t> version;

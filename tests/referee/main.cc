@@ -3,11 +3,17 @@
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
+#include <atomic>
 #include <csignal>
+#include <cstdint>
 #include <iostream>
 #include <map>
+#include <mutex>
+#include <optional>
 #include <set>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -15,7 +21,9 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/types/span.h"
+#include "src/core/common/ablation.h"
 #include "tests/referee/generator.h"
+#include "tests/referee/grid.h"
 #include "tests/referee/minimiser.h"
 #include "tests/referee/play.h"
 
@@ -31,6 +39,10 @@ struct Request {
   std::string history;
   std::string minimise;
   std::vector<std::string> only;
+  std::vector<std::string> without;
+  int grid = 0;  // troubles in each history; 0: seeds
+  int every = 1;
+  unsigned jobs = std::max(1u, std::thread::hardware_concurrency());
   bool is_wide = false;
   bool has_nats = false;
   bool lists = false;
@@ -38,7 +50,7 @@ struct Request {
   bool checks = false;
 };
 
-std::string playing;
+thread_local std::string playing;
 
 // The core has crashed. Say where, so that it can be repeated.
 void OnCrash(int number) {
@@ -70,27 +82,58 @@ int ShowOne(History history, const Request& request) {
   return findings.all().empty() ? 0 : kWrong;
 }
 
-int Sweep(const Request& request, const std::vector<Kind>& only) {
-  std::map<std::string, std::vector<int>> seeds;  // by kind, and by property
-  int wrong = 0;
-  for (int seed = request.seeds.front(); seed <= request.seeds.back(); ++seed) {
-    const History history = HistoryOf(seed, request, only);
-    const Findings findings = PlayNamed(history, {.checks_cores = request.checks});
-    std::set<std::string> kinds;
+// What the threads of a sweep have found.
+class Tally {
+ public:
+  explicit Tally(bool lists) : lists_(lists) {}
+
+  void Add(const History& history, const Findings& findings) {
+    const std::lock_guard lock(mutex_);
     for (const auto& [kind, text] : findings.all()) {
-      kinds.insert({kind, kind.substr(0, kind.find(':'))});
-      if (request.lists) std::cout << kind << " | " << text << " | " << ToText(history) << "\n";
+      for (const std::string& key : {kind, kind.substr(0, kind.find(':'))})
+        seeds_[key].insert(history.seed);
+      if (lists_) std::cout << kind << " | " << text << " | " << ToText(history) << std::endl;
     }
-    for (const std::string& kind : kinds) seeds[kind].push_back(seed);
-    wrong += kinds.empty() ? 0 : 1;
+    ++played_;
+    wrong_ += findings.all().empty() ? 0 : 1;
   }
-  for (const auto& [kind, list] : seeds) {
-    std::cout << absl::StrFormat("%5d  %-46s %s\n", list.size(), kind,
-                                 absl::StrJoin(absl::MakeSpan(list).subspan(0, kSeedsShown), " "));
+
+  int Print() const {
+    for (const auto& [kind, all] : seeds_) {
+      const std::vector<int> list(all.begin(), all.end());
+      std::cout << absl::StrFormat(
+          "%5d  %-46s %s\n", list.size(), kind,
+          absl::StrJoin(absl::MakeSpan(list).subspan(0, kSeedsShown), " "));
+    }
+    std::cout << absl::StrFormat("wrong: %d of %d (%.2f %%)\n", wrong_, played_,
+                                 100.0 * wrong_ / std::max(played_, 1));
+    return wrong_ == 0 ? 0 : kWrong;
   }
-  const int count = request.seeds.back() - request.seeds.front() + 1;
-  std::cout << absl::StrFormat("wrong: %d of %d (%.1f %%)\n", wrong, count, 100.0 * wrong / count);
-  return wrong == 0 ? 0 : kWrong;
+
+ private:
+  const bool lists_;
+  std::mutex mutex_;
+  std::map<std::string, std::set<int>> seeds_;  // by kind, and by property
+  int played_ = 0;
+  int wrong_ = 0;
+};
+
+int Sweep(const Request& request, const std::vector<Kind>& only) {
+  const bool is_grid = request.grid != 0;
+  const int64_t end = is_grid ? GridSize(request.grid) : int64_t{request.seeds.back()} + 1;
+  std::atomic<int64_t> next = is_grid ? 0 : request.seeds.front();
+  Tally tally(request.lists || is_grid);
+  const auto work = [&] {
+    for (int64_t at = 0; (at = next.fetch_add(request.every)) < end;) {
+      const std::optional<History> history =
+          is_grid ? GridHistory(request.grid, at) : HistoryOf(static_cast<int>(at), request, only);
+      if (history) tally.Add(*history, PlayNamed(*history, {.checks_cores = request.checks}));
+    }
+  };
+  std::vector<std::thread> threads;
+  for (unsigned i = 0; i < request.jobs; ++i) threads.emplace_back(work);
+  for (std::thread& thread : threads) thread.join();
+  return tally.Print();
 }
 
 int Refuse(const std::string& text) {
@@ -99,6 +142,13 @@ int Refuse(const std::string& text) {
 }
 
 int Run(const Request& request) {
+  uint32_t off = 0;
+  for (const std::string& name : request.without) {
+    if (core::MechanismBit(name) == 0)
+      return Refuse("--without: '" + name + "' is no mechanism; try votes,repeats");
+    off |= core::MechanismBit(name);
+  }
+  if (!core::Ablate(off)) return Refuse("--without: build with --define muster_ablation=on");
   if (!request.history.empty()) {
     const absl::StatusOr<History> history = ParseHistory(request.history);
     if (!history.ok()) return Refuse(absl::StrCat("--history: ", history.status().message()));
@@ -110,7 +160,8 @@ int Run(const Request& request) {
     only.push_back(*KindOf(name));
   }
   const int first = request.seeds.front();
-  if (first == request.seeds.back()) return ShowOne(HistoryOf(first, request, only), request);
+  if (first == request.seeds.back() && request.grid == 0)
+    return ShowOne(HistoryOf(first, request, only), request);
   if (first > request.seeds.back()) return Refuse("--seeds: the smaller number comes first");
   if (request.logs || !request.minimise.empty())
     return Refuse("--log and --minimise take one seed");
@@ -131,6 +182,14 @@ int main(int argc, char** argv) {
                "the seeds with tags, services, moves, absences and zones");
   app.add_flag("--nat", request.has_nats, "the usual seeds, with NATs and firewalls")
       ->excludes("--wide");
+  app.add_option("--grid", request.grid, "all small histories with so many troubles")
+      ->check(CLI::Range(1, 3))
+      ->excludes("--seeds", "--history", "--only", "--wide", "--nat");
+  app.add_option("--every", request.every, "play only one of so many; choose a prime")
+      ->check(CLI::Range(1, 1'000'000));
+  app.add_option("--jobs", request.jobs, "histories at a time")->check(CLI::Range(1, 1024));
+  app.add_option("--without", request.without, "turn mechanisms off (bench/gauntlet/ABLATION.md)")
+      ->delimiter(',');
   app.add_flag("--list", request.lists, "print each finding");
   app.add_flag("--log", request.logs, "print the events of the members");
   app.add_flag("--check", request.checks, "check the invariants of each core after each input");

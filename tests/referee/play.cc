@@ -30,8 +30,8 @@ sim::ClusterConfig ConfigOf(const History& history, const PlayOptions& options) 
   config.options = history.Options();
   config.options.tombstone_for = Duration::Seconds(history.forget_after);
   config.options.tombstone_quiet = Duration::Seconds(std::min(3600, history.forget_after / 4));
-  config.options.probation_min = Duration::Seconds(kProbation);
-  config.options.probation_max = config.options.probation_min * 2;
+  MUSTER_CHECK(config.options.probation_min == Duration::Seconds(kProbation) &&
+               config.options.probation_max == Duration::Seconds(kProbationMax));
   config.network.loss_ppm = static_cast<uint32_t>(history.loss_ppm);
   config.key = static_cast<uint8_t>(history.is_sealed);
   config.record_events = false;
@@ -68,7 +68,13 @@ class Match {
     for (int host = 1; host < history_.members && history_.has_seeds == 0; ++host) {
       MUSTER_CHECK(cluster_.Join(host, {sim::DefaultAddress(0)}).ok());
     }
-    for (int tick = 0; tick * kTick < end + calm; ++tick) {
+    const auto is_over = [&](double now) {
+      // A host that stays alone for good may always be kept out.
+      const double damped_until =
+          std::min<double>(truth_.DampedUntil(), end + calm + 2 * kProbation);
+      return now >= std::max(end + calm, damped_until + calm / 2);
+    };
+    for (int tick = 0; !is_over(tick * kTick); ++tick) {
       nemesis_.RunDue();
       truth_.Update();
       if (truth_.Now() >= kEventsFrom && truth_.Now() < end + kEventsAfter) {

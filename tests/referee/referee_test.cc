@@ -1,8 +1,10 @@
 #include <gtest/gtest.h>
 
+#include <cstdint>
 #include <fstream>
 #include <functional>
 #include <iostream>
+#include <optional>
 #include <sstream>
 #include <string>
 #include <string_view>
@@ -11,6 +13,7 @@
 
 #include "absl/strings/str_join.h"
 #include "tests/referee/generator.h"
+#include "tests/referee/grid.h"
 #include "tests/referee/history.h"
 #include "tests/referee/minimiser.h"
 #include "tests/referee/play.h"
@@ -72,6 +75,23 @@ TEST(FreshSeeds, FewWideOnesAreWrong) {
 TEST(FreshSeeds, FewWithNatsAreWrong) {
   EXPECT_LE(WrongAmongFresh(GenerateNat, kWideSeeds), kMostWrong);
 }
+
+// Plays one place in `every`, and returns how many histories those were.
+int PlayGrid(int troubles, int every) {
+  int played = 0;
+  for (int64_t place = 0; place < GridSize(troubles); place += every) {
+    const std::optional<History> history = GridHistory(troubles, place);
+    if (!history) continue;
+    const Findings findings = Play(*history);
+    EXPECT_EQ(Broken(findings), "") << Describe(*history, findings);
+    ++played;
+  }
+  return played;
+}
+
+TEST(Grid, NoSingleTroubleIsWrong) { EXPECT_GT(PlayGrid(1, 1), 100); }
+
+TEST(Grid, NoPairOfAShareIsWrong) { EXPECT_GT(PlayGrid(2, 47), 1000); }
 
 // The same troubles with other random draws, and with each trouble a second earlier and later.
 std::vector<History> Neighbours(const History& history) {
@@ -195,7 +215,62 @@ INSTANTIATE_TEST_SUITE_P(
                   "n=4 join=1; pause at=15 len=49 hosts=2; cut at=61 len=22 how=1 hosts=1,2"),
         std::pair("AVoteEndsAfterTheVerdict",
                   "seed=70541 n=5 forget=64 join=0 ppm=1000; loss at=37 len=22 how=74 hosts=4; "
-                  "semi at=43 len=19 hosts=4,2; loss at=65 len=64 how=79 hosts=4")),
+                  "semi at=43 len=19 hosts=4,2; loss at=65 len=64 how=79 hosts=4"),
+        std::pair("AHostWithoutUdpMissesARemoval",
+                  "seed=820724 n=4 join=1; remove at=44 len=10 how=1 hosts=4; cut at=53 len=25 "
+                  "how=3 hosts=1"),
+        std::pair("TheOnlyMateHasNoUdp",
+                  "seed=830084 n=4 join=1; tcp at=16 len=9999 hosts=1; cut at=89 len=8 times=2 "
+                  "gap=17 hosts=1,2")),
+    [](const auto& parameter) { return parameter.param.first; });
+
+INSTANTIATE_TEST_SUITE_P(
+    Overlaps, Histories,
+    testing::Values(
+        std::pair("OneSicknessCountsOnce",
+                  "n=3 join=1; pause at=10 len=22 hosts=3; cut at=16 len=72 how=1 hosts=3"),
+        std::pair("AllOthersAreOffOrFrozen",
+                  "n=4 join=1; cut at=79 len=40 hosts=4; cut at=98 len=7 times=2 gap=21 hosts=1,2; "
+                  "pause at=107 len=21 times=2 gap=10 hosts=3; off at=142 len=22 hosts=2,1"),
+        std::pair("AFrozenHostWakesAfterALeaveIsHidden",
+                  "n=3 forget=76 join=1; cut at=14 len=102 hosts=1,2; leave at=62 len=9999 "
+                  "hosts=2; pause at=71 len=112 hosts=3"),
+        std::pair(
+            "AFrozenHostMissesALeave",
+            "n=4 forget=60 join=1; pause at=10 len=123 hosts=2; leave at=26 len=9999 hosts=4"),
+        std::pair("ARemovalMeansOneRun",
+                  "n=3 join=1; cut at=12 len=73 hosts=3; off at=17 len=9 how=1 hosts=2,1; remove "
+                  "at=43 len=28 hosts=2"),
+        std::pair(
+            "AllObserversOfADeadHostAreSuspects",
+            "seed=700061 n=6 join=1 rtt=127 zone=1,4,5; churn at=11 len=3 how=18; leave at=12 "
+            "len=9999 hosts=5; cut at=14 len=23 hosts=1,4,5; semi at=26 len=22 hosts=4,5"),
+        std::pair("TheOnlyLinkLeadsToALossyHost",
+                  "n=4 join=1; cut at=10 len=25 how=2 hosts=1,2; loss at=22 len=12 how=60 hosts=3"),
+        std::pair("BlockedUdpIsNoLoss",
+                  "seed=52829 n=3 forget=60 join=1; semi at=10 len=25 hosts=3,2; cut at=11 len=25 "
+                  "how=3 hosts=1"),
+        std::pair("ARestoredHostHoldsValuesOfItsLostRun",
+                  "seed=83097 n=3 forget=60 join=1; restore at=10 len=12 hosts=1; cut at=20 len=12 "
+                  "hosts=1,2"),
+        std::pair("ALossyHostIsBarredBeforeItKnows",
+                  "seed=169341098 n=6 forget=70; loss at=10 len=60 how=73 hosts=1"),
+        std::pair("TheOnlyMateIsAway",
+                  "n=4 join=1; away at=10 len=12 how=2 hosts=1; cut at=11 len=80 hosts=1,2"),
+        std::pair("TheOnlyMateIsOnProbation",
+                  "n=4 join=1; cut at=10 len=12 times=2 gap=10 how=1 hosts=1; cut at=27 len=12 "
+                  "times=2 gap=10 hosts=1,2"),
+        std::pair("OnlyDeafHostsAreHeard",
+                  "seed=14580 n=4 join=1; cut at=10 len=25 how=1 hosts=1,2; semi at=11 len=25 "
+                  "how=1 hosts=3,2"),
+        std::pair("TheOnlyMateIsLossy",
+                  "seed=61808 n=4 join=1; cut at=10 len=12 times=2 gap=10 hosts=1,2; loss at=27 "
+                  "len=40 how=75 hosts=1"),
+        std::pair("AGapHidesAFork",
+                  "seed=63621 n=3 forget=60 join=1; restore at=10 len=12 gap=10 how=1 hosts=3; off "
+                  "at=16 len=25 hosts=1"),
+        std::pair("OnlyOneMemberOfManyReachesAHost",
+                  "seed=903003 n=24 ppm=1000; semi at=67 len=20 hosts=19,17")),
     [](const auto& parameter) { return parameter.param.first; });
 
 TEST(HistoryText, EachHistoryIsReadAsItWasPrinted) {

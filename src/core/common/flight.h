@@ -20,11 +20,19 @@ enum class ProbeKind : uint8_t {
   kSuspicion,  // repeated while a suspicion is open; every fourth on all paths
   kLastLook,   // the last one before a verdict; on all paths at once
   kOwnPath,    // to a member that is not suspected: its answer proves that our own path works
+  kLink,       // one of a row that tests whether this host has a good link
   kUser,       // for a user's command
   kDoor,       // to the member whose name or address a joiner claims; on all paths at once
   kJoiner,     // to the address that the other side of a join advertises
   kConfirm,    // others claim a far higher epoch for the target; only its own answer is believed
   kHeal,       // to a failed member's address; without relays
+};
+
+enum class ProbePaths : uint8_t {
+  kDirect,       // the ping alone
+  kDirectFirst,  // then relays and a stream, if the ping is not answered in time
+  kAllAtOnce,
+  kOwnAtOnce,  // the ping and a stream, but no relays
 };
 
 // Probes that measure how many packets their target loses.
@@ -106,7 +114,7 @@ struct Flight {
     return std::count(repeats.begin(), repeats.begin() + repeat_count, of) > 0;
   }
   int missing_nacks() const { return first_relays - nacks(); }
-  // Whether the ping left so late that a failure proves nothing (../judging/README.md, "Evidence
+  // Whether the ping left so late that a failure proves nothing (../network/README.md, "Evidence
   // gate").
   bool IsLate() const { return sent - due > Duration::Millis(250); }
 };

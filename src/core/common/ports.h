@@ -31,7 +31,7 @@ struct Source {
   uint64_t epoch = 0;        // of the sender of a datagram
 };
 
-// Interfaces that lead from the parts up to the node. The node implements them.
+// Interfaces that lead up from the parts. The prober implements Probes, and the node the others.
 
 // Takes in claims about members.
 class Claims {
@@ -51,6 +51,14 @@ class Claims {
                        std::vector<RecordToSend>* untold = nullptr) = 0;
   // A tombstone expired, and the view has removed it.
   virtual void Expired(const MemberView& tombstone) = 0;
+};
+
+// Sends probes for a part that lies below the prober.
+class Probes {
+ public:
+  virtual ~Probes() = default;
+  virtual void Ask(const MemberView& target, ProbeKind kind, ProbePaths paths) = 0;
+  virtual bool IsProbing(const HostId& target, ProbeKind kind) = 0;
 };
 
 // The way on which a probe was answered.

@@ -85,7 +85,8 @@ struct Proofs {
   HostId welcomed_by;  // at that meeting; zero: the other member came to this one
   // Since when evidence can be expected: this member is up, and another one is alive.
   TimePoint due_since = TimePoint::Never();
-  TimePoint probed_at;  // by another member
+  TimePoint probed_at;    // by another member
+  TimePoint counts_from;  // after a stall of the host; earlier evidence may be as old as the stall
   Proof list;
 };
 

@@ -31,10 +31,4 @@ Turn::Turn(const Options& settings, Identity who, uint64_t seed, TimePoint start
   out.StartSequenceAt(Rng(~seed).Next());
 }
 
-bool Awareness::Add(int delta) {
-  const int before = score_;
-  score_ = std::clamp(score_ + delta, 0, kMax);
-  return score_ != before;
-}
-
 }  // namespace muster::core

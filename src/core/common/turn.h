@@ -13,35 +13,6 @@
 
 namespace muster::core {
 
-// Local health: how far this member must doubt itself, 0 (well) to 8. It follows Lifeguard's local
-// health multiplier (Dadgar, Phillips, Currey, DSN-W 2018, section IV.A, S = 8), with inputs of our
-// own. Late probes, silent relays, refutations and a late host raise it. Each answered probe lowers
-// it. It never changes the tolerance.
-class Awareness {
- public:
-  static constexpr int kMax = 8;
-
-  int score() const { return score_; }
-  // Each of these returns whether the score changed.
-  bool ProbeOk() { return Add(-1); }
-  // A probe failed and none of its relays answered either: +1.
-  bool ProbeFailedAlone() { return Add(+1); }
-  // Relays that sent neither ack nor nack; counts at most 2.
-  bool MissingNacks(int count) { return Add(count > 2 ? 2 : count); }
-  bool RefutedSelf() { return Add(+1); }
-  bool LoopLag() { return Add(+1); }
-  bool VoidProbe() { return Add(+1); }
-
-  // Ack timeouts grow with the full multiplier, timeout * (1 + score) (Lifeguard IV.A).
-  Duration ScaleTimeout(Duration timeout) const { return timeout * (1 + score_); }
-  // Probe periods grow less, period * (1 + score/8), so members are still probed at half the pace.
-  Duration ScalePeriod(Duration period) const { return period + period * score_ / kMax; }
-
- private:
-  bool Add(int delta);
-  int score_ = 0;
-};
-
 // What every part may use during a call into the node: time, settings, random numbers, the outbox.
 // It holds no protocol state of a part.
 struct Turn {
@@ -73,7 +44,6 @@ struct Turn {
   Proofs proofs;  // changed by Comparer alone
   Rng rng;
   Outbox out;
-  Awareness health;
   TokenBucket bulk;  // bytes for joins, pulls and whole tables
 
   TimePoint now;

@@ -69,6 +69,7 @@ bool CatchUp::IsInDebt() const {
 }
 
 void CatchUp::OnMatch(const HostId& peer) {
+  if (turn_.now < turn_.proofs.counts_from && is_whole()) return;
   if (peer != auditor_ && IsInDebt()) return;  // that peer lacks the same
   matched_at_ = evidence_at_ = turn_.now;
   unanswered_ = 0;

@@ -129,7 +129,7 @@ bool Events::Dispatch(const Source& source, std::string_view body) {
     case Ask::kKind:
       return ReadMessage<Ask>(now, body, [&](const Ask& m) { checks_.OnAsk(source, m); });
     case Pull::kKind:
-      return ReadMessage<Pull>(now, body, [&](const Pull& m) { supplier_.OnPull(source, m); });
+      return ReadMessage<Pull>(now, body, [&](const Pull& m) { OnPull(source, m); });
     case None::kKind:
       return ReadMessage<None>(now, body, [&](const None& m) { OnNone(source, m); });
     case BundleFragment::kKind:
@@ -160,6 +160,9 @@ void Events::OnFragment(const Source& source, const Fragment& fragment) {
     const uint64_t delivered = stats_.delivered;
     Take(event, source);
     if (fragment.flight == 0) stats_.recovered += stats_.delivered - delivered;
+  } else if (held && !only_values_ && held->sequence <= LatestOf(sender)) {
+    // It may have waited here until a later run passed it. Its value still counts.
+    Take(held, source);
   }
   if (fragment.flight == 0) {
     if (fragment.is_last) pulls_.OnEndOfRun(sender, source);
@@ -212,6 +215,17 @@ void Events::OnBundleHave(const Source& source, const Have& have) {
   mailer_.Send(source.from,
                Answer{have.flight, history_.HasPassedOn(have.sender, have.sequence, RangeOf(have)),
                       bundles_.Missing(have.sender, have.sequence)});
+}
+
+// If the history has dropped the first event of this run, the asker will never see the fork.
+void Events::OnPull(const Source& source, const Pull& pull) {
+  const bool is_ours = !only_values_ && !pull.is_value && pull.subject == turn_.identity.id;
+  const Fork fork = {pull.subject.hi, is_ours ? outgoing_.EpochThatBypasses(pull.after) : 0};
+  if (fork.epoch != 0 && marks_.LatestOf(SubjectOf(fork)) < pull.after &&
+      history_.Find(pull.subject, {fork.epoch, 1}) == nullptr) {
+    TakeBranch(fork, {SubjectOf(fork), false, pull.after, turn_.now});
+  }
+  supplier_.OnPull(source, pull);
 }
 
 void Events::OnPoll(const Source& source, const Mark& sent) {

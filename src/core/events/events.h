@@ -65,6 +65,7 @@ class Events : public Guest, public Port {
   void OnHave(const Source& source, const Have& have);
   void OnBundle(const Source& source, const Fragment& fragment);
   void OnBundleHave(const Source& source, const Have& have);
+  void OnPull(const Source& source, const Pull& pull);
   void OnPoll(const Source& source, const Mark& sent);
   // The members that a Fragment or a Have means.
   Range RangeOf(const auto& message) const {

@@ -37,6 +37,7 @@ void Outgoing::Stamp(UserEvent* event) {
   }
   if (last_.epoch == event->sequence.epoch) event->sequence = last_.Next();
   if (!has_sent()) first_stamped_ = event->sequence;
+  if (event->sequence == first_stamped_) before_first_ = last_;
   if (turn_.now - last_sent_at_ < kMemory) event->previous = last_;
   last_ = last_stamped_ = event->sequence;
   last_sent_at_ = turn_.now;

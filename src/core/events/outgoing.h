@@ -32,6 +32,10 @@ class Outgoing {
   void SetLast(const Sequence& sequence, TimePoint sent_at);
   const Sequence& last() const { return last_; }
   bool has_sent() const { return first_stamped_.is_set(); }  // in this run
+  // The epoch in which this run has bypassed that event of a lost run. 0: it has not.
+  uint64_t EpochThatBypasses(const Sequence& event) const {
+    return before_first_ < event && event.epoch < first_stamped_.epoch ? first_stamped_.epoch : 0;
+  }
   // The version of a value that replaces `old`, which may be null. `is_early`: as in Draft.
   uint64_t VersionAfter(const UserEvent* old, bool is_early = false) const;
   // How long until an event of this size can be accepted. Zero: now. It depends on this member's
@@ -57,6 +61,7 @@ class Outgoing {
   const History& history_;
   const UniqueNumbers numbers_;
   std::deque<UserEventRef> line_;
+  Sequence before_first_;
   Sequence first_stamped_;
   Sequence last_stamped_;
   Sequence last_;

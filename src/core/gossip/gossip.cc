@@ -213,7 +213,7 @@ void Gossip::Correct(const Source& source, uint64_t its_epoch, size_t request_by
   // A barred member cannot refute. It learns of the bar from acks to its own pings. Otherwise two
   // barred members would answer each other for ever.
   const bool is_held_down = member->is_tombstone() && its_epoch <= member->incarnation.epoch() &&
-                            !member->incarnation.is_barred();
+                            (member->has_left() || !member->incarnation.is_barred());
   if (!is_wrong_about_us && !is_held_down) return;
   turn_.out.Draft(wire::PacketType::kGossip);
   std::string& pieces = turn_.out.pieces();

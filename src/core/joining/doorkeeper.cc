@@ -200,7 +200,7 @@ void Doorkeeper::Admit(StreamId stream, const wire::Update& joiner, uint64_t rec
   claims_.Hear(
       joiner,
       {.sender = joiner.id, .from = joiner.attributes->address, .known = true, .answered = true});
-  hearing_.OnWelcome();
+  network_.OnWelcome();
   wire::StreamMessage& answer = turn_.out.DraftFrame(wire::StreamType::kJoinAnswer);
   std::string& pieces = turn_.out.pieces();
   answer.verdict = wire::JoinVerdict::kAccepted;

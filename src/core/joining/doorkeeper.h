@@ -14,7 +14,7 @@
 #include "src/core/common/streams.h"
 #include "src/core/common/turn.h"
 #include "src/core/members/view.h"
-#include "src/core/probing/hearing.h"
+#include "src/core/network/own_network.h"
 #include "src/core/probing/prober.h"
 #include "src/wire/message.h"
 
@@ -62,12 +62,12 @@ class Door {
 // refused. So is a joiner that cannot be reached where it says.
 class Doorkeeper : public Part {
  public:
-  Doorkeeper(Turn* turn, const View& view, Streams* streams, Hearing* hearing, Prober* prober,
+  Doorkeeper(Turn* turn, const View& view, Streams* streams, OwnNetwork* network, Prober* prober,
              Claims* claims)
       : Part(turn),
         view_(view),
         streams_(*streams),
-        hearing_(*hearing),
+        network_(*network),
         prober_(*prober),
         claims_(*claims) {}
 
@@ -103,7 +103,7 @@ class Doorkeeper : public Part {
 
   const View& view_;
   Streams& streams_;
-  Hearing& hearing_;
+  OwnNetwork& network_;
   Prober& prober_;
   Claims& claims_;
   Door door_;

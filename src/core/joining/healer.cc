@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <bit>
 #include <cstddef>
-#include <utility>
 #include <vector>
 
 #include "src/base/check.h"
@@ -58,32 +57,13 @@ void Healer::Run() {
       is_choosy ? std::max(kPromisingMin, failed >> turn_.rng.Below(std::bit_width(failed))) : all;
   const uint64_t rank = turn_.rng.Below(among);
   if (rank >= failed) return joining_.Try(lost[rank - failed], 0);
-  const MemberView& member = FailedOfRank(rank);
+  const MemberView& member = book_.FailedOfRank(rank);
   if (member.attributes().name.empty()) return;
   const bool lacks_udp =
       ((member.attributes().notes | turn_.identity.attributes.notes) & wire::kNoUdp) != 0;
   const bool uses_tcp = ++pings_ % kTcpEvery == 0 || lacks_udp;
   prober_.Probe(member, {.kind = ProbeKind::kHeal,
                          .paths = uses_tcp ? Prober::Paths::kOwnAtOnce : Prober::Paths::kDirect});
-}
-
-// A member behind a split has failed lately, and has run for longer than a short-lived host. Either
-// order is used half of the time.
-const MemberView& Healer::FailedOfRank(size_t rank) {
-  const bool is_by_run_time = turn_.rng.Chance(1, 2);
-  std::vector<std::pair<int64_t, uint32_t>> order;
-  const MemberTable& table = view_.table();
-  for (uint32_t i = 1; i < table.size(); ++i) {
-    const MemberView& member = table[i];
-    if (member.state != wire::State::kFailed) continue;
-    // The start of a recalled member is unknown, so it comes last.
-    const uint64_t boot = member.is_recalled() ? UINT64_MAX / 4 : member.attributes().boot;
-    const uint64_t start = is_by_run_time ? std::min(boot, UINT64_MAX / 4) : 0;
-    order.emplace_back(static_cast<int64_t>(start) - member.since().micros(), i);
-  }
-  const auto chosen = order.begin() + static_cast<ptrdiff_t>(rank);
-  std::nth_element(order.begin(), chosen, order.end());
-  return table[chosen->second];
 }
 
 }  // namespace muster::core

@@ -2,6 +2,7 @@
 
 #include "src/base/time.h"
 #include "src/core/common/turn.h"
+#include "src/core/joining/address_book.h"
 #include "src/core/joining/joining.h"
 #include "src/core/members/view.h"
 #include "src/core/probing/prober.h"
@@ -12,8 +13,8 @@ namespace muster::core {
 // or an address that no member has.
 class Healer : public Part {
  public:
-  Healer(Turn* turn, const View& view, Joining* joining, Prober* prober)
-      : Part(turn), view_(view), joining_(*joining), prober_(*prober) {}
+  Healer(Turn* turn, const View& view, const AddressBook& book, Joining* joining, Prober* prober)
+      : Part(turn), view_(view), book_(book), joining_(*joining), prober_(*prober) {}
 
   // Some member may be lost now. Checks after `wait`.
   void Consider(Duration wait);
@@ -24,9 +25,9 @@ class Healer : public Part {
 
  private:
   bool IsNeeded() const;
-  const MemberView& FailedOfRank(size_t rank);
 
   const View& view_;
+  const AddressBook& book_;
   Joining& joining_;
   Prober& prober_;
   uint64_t pings_ = 0;

@@ -20,21 +20,12 @@ constexpr Duration kKnockAfter = Duration::Millis(50);
 // After a move, so many members are dialled so often, until one has taken the new address.
 constexpr size_t kRejoinThrough = 3;
 constexpr Duration kRejoinEvery = Duration::Seconds(1);
-// Addresses of forgotten members that are still dialled: the first ones, the last ones, and those
-// that ran longest. So short-lived hosts do not push out the other side of a split.
-constexpr size_t kForgottenMax = 16;
-constexpr ptrdiff_t kForgottenAtEachEnd = 4;
 
 }  // namespace
 
 void Joining::SetSeeds(std::vector<Address> configured, std::vector<Address> remembered) {
-  for (const auto& [address, id] : former_) remembered.push_back(address);
+  for (const Address& address : book_.Remembered()) remembered.push_back(address);
   joiner_.SetSeeds(turn_.now, std::move(configured), std::move(remembered));
-}
-
-HostId Joining::RememberedAt(const Address& address) const {
-  const auto found = former_.find(address);
-  return found == former_.end() ? HostId() : found->second;
 }
 
 void Joining::SetHints(std::vector<Address> addresses) {
@@ -73,7 +64,7 @@ absl::StatusOr<uint64_t> Joining::Join(absl::Span<const Address> addresses) {
 void Joining::Try(const Address& address, uint64_t request) {
   const bool is_wanted = request != 0 || absl::c_linear_search(joiner_.configured(), address) ||
                          absl::c_linear_search(hints_.addresses(), address);
-  const HostId target = is_wanted ? HostId() : RememberedAt(address);
+  const HostId target = is_wanted ? HostId() : book_.IdAt(address);
   const bool must_hurry = request == 0 && !joiner_.joined() && joiner_.is_hurried();
   Start({.address = address, .request = request, .target = target},
         must_hurry ? Hints::kAttemptBudget : turn_.options.stream_budget);
@@ -90,8 +81,8 @@ void Joining::Rejoin() {
   std::vector<const MemberView*> members;
   for (const MemberView& member : view_.table().all()) {
     // A member that has left by itself may only reboot, and then knows only our old address.
-    const bool may_return = !member.has_left() || member.reason == wire::Reason::kLeft;
-    const bool may_answer = view_.others_up() > 0 ? member.is_up() : may_return;
+    const bool may_answer =
+        view_.others_up() > 0 ? member.is_up() : wire::MayReturn(member.state, member.reason);
     if (may_answer && !member.is_nameless() && member.id() != turn_.identity.id) {
       members.push_back(&member);
     }
@@ -138,24 +129,6 @@ void Joining::OnPingById(const HostId& id, const Address& address) {
   strangers_.Forget(id);
   Start({.address = address, .request = turn_.next_request++, .target = id},
         turn_.options.stream_budget);
-}
-
-void Joining::OnForgotten(const MemberView& tombstone) {
-  if (tombstone.state != wire::State::kFailed || tombstone.is_nameless()) return;
-  const Address& address = tombstone.attributes().address;
-  former_[address] = tombstone.id();
-  if (FindBy(forgotten_, &Forgotten::address, address) != nullptr) return;
-  // The two clocks differ by the same for all members. The start of a recalled one is unknown.
-  const auto boot = static_cast<int64_t>(std::min(tombstone.attributes().boot, UINT64_MAX / 4));
-  forgotten_.push_back(
-      {address, tombstone.is_recalled() ? INT64_MIN : tombstone.since().micros() - boot});
-  if (forgotten_.size() <= kForgottenMax) return;
-  const auto shortest =
-      std::ranges::min_element(forgotten_.begin() + kForgottenAtEachEnd,
-                               forgotten_.end() - kForgottenAtEachEnd, {}, &Forgotten::ran);
-  if (!absl::c_linear_search(joiner_.remembered(), shortest->address))
-    former_.erase(shortest->address);
-  forgotten_.erase(shortest);
 }
 
 void Joining::Start(Joiner::Attempt attempt, Duration budget) {
@@ -270,7 +243,7 @@ JoinState Joining::state() const {
 std::vector<Address> Joining::LostAddresses() const {
   std::vector<Address> lost = joiner_.configured();
   lost.insert(lost.end(), hints_.addresses().begin(), hints_.addresses().end());
-  for (const Forgotten& member : forgotten_) lost.push_back(member.address);
+  for (const Address& address : book_.Forgotten()) lost.push_back(address);
   if (turn_.now < remembers_until_) {
     lost.insert(lost.end(), joiner_.remembered().begin(), joiner_.remembered().end());
   }

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,6 +14,7 @@
 #include "src/core/common/stats.h"
 #include "src/core/common/streams.h"
 #include "src/core/common/turn.h"
+#include "src/core/joining/address_book.h"
 #include "src/core/joining/joiner.h"
 #include "src/core/joining/strangers.h"
 #include "src/core/members/view.h"
@@ -25,17 +25,15 @@ namespace muster::core {
 // Joins a cluster: dials seeds, hints, and addresses that a user names, until one admits us.
 class Joining : public Part {
  public:
-  Joining(Turn* turn, const View& view, Streams* streams)
+  Joining(Turn* turn, const View& view, const AddressBook& book, Streams* streams)
       : Part(turn),
         view_(view),
+        book_(book),
         streams_(*streams),
         joiner_(turn->identity.attributes.address, turn->options.join_retry_max),
         remembers_until_(turn->now + turn->options.recall_patience()) {}
 
-  // A member of the last run. From the next SetSeeds on, it is dialled by its id.
-  void Remember(const HostId& id, const Address& address) { former_.emplace(address, id); }
-  // Zero: no such member had this address.
-  HostId RememberedAt(const Address& address) const;
+  // The members of the last run are added to `remembered`, and dialled by their ids.
   void SetSeeds(std::vector<Address> configured, std::vector<Address> remembered);
   void SetHints(std::vector<Address> addresses);
   absl::StatusOr<uint64_t> Join(absl::Span<const Address> addresses);
@@ -46,8 +44,6 @@ class Joining : public Part {
   void OnStranger(const Address& address);
   // An unknown member pings us by our id. If it goes on, we join through it, whoever else we know.
   void OnPingById(const HostId& id, const Address& address);
-  // A tombstone has ended. If its member had failed, it may only be behind a long split.
-  void OnForgotten(const MemberView& tombstone);
   // Joins again through this member, so that it tests our address.
   void KnockSoon(const HostId& member);
   void CancelKnock() { knock_at_ = TimePoint::Never(); }
@@ -69,7 +65,7 @@ class Joining : public Part {
   bool has_joined() const { return joiner_.joined(); }
   const Error& last_error() const { return joiner_.last_error(); }
   bool HasAddresses() const {
-    return joiner_.has_seeds() || !hints_.addresses().empty() || !forgotten_.empty();
+    return joiner_.has_seeds() || !hints_.addresses().empty() || book_.has_forgotten();
   }
   bool is_dialling() const { return !joiner_.attempts().empty(); }
   // Known addresses that no member has and that are not being tried.
@@ -82,10 +78,6 @@ class Joining : public Part {
   void Check() const;
 
  private:
-  struct Forgotten {
-    Address address;
-    int64_t ran = 0;  // higher if it ran longer
-  };
   void Start(Joiner::Attempt attempt, Duration budget);
   void Rejoin();
   void Knock();
@@ -93,11 +85,10 @@ class Joining : public Part {
                   bool is_final = false);
 
   const View& view_;
+  const AddressBook& book_;
   Streams& streams_;
   Joiner joiner_;
   Hints hints_;
-  std::map<Address, HostId> former_;
-  std::vector<Forgotten> forgotten_;  // their ids are in former_
   Strangers strangers_;
   const TimePoint remembers_until_;  // later, the healer pings former members as failed ones
   TimePoint rejoin_at_ = TimePoint::Never();

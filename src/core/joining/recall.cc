@@ -13,54 +13,27 @@ namespace muster::core {
 namespace {
 
 constexpr Duration kRecallLookEvery = Duration::Seconds(1);
-// Members that are dialled: those that were up, and at least so many of the others.
-constexpr size_t kDialledUpMax = 256;
-constexpr size_t kDialledGoneMin = 8;
 
 bool WasLive(const wire::Update& member) { return member.state < wire::State::kFailed; }
-bool IsAwaited(const wire::Update& member) { return member.state <= wire::State::kFailed; }
-
-// A host that has left by itself may run again. One that was thrown out or replaced is not wanted.
-std::vector<const wire::Update*> ChooseDialled(const std::vector<wire::Update>& former) {
-  std::vector<const wire::Update*> dialled;
-  std::vector<const wire::Update*> gone;
-  for (const wire::Update& member : former) {
-    if (WasLive(member)) {
-      if (dialled.size() < kDialledUpMax) dialled.push_back(&member);
-    } else if (IsAwaited(member) || member.reason == wire::Reason::kLeft) {
-      gone.push_back(&member);
-    }
-  }
-  std::stable_sort(gone.begin(), gone.end(),
-                   [](const auto* a, const auto* b) { return a->age_s < b->age_s; });
-  const size_t max = std::max(Joiner::kParallelMax, dialled.size() + kDialledGoneMin);
-  dialled.insert(dialled.end(), gone.begin(), gone.end());
-  dialled.resize(std::min(dialled.size(), max));
-  return dialled;
-}
 
 }  // namespace
 
-Recall::Recall(Turn* turn, const View& view, Hearing* hearing, Joining* joining, Claims* claims,
+Recall::Recall(Turn* turn, const View& view, OwnNetwork* network, AddressBook* book, Claims* claims,
                const std::vector<wire::Update>& former)
     : Part(turn),
       view_(view),
-      hearing_(*hearing),
-      joining_(*joining),
+      network_(*network),
+      book_(*book),
       claims_(*claims),
       started_(turn->now) {
   for (wire::Update member : former) {
     MUSTER_CHECK(member.attributes.has_value());
-    if (Knows(member.id)) continue;
+    if (member.state > wire::State::kFailed || Knows(member.id)) continue;
     if (WasLive(member)) member.reason = wire::Unconfirmed(wire::Reason::kHostUnreachable);
     Count(member, +1);
     former_[member.id] = member;
   }
-  for (const wire::Update* member : ChooseDialled(former)) {
-    joining_.Remember(member->id, member->attributes->address);
-  }
   if (!former_.empty()) look_at_ = started_ + kRecallLookEvery;
-  if (missed_ > 0) hearing_.NoteProbe();
 }
 
 // ---- Questions ----
@@ -77,6 +50,8 @@ std::vector<wire::Update> Recall::Memory(size_t max) const {
     if (table[i].is_nameless()) continue;
     memory.push_back(view_.Told(table[i], false));
     memory.back().attributes = table[i].attributes();
+    if (table[i].is_stated_from_memory())
+      memory.back().incarnation = Incarnation::Of(table[i].incarnation.epoch() + 1, 0);
   }
   for (const auto& [id, member] : former_) {
     if (memory.size() == max) break;
@@ -85,14 +60,13 @@ std::vector<wire::Update> Recall::Memory(size_t max) const {
     memory.back().age_s = AgeOf(member);
     if (WasLive(member)) memory.back().reason = wire::Reason::kNone;
   }
+  book_.AppendLeaves(max, &memory);
   return memory;
 }
 
 std::vector<const wire::Update*> Recall::Awaited() const {
   std::vector<const wire::Update*> awaited;
-  for (const auto& [id, member] : former_) {
-    if (IsAwaited(member)) awaited.push_back(&member);
-  }
+  for (const auto& [id, member] : former_) awaited.push_back(&member);
   return awaited;
 }
 
@@ -100,34 +74,15 @@ bool Recall::IsMissed(const wire::Update& member) {
   return member.state != wire::State::kAway && wire::MayStillRun(member.reason);
 }
 
-uint64_t Recall::EpochOf(const HostId& id) const {
-  const auto found = former_.find(id);
-  return found == former_.end() ? 0 : std::max<uint64_t>(found->second.incarnation.epoch(), 1);
+const wire::Update* Recall::Find(const HostId& id) const {
+  if (const auto found = former_.find(id); found != former_.end()) return &found->second;
+  const wire::Update* leave = book_.LeaveOf(id);
+  return leave != nullptr && leave->state != wire::State::kPruned ? leave : nullptr;
 }
 
-std::optional<wire::Update> Recall::Overrule(const wire::Update& claim) const {
-  const bool is_verdict = claim.state == wire::State::kFailed;
-  if (claim.state > wire::State::kFailed || (!is_verdict && former_.empty())) return std::nullopt;
-  wire::Update known;
-  if (const MemberView* member = view_.Find(claim.id)) {
-    if (claim.incarnation <= member->incarnation) return std::nullopt;  // it loses anyway
-    known = member->ToUpdate(false);
-  } else if (const auto found = former_.find(claim.id); found != former_.end()) {
-    known = found->second;
-  }
-  if (known.state < wire::State::kLeft) return std::nullopt;
-  // Only the member itself can have gone above its leave with another state.
-  if (!is_verdict && claim.incarnation > known.incarnation) return std::nullopt;
-  // An operator also means a run that we never saw, if it had failed before the command.
-  const TimePoint* removed_at = removed_at_.Find(claim.id);
-  const bool was_meant =
-      removed_at != nullptr && turn_.now - Duration::Seconds(claim.age_s) <= *removed_at;
-  if (claim.incarnation.epoch() > known.incarnation.epoch() && !was_meant) return std::nullopt;
-  wire::Update left = claim;
-  left.state = known.state;
-  left.reason = known.reason;
-  left.elapsed_ms = left.away_ms = 0;
-  return left;
+uint64_t Recall::EpochOf(const HostId& id) const {
+  const wire::Update* member = Find(id);
+  return member == nullptr ? 0 : std::max<uint64_t>(member->incarnation.epoch(), 1);
 }
 
 // ---- News ----
@@ -135,16 +90,12 @@ std::optional<wire::Update> Recall::Overrule(const wire::Update& claim) const {
 void Recall::Count(const wire::Update& member, int sign) {
   if (WasLive(member)) not_back_ += static_cast<size_t>(sign);
   if (IsMissed(member)) missed_ += static_cast<size_t>(sign);
-  hearing_.SetAwaiting(missed_ > 0);
+  network_.SetAwaiting(missed_ > 0);
 }
 
 // The cluster ran on without us, so its list is newer than ours. But it may have missed a leave.
 void Recall::ForgetAwaited() {
-  std::erase_if(former_, [this](const auto& entry) {
-    if (IsAwaited(entry.second)) Count(entry.second, -1);
-    return IsAwaited(entry.second);
-  });
-  is_cluster_newer_ = true;
+  for (const auto& [id, member] : std::exchange(former_, {})) Count(member, -1);
 }
 
 void Recall::OnChange(const Change& change) {
@@ -156,13 +107,13 @@ void Recall::OnChange(const Change& change) {
   }
   const auto patience = static_cast<uint64_t>(turn_.options.recall_patience().micros());
   const bool is_elder = member.attributes().boot + patience < turn_.identity.attributes.boot;
-  if (member.is_up() && !member.is_recalled() && is_elder && !is_cluster_newer_) ForgetAwaited();
+  if (member.is_up() && !member.is_recalled() && is_elder) ForgetAwaited();
 }
 
 // A member that we remember has forgotten us. Agents of the first level remember nobody.
 void Recall::OnWelcome(const wire::StreamMessage& answer) {
-  if (answer.epoch_known != 0 || !former_.contains(answer.sender)) return;
-  const wire::Attributes& then = *former_[answer.sender].attributes;
+  if (answer.epoch_known != 0 || Find(answer.sender) == nullptr) return;
+  const wire::Attributes& then = *Find(answer.sender)->attributes;
   for (const wire::Update& now : answer.updates) {
     if (now.id != answer.sender || !now.attributes) continue;
     if (std::min(wire::LevelOf(then), wire::LevelOf(*now.attributes)) > wire::Level::kFirst) {
@@ -172,11 +123,11 @@ void Recall::OnWelcome(const wire::StreamMessage& answer) {
 }
 
 void Recall::OnRefusal(const Address& address) {
-  const HostId id = joining_.RememberedAt(address);
+  const HostId id = book_.IdAt(address);
   const MemberView* member = view_.Find(id);
   // The old address of a member says nothing of its agent.
   if (id.is_zero() || (member != nullptr && member->attributes().address != address)) return;
-  hearing_.NoteRefusal(id, address);
+  network_.OnRefusal(id, address);
   const auto found = former_.find(id);
   if (found == former_.end() || !wire::MayStillRun(found->second.reason)) return;
   Count(found->second, -1);
@@ -202,7 +153,7 @@ void Recall::State(const wire::Update& member, wire::State state, wire::Reason r
   } else {
     MemberView forgotten = view_.Entry(claim);
     forgotten.state = state;
-    joining_.OnForgotten(forgotten);
+    book_.OnExpired(forgotten);
   }
   // The table did not take it.
   if (const auto rest = former_.extract(claim.id)) Count(rest.mapped(), -1);
@@ -210,10 +161,7 @@ void Recall::State(const wire::Update& member, wire::State state, wire::Reason r
 
 void Recall::GiveUp(const HostId& id) {
   const auto found = former_.find(id);
-  if (found != former_.end() && IsAwaited(found->second)) {
-    State(found->second, wire::State::kFailed, found->second.reason);
-  }
-  if (view_.Has(id)) removed_at_[id] = turn_.now;
+  if (found != former_.end()) State(found->second, wire::State::kFailed, found->second.reason);
 }
 
 void Recall::StateReplaced() {
@@ -242,7 +190,7 @@ bool Recall::IsSpeaker() const {
 void Recall::Run() {
   if (turn_.now < next()) return;
   look_at_ = TimePoint::Never();
-  if (Awaited().empty()) return;
+  if (former_.empty()) return;
   StateReplaced();
   const TimePoint end = started_ + turn_.options.recall_patience() +
                         (IsSpeaker() ? Duration() : turn_.options.tolerance);
@@ -262,7 +210,7 @@ void Recall::Check() const {
     not_back += WasLive(member) ? 1 : 0;
     missed += IsMissed(member) ? 1 : 0;
   }
-  MUSTER_CHECK(not_back == not_back_ && missed == missed_ && view_.HasAll(removed_at_));
+  MUSTER_CHECK(not_back == not_back_ && missed == missed_);
 }
 
 }  // namespace muster::core

@@ -3,18 +3,16 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <vector>
 
 #include "src/base/address.h"
 #include "src/base/ids.h"
-#include "src/base/lookup_map.h"
 #include "src/base/time.h"
 #include "src/core/common/ports.h"
 #include "src/core/common/turn.h"
-#include "src/core/joining/joining.h"
+#include "src/core/joining/address_book.h"
 #include "src/core/members/view.h"
-#include "src/core/probing/hearing.h"
+#include "src/core/network/own_network.h"
 #include "src/wire/message.h"
 
 namespace muster::core {
@@ -24,7 +22,7 @@ namespace muster::core {
 class Recall : public Part {
  public:
   // `former`: what Memory() returned in the last run.
-  Recall(Turn* turn, const View& view, Hearing* hearing, Joining* joining, Claims* claims,
+  Recall(Turn* turn, const View& view, OwnNetwork* network, AddressBook* book, Claims* claims,
          const std::vector<wire::Update>& former);
 
   // What the next run should know, of at most `max` members.
@@ -38,11 +36,7 @@ class Recall : public Part {
   // 0: the member is not remembered.
   uint64_t EpochOf(const HostId& id) const;
   // Whether it is a member, in this run or in the last one.
-  bool Knows(const HostId& id) const { return view_.Find(id) != nullptr || former_.contains(id); }
-
-  // For an outdated claim on a run that has left, as the table or the last run knows: the `left`
-  // that outranks it. So a list that is older than ours cannot bring the failure back.
-  std::optional<wire::Update> Overrule(const wire::Update& claim) const;
+  bool Knows(const HostId& id) const { return view_.Has(id) || Find(id) != nullptr; }
 
   void OnChange(const Change& change);
   // A peer has admitted us. Call it before the claims of the answer are merged.
@@ -51,13 +45,14 @@ class Recall : public Part {
   void OnRefusal(const Address& address);
   // Ends the wait for one member, if it is awaited.
   void GiveUp(const HostId& id);
-  void Forget(const HostId& id) { removed_at_.Erase(id); }
 
   TimePoint next() const { return turn_.is_leaving() ? TimePoint::Never() : look_at_; }
   void Run();
   void Check() const;
 
  private:
+  // Null if the last run did not know it, or if its leave is hidden.
+  const wire::Update* Find(const HostId& id) const;
   void Count(const wire::Update& member, int sign);
   void ForgetAwaited();
   uint32_t AgeOf(const wire::Update& member) const;
@@ -66,13 +61,11 @@ class Recall : public Part {
   bool IsSpeaker() const;
 
   const View& view_;
-  Hearing& hearing_;
-  Joining& joining_;
+  OwnNetwork& network_;
+  AddressBook& book_;
   Claims& claims_;
   const TimePoint started_;
-  std::map<HostId, wire::Update> former_;    // `reason` is the one to state
-  LookupMap<HostId, TimePoint> removed_at_;  // by an operator at this agent
-  bool is_cluster_newer_ = false;
+  std::map<HostId, wire::Update> former_;  // `reason` is the one to state
   size_t not_back_ = 0;
   size_t missed_ = 0;
   TimePoint look_at_ = TimePoint::Never();

@@ -24,10 +24,6 @@ constexpr size_t kManySuspectsShare = 100;
 // Up to this many members, a single suspect observes a large share of the others.
 constexpr size_t kSmallCluster = 32;
 constexpr Duration kProbeAllWithin = Duration::Millis(100);
-// Then so many other members are probed in each period. A larger cluster has enough survivors to
-// share this work, and each suspect costs its accuser four pings a second.
-constexpr size_t kSweptAtOnce = 32;
-constexpr size_t kSweptMax = 128;
 // If evidence is missing, the next last look comes after this time.
 constexpr Duration kLookAgain = Duration::Millis(250);
 // Unanswered probes on all paths that a lonely observer needs for a verdict.
@@ -55,18 +51,17 @@ constexpr size_t kOthersAtMost = 16;
 
 }  // namespace
 
-Judge::Judge(Turn* turn, View* view, const Hearing& hearing, Rounds* rounds, Prober* prober,
+Judge::Judge(Turn* turn, View* view, const OwnNetwork& network, Rounds* rounds, Prober* prober,
              SickList* sick, const PeerCells& peers, Claims* claims)
     : Part(turn),
       view_(*view),
-      hearing_(hearing),
+      hearing_(network.hearing()),
       rounds_(*rounds),
       prober_(*prober),
       sick_(*sick),
       peers_(peers),
       claims_(*claims),
-      suspicions_(turn->options.period, RepeatEvery(turn->options)),
-      backoff_(turn->options.period),
+      suspicions_(network, RepeatEvery(turn->options)),
       last_mass_probe_(turn->now - turn->options.period) {}
 
 // ---- Questions ----
@@ -146,10 +141,10 @@ void Judge::OnSilence(const Flight& flight) {
 void Judge::Accuse(const Flight& flight) {
   const MemberView* member = view_.Find(flight.target);
   if (!turn_.MayAccuse() || member == nullptr || !member->is_up()) return;
-  if (!backoff_.MayAccuse(turn_.now, flight.target)) return;
   const Suspicion* open = suspicions_.Find(flight.target);
   // If the accusation that we witnessed was never announced, we accuse the member ourselves.
   if (open != nullptr && (open->accuser || member->state == wire::State::kSuspect)) {
+    if (!open->accuser && !open->witness) WalkRings();
     return Witness(flight);
   }
   const TimePoint began = SilenceBegan(flight);
@@ -163,6 +158,7 @@ void Judge::Accuse(const Flight& flight) {
   Poll(flight.target);
   if (suspicion.ballot.HasDoubt(suspicion.electors)) Announce(flight.target);
   if (Suspicion* opened = suspicions_.Find(flight.target)) ProbeAgain(*opened);
+  WalkRings();
 }
 
 void Judge::Witness(const Flight& flight) {
@@ -224,20 +220,15 @@ void Judge::ProbeAllSoon() {
       rounds_.ProbeWithin(target.id, kProbeAllWithin);
     }
   }
-  ProbeUnobserved();
 }
 
-// If most of our targets are silent, so are all observers of many other members.
-void Judge::ProbeUnobserved() {
-  const auto is_suspected = [this](const Rings::Target& target) {
-    return suspicions_.Find(target.id) != nullptr;
-  };
-  const auto suspected =
-      static_cast<size_t>(std::ranges::count_if(rounds_.targets(), is_suspected));
-  if (view_.others_up() > kSweptMax || suspected * 3 < rounds_.targets().size() * 2) return;
-  for (const MemberView* member : view_.Draw(kSweptAtOnce, HostId())) {
-    if (rounds_.Observes(member->id()) || suspicions_.Find(member->id()) != nullptr) continue;
-    prober_.Probe(*member, {.kind = ProbeKind::kExtra});
+// A suspect observes nobody. So in each ring, we probe the first member that is not suspected.
+void Judge::WalkRings() {
+  if (Without(Mechanism::kWalk)) return;
+  const auto is_suspected = [this](const HostId& id) { return suspicions_.Find(id) != nullptr; };
+  for (const HostId& id : rounds_.SuccessorsWithout(is_suspected)) {
+    if (rounds_.Observes(id) || prober_.IsProbing(id, ProbeKind::kExtra)) continue;
+    prober_.Probe(*view_.Find(id), {.kind = ProbeKind::kExtra});
   }
 }
 
@@ -276,17 +267,13 @@ void Judge::ProbeAgain(Suspicion& suspicion) {
 
 // Pings other members. Their answers prove that our own path works.
 void Judge::PingOthers() {
-  std::vector<const MemberView*> members = view_.Draw(3, HostId());
-  const MemberView* sure = hearing_.SureHelper(HostId());
-  if (sure != nullptr && std::ranges::count(members, sure) == 0) members.back() = sure;
-  for (const MemberView* member : members) {
+  for (const MemberView* member : view_.Draw(3, HostId())) {
     if (member->state != wire::State::kAlive) continue;
     prober_.Probe(*member, {.kind = ProbeKind::kOwnPath, .paths = Prober::Paths::kDirect});
   }
 }
 
 void Judge::OnAnswer(const HostId& id) {
-  backoff_.Answered(turn_.now, id);
   Suspicion* suspicion = suspicions_.Find(id);
   if (suspicion == nullptr) return;
   const MemberView* member = view_.Find(id);
@@ -346,7 +333,7 @@ void Judge::StartLastLook(const HostId& subject) {
 bool Judge::IsProven(const Suspicion& suspicion, const Flight& look, wire::Reason* reason) const {
   if (look.IsLate() || !turn_.is_drained || !turn_.MayAccuse()) return false;
   if (view_.Find(look.target)->incarnation > look.incarnation) return false;
-  if (suspicion.GateMet(turn_.now, turn_.options.period)) return true;
+  if (suspicions_.IsGateMet(suspicion)) return true;
   if (Without(Mechanism::kEvidenceGate)) return true;
   if (!hearing_.IsLonely() || suspicion.punctual_unanswered < kLonelyProbes) return false;
   *reason = wire::Unconfirmed(*reason);
@@ -375,8 +362,7 @@ void Judge::EndLastLook(const Flight& look) {
   if (is_proven && view_.Find(look.target)->state == wire::State::kAlive &&
       HasEnoughVotes(*suspicion) && !suspicion->ballot.HasDoubt(suspicion->electors)) {
     // Other observers reach the member and we do not. The cluster need not know.
-    Close(look.target, Evidence::End::kDropped);
-    return backoff_.Refuted(turn_.now, look.target);
+    return Close(look.target, Evidence::End::kDropped);
   }
   // A vote against blocks the verdict for one tolerance.
   const Duration vote_counts = suspicion->reached_at + ToleranceOf(look.target) - turn_.now;
@@ -392,10 +378,6 @@ void Judge::Pronounce(const HostId& subject, wire::Reason reason) {
   MUSTER_CHECK(member != nullptr);
   wire::Update verdict = view_.ClaimOn(*member, wire::State::kFailed, reason);
   verdict.detail = suspicions_.Find(subject)->Detail();
-  // The member may have left in all that time. Our tombstone must not outlive that one.
-  if (hearing_.HasBeenLonelyFor(Hearing::kLonelyAfter)) {
-    verdict.age_s = static_cast<uint32_t>((turn_.now - hearing_.last_heard()).seconds());
-  }
   claims_.State(verdict);
 }
 
@@ -403,12 +385,8 @@ void Judge::OnChange(const Change& change, const wire::Update& claim) {
   const MemberView& member = view_.table()[change.index];
   const HostId& id = member.id();
   if (change.index == 0) return;
-  if (Suspicion* suspicion = suspicions_.Find(id)) {
-    if (member.state == wire::State::kAlive && suspicion->accuser) {
-      backoff_.Refuted(turn_.now, id);
-    }
-    if (member.state != wire::State::kSuspect) Close(id, EndIn(member.state));
-  }
+  if (suspicions_.Find(id) != nullptr && member.state != wire::State::kSuspect)
+    Close(id, EndIn(member.state));
   TestifyIfLossy(member);
   if (member.state != wire::State::kSuspect) return;
   OnSuspicionOfOthers(id, claim);
@@ -416,7 +394,6 @@ void Judge::OnChange(const Change& change, const wire::Update& claim) {
 }
 
 void Judge::Check() const {
-  MUSTER_CHECK(view_.HasAll(backoff_));
   for (const Suspicion& suspicion : suspicions_.all()) {
     const MemberView* member = view_.Find(suspicion.subject);
     MUSTER_CHECK(member != nullptr && member->is_up());
@@ -460,7 +437,7 @@ void Judge::AskForVote(Suspicion& suspicion, const MemberView& voter) {
 
 // Perhaps none of its observers reaches the suspect, but other members do.
 void Judge::AskOthers(Suspicion& suspicion) {
-  if (AreManySuspected()) return;
+  if (AreManySuspected() || Without(Mechanism::kOtherVoters)) return;
   const uint32_t notes = view_.Find(suspicion.subject)->attributes().notes;
   const bool needs_many =
       view_.others_up() <= kOthersAtMost || (notes & wire::kPartlyReachable) != 0;
@@ -502,7 +479,7 @@ void Judge::Poll(const HostId& subject) {
   }
   const TimePoint since = turn_.now - turn_.options.period * kReplacementPeriods;
   for (const PeerCells::Peer& peer : peers_.all()) {
-    if (missing == 0 || suspicion->ballot.full()) break;
+    if (missing == 0 || Without(Mechanism::kReplacements) || suspicion->ballot.full()) break;
     if (peer.heard_at < since || peer.id == subject || suspicion->ballot.Knows(peer.id)) continue;
     const MemberView* member = view_.Find(peer.id);
     if (member == nullptr || member->state != wire::State::kAlive) continue;

@@ -10,7 +10,7 @@
 #include "src/core/judging/suspicions.h"
 #include "src/core/members/peer_cells.h"
 #include "src/core/members/view.h"
-#include "src/core/probing/hearing.h"
+#include "src/core/network/own_network.h"
 #include "src/core/probing/prober.h"
 #include "src/core/probing/rounds.h"
 #include "src/wire/message.h"
@@ -36,7 +36,7 @@ namespace muster::core {
 // later. All others wait 2 T. Each of them takes its own last look first.
 class Judge : public Part {
  public:
-  Judge(Turn* turn, View* view, const Hearing& hearing, Rounds* rounds, Prober* prober,
+  Judge(Turn* turn, View* view, const OwnNetwork& network, Rounds* rounds, Prober* prober,
         SickList* sick, const PeerCells& peers, Claims* claims);
 
   // ---- Evidence ----
@@ -44,8 +44,6 @@ class Judge : public Part {
   void OnSilence(const Flight& flight);
   // We voted for another member's accusation, because our probe got no answer either.
   void Witness(const Flight& flight);
-  // Our probe, sent at `started`, was answered. So our own path works.
-  void OnRoundTrip(TimePoint started) { suspicions_.NoteRoundTrip(started, turn_.now); }
   // A member answered, on any path.
   void OnAnswer(const HostId& id);
   // A member's host refused a connection. So our path works, and the agent is not running.
@@ -54,7 +52,6 @@ class Judge : public Part {
 
   void OnChange(const Change& change, const wire::Update& claim);
   void OnStall(Duration stall);
-  void Forget(const HostId& id) { backoff_.Forget(id); }
 
   // ---- Questions ----
   // Whether so many members are suspected that many have probably failed.
@@ -76,7 +73,7 @@ class Judge : public Part {
   void TestifyIfLossy(const MemberView& member);
   void OnSuspicionOfOthers(const HostId& id, const wire::Update& claim);
   void ProbeAllSoon();
-  void ProbeUnobserved();
+  void WalkRings();
   // The member was heard since, so its silence now counts from `began`.
   void BeginSilenceAnew(Suspicion& suspicion, TimePoint began);
 
@@ -108,7 +105,6 @@ class Judge : public Part {
   const PeerCells& peers_;  // members heard lately replace absent voters
   Claims& claims_;
   Suspicions suspicions_;
-  AccusationBackoff backoff_;
   EvidenceLog evidence_;
   TimePoint last_mass_probe_;
 };

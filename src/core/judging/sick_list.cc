@@ -2,20 +2,15 @@
 
 #include "src/base/check.h"
 #include "src/core/common/ablation.h"
+#include "src/core/network/own_network.h"
 
 namespace muster::core {
 namespace {
 
 // A lossy vote is sent again after this time.
 constexpr Duration kTellAgain = Duration::Seconds(10);
-// An observer with this local health or worse has no lossy vote: it may take its own losses for
-// those of others.
-constexpr uint8_t kTooSickToVote = 4;
 // One observer alone cannot tell which side loses the packets.
 constexpr size_t kVotesMin = 2;
-// A member that fails again this soon after its return is flapping. This covers two rounds of a
-// fault that is 20 s on and 20 s off, at any tolerance up to 20 s.
-constexpr Duration kFlapWindow = Duration::Seconds(90);
 constexpr size_t kReturnsMax = 4096;
 
 }  // namespace
@@ -26,7 +21,7 @@ void SickList::Review(const HostId& id) {
     rounds_.ReprobeAfter(id, turn_.options.period * (losses_.IsSilent(id) ? 2 : 1));
   }
   if (!losses_.IsLossy(id) || turn_.mode != Turn::Mode::kMember) return;
-  if (view_.table().self().health >= kTooSickToVote) return;
+  if (view_.table().self().health >= OwnNetwork::kUnwell) return;
   const TimePoint* last = told_at_.Find(id);
   if (last != nullptr && turn_.now - *last < kTellAgain) return;
   told_at_[id] = turn_.now;
@@ -62,7 +57,7 @@ void SickList::ConsiderBar(const HostId& id) {
   size_t votes = 0;
   for (const HostId& observer : rounds_.ObserversOf(id)) {
     const MemberView* member = view_.Find(observer);
-    if (member->health >= kTooSickToVote || !member->is_up()) continue;
+    if (member->health >= OwnNetwork::kUnwell || !member->is_up()) continue;
     ++electors;
     votes += votes_.Has(turn_.now, id, observer) ? 1 : 0;
   }
@@ -81,7 +76,7 @@ void SickList::Bar(const HostId& id, wire::Reason reason) {
 
 bool SickList::IsFlapping(const HostId& id) const {
   const TimePoint* returned = returned_at_.Find(id);
-  if (returned == nullptr || turn_.now - *returned >= kFlapWindow) return false;
+  if (returned == nullptr || turn_.now - *returned >= BestLink::kRelapseWithin) return false;
   // If most members are silent, this may be the smaller side of a split network. A bar would reach
   // the larger side when the network is whole again. Some of them have their verdict already.
   const MemberTable& table = view_.table();

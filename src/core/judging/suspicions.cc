@@ -6,12 +6,6 @@
 
 namespace muster::core {
 
-bool Suspicion::GateMet(TimePoint now, Duration period) const {
-  if (path_proven) return true;
-  return has_trip && last_trip_started - first_trip_started >= Suspicions::kTripsApart &&
-         now - last_trip_done <= period * 5 / 2;
-}
-
 wire::Reason Suspicion::Cause() const {
   if (path_proven) return wire::Reason::kProcessGone;
   return listener == Listener::kSilent ? wire::Reason::kProcessFrozen
@@ -41,7 +35,7 @@ Suspicion& Suspicions::Open(TimePoint now, const HostId& subject, bool accuser, 
   open->next_repeat = now + repeat_every_;
   open->next_gate_ping = window_end - kGateLead;
   open->next_poll = accuser ? now + kPollEvery : window_end - kGateLead;
-  Arm(now, *open);
+  Arm(*open);
   return *open;
 }
 
@@ -63,24 +57,10 @@ Suspicion* Suspicions::Find(const HostId& subject) {
   return position == nullptr ? nullptr : &all_[*position];
 }
 
-void Suspicions::NoteRoundTrip(TimePoint started, TimePoint done) {
-  for (Suspicion& suspicion : all_) {
-    if (started < suspicion.began) continue;
-    if (!suspicion.has_trip) {
-      suspicion.has_trip = true;
-      suspicion.first_trip_started = started;
-      suspicion.last_trip_started = started;
-    }
-    suspicion.first_trip_started = std::min(suspicion.first_trip_started, started);
-    suspicion.last_trip_started = std::max(suspicion.last_trip_started, started);
-    suspicion.last_trip_done = done;
-  }
-}
-
-void Suspicions::Arm(TimePoint now, const Suspicion& suspicion) {
+void Suspicions::Arm(const Suspicion& suspicion) {
   TimePoint at = suspicion.looking ? TimePoint::Never() : suspicion.window_end;
   if (suspicion.accuser) at = std::min(at, suspicion.next_repeat);
-  if (!suspicion.GateMet(now, period_)) at = std::min(at, suspicion.next_gate_ping);
+  if (!IsGateMet(suspicion)) at = std::min(at, suspicion.next_gate_ping);
   at = std::min(at, suspicion.next_poll);
   if (at.is_never()) {
     deadlines_.Clear(suspicion.subject);
@@ -98,8 +78,8 @@ bool Suspicions::PopDue(TimePoint now, HostId* subject, SuspicionStep* step) {
     suspicion->looking = true;
     suspicion->next_repeat = now + repeat_every_;
     *step = SuspicionStep::kLastLook;
-  } else if (!suspicion->GateMet(now, period_) && suspicion->next_gate_ping <= now) {
-    suspicion->next_gate_ping = now + kGatePingEvery;
+  } else if (!IsGateMet(*suspicion) && suspicion->next_gate_ping <= now) {
+    suspicion->next_gate_ping = now + OwnNetwork::kTripsApart;
     *step = SuspicionStep::kPingForGate;
   } else if (suspicion->next_poll <= now) {
     suspicion->next_poll = now + kPollEvery;
@@ -108,7 +88,7 @@ bool Suspicions::PopDue(TimePoint now, HostId* subject, SuspicionStep* step) {
     suspicion->next_repeat = now + repeat_every_;
     *step = SuspicionStep::kRepeat;
   }
-  Arm(now, *suspicion);
+  Arm(*suspicion);
   return true;
 }
 
@@ -117,7 +97,7 @@ void Suspicions::LookAgain(TimePoint now, const HostId& subject, Duration wait) 
   if (suspicion == nullptr) return;
   suspicion->looking = false;
   suspicion->window_end = now + wait;
-  Arm(now, *suspicion);
+  Arm(*suspicion);
 }
 
 void Suspicions::Extend(Duration by) {
@@ -130,7 +110,6 @@ void Suspicions::Extend(Duration by) {
     suspicion.ballot = Ballot();
     suspicion.electors = 0;
     suspicion.looking = false;
-    suspicion.has_trip = false;
     suspicion.path_proven = false;
     suspicion.listener = Suspicion::Listener::kNone;
     suspicion.punctual_unanswered = 0;
@@ -144,27 +123,7 @@ void Suspicions::SetWindowEnd(TimePoint now, const HostId& subject, TimePoint en
   suspicion->window_end = end;
   suspicion->next_gate_ping = end - kGateLead;
   suspicion->next_poll = std::max(now, end - kGateLead);
-  Arm(now, *suspicion);
-}
-
-bool AccusationBackoff::MayAccuse(TimePoint now, const HostId& subject) const {
-  const Wait* wait = waits_.Find(subject);
-  return wait == nullptr || wait->until <= now;
-}
-
-void AccusationBackoff::Refuted(TimePoint now, const HostId& subject) {
-  Wait& wait = waits_[subject];
-  const int64_t periods = std::min<int64_t>(int64_t{1} << wait.step, 60);
-  wait.until = now + period_ * periods;
-  wait.step = std::min(wait.step + 1, kStepsMax);
-}
-
-void AccusationBackoff::Answered(TimePoint now, const HostId& subject) {
-  Wait* wait = waits_.Find(subject);
-  // Answers during the wait may belong to the refutation. They do not prove that the member is
-  // well.
-  if (wait == nullptr || now < wait->until) return;
-  if (--wait->step <= 0) waits_.Erase(subject);
+  Arm(*suspicion);
 }
 
 }  // namespace muster::core

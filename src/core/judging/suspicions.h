@@ -10,6 +10,7 @@
 #include "src/base/time.h"
 #include "src/core/common/flight.h"
 #include "src/core/judging/votes.h"
+#include "src/core/network/own_network.h"
 
 namespace muster::core {
 
@@ -27,24 +28,16 @@ struct Suspicion {
   TimePoint next_gate_ping;
   TimePoint next_poll;  // next request for missing votes
   Ballot ballot;
-  TimePoint reached_at;  // the last vote against it, or the last vote without a quorum
-  int electors = 0;      // observers at the first poll, this node included; 0: no poll yet
-  int repeats = 0;       // repeated probes of the accuser
-  bool looking = false;  // a last look is under way
-  // Evidence gate (README.md): our own completed round trips since the silence began.
-  TimePoint first_trip_started;
-  TimePoint last_trip_started;
-  TimePoint last_trip_done;
-  bool has_trip = false;
+  TimePoint reached_at;      // the last vote against it, or the last vote without a quorum
+  int electors = 0;          // observers at the first poll, this node included; 0: no poll yet
+  int repeats = 0;           // repeated probes of the accuser
+  bool looking = false;      // a last look is under way
   bool path_proven = false;  // the subject's host refused a connection: it is up, the agent is not
   // What has accepted connections at the subject's address. The highest value counts.
   enum class Listener : uint8_t { kNone, kSilent, kForeign };
   Listener listener = Listener::kNone;
   int punctual_unanswered = 0;  // probes on all paths that left in time and got no answer
 
-  // Whether our own path works: the host refused, or two round trips began kTripsApart apart and
-  // the last one is at most 2.5 periods old.
-  bool GateMet(TimePoint now, Duration period) const;
   // Why the subject is silent: what its host did with our connections.
   wire::Reason Cause() const;
   uint16_t Detail() const;
@@ -57,9 +50,6 @@ enum class SuspicionStep : uint8_t { kNothing, kRepeat, kPingForGate, kPoll, kLa
 // The open suspicions, at most one per member.
 class Suspicions {
  public:
-  // Two of our own round trips must begin at least this far apart.
-  static constexpr Duration kTripsApart = Duration::Millis(500);
-  static constexpr Duration kGatePingEvery = Duration::Millis(500);
   // Missing votes and votes against are requested again this often.
   static constexpr Duration kPollEvery = Duration::Seconds(1);
   // Gate pings begin this long before the window ends, so that the verdict is not late. So do
@@ -68,8 +58,8 @@ class Suspicions {
 
   // `repeat_every`: time between an accuser's probes of its suspect, min(250 ms, T/16). Every
   // fourth probe uses all paths.
-  Suspicions(Duration period, Duration repeat_every)
-      : period_(period), repeat_every_(repeat_every) {}
+  Suspicions(const OwnNetwork& network, Duration repeat_every)
+      : network_(network), repeat_every_(repeat_every) {}
 
   // Opens a suspicion, or makes us the accuser in an open one. An accuser's window counts from its
   // own first failed probe.
@@ -80,8 +70,10 @@ class Suspicions {
   size_t size() const { return all_.size(); }
   const std::vector<Suspicion>& all() const { return all_; }
 
-  // One of our probes was answered.
-  void NoteRoundTrip(TimePoint started, TimePoint done);
+  // Whether our own path works: the subject's host has refused, or others have answered.
+  bool IsGateMet(const Suspicion& suspicion) const {
+    return suspicion.path_proven || network_.HasWorkedSince(suspicion.began);
+  }
   // Takes the earliest subject whose deadline has come, and what to do. False if none is due. Sets
   // the next deadline itself.
   bool PopDue(TimePoint now, HostId* subject, SuspicionStep* step);
@@ -94,37 +86,13 @@ class Suspicions {
   void SetWindowEnd(TimePoint now, const HostId& subject, TimePoint end);
 
  private:
-  void Arm(TimePoint now, const Suspicion& suspicion);
+  void Arm(const Suspicion& suspicion);
 
-  Duration period_;
+  const OwnNetwork& network_;
   Duration repeat_every_;
   std::vector<Suspicion> all_;
   LookupMap<HostId, size_t> index_;
   DeadlineHeap<HostId> deadlines_;
-};
-
-// After a refutation, the accuser waits 1, 2, 4 ... 60 periods before it suspects that member
-// again. Each probe answered after the wait takes back one step.
-class AccusationBackoff {
- public:
-  explicit AccusationBackoff(Duration period) : period_(period) {}
-  bool MayAccuse(TimePoint now, const HostId& subject) const;
-  void Refuted(TimePoint now, const HostId& subject);
-  void Answered(TimePoint now, const HostId& subject);
-  void Forget(const HostId& subject) { waits_.Erase(subject); }
-  template <typename Test>
-  bool All(const Test& test) const {
-    return waits_.All(test);
-  }
-
- private:
-  static constexpr int kStepsMax = 6;
-  struct Wait {
-    int step = 0;
-    TimePoint until;
-  };
-  Duration period_;
-  LookupMap<HostId, Wait> waits_;
 };
 
 }  // namespace muster::core

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "src/base/check.h"
+#include "src/core/common/ablation.h"
 
 namespace muster::core {
 namespace {
@@ -36,7 +37,7 @@ void Voter::OnProbeEnded(const Flight& flight, const ProbeAnswer& answer) {
   if (answer.answered) return Send(flight.target, wire::Vote::kAgainst);
   if (answer.is_void) return Send(flight.target, wire::Vote::kVoid);
   Send(flight.target, wire::Vote::kFor);
-  judge_.Witness(flight);
+  if (!Without(Mechanism::kWitnesses)) judge_.Witness(flight);
 }
 
 void Voter::Check() const {
@@ -64,6 +65,14 @@ void Voter::Send(const HostId& subject, wire::Vote vote) {
   }
 }
 
+bool Challenger::Contradicts(const wire::Update& claim) const {
+  if (claim.state != wire::State::kFailed || claim.reason == wire::Reason::kProcessGone)
+    return false;
+  const TimePoint answered_at = hearing_.LastAnswerOf(claim.id);
+  return answered_at != TimePoint() && turn_.now - answered_at < turn_.options.tolerance / 2 &&
+         view_.Find(claim.id)->is_up() && view_.Find(claim.id)->incarnation <= claim.incarnation;
+}
+
 void Challenger::Challenge(const wire::Update& claim, const Source& source) {
   for (Open& open : all_) {
     if (open.claim.id != claim.id) continue;
@@ -79,7 +88,6 @@ void Challenger::Challenge(const wire::Update& claim, const Source& source) {
     open.tries = kTries;
     open.next_at = turn_.now + turn_.options.period / 8;
   }
-  open.is_of_suspect = member != nullptr && member->state == wire::State::kSuspect;
   all_.push_back(open);
   Ask(open);
 }
@@ -116,9 +124,9 @@ void Challenger::Run() {
   for (size_t i = 0; i < all_.size();) {
     Open& open = all_[i];
     const MemberView* member = view_.Find(open.claim.id);
-    const bool is_settled = member == nullptr || !member->is_up() ||
-                            (member->state == wire::State::kSuspect && !open.is_of_suspect) ||
-                            member->incarnation > open.claim.incarnation;
+    const bool is_settled =
+        member == nullptr || CompareClaims({open.claim.incarnation, open.claim.state},
+                                           {member->incarnation, member->state}) <= 0;
     if (!is_settled && open.next_at > turn_.now) {
       ++i;
       continue;

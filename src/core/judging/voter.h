@@ -9,7 +9,7 @@
 #include "src/core/judging/judge.h"
 #include "src/core/judging/votes.h"
 #include "src/core/members/view.h"
-#include "src/core/probing/hearing.h"
+#include "src/core/network/hearing.h"
 #include "src/core/probing/prober.h"
 #include "src/wire/message.h"
 
@@ -37,12 +37,14 @@ class Voter : public Part {
 };
 
 // Asks a member about a claim that it has failed, before this node believes it. This is for members
-// that are alive here and were not suspected.
+// that are alive here and were not suspected, or that have just answered.
 class Challenger : public Part {
  public:
-  Challenger(Turn* turn, const View& view, Claims* claims)
-      : Part(turn), view_(view), claims_(*claims) {}
+  Challenger(Turn* turn, const View& view, const Hearing& hearing, Claims* claims)
+      : Part(turn), view_(view), hearing_(hearing), claims_(*claims) {}
 
+  // Whether the claim says that a member is silent or lossy which has just answered us.
+  bool Contradicts(const wire::Update& claim) const;
   void Challenge(const wire::Update& claim, const Source& source);
   // Waits longer for answers that could not be read while the host stood still.
   void OnStall(Duration patience);
@@ -60,11 +62,11 @@ class Challenger : public Part {
     HostId source;      // the member that sent the claim
     TimePoint next_at;  // when to ask again, or to believe it
     int tries = 0;
-    bool is_of_suspect = false;
   };
   void Ask(const Open& challenge);
 
   const View& view_;
+  const Hearing& hearing_;
   Claims& claims_;
   std::vector<Open> all_;
 };

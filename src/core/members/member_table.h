@@ -60,6 +60,10 @@ struct MemberView {
   bool is_nameless() const { return record->hash == 0; }
   // The record is from a list on disk: nobody has heard the member since a restart.
   bool is_recalled() const { return !is_nameless() && attributes().boot == 0; }
+  // Such a failure has the epoch before that of the run which it means (../joining/FORMER.md).
+  bool is_stated_from_memory() const {
+    return is_recalled() && outdated == 0 && state == wire::State::kFailed;
+  }
   bool has_left() const { return state >= wire::State::kLeft; }
   TimePoint since() const { return TimePoint::FromMicros(since_us); }
   // Users and load balancers see it as up.

@@ -215,6 +215,8 @@ wire::Update View::ClaimOn(const MemberView& member, wire::State state, wire::Re
   claim.state = state;
   claim.reason = reason;
   claim.by = turn_.self_tag();
+  if (state >= wire::State::kLeft)
+    claim.incarnation = std::max(claim.incarnation, claim.incarnation.Barred());
   return claim;
 }
 
@@ -288,9 +290,8 @@ void View::NoteRoundTrip(const HostId& id, Duration rtt) {
   if (index > 0) table_.AddRttSample(static_cast<uint32_t>(index), rtt);
 }
 
-void View::TellOwnHealth(bool has_changed) {
-  if (!has_changed) return;
-  const int score = turn_.health.score();
+void View::SetOwnHealth(int score) {
+  if (score == table_.self().health) return;
   turn_.out.set_health(score);
   table_.SetHealth(0, static_cast<uint8_t>(score));
   turn_.out.effects().AddEvent(EventType::kSelfHealth).value = static_cast<uint64_t>(score);

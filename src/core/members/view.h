@@ -71,7 +71,8 @@ class View : public Part {
   // ---- Claims out ----
   // A claim about this member, with that incarnation and state.
   wire::Update Own(Incarnation incarnation, wire::State state) const;
-  // Our claim that a member is in this state, at the incarnation that we know.
+  // Our claim that a member is in this state, at the incarnation that we know. `left` ends that
+  // epoch, so no failure of the same run outranks it.
   wire::Update ClaimOn(const MemberView& member, wire::State state, wire::Reason reason) const;
   // An entry for a member that the table does not have (yet). The claim must have attributes.
   MemberView Entry(const wire::Update& claim) const;
@@ -105,7 +106,7 @@ class View : public Part {
   void NoteHealth(const HostId& id, uint8_t health);
   void NoteRoundTrip(const HostId& id, Duration rtt);  // it answered over UDP
   // Puts our health into packets, the table and an event, if it has changed.
-  void TellOwnHealth(bool has_changed);
+  void SetOwnHealth(int score);
 
   // Copies a whole table (Node::AdoptTable).
   void Adopt(const MemberTable& table) { table_.CopyFrom(table); }

@@ -72,7 +72,7 @@ void Flights::Sweep(TimePoint now) {
 std::vector<StreamId> Flights::VoidAll() {
   // Users and joiners wait for these results, so these probes go on.
   return Void([](const Flight& flight) {
-    return flight.kind != ProbeKind::kUser && flight.kind != ProbeKind::kDoor;
+    return flight.kind != ProbeKind::kUser && !IsForDoor(flight.kind);
   });
 }
 

@@ -44,9 +44,9 @@ void LossHistory::InTime(TimePoint now, const HostId& id) {
   peer.window.Add(false);
 }
 
-void LossHistory::NotInTime(TimePoint now) {
+bool LossHistory::NotInTime() {
   own_.Add(true);
-  if (own_.is_lossy()) well_since_ = now;
+  return own_.is_lossy();
 }
 
 void LossHistory::ByRelay(TimePoint now, const HostId& id) {
@@ -55,7 +55,19 @@ void LossHistory::ByRelay(TimePoint now, const HostId& id) {
   peer.window.Add(true);
 }
 
-void LossHistory::Silent(TimePoint now, const HostId& id) { Get(now, id).silent = true; }
+void LossHistory::Silent(TimePoint now, const HostId& id) {
+  Peer& peer = Get(now, id);
+  if (!std::exchange(peer.silent, true)) peer.answers_tcp = false;
+}
+
+void LossHistory::OverTcp(TimePoint now, const HostId& id) {
+  Peer& peer = Get(now, id);
+  peer.silent = peer.answers_tcp = true;
+}
+
+void LossHistory::Refuted(const HostId& id) {
+  if (const Peer* peer = Find(id); peer != nullptr && !peer->answers_tcp) Spoke(id);
+}
 
 void LossHistory::Spoke(const HostId& id) {
   Peer* peer = Find(id);

@@ -39,16 +39,18 @@ class LossHistory {
  public:
   static constexpr size_t kMax = 64;  // far more than we observe; the oldest entry goes first
 
-  explicit LossHistory(TimePoint now) : well_since_(now) {}
-
   // Results of a direct probe. InTime: answered in time. NotInTime: not answered in time. After
   // that, ByRelay: a relay or a repeated ping reached the target; Silent: no datagram did.
   void InTime(TimePoint now, const HostId& id);
-  void NotInTime(TimePoint now);
+  bool NotInTime();  // true: 4 of the last 10 were not, to whatever member
   void ByRelay(TimePoint now, const HostId& id);
   void Silent(TimePoint now, const HostId& id);
   // The member sent a datagram again. Its silence, if there was one, counts as one loss.
   void Spoke(const HostId& id);
+  // Only TCP has reached the member. That is a silence of its datagrams, too.
+  void OverTcp(TimePoint now, const HostId& id);
+  // The same as Spoke, by hearsay. That says nothing of datagrams if TCP reaches the member.
+  void Refuted(const HostId& id);
   // The member answered late: its packets were delayed, not lost.
   void Late(const HostId& id);
   // The last probe noted as lost was answered late.
@@ -65,8 +67,6 @@ class LossHistory {
   // Whether there was a loss or silence lately, so that the next probe should come soon.
   bool IsDoubtful(const HostId& id) const;
   bool IsSilent(const HostId& id) const;
-  // Since when this node has had fewer than 4 unanswered probes in any 10, to whatever member.
-  TimePoint well_since() const { return well_since_; }
 
  private:
   struct Peer {
@@ -74,6 +74,7 @@ class LossHistory {
     TimePoint at;
     LossWindow window;
     bool silent = false;
+    bool answers_tcp = false;  // in this silence
   };
   Peer* Find(const HostId& id) { return FindBy(peers_, &Peer::id, id); }
   const Peer* Find(const HostId& id) const { return FindBy(peers_, &Peer::id, id); }
@@ -81,7 +82,6 @@ class LossHistory {
 
   std::vector<Peer> peers_;
   LossWindow own_;
-  TimePoint well_since_;
 };
 
 }  // namespace muster::core

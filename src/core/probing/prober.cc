@@ -18,15 +18,12 @@ constexpr uint64_t kTombstoneCellEvery = 4;
 constexpr Duration kEpochQuestionEvery = Duration::Millis(10);
 // A member whose round trip was never measured gets this many times the usual timeout.
 constexpr int64_t kUnmeasured = 4;
-// Members that a node asks when it has heard nobody for a while.
-constexpr size_t kAskedAtLast = 16;
 // Bounds of the wait for a last look, which is four ack timeouts.
 constexpr Duration kLastLookMin = Duration::Millis(80);
 constexpr Duration kLastLookMax = Duration::Millis(250);
 
-// Members drawn in search of relays, and the worst local health that a relay may have.
+// Members drawn in search of relays.
 constexpr size_t kRelayCandidates = 12;
-constexpr uint8_t kHealthyEnough = 3;
 constexpr Duration kStreamBudget = Duration::Seconds(2);  // for a ping over TCP
 // It takes a round trip each for the connection, the greeting and the ping.
 constexpr int64_t kTripsOfStream = 3;
@@ -41,17 +38,16 @@ bool HasNotes(const MemberView* member) {
 
 }  // namespace
 
-Prober::Prober(Turn* turn, View* view, Gossip* gossip, Streams* streams, Hearing* hearing,
+Prober::Prober(Turn* turn, View* view, Gossip* gossip, Streams* streams, OwnNetwork* network,
                Rounds* rounds, Claims* claims, ProbeResults* results)
     : Part(turn),
       view_(*view),
       gossip_(*gossip),
       streams_(*streams),
-      hearing_(*hearing),
+      network_(*network),
       rounds_(*rounds),
       claims_(*claims),
-      results_(*results),
-      losses_(turn->now) {}
+      results_(*results) {}
 
 // ---- Probes begin ----
 
@@ -74,14 +70,13 @@ Flight* Prober::Start(const MemberView& target, const Order& order) {
   flight.kind = order.kind;
   flight.due = order.due == TimePoint() ? turn_.now : order.due;
   flight.sent = turn_.now;
-  flight.answers_before = answers_heard_;
-  flight.deadline = turn_.now + turn_.health.ScaleTimeout(AckTimeoutOf(target));
+  flight.deadline = turn_.now + AckTimeoutOf(target);
   flight.direct_only = order.paths == Paths::kDirect;
   flight.request = order.request;
   flight.needs_stream = order.needs_stream;
   if (!flight.address.is_set()) return nullptr;
   ++turn_.stats.probes;
-  if (target.is_up() && !IsForDoor(order.kind)) hearing_.NoteProbe();
+  network_.OnProbe(target, &flight);
   return flights_.Add(std::move(flight));
 }
 
@@ -127,20 +122,6 @@ void Prober::SendPing(Flight& flight) {
   flight.sequence = turn_.out.Send(flight.address, true);
 }
 
-// Nobody was heard for a while. If some member answers on any path, this node is not cut off.
-void Prober::AskWhetherCutOff() {
-  if (hearing_.call_at() <= turn_.now) {
-    Probe(hearing_.TakeCall(), {.kind = ProbeKind::kOwnPath, .paths = Paths::kAllAtOnce});
-  }
-  if (turn_.now < hearing_.ask_at()) return;
-  // A short silence is often chance, so the first question is a single ping.
-  const bool is_last = hearing_.TakeQuestion();
-  for (const MemberView* member : view_.Draw(is_last ? kAskedAtLast : 1, HostId())) {
-    Probe(*member,
-          {.kind = ProbeKind::kOwnPath, .paths = is_last ? Paths::kAllAtOnce : Paths::kDirect});
-  }
-}
-
 void Prober::StartDue() {
   HostId id;
   TimePoint due;
@@ -183,14 +164,9 @@ bool Prober::HasSpokenSince(const Flight& flight) const {
   return member == nullptr || !member->is_up() || member->incarnation > flight.incarnation;
 }
 
-bool Prober::IsVoid(const Flight& flight) const {
-  if (Without(Mechanism::kVoidProbes)) return false;
-  const bool has_heard_nothing = answers_heard_ == flight.answers_before;
-  return flight.IsLate() || (has_heard_nothing && !hearing_.IsLonely());
+void Prober::NoteLoss() {
+  if (losses_.NotInTime()) network_.OnLosses();
 }
-
-// Whether nothing has come in since a void probe.
-bool Prober::IsDeaf() const { return void_at_answers_ == answers_heard_ && !hearing_.IsLonely(); }
 
 void Prober::TellUser(const Flight& flight, const AnswerPath* path) {
   Event& event = turn_.out.effects().AddEvent(EventType::kPingDone);
@@ -214,11 +190,13 @@ void Prober::Fail(Flight& flight) {
       return WeighSilence(ended);
     case ProbeKind::kFocus:
       if (!ended.direct_only) return WeighSilence(ended);
-      losses_.NotInTime(turn_.now);
+      NoteLoss();
       losses_.Silent(turn_.now, ended.target);
       return results_.Sampled(ended.target);
     case ProbeKind::kVote:
       return WeighVote(ended);
+    case ProbeKind::kLink:
+      return network_.OnLinkSilent(ended);
     case ProbeKind::kUser:
       return TellUser(ended, nullptr);
     case ProbeKind::kSuspicion:
@@ -238,30 +216,23 @@ void Prober::WeighSilence(const Flight& flight) {
   if (HasSpokenSince(flight)) return;
   losses_.Silent(turn_.now, flight.target);
   results_.Sampled(flight.target);
-  if (IsVoid(flight)) {
+  if (network_.IsVoid(flight)) {
     ++turn_.stats.probes_void;
-    if (answers_heard_ == flight.answers_before) void_at_answers_ = answers_heard_;
-    if (!flight.indirect) losses_.NotInTime(turn_.now);
-    view_.TellOwnHealth(turn_.health.VoidProbe());
+    if (!flight.indirect) NoteLoss();
+    network_.OnVoid(flight);
     // Nothing was learnt. Probe again after one period, not after a whole round.
     return rounds_.ProbeAfter(flight.target, turn_.options.period);
   }
   ++turn_.stats.probes_failed;
   if (!flight.stream_refused && flight.relay_count > 0) {
-    bool has_changed = false;
-    if (flight.nacks() == 0) has_changed |= turn_.health.ProbeFailedAlone();
-    has_changed |= turn_.health.MissingNacks(flight.missing_nacks());
-    view_.TellOwnHealth(has_changed);
+    network_.AddDoubts((flight.nacks() == 0 ? 1 : 0) + std::min(flight.missing_nacks(), 2));
   }
   results_.Ended(flight, {});
 }
 
 void Prober::WeighVote(const Flight& flight) {
-  // This is one vote of many. Any message since the ping shows that we are not cut off.
-  const bool is_deaf =
-      hearing_.last_heard() <= flight.sent && !flight.stream_refused && !hearing_.IsLonely();
-  const bool is_void = !Without(Mechanism::kVoidProbes) && (flight.IsLate() || is_deaf);
-  if (HasSpokenSince(flight) || is_void) return results_.Ended(flight, {.is_void = true});
+  if (HasSpokenSince(flight) || network_.IsVoid(flight))
+    return results_.Ended(flight, {.is_void = true});
   losses_.Silent(turn_.now, flight.target);
   results_.Sampled(flight.target);
   results_.Ended(flight, {});
@@ -314,11 +285,10 @@ void Prober::Answer(Flight& flight, const ProbeAnswer& answer, AnswerPath path) 
   Finish(flight);
   const Flight ended = flight;
   const bool is_of_member = !IsForDoor(ended.kind);
-  if (is_of_member) hearing_.NoteAnswer(ended.target);
+  network_.OnAnswer(answered, path);
   results_.Answered(answered, path);
   if (is_of_member) results_.Sampled(ended.target);
   if (was_done) return;
-  view_.TellOwnHealth(turn_.health.ProbeOk());
   if (ended.kind == ProbeKind::kUser) return TellUser(ended, &path);
   results_.Ended(ended, answer);
 }
@@ -329,7 +299,7 @@ void Prober::OnChange(const Change& change) {
   const MemberView& member = view_.table()[change.index];
   if (change.index == 0) return;
   // The state or incarnation is new, so the old silence is over.
-  if (member.state == wire::State::kAlive) losses_.Spoke(member.id());
+  if (member.state == wire::State::kAlive) losses_.Refuted(member.id());
   if (member.is_tombstone() || HasNotes(&member)) losses_.Forget(member.id());
 }
 
@@ -368,11 +338,9 @@ void Prober::Check() const {
 // ---- Probes under way: the other paths ----
 
 void Prober::Run() {
-  AskWhetherCutOff();
   StartDue();
   while (Flight* flight = flights_.Due(turn_.now)) {
-    // If we hear nobody, relays and streams would not help.
-    const bool is_deaf = IsSample(flight->kind) && IsDeaf();
+    const bool is_deaf = IsSample(flight->kind) && network_.IsPointless();
     if (AsksAgain(*flight)) {
       AskAgain(*flight);
     } else if (flight->indirect || flight->direct_only || is_deaf) {
@@ -402,9 +370,10 @@ void Prober::AskRelays(Flight& flight, int count) {
   if (const HostId* last = last_relay_.Find(flight.target)) {
     if (const MemberView* relay = view_.Find(*last)) consider(relay);
   }
-  if (const MemberView* relay = hearing_.SureHelper(flight.target)) consider(relay);
+  const MemberView* good = Without(Mechanism::kGoodPeer) ? nullptr : network_.good_peer();
+  if (good != nullptr && good->id() != flight.target) consider(good);
   for (const MemberView* relay : view_.Draw(kRelayCandidates, flight.target)) {
-    if (relay->health <= kHealthyEnough) consider(relay);
+    if (relay->health < OwnNetwork::kUnwell) consider(relay);
   }
   for (const MemberView* relay : relays) {
     wire::Packet& request = turn_.out.Draft(wire::PacketType::kPingRequest);
@@ -420,12 +389,12 @@ void Prober::AskRelays(Flight& flight, int count) {
 void Prober::GoIndirect(Flight& flight, bool may_relay) {
   flight.indirect = true;
   flight.indirect_at = turn_.now;
-  if (IsSample(flight.kind)) losses_.NotInTime(turn_.now);
+  if (IsSample(flight.kind)) NoteLoss();
   // A relay sends its nack after 80 % of relay_patience(). The rest, and one round trip, are for
   // the way back.
   const Duration trip =
       AckTimeout(common_rtt_, turn_.options.ack_timeout_min, turn_.options.ack_timeout_max);
-  flight.deadline = turn_.now + turn_.health.ScaleTimeout(trip) + turn_.options.relay_patience();
+  flight.deadline = turn_.now + trip + turn_.options.relay_patience();
   if (const MemberView* target = view_.Find(flight.target)) {
     flight.deadline = std::max(
         flight.deadline,
@@ -509,11 +478,12 @@ bool Prober::OnAck(const Source& source, const wire::Packet& ack) {
     turn_.Reject(wire::Reject::kUnsolicited);
     return false;
   }
-  ++answers_heard_;
+  network_.OnEcho(source.sender, false);
   if (is_of_target && ack.pace_ms != 0) {
     rounds_.OnPace(source.sender, Duration::Millis(ack.pace_ms));
   }
-  if (is_of_relay && view_.Has(flight->target) && view_.Has(source.sender)) {
+  if (is_of_relay && !Without(Mechanism::kLastRelay) && view_.Has(flight->target) &&
+      view_.Has(source.sender)) {
     last_relay_[flight->target] = source.sender;
   }
   if (is_of_relay || flight->IsRepeat(ack.answers)) {
@@ -524,18 +494,6 @@ bool Prober::OnAck(const Source& source, const wire::Packet& ack) {
   return true;
 }
 
-bool Prober::IsHeardBy(const Source& source, const wire::Packet& packet) {
-  const bool is_answer =
-      packet.type == wire::PacketType::kAck || packet.type == wire::PacketType::kNack;
-  if (is_answer && source.known) hearing_.NoteEcho();
-  if (!hearing_.IsMute()) return true;
-  const MemberView* sender = view_.Find(source.sender);
-  if (source.known && sender->is_up() && !IsProbing(source.sender, ProbeKind::kOwnPath)) {
-    Probe(*sender, {.kind = ProbeKind::kOwnPath, .paths = Paths::kDirectFirst});
-  }
-  return false;
-}
-
 void Prober::OnNack(const Source& source, const wire::Packet& nack) {
   int relay = -1;
   Flight* flight = flights_.FindBySequence(nack.answers, &relay);
@@ -543,7 +501,7 @@ void Prober::OnNack(const Source& source, const wire::Packet& nack) {
       flight->relays[static_cast<size_t>(relay)].id != source.sender) {
     return turn_.Reject(wire::Reject::kUnsolicited);
   }
-  ++answers_heard_;
+  network_.OnEcho(source.sender, false);
   flight->relays[static_cast<size_t>(relay)].nacked = true;
 }
 
@@ -587,13 +545,13 @@ bool Prober::OnStreamAck(StreamId stream, wire::StreamMessage* ack) {
     streams_.Close(stream);
     return false;
   }
-  ++answers_heard_;
+  network_.OnEcho(ack->sender, true);
   claims_.HearAll(&ack->updates, view_.OnStream(ack->sender, flight->address, is_of_member));
   // The claims may have started new probes, and so moved this one.
   flight = flights_.FindByStream(stream);
   if (flight == nullptr) return false;
   if (!flight->done) ++turn_.stats.probes_relayed;
-  if (IsSample(flight->kind)) losses_.Silent(turn_.now, flight->target);
+  if (IsSample(flight->kind)) losses_.OverTcp(turn_.now, flight->target);
   Answer(*flight, {true, ack->sender, ack->boot}, AnswerPath::kStream);
   return is_of_member;
 }
@@ -608,8 +566,8 @@ const Flight* Prober::OnStreamEnded(StreamId stream, StreamEnd end) {
   if (end != StreamEnd::kRefused || flight->kind == ProbeKind::kHeal) return nullptr;
   // The host refused the connection. So our path works, and the agent is not running.
   flight->stream_refused = true;
-  if (flight->kind != ProbeKind::kJoiner) hearing_.NoteRefusal(flight->target, flight->address);
-  ++answers_heard_;
+  network_.OnRefusal(flight->kind == ProbeKind::kJoiner ? HostId() : flight->target,
+                     flight->address);
   // No other path leads to an agent that does not run. Do not wait for them if time matters.
   const MemberView* member = view_.Find(flight->target);
   if (member != nullptr && member->attributes().restart_grace_ms != 0) flight->Hasten(turn_.now);

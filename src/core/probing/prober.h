@@ -15,8 +15,8 @@
 #include "src/core/gossip/gossip.h"
 #include "src/core/members/member_table.h"
 #include "src/core/members/view.h"
+#include "src/core/network/own_network.h"
 #include "src/core/probing/flights.h"
-#include "src/core/probing/hearing.h"
 #include "src/core/probing/loss_history.h"
 #include "src/core/probing/rounds.h"
 #include "src/wire/message.h"
@@ -25,14 +25,9 @@ namespace muster::core {
 
 // Finds out which members answer: sends probes, tries other paths, and counts lost packets. It
 // judges nobody: it tells the part that asked for a probe how the probe ended.
-class Prober : public Part {
+class Prober : public Part, public Probes {
  public:
-  enum class Paths : uint8_t {
-    kDirect,       // the ping alone
-    kDirectFirst,  // then relays and a stream, if the ping is not answered in time
-    kAllAtOnce,
-    kOwnAtOnce,  // the ping and a stream, but no relays
-  };
+  using Paths = ProbePaths;
   struct Order {
     ProbeKind kind = ProbeKind::kRing;
     Paths paths = Paths::kDirectFirst;
@@ -41,15 +36,18 @@ class Prober : public Part {
     bool needs_stream = false;    // only an answer over TCP counts
   };
 
-  Prober(Turn* turn, View* view, Gossip* gossip, Streams* streams, Hearing* hearing, Rounds* rounds,
-         Claims* claims, ProbeResults* results);
+  Prober(Turn* turn, View* view, Gossip* gossip, Streams* streams, OwnNetwork* network,
+         Rounds* rounds, Claims* claims, ProbeResults* results);
 
   // ---- Probes ----
   // False: too many probes, or the member's address is unknown.
   bool Probe(const MemberView& target, const Order& order);
   // Asks a member for its epoch, because others claim a far higher one.
   void AskEpoch(const MemberView& member);
-  bool IsProbing(const HostId& id, ProbeKind kind) { return flights_.FindOpen(id, kind); }
+  void Ask(const MemberView& target, ProbeKind kind, Paths paths) override {
+    Probe(target, {.kind = kind, .paths = paths});
+  }
+  bool IsProbing(const HostId& id, ProbeKind kind) override { return flights_.FindOpen(id, kind); }
   // Probes under way, and those that ended lately.
   size_t size() const { return flights_.size(); }
   const LossHistory& losses() const { return losses_; }
@@ -60,9 +58,6 @@ class Prober : public Part {
   bool IsAnswer(const Source& source, const wire::Packet& ack);
   // True if the ack shows the sender's present state: it answers our first ping and came directly.
   bool OnAck(const Source& source, const wire::Packet& ack);
-  // Whether a packet counts as a sign of life. While none of our probes is answered, only an answer
-  // does: we may hear, but not be heard. Then the sender is asked for one.
-  bool IsHeardBy(const Source& source, const wire::Packet& packet);
   void OnNack(const Source& source, const wire::Packet& nack);
   // Any packet shows that its sender is alive.
   void OnSignOfLife(const HostId& id) { flights_.HeardFrom(id, turn_.now); }
@@ -83,16 +78,13 @@ class Prober : public Part {
   // After a stall of the host, probes under way prove nothing.
   void OnStall();
 
-  TimePoint next() const {
-    return std::min({rounds_.next(), flights_.next(), hearing_.ask_at(), hearing_.call_at()});
-  }
+  TimePoint next() const { return std::min(rounds_.next(), flights_.next()); }
   // Sends probes that are due, and goes on with those under way.
   void Run();
   void Check() const;
 
  private:
   void StartDue();
-  void AskWhetherCutOff();
   Flight* Start(const MemberView& target, const Order& order);
   void SendPing(Flight& flight);
   void GoIndirect(Flight& flight, bool may_relay = true);
@@ -102,6 +94,7 @@ class Prober : public Part {
 
   void Finish(Flight& flight);
   void Fail(Flight& flight);
+  void NoteLoss();
   void WeighSilence(const Flight& flight);
   void WeighVote(const Flight& flight);
   void AnswerDirectly(Flight& flight);
@@ -111,23 +104,19 @@ class Prober : public Part {
   void TellUser(const Flight& flight, const AnswerPath* path);
 
   bool HasSpokenSince(const Flight& flight) const;
-  bool IsVoid(const Flight& flight) const;
-  bool IsDeaf() const;
   Duration AckTimeoutOf(const MemberView& member) const;
 
   View& view_;
   Gossip& gossip_;
   Streams& streams_;
-  Hearing& hearing_;
+  OwnNetwork& network_;
   Rounds& rounds_;
   Claims& claims_;
   ProbeResults& results_;
   Flights flights_;
   LossHistory losses_;
-  LookupMap<HostId, HostId> last_relay_;   // subject -> the relay that reached it last
-  MemberView common_rtt_;                  // holds the round trip over all members
-  uint64_t answers_heard_ = 0;             // acks, nacks, stream answers and refusals
-  uint64_t void_at_answers_ = UINT64_MAX;  // answers_heard_ at the last void probe
+  LookupMap<HostId, HostId> last_relay_;  // subject -> the relay that reached it last
+  MemberView common_rtt_;                 // holds the round trip over all members
   uint64_t pings_sent_ = 0;
   TimePoint next_epoch_question_;
 };

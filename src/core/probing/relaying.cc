@@ -35,7 +35,7 @@ void Relaying::OnRequest(const Source& source, const wire::Packet& request) {
 bool Relaying::OnAck(const Source& source, const wire::Packet& ack) {
   Relays::Duty duty;
   if (!ack.target.is_zero() || !relays_.Take(ack.answers, source.sender, &duty)) return false;
-  hearing_.NoteAnswer(duty.subject);
+  network_.OnRelayedAnswer(duty.subject);
   wire::Packet& passed_on = turn_.out.Draft(wire::PacketType::kAck);
   passed_on.answers = duty.asker_sequence;
   passed_on.target = duty.subject;

@@ -10,7 +10,7 @@
 #include "src/core/common/ports.h"
 #include "src/core/common/turn.h"
 #include "src/core/members/view.h"
-#include "src/core/probing/hearing.h"
+#include "src/core/network/own_network.h"
 #include "src/wire/message.h"
 
 namespace muster::core {
@@ -50,8 +50,8 @@ class Relays {
 // Pings members for other members, whose own pings got no answer (SWIM 2002, section 3.1).
 class Relaying : public Part {
  public:
-  Relaying(Turn* turn, const View& view, Hearing* hearing)
-      : Part(turn), view_(view), hearing_(*hearing) {}
+  Relaying(Turn* turn, const View& view, OwnNetwork* network)
+      : Part(turn), view_(view), network_(*network) {}
 
   void OnRequest(const Source& source, const wire::Packet& request);
   // Passes an ack on to the member that asked for it. False: the ack answers no relayed ping.
@@ -65,7 +65,7 @@ class Relaying : public Part {
 
  private:
   const View& view_;
-  Hearing& hearing_;
+  OwnNetwork& network_;
   Relays relays_;
 };
 

@@ -27,7 +27,7 @@ Rounds::Rounds(Turn* turn, const View& view)
 
 bool Rounds::PopDue(HostId* id, TimePoint* due) {
   *due = schedule_.next();
-  const Duration round = turn_.health.ScalePeriod(turn_.options.period * observers());
+  const Duration round = turn_.options.period * observers();
   return schedule_.PopDue(turn_.now, turn_.now + round, id);
 }
 
@@ -51,7 +51,7 @@ void Rounds::OnPace(const HostId& id, Duration wait) {
   // Limit the wait, so that a target can neither cause a storm of probes nor keep observers away.
   const Duration period = turn_.options.period;
   wait = std::clamp(wait, period / 2, period * observers() * 3 / 2);
-  schedule_.SetPace(id, turn_.now + turn_.health.ScalePeriod(wait));
+  schedule_.SetPace(id, turn_.now + wait);
 }
 
 std::vector<HostId> Rounds::ObserversOf(const HostId& id) const {

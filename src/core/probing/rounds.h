@@ -91,6 +91,10 @@ class Rounds : public Part {
 
   // ---- The members that we observe ----
   const std::vector<Rings::Target>& targets() const { return rings_.targets(); }
+  // Those that we would observe without the members that are skipped. Walks the table.
+  std::vector<HostId> SuccessorsWithout(const Rings::Filter& is_skipped) const {
+    return rings_.SuccessorsWithout(is_skipped, view_.table());
+  }
   bool Observes(const HostId& id) const { return rings_.observes(id); }
   // Takes a member that is due to be probed, and the time at which it was due. False: none is due.
   bool PopDue(HostId* id, TimePoint* due);

@@ -19,9 +19,8 @@ constexpr size_t kCandidates = 16;
 absl::Status Leaving::Leave() {
   if (turn_.is_leaving()) return Error(errors::kAgentLeaving, "this agent is already leaving");
   const bool stays_away = turn_.mode == Turn::Mode::kAway;
-  // Our claim must be above that of the others, even if they have barred us.
-  const Incarnation held = view_.table().self().incarnation;
-  const Incarnation own = turn_.mode == Turn::Mode::kOnProbation ? held.Barred() : held;
+  // A leave ends the epoch, so it outranks each failure of this run, also a bar.
+  const Incarnation own = view_.table().self().incarnation.Barred();
   turn_.mode = Turn::Mode::kLeaving;
   // First tell everybody by gossip, then tell a few peers that must confirm it.
   if (stays_away) {
@@ -95,15 +94,14 @@ absl::Status Leaving::ForceLeave(const HostId& id, bool prune, bool evict, bool 
                               wire::StateName(member->state)),
                  "stop its agent first, or use --evict (evict=1) to force it out");
   }
-  wire::Update claim = view_.Told(*member, false);
   const Address address = member->attributes().address;
-  claim.state = prune ? wire::State::kPruned : wire::State::kLeft;
-  claim.by = turn_.self_tag();
-  claim.reason = evict ? wire::Reason::kEvicted : wire::Reason::kForced;
-  claim.detail = 0;
+  wire::Update claim = view_.ClaimOn(*member, prune ? wire::State::kPruned : wire::State::kLeft,
+                                     evict ? wire::Reason::kEvicted : wire::Reason::kForced);
+  if (member->is_stated_from_memory())
+    claim.incarnation = Incarnation::Of(claim.incarnation.epoch() + 1, 0).Barred();
   if (evict) claim.incarnation = claim.incarnation.Evicted();
   // Others may learn of the failure later than we did. Their tombstones must not outlive this one.
-  if (!member->has_left()) claim.age_s = 0;
+  if (member->has_left()) claim.age_s = view_.Told(*member, false).age_s;
   claims_.State(claim);
   if (was_up && evict && address.is_set()) {
     // Tell the evicted agent now, before the others stop talking to it.

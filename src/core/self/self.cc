@@ -25,16 +25,15 @@ constexpr Duration kLongAgo = Duration::Seconds(3600);
 
 }  // namespace
 
-Self::Self(Turn* turn, View* view, const BestLink& best_link, Gossip* gossip, Streams* streams,
+Self::Self(Turn* turn, View* view, OwnNetwork* network, Gossip* gossip, Streams* streams,
            Claims* claims)
     : Part(turn),
       view_(*view),
-      best_link_(best_link),
+      network_(*network),
       gossip_(*gossip),
       streams_(*streams),
       claims_(*claims),
       probation_(turn->options.probation_min, turn->options.probation_max),
-      comebacks_(turn->options.tolerance),
       last_conflict_probe_(turn->now - kLongAgo),
       last_epoch_forced_(turn->now - kLongAgo) {
   if (turn->options.replays == Replays::kIgnore) return;
@@ -48,10 +47,6 @@ void Self::BeginCall() {
   has_refuted_ = false;
 }
 
-bool Self::WasSick() const {
-  return probation_.on() || turn_.now - best_link_.well_since() < turn_.options.probation_min;
-}
-
 void Self::OnClaim(const wire::Update& claim, const Source& source) {
   const MemberView& self = view_.table().self();
   const Incarnation own = self.incarnation;
@@ -60,8 +55,6 @@ void Self::OnClaim(const wire::Update& claim, const Source& source) {
     return AskWhoHasOurId(claim.attributes->address);
   }
   if (claim.incarnation < own) {
-    // Our refutation has not got through, and we may have become sick since.
-    if (claim.state == wire::State::kFailed && WasSick()) comebacks_.Note(turn_.now);
     is_misheld_ = true;
     return;
   }
@@ -92,21 +85,18 @@ void Self::OnClaim(const wire::Update& claim, const Source& source) {
              claim.state == wire::State::kAlive) {
     gossip_.WantRecord(turn_.identity.id, source);  // find out which run has those attributes
   }
-  // A bar that is false from the start is a claim like any other, and lengthens no later one.
-  const bool was_sick = WasSick();
-  // A bar from behind a split can arrive when we have long been well.
-  const bool is_timely = turn_.now - best_link_.sure_since() < turn_.options.tolerance;
-  const bool is_due = probation_.on() || claim.reason != wire::Reason::kFlapping ||
-                      (is_timely && comebacks_.IsRelapse(turn_.now));
-  if (was_sick && claim.state >= wire::State::kSuspect) comebacks_.Note(turn_.now);
-  if (was_sick && is_due && claim.incarnation.is_barred() && is_of_this_epoch &&
-      claim.state == wire::State::kFailed) {
+  // Others only see that we keep failing, or lose their probes. The fault may be theirs. So a bar
+  // of a member that is not sick is a claim like any other, and lengthens no later one.
+  const bool is_bar =
+      claim.state == wire::State::kFailed && claim.incarnation.is_barred() && is_of_this_epoch;
+  if (is_bar && (probation_.on() || network_.IsSick())) {
     if (!probation_.Begin(turn_.now)) return;
     back_at_ = TimePoint::Never();
     turn_.mode = Turn::Mode::kOnProbation;
     turn_.out.effects().AddEvent(EventType::kSelfProbation).value = 1;
     return Run();
   }
+  if (is_bar && !network_.ConfirmWell(claim.reason, source.sender)) return;  // it comes again
   if (!has_refuted_) Refute(claim);
 }
 
@@ -123,7 +113,7 @@ void Self::Refute(const wire::Update& claim) {
   }
   if (HasBug(SeededBug::kNeverRefutes)) return;
   has_refuted_ = true;
-  if (claim.state != wire::State::kAlive) view_.TellOwnHealth(turn_.health.RefutedSelf());
+  if (claim.state != wire::State::kAlive) network_.AddDoubts(1);
   ++turn_.stats.refutations;
   Raise(next, false);
   is_misheld_ = true;
@@ -239,7 +229,7 @@ absl::Status Self::SetAway(Duration length) {
 
 TimePoint Self::next() const {
   if (turn_.is_leaving()) return TimePoint::Never();
-  return std::min({back_at_, renew_at_, probation_.EndsAt(best_link_.well_since())});
+  return std::min({back_at_, renew_at_, probation_.EndsAt(network_.good_since())});
 }
 
 void Self::Run() {

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <algorithm>
-#include <optional>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -11,7 +10,7 @@
 #include "src/core/common/turn.h"
 #include "src/core/gossip/gossip.h"
 #include "src/core/members/view.h"
-#include "src/core/probing/best_link.h"
+#include "src/core/network/own_network.h"
 #include "src/wire/message.h"
 
 namespace muster::core {
@@ -34,7 +33,7 @@ class Probation {
   }
   // When it ends, if we have been well since `well_since` and stay well.
   TimePoint EndsAt(TimePoint well_since) const {
-    return on_ ? well_since + length_ : TimePoint::Never();
+    return on_ && !well_since.is_never() ? well_since + length_ : TimePoint::Never();
   }
   void End(TimePoint now) {
     on_ = false;
@@ -49,38 +48,10 @@ class Probation {
   bool on_ = false;
 };
 
-// When this member came back after it was sick. Others also count its returns after a split, in
-// which it was well. So only this member knows whether it really flaps.
-class Comebacks {
- public:
-  // Comebacks less than `apart` from each other are one.
-  explicit Comebacks(Duration apart) : apart_(apart) {}
-
-  void Note(TimePoint now) {
-    earlier_ = Before(now);
-    last_ = now;
-  }
-  // Whether there was one lately, other than the present one.
-  bool IsRelapse(TimePoint now) const { return Before(now) && now - *Before(now) < kMemory; }
-
- private:
-  // Twice the time in which others count a second failure as flapping.
-  static constexpr Duration kMemory = Duration::Seconds(180);
-
-  std::optional<TimePoint> Before(TimePoint now) const {
-    return last_ && now - *last_ >= apart_ ? last_ : earlier_;
-  }
-
-  Duration apart_;
-  std::optional<TimePoint> last_;
-  std::optional<TimePoint> earlier_;
-};
-
 // Speaks for this member: refutes false claims about us, raises our incarnation, and ends a bar.
 class Self : public Part {
  public:
-  // `best_link` tells when this member itself is well.
-  Self(Turn* turn, View* view, const BestLink& best_link, Gossip* gossip, Streams* streams,
+  Self(Turn* turn, View* view, OwnNetwork* network, Gossip* gossip, Streams* streams,
        Claims* claims);
 
   void BeginCall();
@@ -112,7 +83,6 @@ class Self : public Part {
   void Check() const;
 
  private:
-  bool WasSick() const;  // lately
   absl::Status ChangeAttributes(wire::Attributes attributes);
   absl::StatusOr<Incarnation> NextIncarnation() const;
   absl::StatusOr<Incarnation> NextEpoch() const;
@@ -122,12 +92,11 @@ class Self : public Part {
   bool HasStartedAfter(const wire::StreamMessage& ack) const;
 
   View& view_;
-  const BestLink& best_link_;
+  OwnNetwork& network_;
   Gossip& gossip_;
   Streams& streams_;
   Claims& claims_;
   Probation probation_;
-  Comebacks comebacks_;
   TimePoint back_at_ = TimePoint::Never();  // the end of our absence
   StreamId conflict_stream_ = 0;            // 0: none
   TimePoint renew_at_ = TimePoint::Never();

@@ -46,7 +46,14 @@ class Comparer : public Part {
   void OnWelcome(const HostId& peer);
   void OnProbeFrom(const HostId& peer);
   // We have all that a peer had a moment ago.
-  void OnMatch() { turn_.proofs.list.at = turn_.now; }
+  void OnMatch() {
+    if (turn_.now >= turn_.proofs.counts_from) turn_.proofs.list.at = turn_.now;
+  }
+  // What has waited in the sockets is as old as our list. So is a peer that stood still with us.
+  void OnStall(Duration stall) {
+    if (stall > turn_.options.tolerance)
+      turn_.proofs.counts_from = turn_.now + turn_.options.period;
+  }
   // Ends each call of the node, after users have been shown what is due.
   void UpdateProofs();
 

@@ -92,6 +92,13 @@ void Reconciler::OnTombstoneCell(const Source& peer, const wire::ViewCell& their
   BeginWith(peer.sender, peer.from, true, theirs.count);
 }
 
+void Reconciler::OfferTombstoneCell(const Source& peer) {
+  if (turn_.now < next_offer_ || view_.table().tombstone_count() == 0) return;
+  next_offer_ = turn_.now + turn_.options.period * 2;
+  turn_.out.Draft(wire::PacketType::kGossip).tombstones = view_.table().tombstone_cell();
+  turn_.out.Send(peer.from);
+}
+
 void Reconciler::Begin(const HostId& peer, size_t their_count) {
   if (exchanges_.has_own()) return;
   BeginWith(peer, view_.Find(peer)->attributes().address, false, their_count);

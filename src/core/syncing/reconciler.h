@@ -31,6 +31,8 @@ class Reconciler : public Part {
   void OnDifference(const HostId& peer);
   // The same for tombstones. Some pings carry their cell.
   void OnTombstoneCell(const Source& peer, const wire::ViewCell& theirs);
+  // A probe over TCP has no such cell. So now and then one follows it, by the detour.
+  void OfferTombstoneCell(const Source& peer);
   // Begins an exchange after a join, unless one is under way. `their_count`: members that the peer
   // has.
   void Begin(const HostId& peer, size_t their_count);
@@ -93,6 +95,7 @@ class Reconciler : public Part {
   wire::ViewCell futile_ours_;
   wire::ViewCell futile_theirs_;
   HostId tombstones_of_;  // the peer to fetch them from after the present exchange; zero: none
+  TimePoint next_offer_;
   TimePoint last_begun_;
   TimePoint last_change_;  // when the table last changed
   TimePoint mass_until_;

@@ -55,8 +55,7 @@ std::vector<Address> PeersOf(const std::vector<wire::Update>& members) {
   std::vector<Address> peers;
   for (int state = 0; state < wire::kStateCount; ++state) {
     for (const wire::Update& member : members) {
-      const bool is_wanted =
-          member.state < wire::State::kLeft || member.reason == wire::Reason::kLeft;
+      const bool is_wanted = wire::MayReturn(member.state, member.reason);
       if (static_cast<int>(member.state) != state || !is_wanted || !member.attributes) continue;
       peers.push_back(member.attributes->address);
     }

@@ -26,9 +26,20 @@ class ChallengerTest : public testing::Test {
     return h_.Packets().size();
   }
 
-  PartHarness h_;
-  Challenger challenger_{&h_.turn, h_.view, &h_};
+  QuietHarness h_;
+  Challenger challenger_{&h_.turn, h_.view, h_.network.hearing(), &h_};
 };
+
+TEST_F(ChallengerTest, AnAnswerWithinHalfAToleranceContradictsAVerdictOnASuspect) {
+  h_.Merge(Short(kSubject, kFirst, State::kSuspect));
+  h_.network.OnRelayedAnswer(IdOf(kSubject));
+  wire::Update verdict = Short(kSubject, kFirst, State::kFailed);
+  EXPECT_TRUE(challenger_.Contradicts(verdict));
+  verdict.reason = wire::Reason::kProcessGone;
+  EXPECT_FALSE(challenger_.Contradicts(verdict)) << "it may have ended since";
+  h_.Pass(h_.turn.options.tolerance / 2);
+  EXPECT_FALSE(challenger_.Contradicts(Short(kSubject, kFirst, State::kFailed)));
+}
 
 TEST_F(ChallengerTest, ASilentMemberIsAskedThreeTimesBeforeTheClaimIsBelieved) {
   Claim(2);

@@ -65,7 +65,7 @@ class DoorHarness : public ProbingHarness {
 
   bool is_reachable = true;
 
-  Doorkeeper door{&turn, view, &streams, &hearing, &prober, this};
+  Doorkeeper door{&turn, view, &streams, &network, &prober, this};
 };
 
 const wire::Update kPlain = Full(kJoinerNumber, kFirst, State::kAlive);

@@ -24,8 +24,9 @@ class HealerTest : public testing::Test {
   }
 
   ProbingHarness h_;
-  Joining joining_{&h_.turn, h_.view, &h_.streams};
-  Healer healer_{&h_.turn, h_.view, &joining_, &h_.prober};
+  AddressBook book_{&h_.turn, h_.view, {}};
+  Joining joining_{&h_.turn, h_.view, book_, &h_.streams};
+  Healer healer_{&h_.turn, h_.view, book_, &joining_, &h_.prober};
 };
 
 TEST_F(HealerTest, AFailedMemberIsPingedUntilItReturns) {

@@ -1,4 +1,4 @@
-#include "src/core/probing/hearing.h"
+#include "src/core/network/hearing.h"
 
 #include "gtest/gtest.h"
 #include "tests/unit/core/claims.h"

@@ -44,7 +44,8 @@ class JoiningTest : public testing::Test {
 
   PartHarness h_;
   Streams streams_{&h_.turn};
-  Joining joining_{&h_.turn, h_.view, &streams_};
+  AddressBook book_{&h_.turn, h_.view, {}};
+  Joining joining_{&h_.turn, h_.view, book_, &streams_};
 };
 
 TEST_F(JoiningTest, ItTellsThePeerWhoItIsAndIsInOnceThatAccepts) {

@@ -67,7 +67,7 @@ TEST_F(JudgeTest, TheAccusationOfOneMemberAloneIsNotToldOn) {
   h_.Run(Duration::Seconds(60));
   EXPECT_TRUE(h_.stated.empty());
   EXPECT_GT(h_.turn.stats.suspicions, 1u) << "each is dropped, and our probes open the next";
-  EXPECT_LE(h_.turn.stats.suspicions, 6u) << "the accuser waits longer each time";
+  EXPECT_LE(h_.turn.stats.suspicions, 7u) << "one in each round of nine periods";
 }
 
 TEST_F(JudgeTest, WhereNoRelaySpeaksTheSilenceBeginsWhenTheProbeHasEnded) {
@@ -104,28 +104,6 @@ TEST_F(JudgeTest, AfterAStallOfItsHostItAccusesNobodyForAWhile) {
   h_.Pass(Duration::Seconds(2));
   Accuse();
   EXPECT_EQ(h_.turn.stats.suspicions, 1u);
-}
-
-TEST_F(JudgeTest, AfterEachRefutationTheAccuserWaitsLonger) {
-  h_.Meet(4);
-  const Duration period = h_.turn.options.period;
-  const auto accuse_and_refute = [&](uint64_t counter) {
-    Accuse();
-    h_.Merge(Full(kSubject, kFirst + counter, State::kAlive));
-  };
-  accuse_and_refute(1);
-  h_.Pass(period - kMoment);
-  Accuse();
-  EXPECT_EQ(h_.turn.stats.suspicions, 1u) << "one period after the first refutation";
-  h_.Pass(kMoment);
-  accuse_and_refute(2);
-  EXPECT_EQ(h_.turn.stats.suspicions, 2u);
-  h_.Pass(period * 2 - kMoment);
-  Accuse();
-  EXPECT_EQ(h_.turn.stats.suspicions, 2u) << "two periods after the second";
-  h_.Pass(kMoment);
-  Accuse();
-  EXPECT_EQ(h_.turn.stats.suspicions, 3u);
 }
 
 TEST_F(JudgeTest, InASmallClusterOneSuspicionMakesItProbeAllOthersAtOnce) {

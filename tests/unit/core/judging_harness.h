@@ -25,7 +25,7 @@ class JudgingHarness : public ProbingHarness {
   explicit JudgingHarness(const Options& options = Options())
       : ProbingHarness(options),
         sick(&turn, view, &rounds, prober.losses(), this),
-        judge(&turn, &view, hearing, &rounds, &prober, &sick, peers, this) {}
+        judge(&turn, &view, network, &rounds, &prober, &sick, peers, this) {}
 
   // A probe of member `n` that has just gone by all paths. A relay says that it got no answer.
   Flight Unanswered(uint64_t n) const {
@@ -48,7 +48,7 @@ class JudgingHarness : public ProbingHarness {
     packet.answers = request.packet.sequence;
     packet.vote = vote;
     packet.answered_ms = answered_ms;
-    hearing.OnMessage(packet.sender);
+    network.OnWelcome();
     judge.OnVote(From(request.to), packet);
   }
   // Runs judge and prober for `span`. The members answer at once.
@@ -74,7 +74,6 @@ class JudgingHarness : public ProbingHarness {
   // ---- ProbeResults: as the node hands them on ----
   void Answered(const Flight& flight, AnswerPath path) override {
     ProbingHarness::Answered(flight, path);
-    if (IsOwn(path)) judge.OnRoundTrip(flight.sent);
     judge.OnAnswer(flight.target);
   }
   void Ended(const Flight& flight, const ProbeAnswer& answer) override {

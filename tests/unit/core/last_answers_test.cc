@@ -2,7 +2,7 @@
 
 #include "gtest/gtest.h"
 #include "src/base/time.h"
-#include "src/core/probing/hearing.h"
+#include "src/core/network/hearing.h"
 #include "tests/unit/core/claims.h"
 
 namespace muster::core {

@@ -1,4 +1,4 @@
-#include "src/core/probing/links.h"
+#include "src/core/network/links.h"
 
 #include "gtest/gtest.h"
 #include "tests/unit/core/claims.h"
@@ -7,7 +7,7 @@
 namespace muster::core {
 namespace {
 
-class LinksHarness : public ProbingHarness {
+class LinksHarness : public QuietHarness {
  public:
   LinksHarness() { Meet(12); }
 
@@ -15,37 +15,33 @@ class LinksHarness : public ProbingHarness {
   void Answer(uint64_t n, AnswerPath path) {
     Flight flight;
     flight.target = IdOf(n);
-    links.OnAnswer(flight, path);
+    network.OnAnswer(flight, path);
   }
-  // Members 3 to 12 answer all datagrams that Links sends within `span`; 1 and 2 do not.
+  // Members 3 to 12 answer all datagrams within `span`; 1 and 2 do not.
   void Run(Duration span) {
-    const TimePoint end = turn.now + span;
-    while (links.next() <= end) {
-      Pass(std::max(links.next() - turn.now, Duration()));
-      links.Run();
+    for (const TimePoint end = turn.now + span; turn.now < end;) {
+      Pass(Duration::Millis(50));
+      if (turn.now.micros() % 1'000'000 == 0) prober.Probe(*view.Find(IdOf(12)), {});
+      network.Run();
       for (const Sent& ping : Packets(wire::PacketType::kPing)) {
         if (ping.to > 2) Ack(ping.to, ping.packet.sequence);
       }
     }
-    Pass(end - turn.now);
   }
-  void Answered(const Flight& flight, AnswerPath path) override { links.OnAnswer(flight, path); }
-
-  Links links{&turn, view, &prober};
 };
 
 TEST(LinksTest, UdpDoesNotWorkIfNobodyAnswersADatagram) {
   LinksHarness h;
   for (int i = 0; i < 3; ++i) h.Answer(1, AnswerPath::kStream);
   EXPECT_EQ(h.Packets(wire::PacketType::kPing).size(), 12u);
-  EXPECT_EQ(h.links.notes(), 0u);
+  EXPECT_EQ(h.network.notes(), 0u);
   h.Pass(Duration::Seconds(1));
   h.Answer(2, AnswerPath::kStream);
-  EXPECT_EQ(h.links.notes(), wire::kNoUdp);
+  EXPECT_EQ(h.network.state(), OwnNetwork::State::kNoUdp);
   for (int i = 0; i < 2; ++i) h.Answer(3, AnswerPath::kDatagram);
-  EXPECT_EQ(h.links.notes(), wire::kNoUdp);
+  EXPECT_EQ(h.network.notes(), wire::kNoUdp);
   h.Answer(3, AnswerPath::kDatagram);
-  EXPECT_EQ(h.links.notes(), 0u);
+  EXPECT_EQ(h.network.notes(), 0u);
 }
 
 TEST(LinksTest, OneAnswerByDatagramShowsThatUdpWorks) {
@@ -54,7 +50,7 @@ TEST(LinksTest, OneAnswerByDatagramShowsThatUdpWorks) {
   h.Answer(3, AnswerPath::kDatagram);
   h.Pass(Duration::Seconds(1));
   h.Answer(2, AnswerPath::kStream);
-  EXPECT_EQ(h.links.notes(), 0u);
+  EXPECT_EQ(h.network.notes(), 0u);
 }
 
 TEST(LinksTest, AHostIsPartlyReachableIfSomeLinksAreBrokenAndOneIsSound) {
@@ -63,13 +59,13 @@ TEST(LinksTest, AHostIsPartlyReachableIfSomeLinksAreBrokenAndOneIsSound) {
     h.Answer(1, AnswerPath::kRelay);
     h.Answer(2, AnswerPath::kRelay);
   }
-  EXPECT_EQ(h.links.notes(), 0u);
+  EXPECT_EQ(h.network.notes(), 0u);
   h.Run(Duration::Seconds(3));
-  EXPECT_EQ(h.links.notes(), wire::kPartlyReachable);
+  EXPECT_EQ(h.network.state(), OwnNetwork::State::kPartlyReachable);
   h.Answer(1, AnswerPath::kDatagram);
-  EXPECT_EQ(h.links.notes(), wire::kPartlyReachable);
+  EXPECT_EQ(h.network.notes(), wire::kPartlyReachable);
   h.Answer(2, AnswerPath::kDatagram);
-  EXPECT_EQ(h.links.notes(), 0u);
+  EXPECT_EQ(h.network.notes(), 0u);
 }
 
 TEST(LinksTest, PacketLossAloneBreaksNoLink) {
@@ -79,7 +75,7 @@ TEST(LinksTest, PacketLossAloneBreaksNoLink) {
     h.Answer(4, AnswerPath::kRelay);
   }
   h.Run(Duration::Seconds(3));
-  EXPECT_EQ(h.links.notes(), 0u);
+  EXPECT_EQ(h.network.notes(), 0u);
 }
 
 }  // namespace

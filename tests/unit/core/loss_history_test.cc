@@ -15,11 +15,11 @@ class LossHistoryTest : public testing::Test {
   }
   void Lose(int times, const HostId& id = kSubjectId) {
     for (int i = 0; i < times; ++i) {
-      losses_.NotInTime(At(1));
+      losses_.NotInTime();
       losses_.ByRelay(At(1), id);
     }
   }
-  LossHistory losses_{At(0)};
+  LossHistory losses_;
 };
 
 TEST_F(LossHistoryTest, FourOfTenMakeAMemberLossy) {
@@ -53,7 +53,7 @@ TEST_F(LossHistoryTest, WhereMostOthersLoseTooItIsUs) {
 }
 
 TEST_F(LossHistoryTest, AloneNobodyCanTell) {
-  LossHistory losses(At(0));
+  LossHistory losses;
   for (int i = 0; i < 10; ++i) losses.ByRelay(At(1), kSubjectId);
   EXPECT_FALSE(losses.IsLossy(kSubjectId));
 }
@@ -66,7 +66,7 @@ TEST_F(LossHistoryTest, ASilenceIsOneLossHoweverManyProbesFallIntoIt) {
   }
   losses_.ByRelay(At(1), kSubjectId);
   EXPECT_TRUE(losses_.IsLossy(kSubjectId)) << "three silences and a loss";
-  LossHistory one(At(0));
+  LossHistory one;
   one.InTime(At(0), IdOf(2));
   for (int i = 0; i < 20; ++i) one.Silent(At(1), kSubjectId);
   one.InTime(At(2), kSubjectId);
@@ -101,16 +101,12 @@ TEST_F(LossHistoryTest, DoubtLastsUntilThreeAnswersInARow) {
 }
 
 TEST_F(LossHistoryTest, WeAreWellWhileFewOfOurProbesGoUnanswered) {
-  Lose(3);
-  EXPECT_EQ(losses_.well_since(), At(0));
-  Lose(1);
-  EXPECT_EQ(losses_.well_since(), At(1)) << "4 of the last 10, whomever they went to";
+  for (int i = 0; i < 3; ++i) EXPECT_FALSE(losses_.NotInTime());
+  EXPECT_TRUE(losses_.NotInTime()) << "4 of the last 10, whomever they went to";
   for (int i = 0; i < 6; ++i) losses_.InTime(At(2), IdOf(2));
-  losses_.NotInTime(At(3));
-  EXPECT_EQ(losses_.well_since(), At(3)) << "three old ones and a new";
+  EXPECT_TRUE(losses_.NotInTime()) << "three old ones and a new";
   for (int i = 0; i < 9; ++i) losses_.InTime(At(4), IdOf(2));
-  losses_.NotInTime(At(5));
-  EXPECT_EQ(losses_.well_since(), At(3));
+  EXPECT_FALSE(losses_.NotInTime());
 }
 
 TEST_F(LossHistoryTest, ForgetsThoseHeardLongestAgo) {

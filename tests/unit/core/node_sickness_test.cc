@@ -101,7 +101,9 @@ wire::Update BarOfUs() {
 TEST(NodeSicknessTest, ABarredMemberStaysAwayUntilItsProbesAreAnswered) {
   NodeHarness h;
   h.Meet(4);
-  h.Run(Duration::Seconds(20));  // nobody answers
+  h.Run(Duration::Seconds(10));  // nobody answers
+  h.Run(Duration::Seconds(10), [&] { h.AnswerPings(); });
+  h.Run(Duration::Seconds(10));
   h.Gossip(1, {BarOfUs()});
   EXPECT_TRUE(h.node().own_state().is_on_probation);
   EXPECT_EQ(h.Count(EventType::kSelfProbation), 1);

@@ -104,6 +104,7 @@ TEST_F(NodeSyncingTest, VerdictsAndBarsAreToldToPeersThatHoldTheMemberAlive) {
   h_.Gossip(5, {Short(11, kFirst, State::kFailed)});
   h_.Gossip(5, {Short(12, barred, State::kSuspect)});
   h_.Gossip(5, {Short(12, barred, State::kFailed)});
+  h_.Run(Duration::Millis(600));  // they have just answered, so they are asked first
   ASSERT_EQ(h_.StateOf(11), State::kFailed);
   ASSERT_EQ(h_.StateOf(12), State::kFailed);
   const StreamMessage records = Ask(2);

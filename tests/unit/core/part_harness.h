@@ -16,7 +16,7 @@
 #include "src/core/common/turn.h"
 #include "src/core/gossip/gossip.h"
 #include "src/core/members/view.h"
-#include "src/core/probing/hearing.h"
+#include "src/core/network/own_network.h"
 #include "src/core/probing/prober.h"
 #include "src/core/probing/rounds.h"
 #include "src/wire/codec.h"
@@ -178,9 +178,9 @@ class ProbingHarness : public PartHarness, public ProbeResults {
       : PartHarness(options, seed),
         gossip(&turn, view, pool.pieces()),
         streams(&turn),
-        hearing(&turn, view),
+        network(&turn, &view, &prober),
         rounds(&turn, view),
-        prober(&turn, &view, &gossip, &streams, &hearing, &rounds, this, this) {}
+        prober(&turn, &view, &gossip, &streams, &network, &rounds, this, this) {}
 
   // Member `n` acknowledges the packet with that sequence. `target`: on behalf of that member, of
   // which it is a relay.
@@ -190,7 +190,7 @@ class ProbingHarness : public PartHarness, public ProbeResults {
     ack.sender = IdOf(n);
     ack.answers = sequence;
     ack.target = target;
-    hearing.OnMessage(ack.sender);
+    network.OnPacket(From(n), true);
     return prober.OnAck(From(n), ack);
   }
   // Runs the prober at each of its deadlines within `span`. What was sent then stays in effects.
@@ -221,7 +221,7 @@ class ProbingHarness : public PartHarness, public ProbeResults {
 
   Gossip gossip;
   Streams streams;
-  Hearing hearing;
+  OwnNetwork network;
   Rounds rounds;
   Prober prober;
   std::vector<Flight> answered;            // on our own path
@@ -233,7 +233,16 @@ class ProbingHarness : public PartHarness, public ProbeResults {
   void React(const Change& change, const wire::Update&) override {
     rounds.OnChange(change);
     prober.OnChange(change);
-    hearing.OnChange();
+    network.OnChange(change);
+  }
+};
+
+// Its rounds have no targets, so that only the probes of the tests are in flight.
+class QuietHarness : public ProbingHarness {
+ protected:
+  void React(const Change& change, const wire::Update&) override {
+    prober.OnChange(change);
+    network.OnChange(change);
   }
 };
 

@@ -22,15 +22,6 @@ constexpr uint64_t kTarget = 1;
 // Every member answers within a millisecond: the ack timeout is the least allowed.
 constexpr Duration kAckTimeout = Duration::Millis(20);
 
-// Its rounds have no targets, so that only the probes of the tests are in flight.
-class QuietHarness : public ProbingHarness {
- protected:
-  void React(const Change& change, const wire::Update&) override {
-    prober.OnChange(change);
-    hearing.OnChange();
-  }
-};
-
 // Members 1 to 8 are up. Member 1 is probed.
 class ProberTest : public ::testing::Test {
  protected:
@@ -38,7 +29,6 @@ class ProberTest : public ::testing::Test {
     h_.Meet(8);
     for (uint64_t n = 1; n <= 8; ++n) AnswerOneOf(n);
     h_.Pass(h_.turn.options.tolerance * 2);
-    h_.hearing.TakeQuestion();
     Pass(Duration());  // nobody waits for late answers any more
   }
   void Pass(Duration span) {
@@ -177,7 +167,7 @@ TEST_F(ProberTest, AnAckInTimeEndsTheProbe) {
   EXPECT_EQ(h_.answered.size(), 1u);
   ASSERT_EQ(h_.ended.size(), 1u);
   EXPECT_TRUE(h_.ended[0].answer.answered);
-  EXPECT_EQ(h_.hearing.LastAnswerOf(IdOf(kTarget)), h_.turn.now);
+  EXPECT_EQ(h_.network.hearing().LastAnswerOf(IdOf(kTarget)), h_.turn.now);
   EXPECT_GT(h_.prober.next(), h_.turn.now + Duration::Seconds(1)) << "nothing is in flight";
 }
 
@@ -260,7 +250,7 @@ TEST_F(ProberTest, AProbeProvesNothingUnlessSomethingWasHeardMeanwhile) {
   RunUntilEnded();
   EXPECT_TRUE(h_.ended.empty());
   EXPECT_EQ(h_.turn.stats.probes_void, 1u);
-  EXPECT_EQ(h_.turn.health.score(), 1) << "we may be deaf";
+  EXPECT_EQ(h_.network.health(), 1) << "we may be deaf";
 
   Probe({});
   AnswerOneOf(8);
@@ -274,7 +264,7 @@ TEST_F(ProberTest, AProbeForAVoteCountsIfAnyMemberWasHeardMeanwhile) {
   for (const bool is_heard : {false, true}) {
     Probe({.kind = ProbeKind::kVote});
     Pass(kMoment);
-    if (is_heard) h_.hearing.OnMessage(IdOf(3));
+    if (is_heard) h_.network.OnPacket(h_.From(3), false);
     while (h_.prober.IsProbing(IdOf(kTarget), ProbeKind::kVote)) Step();
     EXPECT_EQ(h_.ended.back().answer.is_void, !is_heard);
   }
@@ -345,7 +335,7 @@ TEST_F(ProberTest, ASilenceFromBeforeARefutationIsForgotten) {
 TEST_F(ProberTest, SilentRelaysMakeUsDoubtOurselves) {
   const std::vector<std::pair<size_t, int>> health_by_nacks = {{3, 0}, {2, 1}, {1, 2}, {0, 3}};
   for (const auto& [nacks, health] : health_by_nacks) {
-    while (h_.turn.health.score() > 0) h_.turn.health.ProbeOk();
+    h_.view.SetOwnHealth(0);
     Probe({});
     const std::vector<Sent> requests = AskRelays();
     ASSERT_EQ(requests.size(), 3u);
@@ -354,7 +344,7 @@ TEST_F(ProberTest, SilentRelaysMakeUsDoubtOurselves) {
     const size_t ended = h_.ended.size();
     for (int step = 0; step < 10 && h_.ended.size() == ended; ++step) Step();
     ASSERT_EQ(h_.ended.size(), ended + 1);
-    EXPECT_EQ(h_.turn.health.score(), health) << nacks << " nacks";
+    EXPECT_EQ(h_.network.health(), health) << nacks << " nacks";
   }
 }
 
@@ -362,7 +352,9 @@ TEST_F(ProberTest, AStallOfTheHostEndsAllProbesButThoseThatSomebodyWaitsFor) {
   Probe({.kind = ProbeKind::kLastLook, .paths = Paths::kAllAtOnce});
   const StreamId stream = OpenedStream();
   Probe({.kind = ProbeKind::kUser, .request = 7});
+  Probe({.kind = ProbeKind::kJoiner, .request = 8});
   h_.prober.OnStall();
+  EXPECT_TRUE(h_.prober.IsProbing(IdOf(kTarget), ProbeKind::kJoiner));
   EXPECT_EQ(h_.Streamed(Verb::kClose), std::vector<StreamId>{stream});
   EXPECT_FALSE(h_.prober.IsProbing(IdOf(kTarget), ProbeKind::kLastLook));
   EXPECT_TRUE(h_.prober.IsProbing(IdOf(kTarget), ProbeKind::kUser));

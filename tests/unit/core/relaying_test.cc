@@ -20,9 +20,7 @@ constexpr uint64_t kAskedFor = 2;
 class RelayingTest : public ::testing::Test {
  protected:
   RelayingTest()
-      : hearing_(&h_.turn, h_.view),
-        relaying_(&h_.turn, h_.view, &hearing_),
-        patience_(h_.turn.options.relay_patience()) {
+      : relaying_(&h_.turn, h_.view, &h_.network), patience_(h_.turn.options.relay_patience()) {
     h_.Meet(3);
   }
   void Ask(const Source& asker, uint64_t subject) {
@@ -45,8 +43,7 @@ class RelayingTest : public ::testing::Test {
     return relaying_.OnAck(h_.From(sender), ack);
   }
 
-  PartHarness h_;
-  Hearing hearing_;
+  QuietHarness h_;
   Relaying relaying_;
   Duration patience_;
 };
@@ -70,7 +67,7 @@ TEST_F(RelayingTest, AnAckIsPassedOnToTheAskerWithTheSubjectsOwnWord) {
   EXPECT_EQ(sent.packet.target, IdOf(kAskedFor));
   ASSERT_EQ(sent.packet.updates.size(), 1u);
   EXPECT_EQ(sent.packet.updates[0].incarnation.raw(), kFirst + 1);
-  EXPECT_EQ(hearing_.LastAnswerOf(IdOf(kAskedFor)), h_.turn.now);
+  EXPECT_EQ(h_.network.hearing().LastAnswerOf(IdOf(kAskedFor)), h_.turn.now);
   EXPECT_FALSE(Ack(kAskedFor, ping)) << "once";
 }
 

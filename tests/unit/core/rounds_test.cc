@@ -61,15 +61,6 @@ TEST(RoundsTest, ThePaceThatATargetWishesHasBounds) {
   }
 }
 
-TEST(RoundsTest, AMemberThatDoubtsItselfProbesAtHalfThePace) {
-  RoundsHarness h(1);
-  for (int i = 0; i < Awareness::kMax; ++i) h.turn.health.LoopLag();
-  const HostId target = h.TakeNext();
-  EXPECT_EQ(h.rounds.next() - h.turn.now, kPeriod * 2) << "where the target says nothing";
-  h.rounds.OnPace(target, kPeriod);
-  EXPECT_EQ(h.rounds.next() - h.turn.now, kPeriod * 2);
-}
-
 TEST(RoundsTest, OnlyMembersThatAreUpAreObserved) {
   RoundsHarness h(4);
   EXPECT_EQ(h.rounds.targets().size(), 4u);

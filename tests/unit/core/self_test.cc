@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "gtest/gtest.h"
-#include "src/core/probing/best_link.h"
 #include "tests/unit/core/claims.h"
 #include "tests/unit/core/part_harness.h"
 
@@ -27,11 +26,21 @@ class SelfTest : public testing::Test {
   }
   Incarnation own() const { return h_.view.table().self().incarnation; }
   wire::Update Bar() const { return Short(0, own().Barred().raw(), State::kFailed); }
-  void LoseAllLinks() { best_link_.OnStall(h_.turn.options.tolerance); }
+  // Twice, so the host is sick. Its link is good again from this moment on.
+  void LoseAllLinks() {
+    for (int spell = 0; spell < 2; ++spell) {
+      h_.network.OnStall(h_.turn.options.tolerance);
+      h_.network.OnEcho(IdOf(1), false);
+      Flight flight;
+      flight.target = IdOf(1);
+      flight.kind = ProbeKind::kLink;
+      flight.sent = h_.turn.now;
+      for (int ping = 0; ping < 6; ++ping) h_.network.OnAnswer(flight, AnswerPath::kDatagram);
+    }
+  }
 
   ProbingHarness h_;
-  BestLink best_link_{&h_.turn, h_.view, &h_.prober};
-  Self self_{&h_.turn, &h_.view, best_link_, &h_.gossip, &h_.streams, &h_};
+  Self self_{&h_.turn, &h_.view, &h_.network, &h_.gossip, &h_.streams, &h_};
 };
 
 // ---- Refutations ----
@@ -42,7 +51,7 @@ TEST_F(SelfTest, AFalseClaimIsRefutedByAHigherIncarnation) {
   EXPECT_EQ(h_.stated[0].state, State::kAlive);
   EXPECT_EQ(h_.stated[0].incarnation.raw(), kFirst + 8);
   EXPECT_TRUE(self_.IsMisheld()) << "the sender hears it in our answer";
-  EXPECT_EQ(h_.turn.health.score(), 1) << "to be suspected is a reason to doubt ourselves";
+  EXPECT_EQ(h_.network.health(), 1) << "to be suspected is a reason to doubt ourselves";
 }
 
 TEST_F(SelfTest, ACallBringsOneRefutationAtMost) {

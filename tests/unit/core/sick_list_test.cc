@@ -39,7 +39,7 @@ class SickHarness : public PartHarness {
   using PartHarness::Hear;
 
   Rounds rounds{&turn, view};
-  LossHistory losses{turn.now};
+  LossHistory losses;
   SickList sick{&turn, view, &rounds, losses, this};
 
  protected:
@@ -125,10 +125,10 @@ TEST(SickListTest, WeVoteNeitherWhileSickNorOnProbation) {
   h.sick.Review(IdOf(kSubject));
   EXPECT_TRUE(h.Packets().empty());
   h.turn.mode = Turn::Mode::kMember;
-  for (uint8_t i = 0; i < kSick; ++i) h.view.TellOwnHealth(h.turn.health.LoopLag());
+  h.view.SetOwnHealth(kSick);
   h.sick.Review(IdOf(kSubject));
   EXPECT_TRUE(h.Packets().empty());
-  h.view.TellOwnHealth(h.turn.health.ProbeOk());
+  h.view.SetOwnHealth(kSick - 1);
   h.sick.Review(IdOf(kSubject));
   EXPECT_EQ(h.Packets().size(), 3u);
 }

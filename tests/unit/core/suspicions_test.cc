@@ -6,6 +6,7 @@
 #include "gtest/gtest.h"
 #include "tests/testing/text_table.h"
 #include "tests/unit/core/claims.h"
+#include "tests/unit/core/part_harness.h"
 
 namespace muster::core {
 namespace {
@@ -16,20 +17,21 @@ using text_table::Text;
 class SuspicionsPlayer {
  public:
   void Do(const text_table::Step& step) {
+    h_.turn.now = step.now();
     if (step.Is("member")) {
       id_ = IdOf(step.number(2));
     } else if (step.Is("accuse") || step.Is("hear")) {  // the silence began, the window ends
       suspicions_.Open(step.now(), id_, step.Is("accuse"), step.time(2), step.time(3));
     } else if (step.Is("trip")) {  // when it started
-      suspicions_.NoteRoundTrip(step.time(2), step.now());
+      Flight flight;
+      flight.sent = step.time(2);
+      h_.network.OnAnswer(flight, AnswerPath::kDatagram);
     } else if (step.Is("refusal")) {
       suspicions_.Find(id_)->path_proven = true;
     } else if (step.Is("look-again")) {
       suspicions_.LookAgain(step.now(), id_, step.span(2));
     } else if (step.Is("stall")) {
       suspicions_.Extend(step.span(2));
-    } else if (step.Is("answer")) {
-      backoff_.Answered(step.now(), id_);
     } else {
       ASSERT_TRUE(step.Is("close"));
       suspicions_.Close(id_);
@@ -37,13 +39,12 @@ class SuspicionsPlayer {
   }
 
   std::string Ask(const text_table::Step& step) {
+    h_.turn.now = step.now();
     if (step.Is("next")) return Text(suspicions_.next());
     if (step.Is("due")) return Due(step.now());
-    if (step.Is("may-accuse")) return backoff_.MayAccuse(step.now(), id_) ? "yes" : "no";
-    if (step.Is("refuted")) return Refuted(step.now());
     const Suspicion* open = suspicions_.Find(id_);
     if (open == nullptr) return "none";
-    if (step.Is("gate")) return open->GateMet(step.now(), kPeriod) ? "met" : "unmet";
+    if (step.Is("gate")) return suspicions_.IsGateMet(*open) ? "met" : "unmet";
     EXPECT_TRUE(step.Is("show"));
     return absl::StrCat(open->accuser ? "accuser " : "bystander ", Text(open->began), " ",
                         Text(open->window_end), open->looking ? " looking" : "");
@@ -60,17 +61,10 @@ class SuspicionsPlayer {
     }
     return Text(steps);
   }
-  // How long the accuser waits after this refutation.
-  std::string Refuted(TimePoint now) {
-    backoff_.Refuted(now, id_);
-    Duration wait;
-    while (!backoff_.MayAccuse(now + wait, id_)) wait += kMoment;
-    return Text(wait);
-  }
 
   HostId id_ = IdOf(1);
-  Suspicions suspicions_{kPeriod, Duration::Millis(250)};
-  AccusationBackoff backoff_{kPeriod};
+  QuietHarness h_;
+  Suspicions suspicions_{h_.network, Duration::Millis(250)};
 };
 
 TEST(SuspicionsTest, Table) {

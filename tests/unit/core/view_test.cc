@@ -285,9 +285,9 @@ TEST(ViewTest, AMemberIsAtNoAddressUntilItsAttributesAreKnown) {
 
 TEST(ViewTest, OurHealthIsToldWhenItChanges) {
   PartHarness h;
-  h.view.TellOwnHealth(h.turn.health.ProbeOk());
+  h.view.SetOwnHealth(0);
   EXPECT_TRUE(h.effects.empty()) << "as well as before";
-  h.view.TellOwnHealth(h.turn.health.LoopLag());
+  h.view.SetOwnHealth(1);
   ASSERT_EQ(h.Events(EventType::kSelfHealth).size(), 1u);
   EXPECT_EQ(h.Events(EventType::kSelfHealth)[0].value, 1u);
   EXPECT_EQ(h.view.table().self().health, 1);

@@ -34,7 +34,7 @@ class VoterTest : public testing::Test {
   }
 
   JudgingHarness h_;
-  Voter voter_{&h_.turn, h_.view, h_.hearing, &h_.prober, &h_.judge};
+  Voter voter_{&h_.turn, h_.view, h_.network.hearing(), &h_.prober, &h_.judge};
 };
 
 TEST_F(VoterTest, ProbesTheSubjectBeforeItVotes) {
@@ -88,7 +88,7 @@ TEST_F(VoterTest, OneProbeServesAllThatAsk) {
 }
 
 TEST_F(VoterTest, SaysHowLongAgoTheSubjectLastAnswered) {
-  h_.hearing.NoteAnswer(IdOf(kSubject));
+  h_.network.OnRelayedAnswer(IdOf(kSubject));
   h_.Pass(Duration::Seconds(2));
   Request(2);
   EndProbe({});

@@ -1,4 +1,4 @@
-#include "src/core/probing/links.h"
+#include "src/core/network/links.h"
 
 #include <algorithm>
 #include <utility>
@@ -12,7 +12,6 @@ namespace {
 // So many answers in a row over TCP alone are a reason to ask many members by datagram. If none of
 // them answers until the next one over TCP, no datagram gets through.
 constexpr int kTcpAlone = 3;
-constexpr size_t kAskedByDatagram = 16;
 // A link may be broken after so many answers in a row on other paths. Then the member is asked by
 // datagram again and again: packet loss alone must not look like that.
 constexpr int kBroken = 2;
@@ -22,8 +21,8 @@ constexpr int kBrokenAlone = 20;
 // answers it twice probes others.
 constexpr int kLookAround = 8;
 constexpr int kLookAroundAgain = 10;
-// A sound link answers so many datagrams in a row. A host that loses 80 % of its packets has none.
-constexpr int kSound = 6;
+// A link is broken if so many further datagrams get no answer.
+constexpr int kUnanswered = 6;
 constexpr Duration kAskEvery = Duration::Millis(250);
 // While only some members can reach this host.
 constexpr Duration kAskAgainEvery = Duration::Seconds(5);
@@ -44,11 +43,8 @@ void Links::OnAnswer(const Flight& flight, AnswerPath path) {
   const MemberView* member = view_.Find(flight.target);
   // A late answer can come from a member that has a tombstone already.
   if (member == nullptr || member->is_tombstone() || IsForDoor(flight.kind)) return;
-  if (path == AnswerPath::kDatagram || path == AnswerPath::kRepeated) {
-    if (sound_.is_zero()) sound_ = flight.target;
-    is_answered_ |= flight.target == sound_ && flight.kind == ProbeKind::kOwnPath;
+  if (path == AnswerPath::kDatagram || path == AnswerPath::kRepeated)
     return OnDatagram(flight.target);
-  }
   // Only in a sample the ping came first, and got no answer.
   if (!IsSample(flight.kind) || flight.done) return;
   if (path == AnswerPath::kStream) OnTcpAlone(*member);
@@ -83,7 +79,7 @@ void Links::OnTcpAlone(const MemberView& member) {
   }
   if (++tcp_alone_ < kTcpAlone || lacks_udp_) return;
   asked_at_ = turn_.now;
-  for (const MemberView* peer : view_.Draw(kAskedByDatagram, HostId())) Ask(*peer);
+  for (const MemberView* peer : view_.Draw(kAskedAtOnce, HostId())) Ask(*peer);
 }
 
 bool Links::HasPeerWithUdp() const {
@@ -107,7 +103,7 @@ bool Links::HasBrokenLinks(int asked) const {
 }
 
 void Links::Ask(const MemberView& member) {
-  prober_.Probe(member, {.kind = ProbeKind::kOwnPath, .paths = Prober::Paths::kDirect});
+  probes_.Ask(member, ProbeKind::kOwnPath, ProbePaths::kDirect);
 }
 
 // Asks again after `every`, as long as links are broken.
@@ -119,37 +115,27 @@ void Links::AskBroken(Duration every) {
   }
 }
 
-// Some links are broken. Looks for a sound one: without it, the host loses packets to everybody.
+// Some links are broken. Without a good one, the host loses packets to everybody.
 void Links::Run() {
   if (ask_at_ > turn_.now) return;
   ask_at_ = TimePoint::Never();
   if (lacks_udp_ || turn_.is_leaving() || broken_.empty()) return;
   if (is_partly_reachable_) return AskBroken(kAskAgainEvery);
   if (std::exchange(looks_around_, false)) {
-    for (const MemberView* member : view_.Draw(kAskedByDatagram, HostId())) {
-      prober_.Probe(*member, {.kind = ProbeKind::kExtra});
+    for (const MemberView* member : view_.Draw(kAskedAtOnce, HostId())) {
+      probes_.Ask(*member, ProbeKind::kExtra, ProbePaths::kDirectFirst);
     }
   }
   if (!HasBrokenLinks(0)) return;
-  sound_answers_ = is_answered_ ? sound_answers_ + 1 : 0;
-  is_answered_ = false;
-  if (sound_answers_ >= kSound && HasBrokenLinks(kSound)) {
-    is_partly_reachable_ = true;
-    return AskBroken(kAskAgainEvery);
-  }
-  AskBroken(kAskEvery);
-  if (const MemberView* member = view_.Find(sound_); member != nullptr && sound_answers_ > 0) {
-    return Ask(*member);
-  }
-  // The first member that answers becomes the next candidate.
-  sound_ = HostId();
-  for (const MemberView* member : view_.Draw(kAskedByDatagram, HostId())) Ask(*member);
+  best_.Doubt();
+  is_partly_reachable_ =
+      best_.good_peer() != nullptr && !best_.uses_tcp() && HasBrokenLinks(kUnanswered);
+  AskBroken(is_partly_reachable_ ? kAskAgainEvery : kAskEvery);
 }
 
 void Links::OnChange(const Change& change) {
   const MemberView& member = view_.table()[change.index];
   if (!member.is_tombstone()) return;
-  if (sound_ == member.id()) sound_ = HostId();
   std::erase_if(broken_, [&](const Broken& broken) { return broken.id == member.id(); });
   if (broken_.empty()) is_partly_reachable_ = false;
 }
@@ -157,7 +143,7 @@ void Links::OnChange(const Change& change) {
 void Links::Check() const {
   MUSTER_CHECK(broken_.size() <= kMax);
   MUSTER_CHECK(!is_partly_reachable_ || !broken_.empty());
-  MUSTER_CHECK(view_.HasAll(broken_, &Broken::id) && (sound_.is_zero() || view_.Has(sound_)));
+  MUSTER_CHECK(view_.HasAll(broken_, &Broken::id));
 }
 
 }  // namespace muster::core

@@ -21,8 +21,6 @@ class LastAnswers {
   void Note(TimePoint now, const HostId& id);
   // Zero if unknown.
   TimePoint Of(const HostId& id) const;
-  // Zero if there is none.
-  HostId Newest(const HostId& avoid) const;
   void Forget(const HostId& id) {
     std::erase_if(answers_, [&id](const Answer& answer) { return answer.id == id; });
   }
@@ -37,7 +35,7 @@ class LastAnswers {
 };
 
 // When this node last heard other members. This tells whether the node is cut off or its peers are
-// silent (README.md, "Cut off").
+// silent (README.md, "Silence").
 class Hearing : public Part {
  public:
   static constexpr Duration kLonelyAfter = Duration::Seconds(60);
@@ -59,7 +57,11 @@ class Hearing : public Part {
   // We asked a member for an answer.
   void NoteProbe();
   // Something has come back, so others hear us.
-  void NoteEcho() { no_echo_since_ = TimePoint::Never(); }
+  void NoteEcho() {
+    no_echo_since_ = TimePoint::Never();
+    last_echo_ = turn_.now;
+  }
+  TimePoint last_echo() const { return last_echo_; }
   TimePoint no_echo_since() const { return no_echo_since_; }
   bool IsMute() const {
     return !no_echo_since_.is_never() && turn_.now - no_echo_since_ >= turn_.options.tolerance;
@@ -75,10 +77,6 @@ class Hearing : public Part {
   void Forget(const HostId& id) { last_answers_.Forget(id); }
   // Zero if unknown.
   TimePoint LastAnswerOf(const HostId& id) const { return last_answers_.Of(id); }
-
-  // Random members stay silent if most members are dead. Then this one is a better helper: the last
-  // to answer, other than `avoid`. Null while our own health is good.
-  const MemberView* SureHelper(const HostId& avoid) const;
 
   TimePoint last_heard() const { return messages_.last; }
   // Whether at most one other member is up, or nobody was heard for long. Then there is nobody to
@@ -100,7 +98,7 @@ class Hearing : public Part {
   bool is_deaf() const { return is_deaf_; }
   TimePoint deaf_since() const { return Begin(messages_); }
 
-  // When to ask other members, because nobody was heard for a while.
+  // When to ask other members, because nobody was heard or has answered for a while.
   TimePoint ask_at() const;
   // False for the first question of a silence.
   bool TakeQuestion();
@@ -132,6 +130,7 @@ class Hearing : public Part {
   HostId last_refuser_;
   Address last_refusers_address_;
   TimePoint called_at_;
+  TimePoint last_echo_;
   TimePoint no_echo_since_ = TimePoint::Never();
   TimePoint look_again_;  // input waited when the silence was long enough
   size_t silenced_ = 0;   // others that were up at the last message

@@ -1,4 +1,4 @@
-#include "src/core/probing/hearing.h"
+#include "src/core/network/hearing.h"
 
 #include <algorithm>
 #include <utility>
@@ -29,7 +29,7 @@ bool Hearing::OnMessage(const HostId& sender) {
 
 void Hearing::OnWelcome() {
   messages_ = signs_ = {turn_.now};
-  questions_ = 0;
+  if (no_echo_since_.is_never()) questions_ = 0;
   silenced_ = view_.others_up();
   has_had_sign_ = true;
   if (refused_.empty()) return EndWhatIsOver();
@@ -66,12 +66,6 @@ void Hearing::OnStall(Duration stall) {
   }
 }
 
-const MemberView* Hearing::SureHelper(const HostId& avoid) const {
-  if (turn_.health.score() == 0) return nullptr;
-  const MemberView* member = view_.FindOther(last_answers_.Newest(avoid));
-  return member != nullptr && member->state == wire::State::kAlive ? member : nullptr;
-}
-
 // ---- Who is missed ----
 
 bool Hearing::IsMissed(const MemberView& member) const {
@@ -88,7 +82,9 @@ bool Hearing::MissesOthers() const {
 }
 
 void Hearing::SetAwaiting(bool is_awaiting) {
-  if (std::exchange(is_awaiting_, is_awaiting) != is_awaiting) OnChange();
+  if (std::exchange(is_awaiting_, is_awaiting) == is_awaiting) return;
+  OnChange();
+  if (is_awaiting) NoteProbe();  // they are dialled
 }
 
 // While there is nobody to hear, a silence does not count.
@@ -121,9 +117,10 @@ TimePoint Hearing::Begin(const Silence& silence) const {
 
 TimePoint Hearing::ask_at() const {
   if (!has_others_up_ || questions_ > 2) return TimePoint::Never();
-  if (questions_ == 0) return messages_.last + UsualPause(turn_.options);
+  if (questions_ == 0) return std::min(messages_.last, no_echo_since_) + UsualPause(turn_.options);
   const Duration tolerance = turn_.options.tolerance;
-  return Begin(messages_) + (questions_ == 1 ? tolerance / 2 : tolerance * 19 / 20);
+  return std::min(Begin(messages_), no_echo_since_) +
+         (questions_ == 1 ? tolerance / 2 : tolerance * 19 / 20);
 }
 
 bool Hearing::TakeQuestion() {
@@ -201,14 +198,6 @@ void LastAnswers::Note(TimePoint now, const HostId& id) {
     *std::min_element(answers_.begin(), answers_.end(),
                       [](const Answer& a, const Answer& b) { return a.at < b.at; }) = {id, now};
   }
-}
-
-HostId LastAnswers::Newest(const HostId& avoid) const {
-  Answer newest;
-  for (const Answer& answer : answers_) {
-    if (answer.id != avoid && answer.at > newest.at) newest = answer;
-  }
-  return newest.id;
 }
 
 TimePoint LastAnswers::Of(const HostId& id) const {

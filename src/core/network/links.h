@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <vector>
 
@@ -8,15 +9,19 @@
 #include "src/core/common/ports.h"
 #include "src/core/common/turn.h"
 #include "src/core/members/view.h"
-#include "src/core/probing/prober.h"
+#include "src/core/network/best_link.h"
 
 namespace muster::core {
 
 // Finds out what is wrong with this host's network while the host still takes part: no datagram
-// gets through, or only some members can reach it (README.md, "Impaired hosts").
+// gets through, or only some members can reach it (README.md, "Broken links").
 class Links : public Part {
  public:
-  Links(Turn* turn, const View& view, Prober* prober) : Part(turn), view_(view), prober_(*prober) {}
+  // Members that are asked when one answer from anybody would be enough.
+  static constexpr size_t kAskedAtOnce = 16;
+
+  Links(Turn* turn, const View& view, BestLink* best, Probes* probes)
+      : Part(turn), view_(view), best_(*best), probes_(*probes) {}
 
   // A member answered a probe of ours.
   void OnAnswer(const Flight& flight, AnswerPath path);
@@ -44,16 +49,14 @@ class Links : public Part {
   void AskBroken(Duration every);
 
   const View& view_;
-  Prober& prober_;
+  BestLink& best_;
+  Probes& probes_;
   std::vector<Broken> broken_;
   int tcp_alone_ = 0;   // answers in a row that came over TCP; counts back while lacks_udp_
   TimePoint asked_at_;  // when many members were asked by datagram
   bool lacks_udp_ = false;
   bool is_partly_reachable_ = false;
   bool looks_around_ = false;  // further links may be broken: probe other members next
-  HostId sound_;               // a member whose link may be sound
-  int sound_answers_ = 0;      // its answers in a row to our datagrams
-  bool is_answered_ = false;
   TimePoint ask_at_ = TimePoint::Never();
 };
 

@@ -1,0 +1,98 @@
+#include "src/core/network/best_link.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace muster::core {
+namespace {
+
+// Until the link is good. Then one ping a period is enough.
+constexpr int64_t kPingsPerPeriod = 5;
+
+}  // namespace
+
+// The host must know that it is sick before the others bar it, also with a short tolerance.
+Duration BestLink::period() const {
+  return std::min(turn_.options.period, turn_.options.tolerance / 4);
+}
+
+// Time for two rows of pings, so one lost packet does not make the host sick.
+Duration BestLink::patience() const { return period() * 3; }
+
+bool BestLink::IsSick() const {
+  return is_sick_ && (good_since_.is_never() || turn_.now - good_since_ < turn_.options.tolerance);
+}
+
+bool BestLink::IsRelapse(TimePoint began) const {
+  return has_had_spell_ && (good_since_.is_never() || began - good_since_ < kRelapseWithin);
+}
+
+void BestLink::BeSure() {
+  sure_at_ = turn_.now;
+  broken_rows_ = 0;
+  broken_peer_ = HostId();
+  changes_of_peer_ = 0;
+}
+
+void BestLink::Doubt() {
+  if (!IsInDoubt()) BeSure();
+  doubt_until_ = turn_.now + patience() + period();
+}
+
+void BestLink::OnEcho(const HostId& peer, bool is_over_tcp) {
+  is_out_ = false;
+  const bool may_do_better = uses_tcp_ && !is_over_tcp && answers_ >= kGoodAnswers;
+  if (!IsInDoubt() || (is_testing() && !may_do_better)) return;
+  peer_ = peer;
+  uses_tcp_ = is_over_tcp;
+  answers_ = 0;
+  ping_at_ = row_began_ = turn_.now;
+}
+
+void BestLink::OnResult(const Flight& flight, bool is_answered) {
+  if (!is_testing() || flight.target != peer_ || flight.sent < row_began_) return;
+  if (!is_answered) {
+    BreakRow();
+    if (broken_rows_ == kBrokenRows && turn_.now - sure_at_ > patience()) BeginSpell(sure_at_);
+  } else if (++answers_ >= kGoodAnswers) {
+    BeSure();
+    good_since_ = std::min(good_since_, row_began_);
+  }
+}
+
+void BestLink::BreakRow() {
+  ping_at_ = TimePoint::Never();
+  if (broken_rows_ > 0) {
+    const bool is_other = !broken_peer_.is_zero() && broken_peer_ != peer_;
+    if (is_other && changes_of_peer_ < kBrokenRows) ++changes_of_peer_;
+    broken_peer_ = peer_;
+  }
+  broken_rows_ = std::min(broken_rows_ + 1, kBrokenRows);
+}
+
+void BestLink::OnOutage(TimePoint began, bool is_stall) {
+  if (std::exchange(is_out_, true)) return;
+  // It has had an answer since the last outage, and no other end is to blame for a stall.
+  is_sick_ |= is_stall && good_since_.is_never();
+  if (!good_since_.is_never() && !IsInDoubt()) BeSure();
+  if (is_testing()) BreakRow();
+  BeginSpell(began);
+}
+
+void BestLink::BeginSpell(TimePoint began) {
+  if (!good_since_.is_never()) is_sick_ = IsRelapse(began);
+  is_sick_ |= changes_of_peer_ == kBrokenRows;
+  has_had_spell_ = true;
+  good_since_ = TimePoint::Never();
+}
+
+void BestLink::Run() {
+  if (next() > turn_.now) return;
+  ping_at_ = TimePoint::Never();
+  const MemberView* peer = IsInDoubt() ? view_.FindOther(peer_) : nullptr;
+  if (peer == nullptr) return;
+  ping_at_ = turn_.now + (answers_ >= kGoodAnswers ? period() : period() / kPingsPerPeriod);
+  probes_.Ask(*peer, ProbeKind::kLink, uses_tcp_ ? ProbePaths::kOwnAtOnce : ProbePaths::kDirect);
+}
+
+}  // namespace muster::core
