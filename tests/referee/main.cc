@@ -92,7 +92,8 @@ class Tally {
     for (const auto& [kind, text] : findings.all()) {
       for (const std::string& key : {kind, kind.substr(0, kind.find(':'))})
         seeds_[key].insert(history.seed);
-      if (lists_) std::cout << kind << " | " << text << " | " << ToText(history) << std::endl;
+      if (lists_)
+        std::cout << kind << " | " << text << " | " << ToText(history) << "\n" << std::flush;
     }
     ++played_;
     wrong_ += findings.all().empty() ? 0 : 1;

@@ -46,7 +46,7 @@ struct FolderWriter::Awaited {
     return int64_t{used.tv_sec} * 1'000'000'000 + used.tv_nsec;
   }
 
-  clockid_t clock = CLOCK_MONOTONIC;
+  clockid_t clock = 0;  // valid once the job has begun
   std::atomic<bool> has_begun = false;
   std::atomic<bool> has_ended = false;
 };
