@@ -41,6 +41,10 @@ void BestLink::Doubt() {
 
 void BestLink::OnEcho(const HostId& peer, bool is_over_tcp) {
   is_out_ = false;
+  if (good_since_.is_never()) {
+    have_several_answered_ |= !answerer_.is_zero() && answerer_ != peer;
+    answerer_ = peer;
+  }
   const bool may_do_better = uses_tcp_ && !is_over_tcp && answers_ >= kGoodAnswers;
   if (!IsInDoubt() || (is_testing() && !may_do_better)) return;
   peer_ = peer;
@@ -72,8 +76,9 @@ void BestLink::BreakRow() {
 
 void BestLink::OnOutage(TimePoint began, bool is_stall) {
   if (std::exchange(is_out_, true)) return;
-  // It has had an answer since the last outage, and no other end is to blame for a stall.
-  is_sick_ |= is_stall && good_since_.is_never();
+  // Its links were good for a moment, or they all lose packets. No other end is to blame for that,
+  // or for a stall.
+  is_sick_ |= good_since_.is_never() && (is_stall || have_several_answered_);
   if (!good_since_.is_never() && !IsInDoubt()) BeSure();
   if (is_testing()) BreakRow();
   BeginSpell(began);
@@ -83,6 +88,8 @@ void BestLink::BeginSpell(TimePoint began) {
   if (!good_since_.is_never()) is_sick_ = IsRelapse(began);
   is_sick_ |= changes_of_peer_ == kBrokenRows;
   has_had_spell_ = true;
+  answerer_ = HostId();
+  have_several_answered_ = false;
   good_since_ = TimePoint::Never();
 }
 

@@ -80,6 +80,8 @@ class BestLink : public Part {
   TimePoint good_since_ = turn_.now;
   bool has_had_spell_ = false;
   bool is_out_ = false;
+  HostId answerer_;  // the last one in this spell, since its last outage
+  bool have_several_answered_ = false;
   bool is_sick_ = false;  // in the last spell
 };
 
