@@ -58,6 +58,9 @@ Facts FactsOf(const core::Node& node, TimePoint now) {
   facts.tolerance = node.options().tolerance;
   facts.address = self.attributes().address;
   facts.own = node.own_state();
+  // Hosts that start together can agree with each other before users see all the others.
+  if (facts.uptime() < facts.tolerance && node.showing().held_changes > 0)
+    facts.own.proofs.list.is_whole = false;
   facts.is_away = self.state == wire::State::kAway;
   facts.notes = node.identity().attributes.notes;
   facts.up = node.shown_count(wire::State::kAlive) + node.shown_count(wire::State::kSuspect);

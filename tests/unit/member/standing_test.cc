@@ -2,16 +2,36 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
 #include "src/base/error_codes.h"
 #include "src/member/standing/lists.h"
+#include "tests/unit/core/claims.h"
+#include "tests/unit/core/node_harness.h"
 
 namespace muster::standing {
 namespace {
 
 using Words = std::vector<std::string>;
+
+TEST(FactsTest, ANewListIsNotWholeWhileArrivalsAreHeldBack) {
+  core::NodeHarness h;
+  const auto is_whole = [&h] { return IsWhole(FactsOf(h.node(), h.now()), List::kMembers); };
+  h.Join(1);
+  wire::Packet ping;
+  ping.type = wire::PacketType::kPing;
+  ping.view = h.node().members().view_cell();
+  h.Receive(1, ping);
+  ASSERT_TRUE(is_whole());
+  std::vector<wire::Update> others;
+  for (uint64_t n = 2; n < 8; ++n)
+    others.push_back(core::Full(n, core::NodeHarness::kFirst, wire::State::kAlive));
+  ASSERT_TRUE(h.Introduce(1, others));
+  ASSERT_GT(h.node().showing().held_changes, 0u);
+  EXPECT_FALSE(is_whole());
+}
 
 // An agent that has just started, and knows of nobody.
 class StandingTest : public testing::Test {
