@@ -273,6 +273,25 @@ INSTANTIATE_TEST_SUITE_P(
                   "seed=903003 n=24 ppm=1000; semi at=67 len=20 hosts=19,17")),
     [](const auto& parameter) { return parameter.param.first; });
 
+INSTANTIATE_TEST_SUITE_P(
+    Starts, Histories,
+    testing::Values(
+        std::pair(
+            "AllRestartAfterTheHalvesForgotEachOther",
+            "n=4 forget=60; cut at=19 len=83 hosts=1,4; off at=86 len=13 how=1 hosts=2,4,3,1"),
+        std::pair("ALossyHostIsForgotten",
+                  "seed=930968 n=11 forget=73 join=1; loss at=20 len=95 how=74 hosts=1"),
+        std::pair("ARestartForgetsWhichEventsWereDropped",
+                  "seed=933588 n=3 join=1; off at=10 len=94 how=1 hosts=2; leave at=60 len=9999 "
+                  "hosts=3; off at=77 len=7 gap=2 how=1 hosts=1,3,2"),
+        std::pair("ALoneHostMeetsOnlyShortLivedOnes",
+                  "seed=921539 n=3 join=1; cut at=27 len=51 hosts=1,2; churn at=30 len=2 times=5 "
+                  "gap=5 how=24"),
+        std::pair("AHostOfAQuickClusterStartsWithoutANetwork",
+                  "seed=30 n=3 join=1 profile=0; restore at=18 len=10 gap=27 how=1 hosts=1; move "
+                  "at=41 len=6 how=1 hosts=1")),
+    [](const auto& parameter) { return parameter.param.first; });
+
 TEST(HistoryText, EachHistoryIsReadAsItWasPrinted) {
   for (int seed = 1; seed <= kSeeds; ++seed) {
     for (const History& history : {Generate(seed), GenerateWide(seed), GenerateNat(seed)}) {

@@ -364,7 +364,7 @@ TEST(ConvergenceRule, AllAgreeWithinABoundOfTheOptions) {
   const core::Options lan = core::Options::For(core::Profile::kLan);
   const core::Options local = core::Options::For(core::Profile::kLocal);
   EXPECT_EQ(CalmBound(lan), Duration::Seconds(633));
-  EXPECT_EQ(CalmBound(local), Duration::Millis(619'500));
+  EXPECT_EQ(CalmBound(local), Duration::Seconds(612));
   Checkers checkers;
   checkers.ObserveCalm(At(633'000), At(0), CalmBound(lan), false);
   checkers.ObserveCalm(At(660'000), At(0), CalmBound(lan), true);

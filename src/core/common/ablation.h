@@ -27,14 +27,14 @@ enum class Mechanism : uint8_t {
   kGoodPeer,      // asking the member with a good link as a relay; without: random relays
   kReplacements,  // voters in place of silent observers; without: none
   kOtherVoters,   // voters that do not observe the suspect; without: none
-  kWalk,          // probing the members behind a suspect; without: only after its verdict
+  kSearch,        // probing members whose observers may all be suspects; without: none
 };
 inline constexpr std::string_view kMechanismNames[] = {
     "votes",     "evidence-gate", "void-probes",  "last-look", "paced-rings", "rtt-timeouts",
     "lossy",     "damping",       "batching",     "repeats",   "witnesses",   "last-relay",
-    "good-peer", "replacements",  "other-voters", "walk"};
+    "good-peer", "replacements",  "other-voters", "search"};
 inline constexpr int kMechanisms = static_cast<int>(std::size(kMechanismNames));
-static_assert(kMechanisms == static_cast<int>(Mechanism::kWalk) + 1);
+static_assert(kMechanisms == static_cast<int>(Mechanism::kSearch) + 1);
 
 // 0: no mechanism has this name.
 constexpr uint32_t MechanismBit(std::string_view name) {

@@ -1,5 +1,11 @@
 #pragma once
 
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+#include "src/base/time.h"
+
 namespace muster::core {
 
 // The first of `items` whose `field` equals `value`; null if there is none. For short lists.
@@ -9,6 +15,21 @@ auto FindBy(Items& items, Field field, const Value& value) -> decltype(items.dat
     if (item.*field == value) return &item;
   }
   return nullptr;
+}
+
+// Removes that item, and returns it.
+template <typename Item, typename Field, typename Value>
+std::optional<Item> TakeBy(std::vector<Item>& items, Field field, const Value& value) {
+  const auto found = std::ranges::find(items, value, field);
+  if (found == items.end()) return std::nullopt;
+  Item taken = std::move(*found);
+  items.erase(found);
+  return taken;
+}
+
+template <typename Item>
+TimePoint Earliest(const std::vector<Item>& items, TimePoint Item::*time) {
+  return items.empty() ? TimePoint::Never() : *std::ranges::min_element(items, {}, time).*time;
 }
 
 }  // namespace muster::core

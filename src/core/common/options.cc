@@ -116,6 +116,7 @@ Options Options::For(Profile profile) {
   Options options;
   options.period = row.period;
   options.tolerance = row.tolerance;
+  options.join_retry_max = std::min(options.join_retry_max, row.tolerance * 5 / 2);
   return options;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "src/base/check.h"
+#include "src/core/common/lists.h"
 
 namespace muster::core {
 namespace {
@@ -45,9 +46,7 @@ void Streams::SetBusy(StreamId stream, bool is_busy) {
 void Streams::Close(StreamId stream) {
   const Stream* found = Find(stream);
   if (found == nullptr) return;
-  if (found->role == StreamRole::kInbound) {
-    std::erase_if(inbound_, [stream](const Inbound& inbound) { return inbound.stream == stream; });
-  }
+  if (found->role == StreamRole::kInbound) TakeBy(inbound_, &Inbound::stream, stream);
   streams_.Erase(stream);
   turn_.out.Close(stream);
 }

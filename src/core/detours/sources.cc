@@ -30,7 +30,7 @@ std::string Sources::OnUnknown(const Address& from, const wire::Packet& packet,
     aliases_[member->id()] = {member->attributes().address, from};
     streams_.Close(open->stream);
     std::string waiting = open->waiting_from == from ? std::move(open->waiting) : "";
-    challenges_.erase(challenges_.begin() + (open - challenges_.data()));
+    TakeBy(challenges_, &Challenge::member, member->id());
     return waiting;
   }
   // Probes and rumours count from any source.

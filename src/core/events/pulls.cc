@@ -137,6 +137,11 @@ std::optional<Sequence> Pulls::OnNone(const Source& source, const None& none) {
     AskNext();
     return std::nullopt;
   }
+  // After a restart, only the sender knows what it has dropped. No later event will show the gap.
+  const MemberView* sender = view_.Find(none.subject);
+  const bool is_gone = !wanted->mark.is_value && (sender == nullptr || sender->is_tombstone());
+  if (is_gone && stores_.history.After(none.subject, wanted->after) == nullptr)
+    return wanted->mark.latest;
   Erase(none.subject);
   AskNext();
   return Sequence();

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "src/core/common/lists.h"
 #include "src/core/joining/joiner.h"
 
 namespace muster::core {
@@ -15,6 +14,8 @@ constexpr size_t kDialledGoneMin = 8;
 // Forgotten members that are still dialled: the first quarter, the last quarter, and those that ran
 // longest. So short-lived hosts do not push out the other side of a split.
 constexpr ptrdiff_t kForgottenMax = 16;
+// No command names a forgotten member. So after this time, a restart ends the search for it.
+constexpr Duration kForgottenKept = Duration::Seconds(7 * 24 * 3600);
 
 // A host that has left by itself may run again. One that was thrown out or replaced is not wanted.
 std::vector<const wire::Update*> ChooseDialled(const std::vector<wire::Update>& former) {
@@ -46,32 +47,39 @@ int64_t RunTimeOf(const MemberView& member) {
 AddressBook::AddressBook(Turn* turn, const View& view, const std::vector<wire::Update>& former)
     : Part(turn), view_(view) {
   for (const wire::Update* member : ChooseDialled(former)) {
-    holders_.emplace(member->attributes->address, Holder{member->id, true});
+    if (!IsForgotten(*member)) remembered_.emplace(member->attributes->address, member->id);
   }
   for (const wire::Update& member : former) {
-    if (member.state <= wire::State::kFailed || view_.Has(member.id)) continue;
-    leaves_[member.id] = {member, turn_.now - Duration::Seconds(member.age_s)};
+    if (member.state < wire::State::kFailed || view_.Has(member.id)) continue;
+    const Entry entry{member, turn_.now - Duration::Seconds(member.age_s)};
+    if (member.state > wire::State::kFailed) leaves_[member.id] = entry;
+    if (IsForgotten(member)) AddForgotten(entry);
   }
 }
 
 // ---- Whom to dial ----
 
+bool AddressBook::IsForgotten(const wire::Update& claim) const {
+  return claim.state == wire::State::kFailed &&
+         Duration::Seconds(claim.age_s) >= turn_.options.tombstone_for;
+}
+
 HostId AddressBook::IdAt(const Address& address) const {
-  const auto found = holders_.find(address);
-  return found == holders_.end() ? HostId() : found->second.id;
+  for (const Entry& entry : forgotten_) {
+    if (entry.claim.attributes->address == address) return entry.claim.id;
+  }
+  return remembered_.contains(address) ? remembered_.at(address) : HostId();
 }
 
 std::vector<Address> AddressBook::Remembered() const {
   std::vector<Address> addresses;
-  for (const auto& [address, holder] : holders_) {
-    if (holder.is_remembered) addresses.push_back(address);
-  }
+  for (const auto& [address, id] : remembered_) addresses.push_back(address);
   return addresses;
 }
 
 std::vector<Address> AddressBook::Forgotten() const {
-  std::vector<Address> addresses(forgotten_.size());
-  std::ranges::transform(forgotten_, addresses.begin(), &Lost::address);
+  std::vector<Address> addresses;
+  for (const Entry& entry : forgotten_) addresses.push_back(entry.claim.attributes->address);
   return addresses;
 }
 
@@ -97,18 +105,27 @@ const wire::Update* AddressBook::LeaveOf(const HostId& id) const {
   return found == leaves_.end() || view_.Has(id) ? nullptr : &found->second.claim;
 }
 
-void AddressBook::AppendLeaves(size_t max, std::vector<wire::Update>* memory) const {
-  for (const auto& [id, leave] : leaves_) {
-    if (memory->size() == max) return;
-    if (!leave.claim.attributes) continue;
-    wire::Update& kept = memory->emplace_back(leave.claim);
-    kept.age_s = static_cast<uint32_t>((turn_.now - leave.at).seconds());
-    if (turn_.now - leave.at >= turn_.options.tombstone_for) kept.state = wire::State::kPruned;
+void AddressBook::AppendTo(size_t max, std::vector<wire::Update>* memory) const {
+  const auto append = [&](const Entry& entry) {
+    if (memory->size() == max || !entry.claim.attributes) return;
+    wire::Update& kept = memory->emplace_back(entry.claim);
+    kept.age_s = static_cast<uint32_t>((turn_.now - entry.at).seconds());
+    const bool is_hidden = turn_.now - entry.at >= turn_.options.tombstone_for;
+    if (is_hidden && kept.state != wire::State::kFailed) kept.state = wire::State::kPruned;
+  };
+  for (const Entry& entry : forgotten_) {
+    if (turn_.now - entry.at < turn_.options.tombstone_for + kForgottenKept) append(entry);
   }
+  for (const auto& [id, leave] : leaves_) append(leave);
 }
 
 std::optional<wire::Update> AddressBook::Overrule(const wire::Update& claim) const {
   const wire::Update* known = LeaveOf(claim.id);
+  // A probation can last longer than the tombstone of its bar.
+  for (const Entry& entry : forgotten_) {
+    const bool is_barred = entry.claim.id == claim.id && entry.claim.incarnation.is_barred();
+    if (is_barred && wire::IsUp(claim.state) && !view_.Has(claim.id)) known = &entry.claim;
+  }
   if (known == nullptr ||
       CompareClaims({known->incarnation, known->state}, {claim.incarnation, claim.state}) <= 0) {
     return std::nullopt;
@@ -126,33 +143,30 @@ std::optional<wire::Update> AddressBook::Overrule(const wire::Update& claim) con
 // The table knows more now. But a tombstone without a name cannot be written to disk.
 void AddressBook::OnChange(const Change& change) {
   const MemberView& member = view_.table()[change.index];
-  if (!member.is_nameless()) leaves_.erase(member.id());
+  if (member.is_nameless()) return;
+  leaves_.erase(member.id());
+  std::erase_if(forgotten_, [&](const Entry& entry) { return entry.claim.id == member.id(); });
 }
 
-void AddressBook::HideLeave(const MemberView& tombstone) {
-  Leave& leave = leaves_[tombstone.id()];
-  leave.at = tombstone.since();
-  leave.claim.id = tombstone.id();
-  leave.claim.incarnation = tombstone.incarnation;
-  leave.claim.state = wire::State::kPruned;
-  leave.claim.reason = tombstone.reason;
-  if (!tombstone.is_nameless()) leave.claim.attributes.emplace(tombstone.attributes()).tags = {};
+void AddressBook::OnExpired(const MemberView& tombstone) {
+  Entry entry{tombstone.ToUpdate(false), tombstone.since(), RunTimeOf(tombstone)};
+  if (!tombstone.is_nameless()) entry.claim.attributes.emplace(tombstone.attributes()).tags = {};
+  if (!tombstone.has_left()) return AddForgotten(std::move(entry));
+  entry.claim.state = wire::State::kPruned;
+  if (tombstone.is_nameless()) entry.claim.attributes = leaves_[tombstone.id()].claim.attributes;
+  leaves_[tombstone.id()] = std::move(entry);
   if (leaves_.size() <= static_cast<size_t>(turn_.options.tombstones_max)) return;
   leaves_.erase(std::ranges::min_element(leaves_, {}, [](const auto& e) { return e.second.at; }));
 }
 
-void AddressBook::OnExpired(const MemberView& tombstone) {
-  if (tombstone.has_left()) return HideLeave(tombstone);
-  if (tombstone.is_nameless()) return;
-  const Address& address = tombstone.attributes().address;
-  holders_[address].id = tombstone.id();
-  if (FindBy(forgotten_, &Lost::address, address) != nullptr) return;
-  forgotten_.push_back({address, RunTimeOf(tombstone)});
+void AddressBook::AddForgotten(Entry entry) {
+  if (!entry.claim.attributes) return;
+  const HostId holder = IdAt(entry.claim.attributes->address);
+  std::erase_if(forgotten_, [&holder](const Entry& old) { return old.claim.id == holder; });
+  forgotten_.push_back(std::move(entry));
   if (std::ssize(forgotten_) <= kForgottenMax) return;
-  const auto shortest = std::ranges::min_element(
-      forgotten_.begin() + kForgottenMax / 4, forgotten_.end() - kForgottenMax / 4, {}, &Lost::ran);
-  if (!holders_[shortest->address].is_remembered) holders_.erase(shortest->address);
-  forgotten_.erase(shortest);
+  forgotten_.erase(std::ranges::min_element(forgotten_.begin() + kForgottenMax / 4,
+                                            forgotten_.end() - kForgottenMax / 4, {}, &Entry::ran));
 }
 
 }  // namespace muster::core

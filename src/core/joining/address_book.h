@@ -35,34 +35,29 @@ class AddressBook : public Part {
   // Null if that is not known, or if the table has the member. The state is `pruned` for a leave
   // that users no longer see.
   const wire::Update* LeaveOf(const HostId& id) const;
-  // Adds those leaves, for the next run.
-  void AppendLeaves(size_t max, std::vector<wire::Update>* memory) const;
+  // Adds those leaves and the forgotten members, for the next run.
+  void AppendTo(size_t max, std::vector<wire::Update>* memory) const;
   // For a claim that such a leave outranks: the leave. So an old list cannot bring a member back.
   std::optional<wire::Update> Overrule(const wire::Update& claim) const;
 
   void OnChange(const Change& change);
   // A tombstone has ended. If its member had failed, it may only be behind a long split.
   void OnExpired(const MemberView& tombstone);
+  bool IsForgotten(const wire::Update& claim) const;
 
  private:
-  struct Holder {
-    HostId id;
-    bool is_remembered = false;
-  };
-  struct Lost {
-    Address address;
+  struct Entry {
+    wire::Update claim;
+    TimePoint at;     // of its verdict
     int64_t ran = 0;  // higher if it ran longer
   };
-  struct Leave {
-    wire::Update claim;
-    TimePoint at;
-  };
-  void HideLeave(const MemberView& tombstone);
+
+  void AddForgotten(Entry entry);
 
   const View& view_;
-  std::map<Address, Holder> holders_;
-  std::vector<Lost> forgotten_;  // in the order in which they were forgotten
-  std::map<HostId, Leave> leaves_;
+  std::map<Address, HostId> remembered_;
+  std::vector<Entry> forgotten_;  // in the order in which they were forgotten
+  std::map<HostId, Entry> leaves_;
 };
 
 }  // namespace muster::core

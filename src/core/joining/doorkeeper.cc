@@ -77,11 +77,9 @@ bool Doorkeeper::OnJoin(StreamId stream, const wire::StreamMessage& message,
     turn_.Reject(wire::Reject::kEpochJump);
     return refuse(wire::JoinVerdict::kRetry, HostId());
   }
-  if (door_.full()) return refuse(wire::JoinVerdict::kRetry, HostId());
-  Door::Visitor visitor;
-  visitor.stream = stream;
-  visitor.joiner = joiner;
-  visitor.recalled_epoch = recalled_epoch;
+  if (visitors_.size() >= kMax) return refuse(wire::JoinVerdict::kRetry, HostId());
+  Visitor visitor{stream, joiner, recalled_epoch};
+  if (held != nullptr) visitor.epoch_known = std::max<uint64_t>(held->incarnation.epoch(), 1);
   FindHolder(false, &visitor) ? ProbeHolder(visitor) : ProbeJoiner(visitor);
   return true;
 }
@@ -95,7 +93,7 @@ bool Doorkeeper::HasPlaceFor(const HostId& joiner) const {
   return taken < static_cast<size_t>(turn_.options.members_max);
 }
 
-bool Doorkeeper::FindHolder(bool is_cleared, Door::Visitor* visitor) const {
+bool Doorkeeper::FindHolder(bool is_cleared, Visitor* visitor) const {
   const wire::Update& joiner = visitor->joiner;
   const MemberTable& table = view_.table();
   const MemberView* same_id = is_cleared ? nullptr : table.Find(joiner.id);
@@ -121,12 +119,17 @@ bool Doorkeeper::FindHolder(bool is_cleared, Door::Visitor* visitor) const {
 }
 
 // The joiner waits until a probe ends.
-void Doorkeeper::Wait(const Door::Visitor& visitor) {
-  door_.Add(visitor);
+void Doorkeeper::Wait(const Visitor& visitor) {
+  visitors_.push_back(visitor);
   streams_.SetBusy(visitor.stream, true);
 }
 
-void Doorkeeper::ProbeHolder(const Door::Visitor& visitor) {
+std::optional<Doorkeeper::Visitor> Doorkeeper::EndWait(StreamId stream) {
+  streams_.SetBusy(stream, false);
+  return TakeBy(visitors_, &Visitor::stream, stream);
+}
+
+void Doorkeeper::ProbeHolder(const Visitor& visitor) {
   Wait(visitor);
   const MemberView* holder = view_.Find(visitor.holder);
   MUSTER_CHECK(holder != nullptr);
@@ -139,41 +142,37 @@ void Doorkeeper::ProbeHolder(const Door::Visitor& visitor) {
 }
 
 void Doorkeeper::OnHolder(StreamId stream, const ProbeAnswer& answer) {
-  Door::Visitor visitor;
-  if (!door_.Take(stream, &visitor)) return;
-  streams_.SetBusy(stream, false);
-  if (Door::Decide(visitor, answer) == Door::Decision::kRefuse) {
-    return Refuse(stream, visitor.refusal, visitor.holder);
+  std::optional<Visitor> visitor = EndWait(stream);
+  if (!visitor) return;
+  if (visitor->IsRefusedBy(answer)) {
+    return Refuse(stream, visitor->refusal, visitor->holder);
   }
-  const MemberView* holder = view_.FindOther(visitor.holder);
-  if (visitor.holder != visitor.joiner.id && holder != nullptr && !holder->is_tombstone()) {
+  const MemberView* holder = view_.FindOther(visitor->holder);
+  if (visitor->holder != visitor->joiner.id && holder != nullptr && !holder->is_tombstone()) {
     claims_.State(view_.ClaimOn(*holder, wire::State::kLeft, wire::Reason::kReplaced));
   }
   // Other members may have the joiner's name or address. Its id was checked first and is cleared.
-  FindHolder(true, &visitor) ? ProbeHolder(visitor) : ProbeJoiner(visitor);
+  FindHolder(true, &*visitor) ? ProbeHolder(*visitor) : ProbeJoiner(*visitor);
 }
 
 // The last step: others must be able to reach the joiner where it says.
-void Doorkeeper::ProbeJoiner(const Door::Visitor& visitor) {
+void Doorkeeper::ProbeJoiner(const Visitor& visitor) {
   Wait(visitor);
   const Prober::Order order{.kind = ProbeKind::kJoiner, .request = visitor.stream};
   if (prober_.Probe(view_.Entry(visitor.joiner), order)) return;
-  Door::Visitor refused;
-  door_.Take(visitor.stream, &refused);
-  streams_.SetBusy(visitor.stream, false);
+  EndWait(visitor.stream);
   Refuse(visitor.stream, wire::JoinVerdict::kRetry, HostId());
 }
 
 void Doorkeeper::OnJoiner(StreamId stream, bool has_answered) {
-  Door::Visitor visitor;
-  if (!door_.Take(stream, &visitor)) return;
-  streams_.SetBusy(stream, false);
+  std::optional<Visitor> visitor = EndWait(stream);
+  if (!visitor) return;
   if (!has_answered) return Refuse(stream, wire::JoinVerdict::kUnreachable, HostId());
   // Another joiner may have taken the last place since.
-  if (!HasPlaceFor(visitor.joiner.id)) {
+  if (!HasPlaceFor(visitor->joiner.id)) {
     return Refuse(stream, wire::JoinVerdict::kFull, turn_.identity.id);
   }
-  Admit(stream, visitor.joiner, visitor.recalled_epoch);
+  Admit(stream, visitor->joiner, visitor->epoch_known);
 }
 
 void Doorkeeper::Refuse(StreamId stream, wire::JoinVerdict verdict, const HostId& other) {
@@ -192,11 +191,8 @@ void Doorkeeper::Refuse(StreamId stream, wire::JoinVerdict verdict, const HostId
   turn_.out.SendFrame(stream);
 }
 
-void Doorkeeper::Admit(StreamId stream, const wire::Update& joiner, uint64_t recalled_epoch) {
+void Doorkeeper::Admit(StreamId stream, const wire::Update& joiner, uint64_t epoch_known) {
   const MemberTable& table = view_.table();
-  const MemberView* held = table.Find(joiner.id);
-  const uint64_t epoch_known =
-      held == nullptr ? recalled_epoch : std::max<uint64_t>(held->incarnation.epoch(), 1);
   claims_.Hear(
       joiner,
       {.sender = joiner.id, .from = joiner.attributes->address, .known = true, .answered = true});
@@ -209,7 +205,7 @@ void Doorkeeper::Admit(StreamId stream, const wire::Update& joiner, uint64_t rec
   answer.view = table.view_cell();
   const wire::Level reader = wire::LevelOf(*joiner.attributes);
   view_.AppendOwn(reader, &pieces);
-  held = table.Find(joiner.id);
+  const MemberView* held = table.Find(joiner.id);
   if (held != nullptr && held->incarnation >= joiner.incarnation) {
     view_.AppendAccusation(joiner.id, &pieces, true);  // so that it can refute
   }
@@ -274,33 +270,17 @@ bool Doorkeeper::OnLeave(StreamId stream, wire::StreamMessage* message) {
 }
 
 void Doorkeeper::Check() const {
-  MUSTER_CHECK(door_.size() <= Door::kMax);
-  for (const Door::Visitor& visitor : door_.all()) {
+  MUSTER_CHECK(visitors_.size() <= kMax);
+  for (const Visitor& visitor : visitors_) {
     const Streams::Stream* stream = streams_.Find(visitor.stream);
     MUSTER_CHECK(stream != nullptr && stream->is_busy);
   }
 }
 
-bool Door::Take(StreamId stream, Visitor* visitor) {
-  Visitor* found = FindBy(visitors_, &Visitor::stream, stream);
-  if (found == nullptr) return false;
-  *visitor = std::move(*found);
-  visitors_.erase(visitors_.begin() + (found - visitors_.data()));
-  return true;
-}
-
-void Door::Gone(StreamId stream) {
-  std::erase_if(visitors_, [stream](const Visitor& v) { return v.stream == stream; });
-}
-
-Door::Decision Door::Decide(const Visitor& visitor, const ProbeAnswer& answer) {
-  if (!answer.answered || answer.id != visitor.holder) return Decision::kReplace;
-  // The holder's id answered. If it is the joiner's own id, only another run is a clone.
-  if (visitor.holder == visitor.joiner.id && answer.boot != 0 &&
-      visitor.joiner.attributes.has_value() && answer.boot == visitor.joiner.attributes->boot) {
-    return Decision::kReplace;
-  }
-  return Decision::kRefuse;
+bool Doorkeeper::Visitor::IsRefusedBy(const ProbeAnswer& answer) const {
+  const bool is_same_run = holder == joiner.id && answer.boot != 0 && joiner.attributes &&
+                           answer.boot == joiner.attributes->boot;
+  return answer.answered && answer.id == holder && !is_same_run;
 }
 
 }  // namespace muster::core

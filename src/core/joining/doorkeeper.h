@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -23,45 +24,25 @@ namespace muster::core {
 // What the operator can do if a cluster with so many members is full.
 std::string RemedyWhenFull(size_t members);
 
-// Joiners whose name, address or id another member seems to have: the *holder* (README.md, "The
-// door"). Each joiner waits while the holder is probed. The answer decides.
-class Door {
- public:
-  static constexpr size_t kMax = 128;  // further joiners are told to try again
-
-  struct Visitor {
-    StreamId stream = 0;
-    wire::Update joiner;  // its own full record
-    HostId holder;
-    wire::JoinVerdict refusal = wire::JoinVerdict::kNameTaken;  // if the holder answers
-    uint64_t recalled_epoch = 0;
-  };
-  enum class Decision : uint8_t { kRefuse, kReplace };
-
-  bool full() const { return visitors_.size() >= kMax; }
-  void Add(Visitor visitor) { visitors_.push_back(std::move(visitor)); }
-  // Removes the joiner that waits on this stream; false if there is none (it went away).
-  bool Take(StreamId stream, Visitor* visitor);
-  void Gone(StreamId stream);
-  bool IsWaiting(StreamId stream) const {
-    return FindBy(visitors_, &Visitor::stream, stream) != nullptr;
-  }
-  size_t size() const { return visitors_.size(); }
-  const std::vector<Visitor>& all() const { return visitors_; }
-
-  // Refuses the joiner if the holder answers, unless both are the same run (same id and boot).
-  // Otherwise the joiner replaces the holder.
-  static Decision Decide(const Visitor& visitor, const ProbeAnswer& answer);
-
- private:
-  std::vector<Visitor> visitors_;
-};
-
 // Admits or refuses joiners, and confirms to members that they have left. If another member has the
 // name, address or id of a joiner, that member is probed first. If it answers, the joiner is
 // refused. So is a joiner that cannot be reached where it says.
 class Doorkeeper : public Part {
  public:
+  static constexpr size_t kMax = 128;  // further joiners are told to try again
+
+  // A joiner that waits for a probe. The *holder* seems to have its name, address or id.
+  struct Visitor {
+    StreamId stream = 0;
+    wire::Update joiner;       // its own full record
+    uint64_t epoch_known = 0;  // of the joiner, when it came
+    HostId holder = {};
+    wire::JoinVerdict refusal = wire::JoinVerdict::kNameTaken;  // if the holder answers
+
+    // Whether the holder has answered, and is not the joiner's own run.
+    bool IsRefusedBy(const ProbeAnswer& answer) const;
+  };
+
   Doorkeeper(Turn* turn, const View& view, Streams* streams, OwnNetwork* network, Prober* prober,
              Claims* claims)
       : Part(turn),
@@ -83,9 +64,9 @@ class Doorkeeper : public Part {
   void OnHolder(StreamId joiner, const ProbeAnswer& answer);
   // The joiner was probed at the address that it advertises.
   void OnJoiner(StreamId joiner, bool has_answered);
-  void OnStreamEnded(StreamId stream) { door_.Gone(stream); }
+  void OnStreamEnded(StreamId stream) { TakeBy(visitors_, &Visitor::stream, stream); }
   // Whether a joiner waits on this stream. It must not send anything else.
-  bool IsWaiting(StreamId stream) const { return door_.IsWaiting(stream); }
+  bool IsWaiting(StreamId stream) const { return FindBy(visitors_, &Visitor::stream, stream); }
 
   void Check() const;
 
@@ -93,11 +74,12 @@ class Doorkeeper : public Part {
   bool HasPlaceFor(const HostId& joiner) const;
   // Finds the member that has the joiner's id, name or address. `is_cleared`: the id was checked
   // already.
-  bool FindHolder(bool is_cleared, Door::Visitor* visitor) const;
-  void ProbeHolder(const Door::Visitor& visitor);
-  void ProbeJoiner(const Door::Visitor& visitor);
-  void Wait(const Door::Visitor& visitor);
-  void Admit(StreamId stream, const wire::Update& joiner, uint64_t recalled_epoch);
+  bool FindHolder(bool is_cleared, Visitor* visitor) const;
+  void ProbeHolder(const Visitor& visitor);
+  void ProbeJoiner(const Visitor& visitor);
+  void Wait(const Visitor& visitor);
+  std::optional<Visitor> EndWait(StreamId stream);
+  void Admit(StreamId stream, const wire::Update& joiner, uint64_t epoch_known);
   bool AppendTombstones(wire::Level reader, std::string* pieces) const;
   void Refuse(StreamId stream, wire::JoinVerdict verdict, const HostId& other);
 
@@ -106,7 +88,7 @@ class Doorkeeper : public Part {
   OwnNetwork& network_;
   Prober& prober_;
   Claims& claims_;
-  Door door_;
+  std::vector<Visitor> visitors_;
 };
 
 }  // namespace muster::core

@@ -48,8 +48,9 @@ void Healer::Run() {
   const size_t all = failed + lost.size();
   // Nobody is lost, and no attempt can still fail. The next change of the table checks again.
   if (all == 0 && is_in && !joining_.is_dialling()) return;
-  try_at_ = turn_.now + kTryEvery;
   const uint64_t n = std::max<uint64_t>(1, view_.table().up_count());
+  // Among many failed members, one or two hosts must do the work of a whole cluster.
+  try_at_ = turn_.now + kTryEvery / (failed > kFewFailed && n < kTriesPerSecond ? 3 : 1);
   if (all == 0 || (n > kTriesPerSecond && !turn_.rng.Chance(kTriesPerSecond, n))) return;
   const bool is_choosy = failed > kFewFailed && turn_.rng.Chance(2, 3);
   // Each doubling of the rank gets an equal share of the choosy tries.

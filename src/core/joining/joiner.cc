@@ -72,8 +72,7 @@ bool Joiner::IsTrying(const Address& address) const {
 }
 
 size_t Joiner::hint_attempts() const {
-  return static_cast<size_t>(std::count_if(attempts_.begin(), attempts_.end(),
-                                           [](const Attempt& attempt) { return attempt.hint; }));
+  return static_cast<size_t>(std::ranges::count_if(attempts_, &Attempt::hint));
 }
 
 Joiner::Attempt Joiner::Finish(StreamId stream, const Error& error) {

@@ -15,6 +15,7 @@ namespace muster::core {
 namespace {
 
 constexpr Duration kStrangerEvery = Duration::Seconds(1);
+constexpr size_t kStrangersMax = 64;
 // A host that was slow first reads the probes that have waited for it.
 constexpr Duration kKnockAfter = Duration::Millis(50);
 // After a move, so many members are dialled so often, until one has taken the new address.
@@ -91,26 +92,19 @@ void Joining::Rejoin() {
   rejoin_at_ = members.empty() ? TimePoint::Never() : turn_.now + kRejoinEvery;
   turn_.rng.Shuffle(&members);
   members.resize(std::min(members.size(), kRejoinThrough));
-  for (const MemberView* member : members) {
-    const Address& address = member->attributes().address;
-    if (joiner_.IsTrying(address)) continue;
-    Start({.address = address, .target = member->id()}, turn_.options.stream_budget);
-  }
+  for (const MemberView* member : members) Dial(*member, false);
+}
+
+void Joining::Dial(const MemberView& member, bool is_knock) {
+  const Address& address = member.attributes().address;
+  if (member.is_nameless() || turn_.is_leaving() || joiner_.IsTrying(address)) return;
+  Start({.address = address, .target = member.id(), .is_knock = is_knock},
+        turn_.options.stream_budget);
 }
 
 void Joining::KnockSoon(const HostId& member) {
   knock_at_ = turn_.now + kKnockAfter;
   knock_door_ = member;
-}
-
-void Joining::Knock() {
-  CancelKnock();
-  const MemberView* member = view_.FindOther(knock_door_);
-  if (member == nullptr || member->is_nameless() || turn_.is_leaving()) return;
-  const Address& address = member->attributes().address;
-  if (joiner_.IsTrying(address)) return;
-  Start({.address = address, .target = member->id(), .is_knock = true},
-        turn_.options.stream_budget);
 }
 
 void Joining::OnStranger(const Address& address) {
@@ -123,10 +117,12 @@ void Joining::OnStranger(const Address& address) {
 
 void Joining::OnPingById(const HostId& id, const Address& address) {
   if (turn_.is_leaving() || view_.Find(id) != nullptr) return;
-  if (!strangers_.Insists(turn_.now, id, turn_.options.period)) return;
-  if (turn_.now < next_stranger_) return;
+  if (strangers_.size() >= kStrangersMax && !strangers_.contains(id)) strangers_.clear();
+  strangers_.Insert(id, turn_.now);
+  // A newcomer pings once, before the news of it arrives.
+  if (turn_.now < std::max(strangers_[id] + turn_.options.period, next_stranger_)) return;
   next_stranger_ = turn_.now + kStrangerEvery;
-  strangers_.Forget(id);
+  strangers_.Erase(id);
   Start({.address = address, .request = turn_.next_request++, .target = id},
         turn_.options.stream_budget);
 }
@@ -137,7 +133,10 @@ void Joining::Start(Joiner::Attempt attempt, Duration budget) {
 }
 
 void Joining::Run() {
-  if (knock_at_ <= turn_.now) Knock();
+  if (knock_at_ <= turn_.now) {
+    CancelKnock();
+    if (const MemberView* door = view_.FindOther(knock_door_)) Dial(*door, true);
+  }
   if (rejoin_at_ <= turn_.now) Rejoin();
   if (joiner_.next_round() <= turn_.now) {
     const bool is_new_round = !joiner_.is_in_round();

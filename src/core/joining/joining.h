@@ -10,13 +10,13 @@
 #include "absl/types/span.h"
 #include "src/base/address.h"
 #include "src/base/error.h"
+#include "src/base/lookup_map.h"
 #include "src/base/time.h"
 #include "src/core/common/stats.h"
 #include "src/core/common/streams.h"
 #include "src/core/common/turn.h"
 #include "src/core/joining/address_book.h"
 #include "src/core/joining/joiner.h"
-#include "src/core/joining/strangers.h"
 #include "src/core/members/view.h"
 #include "src/wire/message.h"
 
@@ -80,7 +80,7 @@ class Joining : public Part {
  private:
   void Start(Joiner::Attempt attempt, Duration budget);
   void Rejoin();
-  void Knock();
+  void Dial(const MemberView& member, bool is_knock);
   void EndAttempt(StreamId stream, const Error& error, const HostId& holder = HostId(),
                   bool is_final = false);
 
@@ -89,8 +89,8 @@ class Joining : public Part {
   Streams& streams_;
   Joiner joiner_;
   Hints hints_;
-  Strangers strangers_;
-  const TimePoint remembers_until_;  // later, the healer pings former members as failed ones
+  LookupMap<HostId, TimePoint> strangers_;  // when each first pinged us by our id
+  const TimePoint remembers_until_;         // later, the healer pings former members as failed ones
   TimePoint rejoin_at_ = TimePoint::Never();
   TimePoint knock_at_ = TimePoint::Never();
   HostId knock_door_;

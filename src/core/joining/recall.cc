@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "src/base/check.h"
-#include "src/base/lookup_map.h"
+#include "src/core/common/lists.h"
 #include "src/wire/attributes.h"
 #include "src/wire/level.h"
 
@@ -14,33 +14,33 @@ namespace {
 
 constexpr Duration kRecallLookEvery = Duration::Seconds(1);
 
+// Agents of the first level remember nobody.
+bool HasMemory(const wire::Attributes& agent) { return wire::LevelOf(agent) > wire::Level::kFirst; }
+
 bool WasLive(const wire::Update& member) { return member.state < wire::State::kFailed; }
 
 }  // namespace
 
 Recall::Recall(Turn* turn, const View& view, OwnNetwork* network, AddressBook* book, Claims* claims,
                const std::vector<wire::Update>& former)
-    : Part(turn),
-      view_(view),
-      network_(*network),
-      book_(*book),
-      claims_(*claims),
-      started_(turn->now) {
+    : Part(turn), view_(view), network_(*network), book_(*book), claims_(*claims) {
   for (wire::Update member : former) {
     MUSTER_CHECK(member.attributes.has_value());
+    if (member.state == wire::State::kPruned || book_.IsForgotten(member)) continue;
+    if (HasMemory(*member.attributes)) with_memory_.insert(member.id);
     if (member.state > wire::State::kFailed || Knows(member.id)) continue;
     if (WasLive(member)) member.reason = wire::Unconfirmed(wire::Reason::kHostUnreachable);
     Count(member, +1);
     former_[member.id] = member;
   }
-  if (!former_.empty()) look_at_ = started_ + kRecallLookEvery;
+  if (!former_.empty()) look_at_ = turn_.started + kRecallLookEvery;
 }
 
 // ---- Questions ----
 
 uint32_t Recall::AgeOf(const wire::Update& member) const {
   if (WasLive(member)) return 0;
-  return member.age_s + static_cast<uint32_t>((turn_.now - started_).seconds());
+  return member.age_s + static_cast<uint32_t>((turn_.now - turn_.started).seconds());
 }
 
 std::vector<wire::Update> Recall::Memory(size_t max) const {
@@ -55,12 +55,11 @@ std::vector<wire::Update> Recall::Memory(size_t max) const {
   }
   for (const auto& [id, member] : former_) {
     if (memory.size() == max) break;
-    if (Duration::Seconds(AgeOf(member)) >= turn_.options.tombstone_for) continue;
     memory.push_back(member);
     memory.back().age_s = AgeOf(member);
     if (WasLive(member)) memory.back().reason = wire::Reason::kNone;
   }
-  book_.AppendLeaves(max, &memory);
+  book_.AppendTo(max, &memory);
   return memory;
 }
 
@@ -110,16 +109,11 @@ void Recall::OnChange(const Change& change) {
   if (member.is_up() && !member.is_recalled() && is_elder) ForgetAwaited();
 }
 
-// A member that we remember has forgotten us. Agents of the first level remember nobody.
+// A member that we remember has forgotten us.
 void Recall::OnWelcome(const wire::StreamMessage& answer) {
-  if (answer.epoch_known != 0 || Find(answer.sender) == nullptr) return;
-  const wire::Attributes& then = *Find(answer.sender)->attributes;
-  for (const wire::Update& now : answer.updates) {
-    if (now.id != answer.sender || !now.attributes) continue;
-    if (std::min(wire::LevelOf(then), wire::LevelOf(*now.attributes)) > wire::Level::kFirst) {
-      return ForgetAwaited();
-    }
-  }
+  if (answer.epoch_known != 0 || !with_memory_.contains(answer.sender)) return;
+  const wire::Update* now = FindBy(answer.updates, &wire::Update::id, answer.sender);
+  if (now && now->attributes && HasMemory(*now->attributes)) ForgetAwaited();
 }
 
 void Recall::OnRefusal(const Address& address) {
@@ -153,6 +147,7 @@ void Recall::State(const wire::Update& member, wire::State state, wire::Reason r
   } else {
     MemberView forgotten = view_.Entry(claim);
     forgotten.state = state;
+    forgotten.since_us = (turn_.now - Duration::Seconds(claim.age_s)).micros();
     book_.OnExpired(forgotten);
   }
   // The table did not take it.
@@ -165,24 +160,17 @@ void Recall::GiveUp(const HostId& id) {
 }
 
 void Recall::StateReplaced() {
-  LookupSet<std::string> names;
-  LookupSet<Address> addresses;
-  for (const MemberView& member : view_.table().all()) {
-    if (member.is_tombstone()) continue;
-    names.Insert(member.attributes().name);
-    addresses.Insert(member.attributes().address);
-  }
+  const MemberTable& table = view_.table();
   for (const wire::Update* member : Awaited()) {
     const wire::Attributes& held = *member->attributes;
-    if (names.contains(held.name) || addresses.contains(held.address)) {
+    if (!table.FindByName(held.name).empty() || !table.FindByAddress(held.address).empty()) {
       State(*member, wire::State::kLeft, wire::Reason::kReplaced);
     }
   }
 }
 
 bool Recall::IsSpeaker() const {
-  const std::vector<MemberView>& all = view_.table().all();
-  return std::none_of(all.begin(), all.end(), [this](const MemberView& member) {
+  return std::ranges::none_of(view_.table().all(), [this](const MemberView& member) {
     return member.is_up() && member.id() < turn_.identity.id;
   });
 }
@@ -190,9 +178,9 @@ bool Recall::IsSpeaker() const {
 void Recall::Run() {
   if (turn_.now < next()) return;
   look_at_ = TimePoint::Never();
-  if (former_.empty()) return;
+  if (former_.empty()) return with_memory_.clear();
   StateReplaced();
-  const TimePoint end = started_ + turn_.options.recall_patience() +
+  const TimePoint end = turn_.started + turn_.options.recall_patience() +
                         (IsSpeaker() ? Duration() : turn_.options.tolerance);
   if (turn_.now < end) {
     look_at_ = std::min(end, turn_.now + kRecallLookEvery);

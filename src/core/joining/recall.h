@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <vector>
 
 #include "src/base/address.h"
@@ -64,8 +65,8 @@ class Recall : public Part {
   OwnNetwork& network_;
   AddressBook& book_;
   Claims& claims_;
-  const TimePoint started_;
   std::map<HostId, wire::Update> former_;  // `reason` is the one to state
+  std::set<HostId> with_memory_;           // should remember us; also those that are back
   size_t not_back_ = 0;
   size_t missed_ = 0;
   TimePoint look_at_ = TimePoint::Never();

@@ -24,12 +24,4 @@ bool Welcomes::Hold(StreamId stream, const wire::StreamMessage& answer) {
   return true;
 }
 
-std::optional<Welcomes::Waiting> Welcomes::Take(StreamId stream) {
-  Waiting* found = FindBy(waiting_, &Waiting::stream, stream);
-  if (found == nullptr) return std::nullopt;
-  Waiting taken = std::move(*found);
-  waiting_.erase(waiting_.begin() + (found - waiting_.data()));
-  return taken;
-}
-
 }  // namespace muster::core

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "src/base/error.h"
+#include "src/core/common/lists.h"
 #include "src/core/common/streams.h"
 #include "src/core/members/view.h"
 #include "src/core/probing/prober.h"
@@ -27,7 +28,7 @@ class Welcomes {
   // True: the answer waits for a probe of the kind kJoiner, whose request is `stream`.
   bool Hold(StreamId stream, const wire::StreamMessage& answer);
   // Call it when that probe or the stream ends.
-  std::optional<Waiting> Take(StreamId stream);
+  std::optional<Waiting> Take(StreamId id) { return TakeBy(waiting_, &Waiting::stream, id); }
 
  private:
   const View& view_;

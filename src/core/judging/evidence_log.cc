@@ -39,7 +39,8 @@ Evidence* EvidenceLog::FindOpen(const HostId& subject) {
   return found == all_.rend() ? nullptr : &*found;
 }
 
-Evidence& EvidenceLog::Begin(const HostId& subject, TimePoint began) {
+Evidence& EvidenceLog::FindOrBegin(const HostId& subject, TimePoint began) {
+  if (Evidence* const open = FindOpen(subject)) return *open;
   if (all_.size() == kMax) {
     const auto useless = std::find_if(all_.begin(), all_.end(), LedToNothing);
     all_.erase(useless == all_.end() ? all_.begin() : useless);
@@ -51,8 +52,7 @@ Evidence& EvidenceLog::Begin(const HostId& subject, TimePoint began) {
 }
 
 Evidence& EvidenceLog::Note(const Flight& flight, TimePoint last_answer) {
-  Evidence* const open = FindOpen(flight.target);
-  Evidence& evidence = open == nullptr ? Begin(flight.target, flight.sent) : *open;
+  Evidence& evidence = FindOrBegin(flight.target, flight.sent);
   evidence.last_try = std::max(evidence.last_try, flight.sent);
   evidence.last_answer = last_answer;
   evidence.pings += 1u + flight.repeat_count;
@@ -64,8 +64,7 @@ Evidence& EvidenceLog::Note(const Flight& flight, TimePoint last_answer) {
 }
 
 void EvidenceLog::NoteLossy(TimePoint now, const HostId& subject) {
-  Evidence* const open = FindOpen(subject);
-  Evidence& evidence = open == nullptr ? Begin(subject, now) : *open;
+  Evidence& evidence = FindOrBegin(subject, now);
   evidence.is_lossy = true;
   evidence.last_try = now;
 }

@@ -33,7 +33,7 @@ class EvidenceLog {
 
  private:
   Evidence* FindOpen(const HostId& subject);
-  Evidence& Begin(const HostId& subject, TimePoint began);
+  Evidence& FindOrBegin(const HostId& subject, TimePoint began);
 
   std::vector<Evidence> all_;
 };

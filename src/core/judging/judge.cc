@@ -23,6 +23,7 @@ constexpr size_t kManySuspects = 4;
 constexpr size_t kManySuspectsShare = 100;
 // Up to this many members, a single suspect observes a large share of the others.
 constexpr size_t kSmallCluster = 32;
+constexpr size_t kSearchedAtOnce = 3;
 constexpr Duration kProbeAllWithin = Duration::Millis(100);
 // If evidence is missing, the next last look comes after this time.
 constexpr Duration kLookAgain = Duration::Millis(250);
@@ -55,6 +56,7 @@ Judge::Judge(Turn* turn, View* view, const OwnNetwork& network, Rounds* rounds, 
              SickList* sick, const PeerCells& peers, Claims* claims)
     : Part(turn),
       view_(*view),
+      network_(network),
       hearing_(network.hearing()),
       rounds_(*rounds),
       prober_(*prober),
@@ -124,17 +126,11 @@ TimePoint Judge::SilenceBegan(const Flight& flight) const {
 // ---- A suspicion begins ----
 
 void Judge::OnSilence(const Flight& flight) {
-  switch (flight.kind) {
-    case ProbeKind::kSuspicion:
-      if (Suspicion* suspicion = suspicions_.Find(flight.target)) {
-        if (!flight.IsLate() && !flight.direct_only) ++suspicion->punctual_unanswered;
-        Testify(flight);
-      }
-      return;
-    case ProbeKind::kLastLook:
-      return EndLastLook(flight);
-    default:
-      return Accuse(flight);
+  if (flight.kind == ProbeKind::kLastLook) return EndLastLook(flight);
+  if (flight.kind != ProbeKind::kSuspicion) return Accuse(flight);
+  if (Suspicion* suspicion = suspicions_.Find(flight.target)) {
+    if (!flight.IsLate() && !flight.direct_only) ++suspicion->punctual_unanswered;
+    Testify(flight);
   }
 }
 
@@ -144,7 +140,7 @@ void Judge::Accuse(const Flight& flight) {
   const Suspicion* open = suspicions_.Find(flight.target);
   // If the accusation that we witnessed was never announced, we accuse the member ourselves.
   if (open != nullptr && (open->accuser || member->state == wire::State::kSuspect)) {
-    if (!open->accuser && !open->witness) WalkRings();
+    if (!open->accuser && !open->witness) Search();
     return Witness(flight);
   }
   const TimePoint began = SilenceBegan(flight);
@@ -158,7 +154,7 @@ void Judge::Accuse(const Flight& flight) {
   Poll(flight.target);
   if (suspicion.ballot.HasDoubt(suspicion.electors)) Announce(flight.target);
   if (Suspicion* opened = suspicions_.Find(flight.target)) ProbeAgain(*opened);
-  WalkRings();
+  Search();
 }
 
 void Judge::Witness(const Flight& flight) {
@@ -222,13 +218,16 @@ void Judge::ProbeAllSoon() {
   }
 }
 
-// A suspect observes nobody. So in each ring, we probe the first member that is not suspected.
-void Judge::WalkRings() {
-  if (Without(Mechanism::kWalk)) return;
-  const auto is_suspected = [this](const HostId& id) { return suspicions_.Find(id) != nullptr; };
-  for (const HostId& id : rounds_.SuccessorsWithout(is_suspected)) {
-    if (rounds_.Observes(id) || prober_.IsProbing(id, ProbeKind::kExtra)) continue;
-    prober_.Probe(*view_.Find(id), {.kind = ProbeKind::kExtra});
+// A suspect observes nobody. So each new one leads to probes of members that we do not observe. The
+// search grows as long as a third of those are silent.
+void Judge::Search() {
+  if (network_.state() == OwnNetwork::State::kLossy || Without(Mechanism::kSearch)) return;
+  const size_t enough = std::min(prober_.size() + kSearchedAtOnce, Flights::kMax / 2);
+  for (const MemberView* member : view_.Draw(kSmallCluster, HostId())) {
+    if (prober_.size() >= enough) return;
+    if (suspicions_.Find(member->id()) || rounds_.Observes(member->id())) continue;
+    if (prober_.IsProbing(member->id(), ProbeKind::kExtra)) continue;
+    prober_.Probe(*member, {.kind = ProbeKind::kExtra});
   }
 }
 

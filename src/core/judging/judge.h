@@ -73,7 +73,7 @@ class Judge : public Part {
   void TestifyIfLossy(const MemberView& member);
   void OnSuspicionOfOthers(const HostId& id, const wire::Update& claim);
   void ProbeAllSoon();
-  void WalkRings();
+  void Search();
   // The member was heard since, so its silence now counts from `began`.
   void BeginSilenceAnew(Suspicion& suspicion, TimePoint began);
 
@@ -98,6 +98,7 @@ class Judge : public Part {
   TimePoint SilenceBegan(const Flight& flight) const;
 
   View& view_;
+  const OwnNetwork& network_;
   const Hearing& hearing_;
   Rounds& rounds_;
   Prober& prober_;

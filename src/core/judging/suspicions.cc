@@ -58,15 +58,11 @@ Suspicion* Suspicions::Find(const HostId& subject) {
 }
 
 void Suspicions::Arm(const Suspicion& suspicion) {
-  TimePoint at = suspicion.looking ? TimePoint::Never() : suspicion.window_end;
+  TimePoint at = suspicion.next_poll;
+  if (!suspicion.looking) at = std::min(at, suspicion.window_end);
   if (suspicion.accuser) at = std::min(at, suspicion.next_repeat);
   if (!IsGateMet(suspicion)) at = std::min(at, suspicion.next_gate_ping);
-  at = std::min(at, suspicion.next_poll);
-  if (at.is_never()) {
-    deadlines_.Clear(suspicion.subject);
-  } else {
-    deadlines_.Set(suspicion.subject, at);
-  }
+  deadlines_.Set(suspicion.subject, at);
 }
 
 bool Suspicions::PopDue(TimePoint now, HostId* subject, SuspicionStep* step) {

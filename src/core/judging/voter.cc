@@ -19,14 +19,14 @@ constexpr size_t kMax = 256;
 void Voter::OnRequest(const Source& source, const wire::Packet& request) {
   const MemberView* asker = view_.Find(source.sender);
   const MemberView* subject = view_.Find(request.target);
-  if (!source.known || asker == nullptr || asker->is_tombstone() || duties_.full()) {
+  if (!source.known || asker == nullptr || asker->is_tombstone() || duties_.size() >= kDutiesMax) {
     return turn_.Reject(wire::Reject::kUnsolicited);
   }
   // We do not vote on members that we do not know, or on ourselves.
   if (subject == nullptr || !subject->is_up() || request.target == turn_.identity.id) {
     return turn_.Reject(wire::Reject::kNotForUs);
   }
-  duties_.Add({request.target, source.from, request.sequence});
+  duties_.push_back({request.target, source.from, request.sequence});
   if (!turn_.MayAccuse()) return Send(request.target, wire::Vote::kVoid);
   if (prober_.IsProbing(request.target, ProbeKind::kVote)) return;
   if (prober_.Probe(*subject, {.kind = ProbeKind::kVote})) return;
@@ -41,19 +41,16 @@ void Voter::OnProbeEnded(const Flight& flight, const ProbeAnswer& answer) {
 }
 
 void Voter::Check() const {
-  MUSTER_CHECK(duties_.all().size() <= VoteDuties::kMax);
-  for (const VoteDuties::Duty& duty : duties_.all()) {
-    MUSTER_CHECK(duty.subject != turn_.identity.id && view_.Has(duty.subject));
-  }
+  MUSTER_CHECK(duties_.size() <= kDutiesMax && view_.HasAll(duties_, &Duty::subject));
+  MUSTER_CHECK(FindBy(duties_, &Duty::subject, turn_.identity.id) == nullptr);
 }
 
 void Voter::Send(const HostId& subject, wire::Vote vote) {
   const TimePoint answered_at = hearing_.LastAnswerOf(subject);
-  VoteDuties::Duty duty;
-  while (duties_.Take(subject, &duty)) {
+  while (const auto duty = TakeBy(duties_, &Duty::subject, subject)) {
     wire::Packet& packet = turn_.out.Draft(wire::PacketType::kVote);
     packet.target = subject;
-    packet.answers = duty.asker_sequence;
+    packet.answers = duty->asker_sequence;
     packet.vote = vote;
     if (answered_at != TimePoint()) {
       packet.answered_ms = static_cast<uint32_t>(
@@ -61,7 +58,7 @@ void Voter::Send(const HostId& subject, wire::Vote vote) {
     }
     // The member's answer brought its refutation. Pass it on to the asker.
     if (vote == wire::Vote::kAgainst) view_.AppendShort(subject, &turn_.out.pieces());
-    turn_.out.Send(duty.asker);
+    turn_.out.Send(duty->asker);
   }
 }
 
@@ -106,12 +103,6 @@ void Challenger::OnStall(Duration patience) {
   for (Open& open : all_) open.next_at = turn_.now + patience;
 }
 
-TimePoint Challenger::next() const {
-  TimePoint next = TimePoint::Never();
-  for (const Open& open : all_) next = std::min(next, open.next_at);
-  return next;
-}
-
 void Challenger::Check() const {
   MUSTER_CHECK(all_.size() <= kMax);
   for (const Open& open : all_) {
@@ -127,14 +118,12 @@ void Challenger::Run() {
     const bool is_settled =
         member == nullptr || CompareClaims({open.claim.incarnation, open.claim.state},
                                            {member->incarnation, member->state}) <= 0;
-    if (!is_settled && open.next_at > turn_.now) {
-      ++i;
-      continue;
-    }
-    if (!is_settled && open.tries < kTries) {
+    if (!is_settled && open.next_at <= turn_.now && open.tries < kTries) {
       ++open.tries;
       open.next_at = turn_.now + kAskEvery;
       Ask(open);
+    }
+    if (!is_settled && open.next_at > turn_.now) {
       ++i;
       continue;
     }

@@ -4,6 +4,7 @@
 
 #include "src/base/ids.h"
 #include "src/base/time.h"
+#include "src/core/common/lists.h"
 #include "src/core/common/ports.h"
 #include "src/core/common/turn.h"
 #include "src/core/judging/judge.h"
@@ -27,13 +28,21 @@ class Voter : public Part {
   void Check() const;
 
  private:
+  // A request for our vote that waits for a probe of its subject.
+  struct Duty {
+    HostId subject;
+    Address asker;
+    uint32_t asker_sequence = 0;
+  };
+  static constexpr size_t kDutiesMax = 512;
+
   void Send(const HostId& subject, wire::Vote vote);
 
   const View& view_;
   const Hearing& hearing_;
   Prober& prober_;
   Judge& judge_;
-  VoteDuties duties_;
+  std::vector<Duty> duties_;
 };
 
 // Asks a member about a claim that it has failed, before this node believes it. This is for members
@@ -52,7 +61,7 @@ class Challenger : public Part {
     std::erase_if(all_, [&id](const Open& open) { return open.claim.id == id; });
   }
 
-  TimePoint next() const;
+  TimePoint next() const { return Earliest(all_, &Open::next_at); }
   void Run();
   void Check() const;
 

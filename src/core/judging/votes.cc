@@ -23,16 +23,7 @@ bool Ballot::Count(const HostId& id, uint32_t sequence, wire::Vote vote) {
 }
 
 int Ballot::Votes(wire::Vote vote) const {
-  return static_cast<int>(std::count_if(voters_.begin(), voters_.end(),
-                                        [vote](const Voter& voter) { return voter.vote == vote; }));
-}
-
-bool VoteDuties::Take(const HostId& subject, Duty* duty) {
-  Duty* found = FindBy(duties_, &Duty::subject, subject);
-  if (found == nullptr) return false;
-  *duty = std::exchange(*found, duties_.back());
-  duties_.pop_back();
-  return true;
+  return static_cast<int>(std::ranges::count(voters_, vote, &Voter::vote));
 }
 
 void LossyVotes::Note(TimePoint now, const HostId& subject, const HostId& voter) {

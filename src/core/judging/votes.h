@@ -51,27 +51,6 @@ class Ballot {
   std::vector<Voter> voters_;
 };
 
-// Requests for our vote that wait for a probe of their subject.
-class VoteDuties {
- public:
-  static constexpr size_t kMax = 512;
-
-  struct Duty {
-    HostId subject;
-    Address asker;
-    uint32_t asker_sequence = 0;
-  };
-
-  bool full() const { return duties_.size() >= kMax; }
-  void Add(const Duty& duty) { duties_.push_back(duty); }
-  const std::vector<Duty>& all() const { return duties_; }
-  // Removes one request about `subject`; false if there is none.
-  bool Take(const HostId& subject, Duty* duty);
-
- private:
-  std::vector<Duty> duties_;
-};
-
 // Votes that say that a member loses many packets. Each vote counts for kFor.
 class LossyVotes {
  public:

@@ -1,6 +1,7 @@
 #include "src/core/members/peer_cells.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "src/base/check.h"
 #include "src/core/common/seeded_bug.h"
@@ -13,23 +14,10 @@ constexpr Duration kWholeFor = Duration::Seconds(60);
 
 }  // namespace
 
-void PeerCells::Judge(TimePoint now, const wire::ViewCell& ours, Peer* peer) {
-  const bool agrees = peer->cell == ours;
-  if (agrees == peer->agrees) return;
-  peer->agrees = agrees;
-  if (agrees) {
-    --differing_;
-  } else {
-    ++differing_;
-    peer->differs_since = now;
-  }
-}
-
 // A peer that has got news may have agreed with us just before. But other peers may have had the
 // same table for long: then we are the one that lacks something.
 TimePoint PeerCells::DiffersSince(TimePoint now, const wire::ViewCell& theirs) const {
   TimePoint since = now;
-  if (differing_ == 0) return since;
   for (const Peer& peer : peers_) {
     if (!peer.agrees && peer.cell == theirs) since = std::min(since, peer.differs_since);
   }
@@ -38,34 +26,28 @@ TimePoint PeerCells::DiffersSince(TimePoint now, const wire::ViewCell& theirs) c
 
 void PeerCells::Note(TimePoint now, const HostId& id, const wire::ViewCell& theirs,
                      const wire::ViewCell& ours) {
-  const TimePoint differs_since = DiffersSince(now, theirs);
+  const TimePoint differs_since = theirs == ours ? now : DiffersSince(now, theirs);
   Peer* peer = Find(id);
   if (peer == nullptr) {
-    if (peers_.size() >= kMax) {
-      auto oldest =
-          std::min_element(peers_.begin(), peers_.end(),
-                           [](const Peer& a, const Peer& b) { return a.heard_at < b.heard_at; });
-      differing_ -= oldest->agrees ? 0 : 1;
-      peers_.erase(oldest);
-    }
-    ++differing_;
+    if (peers_.size() >= kMax) Forget(std::ranges::min(peers_, {}, &Peer::heard_at).id);
     peer = &peers_.emplace_back();
     peer->id = id;
   }
   peer->heard_at = now;
   if (!HasBug(SeededBug::kFirstCellStays) || peer->cell == wire::ViewCell()) peer->cell = theirs;
-  Judge(now, ours, peer);
+  peer->agrees = peer->cell == ours;
   if (!peer->agrees) peer->differs_since = differs_since;
 }
 
 void PeerCells::OwnCellChanged(TimePoint now, const wire::ViewCell& ours) {
-  for (Peer& peer : peers_) Judge(now, ours, &peer);
+  for (Peer& peer : peers_) {
+    if (std::exchange(peer.agrees, peer.cell == ours)) peer.differs_since = now;
+  }
 }
 
 bool PeerCells::WorthReconciling(const HostId& id, const wire::ViewCell& ours) const {
   const Peer* peer = Find(id);
-  if (peer == nullptr || peer->agrees) return false;
-  return !(peer->futile && peer->futile_ours == ours && peer->futile_theirs == peer->cell);
+  return peer != nullptr && !peer->agrees && peer->futile != std::pair(ours, peer->cell);
 }
 
 uint32_t PeerCells::CountOf(const HostId& id) const {
@@ -80,11 +62,7 @@ uint32_t PeerCells::CountApart(const HostId& id, const wire::ViewCell& ours) con
 }
 
 void PeerCells::MarkFutile(const HostId& id, const wire::ViewCell& ours) {
-  Peer* peer = Find(id);
-  if (peer == nullptr) return;
-  peer->futile = true;
-  peer->futile_ours = ours;
-  peer->futile_theirs = peer->cell;
+  if (Peer* peer = Find(id)) peer->futile.emplace(ours, peer->cell);
 }
 
 void PeerCells::NoteRefusal(TimePoint now, const HostId& id) {
@@ -102,19 +80,7 @@ bool PeerCells::WantsWholeTables(TimePoint now, const HostId& id) const {
   return peer != nullptr && now < peer->whole_until;
 }
 
-void PeerCells::Check() const {
-  MUSTER_CHECK(peers_.size() <= kMax);
-  const auto differing =
-      std::count_if(peers_.begin(), peers_.end(), [](const Peer& peer) { return !peer.agrees; });
-  MUSTER_CHECK(static_cast<size_t>(differing) == differing_);
-}
-
-void PeerCells::Forget(const HostId& id) {
-  const Peer* peer = Find(id);
-  if (peer == nullptr) return;
-  differing_ -= peer->agrees ? 0 : 1;
-  peers_.erase(peers_.begin() + (peer - peers_.data()));
-}
+void PeerCells::Check() const { MUSTER_CHECK(peers_.size() <= kMax); }
 
 size_t PeerCells::CountSince(TimePoint since, size_t* agreeing) const {
   size_t heard = 0;
@@ -128,8 +94,7 @@ size_t PeerCells::CountSince(TimePoint since, size_t* agreeing) const {
 }
 
 bool PeerCells::DoesAnyDifferLastingly() const {
-  return differing_ > 0 && std::any_of(peers_.begin(), peers_.end(),
-                                       [](const Peer& peer) { return peer.differs_lastingly(); });
+  return std::ranges::any_of(peers_, &Peer::differs_lastingly);
 }
 
 bool PeerCells::LastAgree(size_t count) const {

@@ -2,6 +2,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
+#include <utility>
 #include <vector>
 
 #include "src/base/ids.h"
@@ -30,9 +32,7 @@ class PeerCells {
     TimePoint differs_since;
     // The pair of cells whose exchange changed nothing. It is not tried again while both stay the
     // same.
-    wire::ViewCell futile_ours;
-    wire::ViewCell futile_theirs;
-    bool futile = false;
+    std::optional<std::pair<wire::ViewCell, wire::ViewCell>> futile;  // ours, and theirs
     // Range comparisons in a row that the peer closed without an answer. Until `whole_until`, whole
     // tables are exchanged instead.
     int refused = 0;
@@ -54,7 +54,7 @@ class PeerCells {
   // By how many members the two tables differ in size; 0 if the peer is unknown.
   uint32_t CountApart(const HostId& id, const wire::ViewCell& ours) const;
   void MarkFutile(const HostId& id, const wire::ViewCell& ours);
-  void Forget(const HostId& id);
+  void Forget(const HostId& id) { TakeBy(peers_, &Peer::id, id); }
 
   // The peer closed a range comparison without an answer. Once may be a lack of streams. Twice in a
   // row means a release that cannot compare: it gets whole tables for a minute, then we try again.
@@ -64,7 +64,6 @@ class PeerCells {
 
   // Peers heard at or after `since`, and how many of them agree.
   size_t CountSince(TimePoint since, size_t* agreeing) const;
-  // Whether any peer differs lastingly. Costs nothing while no peer differs.
   bool DoesAnyDifferLastingly() const;
   // Whether the last `count` peers heard have the same table as we do.
   bool LastAgree(size_t count) const;
@@ -74,10 +73,8 @@ class PeerCells {
  private:
   Peer* Find(const HostId& id) { return FindBy(peers_, &Peer::id, id); }
   const Peer* Find(const HostId& id) const { return FindBy(peers_, &Peer::id, id); }
-  void Judge(TimePoint now, const wire::ViewCell& ours, Peer* peer);
   TimePoint DiffersSince(TimePoint now, const wire::ViewCell& theirs) const;
   std::vector<Peer> peers_;
-  size_t differing_ = 0;  // peers in peers_ that do not agree
 };
 
 }  // namespace muster::core

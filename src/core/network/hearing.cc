@@ -190,14 +190,9 @@ void Hearing::Check() const {
 }
 
 void LastAnswers::Note(TimePoint now, const HostId& id) {
-  if (Answer* answer = FindBy(answers_, &Answer::id, id)) {
-    answer->at = now;
-  } else if (answers_.size() < kMax) {
-    answers_.push_back({id, now});
-  } else {
-    *std::min_element(answers_.begin(), answers_.end(),
-                      [](const Answer& a, const Answer& b) { return a.at < b.at; }) = {id, now};
-  }
+  Forget(id);
+  if (answers_.size() == kMax) answers_.erase(answers_.begin());
+  answers_.push_back({id, now});
 }
 
 TimePoint LastAnswers::Of(const HostId& id) const {

@@ -6,6 +6,7 @@
 #include "src/base/address.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
+#include "src/core/common/lists.h"
 #include "src/core/common/turn.h"
 #include "src/core/members/view.h"
 
@@ -21,9 +22,7 @@ class LastAnswers {
   void Note(TimePoint now, const HostId& id);
   // Zero if unknown.
   TimePoint Of(const HostId& id) const;
-  void Forget(const HostId& id) {
-    std::erase_if(answers_, [&id](const Answer& answer) { return answer.id == id; });
-  }
+  void Forget(const HostId& id) { TakeBy(answers_, &Answer::id, id); }
   bool AreAllIn(const View& view) const { return view.HasAll(answers_, &Answer::id); }
 
  private:

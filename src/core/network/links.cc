@@ -54,9 +54,9 @@ void Links::OnAnswer(const Flight& flight, AnswerPath path) {
     link = &broken_.emplace_back(Broken{flight.target});
   }
   ++link->answers;
-  looks_around_ |= link->answers == kLookAround || link->answers == kLookAroundAgain;
-  const bool has_work = looks_around_ || HasBrokenLinks(0);
-  if (!is_partly_reachable_ && ask_at_.is_never() && has_work) ask_at_ = turn_.now;
+  if (notes() != 0) return;
+  if (link->answers == kLookAround || link->answers == kLookAroundAgain) LookAround();
+  if (ask_at_.is_never() && HasBrokenLinks(0)) ask_at_ = turn_.now;
 }
 
 void Links::OnDatagram(const HostId& id) {
@@ -117,15 +117,14 @@ void Links::AskBroken(Duration every) {
 
 // Some links are broken. Without a good one, the host loses packets to everybody.
 void Links::Run() {
+  if (!std::exchange(look_at_, TimePoint::Never()).is_never() && turn_.MayAccuse()) {
+    for (const MemberView* member : view_.Draw(kAskedAtOnce, HostId()))
+      probes_.Ask(*member, ProbeKind::kExtra, ProbePaths::kDirectFirst);
+  }
   if (ask_at_ > turn_.now) return;
   ask_at_ = TimePoint::Never();
   if (lacks_udp_ || turn_.is_leaving() || broken_.empty()) return;
   if (is_partly_reachable_) return AskBroken(kAskAgainEvery);
-  if (std::exchange(looks_around_, false)) {
-    for (const MemberView* member : view_.Draw(kAskedAtOnce, HostId())) {
-      probes_.Ask(*member, ProbeKind::kExtra, ProbePaths::kDirectFirst);
-    }
-  }
   if (!HasBrokenLinks(0)) return;
   best_.Doubt();
   is_partly_reachable_ =

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -26,10 +27,12 @@ class Links : public Part {
   // A member answered a probe of ours.
   void OnAnswer(const Flight& flight, AnswerPath path);
   void OnChange(const Change& change);
+  // Probes some random members in the next Run.
+  void LookAround() { look_at_ = turn_.now; }
   // What this host should say of itself: bits of wire::Note.
   uint32_t notes() const;
 
-  TimePoint next() const { return ask_at_; }
+  TimePoint next() const { return std::min(ask_at_, look_at_); }
   void Run();
   void Check() const;
 
@@ -56,7 +59,7 @@ class Links : public Part {
   TimePoint asked_at_;  // when many members were asked by datagram
   bool lacks_udp_ = false;
   bool is_partly_reachable_ = false;
-  bool looks_around_ = false;  // further links may be broken: probe other members next
+  TimePoint look_at_ = TimePoint::Never();
   TimePoint ask_at_ = TimePoint::Never();
 };
 

@@ -84,6 +84,8 @@ void OwnNetwork::OnProbe(const MemberView& target, Flight* flight) {
 }
 
 void OwnNetwork::OnEcho(const HostId& peer, bool is_over_tcp) {
+  // Our probes count again. Nobody answered, so many may be dead, and this chance may be short.
+  if (best_.is_out() && void_at_answers_ == answers_) links_.LookAround();
   ++answers_;
   if (view_.FindOther(peer) == nullptr) return;
   hearing_.NoteEcho();

@@ -26,10 +26,7 @@ bool LossWindow::IsCleanFor(int n) const { return (bits_ & ((1 << n) - 1)) == 0;
 LossHistory::Peer& LossHistory::Get(TimePoint now, const HostId& id) {
   Peer* peer = Find(id);
   if (peer == nullptr) {
-    if (peers_.size() >= kMax) {
-      peers_.erase(std::min_element(peers_.begin(), peers_.end(),
-                                    [](const Peer& a, const Peer& b) { return a.at < b.at; }));
-    }
+    if (peers_.size() >= kMax) peers_.erase(std::ranges::min_element(peers_, {}, &Peer::at));
     peer = &peers_.emplace_back(Peer{id, now, LossWindow()});
   }
   peer->at = now;
@@ -81,10 +78,6 @@ void LossHistory::Late(const HostId& id) {
 void LossHistory::Forgive(const HostId& id) {
   own_.Forgive();
   if (Peer* peer = Find(id)) peer->window.Forgive();
-}
-
-void LossHistory::Forget(const HostId& id) {
-  std::erase_if(peers_, [&id](const Peer& peer) { return peer.id == id; });
 }
 
 bool LossHistory::IsLossy(const HostId& id) const {

@@ -55,7 +55,7 @@ class LossHistory {
   void Late(const HostId& id);
   // The last probe noted as lost was answered late.
   void Forgive(const HostId& id);
-  void Forget(const HostId& id);
+  void Forget(const HostId& id) { TakeBy(peers_, &Peer::id, id); }
   template <typename Test>
   bool All(const Test& test) const {
     return std::ranges::all_of(peers_, test, &Peer::id);

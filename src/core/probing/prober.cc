@@ -153,9 +153,7 @@ void Prober::StartDue() {
 
 void Prober::Finish(Flight& flight) {
   flight.done = true;
-  if (flight.stream == 0) return;
-  streams_.Close(flight.stream);
-  flight.stream = 0;
+  if (flight.stream != 0) streams_.Close(std::exchange(flight.stream, 0));
 }
 
 // Whether the member has restarted, refuted or gone since. Then the silence no longer counts.
@@ -280,15 +278,13 @@ void Prober::AnswerOtherwise(Flight& flight, AnswerPath path) {
 }
 
 void Prober::Answer(Flight& flight, const ProbeAnswer& answer, AnswerPath path) {
-  const bool was_done = flight.done;
   const Flight answered = flight;
   Finish(flight);
   const Flight ended = flight;
-  const bool is_of_member = !IsForDoor(ended.kind);
   network_.OnAnswer(answered, path);
   results_.Answered(answered, path);
-  if (is_of_member) results_.Sampled(ended.target);
-  if (was_done) return;
+  if (!IsForDoor(ended.kind)) results_.Sampled(ended.target);
+  if (answered.done) return;
   if (ended.kind == ProbeKind::kUser) return TellUser(ended, &path);
   results_.Ended(ended, answer);
 }
@@ -353,36 +349,25 @@ void Prober::Run() {
 }
 
 void Prober::AskRelays(Flight& flight, int count) {
-  std::vector<const MemberView*> relays;
-  const auto is_asked = [&](const MemberView* relay) {
-    const auto end = flight.relays.begin() + flight.relay_count;
-    return std::any_of(flight.relays.begin(), end,
-                       [relay](const Flight::Relay& asked) { return asked.id == relay->id(); });
-  };
-  const auto consider = [&](const MemberView* relay) {
-    const bool has_room = static_cast<int>(relays.size()) < count &&
-                          flight.relay_count + relays.size() < Flight::kRelaysMax;
+  const int enough = std::min(flight.relay_count + count, Flight::kRelaysMax);
+  const auto ask = [&](const MemberView* relay) {
     // One that is away is never drawn. But it may still run, and be the only way.
-    if (!has_room || relay->state > wire::State::kAway || is_asked(relay)) return;
-    if (std::find(relays.begin(), relays.end(), relay) == relays.end()) relays.push_back(relay);
-  };
-  // Prefer the relay that reached this target last. Unhealthy members are poor relays.
-  if (const HostId* last = last_relay_.Find(flight.target)) {
-    if (const MemberView* relay = view_.Find(*last)) consider(relay);
-  }
-  const MemberView* good = Without(Mechanism::kGoodPeer) ? nullptr : network_.good_peer();
-  if (good != nullptr && good->id() != flight.target) consider(good);
-  for (const MemberView* relay : view_.Draw(kRelayCandidates, flight.target)) {
-    if (relay->health < OwnNetwork::kUnwell) consider(relay);
-  }
-  for (const MemberView* relay : relays) {
+    if (relay == nullptr || relay->state > wire::State::kAway || flight.relay_count >= enough)
+      return;
+    if (relay->id() == flight.target || FindBy(flight.relays, &Flight::Relay::id, relay->id()))
+      return;
     wire::Packet& request = turn_.out.Draft(wire::PacketType::kPingRequest);
     request.target = flight.target;
     request.target_address = flight.address;
     view_.AppendAccusation(flight.target, &turn_.out.pieces());
-    Flight::Relay& asked = flight.relays[flight.relay_count++];
-    asked.id = relay->id();
-    asked.sequence = turn_.out.Send(relay->attributes().address);
+    flight.relays[flight.relay_count++] = {relay->id(),
+                                           turn_.out.Send(relay->attributes().address)};
+  };
+  // Prefer the relay that reached this target last. Unhealthy members are poor relays.
+  if (const HostId* last = last_relay_.Find(flight.target)) ask(view_.Find(*last));
+  if (!Without(Mechanism::kGoodPeer)) ask(network_.good_peer());
+  for (const MemberView* relay : view_.Draw(kRelayCandidates, flight.target)) {
+    if (relay->health < OwnNetwork::kUnwell) ask(relay);
   }
 }
 

@@ -8,7 +8,7 @@ namespace muster::core {
 
 void Relaying::OnRequest(const Source& source, const wire::Packet& request) {
   const MemberView* asker = view_.Find(source.sender);
-  if (!source.known || asker == nullptr || asker->is_tombstone() || relays_.full()) {
+  if (!source.known || asker == nullptr || asker->is_tombstone() || duties_.size() >= kMax) {
     return turn_.Reject(wire::Reject::kUnsolicited);
   }
   // Ping only addresses in our own table, never an address that a stranger names.
@@ -18,23 +18,20 @@ void Relaying::OnRequest(const Source& source, const wire::Packet& request) {
     return turn_.Reject(wire::Reject::kNotForUs);
   }
   const Duration patience = turn_.options.relay_patience();
-  Relays::Duty duty;
-  duty.subject = request.target;
-  duty.asker = source.from;
-  duty.asker_sequence = request.sequence;
-  duty.nack_at = turn_.now + patience * 4 / 5;
-  duty.forget_at = turn_.now + patience * 4;
   wire::Packet& ping = turn_.out.Draft(wire::PacketType::kPing);
-  ping.target_prefix = duty.subject.hi;
+  ping.target_prefix = request.target.hi;
   ping.ring = wire::kRingRelay;
-  view_.AppendAccusation(duty.subject, &turn_.out.pieces());
-  duty.sequence = turn_.out.Send(subject->attributes().address);
-  relays_.Add(duty);
+  view_.AppendAccusation(request.target, &turn_.out.pieces());
+  duties_.push_back({turn_.out.Send(subject->attributes().address), request.target, source.from,
+                     request.sequence, turn_.now + patience * 4 / 5, turn_.now + patience * 4});
 }
 
 bool Relaying::OnAck(const Source& source, const wire::Packet& ack) {
-  Relays::Duty duty;
-  if (!ack.target.is_zero() || !relays_.Take(ack.answers, source.sender, &duty)) return false;
+  const auto found = std::ranges::find(duties_, ack.answers, &Duty::sequence);
+  if (!ack.target.is_zero() || found == duties_.end() || found->subject != source.sender)
+    return false;
+  const Duty duty = *found;
+  duties_.erase(found);
   network_.OnRelayedAnswer(duty.subject);
   wire::Packet& passed_on = turn_.out.Draft(wire::PacketType::kAck);
   passed_on.answers = duty.asker_sequence;
@@ -46,48 +43,23 @@ bool Relaying::OnAck(const Source& source, const wire::Packet& ack) {
 }
 
 void Relaying::Check() const {
-  MUSTER_CHECK(relays_.all().size() <= Relays::kMax);
-  for (const Relays::Duty& duty : relays_.all()) {
+  MUSTER_CHECK(duties_.size() <= kMax);
+  for (const Duty& duty : duties_) {
     MUSTER_CHECK(duty.subject != turn_.identity.id && view_.Has(duty.subject));
     MUSTER_CHECK(duty.nack_at.is_never() || duty.nack_at < duty.forget_at);
   }
 }
 
 void Relaying::Run() {
-  Relays::Duty duty;
-  while (relays_.PopNackDue(turn_.now, &duty)) {
+  std::erase_if(duties_, [this](const Duty& duty) { return duty.forget_at <= turn_.now; });
+  for (Duty& duty : duties_) {
+    if (duty.nack_at > turn_.now) continue;
+    duty.nack_at = TimePoint::Never();
     wire::Packet& nack = turn_.out.Draft(wire::PacketType::kNack);
     nack.answers = duty.asker_sequence;
     nack.target = duty.subject;
     turn_.out.Send(duty.asker);
   }
-}
-
-bool Relays::Take(uint32_t sequence, const HostId& subject, Duty* duty) {
-  for (size_t i = 0; i < duties_.size(); ++i) {
-    if (duties_[i].sequence != sequence || duties_[i].subject != subject) continue;
-    *duty = duties_[i];
-    duties_.erase(duties_.begin() + static_cast<std::ptrdiff_t>(i));
-    return true;
-  }
-  return false;
-}
-
-bool Relays::PopNackDue(TimePoint now, Duty* duty) {
-  std::erase_if(duties_, [now](const Duty& d) { return d.forget_at <= now; });
-  for (Duty& d : duties_) {
-    if (d.nack_at > now) continue;
-    *duty = d;
-    d.nack_at = TimePoint::Never();
-    return true;
-  }
-  return false;
-}
-
-TimePoint Relays::next() const {
-  TimePoint next = TimePoint::Never();
-  for (const Duty& duty : duties_) next = std::min(next, duty.nack_at);
-  return next;
 }
 
 }  // namespace muster::core

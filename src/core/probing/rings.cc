@@ -53,22 +53,6 @@ std::vector<HostId> Rings::ObserversOf(const HostId& subject, const MemberTable&
   return observers;
 }
 
-std::vector<HostId> Rings::SuccessorsWithout(const Filter& is_skipped,
-                                             const MemberTable& table) const {
-  std::vector<HostId> found;
-  Rings rest = *this;
-  for (size_t ring = 0; ring < successors_.size(); ++ring) {
-    if (!is_skipped(successors_[ring].id)) continue;
-    rest.successors_[ring] = {HostId(), 0};
-    for (const MemberView& member : table.all()) {
-      if (member.is_up() && member.id() != self_ && !is_skipped(member.id()))
-        rest.Offer(ring, member.id());
-    }
-    if (!rest.successors_[ring].id.is_zero()) found.push_back(rest.successors_[ring].id);
-  }
-  return found;
-}
-
 bool Rings::MemberUp(const HostId& id, const MemberTable& table) {
   if (id != self_) {
     for (size_t ring = 0; ring < successors_.size(); ++ring) Offer(ring, id);

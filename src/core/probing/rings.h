@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <vector>
 
 #include "src/base/ids.h"
@@ -36,9 +35,6 @@ class Rings {
   // The observers of `subject`, in order of their rings, without duplicates. May include this
   // member. Walks the table once per ring.
   std::vector<HostId> ObserversOf(const HostId& subject, const MemberTable& table) const;
-  // For each ring whose successor is skipped: the first member that is not.
-  using Filter = std::function<bool(const HostId&)>;
-  std::vector<HostId> SuccessorsWithout(const Filter& is_skipped, const MemberTable& table) const;
   // How many observers a member has if `up` members are up: min(rings, up - 1), at least 1. It can
   // be fewer, if one member is the successor in several rings.
   static size_t ObserversOf(size_t up, int rings);

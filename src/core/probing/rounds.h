@@ -30,9 +30,7 @@ class Pacer {
   Duration NextProbe(TimePoint now, const HostId& observer);
   // Observers heard within 2 K P before the last ping.
   size_t observers() const { return slots_.size(); }
-  void Forget(const HostId& id) {
-    std::erase_if(slots_, [&id](const Slot& slot) { return slot.observer == id; });
-  }
+  void Forget(const HostId& id) { TakeBy(slots_, &Slot::observer, id); }
   bool AreAllIn(const View& view) const { return view.HasAll(slots_, &Slot::observer); }
 
  private:
@@ -91,10 +89,6 @@ class Rounds : public Part {
 
   // ---- The members that we observe ----
   const std::vector<Rings::Target>& targets() const { return rings_.targets(); }
-  // Those that we would observe without the members that are skipped. Walks the table.
-  std::vector<HostId> SuccessorsWithout(const Rings::Filter& is_skipped) const {
-    return rings_.SuccessorsWithout(is_skipped, view_.table());
-  }
   bool Observes(const HostId& id) const { return rings_.observes(id); }
   // Takes a member that is due to be probed, and the time at which it was due. False: none is due.
   bool PopDue(HostId* id, TimePoint* due);

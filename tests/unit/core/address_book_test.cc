@@ -47,7 +47,7 @@ TEST(AddressBookTest, TheNextRunKnowsAHiddenLeaveButNotItsMember) {
   AddressBook book(&h.turn, h.view, {});
   book.OnExpired(Tombstone(h, LeaveOf(1)));
   NodeStart start;
-  book.AppendLeaves(10, &start.former);
+  book.AppendTo(10, &start.former);
   EXPECT_TRUE(AddressBook(&h.turn, h.view, start.former).Remembered().empty());
 
   NodeHarness next(Options(), 1, start);
@@ -90,6 +90,26 @@ TEST(AddressBookTest, ARemovalMeansTheRunThatTheLastRunKnew) {
   EXPECT_EQ(h.StateOf(1), State::kLeft);
   h.Gossip(2, {Full(1, 6 * kFirst, State::kFailed)});
   EXPECT_EQ(h.StateOf(1), State::kFailed) << "`left` is said of one run";
+}
+
+TEST(AddressBookTest, ARestartKeepsAForgottenMemberForAWeek) {
+  PartHarness h;
+  AddressBook book(&h.turn, h.view, {});
+  const MemberView failed = Tombstone(h, Full(1, kFirst, State::kFailed));
+  h.Pass(h.turn.options.tombstone_for);
+  book.OnExpired(failed);
+  NodeStart start;
+  book.AppendTo(10, &start.former);
+  EXPECT_FALSE(NodeHarness(Options(), 1, start).node().Knows(IdOf(1)));
+  const AddressBook next(&h.turn, h.view, start.former);
+  EXPECT_EQ(next.Forgotten(), std::vector{h.AddressOf(1)});
+  EXPECT_EQ(next.IdAt(h.AddressOf(1)), IdOf(1));
+  EXPECT_TRUE(next.Remembered().empty()) << "no start waits for it";
+
+  h.Pass(Duration::Seconds(7 * 24 * 3600));
+  start.former.clear();
+  next.AppendTo(10, &start.former);
+  EXPECT_TRUE(start.former.empty());
 }
 
 }  // namespace

@@ -267,13 +267,13 @@ TEST(DoorkeeperTest, AJoinReadsFewNamesAndAddressesOfALargeCluster) {
 
 TEST(DoorkeeperTest, WhenTooManyWaitTheNextComesAgainLater) {
   Options options;
-  options.streams_max = Door::kMax + 1;
+  options.streams_max = Doorkeeper::kMax + 1;
   DoorHarness h(3, options);
   const wire::Update clash = Changed(kPlain, "m1", DoorHarness::AddressOf(kJoinerNumber));
-  for (StreamId i = 0; i < Door::kMax; ++i) h.Join(clash, kStream + 2 * i);
-  EXPECT_FALSE(h.IsAnswered(kStream + 2 * (Door::kMax - 1)));
-  h.Join(clash, kStream + 2 * Door::kMax);
-  EXPECT_EQ(h.Answer(kStream + 2 * Door::kMax).verdict, JoinVerdict::kRetry);
+  for (StreamId i = 0; i < Doorkeeper::kMax; ++i) h.Join(clash, kStream + 2 * i);
+  EXPECT_FALSE(h.IsAnswered(kStream + 2 * (Doorkeeper::kMax - 1)));
+  h.Join(clash, kStream + 2 * Doorkeeper::kMax);
+  EXPECT_EQ(h.Answer(kStream + 2 * Doorkeeper::kMax).verdict, JoinVerdict::kRetry);
 }
 
 TEST(DoorkeeperTest, AMassOfJoinersIsToldFewerPeers) {

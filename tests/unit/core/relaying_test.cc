@@ -123,10 +123,10 @@ TEST_F(RelayingTest, OnlyMembersThatWeKnowArePinged) {
 }
 
 TEST_F(RelayingTest, ThereIsAnEndToWhatIsRelayedAtATime) {
-  for (size_t i = 0; i < Relays::kMax; ++i) Ask(h_.From(kAsker), kAskedFor);
-  EXPECT_EQ(h_.effects.datagrams().size(), Relays::kMax);
+  for (size_t i = 0; i < Relaying::kMax; ++i) Ask(h_.From(kAsker), kAskedFor);
+  EXPECT_EQ(h_.effects.datagrams().size(), Relaying::kMax);
   Ask(h_.From(kAsker), kAskedFor);
-  EXPECT_EQ(h_.effects.datagrams().size(), Relays::kMax);
+  EXPECT_EQ(h_.effects.datagrams().size(), Relaying::kMax);
   h_.Pass(patience_ * 4);
   relaying_.Run();
   h_.effects.Clear();

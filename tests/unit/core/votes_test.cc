@@ -76,20 +76,6 @@ TEST(BallotTest, HasALimit) {
   EXPECT_EQ(ballot.voters().size(), Ballot::kVotersMax);
 }
 
-TEST(VoteDutiesTest, ServesAllThatAskAboutOneSubject) {
-  VoteDuties duties;
-  duties.Add({IdOf(1), AttributesOf(5).address, 50});
-  duties.Add({IdOf(2), AttributesOf(6).address, 60});
-  duties.Add({IdOf(1), AttributesOf(7).address, 70});
-  VoteDuties::Duty duty;
-  uint32_t sum = 0;
-  while (duties.Take(IdOf(1), &duty)) sum += duty.asker_sequence;
-  EXPECT_EQ(sum, 120u);
-  EXPECT_TRUE(duties.Take(IdOf(2), &duty));
-  EXPECT_EQ(duty.asker, AttributesOf(6).address);
-  EXPECT_FALSE(duties.Take(IdOf(2), &duty));
-}
-
 TEST(LossyVotesTest, AVoteEndsByItself) {
   LossyVotes votes;
   votes.Note(At(0), IdOf(1), IdOf(2));

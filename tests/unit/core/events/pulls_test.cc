@@ -72,14 +72,21 @@ TEST_F(PullsTest, AnEventThatNobodyHadMayStillCome) {
   h_.Merge(Full(9, PartHarness::kFirst, wire::State::kLeft));
   EXPECT_EQ(RefuseAll(), std::nullopt);
   h_.Pass(Pulls::kPatience);
-  EXPECT_EQ(RefuseAll(), Sequence());
+  EXPECT_EQ(RefuseAll(), (Sequence{1, 2}));
+}
+
+TEST_F(PullsTest, AMarkAloneMakesNoGapWhileItsSenderRuns) {
+  h_.Merge(Full(9, PartHarness::kFirst, wire::State::kAlive));
+  h_.Pass(Pulls::kPatience);
+  EXPECT_EQ(RefuseAll(), std::nullopt);
+  EXPECT_EQ(Refuse(Packets()), Sequence());
 }
 
 TEST_F(PullsTest, AForgottenSenderMayComeBackWithTheEvent) {
   h_.Pass(Pulls::kPatience);
   EXPECT_EQ(RefuseAll(), std::nullopt);
   h_.Pass(Pulls::kPatienceWithFailed);
-  EXPECT_EQ(RefuseAll(), Sequence());
+  EXPECT_EQ(RefuseAll(), (Sequence{1, 2}));
 }
 
 TEST_F(PullsTest, TheRefusalOfAMemberThatHasLeftDoesNotStandForAnother) {
@@ -97,7 +104,7 @@ TEST_F(PullsTest, AFailedMemberMayComeBackWithTheEvent) {
   h_.Pass(Pulls::kPatience);
   EXPECT_EQ(RefuseAll(), std::nullopt);
   h_.Pass(Pulls::kPatienceWithFailed);
-  EXPECT_EQ(RefuseAll(), Sequence());
+  EXPECT_EQ(RefuseAll(), (Sequence{1, 2}));
 }
 
 TEST_F(PullsTest, AMemberThatIsAwayMayComeBackWithTheEvent) {
