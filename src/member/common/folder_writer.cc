@@ -136,16 +136,17 @@ void FolderWriter::Flush(std::function<void(bool clean)> flushed, uint64_t patie
   HurryAll(2);
 }
 
+// Round 0 only waits: the end of a write can add a job, which closes its file.
 void FolderWriter::HurryAll(int rounds) {
   for (const std::function<void()>& hurry : hurry_) {
-    if (hurry) hurry();
+    if (hurry && rounds > 0) hurry();
   }
   WaitForDisk();
   // An empty job ends behind all others.
   worker_.Push([] {},
                [this, rounds, flush = flushes_] {
                  if (!flushed_ || flush != flushes_) return;
-                 if (rounds > 1) return HurryAll(rounds - 1);
+                 if (rounds > 0) return HurryAll(rounds - 1);
                  patience_.Stop();
                  std::exchange(flushed_, nullptr)(true);
                });

@@ -101,5 +101,20 @@ TEST_F(FolderWriterTest, ADiskThatRefusesDelaysNoFlushAndIsTriedAgain) {
   EXPECT_EQ(written_, "a");
 }
 
+TEST_F(FolderWriterTest, AFlushWaitsForTheJobThatFollowsItsLastWrite) {
+  int open = 0;
+  const auto close = [&](const absl::Status&) {
+    folder_.Run([] { return 0; }, [&](int) { --open; });
+  };
+  folder_.OnFlush(FolderWriter::kEvents, [&] {
+    ++open;
+    folder_.Write(FolderWriter::kEvents, absl::OkStatus, close);
+  });
+  std::optional<int> open_at_end;
+  folder_.Flush([&](bool) { open_at_end = open; }, runtime::Loop::kLimitMs);
+  EXPECT_TRUE(loop_.RunUntil([&] { return open_at_end && open == 0; }));
+  EXPECT_EQ(open_at_end, 0);
+}
+
 }  // namespace
 }  // namespace muster::member
