@@ -284,6 +284,9 @@ INSTANTIATE_TEST_SUITE_P(
         std::pair("ARestartForgetsWhichEventsWereDropped",
                   "seed=933588 n=3 join=1; off at=10 len=94 how=1 hosts=2; leave at=60 len=9999 "
                   "hosts=3; off at=77 len=7 gap=2 how=1 hosts=1,3,2"),
+        std::pair("AHostThatIsAwayChangesItsServicesBehindACut",
+                  "seed=945544 n=7 join=1 profile=2 changes=1; cut at=51 len=57 times=3 gap=51 "
+                  "hosts=4; away at=147 len=360 how=2 hosts=4"),
         std::pair("ALoneHostMeetsOnlyShortLivedOnes",
                   "seed=921539 n=3 join=1; cut at=27 len=51 hosts=1,2; churn at=30 len=2 times=5 "
                   "gap=5 how=24"),

@@ -156,7 +156,10 @@ bool Pulls::MayReturn(const Mark& mark) const {
 
 const MemberView* Pulls::Choose(Wanted* wanted) {
   const auto may_ask = [this, wanted](const MemberView* member) {
-    return member != nullptr && member->is_up() && member->id() != turn_.identity.id &&
+    if (member == nullptr) return false;
+    // A member that is away can still run, and be the only one with its own news.
+    const bool is_holder = member->state == wire::State::kAway && member->id() == wanted->holder;
+    return (member->is_up() || is_holder) && member->id() != turn_.identity.id &&
            std::find(wanted->refused.begin(), wanted->refused.end(), member->id()) ==
                wanted->refused.end();
   };
