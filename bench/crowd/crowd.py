@@ -2,8 +2,6 @@
 
 import argparse
 import contextlib
-import ctypes
-import re
 import resource
 import statistics
 import subprocess
@@ -11,56 +9,20 @@ import sys
 import tempfile
 import time
 from collections.abc import Sequence
-from typing import Any
 
+from bench.crowd.agent import Agent
+from bench.crowd.members import Members, Script
 from clients import Clients, Follower, Reader
-from members import Members
-from tests.compat import tomorrow
-from tests.harness.agents import AgentHost, Answer, Failure
+from tests.harness.agents import Failure
 from tests.harness.networks import enter_own_network
 
-AGENT, FIRST_MEMBER = "127.0.0.1", "127.0.0.2"
+AGENT = "127.0.0.1"
 SERVICES = 47  # that the waiters share
 TAG_CHANGES = 10
 # Events, and the pause after each. A lone event takes a system call for each follower.
 PACES = {"each alone": (20, 0.2), "50 a second": (200, 0.02), "without a pause": (200, 0.0)}
 COMMANDS = (["members"], ["status"], ["services"], ["history"], ["send", "bench.command"])
 LATE_MS = 100
-TRIES = 5  # of a request that the agent puts off
-LIBC = ctypes.CDLL(None, use_errno=True)
-
-
-class Agent(AgentHost):
-    def __init__(self, binary: str, folder: str) -> None:
-        super().__init__(binary, "bench", f"{folder}/data",
-                         [f"--bind={AGENT}", f"--advertise={AGENT}", "--datastore=none"])
-        self.clock = ctypes.c_int()
-
-    def start(self, *variables: str) -> None:
-        super().start(*variables)
-        LIBC.clock_getcpuclockid(self.agent.pid, ctypes.byref(self.clock))
-
-    def request(self, method: str, path: str, body: str | None = None) -> Answer:
-        for _ in range(TRIES - 1):
-            answer = super().request(method, path, body)
-            if answer.status != 429 or not (pause := answer.headers["Retry-After"]):
-                return answer
-            time.sleep(int(pause))  # the disk is behind with events
-        return super().request(method, path, body)
-
-    def status(self) -> dict[str, Any]:
-        return self.ask("GET", "/v1/status")
-
-    def cpu_ms(self) -> float:
-        return time.clock_gettime(self.clock.value) * 1000
-
-    def memory_mib(self, field: str) -> float:
-        with open(f"/proc/{self.agent.pid}/status", encoding="ascii") as status:
-            return int(re.findall(rf"{field}:\s*(\d+)", status.read())[0]) / 1024
-
-    def forget_peak(self) -> None:
-        with open(f"/proc/{self.agent.pid}/clear_refs", "w", encoding="ascii") as file:
-            file.write("5")
 
 
 class Crowd:
@@ -84,12 +46,9 @@ class Crowd:
         print(f"{time.monotonic() - self.begin:3.0f} s  {figure}: {measured}", file=sys.stderr)
 
     def add_members(self, stack: contextlib.ExitStack) -> Members:
-        first = tomorrow.Member(FIRST_MEMBER, "first")
-        stack.callback(first.stop)
-        first.join(AGENT)
-        members = Members(AGENT, self.agent.status()["id"], self.settings.members - 2)
+        members = Members(AGENT, "0.1.0")  # that version confirms no bursts
         stack.callback(members.stop)
-        members.introduce(first)
+        members.do(Script.tell, [AGENT], range(1, self.settings.members - 1))
         count = self.settings.members
         self.clients.read_until(lambda: self.agent.status()["members"]["alive"] == count,
                                 f"the agent shows {count} members as alive", 20)
@@ -171,7 +130,8 @@ class Crowd:
             self.agent.ask_text("GET", target)
 
     def report_probes(self, members: Members) -> None:
-        delays, missing, probes = members.take_notes()
+        notes = members.do(Script.watch, None)
+        delays, missing, probes = notes.delays, notes.missing, notes.probes
         slowest = 1000 * max(delays)
         self.report("probes of the agent by a member: median / slowest ack",
                     f"{1000 * statistics.median(delays):.1f} / {slowest:.1f} ms, {missing} missing",
@@ -187,7 +147,7 @@ class Crowd:
         self.report("members alive", str(self.settings.members))
         time.sleep(10)  # the agent passes the news on, and saves its list
         alone_us = {how: self.cost_of_event_us(*pace) for how, pace in PACES.items()}
-        members.take_notes()
+        members.do(Script.watch, (AGENT, self.agent.agent.pid))
         for step in (self.connect, self.measure_tags, lambda: self.measure_events(alone_us),
                      self.run_commands):
             step()
@@ -204,7 +164,7 @@ def main(settings: argparse.Namespace) -> int:
         enter_own_network()
         with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as stack:
             # The agent gets the limit of descriptors as it was, and must raise it by itself.
-            agent = Agent(settings.binary, folder)
+            agent = Agent(settings.binary, folder, AGENT)
             stack.callback(agent.close)
             agent.start()
             _, most = resource.getrlimit(resource.RLIMIT_NOFILE)

@@ -1,133 +1,231 @@
-"""Made-up members for one real agent. They have a process of their own, so they answer in time."""
+"""Scripted members around real agents. They have a process of their own, so they answer in time.
 
+One real agent, the *source*, holds the true lists. Towards other agents, each scripted member shows
+the source's digests, and passes their questions on to it. So all members seem to have its lists.
+"""
+
+import collections
+import contextlib
+import dataclasses
+import itertools
 import multiprocessing
-import random
-import select
 import socket
 import struct
+import sys
+import threading
 import time
+from collections.abc import Callable, Sequence
 from multiprocessing.connection import Connection
+from pathlib import Path
+from typing import Any
 
+from bench.crowd import messages
+from bench.crowd.messages import ALIVE, ANSWER, MARKS, PORT, UP
 from tests.compat import tomorrow
-from tests.compat.tomorrow import ACK, GOSSIP, PART, PING, PULL
-from tests.compat.tomorrow import fixed, nested, number, parse, varint
+from tests.compat.tomorrow import ACK, GOSSIP, PART, PING, PULL, SERVICES
+from tests.compat.tomorrow import checksum, nested, number, parse, varint
 from tests.harness.agents import Failure
 
-PORT = 7947  # of all of them; the address says which one is meant
 IP_PKTINFO = 8
-PING_EVERY_S = 0.05
-RECORDS_A_PACKET = 10
-FRAGMENT, HAVE = 1, 2  # kinds of messages about events
+PING_EVERY_S = 0.02
+STREAM_PING, SUMMARY = 4, 6  # types of frames
+HELLO_BYTES = 68
+FLIGHTS_MAX = 64
 
 
-def flight_of(body: bytes) -> int:
-    """The number by which a member confirms an event (src/core/events/messages.h), or 0."""
-    kind, rest = body[0], iter(body[17:])  # after the id of the sender
+def loop_seconds(pid: int) -> float:
+    """The CPU time of an agent's main thread."""
+    return int(Path(f"/proc/{pid}/schedstat").read_text(encoding="ascii").split()[0]) / 1e9
 
-    def read() -> int:
-        byte = next(rest)
-        return byte if byte < 128 else byte & 127 | read() << 7
 
-    if kind not in (FRAGMENT, HAVE):
-        return 0
-    read(), read()  # the sequence
-    if kind == FRAGMENT:
-        if not read():
-            read(), read()  # the previous one
-        read()  # the age
-    return read()
+@dataclasses.dataclass
+class Notes:
+    """About the watched agent. Times are in seconds."""
+
+    delays: list[float] = dataclasses.field(default_factory=list)  # of its acks
+    stall: float = 0  # the longest one, without the time in which the agent had no CPU
+    missing: int = 0  # acks
+    probes: int = 0  # that it has sent
+
+
+class Script:
+    """Lives in the process of the members. `agents` are IP addresses."""
+
+    def __init__(self, source: str, version: str) -> None:
+        self.source, self.version = source, version
+        self.gone: set[int] = set()
+        self.versions: collections.Counter[int] = collections.Counter()  # of services
+        self.numbers = itertools.count(1)
+        self.flights = threading.Semaphore(FLIGHTS_MAX)
+        self.digests = b""  # of the source, as fields of a packet
+        self.askers: dict[int, str] = {}
+        self.watched: tuple[str, int] | None = None
+        self.pings: dict[int, tuple[float, int, float]] = {}
+        self.notes = Notes()
+        self.udp = socket.socket(type=socket.SOCK_DGRAM)
+        self.udp.setsockopt(socket.IPPROTO_IP, IP_PKTINFO, 1)
+        self.udp.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 24)
+        self.udp.bind(("0.0.0.0", PORT))  # the network of the benchmark has only loopback
+        # Only a member with a key can open a stream. It is member 0.
+        self.first = tomorrow.Member(socket.inet_ntoa(messages.ip_of(0)), "first")
+        for work in self.answer, self.probe, self.accept:
+            threading.Thread(target=work, daemon=True).start()
+        self.first.join(source)
+
+    def send(self, i: int, to: str, kind: int, fields: bytes, sequence: int = 0) -> None:
+        data = messages.packet(i, kind, number(5, sequence or next(self.numbers)) + fields)
+        origin = (socket.IPPROTO_IP, IP_PKTINFO, struct.pack("i4s4x", 0, messages.ip_of(i)))
+        self.udp.sendmsg([data], [origin], 0, (to, tomorrow.PORT))
+
+    # ---- Commands ----
+
+    def tell(self, agents: Sequence[str], members: Sequence[int], state: int = ALIVE) -> None:
+        """Tells many records at once, as an exchange of tables does."""
+        if state != ALIVE:
+            self.gone.update(members)
+        records = [messages.record(i, state, self.version) for i in members]
+        frames = [self.first.envelope(SUMMARY, b"".join(records[at:at + 200]))
+                  for at in range(0, len(records), 200)]
+        for at, agent in itertools.product(range(0, len(frames), 20), agents):
+            self.first.exchange(agent, [*frames[at:at + 20], self.first.envelope(STREAM_PING, b"")])
+
+    def gossip(self, agents: Sequence[str], i: int, state: int) -> None:
+        if state != ALIVE:
+            self.gone.add(i)
+        for agent in agents:
+            self.send(1, agent, GOSSIP, messages.claim(i, state))
+
+    def publish(self, agents: Sequence[str], members: Sequence[int],
+                status: int | None = UP) -> None:
+        """`status` is that of the first service. None removes all three."""
+        for i in members:
+            self.versions[i] += 1
+            payload = b"" if status is None else messages.service_set(i % 200, status)
+            for agent in agents:
+                if not self.flights.acquire(timeout=30):
+                    raise Failure(f"the agent at {agent} does not confirm services")
+                body = messages.set_event(i, self.versions[i], payload, next(self.numbers))
+                self.send(1, agent, PART, number(23, SERVICES) + nested(24, body))
+
+    def watch(self, agent: tuple[str, int] | None) -> Notes:
+        """From now on, pings the agent with this IP and pid. Returns the notes up to now."""
+        self.watched = agent
+        notes, self.notes = self.notes, Notes()
+        pings, self.pings = list(self.pings.values()), {}
+        notes.missing = sum(time.monotonic() - sent > 1 for sent, _, _ in pings)
+        return notes
+
+    # ---- Threads ----
+
+    def probe(self) -> None:
+        while not self.first.stopping.wait(PING_EVERY_S):
+            self.send(1, self.source, PING, b"")
+            if watched := self.watched:
+                (agent, pid), sequence = watched, next(self.numbers)
+                with contextlib.suppress(OSError):  # it has ended
+                    self.pings[sequence] = time.monotonic(), pid, loop_seconds(pid)
+                self.send(1, agent, PING, b"" if agent == self.source else self.digests, sequence)
+
+    def take_ack(self, agent: str, ack: dict[int, Any]) -> None:
+        if agent == self.source and 7 in ack:
+            self.digests = b"\x39" + ack[7] + number(8, ack[8]) + b"\x71" + ack.get(14, bytes(8))
+        if ping := self.pings.pop(ack[12], None):
+            sent, pid, used = ping
+            self.notes.delays.append(delay := time.monotonic() - sent)
+            with contextlib.suppress(OSError):
+                self.notes.stall = max(self.notes.stall, min(delay, loop_seconds(pid) - used))
+
+    def answer(self) -> None:
+        while not self.first.stopping.is_set():
+            data, [(_, _, info)], _, (agent, _) = self.udp.recvmsg(2000, 64)
+            i, packet = messages.number_at(info[8:12]), parse(data[6:-8])
+            if i in self.gone:
+                continue
+            if packet[1] == ACK:
+                self.take_ack(agent, packet)
+            elif packet[1] == PING:
+                self.notes.probes += 1
+                digests = b"" if agent == self.source else self.digests
+                self.send(i, agent, ACK, number(12, packet[5]) + digests)
+            elif packet[1] == PULL:
+                for (wanted,) in struct.iter_unpack("<I12x", packet[20]):
+                    self.send(i, agent, GOSSIP,
+                              number(12, packet[5]) + messages.record(wanted, ALIVE, self.version))
+            elif packet[1] == PART and packet[23] <= SERVICES:
+                self.take_part(i, agent, packet[23], packet[24])
+
+    def take_part(self, i: int, agent: str, guest: int, body: bytes) -> None:
+        to = None
+        if body[0] == ANSWER:
+            self.flights.release()
+        elif flight := messages.flight_of(body):
+            to, body = agent, bytes([ANSWER]) + varint(flight) + b"\1"
+        elif body[0] != MARKS or body[1:5] == bytes(4):  # other lists are only news
+            if agent != self.source:
+                self.askers[i] = agent
+            to = self.askers.get(i) if agent == self.source else self.source
+        if to:
+            self.send(i, to, PART, number(23, guest) + nested(24, body))
+
+    def accept(self) -> None:
+        listener = socket.create_server(("0.0.0.0", PORT), backlog=1024)
+        while not self.first.stopping.is_set():
+            near, (agent, _) = listener.accept()
+            i = messages.number_at(socket.inet_aton(near.getsockname()[0]))
+            if agent == self.source or i in self.gone:
+                near.close()
+            else:
+                threading.Thread(target=self.relay, args=(i, agent, near), daemon=True).start()
+
+    def relay(self, i: int, agent: str, near: socket.socket) -> None:
+        """Leads a stream to the source, whose answers get the id of member i."""
+        def pass_on() -> None:
+            with contextlib.suppress(OSError):
+                while data := near.recv(65_536):
+                    far.sendall(data)
+                far.shutdown(socket.SHUT_WR)
+
+        with contextlib.suppress(OSError), near, \
+                socket.create_connection((self.source, tomorrow.PORT), 30, (agent, 0)) as far, \
+                far.makefile("rb") as answers:
+            threading.Thread(target=pass_on, daemon=True).start()
+            near.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            near.sendall(answers.read(HELLO_BYTES))
+            while size := answers.read(4):
+                frame = answers.read(int.from_bytes(size, "big"))
+                if frame.startswith(messages.HEAD):
+                    frame = frame[:8] + messages.sender_fields(i) + frame[26:-8]
+                    frame += checksum(frame)
+                near.sendall(size + frame)
 
 
 class Members:
-    """`count` members that answer probes and events. One of them also probes the agent."""
+    """Runs a Script, whose members have this version of Muster."""
 
-    def __init__(self, agent: str, agent_id: str, count: int) -> None:
-        self.agent, self.agent_hi = agent, int(agent_id[:16], 16)
-        chance = random.Random(count)
-        self.ids = {socket.inet_aton(f"127.1.{i // 250}.{i % 250 + 1}"):
-                    (chance.getrandbits(64), chance.getrandbits(64)) for i in range(count)}
-        self.sequence = 0
-        self.udp = socket.socket(type=socket.SOCK_DGRAM)
-        self.udp.setsockopt(socket.IPPROTO_IP, IP_PKTINFO, 1)
-        self.udp.bind(("0.0.0.0", PORT))  # the network of the benchmark has only loopback
+    def __init__(self, source: str, version: str) -> None:
         self.pipe, theirs = multiprocessing.Pipe()
-        self.process = multiprocessing.get_context("fork").Process(target=self.run, args=(theirs,))
+        self.process = multiprocessing.get_context("fork").Process(
+            target=self.serve, args=(theirs, source, version))
         self.process.start()
         theirs.close()
 
-    def introduce(self, member: tomorrow.Member) -> None:
-        """`member` has joined, and tells the agent of all the others."""
-        boot = member.boot
-        records = []
-        for i, (address, (high, low)) in enumerate(self.ids.items()):
-            attributes = (nested(1, b"web-%05d" % i) + nested(2, address) + number(3, PORT)
-                          + fixed(4, boot) + number(5, 4000) + nested(6, b"0.1.0")
-                          + nested(7, nested(1, b"role") + nested(2, b"web")))
-            records.append(nested(15, fixed(1, high) + fixed(2, low) + number(3, 1)
-                                  + nested(9, attributes)))
-        for i in range(0, len(records), RECORDS_A_PACKET):
-            self.tell(member, b"".join(records[i:i + RECORDS_A_PACKET]))
+    def serve(self, pipe: Connection, source: str, version: str) -> None:
+        self.pipe.close()
+        sys.setswitchinterval(0.0005)
+        script = Script(source, version)
+        with pipe, contextlib.ExitStack() as stack, contextlib.suppress(EOFError):
+            stack.callback(script.first.stop)
+            for command, arguments in iter(pipe.recv, None):
+                pipe.send(command(script, *arguments))
 
-    def tell(self, member: tomorrow.Member, records: bytes) -> None:
-        """The agent asks back for the records of new members, and believes only the answer."""
-        member.heard.clear()
-        for turn in range(20_000):
-            if turn % 200 == 0:
-                member.send(self.agent, GOSSIP, records)
-            pulls = [packet[5] for _, packet in member.heard if packet[1] == PULL]
-            if pulls:
-                return member.send(self.agent, GOSSIP, number(12, pulls[-1]) + records)
-            time.sleep(0.0005)
-        raise Failure("the agent does not ask for new members")
-
-    def take_notes(self) -> tuple[list[float], int, int]:
-        """Since the last call: how long the agent took for each ack, in seconds, how many acks
-        are missing, and how many probes it has sent."""
-        self.pipe.send(None)
-        return self.pipe.recv()
+    def do(self, command: Callable[..., Any], *arguments: object) -> Any:
+        """Calls a command of the Script, and waits for its result."""
+        self.pipe.send((command, arguments))
+        try:
+            return self.pipe.recv()
+        except EOFError:
+            raise Failure("the scripted members have stopped") from None
 
     def stop(self) -> None:
         self.process.terminate()
         self.process.join()
-
-    def send(self, address: bytes, kind: int, fields: bytes) -> None:
-        self.sequence += 1
-        high, low = self.ids[address]
-        data = (b"\1\0" + tomorrow.checksum(tomorrow.CLUSTER)[:4] + number(1, kind) + fixed(2, high)
-                + fixed(3, low) + number(4, 1) + number(5, self.sequence) + fields)
-        source = (socket.IPPROTO_IP, IP_PKTINFO, struct.pack("i4s4x", 0, address))
-        self.udp.sendmsg([data + tomorrow.checksum(data)], [source], 0, (self.agent, tomorrow.PORT))
-
-    def run(self, pipe: Connection) -> None:
-        self.pipe.close()
-        prober = next(iter(self.ids))
-        asked: dict[int, float] = {}
-        delays, probes = [], 0
-        next_ping = time.monotonic()
-        while True:
-            ready, _, _ = select.select([self.udp, pipe], [], [],
-                                        max(0, next_ping - time.monotonic()))
-            now = time.monotonic()
-            if self.udp in ready:
-                data, [(_, _, info)], _, _ = self.udp.recvmsg(2000, 64)
-                packet = parse(data[6:-8])
-                if packet[1] == PING:
-                    probes += 1
-                    self.send(info[8:12], ACK, number(12, packet[5]))
-                elif packet[1] == PART and (flight := flight_of(packet[24])):
-                    has_it = b"\3" + varint(flight) + b"\1"
-                    self.send(info[8:12], PART, number(23, packet[23]) + nested(24, has_it))
-                elif packet[1] == ACK and packet.get(12) in asked:
-                    delays.append(now - asked.pop(packet[12]))
-            elif pipe in ready:
-                try:
-                    pipe.recv()
-                except EOFError:
-                    return
-                pipe.send((delays, sum(now - at > 1 for at in asked.values()), probes))
-                asked = {key: at for key, at in asked.items() if now - at <= 1}
-                delays, probes = [], 0
-            if now >= next_ping:
-                self.send(prober, PING, fixed(9, self.agent_hi))
-                asked[self.sequence] = now
-                next_ping = now + PING_EVERY_S

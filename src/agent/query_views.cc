@@ -17,7 +17,7 @@ api::MemberSummary OwnSummary(const api::Backend& backend) {
   summary.health = static_cast<uint32_t>(status.health);
   summary.members_up = static_cast<uint32_t>(status.up());
   if (const api::SharedServices own = backend.services()->of(backend.self())) {
-    for (const api::ServiceInstance& service : *own) {
+    for (const api::ServiceInstance& service : own->Unpack()) {
       ++summary.services;
       if (service.status == api::ServiceStatus::kUp) ++summary.services_up;
     }

@@ -52,8 +52,8 @@ Node::Impl::Impl(const Options& options, Identity identity, uint64_t seed, TimeP
 void Node::Impl::Check() const {
   const auto check = [](const auto&... parts) { (parts.Check(), ...); };
   check(view_, shown_, gossip_, streams_, sources_, detours_, network_, rounds_, relaying_, prober_,
-        freshness_, comparer_, sick_, judge_, voter_, challenger_, reconciler_, self_, leaving_,
-        joining_, arrivals_.healer, arrivals_.recall, arrivals_.door, guests_);
+        comparer_, sick_, judge_, voter_, challenger_, reconciler_, self_, leaving_, joining_,
+        arrivals_.healer, arrivals_.recall, arrivals_.door, guests_);
 }
 
 Node::Node(const Options& options, Identity identity, uint64_t seed, TimePoint now,
@@ -168,9 +168,24 @@ size_t Node::shown_count(wire::State state) const { return impl_->shown_.count(s
 Showing Node::showing() const {
   return {impl_->shown_.version(), impl_->shown_.held(), impl_->shown_.is_arriving()};
 }
-std::vector<wire::Update> Node::Memory(size_t max) const {
-  return impl_->arrivals_.recall.Memory(max);
+std::vector<HostId> Node::MemoryIds() const { return impl_->arrivals_.recall.Ids(); }
+
+std::vector<wire::Update> Node::Memory(absl::Span<const HostId> ids) const {
+  std::vector<wire::Update> memory;
+  for (const HostId& id : ids) {
+    if (auto member = impl_->arrivals_.recall.MemoryOf(id)) memory.push_back(*std::move(member));
+  }
+  return memory;
 }
+std::vector<wire::Update> Node::Memory(size_t max) const {
+  const std::vector<HostId> ids = MemoryIds();
+  return Memory(absl::MakeConstSpan(ids).subspan(0, max));
+}
+
+std::vector<HostId> Node::ObserversOf(const HostId& id) const {
+  return impl_->rounds_.ObserversOf(id);
+}
+
 bool Node::Knows(const HostId& id) const { return impl_->arrivals_.recall.Knows(id); }
 Awaited Node::awaited() const {
   return {impl_->arrivals_.recall.Awaited(), impl_->arrivals_.recall.not_back()};

@@ -106,6 +106,8 @@ class Node {
                           const HostId& proven = HostId());
   // One whole frame body, as wire::FrameReader cuts it.
   void HandleStreamMessage(TimePoint now, StreamId stream, std::string_view body, Effects& effects);
+  // See Effects::drains().
+  void HandleStreamDrained(TimePoint now, StreamId stream, Effects& effects);
   // `why`: the cause, for a user who wants to join. None: `end` says enough.
   void HandleStreamClosed(TimePoint now, StreamId stream, StreamEnd end, Effects& effects,
                           const Error& why = {});
@@ -179,8 +181,12 @@ class Node {
   Doubt doubt() const;
   Awaited awaited() const;
   bool Knows(const HostId& id) const;  // as a member of this run or of the last one
-  // For NodeStart::former of the next run: at most `max` members.
-  std::vector<wire::Update> Memory(size_t max) const;
+  // For NodeStart::former of the next run: whom it should know, and what it should know of some.
+  std::vector<HostId> MemoryIds() const;
+  std::vector<wire::Update> Memory(absl::Span<const HostId> ids) const;
+  std::vector<wire::Update> Memory(size_t max) const;  // of the first ones
+  // The members that probe this one, or would if it were up. Walks the table.
+  std::vector<HostId> ObserversOf(const HostId& id) const;
   JoinState join_state() const;
   const Error& last_join_error() const;  // none once joined
   Agreement agreement(TimePoint now) const;

@@ -45,6 +45,11 @@ void Node::HandleStreamMessage(TimePoint now, StreamId stream, std::string_view 
   impl_->HandleStreamMessage(stream, body);
 }
 
+void Node::HandleStreamDrained(TimePoint now, StreamId stream, Effects& effects) {
+  const Impl::Call call(*impl_, now, effects);
+  impl_->reconciler_.OnStreamDrained(stream);
+}
+
 void Node::HandleStreamClosed(TimePoint now, StreamId stream, StreamEnd end, Effects& effects,
                               const Error& why) {
   const Impl::Call call(*impl_, now, effects);
@@ -117,7 +122,8 @@ void Node::Impl::ShowDue() {
   ShownView::Outlook outlook;
   outlook.is_leaving = turn_.is_leaving();
   if (shown_.holds_failures()) {
-    outlook.is_verdict_expected = judge_.IsVerdictExpected(shown_.verdict_within());
+    outlook.is_verdict_expected =
+        !judge_.AreFailuresSteady() && judge_.IsVerdictExpected(shown_.verdict_within());
   }
   if (shown_.holds_arrivals()) {
     // In a small cluster, one silent member must not hold back the others.
@@ -296,6 +302,7 @@ void Node::Impl::HandleStreamOpened(StreamId stream, const Address& peer, const 
     case StreamRole::kLeave:
       return leaving_.OnStreamOpened(stream);
     case StreamRole::kDetour:
+    case StreamRole::kGuest:
       return;  // the guest's messages are already on their way
   }
 }
@@ -414,7 +421,7 @@ bool Node::Impl::Dispatch(StreamId stream, StreamRole role) {
       leaving_.OnReceipt(stream);
       return true;
     case wire::StreamType::kPart:
-      return is_inbound && guests_.OnFrame(stream, frame);
+      return (is_inbound || role == StreamRole::kGuest) && guests_.OnFrame(stream, frame);
     case wire::StreamType::kPacket: {
       if (!is_inbound) return false;
       const Address& peer = streams_.Find(stream)->peer;
@@ -585,6 +592,7 @@ bool Node::Impl::Merge(const wire::Update& claim, const Source& source,
   arrivals_.successors.OnChange(change);
   sources_.OnChange(change);
   detours_.OnChange(change);
+  guests_.OnMember(claim.id);
   shown_.Changed(change, claim);
   if (!gossip_.TellChange(change, claim, source.sender, untold)) reconciler_.OnMass();
   if (change.index != 0) gossip_.WantMore(claim.id);
@@ -602,8 +610,9 @@ bool Node::Impl::Merge(const wire::Update& claim, const Source& source,
 
 void Node::Impl::Forget(const HostId& id) {
   const auto forget = [&id](auto&... parts) { (parts.Forget(id), ...); };
-  forget(shown_, gossip_, sources_, freshness_, network_, rounds_, relaying_, prober_, peers_,
-         sick_, voter_, challenger_);
+  forget(shown_, gossip_, sources_, network_, rounds_, relaying_, prober_, peers_, sick_, voter_,
+         challenger_);
+  guests_.OnMember(id);
 }
 
 void Node::Impl::Expired(const MemberView& tombstone) {

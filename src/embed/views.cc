@@ -96,7 +96,8 @@ Roster MembersOf(const member::Member& member) {
 Roster ServersOf(const member::Member& member, const std::string& service) {
   Roster roster{{}, DoubtOf(member, standing::List::kServices)};
   for (const model::SharedServices& of_one : member.services().all()) {
-    for (const model::ServiceInstance& each : *of_one) {
+    if (std::ranges::count(of_one->shape(), service, &model::ServiceInstance::name) == 0) continue;
+    for (const model::ServiceInstance& each : of_one->Unpack()) {
       if (each.name == service) roster.peers.push_back(ServerOf(member.driver().node(), each));
     }
   }
@@ -162,8 +163,8 @@ model::MemberSummary SummaryOf(const member::Member& member, TimePoint started) 
                                .bytes_in = traffic.udp_bytes_in + traffic.tcp_bytes_in};
   if (const model::SharedServices own = member.services().of(node.id())) {
     summary.services = static_cast<uint32_t>(own->size());
-    summary.services_up = static_cast<uint32_t>(
-        std::ranges::count(*own, model::ServiceStatus::kUp, &model::ServiceInstance::status));
+    summary.services_up = static_cast<uint32_t>(std::ranges::count(
+        own->shape(), model::ServiceStatus::kUp, &model::ServiceInstance::status));
   }
   return summary;
 }

@@ -78,7 +78,8 @@ absl::Status Member::Bind(const std::function<Hooks()>& make_hooks) {
   core::asking::Port* asking = nullptr;
   core::asking::QueryPort* queries = nullptr;
   config.start.guests = {core::events::MakeGuest(std::move(hooks.user_events), &events),
-                         services_->MakeGuest(), core::asking::MakeGuest(&asking, &queries)};
+                         services_->MakeGuest(settings_.options),
+                         core::asking::MakeGuest(&asking, &queries)};
   config.on_event_reports = [this, tell = std::move(hooks.on_event_reports)](const auto& reports) {
     tell(reports);
     services_->OnReports(reports);

@@ -330,6 +330,7 @@ absl::Status ResolveTiming(const Config& config, Settings* settings) {
                        : BadSetting("--max-members", config.max_members,
                                     "it must be from 1 to 1000000", "choose a value in that range");
   }
+  options.ScaleLimits();
   return absl::OkStatus();
 }
 

@@ -60,6 +60,9 @@ MUSTER_FORWARD(int, PQsendQueryParams,
                (PGconn * connection, const char* command, int count, const Oid* types,
                 const char* const* values, const int* lengths, const int* formats, int format),
                (connection, command, count, types, values, lengths, formats, format), 0)
+MUSTER_FORWARD(PGcancel*, PQgetCancel, (PGconn * connection), (connection), nullptr)
+MUSTER_FORWARD(int, PQcancel, (PGcancel * cancel, char* error, int size), (cancel, error, size), 0)
+MUSTER_FORWARD(void, PQfreeCancel, (PGcancel * cancel), (cancel), void())
 MUSTER_FORWARD(int, PQflush, (PGconn * connection), (connection), -1)
 MUSTER_FORWARD(int, PQconsumeInput, (PGconn * connection), (connection), 0)
 MUSTER_FORWARD(int, PQisBusy, (PGconn * connection), (connection), 0)

@@ -17,6 +17,7 @@
 #include "src/core/node.h"
 #include "src/runtime/dialler.h"
 #include "src/runtime/event_log.h"
+#include "src/runtime/event_queue.h"
 #include "src/runtime/loop/clock.h"
 #include "src/runtime/loop/drain_timer.h"
 #include "src/runtime/loop/post_queue.h"
@@ -31,6 +32,7 @@ namespace {
 
 // With port 0 the system chooses a UDP port. If that port is busy on TCP, try again this often.
 constexpr int kFreePortTries = 16;
+constexpr size_t kSliceBytes = size_t{256} * 1024;  // of a table, in one turn of the loop
 
 absl::Status Closed() {
   return Error(errors::kAgentStopping, "the agent is stopping")
@@ -50,6 +52,7 @@ struct Driver::Impl : StreamTable::Handler {
   void OnPacket(const Address& from, std::string_view bytes);
   void OnStreamOpened(core::StreamId stream, const Address& peer, const HostId& opener) override;
   void OnStreamMessage(core::StreamId stream, std::string_view body) override;
+  void OnStreamDrained(core::StreamId stream) override;
   void OnStreamEnded(core::StreamId stream, core::StreamEnd end) override;
   void OnWrongKey(core::StreamId stream, const Address& peer, seal::KeyId theirs) override;
   void OnDue(TimePoint scheduled, bool drained);
@@ -67,7 +70,6 @@ struct Driver::Impl : StreamTable::Handler {
   // Carries out the `effects` of the core's last call, sets the timer, and calls the listeners.
   void Flush();
   void CarryOut();
-  void Dispatch();
   void Tell(TimePoint at, const core::Event& event);
 
   uv_loop_t* loop;
@@ -92,13 +94,8 @@ struct Driver::Impl : StreamTable::Handler {
   WallOffset wall_offset;
 
   std::deque<Listener> listeners;  // a deque, because a listener may add another one
-  struct TimedEvent {
-    TimePoint at;
-    core::Event event;
-  };
-  std::vector<TimedEvent> events;  // events that listeners have not seen yet
-  bool dispatching = false;
-
+  EventQueue events{&posts, [this](TimePoint at, const core::Event& event) { Tell(at, event); }};
+  EventLogger logger;
   bool closing = false;
   bool closed = false;
 };
@@ -125,6 +122,7 @@ void Driver::Impl::AddIpv6ForMember(const Address& to) {
 absl::Status Driver::Impl::Open(Config* config) {
   MUSTER_RETURN_IF_ERROR(sealing.Start(credentials, config->identity, log_events));
   sealing.Configure(&config->options);
+  config->options.stream_slice_bytes = kSliceBytes;
   MUSTER_RETURN_IF_ERROR(config->options.Validate());
   MUSTER_RETURN_IF_ERROR(dialler.Configure(*config));
 
@@ -170,6 +168,14 @@ void Driver::Impl::OnStreamMessage(core::StreamId stream, std::string_view body)
   Flush();
 }
 
+// The loop looks at its sockets before the next slice.
+void Driver::Impl::OnStreamDrained(core::StreamId stream) {
+  posts.Post([this, stream] {
+    node->HandleStreamDrained(MonotonicNow(), stream, effects);
+    Flush();
+  });
+}
+
 void Driver::Impl::OnStreamEnded(core::StreamId stream, core::StreamEnd end) {
   node->HandleStreamClosed(MonotonicNow(), stream, end, effects);
   Flush();
@@ -211,7 +217,7 @@ void Driver::Impl::Flush() {
     CarryOut();
   }
   timer.SetDeadline(std::min(node->NextDeadline(), streams.next_deadline()));
-  Dispatch();
+  events.Dispatch();
 }
 
 void Driver::Impl::CarryOut() {
@@ -240,15 +246,16 @@ void Driver::Impl::CarryOut() {
         break;
     }
   }
-  const TimePoint now = MonotonicNow();
-  for (const core::Event& event : effects.events()) {
+  for (const core::StreamId stream : effects.drains()) streams.AwaitDrain(stream);
+  std::vector<core::Event> news = effects.TakeEvents();
+  for (core::Event& event : news) {
     if (event.type == core::EventType::kEpochRaised) sealing.set_epoch(event.value);
-    events.push_back({now, event});
     if (event.type == core::EventType::kSelfIsolated && node->own_state().is_isolated) {
-      events.back().event.detail = node->doubt().ToText();
+      event.detail = node->doubt().ToText();
     }
-    dialler.Explain(&events.back().event);
+    dialler.Explain(&event);
   }
+  events.Add(MonotonicNow(), std::move(news));
   if (!effects.event_reports().empty() && on_event_reports) {
     on_event_reports(effects.event_reports());
   }
@@ -261,20 +268,8 @@ void Driver::Impl::CarryOut() {
   effects.Clear();
 }
 
-void Driver::Impl::Dispatch() {
-  if (dispatching || events.empty()) return;
-  dispatching = true;
-  // Use an index, because a listener's commands append events.
-  for (size_t i = 0; i < events.size() && !closing; ++i) {
-    const TimedEvent current = std::move(events[i]);
-    Tell(current.at, current.event);
-  }
-  dispatching = false;
-  events.clear();
-}
-
 void Driver::Impl::Tell(TimePoint at, const core::Event& event) {
-  if (log_events) LogEvent(event);
+  if (log_events) logger.Log(at, event);
   for (size_t i = 0; i < listeners.size() && !closing; ++i) listeners[i](at, event);
   if (closing) return;
   dialler.OnEvent(event);
@@ -307,7 +302,7 @@ absl::StatusOr<std::unique_ptr<Driver>> Driver::Start(uv_loop_t* loop, Config co
 void Driver::Close(std::function<void()> done) {
   MUSTER_CHECK(!impl_->closing);
   impl_->closing = true;
-  impl_->events.clear();
+  impl_->events.Clear();
   impl_->udp.Close();
   impl_->timer.Close();
   impl_->posts.Close();
@@ -326,6 +321,11 @@ void Driver::Close(std::function<void()> done) {
 }
 
 void Driver::AddListener(Listener listener) { impl_->listeners.push_back(std::move(listener)); }
+
+bool Driver::has_untold_events() const { return impl_->events.is_behind(); }
+bool Driver::has_untold_arrivals() const {
+  return has_untold_events() && impl_->events.has_arrivals();
+}
 
 void Driver::Join(const std::vector<std::string>& targets, JoinResult on_result,
                   std::function<void()> on_done) {

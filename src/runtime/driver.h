@@ -88,6 +88,9 @@ class Driver {
   // Listeners run after each input, once per event, in the order in which they were added. They
   // cannot be removed.
   void AddListener(Listener listener);
+  // Listeners get a large batch of events over several turns of the loop. These say what waits.
+  bool has_untold_events() const;
+  bool has_untold_arrivals() const;
 
   // ---- Commands: as in core::Node, but without `now` ----
   // Resolves names first. `on_result` runs once for each address or failed name.

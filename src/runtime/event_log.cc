@@ -235,6 +235,19 @@ void LogEvent(const Event& event) {
                   std::string(level == LogLevel::kDebug ? kDebugLine : "") + FormatEvent(event));
 }
 
+void EventLogger::Log(TimePoint at, const Event& event) {
+  if (event.type != EventType::kMemberJoined) return LogEvent(event);
+  if (at >= until_) {
+    until_ = at + kWithin;
+    joins_ = 0;
+  }
+  if (++joins_ <= kJoinsMax) return LogEvent(event);
+  if (joins_ > kJoinsMax + 1) return;
+  LogInfo(DetailLine(
+      "members.joined",
+      absl::StrCat("over ", kJoinsMax, " members have joined at once; the others get no line")));
+}
+
 void JoinWatch::Check() {
   if (timer_.is_active()) return;
   const std::string line = failure_();

@@ -97,4 +97,17 @@ class JoinWatch {
   std::function<std::string()> failure_;
 };
 
+// Logs events. One line stands for the rest of a flood of joins, such as the first list.
+class EventLogger {
+ public:
+  static constexpr size_t kJoinsMax = 1000;
+  static constexpr Duration kWithin = Duration::Seconds(10);
+
+  void Log(TimePoint at, const core::Event& event);
+
+ private:
+  TimePoint until_;
+  size_t joins_ = 0;
+};
+
 }  // namespace muster::runtime

@@ -40,6 +40,8 @@ struct StreamTable::Stream {
   bool shut_down = false;
   bool has_sent = false;   // frames of the host
   bool is_silent = false;  // accepted, and no message came yet: the host does not know it
+  bool awaits_drain = false;
+  size_t carried_bytes = 0;
   Address peer;
   size_t queued_bytes = 0;   // with waiting_bytes
   size_t waiting_bytes = 0;  // frames in the sealer
@@ -290,7 +292,24 @@ bool StreamTable::SendOutput(Stream* stream) {
   stream->waiting_bytes = waiting;
   if (!stream->connected) return true;
   const std::string output = stream->sealer.TakeOutput();
-  return output.empty() || WriteBytes(stream, output);
+  if (!output.empty() && !WriteBytes(stream, output)) return false;
+  return waiting > 0 || !std::exchange(stream->awaits_drain, false) || Enqueue(stream, "");
+}
+
+void StreamTable::AwaitDrain(StreamId id) {
+  Stream* stream = Find(id);
+  if (stream == nullptr || stream->phase == Stream::Phase::kClosing) return;
+  stream->awaits_drain = true;
+  if (!SendOutput(stream)) Fail(stream, StreamEnd::kBroken);
+}
+
+void StreamTable::NoteProgress(Stream* stream, size_t bytes) {
+  const size_t renewals = stream->carried_bytes / kProgressBytes;
+  stream->carried_bytes += bytes;
+  if (stream->carried_bytes / kProgressBytes == renewals || renewals >= kRenewalsMax) return;
+  if (stream->phase != Stream::Phase::kOpen) return;
+  deadlines_.Set(stream->id,
+                 std::max(deadlines_.at(stream->id), MonotonicNow() + limits_.inbound_budget));
 }
 
 bool StreamTable::WriteBytes(Stream* stream, std::string_view bytes) {
@@ -300,9 +319,13 @@ bool StreamTable::WriteBytes(Stream* stream, std::string_view bytes) {
   if (written < 0 && written != UV_EAGAIN) return false;
   if (written > 0) {
     counters_.bytes_out += static_cast<uint64_t>(written);
+    NoteProgress(stream, static_cast<size_t>(written));
     bytes.remove_prefix(static_cast<size_t>(written));
   }
-  if (bytes.empty()) return true;
+  return bytes.empty() || Enqueue(stream, bytes);
+}
+
+bool StreamTable::Enqueue(Stream* stream, std::string_view bytes) {
   auto write = std::make_unique<Write>();
   write->stream = stream;
   write->bytes = bytes;
@@ -324,6 +347,9 @@ void StreamTable::OnWritten(uv_write_t* request, int status) {
   self->queued_bytes_ -= write->bytes.size();
   if (status == 0) {
     self->counters_.bytes_out += write->bytes.size();
+    self->NoteProgress(stream, write->bytes.size());
+    if (write->bytes.empty() && stream->phase == Stream::Phase::kOpen)
+      self->handler_->OnStreamDrained(stream->id);
   } else if (stream->phase != Stream::Phase::kDropped) {
     self->End(stream, StreamEnd::kBroken);
   }
@@ -373,6 +399,7 @@ void StreamTable::OnRead(uv_stream_t* handle, ssize_t size, const uv_buf_t* buff
     return;
   }
   stream->table->counters_.bytes_in += static_cast<uint64_t>(size);
+  stream->table->NoteProgress(stream, static_cast<size_t>(size));
   // After the host has closed the stream, read further input and drop it. Closing a socket with
   // unread bytes would reset the connection, and the peer could lose our last frame.
   if (stream->phase == Stream::Phase::kOpen || stream->sealer.awaits_hello()) {

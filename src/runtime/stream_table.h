@@ -70,6 +70,9 @@ class StreamTable {
   // Its budget may end earlier.
   static constexpr Duration kLinger = Duration::Seconds(2);
   static constexpr size_t kReadBytes = 16 * 1024;
+  // A stream that has carried so many bytes gets a new budget, up to 4 GiB in all.
+  static constexpr size_t kProgressBytes = size_t{256} * 1024;
+  static constexpr size_t kRenewalsMax = 16'384;
 
   // Called only from the loop, and never inside a method of StreamTable except HandleDeadlines.
   class Handler {
@@ -80,6 +83,7 @@ class StreamTable {
     virtual void OnStreamOpened(core::StreamId stream, const Address& peer,
                                 const HostId& opener) = 0;
     virtual void OnStreamMessage(core::StreamId stream, std::string_view body) = 0;
+    virtual void OnStreamDrained(core::StreamId /*stream*/) {}  // after AwaitDrain()
     // Also called for accepted streams that never had a message. Not called for streams closed
     // with CloseAfterFlush().
     virtual void OnStreamEnded(core::StreamId stream, core::StreamEnd end) = 0;
@@ -102,6 +106,8 @@ class StreamTable {
   void Open(core::StreamId stream, const Address& to, Duration budget);
   void Send(core::StreamId stream, std::string_view bytes);
   void CloseAfterFlush(core::StreamId stream);
+  // Tells the handler when the kernel has taken all that was sent so far.
+  void AwaitDrain(core::StreamId stream);
   // Takes a stream that ended inside one of the calls above, in order. False if there is none.
   bool TakeFailed(core::StreamId* stream, core::StreamEnd* end);
 
@@ -138,6 +144,9 @@ class StreamTable {
   // Sends what the sealer has ready. False if the stream is broken.
   bool SendOutput(Stream* stream);
   bool WriteBytes(Stream* stream, std::string_view bytes);
+  // Empty bytes mark the place where the stream is drained.
+  bool Enqueue(Stream* stream, std::string_view bytes);
+  void NoteProgress(Stream* stream, size_t bytes);
   void BeginClosing(Stream* stream);
   void Shutdown(Stream* stream);
   void Refuse(Stream* stream);

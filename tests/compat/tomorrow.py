@@ -115,6 +115,11 @@ class Member:
 
     def join(self, to):
         """Returns the fields of the answer. A frame of an unknown type goes first."""
+        join = self.envelope(1, fixed(5, self.boot) + nested(6, CLUSTER) + self.record())
+        return self.exchange(to, [self.envelope(77, b""), join])
+
+    def exchange(self, to, frames):
+        """Sends frames on a new stream. Returns the fields of the first answer."""
         with socket.create_connection((to, PORT), 30, (self.address, 0)) as connection, \
                 connection.makefile("rb") as answer:
             ours = b"MU1\3" + bytes(32) + os.urandom(32)
@@ -123,8 +128,7 @@ class Member:
             signature = ctypes.create_string_buffer(64)
             SODIUM.crypto_sign_detached(signature, None, signed, ctypes.c_ulonglong(len(signed)),
                                         self.secret)
-            join = self.envelope(1, fixed(5, self.boot) + nested(6, CLUSTER) + self.record())
-            for frame in self.public.raw + signature.raw, self.envelope(77, b""), join:
+            for frame in self.public.raw + signature.raw, *frames:
                 connection.sendall(struct.pack(">I", len(frame)) + frame)
             return parse(answer.read(struct.unpack(">I", answer.read(4))[0])[6:-8])
 

@@ -105,6 +105,8 @@ STAGES = {
     "burst": Stage("a burst of Feathers records, beside Redis", Scripts(
         ["bench/feathers/run --short"]),
         (needs.NAMESPACES, *needs.programs("node", "npm", "redis-check-rdb", "ip"))),
+    "scale": Stage("real agents among thousands of scripted members", Scripts(
+        ["bench/scale/run --short"]), (needs.NAMESPACES, *needs.programs("ip"))),
     "threads": Stage("parts with threads, under the thread sanitizer", Bazel(
         THREADED, ("--config=threads", *BESIDE_COMPILERS), as_root=True),
         (needs.GOOGLETEST, needs.NAMESPACES, *needs.SERVERS)),

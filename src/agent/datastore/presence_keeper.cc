@@ -44,20 +44,14 @@ class Leavers {
 
  private:
   // After a restart of all hosts, no list has such a member.
-  bool HadLeftInLastRun(const store::PresenceRecord& record) {
-    if (!std::exchange(has_read_memory_, true)) {
-      for (const wire::Update& member : node_.Memory(SIZE_MAX)) {
-        if (member.state >= wire::State::kLeft) remembered_[member.id] = member.incarnation;
-      }
-    }
-    const Incarnation* const left = remembered_.Find(record.id);
-    return left != nullptr && record.incarnation <= *left;
+  bool HadLeftInLastRun(const store::PresenceRecord& record) const {
+    const std::vector<wire::Update> memory = node_.Memory(absl::MakeConstSpan(&record.id, 1));
+    return !memory.empty() && memory[0].state >= wire::State::kLeft &&
+           record.incarnation <= memory[0].incarnation;
   }
 
   const core::Node& node_;
   const TimePoint now_;
-  bool has_read_memory_ = false;
-  LookupMap<HostId, Incarnation> remembered_;
 };
 
 }  // namespace

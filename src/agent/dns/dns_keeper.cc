@@ -90,11 +90,16 @@ void DnsKeeper::UpdateAll() {
 }
 
 void DnsKeeper::Refresh() {
+  if (sources_.driver->has_untold_events()) return RefreshStanding(false);
   const core::Node& node = sources_.driver->node();
   const uint64_t version = node.showing().version;
   const bool has_changed = std::exchange(version_, version) != version;
   // A member that had failed before this agent heard of it comes without an event.
-  if (has_changed && node.shown_count(wire::State::kFailed) != table_.failed_members()) UpdateAll();
+  if (has_changed && node.shown_count(wire::State::kFailed) != table_.failed_members()) {
+    for (const core::MemberView& member : node.members().all()) {
+      if (member.is_tombstone()) Update(member.id());
+    }
+  }
   const uint64_t now_ms = uv_now(sources_.driver->loop());
   const bool is_review_due = now_ms - reviewed_ms_ >= kReviewMs;
   if (is_review_due) {

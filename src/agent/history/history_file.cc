@@ -160,6 +160,7 @@ absl::StatusOr<size_t> HistoryFile::Tidy(int64_t now_us) {
   // An entry from the time of a wrong clock does not keep the later ones from staying.
   while (!events.empty() && events.front().time_us < now_us - kMemory.micros()) events.pop_front();
   if (events.size() > kEntriesMax) {
+    was_cut_ = true;
     // Some room, so that not each new entry costs a new file.
     constexpr size_t kKept = kEntriesMax - kEntriesMax / 10;
     std::erase_if(events, [](const auto& event) { return event.type == "member.joined"; });

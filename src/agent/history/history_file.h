@@ -71,7 +71,8 @@ class HistoryFile {
   // are more than kEntriesMax lines, joins go first, and then the old events of services that fill
   // more than half of the file.
   absl::StatusOr<size_t> Tidy(int64_t now_us);
-  bool is_full() const { return lines_ > kEntriesMax; }
+  // Each cut writes the file anew. So a file that was cut in this run gets more room.
+  bool is_full() const { return lines_ > kEntriesMax * (was_cut_ ? 3 : 1); }
 
   // Reads only the parts of the file that the search needs.
   absl::Status Read(HistorySearch* search);
@@ -87,6 +88,7 @@ class HistoryFile {
   HistoryIndex index_;  // Read() adds the lines that are new
   uint64_t indexed_inode_ = 0;
   uint64_t lines_read_ = 0;
+  bool was_cut_ = false;
   bool is_synced_ = true;
   bool is_name_synced_ = true;  // false: Append() may have created the file
 };

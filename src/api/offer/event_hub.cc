@@ -48,6 +48,11 @@ void EventHub::RecallMembers() {
 void EventHub::Publish(TimePoint now, const core::Event& event) {
   for (Watcher* watcher : watchers_) watcher->OnEvent(now, event);
   if (!IsPublic(event.type)) return;
+  if (event.type == core::EventType::kMemberJoined &&
+      SkipsArrival("member.joined", event.member, "")) {
+    if (former_) former_->erase(event.member);
+    return;
+  }
   // The member list and `why` show this time, too, in whole milliseconds.
   const int64_t unix_us = std::max<int64_t>(backend_->ToUnixMicros(now), 0) / 1000 * 1000;
   EventAnswer answer = EventShape(*backend_, event, accusers_.NamesOf(event.by));
@@ -70,7 +75,35 @@ void EventHub::Publish(const SelfEvent& event) {
 
 void EventHub::Publish(const ServiceChange& change) {
   for (Watcher* watcher : watchers_) watcher->OnServices(&change);
+  const ServiceInstance& service = change.instance;
+  const bool is_arrival = !change.before && service.status == ServiceStatus::kUp;
+  if (is_arrival && SkipsArrival("service.up", service.member, service.name)) return;
   Place(EventShape(*backend_, change), backend_->now_us(), change.instance.member);
+}
+
+bool EventHub::SkipsArrival(const char* type, const HostId& member, const std::string& service) {
+  if (const TimePoint now = backend_->now(); now >= arrivals_until_) {
+    arrivals_until_ = now + kArrivalsWithin;
+    arrivals_ = 0;
+    has_skipped_ = false;
+  }
+  if (++arrivals_ <= kArrivalsMax) return false;
+  StreamEvent event;
+  event.type = type;
+  event.member = member;
+  event.service = service;
+  if (const auto view = readers_ > 0 ? backend_->Find(member) : std::nullopt)
+    event.name = view->attributes().name;
+  bool is_wanted = false;
+  index_.Find(event,
+              [&](EventReader* reader) { is_wanted |= reader->options_.filter.Matches(event); });
+  if (!is_wanted && !std::exchange(has_skipped_, true)) {
+    Publish(SelfEvent{"history.lost",
+                      absl::StrCat("joins are missing here: over ", kArrivalsMax,
+                                   " members and services have come at once"),
+                      0});
+  }
+  return !is_wanted;
 }
 
 void EventHub::NoteServicesChanged() {

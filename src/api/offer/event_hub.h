@@ -51,6 +51,11 @@ class EventHub {
     size_t events_max = 16'384;
     size_t bytes_max = size_t{16} * 1024 * 1024;
   };
+  // The history keeps no more events. So further arrivals within this time are made only for
+  // readers.
+  static constexpr size_t kArrivalsMax = 10'000;
+  static constexpr Duration kArrivalsWithin = Duration::Seconds(60);
+
   // Hears of changes within Publish(), also of those that are no event for users.
   class Watcher {
    public:
@@ -101,6 +106,8 @@ class EventHub {
   // if the answer does not have it.
   // `unix_us`: when it happened.
   void Place(EventAnswer answer, int64_t unix_us, const HostId& member = {}, std::string name = "");
+  // Counts the first sight of a member or a service. True: it needs no event.
+  bool SkipsArrival(const char* type, const HostId& member, const std::string& service);
   // Does nothing if no reader wants the event.
   void Keep(StreamEvent event);
   void Add(EventReader* reader);
@@ -114,6 +121,9 @@ class EventHub {
   Accusers accusers_;
   std::optional<std::set<HostId>> former_;  // live in the last run, and without an event in this
   Backlog backlog_;
+  size_t arrivals_ = 0;
+  TimePoint arrivals_until_;
+  bool has_skipped_ = false;  // in that time
   bool is_closed_ = false;
   std::vector<Watcher*> watchers_;
   size_t readers_ = 0;

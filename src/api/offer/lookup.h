@@ -54,11 +54,13 @@ class ServiceWalk {
  public:
   explicit ServiceWalk(const Backend& backend) : sets_(backend.services()->all()) {}
 
-  // Null at the end. Valid as long as the walk.
+  // Null at the end. Valid until the next call.
   const ServiceInstance* Next() {
     while (set_ < sets_.size()) {
-      const ServiceSet& services = *sets_[set_];
-      if (next_ < services.size()) return &services[next_++];
+      if (next_ < sets_[set_]->size()) {
+        sets_[set_]->Unpack(next_++, &current_);
+        return &current_;
+      }
       ++set_;
       next_ = 0;
     }
@@ -67,6 +69,7 @@ class ServiceWalk {
 
  private:
   std::vector<SharedServices> sets_;
+  ServiceInstance current_;
   size_t set_ = 0;   // in sets_
   size_t next_ = 0;  // in that set
 };

@@ -86,7 +86,7 @@ class StatusQuery : public QueryRun {
 Outcome ShowClusterStatus(Context& context, Call& call) {
   MUSTER_ASSIGN_OR_RETURN(
       const Duration timeout,
-      ParseQueryTimeout(context.limits, call.target().Find("timeout"), errors::kBadParameter));
+      ParseQueryTimeout(context, call.target().Find("timeout"), errors::kBadParameter));
   if (context.queries.of_status.size() >= kStatusQueriesMax) {
     return TooManyQueries({errors::kTooManyRequests,
                            absl::StrCat(kStatusQueriesMax,

@@ -282,6 +282,21 @@ CheckAnswer CheckDescriptors(const Patient& subject) {
                                   " or more: LimitNOFILE= in the service, or ulimit -n"));
 }
 
+// A query sends to all members. If the kernel's table is full, sends of all programs fail.
+std::optional<CheckAnswer> CheckNeighbours(const Patient& subject) {
+  constexpr uint64_t kUsualMax = 1024;
+  const uint64_t members = subject.checkup.neighbours, max = subject.checkup.neighbours_max;
+  if (members * 2 < (max == 0 ? kUsualMax : std::min(max, kUsualMax))) return std::nullopt;
+  const std::string setting =
+      absl::StrCat("net.ipv", subject.status.address.is_v4() ? 4 : 6, ".neigh.default.gc_thresh3");
+  const std::string text = absl::StrCat(members, " members are on the link of this host, and ");
+  if (max == 0)
+    return CheckAnswer{"", "skipped", text + setting + " cannot be read in a container", ""};
+  const std::string finding = absl::StrCat(text, "the kernel keeps ", max, " neighbours");
+  if (members + members / 8 <= max) return Ok(finding);
+  return Wrong(finding, absl::StrCat("sudo sysctl -w ", setting, "=", members * 2));
+}
+
 CheckAnswer CheckDisk(const Patient& subject) {
   const DataFolderState folder = subject.backend.folder();
   if (!folder.error.ok()) {
@@ -417,6 +432,7 @@ DoctorAnswer Diagnose(const Backend& backend, const Checkup& checkup, const Vali
       {"address", CheckAddress(subject)},
       {"clock", CheckClock(subject)},
       {"descriptors", CheckDescriptors(subject)},
+      {"neighbours", CheckNeighbours(subject)},
       {"disk", CheckDisk(subject)},
       {"datastore", CheckDatastore(subject)},
       {"versions", CheckVersions(subject)},

@@ -158,12 +158,12 @@ void AddServices(const Backend& backend, Families* families) {
                                     ServiceStatus::kDown, ServiceStatus::kUnknown};
   uint64_t counts[std::size(kAll)] = {};
   uint64_t own_counts[std::size(kAll)] = {};
-  for (const SharedServices& set : backend.services()->all()) {
-    for (const ServiceInstance& service : *set) {
-      const auto status = static_cast<size_t>(service.status);
-      ++counts[status];
-      if (service.member == backend.self()) ++own_counts[status];
-    }
+  for (const auto& [name, of_one] : backend.services()->counts()) {
+    for (size_t i = 0; i < of_one.size(); ++i) counts[i] += of_one[i];
+  }
+  if (const SharedServices own = backend.services()->of(backend.self())) {
+    for (const ServiceInstance& service : own->shape())
+      ++own_counts[static_cast<size_t>(service.status)];
   }
   const auto add = [&](const uint64_t* numbers) {
     for (const ServiceStatus status : kAll) {

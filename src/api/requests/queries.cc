@@ -74,7 +74,7 @@ absl::StatusOr<QueryRun::Order> ParseUserQuery(const Context& context, const Cal
                           QueryPayloadOf(std::move(request.payload), request.payload_base64));
   const std::string* const timeout_text = request.timeout ? &*request.timeout : nullptr;
   MUSTER_ASSIGN_OR_RETURN(const Duration timeout,
-                          ParseQueryTimeout(context.limits, timeout_text, errors::kBadField));
+                          ParseQueryTimeout(context, timeout_text, errors::kBadField));
   const std::vector<std::string> none;
   MUSTER_ASSIGN_OR_RETURN(
       Audience audience, Audience::Of(request.tags.value_or(none), request.members.value_or(none)));

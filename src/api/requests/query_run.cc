@@ -20,9 +20,10 @@ static_assert(kQueryBytesMax <= core::asking::kQueryBytesMax);
 static_assert(UserEvent::kNameBytesMax <= core::asking::kQueryLabelBytesMax);
 static_assert(kUserQueriesMax + kStatusQueriesMax <= core::asking::kQueriesMax);
 
-absl::StatusOr<Duration> ParseQueryTimeout(const Limits& limits, const std::string* text,
+absl::StatusOr<Duration> ParseQueryTimeout(const Context& context, const std::string* text,
                                            const ErrorCode& code) {
-  Duration timeout = kQueryTimeout;
+  const Limits& limits = context.limits;
+  Duration timeout = QueryTimeoutFor(static_cast<int64_t>(context.backend.status().up()));
   if (text == nullptr) return timeout;
   if (ParseDuration(*text, &timeout) && timeout > Duration::Zero() && timeout <= limits.wait_max) {
     return timeout;

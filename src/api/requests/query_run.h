@@ -21,7 +21,7 @@
 namespace muster::api {
 
 // Reads the `timeout` of a query. `text` can be null.
-absl::StatusOr<Duration> ParseQueryTimeout(const Limits& limits, const std::string* text,
+absl::StatusOr<Duration> ParseQueryTimeout(const Context& context, const std::string* text,
                                            const ErrorCode& code);
 
 // 429, with Retry-After.

@@ -149,7 +149,7 @@ Reply AnswerFor(const Backend& backend, const Order& order) {
   shown.since = backend.now();
   shown.tags = order.tags;
   if (const SharedServices own = backend.services()->of(backend.self())) {
-    for (const ServiceInstance& service : *own) {
+    for (const ServiceInstance& service : own->Unpack()) {
       if (service.key() == order.key()) shown = service;
     }
   }

@@ -136,19 +136,19 @@ struct ServiceListWork {
     if (next == 0) {
       // A piece without a match has the address as its key, because its member does not matter.
       if (writer.Reuse(address)) return true;
-      const int64_t index = backend.IndexOf(services->front().member);
+      const int64_t index = backend.IndexOf(services->member());
       if (index < 0) return true;  // without its member, a program has no address
       Digest source;
       source.Add(address);
       source.Add(backend.DisplayName(static_cast<size_t>(index)));
       source.Add(backend.view(static_cast<size_t>(index)).attributes().address);
-      source.Add(ZoneOfMember(backend, services->front().member));
+      source.Add(ZoneOfMember(backend, services->member()));
       source.Add(near_choice);
       source.Add(static_cast<uint64_t>(clock));
       key = source.value();
       if (writer.Reuse(key)) return true;
     }
-    const ServiceInstance& service = (*services)[next++];
+    services->Unpack(next++, &service);
     const bool matches = filter.Matches(service);
     has_match |= matches;
     if (matches && backend.IndexOf(service.member) >= 0 &&
@@ -178,6 +178,7 @@ struct ServiceListWork {
   size_t next = 0;   // in that set
   uint64_t key = 0;  // of its piece
   bool has_match = false;
+  ServiceInstance service = {};  // the present one
 };
 
 class ServiceListEditor : public Editor {

@@ -132,7 +132,9 @@ Cause OfLiveMember(const core::MemberView& member, const WhyAnswer& found) {
             absl::StrCat("run 'muster reachability' on ", found.name, "; it names them")};
   }
   if (found.evidence.empty()) {
-    return {absl::StrCat(found.name, " is alive, and no member has missed it lately."), ""};
+    return {absl::StrCat(found.name, " is alive, and no member ",
+                         found.not_asked ? "that was asked " : "", "has missed it lately."),
+            ""};
   }
   const EvidenceAnswer& last = found.evidence.front();
   if (last.outcome == OutcomeName(Evidence::End::kDropped)) {
@@ -312,6 +314,7 @@ Reply Explain(Context& context, const HostId& id, const PastEvents& past,
     answer.evidence.push_back(EvidenceShape(backend, testimony));
   }
   answer.missing = MissingAccusers(backend, verdicts, found.all);
+  if (found.not_asked > 0) answer.not_asked = static_cast<int64_t>(found.not_asked);
   Cause cause = CauseOf(backend, member, answer);
   answer.cause = std::move(cause.sentence);
   answer.advice = std::move(cause.advice);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -14,7 +15,11 @@
 namespace muster::api {
 
 inline constexpr Duration kQueryTimeout = Duration::Seconds(5);  // the default; at most kWaitMax
-inline constexpr size_t kQueryBytesMax = size_t{64} * 1024;      // of a payload, and of an answer
+// It grows above 20,000 members, because an agent asks only so many a second.
+constexpr Duration QueryTimeoutFor(int64_t members_up) {
+  return std::max(kQueryTimeout, kQueryTimeout * members_up / 20'000);
+}
+inline constexpr size_t kQueryBytesMax = size_t{64} * 1024;  // of a payload, and of an answer
 // At a time, of one agent. One counts until its reader has all results.
 inline constexpr size_t kUserQueriesMax = 8;
 inline constexpr size_t kStatusQueriesMax = 2;

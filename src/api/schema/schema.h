@@ -568,8 +568,9 @@ struct WhyAnswer : MemberStatus {
   std::vector<MemberStatus> missing;     // accusers whose evidence is lost
   IfSet<std::string> history_error;      // why verdicts from before this run are not known
   IfSet<LostZoneAnswer> lost_zone = {};  // that of the member
+  IfSet<int64_t> not_asked = {};         // members of a large cluster
   MUSTER_JSON_FIELDS_AFTER(MemberStatus, since, reason, unconfirmed, cause, advice, verdicts,
-                           evidence, missing, history_error, lost_zone)
+                           evidence, missing, history_error, lost_zone, not_asked)
 };
 
 struct CheckAnswer {

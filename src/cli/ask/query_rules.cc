@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "src/api/schema/error_codes.h"
 #include "src/api/schema/queries.h"
+#include "src/api/schema/schema.h"
 #include "src/api/schema/shared_limits.h"
 #include "src/base/strings.h"
 #include "src/cli/common/error_codes.h"
@@ -36,8 +37,16 @@ std::string RemedyOfResult(const std::string& result, const std::string& member)
 
 }  // namespace
 
-Result<Duration> QueryTime(const Context& context) {
-  const Duration time = context.TimeoutOr(api::kQueryTimeout);
+Result<Duration> QueryTime(Context& context) {
+  if (!context.timeout_given) {
+    const auto status = Ask<api::StatusAnswer>(context, "GET", "/v1/status");
+    if (!status.ok()) return status.failure();
+    int64_t up = 0;
+    for (const auto& [state, count] : status->members)
+      up += state == "alive" || state == "suspect" ? count : 0;
+    return api::QueryTimeoutFor(std::min<int64_t>(up, 1'000'000));
+  }
+  const Duration time = context.timeout;
   if (time < Duration::Millis(1) || time > api::kWaitMax) {
     return Failure{
         errors::kBadUsage, "bad value for --timeout: " + FormatSpan(time),

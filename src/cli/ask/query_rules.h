@@ -16,7 +16,7 @@ namespace muster::cli {
 inline constexpr Duration kQueryOvertime = Duration::Seconds(5);
 
 // How long the members have for their answers.
-Result<Duration> QueryTime(const Context& context);
+Result<Duration> QueryTime(Context& context);
 
 // `failure`, or a clearer one if the agent does not know the route of `command`.
 Failure ExplainOldAgent(const Context& context, Failure failure, const std::string& command);

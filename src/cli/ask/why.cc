@@ -108,6 +108,10 @@ void PrintVerdict(Output& output, const api::WhyAnswer& why) {
                     TerminalSafe(accuser.status) +
                     "), which reported it: it does not answer, or has restarted since");
   }
+  if (why.not_asked) {
+    output.DataLine("Not asked: " + std::to_string(*why.not_asked) +
+                    " members that neither watch it nor gave its last verdict");
+  }
   if (why.history_error) {
     output.DataLine("Changes from before this agent started are not known: " +
                     TerminalSafe(*why.history_error));
@@ -139,8 +143,8 @@ const CommandText kWhyText = {
                   A firewall can refuse, too, and a proxy can accept for a host that is down.
   THROUGH OTHERS  members that probed it on behalf of that member
   OTHERS SAY      what the other members answered when they were asked
-Times are in UTC. The changes survive a restart of this agent. The command asks all members for
-their evidence, which is lost when they restart. If the name is unknown, the exit code is 3.
+Times are in UTC. The changes survive a restart of this agent. The command asks up to 512 members
+for their evidence, which is lost when they restart. If the name is unknown, the exit code is 3.
 )"};
 
 }  // namespace

@@ -62,6 +62,7 @@ class Effects {
     arena_.clear();
     datagrams_.clear();
     stream_actions_.clear();
+    drains_.clear();
     events_.clear();
     event_reports_.clear();
     ask_reports_.clear();
@@ -75,7 +76,11 @@ class Effects {
   // For hosts. Views are valid until the next append or Clear.
   const std::vector<Datagram>& datagrams() const { return datagrams_; }
   const std::vector<StreamAction>& stream_actions() const { return stream_actions_; }
+  // After the actions. The host calls Node::HandleStreamDrained when all that it has of such a
+  // stream has left.
+  const std::vector<StreamId>& drains() const { return drains_; }
   const std::vector<Event>& events() const { return events_; }
+  std::vector<Event> TakeEvents() { return std::exchange(events_, {}); }
   const std::vector<EventReport>& event_reports() const { return event_reports_; }
   const std::vector<AskReport>& ask_reports() const { return ask_reports_; }
   const std::vector<QueryReport>& query_reports() const { return query_reports_; }
@@ -104,6 +109,7 @@ class Effects {
   void CloseStream(StreamId stream) {
     stream_actions_.push_back({StreamVerb::kClose, stream, Address(), Duration(), 0, 0});
   }
+  void AwaitDrain(StreamId stream) { drains_.push_back(stream); }
   Event& AddEvent(EventType type) {
     events_.emplace_back();
     events_.back().type = type;
@@ -118,6 +124,7 @@ class Effects {
   std::string arena_;
   std::vector<Datagram> datagrams_;
   std::vector<StreamAction> stream_actions_;
+  std::vector<StreamId> drains_;
   std::vector<Event> events_;
   std::vector<EventReport> event_reports_;
   std::vector<AskReport> ask_reports_;

@@ -111,6 +111,13 @@ absl::Status CheckCounts(const Options& o) {
 
 }  // namespace
 
+void Options::ScaleLimits() {
+  const Options usual;
+  tombstones_max = static_cast<int>(Scaled(usual.tombstones_max));
+  bulk_bytes_per_second = Scaled(usual.bulk_bytes_per_second);
+  bulk_burst_bytes = Scaled(usual.bulk_burst_bytes);
+}
+
 Options Options::For(Profile profile) {
   const ProfileRow& row = RowOf(profile);
   Options options;

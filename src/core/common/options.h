@@ -88,6 +88,9 @@ struct Options {
   Duration leave_budget = Duration::Seconds(5);
   Duration stream_budget = Duration::Seconds(8);
   int streams_max = 128;  // that other members may hold open
+  // A table leaves in slices of this size, and Effects::drains() waits between them. 0: the host
+  // queues any amount.
+  size_t stream_slice_bytes = 0;
   // `leaving` becomes `left` after this time, even without the member's own word.
   Duration leaving_for = Duration::Seconds(10);
   // Tombstones (failed, left) are kept this long after the verdict, so they outlive late rumours
@@ -119,6 +122,13 @@ struct Options {
   Duration recall_patience() const { return tolerance * 15; }
   // More members than this in one exchange of tables are an attack.
   size_t subjects_max() const { return 2 * static_cast<size_t>(members_max + tombstones_max); }
+
+  // A limit that suits the default of `members_max`, for the present value. It never shrinks.
+  int64_t Scaled(int64_t limit) const {
+    return std::max(limit, limit * members_max / Options().members_max);
+  }
+  // Lets the limits grow that depend on `members_max`.
+  void ScaleLimits();
 
   static Options For(Profile profile);
   // Returns kInvalidArgument with the option, its value and the allowed range. options.cc has all

@@ -12,7 +12,16 @@
 namespace muster::core {
 
 // What a stream is for. Its first message tells it if another member opened the stream.
-enum class StreamRole : uint8_t { kInbound, kProbe, kJoin, kSync, kLeave, kConflict, kDetour };
+enum class StreamRole : uint8_t {
+  kInbound,
+  kProbe,
+  kJoin,
+  kSync,
+  kLeave,
+  kConflict,
+  kDetour,
+  kGuest
+};
 
 // All open streams: what each is for, and where it leads.
 class Streams : public Part {

@@ -43,6 +43,11 @@ class CatchUp {
   void BeginList(const HostId& peer, bool is_first);
   void Owe(const Mark& mark);
   void EndList(bool is_last);
+  // Values arrive in bulk.
+  void OnProgress() {
+    evidence_at_ = turn_.now;
+    unanswered_ = 0;
+  }
 
   // Our mark of this subject has moved.
   void OnMark(const HostId& subject, const Sequence& latest);
@@ -51,6 +56,8 @@ class CatchUp {
   TimePoint ask_at() const;
   // The peer to ask now. Null: there is none.
   const MemberView* TakeAsk();
+  // That peer is not asked yet, so it is not silent.
+  void Postpone() { unanswered_ = 0; }
 
  private:
   enum class Audit : uint8_t { kNone, kListing, kFetching };

@@ -20,8 +20,11 @@ void Checks::OnNews(const HostId& subject) {
 }
 
 void Checks::Run() {
-  if (turn_.now >= catch_up_.ask_at()) {
-    if (const MemberView* peer = catch_up_.TakeAsk()) SendAsk(peer->attributes().address);
+  walk_.Run();
+  transfer_.Run();
+  if (turn_.now >= ask_at()) {
+    if (const MemberView* peer = catch_up_.TakeAsk())
+      SendAsk(peer->id(), peer->attributes().address);
   }
   if (turn_.now < check_at_) return;
   if (const MemberView* peer = roster_.MateAfter(is_second_ ? 2 : 1)) {
@@ -52,14 +55,50 @@ void Checks::OnDigest(const Source& source, uint32_t theirs) {
   const bool may_be_hidden = theirs == 0 && source.answered;
   if (may_be_hidden && !(catch_up_.is_whole() && marks_.empty())) return;
   if (theirs == 0 || theirs == marks_.digest()) return catch_up_.OnMatch(source.sender);
-  if (turn_.now >= next_ask_ || theirs == Guest::kUnknownDigest) SendAsk(source.from);
+  if (turn_.now >= next_ask_ || theirs == Guest::kUnknownDigest)
+    SendAsk(source.sender, source.from);
 }
 
-void Checks::SendAsk(const Address& to) {
+void Checks::SendAsk(const HostId& peer, const Address& to) {
+  if (is_busy()) return;
+  next_ask_ = turn_.now + mailer_.hop_time() * kHopsBetweenAsks;
+  const bool is_large = tools_.view.table().size() > kFewMembers || marks_.size() > kFewMarks;
+  if (is_large && tools_.view.LevelOf(peer) >= wire::Level::kFifth) {
+    asked_until_ = 0;
+    // Without their members, values are dormant, and would differ again and again.
+    const bool lacks_list = turn_.proofs.list.at < turn_.proofs.met_at;
+    return only_values_ && lacks_list ? catch_up_.Postpone() : walk_.Begin(peer, to);
+  }
   Ask ask = marks_.Sums();
   ask.after = asked_until_;
-  next_ask_ = turn_.now + mailer_.hop_time() * kHopsBetweenAsks;
   mailer_.Send(to, ask);
+}
+
+bool Checks::OnTreeAnswer(const Source& source, const TreeAnswer& answer) {
+  if (!walk_.Awaits(source.sender, answer)) return false;
+  const bool is_first = answer.prefix.depth == 0;
+  if (!catch_up_.Believes(source) ||
+      (is_first && only_values_ && transfer_.Begin(source.sender, answer.total))) {
+    walk_.Stop();
+    return false;
+  }
+  walk_.Descend(answer);
+  Audit(source.sender, answer.marks, is_first, !walk_.is_active());
+  next_ask_ = turn_.now + kPause;
+  if (!walk_.is_active()) transfer_.Reset();
+  return true;
+}
+
+bool Checks::OnFrame(StreamId stream, std::string_view body, std::vector<UserEventRef>* values) {
+  if (PageAsk ask; only_values_ && Decode(turn_.now, body, &ask)) {
+    transfer_.OnAsk(stream, ask);
+    return true;
+  }
+  Page page;
+  if (stream != transfer_.stream() || !Decode(turn_.now, body, &page)) return false;
+  *values = transfer_.OnPage(page);
+  catch_up_.OnProgress();
+  return true;
 }
 
 void Checks::OnMarks(const Source& source, const MarkList& list, bool is_news) {
@@ -67,20 +106,21 @@ void Checks::OnMarks(const Source& source, const MarkList& list, bool is_news) {
     if (!is_news) OnDigest(source, list.digest);
     return;
   }
-  if (!catch_up_.Believes(source)) return;
-  Audit(source.sender, list);
+  if (is_busy() || !catch_up_.Believes(source)) return;
   const bool has_more = list.marks.size() == kMarksMax;
+  Audit(source.sender, list.marks, asked_until_ == 0, !has_more);
   asked_until_ = has_more ? list.marks.back().subject.hi : 0;
-  if (has_more && (is_news || !catch_up_.is_whole())) {
-    SendAsk(source.from);
+  if (has_more && (is_news || !catch_up_.is_whole() || lists_.Take(turn_.now, 1))) {
+    SendAsk(source.sender, source.from);
   } else if (!is_news) {
     next_ask_ = turn_.now + kPause;
   }
 }
 
-void Checks::Audit(const HostId& peer, const MarkList& list) {
-  catch_up_.BeginList(peer, asked_until_ == 0);
-  for (const Mark& mark : list.marks) {
+void Checks::Audit(const HostId& peer, const std::vector<Mark>& marks, bool is_first,
+                   bool is_last) {
+  catch_up_.BeginList(peer, is_first);
+  for (const Mark& mark : marks) {
     // A branch has nothing to fetch, and nobody takes what the others will forget soon. The mark of
     // an old value looks like that of an old removal, which is forgotten within two hours.
     const Duration overdue = turn_.now - kMemory - mark.sent_at;
@@ -88,7 +128,7 @@ void Checks::Audit(const HostId& peer, const MarkList& list) {
                                        : overdue > Duration() || ForkOf(mark.subject);
     if (!is_void && marks_.LatestOf(mark.subject) < mark.latest) catch_up_.Owe(mark);
   }
-  catch_up_.EndList(list.marks.size() < kMarksMax);
+  catch_up_.EndList(is_last);
 }
 
 void Checks::OnAsk(const Source& source, const Ask& ask) {

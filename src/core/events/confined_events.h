@@ -34,6 +34,7 @@ class ConfinedEvents : public Guest, public Port, public Confinement {
   // ---- Guest ----
   void OnPacket(const Source& source, std::string_view body) override;
   void OnDigest(const Source& source, uint32_t theirs) override;
+  void OnMember(const HostId& id) override { events_->OnMember(id); }
   TimePoint next() const override;
   void Run() override;
   void Check() const override { events_->Check(); }

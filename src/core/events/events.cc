@@ -8,7 +8,6 @@
 #include "absl/strings/str_cat.h"
 #include "src/base/error_codes.h"
 #include "src/core/events/bundles.h"
-#include "src/core/events/confined_events.h"
 #include "src/core/events/forks.h"
 #include "src/core/events/patches.h"
 #include "src/wire/level.h"
@@ -80,8 +79,9 @@ Events::Events(const GuestTools& tools, const Start& start)
       spreader_(&turn_, tools.view, &mailer_, &roster_, &receipts_),
       supplier_(&turn_, &mailer_, &spreader_, {history_, retained_, outgoing_, marks_}),
       pulls_(&turn_, tools.view, &mailer_, &roster_, {marks_, history_, lanes_}, begins_),
-      checks_(tools, &mailer_, &roster_, marks_, retained_),
-      confirmations_(&turn_, tools.view, &mailer_, &roster_, &history_) {
+      checks_(tools, &mailer_, &roster_, marks_, retained_, only_values_),
+      confirmations_(&turn_, tools.view, &mailer_, &roster_, &history_),
+      reaper_(tools, start.member_values, {marks_, retained_, history_}) {
   history_.Confirm(turn_.identity.id, Sequence());
   const TimePoint oldest = turn_.now - kMemory;
   for (const SenderMark& mark : start.senders) {
@@ -114,6 +114,21 @@ void Events::OnPacket(const Source& source, std::string_view body) {
   Pump();
 }
 
+bool Events::OnFrame(StreamId stream, std::string_view body) {
+  std::vector<UserEventRef> values;
+  const bool goes_on = checks_.OnFrame(stream, body, &values);
+  for (const UserEventRef& value : values) {
+    TakeValueAlone(value);
+    pulls_.OnProgress(Retained::SubjectOf(*value), value->rank());
+  }
+  return goes_on;
+}
+
+void Events::OnMember(const HostId& id) {
+  roster_.OnMember(id);
+  reaper_.OnMember(id);
+}
+
 bool Events::Dispatch(const Source& source, std::string_view body) {
   const TimePoint now = turn_.now;
   switch (body.empty() ? 0 : body[0]) {
@@ -140,6 +155,13 @@ bool Events::Dispatch(const Source& source, std::string_view body) {
     case Position::kKind:
       return ReadMessage<Position>(
           now, body, [&](const Position& m) { confirmations_.OnPosition(source, m); });
+    case TreeAsk::kKind:
+      return ReadMessage<TreeAsk>(
+          now, body, [&](const TreeAsk& m) { mailer_.Send(source.from, marks_.Compare(m)); });
+    case TreeAnswer::kKind:
+      return ReadMessage<TreeAnswer>(now, body, [&](const TreeAnswer& m) {
+        if (checks_.OnTreeAnswer(source, m)) WantLacking(source, m.marks);
+      });
     default:
       return false;
   }
@@ -238,8 +260,12 @@ void Events::OnPoll(const Source& source, const Mark& sent) {
 void Events::OnMarks(const Source& source, const MarkList& list) {
   if (list.digest == MarkList::kPoll && list.marks.size() == 1)
     return OnPoll(source, list.marks[0]);
+  checks_.OnMarks(source, list, WantLacking(source, list.marks));
+}
+
+bool Events::WantLacking(const Source& source, const std::vector<Mark>& marks) {
   bool is_news = false;
-  for (const Mark& mark : list.marks) {
+  for (const Mark& mark : marks) {
     if (LatestOf(mark.subject) >= mark.latest) continue;
     // Others will forget this sender soon.
     const bool is_old = mark.sent_at < turn_.now - kMemory;
@@ -256,7 +282,7 @@ void Events::OnMarks(const Source& source, const MarkList& list) {
       pulls_.Want(mark, source.sender);
     }
   }
-  checks_.OnMarks(source, list, is_news);
+  return is_news;
 }
 
 void Events::OnNone(const Source& source, const None& none) {
@@ -452,6 +478,7 @@ void Events::Move(const HostId& sender, const Sequence& latest, TimePoint sent_a
 
 void Events::SetMark(const Mark& mark) {
   marks_.Set(mark);
+  reaper_.OnValue(mark.subject);
   if (forget_at_.is_never()) forget_at_ = turn_.now + kForgetEvery;
   checks_.OnNews(mark.subject);
 }
@@ -463,7 +490,7 @@ TimePoint Events::next() const {
   // Without room, a question waits for the end of another flight.
   const TimePoint ask_at = spreader_.HasRoom() ? receipts_.ask_at() : TimePoint::Never();
   return std::min({ask_at, receipts_.next(), spreader_.next(), pulls_.next(), checks_.next(),
-                   confirmations_.next(), forget_at_, decide_at_});
+                   confirmations_.next(), reaper_.next(), forget_at_, decide_at_});
 }
 
 void Events::Run() {
@@ -473,6 +500,7 @@ void Events::Run() {
   spreader_.Run();
   pulls_.Run();
   checks_.Run();
+  reaper_.Run();
   if (turn_.now >= forget_at_) Forget();
   if (turn_.now >= decide_at_) DecideOnOldSet();
   Pump();
@@ -631,33 +659,6 @@ Stats Events::stats() const {
   stats.history_bytes = history_.bytes();
   retained_.AddTo(&stats);
   return stats;
-}
-
-std::optional<bool> IsEpochBefore(uint64_t epoch, uint64_t boot) {
-  return UniqueNumbers::IsBefore(epoch, boot);
-}
-
-Start StartForServices() {
-  Start start;
-  // Nobody asks for old events. This is room for all members to send at once.
-  start.events_max = 8'192;
-  start.bytes_max = size_t{4} * 1024 * 1024;
-  start.keys_max = 20'000;  // the most members that a cluster has
-  start.retained_bytes_max = size_t{64} * 1024 * 1024;
-  start.words = {"members with services", "remove the services of another member first"};
-  start.only_values = true;
-  return start;
-}
-
-GuestMaker MakeGuest(Start start, Port** port) {
-  return [start = std::move(start), port](const GuestTools& tools) {
-    const auto offer = [port](auto guest) -> std::unique_ptr<Guest> {
-      *port = guest.get();
-      return guest;
-    };
-    return start.confinement == nullptr ? offer(std::make_unique<Events>(tools, start))
-                                        : offer(std::make_unique<ConfinedEvents>(tools, start));
-  };
 }
 
 }  // namespace muster::core::events

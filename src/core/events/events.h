@@ -21,6 +21,7 @@
 #include "src/core/events/outgoing.h"
 #include "src/core/events/port.h"
 #include "src/core/events/pulls.h"
+#include "src/core/events/reaper.h"
 #include "src/core/events/retained.h"
 #include "src/core/events/roster.h"
 #include "src/core/events/spreader.h"
@@ -47,6 +48,8 @@ class Events : public Guest, public Port {
   void OnDigest(const Source& source, uint32_t theirs) override {
     checks_.OnDigest(source, theirs);
   }
+  bool OnFrame(StreamId stream, std::string_view body) override;
+  void OnMember(const HostId& id) override;
   TimePoint next() const override;
   void Run() override;
   void Check() const override;
@@ -73,6 +76,8 @@ class Events : public Guest, public Port {
   }
   void OnNone(const Source& source, const None& none);
   void OnMarks(const Source& source, const MarkList& list);
+  // False: we lack nothing of them.
+  bool WantLacking(const Source& source, const std::vector<Mark>& marks);
 
   // A whole event that came from `source`, in the order of its sender or not.
   void Take(const UserEventRef& event, const Source& source, bool is_of_burst = false);
@@ -134,6 +139,7 @@ class Events : public Guest, public Port {
   Pulls pulls_;
   Checks checks_;
   Confirmations confirmations_;
+  Reaper reaper_;
 
   UserEventRef untold_;                       // our last event that left while we were alone
   TimePoint forget_at_ = TimePoint::Never();  // never while there are no marks

@@ -1,11 +1,12 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <vector>
 
-#include "absl/container/btree_map.h"
+#include "absl/container/btree_set.h"
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/base/user_event.h"
@@ -18,7 +19,7 @@ namespace muster::core::events {
 //
 // The digest is the sum of a hash of each mark, so one change costs one addition. To find out which
 // marks differ, members compare sums: sum i is that of the subjects whose ids begin with the six
-// bits i.
+// bits i. A *dormant* mark counts only for LatestOf(), so no other member hears of it.
 class MarkTable {
  public:
   // Null if there is none. Valid until the next change.
@@ -30,6 +31,9 @@ class MarkTable {
   // Replaces the mark of this subject.
   void Set(const Mark& mark);
   void Erase(const HostId& subject);
+  void SetDormant(const HostId& subject, bool is_dormant);
+  // The first mark behind a subject (HostId::hi); null if there is none.
+  const Mark* After(uint64_t half) const;
   // The senders whose last event was sent before that time.
   std::vector<HostId> SilentSince(TimePoint time) const;
 
@@ -40,11 +44,24 @@ class MarkTable {
   std::vector<Mark> Differing(const Ask& theirs,
                               const std::function<bool(const Mark&)>& is_hidden = nullptr) const;
 
+  TreeAsk SumsOf(const Prefix& prefix) const;
+  TreeAnswer Compare(const TreeAsk& theirs) const;
+  size_t size() const { return marks_.size(); }
   bool empty() const { return marks_.empty(); }
   void Check() const;
 
  private:
-  absl::btree_map<HostId, Mark> marks_;  // by subject
+  struct BySubject {
+    using is_transparent = void;
+    bool operator()(const Mark& a, const Mark& b) const { return a.subject < b.subject; }
+    bool operator()(const Mark& a, const HostId& b) const { return a.subject < b; }
+    bool operator()(const HostId& a, const Mark& b) const { return a < b.subject; }
+  };
+
+  void Count(const Mark& mark, bool is_there);
+
+  absl::btree_set<Mark, BySubject> marks_, dormant_;
+  std::array<uint32_t, kSums> sums_ = {};
   uint32_t digest_ = 0;
 };
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <limits>
@@ -302,6 +303,110 @@ struct Position {
   template <typename Fields>
   void Visit(Fields& f) {
     f.Place(latest);
+  }
+};
+
+// ---- Only members of level 5 read the rest (SCALE.md) ----
+
+// The subjects whose ids begin with the first `depth` times six bits of `first`.
+struct Prefix {
+  static constexpr int kBits = 6;
+  static constexpr uint8_t kDepthMax = 9;
+  static_assert(kSums == 1 << kBits);
+
+  uint64_t first = 0;
+  uint8_t depth = 0;
+
+  friend constexpr bool operator==(const Prefix&, const Prefix&) = default;
+  constexpr uint64_t last() const { return first | UINT64_MAX >> (depth * kBits); }
+  // It has kSums children.
+  constexpr size_t ChildOf(const HostId& subject) const { return (subject.hi >> shift()) % kSums; }
+  constexpr Prefix Child(size_t index) const {
+    return {first | uint64_t{index} << shift(), static_cast<uint8_t>(depth + 1)};
+  }
+  constexpr int shift() const { return 64 - (depth + 1) * kBits; }
+
+  template <typename Fields>
+  void Visit(Fields& f) {
+    f.Fixed(first);
+    f.Number(depth);
+    f.Check(depth <= kDepthMax && first << (depth * kBits) == 0);
+  }
+};
+
+// "Where do we differ within this prefix?" It has a sum for each child.
+struct TreeAsk {
+  static constexpr uint8_t kKind = 11;
+  Prefix prefix;
+  std::array<uint32_t, kSums> sums = {};
+
+  template <typename Fields>
+  void Visit(Fields& f) {
+    prefix.Visit(f);
+    for (uint32_t& sum : sums) f.Fixed(sum);
+  }
+};
+
+struct TreeAnswer {
+  static constexpr uint8_t kKind = 12;
+  Prefix prefix;
+  uint64_t total = 0;            // marks that the sender has, of all prefixes
+  uint64_t deeper = 0;           // bit i: child i differs, and needs a TreeAsk of its own
+  std::vector<Mark> marks = {};  // of the other children that differ
+
+  template <typename Fields>
+  void Visit(Fields& f) {
+    prefix.Visit(f);
+    f.Number(total);
+    f.Fixed(deeper);
+    f.List(marks, kMarksMax);
+    f.Check(prefix.depth < Prefix::kDepthMax || deeper == 0);
+  }
+};
+
+// On a stream: "send me some pages of the values behind this subject" (HostId::hi).
+struct PageAsk {
+  static constexpr uint8_t kKind = 13;
+  uint64_t after = 0;
+
+  template <typename Fields>
+  void Visit(Fields& f) {
+    f.Fixed(after);
+  }
+};
+
+struct Page {
+  static constexpr uint8_t kKind = 14;
+  static constexpr size_t kValuesMax = 512;
+  static constexpr size_t kBytesMax = 60'000;
+
+  struct Value {
+    static constexpr size_t kHeadBytesMax = 64;
+    HostId sender;
+    Sequence sequence, previous;
+    TimePoint sent_at;
+    std::string content;  // VisitContent
+
+    template <typename Fields>
+    void Visit(Fields& f) {
+      f.Id(sender);
+      f.Place(sequence);
+      f.Place(previous);
+      f.Since(sent_at);
+      f.Text(content, kBytesMax);
+      f.Check(sequence.is_set() && previous < sequence);
+    }
+  };
+
+  uint64_t until = 0;    // for the next PageAsk; UINT64_MAX: there are no more values
+  bool is_last = false;  // of the pages that answer one PageAsk
+  std::vector<Value> values = {};
+
+  template <typename Fields>
+  void Visit(Fields& f) {
+    f.Fixed(until);
+    f.Flag(is_last);
+    f.List(values, kValuesMax);
   }
 };
 

@@ -11,6 +11,7 @@
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "src/base/user_event.h"
+#include "src/core/common/options.h"
 #include "src/core/common/stats.h"
 #include "src/core/guests/guest_maker.h"
 
@@ -60,6 +61,8 @@ struct Start {
   // Only the newest value of each key counts. Others' events then come as kValue, in no order, and
   // nobody makes up for older ones.
   bool only_values = false;
+  // Only with `only_values`. The values of this name end with the member whose id is their key.
+  std::string_view member_values;
   // Only with `only_values`. Null: values always travel whole.
   ApplyChange apply_change = nullptr;
 
@@ -147,7 +150,7 @@ class Port {
 std::optional<bool> IsEpochBefore(uint64_t epoch, uint64_t boot);
 
 // The start of the guest for services: one retained event a member, and nothing on disk.
-Start StartForServices();
+Start StartForServices(const Options& options = {});
 
 // The maker of the guest, for NodeStart. `*port` is set when the node is made, and is valid for as
 // long as the node.

@@ -85,6 +85,17 @@ UserEventRef Retained::Find(const HostId& subject) const {
   return found == values_.end() ? nullptr : found->second;
 }
 
+void Retained::Erase(const HostId& subject) {
+  if (const auto old = values_.extract(subject)) Count(*old.mapped(), false);
+}
+
+std::vector<HostId> Retained::subjects() const {
+  std::vector<HostId> subjects;
+  subjects.reserve(values_.size());
+  for (const auto& [subject, event] : values_) subjects.push_back(subject);
+  return subjects;
+}
+
 std::vector<HostId> Retained::Forget(TimePoint before) {
   std::vector<HostId> forgotten;
   for (auto it = values_.begin(); it != values_.end();) {

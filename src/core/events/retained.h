@@ -39,11 +39,14 @@ class Retained {
   bool Merge(const UserEventRef& event);
   // Null if there is none. It may be a removal.
   UserEventRef Find(const HostId& subject) const;
+  void Erase(const HostId& subject);
+  std::vector<HostId> subjects() const;
   // Forgets the removals that were sent before that time. Returns their subjects.
   std::vector<HostId> Forget(TimePoint before);
 
   std::vector<UserEventRef> all() const;  // by name and key, without removals
   size_t keys() const { return keys_; }   // without removals
+  bool empty() const { return values_.empty(); }
   size_t bytes() const { return bytes_; }
   void AddTo(Stats* stats) const;
   void Check() const;

@@ -1,6 +1,7 @@
 #include "src/core/events/roster.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "src/base/hash.h"
 #include "src/wire/level.h"
@@ -16,30 +17,59 @@ uint64_t ZoneKey(const MemberView& member) {
   return digest.value() | 2;
 }
 
+void Roster::OnMember(const HostId& id) {
+  if (updates_left_ == 0) return changed_.clear();
+  --updates_left_;
+  changed_.push_back(id);
+}
+
 void Roster::Refresh() {
   const MemberTable& table = view_.table();
-  if (revision_ == table.revision()) return;
-  revision_ = table.revision();
-  all_.clear();
-  zones_.clear();
-  const uint64_t own = own_zone();
-  bool has_far = false;
-  for (size_t i = 0; i < table.size(); ++i) {
-    if (!table[i].is_up()) continue;
-    all_.push_back(static_cast<uint32_t>(i));
-    has_far = has_far || ZoneKey(table[i]) != own;
+  if (std::exchange(revision_, table.revision()) == table.revision()) return;
+  const bool has_its_level = std::exchange(level_, table.level()) == table.level();
+  const auto update = [this](const HostId& id) { return Update(id); };
+  if (!has_its_level || changed_.empty() || !std::ranges::all_of(changed_, update)) Sort();
+  changed_.clear();
+}
+
+bool Roster::Update(const HostId& id) {
+  const MemberView* const member = view_.Find(id.Half());
+  const uint64_t key = member != nullptr && member->is_up() ? ZoneKey(*member) : 0;
+  const auto set = [&id](Order* order, bool is_in) {
+    const auto at = std::ranges::lower_bound(*order, id.hi);
+    if (is_in == (at != order->end() && *at == id.hi)) return;
+    is_in ? order->insert(at, id.hi) : order->erase(at);
+  };
+  set(&all_, key != 0);
+  bool fits = key == 0 || key == sole_zone_ || (sole_zone_ == 0 && zones_.empty());
+  for (Zone& zone : zones_) {
+    set(&zone.members, zone.key == key);
+    if (zone.members.empty()) return false;
+    fits = fits || zone.key == key;
   }
-  std::sort(all_.begin(), all_.end(),
-            [&table](uint32_t a, uint32_t b) { return table[a].id() < table[b].id(); });
-  if (!has_far || table.level() < wire::Level::kFourth) return;
-  for (const uint32_t index : all_) {
-    const uint64_t key = ZoneKey(table[index]);
+  return fits;
+}
+
+void Roster::Sort() {
+  std::vector<std::pair<uint64_t, uint64_t>> up;  // id and zone
+  sole_zone_ = own_zone();
+  for (const MemberView& member : view_.table().all()) {
+    if (!member.is_up()) continue;
+    if (up.emplace_back(member.id().hi, ZoneKey(member)).second != sole_zone_) sole_zone_ = 0;
+  }
+  std::ranges::sort(up);
+  updates_left_ = std::min<size_t>(up.size() / 16, 2048);
+  all_.resize(up.size());
+  for (size_t i = 0; i < up.size(); ++i) all_[i] = up[i].first;
+  zones_.clear();
+  if (sole_zone_ != 0 || level_ < wire::Level::kFourth) return;
+  for (const auto& [id, key] : up) {
     auto zone = std::ranges::find(zones_, key, &Zone::key);
     if (zone == zones_.end()) {
       if (zones_.size() == kZonesMax) return zones_.clear();
       zone = zones_.insert(zone, {key});
     }
-    zone->members.push_back(index);
+    zone->members.push_back(id);
   }
 }
 
@@ -58,10 +88,7 @@ void Roster::Select(uint64_t zone) {
 }
 
 size_t Roster::Find(uint64_t id) const {
-  const auto found = std::partition_point(
-      order_->begin(), order_->end(),
-      [this, id](uint32_t index) { return view_.table()[index].id().hi < id; });
-  return static_cast<size_t>(found - order_->begin());
+  return static_cast<size_t>(std::ranges::lower_bound(*order_, id) - order_->begin());
 }
 
 Roster::Span Roster::Find(const Range& range) const {
@@ -70,7 +97,7 @@ Roster::Span Roster::Find(const Range& range) const {
 }
 
 bool Roster::IsSelf(size_t position) const {
-  return position < order_->size() && (*order_)[position] == 0;
+  return position < order_->size() && (*order_)[position] == turn_.identity.id.hi;
 }
 
 void Roster::Cut(const Span& span, const Range& range, size_t parts,

@@ -15,7 +15,7 @@ namespace muster::core::events {
 uint64_t ZoneKey(const MemberView& member);
 
 // The members that are up, sorted by id, so that a range of ids means the same members everywhere.
-// Sorted again when the member table has changed. Four bytes a member, and eight with zones.
+// A few changes are made in place, and many sort it again. Eight bytes a member; twice with zones.
 class Roster {
  public:
   static constexpr size_t kZonesMax = 16;
@@ -23,6 +23,8 @@ class Roster {
   Roster(Turn* turn, const View& view) : turn_(*turn), view_(view) {}
   Roster(const Roster&) = delete;
   Roster& operator=(const Roster&) = delete;
+
+  void OnMember(const HostId& id);
 
   // At most `parts` ranges of about equal size; `parts` is 2 or more. Together they have all
   // members of `range` except this one, and none of them spans it: otherwise a later member would
@@ -45,7 +47,7 @@ class Roster {
   std::vector<HostId> Others();
 
  private:
-  using Order = std::vector<uint32_t>;  // indices of the member table
+  using Order = std::vector<uint64_t>;  // first halves of ids
   struct Zone {
     uint64_t key = 0;
     Order members = {};
@@ -56,7 +58,7 @@ class Roster {
     size_t end = 0;
     size_t size() const { return end - begin; }
   };
-  const MemberView& At(size_t position) const { return view_.table()[(*order_)[position]]; }
+  const MemberView& At(size_t position) const { return *view_.Find({(*order_)[position], 0}); }
   // The first position at or behind an id.
   size_t Find(uint64_t id) const;
   Span Find(const Range& range) const;
@@ -66,6 +68,9 @@ class Roster {
   std::vector<Range> SplitWithin(const Range& range, size_t parts);
   const MemberView* AfterWithin(size_t steps);
   void Refresh();
+  void Sort();
+  // False: the zones are other ones now.
+  bool Update(const HostId& id);
   // Points order_ to the members of this zone; 0: of all.
   void Select(uint64_t zone);
 
@@ -75,7 +80,11 @@ class Roster {
   const Order nobody_ = {};
   std::vector<Zone> zones_;  // empty: the tree does not go by zones
   const Order* order_ = &all_;
-  uint64_t revision_ = 0;  // MemberTable::revision() when all_ was sorted; 0: never
+  uint64_t revision_ = 0;                // MemberTable::revision() at the last Refresh(); 0: never
+  wire::Level level_ = wire::kOwnLevel;  // of the cluster, at that time
+  std::vector<HostId> changed_;          // since then; empty: they are not known
+  size_t updates_left_ = 0;              // until it is sorted again
+  uint64_t sole_zone_ = 0;               // of all members; 0: there are several
 };
 
 }  // namespace muster::core::events

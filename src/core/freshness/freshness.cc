@@ -47,22 +47,14 @@ void Freshness::OnChange(const Change& change) {
   holders_[member.attributes().address] = member.id();
 }
 
-void Freshness::Forget(const HostId& id) {
-  holders_.EraseIf([&id](const Address&, const HostId& holder) { return holder == id; });
-}
-
-void Freshness::Check() const {
-  MUSTER_CHECK(holders_.All([this](const Address&, const HostId& id) { return view_.Has(id); }));
-}
-
 // A live member goes before one that had the address earlier.
 const MemberView* Freshness::MemberAt(const Address& address) {
   const HostId* holder = holders_.Find(address);
   const MemberView* found =
       holder != nullptr && view_.IsAt(*holder, address) ? view_.Find(*holder) : nullptr;
   if (found != nullptr && !found->is_tombstone()) return found;
-  for (const MemberView& member : view_.table().all()) {
-    if (member.attributes().address != address) continue;
+  for (const uint32_t index : view_.table().AllAt(address)) {
+    const MemberView& member = view_.table()[index];
     if (found == nullptr || !member.is_tombstone()) found = &member;
   }
   if (found != nullptr) holders_[address] = found->id();

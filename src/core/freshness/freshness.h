@@ -26,8 +26,6 @@ class Freshness : public RunLabels {
   // False: nothing in the datagram may be believed.
   bool OnDatagram(const Address& from, const wire::Packet& packet);
   void OnChange(const Change& change);
-  void Forget(const HostId& id);
-  void Check() const;
   void Label(const Address* to, wire::Packet* packet) override;
 
  private:
@@ -36,7 +34,7 @@ class Freshness : public RunLabels {
   const Replays replays_;
   const uint32_t own_run_;
   const View& view_;
-  LookupMap<Address, HostId> holders_;  // saves walks over the table; entries can be outdated
+  LookupMap<Address, HostId> holders_;  // saves searches; entries can be outdated
   Address asker_;                       // of the datagram that this call answers
   uint32_t askers_run_ = 0;
 };

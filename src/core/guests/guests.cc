@@ -35,9 +35,14 @@ bool Guests::OnPacket(const Source& source, const wire::Packet& packet) {
 }
 
 bool Guests::OnFrame(StreamId stream, const wire::StreamMessage& frame) {
-  if (Find(frame.part) == nullptr) return false;
-  streams_.Close(stream);
+  Guest* guest = Find(frame.part);
+  if (guest == nullptr) return false;
+  if (!view_.Has(frame.sender) || !guest->OnFrame(stream, frame.body)) streams_.Close(stream);
   return true;
+}
+
+void Guests::OnMember(const HostId& id) {
+  for (const std::unique_ptr<Guest>& guest : all_) guest->OnMember(id);
 }
 
 void Guests::OnDigests(const Source& source, const wire::Packet& packet) {

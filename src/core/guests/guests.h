@@ -32,6 +32,10 @@ class Guest {
 
   // A datagram from a known member.
   virtual void OnPacket(const Source& source, std::string_view body) = 0;
+  // A frame from a known member. False: the stream ends.
+  virtual bool OnFrame(StreamId /*stream*/, std::string_view /*body*/) { return false; }
+  // The table has changed or removed the entry of this member.
+  virtual void OnMember(const HostId& /*id*/) {}
   // What the same guest of a peer has shown in a ping or ack (GuestTools::ShowDigest). 0: nothing.
   virtual void OnDigest(const Source& /*source*/, uint32_t /*theirs*/) {}
 
@@ -100,8 +104,9 @@ class Guests {
 
   // False: no guest has this number.
   bool OnPacket(const Source& source, const wire::Packet& packet);
-  // The same. Guests read only packets, so this ends the stream.
+  // The same.
   bool OnFrame(StreamId stream, const wire::StreamMessage& frame);
+  void OnMember(const HostId& id);
   void OnDigests(const Source& source, const wire::Packet& packet);
   void OnUnknownDigests(const Source& source);
 

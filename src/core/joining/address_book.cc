@@ -105,18 +105,23 @@ const wire::Update* AddressBook::LeaveOf(const HostId& id) const {
   return found == leaves_.end() || view_.Has(id) ? nullptr : &found->second.claim;
 }
 
-void AddressBook::AppendTo(size_t max, std::vector<wire::Update>* memory) const {
-  const auto append = [&](const Entry& entry) {
-    if (memory->size() == max || !entry.claim.attributes) return;
-    wire::Update& kept = memory->emplace_back(entry.claim);
-    kept.age_s = static_cast<uint32_t>((turn_.now - entry.at).seconds());
-    const bool is_hidden = turn_.now - entry.at >= turn_.options.tombstone_for;
-    if (is_hidden && kept.state != wire::State::kFailed) kept.state = wire::State::kPruned;
-  };
-  for (const Entry& entry : forgotten_) {
-    if (turn_.now - entry.at < turn_.options.tombstone_for + kForgottenKept) append(entry);
+void AddressBook::AppendIds(std::vector<HostId>* ids) const {
+  for (const Entry& entry : forgotten_) ids->push_back(entry.claim.id);
+  for (const auto& [id, leave] : leaves_) ids->push_back(id);
+}
+
+std::optional<wire::Update> AddressBook::MemoryOf(const HostId& id) const {
+  const Entry* entry = leaves_.contains(id) ? &leaves_.at(id) : nullptr;
+  for (const Entry& each : forgotten_) {
+    const bool is_kept = turn_.now - each.at < turn_.options.tombstone_for + kForgottenKept;
+    if (entry == nullptr && each.claim.id == id && is_kept) entry = &each;
   }
-  for (const auto& [id, leave] : leaves_) append(leave);
+  if (entry == nullptr || !entry->claim.attributes) return std::nullopt;
+  wire::Update kept = entry->claim;
+  kept.age_s = static_cast<uint32_t>((turn_.now - entry->at).seconds());
+  const bool is_hidden = turn_.now - entry->at >= turn_.options.tombstone_for;
+  if (is_hidden && kept.state != wire::State::kFailed) kept.state = wire::State::kPruned;
+  return kept;
 }
 
 std::optional<wire::Update> AddressBook::Overrule(const wire::Update& claim) const {
@@ -155,8 +160,14 @@ void AddressBook::OnExpired(const MemberView& tombstone) {
   entry.claim.state = wire::State::kPruned;
   if (tombstone.is_nameless()) entry.claim.attributes = leaves_[tombstone.id()].claim.attributes;
   leaves_[tombstone.id()] = std::move(entry);
-  if (leaves_.size() <= static_cast<size_t>(turn_.options.tombstones_max)) return;
-  leaves_.erase(std::ranges::min_element(leaves_, {}, [](const auto& e) { return e.second.at; }));
+  // The oldest go together, because it takes a walk to find them.
+  const auto max = static_cast<size_t>(turn_.options.tombstones_max);
+  if (leaves_.size() <= max + max / 16) return;
+  std::vector<std::pair<TimePoint, HostId>> by_age;
+  by_age.reserve(leaves_.size());
+  for (const auto& [id, leave] : leaves_) by_age.emplace_back(leave.at, id);
+  std::ranges::sort(by_age);
+  for (size_t i = 0; leaves_.size() > max; ++i) leaves_.erase(by_age[i].second);
 }
 
 void AddressBook::AddForgotten(Entry entry) {

@@ -35,8 +35,9 @@ class AddressBook : public Part {
   // Null if that is not known, or if the table has the member. The state is `pruned` for a leave
   // that users no longer see.
   const wire::Update* LeaveOf(const HostId& id) const;
-  // Adds those leaves and the forgotten members, for the next run.
-  void AppendTo(size_t max, std::vector<wire::Update>* memory) const;
+  // Those leaves and the forgotten members, for the next run.
+  void AppendIds(std::vector<HostId>* ids) const;
+  std::optional<wire::Update> MemoryOf(const HostId& id) const;
   // For a claim that such a leave outranks: the leave. So an old list cannot bring a member back.
   std::optional<wire::Update> Overrule(const wire::Update& claim) const;
 

@@ -248,18 +248,9 @@ std::vector<Address> Joining::LostAddresses() const {
   }
   std::sort(lost.begin(), lost.end());
   lost.erase(std::unique(lost.begin(), lost.end()), lost.end());
-  // Both lists may have thousands of entries, so walk the members only once.
-  std::vector<bool> is_held(lost.size(), false);
-  for (const MemberView& member : view_.table().all()) {
-    if (member.is_tombstone()) continue;
-    const auto at = std::lower_bound(lost.begin(), lost.end(), member.attributes().address);
-    if (at != lost.end() && *at == member.attributes().address) {
-      is_held[static_cast<size_t>(at - lost.begin())] = true;
-    }
-  }
-  size_t index = 0;
-  std::erase_if(
-      lost, [&](const Address& address) { return is_held[index++] || joiner_.IsTrying(address); });
+  std::erase_if(lost, [this](const Address& address) {
+    return !view_.table().FindByAddress(address).empty() || joiner_.IsTrying(address);
+  });
   return lost;
 }
 

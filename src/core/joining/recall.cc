@@ -43,23 +43,29 @@ uint32_t Recall::AgeOf(const wire::Update& member) const {
   return member.age_s + static_cast<uint32_t>((turn_.now - turn_.started).seconds());
 }
 
-std::vector<wire::Update> Recall::Memory(size_t max) const {
-  std::vector<wire::Update> memory;
+std::vector<HostId> Recall::Ids() const {
+  std::vector<HostId> ids;
   const MemberTable& table = view_.table();
-  for (uint32_t i = 1; i < table.size() && memory.size() < max; ++i) {
-    if (table[i].is_nameless()) continue;
-    memory.push_back(view_.Told(table[i], false));
-    memory.back().attributes = table[i].attributes();
-    if (table[i].is_stated_from_memory())
-      memory.back().incarnation = Incarnation::Of(table[i].incarnation.epoch() + 1, 0);
+  for (size_t i = 1; i < table.size(); ++i) {
+    if (!table[i].is_nameless()) ids.push_back(table[i].id());
   }
-  for (const auto& [id, member] : former_) {
-    if (memory.size() == max) break;
-    memory.push_back(member);
-    memory.back().age_s = AgeOf(member);
-    if (WasLive(member)) memory.back().reason = wire::Reason::kNone;
+  for (const auto& [id, member] : former_) ids.push_back(id);
+  book_.AppendIds(&ids);
+  return ids;
+}
+
+std::optional<wire::Update> Recall::MemoryOf(const HostId& id) const {
+  if (const MemberView* member = view_.FindOther(id); member != nullptr && !member->is_nameless()) {
+    wire::Update memory = view_.Told(*member, false);
+    memory.attributes = member->attributes();
+    if (member->is_stated_from_memory())
+      memory.incarnation = Incarnation::Of(member->incarnation.epoch() + 1, 0);
+    return memory;
   }
-  book_.AppendTo(max, &memory);
+  if (!former_.contains(id)) return book_.MemoryOf(id);
+  wire::Update memory = former_.at(id);
+  memory.age_s = AgeOf(memory);
+  if (WasLive(memory)) memory.reason = wire::Reason::kNone;
   return memory;
 }
 

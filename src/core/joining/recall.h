@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -22,12 +23,13 @@ namespace muster::core {
 // waits for them, and then states them as failed.
 class Recall : public Part {
  public:
-  // `former`: what Memory() returned in the last run.
+  // `former`: what MemoryOf() returned in the last run.
   Recall(Turn* turn, const View& view, OwnNetwork* network, AddressBook* book, Claims* claims,
          const std::vector<wire::Update>& former);
 
-  // What the next run should know, of at most `max` members.
-  std::vector<wire::Update> Memory(size_t max) const;
+  // Of whom the next run should know, and what.
+  std::vector<HostId> Ids() const;
+  std::optional<wire::Update> MemoryOf(const HostId& id) const;
   // Those that will be stated as failed.
   std::vector<const wire::Update*> Awaited() const;
   // Those of them that had not failed before.

@@ -4,20 +4,23 @@
 #include <cstdint>
 #include <set>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "src/base/address.h"
-#include "src/base/lookup_map.h"
 #include "src/wire/message.h"
 
 namespace muster::core {
 namespace {
 
-// Each look walks the table, so changes are gathered first.
+// A member that has just failed may still refute that.
 constexpr Duration kGatherSuccessors = Duration::Seconds(1);
+constexpr size_t kLookedAtOnce = 1024;
 
 // Whether `heir` takes the place of a failed member whose name or address it has.
 bool Replaces(const MemberView& heir, const MemberView& failed, bool has_its_address) {
+  // A suspect may be the former host itself. The end of the suspicion brings another look.
+  if (heir.state == wire::State::kSuspect || heir.outdated != 0) return false;
   const bool began_later = heir.attributes().boot > failed.attributes().boot;
   const bool changed_later = heir.since() > failed.since();
   // The successor may be gone again. Then it could be the former host itself, so both must hold.
@@ -28,28 +31,18 @@ bool Replaces(const MemberView& heir, const MemberView& failed, bool has_its_add
   return began_later || changed_later;
 }
 
-std::set<uint32_t> FindReplaced(const MemberTable& table) {
-  LookupMap<std::string_view, std::vector<uint32_t>> by_name;
-  LookupMap<Address, std::vector<uint32_t>> by_address;
-  for (uint32_t i = 1; i < table.size(); ++i) {
-    if (table[i].state != wire::State::kFailed || table[i].is_nameless()) continue;
-    by_name[table[i].attributes().name].push_back(i);
-    by_address[table[i].attributes().address].push_back(i);
-  }
-  std::set<uint32_t> replaced;
-  for (const MemberView& heir : table.all()) {
-    // A suspect may be the former host itself. The end of the suspicion brings another look.
-    if (heir.state == wire::State::kSuspect || heir.outdated != 0 || heir.is_nameless()) continue;
-    const auto replace = [&](const std::vector<uint32_t>* failed, bool has_their_address) {
-      if (failed == nullptr) return;
-      for (const uint32_t i : *failed) {
-        if (Replaces(heir, table[i], has_their_address)) replaced.insert(i);
+// Adds the member at `index` if it is replaced, and those that it replaces.
+void AddReplaced(const MemberTable& table, uint32_t index, std::set<uint32_t>* replaced) {
+  const wire::Attributes& own = table[index].attributes();
+  for (const bool by_address : {true, false}) {
+    for (const uint32_t other : by_address ? table.AllAt(own.address) : table.AllNamed(own.name)) {
+      for (const auto& [heir, former] : {std::pair(index, other), std::pair(other, index)}) {
+        const bool has_failed = former != 0 && table[former].state == wire::State::kFailed;
+        if (has_failed && Replaces(table[heir], table[former], by_address))
+          replaced->insert(former);
       }
-    };
-    replace(by_address.Find(heir.attributes().address), true);
-    replace(by_name.Find(heir.attributes().name), false);
+    }
   }
-  return replaced;
 }
 
 }  // namespace
@@ -57,15 +50,22 @@ std::set<uint32_t> FindReplaced(const MemberTable& table) {
 // The rule holds for a state of the table. Any change can complete that state, in any order.
 void Successors::OnChange(const Change& change) {
   if (view_.table().count(wire::State::kFailed) == 0 || change.to == wire::State::kSuspect) return;
+  changed_.push_back(view_.table()[change.index].id());
   look_at_ = std::min(look_at_, turn_.now + kGatherSuccessors);
 }
 
 void Successors::Run() {
   if (turn_.now < look_at_) return;
-  look_at_ = TimePoint::Never();
-  if (turn_.is_leaving() || view_.table().count(wire::State::kFailed) == 0) return;
+  if (turn_.is_leaving() || view_.table().count(wire::State::kFailed) == 0) changed_.clear();
+  std::set<uint32_t> replaced;
+  for (size_t i = 0; i < kLookedAtOnce && !changed_.empty(); ++i, changed_.pop_back()) {
+    const int64_t index = view_.table().IndexOf(changed_.back());
+    if (index >= 0) AddReplaced(view_.table(), static_cast<uint32_t>(index), &replaced);
+  }
+  if (changed_.empty()) changed_.shrink_to_fit();
+  look_at_ = changed_.empty() ? TimePoint::Never() : turn_.now + Duration::Millis(1);
   std::vector<wire::Update> claims;  // a claim can move members
-  for (const uint32_t index : FindReplaced(view_.table())) {
+  for (const uint32_t index : replaced) {
     claims.push_back(
         view_.ClaimOn(view_.table()[index], wire::State::kLeft, wire::Reason::kReplaced));
   }

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <vector>
+
 #include "src/base/time.h"
 #include "src/core/common/ports.h"
 #include "src/core/common/turn.h"
@@ -22,6 +24,7 @@ class Successors : public Part {
  private:
   const View& view_;
   Claims& claims_;
+  std::vector<HostId> changed_;  // since the last look
   TimePoint look_at_ = TimePoint::Never();
 };
 

@@ -24,6 +24,8 @@ constexpr size_t kManySuspectsShare = 100;
 // Up to this many members, a single suspect observes a large share of the others.
 constexpr size_t kSmallCluster = 32;
 constexpr size_t kSearchedAtOnce = 3;
+// With more suspicions than this, the bystanders share the work on those that lack their verdict.
+constexpr size_t kSuspectsAtOnce = 256;
 constexpr Duration kProbeAllWithin = Duration::Millis(100);
 // If evidence is missing, the next last look comes after this time.
 constexpr Duration kLookAgain = Duration::Millis(250);
@@ -71,6 +73,21 @@ Judge::Judge(Turn* turn, View* view, const OwnNetwork& network, Rounds* rounds, 
 bool Judge::AreManySuspected() const {
   return suspicions_.size() >=
          std::max(kManySuspects, view_.table().up_count() / kManySuspectsShare);
+}
+
+bool Judge::AreFailuresSteady() {
+  const std::vector<Suspicion>& all = suspicions_.all();
+  const TimePoint recently = turn_.now - turn_.options.tolerance * 3 / 8;
+  size_t seen = 0, young = 0;
+  for (size_t i = 0; i < all.size(); i += 1 + all.size() / kSuspectsAtOnce, ++seen) {
+    if (all[i].began > recently) ++young;
+  }
+  // Within a shorter tolerance, observers are still finding the hosts of one mass failure.
+  const bool can_tell = turn_.options.tolerance >= turn_.options.period * 4;
+  if (can_tell && young >= std::max<size_t>(2, seen / 8) &&
+      view_.table().up_count() > kSmallCluster)
+    steady_until_ = turn_.now + turn_.options.tolerance;
+  return turn_.now < steady_until_;
 }
 
 bool Judge::IsVerdictExpected(Duration within) const {
@@ -195,7 +212,10 @@ void Judge::OnSuspicionOfOthers(const HostId& id, const wire::Update& claim) {
     }
     return;
   }
-  suspicions_.Open(turn_.now, id, false, began, began + tolerance * 2);
+  Duration window = tolerance * 2;
+  if (suspicions_.size() > kSuspectsAtOnce)
+    window += turn_.options.period / 2 * static_cast<int64_t>(turn_.rng.Below(suspicions_.size()));
+  suspicions_.Open(turn_.now, id, false, began, began + window);
   view_.NoteSilence(id, began);
 }
 

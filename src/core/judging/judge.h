@@ -56,6 +56,8 @@ class Judge : public Part {
   // ---- Questions ----
   // Whether so many members are suspected that many have probably failed.
   bool AreManySuspected() const;
+  // Call it at a verdict. True: new silences keep beginning, so no batch could hold them all.
+  bool AreFailuresSteady();
   // Whether a verdict, ours or another member's, is expected this soon.
   bool IsVerdictExpected(Duration within) const;
   const EvidenceLog& evidence() const { return evidence_; }
@@ -108,6 +110,7 @@ class Judge : public Part {
   Suspicions suspicions_;
   EvidenceLog evidence_;
   TimePoint last_mass_probe_;
+  TimePoint steady_until_;
 };
 
 }  // namespace muster::core

@@ -31,7 +31,7 @@ bool MemberOrder<Key>::Prepare(const std::vector<MemberView>& members) {
   if (++searches_ <= kWalksMax) return false;
   positions_.reserve(members.size());
   for (uint32_t i = 0; i < members.size(); ++i) {
-    if (!members[i].is_tombstone()) positions_.push_back(i);
+    if (!members[i].is_nameless()) positions_.push_back(i);
   }
   std::sort(positions_.begin(), positions_.end(),
             [&](uint32_t a, uint32_t b) { return IsBefore(members[a], members[b]); });
@@ -58,7 +58,7 @@ std::vector<uint32_t> MemberOrder<Key>::Find(const Key& key,
   std::vector<uint32_t> found;
   if (!Prepare(members)) {
     for (uint32_t i = 0; i < members.size(); ++i) {
-      if (!members[i].is_tombstone() && KeyOf(members[i]) == key) found.push_back(i);
+      if (!members[i].is_nameless() && KeyOf(members[i]) == key) found.push_back(i);
     }
     return found;
   }
@@ -72,10 +72,14 @@ std::vector<uint32_t> MemberOrder<Key>::Find(const Key& key,
 template <typename Key>
 int64_t MemberOrder<Key>::FindFirst(const Key& key, const std::vector<MemberView>& members) {
   if (is_sorted()) {
-    const auto at = Begin(key, members);
-    return at != positions_.end() && KeyOf(members[*at]) == key ? int64_t{*at} : -1;
+    for (auto at = Begin(key, members); at != positions_.end() && KeyOf(members[*at]) == key;
+         ++at) {
+      if (!members[*at].is_tombstone()) return *at;
+    }
+    return -1;
   }
-  const std::vector<uint32_t> found = Find(key, members);
+  std::vector<uint32_t> found = Find(key, members);
+  std::erase_if(found, [&members](uint32_t i) { return members[i].is_tombstone(); });
   const auto first = std::min_element(found.begin(), found.end(), [&](uint32_t a, uint32_t b) {
     return members[a].id() < members[b].id();
   });
@@ -84,7 +88,7 @@ int64_t MemberOrder<Key>::FindFirst(const Key& key, const std::vector<MemberView
 
 template <typename Key>
 void MemberOrder<Key>::Erase(size_t position, const std::vector<MemberView>& members) {
-  if (!is_sorted() || members[position].is_tombstone()) return;
+  if (!is_sorted() || members[position].is_nameless()) return;
   const auto at = PlaceOf(position, members);
   MUSTER_CHECK(at != positions_.end() && *at == position);
   positions_.erase(at);
@@ -92,7 +96,12 @@ void MemberOrder<Key>::Erase(size_t position, const std::vector<MemberView>& mem
 
 template <typename Key>
 void MemberOrder<Key>::Insert(size_t position, const std::vector<MemberView>& members) {
-  if (!is_sorted() || members[position].is_tombstone()) return;
+  if (!is_sorted() && members.size() == kUnsortedMax) {
+    searches_ = kWalksMax;
+    Prepare(members);
+    return;
+  }
+  if (!is_sorted() || members[position].is_nameless()) return;
   // Grow with the table, not to double the size.
   if (positions_.size() == positions_.capacity()) positions_.reserve(members.capacity());
   positions_.insert(PlaceOf(position, members), static_cast<uint32_t>(position));

@@ -11,7 +11,7 @@ namespace muster::core {
 
 struct MemberView;
 
-// Finds the live members of a dense vector by name (Key: std::string_view) or by address (Key:
+// Finds the members of a dense vector by name (Key: std::string_view) or by address (Key:
 // Address). The first searches walk the vector. Then the positions are sorted by key and id, and
 // stay sorted: four bytes a member. So a node that seldom searches, as in a simulator, needs no
 // memory. It is no hash table, because other hosts choose the keys, and many can be equal. Pass the
@@ -21,14 +21,16 @@ class MemberOrder {
  public:
   // Sorting costs about as much as these walks.
   static constexpr uint32_t kWalksMax = 16;
+  // A vector that grows to this size is sorted, because later that would stall the host.
+  static constexpr size_t kUnsortedMax = 16'384;
 
-  // The positions of the live members with this key, ascending.
+  // The positions of the members with this key, ascending; also of tombstones.
   std::vector<uint32_t> Find(const Key& key, const std::vector<MemberView>& members);
-  // The position of the one with the lowest id; -1 if there is none.
+  // The position of the live one with the lowest id; -1 if there is none.
   int64_t FindFirst(const Key& key, const std::vector<MemberView>& members);
 
-  // Call Erase before a member changes its key, dies or moves, and Insert afterwards. Both ignore
-  // tombstones.
+  // Call Erase before a member changes its key, goes or moves, and Insert afterwards. Both ignore
+  // members without a name.
   void Erase(size_t position, const std::vector<MemberView>& members);
   void Insert(size_t position, const std::vector<MemberView>& members);
 

@@ -116,6 +116,9 @@ void MemberTable::Count(const MemberView& member, int sign) {
   wire::ViewCell& cell = member.is_tombstone() ? tombstone_cell_ : view_cell_;
   cell.hash += CellHash(member) * unit;  // a wrapping sum: independent of order, undone by -1
   cell.count += static_cast<uint32_t>(unit);
+  if (!member.is_tombstone()) return;
+  if (sign > 0) by_age_.emplace(member.since_us, member.id().hi);
+  if (sign < 0) by_age_.erase({member.since_us, member.id().hi});
 }
 
 void MemberTable::Changed(bool visible) {
@@ -174,9 +177,7 @@ Change MemberTable::Apply(TimePoint now, const wire::Update& update) {
   if (order > 0 && update.state != member.state) change.before = member;
   const uint64_t hash_before = view_cell_.hash;
   const bool has_new_record = lesson.replaces && *update.attributes != member.attributes();
-  const bool is_resorted = has_new_record || (order > 0 && MemberView::IsTombstone(update.state) !=
-                                                               member.is_tombstone());
-  if (is_resorted) Unlist(change.index);
+  if (has_new_record) Unlist(change.index);
   Count(member, -1);
   member.outdated = lesson.outdated;
   if (has_new_record) {
@@ -197,7 +198,7 @@ Change MemberTable::Apply(TimePoint now, const wire::Update& update) {
     member.since_us = std::min(member.since_us, VerdictTime(now, update));
   }
   Count(member, +1);
-  if (is_resorted) List(change.index);
+  if (has_new_record) List(change.index);
   if (HasBug(SeededBug::kStaleCell) && change.attributes_changed) view_cell_.hash = hash_before;
 
   change.to = member.state;
@@ -335,15 +336,16 @@ void MemberTable::Remove(uint32_t index) {
   MUSTER_CHECK(index != 0 && index < members_.size() && members_[index].is_tombstone());
   Changed(members_[index].state != State::kPruned);
   Count(members_[index], -1);
+  Unlist(index);
   index_.Erase(index, members_);
   const size_t last = members_.size() - 1;
   if (index != last) {
     index_.Move(last, index, members_);
     Unlist(last);
     members_[index] = std::move(members_[last]);
-    List(index);
   }
   members_.pop_back();
+  if (index != last) List(index);
 }
 
 RecordHandle MemberTable::EvictBeyondLimit(uint32_t* index) {
@@ -358,14 +360,11 @@ RecordHandle MemberTable::EvictBeyondLimit(uint32_t* index) {
 }
 
 int64_t MemberTable::OldestTombstone(size_t spared) const {
-  int64_t oldest = -1;
-  for (size_t i = 1; i < members_.size(); ++i) {
-    if (i == spared || !members_[i].is_tombstone()) continue;
-    if (oldest < 0 || members_[i].since_us < members_[static_cast<size_t>(oldest)].since_us) {
-      oldest = static_cast<int64_t>(i);
-    }
+  for (const auto& [since_us, half] : by_age_) {
+    const int64_t index = IndexOf({half, 0});
+    if (index != 0 && std::cmp_not_equal(index, spared)) return index;
   }
-  return oldest;
+  return -1;
 }
 
 void MemberTable::AddRttSample(uint32_t index, Duration rtt) {
@@ -389,12 +388,17 @@ void MemberTable::Unlist(size_t index) {
   by_address_.Erase(index, members_);
 }
 
+std::vector<uint32_t> MemberTable::OnlyLive(std::vector<uint32_t> indices) const {
+  std::erase_if(indices, [this](uint32_t i) { return members_[i].is_tombstone(); });
+  return indices;
+}
+
 std::vector<uint32_t> MemberTable::FindByName(std::string_view name) const {
-  return by_name_.Find(name, members_);
+  return OnlyLive(AllNamed(name));
 }
 
 std::vector<uint32_t> MemberTable::FindByAddress(const Address& address) const {
-  return by_address_.Find(address, members_);
+  return OnlyLive(AllAt(address));
 }
 
 std::string MemberTable::DisplayName(size_t index) const {

@@ -5,8 +5,10 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "absl/container/btree_set.h"
 #include "src/base/ids.h"
 #include "src/base/lookup_map.h"
 #include "src/base/time.h"
@@ -132,6 +134,13 @@ class MemberTable {
   // Live members with this name or address. A node that asks often gets an index (MemberOrder).
   std::vector<uint32_t> FindByName(std::string_view name) const;
   std::vector<uint32_t> FindByAddress(const Address& address) const;
+  // The same with tombstones.
+  std::vector<uint32_t> AllNamed(std::string_view name) const {
+    return by_name_.Find(name, members_);
+  }
+  std::vector<uint32_t> AllAt(const Address& address) const {
+    return by_address_.Find(address, members_);
+  }
   // The name that users see. If a live member with a lower id has the same name, it is "name~1a2b".
   // A tombstone with unknown name is "~1a2b".
   std::string DisplayName(size_t index) const;
@@ -212,6 +221,7 @@ class MemberTable {
   RecordHandle EvictBeyondLimit(uint32_t* index);
   // Leaves out index 0 and `spared`. -1: there is no other.
   int64_t OldestTombstone(size_t spared) const;
+  std::vector<uint32_t> OnlyLive(std::vector<uint32_t> indices) const;
   void Changed(bool visible);
 
   // Adds a member to the indexes of names and addresses, or takes it out.
@@ -224,7 +234,8 @@ class MemberTable {
   std::vector<MemberView> members_;
   MemberIndex index_;
   mutable size_t last_found_ = 0;  // what IndexOf found last; it may have moved or gone since
-  LookupMap<HostId, TimePoint> back_at_;  // members that are away
+  LookupMap<HostId, TimePoint> back_at_;                  // members that are away
+  absl::btree_set<std::pair<int64_t, uint64_t>> by_age_;  // tombstones: since_us and half the id
   size_t counts_[wire::kStateCount] = {};
   size_t nameless_[wire::kStateCount] = {};
   static constexpr auto kOwnLevel = static_cast<size_t>(wire::kOwnLevel);

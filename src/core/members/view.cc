@@ -7,8 +7,8 @@
 namespace muster::core {
 namespace {
 
-// If there are too many tombstones, a new one removes the oldest. This needs a walk over the table,
-// so it happens at most this often.
+// If there are too many tombstones, a new one removes the oldest. Those of unknown members do so at
+// most this often, so that a flood of them cannot wash out the list.
 constexpr Duration kEvictEvery = Duration::Millis(10);
 // In a table up to this size, drawing members at random walks the whole table.
 constexpr size_t kWalkBelow = 64;
@@ -144,10 +144,9 @@ View::Admission View::Admit(const wire::Update& claim, const Source& source) con
 }
 
 Change View::Merge(const wire::Update& claim, const Source& source) {
-  // Any further tombstone costs a walk over the table, even if it is not added.
-  const bool needs_walk = AreTombstonesFull() && MemberView::IsTombstone(claim.state) &&
-                          table_.Find(claim.id) == nullptr;
-  if (needs_walk) next_eviction_ = turn_.now + kEvictEvery;
+  const bool would_evict = AreTombstonesFull() && MemberView::IsTombstone(claim.state) &&
+                           table_.Find(claim.id) == nullptr;
+  if (would_evict) next_eviction_ = turn_.now + kEvictEvery;
   const uint64_t hearsay = HearsayOf(claim, source);
   const Change change = table_.Apply(turn_.now, claim);
   if (change.evicted) Forget(change.evicted->id);

@@ -37,18 +37,23 @@ std::vector<HostId> Rings::ObserversOf(const HostId& subject, const MemberTable&
     }
     return observers;
   }
-  for (size_t ring = 0; ring < successors_.size(); ++ring) {
-    const uint64_t position = subject.Hash(Salt(ring));
-    HostId nearest;
-    uint64_t distance = 0;
-    for (const MemberView& member : table.all()) {
-      if (!member.is_up() || member.id() == subject) continue;
-      const uint64_t d = position - member.id().Hash(Salt(ring));
-      if (!nearest.is_zero() && std::tie(distance, nearest) < std::tie(d, member.id())) continue;
-      nearest = member.id();
-      distance = d;
+  struct Ring {
+    uint64_t salt, position;
+    std::pair<uint64_t, HostId> nearest = {UINT64_MAX, {UINT64_MAX, UINT64_MAX}};
+  };
+  std::vector<Ring> rings;
+  rings.reserve(successors_.size());
+  for (size_t i = 0; i < successors_.size(); ++i) rings.push_back({Salt(i), subject.Hash(Salt(i))});
+  for (const MemberView& member : table.all()) {
+    if (!member.is_up() || member.id() == subject) continue;
+    for (Ring& ring : rings) {
+      const std::pair offer(ring.position - member.id().Hash(ring.salt), member.id());
+      if (offer < ring.nearest) ring.nearest = offer;
     }
-    if (!absl::c_linear_search(observers, nearest)) observers.push_back(nearest);
+  }
+  for (const Ring& ring : rings) {
+    const HostId& id = ring.nearest.second;
+    if (!absl::c_linear_search(observers, id)) observers.push_back(id);
   }
   return observers;
 }

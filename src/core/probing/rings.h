@@ -33,7 +33,7 @@ class Rings {
   // Finds all successors again from the table.
   bool Rebuild(const MemberTable& table);
   // The observers of `subject`, in order of their rings, without duplicates. May include this
-  // member. Walks the table once per ring.
+  // member. Walks the table.
   std::vector<HostId> ObserversOf(const HostId& subject, const MemberTable& table) const;
   // How many observers a member has if `up` members are up: min(rings, up - 1), at least 1. It can
   // be fewer, if one member is the successor in several rings.

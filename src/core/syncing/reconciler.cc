@@ -28,21 +28,20 @@ constexpr Duration kDebtMax = Duration::Seconds(2);
 // we gave at least 1/kToldOnShare as many; otherwise only this node was behind.
 constexpr size_t kToldOn = 8;
 constexpr size_t kToldOnShare = 4;
-// Room in a frame for everything except updates.
-constexpr size_t kFrameReserve = 2048;
 // Contents of a frame of records: updates up to 32 KB, wanted ids 16 KB, wanted prints 8 KB.
 // Together they fit the 64 KB of a frame.
 constexpr size_t kUpdateBytes = 32 * 1024;
+static_assert(kUpdateBytes / sizeof(HostId) <= wire::limits::kUpdatesPerFrameMax);
 constexpr size_t kWantedIds = 1024;
 constexpr size_t kWantedPrints = 2048;
 
-// The next `count` items of `from`, or all that are left.
+// Takes the first `count` items of `from`, or all that are left.
 template <typename T>
-std::vector<T> TakeNext(const std::vector<T>& from, size_t count, size_t* taken) {
-  const auto begin = from.begin() + static_cast<std::ptrdiff_t>(*taken);
-  count = std::min(count, from.size() - *taken);
-  *taken += count;
-  return std::vector<T>(begin, begin + static_cast<std::ptrdiff_t>(count));
+std::vector<T> TakeNext(std::vector<T>* from, size_t count) {
+  const auto end = from->begin() + static_cast<std::ptrdiff_t>(std::min(count, from->size()));
+  std::vector<T> taken(from->begin(), end);
+  from->erase(from->begin(), end);
+  return taken;
 }
 
 }  // namespace
@@ -222,20 +221,9 @@ void Reconciler::SendFrame(const SyncSession& session, wire::StreamMessage* fram
 // ---- Whole tables ----
 
 void Reconciler::SendSummary(SyncSession& session) {
-  wire::StreamMessage& frame = turn_.out.DraftFrame(wire::StreamType::kSyncSummary);
-  std::string& pieces = turn_.out.pieces();
-  const wire::Level reader = view_.LevelOf(session.peer);
   session.step = Step::kSummary;
-  size_t count = 0;
-  for (const MemberView& member : view_.table().all()) {
-    if (!session.ranges.Covers(turn_.now, member)) continue;
-    view_.AppendFor(reader, member, false, &pieces);
-    if (++count % wire::limits::kUpdatesPerFrameMax == 0 ||
-        pieces.size() > wire::limits::kFrameBytesMax - kFrameReserve) {
-      SendFrame(session, &frame, false);
-    }
-  }
-  SendFrame(session, &frame, true);
+  Syncs::AddUnmentioned(view_.table(), turn_.now, &session);
+  SendOwed(session);
 }
 
 void Reconciler::OnSummary(StreamId stream, const wire::StreamMessage& summary) {
@@ -261,7 +249,7 @@ void Reconciler::OnSummary(StreamId stream, const wire::StreamMessage& summary) 
   if (!summary.last) return;
   Syncs::AddUnmentioned(view_.table(), turn_.now, session);
   session->step = Step::kRecords;
-  SendRecords(*session);
+  SendOwed(*session);
 }
 
 void Reconciler::CollectDifference(const wire::Update& theirs, SyncSession* session) {
@@ -288,42 +276,57 @@ void Reconciler::CollectDifference(const wire::Update& theirs, SyncSession* sess
 
 // ---- Records ----
 
-void Reconciler::SendRecords(SyncSession& session) {
-  wire::StreamMessage& frame = turn_.out.DraftFrame(wire::StreamType::kSyncRecords);
-  std::string& pieces = turn_.out.pieces();
-  const MemberTable& table = view_.table();
+wire::CommonAttributes Reconciler::CommonFor(const SyncSession& session) const {
+  if (!session.reads_common) return {};
   const wire::Attributes& own = turn_.identity.attributes;
-  wire::CommonAttributes common;
-  if (session.reads_common) common = {own.address.port(), own.tolerance_ms, own.agent};
+  return {own.address.port(), own.tolerance_ms, own.agent};
+}
+
+bool Reconciler::SendWithWishes(SyncSession& session, wire::StreamMessage* frame,
+                                bool may_be_last) {
+  if (frame->type == wire::StreamType::kSyncRecords) {
+    frame->view = view_.table().view_cell();
+    frame->common = CommonFor(session);
+    frame->wanted = TakeNext(&session.wanted, kWantedIds);
+    frame->hashes = TakeNext(&session.wanted_prints, kWantedPrints);
+  }
+  const bool is_last = may_be_last && session.wanted.empty() && session.wanted_prints.empty();
+  SendFrame(session, frame, is_last);
+  return is_last;
+}
+
+void Reconciler::SendOwed(SyncSession& session) {
+  const bool is_summary = session.step == Step::kSummary;
+  wire::StreamMessage& frame = turn_.out.DraftFrame(is_summary ? wire::StreamType::kSyncSummary
+                                                               : wire::StreamType::kSyncRecords);
+  std::string& pieces = turn_.out.pieces();
+  const wire::CommonAttributes common = CommonFor(session);
   const wire::Level reader = view_.LevelOf(session.peer);
-  size_t ids_sent = 0;
-  size_t prints_sent = 0;
-  const auto fill = [&] {
-    frame.view = table.view_cell();
-    frame.common = common;
-    frame.wanted = TakeNext(session.wanted, kWantedIds, &ids_sent);
-    frame.hashes = TakeNext(session.wanted_prints, kWantedPrints, &prints_sent);
-    return ids_sent == session.wanted.size() && prints_sent == session.wanted_prints.size();
-  };
-  size_t count = 0;
-  for (const RecordToSend& record : session.owed) {
-    const MemberView* member = table.Find(record.id);
+  const size_t slice = turn_.options.stream_slice_bytes;
+  const uint64_t slice_end = slice == 0 ? UINT64_MAX : turn_.stats.frame_bytes_out + slice;
+  while (session.sent < session.owed.size()) {
+    const RecordToSend& record = session.owed[session.sent++];
+    const MemberView* member = view_.Find(record.id);
     if (member == nullptr) continue;
-    const bool is_named = !member->attributes().name.empty();
-    view_.AppendFor(reader, *member, record.full && is_named, &pieces, &common);
-    ++session.given;
-    if (++count % wire::limits::kUpdatesPerFrameMax == 0 || pieces.size() > kUpdateBytes) {
-      fill();
-      SendFrame(session, &frame, false);
-    }
+    const bool is_full = record.full && !is_summary && !member->is_nameless();
+    view_.AppendFor(reader, *member, is_full, &pieces, &common);
+    if (!is_summary) ++session.given;
+    if (pieces.size() <= kUpdateBytes) continue;
+    SendWithWishes(session, &frame, false);
+    if (turn_.stats.frame_bytes_out >= slice_end)
+      return turn_.out.effects().AwaitDrain(session.stream);
   }
-  for (bool is_last = false; !is_last;) {
-    is_last = fill();
-    SendFrame(session, &frame, is_last);
+  while (!SendWithWishes(session, &frame, true)) {
   }
-  session.owed.clear();
-  session.wanted.clear();
-  session.wanted_prints.clear();
+  session.owed = std::vector<RecordToSend>();
+  session.sent = 0;
+  const bool is_answered = session.initiator && session.by_ranges;
+  if (session.step == Step::kAnswer && !is_answered) End(session.stream, true);
+}
+
+void Reconciler::OnStreamDrained(StreamId stream) {
+  SyncSession* session = exchanges_.Find(stream);
+  if (session != nullptr && session->sent > 0) SendOwed(*session);
 }
 
 void Reconciler::OnRecords(StreamId stream, const wire::StreamMessage& records) {
@@ -354,10 +357,8 @@ void Reconciler::EndRecords(SyncSession* session) {
   session->wanted.clear();
   Syncs::AddWanted(view_.table(), turn_.now, session);
   if (session->step == Step::kAnswer || session->owed.empty()) return End(stream, true);
-  const bool is_answered = session->initiator && session->by_ranges;
   session->step = Step::kAnswer;
-  SendRecords(*session);
-  if (!is_answered) End(stream, true);
+  SendOwed(*session);
 }
 
 // Gossips what an exchange brought, unless only this node was behind.
@@ -536,7 +537,7 @@ void Reconciler::OnPrints(StreamId stream, const wire::StreamMessage& prints) {
   session->prints.clear();
   session->leaves.clear();
   session->step = Step::kRecords;
-  SendRecords(*session);
+  SendOwed(*session);
 }
 
 }  // namespace muster::core

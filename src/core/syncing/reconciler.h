@@ -45,6 +45,7 @@ class Reconciler : public Part {
   // ---- Streams ----
   void OnStreamOpened(StreamId stream);
   void OnMessage(StreamId stream, const wire::StreamMessage& message);
+  void OnStreamDrained(StreamId stream);
   void OnStreamEnded(StreamId stream, StreamEnd end);
   bool IsExchanging(StreamId stream) { return exchanges_.Find(stream) != nullptr; }
 
@@ -65,7 +66,11 @@ class Reconciler : public Part {
 
   void SendFrame(const SyncSession& session, wire::StreamMessage* frame, bool is_last);
   void SendSummary(SyncSession& session);
-  void SendRecords(SyncSession& session);
+  // Sends the next slice of `owed`. After the last one, the exchange may be over.
+  void SendOwed(SyncSession& session);
+  // Puts the next wishes into the drafted frame, and sends it. True: it was the last one.
+  bool SendWithWishes(SyncSession& session, wire::StreamMessage* frame, bool may_be_last);
+  wire::CommonAttributes CommonFor(const SyncSession& session) const;
   void OnSummary(StreamId stream, const wire::StreamMessage& summary);
   void OnRecords(StreamId stream, const wire::StreamMessage& records);
   void EndRecords(SyncSession* session);

@@ -24,6 +24,7 @@ uint32_t Print(const Ranges& ranges, const HostId& id, uint64_t hash) {
 }  // namespace
 
 bool SyncSession::ExpectsRecords() const {
+  if (sent > 0) return false;
   if (!initiator) return step == Step::kRecords;
   return step == Step::kAnswer || step == (by_ranges ? Step::kPrints : Step::kSummary);
 }

@@ -112,6 +112,7 @@ struct SyncSession {
   LookupSet<HostId> seen;          // ids that the other side has sent
   std::vector<HostId> wanted;      // records that we want
   std::vector<RecordToSend> owed;  // records to send
+  size_t sent = 0;                 // of `owed`; not 0: the rest waits for the stream to drain
   size_t given = 0;                // number of records sent
   std::vector<RecordToSend> learnt;  // records learnt from the other side and not gossiped yet
 

@@ -19,6 +19,7 @@ namespace {
 constexpr const char* kMemberFileName = "/members.jsonl";
 // Without a first member on disk, an agent that crashes cannot find its cluster.
 constexpr uint64_t kFirstMemberSavedMs = 20;
+constexpr size_t kPeersChosenAmong = 1024;
 constexpr int64_t kMicrosPerSecond = 1'000'000;
 
 // The fields have the meaning of those in api::MemberAnswer.
@@ -116,7 +117,9 @@ FormerMembers ReadFormerMembers(const std::string& folder, const std::vector<Add
   FormerMembers former{{}, peers};
   if (peers.empty()) return former;
   const std::string path = folder + kMemberFileName;
-  const absl::StatusOr<SavedLines> saved = ReadSavedLines(path);
+  const absl::StatusOr<SavedLines> saved = ReadHostLines(path, [](const std::string& line) {
+    return ReadMemberLine(line, 0).value_or(wire::Update()).id;
+  });
   if (!saved.ok()) {
     WarnOfLostMembers(std::string(saved.status().message()));
     return former;
@@ -135,35 +138,40 @@ FormerMembers ReadFormerMembers(const std::string& folder, const std::vector<Add
 }
 
 MemberFile::MemberFile(FolderWriter* folder, const runtime::Driver& driver, KeepPeers keep_peers)
-    : path_(folder->path() + kMemberFileName),
-      driver_(driver),
+    : driver_(driver),
       keep_peers_(std::move(keep_peers)),
-      file_(folder, FolderWriter::kMembers, [this] { return TakeSnapshot(); }),
+      file_(folder, FolderWriter::kMembers,
+            {HostLines(folder->path() + kMemberFileName, MakeSource())},
+            [this] { BeforeVersion(); }),
       has_file_(driver.was_member()) {}
 
 void MemberFile::OnEvent(const core::Event& event) {
   const bool is_passing = event.type == core::EventType::kMemberSuspected ||
                           event.type == core::EventType::kMemberRefuted;
   if (event.batch == 0 || is_passing || event.member == driver_.node().id()) return;
-  file_.Save(has_file_ ? file_.DelayFor(driver_.node().members().size()) : kFirstMemberSavedMs);
+  file_.NoteChange(
+      0, event.member,
+      has_file_ ? file_.DelayFor(driver_.node().members().size()) : kFirstMemberSavedMs);
 }
 
 void MemberFile::Save() {
-  if (has_file_) file_.Write();
+  if (has_file_) file_.WriteWhole();
 }
 
-FolderWriter::Job MemberFile::TakeSnapshot() {
+void MemberFile::BeforeVersion() {
   has_file_ = true;
-  std::vector<wire::Update> members = driver_.node().Memory(SIZE_MAX);
-  keep_peers_(PeersOf(members));
-  return [path = path_, members = std::move(members), now_us = runtime::UnixMicrosNow()] {
-    std::string text;
-    for (const wire::Update& member : members) {
-      runtime::Worker::GiveWay();
-      text += MemberLine(member, now_us) + "\n";
-    }
-    return store::ReplaceDurably(path, text);
+  keep_peers_(PeersOf(driver_.node().Memory(kPeersChosenAmong)));
+}
+
+HostLines::Source MemberFile::MakeSource() const {
+  const auto text_of = [this](const HostId& id) -> HostLines::Text {
+    std::vector<wire::Update> memory = driver_.node().Memory(absl::MakeConstSpan(&id, 1));
+    if (memory.empty()) return nullptr;
+    return [member = std::move(memory[0]), now_us = runtime::UnixMicrosNow()] {
+      return MemberLine(member, now_us) + "\n";
+    };
   };
+  return {[this] { return driver_.node().MemoryIds(); }, text_of};
 }
 
 }  // namespace muster::member

@@ -10,6 +10,7 @@
 #include "src/base/address.h"
 #include "src/core/node.h"
 #include "src/member/common/folder_writer.h"
+#include "src/member/common/host_lines.h"
 #include "src/runtime/driver.h"
 #include "src/wire/message.h"
 
@@ -42,12 +43,12 @@ class MemberFile {
   void Save();
 
  private:
-  FolderWriter::Job TakeSnapshot();
+  HostLines::Source MakeSource() const;
+  void BeforeVersion();
 
-  const std::string path_;
   const runtime::Driver& driver_;
   const KeepPeers keep_peers_;
-  KeptFile file_;
+  KeptLists file_;
   bool has_file_;
 };
 

@@ -31,6 +31,13 @@ bool InterfaceAddress::is_on_container_bridge() const {
          });
 }
 
+bool InterfaceAddress::IsOnLink(const Address& other) const {
+  for (size_t i = 0; i < address.bytes().size(); ++i) {
+    if (((address.bytes()[i] ^ other.bytes()[i]) & netmask.bytes()[i]) != 0) return false;
+  }
+  return address.is_v4() == other.is_v4();
+}
+
 HostFacts ReadHostFacts() {
   HostFacts facts;
   char name[UV_MAXHOSTNAMESIZE] = "";
@@ -42,6 +49,8 @@ HostFacts ReadHostFacts() {
     for (int i = 0; i < count; ++i) {
       const auto* address = reinterpret_cast<const sockaddr*>(&list[i].address);
       facts.addresses.push_back({list[i].name, runtime::FromSockaddr(address).WithPort(0)});
+      facts.addresses.back().netmask =
+          runtime::FromSockaddr(reinterpret_cast<const sockaddr*>(&list[i].netmask));
     }
     uv_free_interface_addresses(list, count);
   }

@@ -17,11 +17,14 @@ struct InterfaceAddress {
   std::string interface;  // "eth0"
   Address address;        // port 0
   runtime::Lifetime lifetime = runtime::Lifetime::kFixed;
+  Address netmask = {};
 
   // It will go, or is not there yet, so it is no address at which to be found.
   bool is_passing() const { return lifetime > runtime::Lifetime::kLeased; }
   // By its name, the interface leads to the containers or virtual machines of this host.
   bool is_on_container_bridge() const;
+  // Whether the other address has the same prefix, so that no router lies between them.
+  bool IsOnLink(const Address& other) const;
 };
 
 // The facts about this host that the default settings need. Tests make up their own.

@@ -28,8 +28,10 @@ class Inquiries {
   struct Testimonies {
     absl::Status status;  // an error: nobody was asked
     std::vector<Testimony> all;
+    size_t not_asked = 0;  // members that are up
   };
-  // Asks all members about `subject`.
+  // Asks all members about `subject`. In a large cluster: its accuser, its observers, and some
+  // more.
   virtual void CollectEvidence(const HostId& subject,
                                std::function<void(const Testimonies&)> done) = 0;
 
@@ -52,6 +54,8 @@ class Inquiries {
     uint64_t descriptors_max = 0;
     uint64_t disk_free = 0;  // bytes, on the disk of the data folder
     bool is_disk_known = false;
+    uint64_t neighbours = 0;      // members on the link of the advertised address
+    uint64_t neighbours_max = 0;  // that the kernel keeps; 0: unknown
   };
   virtual void Examine(std::function<void(const Checkup&)> done) = 0;
 };

@@ -1,13 +1,16 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <tuple>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "src/base/address.h"
 #include "src/base/ids.h"
@@ -51,8 +54,35 @@ struct ServiceInstance {
 
 // The services of one member, by name, port and IP.
 using ServiceSet = std::vector<ServiceInstance>;
+
+// The same in little memory: members with equal services share one *shape*.
+class PackedServices {
+ public:
+  // The services without their member and their times.
+  static ServiceSet ShapeOf(ServiceSet services);
+
+  PackedServices(std::shared_ptr<const ServiceSet> shape, const ServiceSet& services);
+  explicit PackedServices(const ServiceSet& services);  // it shares nothing
+
+  const ServiceSet& shape() const { return *shape_; }
+  const HostId& member() const { return member_; }  // zero if it is empty
+  size_t size() const { return since_.size(); }
+  bool empty() const { return since_.empty(); }
+  // Reuses the memory of `service`.
+  void Unpack(size_t index, ServiceInstance* service) const;
+  ServiceSet Unpack() const;
+
+ private:
+  std::shared_ptr<const ServiceSet> shape_;
+  HostId member_;
+  absl::InlinedVector<TimePoint, 4> since_;
+};
+
 // It never changes: a change of the member makes a new set. So readers need no copy.
-using SharedServices = std::shared_ptr<const ServiceSet>;
+using SharedServices = std::shared_ptr<const PackedServices>;
+
+// How many instances each service has, by ServiceStatus.
+using ServiceCounts = std::map<std::string, std::array<size_t, 4>>;
 
 struct ServiceChange {
   ServiceInstance instance;
@@ -81,6 +111,7 @@ class ServiceDirectory {
   virtual std::vector<SharedServices> all() const = 0;
   // Null or empty if this member has none.
   virtual SharedServices of(const HostId& member) const = 0;
+  virtual const ServiceCounts& counts() const = 0;  // of all()
   // By member id.
   virtual std::vector<KeptServer> kept() const = 0;
   // Rises with each change of all() or kept(), also if a member failed.

@@ -5,11 +5,14 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <memory>
 #include <optional>
+#include <set>
 #include <system_error>
 #include <utility>
 
+#include "absl/types/span.h"
 #include "src/base/error_codes.h"
 #include "src/core/node.h"
 #include "src/member/common/host_facts.h"
@@ -22,6 +25,35 @@ namespace {
 // Each question can go to thousands of members. Questions about keys must still find room.
 constexpr size_t kRoundsMax = 2;
 constexpr Duration kEvidencePatience = Duration::Seconds(2);
+// Half of the neighbours that Linux keeps by default.
+constexpr size_t kWitnessesMax = 512;
+
+// The members that are most likely to have evidence, and others up to kWitnessesMax.
+std::vector<HostId> WitnessesOf(const core::Node& node, const HostId& subject) {
+  const std::vector<HostId> observers = node.ObserversOf(subject);
+  const std::vector<wire::Update> verdict = node.Memory(absl::MakeConstSpan(&subject, 1));
+  std::set<HostId> chosen(observers.begin(), observers.end());
+  chosen.erase(node.id());
+  const auto others = absl::MakeConstSpan(node.members().all()).subspan(1);
+  for (const core::MemberView& member : others) {
+    if (member.is_up() && !verdict.empty() && member.id().hi >> 32 == verdict[0].by)
+      chosen.insert(member.id());
+  }
+  for (const core::MemberView& member : others) {
+    if (member.is_up() && chosen.size() < kWitnessesMax) chosen.insert(member.id());
+  }
+  return {chosen.begin(), chosen.end()};
+}
+
+void CountNeighbours(const core::Node& node, const InterfaceAddress& own,
+                     model::Inquiries::Checkup* result) {
+  for (const core::MemberView& member : absl::MakeConstSpan(node.members().all()).subspan(1)) {
+    if (member.is_up() && own.IsOnLink(member.attributes().address)) ++result->neighbours;
+  }
+  std::ifstream(own.address.is_v4() ? "/proc/sys/net/ipv4/neigh/default/gc_thresh3"
+                                    : "/proc/sys/net/ipv6/neigh/default/gc_thresh3") >>
+      result->neighbours_max;
+}
 // The asked member needs up to three time-outs of a probe.
 constexpr Duration kReachPatience = Duration::Seconds(5);
 constexpr size_t kPeersAsked = 5;
@@ -84,9 +116,16 @@ void Inquiries::Ask(const std::vector<HostId>* some, const Inquiry& inquiry, Dur
 
 void Inquiries::CollectEvidence(const HostId& subject,
                                 std::function<void(const Testimonies&)> done) {
-  const auto collect = [this, subject, done = std::move(done)](const Questions::Answers& answers) {
+  const core::MemberTable& members = driver_->node().members();
+  const size_t others = members.up_count() - (members.self().is_up() ? 1 : 0);
+  const std::vector<HostId> some =
+      others > kWitnessesMax ? WitnessesOf(driver_->node(), subject) : std::vector<HostId>();
+  const size_t not_asked = some.empty() ? 0 : others - some.size();
+  const auto collect = [this, subject, not_asked,
+                        done = std::move(done)](const Questions::Answers& answers) {
     if (!answers.status.ok()) return done({answers.status, {}});
     Testimonies found;
+    found.not_asked = not_asked;
     for (const core::Evidence& evidence : driver_->node().evidence()) {
       if (evidence.subject == subject) found.all.push_back({driver_->node().id(), evidence});
     }
@@ -97,7 +136,8 @@ void Inquiries::CollectEvidence(const HostId& subject,
     }
     done(found);
   };
-  Ask(nullptr, {Inquiry::Kind::kEvidence, subject}, kEvidencePatience, collect);
+  Ask(some.empty() ? nullptr : &some, {Inquiry::Kind::kEvidence, subject}, kEvidencePatience,
+      collect);
 }
 
 // The live members from a random place of the table.
@@ -131,10 +171,12 @@ void Inquiries::Examine(std::function<void(const Checkup&)> done) {
   Checkup& result = examination->result;
   const std::vector<HostId> peers = SomePeers();
   for (const HostId& id : peers) result.peers.push_back({.id = id});
+  const Address advertised = driver_->node().identity().attributes.address.WithPort(0);
   for (const InterfaceAddress& own : ReadHostFacts().addresses) {
     result.own_addresses.push_back(own.address);
+    if (own.address == advertised && !advertised.is_loopback())
+      CountNeighbours(driver_->node(), own, &result);
   }
-  const Address advertised = driver_->node().identity().attributes.address.WithPort(0);
   result.is_link_down =
       runtime::HostHas(advertised) && std::ranges::count(result.own_addresses, advertised) == 0;
   rlimit limit{};

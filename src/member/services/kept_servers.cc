@@ -16,13 +16,30 @@ void KeptServers::Lose(const model::KeptServer& server, bool is_former) {
   const TimePoint now = runtime::MonotonicNow();
   // After most restarts, the members answer at once, and no server has to be asked.
   const TimePoint ask_at = is_former ? now + kAnswerWithin : now;
-  lost_[KeyOf(server.instance)] = {server, now, ask_at, is_former};
+  Wake(KeyOf(server.instance));
+  if (lost_.insert_or_assign(KeyOf(server.instance), Lost{server, now, ask_at, is_former}).second)
+    ++counts_[server.instance.name].all;
   hooks_.listed(server, true);
   ReviewIn(Duration());
 }
 
 void KeptServers::Forget(const model::ServiceInstance& server) {
-  if (const auto lost = lost_.extract(KeyOf(server))) SetListed(&lost.mapped(), false);
+  Wake(KeyOf(server));
+  Erase(KeyOf(server));
+}
+
+void KeptServers::Wake(const Key& key) {
+  auto resting = resting_.extract(key);
+  if (!resting) return;
+  --counts_[key.second.name].resting;
+  lost_.insert(std::move(resting));
+}
+
+bool KeptServers::Erase(const Key& key) {
+  const auto lost = lost_.extract(key);
+  if (!lost) return false;
+  if (--counts_[key.second.name].all == 0) counts_.erase(key.second.name);
+  return SetListed(&lost.mapped(), false);
 }
 
 bool KeptServers::SetListed(Lost* lost, bool is_listed) {
@@ -32,6 +49,10 @@ bool KeptServers::SetListed(Lost* lost, bool is_listed) {
 }
 
 void KeptServers::Look(const HostId& member) {
+  for (auto it = resting_.lower_bound({member, {}});
+       it != resting_.end() && it->first.first == member;) {
+    Wake(it++->first);
+  }
   const auto first = lost_.lower_bound({member, {}});
   if (first != lost_.end() && first->second.server.instance.member == member) ReviewIn(Duration());
 }
@@ -44,55 +65,77 @@ std::vector<model::KeptServer> KeptServers::kept() const {
   return kept;
 }
 
+std::vector<model::KeptServer> KeptServers::KeptOf(const HostId& member) const {
+  std::vector<model::KeptServer> kept;
+  for (auto it = lost_.lower_bound({member, {}}); it != lost_.end() && it->first.first == member;
+       ++it) {
+    if (it->second.is_listed) kept.push_back(it->second.server);
+  }
+  return kept;
+}
+
 void KeptServers::ReviewIn(Duration delay) {
+  next_review_ = runtime::MonotonicNow() + delay;
   timer_.Start(static_cast<uint64_t>(delay.millis_ceil()), [this] { Review(); });
 }
 
-// Those that have lost at least as many servers as are up.
-std::set<std::string> KeptServers::DoubtfulServices() const {
-  std::map<std::string, int64_t> surplus;
-  for (const auto& [key, lost] : lost_) ++surplus[lost.server.instance.name];
-  for (const model::SharedServices& services : hooks_.all()) {
-    for (const model::ServiceInstance& service : *services) {
-      const auto found = surplus.find(service.name);
-      if (found != surplus.end() && service.status == model::ServiceStatus::kUp) --found->second;
-    }
+bool KeptServers::IsDoubtful(const std::string& name) const {
+  return counts_.at(name).all >= hooks_.up(name);
+}
+
+void KeptServers::BeginReview(TimePoint now) {
+  next_review_ = now + kAskEvery;
+  if (asking_ == 0) TakeAnswers();
+  for (; !rest_ends_.empty() && rest_ends_.front().first < now; rest_ends_.pop_front()) {
+    Wake(rest_ends_.front().second);
   }
-  std::set<std::string> doubtful;
-  for (const auto& [name, count] : surplus) {
-    if (count >= 0) doubtful.insert(name);
+  const bool has_new_doubt = std::ranges::any_of(counts_, [this](const auto& count) {
+    return count.second.resting > 0 && IsDoubtful(count.first);
+  });
+  for (auto it = resting_.begin(); has_new_doubt && it != resting_.end();) {
+    if (const Key& key = it++->first; IsDoubtful(key.second.name)) Wake(key);
   }
-  return doubtful;
+}
+
+void KeptServers::Judge(TimePoint now, const Key& key) {
+  Lost& lost = lost_.at(key);
+  const model::KeptServer& server = lost.server;
+  if (!lost.is_former && !server.has_accepted && !IsDoubtful(server.instance.name)) {
+    if (SetListed(&lost, false)) ++version_;
+    ++counts_[server.instance.name].resting;
+    rest_ends_.emplace_back(lost.listed_at + ServiceTable::kDownFor, key);
+    resting_.insert(lost_.extract(key));
+  } else if (lost.ask_at > now) {
+    next_review_ = std::min(next_review_, lost.ask_at);
+  } else if (asking_ == 0 && answers_.empty()) {
+    unasked_[key] = server.instance.At(server.member_address);
+  }
 }
 
 void KeptServers::Review() {
+  if (hooks_.is_changing()) return ReviewIn(Duration::Millis(1));
   const uint64_t before = version_;
   const TimePoint now = runtime::MonotonicNow();
-  if (asking_ == 0) TakeAnswers();
-  std::erase_if(lost_, [&](const auto& entry) {
-    const Lost& lost = entry.second;
-    const bool is_over = !hooks_.is_missing(lost.server.instance) ||
-                         (!lost.is_listed && now - lost.listed_at > ServiceTable::kDownFor);
-    if (is_over && lost.is_listed) {
+  if (!reviewed_until_) BeginReview(now);
+  auto next = lost_.lower_bound(reviewed_until_.value_or(Key()));
+  std::vector<Key> missing;
+  for (size_t i = 0; i < kReviewedAtOnce && next != lost_.end(); ++i) {
+    const auto& [key, lost] = *next++;
+    const bool is_old = !lost.is_listed && now - lost.listed_at > ServiceTable::kDownFor;
+    if (!is_old && hooks_.is_missing(lost.server.instance)) {
+      missing.push_back(key);
+    } else if (Erase(key)) {
       ++version_;
-      hooks_.listed(lost.server, false);
-    }
-    return is_over;
-  });
-  const std::set<std::string> doubtful = DoubtfulServices();
-  Duration pause = kAskEvery;
-  for (auto& [key, lost] : lost_) {
-    const model::KeptServer& server = lost.server;
-    if (!lost.is_former && !server.has_accepted && !doubtful.contains(server.instance.name)) {
-      if (SetListed(&lost, false)) ++version_;
-    } else if (lost.ask_at > now) {
-      pause = std::min(pause, lost.ask_at - now);
-    } else if (asking_ == 0) {
-      unasked_[key] = server.instance.At(server.member_address);
     }
   }
-  if (!lost_.empty()) ReviewIn(pause);
-  while (!unasked_.empty() && probes_.size() < kAskedAtOnce) {
+  reviewed_until_ = next == lost_.end() ? std::nullopt : std::optional(next->first);
+  for (const Key& key : missing) Judge(now, key);
+  if (reviewed_until_) {
+    timer_.Start(1, [this] { Review(); });
+  } else if (!counts_.empty()) {
+    ReviewIn(std::max(next_review_ - now, Duration::Millis(1)));
+  }
+  while (!reviewed_until_ && !unasked_.empty() && probes_.size() < kAskedAtOnce) {
     ++asking_;
     AskNext(probes_.emplace_back(std::make_unique<runtime::PortProbe>()).get());
   }
@@ -116,6 +159,7 @@ void KeptServers::TakeAnswers() {
   probes_.clear();
   const TimePoint now = runtime::MonotonicNow();
   for (const auto& [key, has_accepted] : std::exchange(answers_, {})) {
+    Wake(key);
     const auto found = lost_.find(key);
     if (found == lost_.end()) continue;
     Lost& lost = found->second;

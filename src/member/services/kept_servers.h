@@ -4,10 +4,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
-#include <set>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -26,14 +27,17 @@ namespace muster::member {
 class KeptServers {
  public:
   static constexpr size_t kAskedAtOnce = 64;
+  static constexpr size_t kReviewedAtOnce = 2048;
   static constexpr Duration kAnswerWithin = Duration::Seconds(1);
   static constexpr Duration kAskEvery = Duration::Seconds(5);
 
   struct Hooks {
     // False if the lists of members and services tell what has become of the server.
     std::function<bool(const model::ServiceInstance&)> is_missing;
-    // All services of the cluster.
-    std::function<std::vector<model::SharedServices>()> all;
+    // How many instances of this service are up.
+    std::function<size_t(const std::string& name)> up;
+    // Further servers of the same change may be lost in the next turns of the loop.
+    std::function<bool()> is_changing;
     // kept() has changed by itself.
     std::function<void()> changed;
     // Each change of kept(), at once.
@@ -49,6 +53,7 @@ class KeptServers {
   void Look(const HostId& member);
 
   std::vector<model::KeptServer> kept() const;
+  std::vector<model::KeptServer> KeptOf(const HostId& member) const;
   uint64_t version() const { return version_; }
 
   // This object must live until the next turn of the loop.
@@ -69,7 +74,13 @@ class KeptServers {
   bool SetListed(Lost* lost, bool is_listed);
   void ReviewIn(Duration delay);
   void Review();
-  std::set<std::string> DoubtfulServices() const;
+  // It has lost at least as many servers as are up.
+  bool IsDoubtful(const std::string& name) const;
+  void BeginReview(TimePoint now);
+  void Judge(TimePoint now, const Key& key);
+  void Wake(const Key& key);
+  // Returns whether it was listed.
+  bool Erase(const Key& key);
   void AskNext(runtime::PortProbe* probe);
   void TakeAnswers();
 
@@ -77,6 +88,16 @@ class KeptServers {
   Hooks hooks_;
   runtime::Timer timer_;
   std::map<Key, Lost> lost_;
+  // Lost servers of services that are in no doubt. Reviews pass them over.
+  std::map<Key, Lost> resting_;
+  std::deque<std::pair<TimePoint, Key>> rest_ends_;
+  struct Count {
+    size_t all = 0, resting = 0;
+  };
+  std::map<std::string, Count> counts_;  // by service
+  // A long review takes several turns of the loop.
+  std::optional<Key> reviewed_until_;
+  TimePoint next_review_;
   // One round of questions. Its answers count together, so that readers get one change.
   std::vector<std::unique_ptr<runtime::PortProbe>> probes_;
   size_t asking_ = 0;

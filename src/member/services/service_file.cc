@@ -69,26 +69,35 @@ struct SavedServer {
   MUSTER_JSON_FIELDS(service, port, member, tags, zone, ip)
 };
 
-struct HostOfServers {
-  model::SharedServices services;
-  std::string name;
-  Address address;
-  std::string zone;
-};
-
-// The texts of both files.
-struct ServerLines {
-  std::string plain, addressed;
-
-  void Add(const model::ServiceInstance& server, const HostOfServers& host) {
-    const SavedHost member{host.name, server.member.ToHex(), host.address.ToString()};
-    SavedServer saved{server.name, server.port, member, server.tags, {}, {}};
-    if (!host.zone.empty()) saved.zone = host.zone;
-    if (server.ip.is_set()) saved.ip = server.ip.IpToString();
-    absl::StrAppend(saved.ip ? &addressed : &plain,
-                    model::DumpJson(model::ToJson(std::move(saved))), "\n");
+std::string ServerLines(const std::vector<model::KeptServer>& servers) {
+  std::string lines;
+  for (const model::KeptServer& server : servers) {
+    const model::ServiceInstance& service = server.instance;
+    const SavedHost member{server.member_name, service.member.ToHex(),
+                           server.member_address.ToString()};
+    SavedServer saved{service.name, service.port, member, service.tags, {}, {}};
+    if (!server.member_zone.empty()) saved.zone = server.member_zone;
+    if (service.ip.is_set()) saved.ip = service.ip.IpToString();
+    absl::StrAppend(&lines, model::DumpJson(model::ToJson(std::move(saved))), "\n");
   }
-};
+  return lines;
+}
+
+std::vector<HostId> HostsWithServers(const model::ServiceDirectory& services, bool is_addressed) {
+  const auto fits = [is_addressed](const model::ServiceInstance& service) {
+    return service.ip.is_set() == is_addressed;
+  };
+  std::vector<HostId> listed, kept, hosts;
+  for (const model::SharedServices& set : services.all()) {
+    if (std::ranges::any_of(set->shape(), fits)) listed.push_back(set->member());
+  }
+  for (const model::KeptServer& server : services.kept()) {
+    if (fits(server.instance)) kept.push_back(server.instance.member);
+  }
+  std::ranges::merge(listed, kept, std::back_inserter(hosts));
+  hosts.erase(std::unique(hosts.begin(), hosts.end()), hosts.end());
+  return hosts;
+}
 
 std::optional<model::KeptServer> ReadServerLine(const std::string& line) {
   const SavedServer saved = model::ReadAnswer<SavedServer>(line).value_or(SavedServer());
@@ -110,7 +119,9 @@ std::optional<model::KeptServer> ReadServerLine(const std::string& line) {
 }
 
 void AddServersOf(const std::string& path, std::vector<model::KeptServer>* servers) {
-  const absl::StatusOr<SavedLines> saved = ReadSavedLines(path);
+  const absl::StatusOr<SavedLines> saved = ReadHostLines(path, [](const std::string& line) {
+    return ReadServerLine(line).value_or(model::KeptServer()).instance.member;
+  });
   std::string error(saved.status().message());
   for (const std::string& line : saved.value_or(SavedLines()).lines) {
     if (std::optional<model::KeptServer> server = ReadServerLine(line)) {
@@ -155,33 +166,22 @@ FolderWriter::Job WriteServices(const std::string& folder, SavedServices service
   };
 }
 
-FolderWriter::Job WriteServers(const std::string& folder, const model::ServiceDirectory& services,
-                               const core::MemberTable& members) {
-  std::vector<HostOfServers> hosts;
-  for (const model::SharedServices& set : services.all()) {
-    const core::MemberView* const member = members.Find(set->front().member);
-    if (member == nullptr || member == &members.self()) continue;
-    const wire::Attributes& host = member->attributes();
-    hosts.push_back({set, host.name, host.address, std::string(wire::ZoneOf(host.tags))});
-  }
-  return [folder, hosts = std::move(hosts), kept = services.kept()] {
-    ServerLines lines;
-    for (const HostOfServers& host : hosts) {
-      runtime::Worker::GiveWay();
-      for (const model::ServiceInstance& server : *host.services) {
-        if (server.status == model::ServiceStatus::kUp) lines.Add(server, host);
-      }
-    }
-    for (const model::KeptServer& server : kept) {
-      lines.Add(server.instance,
-                {nullptr, server.member_name, server.member_address, server.member_zone});
-    }
-    const std::string addressed = folder + kAddressedName;
-    if (!lines.addressed.empty() || Exists(addressed)) {
-      MUSTER_RETURN_IF_ERROR(store::ReplaceDurably(addressed, lines.addressed));
-    }
-    return store::ReplaceDurably(folder + kServersName, lines.plain);
+std::vector<HostLines> ServerLists(
+    const std::string& folder, const model::ServiceDirectory& services,
+    const std::function<std::vector<model::KeptServer>(const HostId&)>& servers_of) {
+  const auto make = [&](const char* name, bool is_addressed) {
+    const auto text_of = [servers_of, is_addressed](const HostId& host) -> HostLines::Text {
+      std::vector<model::KeptServer> servers = servers_of(host);
+      std::erase_if(servers,
+                    [&](const auto& each) { return each.instance.ip.is_set() != is_addressed; });
+      return [servers = std::move(servers)] { return ServerLines(servers); };
+    };
+    const auto hosts = [&services, is_addressed] {
+      return HostsWithServers(services, is_addressed);
+    };
+    return HostLines(folder + name, {hosts, text_of, is_addressed});
   };
+  return {make(kServersName, false), make(kAddressedName, true)};
 }
 
 std::vector<model::KeptServer> ReadServers(const std::string& folder) {

@@ -1,12 +1,14 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "src/core/node.h"
 #include "src/member/common/folder_writer.h"
+#include "src/member/common/host_lines.h"
 #include "src/member/model/service_directory.h"
 #include "src/member/schema/json.h"
 
@@ -49,8 +51,9 @@ FolderWriter::Job WriteServices(const std::string& folder, SavedServices service
 // servers.jsonl: the servers of other members that balancers use (DOUBT.md). Those with an address
 // of their own are in addressed.jsonl, which older versions do not read. Logs what cannot be read.
 std::vector<model::KeptServer> ReadServers(const std::string& folder);
-// Copies what the file should hold now.
-FolderWriter::Job WriteServers(const std::string& folder, const model::ServiceDirectory& services,
-                               const core::MemberTable& members);
+// Those two files, in that order. `servers_of`: what they should hold of one host.
+std::vector<HostLines> ServerLists(
+    const std::string& folder, const model::ServiceDirectory& services,
+    const std::function<std::vector<model::KeptServer>(const HostId&)>& servers_of);
 
 }  // namespace muster::member

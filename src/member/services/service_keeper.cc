@@ -4,6 +4,9 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "src/base/error.h"
+#include "src/base/error_codes.h"
 #include "src/base/strings.h"
 #include "src/core/node.h"
 #include "src/member/schema/service_reasons.h"
@@ -16,6 +19,16 @@
 #include "src/wire/zone.h"
 
 namespace muster::member {
+
+namespace {
+
+model::KeptServer ServerOn(const core::MemberView& member, model::ServiceInstance service) {
+  const wire::Attributes& host = member.attributes();
+  service.status = model::ServiceStatus::kUp;
+  return {std::move(service), host.name, host.address, false, std::string(wire::ZoneOf(host.tags))};
+}
+
+}  // namespace
 
 ServiceKeeper::ServiceKeeper(Options options)
     : options_(std::move(options)),
@@ -37,22 +50,25 @@ ServiceKeeper::ServiceKeeper(Options options)
       publisher_(options_.folder->loop(), options_.self, [this] { return own_.set(); }),
       kept_(options_.folder->loop(),
             {[this](const model::ServiceInstance& server) { return IsMissing(server); },
-             [this] { return table_.all(); },
-             [this] {
-               SaveServers();
-               options_.wake_readers();
+             [this](const std::string& name) {
+               const auto found = counts().find(name);
+               return found == counts().end()
+                          ? 0
+                          : found->second[static_cast<size_t>(model::ServiceStatus::kUp)];
              },
+             [this] { return driver_->has_untold_events(); }, [this] { options_.wake_readers(); },
              [this](const model::KeptServer& server, bool is_listed) {
+               SaveServer(server.instance);
                if (watcher_.kept) watcher_.kept(server, is_listed);
              }}),
-      server_file_(options_.folder, FolderWriter::kServers, [this] {
-        return WriteServers(options_.folder->path(), *this, driver_->node().members());
-      }) {
+      server_file_(options_.folder, FolderWriter::kServers,
+                   ServerLists(options_.folder->path(), *this,
+                               [this](const HostId& id) { return ServersOf(id); })) {
   posts_.Start(options_.folder->loop());
 }
 
-core::GuestMaker ServiceKeeper::MakeGuest() {
-  core::events::Start start = core::events::StartForServices();
+core::GuestMaker ServiceKeeper::MakeGuest(const core::Options& options) {
+  core::events::Start start = core::events::StartForServices(options);
   start.apply_change = ApplyServiceChange;
   return core::events::MakeGuest(std::move(start), &port_);
 }
@@ -82,7 +98,7 @@ void ServiceKeeper::Start(runtime::Driver* driver, const std::vector<ServiceSett
 void ServiceKeeper::Watch(Watcher watcher) {
   watcher_ = std::move(watcher);
   if (!watcher_.shown) return;
-  for (const model::SharedServices& services : all()) watcher_.shown({}, *services);
+  for (const model::SharedServices& services : all()) watcher_.shown({}, services->Unpack());
   for (const model::KeptServer& server : kept()) watcher_.kept(server, true);
 }
 
@@ -91,14 +107,10 @@ void ServiceKeeper::HandleChange(const model::ServiceChange& change) {
   if (news_.size() == 1) posts_.Post([this] { Announce(); });
   const model::ServiceInstance& service = change.instance;
   if (service.member == options_.self || !options_.serves_host) return;
-  SaveServers();
+  SaveServer(service);
   const core::MemberView* const member = driver_->node().member(service.member);
   if (member == nullptr || service.reason != model::kMemberFailed) return kept_.Forget(service);
-  if (change.before != model::ServiceStatus::kUp) return;
-  model::KeptServer server{service, member->attributes().name, member->attributes().address};
-  server.member_zone = wire::ZoneOf(member->attributes().tags);
-  server.instance.status = model::ServiceStatus::kUp;
-  kept_.Lose(server, false);
+  if (change.before == model::ServiceStatus::kUp) kept_.Lose(ServerOn(*member, service), false);
 }
 
 bool ServiceKeeper::IsMissing(const model::ServiceInstance& server) const {
@@ -110,15 +122,38 @@ bool ServiceKeeper::IsMissing(const model::ServiceInstance& server) const {
          runtime::MonotonicNow() - standing.since < KeptServers::kAskEvery;
 }
 
-void ServiceKeeper::SaveServers() {
+void ServiceKeeper::SaveServer(const model::ServiceInstance& server) {
   if (is_closing_ || !options_.serves_host) return;
-  server_file_.Save(server_file_.DelayFor(driver_->node().members().size()));
+  has_saved_servers_ = true;
+  server_file_.NoteChange(server.ip.is_set() ? 1 : 0, server.member,
+                          server_file_.DelayFor(driver_->node().members().size()));
+}
+
+std::vector<model::KeptServer> ServiceKeeper::ServersOf(const HostId& id) const {
+  std::vector<model::KeptServer> servers = kept_.KeptOf(id);
+  const core::MemberView* const member = driver_->node().member(id);
+  const model::SharedServices services = table_.of(id);
+  if (member == nullptr || services == nullptr || id == options_.self) return servers;
+  for (Service& service : services->Unpack()) {
+    if (service.status == model::ServiceStatus::kUp)
+      servers.push_back(ServerOn(*member, std::move(service)));
+  }
+  return servers;
+}
+
+// Services are shown with the event of their member.
+core::Proof ServiceKeeper::proof() const {
+  core::Proof proof = port_->proof();
+  if (driver_->has_untold_arrivals()) proof.is_whole = false;
+  return proof;
 }
 
 // An agent that joins a large cluster learns of thousands of services at once. Its loop must still
 // answer probes.
 void ServiceKeeper::Announce() {
-  for (size_t told = 0; told < kNewsAtOnce && !news_.empty(); ++told) {
+  const TimePoint until = runtime::MonotonicNow() + kTimeForNews;
+  for (size_t told = 0; !news_.empty(); ++told) {
+    if (told >= kNewsAtOnce && (news_.size() < kManyNews || runtime::MonotonicNow() > until)) break;
     options_.announce(news_.front());
     news_.pop_front();
   }
@@ -126,6 +161,18 @@ void ServiceKeeper::Announce() {
 }
 
 // ---- This host ----
+
+absl::Status ServiceKeeper::Put(const Order& order, Holder holder) {
+  const core::events::Stats all = port_->stats();
+  const bool is_full = all.retained_keys >= all.keys_max ||
+                       all.retained_bytes + UserEvent::kPayloadBytesMax > all.retained_bytes_max;
+  if (!is_full || own_.FindOrder(order.key())) return own_.Put(order, holder);
+  return Error(
+      errors::kRetainedFull,
+      absl::StrCat("the services of ", all.retained_keys, " members take ", all.retained_bytes,
+                   " bytes, and --max-members leaves no room for more"),
+      "restart this agent with a higher --max-members");
+}
 
 void ServiceKeeper::HandleOwnChange(bool is_urgent) {
   if (is_closing_) return;
@@ -146,6 +193,11 @@ std::vector<model::Finding> ServiceKeeper::Examine() {
         members.IndexBelow(static_cast<wire::Level>(static_cast<int>(level) + 1)));
     checks.push_back(UnseenAddressesRow(members[oldest].attributes().name, level));
   }
+  if (const Error& problem = publisher_.problem(); problem.Is(errors::kRetainedFull)) {
+    checks.push_back({"services",
+                      "other members do not know the services of this host: " + problem.fact,
+                      problem.remedy});
+  }
   return checks;
 }
 
@@ -153,6 +205,7 @@ void ServiceKeeper::Close(bool is_goodbye) {
   is_closing_ = true;
   is_goodbye_ = is_goodbye;
   if (options_.serves_host && !own_.saved().services.empty()) file_.Save(0);
+  if (has_saved_servers_) server_file_.WriteWhole();
   own_.Close();
   publisher_.Close();
   kept_.Close();
@@ -188,7 +241,7 @@ void ServiceKeeper::OnEvent(const core::Event& event) {
   // The zone of this member decides what is near, even if it has no services.
   if (event.member != options_.self && (services == nullptr || services->empty())) return;
   ++moves_;
-  SaveServers();
+  for (const model::KeptServer& server : ServersOf(event.member)) SaveServer(server.instance);
   posts_.Post(options_.wake_readers);
 }
 
@@ -237,10 +290,10 @@ void ServiceKeeper::TakeSet(const UserEvent& event) {
 }
 
 // The live member with the lowest id does it. A member that may be cut off does not know who is
-// dead.
+// dead. From level 5 on, each member drops the set by itself.
 void ServiceKeeper::RemoveDead(const HostId& member) {
   const core::Node& node = driver_->node();
-  if (!node.doubt().finding.empty()) return;
+  if (node.members().level() >= wire::Level::kFifth || !node.doubt().finding.empty()) return;
   for (const core::MemberView& other : node.members().all()) {
     if (other.is_up() && other.id() < options_.self) return;
   }
@@ -250,7 +303,7 @@ void ServiceKeeper::RemoveDead(const HostId& member) {
 void ServiceKeeper::Plan() {
   const TimePoint next = table_.next();
   if (next.is_never()) return timer_.Stop();
-  const Duration delay = std::max(next - runtime::MonotonicNow(), Duration());
+  const Duration delay = std::max(next - runtime::MonotonicNow(), Duration::Millis(1));
   timer_.Start(static_cast<uint64_t>(delay.millis_ceil()), [this] {
     table_.Run(runtime::MonotonicNow());
     Plan();

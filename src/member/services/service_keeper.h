@@ -14,6 +14,7 @@
 #include "src/core/guest_ports.h"
 #include "src/core/node.h"
 #include "src/member/common/folder_writer.h"
+#include "src/member/common/host_lines.h"
 #include "src/member/model/findings.h"
 #include "src/member/model/service_directory.h"
 #include "src/member/services/kept_servers.h"
@@ -48,7 +49,7 @@ class ServiceKeeper : public model::ServiceDirectory {
   explicit ServiceKeeper(Options options);
 
   // For the node.
-  core::GuestMaker MakeGuest();
+  core::GuestMaker MakeGuest(const core::Options& options = {});
   // Reads the services of the last run, and waits for the disk. So call it before the loop runs.
   // `is_restart`: the agent has replaced its own program. `driver` must live until the loop has
   // ended.
@@ -78,6 +79,7 @@ class ServiceKeeper : public model::ServiceDirectory {
   // ---- model::ServiceDirectory ----
   std::vector<model::SharedServices> all() const override { return table_.all(); }
   model::SharedServices of(const HostId& member) const override { return table_.of(member); }
+  const model::ServiceCounts& counts() const override { return table_.counts(); }
   std::vector<model::KeptServer> kept() const override { return kept_.kept(); }
   uint64_t version() const override { return table_.version() + kept_.version() + moves_; }
   std::optional<Order> FindOrder(const model::ServiceKey& key) const override {
@@ -86,19 +88,24 @@ class ServiceKeeper : public model::ServiceDirectory {
   std::vector<model::ServiceKey> FindKeys(const std::string& name, uint16_t port) const override {
     return own_.FindKeys(name, port);
   }
-  absl::Status Put(const Order& order, Holder holder) override { return own_.Put(order, holder); }
+  absl::Status Put(const Order& order, Holder holder) override;
   void Release(const model::ServiceKey& key, Holder holder) override { own_.Release(key, holder); }
   absl::Status Remove(const model::ServiceKey& key) override { return own_.Remove(key); }
 
-  core::Proof proof() const { return port_->proof(); }
+  core::Proof proof() const;
 
  private:
   static constexpr size_t kNewsAtOnce = 64;
+  // With more news than this, a turn of the loop takes as many as fit the time.
+  static constexpr size_t kManyNews = 512;
+  static constexpr Duration kTimeForNews = Duration::Millis(15);
 
   void HandleChange(const model::ServiceChange& change);
   void Announce();
   bool IsMissing(const model::ServiceInstance& server) const;
-  void SaveServers();
+  void SaveServer(const model::ServiceInstance& server);
+  // Those of another member that balancers use.
+  std::vector<model::KeptServer> ServersOf(const HostId& id) const;
   ServiceTable::Standing StandingOf(const HostId& member) const;
   void HandleOwnChange(bool is_urgent);
   void TakeSet(const UserEvent& event);
@@ -117,7 +124,8 @@ class ServiceKeeper : public model::ServiceDirectory {
   KeptFile file_;
   SetPublisher publisher_;
   KeptServers kept_;
-  KeptFile server_file_;
+  KeptLists server_file_;
+  bool has_saved_servers_ = false;
   uint64_t moves_ = 0;  // changes of members with services, which may have a new address
   wire::Level level_ = wire::kOwnLevel;  // of the cluster, at the last event
   bool has_told_of_refusal_ = false;

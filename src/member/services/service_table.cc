@@ -18,29 +18,37 @@ const char* WhyDown(const ServiceTable::Standing& standing) {
 
 }  // namespace
 
-void ServiceTable::Set(TimePoint now, const HostId& member, ServiceSet services, uint64_t epoch) {
+ServiceTable::Host& ServiceTable::HostOf(const HostId& member) {
   Host& host = hosts_[member];
+  if (host.shown == nullptr) host.published = host.shown = none_;
+  return host;
+}
+
+void ServiceTable::Set(TimePoint now, const HostId& member, ServiceSet services, uint64_t epoch) {
+  Host& host = HostOf(member);
   if (std::exchange(host.epoch, epoch) != epoch) host.boot = 0;
   for (Service& service : services) service.member = member;
-  host.published = std::move(services);
+  host.published = shapes_.Pack(services);
   Refresh(now, member, &host);
 }
 
 void ServiceTable::SetUnknown(TimePoint now, const HostId& member) {
-  Host& host = hosts_[member];
+  Host& host = HostOf(member);
   host.epoch = 0;
-  for (Service& service : host.published) {
+  ServiceSet services = host.published->Unpack();
+  for (Service& service : services) {
     service.status = ServiceStatus::kUnknown;
     service.reason = kWhyUnknown;
     service.since = now;
   }
+  host.published = shapes_.Pack(services);
   Refresh(now, member, &host);
 }
 
 void ServiceTable::Forget(const HostId& member) {
   const auto found = hosts_.find(member);
   if (found == hosts_.end()) return;
-  Show({}, &found->second);
+  Tell(std::exchange(found->second.shown, none_)->Unpack(), {});
   hosts_.erase(found);
   deadlines_.Clear(member);
 }
@@ -52,7 +60,7 @@ void ServiceTable::Look(TimePoint now, const HostId& member) {
 
 void ServiceTable::Run(TimePoint now) {
   HostId member;
-  while (deadlines_.PopDue(now, &member)) {
+  for (size_t i = 0; i < kDueAtOnce && deadlines_.PopDue(now, &member); ++i) {
     Host& host = hosts_.at(member);
     const bool is_dead = now >= host.dead_at;
     if (is_dead) host.dead_at = now + kDownFor;
@@ -84,9 +92,15 @@ void ServiceTable::Refresh(TimePoint now, const HostId& member, Host* host) {
   } else if (host->dead_at.is_never()) {
     host->dead_at = std::max((standing.is_known ? host->since : now) + kDownFor, now);
   }
-  Show(Judge(now, *host, standing), host);
+  const ServiceSet published = host->published->Unpack(), before = host->shown->Unpack();
+  // Without their member, nobody could tell where they are.
+  const ServiceSet shown = standing.is_known ? Judge(now, *host, published, before) : ServiceSet();
+  if (shown != before) {
+    host->shown = shown == published ? host->published : shapes_.Pack(shown);
+    Tell(before, shown);
+  }
   TimePoint next = host->dead_at;
-  for (const Service& service : *host->shown) {
+  for (const Service& service : shown) {
     if (service.status == ServiceStatus::kDown) next = std::min(next, service.since + kDownFor);
   }
   if (next.is_never()) {
@@ -96,12 +110,11 @@ void ServiceTable::Refresh(TimePoint now, const HostId& member, Host* host) {
   }
 }
 
-ServiceSet ServiceTable::Judge(TimePoint now, const Host& host, const Standing& standing) const {
+ServiceSet ServiceTable::Judge(TimePoint now, const Host& host, const ServiceSet& published,
+                               const ServiceSet& before) {
   ServiceSet shown;
-  if (!standing.is_known) return shown;  // nobody could tell where they are
-  auto old = host.shown->begin();        // both sets are sorted
-  for (const Service& published : host.published) {
-    Service service = published;
+  auto old = before.begin();  // both sets are sorted
+  for (Service service : published) {
     if (service.status != ServiceStatus::kDown) {
       service.since = std::max(service.since, host.since);
       if (host.why_down != nullptr) {
@@ -111,8 +124,8 @@ ServiceSet ServiceTable::Judge(TimePoint now, const Host& host, const Standing& 
       }
     }
     // An age that travels is not exact. So the first one stays, and the deadline with it.
-    while (old != host.shown->end() && old->IsBefore(service)) ++old;
-    const bool is_old = old != host.shown->end() && !service.IsBefore(*old);
+    while (old != before.end() && old->IsBefore(service)) ++old;
+    const bool is_old = old != before.end() && !service.IsBefore(*old);
     if (is_old && service.status == old->status) service.since = old->since;
     if (service.status == ServiceStatus::kDown && service.since + kDownFor <= now) continue;
     shown.push_back(std::move(service));
@@ -121,11 +134,15 @@ ServiceSet ServiceTable::Judge(TimePoint now, const Host& host, const Standing& 
 }
 
 // Both sets are sorted.
-void ServiceTable::Show(ServiceSet wanted, Host* host) {
-  const model::SharedServices before =
-      std::exchange(host->shown, std::make_shared<const ServiceSet>(std::move(wanted)));
-  if (hooks_.shown) hooks_.shown(*before, *host->shown);
-  auto old = before->begin();
+void ServiceTable::Tell(const ServiceSet& before, const ServiceSet& after) {
+  for (const Service& service : after) ++counts_[service.name][static_cast<size_t>(service.status)];
+  for (const Service& service : before) {
+    const auto counts = counts_.find(service.name);
+    --counts->second[static_cast<size_t>(service.status)];
+    if (counts->second == model::ServiceCounts::mapped_type()) counts_.erase(counts);
+  }
+  if (hooks_.shown) hooks_.shown(before, after);
+  auto old = before.begin();
   const auto end_old = [&] {
     ++version_;
     if (old->status != ServiceStatus::kDown) {
@@ -136,9 +153,9 @@ void ServiceTable::Show(ServiceSet wanted, Host* host) {
     }
     ++old;
   };
-  for (const Service& service : *host->shown) {
-    while (old != before->end() && old->IsBefore(service)) end_old();
-    if (old == before->end() || service.IsBefore(*old)) {
+  for (const Service& service : after) {
+    while (old != before.end() && old->IsBefore(service)) end_old();
+    if (old == before.end() || service.IsBefore(*old)) {
       ++version_;
       if (service.status != ServiceStatus::kDown) hooks_.changed({service, std::nullopt});
       continue;
@@ -149,7 +166,7 @@ void ServiceTable::Show(ServiceSet wanted, Host* host) {
     }
     ++old;
   }
-  while (old != before->end()) end_old();
+  while (old != before.end()) end_old();
 }
 
 std::vector<model::SharedServices> ServiceTable::all() const {

@@ -12,6 +12,7 @@
 #include "src/base/time.h"
 #include "src/member/model/service_directory.h"
 #include "src/member/services/service_set.h"
+#include "src/member/services/shape_pool.h"
 #include "src/wire/message.h"
 
 namespace muster::member {
@@ -21,6 +22,7 @@ class ServiceTable {
  public:
   // So long services are listed that are down, and so long the set of a dead member is kept.
   static constexpr Duration kDownFor = Duration::Seconds(600);
+  static constexpr size_t kDueAtOnce = 1024;
 
   // A member, as users see it. Of an unknown member, `since` does not matter.
   struct Standing {
@@ -57,17 +59,19 @@ class ServiceTable {
   // As in model::ServiceDirectory.
   std::vector<model::SharedServices> all() const;
   model::SharedServices of(const HostId& member) const;
+  const model::ServiceCounts& counts() const { return counts_; }
   uint64_t version() const { return version_; }
 
   // Never, if there are no services.
   TimePoint next() const { return deadlines_.next(); }
+  // Takes at most kDueAtOnce members.
   void Run(TimePoint now);
 
  private:
   struct Host {
-    ServiceSet published;
-    model::SharedServices shown = std::make_shared<const ServiceSet>();  // what users see of it
-    uint64_t epoch = 0;                                                  // as in Set()
+    model::SharedServices published;
+    model::SharedServices shown;     // what users see of it; mostly the same object
+    uint64_t epoch = 0;              // as in Set()
     uint64_t boot = 0;               // of the member, when this set was first seen with it
     const char* why_down = nullptr;  // all its services; null: they are as the member says
     TimePoint since;                 // when they went down or came back
@@ -76,11 +80,16 @@ class ServiceTable {
 
   static bool IsOfEarlierRun(const Host& host, const Standing& standing);
   void Refresh(TimePoint now, const HostId& member, Host* host);
-  // What users see of a host with this standing.
-  ServiceSet Judge(TimePoint now, const Host& host, const Standing& standing) const;
-  void Show(ServiceSet wanted, Host* host);
+  // What users see of a known host.
+  static ServiceSet Judge(TimePoint now, const Host& host, const ServiceSet& published,
+                          const ServiceSet& before);
+  Host& HostOf(const HostId& member);
+  void Tell(const ServiceSet& before, const ServiceSet& after);
 
   Hooks hooks_;
+  ShapePool shapes_;
+  const model::SharedServices none_ = shapes_.Pack({});
+  model::ServiceCounts counts_;
   absl::btree_map<HostId, Host> hosts_;
   DeadlineHeap<HostId> deadlines_;
   uint64_t version_ = 1;

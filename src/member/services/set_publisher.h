@@ -45,6 +45,9 @@ class SetPublisher {
   // Removes the set of another member.
   void Remove(const HostId& member);
 
+  // Why the last set has not left.
+  const Error& problem() const { return problem_; }
+
   void Close() { timer_.Close(); }
 
  private:

@@ -56,6 +56,7 @@ struct Plan {
   Duration latency = Duration::Micros(250);  // median one way; the 99th percentile is ten times it
   uint32_t loss_ppm = 0;                     // from the first packet on
   std::vector<Action> actions;               // in order of time
+  bool starts_met = false;                   // with equal tables, which saves thousands of joins
 
   int joiners() const;  // members that kJoin actions add
 };

@@ -125,7 +125,9 @@ void Runner::AddMember() {
 void Runner::Meet() {
   for (int member = 0; member < plan_.members; ++member) AddMember();
   const TimePoint begin = cluster_.now();
-  for (int member = 0; member < plan_.members; ++member) cluster_.Start(member);
+  if (plan_.starts_met) cluster_.StartTogether();
+  for (int member = 0; member < plan_.members && !plan_.starts_met; ++member)
+    cluster_.Start(member);
   result_.met =
       cluster_.RunUntil([this] { return ViewsAreEqual(); }, kMeetingMax,
                         plan_.members > 1000 ? Duration::Millis(100) : Duration::Millis(10));

@@ -4,8 +4,10 @@
 #include <netinet/in.h>
 #include <poll.h>
 #include <postgresql/libpq-fe.h>
+#include <pthread.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstddef>
 #include <deque>
@@ -261,6 +263,28 @@ constexpr int kBinary = 1;
 // Without this, libpq prints the notices of the server.
 void IgnoreNotice(void* /*argument*/, const char* /*text*/) {}
 
+// A server does not notice that a client has gone while its statement waits. libpq's request to
+// cancel has no time limit, so it gets a thread, which may outlive the store.
+struct Cancellation {
+  // A pooler passes the request on only while the client is connected.
+  static constexpr int kLingerMs = 1000;
+
+  static void* Run(void* argument) {
+    const std::unique_ptr<Cancellation> self(static_cast<Cancellation*>(argument));
+    PGcancel* const request = PQgetCancel(self->connection.get());
+    std::array<char, 256> error{};
+    pollfd answer{PQsocket(self->connection.get()), POLLIN, 0};
+    if (PQcancel(request, error.data(), error.size()) != 0) poll(&answer, 1, kLingerMs);
+    PQfreeCancel(request);
+    return nullptr;
+  }
+
+  ~Cancellation() { *is_running = false; }
+
+  std::unique_ptr<PGconn, PostgresqlDeleter> connection;
+  std::shared_ptr<std::atomic<bool>> is_running;
+};
+
 bool IsError(const PGresult* result) {
   const ExecStatusType status = PQresultStatus(result);
   return status != PGRES_COMMAND_OK && status != PGRES_TUPLES_OK;
@@ -277,8 +301,20 @@ PostgresqlAnswer PostgresqlConnection::Run(const PostgresqlStatement& statement)
     PostgresqlAnswer answer = Ask(statement);
     const bool is_lost = PQstatus(connection_.get()) != CONNECTION_OK;
     const bool is_answered = answer.status.ok() || !answer.sqlstate.empty();
+    if (!is_lost && absl::IsCancelled(answer.status)) Cancel();
     if (is_lost || !is_answered) Disconnect();
     if (!is_kept || !is_lost) return answer;
+  }
+}
+
+// A server that has not taken the last request will not take this one.
+void PostgresqlConnection::Cancel() {
+  if (is_cancelling_->exchange(true)) return;
+  auto* const cancellation = new Cancellation{std::move(connection_), is_cancelling_};
+  if (pthread_t thread{}; pthread_create(&thread, nullptr, Cancellation::Run, cancellation) == 0) {
+    pthread_detach(thread);
+  } else {
+    delete cancellation;
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include <postgresql/libpq-fe.h>
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -117,12 +118,15 @@ class PostgresqlConnection {
   absl::Status Connect(const PostgresqlTarget& target, const PostgresqlHost& host, Duration budget);
   PostgresqlAnswer Ask(const PostgresqlStatement& statement);
   absl::Status Receive(PostgresqlResult* result);
+  // Gives up the connection, and ends its statement on the server.
+  void Cancel();
   PostgresqlLogin Login() const;
 
   StoreThread* thread_;
   UrlSource source_;
   PostgresqlLogin login_;  // of the last attempt to connect; without the password
   std::unique_ptr<PGconn, PostgresqlDeleter> connection_;  // null: not connected
+  std::shared_ptr<std::atomic<bool>> is_cancelling_ = std::make_shared<std::atomic<bool>>();
 };
 
 }  // namespace muster::store

@@ -48,7 +48,10 @@ constexpr const char* kUpsert =
     " refreshed = excluded.refreshed, expires = excluded.expires, record = excluded.record,"
     " name = excluded.name, address = excluded.address)"
     "SELECT 1 + count(*) FROM muster_presence"
-    " WHERE cluster = $1::text AND host_id <> $2::uuid AND expires > clock_timestamp()";
+    " WHERE $8::boolean AND cluster = $1::text AND host_id <> $2::uuid"
+    " AND expires > clock_timestamp()";
+// A count reads all rows. Above this many, refreshes take turns, so that each costs about so many.
+constexpr size_t kRowsPerRefresh = 128;
 
 // Returns at least one row. Its first column says whether there are expired rows to remove. The
 // server does not send a record that is too long. `least` avoids an overflow for a date in the far
@@ -125,20 +128,26 @@ class PostgresqlClient final : public StoreClient {
       : cluster_(parts.options.cluster), connection_(parts.thread, parts.fresh) {}
 
   absl::StatusOr<size_t> Upsert(const PresenceRecord& record, Duration ttl) override {
+    credit_ += kRowsPerRefresh;
+    const bool counts = credit_ >= live_;
     const PostgresqlAnswer answer =
         Run({kUpsert,
              {record.cluster, record.id.ToHex(), record.incarnation.ToString(),
               absl::StrCat(ttl.micros()),
               absl::StrCat("\\x", absl::BytesToHexString(EncodePresence(record))), record.name,
-              record.address.ToString()}});
+              record.address.ToString(), counts ? "t" : "f"}});
     if (!answer.status.ok()) return answer.status;
-    return ReadLiveCount(answer.result.get());
+    if (!counts) return live_;
+    MUSTER_ASSIGN_OR_RETURN(live_, ReadLiveCount(answer.result.get()));
+    credit_ = 0;
+    return live_;
   }
   absl::StatusOr<PresenceScan> Scan() override {
     const PostgresqlAnswer answer =
         Run({kScan, {cluster_, absl::StrCat(kPresenceBytesMax), absl::StrCat(kRowsMax)}});
     if (!answer.status.ok()) return answer.status;
     MUSTER_ASSIGN_OR_RETURN(PostgresqlScan read, ReadScan(answer.result.get(), cluster_));
+    if (!read.scan.is_cut) live_ = read.scan.rows.size();
     if (read.has_expired_rows) connection_.Run({kSweep, {}});  // errors do no harm
     return std::move(read.scan);
   }
@@ -155,6 +164,8 @@ class PostgresqlClient final : public StoreClient {
 
   const std::string cluster_;
   PostgresqlConnection connection_;
+  size_t live_ = 0;    // rows at the last count
+  size_t credit_ = 0;  // rows that the next count may read
 };
 
 PostgresqlAnswer PostgresqlClient::Run(const PostgresqlStatement& statement) {

@@ -14,6 +14,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "src/base/address.h"
 #include "src/base/check.h"
 #include "src/base/status_macros.h"
 #include "src/base/system_error.h"
@@ -47,7 +48,11 @@ absl::Status RedisLink::Open(const RedisHost& host, const RedisUrl& url, Duratio
   }
   if (!is_open()) return failures.Sum().At("cannot connect");
   if (!url.has_tls) return absl::OkStatus();
-  auto tls = TlsSession::Start(thread_, socket(), host.name, url.tls, deadline);
+  // A managed cluster redirects to an IP, but its certificate has the name in the URL.
+  const auto is_ip = [](const RedisHost& each) { return Address::Parse(each.Shown()).ok(); };
+  const bool has_url_name = url.master.empty() && is_ip(host) && !is_ip(url.hosts.front());
+  auto tls = TlsSession::Start(thread_, socket(), (has_url_name ? url.hosts.front() : host).name,
+                               url.tls, deadline);
   if (!tls.ok()) {
     Close();
     const Error error = Error::Of(tls.status());
@@ -174,13 +179,27 @@ void RedisConnection::CheckMaster() {
   if (!master.ok() || *master != master_) Disconnect();
 }
 
+// All keys have one slot, so the node that a Redis Cluster names has them all.
+absl::StatusOr<RedisReply> RedisConnection::Ask(const std::vector<std::string>& command) {
+  MUSTER_ASSIGN_OR_RETURN(RedisReply reply, server_.Ask(command));
+  if (reply->type != REDIS_REPLY_ERROR || !url_.master.empty()) return reply;
+  const std::optional<RedisHost> node = ReadRedisRedirect(TextOf(*reply), url_.hosts.front());
+  if (!node) return reply;
+  server_.Close();
+  if (const absl::Status entered = Enter(*node); !entered.ok()) {
+    server_.Close();
+    return Error::Of(entered).At("the Redis Cluster redirects to " + node->Shown());
+  }
+  return server_.Ask(command);
+}
+
 absl::StatusOr<RedisReply> RedisConnection::Run(const std::vector<std::string>& command) {
   for (bool is_kept = server_.is_open();; is_kept = false) {
     if (const absl::Status dialled = is_kept ? absl::OkStatus() : Dial(); !dialled.ok()) {
       Disconnect();
       return dialled;
     }
-    absl::StatusOr<RedisReply> reply = server_.Ask(command);
+    absl::StatusOr<RedisReply> reply = Ask(command);
     bool is_lost = !reply.ok() && !absl::IsCancelled(reply.status());
     if (reply.ok() && (*reply)->type == REDIS_REPLY_ERROR) {
       const absl::Status error = ServerError(**reply);
@@ -311,15 +330,29 @@ absl::Status RedisConnection::CheckRole() {
       .WithKind(absl::StatusCode::kUnavailable);
 }
 
-std::optional<RedisHost> ReadRedisMaster(const redisReply& reply) {
-  if (reply.type != REDIS_REPLY_ARRAY || reply.elements != 2) return std::nullopt;
-  const std::string name(TextOf(*reply.element[0]));
-  const std::optional<int> port = ParseNumber(TextOf(*reply.element[1]), 1, 65535);
+namespace {
+
+std::optional<RedisHost> HostAt(std::string_view name, std::string_view port_text) {
+  const std::optional<int> port = ParseNumber(port_text, 1, 65535);
   if (!port) return std::nullopt;
-  const RedisHost host = {name, static_cast<uint16_t>(*port)};
+  const RedisHost host = {std::string(name), static_cast<uint16_t>(*port)};
   const absl::StatusOr<RedisHost> valid = RedisHost::Parse(host.Shown(), host.port);
   if (!valid.ok() || *valid != host) return std::nullopt;
   return host;
+}
+
+}  // namespace
+
+std::optional<RedisHost> ReadRedisMaster(const redisReply& reply) {
+  if (reply.type != REDIS_REPLY_ARRAY || reply.elements != 2) return std::nullopt;
+  return HostAt(TextOf(*reply.element[0]), TextOf(*reply.element[1]));
+}
+
+std::optional<RedisHost> ReadRedisRedirect(std::string_view error, const RedisHost& asked) {
+  const std::string_view place = error.substr(error.rfind(' ') + 1);
+  const size_t colon = place.rfind(':');
+  if (!error.starts_with("MOVED ") || colon == std::string_view::npos) return std::nullopt;
+  return HostAt(colon == 0 ? asked.name : place.substr(0, colon), place.substr(colon + 1));
 }
 
 bool IsRedisMaster(const redisReply& reply) {

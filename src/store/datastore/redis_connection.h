@@ -129,6 +129,8 @@ class RedisConnection {
   int socket() const { return server_.socket(); }
 
  private:
+  // Follows one redirect.
+  absl::StatusOr<RedisReply> Ask(const std::vector<std::string>& command);
   absl::Status Dial();
   absl::Status DialMaster();
   absl::StatusOr<RedisHost> AskSentinel();
@@ -148,6 +150,9 @@ class RedisConnection {
 
 // Reads a reply of SENTINEL GET-MASTER-ADDR-BY-NAME. Unset unless it is a host and a port.
 std::optional<RedisHost> ReadRedisMaster(const redisReply& reply);
+
+// Reads the error "MOVED SLOT HOST:PORT". Without a host, it means that of `asked`.
+std::optional<RedisHost> ReadRedisRedirect(std::string_view error, const RedisHost& asked);
 
 // Whether a reply of HELLO or ROLE says that the server is a master.
 bool IsRedisMaster(const redisReply& reply);

@@ -27,7 +27,7 @@ class FakeServices : public ServiceDirectory {
   std::vector<SharedServices> all() const override {
     std::vector<SharedServices> all;
     for (const ServiceInstance& each : services) {
-      all.push_back(std::make_shared<const ServiceSet>(1, each));
+      all.push_back(std::make_shared<const model::PackedServices>(ServiceSet{each}));
     }
     return all;
   }
@@ -36,7 +36,13 @@ class FakeServices : public ServiceDirectory {
     for (const ServiceInstance& each : services) {
       if (each.member == member) set.push_back(each);
     }
-    return std::make_shared<const ServiceSet>(std::move(set));
+    return std::make_shared<const model::PackedServices>(set);
+  }
+  const model::ServiceCounts& counts() const override {
+    counted.clear();
+    for (const ServiceInstance& each : services)
+      ++counted[each.name][static_cast<size_t>(each.status)];
+    return counted;
   }
   uint64_t version() const override { return version_now; }
   std::vector<KeptServer> kept() const override { return kept_now; }
@@ -91,6 +97,7 @@ class FakeServices : public ServiceDirectory {
   HostId self = {uint64_t{1} << 32, 1};
   std::vector<ServiceInstance> services;
   std::vector<std::pair<Order, Holder>> orders;  // of this host
+  mutable model::ServiceCounts counted;
   uint64_t version_now = 0;
   std::vector<KeptServer> kept_now;
   absl::Status refusal;  // of the next orders

@@ -71,7 +71,7 @@ TEST_F(ServiceTableTest, ListsServicesByMemberAndTellsOfChanges) {
   table_.Set(now_, kWeb2, {{"db", 5432, ServiceStatus::kUp, "", now_, {}}, At(80)});
   table_.Set(now_, kWeb1, {At(80), At(81)});
   EXPECT_EQ(All(), (Texts{"1 web:80 up", "1 web:81 up", "2 db:5432 up", "2 web:80 up"}));
-  EXPECT_EQ(table_.all()[0]->front().since, now_);
+  EXPECT_EQ(table_.all()[0]->Unpack().front().since, now_);
   EXPECT_EQ(Changes().size(), 4u);
   const uint64_t version = table_.version();
   table_.Set(now_ + Duration::Seconds(1), kWeb1, {At(80), At(81)});
@@ -113,7 +113,7 @@ TEST_F(ServiceTableTest, AMemberThatIsNotUpHasNoServiceThatIsUp) {
     EXPECT_EQ(Changes(), Texts{"1 web:80 down: the member " + reason + " from up"});
     Become(kWeb1, State::kAlive);
     EXPECT_EQ(Changes(), Texts{"1 web:80 up from down"});
-    EXPECT_EQ(table_.all()[0]->front().since, now_) << "since the member is back";
+    EXPECT_EQ(table_.all()[0]->Unpack().front().since, now_) << "since the member is back";
   }
 }
 
@@ -169,7 +169,8 @@ TEST_F(ServiceTableTest, AMemberThatIsNotKnownYetHasNoServices) {
   Pass(Duration::Seconds(3));
   Become(stranger, State::kAlive);
   EXPECT_EQ(Changes(), Texts{"9 web:80 up from -"});
-  EXPECT_EQ(table_.all()[0]->front().since, now_ - Duration::Seconds(3)) << "as the member says";
+  EXPECT_EQ(table_.all()[0]->Unpack().front().since, now_ - Duration::Seconds(3))
+      << "as the member says";
   EXPECT_TRUE(table_.next().is_never());
   standings_.erase(stranger);
   table_.Look(now_, stranger);

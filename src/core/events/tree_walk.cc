@@ -1,0 +1,38 @@
+#include "src/core/events/tree_walk.h"
+
+#include <algorithm>
+
+namespace muster::core::events {
+
+void TreeWalk::Begin(const HostId& peer, const Address& address) {
+  peer_ = peer;
+  address_ = address;
+  open_.assign(1, Prefix());
+  tries_ = 0;
+  SendAsk();
+}
+
+bool TreeWalk::Awaits(const HostId& peer, const TreeAnswer& answer) const {
+  return is_active() && peer == peer_ && answer.prefix == open_.back();
+}
+
+void TreeWalk::Descend(const TreeAnswer& answer) {
+  open_.pop_back();
+  for (size_t i = 0; i < kSums; ++i) {
+    if ((answer.deeper >> i & 1) != 0) open_.push_back(answer.prefix.Child(i));
+  }
+  tries_ = 0;
+  if (is_active()) SendAsk();
+}
+
+void TreeWalk::SendAsk() {
+  const Duration patience = mailer_.HopTimeTo(peer_) * (int64_t{1} << tries_++);
+  late_at_ = turn_.now + std::min(patience, Mailer::kPatienceMax);
+  mailer_.Send(address_, marks_.SumsOf(open_.back()));
+}
+
+void TreeWalk::Run() {
+  if (turn_.now >= next()) tries_ < kTriesMax ? SendAsk() : Stop();
+}
+
+}  // namespace muster::core::events
