@@ -313,6 +313,7 @@ void RunningAgent::StartJoinLimit() {
 void RunningAgent::OnEvent(const core::Event& event) {
   if (dns_ != nullptr) dns_->OnEvent(event);
   binding_->OnChange();
+  history_->SetMembers(node().members().up_count());
   switch (event.type) {
     case core::EventType::kLeaveDone:
       lifecycle_.OnLeft();

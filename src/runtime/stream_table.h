@@ -69,7 +69,9 @@ class StreamTable {
   // Time for a stream that the host closed to send its last bytes and to see the other side close.
   // Its budget may end earlier.
   static constexpr Duration kLinger = Duration::Seconds(2);
-  static constexpr size_t kReadBytes = 16 * 1024;
+  // libuv reads up to 32 times in a row, and a turn of the loop must not take much more than a
+  // frame.
+  static constexpr size_t kReadBytes = size_t{2} * 1024;
   // A stream that has carried so many bytes gets a new budget, up to 4 GiB in all.
   static constexpr size_t kProgressBytes = size_t{256} * 1024;
   static constexpr size_t kRenewalsMax = 16'384;

@@ -287,6 +287,8 @@ INSTANTIATE_TEST_SUITE_P(
         std::pair("AHostThatIsAwayChangesItsServicesBehindACut",
                   "seed=945544 n=7 join=1 profile=2 changes=1; cut at=51 len=57 times=3 gap=51 "
                   "hosts=4; away at=147 len=360 how=2 hosts=4"),
+        std::pair("TheProbeOfAFarJoinerIsLost",
+                  "seed=1100237 n=22 join=0 key=1 ppm=1000 profile=2 rtt=293 zone=1,2,3,4,8,17,22"),
         std::pair("ALoneHostMeetsOnlyShortLivedOnes",
                   "seed=921539 n=3 join=1; cut at=27 len=51 hosts=1,2; churn at=30 len=2 times=5 "
                   "gap=5 how=24"),

@@ -202,5 +202,85 @@ TEST_F(ServicesTest, NobodyPullsForEverAValueWhoseOnlyHolderHasDied) {
   EXPECT_EQ(answers, 0u);
 }
 
+// Above 64 members, marks are compared as a tree.
+class ManyServicesTest : public ServicesTest {
+ protected:
+  static constexpr int kMembers = 100;
+
+  void SetUp() override {
+    Start(kMembers);
+    for (int host = 0; host < kMembers; ++host)
+      cluster_.services().Set(host, std::string(700, 's'));
+    ASSERT_TRUE(Agree(Duration::Seconds(5)));
+  }
+  int Join(const std::string& version = "sim") {
+    const int host = cluster_.AddHost("fresh" + std::to_string(cluster_.size()));
+    cluster_.config(host).seeds = {DefaultAddress(0)};
+    cluster_.config(host).release.agent = version;
+    cluster_.Start(host);
+    cluster_.RunFor(Duration::Seconds(10));
+    return host;
+  }
+  int SetsAt(int host) {
+    return static_cast<int>(cluster_.services().port(host).retained().size());
+  }
+  uint64_t GuestPacketsOf(int host) {
+    return cluster_.node(host)
+        .stats()
+        .packets_out_by_type[static_cast<size_t>(wire::PacketType::kPart)];
+  }
+};
+
+TEST_F(ManyServicesTest, ANewcomerGetsAllSetsOnAStream) {
+  cluster_.RunFor(Duration::Seconds(30));
+  const int fresh = Join();
+  EXPECT_EQ(SetsAt(fresh), kMembers);
+  EXPECT_TRUE(cluster_.services().port(fresh).proof().is_whole);
+  EXPECT_LT(GuestPacketsOf(fresh), kMembers / 2u) << "it does not pull each one";
+}
+
+TEST_F(ManyServicesTest, MissedChangesAreFoundInTheTree) {
+  std::vector<int> rest;
+  for (int host = 1; host < kMembers; ++host) rest.push_back(host);
+  cluster_.network().Partition({{0}, rest});
+  for (int host = 1; host <= 60; ++host) cluster_.services().Set(host, "new");
+  cluster_.RunFor(Duration::Seconds(2));
+  EXPECT_FALSE(cluster_.services().Agreed());
+  cluster_.network().HealAll();
+  EXPECT_TRUE(Agree(Duration::Seconds(5)));
+}
+
+TEST_F(ManyServicesTest, TheSetOfADeadMemberTravelsOnlyForTenMinutesOrBesideOlderMembers) {
+  for (int host = 90; host < kMembers; ++host) cluster_.faults().Crash(host);
+  cluster_.RunFor(Duration::Seconds(30));
+  EXPECT_EQ(SetsAt(Join()), kMembers);
+  cluster_.RunFor(Duration::Seconds(600));
+  const int late = Join();
+  EXPECT_EQ(SetsAt(late), 90);
+  const uint64_t before = GuestPacketsOf(late);
+  cluster_.RunFor(Duration::Seconds(20));
+  EXPECT_EQ(GuestPacketsOf(late), before) << "all digests are equal";
+  cluster_.faults().Restart(99, {});
+  EXPECT_TRUE(Agree(Duration::Seconds(10)));
+  Join("0.10.0");
+  EXPECT_EQ(SetsAt(late), kMembers);
+}
+
+TEST_F(ServicesTest, ASetEndsWithTheTombstoneOfItsMember) {
+  for (int host = 0; host < 3; ++host) {
+    cluster_.config(cluster_.AddHost("n" + std::to_string(host))).options.tombstone_for =
+        Duration::Seconds(7200);
+  }
+  cluster_.StartTogether();
+  cluster_.services().Set(2, "web");
+  ASSERT_TRUE(Agree(Duration::Seconds(1)));
+  cluster_.faults().Crash(2);
+  cluster_.RunFor(Duration::Seconds(7000));
+  EXPECT_EQ(cluster_.services().port(0).stats().retained_keys, 1u);
+  cluster_.RunFor(Duration::Seconds(900));
+  EXPECT_EQ(cluster_.services().port(0).stats().retained_keys, 0u);
+  EXPECT_EQ(cluster_.services().port(0).stats().removed_keys, 0u);
+}
+
 }  // namespace
 }  // namespace muster::sim

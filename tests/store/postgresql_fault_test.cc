@@ -171,5 +171,30 @@ TEST_F(PostgresqlFaultTest, AConnectionThatIsNotUsedIsGivenBack) {
   ExpectWorks(store);
 }
 
+TEST_F(PostgresqlFaultTest, AStatementThatStallsIsEndedOnTheServer) {
+  PresenceStore* const store = Open();
+  ExpectWorks(store);
+  Query(
+      "CREATE FUNCTION stall() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(120); "
+      "RETURN NEW; END';"
+      " CREATE TRIGGER stall BEFORE INSERT ON muster_presence FOR EACH ROW EXECUTE FUNCTION "
+      "stall()");
+  EXPECT_TRUE(absl::IsDeadlineExceeded(session().Upsert(store, MakeRecord(2)).status()));
+  EXPECT_TRUE(QueryBecomes(CountSessions(), "0"));
+}
+
+TEST_F(PostgresqlFaultTest, InALargeTableRefreshesTakeTurnsToCount) {
+  PresenceStore* const store = Open();
+  ASSERT_TRUE(session().Upsert(store, MakeRecord(1)).ok());
+  Query(
+      "INSERT INTO muster_presence SELECT cluster, 'copy', address, refreshed, expires, "
+      "incarnation, md5(i::text)::uuid, record"
+      " FROM muster_presence, generate_series(1, 999) AS i");
+  EXPECT_EQ(session().Upsert(store, MakeRecord(1)).value_or(0), 1000u);
+  Query("DELETE FROM muster_presence WHERE name = 'copy'");
+  for (int i = 1; i <= 8; ++i)
+    EXPECT_EQ(session().Upsert(store, MakeRecord(1)).value_or(0), i < 8 ? 1000u : 1u);
+}
+
 }  // namespace
 }  // namespace muster::store

@@ -342,5 +342,15 @@ TEST(RedisReaderTest, RepliesUpToTheLimit) {
   }
 }
 
+TEST_F(RedisHostile, OneRedirectIsFollowed) {
+  const Impostor owner = Parrot(":7\r\n");
+  const Impostor near = Parrot(absl::StrCat("-MOVED 1 127.0.0.1:", owner.port(), "\r\n"));
+  const Impostor far = Parrot(absl::StrCat("-MOVED 1 :", near.port(), "\r\n"));
+  EXPECT_EQ(session_.Upsert(Open(near), MakeRecord(1)).value_or(0), 7u);
+  const absl::Status twice = session_.Upsert(Open(far), MakeRecord(1)).status();
+  EXPECT_NE(twice.message().find(absl::StrCat("127.0.0.1:", owner.port())), std::string::npos)
+      << twice;
+}
+
 }  // namespace
 }  // namespace muster::store

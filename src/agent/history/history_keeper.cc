@@ -94,8 +94,7 @@ void HistoryKeeper::Start(bool is_restart, std::function<void(const api::SelfEve
   TidyAndTell();
   touch_.Repeat(kTouchEveryMs, [this] {
     if (is_untidy_) TidyAndTell();
-    if (!std::exchange(has_news_, false)) quick_syncs_ = kQuickSyncs;
-    WriteAndSync();
+    Write();
   });
   before_sleep_.Open(this, uv_prepare_init, folder_.loop());  // it cannot fail
   uv_unref(before_sleep_.base());
@@ -135,7 +134,6 @@ void HistoryKeeper::TellOfLoss(size_t events, const std::string& why) {
 }
 
 void HistoryKeeper::Add(const api::StreamEvent& event) {
-  has_news_ = true;
   if (waiting_.size() + event.data.size() > kWaitingBytesMax) {
     ++lost_;
     return;
@@ -158,9 +156,8 @@ void HistoryKeeper::Write() {
     return status;
   };
   folder_.Write(member::FolderWriter::kHistory, write, [this, with_sync](const auto& status) {
-    if (is_appended_ && !writing_.empty() && !with_sync && !sync_.is_active() && quick_syncs_ > 0) {
-      --quick_syncs_;
-      sync_.Start(kSyncMs, [this] { WriteAndSync(); });
+    if (is_appended_ && !writing_.empty() && !with_sync && !sync_.is_active()) {
+      sync_.Start(sync_ms_, [this] { WriteAndSync(); });
     }
     EndWrite(status);
   });

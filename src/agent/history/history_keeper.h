@@ -60,8 +60,8 @@ class HistoryKeeper : public api::History {
   static constexpr uint64_t kTouchEveryMs = 10'000;
   // A sync follows so long after the first batch that has none.
   static constexpr uint64_t kSyncMs = 1000;
-  // Each sync writes a whole block. So events that never pause get one for each touch, after these.
-  static constexpr uint64_t kQuickSyncs = 20;
+  // Each sync writes a whole block, and in a cluster of this size, events never pause.
+  static constexpr size_t kManyMembers = 2000;
 
   // Reads the end of the file. Blocks, so call it before the loop runs.
   explicit HistoryKeeper(member::FolderWriter* folder);
@@ -71,6 +71,8 @@ class HistoryKeeper : public api::History {
   // when the loop is awake anyway, and takes a missed deadline for a pause.
   void Start(bool is_restart, std::function<void(const api::SelfEvent&)> tell,
              std::function<TimePoint()> next_deadline);
+
+  void SetMembers(size_t count) { sync_ms_ = count < kManyMembers ? kSyncMs : kTouchEveryMs; }
 
   void Add(const api::StreamEvent& event) override;
   void Read(api::HistoryQuery query, Done done) override;
@@ -96,8 +98,7 @@ class HistoryKeeper : public api::History {
   std::function<void(const api::SelfEvent&)> tell_;
   std::string waiting_;  // lines that are not on disk yet
   std::string writing_;  // the present batch
-  uint64_t quick_syncs_ = kQuickSyncs;
-  bool has_news_ = false;  // since the last touch
+  uint64_t sync_ms_ = kSyncMs;
   bool is_writing_ = false;
   bool is_appended_ = false;  // the file has the present batch, even if its job has failed later
   bool is_sync_due_ = false;  // with the next batch

@@ -10,6 +10,7 @@ const SPANS = { '10m': ['10 minutes', 10], '1h': ['hour', 60], '6h': ['6 hours',
 const LOST_MS = 5000;
 const WAIT_MS = 3000; // then the agent answers without news, which shows that it runs
 const ROWS = 6; // shown at first
+const MANY = 2000; // with more members, all their services would take megabytes for each change
 
 const query = new URLSearchParams(location.search);
 const still = query.has('at') ? Date.parse(query.get('at')) : null; // the moment to show, or now
@@ -22,11 +23,13 @@ let skew = 0; // the agent's clock, compared with ours
 let heard = Date.now(); // when the agent answered last, by our clock
 let news = 0; // how often to ask for news: the history can be a moment behind the status
 let found = {}; // the incidents
+let listed = 0; // when the members were read last
 let under = () => []; // what is under the mouse
 
 const now = () => Math.max(Date.now() + skew, Date.parse(story?.last?.time ?? 0));
 const pause = (ms) => new Promise((done) => { setTimeout(done, ms); });
 const span = () => SPANS[$('span').value][1] * 60_000;
+const size = () => Object.values(status?.members ?? {}).reduce((sum, count) => sum + count, 0);
 
 // With `last`, it sends the ETag of the last answer. It returns null if nothing is new.
 async function get(path, last = {}) {
@@ -91,11 +94,19 @@ async function update() {
   const moment = story.at(now());
   const isComplete = ([state, count]) => moment[state].length === count;
   if (Object.entries(status.members).every(isComplete)) return;
+  // A long list is read once a second for each thousand members.
+  if (size() > MANY && Date.now() - listed < size()) {
+    news = 2;
+    return;
+  }
+  listed = Date.now();
   story.setMembers((await get('v1/members')).members);
 }
 
 async function readServices() {
-  services = (await next('services'))?.services ?? services;
+  status ??= await get('v1/status');
+  if (size() > MANY) reads.services.etag = null;
+  services = size() > MANY ? [] : (await next('services'))?.services ?? services;
 }
 
 async function readStatus() {
@@ -151,6 +162,10 @@ function trust({ isIsolated, hasLostMost }) {
     line.push(peers === 1 ? 'The other member agrees.'
       : `All ${many(peers, 'member')} that it hears agree.`);
   }
+  if (size() > MANY) {
+    line.push({ b: ' This page shows only a part: ' },
+      `above ${MANY} members, it has services only for the member that you open.`);
+  }
   return line;
 }
 
@@ -161,7 +176,7 @@ function link(t) {
 }
 
 const tools = { get, now, link, servicesOf: (id) =>
-  services.filter((each) => each.member.id === id) };
+  (size() > MANY ? null : services.filter((each) => each.member.id === id)) };
 
 const button = (text, onclick) => h('button', { type: 'button', onclick }, text);
 

@@ -66,7 +66,9 @@ export async function showMember(member, { get, now, link, servicesOf }) {
   get(`v1/members/${member.id}`).then(({ agent, rtt_ms: rtt, status }) => {
     facts.append(`\nmuster ${agent}`, rtt && status === 'alive' ? `  round trip ${rtt} ms` : '');
   }, (error) => facts.append(`\n${error.message}`));
-  const services = servicesOf(member.id).map(({ service, address, status, reason }) =>
+  const its = servicesOf(member.id) ?? await get(`v1/services?member=${member.id}`)
+    .then((answer) => answer.services, (error) => facts.append(`\n${error.message}`) ?? []);
+  const services = its.map(({ service, address, status, reason }) =>
     [h('b', {}, service), ` at ${address}: ${status}${reason ? `, ${reason}` : ''}`]);
   const mine = show(member.name, facts, why,
     ...services.length ? [h('h3', {}, 'Services'), list(services)] : [],

@@ -110,6 +110,7 @@ class Effects {
     stream_actions_.push_back({StreamVerb::kClose, stream, Address(), Duration(), 0, 0});
   }
   void AwaitDrain(StreamId stream) { drains_.push_back(stream); }
+  void ExpectEvents(size_t count) { events_.reserve(events_.size() + count); }
   Event& AddEvent(EventType type) {
     events_.emplace_back();
     events_.back().type = type;

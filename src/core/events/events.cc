@@ -81,8 +81,9 @@ Events::Events(const GuestTools& tools, const Start& start)
       pulls_(&turn_, tools.view, &mailer_, &roster_, {marks_, history_, lanes_}, begins_),
       checks_(tools, &mailer_, &roster_, marks_, retained_, only_values_),
       confirmations_(&turn_, tools.view, &mailer_, &roster_, &history_),
-      reaper_(tools, start.member_values, {marks_, retained_, history_}) {
+      reaper_(tools, start.member_values, {marks_, retained_}) {
   history_.Confirm(turn_.identity.id, Sequence());
+  if (only_values_) history_.IgnoreDrops();
   const TimePoint oldest = turn_.now - kMemory;
   for (const SenderMark& mark : start.senders) {
     if (mark.sent_at < oldest || start.away > kMemory) continue;

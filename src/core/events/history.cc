@@ -26,7 +26,11 @@ void History::Add(const UserEventRef& event) {
   newest_ = std::max(newest_, event->sent_at);
   if (IsLarge(share) && !std::exchange(share.is_large, true)) large_.push_back(sender);
   if (place == FirstOf(sender)) oldest_.Set(sender, event->sent_at);
-  while (share.events > share_events_max_ || share.bytes > share_bytes_max_) DropOldestOf(sender);
+  for (const Share* its = &share;
+       its && (its->events > share_events_max_ || its->bytes > share_bytes_max_);
+       its = shares_.Find(sender)) {
+    DropOldestOf(sender);
+  }
   while (events_.size() > events_max_ || bytes_ > bytes_max_) DropOldestOf(ChooseLoser());
 }
 
@@ -65,6 +69,7 @@ void History::DropOldestOf(const HostId& sender) {
   first = events_.erase(first);
   if (share.events == 0) {
     oldest_.Clear(sender);
+    if (!notes_drops_) shares_.Erase(sender);
   } else {
     oldest_.Set(sender, first->second.event->sent_at);
   }

@@ -65,6 +65,8 @@ class History {
   size_t size() const { return events_.size(); }
   size_t bytes() const { return bytes_; }
   size_t BytesOf(const UserEvent& event) const { return event.BytesIn(bytes_max_); }  // as counted
+  // DroppedOf() is not needed, so a sender without events takes no memory.
+  void IgnoreDrops() { notes_drops_ = false; }
   void Check() const;
 
  private:
@@ -111,6 +113,7 @@ class History {
   size_t share_events_max_;
   size_t share_bytes_max_;
   Events events_;
+  bool notes_drops_ = true;
   size_t bytes_ = 0;
   LookupMap<HostId, Share> shares_;
   DeadlineHeap<HostId> oldest_;  // when the oldest held event of each sender was sent

@@ -43,7 +43,6 @@ void Reaper::Drop(const HostId& subject) {
   stores_.retained.Erase(subject);
   stores_.marks.Erase(subject);
   if (removal->is_removal()) return;
-  if (!tools_.view.Has(removal->sender)) stores_.history.Forget(removal->sender);
   removal->payload.clear();
   tools_.Report({.kind = EventReport::Kind::kValue, .event = std::move(removal)});
 }

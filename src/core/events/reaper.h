@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "src/base/deadline_heap.h"
-#include "src/core/events/history.h"
 #include "src/core/events/mark_table.h"
 #include "src/core/events/retained.h"
 #include "src/core/guests/guests.h"
@@ -23,7 +22,6 @@ class Reaper {
   struct Stores {
     MarkTable& marks;
     Retained& retained;
-    History& history;
   };
 
   // `name`: of the values whose key is the id of a member. Empty: there are none.

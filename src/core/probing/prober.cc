@@ -398,8 +398,9 @@ void Prober::GoIndirect(Flight& flight, bool may_relay) {
 }
 
 bool Prober::AsksAgain(const Flight& flight) const {
-  return flight.indirect && IsSample(flight.kind) && flight.repeat_count < Flight::kRepeats &&
-         !Without(Mechanism::kRepeats);
+  // A far joiner cannot answer over TCP in time, because its round trip is not known.
+  return flight.indirect && (IsSample(flight.kind) || flight.kind == ProbeKind::kJoiner) &&
+         flight.repeat_count < Flight::kRepeats && !Without(Mechanism::kRepeats);
 }
 
 // One burst of loss may have hit all paths, or the relays may be cut off as we are. So ping again,
@@ -408,7 +409,8 @@ void Prober::AskAgain(Flight& flight) {
   const uint32_t first = flight.sequence;
   SendPing(flight);
   flight.repeats[flight.repeat_count++] = std::exchange(flight.sequence, first);
-  if (flight.first_relays > 0) AskRelays(flight, 1);
+  if (flight.first_relays > 0)
+    if (flight.kind != ProbeKind::kJoiner) AskRelays(flight, 1);
   const bool is_last = flight.repeat_count == Flight::kRepeats;
   const Duration span = flight.ends_at - flight.indirect_at;
   flight.deadline =

@@ -242,6 +242,7 @@ void ShownView::ShowDue(const Outlook& outlook) {
   for (const Batcher::Kind kind : {Batcher::Kind::kFailure, Batcher::Kind::kArrival}) {
     if (batcher_.IsDue(now_, kind, table_.up_count(), outlook)) batcher_.TakeAll(kind, &due);
   }
+  effects_->ExpectEvents(due.size() + unlisted - batcher_.unlisted());
   for (const Batcher::Held& change : due) Show(change);
   if (batcher_.unlisted() != unlisted) ShowUnlisted();
   for (const Batcher::Held* held : batcher_.Announce()) TellOfVerdict(*held);

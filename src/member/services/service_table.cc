@@ -92,6 +92,8 @@ void ServiceTable::Refresh(TimePoint now, const HostId& member, Host* host) {
   } else if (host->dead_at.is_never()) {
     host->dead_at = std::max((standing.is_known ? host->since : now) + kDownFor, now);
   }
+  // A suspicion changes nothing.
+  if (is_up && was_up && host->shown == host->published && !deadlines_.contains(member)) return;
   const ServiceSet published = host->published->Unpack(), before = host->shown->Unpack();
   // Without their member, nobody could tell where they are.
   const ServiceSet shown = standing.is_known ? Judge(now, *host, published, before) : ServiceSet();

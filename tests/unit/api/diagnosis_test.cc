@@ -212,5 +212,14 @@ TEST_F(DiagnosisTest, Certificate) {
   ExpectWrong("certificate", "has expired", "muster reload");
 }
 
+TEST_F(DiagnosisTest, TheNeighbourTableMustHoldTheMembersOnTheLink) {
+  checkup_.neighbours = 3000;
+  EXPECT_EQ(Of("neighbours").result, "skipped");
+  checkup_.neighbours_max = 1024;
+  ExpectWrong("neighbours", "keeps 1024", "sysctl -w net.ipv4.neigh.default.gc_thresh3=6000");
+  checkup_.neighbours_max = 6000;
+  EXPECT_EQ(Of("neighbours").result, "ok");
+}
+
 }  // namespace
 }  // namespace muster::api

@@ -46,6 +46,7 @@ struct Recorder : StreamTable::Handler {
     if (on_message) on_message(stream);
   }
   void OnStreamEnded(StreamId stream, StreamEnd end) override { ended[stream] = end; }
+  void OnStreamDrained(StreamId) override { on_drained(); }
   void OnWrongKey(StreamId stream, const Address&, seal::KeyId theirs) override {
     ended[stream] = StreamEnd::kWrongKey;
     their_keys[stream] = theirs;
@@ -57,6 +58,7 @@ struct Recorder : StreamTable::Handler {
   std::map<StreamId, std::vector<std::string>> messages;
   std::map<StreamId, StreamEnd> ended;
   std::function<void(StreamId)> on_message;
+  std::function<void()> on_drained;
 };
 
 class StreamTableTest : public testing::Test {
@@ -412,6 +414,21 @@ TEST_F(StreamTableTest, ClosingWithStreamsOfEveryKindLeavesNothing) {
   client_.Send(3, Frame("connecting"));
   client_.Send(1, Frame(std::string(60'000, 'z')));
   client_.CloseAfterFlush(1);
+}
+
+TEST_F(StreamTableTest, ASenderThatAwaitsEachDrainCanSendMoreThanTheQueueHolds) {
+  constexpr size_t kFrames = 400;
+  Start({}, {.queued_bytes_max = 100'000});
+  client_.Open(1, address_, kBudget);
+  const TimePoint first_deadline = client_.next_deadline();
+  size_t sent = 0;
+  at_client_.on_drained = [&] {
+    client_.Send(1, Frame(std::string(60'000, 'x')));
+    if (++sent < kFrames) client_.AwaitDrain(1);
+  };
+  at_client_.on_drained();
+  ASSERT_TRUE(loop_.RunUntil([&] { return at_server_.messages[Inbound(1)].size() == kFrames; }));
+  EXPECT_GT(client_.next_deadline(), first_deadline) << "progress renews the budget";
 }
 
 }  // namespace

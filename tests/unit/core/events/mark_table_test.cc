@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "src/base/hash.h"
 #include "tests/unit/core/claims.h"
 
 namespace muster::core::events {
@@ -42,6 +43,29 @@ TEST(MarkTableTest, ListsLeadToAllMarksThatDiffer) {
   }
   EXPECT_LE(lists, 500 / kMarksMax + 1);
   EXPECT_TRUE(full.Differing(other.Sums()).empty());
+}
+
+TEST(MarkTreeTest, OneDifferenceAmongAHundredThousandTakesThreeQuestions) {
+  MarkTable ours, theirs;
+  for (uint64_t i = 0; i < 100'000; ++i) {
+    ours.Set({{Mix64(i), 1}, true, {1, 1}, TimePoint()});
+    theirs.Set({{Mix64(i), 1}, true, {i == 7 ? 2u : 1u, 1}, TimePoint()});
+  }
+  const HostId changed{Mix64(7), 1};
+  Prefix prefix;
+  for (int i = 0; i < 2; ++i) {
+    EXPECT_EQ(theirs.Compare(ours.SumsOf(prefix)).deeper, uint64_t{1} << prefix.ChildOf(changed));
+    prefix = prefix.Child(prefix.ChildOf(changed));
+  }
+  const TreeAnswer last = theirs.Compare(ours.SumsOf(prefix));
+  EXPECT_EQ(last.deeper, 0u);
+  EXPECT_EQ(std::ranges::count(last.marks, changed, &Mark::subject), 1);
+
+  ours.Erase(changed);
+  theirs.SetDormant(changed, true);
+  theirs.Check();
+  EXPECT_EQ(ours.digest(), theirs.digest());
+  EXPECT_EQ(theirs.LatestOf(changed), (Sequence{2, 1}));
 }
 
 }  // namespace

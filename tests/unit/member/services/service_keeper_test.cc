@@ -41,7 +41,7 @@ struct TestHost {
   std::vector<std::string> All() const {
     std::vector<std::string> all;
     for (const model::SharedServices& set : keeper->all()) {
-      for (const model::ServiceInstance& service : *set) all.push_back(TextOf(service));
+      for (const model::ServiceInstance& service : set->Unpack()) all.push_back(TextOf(service));
     }
     return all;
   }

@@ -34,7 +34,7 @@ class ServiceTableTest : public testing::Test {
   std::vector<std::string> All() const {
     std::vector<std::string> all;
     for (const model::SharedServices& set : table_.all()) {
-      for (const Service& each : *set) all.push_back(TextOf(each));
+      for (const Service& each : set->Unpack()) all.push_back(TextOf(each));
     }
     return all;
   }
