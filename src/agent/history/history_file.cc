@@ -159,8 +159,8 @@ absl::StatusOr<size_t> HistoryFile::Tidy(int64_t now_us) {
   }
   // An entry from the time of a wrong clock does not keep the later ones from staying.
   while (!events.empty() && events.front().time_us < now_us - kMemory.micros()) events.pop_front();
-  if (events.size() > kEntriesMax) {
-    was_cut_ = true;
+  const bool cuts = events.size() > kEntriesMax;
+  if (cuts) {
     // Some room, so that not each new entry costs a new file.
     constexpr size_t kKept = kEntriesMax - kEntriesMax / 10;
     std::erase_if(events, [](const auto& event) { return event.type == "member.joined"; });
@@ -175,6 +175,7 @@ absl::StatusOr<size_t> HistoryFile::Tidy(int64_t now_us) {
     for (const api::StreamEvent& event : events) text.append(event.data).push_back('\n');
     MUSTER_RETURN_IF_ERROR(store::ReplaceDurably(path_, text));
   }
+  was_cut_ |= cuts;
   lines_ = events.size();
   struct stat info {};
   if (stat(path_.c_str(), &info) != 0) return damaged;

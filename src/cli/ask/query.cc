@@ -211,8 +211,8 @@ The handler reads the query as one line of JSON. Its standard output is the answ
 NAME has 1 to 64 letters, digits, and -._:/ and selects the handler. PAYLOAD and each answer can
 have 64 KiB. A member runs a query at most once.
 
-The command ends with the last answer, or after --timeout (default: 5s; at most 10m). Ctrl-C shows
-what has come, except with -o json. Each member has one of these results:
+The command ends with the last answer, or after --timeout (default: 5s, more above 20,000 members;
+at most 10m). Ctrl-C shows what has come, except with -o json. Each member has one of these results:
   answered     its program has answered
   failed       its program has failed
   no_handler   nothing there answers this name

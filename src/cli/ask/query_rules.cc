@@ -41,10 +41,7 @@ Result<Duration> QueryTime(Context& context) {
   if (!context.timeout_given) {
     const auto status = Ask<api::StatusAnswer>(context, "GET", "/v1/status");
     if (!status.ok()) return status.failure();
-    int64_t up = 0;
-    for (const auto& [state, count] : status->members)
-      up += state == "alive" || state == "suspect" ? count : 0;
-    return api::QueryTimeoutFor(std::min<int64_t>(up, 1'000'000));
+    return api::QueryTimeoutFor(std::min<int64_t>(status->members_up(), 1'000'000));
   }
   const Duration time = context.timeout;
   if (time < Duration::Millis(1) || time > api::kWaitMax) {

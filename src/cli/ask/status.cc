@@ -287,7 +287,7 @@ Some problems are reported, but do not fail the check: a lost zone, a failing da
 that do not encrypt, and hosts that contact it with a different key.
 
 --all shows version, start, readiness, health, services and traffic of each member, and the sums. It
-needs no handler. The members have 5s to answer, or --timeout. The exit code is 0 if all members
+needs no handler. The members have as long as for a query. The exit code is 0 if all members
 that are up have answered, ready or not; 4 if one is silent; else 1.
 )"};
 

@@ -409,8 +409,7 @@ void Prober::AskAgain(Flight& flight) {
   const uint32_t first = flight.sequence;
   SendPing(flight);
   flight.repeats[flight.repeat_count++] = std::exchange(flight.sequence, first);
-  if (flight.first_relays > 0)
-    if (flight.kind != ProbeKind::kJoiner) AskRelays(flight, 1);
+  if (flight.first_relays > 0) AskRelays(flight, 1);
   const bool is_last = flight.repeat_count == Flight::kRepeats;
   const Duration span = flight.ends_at - flight.indirect_at;
   flight.deadline =

@@ -101,7 +101,8 @@ class PresenceStore {
   static constexpr Duration kConnectBudget = Duration::Seconds(2);
   static constexpr size_t kQueueMax = 64;
 
-  // `live` is the number of live rows of the cluster, including the written row.
+  // `live` is the number of live rows of the cluster, including the written row. Among hundreds
+  // of rows, it can be the count of an earlier operation of this store.
   using UpsertDone = std::function<void(const absl::StatusOr<size_t>& live)>;
   using ScanDone = std::function<void(absl::StatusOr<PresenceScan> scan)>;
   // `removed` says whether a live row was removed.

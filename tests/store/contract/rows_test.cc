@@ -244,7 +244,7 @@ TEST_P(PresenceContract, AThousandRows) {
   }
   ASSERT_TRUE(session_->loop().RunUntil([&] { return done == kRows; }, Duration::Seconds(10)));
   EXPECT_EQ(failed, 0u);
-  EXPECT_EQ(session_->Upsert(store, MakeRecord(0)).value(), kRows);
+  EXPECT_EQ(session_->Upsert(Open(), MakeRecord(0)).value(), kRows);
 
   const auto scan = session_->Scan(Open());
   ASSERT_TRUE(scan.ok()) << scan.status();

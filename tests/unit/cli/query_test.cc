@@ -8,6 +8,7 @@
 #include "absl/strings/str_split.h"
 #include "src/api/schema/error_codes.h"
 #include "src/api/schema/queries.h"
+#include "src/api/schema/schema.h"
 #include "src/base/strings.h"
 #include "src/cli/ask/query_rules.h"
 #include "src/cli/show/query_results.h"
@@ -45,7 +46,17 @@ std::string NumberedLines(int count) {
   return text;
 }
 
-class QueryTest : public CommandTest {
+class AskingTest : public CommandTest {
+ protected:
+  AskingTest() { SetMembersUp(3); }
+  void SetMembersUp(int64_t count) {
+    api::StatusAnswer status;
+    status.members = {{"alive", count}};
+    agent_.On("GET /v1/status", BodyOf(status));
+  }
+};
+
+class QueryTest : public AskingTest {
  protected:
   void Script(const Results& results) {
     api::QueryAnswer end{.name = "v", .asked = std::ssize(results)};
@@ -68,8 +79,8 @@ TEST_F(QueryTest, TheLargestGroupComesFirst) {
             "1      web-3          answered  1.3\n"
             "3 members in 2.5ms: 3 answered; 2 different answers\n");
   EXPECT_EQ(err_, "");
-  EXPECT_EQ(agent_.requests(),
-            (Words{R"(BODY {"name":"v","timeout":"5000ms"})", "STREAM /v1/queries?stream=1"}));
+  EXPECT_EQ(agent_.requests(), (Words{"GET /v1/status", R"(BODY {"name":"v","timeout":"5000ms"})",
+                                      "STREAM /v1/queries?stream=1"}));
 }
 
 TEST_F(QueryTest, TheRequestHasAllChoicesAndTheCommandWaitsLonger) {
@@ -88,7 +99,7 @@ TEST_F(QueryTest, StandardInputIsSentByteForByteUpToTheLimit) {
   Script({Answered("a", "")});
   process_.input = std::string(api::kQueryBytesMax, '\xff');
   OutputOf("query v -");
-  EXPECT_TRUE(HasPart(agent_.requests()[0], '"' + absl::Base64Escape(process_.input) + '"'));
+  EXPECT_TRUE(HasPart(agent_.requests()[1], '"' + absl::Base64Escape(process_.input) + '"'));
   process_.input += "x";
   EXPECT_EQ(Run("query v -"), ExitCode::kError);
   EXPECT_TRUE(HasPart(err_, "the payload has more than 65536 bytes"));
@@ -210,6 +221,14 @@ TEST_F(QueryTest, AStreamWithoutItsEndIsAnError) {
   EXPECT_EQ(then(Error(errors::kInterrupted, "signal")), ExitCode::kInterrupted);
 }
 
+TEST_F(QueryTest, TheDefaultTimeoutGrowsAbove20000Members) {
+  Script({Answered("a", "")});
+  SetMembersUp(100'000);  // the second answer
+  OutputOf("query v");
+  OutputOf("query v");
+  EXPECT_TRUE(HasPart(agent_.requests()[4], "25000ms"));
+}
+
 TEST_F(QueryTest, AnOldAgentIsNotTakenForAnEmptyChoice) {
   agent_.On("STREAM /v1/queries", Refusal(404, "unknown path"));
   agent_.On("POST /v1/queries", Refusal(404, "unknown path"));
@@ -228,7 +247,7 @@ TEST(ListNamesTest, ItCountsWhatItLeavesOut) {
   EXPECT_EQ(ListNames({"n10", "n2", "n1", "n3", "n4"}, 4), "n1, n2 and 3 more");
 }
 
-class StatusOfAllTest : public CommandTest {
+class StatusOfAllTest : public AskingTest {
  protected:
   void Script(const std::string& counts, const std::string& more_rows) {
     agent_.On("GET /v1/status/all", R"({"self":"1",)" + counts + R"(,"answered":2,"ready":1,
@@ -253,7 +272,7 @@ TEST_F(StatusOfAllTest, AMemberThatWasNotUpHasARowButIsNoError) {
             "a     failed  0.9.0    -        -      -       -         -       -\n"
             "3 members: 2 answered, 1 ready     * this agent\n"
             "Sums without a: 2 of 3 services up; traffic out 2.5 kB, in 30 B\n");
-  EXPECT_EQ(agent_.requests(), Words{"GET /v1/status/all?timeout=5000ms"});
+  EXPECT_EQ(agent_.requests(), (Words{"GET /v1/status", "GET /v1/status/all?timeout=5000ms"}));
   EXPECT_EQ(OutputOf("status --all -o name"), "a\nb\nc\n");
   EXPECT_EQ(CountOf(OutputOf("status --all -o jsonl"), "}\n"), 3u);
 }
