@@ -11,8 +11,8 @@ import time
 from collections.abc import Sequence
 
 from bench.crowd.agent import Agent
+from bench.crowd.clients import Clients, Follower, Reader
 from bench.crowd.members import Members, Script
-from clients import Clients, Follower, Reader
 from tests.harness.agents import Failure
 from tests.harness.networks import enter_own_network
 

@@ -215,7 +215,8 @@ class Members:
         script = Script(source, version)
         with pipe, contextlib.ExitStack() as stack, contextlib.suppress(EOFError):
             stack.callback(script.first.stop)
-            for command, arguments in iter(pipe.recv, None):
+            while order := pipe.recv():
+                command, arguments = order
                 pipe.send(command(script, *arguments))
 
     def do(self, command: Callable[..., Any], *arguments: object) -> Any:

@@ -147,11 +147,12 @@ def measure(binary: str, size: int, disk_seconds: int) -> dict[str, float]:
         if disk_seconds:
             figures["disk_mb"] = fleet.disk_mb_a_day(disk_seconds)
         fleet.lose_zone()
-        return {**figures, "stall_ms": 1000 * fleet.stall}
+    return {**figures, "stall_ms": 1000 * fleet.stall}
 
 
 def join_mb(binary: str, size: int, gone: int) -> float:
     with Fleet(binary, size) as fleet:
         fleet.begin()
         fleet.add_week_of_churn(gone)
-        return fleet.join()["join_mb"]
+        figures = fleet.join()
+    return figures["join_mb"]

@@ -60,6 +60,13 @@ void MakeFoldersOf(const std::string& socket_path) {
   }
 }
 
+void ReserveCursors(const std::vector<HandlerSettings>& handlers, EventKeeper* events) {
+  events->EndReservations();
+  for (const HandlerSettings& each : handlers) {
+    if (each.events) events->ReserveForHandler(each.CursorName());
+  }
+}
+
 // A socket that stays at its address is handed over, even if the host has lost that address.
 absl::Status TryNewListener(const char* flag, const Address& wanted, const Address& running) {
   const bool is_new = wanted.is_set() && wanted != running;
@@ -172,9 +179,7 @@ absl::Status RunningAgent::StartMember(TimePoint started) {
 }
 
 void RunningAgent::StartHandlers() {
-  for (const HandlerSettings& each : settings_.handlers) {
-    if (each.events) events_->ReserveForHandler(each.CursorName());
-  }
+  ReserveCursors(settings_.handlers, events_.get());
   handlers_ = std::make_unique<Handlers>(
       &loop_, settings_.handlers, events_.get(),
       [this](const HostId& id) -> const wire::Tags* {
@@ -366,7 +371,12 @@ void RunningAgent::Reload(api::Reloaded done) {
         const absl::StatusOr<Config> fresh = reload();
         files.settings =
             fresh.ok() ? ResolveSettings(*fresh, member::ReadHostFacts()) : fresh.status();
-        if (fresh.ok()) files.warnings = fresh->warnings;
+        if (!files.settings.ok()) return files;
+        Handlers::ChooseShownPaths(&files.settings->handlers);
+        files.warnings = fresh->warnings;
+        for (const absl::Status& broken : FindBrokenPrograms(*fresh)) {
+          files.warnings.push_back(Error::Of(broken).Line());
+        }
         return files;
       },
       [this, done = std::move(done)](const Error& unread, Reread files) {
@@ -403,15 +413,19 @@ absl::StatusOr<std::vector<std::string>> RunningAgent::TakeConfig(const Reread& 
   }
   const absl::StatusOr<Settings>& wanted = files.settings;
   MUSTER_RETURN_IF_ERROR(wanted.status());
+  MUSTER_RETURN_IF_ERROR(member_.services().CanConfigure(wanted->services));
   if (!wanted->keeps_last_tags && wanted->tags != member_.identity().record.tags) {
     MUSTER_RETURN_IF_ERROR(member_.ConfigureTags(wanted->tags));
   }
   for (const std::string& warning : files.warnings)
     LOG(WARNING) << runtime::DetailLine("reload.warning", warning);
+  member_.services().Configure(wanted->services);
+  ReserveCursors(wanted->handlers, events_.get());
+  handlers_->Configure(wanted->handlers);
   settings_.tags = wanted->tags;
   settings_.log_level = wanted->log_level;
   std::vector<std::string> fixed = FixedDifferences(settings_, *wanted);
-  LOG(INFO) << "event=reload taken=tags,log-level needs_restart="
+  LOG(INFO) << "event=reload taken=tags,log-level,service,handler needs_restart="
             << (fixed.empty() ? "none" : absl::StrJoin(fixed, ","));
   SetLogLevel(wanted->log_level);
   return fixed;

@@ -78,4 +78,14 @@ std::string_view WithoutDatastoreUrl(std::string_view sentence, const std::strin
   return sentence;
 }
 
+bool IsUnknownToAgent(const Error& refusal) {
+  const std::string said = refusal.what + refusal.fact;
+  constexpr std::string_view kBeginnings[] = {
+      "unknown path",          "unknown parameter",
+      "unknown field",         "a field of the body is missing, unknown",
+      "DELETE is not allowed", "the body does not say how to change the keys"};
+  return std::ranges::any_of(kBeginnings,
+                             [&](std::string_view each) { return said.starts_with(each); });
+}
+
 }  // namespace muster

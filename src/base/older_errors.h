@@ -30,4 +30,7 @@ std::string ReadOlderBrokenProgram(std::string_view message);
 // The error of a datastore without the URL with which it begins.
 std::string_view WithoutDatastoreUrl(std::string_view sentence, const std::string& url);
 
+// Whether the API of any version says that it does not know a route, a parameter or a field.
+bool IsUnknownToAgent(const Error& refusal);
+
 }  // namespace muster

@@ -44,9 +44,9 @@ const char* WideEncodingOf(std::string_view bytes) {
 
 absl::StatusOr<std::string_view> UserText(std::string_view bytes) {
   if (const char* const encoding = WideEncodingOf(bytes)) {
-    return Error(
-        errors::kBadEncoding, absl::StrCat("it is saved as ", encoding),
-        absl::StrCat("save it as UTF-8, or convert it with 'iconv -f ", encoding, " -t UTF-8'"));
+    return Error(errors::kBadEncoding, absl::StrCat("it is saved as ", encoding),
+                 absl::StrCat("save it as UTF-8, or run: iconv -f ", encoding,
+                              " -t UTF-8 FILE -o FILE.new && cp FILE.new FILE && rm FILE.new"));
   }
   if (bytes.starts_with(kByteOrderMark)) bytes.remove_prefix(kByteOrderMark.size());
   return bytes;

@@ -28,6 +28,7 @@
 #include "src/cli/run/supervisor.h"
 #include "src/cli/settings/agent_options.h"
 #include "src/cli/settings/config_file.h"
+#include "src/cli/settings/config_folder.h"
 #include "src/cli/settings/sim.h"
 #include "src/cli/wrong_words.h"
 #include "src/runtime/peer_target.h"
@@ -371,7 +372,7 @@ std::optional<Failure> Parser::ApplyItem(const ConfigItem& item, const std::stri
   }
   const std::string hint = DidYouMean(item.key, keys);
   return Failure{errors::kBadConfigFile, "unknown key '" + item.key + "' in the config file",
-                 where + (hint.empty() ? "" : "; ") + hint, "muster agent --help lists all keys"};
+                 where + (hint.empty() ? "" : "; ") + hint, "'muster agent --help' lists all keys"};
 }
 
 // Returns the problems of the config file, in its order.
@@ -397,6 +398,7 @@ std::vector<Failure> Parser::ApplyFile() {
     }
     return {failure};
   }
+  AddFolderFiles(path, &*file);
   settings_->unread_tables = file->unread_tables;
   settings_->agent.warnings = file->warnings;
   for (const ConfigItem& item : file->items) {
@@ -551,8 +553,9 @@ std::vector<CommandDef> CommandDefs() {
   add("trouble.md",
       {DoctorCommand(), WhyCommand(), HistoryCommand(), PingCommand(), ReachabilityCommand()});
   topic = "Services and load balancers";
-  add("services.md",
-      {ServicesCommand(), RunProgramCommand(), DeregisterCommand(), FeedCommand(), OwnerCommand()});
+  add("services.md", {ServicesCommand(), RunProgramCommand(), MaintenanceCommand(),
+                      DeregisterCommand(), FeedCommand(), OwnerCommand()});
+  add("owners.md", {OwnersCommand()});
   topic = "Events";
   add("events.md", {EventsCommand(), SendCommand(), RetainedCommand(), CursorsListCommand(),
                     CursorsRemoveCommand()});
@@ -602,7 +605,8 @@ Parsed ParseCommandLine(const Sources& sources) {
 std::optional<Failure> CheckOptions(const CommandLine& line) {
   if (line.global.output.addresses && !line.command.has_addresses) {
     return Failure{errors::kBadUsage, "this command cannot print addresses",
-                   "'-o address' is only for 'muster services' and 'muster owner'", "-o wide"};
+                   "'-o address' is only for 'muster services', 'muster owner' and 'muster owners'",
+                   "-o wide"};
   }
   return line.command.check ? line.command.check() : std::nullopt;
 }

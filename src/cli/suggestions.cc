@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "src/api/schema/schema.h"
+#include "src/api/schema/services.h"
 #include "src/cli/command_line.h"
 #include "src/cli/common/command_context.h"
 #include "src/cli/common/terminal_text.h"

@@ -168,28 +168,12 @@ size_t Node::shown_count(wire::State state) const { return impl_->shown_.count(s
 Showing Node::showing() const {
   return {impl_->shown_.version(), impl_->shown_.held(), impl_->shown_.is_arriving()};
 }
-std::vector<HostId> Node::MemoryIds() const { return impl_->arrivals_.recall.Ids(); }
-
-std::vector<wire::Update> Node::Memory(absl::Span<const HostId> ids) const {
-  std::vector<wire::Update> memory;
-  for (const HostId& id : ids) {
-    if (auto member = impl_->arrivals_.recall.MemoryOf(id)) memory.push_back(*std::move(member));
-  }
-  return memory;
-}
-std::vector<wire::Update> Node::Memory(size_t max) const {
-  const std::vector<HostId> ids = MemoryIds();
-  return Memory(absl::MakeConstSpan(ids).subspan(0, max));
-}
+NodeMemory Node::memory() const { return NodeMemory(impl_->arrivals_.recall); }
 
 std::vector<HostId> Node::ObserversOf(const HostId& id) const {
   return impl_->rounds_.ObserversOf(id);
 }
 
-bool Node::Knows(const HostId& id) const { return impl_->arrivals_.recall.Knows(id); }
-Awaited Node::awaited() const {
-  return {impl_->arrivals_.recall.Awaited(), impl_->arrivals_.recall.not_back()};
-}
 OwnState Node::own_state() const {
   const Hearing& hearing = impl_->network_.hearing();
   return {impl_->network_.state() == OwnNetwork::State::kCutOff,
@@ -227,5 +211,22 @@ Doubt Node::doubt() const {
 }
 
 void Node::Check() const { impl_->Check(); }
+
+Awaited NodeMemory::awaited() const { return {recall_.Awaited(), recall_.not_back()}; }
+bool NodeMemory::Knows(const HostId& id) const { return recall_.Knows(id); }
+std::vector<HostId> NodeMemory::Ids() const { return recall_.Ids(); }
+
+std::vector<wire::Update> NodeMemory::Of(absl::Span<const HostId> ids) const {
+  std::vector<wire::Update> memory;
+  for (const HostId& id : ids) {
+    if (auto member = recall_.MemoryOf(id)) memory.push_back(*std::move(member));
+  }
+  return memory;
+}
+
+std::vector<wire::Update> NodeMemory::OfFirst(size_t max) const {
+  const std::vector<HostId> ids = Ids();
+  return Of(absl::MakeConstSpan(ids).subspan(0, max));
+}
 
 }  // namespace muster::core

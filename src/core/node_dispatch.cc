@@ -523,6 +523,7 @@ void Node::Impl::Hear(const wire::Update& claim, const Source& source,
   if (claim.id == turn_.identity.id && !HasBug(SeededBug::kBelievesOwnEnd)) {
     return self_.OnClaim(claim, source);
   }
+  if (book_.IsReaped(claim)) return;
   switch (view_.Admit(claim, source)) {
     case View::Admission::kIgnore:
       return;

@@ -13,7 +13,8 @@ struct Instance {
   // The member's name, in any case. It must be empty unless FindMember() finds exactly this IP
   // under that name. The SRV target is MEMBER.node, or HEX.addr if DNS cannot carry the name.
   std::string_view member;
-  Address address;  // with the service's port
+  Address address;      // with the service's port
+  uint16_t weight = 1;  // for SRV records
 };
 
 // Whether a query is for all instances, or for the near ones first.

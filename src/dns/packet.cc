@@ -139,7 +139,7 @@ void Answer::AddAddress(const Address& address) {
 size_t Answer::AddService(const Host& target) {
   PutPointer(kHeaderSize);
   PutHead(kAnswers, Type::kSrv, SizeOfService(target) - kRecordHeadSize);
-  Put16({1, 1, target.address.port()});  // priority and weight, as those of Consul
+  Put16({1, target.weight, target.address.port()});  // the priority is that of Consul
   const size_t name_at = size_;
   PutLabelsOf(target);
   if (target_domain_at_ == 0) target_domain_at_ = size_;

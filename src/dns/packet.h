@@ -74,6 +74,7 @@ struct Query {
 struct Host {
   std::string_view labels;
   Address address;
+  uint16_t weight = 1;  // as the target of an SRV record
 };
 
 // Writes one answer. Records must be added in the order of their sections, and must fit into

@@ -34,7 +34,7 @@ bool IsHostName(std::string_view name) {
 
 Host TargetOf(const Instance& instance, std::string_view domain) {
   const bool has_name = IsHostName(instance.member) && CanCarryMember(instance.member, domain);
-  return {has_name ? instance.member : std::string_view(), instance.address};
+  return {has_name ? instance.member : std::string_view(), instance.address, instance.weight};
 }
 
 }  // namespace

@@ -94,7 +94,8 @@ absl::Status CheckProtobuf() {
                absl::StrCat("this program has another protobuf, in ", FileOf(bound),
                             "; libmuster needs ", FileOf(wanted)),
                "link the program with that protobuf, or link its own statically and with "
-               "-Wl,--exclude-libs,ALL; or run 'muster agent' beside it"};
+               "-Wl,--exclude-libs,ALL (under Bazel, also features = "
+               "[\"-supports_start_end_lib\"]); or run 'muster agent' beside it"};
       break;
     }
   }

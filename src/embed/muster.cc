@@ -39,6 +39,10 @@ std::string TextOf(const char* text) {
   return text == nullptr ? "" : std::string(text, strnlen(text, Settings::kTextBytesMax + 1));
 }
 
+std::optional<std::string> TextIfGiven(const char* text) {
+  return text == nullptr ? std::nullopt : std::optional(TextOf(text));
+}
+
 // The same for a list.
 std::vector<std::string> TextsOf(const char* const* texts) {
   std::vector<std::string> all;
@@ -137,6 +141,13 @@ int muster_leave(muster_node* node, int ms, muster_error* error) {
   return With(node, error, [ms](Node& open) { return open.Leave(ms); });
 }
 
+void muster_stop(muster_node* node) {
+  With(node, nullptr, [](Node& open) {
+    open.Halt("it was stopped");
+    return absl::OkStatus();
+  });
+}
+
 void muster_close(muster_node* node) {
   if (node == nullptr) return;
   const auto close = [node] {
@@ -175,15 +186,31 @@ const muster_member* muster_owner(const muster_list* list, const char* key, cons
   return list == nullptr || key == nullptr ? nullptr : OwnerIn(*list, key, tag);
 }
 
+size_t muster_owners(const muster_list* list, const char* key, const char* tag,
+                     const muster_member** owners, size_t count) {
+  size_t found = 0;
+  Attempt(nullptr, [&] {
+    if (list != nullptr && key != nullptr && owners != nullptr)
+      found = OwnersIn(*list, key, tag, owners, count);
+    return absl::OkStatus();
+  });
+  return found;
+}
+
 int muster_set_tags(muster_node* node, const char* const* tags, muster_error* error) {
   return Call(node, error,
               [tags](RunningMember& running) { return running.SetTags(TextsOf(tags)); });
 }
 
 int muster_offer(muster_node* node, const char* service, const char* status, muster_error* error) {
+  return muster_offer_with(node, service, status, nullptr, nullptr, error);
+}
+
+int muster_offer_with(muster_node* node, const char* service, const char* status, const char* ip,
+                      const char* const* tags, muster_error* error) {
   return Call(node, error, [=](RunningMember& running) {
-    return running.Offer(TextOf(service),
-                         status == nullptr ? std::nullopt : std::optional(TextOf(status)));
+    return running.Offer(TextOf(service), TextIfGiven(status), TextIfGiven(ip),
+                         tags == nullptr ? std::nullopt : std::optional(TextsOf(tags)));
   });
 }
 
@@ -211,7 +238,7 @@ const muster_event* const* muster_retained(muster_node* node, const char* name) 
   With(node, nullptr, [&](Node& open) -> absl::Status {
     std::vector<Notice> notices;
     MUSTER_RETURN_IF_ERROR(Read(open, &notices, [name](const member::Member& member) {
-      return RetainedOf(member, name == nullptr ? std::nullopt : std::optional(TextOf(name)));
+      return RetainedOf(member, TextIfGiven(name));
     }));
     values = MakeResult(notices);
     return absl::OkStatus();

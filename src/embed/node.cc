@@ -50,8 +50,8 @@ absl::StatusOr<std::shared_ptr<Node>> Node::Open(const std::vector<std::string>&
 
 absl::Status Node::Start(const std::vector<std::string>& texts) {
   MUSTER_ASSIGN_OR_RETURN(Settings settings, ReadSettings(texts, member::ReadHostFacts()));
-  MUSTER_ASSIGN_OR_RETURN(member::StartKeys keys, member::ReadKeys(settings.keys));
-  log_level_ = settings.log_level;
+  MUSTER_ASSIGN_OR_RETURN(member::StartKeys keys, TakeKeys(settings.keys, &settings.given_keys));
+  log_level_ = settings.events.Wants("log") ? settings.log_level : SIZE_MAX;
   RunningMember::Hooks hooks{
       .tell = [this](Notice notice) { Tell(std::move(notice)); },
       .on_left = [this](const absl::Status& result) { left_.Exchange(Error::Of(result)); },
@@ -67,14 +67,17 @@ absl::Status Node::Start(const std::vector<std::string>& texts) {
 
 void Node::Close(std::shared_ptr<Node> node) {
   Node& self = *node;
-  if (!self.is_in_child()) {
-    const auto stop = [&self](const RunningMember::Done&) {
-      self.Stop({errors::kMemberStopped, "it was closed"});
-    };
-    self.thread_.Call(stop).IgnoreError();
-    if (self.thread_.Join()) return;
-  }
+  self.Halt("it was closed");
+  if (!self.is_in_child() && self.thread_.Join()) return;
   self.given_up_ = std::move(node);
+}
+
+void Node::Halt(const char* why) {
+  if (is_in_child()) return;
+  thread_.Call([this, why](const RunningMember::Done&) {
+           Stop({errors::kMemberStopped, why});
+         })
+      .IgnoreError();
 }
 
 void Node::Stop(const Error& why) { member_ == nullptr ? thread_.Quit(why) : member_->Stop(why); }

@@ -39,6 +39,8 @@ class Node final : private runtime::LogSink {
   absl::Status Call(const std::function<absl::Status(RunningMember&)>& command);
   absl::Status Await(const std::function<void(RunningMember&, RunningMember::Done)>& command);
   absl::Status Leave(int ms);
+  // Ends the member without a leave, and with it all calls that wait.
+  void Halt(const char* why);
 
   int fd() const { return queue_.fd(); }
   std::optional<Notice> Next(int ms) { return is_in_child() ? std::nullopt : queue_.Take(ms); }

@@ -11,19 +11,30 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "src/base/error.h"
 #include "src/base/secret_text.h"
 #include "src/member/common/start_failure.h"
 #include "src/member/model/rendezvous.h"
+#include "src/member/model/ring.h"
 
 namespace muster::embed {
 namespace {
 
-// A muster_member, and what only muster_owner() reads.
+// The parts below write their texts for the agent.
+std::string InOwnWords(const std::string& text) {
+  return absl::StrReplaceAll(text, {{"this agent", "this member"},
+                                    {"the agent is stopping", "this member is stopping"},
+                                    {"the agent's own", "the member's own"},
+                                    {"start the agent a", "start the program a"}});
+}
+
+// A muster_member, and what only muster_owner() and muster_owners() read.
 struct Entry {
   muster_member shown;
   model::Rendezvous::Candidate candidate;
+  model::RingPlace place;
 };
 
 // The memory of one result. Its address stands right before what the program gets.
@@ -67,14 +78,15 @@ class Arena {
                .is_up = peer.is_up ? 1 : 0,
                .is_self = peer.is_self ? 1 : 0,
                .zone = Copy(peer.zone)},
-              peer.candidate};
+              peer.candidate,
+              model::RingPlace::Of(peer.name, peer.zone, peer.address)};
     return &entry->shown;
   }
   muster_event Copy(const Notice& notice) {
     const UserEvent* const user = notice.user.get();
     return {.type = notice.type,
             .member = notice.peer ? Copy(*notice.peer) : nullptr,
-            .detail = Copy(notice.detail),
+            .detail = Copy(InOwnWords(notice.detail)),
             .name = Copy(user == nullptr ? notice.name : user->name),
             .key = user == nullptr ? "" : Copy(user->key),
             .payload = user == nullptr ? "" : Copy(user->payload),
@@ -102,6 +114,10 @@ bool HasTag(const muster_member& member, const char* wanted) {
     if (std::strcmp(*tag, wanted) == 0) return true;
   }
   return false;
+}
+
+bool CanOwn(const muster_member& member, const char* tag) {
+  return member.is_up != 0 && (tag == nullptr || HasTag(member, tag));
 }
 
 int CodeOf(absl::StatusCode kind) {
@@ -138,7 +154,7 @@ const muster_list* MakeResult(const Roster& roster) {
   return Make<muster_list>(1, [&roster](Arena& arena, muster_list* list) {
     const muster_member** const at = arena.New<const muster_member*>(roster.peers.size() + 1);
     for (size_t i = 0; i < roster.peers.size(); ++i) at[i] = arena.Copy(roster.peers[i]);
-    *list = {roster.peers.size(), at, arena.Copy(roster.doubt)};
+    *list = {roster.peers.size(), at, arena.Copy(InOwnWords(roster.doubt))};
   });
 }
 
@@ -172,7 +188,7 @@ const muster_member* OwnerIn(const muster_list& list, const char* key, const cha
   const muster_member* owner = nullptr;
   for (size_t i = 0; i < list.count; ++i) {
     const muster_member& member = *list.at[i];
-    if (member.is_up == 0 || (tag != nullptr && !HasTag(member, tag))) continue;
+    if (!CanOwn(member, tag)) continue;
     const model::Rendezvous::Candidate& own = reinterpret_cast<const Entry&>(member).candidate;
     rendezvous.Add(own);
     if (rendezvous.owner() == own) owner = &member;
@@ -180,12 +196,26 @@ const muster_member* OwnerIn(const muster_list& list, const char* key, const cha
   return owner;
 }
 
+size_t OwnersIn(const muster_list& list, const char* key, const char* tag,
+                const muster_member** owners, size_t count) {
+  std::vector<const muster_member*> candidates(list.at, list.at + list.count);
+  std::erase_if(candidates, [tag](const muster_member* each) { return !CanOwn(*each, tag); });
+  std::vector<model::RingPlace> places(candidates.size());
+  std::ranges::transform(candidates, places.begin(), [](const muster_member* each) {
+    return reinterpret_cast<const Entry*>(each)->place;
+  });
+  const std::vector<size_t> found = model::FindOwners(key, places, count);
+  for (const size_t index : found) *owners++ = candidates[index];
+  return found.size();
+}
+
 int FillError(const absl::Status& status, muster_error* error) {
   const int code = CodeOf(status.code());
   if (error == nullptr) return code;
   Error parts = Error::Of(status);
   // Before the cut, which could leave a piece of a key.
-  for (std::string* part : {&parts.what, &parts.fact, &parts.remedy}) *part = HideSecrets(*part);
+  for (std::string* part : {&parts.what, &parts.fact, &parts.remedy})
+    *part = InOwnWords(HideSecrets(*part));
   constexpr size_t kRoom = sizeof error->text - sizeof "\n  \n  try: ";
   Shorten(&parts.remedy, kRoom / 2);
   Shorten(&parts.what, kRoom / 4);

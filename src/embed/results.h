@@ -19,6 +19,8 @@ void FreeResult(const void* result);
 
 // `list` is a result. `tag` is "key=value", or null.
 const muster_member* OwnerIn(const muster_list& list, const char* key, const char* tag);
+size_t OwnersIn(const muster_list& list, const char* key, const char* tag,
+                const muster_member** owners, size_t count);
 
 // Returns the code. If the text is too long, the remedy stays whole. `error` may be null.
 int FillError(const absl::Status& status, muster_error* error);

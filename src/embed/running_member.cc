@@ -15,6 +15,7 @@
 #include "src/member/model/service_directory.h"
 #include "src/member/schema/error_codes.h"
 #include "src/member/services/service_set.h"
+#include "src/member/services/service_settings.h"
 #include "src/member/settings.h"
 #include "src/member/standing/lists.h"
 #include "src/runtime/embedding/error_codes.h"
@@ -43,6 +44,14 @@ absl::StatusOr<model::ServiceDirectory::Order> ReadService(const std::string& te
   order.name = text.substr(0, colon);
   order.port = static_cast<uint16_t>(port);
   return order;
+}
+
+absl::StatusOr<Address> OnlyIpOf(const std::vector<model::ServiceKey>& offered) {
+  if (offered.empty() || !offered[0].ip.is_set()) return Address();
+  if (offered.size() == 1) return offered[0].ip;
+  return Error(errors::kBadService,
+               "this member offers " + offered[0].name + " at several addresses",
+               "name one of them with muster_offer_with()");
 }
 
 absl::Status ResultOfLeave(const core::Event& done) {
@@ -126,7 +135,7 @@ void RunningMember::Stop(const Error& why) {
 }
 
 void RunningMember::Tell(std::optional<Notice> notice) const {
-  if (notice) hooks_.tell(*std::move(notice));
+  if (notice && settings_.events.Wants(notice->type)) hooks_.tell(*std::move(notice));
 }
 
 void RunningMember::OnEvent(const core::Event& event) {
@@ -220,9 +229,15 @@ absl::Status RunningMember::SetTags(std::vector<std::string> tags) {
 }
 
 absl::Status RunningMember::Offer(const std::string& service,
-                                  const std::optional<std::string>& status) {
+                                  const std::optional<std::string>& status,
+                                  const std::optional<std::string>& address,
+                                  const std::optional<std::vector<std::string>>& tags) {
   MUSTER_ASSIGN_OR_RETURN(model::ServiceDirectory::Order order, ReadService(service));
   member::ServiceKeeper& services = member_.services();
+  MUSTER_ASSIGN_OR_RETURN(order.ip, address ? model::ParseServiceIp(*address)
+                                            : OnlyIpOf(services.FindKeys(order.name, order.port)));
+  order.tags =
+      tags ? member::ReadServiceTags(*tags) : services.FindOrder(order.key()).value_or(order).tags;
   if (!status) {
     if (!services.FindOrder(order.key())) {
       return Error(errors::kNoSuchService, "this member does not offer " + service,

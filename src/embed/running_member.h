@@ -53,8 +53,10 @@ class RunningMember {
   void Leave(int ms, Done done);
   void ReplaceKey(std::string key, bool is_forced, Done done);
   absl::Status SetTags(std::vector<std::string> tags);
-  // No status withdraws it.
-  absl::Status Offer(const std::string& service, const std::optional<std::string>& status);
+  // No status withdraws it. The others are as in muster_offer_with().
+  absl::Status Offer(const std::string& service, const std::optional<std::string>& status,
+                     const std::optional<std::string>& address = {},
+                     const std::optional<std::vector<std::string>>& tags = {});
   absl::Status Send(core::events::Draft draft);
 
  private:

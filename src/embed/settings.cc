@@ -1,6 +1,7 @@
 #include "src/embed/settings.h"
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <map>
 #include <system_error>
@@ -21,6 +22,8 @@ namespace {
 
 struct Config : member::Config {
   std::string log_level = "warning";
+  std::string key, key_secret;
+  std::string events = "*";
 };
 
 struct Option {
@@ -44,8 +47,11 @@ constexpr Option kOptions[] = {
     {"zone", &Config::zone},
     {"data-dir", &Config::data_dir},
     {"key-file", &Config::key_file},
+    {"key", &Config::key},
+    {"key-secret", &Config::key_secret},
     {"encryption", &Config::encryption},
     {"log-level", &Config::log_level},
+    {"events", &Config::events},
 };
 
 Error UnknownSetting(const std::string& key) {
@@ -97,6 +103,15 @@ absl::Status CheckForLibrary(const Config& config) {
     return member::UsageError("the member has no name", "several members can share a host",
                               "add the setting name=NAME, with a name that no other member has");
   }
+  if (std::ranges::count(
+          std::array{config.key.empty(), config.key_secret.empty(), config.key_file.empty()},
+          false) > 1) {
+    return member::UsageError("the key is given in several ways",
+                              "'key', 'key-secret' and 'key-file' exclude each other",
+                              "keep one of them");
+  }
+  MUSTER_RETURN_IF_ERROR(
+      member::CheckSecretFile("key-secret", config.key_secret, config.key_secret));
   for (const std::string& peer : config.join) {
     if (!runtime::PeerTarget::IsCommand(peer)) continue;
     return member::BadSetting("--join", WithoutSecrets(peer), "the library runs no command",
@@ -145,6 +160,9 @@ absl::StatusOr<Settings> ReadSettings(const std::vector<std::string>& texts,
   settings.data_dir = Absolute(config.data_dir);
   MUSTER_ASSIGN_OR_RETURN(settings.keys, member::ResolveKeys(config, settings.data_dir));
   MUSTER_ASSIGN_OR_RETURN(settings.log_level, member::ParseLogLevel(config.log_level));
+  MUSTER_ASSIGN_OR_RETURN(settings.events, EventChoice::Parse(config.events));
+  settings.keys.is_in_memory = !config.key.empty() || !config.key_secret.empty();
+  settings.given_keys = {std::move(config.key), config.key_secret};
   return settings;
 }
 

@@ -193,6 +193,9 @@ void SeedBook::Run(Seed* seed, const Resolver::Done& done) {
                                      ? PrintedPeers::Read(result.data)
                                      : PrintedPeers::Failed(result.problem, result.exit_code);
     Error problem = printed.problem;
+    if (result.is_late)
+      problem.remedy =
+          "that limit is fixed: let a timer write the addresses to a file, and print that file";
     const std::string said = PlainLine(result.output);
     if (!problem.ok() && !said.empty()) problem.fact += ", and it said: " + said;
     // A member runs it again and again, and no join fails that would report the problem.

@@ -56,6 +56,19 @@ class OwnAddresses(unittest.TestCase):
         expect(self.older, self.plain)
         expect(self.reader, self.both if self.skips_them else self.plain)
 
+    def test_1_it_sees_maintenance_and_a_service_with_a_weight(self) -> None:
+        self.owner.ask("PUT", "/v1/services/api:9000", {"weight": 3})
+        self.owner.succeeds("maintenance api:9000 --reason disk")
+        draining = "/v1/services?status=draining"
+        agents.wait_for(lambda: not self.older.ask("GET", draining)["services"])
+        self.owner.succeeds("maintenance api:9000 --end")
+        expect(self.older, self.plain)
+        for line in ("maintenance a:1", "owners key",
+                     "run --service a:1 --weight 2 --check exec:true -- sleep 9",
+                     "feed prometheus --service api --status up --to - --once"):
+            done = subprocess.run([self.new, *self.older.command(line)[1:]], capture_output=True)
+            self.assertIn(b"needs Muster 0.11.0", done.stderr)
+
     def test_2_the_agent_says_so(self) -> None:
         checks = self.owner.ask("POST", "/v1/doctor")["checks"]
         row, = (check for check in checks if check["name"] == "service addresses")

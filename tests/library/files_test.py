@@ -33,8 +33,10 @@ class FilesTest(LibraryTest):
 
     def test_it_exports_only_the_functions_of_its_header(self):
         lines = succeed("nm", "--dynamic", "--extern-only", "--defined-only", self.library)
-        self.assertEqual(sorted(line.split()[-1] for line in lines.splitlines()),
-                         ["MUSTER_0", *(f"{name}@@MUSTER_0" for name in functions())])
+        names = [line.split()[-1] for line in lines.splitlines()]
+        self.assertEqual(sorted(name.split("@@")[0] for name in names),
+                         ["MUSTER_0", "MUSTER_0.11", *functions()])
+        self.assertIn("muster_owners@@MUSTER_0.11", names)
 
     def test_both_wrappers_have_each_function(self):
         python, cpp = read(muster.__file__), read(f"{TOP}/src/embed/include/muster.hpp")
@@ -46,6 +48,16 @@ class FilesTest(LibraryTest):
             said = succeed("gcc", f"-x{language}", f"-std={standard}", *STRICT, HEADERS,
                            "-fsyntax-only", "-", input="#include <muster.h>\n" * 2)
             self.assertEqual(said, "")
+
+    def test_the_cpp_header_asks_for_cpp17(self):
+        with self.assertRaisesRegex(AssertionError, "muster.hpp needs C"):
+            succeed("g++", "-xc++", "-std=c++14", HEADERS, "-E", "-o/dev/null", "-",
+                    input="#include <muster.hpp>\n")
+
+    def test_the_macro_has_the_version(self):
+        text = succeed("cpp", HEADERS, input="#include <muster.h>\nMUSTER_VERSION_NUMBER\n")
+        parts = self.python_on(self.add_host()).version().split(".")
+        self.assertEqual(int(text.split()[-1]), int("".join(each.zfill(3) for each in parts)))
 
     def test_a_cpp17_program_uses_every_method(self):
         program = self.build("g++", "every_method", "-std=c++17", *STRICT,

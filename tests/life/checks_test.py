@@ -120,6 +120,26 @@ class ChecksTest(RackTest):
         assert "hunter2" not in said + host.log() + json.dumps(host.get("/v1/services"))
         assert libraries(host) == []
 
+    def test_what_only_gnutls_refuses_is_accepted_or_named(self):
+        ca, _ = make_certificate(self.rack)
+        checks = {}
+        oddities = {"usage": (81, "keyUsage=keyEncipherment"),
+                    "staple": (82, "tlsfeature=status_request")}
+        for name, (port, extension) in oddities.items():
+            sh(f"cd {self.rack.folder}; openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=web "
+               "-CA ca.pem -CAkey ca.key -addext basicConstraints=CA:FALSE -addext "
+               f"subjectAltName=IP:127.0.0.1 -addext {extension} -keyout - >{name} 2>/dev/null")
+            url = f"https://127.0.0.1:{port}/"
+            checks |= {name: (url, {"ca": ca}), f"any-{name}": (url, {"insecure": True})}
+        host = configured(self.rack, cbc=("https://127.0.0.1:83/", {"insecure": True}), **checks)
+        for name, (port, _) in oddities.items():
+            serve(host, "127.0.0.1", port, f"{self.rack.folder}/{name}")
+        host.spawn("openssl", "s_server", "-www", "-accept", "127.0.0.1:83", "-tls1_2", "-cipher",
+                   "ECDHE-RSA-AES128-SHA256", "-cert", f"{self.rack.folder}/staple")
+        host.start()
+        until(lambda: up(host), {"any-usage", "any-staple"})
+        host.says("doctor", 3, "keyUsage=digitalSignature", "OCSP stapling", "AES-GCM")
+
     def test_https_checks_say_what_is_wrong(self):
         ca, certificate = make_certificate(self.rack)
         host = configured(

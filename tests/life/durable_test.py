@@ -15,6 +15,10 @@ from rack import until
 CHANGES = {
     "PUT /v1/self/tags": ("/v1/self/tags", {"tags": {"role": "kept"}}, "/v1/members", '"kept"'),
     "PUT /v1/services/{name}": ("/v1/services/new:80", {}, "/v1/services", '"new"'),
+    "PUT /v1/services/{name}/maintenance": (
+        "/v1/services/new:80/maintenance", {}, "/v1/services", '"draining"'),
+    "DELETE /v1/services/{name}/maintenance": (
+        "/v1/services/new:80/maintenance", "", "/v1/services", "!draining"),
     "DELETE /v1/services/{name}": ("/v1/services/old:80", "", "/v1/services?status=up", "!old"),
     "POST /v1/user-events": ("/v1/user-events", {"name": "v", "key": "k", "payload": "kept",
                                                  "retain": True}, "/v1/retained", '"kept"'),

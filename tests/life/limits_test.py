@@ -39,6 +39,9 @@ def rows_of_the_config_file():
         "config file | 1 MiB": [
             (SPARSE, CONFIG, "1 MiB"), ("", f"{CHECK} /dev/zero", "1 MiB"),
             ("", f"{CHECK} <(yes)", "1 MiB")],
+        "its folder | 1,000 files, with 4 MiB": [
+            ("", f"{CHECK} $(mkdir a.d; touch a a.d/{{0..1000}}.toml; echo a)", "1000 files"),
+            ("", f"{CHECK} $(mkdir b.d; touch b; truncate -s 5M b.d/c.toml; echo b)", "4 MiB")],
         "nesting in a config file or scenario: brackets, and dots in a key | 32 levels": [
             (text, command, "32 levels") for command in (CONFIG, SIM)
             for text in ("a." * 400000 + "a = 1", "[" + "a." * 400000 + "a]", "a = " + "[" * 400000,

@@ -14,6 +14,7 @@ from tests.harness import networks
 from tests.harness import programs
 from tests.harness import suites
 from tests.harness import switches
+from tests.life import remedies
 
 TOP = "/run/life"
 PROGRAM = f"{TOP}/muster"  # a copy that all users reach
@@ -117,6 +118,11 @@ class Host(agents.AgentHost):
     def command(self, line, *words):
         """Commands are those of the program under test, whichever program the agent runs."""
         return [self.rack.program, *super().command(line, *words)[1:]]
+
+    def run(self, line, *words, stdin=""):
+        code, said = super().run(line, *words, stdin=stdin)
+        remedies.type_all(self, said)
+        return code, said
 
     def muster(self, line):
         """The exit code, and all that the command prints, on one line."""

@@ -251,7 +251,10 @@ class PageTest(unittest.TestCase):
     def test_it_is_small_and_loads_nothing_from_elsewhere(self):
         self.open(stories.well())
         files = [each for each in os.listdir(PAGE) if each.endswith((".js", ".css", ".html"))]
-        size = sum(os.path.getsize(os.path.join(PAGE, each)) for each in files)
+        size = 0
+        for each in files:
+            with open(os.path.join(PAGE, each), "rb") as file:
+                size += sum(len(line.lstrip(b" ")) for line in file)  # as the agent serves it
         self.assertLessEqual(size, SIZE_MAX)
         requests = self.browser.happened("Network.requestWillBeSent")
         urls = [each["request"]["url"] for each in requests]

@@ -95,6 +95,8 @@ class OpenApi:
         schema["properties"] = {
             each.name: self.type(each.type)
             | {"description": _markdown(self.reference.meaning(kind, each))} for each in fields}
+        if kind in self.own["type"]:
+            schema["properties"]["type"] |= self.own["type"][kind]
         return schema
 
     # ---- routes ----

@@ -48,7 +48,8 @@ def _below(parent, names):
 _LIBRARY = _below("src", "base core embed member runtime seal store/disk wire")
 
 # These parts of the library run seldom, or wait for the system. Its size has a limit.
-_SMALL = (_below("src", "embed member/address member/keys store/disk") +
+_SMALL = (_below("src", "embed store/disk") + _below("src/core", "asking joining self") +
+          _below("src/member", "address common keys queries schema standing") +
           _below("src/runtime", "checks programs"))
 
 # Test cases spend their time in what they test, and are compiled in half the time so. In these

@@ -21,6 +21,7 @@ struct HandlerConfig {
   std::vector<std::string> tags;   // match.tags, each K=REGEX
   std::vector<std::string> run;    // the program and its arguments
   std::string timeout = "30s";
+  member::TablePlace place = {};
 
   friend bool operator==(const HandlerConfig&, const HandlerConfig&) = default;
 };

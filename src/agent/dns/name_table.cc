@@ -120,6 +120,7 @@ void NameTable::ChangeServer(const api::ServiceInstance& service, Change change)
     server.address = host->second.address;
     server.zone = host->second.zone;
   }
+  if (!server.is_shown) server.weight = std::max<uint16_t>(service.weight, 1);
   change(&server);
   if (server.is_kept || server.status == api::ServiceStatus::kUp) {
     server.rank = kUp;
@@ -136,6 +137,7 @@ void NameTable::ChangeServices(const api::ServiceSet& before, const api::Service
   const auto show = [this](const api::ServiceInstance& service, bool is_shown) {
     ChangeServer(service, [&](Server* server) {
       server->is_shown = is_shown;
+      server->weight = std::max<uint16_t>(service.weight, 1);
       server->tag_values = TagValuesOf(service);
       server->status = is_shown ? service.status : api::ServiceStatus::kDown;
     });
@@ -196,9 +198,10 @@ NameTable::Candidate NameTable::CandidateOf(const Key& key, const Server& server
   const bool is_spoken_for = host != nullptr && server.rank >= kDraining && !server.is_kept;
   const Address& of_member = is_spoken_for ? host->address : server.address;
   const Address address = (own_ip.is_set() ? own_ip : of_member).WithPort(port);
-  if (host == nullptr) return {{{}, address}, server.zone, &server};
+  if (host == nullptr) return {{{}, address, server.weight}, server.zone, &server};
   const bool has_name = host->is_sole && address.bytes() == host->address.bytes();
-  return {{has_name ? std::string_view(host->name) : "", address}, host->zone, &server};
+  return {
+      {has_name ? std::string_view(host->name) : "", address, server.weight}, host->zone, &server};
 }
 
 void NameTable::Gather(const Servers& servers, std::string_view tag) {

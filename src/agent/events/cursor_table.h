@@ -31,6 +31,7 @@ class CursorTable {
 
   // This one does not count for the limit, so no program can take its place.
   void ReserveForHandler(const std::string& name) { of_handlers_.insert(name); }
+  void EndReservations() { of_handlers_.clear(); }
   bool IsOfHandler(const std::string& name) const { return of_handlers_.contains(name); }
   // A cursor of the last run.
   void Restore(store::JournalCursor cursor, store::JournalBatch* changes);

@@ -87,6 +87,7 @@ class EventKeeper : public api::UserEvents {
   void OnReports(const std::vector<core::EventReport>& reports);
 
   void ReserveForHandler(const std::string& cursor) { cursors_.ReserveForHandler(cursor); }
+  void EndReservations() { cursors_.EndReservations(); }
 
   // Whether this run has begun without its file.
   bool lacks_past() const { return unread_.has_value(); }

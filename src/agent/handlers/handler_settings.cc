@@ -23,10 +23,10 @@ constexpr size_t kHandlersOfQueriesMax = 1'024;
 // Of all patterns for tags, in RE2's program size. A usual pattern has 10 to 30.
 constexpr size_t kPatternStepsMax = 500'000;
 
-// `number` is its place in the config file, from 1. Adds the size of its patterns to `steps`.
-absl::StatusOr<HandlerSettings> ResolveHandler(const HandlerConfig& config, size_t number,
+// `index` is its place among all. Adds the size of its patterns to `steps`.
+absl::StatusOr<HandlerSettings> ResolveHandler(const HandlerConfig& config, size_t index,
                                                size_t* steps) {
-  const std::string what = absl::StrCat("bad [[handler]], number ", number, " in the config file");
+  const std::string what = "bad [[handler]], " + config.place.Long(index);
   HandlerSettings settings;
   settings.config = config;
   if (config.run.empty() || !config.run[0].starts_with('/')) {
@@ -68,8 +68,8 @@ absl::StatusOr<HandlerSettings> ResolveHandler(const HandlerConfig& config, size
     *steps += pattern->program_size();
     if (*steps > kPatternStepsMax) {
       return member::UsageError(
-          absl::StrCat("the patterns for tags are too large, from [[handler]] number ", number,
-                       " on"),
+          absl::StrCat("the patterns for tags are too large, from [[handler]] ",
+                       config.place.Short(index), " on"),
           absl::StrCat("together they compile to more than ", kPatternStepsMax, " steps"),
           "use fewer patterns, or smaller counts in braces");
     }
@@ -101,10 +101,10 @@ std::vector<HandlerSettings> ResolveHandlers(const std::vector<HandlerConfig>& c
   size_t of_queries = 0;
   size_t steps = 0;
   for (size_t i = 0; i < configs.size() && steps <= kPatternStepsMax; ++i) {
-    absl::StatusOr<HandlerSettings> handler = ResolveHandler(configs[i], i + 1, &steps);
+    absl::StatusOr<HandlerSettings> handler = ResolveHandler(configs[i], i, &steps);
     if (!handler.ok()) {
       problems->push_back(
-          Error::Of(handler.status()).WithSetting(absl::StrCat("[[handler]], number ", i + 1)));
+          Error::Of(handler.status()).WithSetting("[[handler]], " + configs[i].place.Short(i)));
       continue;
     }
     if (handler->has_cursor()) cursors.insert(handler->CursorName());

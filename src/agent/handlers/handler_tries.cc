@@ -55,23 +55,25 @@ std::map<std::string, HandlerTries::Record> HandlerTries::Load(
     WarnOfUncountedTries(file.status());
   }
   const std::string text = file.value_or("");
-  std::set<size_t> used;
   for (size_t line = 0; line < text.size() / kTriesLineBytes; ++line) {
     std::istringstream words(text.substr(line * kTriesLineBytes, kTriesLineBytes));
     std::string cursor, place, given_up;
     int count = 0;
     if (!(words >> cursor >> place >> count >> given_up) || !cursors.contains(cursor)) continue;
     if (count < 0 || !line_of_.emplace(cursor, line).second) continue;
-    used.insert(line);
     records[cursor] = {Sequence::FromString(place).value_or(Sequence()), count,
                        Sequence::FromString(given_up).value_or(Sequence())};
   }
-  size_t next = 0;
-  for (const std::string& cursor : cursors) {
-    while (used.contains(next)) ++next;
-    if (line_of_.emplace(cursor, next).second) ++next;
-  }
   return records;
+}
+
+size_t HandlerTries::LineFor(const std::string& cursor) {
+  if (const auto known = line_of_.find(cursor); known != line_of_.end()) return known->second;
+  std::set<size_t> used;
+  for (const auto& [other, line] : line_of_) used.insert(line);
+  size_t line = 0;
+  while (used.contains(line)) ++line;
+  return line_of_[cursor] = line;
 }
 
 void HandlerTries::Save(const std::string& cursor, const Record& record) {
@@ -79,7 +81,7 @@ void HandlerTries::Save(const std::string& cursor, const Record& record) {
   std::string text = absl::StrCat(cursor, " ", record.place.ToString(), " ", record.count, " ",
                                   record.given_up.ToString());
   text.resize(kTriesLineBytes - 1, ' ');
-  unwritten_[line_of_.at(cursor)] = text + "\n";
+  unwritten_[LineFor(cursor)] = text + "\n";
   if (!is_writing_) WriteNext();
 }
 

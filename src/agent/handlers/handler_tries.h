@@ -39,11 +39,14 @@ class HandlerTries {
   // Call it once, with the cursors of all handlers. Blocks, so call it before the loop runs.
   std::map<std::string, Record> Load(const std::set<std::string>& cursors);
   void Save(const std::string& cursor, const Record& record);
+  // Its line is free for another handler.
+  void Forget(const std::string& cursor) { line_of_.erase(cursor); }
   // `then` runs when all records are written, or the disk fails or hangs; maybe within the call.
   void WhenSaved(std::function<void()> then);
 
  private:
   std::string path() const { return folder_->path() + "/tries"; }
+  size_t LineFor(const std::string& cursor);
   void WriteNext();
   void EndWrite(const absl::Status& written);
   void TellWaiting();

@@ -58,18 +58,11 @@ Handlers::Handlers(uv_loop_t* loop, std::vector<HandlerSettings> settings, api::
       disk_(loop, kProgramFilesPatienceMs),
       tries_(loop, folder),
       queries_(loop, tags_of_, std::move(text_of), &stats_) {
+  ChooseShownPaths(&settings);
+  Configure(std::move(settings));
   std::set<std::string> cursors;
-  for (HandlerSettings& each : settings) {
-    auto handler = std::make_unique<Handler>(loop, &disk_);
-    if (each.has_cursor()) cursors.insert(handler->cursor = each.CursorName());
-    // What is no program may be a whole command line.
-    const std::string& path = each.config.run[0];
-    each.shown_path = WithoutSecrets(path);
-    if (each.shown_path != path && !ProgramFile::At(path).fault) each.shown_path = path;
-    handler->settings = std::move(each);
-    if (handler->settings.queries) queries_.Add(&handler->settings, &handler->of_queries);
-    handlers_.push_back(std::move(handler));
-  }
+  for (const auto& handler : handlers_) cursors.insert(handler->cursor);
+  cursors.erase("");
   std::map<std::string, HandlerTries::Record> records = tries_.Load(cursors);
   for (const auto& handler : handlers_) {
     // A later place is from a former identity.
@@ -80,46 +73,95 @@ Handlers::Handlers(uv_loop_t* loop, std::vector<HandlerSettings> settings, api::
 
 Handlers::~Handlers() { MUSTER_CHECK(running_ == 0); }
 
-void Handlers::Start(api::EventHub* hub) {
-  for (const auto& handler : handlers_) {
-    const std::optional<api::EventFilter>& filter = handler->settings.events;
-    if (!filter) continue;
-    api::EventReader::Options options;
-    options.filter = *filter;
-    options.wake = [this] { wake_.Start(0, [this] { Continue(); }); };
-    if (!handler->cursor.empty()) {
-      const store::JournalCursor* const cursor = events_->FindCursor(handler->cursor);
-      options.after = cursor != nullptr ? cursor->after : events_->newest();
-      // The cursor is written later than the try, so it can lack events that were handled before.
-      if (const Sequence& begun = handler->tries.place; begun.is_set()) {
-        options.after = std::max(*options.after, {begun.epoch, begun.number - 1});
-      }
-      Confirm(*handler, *options.after);
-    }
-    handler->asked = Asked::kNo;
-    handler->reader = std::make_unique<api::EventReader>(hub, std::move(options));
+void Handlers::ChooseShownPaths(std::vector<HandlerSettings>* settings) {
+  for (HandlerSettings& each : *settings) {
+    // What is no program may be a whole command line.
+    const std::string& path = each.config.run[0];
+    each.shown_path = WithoutSecrets(path);
+    if (each.shown_path != path && !ProgramFile::At(path).fault) each.shown_path = path;
   }
+}
+
+void Handlers::Configure(std::vector<HandlerSettings> settings) {
+  std::multimap<std::string, std::unique_ptr<Handler>> old;
+  for (auto& handler : std::exchange(handlers_, {})) {
+    const std::string name = handler->settings.CursorName();
+    old.emplace(name, std::move(handler));
+  }
+  ++configurations_;
+  turn_ = 0;
+  queries_.RemoveAll();
+  for (HandlerSettings& each : settings) {
+    const auto same = old.extract(each.CursorName());
+    Handler& handler = *handlers_.emplace_back(same ? std::move(same.mapped())
+                                                    : std::make_unique<Handler>(loop_, &disk_));
+    if (each.has_cursor()) handler.cursor = each.CursorName();
+    handler.settings = std::move(each);
+    if (handler.settings.queries) queries_.Add(&handler.settings, &handler.of_queries);
+    if (!same && hub_ != nullptr) OpenReader(handler);
+  }
+  for (auto& [name, handler] : old) {
+    TakeBackTry(*handler);
+    tries_.Forget(name);
+    if (handler->event && handler->process.is_running()) Confirm(*handler, handler->event->place);
+    CloseReader(*handler);
+    removed_.push_back(std::move(handler));
+  }
+  std::erase_if(removed_, [this](const auto& each) {
+    return !each->is_busy && !queries_.HasJobOf(&each->settings);
+  });
+  if (hub_ != nullptr) Continue();
+}
+
+void Handlers::Start(api::EventHub* hub) {
+  hub_ = hub;
+  for (const auto& handler : handlers_) OpenReader(*handler);
   Continue();
+}
+
+void Handlers::OpenReader(Handler& handler) {
+  const std::optional<api::EventFilter>& filter = handler.settings.events;
+  if (!filter) return;
+  api::EventReader::Options options;
+  options.filter = *filter;
+  options.wake = [this] { wake_.Start(0, [this] { Continue(); }); };
+  if (!handler.cursor.empty()) {
+    const store::JournalCursor* const cursor = events_->FindCursor(handler.cursor);
+    options.after = cursor != nullptr ? cursor->after : events_->newest();
+    // The cursor is written later than the try, so it can lack events that were handled before.
+    if (const Sequence& begun = handler.tries.place; begun.is_set()) {
+      options.after = std::max(*options.after, {begun.epoch, begun.number - 1});
+    }
+    Confirm(handler, *options.after);
+  }
+  handler.asked = Asked::kNo;
+  handler.reader = std::make_unique<api::EventReader>(hub_, std::move(options));
+}
+
+void Handlers::CloseReader(Handler& handler) {
+  // The reader has passed events that the handler does not want.
+  if (handler.reader != nullptr && !handler.event) Confirm(handler, handler.reader->place());
+  handler.is_counted = false;
+  handler.event.reset();
+  handler.pause.Stop();
+  handler.reader.reset();
+  handler.cursor_hold.reset();
 }
 
 void Handlers::Stop(std::function<void()> stopped) {
   const bool is_of_operator =
       std::ranges::none_of(handlers_, [](const auto& each) { return each->asked != Asked::kNo; });
   for (const auto& handler : handlers_) {
-    // The reader has passed events that the handler does not want.
-    if (handler->reader != nullptr && !handler->event) Confirm(*handler, handler->reader->place());
     if (handler->asked == Asked::kNo) TakeBackTry(*handler);
     if (handler->reader != nullptr && is_of_operator && handler->tries.given_up.is_set()) {
       handler->tries.given_up = Sequence();
       tries_.Save(handler->cursor, handler->tries);
     }
-    handler->is_counted = false;
-    handler->event.reset();
-    handler->pause.Stop();
-    handler->reader.reset();
-    handler->cursor_hold.reset();
+    CloseReader(*handler);
     handler->process.Kill();
   }
+  for (const auto& handler : removed_) handler->process.Kill();
+  hub_ = nullptr;
   wake_.Stop();
   stopped_ = std::move(stopped);
   queries_.Stop([this] { TellIfStopped(); });
@@ -172,7 +214,9 @@ void Handlers::Examine(Examined done) {
         for (const std::string& path : paths) files.push_back(ProgramFile::At(path));
         return files;
       },
-      [this, done = std::move(done)](const Error& unread, const std::vector<ProgramFile>& files) {
+      [this, asked_at = configurations_, done = std::move(done)](
+          const Error& unread, const std::vector<ProgramFile>& files) {
+        if (asked_at != configurations_) return Examine(done);
         if (unread.ok()) return done({Judge(files)});
         done({{"handlers", "cannot look at their programs: " + unread.fact, unread.remedy, true}});
       });
@@ -187,7 +231,7 @@ api::Dns::Check Handlers::Judge(const std::vector<ProgramFile>& files) const {
   std::string notes;
   for (size_t i = 0; i < handlers_.size(); ++i) {
     const Handler& handler = *handlers_[i];
-    const std::string name = absl::StrCat("[[handler]] number ", i + 1);
+    const std::string name = "[[handler]] " + handler.settings.config.place.Short(i);
     const std::string named = absl::StrCat(name, " (", handler.settings.shown_path, ")");
     if (handler.tries.given_up.is_set()) {
       find(
@@ -212,6 +256,7 @@ api::Dns::Check Handlers::Judge(const std::vector<ProgramFile>& files) const {
            "read its output in the agent's log ('sudo journalctl -u muster | grep "
            "handler.failed'), and fix it; a successful run, a change to the program, or 'muster "
            "restart' clears this finding");
+      if (const Error& limit = failed->sandbox_limit(); !limit.ok()) find(limit.fact, limit.remedy);
     } else {
       absl::StrAppend(&notes, "; note: ", name, " has not run since its program was changed");
     }

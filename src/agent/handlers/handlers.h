@@ -52,6 +52,12 @@ class Handlers {
   // maybe within the call. Suspend the QueryHub first.
   void Stop(std::function<void()> stopped);
 
+  // Sets `shown_path`. Waits for the disk.
+  static void ChooseShownPaths(std::vector<HandlerSettings>* settings);
+  // Replaces the settings, after ChooseShownPaths(). A handler that stays goes on, also with a new
+  // timeout. One that is removed ends its present run.
+  void Configure(std::vector<HandlerSettings> settings);
+
   // ---- Who ends the agent ----
   // `process` has asked for a restart or a leave. If it belongs to a handler, then Stop() counts as
   // a try of that handler's event.
@@ -96,6 +102,8 @@ class Handlers {
   };
 
   api::Dns::Check Judge(const std::vector<ProgramFile>& files) const;
+  void OpenReader(Handler& handler);
+  void CloseReader(Handler& handler);
   void Continue();
   // False: there is no event for it.
   bool TakeNext(Handler& handler);
@@ -115,6 +123,9 @@ class Handlers {
   api::UserEvents* events_;
   TagsOf tags_of_;
   std::vector<std::unique_ptr<Handler>> handlers_;
+  std::vector<std::unique_ptr<Handler>> removed_;  // their programs may still run
+  api::EventHub* hub_ = nullptr;                   // null: stopped
+  uint64_t configurations_ = 0;
   runtime::Errands disk_;  // looks at the programs' files
   HandlerTries tries_;
   size_t running_ = 0;

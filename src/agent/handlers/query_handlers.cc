@@ -25,7 +25,7 @@ core::QueryResult ResultOfRun(const runtime::ProgramRun::Result& run) {
   if (run.problem.empty()) return {.data = run.data};
   return {.status = core::QueryResult::Status::kFailed,
           .data = run.data.size() <= core::asking::kQueryBytesMax ? run.data : "",
-          .detail = run.problem,
+          .detail = ProblemOfHandler(run),
           .exit_code = static_cast<uint32_t>(run.exit_code)};
 }
 
@@ -46,6 +46,11 @@ QueryHandlers::~QueryHandlers() { MUSTER_CHECK(is_idle()); }
 
 void QueryHandlers::Add(const HandlerSettings* settings, RunRecord* record) {
   handlers_.push_back({settings, record});
+}
+
+bool QueryHandlers::HasJobOf(const HandlerSettings* settings) const {
+  const auto is_its = [settings](const Job& job) { return job.handler.settings == settings; };
+  return std::ranges::any_of(waiting_, is_its) || std::ranges::any_of(slots_, is_its, &Slot::job);
 }
 
 void QueryHandlers::Stop(std::function<void()> stopped) {

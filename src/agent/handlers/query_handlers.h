@@ -37,8 +37,12 @@ class QueryHandlers : public member::QueryTaker {
   QueryHandlers(uv_loop_t* loop, TagsOf tags_of, TextOf text_of, api::HandlerStats* stats);
   ~QueryHandlers() override;  // only when idle
 
-  // Call it in the order of the config file. Both must outlive this object.
+  // Call it in the order of the config file. Both must live until RemoveAll(), and while
+  // HasJobOf().
   void Add(const HandlerSettings* settings, RunRecord* record);
+  // The queries that were taken are still answered.
+  void RemoveAll() { handlers_.clear(); }
+  bool HasJobOf(const HandlerSettings* settings) const;
   // Forgets the waiting queries and kills the programs, without a reply: first suspend the
   // QueryHub, which tells the asking members. `stopped` runs when no program is left, maybe within
   // the call.

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/runtime/programs/program_check.h"
+#include "src/runtime/programs/sandbox.h"
 
 namespace muster::agent {
 
@@ -23,11 +24,18 @@ runtime::LogLine HandlerLine(const char* event, const HandlerSettings& handler) 
   return line;
 }
 
+std::string ProblemOfHandler(const runtime::ProgramRun::Result& result) {
+  return result.problem + (result.is_late ? "; 'timeout' in its [[handler]] sets that limit" : "");
+}
+
 void RunRecord::Note(const HandlerSettings& handler, std::string_view key, std::string_view value,
                      const runtime::ProgramRun::Result& result) {
   if (!result.problem.empty()) {
     disk_->Ask([path = handler.config.run[0]] { return ProgramFile::At(path); },
-               [this](const Error&, const ProgramFile& file) { failed_version_ = file.version; });
+               [version = failed_version_](const Error&, const ProgramFile& file) {
+                 *version = file.version;
+               });
+    sandbox_limit_ = runtime::IsInSandbox() ? runtime::FindSandboxLimit(result.output) : Error();
   }
   if (result.is_flood && !std::exchange(has_flooded_, true)) {
     LOG(WARNING) << HandlerLine("handler.flood", handler)
@@ -36,8 +44,8 @@ void RunRecord::Note(const HandlerSettings& handler, std::string_view key, std::
                              "agent drops that; send its output to a file")
                         .text();
   }
-  if (result.problem == problem_) return;
-  problem_ = result.problem;
+  if (ProblemOfHandler(result) == problem_) return;
+  problem_ = ProblemOfHandler(result);
   if (problem_.empty()) {
     LOG(INFO) << HandlerLine("handler.works", handler).text();
     return;
@@ -50,7 +58,7 @@ void RunRecord::Note(const HandlerSettings& handler, std::string_view key, std::
 }
 
 bool RunRecord::IsAbout(const ProgramFile& file) const {
-  return failed_version_.empty() || failed_version_ == file.version;
+  return failed_version_->empty() || *failed_version_ == file.version;
 }
 
 }  // namespace muster::agent

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -24,24 +25,29 @@ struct ProgramFile {
 // The beginning of a log line about this handler.
 runtime::LogLine HandlerLine(const char* event, const HandlerSettings& handler);
 
+// Empty: the run has succeeded.
+std::string ProblemOfHandler(const runtime::ProgramRun::Result& result);
+
 // How the last run of a handler has ended. The log says each thing once, until it has changed.
 class RunRecord {
  public:
-  // Close `disk` before this object is destroyed.
   explicit RunRecord(runtime::Errands* disk) : disk_(disk) {}
 
   // `key` and `value` name the event or the query in the log.
   void Note(const HandlerSettings& handler, std::string_view key, std::string_view value,
             const runtime::ProgramRun::Result& result);
 
-  const std::string& problem() const { return problem_; }  // empty: none
+  const std::string& problem() const { return problem_; }        // empty: none
+  const Error& sandbox_limit() const { return sandbox_limit_; }  // that may explain it
   // Whether the program's file is still as it was at the last failure.
   bool IsAbout(const ProgramFile& file) const;
 
  private:
   runtime::Errands* const disk_;
   std::string problem_;
-  std::string failed_version_;  // empty: unknown
+  Error sandbox_limit_;
+  // Empty: unknown. The answer of the disk can outlive this object.
+  std::shared_ptr<std::string> failed_version_ = std::make_shared<std::string>();
   bool has_flooded_ = false;
 };
 

@@ -72,7 +72,7 @@ class HistoryKeeper : public api::History {
   void Start(bool is_restart, std::function<void(const api::SelfEvent&)> tell,
              std::function<TimePoint()> next_deadline);
 
-  void SetMembers(size_t count) { sync_ms_ = count < kManyMembers ? kSyncMs : kTouchEveryMs; }
+  void SetMembers(size_t count) { sync_ms_ = count < kManyMembers ? kSyncMs : 30 * kSyncMs; }
 
   void Add(const api::StreamEvent& event) override;
   void Read(api::HistoryQuery query, Done done) override;

@@ -213,9 +213,6 @@ std::vector<std::string> FixedDifferences(const Settings& running, const Setting
   const auto place = [](const std::string& name) { return std::ranges::find(kNamedFirst, name); };
   std::stable_sort(names.begin(), names.end(),
                    [&](const auto& a, const auto& b) { return place(a) < place(b); });
-  const auto is_same = [](const auto& a, const auto& b) { return a.config == b.config; };
-  if (!std::ranges::equal(running.handlers, wanted.handlers, is_same)) names.push_back("handler");
-  if (!std::ranges::equal(running.services, wanted.services, is_same)) names.push_back("service");
   return names;
 }
 

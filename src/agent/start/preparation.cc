@@ -63,31 +63,6 @@ std::string WarnOfOpenUrl(const Config& config, const Settings& settings) {
   return is_there ? WarnOfReaders(file, settings) : "";
 }
 
-std::vector<absl::Status> FindBrokenPrograms(const Config& config) {
-  std::vector<absl::Status> broken;
-  const auto check = [&broken](const char* table, size_t index, const std::string& path) {
-    if (!path.starts_with('/')) return;
-    if (const std::optional<Error> fault = runtime::FindProgramFault(path)) {
-      broken.push_back(
-          Error(errors::kBadProgram,
-                absl::StrCat("the program of [[", table, "]] number ", index + 1, " cannot run"),
-                fault->fact, fault->remedy));
-    }
-  };
-  for (size_t i = 0; i < config.handlers.size(); ++i) {
-    if (!config.handlers[i].run.empty()) check("handler", i, config.handlers[i].run[0]);
-  }
-  constexpr std::string_view kExec = "exec:";
-  for (size_t i = 0; i < config.services.size(); ++i) {
-    const std::string& text = config.services[i].check;
-    if (!text.starts_with(kExec)) continue;
-    const std::string word = text.substr(0, text.find_first_of(" \t\n;|&<>")).substr(kExec.size());
-    // What the shell makes of other words, only the shell knows.
-    if (word.find_first_of("$`*?[~\\'\"") == word.npos) check("service", i, word);
-  }
-  return broken;
-}
-
 // Any fault of a file that a setting names is a mistake in the settings.
 Error FileMistake(const absl::Status& cause, std::string what, const char* flag,
                   const std::string& path) {
@@ -116,6 +91,33 @@ absl::StatusOr<std::string> ReadFileOf(const char* flag, const std::string& path
 }
 
 }  // namespace
+
+std::vector<absl::Status> FindBrokenPrograms(const Config& config) {
+  std::vector<absl::Status> broken;
+  const auto check = [&broken](const char* table, const std::string& place,
+                               const std::string& path) {
+    if (!path.starts_with('/')) return;
+    if (const std::optional<Error> fault = runtime::FindProgramFault(path)) {
+      broken.push_back(Error(errors::kBadProgram,
+                             absl::StrCat("the program of [[", table, "]] ", place, " cannot run"),
+                             fault->fact, fault->remedy));
+    }
+  };
+  for (size_t i = 0; i < config.handlers.size(); ++i) {
+    if (!config.handlers[i].run.empty())
+      check("handler", config.handlers[i].place.Short(i), config.handlers[i].run[0]);
+  }
+  constexpr std::string_view kExec = "exec:";
+  for (size_t i = 0; i < config.services.size(); ++i) {
+    const std::string& text = config.services[i].check;
+    if (!text.starts_with(kExec)) continue;
+    const std::string word = text.substr(0, text.find_first_of(" \t\n;|&<>")).substr(kExec.size());
+    // What the shell makes of other words, only the shell knows.
+    if (word.find_first_of("$`*?[~\\'\"") == word.npos)
+      check("service", config.services[i].place.Short(i), word);
+  }
+  return broken;
+}
 
 Preparation Prepare(const Config& config, const member::HostFacts& host) {
   Preparation prepared{

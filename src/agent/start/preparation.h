@@ -30,6 +30,9 @@ struct Preparation : CheckedSettings {
 // Reads the files that the options name. Writes nothing.
 Preparation Prepare(const Config& config, const member::HostFacts& host);
 
+// As in Preparation. Waits for the disk.
+std::vector<absl::Status> FindBrokenPrograms(const Config& config);
+
 // Reads the URL from a --datastore-file. White space around it is ignored. Errors have three lines.
 // They name the file, but never its contents, which can be a password.
 absl::StatusOr<store::DatastoreUrl> ReadDatastoreFile(const std::string& path);

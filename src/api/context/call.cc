@@ -132,7 +132,8 @@ Outcome Call::ReadNow(const std::shared_ptr<Topic>& topic) {
 Outcome Call::AnswerWith(std::shared_ptr<Stream> stream) {
   is_answered_ = true;
   const bool is_lines = stream->kind() != Stream::Kind::kServerSent;
-  exchange_->AnswerStream(is_lines ? "application/jsonl" : "text/event-stream", std::move(stream));
+  exchange_->AnswerStream(is_lines ? "application/jsonl" : "text/event-stream; charset=utf-8",
+                          std::move(stream));
   return kLater;
 }
 

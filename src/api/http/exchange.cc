@@ -13,7 +13,7 @@ constexpr char kEventStreamType[] = "text/event-stream";
 
 Reply ShortStream(absl::string_view fields, absl::string_view data) {
   Reply reply;
-  reply.content_type = kEventStreamType;
+  reply.content_type = "text/event-stream; charset=utf-8";
   reply.body =
       absl::StrCat("retry: 1000\n", fields, "\ndata: ", absl::StripAsciiWhitespace(data), "\n\n");
   return reply;

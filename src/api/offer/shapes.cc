@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/api/offer/near.h"
 #include "src/api/offer/zones.h"
+#include "src/api/schema/services.h"
 #include "src/core/node.h"
 #include "src/wire/attributes.h"
 #include "src/wire/codec.h"
@@ -256,6 +257,7 @@ ServiceAnswer ServiceShape(const Backend& backend, const ServiceInstance& servic
   answer.reason = service.reason;
   answer.since = FormatTime(backend.ToUnixMicros(service.since));
   answer.tags = service.tags;
+  if (service.weight != 0) answer.weight = service.weight;
   if (std::string zone = ZoneOfMember(backend, service.member); !zone.empty())
     answer.zone = std::move(zone);
   return answer;

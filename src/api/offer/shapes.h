@@ -9,6 +9,7 @@
 #include "src/api/offer/parts.h"
 #include "src/api/offer/service_directory.h"
 #include "src/api/schema/schema.h"
+#include "src/api/schema/services.h"
 #include "src/base/time.h"
 #include "src/store/datastore/presence_store.h"
 #include "src/wire/message.h"

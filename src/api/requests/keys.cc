@@ -41,8 +41,12 @@ Outcome AnswerKeys(const Backend& backend, Call& call, bool is_rotation,
   }
   const auto shape = [&backend](const ClusterKeys::Member& member) {
     const std::string sends_with = member.keys.empty() ? "" : member.keys.front();
-    return KeysMember{StatusOf(backend, member.id), sends_with, member.keys, member.encryption,
-                      member.error};
+    return KeysMember{StatusOf(backend, member.id),
+                      sends_with,
+                      member.keys,
+                      member.encryption,
+                      member.error,
+                      member.is_unsaved ? IfSet<bool>(true) : IfSet<bool>()};
   };
   return call.List(std::move(result.members), shape, frame, &KeysAnswer::members);
 }

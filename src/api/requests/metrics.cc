@@ -153,6 +153,16 @@ void AddZones(const Backend& backend, const StatusView& status, Families* famili
   for (const auto& [zone, counts] : labels) families->Add(counts.lost, {{"zone", zone}});
 }
 
+model::ServiceCounts WithFewNames(const model::ServiceCounts& counts) {
+  constexpr size_t kServiceLabelsMax = 250;
+  model::ServiceCounts few;
+  for (const auto& [name, numbers] : counts) {
+    auto& sums = few[few.size() < kServiceLabelsMax ? name : "(other)"];
+    for (size_t i = 0; i < sums.size(); ++i) sums[i] += numbers[i];
+  }
+  return few;
+}
+
 void AddServices(const Backend& backend, Families* families) {
   constexpr ServiceStatus kAll[] = {ServiceStatus::kUp, ServiceStatus::kDraining,
                                     ServiceStatus::kDown, ServiceStatus::kUnknown};
@@ -174,6 +184,13 @@ void AddServices(const Backend& backend, Families* families) {
   add(counts);
   families->Gauge("muster_own_services", "Services of this host by status.");
   add(own_counts);
+  families->Gauge("muster_service_instances", "Instances of each service by status.");
+  for (const auto& [name, numbers] : WithFewNames(backend.services()->counts())) {
+    for (const ServiceStatus status : kAll) {
+      families->Add(uint64_t{numbers[static_cast<size_t>(status)]},
+                    {{"service", name}, {"status", ServiceStatusName(status)}});
+    }
+  }
 }
 
 void AddEvents(const EventCounts& events, Families* families) {

@@ -9,10 +9,12 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "src/api/http/rights.h"
 #include "src/api/offer/shapes.h"
 #include "src/api/requests/routes.h"
 #include "src/api/schema/error_codes.h"
 #include "src/api/schema/service_key.h"
+#include "src/api/schema/services.h"
 #include "src/base/error_codes.h"
 #include "src/base/secret_text.h"
 #include "src/base/status_macros.h"
@@ -76,6 +78,7 @@ void TakeCheck(const ServiceRequest& request, Order* order) {
   options.host = request.check_host.value_or(options.host);
   options.ca = request.check_ca.value_or(options.ca);
   options.status = request.check_status.value_or(options.status);
+  options.timeout = request.check_timeout.value_or(options.timeout);
   options.is_insecure = request.check_insecure.value_or(options.is_insecure);
 }
 
@@ -103,6 +106,10 @@ absl::Status TakeRequest(const ServiceRequest& request, Order* order) {
     order->tags = *request.tags;
     std::sort(order->tags.begin(), order->tags.end());
   }
+  if (request.weight) {
+    MUSTER_ASSIGN_OR_RETURN(order->weight,
+                            model::ParseServiceWeight(absl::StrCat(*request.weight)));
+  }
   TakeCheck(request, order);
   if (request.every && !ParseDuration(*request.every, &order->every)) {
     return Error(errors::kBadField,
@@ -117,7 +124,7 @@ absl::Status TakeRequest(const ServiceRequest& request, Order* order) {
   return absl::OkStatus();
 }
 
-// `holds`: a program describes itself, so no check of an earlier owner counts.
+// `holds`: a program describes itself, so no check or weight of an earlier owner counts.
 absl::StatusOr<Order> ParseOrder(const ServiceDirectory& directory, const Call& call, bool holds,
                                  bool updates) {
   const std::string& body = call.request().body;
@@ -132,6 +139,7 @@ absl::StatusOr<Order> ParseOrder(const ServiceDirectory& directory, const Call& 
   if (holds) {
     order.check.clear();
     order.check_options = {};
+    order.weight = 0;
   }
   MUSTER_RETURN_IF_ERROR(TakeRequest(request, &order));
   return order;
@@ -148,6 +156,7 @@ Reply AnswerFor(const Backend& backend, const Order& order) {
   shown.reason = order.reason;
   shown.since = backend.now();
   shown.tags = order.tags;
+  shown.weight = order.weight;
   if (const SharedServices own = backend.services()->of(backend.self())) {
     for (const ServiceInstance& service : own->Unpack()) {
       if (service.key() == order.key()) shown = service;
@@ -191,6 +200,27 @@ Outcome PutService(Context& context, Call& call) {
   const ServiceDirectory::Holder holder = holds ? ++context.last_holder : 0;
   MUSTER_RETURN_IF_ERROR(directory.Put(order, holder));
   if (holds) return Hold(context, call, order, holder, wants_notices);
+  return call.WhenSaved(Stored::kServices,
+                        [reply = AnswerFor(context.backend, order)] { return reply; });
+}
+
+Outcome SetMaintenance(Context& context, Call& call) {
+  ServiceDirectory& directory = *context.backend.services();
+  const Request& request = call.request();
+  MUSTER_ASSIGN_OR_RETURN(const ServiceKey key,
+                          FindSubject(directory, call, call.target().Find("address"), true));
+  Order order = directory.FindOrder(key).value_or(OrderFor(key));
+  if (order.is_configured) {
+    if (auto refusal = CheckPermission(request, Right::kOperate, context.access)) return *refusal;
+  }
+  std::optional<std::string> reason;
+  if (request.method == "PUT") {
+    MUSTER_ASSIGN_OR_RETURN(const auto asked, ReadRequest<MaintenanceRequest>(
+                                                  request.body.empty() ? "{}" : request.body));
+    reason = asked.reason.value_or("");
+  }
+  MUSTER_RETURN_IF_ERROR(directory.SetMaintenance(key, reason));
+  order.status = ServiceStatus::kDown;  // if no list has it
   return call.WhenSaved(Stored::kServices,
                         [reply = AnswerFor(context.backend, order)] { return reply; });
 }

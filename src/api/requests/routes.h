@@ -84,10 +84,12 @@ Outcome ShowClusterStatus(Context& context, Call& call);
 Outcome ListServices(Context& context, Call& call);
 Outcome ListPrometheusTargets(Context& context, Call& call);
 Outcome FindOwner(Context& context, Call& call);
+Outcome ListOwners(Context& context, Call& call);
 
 // register.cc
 Outcome PutService(Context& context, Call& call);
 Outcome RemoveService(Context& context, Call& call);
+Outcome SetMaintenance(Context& context, Call& call);
 
 // why.cc, doctor.cc, page.cc
 Outcome ExplainMember(Context& context, Call& call);

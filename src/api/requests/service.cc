@@ -14,6 +14,7 @@
 #include "src/api/offer/shapes.h"
 #include "src/api/requests/routes.h"
 #include "src/api/schema/error_codes.h"
+#include "src/api/schema/services.h"
 #include "src/base/error_codes.h"
 #include "src/base/strings.h"
 
@@ -54,13 +55,14 @@ std::optional<Reply> FindRoute(const Request& request, const RequestTarget& targ
 // The list that the answer is made from.
 std::optional<standing::List> ListOf(const Route& route, const RequestTarget& target) {
   const auto handler = route.handler;
+  const bool is_of_owners = handler == FindOwner || handler == ListOwners;
   if (handler == ListRetained) return standing::List::kValues;
   if (handler == ListServices || handler == ListPrometheusTargets ||
-      (handler == FindOwner && target.Find("service") != nullptr)) {
+      (is_of_owners && target.Find("service") != nullptr)) {
     return standing::List::kServices;
   }
-  if (handler == ListMembers || handler == ShowMember || handler == FindOwner ||
-      handler == AskMembers || handler == ShowClusterStatus) {
+  if (handler == ListMembers || handler == ShowMember || is_of_owners || handler == AskMembers ||
+      handler == ShowClusterStatus) {
     return standing::List::kMembers;
   }
   return std::nullopt;

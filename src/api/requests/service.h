@@ -10,6 +10,7 @@
 #include "src/api/offer/backend.h"
 #include "src/api/offer/event_hub.h"
 #include "src/api/offer/service_directory.h"
+#include "src/api/schema/services.h"
 #include "src/base/time.h"
 #include "src/core/node.h"
 

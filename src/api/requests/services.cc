@@ -1,3 +1,6 @@
+#include "src/api/schema/services.h"
+
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -23,9 +26,20 @@
 namespace muster::api {
 namespace {
 
-std::vector<ServiceAnswer> KeptServersOf(const Backend& backend, const ServiceFilter& filter) {
+bool IsSelected(const Backend& backend, const ServiceFilter& filter,
+                const ServiceInstance& server) {
+  const SharedServices listed = backend.services()->of(server.member);
+  return listed != nullptr && std::ranges::any_of(listed->Unpack(), [&](const auto& each) {
+           return each.key() == server.key() && filter.Matches(each);
+         });
+}
+
+// `is_one_list`: they stand among the others, where none may be twice.
+std::vector<ServiceAnswer> KeptServersOf(const Backend& backend, const ServiceFilter& filter,
+                                         bool is_one_list) {
   std::vector<ServiceAnswer> kept;
   for (const KeptServer& server : backend.services()->kept()) {
+    if (is_one_list && IsSelected(backend, filter, server.instance)) continue;
     if (filter.Matches(server.instance)) kept.push_back(ServiceShape(backend, server));
   }
   return kept;
@@ -37,13 +51,13 @@ Reply KeepTargets(const std::string& warning) {
 }
 
 // What an answer says besides the services.
-ServicesAnswer FrameOf(const Backend& backend, const ServiceFilter& filter) {
+ServicesAnswer FrameOf(const Backend& backend, const ServiceFilter& filter, bool lists_kept) {
   ServicesAnswer frame;
   if (std::string warning = backend.warning(standing::List::kServices); !warning.empty()) {
     frame.warning = std::move(warning);
   }
   if (IsWhole(backend.facts(), standing::List::kServices)) {
-    std::vector<ServiceAnswer> kept = KeptServersOf(backend, filter);
+    std::vector<ServiceAnswer> kept = KeptServersOf(backend, filter, lists_kept);
     if (frame.warning || !kept.empty()) frame.kept = std::move(kept);
   }
   return frame;
@@ -61,15 +75,26 @@ Reply ReplyForUsers(const ServicesAnswer& frame, ItemList& items) {
   return items.AsReply(frame, &ServicesAnswer::services);
 }
 
+Json ShapeWithStatus(ServiceAnswer service) {
+  const std::string status = service.status;
+  Json target = PrometheusShape(std::move(service));
+  target["labels"]["__meta_muster_status"] = status;
+  return target;
+}
+
+template <Json (*Shape)(ServiceAnswer)>
 Reply ReplyForPrometheus(const ServicesAnswer& frame, ItemList& items) {
   if (frame.kept) {
-    for (const ServiceAnswer& server : *frame.kept) items.Add(DumpJson(PrometheusShape(server)));
+    for (const ServiceAnswer& server : *frame.kept) items.Add(DumpJson(Shape(server)));
   }
   return items.empty() && frame.warning ? KeepTargets(*frame.warning) : items.AsReply();
 }
 
 constexpr ServiceFormat kForUsers = {"services", ToJson<ServiceAnswer>, ReplyForUsers, false};
-constexpr ServiceFormat kForPrometheus = {"prometheus", PrometheusShape, ReplyForPrometheus, true};
+constexpr ServiceFormat kForPrometheus = {"prometheus", PrometheusShape,
+                                          ReplyForPrometheus<PrometheusShape>, true};
+constexpr ServiceFormat kWithStatus = {"prometheus", ShapeWithStatus,
+                                       ReplyForPrometheus<ShapeWithStatus>, true};
 
 // Finds out which services stay near, before a list is written. A step looks at one service.
 class NearSurvey {
@@ -191,7 +216,7 @@ class ServiceListEditor : public Editor {
   std::shared_ptr<Edition> Current(const Request*) override {
     const uint64_t version = ServicesVersion(backend_);
     const int64_t clock = backend_.ToUnixMicros(TimePoint());
-    ServicesAnswer frame = FrameOf(backend_, filter_);
+    ServicesAnswer frame = FrameOf(backend_, filter_, format_.lists_kept);
     Digest news;
     news.Add(DumpJson(ToJson(frame)));
     news.Add(is_whole_ ? version : 0);
@@ -252,6 +277,8 @@ Outcome ListPrometheusTargets(Context& context, Call& call) {
     return KeepTargets(backend.warning(standing::List::kServices));
   auto filter = ServiceFilter::Parse(backend, call.target().query);
   if (!filter.ok()) return FilterError(filter.status());
+  if (call.target().Find("status") != nullptr)
+    return ReadServices(context, call, kWithStatus, *filter);
   filter->LeaveOutDown();
   return ReadServices(context, call, kForPrometheus, *filter);
 }

@@ -290,7 +290,7 @@ Reply Explain(Context& context, const HostId& id, const PastEvents& past,
   const Backend& backend = context.backend;
   if (backend.IndexOf(id) < 0)
     return MakeError(
-        {errors::kNoSuchMember, "the member is gone", "muster members lists the names"});
+        {errors::kNoSuchMember, "the member is gone", "'muster members' lists the names"});
   const core::MemberView member = *backend.Find(id);
   WhyAnswer answer;
   static_cast<MemberStatus&>(answer) = StatusOf(backend, id);

@@ -11,7 +11,6 @@
 #include "src/base/error.h"
 #include "src/base/secret_text.h"
 #include "src/base/time.h"
-#include "src/member/schema/service_reasons.h"
 
 // The events of this agent, in streams and in the history.
 
@@ -468,7 +467,8 @@ struct KeysMember : MemberStatus {
   std::vector<std::string> keys;  // ids
   TextOrNull encryption;          // off, accept, on
   TextOrNull error;               // why the member has not done what the request says
-  MUSTER_JSON_FIELDS_AFTER(MemberStatus, sends_with, keys, encryption, error)
+  IfSet<bool> unsaved = {};
+  MUSTER_JSON_FIELDS_AFTER(MemberStatus, sends_with, keys, encryption, error, unsaved)
 };
 
 struct KeysAnswer {
@@ -585,87 +585,6 @@ struct DoctorAnswer {
   bool ok = false;  // no check is wrong
   std::vector<CheckAnswer> checks;
   MUSTER_JSON_FIELDS(ok, checks)
-};
-
-// Requests and answers about services.
-
-using model::kMemberAway;
-using model::kMemberFailed;
-using model::kMemberLeft;
-using model::kServiceRemoved;
-
-// Why a server is kept.
-inline constexpr char kServerAccepts[] = "it accepts connections";
-inline constexpr char kServerIsAsked[] = "it is being asked";
-
-struct ServiceAnswer {
-  std::string service;  // its name
-  MemberReference member;
-  std::string address;  // IP:PORT of the program
-  std::string status;   // up, draining, down, unknown
-  std::string reason;   // why it is down
-  std::string since;
-  StringMap tags;
-  std::string json;              // the JSON that was read
-  IfSet<std::string> zone = {};  // of its member
-  MUSTER_JSON_FIELDS(service, member, address, status, reason, since, tags, zone)
-};
-
-// A later line in the stream that holds a service, with notices=1.
-struct HostNotice {
-  std::string notice;  // one of the two below
-  MUSTER_JSON_FIELDS(notice)
-};
-inline constexpr char kHostIsIsolated[] = "isolated";
-inline constexpr char kHostIsEvicted[] = "evicted";
-
-// What "near first" has chosen.
-struct NearAnswer {
-  std::string zone;                     // of this agent; empty: it has none
-  std::vector<std::string> everywhere;  // services with too few near instances: all zones count
-  MUSTER_JSON_FIELDS(zone, everywhere)
-};
-
-struct ServicesAnswer {
-  uint64_t version = 0;
-  std::vector<ServiceAnswer> services;
-  IfSet<std::string> warning;  // why the list may be wrong
-  // Further servers for balancers, whose members are missing. If it is there, a balancer can use
-  // the answer in spite of a warning.
-  IfSet<std::vector<ServiceAnswer>> kept = {};
-  IfSet<NearAnswer> near = {};
-  MUSTER_JSON_FIELDS(version, services, warning, kept, near)
-};
-
-// The body of PUT /v1/services/{name}:{port}. What is missing keeps its value, or its default.
-struct ServiceRequest {
-  IfSet<StringMap> tags;
-  IfSet<std::string> check;              // tcp, http:/PATH, https:/PATH, or a URL
-  IfSet<std::string> every;              // a duration
-  IfSet<std::string> status;             // up, draining, down; only without a check
-  IfSet<std::string> reason;             // why it is down
-  IfSet<std::string> address = {};       // an IP of its own; empty: that of this host
-  IfSet<std::string> check_host = {};    // for the Host header and the certificate
-  IfSet<std::string> check_ca = {};      // certificates to trust, as PEM text
-  IfSet<bool> check_insecure = {};       // accept any certificate
-  IfSet<std::string> check_status = {};  // such as "200"
-  MUSTER_JSON_FIELDS(tags, check, every, status, reason, address, check_host, check_ca,
-                     check_insecure, check_status)
-};
-
-// Which member, or which instance of a service, owns a key.
-struct OwnerAnswer {
-  std::string key;
-  std::optional<MemberReference> member;  // null: there is nobody to own it
-  TextOrNull address;                     // of the instance; null: members were asked for
-  int64_t candidates = 0;
-  int64_t peers = 0, agreeing = 0;  // as in the status
-  int64_t settled_ms = 0;           // since the last change of the candidates
-  IfSet<bool> hears_nobody = {};    // as in the status
-  IfSet<std::string> warning;
-  IfSet<bool> near = {};  // if that was asked for: the candidates are those of the own zone
-  MUSTER_JSON_FIELDS(key, member, address, candidates, peers, agreeing, settled_ms, hears_nobody,
-                     warning, near)
 };
 
 // Requests and answers about this agent's own member: /v1/self/...

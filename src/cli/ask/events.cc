@@ -175,16 +175,17 @@ bool EventReader::RunCommand(const api::EventAnswer& event, std::string_view lin
     failure_->fact = "the command for the event " + event.id + " was killed";
     return false;
   }
-  failure_ = Failure{errors::kCommandFailed,
-                     exit_code ? "the command failed for the event " + event.id +
-                                     " with exit code " + std::to_string(*exit_code)
-                               : "the command for the event " + event.id + " did not end within " +
-                                     FormatSpan(limit) + " and was killed",
-                     EventLine(event, line),
-                     exit_code == kNoSuchProgram ? kInstallProgram
-                     : options_.cursor.empty()
-                         ? "use --cursor, so that the event is delivered again at the next start"
-                         : "correct the command, and start again: the event is delivered again"};
+  failure_ =
+      Failure{errors::kCommandFailed,
+              exit_code ? "the command failed for the event " + event.id + " with exit code " +
+                              std::to_string(*exit_code)
+                        : "the command for the event " + event.id + " did not end within " +
+                              FormatSpan(limit) + " and was killed; --exec-timeout sets that limit",
+              EventLine(event, line),
+              exit_code == kNoSuchProgram ? kInstallProgram
+              : options_.cursor.empty()
+                  ? "use --cursor, so that the event is delivered again at the next start"
+                  : "correct the command, and start again: the event is delivered again"};
   return false;
 }
 

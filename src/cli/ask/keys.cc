@@ -93,6 +93,19 @@ void WarnOfLeft(Output& output, const api::KeysAnswer& answer) {
               "\n  try: " + TerminalSafe(answer.left_hint.value_or("")));
 }
 
+void WarnOfNextStarts(Output& output, const api::KeysAnswer& answer) {
+  WarnOfLeft(output, answer);
+  std::vector<std::string> names;
+  for (const api::KeysMember& member : answer.members) {
+    if (member.unsaved.value_or(false)) names.push_back(member.name);
+  }
+  if (names.empty()) return;
+  output.Talk("warning: these members have this change only in memory: " +
+              TerminalSafe(absl::StrJoin(names, ", ")) +
+              "\n  try: before they start again, put the key file of this agent into their 'key' "
+              "or 'key-secret'");
+}
+
 Outcome ChangeKeys(Context& context, api::KeysRequest request, const std::string& done) {
   const bool is_forced = request.force.value_or(false);
   const auto answer = Send(context, std::move(request));
@@ -103,7 +116,7 @@ Outcome ChangeKeys(Context& context, api::KeysRequest request, const std::string
     if (laggards.empty()) context.output.DataLine(done + TerminalSafe(key));
   });
   if (is_forced) WarnOfCutOff(context.output, *answer);
-  WarnOfLeft(context.output, *answer);
+  WarnOfNextStarts(context.output, *answer);
   if (laggards.empty()) return ExitCode::kOk;
   return Failure{errors::kKeysUnfinished, "some members have not done it", laggards,
                  "fix them, and run the command again"};
@@ -203,7 +216,7 @@ Outcome RunKeysRotate(Context& context, const KeysOptions& options) {
     }
     if (answer->gates.value_or(0) >= kGates) {
       PrintAnswer(output, answer->body, key, [] {});
-      WarnOfLeft(output, *answer);
+      WarnOfNextStarts(output, *answer);
       return ExitCode::kOk;
     }
     if (const std::string laggards = Laggards(*answer, options.force); !laggards.empty()) {
@@ -238,7 +251,7 @@ Outcome RunKeysReplace(Context& context, const KeysOptions& options) {
     if (is_done) output.Data(ReplacedText(*answer));
   });
   if (is_done) {
-    WarnOfLeft(output, *answer);
+    WarnOfNextStarts(output, *answer);
     return ExitCode::kOk;
   }
   return Failure{errors::kLeakedKeyWorks,

@@ -1,6 +1,7 @@
 #include <string>
 
 #include "src/api/schema/schema.h"
+#include "src/api/schema/services.h"
 #include "src/base/error_codes.h"
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/error_codes.h"

@@ -148,7 +148,7 @@ Failure ResultReader::BrokenOff(Failure cause, Duration limit) const {
             "to a file first"};
   }
   if (count_ == 0 && !cause.Is(errors::kStreamClosed) && !cause.Is(errors::kAgentHungUp)) {
-    return ExplainOldAgent(context_, std::move(cause), "muster query");
+    return cause;
   }
   return {errors::kStreamClosed,
           "the agent at " + context_.transport.url() + " broke off the query", taken,
@@ -186,7 +186,7 @@ Outcome RunQuery(Context& context, const QueryOptions& options) {
   if (context.output.format() != Format::kJson) return ResultReader(context).Read(body, limit);
 
   const auto answer = Ask<api::QueryAnswer>(context, "POST", kQueriesPath, body, limit);
-  if (!answer.ok()) return ExplainOldAgent(context, answer.failure(), "muster query");
+  if (!answer.ok()) return answer.failure();
   context.output.Warn(answer->warning.value_or(""));
   context.output.DataLine(answer->body);
   Unanswered unanswered;

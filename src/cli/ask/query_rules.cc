@@ -57,15 +57,6 @@ Result<Duration> QueryTime(Context& context) {
   return left;
 }
 
-Failure ExplainOldAgent(const Context& context, Failure failure, const std::string& command) {
-  // Agents before 0.10.0 name no cause.
-  if (!failure.Is(errors::kUnknownPath) && !failure.Is(errors::kNotFound)) return failure;
-  return {errors::kMemberTooOld,
-          "the agent at " + context.transport.url() + " is too old for '" + command + "'",
-          "queries need Muster 0.10.0 or later; 'muster status' shows the agent's version",
-          "install the new version on its host, and run 'sudo muster restart' there"};
-}
-
 Outcome ConcludeQuery(int64_t asked, int64_t answered, bool timed_out,
                       const Unanswered& unanswered) {
   if (answered >= asked && !timed_out) return ExitCode::kOk;

@@ -18,9 +18,6 @@ inline constexpr Duration kQueryOvertime = Duration::Seconds(5);
 // How long the members have for their answers.
 Result<Duration> QueryTime(Context& context);
 
-// `failure`, or a clearer one if the agent does not know the route of `command`.
-Failure ExplainOldAgent(const Context& context, Failure failure, const std::string& command);
-
 // The names of the members that have not answered, by their result.
 using Unanswered = std::map<std::string, std::vector<std::string>>;
 

@@ -132,9 +132,10 @@ const CommandText kReloadText = {
     "reload", "", "make the agent reread its files",
     R"(  muster reload
 )",
-    R"(The agent reads its keys, tokens and certificate, and the tags and log level of its config
-file. SIGHUP does the same, but this command waits until it is done. If a file is invalid, its old
-values stay in use, and the exit code is 1. A warning lists the settings that need 'muster restart'.
+    R"(The agent reads its keys, tokens and certificate, and the services, handlers, tags and log
+level of its config file and folder. SIGHUP does the same, but this command waits until it is
+done. If a file is invalid, its old values stay in use, and the exit code is 1. An error in any
+config file changes no service or handler. A warning lists the settings that need 'muster restart'.
 )"};
 
 const CommandText kRestartText = {

@@ -1,3 +1,5 @@
+#include "src/api/schema/services.h"
+
 #include <algorithm>
 #include <optional>
 #include <set>
@@ -175,7 +177,7 @@ Outcome RunServices(Context& context, const ServicesOptions& options) {
                    options.glob.empty() || options.glob.find_first_of("*?[") != std::string::npos
                        ? "NAME"
                        : options.glob,
-                   count < *options.expect ? ">=" : "==", *options.expect, "' waits for them")};
+                   count < *options.expect ? ">=" : "==", *options.expect, "'")};
 }
 
 const CommandText kServicesText = {
@@ -189,7 +191,7 @@ const CommandText kServicesText = {
 )",
     R"(A service is a program that 'muster run' has started, or that was registered in another way.
   up         it passes its check
-  draining   it answers, but will stop soon: send it no new clients
+  draining   it answers, but will stop soon, or is in maintenance: send it no new clients
   down       its check fails, it has ended, or its host is gone; it is listed for ten minutes
   unknown    its host runs a later version, and reports something that this agent cannot read
 
@@ -199,47 +201,7 @@ const CommandText kServicesText = {
 whole list again, but with -o jsonl only what changed.
 )"};
 
-struct DeregisterOptions {
-  std::string service;  // NAME:PORT
-  std::string address;
-};
-
-Outcome RunDeregister(Context& context, const DeregisterOptions& options) {
-  const std::string& service = options.service;
-  const std::string path = std::string(kServicesPath) + "/" + api::Client::EscapePath(service);
-  const auto answer =
-      Ask<api::ServiceAnswer>(context, "DELETE", WithQuery(path, {{"address", options.address}}));
-  if (!answer.ok()) {
-    Failure failure = answer.failure();
-    if (failure.Is(errors::kNoSuchService)) failure.remedy = "'muster services' lists the services";
-    if (failure.Is(errors::kAmbiguousService))
-      failure.remedy = "name one of them with --address IP";
-    return failure;
-  }
-  PrintAnswer(context.output, answer->body, answer->service,
-              [&] { context.output.DataLine(TerminalSafe(service) + " removed"); });
-  return ExitCode::kOk;
-}
-
-const CommandText kDeregisterText = {
-    "deregister", "NAME:PORT", "remove a service of this host that was registered through the API",
-    "  muster deregister web:8080\n",
-    R"(If this host has no such service, the exit code is 3. A service from the config file, or of a
-program that is still running, is not removed. The exit code is then 1.
-)"};
-
 }  // namespace
-
-CommandDef DeregisterCommand() {
-  const auto values = std::make_shared<DeregisterOptions>();
-  return {kDeregisterText,
-          values,
-          {Required("NAME:PORT", &values->service),
-           {"--address", "IP",
-            "the service's own address, if this host has the name and port several times",
-            &values->address}},
-          RunDeregister};
-}
 
 CommandDef ServicesCommand() {
   const auto values = std::make_shared<ServicesOptions>();

@@ -96,7 +96,7 @@ Outcome RunStatusOfAll(Context& context) {
   const std::string path =
       WithQuery("/v1/status/all", {{"timeout", absl::StrCat(time->millis_ceil(), "ms")}});
   const auto all = Ask<api::ClusterStatusAnswer>(context, "GET", path, {}, *time + kQueryOvertime);
-  if (!all.ok()) return ExplainOldAgent(context, all.failure(), "muster status --all");
+  if (!all.ok()) return all.failure();
   Output& output = context.output;
   output.Warn(all->warning.value_or(""));
   PrintList(output, all->body, all->members, &api::MemberStatusRow::name,

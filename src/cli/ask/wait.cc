@@ -5,6 +5,7 @@
 
 #include "src/api/schema/error_codes.h"
 #include "src/api/schema/schema.h"
+#include "src/api/schema/services.h"
 #include "src/base/error_codes.h"
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/error_codes.h"
@@ -205,7 +206,7 @@ std::optional<Failure> CheckWait(const std::string& text) {
   return Failure{errors::kBadUsage, "bad value for --for: '" + text + "'",
                  "the conditions are count>=N (also <=, ==, >, <), service=NAME>=N, alive=NAME, "
                  "failed=NAME, left=NAME, agree",
-                 "muster wait --for 'count>=3', with the quotes, because a shell reads > itself"};
+                 "use quotes, because a shell reads > itself: muster wait --for 'count>=3'"};
 }
 
 // Whether a list that lacks members can give a wrong result.

@@ -16,6 +16,7 @@
 #include "src/base/older_errors.h"
 #include "src/base/strings.h"
 #include "src/cli/common/error_codes.h"
+#include "src/cli/common/older_agent.h"
 #include "src/cli/common/terminal_text.h"
 
 namespace muster::cli {
@@ -194,7 +195,7 @@ Result<api::Response> CallKeepingBody(Context& context, std::string_view method,
   if (response.ok() && answered != nullptr) *answered = response->body;
   if (std::optional<Failure> failure =
           FailureOfAnswer(response, url, is_cut ? context.timeout : limit)) {
-    return *failure;
+    return ExplainOlderAgent(*failure, url, {path, body});
   }
   return *std::move(response);
 }
@@ -221,7 +222,8 @@ std::optional<Failure> Stream(Context& context, std::string_view path, Duration 
     }
     return failure;
   }
-  if (response->status != 200) return FailureOfResponse(*response, url);
+  if (response->status != 200)
+    return ExplainOlderAgent(FailureOfResponse(*response, url), url, {path, body});
   return Failure{errors::kStreamClosed, "the agent at " + url + " closed the stream",
                  "the agent is stopping, or this command read too slowly",
                  "check the agent with 'muster status', then run this command again"};

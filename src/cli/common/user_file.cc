@@ -8,7 +8,9 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/strings/str_replace.h"
 #include "src/base/error_codes.h"
+#include "src/base/strings.h"
 #include "src/base/system_error.h"
 #include "src/base/user_text.h"
 
@@ -55,8 +57,10 @@ Result<std::string> ReadUserFile(const UserFile& file) {
                     "check that this is the right file, or shorten it"}};
   }
   const absl::StatusOr<std::string_view> text = UserText(bytes);
-  if (!text.ok()) return Failure(file.exit, Error::Of(text.status()).During(what));
-  return std::string(*text);
+  if (text.ok()) return std::string(*text);
+  Failure failure(file.exit, Error::Of(text.status()).During(what));
+  failure.remedy = absl::StrReplaceAll(failure.remedy, {{"FILE", ShellWord(file.path)}});
+  return failure;
 }
 
 }  // namespace muster::cli

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "src/api/client/client.h"
+#include "src/base/strings.h"
 #include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/feed/target_file.h"
@@ -23,14 +24,29 @@ constexpr Duration kShortestPause = Duration::Millis(200);
 constexpr Duration kPauseAfterFailure = Duration::Seconds(1);  // doubles each time
 constexpr Duration kLongestPause = Duration::Seconds(60);
 
+Duration CommandLimit(const FeedOptions& options) {
+  return options.exec_timeout.value_or(kCommandLimit);
+}
+
 std::string Meanwhile(const FeedOptions& options) {
   return options.once ? "start the feed again when this is solved" : "it will be retried";
 }
 
+// It prints the list of this feed.
+std::string PrintingCommand(const FeedOptions& options) {
+  std::string line =
+      "muster feed " + ShellWord(options.kind) + " --service " + ShellWord(options.service);
+  for (const std::string& tag : options.tags) line += " --tag " + ShellWord(tag);
+  if (!options.near.parameter().empty()) line += " --near-min " + options.near.parameter();
+  if (!options.status.empty()) line += " --status " + ShellWord(options.status);
+  return line + (options.allow_empty ? " --allow-empty" : "") + " --to - --once";
+}
+
 // "failed with exit code 3". Without an exit code, the command has reached its limit.
-std::string DescribeEnd(const std::optional<int>& exit_code) {
+std::string DescribeEnd(const std::optional<int>& exit_code, const FeedOptions& options) {
   return exit_code ? "failed with exit code " + std::to_string(*exit_code)
-                   : "did not end within " + FormatSpan(kCommandLimit) + " and was killed";
+                   : "did not end within " + FormatSpan(CommandLimit(options)) +
+                         " and was killed (--exec-timeout sets that limit)";
 }
 
 }  // namespace
@@ -159,18 +175,21 @@ Result<std::string> Delivery::ContentFor(const std::string& old) const {
 }
 
 std::optional<Failure> Delivery::Check(const std::string& path, const std::string& content) {
-  const std::optional<int> exit_code = context_.process.RunShell(
-      {options_.check, content, context_.WithinDeadline(kCommandLimit), {{"NEW_FILE", path}}});
+  const std::optional<int> exit_code =
+      context_.process.RunShell({options_.check,
+                                 content,
+                                 context_.WithinDeadline(CommandLimit(options_)),
+                                 {{"NEW_FILE", path}}});
   if (exit_code == 0) return std::nullopt;
   if (!exit_code && context_.clock.Now() >= context_.deadline)
     return StoppedAfter(context_.timeout);
   return Failure{errors::kCommandFailed,
-                 "the check of the new file " + DescribeEnd(exit_code) + ", so " + options_.to +
-                     " stays as it is",
+                 "the check of the new file " + DescribeEnd(exit_code, options_) + ", so " +
+                     options_.to + " stays as it is",
                  options_.check,
                  exit_code == kNoSuchProgram
                      ? kInstallProgram
-                     : "to see the new file, run this feed with --to - --once"};
+                     : "to see the new file, run: " + PrintingCommand(options_)};
 }
 
 std::optional<Failure> Delivery::Rescue(const std::string& old) {
@@ -193,16 +212,16 @@ void Delivery::WantCommand() {
 
 bool Delivery::RunCommand() {
   if (UntilCommand() > Duration::Zero()) return !wants_command_;
-  const std::optional<int> exit_code =
-      context_.process.RunShell({options_.exec, "", context_.WithinDeadline(kCommandLimit)});
+  const std::optional<int> exit_code = context_.process.RunShell(
+      {options_.exec, "", context_.WithinDeadline(CommandLimit(options_))});
   if (!exit_code && context_.clock.Now() >= context_.deadline) return false;
   last_run_ = context_.clock.Now();
   wants_command_ = exit_code != 0;
   if (!wants_command_) return command_problem_.Note(std::nullopt);
   pause_ = std::clamp(pause_ * 2, kPauseAfterFailure, kLongestPause);
-  return command_problem_.Note(Failure{errors::kCommandFailed,
-                                       "the command " + DescribeEnd(exit_code), options_.exec,
-                                       exit_code == kNoSuchProgram ? kInstallProgram : ""});
+  return command_problem_.Note(
+      Failure{errors::kCommandFailed, "the command " + DescribeEnd(exit_code, options_),
+              options_.exec, exit_code == kNoSuchProgram ? kInstallProgram : ""});
 }
 
 Duration Delivery::UntilCommand() const {

@@ -13,6 +13,7 @@
 #include "src/api/schema/error_codes.h"
 #include "src/api/schema/near_choice.h"
 #include "src/api/schema/schema.h"
+#include "src/api/schema/services.h"
 #include "src/base/error_codes.h"
 #include "src/cli/common/command_context.h"
 #include "src/cli/common/error_codes.h"
@@ -128,7 +129,9 @@ Outcome Feed::Run() {
 }
 
 Result<Answer<api::ServicesAnswer>> Feed::Read(Duration longest) {
-  const std::string status = WantsDraining() ? "up,draining" : "up";
+  const std::string status = !options_.status.empty() ? options_.status
+                             : WantsDraining()        ? "up,draining"
+                                                      : "up";
   // The feed makes the choice itself, after it has left out what flaps. So it asks for all zones.
   const std::string near_min =
       options_.near.effective_minimum() == 0 ? "" : std::to_string(api::NearChoice::kMinimumMax);
@@ -198,7 +201,7 @@ std::optional<Failure> Feed::Deliver(const api::ServicesAnswer& answer) {
     for (const std::string& notice : near_.Choose(answer.near->zone, minimum, &instances, &up))
       context_.output.Talk(TerminalSafe(notice));
   }
-  if (up.empty() && !options_.allow_empty) return NobodyIsUp();
+  if (up.empty() && !options_.allow_empty && options_.status.empty()) return NobodyIsUp();
   Result<std::string> text = Render(up);
   if (!text.ok()) return text.failure();
   delivery_.Take(*std::move(text), std::move(instances));
@@ -206,7 +209,8 @@ std::optional<Failure> Feed::Deliver(const api::ServicesAnswer& answer) {
 }
 
 std::vector<Instance> Feed::WithoutFlapping(std::vector<Instance> up) {
-  FlapFilter::Choice choice = flaps_.Choose(context_.clock.Now(), std::move(up));
+  FlapFilter::Choice choice =
+      flaps_.Choose(context_.clock.Now(), std::move(up), template_ && template_->has_groups());
   for (const Instance& each : choice.began_to_flap) {
     context_.output.Talk("warning: " + each.service + " at " + each.address.ToString() +
                          " comes and goes; while another instance is steady, it is left out until "
@@ -229,9 +233,11 @@ Result<std::string> Feed::Render(const std::vector<Instance>& up) {
     return HaproxyBackends(options_.service, up, !options_.haproxy_socket.empty());
   }
   // The same answer as for Prometheus itself.
-  const std::string path = WithQuery(
-      "/v1/sd/prometheus", {{"service", options_.service}, {"near_min", options_.near.parameter()}},
-      options_.tags);
+  const std::string path = WithQuery("/v1/sd/prometheus",
+                                     {{"service", options_.service},
+                                      {"status", options_.status},
+                                      {"near_min", options_.near.parameter()}},
+                                     options_.tags);
   Result<api::Response> targets = Call(context_, "GET", path);
   if (!targets.ok()) return targets.failure();
   const std::string list(Trim(targets->body));
@@ -285,13 +291,17 @@ std::optional<Failure> CheckFeed(const FeedOptions& options) {
                    "muster feed haproxy --service " + options.service + " --haproxy-socket " +
                        options.haproxy_socket};
   }
+  if (!options.status.empty() && kind != "prometheus") {
+    return Failure{errors::kBadUsage, "--status is only for prometheus",
+                   "a balancer must not get instances that are down", "leave out --status"};
+  }
   if (options.to.empty() && (options.haproxy_socket.empty() || options.once)) {
     return Failure{errors::kBadUsage, "--to is missing", "it names the file to write",
                    "--to FILE, or --to - for standard output"};
   }
   if (!options.check.empty() && (options.to.empty() || options.to == "-")) {
     return Failure{errors::kBadUsage, "--check needs a file",
-                   "it runs before that file is replaced", "--to FILE"};
+                   "it runs before that file is replaced", "--to FILE, or leave out --check"};
   }
   return std::nullopt;
 }
@@ -353,11 +363,13 @@ names such as localhost are left out. No other member gets the name of this host
 A template is any other text file. KIND is its path, with a '/' or a '.' in it. The part between
 {{each}} and {{end}} is repeated for each instance. {{each ,}} puts a comma between them.
   {{each}}
-  server {{address}} weight={{tag.weight|1}};   # {{member}}
+  server {{address}} weight={{weight}};   # {{member}}
   {{end}}
-The fields are {{address}} (IP:PORT), {{ip}}, {{port}}, {{member}}, {{service}} and {{tag.KEY}}, a
-tag of the service. The text after '|' is used if there is no such tag. It is also used if the tag
+The fields are {{address}} (IP:PORT), {{ip}}, {{port}}, {{member}}, {{service}}, {{weight}} and
+{{tag.KEY}}, a tag of the service. {{tag.KEY|TEXT}} is TEXT if there is no such tag, or if the tag
 has a character other than letters, digits and -._~:/@+,=%
+The part between {{services}} and {{end}} is repeated for each service with an instance that is up:
+  {{services}}upstream {{service}} { {{each}}server {{address}}; {{end}} }{{end}}
 )"};
 
 }  // namespace
@@ -376,9 +388,14 @@ CommandDef FeedCommand() {
         "only instances whose tag K fully matches REGEX; if repeated, all must match",
         &values->tags},
        {"--exec", "COMMAND",
-        "run this shell command after each change, and at startup; it is retried if it fails, and "
-        "killed after 30 s",
+        "run this shell command after each change, and at startup; it is retried if it fails",
         &values->exec},
+       {"--exec-timeout", "DURATION", "kill --exec or --check after this time; default: 30s",
+        SpanSetter(&values->exec_timeout)},
+       AddingUp(
+           {"--status", "STATES",
+            "for prometheus: list instances with these statuses, such as up,draining,down,unknown",
+            &values->status}),
        {"--check", "COMMAND",
         "use a new file only if this shell command succeeds; the file is in $NEW_FILE",
         &values->check},

@@ -1,8 +1,10 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "src/base/time.h"
 #include "src/cli/common/command.h"
 #include "src/cli/common/near_options.h"
 
@@ -22,6 +24,8 @@ struct FeedOptions {
   bool allow_dots = false;
   std::string check;  // a command for the shell
   NearOptions near = {};
+  std::string status = {};  // for Prometheus
+  std::optional<Duration> exec_timeout = {};
 };
 
 }  // namespace muster::cli

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <utility>
 
@@ -28,6 +29,10 @@ constexpr Field kFields[] = {
     {"port", [](const Instance& instance) { return std::to_string(instance.address.port()); }},
     {"member", [](const Instance& instance) { return instance.member; }},
     {"service", [](const Instance& instance) { return instance.service; }},
+    {"weight",
+     [](const Instance& instance) {
+       return std::to_string(std::max<int64_t>(instance.weight, 1));
+     }},
 };
 
 // An IPv6 address has brackets.
@@ -37,7 +42,9 @@ bool IsOfValue(char c) { return c == '[' || c == ']' || IsPlain({&c, 1}); }
 
 class FeedTemplate::Parser {
  public:
-  Parser(const std::string& path, std::string_view text) : path_(path), text_(text) {}
+  Parser(const std::string& path, std::string_view text) : path_(path), text_(text) {
+    BeginBlock(false, "");
+  }
 
   Result<FeedTemplate> Parse() {
     size_t begin = 0;
@@ -57,7 +64,11 @@ class FeedTemplate::Parser {
     if (last().is_repeated) {
       return Wrong(each_at_, "'{{each}}' has no '{{end}}'", "write '{{end}}' after the part");
     }
-    if (result_.sections_.size() == 1) {
+    if (block().is_repeated) {
+      return Wrong(services_at_, "'{{services}}' has no '{{end}}'",
+                   "write '{{end}}' after the part");
+    }
+    if (!result_.has_groups() && block().sections.size() == 1) {
       return Failure{errors::kBadTemplate, "the template " + path_ + " lists no instance",
                      Trim(text_).empty() ? "it is empty" : "it has no '{{each}}'",
                      "write '{{each}}', the part for an instance, and '{{end}}'"};
@@ -66,7 +77,11 @@ class FeedTemplate::Parser {
   }
 
  private:
-  Section& last() { return result_.sections_.back(); }
+  Block& block() { return result_.blocks_.back(); }
+  Section& last() { return block().sections.back(); }
+  void BeginBlock(bool is_repeated, const std::string& separator) {
+    result_.blocks_.push_back({is_repeated, separator, {Section()}});
+  }
 
   Failure Wrong(size_t at, const std::string& fact, const std::string& remedy) const {
     const std::string_view before = text_.substr(0, at);
@@ -79,14 +94,16 @@ class FeedTemplate::Parser {
   // Adds the text up to a word in braces, and what the word means.
   std::optional<Failure> Take(size_t begin, size_t end) {
     const std::string_view word = Trim(text_.substr(begin + 2, end - begin - 4));
-    const bool is_each = word == "each" || word.starts_with("each ");
-    if (!is_each && word != "end") {
+    const std::string_view first = word.substr(0, word.find(' '));
+    const bool is_each = first == "each", is_services = first == "services", is_end = word == "end";
+    if (!is_each && !is_services && !is_end) {
       AddText(begin);
       at_ = end;
       return AddField(begin, word);
     }
-    if (is_each == last().is_repeated) {
-      return Wrong(begin, is_each ? "this part begins inside another" : "no part begins before it",
+    const bool is_inside = last().is_repeated || (!is_each && block().is_repeated);
+    if (is_end != is_inside) {
+      return Wrong(begin, is_end ? "no part begins before it" : "this part begins inside another",
                    "write '{{each}}', the part for an instance, and '{{end}}'");
     }
     // A line with nothing else leaves no empty line.
@@ -96,31 +113,35 @@ class FeedTemplate::Parser {
         (line == 0 || text_[line - 1] == '\n') && (rest == text_.npos || text_[rest] == '\n');
     AddText(is_alone ? line : begin);
     at_ = is_alone ? std::min(rest, text_.size() - 1) + 1 : end;
-    each_at_ = begin;
-    result_.sections_.push_back({is_each, std::string(is_each ? Trim(word.substr(4)) : ""), {}});
+    const std::string separator(Trim(word.substr(first.size())));
+    if (is_each || last().is_repeated) {
+      each_at_ = begin;
+      block().sections.push_back({is_each, separator, {}});
+    } else {
+      services_at_ = begin;
+      BeginBlock(is_services, separator);
+    }
     return std::nullopt;
   }
 
   std::optional<Failure> AddField(size_t at, std::string_view word) {
-    if (!last().is_repeated) {
+    const size_t bar = std::min(word.find('|'), word.size());
+    const std::string_view name = Trim(word.substr(0, bar));
+    const bool is_tag = name.starts_with(kTag) && name.size() > kTag.size();
+    const Field* const field = std::ranges::find(kFields, name, &Field::name);
+    if (!is_tag && field == std::end(kFields)) {
+      return Wrong(at, "'{{" + std::string(word) + "}}' is unknown",
+                   name.starts_with("range")
+                       ? "write '{{services}}' for each service, or '{{each}}' for each instance"
+                       : "use address, ip, port, member, service, weight or tag.KEY");
+    }
+    if (!last().is_repeated && !(block().is_repeated && name == "service")) {
       return Wrong(at, "'{{" + std::string(word) + "}}' belongs to no instance",
                    "write it between '{{each}}' and '{{end}}'");
     }
-    const size_t bar = std::min(word.find('|'), word.size());
-    const std::string_view name = Trim(word.substr(0, bar));
-    if (name.starts_with(kTag) && name.size() > kTag.size()) {
-      const std::string_view instead = word.substr(std::min(bar + 1, word.size()));
-      last().pieces.push_back(
-          {std::string(Trim(instead)), nullptr, std::string(name.substr(kTag.size()))});
-      return std::nullopt;
-    }
-    const Field* const field = std::find_if(std::begin(kFields), std::end(kFields),
-                                            [&](const Field& each) { return each.name == name; });
-    if (field == std::end(kFields)) {
-      return Wrong(at, "'{{" + std::string(word) + "}}' is unknown",
-                   "use address, ip, port, member, service or tag.KEY");
-    }
-    last().pieces.push_back({"", field->value});
+    const std::string instead(Trim(word.substr(std::min(bar + 1, word.size()))));
+    last().pieces.push_back(is_tag ? Piece{instead, nullptr, std::string(name.substr(kTag.size()))}
+                                   : Piece{"", field->value});
     return std::nullopt;
   }
 
@@ -131,6 +152,7 @@ class FeedTemplate::Parser {
   FeedTemplate result_;
   size_t at_ = 0;       // where the rest of the text begins
   size_t each_at_ = 0;  // where the last part begins
+  size_t services_at_ = 0;
 };
 
 Result<FeedTemplate> FeedTemplate::Parse(const std::string& path, std::string_view text) {
@@ -146,9 +168,12 @@ Result<FeedTemplate::Rendering> FeedTemplate::Render(const std::vector<Instance>
          "shorten the part after '{{each}}', or choose fewer instances with --tag"}};
   };
   size_t fields = 0;
-  for (const Section& section : sections_) {
-    // Texts and fields alternate. A part without a field counts as one.
-    if (section.is_repeated) fields += std::max<size_t>(section.pieces.size() / 2, 1);
+  for (const Block& block : blocks_) {
+    for (const Section& section : block.sections) {
+      // Texts and fields alternate. A part without a field counts as one.
+      if (block.is_repeated || section.is_repeated)
+        fields += std::max<size_t>(section.pieces.size() / 2, 1);
+    }
   }
   if (fields * instances.size() > kFilledFieldsMax) {
     return too_large(absl::StrCat("it would fill in ", fields * instances.size(),
@@ -172,16 +197,33 @@ Result<FeedTemplate::Rendering> FeedTemplate::Render(const std::vector<Instance>
 }
 
 void FeedTemplate::WriteAll(const std::vector<Instance>& instances, std::string* warning,
-                            const std::function<bool(std::string_view)>& take) const {
-  for (const Section& section : sections_) {
+                            const Sink& take) const {
+  std::map<std::string, std::vector<Instance>> groups;
+  if (has_groups()) {
+    for (const Instance& each : instances) groups[each.service].push_back(each);
+  }
+  for (const Block& block : blocks_) {
+    if (!block.is_repeated && !WriteBlock(block, instances, warning, take)) return;
+    for (auto group = groups.begin(); block.is_repeated && group != groups.end(); ++group) {
+      if (group != groups.begin() && !take(block.separator)) return;
+      if (!WriteBlock(block, group->second, warning, take)) return;
+    }
+  }
+}
+
+bool FeedTemplate::WriteBlock(const Block& block, const std::vector<Instance>& instances,
+                              std::string* warning, const Sink& take) {
+  for (const Section& section : block.sections) {
     const size_t times = section.is_repeated ? instances.size() : 1;
     for (size_t i = 0; i < times; ++i) {
-      if (i > 0 && !take(section.separator)) return;
+      if (i > 0 && !take(section.separator)) return false;
       for (const Piece& piece : section.pieces) {
-        if (!take(piece.is_value() ? Write(piece, instances[i], warning) : piece.text)) return;
+        if (!take(piece.is_value() ? Write(piece, instances[i], warning) : piece.text))
+          return false;
       }
     }
   }
+  return true;
 }
 
 // Follows all ways in which a template can have made a text.
@@ -191,19 +233,20 @@ class FeedTemplate::Matcher {
 
   explicit Matcher(std::string_view text) : text_(text) {}
 
-  // Where the section can end, if it begins at one of the offsets.
-  Offsets After(const Section& section, Offsets offsets) {
-    if (!section.is_repeated) return After(section.pieces, std::move(offsets));
+  // Where a block or a section can end, if it begins at one of the offsets.
+  template <typename Part>
+  Offsets AfterPart(const Part& part, Offsets offsets) {
+    if (!part.is_repeated) return AfterOne(part, std::move(offsets));
     if (!Spend(text_.size() / kBytesPerStep)) return {};
     std::vector<bool> is_repeated_at(text_.size() + 1);
-    const Piece separator{section.separator};
-    Offsets ends = After(section.pieces, offsets);
+    const Piece separator{part.separator};
+    Offsets ends = AfterOne(part, offsets);
     while (true) {
       std::erase_if(ends, [&](uint32_t end) { return is_repeated_at[end]; });
       if (ends.empty()) break;
       for (const uint32_t end : ends) is_repeated_at[end] = true;
       offsets.insert(offsets.end(), ends.begin(), ends.end());
-      ends = After(section.pieces, After(separator, ends));
+      ends = AfterOne(part, After(separator, ends));
     }
     return Sorted(std::move(offsets));
   }
@@ -224,8 +267,13 @@ class FeedTemplate::Matcher {
     return steps_ <= kStepsMax;
   }
 
-  Offsets After(const std::vector<Piece>& pieces, Offsets offsets) {
-    for (const Piece& piece : pieces) offsets = After(piece, offsets);
+  Offsets AfterOne(const Block& block, Offsets offsets) {
+    for (const Section& section : block.sections) offsets = AfterPart(section, std::move(offsets));
+    return offsets;
+  }
+
+  Offsets AfterOne(const Section& section, Offsets offsets) {
+    for (const Piece& piece : section.pieces) offsets = After(piece, offsets);
     return offsets;
   }
 
@@ -258,7 +306,7 @@ bool FeedTemplate::CouldHaveMade(std::string_view text) const {
   if (text.size() > kTargetBytesMax) return false;
   Matcher matcher(text);
   Matcher::Offsets offsets = {0};
-  for (const Section& section : sections_) offsets = matcher.After(section, std::move(offsets));
+  for (const Block& block : blocks_) offsets = matcher.AfterPart(block, std::move(offsets));
   return !offsets.empty() && offsets.back() == text.size();
 }
 

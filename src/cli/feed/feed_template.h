@@ -27,6 +27,9 @@ class FeedTemplate {
   };
   // Fails if the text would pass a limit.
   Result<Rendering> Render(const std::vector<Instance>& instances) const;
+  // Whether a part is repeated for each service.
+  bool has_groups() const { return blocks_.size() > 1; }
+
   // Whether Render() gives this text for some instances. Also false if that takes too long to tell.
   bool CouldHaveMade(std::string_view text) const;
 
@@ -44,15 +47,23 @@ class FeedTemplate {
     std::string separator = {};
     std::vector<Piece> pieces = {};
   };
+  struct Block {
+    bool is_repeated = false;  // for each service
+    std::string separator = {};
+    std::vector<Section> sections = {};
+  };
+  using Sink = std::function<bool(std::string_view)>;
   class Parser;
   class Matcher;
 
   // Gives the text to `take`, piece by piece, while that returns true.
   void WriteAll(const std::vector<Instance>& instances, std::string* warning,
-                const std::function<bool(std::string_view)>& take) const;
+                const Sink& take) const;
+  static bool WriteBlock(const Block& block, const std::vector<Instance>& instances,
+                         std::string* warning, const Sink& take);
   static std::string Write(const Piece& piece, const Instance& instance, std::string* warning);
 
-  std::vector<Section> sections_{Section()};
+  std::vector<Block> blocks_;
 };
 
 }  // namespace muster::cli

@@ -20,7 +20,7 @@ bool FlapFilter::Note(TimePoint now, bool is_up, Record* record) {
   return now - record->falls.back() <= kFallsWithin && !std::exchange(record->flaps, true);
 }
 
-FlapFilter::Choice FlapFilter::Choose(TimePoint now, std::vector<Instance> up) {
+FlapFilter::Choice FlapFilter::Choose(TimePoint now, std::vector<Instance> up, bool by_service) {
   std::erase_if(records_, [now](const auto& each) {
     return !each.second.is_up && now - each.second.since > kFallsWithin;
   });
@@ -40,7 +40,13 @@ FlapFilter::Choice FlapFilter::Choose(TimePoint now, std::vector<Instance> up) {
     next_ = std::min(next_, until);
   }
   std::erase_if(up, [this](const Instance& each) { return records_[KeyOf(each)].flaps; });
-  choice.listed = up.empty() ? std::move(flapping) : std::move(up);
+  std::set<std::string> steady;
+  for (const Instance& each : up) steady.insert(each.service);
+  choice.listed = std::move(up);
+  for (Instance& each : flapping) {
+    if (by_service ? !steady.contains(each.service) : steady.empty())
+      choice.listed.push_back(std::move(each));
+  }
   return choice;
 }
 

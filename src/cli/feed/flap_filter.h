@@ -30,7 +30,8 @@ class FlapFilter {
   };
   // `up`: the instances that are up now. Those that flap are left out. If no other is left, all
   // that flap are listed, also while they are down for a moment.
-  Choice Choose(TimePoint now, std::vector<Instance> up);
+  // `by_service`: no instance stands in for those of another service.
+  Choice Choose(TimePoint now, std::vector<Instance> up, bool by_service = false);
 
   // When the choice can change although the instances do not.
   TimePoint next() const { return next_; }

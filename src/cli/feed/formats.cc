@@ -7,6 +7,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
+#include "src/api/schema/services.h"
 #include "src/cli/common/terminal_text.h"
 
 namespace muster::cli {
@@ -14,6 +15,10 @@ namespace {
 
 constexpr char kHead[] = "# Written by 'muster feed', which overwrites changes.\n";
 constexpr size_t kSpareSlotsMin = 8;
+
+std::string WeightText(const char* word, const Instance& instance) {
+  return instance.weight == 0 ? "" : word + std::to_string(instance.weight);
+}
 
 // HAProxy allows fewer characters in names than Muster, and no name twice.
 std::string HaproxyName(const Instance& instance, std::set<std::string>* taken) {
@@ -44,14 +49,16 @@ std::vector<Instance> ReadInstances(const api::ServicesAnswer& answer) {
     const absl::StatusOr<Address> host = Address::Parse(service.member.address);
     const bool has_own_address = host.ok() && host->WithPort(0) != address->WithPort(0);
     instances.push_back({service.service, service.member.name, *address, is_draining, service.tags,
-                         service.member.id, service.zone.value_or(""), has_own_address});
+                         service.member.id, service.zone.value_or(""), has_own_address,
+                         service.weight.value_or(0)});
   }
   return instances;
 }
 
 std::string NginxServers(const std::vector<Instance>& instances) {
   std::string text = kHead;
-  for (const Instance& each : instances) text += "server " + each.address.ToString() + ";\n";
+  for (const Instance& each : instances)
+    text += "server " + each.address.ToString() + WeightText(" weight=", each) + ";\n";
   // nginx refuses an upstream without servers.
   if (instances.empty()) text += "server 127.0.0.1:9 down;\n";
   return text;
@@ -66,7 +73,7 @@ std::string HaproxyBackend(const std::string& service, const std::vector<Instanc
     ++count;
     text += "  server " +
             (has_slots ? service + std::to_string(count) : HaproxyName(each, &names)) + " " +
-            each.address.ToString() + "\n";
+            each.address.ToString() + WeightText(" weight ", each) + "\n";
   }
   if (has_slots) {
     text += "  server-template " + service + " " + std::to_string(count + 1) + "-" +

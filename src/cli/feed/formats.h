@@ -9,6 +9,7 @@
 
 #include "src/api/schema/json.h"
 #include "src/api/schema/schema.h"
+#include "src/api/schema/services.h"
 #include "src/base/address.h"
 
 namespace muster::cli {
@@ -23,6 +24,7 @@ struct Instance {
   std::string member_id = {};
   std::string zone = {};         // not checked
   bool has_own_address = false;  // it is not that of its member
+  int64_t weight = 0;            // 0: it has none
 };
 
 // Whether a text from another host cannot be misread in a config file: letters, digits and

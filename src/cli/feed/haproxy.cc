@@ -63,6 +63,9 @@ std::string RemedyFor(std::string_view refusal, const std::string& backend) {
   if (refusal.find("ermission") != refusal.npos) {
     return "check that its 'stats socket' has 'level admin'";
   }
+  if (refusal.find("static LB") != refusal.npos) {
+    return "use 'balance roundrobin' or 'hash-type consistent', or let --exec reload HAProxy";
+  }
   return "give its servers an address, not a host name: 'server-template " + backend +
          " 1-20 0.0.0.0:80 disabled'";
 }
@@ -90,7 +93,8 @@ std::vector<HaproxyServer> ReadSlots(const std::string& backend, const std::stri
                         : (flags & kAnyDrain) != 0     ? State::kDrain
                                                        : State::kReady;
     const auto port = static_cast<uint16_t>(Number(row["srv_port"]));
-    slots.push_back({row["srv_name"], ip.ok() ? ip->WithPort(port) : Address(), state});
+    slots.push_back({row["srv_name"], ip.ok() ? ip->WithPort(port) : Address(), state, false,
+                     Number(row["srv_uweight"])});
   }
   return slots;
 }
@@ -128,8 +132,9 @@ std::vector<HaproxyServer> OperatorHolds::Mark(std::vector<HaproxyServer>* slots
 }
 
 HaproxyPlan PlanSlots(const std::string& backend, const std::vector<HaproxyServer>& slots,
-                      const std::vector<Instance>& instances) {
+                      const std::vector<Instance>& instances, bool sets_weights) {
   HaproxyPlan plan;
+  std::map<const HaproxyServer*, int64_t> weights;
   const auto set = [&](const HaproxyServer& slot, const std::string& what) {
     plan.commands.push_back("set server " + backend + "/" + slot.name + " " + what);
   };
@@ -151,6 +156,7 @@ HaproxyPlan PlanSlots(const std::string& backend, const std::vector<HaproxyServe
       continue;
     }
     set_state(slot, it->second->is_draining ? State::kDrain : State::kReady);
+    weights[&slot] = it->second->weight;
     missing.erase(it);
   }
 
@@ -169,11 +175,18 @@ HaproxyPlan PlanSlots(const std::string& backend, const std::vector<HaproxyServe
     const HaproxyServer& slot = *unused[filled++];
     set(slot, "addr " + address.IpToString() + " port " + std::to_string(address.port()));
     set_state(slot, State::kReady);
+    weights[&slot] = instance->weight;
   }
   for (; filled < unused.size(); ++filled) {
     const HaproxyServer& slot = *unused[filled];
     set_state(slot, State::kMaintenance);
     if (!slot.is_free()) set(slot, "addr 0.0.0.0 port " + std::to_string(slot.address.port()));
+  }
+  // They come last, because some ways to balance refuse them.
+  for (const HaproxyServer& slot : slots) {
+    const int64_t weight = std::max<int64_t>(weights[&slot], 1);
+    if (sets_weights && !slot.is_held && slot.weight != weight)
+      set(slot, "weight " + std::to_string(weight));
   }
   return plan;
 }
@@ -250,7 +263,10 @@ std::optional<Failure> HaproxySocket::Update(const std::string& backend,
     output_->Talk(name + " (" + slot.address.ToString() + ") was set to '" + WordOf(slot.state) +
                   "' in HAProxy, and stays that way until: set server " + name + " state ready");
   }
-  const HaproxyPlan plan = PlanSlots(backend, slots, instances);
+  if (std::ranges::any_of(instances, [](const Instance& each) { return each.weight != 0; })) {
+    weighted_.insert(backend);
+  }
+  const HaproxyPlan plan = PlanSlots(backend, slots, instances, weighted_.contains(backend));
   for (const std::string& command : plan.commands) {
     const Result<std::string> answer = Ask(command);
     if (answer.ok() && IsDone(Trim(*answer))) continue;

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -21,6 +22,7 @@ struct HaproxyServer {
   Address address;  // unset: 0.0.0.0
   State state = State::kMaintenance;
   bool is_held = false;  // an operator has set this state
+  int64_t weight = 1;
 
   bool is_free() const { return !address.is_set() || address.is_unspecified(); }
 };
@@ -51,8 +53,9 @@ struct HaproxyPlan {
   std::vector<std::string> commands;
   size_t homeless = 0;  // instances without a slot
 };
+// Without `sets_weights`, they are left to the operator.
 HaproxyPlan PlanSlots(const std::string& backend, const std::vector<HaproxyServer>& slots,
-                      const std::vector<Instance>& instances);
+                      const std::vector<Instance>& instances, bool sets_weights = false);
 
 // A running HAProxy, through the unix socket of its runtime API ("stats socket").
 class HaproxySocket {
@@ -73,6 +76,7 @@ class HaproxySocket {
   std::string path_;
   Output* output_;
   std::map<std::string, OperatorHolds> holds_;  // by backend
+  std::set<std::string> weighted_;              // backends that have had an instance with a weight
 };
 
 }  // namespace muster::cli

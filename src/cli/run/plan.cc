@@ -116,6 +116,10 @@ Result<Plan> ReadPlan(const RunOptions& options) {
   if (!ip.ok())
     return Failure(ExitCode::kUsage, Error::Of(ip.status()).During("bad value for --address"));
   plan.ip = *ip;
+  const absl::StatusOr<uint16_t> weight = model::ParseServiceWeight(options.weight);
+  if (!weight.ok())
+    return Failure(ExitCode::kUsage, Error::Of(weight.status()).During("bad value for --weight"));
+  plan.weight = *weight;
   runtime::CheckOptions check_options = options.check_options;
   check_options.ca = member::FromUserFolder(check_options.ca);
   plan.check_text = options.check.empty() ? "tcp" : options.check;

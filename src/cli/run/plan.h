@@ -26,13 +26,15 @@ struct RunOptions {
   std::string on_isolation = {};          // report or exit
   std::string address = {};               // an IP, or an interface; empty: that of the agent
   runtime::CheckOptions check_options = {};
+  std::string weight = {};
 };
 
 // What `muster run` is to do.
 struct Plan {
   std::string service;  // "web:8080"
   uint16_t port = 0;
-  Address ip;  // of the service itself; unset: that of the agent
+  Address ip;           // of the service itself; unset: that of the agent
+  uint16_t weight = 0;  // 0: none
   api::StringMap tags;
   std::string check_text;  // as the user wrote it
   runtime::CheckTarget check;

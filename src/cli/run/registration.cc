@@ -6,6 +6,7 @@
 #include "src/api/schema/error_codes.h"
 #include "src/api/schema/schema.h"
 #include "src/api/schema/service_key.h"
+#include "src/api/schema/services.h"
 #include "src/base/error_codes.h"
 #include "src/cli/common/command_context.h"
 #include "src/cli/common/terminal_text.h"
@@ -93,12 +94,17 @@ void Registration::Hold() {
   told_ = wanted_;
   api::ServiceRequest request = RequestFor(*plan_, *wanted_);
   request.tags = plan_->tags;
-  hold_ = client_->Send(
-      {.method = "PUT",
-       .path = path_ + (plan_->ends_with_host ? "?hold=1&notices=1" : "?hold=1"),
-       .body = BodyOf(std::move(request)),
-       .on_line = [this](std::string_view line) { HandleLine(line); },
-       .done = [this](const absl::StatusOr<api::Response>& response) { HandleLoss(response); }});
+  if (plan_->weight != 0) request.weight = plan_->weight;
+  const std::string path = path_ + (plan_->ends_with_host ? "?hold=1&notices=1" : "?hold=1");
+  const std::string body = BodyOf(std::move(request));
+  hold_ = client_->Send({.method = "PUT",
+                         .path = path,
+                         .body = body,
+                         .on_line = [this](std::string_view line) { HandleLine(line); },
+                         .done =
+                             [this, path, body](const absl::StatusOr<api::Response>& response) {
+                               HandleLoss(response, {path, body});
+                             }});
 }
 
 // The agent answers with one line, and keeps the connection open.
@@ -120,13 +126,14 @@ void Registration::HandleHeld() {
   Tell();
 }
 
-void Registration::HandleLoss(const absl::StatusOr<api::Response>& response) {
+void Registration::HandleLoss(const absl::StatusOr<api::Response>& response,
+                              const SentRequest& sent) {
   if (step_ == Step::kEnded) return;
   is_held_ = false;
   client_->Cancel(std::exchange(update_, 0));
   const std::optional<Failure> failure = FailureOfAnswer(response, url_, kAnswerFor);
   const Failure closed = {errors::kAgentStopping, "the agent at " + url_ + " has stopped", "", ""};
-  Miss(failure.value_or(closed), IsRefusal(response));
+  Miss(ExplainOlderAgent(failure.value_or(closed), url_, sent), IsRefusal(response));
 }
 
 void Registration::Set(State state) {

@@ -10,9 +10,11 @@
 
 #include "absl/status/statusor.h"
 #include "src/api/client/client.h"
+#include "src/api/schema/services.h"
 #include "src/base/address.h"
 #include "src/cli/common/command.h"
 #include "src/cli/common/failure.h"
+#include "src/cli/common/older_agent.h"
 #include "src/cli/common/output.h"
 #include "src/cli/run/plan.h"
 #include "src/runtime/loop/timer.h"
@@ -67,7 +69,7 @@ class Registration {
   void Hold();
   void HandleLine(std::string_view line);
   void HandleHeld();
-  void HandleLoss(const absl::StatusOr<api::Response>& response);
+  void HandleLoss(const absl::StatusOr<api::Response>& response, const SentRequest& sent);
   void Tell();
   void HandleTold(const absl::StatusOr<api::Response>& response);
   void Miss(const Failure& failure, bool is_refusal);

@@ -11,6 +11,7 @@
 
 #include "src/api/schema/error_codes.h"
 #include "src/api/schema/schema.h"
+#include "src/api/schema/services.h"
 #include "src/base/check.h"
 #include "src/base/error_codes.h"
 #include "src/base/system_error.h"
@@ -259,6 +260,9 @@ CommandDef RunProgramCommand() {
        {"--check-insecure", "", "accept any certificate", &values->check_options.is_insecure},
        {"--check-status", "STATUS", "the status that the response must have; default: 200 to 399",
         &values->check_options.status},
+       {"--check-timeout", "DURATION",
+        "how long a check may take; default: --every, but from 1s to 10s",
+        &values->check_options.timeout},
        {"--every", "DURATION", "time between two checks; default: 2s", SpanSetter(&values->every)},
        {"--failures", "N",
         "number of consecutive timeouts or bad responses before the service is down; default: 3",
@@ -272,6 +276,7 @@ CommandDef RunProgramCommand() {
        {"--drain", "DURATION",
         "time between 'draining' and the signal that stops the program; default: 1s",
         SpanSetter(&values->drain)},
+       {"--weight", "N", "its share of the requests, from 1 (default) to 256", &values->weight},
        {"--tag", "K=V", "a tag of the service; can be repeated", &values->tags}},
       [](Outside& outside, const RunOptions& options) {
         return RunProgram(outside.output, options, outside.connect);

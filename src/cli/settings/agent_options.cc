@@ -37,7 +37,7 @@ Signals:
   SIGTERM, SIGINT   leave the cluster, then stop; a second signal stops at once
   SIGQUIT           stop at once, without leaving
   SIGHUP            reopen the log file; reread the files of --key-file, --http-tokens,
-                    --tls-cert and --tls-key, and the tags and log level from the config file
+                    --tls-cert and --tls-key, and the services, handlers, tags and log level
 
 With --on-isolation exit, the agent exits with code 5 when no other member answers.
 )"};

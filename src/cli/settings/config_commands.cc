@@ -1,3 +1,5 @@
+#include <unistd.h>
+
 #include <algorithm>
 #include <cerrno>
 #include <set>
@@ -16,6 +18,7 @@
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/settings/agent_options.h"
 #include "src/cli/settings/config_file.h"
+#include "src/cli/settings/config_folder.h"
 
 namespace muster::cli {
 namespace {
@@ -56,9 +59,8 @@ Setting SettingOf(const OptionDef& def, const agent::Config& config) {
   return setting;
 }
 
-Setting SettingOf(const agent::HandlerConfig& handler, const agent::Config& config) {
-  Setting setting{"handler", Json::object(), "[[handler]]",
-                  "file " + member::FromUserFolder(config.config_file)};
+Setting SettingOf(const agent::HandlerConfig& handler) {
+  Setting setting{"handler", Json::object(), "[[handler]]", "file " + handler.place.file};
   std::vector<std::string> match;
   if (!handler.types.empty()) match.push_back("type = " + ToToml(handler.types));
   if (!handler.name.empty()) match.push_back("name = " + ToToml(handler.name));
@@ -73,9 +75,8 @@ Setting SettingOf(const agent::HandlerConfig& handler, const agent::Config& conf
   return setting;
 }
 
-Setting SettingOf(const member::ServiceConfig& service, const agent::Config& config) {
-  Setting setting{"service", Json::object(), "[[service]]",
-                  "file " + member::FromUserFolder(config.config_file)};
+Setting SettingOf(const member::ServiceConfig& service) {
+  Setting setting{"service", Json::object(), "[[service]]", "file " + service.place.file};
   setting.toml += "\nname = " + ToToml(service.name) + "\nport = " + ToToml(service.port) +
                   "\ncheck = " + ToToml(service.check) + "\nevery = " + ToToml(service.every);
   if (!service.tags.empty()) setting.toml += "\ntags = " + ToToml(service.tags);
@@ -90,7 +91,9 @@ Setting SettingOf(const member::ServiceConfig& service, const agent::Config& con
       {"check-host", service.check_host},
       {"check-ca", service.check_ca},
       {"check-insecure", service.check_insecure},
-      {"check-status", service.check_status}};
+      {"check-status", service.check_status},
+      {"check-timeout", service.check_timeout},
+      {"weight", service.weight}};
   for (const auto& [key, value] : optional) {
     if (value.empty()) continue;
     setting.toml += "\n" + key + " = " + (key == "check-insecure" ? value : ToToml(value));
@@ -108,10 +111,10 @@ std::vector<Setting> SettingsOf(agent::Config* config) {
     if (!setting.toml.empty()) settings.push_back(std::move(setting));
   }
   for (const agent::HandlerConfig& handler : config->handlers) {
-    settings.push_back(SettingOf(handler, *config));
+    settings.push_back(SettingOf(handler));
   }
   for (const member::ServiceConfig& service : config->services) {
-    settings.push_back(SettingOf(service, *config));
+    settings.push_back(SettingOf(service));
   }
   return settings;
 }
@@ -165,10 +168,17 @@ agent::Config AsTheServiceSeesIt(agent::Config config) {
 
 // Files are judged for the owner of the data folder, who need not be the user of this command.
 agent::Preparation PrepareForOwner(const agent::Config& config, const member::HostFacts& host) {
+  const bool is_root_with_folder = geteuid() == 0 && !config.config_file.empty() &&
+                                   HasFolderFiles(member::FromUserFolder(config.config_file));
   const member::ActingAsOwner owner(agent::CheckSettings(config, host).settings.data_dir);
   agent::Preparation prepared = agent::Prepare(config, host);
   prepared.problems.insert(prepared.problems.end(), prepared.broken_programs.begin(),
                            prepared.broken_programs.end());
+  ConfigFile folder;
+  if (is_root_with_folder) AddFolderFiles(member::FromUserFolder(config.config_file), &folder);
+  for (const auto& [line, problem] : folder.problems) {
+    if (problem.Is(errors::kFileForbidden)) prepared.Note(Error(problem));
+  }
   prepared.Note(agent::CheckDatastoreParameters(prepared.settings));
   if (const absl::Status& no_address = prepared.settings.no_address; !no_address.ok()) {
     prepared.warnings.push_back("an agent cannot start now: " + Error::Of(no_address).Summary());

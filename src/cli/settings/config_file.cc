@@ -15,6 +15,7 @@
 #include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/common/user_file.h"
+#include "src/cli/settings/config_folder.h"
 #include "src/cli/settings/toml.h"
 
 namespace muster::cli {
@@ -58,6 +59,7 @@ int LineNumber(const toml::source_region& source) { return static_cast<int>(sour
 struct Origin {
   const std::string& path;
   const std::set<std::string>& settings;  // the keys for its top
+  bool is_in_folder;
 
   std::string Where(int line) const { return "line " + std::to_string(line) + " of " + path; }
 };
@@ -225,7 +227,9 @@ std::vector<Slot> SlotsOf(member::ServiceConfig* service) {
           {.key = "check-host", .text = &service->check_host},
           {.key = "check-ca", .text = &service->check_ca},
           {.key = "check-insecure", .text = &service->check_insecure},
-          {.key = "check-status", .text = &service->check_status}};
+          {.key = "check-status", .text = &service->check_status},
+          {.key = "check-timeout", .text = &service->check_timeout},
+          {.key = "weight", .text = &service->weight}};
 }
 
 // Reads all tables of a kind, such as [[handler]].
@@ -241,8 +245,10 @@ void ReadTables(const std::string& kind, const toml::node& node, const Origin& o
     return;
   }
   for (const toml::node& element : *list) {
-    if (FillSlots(*element.as_table(), SlotsOf(&all->emplace_back()), kind, origin, file)) continue;
-    file->unread_tables.push_back("[[" + kind + "]], number " + std::to_string(all->size()));
+    T& table = all->emplace_back();
+    table.place = {origin.path, all->size(), origin.is_in_folder};
+    if (FillSlots(*element.as_table(), SlotsOf(&table), kind, origin, file)) continue;
+    file->unread_tables.push_back("[[" + kind + "]], " + table.place.Short(0));
   }
 }
 
@@ -255,15 +261,17 @@ bool IsBesideAnother(const agent::Config& config) {
 
 }  // namespace
 
-Result<ConfigFile> ReadConfigFile(const std::string& path, const std::set<std::string>& settings) {
+Result<ConfigFile> ReadConfigFile(const std::string& path, const std::set<std::string>& settings,
+                                  bool is_in_folder) {
   const Result<std::string> text =
       ReadUserFile({"config file", path, kFileBytesMax, ExitCode::kUsage,
-                    "check the path that you gave, or that of MUSTER_CONFIG"});
+                    is_in_folder ? "remove this link, or restore its file"
+                                 : "check the path that you gave, or that of MUSTER_CONFIG"});
   if (!text.ok()) return text.failure();
   const Result<toml::table> parsed = ParseToml(*text, path, "name = \"web-1\"");
   if (!parsed.ok()) return parsed.failure();
   ConfigFile file;
-  const Origin origin{path, settings};
+  const Origin origin{path, settings, is_in_folder};
   TagReader tags(origin, &file);
   for (const auto& [key, node] : *parsed) {
     const int line = LineNumber(key.source());
@@ -302,7 +310,8 @@ std::string DefaultConfigFile(const agent::Config& config) {
       config.data_dir.empty() ? member::DefaultDataBase() : member::FromUserFolder(config.data_dir);
   std::error_code error;
   // If the file cannot be seen, the agent must say so.
-  const bool is_there = std::filesystem::exists(agent::kServiceConfigFile, error) || error;
+  const bool is_there = std::filesystem::exists(agent::kServiceConfigFile, error) || error ||
+                        HasFolderFiles(agent::kServiceConfigFile);
   const bool is_service = folder == member::ServiceBases()[0] && !IsBesideAnother(config);
   return is_there && is_service ? agent::kServiceConfigFile : "";
 }

@@ -33,10 +33,12 @@ struct ConfigFile {
 // name the line. The result is an error if the file cannot be read or is not TOML. `settings`: the
 // keys that belong at the top of the file.
 Result<ConfigFile> ReadConfigFile(const std::string& path,
-                                  const std::set<std::string>& settings = {});
+                                  const std::set<std::string>& settings = {},
+                                  bool is_in_folder = false);
 
-// The config file of an agent that was started without --config: "/etc/muster/muster.toml" if the
-// file exists and the agent's data folder is "/var/lib/muster". Empty for all other agents.
+// The config file of an agent that was started without --config: "/etc/muster/muster.toml" if it or
+// a file of its folder exists, and the agent's data folder is "/var/lib/muster". Empty for all
+// other agents.
 std::string DefaultConfigFile(const agent::Config& config);
 
 // A value as this file would hold it. A whole number needs no quotes.

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "src/api/schema/schema.h"
+#include "src/api/schema/services.h"
 
 namespace muster::cli {
 namespace {

@@ -61,6 +61,25 @@ absl::Status CheckReaders(const Draft& draft, const MemberTable& table) {
                    name, "'"));
 }
 
+// The members that a Fragment or a Have means.
+Range RangeOf(const auto& message, const Roster& roster) {
+  return {message.range.first, message.range.last, message.is_for_zone ? roster.own_zone() : 0};
+}
+
+// The patch that may travel in place of our next value. Null: the value itself travels.
+std::shared_ptr<UserEvent> PatchFor(const GuestTools& tools, const Retained& retained,
+                                    const ApplyChange& apply, const UserEvent& value,
+                                    std::string_view change) {
+  if (apply == nullptr || change.empty() || !value.is_retained()) return nullptr;
+  // An older member would get the value late. And the last event of a member that is alone goes to
+  // the first members that it meets, who have no value to patch.
+  if (tools.view.table().level() < wire::Level::kThird || tools.view.others_up() == 0)
+    return nullptr;
+  const UserEventRef old = retained.Find(Retained::SubjectOf(value));
+  if (old == nullptr || old->sender != tools.turn.identity.id) return nullptr;
+  return MakePatch(apply, *old, value, change);
+}
+
 }  // namespace
 
 Events::Events(const GuestTools& tools, const Start& start)
@@ -90,8 +109,7 @@ Events::Events(const GuestTools& tools, const Start& start)
     marks_.Set({mark.sender, false, mark.last, mark.sent_at});
   }
   if (start.away > kMemory) {
-    old_set_ = start.retained;
-    if (!old_set_.empty()) decide_at_ = turn_.now + kWaitForSet;
+    old_set_.Hold(turn_.now, start.retained);
   } else {
     for (const UserEventRef& event : start.history) {
       if (event->sent_at >= oldest) history_.Add(event);
@@ -189,8 +207,8 @@ void Events::OnFragment(const Source& source, const Fragment& fragment) {
   }
   if (fragment.flight == 0) {
     if (fragment.is_last) pulls_.OnEndOfRun(sender, source);
-  } else if (event && history_.BeginRange(sender, fragment.sequence, RangeOf(fragment))) {
-    spreader_.Cover(event, RangeOf(fragment), held != nullptr);
+  } else if (event && history_.BeginRange(sender, fragment.sequence, RangeOf(fragment, roster_))) {
+    spreader_.Cover(event, RangeOf(fragment, roster_), held != nullptr);
   }
 }
 
@@ -209,14 +227,14 @@ void Events::OnHave(const Source& source, const Have& have) {
   Answer answer{have.flight, event != nullptr, {}};
   if (!event) answer.fragments = assembler_.Missing(have.sender, have.sequence);
   mailer_.Send(source.from, answer);
-  if (event && history_.BeginRange(have.sender, have.sequence, RangeOf(have))) {
-    spreader_.Cover(event, RangeOf(have), true);
+  if (event && history_.BeginRange(have.sender, have.sequence, RangeOf(have, roster_))) {
+    spreader_.Cover(event, RangeOf(have, roster_), true);
   }
 }
 
 // A member keeps no bundle. So it "has" one only if it has passed it on in this range.
 void Events::OnBundle(const Source& source, const Fragment& fragment) {
-  const Range range = RangeOf(fragment);
+  const Range range = RangeOf(fragment, roster_);
   const bool is_done = history_.HasPassedOn(fragment.sender, fragment.sequence, range);
   const UserEventRef bundle = is_done ? nullptr : bundles_.Add(fragment);
   if (bundle == nullptr) {
@@ -235,9 +253,10 @@ void Events::OnBundle(const Source& source, const Fragment& fragment) {
 }
 
 void Events::OnBundleHave(const Source& source, const Have& have) {
-  mailer_.Send(source.from,
-               Answer{have.flight, history_.HasPassedOn(have.sender, have.sequence, RangeOf(have)),
-                      bundles_.Missing(have.sender, have.sequence)});
+  mailer_.Send(
+      source.from,
+      Answer{have.flight, history_.HasPassedOn(have.sender, have.sequence, RangeOf(have, roster_)),
+             bundles_.Missing(have.sender, have.sequence)});
 }
 
 // If the history has dropped the first event of this run, the asker will never see the fork.
@@ -491,7 +510,7 @@ TimePoint Events::next() const {
   // Without room, a question waits for the end of another flight.
   const TimePoint ask_at = spreader_.HasRoom() ? receipts_.ask_at() : TimePoint::Never();
   return std::min({ask_at, receipts_.next(), spreader_.next(), pulls_.next(), checks_.next(),
-                   confirmations_.next(), reaper_.next(), forget_at_, decide_at_});
+                   confirmations_.next(), reaper_.next(), forget_at_, old_set_.next()});
 }
 
 void Events::Run() {
@@ -503,7 +522,7 @@ void Events::Run() {
   checks_.Run();
   reaper_.Run();
   if (turn_.now >= forget_at_) Forget();
-  if (turn_.now >= decide_at_) DecideOnOldSet();
+  for (const UserEventRef& value : old_set_.Run(tools_, retained_)) (void)TakeValue(value);
   Pump();
 }
 
@@ -517,21 +536,6 @@ void Events::Forget() {
   for (const HostId& subject : retained_.Forget(before)) marks_.Erase(subject);
   forget_at_ = marks_.empty() ? TimePoint::Never() : turn_.now + kForgetEvery;
   checks_.ShowDigest();
-}
-
-void Events::DecideOnOldSet() {
-  decide_at_ = TimePoint::Never();
-  const bool was_all_away = retained_.keys() == 0;
-  for (const UserEventRef& event : std::exchange(old_set_, {})) {
-    if (was_all_away) {
-      (void)TakeValue(event);
-    } else if (!event->is_removal() && !retained_.Find(Retained::SubjectOf(*event))) {
-      // The host still has it.
-      auto removal = std::make_shared<UserEvent>(*event);
-      removal->payload.clear();
-      tools_.Report({.kind = EventReport::Kind::kValue, .event = std::move(removal)});
-    }
-  }
 }
 
 void Events::Check() const {
@@ -590,7 +594,9 @@ SendResult Events::Send(Draft draft) {
   if (draft.is_retained) {
     draft_event->version = outgoing_.VersionAfter(retained_.Find(subject).get(), draft.is_early);
   }
-  const auto patch = draft.receipts == 0 ? PatchFor(*draft_event, draft.change) : nullptr;
+  const auto patch = draft.receipts == 0
+                         ? PatchFor(tools_, retained_, apply_change_, *draft_event, draft.change)
+                         : nullptr;
   if (patch != nullptr) outgoing_.Stamp(patch.get());
   outgoing_.Stamp(draft_event.get());
   const UserEventRef event = std::move(draft_event);
@@ -606,18 +612,6 @@ SendResult Events::Send(Draft draft) {
   tools_.Report({.event = event});
   result.sequence = event->sequence;
   return result;
-}
-
-std::shared_ptr<UserEvent> Events::PatchFor(const UserEvent& value, std::string_view change) const {
-  if (apply_change_ == nullptr || change.empty() || !value.is_retained()) return nullptr;
-  // An older member would get the value late. And the last event of a member that is alone goes to
-  // the first members that it meets, who have no value to patch.
-  if (tools_.view.table().level() < wire::Level::kThird || tools_.view.others_up() == 0) {
-    return nullptr;
-  }
-  const UserEventRef old = retained_.Find(Retained::SubjectOf(value));
-  if (old == nullptr || old->sender != turn_.identity.id) return nullptr;
-  return MakePatch(apply_change_, *old, value, change);
 }
 
 void Events::Written(const Sequence& last) {

@@ -18,6 +18,7 @@
 #include "src/core/events/mailer.h"
 #include "src/core/events/mark_table.h"
 #include "src/core/events/messages.h"
+#include "src/core/events/old_set.h"
 #include "src/core/events/outgoing.h"
 #include "src/core/events/port.h"
 #include "src/core/events/pulls.h"
@@ -56,10 +57,6 @@ class Events : public Guest, public Port {
 
  private:
   static constexpr Duration kForgetEvery = Duration::Seconds(3600);
-  // A member that was away for longer than kMemory may hold keys that the others have removed and
-  // forgotten. So it starts without its old set, and takes theirs. If they have none after this
-  // time, all were away, and it takes its old set back.
-  static constexpr Duration kWaitForSet = Duration::Seconds(60);
 
   bool Dispatch(const Source& source, std::string_view body);
   void OnFragment(const Source& source, const Fragment& fragment);
@@ -70,10 +67,6 @@ class Events : public Guest, public Port {
   void OnBundleHave(const Source& source, const Have& have);
   void OnPull(const Source& source, const Pull& pull);
   void OnPoll(const Source& source, const Mark& sent);
-  // The members that a Fragment or a Have means.
-  Range RangeOf(const auto& message) const {
-    return {message.range.first, message.range.last, message.is_for_zone ? roster_.own_zone() : 0};
-  }
   void OnNone(const Source& source, const None& none);
   void OnMarks(const Source& source, const MarkList& list);
   // False: we lack nothing of them.
@@ -92,8 +85,6 @@ class Events : public Guest, public Port {
   void TakeHeldValues(const HostId& sender, const Sequence& after, const Sequence& last);
   // Applies the patches that are here already and follow the value of this key.
   void TakePatches(const HostId& subject);
-  // The patch that may travel in place of our next value. Null: the value itself travels.
-  std::shared_ptr<UserEvent> PatchFor(const UserEvent& value, std::string_view change) const;
   // Of this member, also an event that has not left yet.
   Sequence LatestOf(const HostId& subject) const;
   // Whether we skip what the sender sent at that time: it was before we were new.
@@ -117,7 +108,6 @@ class Events : public Guest, public Port {
   // An agent often sends before it has joined. Somebody is there to hear of it now.
   bool MustTell() const { return untold_ != nullptr && tools_.view.others_up() > 0; }
   void Forget();
-  void DecideOnOldSet();
 
   GuestTools tools_;
   Turn& turn_;
@@ -143,8 +133,7 @@ class Events : public Guest, public Port {
 
   UserEventRef untold_;                       // our last event that left while we were alone
   TimePoint forget_at_ = TimePoint::Never();  // never while there are no marks
-  std::vector<UserEventRef> old_set_;
-  TimePoint decide_at_ = TimePoint::Never();
+  OldSet old_set_;
   Stats stats_;
 };
 

@@ -124,6 +124,16 @@ std::optional<wire::Update> AddressBook::MemoryOf(const HostId& id) const {
   return kept;
 }
 
+bool AddressBook::IsReaped(const wire::Update& claim) const {
+  const wire::Update* const known = claim.state >= wire::State::kLeft ? LeaveOf(claim.id) : nullptr;
+  if (known == nullptr || !known->attributes ||
+      claim.incarnation.epoch() > known->incarnation.epoch())
+    return false;
+  const MemberView* const last = view_.LastToLeave(known->attributes->name);
+  return last != nullptr && last->attributes().boot >= known->attributes->boot &&
+         claim.reason != wire::Reason::kEvicted;
+}
+
 std::optional<wire::Update> AddressBook::Overrule(const wire::Update& claim) const {
   const wire::Update* known = LeaveOf(claim.id);
   // A probation can last longer than the tombstone of its bar.

@@ -38,6 +38,8 @@ class AddressBook : public Part {
   // Those leaves and the forgotten members, for the next run.
   void AppendIds(std::vector<HostId>* ids) const;
   std::optional<wire::Update> MemoryOf(const HostId& id) const;
+  // Whether the claim only repeats the leave of a former self that was reaped.
+  bool IsReaped(const wire::Update& claim) const;
   // For a claim that such a leave outranks: the leave. So an old list cannot bring a member back.
   std::optional<wire::Update> Overrule(const wire::Update& claim) const;
 

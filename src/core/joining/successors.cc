@@ -65,6 +65,7 @@ void Successors::Run() {
   if (changed_.empty()) changed_.shrink_to_fit();
   look_at_ = changed_.empty() ? TimePoint::Never() : turn_.now + Duration::Millis(1);
   std::vector<wire::Update> claims;  // a claim can move members
+  claims.reserve(replaced.size());
   for (const uint32_t index : replaced) {
     claims.push_back(
         view_.ClaimOn(view_.table()[index], wire::State::kLeft, wire::Reason::kReplaced));

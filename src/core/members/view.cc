@@ -179,8 +179,33 @@ void View::NoteChange(const Change& change, const wire::Update& claim) {
   EndLater(change);
   if (member.is_tombstone()) {
     tombstones_.Set(id, member.since() + turn_.options.tombstone_for);
+    if (member.has_left() && !member.is_nameless()) ReapFormerSelves(member);
   } else {
     tombstones_.Clear(id);
+  }
+}
+
+const MemberView* View::LastToLeave(const std::string& name) const {
+  const auto start = [](const MemberView& each) {
+    return std::pair(each.attributes().boot, each.id());
+  };
+  const MemberView* last = nullptr;
+  for (const uint32_t index : table_.AllNamed(name)) {
+    const MemberView& each = table_[index];
+    if (each.has_left() && (last == nullptr || start(each) > start(*last))) last = &each;
+  }
+  return last;
+}
+
+// Each stays until gossip has told of its leave. An eviction stays, so that new members learn it.
+void View::ReapFormerSelves(const MemberView& changed) {
+  const MemberView* const last = LastToLeave(changed.attributes().name);
+  for (const uint32_t index : table_.AllNamed(changed.attributes().name)) {
+    const MemberView& each = table_[index];
+    if (index == 0 || &each == last || !each.has_left() || each.reason == wire::Reason::kEvicted)
+      continue;
+    const TimePoint heard = &each == &changed ? turn_.now : each.since();
+    tombstones_.Set(each.id(), std::max(turn_.now, heard + turn_.options.period));
   }
 }
 

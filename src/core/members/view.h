@@ -51,6 +51,9 @@ class View : public Part {
   // Up to `count` different random members, as above.
   std::vector<const MemberView*> Draw(size_t count, const HostId& avoid) const;
 
+  // Of the members with this name that have left, the one that started last. Null: there is none.
+  const MemberView* LastToLeave(const std::string& name) const;
+
   // ---- Claims in ----
   enum class Admission : uint8_t {
     kMerge,
@@ -127,6 +130,7 @@ class View : public Part {
   // How far the epoch would be above the last one that is proven.
   uint64_t HearsayOf(const wire::Update& claim, const Source& source) const;
   void NoteChange(const Change& change, const wire::Update& claim);
+  void ReapFormerSelves(const MemberView& changed);
   void EndLater(const Change& change);
 
   Claims& claims_;

@@ -70,10 +70,18 @@ export class Client {
     return this.#list('services', answer);
   }
 
-  async owner(key, { signal, ...filter } = {}) {
-    const path = `/v1/owner/${encodeURIComponent(key)}${query(filter)}`;
+  owner(key, filter) {
+    return this.#aboutKey('owner', key, filter);
+  }
+
+  async owners(key, filter) {
+    return this.#list('owners', await this.#aboutKey('owners', key, filter));
+  }
+
+  async #aboutKey(what, key, { signal, ...filter } = {}) {
+    const path = `/v1/${what}/${encodeURIComponent(key)}${query(filter)}`;
     const answer = await this.#call('GET', path, { signal });
-    this.#warn('owner', answer.warning);
+    this.#warn(what, answer.warning);
     return answer;
   }
 

@@ -27,7 +27,9 @@ export interface Service {
   /** IP:PORT of the program. */
   address: string;
   status: 'up' | 'draining' | 'down' | 'unknown';
-  /** Why it is down. */
+  /** Its share of the requests, if it has one. */
+  weight?: number;
+  /** Why it is down, or in maintenance. */
   reason: string;
   since: string;
   tags: Record<string, string>;
@@ -114,6 +116,13 @@ export interface Owner {
   /** Why the answer may be wrong. */
   warning?: string;
 }
+
+export interface OwnersFilter extends Omit<OwnerFilter, keyof Near> {
+  /** From 1 (the default) to 64. */
+  count?: number;
+}
+
+export type KeyOwner = Pick<Service, 'member' | 'address' | 'zone'>;
 
 export interface ServiceFilter extends Near, Cancellable {
   /** Such as 'web' or 'web-*'. */
@@ -272,6 +281,8 @@ export class Muster {
   services(filter?: ServiceFilter): Promise<List<Service>>;
   /** The member or instance that owns a key. It is a hint, not a lock. */
   owner(key: string, filter?: OwnerFilter): Promise<Owner>;
+  /** The first owners of a key, by name. They are in different zones if there are enough. */
+  owners(key: string, filter?: OwnersFilter): Promise<List<KeyOwner>>;
   /** As `watch`, for services. */
   watchServices(filter?: ServiceFilter): AsyncGenerator<List<Service>, never, void>;
 

@@ -12,12 +12,10 @@ const READS = new Set(['find', 'get']);
 
 const itself = (message) => message;
 
-const sync = (options = {}) => (app) => {
+// The way to the agent and back, until `close`.
+function connect(app, options) {
   const { agent, key = 'feathers-sync' } = options;
   const { serialize = JSON.stringify, deserialize = JSON.parse } = options;
-  const outgoing = new Outgoing(app, options);
-  app.configure(core);
-
   const stop = new AbortController();
   const { signal } = stop;
   const report = (error) => {
@@ -59,8 +57,24 @@ const sync = (options = {}) => (app) => {
 
   const ready = subscription.then(() => {});
   ready.catch(itself); // An application that does not wait for it goes on.
+  return {
+    ready,
+    send: (message) => outbox.push(frames.pack(serialize(message))),
+    pace: () => outbox.pace(),
+    close: () => outbox.close().then(() => stop.abort()),
+  };
+}
+
+const sync = (options = {}) => (app) => {
+  if (parseInt(app.version, 10) < 5) {
+    throw new Error(`feathers-sync-muster needs Feathers 5, and this is Feathers ${app.version}`);
+  }
+  const outgoing = new Outgoing(app, options);
+  app.configure(core);
+
+  let link = connect(app, options); // null between a teardown and the next setup
   // Within the application, messages stay objects.
-  app.sync = { type: 'muster', serialize: itself, deserialize: itself, ready };
+  app.sync = { type: 'muster', serialize: itself, deserialize: itself, ready: link.ready };
 
   app.on('sync-out', (message) => {
     try {
@@ -68,20 +82,25 @@ const sync = (options = {}) => (app) => {
       app.emit('sync-in', message);
     } finally {
       const sent = outgoing.of(message);
-      if (sent) outbox.push(frames.pack(serialize(sent)));
+      if (sent) link?.send(sent);
     }
   });
 
   // Hooks of the application run outside the hook that emits the events of a call.
   const paced = (context, next) => (
-    READS.has(context.method) ? next() : next().then(() => outbox.pace()));
+    READS.has(context.method) ? next() : next().then(() => link?.pace()));
   app.hooks({ around: { all: [paced] } });
 
   app.hooks({
+    setup: [(context, next) => {
+      link ??= connect(app, options);
+      app.sync.ready = link.ready;
+      return next();
+    }],
     teardown: [async (context, next) => {
       await next();
-      await outbox.close();
-      stop.abort();
+      await link?.close();
+      link = null;
     }],
   });
 };

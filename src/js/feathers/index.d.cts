@@ -23,6 +23,12 @@ declare namespace sync {
     deserialize?: (data: any) => object;
   }
 
+  interface State {
+    type: 'muster';
+    /** Resolves when this application gets the events of other hosts. */
+    ready: Promise<void>;
+  }
+
   /** Set it to `false` on a hook context, and the event stays in this process. */
   const SYNC: unique symbol;
 }
@@ -30,6 +36,11 @@ declare namespace sync {
 export = sync;
 
 declare module '@feathersjs/feathers' {
+  interface Application<Services, Settings> {
+    /** It is there after `app.configure(sync())`. */
+    sync: sync.State;
+  }
+
   interface HookContext<A, S> {
     [sync.SYNC]?: boolean;
   }

@@ -38,7 +38,8 @@ absl::Status NoUsableAddress(const HostFacts& host, const AddressRule& rule) {
                               "'"),
                  absl::StrCat("this host has ", absl::StrJoin(host.interfaces, ", "),
                               "; a host name is not allowed here"),
-                 "wait until it is up, or give --advertise another interface, or an IP")
+                 "give --advertise an IP or one of these interfaces; if it is an interface that "
+                 "comes later, wait until it is up")
         .WithSetting("--advertise");
   }
   const std::string all =

@@ -5,6 +5,26 @@
 
 namespace muster::member {
 
+// Where a [[service]] or a [[handler]] is written. `index` counts all of its kind, from 0.
+struct TablePlace {
+  // "number 2", or "number 2 of /etc/muster/muster.d/web.toml"
+  std::string Short(size_t index) const {
+    return Number(index) + (is_in_folder ? " of " + file : "");
+  }
+  std::string Long(size_t index) const {
+    return Number(index) + " in the config file" + (file.empty() ? "" : " " + file);
+  }
+  std::string Number(size_t index) const {
+    return "number " + std::to_string(file.empty() ? index + 1 : number);
+  }
+
+  std::string file;   // empty: it was not read from one
+  size_t number = 0;  // in that file, from 1
+  bool is_in_folder = false;
+
+  friend bool operator==(const TablePlace&, const TablePlace&) = default;
+};
+
 // A [[service]] of the config file, as text.
 struct ServiceConfig {
   std::string name;
@@ -15,6 +35,8 @@ struct ServiceConfig {
   std::string failures = {};
   std::string address = {};
   std::string check_host = {}, check_ca = {}, check_insecure = {}, check_status = {};
+  std::string check_timeout = {}, weight = {};
+  TablePlace place = {};
 
   friend bool operator==(const ServiceConfig&, const ServiceConfig&) = default;
 };

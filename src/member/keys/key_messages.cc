@@ -12,7 +12,8 @@
 // A change is "list", "add KEY", "use ID" or "remove ID". An answer has a line with the encryption,
 // the newest key and all keys, and then the error: "on 00000000 5e6f7a8b 1a2b3c4d\n".
 // After a leak, a change is "prove", "switch" or "keep", then "ID NONCE PROOF". The line of its
-// answer ends with "=PROOF".
+// answer ends with "=PROOF". A blank after the last key means that no file has the keys; all
+// versions accept it.
 
 namespace muster::member {
 namespace {
@@ -97,6 +98,7 @@ std::string ToText(const KeyState& state) {
   std::string text =
       absl::StrCat(EncryptionName(state.encryption), " ", seal::KeyIdText(state.newest));
   for (const seal::KeyId id : state.keys) absl::StrAppend(&text, " ", seal::KeyIdText(id));
+  if (state.is_unsaved) text += ' ';
   if (!state.proof.empty()) absl::StrAppend(&text, "=", state.proof);
   return absl::StrCat(text, "\n", state.error.substr(0, kKeyErrorBytesMax));
 }
@@ -111,6 +113,7 @@ std::optional<KeyState> ParseKeyState(std::string_view text) {
     state.proof = line.substr(mark + 1);
     line = line.substr(0, mark);
   }
+  state.is_unsaved = line.ends_with(' ');
   const std::optional<seal::Encryption> mode = ParseEncryption(TakeWord(&line));
   const std::optional<seal::KeyId> newest = ParseKeyId(TakeWord(&line));
   if (!mode || !newest) return std::nullopt;

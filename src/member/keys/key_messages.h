@@ -48,6 +48,7 @@ struct KeyState {
   seal::KeyId newest = 0;         // the one that it was given lately; 0: none
   std::string error;              // why the change failed; empty: it is done
   std::string proof = {};         // after a leak: of KeyChange::AnswerText()
+  bool is_unsaved = false;        // its next start forgets all changes
 };
 
 // Longer errors are cut, so that an answer fits a datagram.

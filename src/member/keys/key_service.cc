@@ -114,7 +114,8 @@ KeyService::Members KeyService::MembersOf(const core::Node* node) {
   };
   // After a restart of all agents, the table lacks the members that had left before.
   const auto left = [node] {
-    return LeftByThemselves(node->Memory(SIZE_MAX), node->members().self().attributes().name);
+    return LeftByThemselves(node->memory().OfFirst(SIZE_MAX),
+                            node->members().self().attributes().name);
   };
   return {node->id(), failed, name_of, left};
 }
@@ -371,7 +372,8 @@ KeyService::Result KeyService::ResultOf(const Answers& answers, seal::KeyId key)
   Result result;
   if (key != 0) result.key = seal::KeyIdText(key);
   for (const MemberKeys& state : answers.members) {
-    Member member{state.member, {}, EncryptionName(state.encryption), state.error};
+    Member member{
+        state.member, {}, EncryptionName(state.encryption), state.error, state.is_unsaved};
     for (const seal::KeyId held : state.keys) member.keys.push_back(seal::KeyIdText(held));
     result.members.push_back(std::move(member));
   }

@@ -19,6 +19,7 @@ struct KeySettings {
   std::string file;  // absolute
   bool is_default_file = true;
   std::optional<seal::Encryption> encryption;  // unset: on with a key, else off
+  bool is_in_memory = false;  // a program has given the keys, so no file keeps their changes
 };
 
 // The errors of both functions have three lines, see ../common/start_failure.h. kInvalidArgument: a

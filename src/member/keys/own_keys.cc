@@ -105,7 +105,9 @@ void OwnKeys::BeginNext() {
         } else if (ring.ok()) {
           const bool waits = Settle(next->replacement, &*ring);
           const absl::Status written =
-              WriteKeyFile(settings_.file, *ring, waits ? next->replacement : 0);
+              settings_.is_in_memory
+                  ? absl::OkStatus()
+                  : WriteKeyFile(settings_.file, *ring, waits ? next->replacement : 0);
           if (!written.ok()) ring = written;
         }
       },
@@ -299,6 +301,7 @@ KeyState OwnKeys::AnswerWith(std::string error) const {
   KeyState state;
   state.error = std::move(error);
   state.encryption = encryption_;
+  state.is_unsaved = settings_.is_in_memory;
   for (const seal::ClusterKey& key : ring_.keys()) state.keys.push_back(key.id());
   if (clock_() < newest_until_ && ring_.Find(newest_) != nullptr) state.newest = newest_;
   return state;
@@ -376,6 +379,10 @@ void OwnKeys::NoteChange(const HostId& from, const KeyChange& change) {
                        .Add(kWhat[static_cast<size_t>(change.kind)], seal::KeyIdText(change.id))
                        .Add("by", from.ToHex())
                        .text());
+  if (!settings_.is_in_memory || change.kind != Kind::kUse) return;
+  runtime::LogWarning(runtime::DetailLine(
+      "keys.unsaved",
+      "the cluster has a new key; put it into 'key' or 'key-secret' before the next start"));
 }
 
 }  // namespace muster::member

@@ -38,6 +38,7 @@ class ClusterKeys {
     std::vector<std::string> keys;  // it sends with the first one; empty: it has not answered
     std::string encryption;         // off, accept, on
     std::string error;              // why it has not done what the order says
+    bool is_unsaved = false;        // it has its keys only in memory
   };
   // A member that left by itself. Each reboot does that, so it may return, with its old keys.
   struct Absentee {

@@ -33,11 +33,12 @@ struct ServiceInstance {
   std::string name;  // of the service, such as "web"
   uint16_t port = 0;
   ServiceStatus status = ServiceStatus::kUp;
-  std::string reason;  // why it is down, such as "exit code 1" or "the member failed"
+  std::string reason;  // why it is down, such as "exit code 1", or why it is in maintenance
   TimePoint since;     // the last change of its status
   wire::Tags tags;     // of the service, not of the member
   HostId member = {};
-  Address ip = {};  // its own, with port 0; unset: it is at the address of its member
+  Address ip = {};      // its own, with port 0; unset: it is at the address of its member
+  uint16_t weight = 0;  // for balancers; 0: none was given
 
   // Where clients connect.
   Address At(const Address& of_member) const {
@@ -131,6 +132,8 @@ class ServiceDirectory {
     std::string reason;                         // of kDown
     Address ip = {};                            // as in ServiceInstance
     runtime::CheckOptions check_options = {};
+    uint16_t weight = 0;         // as in ServiceInstance
+    bool is_configured = false;  // it is a [[service]]
 
     ServiceKey key() const { return {name, port, ip}; }
   };
@@ -153,6 +156,11 @@ class ServiceDirectory {
   virtual void Release(const ServiceKey& key, Holder holder) = 0;
   // kNotFound: this host has no such service. kFailedPrecondition: it is in the config file.
   virtual absl::Status Remove(const ServiceKey& key) = 0;
+
+  // With a reason, which may be empty, the service is draining whenever it would be up. That lasts
+  // until a call without one, or Remove(). kNotFound: this host has no such service.
+  virtual absl::Status SetMaintenance(const ServiceKey& key,
+                                      const std::optional<std::string>& reason) = 0;
 };
 
 }  // namespace muster::model

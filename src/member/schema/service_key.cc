@@ -1,5 +1,6 @@
 #include "src/member/schema/service_key.h"
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "src/base/error.h"
 #include "src/base/strings.h"
@@ -53,6 +54,18 @@ absl::Status CheckServiceIp(const Address& ip, const Address& host) {
                absl::StrCat("address '", ip.IpToString(),
                             "' is a loopback address, so other hosts would connect to themselves"),
                kWriteAnIp);
+}
+
+absl::StatusOr<uint16_t> ParseServiceWeight(const std::string& text) {
+  uint32_t weight = 0;
+  if (text.empty() || (absl::SimpleAtoi(text, &weight) && weight >= 1 && weight <= kWeightMax)) {
+    return static_cast<uint16_t>(weight);
+  }
+  return Error(
+      errors::kBadService,
+      absl::StrCat("weight '", text.substr(0, 100), "' is not a number from 1 to ", kWeightMax),
+      "write its share of the requests, such as 2; for no requests, use 'muster maintenance "
+      "NAME:PORT'");
 }
 
 }  // namespace muster::model

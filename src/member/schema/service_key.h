@@ -31,4 +31,9 @@ absl::StatusOr<Address> ParseServiceIp(std::string_view text);
 // kBadService: `ip` is a loopback address, but the members reach this host at `host`, which is not.
 absl::Status CheckServiceIp(const Address& ip, const Address& host);
 
+// The largest weight that HAProxy takes.
+inline constexpr uint16_t kWeightMax = 256;
+// The empty text is 0: no weight.
+absl::StatusOr<uint16_t> ParseServiceWeight(const std::string& text);
+
 }  // namespace muster::model

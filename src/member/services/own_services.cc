@@ -55,6 +55,19 @@ Error InConfigFile(const std::string& service, std::string remedy) {
           std::move(remedy)};
 }
 
+// The commands of 0.9.0 look for "GET ".
+Error NoSuchService(const model::ServiceKey& key) {
+  return {errors::kNoSuchService, "this host has no service " + key.ToString(),
+          "GET /v1/services lists the services"};
+}
+
+const ServiceSettings* FindConfigured(const std::vector<ServiceSettings>& configured,
+                                      const model::ServiceKey& key) {
+  const auto found =
+      std::ranges::find(configured, key, [](const auto& each) { return each.order.key(); });
+  return found == configured.end() ? nullptr : &*found;
+}
+
 void LogDropped(const std::string& service, std::string_view why) {
   runtime::LogWarning(runtime::LogLine()
                           .Add("event", "service.dropped")
@@ -75,6 +88,7 @@ void OwnServices::Start(const std::vector<ServiceSettings>& configured, const Sa
     own.owner = Owner::kConfig;
     SetStatus(&own, ServiceStatus::kDown, kUnchecked);
   }
+  maintenance_ = Maintenance(saved.maintenance);
   for (const SavedServices::Entry& entry : saved.services) Restore(entry, is_same_run);
   for (auto& [key, own] : services_) BeginCheck(key, &own);
   AwaitHolders();
@@ -91,7 +105,9 @@ void OwnServices::Restore(const SavedServices::Entry& entry, bool is_same_run) {
   order.check = entry.check;
   order.every = Duration::Millis(entry.every_ms);
   order.check_options = {entry.check_host.value_or(""), entry.check_ca.value_or(""),
-                         entry.check_status.value_or(""), entry.check_insecure.value_or(false)};
+                         entry.check_status.value_or(""), entry.check_insecure.value_or(false),
+                         entry.check_timeout.value_or("")};
+  order.weight = WeightOf(entry.weight);
   const absl::StatusOr<Address> ip = model::ParseServiceIp(entry.address.value_or(""));
   order.ip = ip.value_or(Address());
   // The config file describes its services itself.
@@ -200,11 +216,14 @@ SavedServices OwnServices::saved() const {
     entry.check_host = IfGiven(options.host);
     entry.check_ca = IfGiven(options.ca);
     entry.check_status = IfGiven(options.status);
+    entry.check_timeout = IfGiven(options.timeout);
+    if (order.weight != 0) entry.weight = order.weight;
     if (options.is_insecure) entry.check_insecure = true;
     entry.is_extended = order.ip.is_set() || runtime::IsNewKindOfCheck(order.check, options);
     saved.services.push_back(std::move(entry));
   }
   saved.unread = unread_;
+  saved.maintenance = maintenance_.reasons();
   return saved;
 }
 
@@ -269,9 +288,7 @@ absl::Status OwnServices::Put(const Order& order, Holder holder) {
 
   Own& own = services_[key];
   const bool is_new = !is_known || own.is_gone();
-  const bool has_new_check = own.is_awaited || own.order.check != order.check ||
-                             own.order.every != order.every ||
-                             own.order.check_options != order.check_options;
+  const bool has_new_check = TakeOrder(&own, order) || own.is_awaited;
   if (holder != 0) {
     own.owner = Owner::kProgram;
     own.holder = holder;
@@ -279,10 +296,6 @@ absl::Status OwnServices::Put(const Order& order, Holder holder) {
   } else if (is_new) {
     own.owner = Owner::kApi;
   }
-  const Order before = std::exchange(own.order, order);
-  own.json.clear();
-  own.order.status = before.status;
-  own.order.reason = before.reason;
   if (is_new || has_new_check) BeginCheck(key, &own);
   if (order.check.empty()) {
     if (SetStatus(&own, order.status, order.reason)) LogStatus(own);
@@ -291,6 +304,15 @@ absl::Status OwnServices::Put(const Order& order, Holder holder) {
   }
   Changed(is_new || own.owner == Owner::kApi);
   return absl::OkStatus();
+}
+
+bool OwnServices::TakeOrder(Own* own, const Order& order) {
+  const Order before = std::exchange(own->order, order);
+  own->json.clear();
+  own->order.status = before.status;
+  own->order.reason = before.reason;
+  return before.check != order.check || before.every != order.every ||
+         before.failures != order.failures || before.check_options != order.check_options;
 }
 
 absl::Status OwnServices::MakeRoom() {
@@ -306,7 +328,7 @@ absl::Status OwnServices::MakeRoom() {
                  absl::StrCat("this host already has ", services_.size(),
                               " services, and that is the limit"),
                  are_all_configured
-                     ? "remove a [[service]] from the config file, and run 'muster restart'"
+                     ? "remove a [[service]] from the config file, and run 'muster reload'"
                      : "choose one in 'muster services', and stop its program or run 'muster "
                        "deregister NAME:PORT'");
   }
@@ -334,13 +356,9 @@ void OwnServices::EndProgram(Own* own) {
 absl::Status OwnServices::Remove(const model::ServiceKey& key) {
   const auto found = services_.find(key);
   const std::string service = key.ToString();
-  if (found == services_.end()) {
-    // The commands of 0.9.0 look for "GET ".
-    return Error(errors::kNoSuchService, "this host has no service " + service,
-                 "GET /v1/services lists the services");
-  }
+  if (found == services_.end()) return NoSuchService(key);
   if (found->second.owner == Owner::kConfig) {
-    return InConfigFile(service, "remove it there, and run 'muster restart'")
+    return InConfigFile(service, "remove it there, and run 'muster reload'")
         .WithKind(errors::Kind::kFailedPrecondition);
   }
   // Otherwise it would run on, and its next word would register it again.
@@ -350,7 +368,31 @@ absl::Status OwnServices::Remove(const model::ServiceKey& key) {
         .WithKind(errors::Kind::kFailedPrecondition);
   }
   EndCheck(&found->second);
+  maintenance_.End(key);
   services_.erase(found);
+  Changed(true);
+  return absl::OkStatus();
+}
+
+absl::Status OwnServices::SetMaintenance(const model::ServiceKey& key,
+                                         const std::optional<std::string>& reason) {
+  const auto found = services_.find(key);
+  const bool was_out = maintenance_.reasons().contains(key);
+  if (found == services_.end() && !was_out) return NoSuchService(key);
+  if (reason) {
+    MUSTER_RETURN_IF_ERROR(maintenance_.Begin(key, *reason));
+  } else {
+    maintenance_.End(key);
+  }
+  if (was_out != reason.has_value()) {
+    if (found != services_.end() && found->second.order.status == ServiceStatus::kUp) {
+      found->second.since = runtime::MonotonicNow();
+    }
+    runtime::LogInfo(runtime::LogLine()
+                         .Add("event", reason ? "maintenance.begun" : "maintenance.ended")
+                         .Add("service", key.ToString())
+                         .text());
+  }
   Changed(true);
   return absl::OkStatus();
 }
@@ -365,7 +407,9 @@ ServiceSet OwnServices::set() const {
                    own.since,
                    own.order.tags,
                    {},
-                   key.ip});
+                   key.ip,
+                   own.order.weight});
+    maintenance_.Show(&set.back());
   }
   return set;
 }
@@ -376,6 +420,47 @@ void OwnServices::Changed(bool is_urgent) {
     return each.second.is_gone() && each.second.since < oldest;
   });
   options_.changed(is_urgent);
+}
+
+// ---- A reload ----
+
+absl::Status OwnServices::CanConfigure(const std::vector<ServiceSettings>& configured) const {
+  size_t others = 0;
+  for (const auto& [key, own] : services_) {
+    if (own.owner == Owner::kConfig || own.is_gone()) continue;
+    const ServiceSettings* const same = FindConfigured(configured, key);
+    if (same == nullptr) ++others;
+    if (same == nullptr || own.owner != Owner::kProgram) continue;
+    return Error(errors::kServiceHeld, "bad [[service]], " + same->config.place.Long(0),
+                 "a program holds " + key.ToString(),
+                 "stop that program, or use another name or port");
+  }
+  if (configured.size() + others <= model::ServiceDirectory::kPerHostMax) return absl::OkStatus();
+  return Error(errors::kTooManyServices,
+               "no room for [[service]], " + configured.back().config.place.Long(0),
+               absl::StrCat("this host would have ", configured.size() + others,
+                            " services, and the limit is ", model::ServiceDirectory::kPerHostMax),
+               "remove those that no other host needs");
+}
+
+void OwnServices::Configure(const std::vector<ServiceSettings>& configured) {
+  const ServiceSet before = set();
+  for (auto it = services_.begin(); it != services_.end();) {
+    const bool is_removed =
+        it->second.owner == Owner::kConfig && FindConfigured(configured, it->first) == nullptr;
+    if (is_removed) EndCheck(&it->second);
+    it = is_removed ? services_.erase(it) : std::next(it);
+  }
+  for (const ServiceSettings& each : configured) {
+    const Key key = each.order.key();
+    const bool is_new = !services_.contains(key);
+    if (is_new) MakeRoom().IgnoreError();  // CanConfigure() has counted
+    Own& own = services_[key];
+    const bool was_configured = std::exchange(own.owner, Owner::kConfig) == Owner::kConfig;
+    if (TakeOrder(&own, each.order) || !was_configured) BeginCheck(key, &own);
+    if (is_new) SetStatus(&own, ServiceStatus::kDown, kUnchecked);
+  }
+  if (!configured.empty() || set() != before) Changed(true);
 }
 
 // ---- Checks ----
@@ -489,8 +574,10 @@ std::vector<model::Finding> OwnServices::Examine() {
     }
     named.push_back({TextOf(own.order), own.order.reason, std::move(cause)});
   }
-  if (total == 0) return {};
-  return {ServicesRow(named, down, total)};
+  std::vector<model::Finding> rows;
+  if (total > 0) rows.push_back(ServicesRow(named, down, total));
+  if (!maintenance_.reasons().empty()) rows.push_back(maintenance_.Row());
+  return rows;
 }
 
 void OwnServices::Close() {

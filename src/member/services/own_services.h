@@ -17,6 +17,7 @@
 #include "src/base/time.h"
 #include "src/member/model/findings.h"
 #include "src/member/model/service_directory.h"
+#include "src/member/services/maintenance.h"
 #include "src/member/services/service_file.h"
 #include "src/member/services/service_set.h"
 #include "src/member/services/service_settings.h"
@@ -58,6 +59,13 @@ class OwnServices {
   absl::Status Put(const Order& order, Holder holder);
   void Release(const model::ServiceKey& key, Holder holder);
   absl::Status Remove(const model::ServiceKey& key);
+  absl::Status SetMaintenance(const model::ServiceKey& key,
+                              const std::optional<std::string>& reason);
+
+  // Whether these can take the place of the present [[service]] tables.
+  absl::Status CanConfigure(const std::vector<ServiceSettings>& configured) const;
+  // A service that stays keeps its status, and its check unless that has changed.
+  void Configure(const std::vector<ServiceSettings>& configured);
   // The API has closed all connections. Their programs run on, and will connect again.
   void AwaitHolders();
   // This host has another address now.
@@ -101,6 +109,8 @@ class OwnServices {
   absl::Status CheckFromApi(const Order& order) const;
   // Where the checks of this service connect.
   Address Where(const Key& key) const;
+  // Keeps the status. True: the check has changed.
+  static bool TakeOrder(Own* own, const Order& order);
   absl::Status MakeRoom();
   // Starts the check that the order wants, and ends the old one.
   void BeginCheck(const Key& key, Own* own);
@@ -121,6 +131,7 @@ class OwnServices {
   Options options_;
   absl::btree_map<Key, Own> services_;
   std::vector<std::string> unread_;  // as in SavedServices
+  Maintenance maintenance_;
   runtime::Listeners listeners_;
   std::optional<uint64_t> listeners_ms_;  // when they were read, by the loop's clock
   runtime::Timer come_back_{options_.loop};

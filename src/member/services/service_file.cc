@@ -26,6 +26,7 @@ namespace {
 
 constexpr char kServicesName[] = "/services.json";
 constexpr char kExtendedName[] = "/extended.json";
+constexpr char kMaintenanceName[] = "/maintenance.json";
 constexpr char kServersName[] = "/servers.jsonl";
 constexpr char kAddressedName[] = "/addressed.jsonl";
 // More than 64 services with the longest texts take.
@@ -54,6 +55,27 @@ absl::StatusOr<SavedServices> ReadServicesOf(const std::string& path) {
 
 bool Exists(const std::string& path) { return access(path.c_str(), F_OK) == 0; }
 
+struct SavedMaintenance {
+  struct Entry {
+    std::string name;
+    int64_t port = 0;
+    std::string address, reason;
+    MUSTER_JSON_FIELDS(name, port, address, reason)
+  };
+  std::vector<Entry> services;
+  MUSTER_JSON_FIELDS(services)
+};
+
+absl::Status WriteMaintenance(const std::string& path, const Maintenance::Reasons& reasons) {
+  if (reasons.empty() && !Exists(path)) return absl::OkStatus();
+  SavedMaintenance saved;
+  for (const auto& [key, reason] : reasons) {
+    saved.services.push_back(
+        {key.name, key.port, key.ip.is_set() ? key.ip.IpToString() : "", reason});
+  }
+  return store::ReplaceDurably(path, model::DumpJson(model::ToJson(std::move(saved))));
+}
+
 struct SavedHost {
   std::string name, id;
   model::TextOrNull address;
@@ -66,7 +88,8 @@ struct SavedServer {
   SavedHost member;
   model::StringMap tags;
   model::IfSet<std::string> zone, ip;
-  MUSTER_JSON_FIELDS(service, port, member, tags, zone, ip)
+  model::IfSet<int64_t> weight = {};
+  MUSTER_JSON_FIELDS(service, port, member, tags, zone, ip, weight)
 };
 
 std::string ServerLines(const std::vector<model::KeptServer>& servers) {
@@ -77,6 +100,7 @@ std::string ServerLines(const std::vector<model::KeptServer>& servers) {
                            server.member_address.ToString()};
     SavedServer saved{service.name, service.port, member, service.tags, {}, {}};
     if (!server.member_zone.empty()) saved.zone = server.member_zone;
+    if (service.weight != 0) saved.weight = service.weight;
     if (service.ip.is_set()) saved.ip = service.ip.IpToString();
     absl::StrAppend(&lines, model::DumpJson(model::ToJson(std::move(saved))), "\n");
   }
@@ -106,6 +130,7 @@ std::optional<model::KeptServer> ReadServerLine(const std::string& line) {
   server.instance.port = static_cast<uint16_t>(saved.port);
   server.instance.since = runtime::MonotonicNow();
   server.instance.tags = saved.tags;
+  server.instance.weight = WeightOf(saved.weight);
   server.instance.member = HostId::FromHex(saved.member.id).value_or(HostId());
   server.member_name = saved.member.name;
   server.member_address = Address::Parse(saved.member.address).value_or(Address());
@@ -152,12 +177,33 @@ absl::StatusOr<SavedServices> ReadServices(const std::string& folder) {
   return all;
 }
 
+uint16_t WeightOf(const model::IfSet<int64_t>& saved) {
+  return static_cast<uint16_t>(std::clamp<int64_t>(saved.value_or(0), 0, model::kWeightMax));
+}
+
+absl::StatusOr<Maintenance::Reasons> ReadMaintenance(const std::string& folder) {
+  const std::string path = folder + kMaintenanceName;
+  MUSTER_ASSIGN_OR_RETURN(const auto text, store::ReadSmallFile(path, kBytesMax));
+  Maintenance::Reasons reasons;
+  if (!text) return reasons;
+  const Error damaged(errors::kDamaged, path + " is damaged", "begin the maintenance again");
+  const auto saved = model::ReadAnswer<SavedMaintenance>(*text);
+  if (!saved) return damaged;
+  for (const SavedMaintenance::Entry& entry : saved->services) {
+    const absl::StatusOr<Address> ip = model::ParseServiceIp(entry.address);
+    if (!ip.ok() || !Maintenance::CheckReason(entry.reason).ok()) return damaged;
+    reasons[{entry.name, static_cast<uint16_t>(entry.port), *ip}] = entry.reason;
+  }
+  return reasons;
+}
+
 FolderWriter::Job WriteServices(const std::string& folder, SavedServices services) {
   SavedServices extended{services.saved_us, services.has_stopped, {}};
   std::ranges::copy_if(services.services, std::back_inserter(extended.services),
                        &SavedServices::Entry::is_extended);
   std::erase_if(services.services, [](const auto& entry) { return entry.is_extended; });
   return [folder, services = std::move(services), extended = std::move(extended)] {
+    MUSTER_RETURN_IF_ERROR(WriteMaintenance(folder + kMaintenanceName, services.maintenance));
     const std::string path = folder + kExtendedName;
     if (!extended.services.empty() || Exists(path)) {
       MUSTER_RETURN_IF_ERROR(store::ReplaceDurably(path, TextOfFile(extended)));

@@ -11,6 +11,7 @@
 #include "src/member/common/host_lines.h"
 #include "src/member/model/service_directory.h"
 #include "src/member/schema/json.h"
+#include "src/member/services/maintenance.h"
 
 // The services in the data folder, for the next run. Reading waits for the disk, so do it before
 // the loop runs.
@@ -33,18 +34,26 @@ struct SavedServices {
     model::IfSet<std::string> address = {}, check_host = {}, check_ca = {}, check_status = {};
     model::IfSet<bool> check_insecure = {};
     bool is_extended = false;  // versions before 0.10.0 would misread it
+    model::IfSet<std::string> check_timeout = {};
+    model::IfSet<int64_t> weight = {};
     MUSTER_JSON_FIELDS(name, port, owner, check, every_ms, status, reason, since_us, tags, address,
-                       check_host, check_ca, check_status, check_insecure)
+                       check_host, check_ca, check_status, check_insecure, check_timeout, weight)
   };
   int64_t saved_us = 0;      // wall clock
   bool has_stopped = false;  // the agent stopped on purpose, and has said so to all members
   std::vector<Entry> services;
-  std::vector<std::string> unread = {};  // whole entries that only a later version understands
+  std::vector<std::string> unread = {};   // whole entries that only a later version understands
+  Maintenance::Reasons maintenance = {};  // in maintenance.json, which older versions leave alone
   MUSTER_JSON_FIELDS(saved_us, has_stopped, services)
 };
 
+uint16_t WeightOf(const model::IfSet<int64_t>& saved);
+
 // Without a file, the result is empty. Skips unknown fields.
 absl::StatusOr<SavedServices> ReadServices(const std::string& folder);
+// Its file is read by itself, so damage to the others ends no maintenance.
+absl::StatusOr<Maintenance::Reasons> ReadMaintenance(const std::string& folder);
+
 // Writes `json` of each entry back, with the present values in it.
 FolderWriter::Job WriteServices(const std::string& folder, SavedServices services);
 

@@ -87,6 +87,13 @@ void ServiceKeeper::Start(runtime::Driver* driver, const std::vector<ServiceSett
                                             ToStd(saved.status().message())));
     saved = SavedServices();
   }
+  const absl::StatusOr<Maintenance::Reasons> maintenance = ReadMaintenance(folder);
+  saved->maintenance = maintenance.value_or(Maintenance::Reasons());
+  if (!maintenance.ok()) {
+    runtime::LogWarning(runtime::DetailLine("services.lost",
+                                            "no service is in maintenance any more",
+                                            ToStd(maintenance.status().message())));
+  }
   // After a crash, the programs run on, unless the host has restarted since.
   const int64_t host_began_us = runtime::UnixMicrosNow() - runtime::UptimeMicrosNow();
   const bool has_crashed = !saved->has_stopped && saved->saved_us > host_began_us;
@@ -115,7 +122,7 @@ void ServiceKeeper::HandleChange(const model::ServiceChange& change) {
 
 bool ServiceKeeper::IsMissing(const model::ServiceInstance& server) const {
   const ServiceTable::Standing standing = StandingOf(server.member);
-  if (!standing.is_known) return driver_->node().Knows(server.member);
+  if (!standing.is_known) return driver_->node().memory().Knows(server.member);
   if (!wire::IsUp(standing.state)) return standing.state == wire::State::kFailed;
   // Its services follow the member within moments.
   return table_.of(server.member) == nullptr &&
@@ -230,7 +237,7 @@ void ServiceKeeper::OnEvent(const core::Event& event) {
   Plan();
   kept_.Look(event.member);
   const wire::Level level = driver_->node().members().level();
-  if (std::exchange(level_, level) != level && HasOwnAddress(own_.set()))
+  if (std::exchange(level_, level) != level && LevelOf(own_.set()) > wire::Level::kFirst)
     posts_.Post([this] { HandleOwnChange(false); });
   const bool may_have_moved = event.type == core::EventType::kMemberUpdated ||
                               event.type == core::EventType::kMemberRestarted ||

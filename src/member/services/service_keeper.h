@@ -55,6 +55,12 @@ class ServiceKeeper : public model::ServiceDirectory {
   // ended.
   void Start(runtime::Driver* driver, const std::vector<ServiceSettings>& configured,
              bool is_restart);
+  // For a reload; as in OwnServices.
+  absl::Status CanConfigure(const std::vector<ServiceSettings>& configured) const {
+    return own_.CanConfigure(configured);
+  }
+  void Configure(const std::vector<ServiceSettings>& configured) { own_.Configure(configured); }
+
   // For the driver. They do not call it.
   void OnReports(const std::vector<core::EventReport>& reports);
   void OnEvent(const core::Event& event);
@@ -91,6 +97,10 @@ class ServiceKeeper : public model::ServiceDirectory {
   absl::Status Put(const Order& order, Holder holder) override;
   void Release(const model::ServiceKey& key, Holder holder) override { own_.Release(key, holder); }
   absl::Status Remove(const model::ServiceKey& key) override { return own_.Remove(key); }
+  absl::Status SetMaintenance(const model::ServiceKey& key,
+                              const std::optional<std::string>& reason) override {
+    return own_.SetMaintenance(key, reason);
+  }
 
   core::Proof proof() const;
 

@@ -17,13 +17,14 @@ namespace muster::member {
 namespace {
 
 // Two sorted lists: the services at the address of their member, then those with their own.
-// `kKind` says how they are encoded.
+// Then the weights of all. `kKind` says how they are encoded.
 struct Message {
   static constexpr uint8_t kKind = 1;
   ServiceSet services;
 
   template <typename Fields>
   void Visit(Fields& f) {
+    const bool has_weight = HasWeight(services);
     const auto rest = std::stable_partition(services.begin(), services.end(),
                                             [](const Service& each) { return !each.ip.is_set(); });
     ServiceSet addressed(std::make_move_iterator(rest), std::make_move_iterator(services.end()));
@@ -31,7 +32,7 @@ struct Message {
     ResizeTo(f, &services, model::ServiceDirectory::kPerHostMax);
     for (Service& service : services) VisitService(f, service);
     // Versions before 0.10.0 end here. So they miss these services, and show no wrong address.
-    if (!f.Continues(!addressed.empty())) return;
+    if (!f.Continues(!addressed.empty() || has_weight)) return;
     ResizeTo(f, &addressed, model::ServiceDirectory::kPerHostMax);
     for (Service& service : addressed) {
       VisitService(f, service);
@@ -43,6 +44,12 @@ struct Message {
     ServiceSet all;
     std::ranges::merge(services, addressed, std::back_inserter(all), &Service::IsBefore);
     services = std::move(all);
+    // Versions before 0.11.0 end here.
+    if (!f.Continues(has_weight)) return;
+    for (Service& service : services) {
+      f.Number(service.weight);
+      f.Check(service.weight <= model::kWeightMax);
+    }
   }
 
  private:
@@ -155,6 +162,15 @@ absl::Status CheckService(std::string_view name, uint16_t port, const wire::Tags
 
 bool HasOwnAddress(const ServiceSet& services) {
   return std::ranges::any_of(services, [](const Service& each) { return each.ip.is_set(); });
+}
+
+bool HasWeight(const ServiceSet& services) {
+  return std::ranges::any_of(services, [](const Service& each) { return each.weight != 0; });
+}
+
+wire::Level LevelOf(const ServiceSet& services) {
+  if (HasWeight(services)) return wire::Level::kFifth;
+  return HasOwnAddress(services) ? wire::Level::kFourth : wire::Level::kFirst;
 }
 
 std::string EncodeServices(ServiceSet services, TimePoint now) {

@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "src/base/time.h"
 #include "src/member/model/service_directory.h"
+#include "src/wire/level.h"
 #include "src/wire/message.h"
 
 namespace muster::member {
@@ -33,6 +34,9 @@ absl::Status CheckService(std::string_view name, uint16_t port, const wire::Tags
 
 // Whether any of them has an address of its own.
 bool HasOwnAddress(const ServiceSet& services);
+bool HasWeight(const ServiceSet& services);
+// From this level on, members read all of the set.
+wire::Level LevelOf(const ServiceSet& services);
 
 // The set as it travels. Times travel as ages, so the clocks of the hosts need not agree.
 std::string EncodeServices(ServiceSet services, TimePoint now);

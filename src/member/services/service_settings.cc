@@ -36,7 +36,7 @@ absl::StatusOr<runtime::CheckOptions> ReadCheckOptions(const ServiceConfig& conf
                  "write check-insecure = true, or remove the line");
   }
   return runtime::CheckOptions{config.check_host, FromUserFolder(config.check_ca),
-                               config.check_status, insecure == "true"};
+                               config.check_status, insecure == "true", config.check_timeout};
 }
 
 absl::StatusOr<Order> ReadOrder(const ServiceConfig& config, const Address& host) {
@@ -51,6 +51,8 @@ absl::StatusOr<Order> ReadOrder(const ServiceConfig& config, const Address& host
   order.port = static_cast<uint16_t>(port);
   MUSTER_ASSIGN_OR_RETURN(order.ip, model::ParseServiceIp(config.address));
   MUSTER_RETURN_IF_ERROR(model::CheckServiceIp(order.ip, host));
+  MUSTER_ASSIGN_OR_RETURN(order.weight, model::ParseServiceWeight(config.weight));
+  order.is_configured = true;
   order.check = config.check;
   MUSTER_ASSIGN_OR_RETURN(order.check_options, ReadCheckOptions(config));
   if (!ParseDuration(config.every, &order.every)) {
@@ -67,11 +69,7 @@ absl::StatusOr<Order> ReadOrder(const ServiceConfig& config, const Address& host
                    "write how many checks in a row must fail, such as failures = 3");
     }
   }
-  for (const std::string& tag : config.tags) {
-    const size_t equals = std::min(tag.find('='), tag.size());
-    order.tags.emplace_back(tag.substr(0, equals), tag.substr(std::min(equals + 1, tag.size())));
-  }
-  std::sort(order.tags.begin(), order.tags.end());
+  order.tags = ReadServiceTags(config.tags);
   MUSTER_RETURN_IF_ERROR(CheckOrder(order, runtime::CheckSource::kConfigFile));
   if (!order.check_options.ca.empty()) {
     MUSTER_RETURN_IF_ERROR(
@@ -81,6 +79,16 @@ absl::StatusOr<Order> ReadOrder(const ServiceConfig& config, const Address& host
 }
 
 }  // namespace
+
+wire::Tags ReadServiceTags(const std::vector<std::string>& texts) {
+  wire::Tags tags;
+  for (const std::string& tag : texts) {
+    const size_t equals = std::min(tag.find('='), tag.size());
+    tags.emplace_back(tag.substr(0, equals), tag.substr(std::min(equals + 1, tag.size())));
+  }
+  std::sort(tags.begin(), tags.end());
+  return tags;
+}
 
 absl::Status CheckOrder(const Order& order, runtime::CheckSource source) {
   MUSTER_RETURN_IF_ERROR(CheckService(order.name, order.port, order.tags));
@@ -106,21 +114,21 @@ std::vector<ServiceSettings> ResolveServices(const std::vector<ServiceConfig>& c
                                              std::vector<absl::Status>* problems,
                                              const Address& host) {
   std::vector<ServiceSettings> services;
-  std::map<model::ServiceKey, size_t> numbers;
-  for (size_t number = 1; number <= configs.size(); ++number) {
-    const ServiceConfig& config = configs[number - 1];
-    const std::string table = absl::StrCat("[[service]], number ", number);
-    const std::string what = "bad " + table + " in the config file";
+  std::map<model::ServiceKey, size_t> indexes;
+  for (size_t i = 0; i < configs.size(); ++i) {
+    const ServiceConfig& config = configs[i];
+    const std::string table = "[[service]], " + config.place.Short(i);
+    const std::string what = "bad [[service]], " + config.place.Long(i);
     absl::StatusOr<Order> order = ReadOrder(config, host);
     if (!order.ok()) {
       problems->push_back(Error::Of(order.status()).During(what).WithSetting(table));
       continue;
     }
-    const auto [first, is_new] = numbers.try_emplace(order->key(), number);
+    const auto [first, is_new] = indexes.try_emplace(order->key(), i);
     if (!is_new) {
       problems->push_back(Error(errors::kBadService, what,
-                                absl::StrCat(order->key().ToString(),
-                                             " is already there, as number ", first->second),
+                                absl::StrCat(order->key().ToString(), " is already there, as ",
+                                             configs[first->second].place.Long(first->second)),
                                 "remove one of them, or change its name, port or address")
                               .WithSetting(table));
       continue;
@@ -132,7 +140,9 @@ std::vector<ServiceSettings> ResolveServices(const std::vector<ServiceConfig>& c
     problems->push_back(
         Error(errors::kTooManyServices,
               absl::StrCat("too many services in the config file: ", services.size()),
-              absl::StrCat("a host can have ", kMax), "remove those that no other host needs")
+              absl::StrCat("a host can have ", kMax, "; the last is ",
+                           configs.back().place.Long(configs.size() - 1)),
+              "remove those that no other host needs")
             .WithKind(errors::Kind::kInvalidArgument));
   }
   return services;

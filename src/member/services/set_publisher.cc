@@ -27,13 +27,14 @@ void SetPublisher::SendSet() {
   ServiceSet set = set_();
   const wire::Level level = node_.level();
   // A member of the first level would refuse the whole set.
-  if (level == wire::Level::kFirst)
+  if (level == wire::Level::kFirst) {
     std::erase_if(set, [](const Service& each) { return each.ip.is_set(); });
+    for (Service& each : set) each.weight = 0;
+  }
   if (!payload_.empty() && set == sent_) return;
   // Rounded up to a millisecond, so that all ages grow alike from one set to the next.
   const TimePoint now = TimePoint::FromMicros((runtime::MonotonicNow().micros() / 1000 + 1) * 1000);
-  const bool all_can_patch =
-      level >= wire::Level::kFourth || (!HasOwnAddress(set) && !HasOwnAddress(sent_));
+  const bool all_can_patch = level >= std::max(LevelOf(set), LevelOf(sent_));
   std::string change =
       payload_.empty() || !all_can_patch ? "" : EncodeServiceChange(sent_, sent_at_, set, now);
   payload_ = EncodeServices(set, now);

@@ -72,7 +72,7 @@ Facts FactsOf(const core::Node& node, TimePoint now) {
 }
 
 Details DetailsOf(const core::Node& node, TimePoint now) {
-  const core::Awaited awaited = node.awaited();
+  const core::Awaited awaited = node.memory().awaited();
   return {
       .name = node.members().DisplayName(0),
       .disagreement = Disagreement(node, now),

@@ -9,6 +9,7 @@
 #include "src/base/error_codes.h"
 #include "src/runtime/checks/error_codes.h"
 #include "src/runtime/programs/program_check.h"
+#include "src/runtime/programs/sandbox.h"
 
 namespace muster::runtime {
 namespace {
@@ -78,6 +79,12 @@ Error ExplainHttpStatus(const CheckTarget& target, int status) {
   return {errors::kCheckFailed, "the check follows no redirect",
           absl::StrCat("check the new location, or accept ", status, " with ",
                        target.Option("status"))};
+}
+
+Error WithTimeLimit(const CheckTarget& target, const Error& cause) {
+  const std::string remedy = "if the check needs more time, raise " + target.Option("timeout");
+  if (cause.ok()) return {errors::kCheckFailed, "the check has reached its time limit", remedy};
+  return cause.WithRemedy(cause.remedy + "; " + remedy);
 }
 
 Error ExplainExitCode(int exit_code) {
@@ -154,7 +161,7 @@ Error ExplainRefusal(const Listeners& listeners, const Address& where, bool is_l
 
 Error FindCause(const CheckTarget& target, const Address& where, const CheckResult& result,
                 const std::function<Listeners()>& listeners) {
-  if (!result.cause.ok()) return result.cause;
+  if (!result.cause.ok() && result.kind != CheckResult::Kind::kTimedOut) return result.cause;
   const Address& dialed = result.dialed.is_set() ? result.dialed : where;
   const AddressOf owner = target.server.is_set()   ? AddressOf::kUrl
                           : target.has_own_address ? AddressOf::kService
@@ -165,7 +172,8 @@ Error FindCause(const CheckTarget& target, const Address& where, const CheckResu
     case CheckResult::Kind::kTimedOut: {
       const bool lacks_connection =
           target.kind == CheckTarget::Kind::kTcp || result.dialed.is_set();
-      return lacks_connection && !IsLocalIp(dialed) ? ForeignAddress(dialed, owner) : Error();
+      const bool is_foreign = result.cause.ok() && lacks_connection && !IsLocalIp(dialed);
+      return WithTimeLimit(target, is_foreign ? ForeignAddress(dialed, owner) : result.cause);
     }
     case CheckResult::Kind::kNotHttp:
       return {errors::kCheckFailed,
@@ -178,6 +186,10 @@ Error FindCause(const CheckTarget& target, const Address& where, const CheckResu
     case CheckResult::Kind::kHttpStatus:
       return ExplainHttpStatus(target, result.number);
     case CheckResult::Kind::kExitCode:
+      if (target.source == CheckSource::kConfigFile && IsInSandbox()) {
+        if (Error limit = FindSandboxLimit(target.text + "\n" + result.output); !limit.ok())
+          return limit;
+      }
       return ExplainExitCode(result.number);
     case CheckResult::Kind::kSystemError:
       return ExplainSystemError(target, dialed, owner, result.number);

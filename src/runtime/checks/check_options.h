@@ -11,6 +11,7 @@ struct CheckOptions {
   std::string ca = {};       // the path of a PEM file; from the API, the PEM text itself
   std::string status = {};   // that the response must have
   bool is_insecure = false;  // the certificate is not verified
+  std::string timeout = {};  // a duration; also for other kinds of checks
 
   friend bool operator==(const CheckOptions&, const CheckOptions&) = default;
 };

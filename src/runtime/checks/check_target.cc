@@ -139,7 +139,8 @@ absl::Status RefuseIdleOptions(const CheckOptions& options, const CheckTarget& t
   if (has_ca && options.is_insecure) {
     return idle("ca", "with " + target.Option("insecure"), "let the check verify the certificate");
   }
-  if (target.kind != CheckTarget::Kind::kHttp && options != CheckOptions()) {
+  if (target.kind != CheckTarget::Kind::kHttp &&
+      !(options.host.empty() && options.status.empty())) {
     return idle(options.host.empty() ? "status" : "host", "without HTTP",
                 "use a check such as http:/health");
   }
@@ -160,6 +161,19 @@ absl::Status ReadStatuses(const std::string& text, CheckTarget* target) {
     target->statuses.push_back(status);
   }
   return absl::OkStatus();
+}
+
+absl::Status ReadTimeout(const std::string& text, CheckTarget* target) {
+  if (text.empty()) return absl::OkStatus();
+  Duration& timeout = target->timeout.emplace();
+  if (ParseDuration(text, &timeout) && timeout >= Duration::Millis(100) &&
+      timeout <= Duration::Seconds(3600)) {
+    return absl::OkStatus();
+  }
+  return Error(
+      errors::kBadCheck,
+      target->Option("timeout") + " " + QuotedSetting(text) + " is not a duration from 100ms to 1h",
+      "write a number and its unit, such as 30s");
 }
 
 absl::Status CheckCaOption(const CheckTarget& target) {
@@ -218,6 +232,7 @@ absl::StatusOr<CheckTarget> ParseCheck(std::string_view text, const CheckOptions
     target.host = *std::move(host);
   }
   MUSTER_RETURN_IF_ERROR(ReadStatuses(options.status, &target));
+  MUSTER_RETURN_IF_ERROR(ReadTimeout(options.timeout, &target));
   target.ca = options.ca;
   target.is_insecure = options.is_insecure;
   MUSTER_RETURN_IF_ERROR(CheckCaOption(target));

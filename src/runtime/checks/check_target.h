@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -9,6 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "src/base/address.h"
+#include "src/base/time.h"
 #include "src/runtime/checks/check_options.h"
 
 namespace muster::runtime {
@@ -35,7 +37,7 @@ struct CheckTarget {
   bool has_own_address = false;
   CheckSource source = CheckSource::kConfigFile;
 
-  // The rest is for kHttp.
+  // For kHttp.
   bool has_tls = false;
   WebHost server = {};             // of a whole URL; unset: the address and port of the service
   WebHost host = {};               // for the Host header and the certificate; unset: the server
@@ -43,7 +45,10 @@ struct CheckTarget {
   std::string ca = {};             // as in CheckOptions; empty: the system's CA certificates
   bool is_insecure = false;
 
-  // The option "host", "ca", "insecure" or "status", as the source spells it.
+  // For all kinds. Unset: it follows from the time between two checks.
+  std::optional<Duration> timeout = {};
+
+  // The option "host", "ca", "insecure", "status" or "timeout", as the source spells it.
   std::string Option(std::string_view name) const;
 
   static constexpr int kFailures = 3;

@@ -10,7 +10,7 @@
 namespace muster::runtime {
 namespace {
 
-// A check that takes longer has failed.
+// Of a check without a timeout of its own.
 constexpr Duration kTimeoutMin = Duration::Seconds(1);
 constexpr Duration kTimeoutMax = Duration::Seconds(10);
 
@@ -53,7 +53,7 @@ void ServiceCheck::Schedule(Duration delay) {
 
 void ServiceCheck::Begin() {
   is_checking_ = true;
-  const Duration timeout = std::clamp(every_, kTimeoutMin, kTimeoutMax);
+  const Duration timeout = target_.timeout.value_or(std::clamp(every_, kTimeoutMin, kTimeoutMax));
   const auto end = [this](const CheckResult& result) { End(result); };
   if (target_.kind == CheckTarget::Kind::kExec) {
     program_.Start(loop_, {"/bin/sh", "-c", target_.text}, open("/dev/null", O_RDONLY | O_CLOEXEC),

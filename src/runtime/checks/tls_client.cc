@@ -13,6 +13,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "src/on_demand/authorities.h"
+#include "src/on_demand/tls_rules.h"
 #include "src/runtime/checks/ca_certificates.h"
 #include "src/runtime/checks/error_codes.h"
 #include "src/runtime/checks/http_answer.h"
@@ -66,6 +67,11 @@ CheckResult ParseTrust(const CheckTarget& target, const TrustSource& source, Tru
                     "copy the CA's certificate again");
 }
 
+CheckResult InvalidCertificate(const char* fault, const char* remedy) {
+  return TlsFailure("the certificate is not valid",
+                    absl::StrCat("the server's certificate ", fault), remedy);
+}
+
 // `faults` has bits of gnutls_certificate_status_t.
 CheckResult CertificateFailure(unsigned faults, const CheckTarget& target, const WebHost& host) {
   if ((faults & GNUTLS_CERT_SIGNER_NOT_FOUND) != 0) {
@@ -93,21 +99,33 @@ CheckResult CertificateFailure(unsigned faults, const CheckTarget& target, const
                       "the server's certificate is not for " + host.name,
                       "set " + target.Option("host") + " to a name that the certificate has");
   }
-  return TlsFailure("the certificate is not valid",
-                    "the server's certificate has a wrong or weak signature, has a signer that is "
-                    "not a CA, or is not for servers",
-                    "issue it again, with the extended key usage serverAuth");
+  if ((faults & GNUTLS_CERT_MISSING_OCSP_STATUS) != 0)
+    return InvalidCertificate(kStapleFault, kStapleRemedy);
+  return InvalidCertificate(
+      "has a wrong or weak signature, has a signer that is not a CA, or is not for servers",
+      "issue it again, with the extended key usage serverAuth");
+}
+
+CheckResult NoClientCertificate() {
+  return TlsFailure("the server requires a client certificate",
+                    "the check sends no client certificate",
+                    "use the check tcp, or a command such as exec:curl -fsS --cert FILE URL");
 }
 
 CheckResult SessionFailure(gnutls_session_t session, ssize_t error, bool is_established) {
   const bool is_alert = error == GNUTLS_E_FATAL_ALERT_RECEIVED;
   // In TLS 1.3, a client learns only after its handshake that the server has refused it.
   if (is_alert && gnutls_certificate_client_get_request_status(session) != 0) {
-    return TlsFailure("the server requires a client certificate",
-                      "the check sends no client certificate",
-                      "use the check tcp, or a command such as exec:curl -fsS --cert FILE URL");
+    return NoClientCertificate();
   }
   if (is_established) return HttpAnswer::CutShort();
+  if (error == GNUTLS_E_KEY_USAGE_VIOLATION)
+    return InvalidCertificate(kKeyUsageFault, kKeyUsageRemedy);
+  if (is_alert && gnutls_alert_get(session) == GNUTLS_A_HANDSHAKE_FAILURE) {
+    return TlsFailure("the TLS handshake failed",
+                      "the server accepts no cipher of the check, or not its host name",
+                      kCipherRemedy);
+  }
   if (error == GNUTLS_E_UNEXPECTED_PACKET || error == GNUTLS_E_UNEXPECTED_PACKET_LENGTH ||
       error == GNUTLS_E_RECORD_OVERFLOW) {
     return TlsFailure("the answer is not TLS", "the program does not speak TLS on this port",
@@ -221,6 +239,7 @@ CheckResult AskOverTls(int socket, const CheckTarget& target, const WebHost& hos
   gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, trust.credentials);
   // SNI takes names, not addresses.
   if (!host.is_ip) gnutls_server_name_set(session, GNUTLS_NAME_DNS, name.data(), name.size());
+  if (target.is_insecure) IgnoreKeyUsage(session);
   if (!target.is_insecure) gnutls_session_set_verify_cert2(session, wanted.data(), 2, 0);
   fcntl(socket, F_SETFL, 0);  // it blocks from now on
   gnutls_transport_set_int2(session, socket, socket);
@@ -230,7 +249,13 @@ CheckResult AskOverTls(int socket, const CheckTarget& target, const WebHost& hos
   }
   if (end < 0) return SessionFailure(session, end, false);
   established();
-  return SendAndRead(session, request);
+  CheckResult result = SendAndRead(session, request);
+  // nginx ends the handshake without one, and then refuses the request.
+  if (result.kind == CheckResult::Kind::kHttpStatus && result.number == 400 &&
+      gnutls_certificate_client_get_request_status(session) != 0) {
+    result.cause = NoClientCertificate().cause;
+  }
+  return result;
 }
 
 }  // namespace muster::runtime

@@ -23,6 +23,14 @@ namespace {
 
 constexpr size_t kChildStackBytes = size_t{256} * 1024;
 
+// Without memory, the kernel then kills this program and its children before the agent.
+void VolunteerForOomKiller() {
+  const int score = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
+  if (score < 0) return;
+  std::ignore = write(score, "1000", 4);
+  close(score);
+}
+
 // 0: unknown. Unlike `stat`, this file does not wait for a process that is in execve().
 pid_t ParentOf(pid_t process) {
   std::ifstream status("/proc/" + std::to_string(process) + "/status");
@@ -112,6 +120,7 @@ void Child::Life::Become(char* const* arguments, char* const* environment, int r
   // Not only at the exec: while that hangs, the child must hold no socket, lock or lifeline.
   CloseOwnDescriptors(report);
   UseFirstDescriptorLimit();
+  VolunteerForOomKiller();
   for (int number = 1; number < NSIG; ++number) signal(number, SIG_DFL);
   sigset_t none;
   sigemptyset(&none);

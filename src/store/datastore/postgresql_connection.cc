@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <postgresql/libpq-fe.h>
 #include <pthread.h>
+#include <uv.h>
 
 #include <algorithm>
 #include <array>
@@ -269,14 +270,13 @@ struct Cancellation {
   // A pooler passes the request on only while the client is connected.
   static constexpr int kLingerMs = 1000;
 
-  static void* Run(void* argument) {
+  static void Run(void* argument) {
     const std::unique_ptr<Cancellation> self(static_cast<Cancellation*>(argument));
     PGcancel* const request = PQgetCancel(self->connection.get());
     std::array<char, 256> error{};
     pollfd answer{PQsocket(self->connection.get()), POLLIN, 0};
     if (PQcancel(request, error.data(), error.size()) != 0) poll(&answer, 1, kLingerMs);
     PQfreeCancel(request);
-    return nullptr;
   }
 
   ~Cancellation() { *is_running = false; }
@@ -311,7 +311,7 @@ PostgresqlAnswer PostgresqlConnection::Run(const PostgresqlStatement& statement)
 void PostgresqlConnection::Cancel() {
   if (is_cancelling_->exchange(true)) return;
   auto* const cancellation = new Cancellation{std::move(connection_), is_cancelling_};
-  if (pthread_t thread{}; pthread_create(&thread, nullptr, Cancellation::Run, cancellation) == 0) {
+  if (uv_thread_t thread{}; uv_thread_create(&thread, Cancellation::Run, cancellation) == 0) {
     pthread_detach(thread);
   } else {
     delete cancellation;

@@ -348,10 +348,10 @@ std::optional<RedisHost> ReadRedisMaster(const redisReply& reply) {
   return HostAt(TextOf(*reply.element[0]), TextOf(*reply.element[1]));
 }
 
-std::optional<RedisHost> ReadRedisRedirect(std::string_view error, const RedisHost& asked) {
-  const std::string_view place = error.substr(error.rfind(' ') + 1);
+std::optional<RedisHost> ReadRedisRedirect(std::string_view reply, const RedisHost& asked) {
+  const std::string_view place = reply.substr(reply.rfind(' ') + 1);
   const size_t colon = place.rfind(':');
-  if (!error.starts_with("MOVED ") || colon == std::string_view::npos) return std::nullopt;
+  if (!reply.starts_with("MOVED ") || colon == std::string_view::npos) return std::nullopt;
   return HostAt(colon == 0 ? asked.name : place.substr(0, colon), place.substr(colon + 1));
 }
 

@@ -152,7 +152,7 @@ class RedisConnection {
 std::optional<RedisHost> ReadRedisMaster(const redisReply& reply);
 
 // Reads the error "MOVED SLOT HOST:PORT". Without a host, it means that of `asked`.
-std::optional<RedisHost> ReadRedisRedirect(std::string_view error, const RedisHost& asked);
+std::optional<RedisHost> ReadRedisRedirect(std::string_view reply, const RedisHost& asked);
 
 // Whether a reply of HELLO or ROLE says that the server is a master.
 bool IsRedisMaster(const redisReply& reply);

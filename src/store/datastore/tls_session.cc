@@ -18,6 +18,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/base/status_macros.h"
 #include "src/base/system_error.h"
+#include "src/on_demand/tls_rules.h"
 #include "src/store/datastore/error_codes.h"
 #include "src/store/datastore/network_errors.h"
 
@@ -74,6 +75,7 @@ Error CertificateError(unsigned faults, const std::string& host) {
   if ((faults & GNUTLS_CERT_PURPOSE_MISMATCH) != 0) {
     return error("is not for servers", "issue it with the extended key usage serverAuth");
   }
+  if ((faults & GNUTLS_CERT_MISSING_OCSP_STATUS) != 0) return error(kStapleFault, kStapleRemedy);
   return error("has a wrong or weak signature, or a signer that is not a CA", "issue it again");
 }
 
@@ -180,6 +182,7 @@ absl::Status GnuTlsSession::Trust(const TlsSettings& settings) {
                    "name a PEM file; convert a DER file with: openssl x509 -inform der -in FILE");
     }
   } else if (settings.mode == "require") {
+    IgnoreKeyUsage(session_);
     return absl::OkStatus();
   } else if (gnutls_certificate_set_x509_system_trust(credentials_) <= 0) {
     return Error(errors::kServerCertificate, "this host has no CA certificates",
@@ -245,6 +248,14 @@ absl::Status GnuTlsSession::Failure(ssize_t error) const {
     return Error(errors::kClientCertificate,
                  absl::StrCat("the server refused the client certificate (", cause, ")"),
                  "use a valid one from a CA in the server's tls-ca-cert-file");
+  }
+  if (error == GNUTLS_E_KEY_USAGE_VIOLATION) {
+    return Error(errors::kServerCertificate,
+                 absl::StrCat("the server's certificate ", kKeyUsageFault), kKeyUsageRemedy);
+  }
+  if (is_alert && gnutls_alert_get(session_) == GNUTLS_A_HANDSHAKE_FAILURE) {
+    return Error(errors::kDatastoreTls, absl::StrCat("the TLS handshake failed (", cause, ")"),
+                 kCipherRemedy);
   }
   if (!is_established_) {
     return Error(errors::kDatastoreTls, absl::StrCat("the TLS handshake failed (", cause, ")"),

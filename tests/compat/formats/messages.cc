@@ -296,6 +296,10 @@ void AddAgent(Messages& messages) {
   messages["fourth/own_addresses"] = Sample(
       addressed, [](const auto& set) { return member::EncodeServices(set, kNow); },
       [](std::string_view bytes) { return member::DecodeServices(bytes, kNow); });
+  addressed[2].weight = 256;
+  messages["fifth/weights"] = Sample(
+      addressed, [](const auto& set) { return member::EncodeServices(set, kNow); },
+      [](std::string_view bytes) { return member::DecodeServices(bytes, kNow); });
 }
 
 // What version 3 of the formats has added.
@@ -333,6 +337,17 @@ void AddThird(Messages& messages) {
     return member::DecodeServices(next == nullptr ? "" : next->payload, kNow);
   };
   messages["third/services_patch"] = Sample(services, write, read);
+}
+
+// What version 5 has added for events.
+void AddFifth(Messages& messages) {
+  namespace events = core::events;
+  const events::Prefix prefix = events::Prefix().Child(5);
+  messages["fifth/tree_ask"] = OfGuest(events::TreeAsk{prefix, {1, 2, 3}});
+  messages["fifth/tree_answer"] =
+      OfGuest(events::TreeAnswer{prefix, 7, 9, {{Id(1), true, {3, 2}, kThen}}});
+  messages["fifth/page_ask"] = OfGuest(events::PageAsk{7});
+  messages["fifth/page"] = OfGuest(events::Page{7, true, {{Id(1), {3, 2}, {3, 1}, kThen, "body"}}});
 }
 
 // What version 4 of the formats has added for events.
@@ -394,6 +409,7 @@ Messages AllMessages() {
   AddSecond(messages);
   AddThird(messages);
   AddFourth(messages);
+  AddFifth(messages);
   AddQueries(messages);
   return messages;
 }

@@ -60,6 +60,14 @@ test('all agents name the same owner of a key', async () => {
   assert.equal((await east.owner('a', { service: 'none' })).member, null);
 });
 
+test('all agents name the same replicas, in different zones', async () => {
+  for (const key of KEYS) {
+    const replicas = await east.owners(key, { count: 2, service: 'web' });
+    assert.deepEqual(await west.owners(key, { count: 2, service: 'web' }), replicas);
+    assert.equal(new Set(replicas.map(({ zone }) => zone)).size, 2);
+  }
+});
+
 test('with `near`, each zone has its own owner', async () => {
   assert.equal(hosts(await owners(east, { near: true })), 'n1,n2');
   const seen = async (filter) => {

@@ -4,6 +4,8 @@ import assert from 'node:assert/strict';
 import { after, before, beforeEach, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
+import { feathers } from '@feathersjs/feathers';
+import sync from 'feathers-sync-muster';
 import { Muster } from 'muster-client';
 import { io } from 'socket.io-client';
 
@@ -114,3 +116,23 @@ for (const [number, whose] of [[1, 'sender'], [2, 'receiver']]) {
     await there.sees('before', 'a', 'b', 'c', 'after');
   });
 }
+
+test('it works again after a teardown', async (t) => {
+  const app = feathers().configure(sync({ agent: cluster.address(1) }));
+  app.use('messages', { create: async (data) => data });
+  const texts = [];
+  app.service('messages').on('created', ({ text }) => texts.push(text));
+  t.after(() => app.teardown());
+  await app.setup();
+  await app.teardown();
+  await app.setup();
+  await app.sync.ready;
+  await app.service('messages').create({ text: 'out' });
+  await there.sees('out');
+  await there.create('in');
+  await until('the answer', () => texts.join() === 'out,in');
+});
+
+test('it says that it needs Feathers 5', () => {
+  assert.throws(() => sync()({ version: '4.5.17' }), /needs Feathers 5/);
+});

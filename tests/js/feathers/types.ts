@@ -9,3 +9,4 @@ app.use('messages', { async create() { return {}; } });
 app.service('messages').hooks({
   after: { create: (context: HookContext) => { context[sync.SYNC] = false; } },
 });
+app.sync.ready.then(() => app.on('sync-gap', () => {}).on('sync-in', () => {}));

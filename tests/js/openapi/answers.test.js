@@ -108,6 +108,12 @@ test('services', PATIENCE, async () => {
   await api.call('getOwner', { name: 'user/7' });
   await api.call('getOwner', { name: 'user/7', service: 'web', ...choice });
   assert.equal((await api.call('getOwner', { name: 'a', service: 'none' })).member, null);
+  const ring = await api.call('listOwners', { name: 'a', count: 2, service: 'web', tag: ['v=2'] });
+  assert.equal(ring.owners.length, 1);
+  await api.call('beginMaintenance', { name, address: '', body: { reason: 'disk' } });
+  const [{ labels }] = await api.call('listPrometheusTargets', { status: ['draining'] });
+  assert.equal(labels.__meta_muster_status, 'draining');
+  assert.equal((await api.call('endMaintenance', { name, address: '' })).status, 'up');
   await api.call('removeService', { name, address: '' });
 });
 

@@ -69,6 +69,7 @@ def compare_files(page):
     fleeting = {"identity.new", "presence.db-journal"}  # they are there only for a moment
     fleeting.add("tries")  # only a host with a handler has it
     fleeting.update(("cluster.json", "events-of-staging.db"))  # see tests/life/clusters_test.py
+    fleeting.update(("members.jsonl.changes", "maintenance.json"))  # see tests/compat
     in_code = set(fleeting)
     for path in glob.glob("src/agent/**/*.cc", root_dir=TOP, recursive=True) + glob.glob(
             "src/store/**/*.[ch]*", root_dir=TOP, recursive=True):

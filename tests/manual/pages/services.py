@@ -42,6 +42,11 @@ def other_hosts_reach_it(page):
     page.web2.expect(f"curl -fsS http://{address}/", "copyright")
 
 
+@after("--reason 'new disk'")
+def all_hosts_see_the_maintenance(page):
+    page.web2.expect("muster services front --status draining -o wide", "new disk")
+
+
 @after("--service shop:8082")
 def other_hosts_reach_it_at_its_own_address(page):
     address = page.web2.expect("muster services shop -o address", "10.0.1.51:8082")
@@ -61,6 +66,12 @@ def haproxy_follows_without_a_reload(page):
     restart_web_2()  # by then, the reload at the start of the feed is over
     workers = page.web1.run("pgrep --newest --exact haproxy")
     restart_web_2()
+    weigh = ("curl -fsS --unix-socket /run/muster/agent.sock http://muster/v1/services/web:8080 "
+             """-X PUT -d '{"weight": 7}'""")
+    page.web3.run(weigh)
+    page.web1.expect("echo show servers state | nc -NU /run/haproxy/admin.sock | cut -d' ' -f5,8",
+                     "10.0.1.13 7")
+    page.web1.expect("nginx -T", "10.0.1.13:8080 weight=7;")
     assert page.web1.run("pgrep --newest --exact haproxy") == workers
 
 
@@ -77,6 +88,16 @@ def the_hosts_file_has_the_names(page):
 @after("muster feed /etc/muster/web.template")
 def the_template_is_filled_in(page):
     assert "server 10.0.1.12:8080 weight=1;  # web-2" in page.output, page.output
+
+
+@after("muster-feed@all")
+def one_feed_follows_all_services(page):
+    ask = "curl -s -H 'Host: docs.example.com' http://127.0.0.1:8088/"
+    page.web1.run("systemctl restart muster-feed@all nginx; muster maintenance docs:8081")
+    page.web1.expect(ask, "503")
+    page.web1.run("muster maintenance docs:8081 --end")
+    page.web1.expect(ask, "copyright")
+    page.web1.run("! ls -a /etc/nginx/conf.d | grep before-feed")
 
 
 @after("muster owner nightly-report")

@@ -339,7 +339,7 @@ TEST(SettingsTest, DifferencesThatNeedARestart) {
   wanted.handlers.emplace_back();
   EXPECT_EQ(FixedDifferences(running, wanted),
             (Strings{"cluster", "forget-after", "tolerance", "min-members", "on-isolation",
-                     "no-batch", "datastore", "handler"}));
+                     "no-batch", "datastore"}));
 }
 
 TEST(SettingsTest, AnInterfaceCanBeAdvertised) {

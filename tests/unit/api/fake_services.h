@@ -94,6 +94,17 @@ class FakeServices : public ServiceDirectory {
     return absl::OkStatus();
   }
 
+  absl::Status SetMaintenance(const ServiceKey& key,
+                              const std::optional<std::string>& reason) override {
+    for (ServiceInstance& service : services) {
+      if (service.member != self || service.key() != key) continue;
+      service.status = reason ? ServiceStatus::kDraining : ServiceStatus::kUp;
+      ++version_now;
+      return absl::OkStatus();
+    }
+    return absl::NotFoundError("this host has no service '" + key.name + "'");
+  }
+
   HostId self = {uint64_t{1} << 32, 1};
   std::vector<ServiceInstance> services;
   std::vector<std::pair<Order, Holder>> orders;  // of this host

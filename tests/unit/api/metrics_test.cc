@@ -188,7 +188,7 @@ TEST_F(Metrics, EachFamilyIsExplainedAndTypedAndNoMemberIsNamed) {
   FakePresence presence;
   backend.set_presence(&presence);
   backend.AddMember("very-special-name");
-  backend.directory.Add(backend.self(), "very-special-name", 80);
+  backend.directory.Add(backend.self(), "web", 80);
   backend.status_view.agreement.differing = {{backend.members.back().id, {}, true}};
   const auto samples = Scrape();
   EXPECT_EQ(text_.find("very-special-name"), std::string::npos);

@@ -59,7 +59,7 @@ TEST_F(Streams, CarryAnEventTheMomentItHappens) {
 TEST_F(Streams, ServerSentEventsUnlessAskedForLines) {
   for (const char* accept : {"", "*/*", "text/event-stream"}) {
     const auto stream = Accepting(accept);
-    EXPECT_EQ(stream->content_type, "text/event-stream");
+    EXPECT_EQ(stream->content_type, "text/event-stream; charset=utf-8");
     EXPECT_TRUE(stream->Read().starts_with("id: 3-0\nevent: hello\ndata: {")) << accept;
   }
   for (const char* accept : {"application/jsonl", "text/html, application/x-ndjson;q=0.9"}) {

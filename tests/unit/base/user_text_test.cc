@@ -34,9 +34,9 @@ TEST(UserTextTest, WideEncodingsAreNamed) {
   const auto error = [](const char* bytes) {
     return std::string(UserText({bytes, 4}).status().message());
   };
-  EXPECT_EQ(
-      error("\xff\xfek\0"),
-      "it is saved as UTF-16; save it as UTF-8, or convert it with 'iconv -f UTF-16 -t UTF-8'");
+  EXPECT_EQ(error("\xff\xfek\0"),
+            "it is saved as UTF-16; save it as UTF-8, or run: iconv -f UTF-16 -t UTF-8 FILE -o "
+            "FILE.new && cp FILE.new FILE && rm FILE.new");
   EXPECT_TRUE(error("\xfe\xff\0k").starts_with("it is saved as UTF-16;"));
   EXPECT_TRUE(error("k\0e\0").starts_with("it is saved as UTF-16LE;"));
   EXPECT_TRUE(error("\0k\0e").starts_with("it is saved as UTF-16BE;"));

@@ -14,6 +14,7 @@
 #include "src/cli/run/plan.h"
 #include "src/cli/settings/config_file.h"
 #include "src/cli/settings/sim.h"
+#include "tests/unit/cli/remedies.h"
 
 namespace muster::cli {
 namespace {
@@ -64,7 +65,10 @@ class CommandLineTest : public testing::Test {
   Failure Bad(const std::vector<std::string>& args) const {
     const Parsed parsed = Parse(args);
     const auto* failure = std::get_if<Failure>(&parsed);
-    if (failure != nullptr) return *failure;
+    if (failure != nullptr) {
+      ExpectRemediesParse(FormatFailure(*failure));
+      return *failure;
+    }
     ADD_FAILURE() << "accepted: " << testing::PrintToString(args);
     return {};
   }
@@ -168,12 +172,18 @@ tags = { role = "web|db" }
   const agent::Config config = Good({"agent", "--config=muster.toml"}).As<SettingsOptions>().agent;
   EXPECT_EQ(config.name, "n1");
   ASSERT_EQ(config.handlers.size(), 2u);
-  EXPECT_EQ(
-      config.handlers[0],
-      (agent::HandlerConfig{{"user"}, "cache.*", {}, {"/usr/local/bin/drop", "--all"}, "30s"}));
-  EXPECT_EQ(config.handlers[1],
-            (agent::HandlerConfig{
-                {"member.failed", "member.left"}, "", {"role=web|db"}, {"/bin/true"}, "5s"}));
+  EXPECT_EQ(config.handlers[0], (agent::HandlerConfig{{"user"},
+                                                      "cache.*",
+                                                      {},
+                                                      {"/usr/local/bin/drop", "--all"},
+                                                      "30s",
+                                                      {folder_ + "/muster.toml", 1}}));
+  EXPECT_EQ(config.handlers[1], (agent::HandlerConfig{{"member.failed", "member.left"},
+                                                      "",
+                                                      {"role=web|db"},
+                                                      {"/bin/true"},
+                                                      "5s",
+                                                      {folder_ + "/muster.toml", 2}}));
 }
 
 TEST_F(CommandLineTest, ServicesComeFromTheFileOnly) {
@@ -189,9 +199,17 @@ tags = { role = "main" }
 )");
   const agent::Config config = Good({"agent", "--config=muster.toml"}).As<SettingsOptions>().agent;
   ASSERT_EQ(config.services.size(), 2u);
-  EXPECT_EQ(config.services[0], (member::ServiceConfig{"web", "8080", "tcp", "2s", {}}));
-  EXPECT_EQ(config.services[1],
-            (member::ServiceConfig{"db", "5432", "exec:pg_isready", "10s", {"role=main"}}));
+  EXPECT_EQ(config.services[0], (member::ServiceConfig{.name = "web",
+                                                       .port = "8080",
+                                                       .check = "tcp",
+                                                       .every = "2s",
+                                                       .place = {folder_ + "/muster.toml", 1}}));
+  EXPECT_EQ(config.services[1], (member::ServiceConfig{.name = "db",
+                                                       .port = "5432",
+                                                       .check = "exec:pg_isready",
+                                                       .every = "10s",
+                                                       .tags = {"role=main"},
+                                                       .place = {folder_ + "/muster.toml", 2}}));
 }
 
 TEST_F(CommandLineTest, MistakesInTablesAreNamedWithTheirLine) {

@@ -266,7 +266,8 @@ TEST_F(UserEventsTest, ACommandThatHangsIsNamedAndKilledAtItsLimit) {
   EXPECT_TRUE(err_.starts_with(
       "warning: the command for the event 3-2 still runs after 30s, and all later events wait: "
       "./drop\n"
-      "error: the command for the event 3-2 did not end within 40s and was killed\n"))
+      "error: the command for the event 3-2 did not end within 40s and was killed; --exec-timeout "
+      "sets that limit\n"))
       << err_;
 }
 

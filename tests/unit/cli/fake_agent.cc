@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "absl/cleanup/cleanup.h"
+#include "tests/unit/cli/remedies.h"
+
 namespace muster::cli {
 namespace {
 
@@ -82,6 +85,7 @@ size_t CountOf(const std::string& text, const std::string& part) {
 ExitCode CommandTest::Run(const CommandLine& line) {
   out_.clear();
   err_.clear();
+  const absl::Cleanup type_remedies = [this] { ExpectRemediesParse(err_); };
   Output output(line.global.output, terminal_,
                 [this](Output::Stream stream, std::string_view text) {
                   if (stream == Output::Stream::kTalk) {

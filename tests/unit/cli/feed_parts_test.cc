@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "src/api/schema/services.h"
 #include "src/cli/common/near_options.h"
 #include "src/cli/feed/feed_template.h"
 #include "src/cli/feed/flap_filter.h"
@@ -427,6 +428,38 @@ TEST(NearOptionsTest, TheMinimumImpliesNearAndHasALimit) {
   EXPECT_EQ((NearOptions{false, 3}).parameter(), "3");
   EXPECT_EQ((NearOptions{true, 0}).Check().value_or(Failure()).remedy,
             "use a number from 1 to 1000");
+}
+
+TEST(GroupedTemplateTest, EachServiceHasItsOwnInstances) {
+  std::vector<Instance> all = {At("10.0.0.1:1"), At("10.0.0.1:2"), At("10.0.0.1:3")};
+  all[1].service = "api";
+  all[2].weight = 5;
+  all[2].tags = {{"weight", "9"}};
+  const auto own = FeedTemplate::Parse(
+      "t",
+      "<{{services ;}}{{service}}({{each ,}}{{port}}*{{weight}}*{{tag.weight|0}}{{end}}){{end}}>");
+  ASSERT_TRUE(own.ok());
+  EXPECT_EQ(own->Render(all)->text, "<api(2*1*0);web(1*1*0,3*5*9)>");
+  EXPECT_EQ(own->Render({})->text, "<>");
+  EXPECT_TRUE(own->CouldHaveMade(own->Render(all)->text));
+  EXPECT_FALSE(own->CouldHaveMade("<api>"));
+  for (const char* wrong :
+       {"{{services}}", "{{services}}{{port}}{{end}}", "{{each}}{{services}}{{end}}{{end}}",
+        "{{services}}{{services}}{{end}}{{end}}", "{{range services}}{{end}}"}) {
+    EXPECT_FALSE(FeedTemplate::Parse("t", wrong).ok()) << wrong;
+  }
+}
+
+TEST(WeightTest, HaproxyGetsThemLastAndASlotDoesNotKeepThatOfItsLastInstance) {
+  std::vector<Instance> one = {At("10.0.0.1:80")};
+  one[0].weight = 3;
+  const std::vector<HaproxyServer> slots = {{"web1", one[0].address, State::kDrain},
+                                            {"web2", {}, State::kMaintenance, false, 7}};
+  EXPECT_EQ(PlanSlots("web", slots, one, true).commands,
+            (Strings{"set server web/web1 state ready", "set server web/web1 weight 3",
+                     "set server web/web2 weight 1"}));
+  EXPECT_EQ(PlanSlots("web", slots, one, false).commands.size(), 1u);
+  EXPECT_TRUE(HaproxyBackend("web", one, false).ends_with(":80 weight 3\n"));
 }
 
 }  // namespace

@@ -163,10 +163,10 @@ TEST_F(FeedTest, ACommandThatHangsDoesNotStopTheFeed) {
   EXPECT_EQ(process_.last_limit, Duration::Seconds(30));
   EXPECT_EQ(Servers(), Strings{"10.0.0.2:80;"});
   EXPECT_EQ(process_.runs.size(), 2u);
-  EXPECT_EQ(
-      CountOf(err_,
-              "warning: the command did not end within 30s and was killed; it will be retried"),
-      1u)
+  EXPECT_EQ(CountOf(err_,
+                    "warning: the command did not end within 30s and was killed (--exec-timeout "
+                    "sets that limit); it will be retried"),
+            1u)
       << err_;
   EXPECT_EQ(CountOf(err_, "solved: the command did not end"), 1u) << err_;
 }
@@ -226,7 +226,7 @@ TEST_F(FeedTest, ATemplateWithAnErrorLeavesTheOldFile) {
   EXPECT_EQ(err_, "error: the template " + feed_.kind +
                       " has an error on line 3\n"
                       "  '{{adress}}' is unknown\n"
-                      "  try: use address, ip, port, member, service or tag.KEY\n");
+                      "  try: use address, ip, port, member, service, weight or tag.KEY\n");
   EXPECT_EQ(File(), "old\n");
   EXPECT_TRUE(agent_.requests().empty());
   folder_.Write("web.template", "# mine\n{{each}}\n{{address}}\n{{end}}\n");

@@ -30,6 +30,34 @@ MemberView Tombstone(const PartHarness& h, const wire::Update& claim) {
   return tombstone;
 }
 
+std::vector<wire::Update> MemoryIn(const AddressBook& book) {
+  std::vector<HostId> ids;
+  book.AppendIds(&ids);
+  std::vector<wire::Update> memory;
+  for (const HostId& id : ids) {
+    if (const auto kept = book.MemoryOf(id)) memory.push_back(*kept);
+  }
+  return memory;
+}
+
+TEST(AddressBookTest, OfFormerSelvesOnlyTheNewestStaysAndNoListBringsTheOthersBack) {
+  std::vector<wire::Update> selves;
+  for (const uint64_t n : {4u, 6u, 5u, 3u}) {
+    wire::Update& self = selves.emplace_back(LeaveOf(n));
+    self.attributes->name = "pod";
+    self.attributes->boot = n;
+    self.attributes_hash = wire::AttributesHash(*self.attributes);
+  }
+  selves.back().reason = wire::Reason::kEvicted;
+  NodeHarness h;
+  h.Join(2);
+  h.Gossip(2, selves);
+  h.Run(Duration::Seconds(2));
+  h.Gossip(2, selves);
+  for (const uint64_t n : {4u, 5u}) EXPECT_EQ(h.node().member(IdOf(n)), nullptr) << n;
+  for (const uint64_t n : {3u, 6u}) EXPECT_EQ(h.StateOf(n), State::kLeft) << n;
+}
+
 TEST(AddressBookTest, ALeaveOutranksItsRunAfterItsTombstoneHasEnded) {
   PartHarness h;
   AddressBook book(&h.turn, h.view, {});
@@ -47,11 +75,11 @@ TEST(AddressBookTest, TheNextRunKnowsAHiddenLeaveButNotItsMember) {
   AddressBook book(&h.turn, h.view, {});
   book.OnExpired(Tombstone(h, LeaveOf(1)));
   NodeStart start;
-  book.AppendTo(10, &start.former);
+  start.former = MemoryIn(book);
   EXPECT_TRUE(AddressBook(&h.turn, h.view, start.former).Remembered().empty());
 
   NodeHarness next(Options(), 1, start);
-  EXPECT_FALSE(next.node().Knows(IdOf(1)));
+  EXPECT_FALSE(next.node().memory().Knows(IdOf(1)));
   next.Join(2);
   next.Gossip(2, {Short(1, kFirst, State::kFailed)});
   EXPECT_EQ(next.StateOf(1), State::kPruned);
@@ -99,16 +127,15 @@ TEST(AddressBookTest, ARestartKeepsAForgottenMemberForAWeek) {
   h.Pass(h.turn.options.tombstone_for);
   book.OnExpired(failed);
   NodeStart start;
-  book.AppendTo(10, &start.former);
-  EXPECT_FALSE(NodeHarness(Options(), 1, start).node().Knows(IdOf(1)));
+  start.former = MemoryIn(book);
+  EXPECT_FALSE(NodeHarness(Options(), 1, start).node().memory().Knows(IdOf(1)));
   const AddressBook next(&h.turn, h.view, start.former);
   EXPECT_EQ(next.Forgotten(), std::vector{h.AddressOf(1)});
   EXPECT_EQ(next.IdAt(h.AddressOf(1)), IdOf(1));
   EXPECT_TRUE(next.Remembered().empty()) << "no start waits for it";
 
   h.Pass(Duration::Seconds(7 * 24 * 3600));
-  start.former.clear();
-  next.AppendTo(10, &start.former);
+  start.former = MemoryIn(next);
   EXPECT_TRUE(start.former.empty());
 }
 

@@ -92,9 +92,13 @@ TEST_F(NodeVersionsTest, LevelsBeginWithVersions080And0100) {
     EXPECT_EQ(level(), wire::Level::kThird) << version;
     EXPECT_EQ(table.IndexBelow(wire::Level::kThird), -1);
   }
-  for (const char* version : {"0.10.0", "0.70.1", "1.0.0"}) {
+  for (const char* version : {"0.10.0", "0.10.1"}) {
     run(version);
     EXPECT_EQ(level(), wire::Level::kFourth) << version;
+  }
+  for (const char* version : {"0.11.0", "0.70.1", "1.0.0"}) {
+    run(version);
+    EXPECT_EQ(level(), wire::Level::kFifth) << version;
   }
   run("0.7.1", wire::State::kSuspect);
   run("0.7.1", wire::State::kFailed);

@@ -144,5 +144,18 @@ TEST(LibraryThreadsTest, ACloseDoesNotWaitForEverForADiskThatHangs) {
   EXPECT_TRUE(HasCause(node->Leave(-1), errors::kMemberStopped));
 }
 
+TEST(StopTest, ItEndsTheLoopOfAReaderAndFreesNothing) {
+  Guest guest("a");
+  std::string last;
+  std::thread reader([&] {
+    while (const Owned<muster_event> event{muster_next(guest.get(), -1)}) last = event->type;
+  });
+  muster_stop(guest.get());
+  reader.join();
+  EXPECT_EQ(last, "self.stopped");
+  muster_stop(guest.get());
+  EXPECT_EQ(muster_ready(guest.get(), -1, nullptr), MUSTER_STOPPED);
+}
+
 }  // namespace
 }  // namespace muster::embed

@@ -1,4 +1,4 @@
-# find_package(muster) defines the target muster::muster. Its header muster.hpp needs C++17.
+# find_package(muster) defines muster::muster for C, and muster::cxx, which also asks for C++17.
 if(NOT TARGET muster::muster)
   # CMake may have come here through the link /lib.
   get_filename_component(_muster_here "${CMAKE_CURRENT_LIST_DIR}" REALPATH)
@@ -12,4 +12,10 @@ if(NOT TARGET muster::muster)
   unset(_muster_here)
   unset(_muster_lib)
   unset(_muster_include)
+endif()
+if(NOT TARGET muster::cxx)
+  add_library(muster::cxx INTERFACE IMPORTED)
+  set_target_properties(muster::cxx PROPERTIES
+    INTERFACE_LINK_LIBRARIES muster::muster
+    INTERFACE_COMPILE_FEATURES cxx_std_17)
 endif()

@@ -94,6 +94,10 @@ class Node:
     def leave(self, seconds: float | None = None) -> None:
         self._call(_library().muster_leave, _millis(seconds))
 
+    def stop(self) -> None:
+        """Wakes the threads that wait. Join them before close()."""
+        _library().muster_stop(self._node)
+
     def close(self) -> None:
         node, self._node = self._node, None
         _library().muster_close(node)
@@ -117,12 +121,24 @@ class Node:
             owner = _library().muster_owner(found, _text(key), _text(tag))
             return _member(owner.contents) if owner else None
 
+    def owners(self, key: str, count: int, tag: str | None = None,
+               service: str | None = None) -> list[Member]:
+        with self._result(_library().muster_members, _text(service)) as found:
+            room = (POINTER(_Member) * count)()
+            size = _library().muster_owners(found, _text(key), _text(tag), room, count)
+            return [_member(each.contents) for each in room[:size]]
+
     def set_tags(self, tags: dict[str, str]) -> None:
         self._call(_library().muster_set_tags, _texts(map("=".join, tags.items())))
 
     def offer(self, service: str, status: str | None = "up") -> None:
         """None withdraws the service."""
         self._call(_library().muster_offer, _text(service), _text(status))
+
+    def offer_with(self, service: str, status: str | None = "up", ip: str | None = None,
+                   tags: dict[str, str] | None = None) -> None:
+        self._call(_library().muster_offer_with, _text(service), _text(status), _text(ip),
+                   None if tags is None else _texts(map("=".join, tags.items())))
 
     def send(self, name: str, payload: bytes = b"", key: str = "", retain: bool = False) -> None:
         self._call(_library().muster_send, _text(name), _text(key), payload, len(payload),
@@ -187,13 +203,16 @@ def _library() -> ctypes.CDLL:
         "join": [c_int, node, text, c_int, error],
         "away": [c_int, node, c_int, error],
         "leave": [c_int, node, c_int, error],
+        "stop": [None, node],
         "close": [None, node],
         "fd": [c_int, node],
         "next": [POINTER(_Event), node, c_int],
         "members": [POINTER(_List), node, text],
         "owner": [POINTER(_Member), POINTER(_List), text, text],
+        "owners": [c_size_t, POINTER(_List), text, text, POINTER(POINTER(_Member)), c_size_t],
         "set_tags": [c_int, node, texts, error],
         "offer": [c_int, node, text, text, error],
+        "offer_with": [c_int, node, text, text, text, texts, error],
         "send": [c_int, node, text, text, c_char_p, c_size_t, c_int, error],
         "retained": [POINTER(POINTER(_Event)), node, text],
         "replace_key": [c_int, node, text, c_int, error],
@@ -202,8 +221,8 @@ def _library() -> ctypes.CDLL:
     }
     library = ctypes.CDLL("libmuster.so.0")
     for name, types in signatures.items():
-        function = getattr(library, f"muster_{name}")
-        function.restype, function.argtypes = types[0], types[1:]
+        if function := getattr(library, f"muster_{name}", None):  # an older library lacks some
+            function.restype, function.argtypes = types[0], types[1:]
     return library
 
 

@@ -69,6 +69,28 @@ groups:
           description: >
             "muster status" on that host names them. The network between some hosts is impaired.
 
+      - record: muster:instances_up
+        expr: >
+          max by (cluster, service) (
+            label_replace(muster_service_instances{status="up"},
+              "service", "$1", "exported_service", "(.+)")
+            * on (job, instance) group_left (cluster) muster_info)
+
+      # A dead service leaves the lists after ten minutes, so this remembers its name for a day.
+      # With too many names, a service can also have moved into "(other)".
+      - alert: MusterServiceDown
+        expr: >
+          muster:instances_up == 0
+          or (max_over_time(muster:instances_up{service!="(other)"}[1d])
+            unless muster:instances_up
+            unless on (cluster) muster:instances_up{service="(other)"}
+            and on (cluster) muster_info)
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: 'no instance of {{ $labels.service }} is up in cluster {{ $labels.cluster }}'
+          description: '"muster services NAME -o wide" or "muster history NAME" says why.'
+
       # The series of an agent vanish with it, so the alerts above need one that still answers.
       - alert: MusterNoAgentScraped
         expr: max by (job) (up{job="muster"}) == 0

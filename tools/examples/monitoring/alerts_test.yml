@@ -146,3 +146,22 @@ tests:
               summary: 'Prometheus reaches no agent of the job muster'
               description: >
                 The other alerts cannot fire. Check the scraped hosts, and their setting "http".
+
+  - name: a service dies, and later leaves the lists
+    interval: 1m
+    input_series:
+      - {series: 'muster_info{job="muster", instance="a", cluster="shop"}', values: '1x60'}
+      - series: 'muster_service_instances{job="muster", instance="a", service="web", status="up"}'
+        values: '2 1x3 0x10 stale'
+      - series: 'muster_service_instances{job="muster", instance="a", service="db", status="up"}'
+        values: '1x60'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: MusterServiceDown}
+      - eval_time: 8m
+        alertname: MusterServiceDown
+        exp_alerts: &web_is_down
+          - exp_labels: {severity: page, cluster: shop, service: web}
+            exp_annotations:
+              summary: 'no instance of web is up in cluster shop'
+              description: '"muster services NAME -o wide" or "muster history NAME" says why.'
+      - {eval_time: 50m, alertname: MusterServiceDown, exp_alerts: *web_is_down}

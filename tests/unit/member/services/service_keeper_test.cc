@@ -199,7 +199,7 @@ TEST_F(ServiceKeeperTest, NobodySpeaksForAnotherMember) {
   ReportToSecond(first_.id, first_.id, EncodeServices({fake}, now));
   EXPECT_EQ(second_.All(), Texts{"fake:1 up"});
   ReportToSecond(first_.id, first_.id, "junk");
-  EXPECT_EQ(second_.keeper->of(first_.id)->at(0).status, ServiceStatus::kUnknown);
+  EXPECT_EQ(second_.keeper->of(first_.id)->shape().at(0).status, ServiceStatus::kUnknown);
 }
 
 }  // namespace

@@ -95,8 +95,8 @@ TEST_F(ServiceTableTest, ReadersShareTheServices) {
   const std::vector<model::SharedServices> after = table_.all();
   EXPECT_EQ(after[0], before[0]) << "the same object";
   EXPECT_EQ(after[0], table_.of(kWeb1));
-  EXPECT_EQ(after[1]->front().port, 81);
-  EXPECT_EQ(before[1]->front().port, 80) << "a reader keeps what it has begun to read";
+  EXPECT_EQ(after[1]->shape().front().port, 81);
+  EXPECT_EQ(before[1]->shape().front().port, 80) << "a reader keeps what it has begun to read";
   EXPECT_EQ(table_.of({9, 1}), nullptr);
 }
 
@@ -187,7 +187,8 @@ TEST_F(ServiceTableTest, AHostThatReturnsHasNoServiceUpBeforeItsNewRunSaysSo) {
     const auto become = [this](State state, uint64_t run, uint64_t epoch) {
       standings_[kWeb1] = {true, state, now_, kBoot + run * 1'000'000, epoch};
       table_.Look(now_, kWeb1);
-      return table_.of(kWeb1) != nullptr && table_.of(kWeb1)->at(0).status == ServiceStatus::kUp;
+      return table_.of(kWeb1) != nullptr &&
+             table_.of(kWeb1)->shape().at(0).status == ServiceStatus::kUp;
     };
     become(State::kAlive, 0, 1);
     table_.Set(now_, kWeb1, {At(80)}, first);

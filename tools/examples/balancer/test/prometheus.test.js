@@ -1,4 +1,4 @@
-// A real Prometheus finds the backends in both ways of the manual, and has no other settings.
+// A real Prometheus finds the backends in both ways of the manual, and notices their end.
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -11,6 +11,7 @@ import { PROGRAM, start, until } from '../../testing/cluster.js';
 import { Site } from '../site.js';
 
 const UNPACK = fileURLToPath(new URL('../../unpack', import.meta.url));
+const ALERTS = fileURLToPath(new URL('../../monitoring/alerts.yml', import.meta.url));
 const PATIENCE_MS = 60_000; // a change passes up to three timers of 5 s in Prometheus
 
 test('Prometheus follows a service', async () => {
@@ -28,7 +29,14 @@ test('Prometheus follows a service', async () => {
     feed = await start(PROGRAM, ['feed', 'prometheus', '--service=web', `--to=${list}`], / up$/,
       { MUSTER_AGENT: site.agent });
     await writeFile(config, `
+      global: { scrape_interval: 1s, evaluation_interval: 1s }
+      rule_files: [${ALERTS}]
       scrape_configs:
+        - { job_name: muster, static_configs: [targets: ['${api}']] }
+        - job_name: all
+          http_sd_configs:
+            - url: http://${api}/v1/sd/prometheus?service=web&status=up,draining,down,unknown
+              refresh_interval: 5s
         - job_name: file
           file_sd_configs:
             - files: [${list}]
@@ -45,12 +53,15 @@ test('Prometheus follows a service', async () => {
       `--storage.tsdb.path=${cluster.folder}/prometheus`, `--web.listen-address=${web}`],
     /ready to receive/);
 
+    const get = async (path) => (await (await fetch(`http://${web}/api/v1/${path}`)).json()).data;
+    const targetsOf = async (...jobs) => (await get('targets?state=active')).activeTargets
+      .filter(({ labels }) => jobs.includes(labels.job));
     const expectTargets = async (backends) => {
       const expected = ['file', 'http'].flatMap((job) => backends.map((number) => (
         `${job} n${site.hostOf(number)} http://${site.backend(number)}/metrics`)));
       const targets = await until(`both jobs have the backends ${backends}`, async () => {
-        const { data } = await (await fetch(`http://${web}/api/v1/targets?state=active`)).json();
-        return data.activeTargets.length === expected.length && data.activeTargets;
+        const active = await targetsOf('file', 'http');
+        return active.length === expected.length && active;
       }, PATIENCE_MS);
       const found = targets.map(({ labels, scrapeUrl }) => (
         `${labels.job} ${labels.member} ${scrapeUrl}`));
@@ -60,6 +71,13 @@ test('Prometheus follows a service', async () => {
     await expectTargets(all);
     site.killBackend(3);
     await expectTargets(all.filter((number) => number !== 3));
+
+    all.filter((number) => number !== 3).forEach((number) => site.killBackend(number));
+    await until('the alert begins', async () => (await get('alerts')).alerts.some(({ labels }) => (
+      labels.alertname === 'MusterServiceDown' && labels.service === 'web')), PATIENCE_MS);
+    await until('the dead stay targets', async () => (await targetsOf('all')).filter((target) => (
+      target.health === 'down' && target.discoveredLabels.__meta_muster_status === 'down'
+    )).length === all.length, PATIENCE_MS);
   } finally {
     await prometheus?.stop();
     await feed?.stop();

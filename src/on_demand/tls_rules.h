@@ -1,0 +1,32 @@
+#pragma once
+
+#include <gnutls/gnutls.h>
+
+namespace muster {
+
+// What the TLS clients of checks and of Redis share.
+
+// GnuTLS looks at the key usage even if it verifies nothing else. Only its compatibility mode stops
+// that. That mode would also weaken the hello, so it begins with the server's certificate.
+inline void IgnoreKeyUsage(gnutls_session_t client) {
+  const auto begin = [](gnutls_session_t session, unsigned, unsigned, unsigned,
+                        const gnutls_datum_t*) {
+    gnutls_session_enable_compatibility_mode(session);
+    return 0;
+  };
+  gnutls_handshake_set_hook_function(client, GNUTLS_HANDSHAKE_CERTIFICATE_PKT, GNUTLS_HOOK_PRE,
+                                     begin);
+}
+
+// Where GnuTLS refuses what OpenSSL accepts. A fault goes on from "the server's certificate".
+inline constexpr char kKeyUsageFault[] = "lacks the key usage digitalSignature";
+inline constexpr char kKeyUsageRemedy[] =
+    "issue it again, with keyUsage=digitalSignature,keyEncipherment";
+inline constexpr char kStapleFault[] = "has Must-Staple, but the server staples no OCSP response";
+inline constexpr char kStapleRemedy[] =
+    "turn on OCSP stapling in the server, or issue it without Must-Staple";
+inline constexpr char kCipherRemedy[] =
+    "let the server offer TLS 1.3, or TLS 1.2 with AES-GCM or ChaCha20; CBC ciphers with SHA-2 are "
+    "not used";
+
+}  // namespace muster

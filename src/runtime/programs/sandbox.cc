@@ -1,0 +1,77 @@
+#include "src/runtime/programs/sandbox.h"
+
+#include <sys/prctl.h>
+
+#include <cstdlib>
+#include <string>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "src/base/error_codes.h"
+#include "src/base/strings.h"
+
+namespace muster::runtime {
+namespace {
+
+struct SandboxLimit {
+  const char* signs;  // with '|' between them
+  const char* limit;
+  const char* lines;  // null: most lines of the sandbox imply it
+};
+
+// The first that fits counts.
+constexpr SandboxLimit kSandboxLimits[] = {
+    {"sudo |sudo:|no new privileges", "forbids sudo and other setuid programs", nullptr},
+    {"ping: Operation not|ping: socket|check_icmp|check_ping|cap_net_raw|fping",
+     "forbids raw sockets",
+     "AmbientCapabilities=CAP_NET_RAW and CapabilityBoundingSet=CAP_NET_RAW"},
+    {"Read-only file system", "makes most folders read-only", "ReadWritePaths=FOLDER"},
+    {"Address family not supported", "allows only IP, unix and netlink sockets",
+     "RestrictAddressFamilies="},
+    {"/tmp|/var/tmp", "has its own /tmp and /var/tmp", "PrivateTmp=no"},
+    {"/home|/root|/run/user", "hides /home, /root and /run/user", "ProtectHome=read-only"},
+    {"/dev/sd|/dev/vd|/dev/xvd|/dev/nvme|/dev/md|/dev/mapper|/dev/disk|/dev/ttyS|/dev/ttyUSB|/dev/"
+     "dri|/dev/kvm|/dev/ipmi|nvidia",
+     "hides devices", "PrivateDevices=no and ProtectClock=no"},
+    {"dmesg|/dev/kmsg", "hides the kernel's log",
+     "ProtectKernelLogs=no, PrivateDevices=no, ProtectClock=no and SystemCallFilter=syslog"},
+    {"modinfo|/lib/modules", "hides the kernel's modules", "ProtectKernelModules=no"},
+    {"unshare|bwrap|podman", "forbids namespaces",
+     "RestrictNamespaces=no and SystemCallFilter=@mount"},
+    {"Bad system call", "forbids programs for another processor", "SystemCallArchitectures="},
+    {"Operation not permitted", "forbids rare system calls", "SystemCallFilter="},
+};
+
+// So "/srv/tmp" is not "/tmp".
+bool BeginsAWord(std::string_view text, std::string_view sign) {
+  for (size_t at = text.find(sign); at != std::string_view::npos; at = text.find(sign, at + 1)) {
+    if (at == 0 || !absl::ascii_isalnum(static_cast<unsigned char>(text[at - 1]))) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+bool IsInSandbox() {
+  return std::getenv("INVOCATION_ID") != nullptr && prctl(PR_GET_NO_NEW_PRIVS, 0, 0, 0, 0) == 1;
+}
+
+Error FindSandboxLimit(std::string_view text) {
+  for (const SandboxLimit& each : kSandboxLimits) {
+    for (const absl::string_view sign : absl::StrSplit(each.signs, '|')) {
+      if (!BeginsAWord(text, ToStd(sign))) continue;
+      return {
+          errors::kFileForbidden, absl::StrCat("the sandbox of the package ", each.limit),
+          each.lines == nullptr
+              ? "give it a unit of its own: 'muster run' checks a program, and muster-events@ "
+                "handles events"
+              : absl::StrCat(
+                    "if it works in a shell of the user muster, add ", each.lines,
+                    " below [Service] with 'sudo systemctl edit muster', and restart that unit")};
+    }
+  }
+  return {};
+}
+
+}  // namespace muster::runtime

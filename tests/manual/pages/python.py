@@ -1,0 +1,7 @@
+"""The program does all that the page says, also across a restart of its agent."""
+
+import languages
+
+
+def finish(page):
+    languages.check(page, page.job("-u app.py", page.web1))
