@@ -91,7 +91,7 @@ TEST_F(Feeds, KeepFilesInStepAndRunACommandForEachChange) {
     EXPECT_TRUE(WaitFile(format, "2")) << format;
   }
   // This changes the list of members, but no file.
-  ASSERT_EQ(cluster_[1].Run({"tags", "set", "zone=a"}).exit_code, 0);
+  ASSERT_EQ(cluster_[1].Run({"tags", "set", "rack=a"}).exit_code, 0);
   const auto runs = [&](const std::string& format) { return ReadFile(Path(format + ".runs")); };
   for (const std::string& format : formats) {
     EXPECT_TRUE(WaitUntil(kSoon, [&] { return runs(format) == "\n\n"; })) << runs(format).size();

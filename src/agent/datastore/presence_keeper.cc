@@ -147,8 +147,10 @@ bool PresenceKeeper::IsStranger(const store::PresenceRow& row) {
   const store::PresenceRecord& record = row.record;
   bool is_stranger = false;
   if (record.id == node.id()) {
-    // This agent's own row, from an earlier run. Another address can mean a copied data folder.
-    is_stranger = record.address != node.identity().attributes.address;
+    // This agent's own row. Another address can mean a copied data folder, unless this run wrote
+    // it.
+    is_stranger =
+        record.created_us != created_us_ && record.address != node.identity().attributes.address;
   } else {
     const core::MemberView* member = node.member(record.id);
     // The host started again after it failed or left. No member knows where it is now.

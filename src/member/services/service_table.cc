@@ -93,7 +93,10 @@ void ServiceTable::Refresh(TimePoint now, const HostId& member, Host* host) {
     host->dead_at = std::max((standing.is_known ? host->since : now) + kDownFor, now);
   }
   // A suspicion changes nothing.
-  if (is_up && was_up && host->shown == host->published && !deadlines_.contains(member)) return;
+  const bool has_deadline =
+      deadlines_.contains(member) ||
+      std::ranges::count(host->shown->shape(), ServiceStatus::kDown, &Service::status) > 0;
+  if (is_up && was_up && host->shown == host->published && !has_deadline) return;
   const ServiceSet published = host->published->Unpack(), before = host->shown->Unpack();
   // Without their member, nobody could tell where they are.
   const ServiceSet shown = standing.is_known ? Judge(now, *host, published, before) : ServiceSet();

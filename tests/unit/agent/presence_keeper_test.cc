@@ -145,6 +145,19 @@ TEST_F(PresenceKeeperTest, HostsThatStartTogetherFindEachOtherThroughTheStoreAlo
   }
 }
 
+TEST_F(PresenceKeeperTest, AnAddressThatThisRunHadIsNoPeer) {
+  TestHost& host = Start(1);
+  const auto dialled = std::make_shared<size_t>(0);
+  host.driver->WatchDialling(
+      [dialled](const std::vector<Address>& peers) { *dialled += peers.size(); },
+      [](const Address&) {});
+  ASSERT_TRUE(loop_.RunUntil([&] { return table_.rows.size() == 1; }));
+  table_.rows.at(host.id()).record.address = Address::V4(kLoopback + 9, 1);
+  const uint64_t looks = host.keeper->status().looks;
+  ASSERT_TRUE(loop_.RunUntil([&] { return host.keeper->status().looks >= looks + 2; }));
+  EXPECT_EQ(*dialled, 0u);
+}
+
 TEST_F(PresenceKeeperTest, ItsRowSaysWhoItIs) {
   TestHost& host = Start(1);
   ASSERT_TRUE(loop_.RunUntil([&] { return table_.rows.size() == 1; }));

@@ -62,13 +62,15 @@ TEST(ServiceSettingsTest, EachServiceIsThereOnceAndThereAreAtMost64) {
   for (int port = 1; port <= 64; ++port) configs.push_back({"web", std::to_string(port)});
   EXPECT_EQ(ProblemsOf(configs), "");
   configs.push_back({"web", "7"});
-  EXPECT_TRUE(absl::StartsWith(ProblemsOf(configs),
-                               "bad [[service]], number 65 in the config file\n"
-                               "web:7 is already there, as number 7\nremove one"))
+  EXPECT_TRUE(
+      absl::StartsWith(ProblemsOf(configs),
+                       "bad [[service]], number 65 in the config file\n"
+                       "web:7 is already there, as number 7 in the config file\nremove one"))
       << ProblemsOf(configs);
   configs.back().port = "65";
   EXPECT_EQ(ProblemsOf(configs),
-            "too many services in the config file: 65\na host can have 64\n"
+            "too many services in the config file: 65\na host can have 64; the last is number 65 "
+            "in the config file\n"
             "remove those that no other host needs\n");
 }
 
