@@ -63,6 +63,8 @@ class OwnAddresses(unittest.TestCase):
         agents.wait_for(lambda: not self.older.ask("GET", draining)["services"])
         self.owner.succeeds("maintenance api:9000 --end")
         expect(self.older, self.plain)
+        self.owner.ask("PUT", "/v1/services/api:9000", {"status": "up"})
+        self.owner.ask("PUT", "/v1/services/spare:9100", {"weight": 4, "status": "draining"})
         for line in ("maintenance a:1", "owners key",
                      "run --service a:1 --weight 2 --check exec:true -- sleep 9",
                      "feed prometheus --service api --status up --to - --once"):
@@ -92,6 +94,8 @@ class OwnAddresses(unittest.TestCase):
         for host in self.reader, self.owner:
             self.replace(host, self.new)
         expect(self.reader, self.both)
+        spare, = self.owner.ask("GET", "/v1/services?status=draining")["services"]
+        self.assertEqual(spare["weight"], 4)
 
 
 def version_of(program: str) -> tuple[int, ...]:
