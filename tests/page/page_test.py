@@ -142,6 +142,15 @@ class PageTest(unittest.TestCase):
                          "document.querySelector('#find').oninput()")
         self.expect("document.querySelector('#names button').innerText", "node-1234")
 
+    def test_10000_members_and_it_says_what_it_leaves_out(self):
+        self.open(stories.large(10000))
+        self.expect(HEADLINE, "All 2,000 members in zone eu-c failed .* 8,000 others are up.")
+        self.assertIn("This page shows only a part", self.browser.run("document.body.innerText"))
+        self.assertLess(self.browser.run("document.documentElement.scrollHeight"), 4000)
+        self.browser.run("document.querySelector('#find').value = 'node-9876'; "
+                         "document.querySelector('#find').oninput()")
+        self.expect("document.querySelector('#names button').innerText", "node-9876")
+
     def test_a_lost_agent_hides_the_picture(self):
         story = stories.kill()
         self.open(story)

@@ -248,15 +248,15 @@ def hostile():
     return story
 
 
-def large():
-    """2,000 members; one of five zones falls, and here and there a member has trouble."""
-    story = Story([f"node-{number}" for number in range(2000)],
+def large(size=2000):
+    """One of five zones falls, and here and there a member has trouble."""
+    story = Story([f"node-{number}" for number in range(size)],
                   lambda _, number: {"zone": f"eu-{'abcde'[number % 5]}", "rack": str(number % 40)})
     for number in range(0, 2000, 97):
         if number % 5 != 2:
             story.fail(500 - number / 8, f"node-{number}", "process gone", ("node-1",), 0.5)
             story.change(470 - number / 8, f"node-{number}", "alive")
-    for number in range(2, 2000, 5):
+    for number in range(2, size, 5):
         story.fail(120 - (number * 7919 % 100) / 40, f"node-{number}", "host unreachable",
                    (f"node-{number - 1}",), 4 + (number * 31 % 50) / 25)
     return story
