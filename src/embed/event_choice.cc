@@ -6,7 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
-#include "src/core/common/event.h"
+#include "src/core/node.h"
 #include "src/member/common/start_failure.h"
 
 namespace muster::embed {
