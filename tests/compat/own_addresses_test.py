@@ -63,6 +63,7 @@ class OwnAddresses(unittest.TestCase):
         agents.wait_for(lambda: not self.older.ask("GET", draining)["services"])
         self.owner.succeeds("maintenance api:9000 --end")
         expect(self.older, self.plain)
+        self.owner.ask("DELETE", "/v1/services/api:9000")  # a PUT would keep the weight
         self.owner.ask("PUT", "/v1/services/api:9000", {"status": "up"})
         self.owner.ask("PUT", "/v1/services/spare:9100", {"weight": 4, "status": "draining"})
         for line in ("maintenance a:1", "owners key",

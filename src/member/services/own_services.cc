@@ -219,7 +219,8 @@ SavedServices OwnServices::saved() const {
     entry.check_timeout = IfGiven(options.timeout);
     if (order.weight != 0) entry.weight = order.weight;
     if (options.is_insecure) entry.check_insecure = true;
-    entry.is_extended = order.ip.is_set() || order.weight != 0 || runtime::IsNewKindOfCheck(order.check, options);
+    entry.is_extended =
+        order.ip.is_set() || order.weight != 0 || runtime::IsNewKindOfCheck(order.check, options);
     saved.services.push_back(std::move(entry));
   }
   saved.unread = unread_;
