@@ -159,14 +159,14 @@ absl::StatusOr<size_t> HistoryFile::Tidy(int64_t now_us) {
   }
   // An entry from the time of a wrong clock does not keep the later ones from staying.
   while (!events.empty() && events.front().time_us < now_us - kMemory.micros()) events.pop_front();
-  const bool cuts = events.size() > kEntriesMax;
+  const bool cuts = events.size() > entries_max_;
   if (cuts) {
     // Some room, so that not each new entry costs a new file.
-    constexpr size_t kKept = kEntriesMax - kEntriesMax / 10;
+    const size_t kept = entries_max_ - entries_max_ / 10;
     std::erase_if(events, [](const auto& event) { return event.type == "member.joined"; });
     // A program that fails again and again must not push out what happened to the members.
-    DropOldServices(&events, kKept / 2);
-    if (events.size() > kKept) events.erase(events.begin(), events.end() - kKept);
+    DropOldServices(&events, kept / 2);
+    if (events.size() > kept) events.erase(events.begin(), events.end() - kept);
   }
   lines_ = lines_before;
   index_ = {};

@@ -50,7 +50,8 @@ class HistoryFile {
   static constexpr size_t kEntriesMax = 10'000;
   static constexpr Duration kMemory = Duration::Seconds(7 * 24 * 3600);
 
-  explicit HistoryFile(const std::string& folder) : path_(folder + "/history.jsonl") {}
+  explicit HistoryFile(const std::string& folder, size_t entries_max = kEntriesMax)
+      : path_(folder + "/history.jsonl"), entries_max_(entries_max) {}
 
   // The end of the last run.
   struct End {
@@ -68,11 +69,11 @@ class HistoryFile {
   absl::Status Touch();
 
   // Removes damaged lines and returns their number. Removes what is older than kMemory. If there
-  // are more than kEntriesMax lines, joins go first, and then the old events of services that fill
-  // more than half of the file.
+  // are more than `entries_max` lines, joins go first, and then the old events of services that
+  // fill more than half of the file.
   absl::StatusOr<size_t> Tidy(int64_t now_us);
   // Each cut writes the file anew. So a file that was cut in this run gets more room.
-  bool is_full() const { return lines_ > kEntriesMax * (was_cut_ ? 3 : 1); }
+  bool is_full() const { return lines_ > entries_max_ * (was_cut_ ? 3 : 1); }
 
   // Reads only the parts of the file that the search needs.
   absl::Status Read(HistorySearch* search);
@@ -84,6 +85,7 @@ class HistoryFile {
   void CheckIndex(int fd);
 
   const std::string path_;
+  const size_t entries_max_;
   size_t lines_ = 0;    // known after Tidy()
   HistoryIndex index_;  // Read() adds the lines that are new
   uint64_t indexed_inode_ = 0;

@@ -68,9 +68,9 @@ std::vector<api::SelfEvent> RunWatch::Look(const Clocks& now, int64_t due_us) {
 
 // ---- HistoryKeeper ----
 
-HistoryKeeper::HistoryKeeper(member::FolderWriter* folder)
+HistoryKeeper::HistoryKeeper(member::FolderWriter* folder, size_t entries_max)
     : folder_(*folder),
-      file_(folder->path()),
+      file_(folder->path(), entries_max),
       last_run_(file_.ReadEnd()),
       touch_(folder->loop(), runtime::Timer::kBackground),
       sync_(folder->loop(), runtime::Timer::kBackground),

@@ -64,7 +64,8 @@ class HistoryKeeper : public api::History {
   static constexpr size_t kManyMembers = 2000;
 
   // Reads the end of the file. Blocks, so call it before the loop runs.
-  explicit HistoryKeeper(member::FolderWriter* folder);
+  explicit HistoryKeeper(member::FolderWriter* folder,
+                         size_t entries_max = HistoryFile::kEntriesMax);
 
   // `tell` must show an event to readers, and so give it to Add(). The first one is "self.started".
   // `next_deadline`: when other work wakes the loop at the latest. The keeper looks at the clocks

@@ -313,6 +313,8 @@ TEST(RunWatchTest, APlannedSleepIsNoPause) {
 
 class HistoryKeeperTest : public Folder {
  protected:
+  static constexpr size_t kEntriesMax = 200;
+
   // A job may write a file at this moment.
   void RemoveFolder() const {
     std::error_code error;
@@ -323,7 +325,7 @@ class HistoryKeeperTest : public Folder {
   }
   void TearDown() override { Drain(); }
   void Start(bool is_restart = false) {
-    keeper_ = std::make_unique<HistoryKeeper>(&writer_);
+    keeper_ = std::make_unique<HistoryKeeper>(&writer_, kEntriesMax);
     keeper_->Start(
         is_restart,
         [this](const api::SelfEvent& event) {
@@ -404,7 +406,7 @@ TEST_F(HistoryKeeperTest, EventsWaitWhileTheDiskFails) {
 TEST_F(HistoryKeeperTest, NoEventIsWrittenTwiceIfTheFileCannotBeCut) {
   std::string lines;
   const int64_t now_us = TimeNow();
-  while (number_ < HistoryFile::kEntriesMax) lines += Event(++number_, now_us).data + "\n";
+  while (number_ < kEntriesMax) lines += Event(++number_, now_us).data + "\n";
   Write(lines);
   // In the place of the shorter copy.
   std::filesystem::create_directory(folder_ + "/history.jsonl.new");
@@ -417,7 +419,7 @@ TEST_F(HistoryKeeperTest, NoEventIsWrittenTwiceIfTheFileCannotBeCut) {
   std::filesystem::remove(folder_ + "/history.jsonl.new");
   Drain();
   EXPECT_TRUE(writer_.state().error.ok());
-  EXPECT_LT(static_cast<size_t>(std::ranges::count(Content(), '\n')), HistoryFile::kEntriesMax);
+  EXPECT_LT(static_cast<size_t>(std::ranges::count(Content(), '\n')), kEntriesMax);
 }
 
 TEST_F(HistoryKeeperTest, LossIsAPartOfTheHistory) {

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -30,11 +31,12 @@ inline runtime::Driver::Config LoopbackMember(uint64_t number, uint64_t boot) {
 // Flushes the folder, and waits for that. False: the disk hangs.
 inline bool Flush(runtime::Loop& loop, FolderWriter& folder,
                   uint64_t patience_ms = runtime::Loop::kLimitMs) {
-  std::optional<bool> is_clean;
-  folder.Flush([&](bool clean) { is_clean = clean; }, patience_ms);
-  EXPECT_FALSE(is_clean.has_value()) << "never within the call";
-  EXPECT_TRUE(loop.RunUntil([&] { return is_clean.has_value(); }));
-  return is_clean.value_or(false);
+  // The callback outlives a wait that has failed.
+  const auto is_clean = std::make_shared<std::optional<bool>>();
+  folder.Flush([is_clean](bool clean) { *is_clean = clean; }, patience_ms);
+  EXPECT_FALSE(is_clean->has_value()) << "never within the call";
+  EXPECT_TRUE(loop.RunUntil([&] { return is_clean->has_value(); }));
+  return is_clean->value_or(false);
 }
 
 }  // namespace muster::member
