@@ -20,7 +20,7 @@ from pathlib import Path
 from typing import Any
 
 from bench.crowd import messages
-from bench.crowd.messages import ALIVE, ANSWER, MARKS, PORT, UP
+from bench.crowd.messages import ALIVE, ANSWER, ASK, MARKS, PORT, TREE_ASK, UP
 from tests.compat import tomorrow
 from tests.compat.tomorrow import ACK, GOSSIP, PART, PING, PULL, SERVICES
 from tests.compat.tomorrow import checksum, nested, number, parse, varint
@@ -160,6 +160,8 @@ class Script:
             self.flights.release()
         elif flight := messages.flight_of(body):
             to, body = agent, bytes([ANSWER]) + varint(flight) + b"\1"
+        elif agent == self.source and body[0] in (ASK, TREE_ASK):
+            self.send(i, agent, PING, self.digests)  # or it warns that nobody confirms its lists
         elif body[0] != MARKS or body[1:5] == bytes(4):  # other lists are only news
             if agent != self.source:
                 self.askers[i] = agent

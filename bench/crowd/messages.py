@@ -11,7 +11,7 @@ PORT = 7947  # of all of them; the address says which one is meant
 HEAD = b"\1\0" + checksum(CLUSTER)[:4]
 ALIVE, SUSPECT, FAILED, LEFT = 0, 2 | 1 << 3, 3 | 4 << 3, 5 | 7 << 3  # state and reason
 UP, DOWN = 0, 2  # of a service
-FRAGMENT, HAVE, ANSWER, MARKS = 1, 2, 3, 4  # kinds of messages about events
+FRAGMENT, HAVE, ANSWER, MARKS, ASK, TREE_ASK = 1, 2, 3, 4, 5, 11  # kinds of messages about events
 BOOT_US = int((time.time() - 3600) * 1e6)
 
 

@@ -117,9 +117,8 @@ int RunAll(const std::vector<Scenario>& scenarios, const std::vector<Mode>& mode
   if (!options.html.empty()) std::ofstream(options.html) << page.Html();
   if (!options.write_expected.empty()) {
     std::ofstream(options.write_expected) << FormatOutcomes(outcomes);
-    return kMet;
   }
-  if (!options.expect.empty()) return AreExpected(options.expect, outcomes) ? kMet : kMissed;
+  if (!options.expect.empty() && !AreExpected(options.expect, outcomes)) return kMissed;
   return missed == 0 ? kMet : kMissed;
 }
 

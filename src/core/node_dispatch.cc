@@ -123,7 +123,8 @@ void Node::Impl::ShowDue() {
   outlook.is_leaving = turn_.is_leaving();
   if (shown_.holds_failures()) {
     outlook.is_verdict_expected =
-        !judge_.AreFailuresSteady() && judge_.IsVerdictExpected(shown_.verdict_within());
+        !judge_.AreFailuresSteady() &&
+        (judge_.IsVerdictExpected(shown_.verdict_within()) || challenger_.IsVerdictExpected());
   }
   if (shown_.holds_arrivals()) {
     // In a small cluster, one silent member must not hold back the others.

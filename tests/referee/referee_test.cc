@@ -274,6 +274,38 @@ INSTANTIATE_TEST_SUITE_P(
     [](const auto& parameter) { return parameter.param.first; });
 
 INSTANTIATE_TEST_SUITE_P(
+    LoneHosts, Histories,
+    testing::Values(
+        std::pair("ASuspectOutlastsTwoCuts",
+                  "seed=1038632 n=3 join=1 ppm=1000; cut at=16 len=21 times=3 gap=4 hosts=2; cut "
+                  "at=27 len=18 times=3 gap=22 hosts=1,3; churn at=41 len=2 times=15 gap=3 how=2; "
+                  "pause at=62 len=22 hosts=1; cut at=86 len=5 hosts=2"),
+        std::pair("AnObserverIsCutOffBeforeItsVerdicts",
+                  "seed=1004769 n=3 join=1; loss at=79 len=14 how=81 hosts=1; churn at=89 len=4 "
+                  "times=3 gap=2 how=17; cut at=91 len=25 hosts=2,3"),
+        std::pair("TwoHostsBarEachOther",
+                  "seed=1011644 n=3 join=1; remove at=30 len=27 hosts=2; cut at=55 len=22 times=4 "
+                  "gap=5 hosts=1,2"),
+        std::pair("TwoLinksBreakOneAfterTheOther",
+                  "seed=1040932 n=3 join=1; semi at=23 len=18 how=1 hosts=3,2; semi at=48 len=127 "
+                  "hosts=2,3"),
+        std::pair("AHostIsCutOffForLongerThanItRemembers",
+                  "seed=1040148 n=3 forget=62 join=1; cut at=69 len=126 how=1 hosts=2"),
+        std::pair("AHostMovesDuringItsProbation",
+                  "seed=1103141 n=3 join=1 profile=0 changes=1; cut at=11 len=21 times=2 gap=7 "
+                  "hosts=3; move at=42 len=8 hosts=3"),
+        std::pair("ALossyHostMoves",
+                  "seed=1101474 n=3 join=1 profile=0 changes=1; loss at=30 len=89 how=81 hosts=3; "
+                  "move at=54 len=9 hosts=3"),
+        std::pair("ALocalClusterHealsInTime",
+                  "seed=1102497 n=4 join=0 ppm=1000 profile=0 changes=1; off at=20 len=102 "
+                  "hosts=2; cut at=60 len=24 gap=8 hosts=2,3; cut at=70 len=5 hosts=1"),
+        std::pair("AHostGoesAwayBeforeItHasAllServices",
+                  "seed=1101996 n=16 join=1 profile=0 changes=1; off at=45 len=3 gap=1 how=1 "
+                  "hosts=6,7,3,12,15,1,13,8,5,2,9,10,4,16,14,11; away at=57 len=18 how=2 hosts=6")),
+    [](const auto& parameter) { return parameter.param.first; });
+
+INSTANTIATE_TEST_SUITE_P(
     Starts, Histories,
     testing::Values(
         std::pair(

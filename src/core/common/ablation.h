@@ -26,13 +26,12 @@ enum class Mechanism : uint8_t {
   kLastRelay,     // asking the relay that reached the target last; without: random relays
   kGoodPeer,      // asking the member with a good link as a relay; without: random relays
   kReplacements,  // voters in place of silent observers; without: none
-  kOtherVoters,   // voters that do not observe the suspect; without: none
   kSearch,        // probing members whose observers may all be suspects; without: none
 };
 inline constexpr std::string_view kMechanismNames[] = {
-    "votes",     "evidence-gate", "void-probes",  "last-look", "paced-rings", "rtt-timeouts",
-    "lossy",     "damping",       "batching",     "repeats",   "witnesses",   "last-relay",
-    "good-peer", "replacements",  "other-voters", "search"};
+    "votes",        "evidence-gate", "void-probes", "last-look",    "paced-rings",
+    "rtt-timeouts", "lossy",         "damping",     "batching",     "repeats",
+    "witnesses",    "last-relay",    "good-peer",   "replacements", "search"};
 inline constexpr int kMechanisms = static_cast<int>(std::size(kMechanismNames));
 static_assert(kMechanisms == static_cast<int>(Mechanism::kSearch) + 1);
 

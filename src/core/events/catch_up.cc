@@ -111,9 +111,13 @@ void CatchUp::OnMark(const HostId& subject, const Sequence& latest) {
 
 TimePoint CatchUp::ask_at() const {
   const Proofs& proofs = turn_.proofs;
-  if (proofs.due_since.is_never()) return TimePoint::Never();
+  const bool is_due = !proofs.due_since.is_never();
+  // Away or on probation, it owes no evidence. But until it is whole, it believes only its witness.
+  const bool is_apart = turn_.mode == Turn::Mode::kAway || turn_.mode == Turn::Mode::kOnProbation;
+  if (!is_due && (!is_apart || is_whole() || view_.others_up() == 0)) return TimePoint::Never();
   const Duration period = turn_.options.period;
-  const TimePoint last = std::max({evidence_at_, proofs.due_since, proofs.met_at});
+  const TimePoint last =
+      std::max({evidence_at_, is_due ? proofs.due_since : TimePoint(), proofs.met_at});
   if (is_whole()) return std::max(last + period * kPeriodsUntilAsk, asked_at_ + period);
   const int tries = met_at_ == proofs.met_at ? std::min(unanswered_, 2 * kTriesPerWitness) : 0;
   return std::max(last, asked_at_) + std::min(kFirstPatience * (int64_t{1} << tries), period);

@@ -8,8 +8,10 @@ void TreeWalk::Begin(const HostId& peer, const Address& address) {
   peer_ = peer;
   address_ = address;
   open_.assign(1, Prefix());
-  tries_ = 0;
   SendAsk();
+  // Nothing is lost if this walk ends, and a host that hears nothing begins one in each period.
+  tries_ = kTriesMax;
+  late_at_ = turn_.now + Mailer::kPatienceMax;
 }
 
 bool TreeWalk::Awaits(const HostId& peer, const TreeAnswer& answer) const {

@@ -13,7 +13,7 @@ namespace muster::core::events {
 // (SCALE.md).
 class TreeWalk {
  public:
-  static constexpr int kTriesMax = 6;  // of one question
+  static constexpr int kTriesMax = 6;  // of each question but the first
 
   TreeWalk(const Turn& turn, Mailer* mailer, const MarkTable& marks)
       : turn_(turn), mailer_(*mailer), marks_(marks) {}

@@ -50,7 +50,8 @@ void Healer::Run() {
   if (all == 0 && is_in && !joining_.is_dialling()) return;
   const uint64_t n = std::max<uint64_t>(1, view_.table().up_count());
   // Among many failed members, one or two hosts must do the work of a whole cluster.
-  try_at_ = turn_.now + kTryEvery / (failed > kFewFailed && n < kTriesPerSecond ? 3 : 1);
+  try_at_ = turn_.now + std::min(kTryEvery, turn_.options.period) /
+                            (failed > kFewFailed && n < kTriesPerSecond ? 3 : 1);
   if (all == 0 || (n > kTriesPerSecond && !turn_.rng.Chance(kTriesPerSecond, n))) return;
   const bool is_choosy = failed > kFewFailed && turn_.rng.Chance(2, 3);
   // Each doubling of the rank gets an equal share of the choosy tries.

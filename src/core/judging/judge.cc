@@ -14,8 +14,9 @@ namespace {
 
 // One in this many of an accuser's repeated probes uses all paths.
 constexpr int kAllPathsEvery = 4;
-// A witness gives its verdict this much later than the accuser.
-constexpr Duration kWitnessLag = Duration::Millis(1500);
+// A witness waits this much longer than a tolerance. So it asks for votes (Suspicions::kGateLead)
+// just after the accuser's verdict was due.
+constexpr Duration kWitnessLag = Duration::Millis(800);
 // If there are votes against, the next last look comes after this time.
 constexpr Duration kVotesAgain = Duration::Seconds(1);
 // This many suspicions, if they are also 1 % of the members, are a mass failure.
@@ -47,10 +48,6 @@ constexpr int64_t kReplacementPeriods = 10;
 // Votes that an accuser needs, with its own. If it has heard fewer members since the silence began,
 // that many are enough.
 constexpr size_t kVotesWanted = 3;
-// Voters that do not observe the suspect: all in a small cluster, and more if the suspect says that
-// only some can reach it.
-constexpr size_t kOthers = 6;
-constexpr size_t kOthersAtMost = 16;
 
 }  // namespace
 
@@ -77,7 +74,7 @@ bool Judge::AreManySuspected() const {
 
 bool Judge::AreFailuresSteady() {
   const std::vector<Suspicion>& all = suspicions_.all();
-  const TimePoint recently = turn_.now - turn_.options.tolerance * 3 / 8;
+  const TimePoint recently = turn_.now - turn_.options.tolerance / 2;
   size_t seen = 0, young = 0;
   for (size_t i = 0; i < all.size(); i += 1 + all.size() / kSuspectsAtOnce, ++seen) {
     if (all[i].began > recently) ++young;
@@ -210,12 +207,13 @@ void Judge::OnSuspicionOfOthers(const HostId& id, const wire::Update& claim) {
     if (!open->accuser && claim.elapsed_ms != 0 && open->began < began) {
       BeginSilenceAnew(*open, began);
     }
-    return;
+    return suspicions_.ExpectVerdict(id, began + tolerance + kVerdictAfterWindow);
   }
   Duration window = tolerance * 2;
   if (suspicions_.size() > kSuspectsAtOnce)
     window += turn_.options.period / 2 * static_cast<int64_t>(turn_.rng.Below(suspicions_.size()));
   suspicions_.Open(turn_.now, id, false, began, began + window);
+  suspicions_.ExpectVerdict(id, began + tolerance + kVerdictAfterWindow);
   view_.NoteSilence(id, began);
 }
 
@@ -269,6 +267,9 @@ void Judge::Run() {
       case SuspicionStep::kPoll:
         Poll(subject);
         break;
+      case SuspicionStep::kAskForVerdict:
+        AskForVerdict(subject);
+        break;
       case SuspicionStep::kLastLook:
         StartLastLook(subject);
         break;
@@ -289,6 +290,15 @@ void Judge::PingOthers() {
   for (const MemberView* member : view_.Draw(3, HostId())) {
     if (member->state != wire::State::kAlive) continue;
     prober_.Probe(*member, {.kind = ProbeKind::kOwnPath, .paths = Prober::Paths::kDirect});
+  }
+}
+
+// Gossip misses one member in some thousands. Steady changes put off the comparison of tables.
+void Judge::AskForVerdict(const HostId& subject) {
+  if (view_.table().up_count() <= kSmallCluster || suspicions_.size() > kSuspectsAtOnce) return;
+  for (const MemberView* peer : view_.Draw(2, subject)) {
+    turn_.out.Draft(wire::PacketType::kPull).wanted = {subject};
+    turn_.out.Send(peer->attributes().address);
   }
 }
 
@@ -454,19 +464,6 @@ void Judge::AskForVote(Suspicion& suspicion, const MemberView& voter) {
   suspicion.ballot.Ask(voter.id(), turn_.out.Send(voter.attributes().address));
 }
 
-// Perhaps none of its observers reaches the suspect, but other members do.
-void Judge::AskOthers(Suspicion& suspicion) {
-  if (AreManySuspected() || Without(Mechanism::kOtherVoters)) return;
-  const uint32_t notes = view_.Find(suspicion.subject)->attributes().notes;
-  const bool needs_many =
-      view_.others_up() <= kOthersAtMost || (notes & wire::kPartlyReachable) != 0;
-  for (const MemberView* member :
-       view_.Draw(needs_many ? kOthersAtMost : kOthers, suspicion.subject)) {
-    const bool is_fit = member->state == wire::State::kAlive && !suspicion.ballot.full();
-    if (is_fit && !suspicion.ballot.Knows(member->id())) AskForVote(suspicion, *member);
-  }
-}
-
 void Judge::Poll(const HostId& subject) {
   Suspicion* suspicion = suspicions_.Find(subject);
   if (suspicion == nullptr || turn_.is_leaving() || Without(Mechanism::kVotes)) return;
@@ -485,7 +482,6 @@ void Judge::Poll(const HostId& subject) {
       missing += is_fit ? 0 : 1;
     }
     suspicion->electors = 1 + static_cast<int>(suspicion->ballot.voters().size() + missing);
-    AskOthers(*suspicion);
   } else {
     ConsiderAnnouncing(*suspicion);
     const std::vector<Ballot::Voter> voters = suspicion->ballot.voters();
@@ -521,13 +517,14 @@ void Judge::OnVote(const Source& source, const wire::Packet& vote) {
   if (vote.vote == wire::Vote::kAgainst || !suspicion->ballot.HasQuorum()) {
     suspicion->reached_at = turn_.now;
   }
-  // The agent does not run, and has no time for a restart. Do not wait until the next look.
-  const bool is_over =
-      suspicion->path_proven && RestartGraceOf(vote.target) < ToleranceOf(vote.target);
+  // The accuser has not acted, or the agent has no time for a restart. Only votes were missing.
+  const Duration tolerance = ToleranceOf(vote.target);
+  const Duration grace = suspicion->path_proven ? RestartGraceOf(vote.target) : tolerance;
+  const bool is_over = grace < tolerance || (suspicion->witness && !suspicion->accuser);
   if (is_over && !suspicion->looking && DoVotesAllowVerdict(*suspicion)) {
-    const TimePoint end = suspicion->began + RestartGraceOf(vote.target);
+    const TimePoint end = suspicion->began + grace;
     if (end < suspicion->window_end) {
-      suspicions_.SetWindowEnd(turn_.now, vote.target, std::max(end, turn_.now));
+      suspicions_.LookAgain(turn_.now, vote.target, std::max(end, turn_.now) - turn_.now);
     }
   }
   ConsiderAnnouncing(*suspicion);

@@ -81,6 +81,7 @@ class Judge : public Part {
 
   void ProbeAgain(Suspicion& suspicion);
   void PingOthers();
+  void AskForVerdict(const HostId& subject);
   void StartLastLook(const HostId& subject);
   void EndLastLook(const Flight& flight);
   bool IsProven(const Suspicion& suspicion, const Flight& look, wire::Reason* reason) const;
@@ -88,7 +89,6 @@ class Judge : public Part {
 
   void Poll(const HostId& subject);
   void AskForVote(Suspicion& suspicion, const MemberView& voter);
-  void AskOthers(Suspicion& suspicion);
   void ConsiderAnnouncing(const Suspicion& suspicion);
   bool HasEnoughVotes(const Suspicion& suspicion) const;
   bool DoVotesAllowVerdict(const Suspicion& suspicion) const;

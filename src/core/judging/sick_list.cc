@@ -19,6 +19,9 @@ void SickList::Review(const HostId& id) {
   if (Without(Mechanism::kLossy) || !rounds_.Observes(id)) return;
   if (losses_.IsDoubtful(id)) {
     rounds_.ReprobeAfter(id, turn_.options.period * (losses_.IsSilent(id) ? 2 : 1));
+  } else {
+    // The voter had a bad link. If ours breaks later, the two must not add up.
+    votes_.DropOn(id);
   }
   if (!losses_.IsLossy(id) || turn_.mode != Turn::Mode::kMember) return;
   if (view_.table().self().health >= OwnNetwork::kUnwell) return;

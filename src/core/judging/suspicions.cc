@@ -58,7 +58,7 @@ Suspicion* Suspicions::Find(const HostId& subject) {
 }
 
 void Suspicions::Arm(const Suspicion& suspicion) {
-  TimePoint at = suspicion.next_poll;
+  TimePoint at = std::min(suspicion.next_poll, suspicion.verdict_due);
   if (!suspicion.looking) at = std::min(at, suspicion.window_end);
   if (suspicion.accuser) at = std::min(at, suspicion.next_repeat);
   if (!IsGateMet(suspicion)) at = std::min(at, suspicion.next_gate_ping);
@@ -83,6 +83,9 @@ bool Suspicions::PopDue(TimePoint now, HostId* subject, SuspicionStep* step) {
   } else if (suspicion->accuser && suspicion->next_repeat <= now) {
     suspicion->next_repeat = now + repeat_every_;
     *step = SuspicionStep::kRepeat;
+  } else if (suspicion->verdict_due <= now) {
+    suspicion->verdict_due = TimePoint::Never();
+    *step = SuspicionStep::kAskForVerdict;
   }
   Arm(*suspicion);
   return true;
@@ -111,6 +114,12 @@ void Suspicions::Extend(Duration by) {
     suspicion.punctual_unanswered = 0;
     deadlines_.Set(suspicion.subject, std::min(suspicion.next_poll, suspicion.window_end));
   }
+}
+
+void Suspicions::ExpectVerdict(const HostId& subject, TimePoint due) {
+  Suspicion& suspicion = *Find(subject);
+  suspicion.verdict_due = due;
+  Arm(suspicion);
 }
 
 void Suspicions::SetWindowEnd(TimePoint now, const HostId& subject, TimePoint end) {

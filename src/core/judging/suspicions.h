@@ -26,7 +26,8 @@ struct Suspicion {
   TimePoint window_end;   // the earliest verdict
   TimePoint next_repeat;  // the accuser's next probe
   TimePoint next_gate_ping;
-  TimePoint next_poll;  // next request for missing votes
+  TimePoint next_poll;                         // next request for missing votes
+  TimePoint verdict_due = TimePoint::Never();  // that of another accuser
   Ballot ballot;
   TimePoint reached_at;      // the last vote against it, or the last vote without a quorum
   int electors = 0;          // observers at the first poll, this node included; 0: no poll yet
@@ -45,7 +46,14 @@ struct Suspicion {
 };
 
 // What to do when the deadline of a suspicion has come.
-enum class SuspicionStep : uint8_t { kNothing, kRepeat, kPingForGate, kPoll, kLastLook };
+enum class SuspicionStep : uint8_t {
+  kNothing,
+  kRepeat,
+  kPingForGate,
+  kPoll,
+  kAskForVerdict,
+  kLastLook
+};
 
 // The open suspicions, at most one per member.
 class Suspicions {
@@ -82,6 +90,8 @@ class Suspicions {
   void LookAgain(TimePoint now, const HostId& subject, Duration wait);
   // Gives every suspect more time, because our host stood still.
   void Extend(Duration by);
+  // The verdict of the member that has announced the suspicion should be here by then.
+  void ExpectVerdict(const HostId& subject, TimePoint due);
   // Moves the earliest verdict.
   void SetWindowEnd(TimePoint now, const HostId& subject, TimePoint end);
 

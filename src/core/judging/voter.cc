@@ -111,13 +111,20 @@ void Challenger::Check() const {
   }
 }
 
+bool Challenger::IsSettled(const Open& open) const {
+  const MemberView* member = view_.Find(open.claim.id);
+  return member == nullptr || CompareClaims({open.claim.incarnation, open.claim.state},
+                                            {member->incarnation, member->state}) <= 0;
+}
+
+bool Challenger::IsVerdictExpected() const {
+  return !std::ranges::all_of(all_, [this](const Open& open) { return IsSettled(open); });
+}
+
 void Challenger::Run() {
   for (size_t i = 0; i < all_.size();) {
     Open& open = all_[i];
-    const MemberView* member = view_.Find(open.claim.id);
-    const bool is_settled =
-        member == nullptr || CompareClaims({open.claim.incarnation, open.claim.state},
-                                           {member->incarnation, member->state}) <= 0;
+    const bool is_settled = IsSettled(open);
     if (!is_settled && open.next_at <= turn_.now && open.tries < kTries) {
       ++open.tries;
       open.next_at = turn_.now + kAskEvery;

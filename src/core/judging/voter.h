@@ -55,6 +55,8 @@ class Challenger : public Part {
   // Whether the claim says that a member is silent or lossy which has just answered us.
   bool Contradicts(const wire::Update& claim) const;
   void Challenge(const wire::Update& claim, const Source& source);
+  // Whether a member that was asked has not refuted yet.
+  bool IsVerdictExpected() const;
   // Waits longer for answers that could not be read while the host stood still.
   void OnStall(Duration patience);
   void Forget(const HostId& id) {
@@ -72,6 +74,7 @@ class Challenger : public Part {
     TimePoint next_at;  // when to ask again, or to believe it
     int tries = 0;
   };
+  bool IsSettled(const Open& open) const;
   void Ask(const Open& challenge);
 
   const View& view_;

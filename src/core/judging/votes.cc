@@ -40,6 +40,10 @@ bool LossyVotes::Has(TimePoint now, const HostId& subject, const HostId& voter) 
   });
 }
 
+void LossyVotes::DropOn(const HostId& subject) {
+  std::erase_if(entries_, [&](const Entry& entry) { return entry.subject == subject; });
+}
+
 void LossyVotes::Forget(const HostId& id) {
   std::erase_if(entries_,
                 [&](const Entry& entry) { return entry.subject == id || entry.voter == id; });

@@ -59,6 +59,7 @@ class LossyVotes {
 
   void Note(TimePoint now, const HostId& subject, const HostId& voter);
   bool Has(TimePoint now, const HostId& subject, const HostId& voter) const;
+  void DropOn(const HostId& subject);
   // Drops the votes on a member, and those by it.
   void Forget(const HostId& id);
   template <typename Test>

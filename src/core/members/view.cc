@@ -109,6 +109,16 @@ uint64_t View::HearsayOf(const wire::Update& claim, const Source& source) const 
   return member->hearsay_epochs + std::max(claim.incarnation.epoch(), known) - known;
 }
 
+// After a cut, a suspicion and its verdict arrive together, so the member had no time to refute.
+bool View::IsUnwarned(const MemberView& member, const Source& source) const {
+  if (member.state != wire::State::kSuspect) return member.state == wire::State::kAlive;
+  const TimePoint* const silent_since = SilentSince(member.id());
+  const bool was_late =
+      source.is_detoured ||
+      (silent_since != nullptr && member.since() - *silent_since > turn_.options.tolerance / 2);
+  return was_late && turn_.now - member.since() < turn_.options.period;
+}
+
 View::Admission View::Admit(const wire::Update& claim, const Source& source) const {
   if (claim.incarnation.epoch() >= Incarnation::kEpochMax) return Admission::kEpochMax;
   const MemberView* member = table_.Find(claim.id);
@@ -132,13 +142,9 @@ View::Admission View::Admit(const wire::Update& claim, const Source& source) con
     const bool may_evict = turn_.now >= next_eviction_;
     return AreTombstonesFull() && !may_evict ? Admission::kTableFull : Admission::kMerge;
   }
-  // A stream that was cut delivers a suspicion and its verdict together.
-  const bool is_unwarned = member->state == wire::State::kAlive ||
-                           (source.is_detoured && member->state == wire::State::kSuspect &&
-                            turn_.now - member->since() < turn_.options.period);
   // We heard of no suspicion before: a partition healed, or the rumour is late or false.
   const bool is_sudden =
-      claim.state == wire::State::kFailed && is_unwarned &&
+      claim.state == wire::State::kFailed && IsUnwarned(*member, source) &&
       CompareClaims({claim.incarnation, claim.state}, {member->incarnation, member->state}) > 0;
   return is_sudden ? Admission::kChallenge : Admission::kMerge;
 }
@@ -346,6 +352,13 @@ void View::Run() {
     const int64_t index = table_.IndexOf(id);
     MUSTER_CHECK(index > 0);
     const MemberView tombstone = table_[static_cast<size_t>(index)];
+    // A host that may be cut off would take itself for the whole cluster.
+    if (others_up() == 0 && tombstone.state == wire::State::kFailed &&
+        wire::MayStillRun(tombstone.reason)) {
+      tombstones_.Set(
+          id, turn_.now + std::min(turn_.options.tombstone_for, turn_.options.probation_min));
+      continue;
+    }
     table_.Remove(static_cast<uint32_t>(index));
     Forget(id);
     claims_.Expired(tombstone);

@@ -125,6 +125,7 @@ class View : public Part {
     wire::Reason reason = wire::Reason::kNone;
     uint16_t detail = 0;
   };
+  bool IsUnwarned(const MemberView& member, const Source& source) const;
   bool AreTombstonesFull() const;
   void Forget(const HostId& id);
   // How far the epoch would be above the last one that is proven.

@@ -27,6 +27,12 @@ bool BestLink::IsRelapse(TimePoint began) const {
   return has_had_spell_ && (good_since_.is_never() || began - good_since_ < kRelapseWithin);
 }
 
+// A probation needs a proven link. With no member up, no other probe would notice a new outage.
+bool BestLink::IsInDoubt() const {
+  return good_since_.is_never() || turn_.now < doubt_until_ ||
+         (turn_.mode == Turn::Mode::kOnProbation && view_.others_up() == 0);
+}
+
 void BestLink::BeSure() {
   sure_at_ = turn_.now;
   broken_rows_ = 0;
@@ -41,10 +47,8 @@ void BestLink::Doubt() {
 
 void BestLink::OnEcho(const HostId& peer, bool is_over_tcp) {
   is_out_ = false;
-  if (good_since_.is_never()) {
-    have_several_answered_ |= !answerer_.is_zero() && answerer_ != peer;
-    answerer_ = peer;
-  }
+  have_several_answered_ |= !answerer_.is_zero() && answerer_ != peer;
+  answerer_ = peer;
   const bool may_do_better = uses_tcp_ && !is_over_tcp && answers_ >= kGoodAnswers;
   if (!IsInDoubt() || (is_testing() && !may_do_better)) return;
   peer_ = peer;
@@ -85,7 +89,9 @@ void BestLink::OnOutage(TimePoint began, bool is_stall) {
 }
 
 void BestLink::BeginSpell(TimePoint began) {
-  if (!good_since_.is_never()) is_sick_ = IsRelapse(began);
+  // A single lossy member can answer a row by luck. Then the last spell has not ended.
+  if (!good_since_.is_never() && (have_several_answered_ || began - good_since_ >= patience()))
+    is_sick_ = IsRelapse(began);
   is_sick_ |= changes_of_peer_ == kBrokenRows;
   has_had_spell_ = true;
   answerer_ = HostId();

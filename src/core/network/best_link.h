@@ -56,7 +56,7 @@ class BestLink : public Part {
   static constexpr int kBrokenRows = 3;
 
   bool is_testing() const { return !ping_at_.is_never(); }
-  bool IsInDoubt() const { return good_since_.is_never() || turn_.now < doubt_until_; }
+  bool IsInDoubt() const;
   Duration period() const;
   void BeSure();
   void BreakRow();
@@ -80,7 +80,7 @@ class BestLink : public Part {
   TimePoint good_since_ = turn_.now;
   bool has_had_spell_ = false;
   bool is_out_ = false;
-  HostId answerer_;  // the last one in this spell, since its last outage
+  HostId answerer_;  // the last one since a spell or an outage began
   bool have_several_answered_ = false;
   bool is_sick_ = false;  // in the last spell
 };

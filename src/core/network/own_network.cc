@@ -80,7 +80,8 @@ void OwnNetwork::AskForEcho(const HostId& id) {
 
 void OwnNetwork::OnProbe(const MemberView& target, Flight* flight) {
   flight->answers_before = answers_;
-  if (target.is_up() && !IsForDoor(flight->kind)) hearing_.NoteProbe();
+  const bool must_answer = target.is_up() || flight->kind == ProbeKind::kLink;
+  if (must_answer && !IsForDoor(flight->kind)) hearing_.NoteProbe();
 }
 
 void OwnNetwork::OnEcho(const HostId& peer, bool is_over_tcp) {

@@ -164,9 +164,15 @@ absl::Status Self::SetTags(wire::Tags tags) {
 
 absl::Status Self::SetAddress(const Address& address) {
   if (turn_.is_leaving()) return Error(errors::kAgentLeaving, "this agent is leaving");
-  wire::Attributes attributes = turn_.identity.attributes;
-  attributes.address = address;
-  return ChangeAttributes(std::move(attributes));
+  if (address == turn_.identity.attributes.address) return absl::OkStatus();
+  // Below a bar, the others would not learn the address, and would take us for a stranger.
+  const absl::StatusOr<Incarnation> next = NextEpoch();
+  if (!next.ok()) return next.status();
+  if (probation_.on()) EndProbation();
+  probation_ = Probation(turn_.options.probation_min, turn_.options.probation_max);
+  turn_.identity.attributes.address = address;
+  Raise(*next, true);
+  return absl::OkStatus();
 }
 
 void Self::SetNotes(uint32_t notes) {
@@ -241,10 +247,14 @@ void Self::Run() {
   if (turn_.mode == Turn::Mode::kAway) return SetAway(Duration::Zero()).IgnoreError();
   const uint64_t epoch = turn_.identity.epoch + 1;
   if (epoch >= Incarnation::kEpochMax) return;
+  EndProbation();
+  Raise(Incarnation::Of(epoch, 0), false);
+}
+
+void Self::EndProbation() {
   probation_.End(turn_.now);
   turn_.mode = Turn::Mode::kMember;
   turn_.out.effects().AddEvent(EventType::kSelfProbation).value = 0;
-  Raise(Incarnation::Of(epoch, 0), false);
 }
 
 // ---- Another agent that may run with our id ----

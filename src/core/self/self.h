@@ -87,6 +87,7 @@ class Self : public Part {
   absl::StatusOr<Incarnation> NextIncarnation() const;
   absl::StatusOr<Incarnation> NextEpoch() const;
   void Raise(Incarnation incarnation, bool is_full);
+  void EndProbation();
   void Refute(const wire::Update& claim);
   void AskWhoHasOurId(const Address& address);
   bool HasStartedAfter(const wire::StreamMessage& ack) const;

@@ -1,5 +1,7 @@
 #include "src/core/shown/cut_off.h"
 
+#include <utility>
+
 namespace muster::core {
 namespace {
 
@@ -8,7 +10,8 @@ constexpr Duration kDetectedWithin = Duration::Seconds(2);
 
 }  // namespace
 
-void CutOff::Begin(TimePoint now, TimePoint silent_since) {
+void CutOff::Begin(TimePoint now, TimePoint silent_since, LookupSet<HostId> overdue) {
+  overdue_ = std::move(overdue);
   heard_ = LookupSet<HostId>();
   is_ending_ = false;
   worst_ = std::max(worst_, wire::State::kSuspect);

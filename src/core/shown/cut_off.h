@@ -17,8 +17,8 @@ class CutOff {
  public:
   explicit CutOff(Duration tolerance) : tolerance_(tolerance) {}
 
-  // Nobody was heard since `silent_since`.
-  void Begin(TimePoint now, TimePoint silent_since);
+  // Nobody was heard since `silent_since`. `overdue` were suspects before that.
+  void Begin(TimePoint now, TimePoint silent_since, LookupSet<HostId> overdue);
   // Somebody is heard again. A member that is not heard itself stays as it is shown, until the
   // probes have had time to find out whether it failed.
   void End(TimePoint now);
@@ -31,7 +31,7 @@ class CutOff {
   // What users see of a member with that state in the table.
   wire::State Shown(const HostId& id, wire::State state) const {
     if (!is_on() || !wire::IsUp(state) || heard_.contains(id)) return state;
-    return std::max(state, worst_);
+    return overdue_.contains(id) ? wire::State::kFailed : std::max(state, worst_);
   }
 
   TimePoint next() const { return next_; }
@@ -44,7 +44,8 @@ class CutOff {
   bool is_ending_ = false;
   TimePoint since_;
   TimePoint next_ = TimePoint::Never();
-  LookupSet<HostId> heard_;  // since it began to end
+  LookupSet<HostId> overdue_;  // their verdict would have come by now
+  LookupSet<HostId> heard_;    // since it began to end
 };
 
 // Notices when more than half of the members fail at once. Then the network may have split, and

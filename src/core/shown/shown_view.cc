@@ -161,12 +161,22 @@ void ShownView::TellOfVerdict(const Batcher::Held& change) {
 
 // ---- Cut off ----
 
+LookupSet<HostId> ShownView::MissedBefore(TimePoint time) const {
+  LookupSet<HostId> missed;
+  for (size_t i = 1; i < table_.size(); ++i) {
+    const MemberView* const member = table_[i].is_up() ? at(i) : nullptr;
+    if (member != nullptr && member->state >= wire::State::kSuspect && member->since() < time)
+      missed.Insert(member->id());
+  }
+  return missed;
+}
+
 void ShownView::SetCutOff(bool is_cut_off, TimePoint silent_since) {
   const bool is_known = cut_off_.is_on() && !cut_off_.is_ending();
   if (is_cut_off == is_known) return;
   const CutOff before = cut_off_;
   if (is_cut_off) {
-    cut_off_.Begin(now_, silent_since);
+    cut_off_.Begin(now_, silent_since, MissedBefore(silent_since));
   } else {
     cut_off_.End(now_);
   }

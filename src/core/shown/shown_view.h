@@ -95,6 +95,8 @@ class ShownView {
   void Stamp(Event* event);
   const MemberView* Unveiled(size_t index) const;
   // Tells users of each member that they see in another state than `before`.
+  // Members without a verdict that users have seen as suspect or failed since before that time.
+  LookupSet<HostId> MissedBefore(TimePoint time) const;
   void TellOfCutOff(const CutOff& before);
   void TellOfCutOff(const MemberView& member, wire::State before);
 

@@ -75,7 +75,8 @@ bool Reconciler::WaitsForGossip() {
   if (turn_.now >= std::exchange(differs_until_, turn_.now + kPutOffMax))
     differs_since_ = turn_.now;
   const bool lacks_list = turn_.proofs.list.at < turn_.proofs.met_at;
-  const Duration patience = lacks_list ? turn_.options.period : kPutOffMax;
+  const Duration patience =
+      lacks_list ? turn_.options.period : std::min(kPutOffMax, turn_.options.period * 5);
   if (turn_.now - differs_since_ >= patience) return false;
   const Duration quiet_for = turn_.now - last_change_;
   // The difference may be only the rumours that still wait.

@@ -16,7 +16,7 @@ TimePoint AtSecond(int64_t seconds) { return TimePoint::FromMicros(seconds * 1'0
 TEST(CutOffTest, OthersAreShownAsSuspectAndLaterAsFailed) {
   CutOff cut_off(kTolerance);
   EXPECT_EQ(cut_off.Shown(kOther, State::kAlive), State::kAlive);
-  cut_off.Begin(AtSecond(102), AtSecond(100));
+  cut_off.Begin(AtSecond(102), AtSecond(100), {});
   EXPECT_EQ(cut_off.Shown(kOther, State::kAlive), State::kSuspect);
   EXPECT_EQ(cut_off.Shown(kOther, State::kLeft), State::kLeft);
   EXPECT_EQ(cut_off.next(), AtSecond(110)) << "2.5 tolerances";
@@ -27,7 +27,7 @@ TEST(CutOffTest, OthersAreShownAsSuspectAndLaterAsFailed) {
 
 TEST(CutOffTest, WhenItEndsMembersReturnAsTheyAreHeardAndTheRestAfterATolerance) {
   CutOff cut_off(kTolerance);
-  cut_off.Begin(AtSecond(102), AtSecond(100));
+  cut_off.Begin(AtSecond(102), AtSecond(100), {});
   cut_off.End(AtSecond(105));
   cut_off.NoteHeard(kHeard);
   EXPECT_EQ(cut_off.Shown(kHeard, State::kAlive), State::kAlive);

@@ -329,7 +329,7 @@ TEST_F(JudgeOfStrangersTest, WhereTheAccuserFallsSilentOthersJudgeAfterTwoTolera
 TEST_F(JudgeOfStrangersTest, AWitnessJudgesSooner) {
   HearSuspicion();
   h_.judge.Witness(h_.Unanswered(subject_));
-  ExpectVerdictAfter(tolerance_ + Duration::Millis(1500));
+  ExpectVerdictAfter(tolerance_);
 }
 
 TEST_F(JudgeOfStrangersTest, AVoteThatEndsAfterTheVerdictOpensNoSuspicion) {
@@ -346,7 +346,7 @@ TEST_F(JudgeOfStrangersTest, AWitnessCountsNoSilenceFromBeforeTheAnnouncedOne) {
   wire::Update claim = Short(subject_, kFirst, State::kSuspect);
   claim.elapsed_ms = 100;
   h_.Merge(claim);
-  ExpectVerdictAfter(tolerance_ + Duration::Millis(1400));
+  ExpectVerdictAfter(tolerance_ - Duration::Millis(100));
 }
 
 TEST_F(JudgeOfStrangersTest, AWitnessLetsGoOfASuspicionThatNobodyAnnounces) {

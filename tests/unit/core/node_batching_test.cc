@@ -20,12 +20,12 @@ using wire::State;
 
 class NodeBatchingTest : public testing::Test {
  protected:
-  // A suspicion whose verdict is due in half a second (the tolerance is 4 s), wherever it comes
+  // A suspicion whose verdict is due in two seconds (the tolerance is 4 s), wherever it comes
   // from.
   static wire::Update Suspected(uint64_t n) {
     wire::Update claim = Short(n, kFirst, State::kSuspect);
     claim.by = 1;
-    claim.elapsed_ms = 3500;
+    claim.elapsed_ms = 2000;
     return claim;
   }
   static wire::Update Failed(uint64_t n) {
@@ -95,6 +95,24 @@ TEST_F(NodeBatchingTest, ARefutationOfTheLastEndsTheWait) {
   h_.Gossip(3, {Short(3, kFirst + 1, State::kAlive)});
   EXPECT_EQ(h_.Count(EventType::kMemberRefuted), 1);
   EXPECT_EQ(h_.Count(EventType::kMemberFailed), 1);
+}
+
+TEST_F(NodeBatchingTest, AVerdictWithoutAWarningBelongsToTheBatch) {
+  Meet(9);
+  Suspect({2});
+  h_.Gossip(1, {Failed(2), Failed(3)});
+  EXPECT_EQ(h_.Count(EventType::kMemberFailed), 0) << "3 is asked first";
+  h_.Gossip(3, {Short(3, kFirst + 1, State::kAlive)});
+  EXPECT_EQ(h_.Count(EventType::kMemberFailed), 1);
+}
+
+TEST_F(NodeBatchingTest, AnOldSuspicionIsNoWarningOfItsVerdict) {
+  Meet(9);
+  wire::Update old = Suspected(2);
+  old.elapsed_ms = 3900;
+  h_.Gossip(1, {old});
+  h_.Gossip(1, {Failed(2)});
+  EXPECT_EQ(h_.StateOf(2), State::kSuspect);
 }
 
 TEST_F(NodeBatchingTest, BulkJoinsWaitForThreePeersWithOurView) {
@@ -187,7 +205,7 @@ TEST_F(NodeBatchingTest, ASecondFailureBeforeTheReturnWasShownIsReported) {
   h_.Gossip(1, {Full(5, kNextEpoch, State::kAlive, 2)});
   ASSERT_EQ(Shown(5), State::kFailed);
   wire::Update suspected = Short(5, kNextEpoch, State::kSuspect, 2);
-  suspected.elapsed_ms = 3500;
+  suspected.elapsed_ms = 2000;
   h_.Gossip(1, {suspected});
   h_.Gossip(1, {Short(5, kNextEpoch, State::kFailed, 2)});
   EXPECT_EQ(h_.StateOf(5), State::kFailed);

@@ -52,7 +52,7 @@ class SuspicionsPlayer {
 
  private:
   std::string Due(TimePoint now) {
-    constexpr const char* kNames[] = {"", "repeat", "ping", "poll", "look"};
+    constexpr const char* kNames[] = {"", "repeat", "ping", "poll", "ask", "look"};
     std::vector<std::string> steps;
     HostId subject;
     for (SuspicionStep due; suspicions_.PopDue(now, &subject, &due);) {
