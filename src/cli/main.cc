@@ -2,6 +2,7 @@
 
 #include <poll.h>
 #include <pwd.h>
+#include <sys/eventfd.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
@@ -58,6 +59,9 @@ class SystemClock : public Clock {
   }
 };
 
+volatile std::sig_atomic_t was_interrupted = 0;
+int interrupt_event = -1;  // readable from then on
+
 class ClientTransport : public Transport {
  public:
   explicit ClientTransport(cli::Connect connect) : connect_(std::move(connect)) {}
@@ -85,6 +89,7 @@ class ClientTransport : public Transport {
   absl::StatusOr<api::Response> PostStream(
       std::string_view path, std::string_view body, Duration timeout,
       const std::function<bool(std::string_view line)>& on_line) override {
+    streams_->set_interrupt(interrupt_event);
     return streams_->Stream("POST", path, body, timeout, on_line);
   }
 
@@ -94,11 +99,12 @@ class ClientTransport : public Transport {
   std::unique_ptr<api::Client> streams_;
 };
 
-volatile std::sig_atomic_t was_interrupted = 0;
-
 // No output is lost, because it is not buffered.
 extern "C" void ExitAtInterrupt(int) { _exit(static_cast<int>(ExitCode::kInterrupted)); }
-extern "C" void NoteInterrupt(int) { was_interrupted = 1; }
+extern "C" void NoteInterrupt(int) {
+  was_interrupted = 1;
+  eventfd_write(interrupt_event, 1);
+}
 
 void OnInterrupt(void (*handler)(int)) {
   struct sigaction action {};
@@ -145,7 +151,10 @@ class SystemProcess : public Process {
     return name + "@" + (gethostname(own, sizeof own - 1) == 0 ? own : "HOST");
   }
 
-  void CatchInterrupt(bool on) override { OnInterrupt(on ? NoteInterrupt : ExitAtInterrupt); }
+  void CatchInterrupt(bool on) override {
+    if (on && interrupt_event < 0) interrupt_event = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    OnInterrupt(on ? NoteInterrupt : ExitAtInterrupt);
+  }
   bool is_interrupted() const override { return was_interrupted != 0; }
 };
 

@@ -288,9 +288,11 @@ absl::StatusOr<Response> Client::Run(Transfer* transfer) {
       if (transfer->TakeProgress()) continue;
       if (!on_pause_()) return transfer->Finish(CURLE_OK);
     }
+    curl_waitfd interrupt = {interrupt_, CURL_WAIT_POLLIN, 0};
     errno = 0;
-    curl_multi_poll(multi_.get(), nullptr, 0, kLongestWaitMs, nullptr);
-    if (errno == EINTR) return Error(errors::kInterrupted, "interrupted by a signal");
+    curl_multi_poll(multi_.get(), &interrupt, interrupt_ < 0 ? 0 : 1, kLongestWaitMs, nullptr);
+    if (errno == EINTR || interrupt.revents != 0)
+      return Error(errors::kInterrupted, "interrupted by a signal");
   }
 }
 

@@ -52,6 +52,9 @@ class Client {
   // Runs when a stream has passed on all lines that have arrived, before it waits for more. It
   // returns false to stop the stream, as `on_line` does. Can be null.
   void set_on_pause(std::function<bool()> on_pause) { on_pause_ = std::move(on_pause); }
+  // A request ends as by a signal when this descriptor is readable. A signal alone is missed if it
+  // comes between two waits.
+  void set_interrupt(int descriptor) { interrupt_ = descriptor; }
   const std::string& url() const { return target_.url; }
 
   // `path` begins with "/v1/" or "/metrics" and is already escaped (see EscapePath). An HTTP error
@@ -85,6 +88,7 @@ class Client {
 
   ClientTarget target_;
   std::function<bool()> on_pause_;
+  int interrupt_ = -1;
   std::unique_ptr<void, MultiDeleter> multi_;  // of libcurl; keeps the connection between calls
 };
 

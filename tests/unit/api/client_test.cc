@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 #include <signal.h>
+#include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -240,6 +241,14 @@ TEST_F(ClientTest, AHandledSignalInterrupts) {
   });
   EXPECT_EQ(Get().status().code(), absl::StatusCode::kCancelled);
   sigaction(SIGUSR1, &before, nullptr);
+}
+
+TEST_F(ClientTest, AnInterruptBeforeTheWaitIsNotLost) {
+  const int event = eventfd(1, EFD_CLOEXEC);
+  client_.set_interrupt(event);
+  AnswerWith("", true);
+  EXPECT_EQ(Get().status().code(), absl::StatusCode::kCancelled);
+  close(event);
 }
 
 }  // namespace

@@ -31,6 +31,7 @@ class SelfTest : public testing::Test {
     for (int spell = 0; spell < 2; ++spell) {
       h_.network.OnStall(h_.turn.options.tolerance);
       h_.network.OnEcho(IdOf(1), false);
+      h_.network.OnEcho(IdOf(2), false);
       Flight flight;
       flight.target = IdOf(1);
       flight.kind = ProbeKind::kLink;
