@@ -127,6 +127,15 @@ async function pair(t, { sender = sync, receiver = sync, ...options } = {}) {
   return { here, there, settle };
 }
 
+// All files of a folder, as one text. An agent may rename one meanwhile.
+async function contentOf(folder) {
+  const files = (await readdir(folder, { withFileTypes: true })).filter((file) => file.isFile());
+  const read = ({ name }) => readFile(join(folder, name), 'latin1').catch((error) => {
+    if (error.code !== 'ENOENT') throw error;
+  });
+  return (await Promise.all(files.map(read))).join('\n');
+}
+
 test('no password, hash or token reaches a data folder, by any way of logging in', async (t) => {
   const { here, there, settle } = await pair(t, { params: ['user'] });
   const logins = [[LOGINS[0], 'users', 'password'], [LOGINS[1], 'admins', 'pin']];
@@ -161,14 +170,13 @@ test('no password, hash or token reaches a data folder, by any way of logging in
   assert.deepEqual(paths(here), Object.keys(here.app.services).sort());
   assert.deepEqual(paths(there), ['admins', 'notes', 'posts', 'users']);
   assert.doesNotMatch(here.sent.join('\n'), SECRET);
-  const stored = [];
   for (const folder of ['n1', 'n2'].map((name) => join(cluster.folder, name))) {
-    for (const file of await readdir(folder, { withFileTypes: true })) {
-      if (file.isFile()) stored.push(await readFile(join(folder, file.name), 'latin1'));
-    }
+    // Events do not wait for a slow disk. They reach it in their order.
+    await until(`the last event in ${folder}`, async () => /isLast/.test(await contentOf(folder)));
+    const stored = await contentOf(folder);
+    assert.ok(stored.includes('by socket'), folder);
+    assert.ok(!SECRET.test(stored), folder);
   }
-  assert.ok(stored.some((text) => text.includes('by socket')));
-  assert.ok(!stored.some((text) => SECRET.test(text)));
 });
 
 test('of the context, only the fixed and the named fields travel', async (t) => {
