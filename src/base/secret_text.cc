@@ -69,9 +69,20 @@ bool HasRandomPart(std::string_view word) {
          std::ranges::count_if(word, IsCapital) >= static_cast<ptrdiff_t>(kChangesOfKey) - 1;
 }
 
+// Such as "RestrictAddressFamilies": only words with a capital, of four letters or more.
+bool IsCamelCase(std::string_view text) {
+  while (!text.empty()) {
+    const auto size = std::find_if_not(text.begin() + 1, text.end(), IsSmall) - text.begin();
+    if (!IsCapital(text.front()) || size < 4) return false;
+    text.remove_prefix(static_cast<size_t>(size));
+  }
+  return true;
+}
+
 // Unlike the test for randomness, this one misses no cluster key.
 bool IsPaddedKey(std::string_view word, bool ends_there) {
   const std::string_view key = word.substr(word.size() - std::min(word.size(), kClusterKey));
+  if (key.size() > kShortKey && key.size() < kClusterKey && IsCamelCase(key)) return false;
   return key.size() >= (ends_there ? kShortKey : kClusterKey) &&
          std::ranges::any_of(key, IsCapital) && std::ranges::any_of(key, IsSmall);
 }

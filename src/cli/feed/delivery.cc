@@ -39,6 +39,7 @@ std::string PrintingCommand(const FeedOptions& options) {
   for (const std::string& tag : options.tags) line += " --tag " + ShellWord(tag);
   if (!options.near.parameter().empty()) line += " --near-min " + options.near.parameter();
   if (!options.status.empty()) line += " --status " + ShellWord(options.status);
+  if (options.allow_dots) line += " --allow-dots";
   return line + (options.allow_empty ? " --allow-empty" : "") + " --to - --once";
 }
 

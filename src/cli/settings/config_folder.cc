@@ -4,13 +4,16 @@
 #include <climits>
 #include <filesystem>
 #include <iterator>
+#include <string_view>
 #include <system_error>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "src/base/error_codes.h"
 #include "src/base/system_error.h"
 #include "src/cli/common/error_codes.h"
+#include "src/cli/common/failure.h"
 
 namespace muster::cli {
 namespace {
@@ -18,9 +21,13 @@ namespace {
 constexpr size_t kFolderFilesMax = 1000;
 constexpr size_t kFolderBytesMax = size_t{4} << 20;
 
-}  // namespace
+// Not those of backups, such as ".toml.dpkg-old".
+constexpr std::string_view kEndingsOfOtherConfigs[] = {".conf", ".cfg",  ".hcl", ".ini",
+                                                       ".json", ".yaml", ".yml"};
 
-Result<std::vector<std::string>> ListFolderFiles(const std::string& config_path) {
+// In the order of their names. Empty if there is no folder.
+Result<std::vector<std::string>> ListFolderFiles(const std::string& config_path,
+                                                 std::vector<std::string>* warnings) {
   const std::string folder = absl::StrCat(absl::StripSuffix(config_path, ".toml"), ".d");
   const std::string what = "cannot read the config folder " + folder;
   std::vector<std::string> paths;
@@ -28,7 +35,11 @@ Result<std::vector<std::string>> ListFolderFiles(const std::string& config_path)
   std::error_code error, unseen;
   for (std::filesystem::directory_iterator it(folder, error), end; it != end; it.increment(error)) {
     const std::string name = it->path().filename();
-    if (name.starts_with('.') || !name.ends_with(".toml")) continue;
+    if (name.starts_with('.')) continue;
+    if (std::ranges::count(kEndingsOfOtherConfigs, it->path().extension().string()) > 0) {
+      warnings->push_back(it->path().string() + " is not read: only files that end in .toml are");
+    }
+    if (!name.ends_with(".toml")) continue;
     if (it->is_other(unseen)) {
       return Failure{errors::kBadConfigFile, what, name + " is not a regular file", "remove it"};
     }
@@ -48,14 +59,17 @@ Result<std::vector<std::string>> ListFolderFiles(const std::string& config_path)
   return paths;
 }
 
+}  // namespace
+
 bool HasFolderFiles(const std::string& config_path) {
-  const Result<std::vector<std::string>> paths = ListFolderFiles(config_path);
+  std::vector<std::string> warnings;
+  const Result<std::vector<std::string>> paths = ListFolderFiles(config_path, &warnings);
   return paths.ok() && !paths->empty();
 }
 
 void AddFolderFiles(const std::string& config_path, ConfigFile* file) {
   const auto report = [file](const Failure& problem) { file->problems.emplace(INT_MAX, problem); };
-  const Result<std::vector<std::string>> paths = ListFolderFiles(config_path);
+  const Result<std::vector<std::string>> paths = ListFolderFiles(config_path, &file->warnings);
   if (!paths.ok()) return report(paths.failure());
   for (const std::string& path : *paths) {
     Result<ConfigFile> more = ReadConfigFile(path, {}, /*is_in_folder=*/true);

@@ -28,6 +28,12 @@ std::string RandomBase64(Rng* rng, size_t bytes) {
   return absl::Base64Escape(raw);
 }
 
+TEST(HideSecretsTest, LeavesASettingOfSystemdButNoTextWithTheLengthOfAKey) {
+  EXPECT_EQ(HideSecrets("add RestrictAddressFamilies= here"), "add RestrictAddressFamilies= here");
+  EXPECT_EQ(HideSecrets("SixteenBytesWithPaddin=="), "<hidden>");
+  EXPECT_EQ(HideSecrets("ThirtytwoBytesThatSomebodyWroteWithoutChanc="), "<hidden>");
+}
+
 TEST(HideSecretsTest, HidesEachClusterKeyWhereverItStands) {
   Rng rng(1);
   for (int i = 0; i < 5'000; ++i) {
