@@ -38,6 +38,13 @@ def loop_seconds(pid: int) -> float:
     return int(Path(f"/proc/{pid}/schedstat").read_text(encoding="ascii").split()[0]) / 1e9
 
 
+def digests_of(packet: dict[int, Any]) -> bytes:
+    """Those of its sender's lists, as fields for another packet."""
+    if 7 not in packet:
+        return b""
+    return bytes(b"\x39" + packet[7] + number(8, packet[8]) + b"\x71" + packet.get(14, bytes(8)))
+
+
 @dataclasses.dataclass
 class Notes:
     """About the watched agent. Times are in seconds."""
@@ -128,7 +135,7 @@ class Script:
 
     def take_ack(self, agent: str, ack: dict[int, Any]) -> None:
         if agent == self.source and 7 in ack:
-            self.digests = b"\x39" + ack[7] + number(8, ack[8]) + b"\x71" + ack.get(14, bytes(8))
+            self.digests = digests_of(ack)
         if ping := self.pings.pop(ack[12], None):
             sent, pid, used = ping
             self.notes.delays.append(delay := time.monotonic() - sent)
@@ -145,7 +152,7 @@ class Script:
                 self.take_ack(agent, packet)
             elif packet[1] == PING:
                 self.notes.probes += 1
-                digests = b"" if agent == self.source else self.digests
+                digests = digests_of(packet) if agent == self.source else self.digests
                 self.send(i, agent, ACK, number(12, packet[5]) + digests)
             elif packet[1] == PULL:
                 for (wanted,) in struct.iter_unpack("<I12x", packet[20]):
