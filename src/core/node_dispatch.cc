@@ -111,6 +111,7 @@ void Node::Impl::End() {
   shown_.SetCutOff(network_.hearing().is_deaf(), network_.hearing().deaf_since());
   ShowDue();
   comparer_.UpdateProofs();
+  if (turn_.options.digests_events) turn_.out.DigestEvents();
   turn_.out.End();
   if (in_.frame.updates.capacity() > kKeptUpdates) in_.frame = wire::StreamMessage();
 }

@@ -123,6 +123,7 @@ absl::Status Driver::Impl::Open(Config* config) {
   MUSTER_RETURN_IF_ERROR(sealing.Start(credentials, config->identity, log_events));
   sealing.Configure(&config->options);
   config->options.stream_slice_bytes = kSliceBytes;
+  config->options.digests_events = false;
   MUSTER_RETURN_IF_ERROR(config->options.Validate());
   MUSTER_RETURN_IF_ERROR(dialler.Configure(*config));
 

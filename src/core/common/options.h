@@ -91,6 +91,8 @@ struct Options {
   // A table leaves in slices of this size, and Effects::drains() waits between them. 0: the host
   // queues any amount.
   size_t stream_slice_bytes = 0;
+  // Node::digest() covers the events, too. That takes long in a batch of thousands.
+  bool digests_events = true;
   // `leaving` becomes `left` after this time, even without the member's own word.
   Duration leaving_for = Duration::Seconds(10);
   // Tombstones (failed, left) are kept this long after the verdict, so they outlive late rumours

@@ -27,11 +27,14 @@ void Outbox::StartSequenceAt(uint64_t random) {
   sequence_ = static_cast<uint32_t>(random) & kFirstSequenceMax;
 }
 
-void Outbox::End() {
+void Outbox::DigestEvents() {
   for (const Event& event : effects_->events()) event.AddTo(&digest_);
   for (const EventReport& report : effects_->event_reports()) report.AddTo(&digest_);
   for (const AskReport& report : effects_->ask_reports()) report.AddTo(&digest_);
   for (const QueryReport& report : effects_->query_reports()) report.AddTo(&digest_);
+}
+
+void Outbox::End() {
   effects_ = nullptr;
   // A frame with a large table takes hundreds of kilobytes. It is rare, so free them.
   if (pieces_.capacity() > kKeptPieceBytes) {

@@ -45,7 +45,8 @@ class Outbox {
 
   // Send only between Begin and End.
   void Begin(Effects* effects) { effects_ = effects; }
-  void End();  // adds the call's events to the digest
+  void DigestEvents();  // of this call
+  void End();
   Effects& effects() { return *effects_; }
 
   // Facts about the sender, in every packet.

@@ -131,22 +131,24 @@ void ShownView::Stamp(Event* event) {
 
 // Shows a change: from what users saw to what the table has now.
 void ShownView::Show(const Batcher::Held& change) {
-  const MemberView* member = table_.Find(change.id);
-  if (member == nullptr) return;
+  if (const MemberView* member = table_.Find(change.id)) Show(change, *member);
+}
+
+void ShownView::Show(const Batcher::Held& change, const MemberView& member) {
   const bool is_new = change.is_hidden();
   const bool is_self = change.id == table_.self().id();
   const wire::State from = is_self ? change.from() : cut_off_.Shown(change.id, change.from());
-  const wire::State to = is_self ? member->state : cut_off_.Shown(change.id, member->state);
+  const wire::State to = is_self ? member.state : cut_off_.Shown(change.id, member.state);
   if (cut_off_.is_on() && !is_new && from == to && !change.attributes_changed) {
     // Users see that state already, because this node is cut off.
-    if (member->state == wire::State::kFailed) TellOfVerdict(change);
+    if (member.state == wire::State::kFailed) TellOfVerdict(change);
     return;
   }
-  Event& event = Tell(TypeOf(is_new, change.is_new_run, from, to), *member, is_new ? to : from, to);
-  const bool is_veiled = to != member->state;
+  Event& event = Tell(TypeOf(is_new, change.is_new_run, from, to), member, is_new ? to : from, to);
+  const bool is_veiled = to != member.state;
   event.by = is_veiled ? 0 : change.by;
   event.reason = is_veiled ? kCutOffReason : change.reason;
-  event.has_foreign_listener = !is_veiled && member->has_foreign_listener;
+  event.has_foreign_listener = !is_veiled && member.has_foreign_listener;
   losses_.Note(now_, event.from, event.to);
   Stamp(&event);
 }
@@ -263,7 +265,7 @@ void ShownView::ShowUnlisted() {
   for (const MemberView& member : table_.all()) {
     if (!member.is_unlisted_arrival) continue;
     member.is_unlisted_arrival = 0;
-    Show(Batcher::PlainArrival(member.id()));
+    Show(Batcher::PlainArrival(member.id()), member);
   }
 }
 

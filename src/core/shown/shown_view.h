@@ -89,6 +89,7 @@ class ShownView {
   void ChangedFurther(Batcher::Held* held, const Batcher::Held& now, bool has_moved);
   Event& Tell(EventType type, const MemberView& member, wire::State from, wire::State to);
   void Show(const Batcher::Held& change);
+  void Show(const Batcher::Held& change, const MemberView& member);
   void ShowUnlisted();
   void TellOfVerdict(const Batcher::Held& change);
   size_t up_count() const { return count(wire::State::kAlive) + count(wire::State::kSuspect); }

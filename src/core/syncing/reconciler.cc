@@ -204,8 +204,10 @@ bool Reconciler::IsFromPeer(const SyncSession& session, const wire::StreamMessag
   return false;
 }
 
-bool Reconciler::IsInDebt() const {
-  return turn_.bulk.AvailableAt(turn_.now, 1) > turn_.now + kDebtMax;
+bool Reconciler::RefusesExchanges() const {
+  const SyncSession* own = FindBy(exchanges_.all(), &SyncSession::initiator, true);
+  const bool fetches_much = own != nullptr && own->learnt.size() > kWantedIds;
+  return fetches_much || turn_.bulk.AvailableAt(turn_.now, 1) > turn_.now + kDebtMax;
 }
 
 // Sends a drafted frame, and empties the draft for the next one.
@@ -228,7 +230,7 @@ void Reconciler::SendSummary(SyncSession& session) {
 }
 
 void Reconciler::OnSummary(StreamId stream, const wire::StreamMessage& summary) {
-  if (IsInDebt()) return GiveUp(stream);
+  if (RefusesExchanges()) return GiveUp(stream);
   SyncSession* session = Accept(stream, summary);
   if (session == nullptr) return;
   if (session->step != Step::kNone && session->step != Step::kSummary) {
@@ -426,7 +428,7 @@ void Reconciler::PutOff(StreamId stream, const wire::StreamMessage& cells) {
 
 void Reconciler::OnCells(StreamId stream, const wire::StreamMessage& cells) {
   if (exchanges_.Find(stream) != nullptr) return Break(stream, wire::Reject::kStreamProtocol);
-  if (IsInDebt() || exchanges_.is_full()) return PutOff(stream, cells);
+  if (RefusesExchanges() || exchanges_.is_full()) return PutOff(stream, cells);
   SyncSession* session = Accept(stream, cells);
   session->by_ranges = true;
   session->reads_common = true;
@@ -530,7 +532,7 @@ void Reconciler::OnPrints(StreamId stream, const wire::StreamMessage& prints) {
   }
   if (!prints.last) return;
   // The peer may want a whole table.
-  if (IsInDebt()) return GiveUp(stream);
+  if (RefusesExchanges()) return GiveUp(stream);
   Difference difference =
       Compare(session->ranges, turn_.now, view_.table(), session->leaves, &session->prints);
   session->owed = std::move(difference.owed);

@@ -61,8 +61,8 @@ class Reconciler : public Part {
   void GiveUp(StreamId stream);
   bool IsFromPeer(const SyncSession& session, const wire::StreamMessage& message);
   // Whole tables are large, and any member can ask for them. Refuse if the bulk budget is
-  // overdrawn.
-  bool IsInDebt() const;
+  // overdrawn. Also while a large table arrives: each peer would send the rest of it again.
+  bool RefusesExchanges() const;
 
   void SendFrame(const SyncSession& session, wire::StreamMessage* frame, bool is_last);
   void SendSummary(SyncSession& session);

@@ -242,6 +242,28 @@ TEST(ReconcilerTest, InDebtItTellsNobodyItsWholeTable) {
   EXPECT_EQ(h.OnlyFrame(kInbound + 2).updates.size(), 5u) << "two seconds of debt are allowed";
 }
 
+TEST(ReconcilerTest, WhileALargeTableArrivesNoOtherPeerMaySendItToo) {
+  ReconcilerHarness h;
+  const auto is_answered = [&h](StreamId stream) {
+    h.streams.Accept(stream, h.AddressOf(3));
+    h.Receive(stream, StreamType::kSyncSummary, {}, 3);
+    return !h.Frames(stream).empty();
+  };
+  const StreamId own = h.Differ(kPeer, 5000);
+  h.reconciler.OnStreamOpened(own);
+  StreamMessage records;
+  records.type = StreamType::kSyncRecords;
+  records.sender = IdOf(kPeer);
+  records.updates = ReconcilerHarness::Strangers(1024);
+  h.reconciler.OnMessage(own, records);
+  EXPECT_TRUE(is_answered(kInbound));
+  records.updates = ReconcilerHarness::Strangers(1025);
+  h.reconciler.OnMessage(own, records);
+  EXPECT_FALSE(is_answered(kInbound + 2));
+  h.End(own, StreamEnd::kTimedOut);
+  EXPECT_TRUE(is_answered(kInbound + 4));
+}
+
 TEST(ReconcilerTest, ASecondSummaryAfterOurRecordsIsRefused) {
   ReconcilerHarness h;
   h.streams.Accept(kInbound, h.AddressOf(kPeer));
