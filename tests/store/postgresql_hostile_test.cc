@@ -47,8 +47,11 @@ std::string Message(char kind, const std::string& body) {
   return absl::StrCat(std::string(1, kind), Number(body.size() + 4, 4), body);
 }
 
-// The beginning of a message that is to be as long as one can be.
-std::string Endless(char kind) { return absl::StrCat(std::string(1, kind), Number(0x3fffffff, 4)); }
+// The beginning of a message that no flood completes. libpq allocates its length at once, and under
+// the address sanitizer, a gigabyte would use up the store's time.
+std::string Endless(char kind) {
+  return absl::StrCat(std::string(1, kind), Number(kFlood + kFlood / 2, 4));
+}
 
 std::string Ready() { return Message('Z', "I"); }
 std::string Welcome() { return Message('R', Number(0, 4)) + Ready(); }
