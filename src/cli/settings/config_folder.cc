@@ -37,7 +37,8 @@ Result<std::vector<std::string>> ListFolderFiles(const std::string& config_path,
     const std::string name = it->path().filename();
     if (name.starts_with('.')) continue;
     if (std::ranges::count(kEndingsOfOtherConfigs, it->path().extension().string()) > 0) {
-      warnings->push_back(it->path().string() + " is not read: only files that end in .toml are");
+      warnings->push_back(it->path().string() +
+                          " is not read; if it is for Muster, rename it to end in .toml");
     }
     if (!name.ends_with(".toml")) continue;
     if (it->is_other(unseen)) {

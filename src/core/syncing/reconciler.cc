@@ -24,6 +24,8 @@ constexpr Duration kMassEvery = Duration::Millis(200);
 constexpr uint32_t kFarApart = 32;
 // Whole tables may be sent until the bulk budget is this far in debt.
 constexpr Duration kDebtMax = Duration::Seconds(2);
+// While our own exchange brings more records than this, those of others are refused.
+constexpr size_t kManyRecords = 1024;
 // Up to this many records learnt in an exchange are gossiped in any case. More are gossiped only if
 // we gave at least 1/kToldOnShare as many; otherwise only this node was behind.
 constexpr size_t kToldOn = 8;
@@ -206,7 +208,7 @@ bool Reconciler::IsFromPeer(const SyncSession& session, const wire::StreamMessag
 
 bool Reconciler::RefusesExchanges() const {
   const SyncSession* own = FindBy(exchanges_.all(), &SyncSession::initiator, true);
-  const bool fetches_much = own != nullptr && own->learnt.size() > kWantedIds;
+  const bool fetches_much = own != nullptr && own->learnt.size() > kManyRecords;
   return fetches_much || turn_.bulk.AvailableAt(turn_.now, 1) > turn_.now + kDebtMax;
 }
 

@@ -39,7 +39,7 @@ constexpr SandboxLimit kSandboxLimits[] = {
     {"modinfo|/lib/modules", "hides the kernel's modules", "ProtectKernelModules=no"},
     {"unshare|bwrap|podman", "forbids namespaces",
      "RestrictNamespaces=no and SystemCallFilter=@mount"},
-    {"setarch|linux32", "forbids another personality", "LockPersonality=no"},
+    {"setarch|linux32", "forbids setarch", "LockPersonality=no"},
     {"Bad system call", "forbids programs for another processor", "SystemCallArchitectures="},
     {"Operation not permitted", "forbids rare system calls", "SystemCallFilter="},
 };
