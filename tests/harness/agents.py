@@ -14,7 +14,7 @@ from collections.abc import Callable, Container, Iterable, Sequence
 from pathlib import Path
 from typing import Any
 
-DEADLINE = 30  # seconds; for a busy machine
+DEADLINE = 120  # seconds; it only detects a hang, so load must not be able to reach it
 LOG_LINES = 15  # of each host, in a report
 WEB_SERVER = str(Path(__file__).resolve().parents[1] / "e2e/harness/web_server.py")
 
