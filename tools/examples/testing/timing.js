@@ -1,0 +1,41 @@
+// What keeps a test from failing on a busy machine: one deadline for all waits, and a retry for the
+// few tests that are about timing.
+
+import { StallMeter } from './stalls.js';
+
+// It only ends a test that hangs. Use it for each wait, and for each timeout that must not expire.
+export const DEADLINE_MS = 120_000;
+
+const ATTEMPTS = 3;
+
+const seconds = (ms) => `${(ms / 1000).toFixed(1)} s`;
+
+// Runs the part of the test `t` that depends on real time. If `body` fails, and the machine stalled
+// for more than `stallMs` meanwhile, it runs again. With `disk`, a slow disk is a stall, too.
+//
+// `body` gets an attempt. `attempt.after(action)` registers a cleanup for its end, and
+// `await attempt.begin()` discards the stalls of a setup that does not depend on time.
+export async function timed(t, { stallMs, disk = false, Meter = StallMeter }, body) {
+  let longest = 0;
+  for (let number = 1; ; number += 1) {
+    const meter = await Meter.start(disk);
+    const cleanups = [];
+    try {
+      return await body({ after: (action) => cleanups.unshift(action), begin: () => meter.take() });
+    } catch (error) {
+      const stall = await meter.take();
+      if (stall <= stallMs) throw error;
+      longest = Math.max(longest, stall);
+      if (number === ATTEMPTS) {
+        throw new Error(`the machine stalled during all ${ATTEMPTS} attempts (longest stall: `
+          + `${seconds(longest)}), so this failure is caused by the machine\n${error.message}`,
+        { cause: error });
+      }
+      console.log(`RETRY ${t.name}: the machine stalled for ${seconds(stall)} `
+        + `(attempt ${number + 1} of ${ATTEMPTS})`);
+    } finally {
+      await meter.stop();
+      for (const action of cleanups) await action();
+    }
+  }
+}
