@@ -31,10 +31,10 @@ PERIOD = 0.2  # seconds between two measurements
 Value = TypeVar("Value")
 
 
-def descendants(pid: int) -> list[int]:
-    """The processes that this process has started, directly or indirectly."""
+def descendants(pid: int, thread: int | None = None) -> list[int]:
+    """The processes that this process, or one thread of it, has started directly or indirectly."""
     children: list[int] = []
-    for path in glob.glob(f"/proc/{pid}/task/*/children"):
+    for path in glob.glob(f"/proc/{pid}/task/{thread or '*'}/children"):
         with contextlib.suppress(OSError):
             children += map(int, Path(path).read_text().split())
     return [each for child in children for each in (child, *descendants(child))]
@@ -108,9 +108,10 @@ def blame_machine(longest: float) -> str:
 def run(name: str, attempt: Callable[[], Value], limit: float, disk: str = "") -> Value:
     """Returns the result of `attempt`, which must start from scratch and clean up after itself."""
     thread = threading.get_native_id()
+    starter = None if thread == os.getpid() else thread  # other threads may run other tests
     stalls: list[float] = []
     while True:
-        meter = StallMeter(lambda: [thread, *descendants(os.getpid())],
+        meter = StallMeter(lambda: [thread, *descendants(os.getpid(), starter)],
                            [functools.partial(sync_probe, disk)] if disk else [])
         meter.start()
         try:
