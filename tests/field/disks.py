@@ -9,7 +9,7 @@ import threading
 from collections.abc import Iterator
 from pathlib import Path
 
-from tests.harness.agents import Failure
+from tests.harness.agents import DEADLINE, Failure
 from threads import wait
 
 _FIFREEZE, _FITHAW, _EXT4_SHUTDOWN = 0xC0045877, 0xC0045878, 0x8004587D
@@ -46,7 +46,7 @@ class Disk:
         with self.writable():
             self._device = None
             if not wait(lambda: not subprocess.run(["umount", self.folder],
-                                                   stderr=subprocess.DEVNULL).returncode, 30):
+                                                   stderr=subprocess.DEVNULL).returncode, DEADLINE):
                 _run("umount", self.folder)
 
     @contextlib.contextmanager

@@ -26,7 +26,7 @@ from outcome import Job, Outcome, Verdict  # noqa: E402
 from rack import Rack  # noqa: E402
 from referee import Referee  # noqa: E402
 from serf import Serf  # noqa: E402
-from stalls import StallMeter  # noqa: E402
+from stalls import stall_meter  # noqa: E402
 from tests.harness import agents, switches  # noqa: E402
 from threads import background  # noqa: E402
 from truth import Truth  # noqa: E402
@@ -61,7 +61,7 @@ class Player:
         self._rack = Rack(self._history, product, self._truth, self._diary, FOLDER, LOGS)
         self._idle_agent = agents.AgentHost(job.program, "idle", f"{FOLDER}/idle",
                                             ["--advertise=127.0.0.1", "--datastore=none"])
-        self._meter = StallMeter(self._idle_agent, lambda: [
+        self._meter = stall_meter(self._idle_agent, lambda: [
             pid for host in self._rack.hosts() for unit in list(host.units.values())[:1]
             if (pid := unit.pid())])
 

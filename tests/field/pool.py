@@ -15,6 +15,7 @@ from tests.harness import agents, networks
 
 PLAYER = str(Path(__file__).resolve().with_name("player.py"))
 PACE = 1.0  # seconds between two starts, because forming a cluster costs the most
+FEWER_JOBS = (1, 4, 10)  # the divisor for each attempt, since the histories also stall each other
 
 # SIGTERM instead of SIGKILL, so that a player can thaw its disks when this process is killed.
 _ISOLATED = ["setpriv", "--pdeathsig=KILL",
@@ -27,9 +28,10 @@ class Pool:
         self._template, self._out, self._jobs = template, out, jobs
         self._starting, self._reporting = threading.Lock(), threading.Lock()
 
-    def play(self, histories: list[History]) -> list[Outcome]:
+    def play(self, histories: list[History], attempt: int = 1) -> list[Outcome]:
         """Prints each outcome when it comes."""
-        with concurrent.futures.ThreadPoolExecutor(self._jobs) as threads:
+        jobs = max(1, self._jobs // FEWER_JOBS[attempt - 1])
+        with concurrent.futures.ThreadPoolExecutor(jobs) as threads:
             try:
                 return list(threads.map(self._play_one, histories))
             except KeyboardInterrupt:

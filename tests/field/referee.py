@@ -13,11 +13,12 @@ from machines import Machine
 from muster import WEB
 from rack import Rack
 from steps.kinds import Scene
+from tests.harness import agents
 from threads import side_by_side, wait
 from truth import Facts, Mark
 
 # In seconds.
-SET_UP = 60
+SET_UP = agents.DEADLINE
 LEAST_CALM, MOST_CALM = 25, 120  # after the last step
 DRAIN = 5                        # between the last event that a user sends, and the first survey
 SURVEY_PERIOD = 8

@@ -2,10 +2,13 @@
 
 import dataclasses
 from collections import Counter
+from collections.abc import Callable
 
 from history import History
-from minimiser import Play
 from outcome import Outcome, Verdict
+from tests.harness import timing
+
+Attempt = Callable[[list[History], int], list[Outcome]]  # as Pool.play()
 
 MOST_VOID = 0.5  # the share of a run's histories
 REPLAYS, CONFIRMING = 3, 2  # a finding of the wave counts if so many of its replays have it, too
@@ -21,9 +24,13 @@ class Summary:
         return "\n".join([*self.lines, f"{self.passed} passed, {self.failed} failed"])
 
 
+def _counts(verdicts: list[Verdict]) -> str:
+    return ", ".join(f"{verdicts.count(each)} {each.value}" for each in Verdict)
+
+
 def _summary(lines: list[str], verdicts: list[Verdict]) -> Summary:
     count = Counter(verdicts)
-    lines = [*lines, ", ".join(f"{count[each]} {each.value}" for each in Verdict)]
+    lines = [*lines, _counts(verdicts)]
     proves_nothing = count[Verdict.VOID] > MOST_VOID * len(verdicts)
     if proves_nothing:
         lines.append(f"FAILED: this run proves nothing, because the machine stalled during "
@@ -40,34 +47,46 @@ def of_run(outcomes: list[Outcome]) -> Summary:
                     [each.verdict() for each in outcomes])
 
 
-def _after_replays(first: Outcome, replays: list[Outcome]) -> Verdict:
-    plays = [first, *replays]
+def _outlast_stalls(histories: list[History], play: Attempt) -> list[Outcome]:
+    """Repeats each void play. One that is void each time gets the longest of its stalls."""
+    outcomes = play(histories, 1)
+    for attempt in range(2, timing.ATTEMPTS + 1):
+        void = [index for index, each in enumerate(outcomes) if each.verdict() is Verdict.VOID]
+        for index in void:
+            timing.announce_retry(f"wave seed={histories[index].seed}", outcomes[index].stall,
+                                  attempt)
+        for index, again in zip(void, play([histories[index] for index in void], attempt)):
+            if again.verdict() is Verdict.VOID:
+                again.stall = max(again.stall, outcomes[index].stall)
+            outcomes[index] = again
+    return outcomes
+
+
+def _after_replays(plays: list[Outcome]) -> Verdict:
     verdicts = {each.verdict() for each in plays}
     if Verdict.BROKEN in verdicts:
         return Verdict.BROKEN
     names = {name for each in plays for name in each.findings}
     if any(sum(each.breaks(name) for each in plays) > CONFIRMING for name in names):
         return Verdict.WRONG
-    if not replays:
-        return first.verdict()
-    is_void = all(each.verdict() is Verdict.VOID for each in replays)
-    return Verdict.VOID if is_void else Verdict.RIGHT
+    return Verdict.VOID if Verdict.VOID in verdicts else Verdict.RIGHT
 
 
-def of_wave(histories: list[History], play: Play) -> Summary:
-    """Plays the histories. One that has a finding or is void is played again before it counts."""
-    firsts = play(histories)
+def of_wave(histories: list[History], play: Attempt) -> Summary:
+    """Plays the histories. A finding is replayed before it counts. A history that is void fails."""
+    firsts = _outlast_stalls(histories, play)
     due = [history for history, first in zip(histories, firsts)
-           for _ in range(REPLAYS if first.findings else int(first.verdict() is Verdict.VOID))
-           if first.verdict() is not Verdict.BROKEN]
-    replays = list(zip(due, play(due))) if due else []
+           if first.verdict() is Verdict.WRONG for _ in range(REPLAYS)]
+    replays = list(zip(due, _outlast_stalls(due, play)))
     lines, verdicts = [], []
     for history, first in zip(histories, firsts):
-        own = [outcome for replayed, outcome in replays if replayed == history]
-        verdicts.append(_after_replays(first, own))
-        if verdicts[-1] in (Verdict.WRONG, Verdict.BROKEN):
-            shown = next(each for each in [first, *own] if each.verdict() is verdicts[-1])
-            lines += [f"FAILED tools/field --history '{history}'", shown.report(), ""]
+        plays = [first, *(outcome for replayed, outcome in replays if replayed == history)]
+        verdicts.append(_after_replays(plays))
+        if verdicts[-1] is not Verdict.RIGHT:
+            shown = next(each for each in plays if each.verdict() is verdicts[-1])
+            blame = [timing.blame_machine(shown.stall)] if verdicts[-1] is Verdict.VOID else []
+            lines += [f"FAILED tools/field --history '{history}'", *blame, shown.report(), ""]
         elif first.findings:
             lines += ["The replays have not confirmed this finding:", first.report(), ""]
-    return _summary(lines, verdicts)
+    passed = verdicts.count(Verdict.RIGHT)
+    return Summary([*lines, _counts(verdicts)], passed, len(verdicts) - passed)

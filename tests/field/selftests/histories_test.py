@@ -145,7 +145,10 @@ class VerdictsTest(unittest.TestCase):
         return str(summary).splitlines()[-1]
 
     def wave(self, count: int, letters: str) -> verdicts.Summary:
-        return verdicts.of_wave([History(seed) for seed in range(count)], in_turn(letters))
+        play = in_turn(letters)
+        with contextlib.redirect_stdout(io.StringIO()) as self.printed:
+            return verdicts.of_wave([History(seed) for seed in range(count)],
+                                    lambda histories, _: play(histories))
 
     def test_a_crash_is_not_void(self) -> None:
         self.assertIs(outcome("b").verdict(), Verdict.BROKEN)
@@ -158,22 +161,30 @@ class VerdictsTest(unittest.TestCase):
         self.assertEqual(self.counts(summary), "2 passed, 1 failed")
 
     def test_too_many_void_histories_prove_nothing(self) -> None:
-        for summary in (verdicts.of_run([*map(outcome, "rss")]), self.wave(3, "rssss")):
-            self.assertIn("proves nothing", str(summary))
-            self.assertEqual(self.counts(summary), "1 passed, 1 failed")
+        summary = verdicts.of_run([*map(outcome, "rss")])
+        self.assertIn("proves nothing", str(summary))
+        self.assertEqual(self.counts(summary), "1 passed, 1 failed")
 
     def test_the_wave_replays_a_void_history(self) -> None:
-        self.assertEqual(self.counts(self.wave(2, "ssrr")), "2 passed, 0 failed")
+        self.assertEqual(self.counts(self.wave(2, "svrsr")), "2 passed, 0 failed")
+        self.assertEqual([line for line in self.printed.getvalue().splitlines() if line], [
+            f"RETRY wave seed={seed}: the machine stalled for 3.0 s (attempt {attempt} of 3)"
+            for seed, attempt in ((0, 2), (1, 2), (1, 3))])
+
+    def test_a_third_stall_fails_the_wave_and_blames_the_machine(self) -> None:
+        summary = self.wave(3, "rrsvs")
+        self.assertIn("the machine stalled during all 3 attempts", str(summary))
+        self.assertEqual(self.counts(summary), "2 passed, 1 failed")
 
     def test_a_confirmed_finding_fails_the_wave(self) -> None:
-        for letters in ("wwrw", "vwww"):
+        for letters in ("wwrw", "vwwwr", "wvvrww"):
             self.assertEqual(self.counts(self.wave(1, letters)), "0 passed, 1 failed")
 
     def test_an_unconfirmed_finding_is_printed(self) -> None:
-        for letters in ("wrrr", "wrwr", "woor", "wvvr"):
+        for letters in ("wrrr", "wrwr", "woor", "wvvrrr"):
             summary = self.wave(1, letters)
             self.assertIn("it is wrong", str(summary))
             self.assertEqual(self.counts(summary), "1 passed, 0 failed")
 
     def test_a_finding_whose_replays_are_void_does_not_pass(self) -> None:
-        self.assertEqual(self.counts(self.wave(3, "rrwvvv")), "2 passed, 0 failed")
+        self.assertEqual(self.counts(self.wave(3, "rrw" + "v" * 9)), "2 passed, 1 failed")
