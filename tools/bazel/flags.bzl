@@ -31,26 +31,32 @@ _FLAGS = [
 _LEVELS = {
     "optimised": [],
     "small": ["-Os"],
+    "cold": ["-Og"],
     "quick": ["-O0", "-U_FORTIFY_SOURCE"],
     "threads": ["-O0", "-U_FORTIFY_SOURCE", "-fsanitize=thread", "-g1"],
 }
 
 _ROLES = {
-    "program": [],
-    # The program uses the same objects as libmuster.so, so nothing is compiled twice.
-    "library": ["-fPIC", "-fvisibility=hidden", "-fvisibility-inlines-hidden"],
+    # The program uses the same objects as libmuster.so, so nothing is compiled twice. Its other
+    # objects have the same flags, so that they share the precompiled headers.
+    "code": ["-fPIC", "-fvisibility=hidden", "-fvisibility-inlines-hidden"],
     "tests": [],
 }
 
 def _below(parent, names):
     return ["%s/%s/" % (parent, name) for name in names.split(" ")]
 
-_LIBRARY = _below("src", "base core embed member runtime seal store/disk wire")
-
 # These parts of the library run seldom, or wait for the system. Its size has a limit.
 _SMALL = (_below("src", "embed store/disk") + _below("src/core", "asking joining self") +
           _below("src/member", "address common keys queries schema standing") +
           _below("src/runtime", "checks programs"))
+
+# These parts of the program format text, run once, or wait for another process. They compile in
+# about half the time at -Og. link_order.bzl keeps their code out of the other folders.
+_COLD = _below("src", "agent api cli on_demand sim/report sim/run store/datastore store/sqlite")
+
+# The exceptions below those folders: they work for each event, member or request.
+_HOT = _below("src", "agent/events api/context api/http api/offer")
 
 # Test cases spend their time in what they test, and are compiled in half the time so. In these
 # folders, that also holds for their helpers.
@@ -68,19 +74,31 @@ VARIANTS = [struct(level = level, role = role) for level in _LEVELS for role in 
 def _setting(name):
     return str(Label("//tools/bazel:" + name))
 
-def _is_in(folders):
-    return any([(native.package_name() + "/").startswith(each) for each in folders])
+def _is_in(folders, package = None):
+    return any([((package or native.package_name()) + "/").startswith(each) for each in folders])
+
+def is_own_workspace():
+    """False in a workspace that uses Muster, which does not have the options of our .bazelrc."""
+    return native.repository_name() == "@"
 
 def is_tested_setup():
     """Another compiler, or the flags of another workspace, may bring what we have not seen."""
-    return IS_TESTED_COMPILER and native.repository_name() == "@"
+    return IS_TESTED_COMPILER and is_own_workspace()
+
+def level_in_program(package):
+    """The level of a package of the program, in the normal build of our own workspace."""
+    if _is_in(_HOT, package):
+        return "optimised"
+    return "small" if _is_in(_SMALL, package) else "cold" if _is_in(_COLD, package) else "optimised"
 
 def variants_of_folder(has_cases):
     """The variant of a target of the current package in each build, as the argument of a select."""
     is_quick = has_cases or _is_in(_QUICK_TESTS)
-    role = "library" if _is_in(_LIBRARY) else "tests" if is_quick else "program"
+    role = "tests" if is_quick else "code"
     usual = "quick" if is_quick else "optimised"
-    normal = "small" if _is_in(_SMALL) else usual
+    normal = usual if is_quick else level_in_program(native.package_name())
+    if normal == "cold" and not is_own_workspace():
+        normal = usual
     levels = {
         _setting("normal"): normal,
         _setting("checked"): "quick" if _is_in(_QUICK_WHEN_CHECKED) else usual,
@@ -96,7 +114,7 @@ def flags_of(variant):
 
 def library_flags():
     """For generated classes that are a part of libmuster.so."""
-    return ["-std=c++20"] + _ROLES["library"]
+    return ["-std=c++20"] + _ROLES["code"]
 
 def common_deps():
     """The checksum of the system, and the files that common_flags() name."""
