@@ -1,0 +1,79 @@
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <fstream>
+#include <functional>
+#include <iostream>
+#include <optional>
+#include <sstream>
+#include <string_view>
+
+#include "tests/referee/findings_text.h"
+#include "tests/referee/generator.h"
+#include "tests/referee/grid.h"
+#include "tests/referee/history.h"
+#include "tests/referee/play.h"
+
+namespace muster::referee {
+namespace {
+
+constexpr int kSeeds = 300;
+constexpr int kWideSeeds = 100;
+// For each of the three. README.md says how it follows from the rates. It never grows.
+constexpr int kMostWrong = 6;
+
+// New seeds for each new core, so that no rule can be made to fit them. The same program plays the
+// same seeds, so a result can be repeated.
+int FirstFreshSeed() {
+  constexpr int kFirst = 1'000'000;  // people use those below
+  constexpr size_t kChoices = 1'000'000'000;
+  std::ostringstream program;
+  program << std::ifstream("/proc/self/exe", std::ios::binary).rdbuf();
+  EXPECT_FALSE(program.view().empty());
+  return kFirst + static_cast<int>(std::hash<std::string_view>()(program.view()) % kChoices);
+}
+
+// Prints each wrong history, and counts them.
+int WrongAmongFresh(decltype(Generate) generate, int count) {
+  const int first = FirstFreshSeed();
+  std::cout << "seeds " << first << " to " << first + count - 1 << "\n" << std::flush;
+  int wrong = 0;
+  for (int seed = first; seed < first + count; ++seed) {
+    const History history = generate(seed, {});
+    const Findings findings = Play(history);
+    if (findings.all().empty()) continue;
+    ++wrong;
+    std::cout << Describe(history, findings) << "\n";
+  }
+  return wrong;
+}
+
+TEST(FreshSeeds, FewAreWrong) { EXPECT_LE(WrongAmongFresh(Generate, kSeeds), kMostWrong); }
+
+TEST(FreshSeeds, FewWideOnesAreWrong) {
+  EXPECT_LE(WrongAmongFresh(GenerateWide, kWideSeeds), kMostWrong);
+}
+
+TEST(FreshSeeds, FewWithNatsAreWrong) {
+  EXPECT_LE(WrongAmongFresh(GenerateNat, kWideSeeds), kMostWrong);
+}
+
+// Plays one place in `every`, and returns how many histories those were.
+int PlayGrid(int troubles, int every) {
+  int played = 0;
+  for (int64_t place = 0; place < GridSize(troubles); place += every) {
+    const std::optional<History> history = GridHistory(troubles, place);
+    if (!history) continue;
+    const Findings findings = Play(*history);
+    EXPECT_EQ(Broken(findings), "") << Describe(*history, findings);
+    ++played;
+  }
+  return played;
+}
+
+TEST(Grid, NoSingleTroubleIsWrong) { EXPECT_GT(PlayGrid(1, 1), 100); }
+
+TEST(Grid, NoPairOfAShareIsWrong) { EXPECT_GT(PlayGrid(2, 47), 1000); }
+
+}  // namespace
+}  // namespace muster::referee
