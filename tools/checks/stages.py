@@ -42,7 +42,9 @@ AT_ONCE = ("--jobs=8", "--local_test_jobs=8")
 # Some tests wait, and must not keep a compiler from running.
 BESIDE_COMPILERS = ("--jobs=HOST_CPUS*3", "--local_test_jobs=HOST_CPUS*2")
 
-SWEEPS = ["//tests/sim:swarm_of_seeds_test"]
+# Statistical runs of the simulator.
+SWEEPS = ["//tests/referee:sweeps_test", "//tests/sim:swarm_test", "//tests/sim:swarm_self_test",
+          "//tests/sim:swarm_of_seeds_test"]
 BENCHMARKS = ["//bench/..."]
 # The inputs of the fuzzers look for memory errors, which only the sanitizers show.
 FUZZERS = ["//tests/fuzz/..."]
@@ -75,11 +77,11 @@ STAGES = {
     "e2e": Stage("real agents and datastores", Bazel(
         WAITING, AT_ONCE, as_root=True, optional=WITH_SERVERS),
         (needs.GOOGLETEST, needs.NAMESPACES, *needs.NETWORK_TOOLS)),
+    "api": Stage("the reference of the API fits the sources", Scripts(["tools/api/test"])),
     "examples": Stage("examples with real agents (Node, nginx)", Scripts(
         ["tools/examples/test"]), needs.programs("node", "npm")),
     "metrics": Stage("alerts and metrics (promtool)", Scripts(
         ["tools/examples/monitoring/test"]), needs.programs("promtool")),
-    "api": Stage("the reference of the API fits the sources", Scripts(["tools/api/test"])),
     "dns": Stage("real programs find services by name", Scripts(["tests/dns/run"]), HOSTS),
     "library": Stage("libmuster beside agents, and in other programs", Scripts(
         ["tests/library/run"]), HOSTS),
@@ -92,10 +94,10 @@ STAGES = {
     "compat": Stage("released programs beside this one", Scripts(
         ["tests/compat/run", "tests/life/run --released", "tests/dns/run --released",
          "tests/library/run --released"]), HOSTS),
+    "sweeps": Stage("statistical runs of the simulator", Bazel(SWEEPS), (needs.GOOGLETEST,)),
     "field": Stage("histories with real agents, disks and commands", Scripts(
         ["tests/field/selftest", "tools/field --wave"]),
         (*HOSTS, needs.LOOP_DEVICES, *needs.programs("mkfs.ext4", "redis-check-rdb"))),
-    "sweeps": Stage("many seeds of the simulator", Bazel(SWEEPS), (needs.GOOGLETEST,)),
     "bazel": Stage("Muster as a dependency of another workspace", Scripts(
         ["tools/bazel/test Bazel4Test"], uses_program=False)),
     "modules": Stage("Bazel 7 and 9, and Muster as a module", Scripts(
@@ -120,13 +122,13 @@ STAGES = {
         ["tools/releasing/test"], uses_program=False), (needs.ROOT,)),
 }
 
-# Some of these wait, so they run side by side. The agents of `life` and `compat` forgive only a
-# second of silence, so nothing beside them may use the disk. No stage of DEFAULT runs beside
-# another stage, which would bring its packages.
-SIDE_BY_SIDE = [("e2e", "examples", "metrics", "api", "dns"),
+# Some of these wait, so they run side by side. A stage of DEFAULT runs only beside others of
+# DEFAULT, because any other stage would bring its packages. Bazel runs one command at a time, so
+# each group has at most one of its stages.
+SIDE_BY_SIDE = [("life", "e2e", "api"), ("examples", "metrics", "dns", "library"),
                 ("tidy", "package", "page", "manual"), ("compat", "sweeps"), ("bazel", "modules")]
 
 # What `tools/test` runs: today's behaviour. `tools/setup test` installs what these need.
-DEFAULT = ["unit", "life", "e2e", "examples", "metrics", "api", "dns"]
+DEFAULT = ["unit", "life", "e2e", "api"]
 # What `tools/test all` runs. The stage `release` takes eight whole builds.
 ALL = [name for name in STAGES if name != "release"]
