@@ -3,8 +3,12 @@
 import dataclasses
 import json
 import os
+import re
 import urllib.parse
 import xml.etree.ElementTree as ElementTree
+
+# What a timing test prints before it runs again; see tests/README.md.
+RETRY = re.compile(r"\bRETRY (.+: the machine stalled .+)")
 
 
 @dataclasses.dataclass
@@ -12,6 +16,7 @@ class Count:
     passed: int = 0
     failures: list = dataclasses.field(default_factory=list)    # one name each
     logs: dict = dataclasses.field(default_factory=dict)        # of the failures that have one
+    retries: list = dataclasses.field(default_factory=list)     # one line each
 
     @property
     def failed(self):
@@ -21,6 +26,7 @@ class Count:
         self.passed += other.passed
         self.failures += other.failures
         self.logs |= other.logs
+        self.retries += other.retries
 
 
 def count_cases(label, status, xml):
@@ -82,9 +88,9 @@ def count_events(lines, exit_code):
     for (label, _, _), result in last.items():
         xml = _read(result.get("testActionOutput", []), "test.xml")
         cases = count_cases(label, result.get("status", "NO_STATUS"), xml)
-        if cases.failures:
-            log = _read(result.get("testActionOutput", []), "test.log") or ""
-            cases.logs = dict.fromkeys(cases.failures, log)
+        log = _read(result.get("testActionOutput", []), "test.log") or ""
+        cases.logs = dict.fromkeys(cases.failures, log)
+        cases.retries = RETRY.findall(log)
         count.add(cases)
     if exit_code != 0 and not count.failures:
         count.failures.append(f"bazel (exit code {exit_code})")

@@ -11,9 +11,11 @@ import time
 
 from checks import changes
 from checks import needs
+from checks import policy
 from checks import stages
 from checks.explain import explain
 from checks.progress import Progress
+from checks.results import RETRY
 from checks.results import Count
 from checks.results import count_events
 from checks.stages import STAGES
@@ -37,12 +39,16 @@ FIRST_LINES, LAST_LINES, COLUMNS = 6, 12, 300
 
 
 class Suite:
-    """`patterns` replace the targets of each stage that is run by Bazel."""
+    """`patterns` replace the targets of each stage that is run by Bazel.
 
-    def __init__(self, patterns: list[str]) -> None:
+    The stages in `skippable` need not run if their inputs are those with which they have passed.
+    """
+
+    def __init__(self, patterns: list[str], skippable: set[str]) -> None:
         self.total = Count()
         self.left_out: dict[str, bool] = {}  # true if it lacks only what is optional
         self._patterns = patterns
+        self._skippable = skippable
         self._lines: list[str] = []
         self._progress = Progress()
         self._program: dict[str, str] | None = None
@@ -57,7 +63,8 @@ class Suite:
             [f"{TOP}/tools/setup", "build", "--check"], stderr=subprocess.DEVNULL).returncode == 0
 
     def run(self, names: list[str]) -> None:
-        possible = [name for name in names if self._can_run(name, STAGES[name].needs)]
+        possible = [name for name in names if self._can_run(name, STAGES[name].needs)
+                    and not self._skip(name)]
         for _, group in itertools.groupby(possible, _company):
             together = list(group)
             print("== " + ", ".join(STAGES[name].title for name in together), flush=True)
@@ -70,6 +77,7 @@ class Suite:
 
     def report(self) -> None:
         for title, lines in (("failed:", self.total.failures),
+                             ("repeated after a stall:", self.total.retries),
                              ("left out:", list(self.left_out)),
                              (f"after {self._progress.clock()}:", self._lines)):
             if lines:
@@ -84,6 +92,14 @@ class Suite:
             print(f"== left out: {line}", flush=True)
         return not missing
 
+    def _skip(self, name: str) -> bool:
+        work, commit = STAGES[name].work, policy.LAST_PASSED.get(name)
+        if not (name in self._skippable and commit and isinstance(work, Bazel)
+                and changes.are_unchanged(TOP, work.targets, commit)):
+            return False
+        self._note(f"{name}: skipped, because it passed on {commit} and no input has changed")
+        return True
+
     def _run_stage(self, name: str) -> None:
         work, start = STAGES[name].work, time.monotonic()
         with self._progress.running(name):
@@ -93,10 +109,12 @@ class Suite:
         self._add(name, count, time.monotonic() - start)
 
     def _add(self, name: str, count: Count, seconds: float) -> None:
-        line = f"{name}: {count.passed} passed, {count.failed} failed in {seconds:.0f} s"
+        self._note(f"{name}: {count.passed} passed, {count.failed} failed in {seconds:.0f} s")
+        self.total.add(count)
+
+    def _note(self, line: str) -> None:
         print(f"== {line}", flush=True)
         self._lines.append(line)
-        self.total.add(count)
 
     def _targets(self, work: Bazel) -> list[str]:
         if self._patterns:
@@ -113,6 +131,8 @@ class Suite:
         options = [*work.options]
         if work.as_root and not needs.ROOT.is_met():
             options.append("--run_under=unshare --map-root-user")
+        if work.command == "test" and os.environ.get("UNCACHED_TESTS"):  # by tools/under-load
+            options.append("--nocache_test_results")
         with tempfile.NamedTemporaryFile("r", suffix=".json") as events:
             code = subprocess.run(
                 ["bazel", work.command, *BAZEL_OUTPUT, *options,
@@ -171,7 +191,8 @@ def count_script(command: str, output: str, exit_code: int) -> Count:
     passed, failed = map(int, found.groups()) if found else (0, 1)
     names = ["\n      ".join(_both_ends(text)) for text in FAILURE.findall(output)]
     return Count(passed, [f"{command} {names[n] if n < len(names) else n + 1}"
-                          for n in range(max(failed, int(exit_code != 0)))])
+                          for n in range(max(failed, int(exit_code != 0)))],
+                 retries=RETRY.findall(output))
 
 
 def _company(name: str) -> tuple[str, ...]:
@@ -188,7 +209,7 @@ def main(arguments: list[str]) -> int:
     names = [name for word in words for name in (stages.ALL if word == "all" else [word])]
     names = names or (["unit"] if patterns else stages.DEFAULT)
 
-    suite = Suite(patterns)
+    suite = Suite(patterns, set() if patterns else set(names) - set(words))
     # The default stages come first, so they see only their own packages.
     for _, part in itertools.groupby(names, stages.DEFAULT.__contains__):
         if not suite.set_up(together := list(part)):

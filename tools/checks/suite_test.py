@@ -80,6 +80,26 @@ class Stages(unittest.TestCase):
         self.assertIn("repeat: tools/test bad\n", self.expect(["all"], 1, "3 passed, 2 failed"))
         self.assertEqual((self.top / "tools/setup.calls").read_text(), "setup test\ngood\nsetup \n")
 
+    def test_the_summary_repeats_each_retry(self):
+        retry = "A.b: the machine stalled for 2.3 s (attempt 2 of 3)"
+        (self.top / "good").write_text(f"#!/bin/sh\necho 'RETRY {retry}\n2 passed, 0 failed'\n")
+        self.assertIn(f"repeated after a stall:\n  {retry}\n",
+                      self.expect(["good"], 0, "2 passed, 0 failed"))
+
+    def test_a_stage_with_unchanged_inputs_is_skipped_unless_it_is_named(self):
+        suite.STAGES["slow"] = Stage("slow", stages.Bazel(["//a"]))
+        self.enterContext(mock.patch.object(stages, "ALL", ["good", "slow"]))
+        self.enterContext(mock.patch.object(suite.Suite, "_bazel", return_value=suite.Count(5)))
+        unchanged = self.enterContext(mock.patch.object(changes, "are_unchanged"))
+        unchanged.return_value = True
+        self.expect(["all"], 0, "7 passed, 0 failed")
+        self.enterContext(mock.patch.object(policy, "LAST_PASSED", {"slow": "abc"}))
+        self.assertIn("slow: skipped, because it passed on abc",
+                      self.expect(["all"], 0, "2 passed, 0 failed"))
+        self.expect(["slow"], 0, "5 passed, 0 failed")
+        unchanged.return_value = False
+        self.expect(["all"], 0, "7 passed, 0 failed")
+
 
 class Explanation(unittest.TestCase):
     LOG = ("[==========] Running 3 tests\n[ RUN      ] A.Good\nnoise\n[       OK ] A.Good (0 ms)\n"
@@ -181,6 +201,26 @@ class Changes(unittest.TestCase):
         changed = changes.since_check(self.top, ["rules"])
         self.assertEqual(changed, {"src/b/b.cc", "src/a/inner/a.h", "src/c/c.md"})
         self.assertEqual(changes.packages(self.top, changed), ["src/a", "src/b"])
+
+    def test_targets_are_unchanged_only_if_all_their_inputs_are(self):
+        inputs = self.enterContext(mock.patch.object(changes, "inputs_of"))
+        inputs.return_value = {"src/b/b.cc", "src/b/new.cc"}
+        for change, expected in (("true", True), ("echo 1 > rules; touch src/a/a.cc", True),
+                                 ("echo 1 > src/b/b.cc", False), ("touch src/b/new.cc", False),
+                                 ("git mv rules laws", False), ("touch .bazelrc", False)):
+            self.sh(f"git reset -q --hard; git clean -qf; {change}")
+            self.assertEqual(changes.are_unchanged(self.top, ["//src/b"], "release"), expected,
+                             change)
+        self.sh("git clean -qf")
+        self.assertFalse(changes.are_unchanged(self.top, ["//src/b"], "unknown"))
+        inputs.return_value = None
+        self.assertFalse(changes.are_unchanged(self.top, ["//src/b"], "release"))
+
+    def test_bazel_lists_the_inputs_of_a_stage(self):
+        inputs = changes.inputs_of(str(TOP), stages.SWEEPS)
+        self.assertLessEqual({"src/core/node.cc", "src/core/BUILD.bazel", "proto/gossip.proto",
+                              "tests/referee/sweeps_test.cc"}, inputs)
+        self.assertNotIn("src/cli/main.cc", inputs)
 
     def test_new_rules_are_checked_on_all_files(self):
         self.sh("echo 1 > rules")
