@@ -131,8 +131,8 @@ class StallProbes {
   std::vector<std::thread> threads_;
 };
 
-const testing::TestInfo& CurrentTest() {
-  return *testing::UnitTest::GetInstance()->current_test_info();
+const ::testing::TestInfo& CurrentTest() {
+  return *::testing::UnitTest::GetInstance()->current_test_info();
 }
 
 }  // namespace
@@ -159,24 +159,24 @@ Duration MeasureStall(bool includes_disk, const std::function<void()>& work) {
 // GoogleTest has no call for this. Intercepting the failures instead would hide them from
 // HasFatalFailure(), which fixtures use to stop after a failed step.
 std::vector<std::string> TakeTestFailures() {
-  const testing::TestResult& result = *CurrentTest().result();
+  const ::testing::TestResult& result = *CurrentTest().result();
   std::vector<std::string> messages;
   for (int i = 0; i < result.total_part_count(); ++i) {
-    auto& part = const_cast<testing::TestPartResult&>(result.GetTestPartResult(i));
+    auto& part = const_cast<::testing::TestPartResult&>(result.GetTestPartResult(i));
     if (!part.failed()) continue;
     messages.emplace_back(part.message());
-    part = testing::TestPartResult(testing::TestPartResult::kSuccess, nullptr, -1, "");
+    part = ::testing::TestPartResult(::testing::TestPartResult::kSuccess, nullptr, -1, "");
   }
   return messages;
 }
 
 void RunTimingTest(StallLimit limit, const std::function<void()>& attempt,
                    const std::function<decltype(MeasureStall)>& measure) {
-  if (testing::Test::HasFailure()) return;  // A retry must not discard an earlier failure.
+  if (::testing::Test::HasFailure()) return;  // A retry must not discard an earlier failure.
   Duration longest;
   for (int number = 1; number <= kTimingAttempts; ++number) {
     const Duration stall = measure(limit.includes_disk, attempt);
-    if (!testing::Test::HasFailure()) return;
+    if (!::testing::Test::HasFailure()) return;
     if (stall <= limit.longest) {
       std::printf("The test is not repeated, because the longest stall (%d ms) is within %d ms.\n",
                   static_cast<int>(stall.millis()), static_cast<int>(limit.longest.millis()));
