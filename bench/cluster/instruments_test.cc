@@ -96,7 +96,7 @@ TEST(Usage, SeesTheWorkOfAProcess) {
   const int64_t begin_ns = ReadUsage(getpid()).cpu_ns;
   const TimePoint begin = e2e::Now();
   while (ReadUsage(getpid()).cpu_ns - begin_ns < 50'000'000) {
-    ASSERT_LT((e2e::Now() - begin).seconds(), 20);
+    ASSERT_LT(e2e::Now() - begin, kTestDeadline);
   }
   const UsageRates rates = meter.Finish();
   ASSERT_EQ(rates.cpu_percent.size(), 1u);

@@ -7,13 +7,13 @@
 #include "bench/cluster/event_traffic.h"
 #include "src/api/client/client.h"
 #include "src/api/schema/schema.h"
+#include "tests/e2e/harness/waiting.h"
 
 namespace muster::bench {
 namespace {
 
 constexpr char kStream[] = "/v1/events?type=user&cursor=soak";
 constexpr char kCursor[] = "/v1/cursors/soak";
-constexpr Duration kHelloBudget = Duration::Seconds(20);
 
 absl::Status Confirm(const e2e::Agent& agent, const std::string& id) {
   return agent.Call("PUT", kCursor, api::DumpJson(api::ToJson(api::CursorPosition{id}))).status();
@@ -44,7 +44,7 @@ absl::StatusOr<std::string> Read(const e2e::Agent& agent, Duration budget,
 
 absl::Status EventAudit::Begin(const e2e::Agent& agent) {
   // The first event is `hello`. Then the cursor exists.
-  const auto id = Read(agent, kHelloBudget, [](std::string_view) { return false; });
+  const auto id = Read(agent, kTestDeadline, [](std::string_view) { return false; });
   if (!id.ok()) return id.status();
   readers_[agent.name()].complete = accepted_.size();
   return Confirm(agent, *id);

@@ -26,10 +26,8 @@ namespace {
 
 // A member that fails twice within 90 s has to wait before it is let in again.
 constexpr Duration kHealBudget = Duration::Seconds(300);
-constexpr Duration kEventBudget = Duration::Seconds(30);
 constexpr Duration kSampleInterval = Duration::Seconds(10);
 constexpr Duration kEventInterval = Duration::Millis(500);
-constexpr Duration kCallBudget = Duration::Seconds(10);
 constexpr Duration kTick = Duration::Millis(50);
 // The smallest history that an agent takes. The warm-up fills it, so that it cannot grow later.
 constexpr size_t kHistory = 1000;
@@ -125,7 +123,7 @@ absl::Status Soak::WarmUp() {
     const auto fill = [&] {
       return agent.Call("POST", "/v1/user-events", R"({"name":"warm-up","payload":"x"})").ok();
     };
-    if (!e2e::WaitUntil(kEventBudget, fill, kTick)) {
+    if (!e2e::WaitUntil(kTestDeadline, fill, kTick)) {
       return absl::UnavailableError(agent.name() + " takes no events");
     }
   }
@@ -167,7 +165,7 @@ absl::Status Soak::Heal() {
   const double seconds = static_cast<double>((e2e::Now() - healed).micros()) / 1e6;
   heal_s_.Add(seconds);
   for (size_t i = 0; i < cluster_.size(); ++i) {
-    MUSTER_RETURN_IF_ERROR(events_.Check(cluster_[i], kEventBudget));
+    MUSTER_RETURN_IF_ERROR(events_.Check(cluster_[i], kTestDeadline));
   }
   std::fprintf(stderr, "%5.0f s: all %zu agents agree after %.1f s, and have all %zu events\n",
                Seconds(), cluster_.size(), seconds, events_.sent());
@@ -201,7 +199,7 @@ void Soak::UseApi() {
   absl::StatusOr<api::Client> client = api::Client::Create(cluster_[index].url());
   if (!client.ok()) return;
   const absl::StatusOr<api::Response> answer =
-      client->Call("GET", kPaths[rng_.Below(std::size(kPaths))], "", kCallBudget);
+      client->Call("GET", kPaths[rng_.Below(std::size(kPaths))], "", kTestDeadline);
   if (!answer.ok() || answer->status != 200) ++failed_requests_;
 }
 

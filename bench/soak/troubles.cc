@@ -10,7 +10,6 @@
 namespace muster::bench {
 namespace {
 
-constexpr Duration kExitBudget = Duration::Seconds(30);
 // At most one agent in this many has a trouble at the same time.
 constexpr size_t kAgentsForOne = 4;
 constexpr const char* kOutage = "outages of the datastore";
@@ -89,7 +88,7 @@ void Troubles::Leave() {
   if (!agent) return;
   cluster_[*agent].Terminate();
   Add("leaves", Between(0, 15'000), agent, [this, agent] {
-    const std::optional<int> code = cluster_[*agent].WaitExit(kExitBudget);
+    const std::optional<int> code = cluster_[*agent].WaitExit();
     if (code == 0) return StartAgain(*agent);
     return absl::InternalError(
         absl::StrCat(cluster_[*agent].name(), " did not leave and stop: ",
@@ -101,7 +100,7 @@ absl::Status Troubles::RestartProgram() {
   const std::optional<size_t> agent = NextAgent(true);
   if (!agent) return absl::OkStatus();
   ++counts_["restarts"];
-  const e2e::CommandResult result = cluster_[*agent].Run({"restart", "--timeout=30s"}, kExitBudget);
+  const e2e::CommandResult result = cluster_[*agent].Run({"restart"});
   if (result.exit_code == 0) return absl::OkStatus();
   return absl::InternalError(
       absl::StrCat(cluster_[*agent].name(), " did not restart: ", result.err));

@@ -31,8 +31,6 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr Duration kSoon = Duration::Seconds(20);
-
 // What `shown` has and `real` lacks; empty if the answer could be real. A null stands for any type.
 std::string Invented(const Json& shown, const Json& real) {
   if (shown.is_null() || real.is_null()) return "";
@@ -167,10 +165,10 @@ class ApiExamples : public testing::Test {
       ASSERT_OK(cluster_.StartAgent(index));
     }
     const auto shows = [this](const std::string& name, const std::string& status) {
-      return WaitUntil(kSoon, [&] { return agent().StatusOf(name) == status; });
+      return WaitUntil(kTestDeadline, [&] { return agent().StatusOf(name) == status; });
     };
     ASSERT_TRUE(shows("web-2", "alive") && shows("db-2", "alive")) << agent().Log();
-    ASSERT_TRUE(WaitUntil(kSoon, [this] {
+    ASSERT_TRUE(WaitUntil(kTestDeadline, [this] {
       const absl::StatusOr<Json> rows = agent().Get("/v1/presence");
       return rows.ok() && (*rows)["rows"].size() == 3;
     }));
@@ -184,7 +182,7 @@ class ApiExamples : public testing::Test {
     std::string first;
     absl::StatusOr<api::Client> client = api::Client::Create(agent().url());
     if (!client.ok()) return "";
-    const auto read = client->Stream(target, kSoon, [&first](std::string_view line) {
+    const auto read = client->Stream(target, kTestDeadline, [&first](std::string_view line) {
       first = line;
       return false;
     });
@@ -195,8 +193,8 @@ class ApiExamples : public testing::Test {
     absl::StatusOr<api::Client> client = api::Client::Create(agent().url());
     std::string id;
     if (!client.ok()) return id;
-    const auto read = client->Stream("/v1/events?type=user&from_start=1&cursor=cache", kSoon,
-                                     [&id](std::string_view line) {
+    const auto read = client->Stream("/v1/events?type=user&from_start=1&cursor=cache",
+                                     kTestDeadline, [&id](std::string_view line) {
                                        const Json event = Json::parse(line, nullptr, false);
                                        if (event.value("type", "") != "user") return true;
                                        id = event.value("id", "");
@@ -212,18 +210,20 @@ class ApiExamples : public testing::Test {
     absl::StatusOr<api::Client> asker = api::Client::Create(agent().url());
     if (!client.ok() || !asker.ok()) return seen;
     std::jthread asking;
-    const auto read = client->Stream("/v1/queries?name=version", kSoon, [&](std::string_view line) {
-      const Json query = Json::parse(line);
-      if (query["type"] == "hello") {
-        asking = std::jthread([&asker] {
-          EXPECT_TRUE(asker->Call("POST", "/v1/queries", R"({"name": "version"})", kSoon).ok());
+    const auto read =
+        client->Stream("/v1/queries?name=version", kTestDeadline, [&](std::string_view line) {
+          const Json query = Json::parse(line);
+          if (query["type"] == "hello") {
+            asking = std::jthread([&asker] {
+              EXPECT_TRUE(
+                  asker->Call("POST", "/v1/queries", R"({"name": "version"})", kTestDeadline).ok());
+            });
+            return true;
+          }
+          const std::string target = "/v1/queries/" + query.value("id", "") + "/answer";
+          seen = {std::string(line), RealAnswer({"POST", target, body, ""})};
+          return false;
         });
-        return true;
-      }
-      const std::string target = "/v1/queries/" + query.value("id", "") + "/answer";
-      seen = {std::string(line), RealAnswer({"POST", target, body, ""})};
-      return false;
-    });
     EXPECT_TRUE(read.ok()) << read.status();
     return seen;
   }
@@ -238,12 +238,12 @@ class ApiExamples : public testing::Test {
     absl::StatusOr<api::Client> client = api::Client::Create(agent().url());
     if (!client.ok()) return std::string(client.status().message());
     const absl::StatusOr<api::Response> answer =
-        client->Call(example.method, example.target, body, kSoon);
+        client->Call(example.method, example.target, body, kTestDeadline);
     EXPECT_TRUE(answer.ok() && answer->status == 200);
     return answer.ok() ? answer->body : std::string(answer.status().message());
   }
 
-  Cluster cluster_{"local"};
+  Cluster cluster_{"local", kFailOnlyKilled};
 };
 
 TEST_F(ApiExamples, TheReferenceHasAllFieldsOfEventsAndErrors) {
@@ -254,24 +254,28 @@ TEST_F(ApiExamples, TheReferenceHasAllFieldsOfEventsAndErrors) {
   RealAnswer({"POST", "/v1/user-events",
               R"({"name": "a", "key": "b", "retain": true, "payload_base64": "/w=="})", ""});
   std::set<std::string> types;
-  const auto read = client->Stream("/v1/events?from_start=1", kSoon, [&](std::string_view line) {
-    const Json event = Json::parse(line);
-    const std::string type = event.value("type", "");
-    const char* const section = type == "hello" ? "hello" : type == "user" ? "user-event" : "event";
-    EXPECT_EQ(reference.Lacking(section, event), "");
-    types.insert(type);
-    return !types.contains("user") || !types.contains("service.up");
-  });
+  const auto read =
+      client->Stream("/v1/events?from_start=1", kTestDeadline, [&](std::string_view line) {
+        const Json event = Json::parse(line);
+        const std::string type = event.value("type", "");
+        const char* const section = type == "hello"  ? "hello"
+                                    : type == "user" ? "user-event"
+                                                     : "event";
+        EXPECT_EQ(reference.Lacking(section, event), "");
+        types.insert(type);
+        return !types.contains("user") || !types.contains("service.up");
+      });
   EXPECT_TRUE(read.ok()) << read.status();
   EXPECT_TRUE(types.contains("member.failed") && types.contains("user"));
 
-  const absl::StatusOr<api::Response> error = client->Call("GET", "/v1/members/x", "", kSoon);
+  const absl::StatusOr<api::Response> error =
+      client->Call("GET", "/v1/members/x", "", kTestDeadline);
   ASSERT_OK(error.status());
   EXPECT_EQ(error->status, 404);
   EXPECT_EQ(reference.Lacking("error", Json::parse(error->body)), "");
 }
 
-TEST_F(ApiExamples, AreReal) {
+TIMING_TEST_F(ApiExamples, AreReal, kDiskStall) {
   const std::vector<ApiExample> examples = ReadApiExamples("src/manual/api-examples.md");
   const Reference reference;
   ASSERT_GT(examples.size(), 20u);
@@ -295,7 +299,7 @@ TEST_F(ApiExamples, AreReal) {
     if (example.target == "/v1/openapi.json") continue;
     EXPECT_EQ(reference.Lacking(reference.SectionOf(example), real_json), "");
   }
-  EXPECT_EQ(agent().WaitExit(kSoon), 0) << "the last request is the leave";
+  EXPECT_EQ(agent().WaitExit(), 0) << "the last request is the leave";
 }
 
 }  // namespace

@@ -177,7 +177,7 @@ class Defaults : public testing::Test {
     options.stderr_path = LogOf(ip);
     absl::StatusOr<Process> process = Process::Start(options);
     EXPECT_TRUE(process.ok()) << process.status().message();
-    EXPECT_TRUE(WaitUntil(Duration::Seconds(10), [&] {
+    EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
       return ReadFile(LogOf(ip)).find(" listening: ") != std::string::npos;
     })) << ReadFile(LogOf(ip));
     return process.ok() ? *std::move(process) : Process();
@@ -196,7 +196,7 @@ TEST_F(Defaults, TwoAgentsJustWork) {
   EXPECT_NE(one.out.find("-127.0.0.1\n"), std::string::npos) << one.out;
   Process second = StartAgent("127.0.0.2", {"--join=127.0.0.1"});
   const std::string socket = std::string(kBase) + "/muster/127.0.0.2_7946/agent.sock";
-  EXPECT_TRUE(WaitUntil(Duration::Seconds(10), [&] {
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
     return RunMuster({"members", "--status=alive", "--count"}, socket).out == "2\n";
   })) << ReadFile(LogOf("127.0.0.2"));
   const CommandResult ambiguous = RunMuster({"members"});

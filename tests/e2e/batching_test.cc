@@ -35,7 +35,7 @@ class Batching : public testing::Test {
     for (size_t i = 0; i < count; ++i) ASSERT_OK(cluster_[cluster_.Add({0}, more)].Start());
     for (size_t i = 1; i <= count; ++i) ASSERT_TRUE(cluster_[i].WaitReady());
     cluster_[0].Resume();
-    ASSERT_TRUE(cluster_.WaitWhole(Duration::Seconds(20))) << cluster_.Describe();
+    ASSERT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
   }
   void KillAll(const std::vector<size_t>& agents) {
     // Kill() waits for the end of the process, so first all fall silent.
@@ -46,21 +46,20 @@ class Batching : public testing::Test {
   Cluster cluster_{"lan"};
 };
 
-TEST_F(Batching, AMassOfJoinsThenAMassOfCrashes) {
+TIMING_TEST_F(Batching, AMassOfJoinsThenAMassOfCrashes, kDiskStall) {
   StartTogether(15, {});
   const auto all_joined = [&] { return BatchesOf(0, "member.joined").size() == 15; };
-  ASSERT_TRUE(WaitUntil(Duration::Seconds(5), all_joined)) << cluster_.Describe();
+  ASSERT_TRUE(WaitUntil(kTestDeadline, all_joined)) << cluster_.Describe();
   // The first five joins are shown one by one. The other ten come in at most four batches: in a
   // small cluster, few peers must agree before a batch is shown.
   EXPECT_LE(Distinct(BatchesOf(0, "member.joined")), 9u) << cluster_.Describe();
 
   for (size_t i = 1; i < cluster_.size(); ++i) ASSERT_OK(cluster_.Watch(i));
   KillAll({2, 4, 6, 8});
-  ASSERT_TRUE(cluster_.WaitAllSee({"n3", "n5", "n7", "n9"}, "failed", Duration::Seconds(15)))
-      << cluster_.Describe();
+  ASSERT_TRUE(cluster_.WaitAllSee({"n3", "n5", "n7", "n9"}, "failed")) << cluster_.Describe();
   for (const size_t survivor : {0, 1, 3, 5, 7, 9}) {
     const auto all_failed = [&] { return BatchesOf(survivor, "member.failed").size() == 4; };
-    ASSERT_TRUE(WaitUntil(Duration::Seconds(5), all_failed)) << "n" << survivor + 1;
+    ASSERT_TRUE(WaitUntil(kTestDeadline, all_failed)) << "n" << survivor + 1;
     EXPECT_EQ(Distinct(BatchesOf(survivor, "member.failed")), 1u) << "n" << survivor + 1;
   }
 }
@@ -68,7 +67,7 @@ TEST_F(Batching, AMassOfJoinsThenAMassOfCrashes) {
 TEST_F(Batching, NoBatchShowsEachJoinAtOnce) {
   StartTogether(5, {"--no-batch"});
   const auto all_joined = [&] { return BatchesOf(0, "member.joined").size() == 5; };
-  ASSERT_TRUE(WaitUntil(Duration::Seconds(5), all_joined)) << cluster_.Describe();
+  ASSERT_TRUE(WaitUntil(kTestDeadline, all_joined)) << cluster_.Describe();
   EXPECT_EQ(Distinct(BatchesOf(0, "member.joined")), 5u) << "each came by a request of its own";
 }
 

@@ -18,9 +18,6 @@
 namespace muster::e2e {
 namespace {
 
-// Only a hang takes so long. The simulator checks the times.
-constexpr Duration kPatience = Duration::Seconds(30);
-
 // One member, as this agent's API shows it.
 nlohmann::json MemberAt(const Agent& agent, const std::string& name) {
   return agent.Get("/v1/members/" + name).value_or(nlohmann::json::object());
@@ -29,12 +26,11 @@ nlohmann::json MemberAt(const Agent& agent, const std::string& name) {
 std::string Metrics(const Agent& agent) {
   absl::StatusOr<api::Client> client = api::Client::Create(agent.url());
   if (!client.ok()) return "";
-  const absl::StatusOr<api::Response> answer =
-      client->Call("GET", "/metrics", "", Duration::Seconds(10));
+  const absl::StatusOr<api::Response> answer = client->Call("GET", "/metrics", "", kTestDeadline);
   return answer.ok() ? answer->body : "";
 }
 
-TEST(NoUdp, AgentsMeetSayWhatIsWrongAndStillFindACrash) {
+TIMING_TEST(NoUdp, AgentsMeetSayWhatIsWrongAndStillFindACrash, kShortStall) {
   constexpr size_t kAgents = 4;
   PacketFilter filter;
   ASSERT_OK(filter.DropUdp());
@@ -46,7 +42,7 @@ TEST(NoUdp, AgentsMeetSayWhatIsWrongAndStillFindACrash) {
     }
     return true;
   };
-  ASSERT_TRUE(WaitUntil(kPatience, all_have_notes, Duration::Millis(100)))
+  ASSERT_TRUE(WaitUntil(kTestDeadline, all_have_notes, Duration::Millis(100)))
       << cluster[0].Run({"members"}).out << cluster.Describe();
   EXPECT_GT(filter.dropped().value_or(Counter()).packets, 0u);
 
@@ -56,22 +52,21 @@ TEST(NoUdp, AgentsMeetSayWhatIsWrongAndStillFindACrash) {
     EXPECT_EQ(CountOf(status, "no udp: "), 1u) << status;
     const std::string metrics = Metrics(cluster[i]);
     EXPECT_EQ(CountOf(metrics, "muster_members_impaired{note=\"no udp\"} 4\n"), 1u) << metrics;
-    // A thread writes the log, so it can lag behind the API.
-    std::string log;
-    WaitUntil(kPatience, [&] { return CountOf(log = cluster[i].Log(), "in both directions") > 0; });
+    EXPECT_TRUE(cluster[i].WaitLog("in both directions"));
+    const std::string log = cluster[i].Log();
     EXPECT_EQ(CountOf(log, "event=note.began note=\"no udp\""), 1u) << log;
     EXPECT_EQ(CountOf(log, "let UDP port 7946 through"), 1u) << log;
   }
 
   cluster[3].Kill();
-  EXPECT_TRUE(cluster.WaitAllSee({"n4"}, "failed", kPatience)) << cluster.Describe();
+  EXPECT_TRUE(cluster.WaitAllSee({"n4"}, "failed")) << cluster.Describe();
   for (size_t i = 0; i < 3; ++i) {
     EXPECT_EQ(MemberAt(cluster[i], "n4").value("reason", ""), "process gone") << "at n" << i + 1;
   }
 }
 
 // The first address refuses packets, the second one swallows them, as a firewall does.
-TEST(WrongAdvertise, StopsTheAgentWithTheReasonAndNobodyListsIt) {
+TIMING_TEST(WrongAdvertise, StopsTheAgentWithTheReasonAndNobodyListsIt, kShortStall) {
   constexpr int kTimedOut = 4;  // ExitCode, as src/manual/commands.md documents it
   const std::vector<std::string> wrong = {"127.0.7.99", "127.0.9.1"};
   PacketFilter filter;
@@ -83,7 +78,7 @@ TEST(WrongAdvertise, StopsTheAgentWithTheReasonAndNobodyListsIt) {
     ASSERT_OK(cluster[cluster.Add({0}, {"--advertise=" + address, "--join-timeout=5s"})].Start());
   }
   for (size_t i = 2; i < cluster.size(); ++i) {
-    const std::optional<int> code = cluster[i].WaitExit(Duration::Seconds(15));
+    const std::optional<int> code = cluster[i].WaitExit();
     const std::string log = cluster[i].Log();
     EXPECT_EQ(code.value_or(-1), kTimedOut) << log;
     EXPECT_EQ(CountOf(log, absl::StrCat("you advertise ", wrong[i - 2], "; I see you as ",
@@ -97,7 +92,7 @@ TEST(WrongAdvertise, StopsTheAgentWithTheReasonAndNobodyListsIt) {
   EXPECT_EQ(cluster.CountEvents("member.joined"), 0) << cluster.Describe();
 }
 
-TEST(CutOff, AgentWarnsThatItCannotKnowUntilTheNetworkIsBack) {
+TIMING_TEST(CutOff, AgentWarnsThatItCannotKnowUntilTheNetworkIsBack, kShortStall) {
   const std::string warning = "warning: cut off";
   Cluster cluster("lan");
   ASSERT_OK(cluster.StartChain(3));
@@ -108,7 +103,7 @@ TEST(CutOff, AgentWarnsThatItCannotKnowUntilTheNetworkIsBack) {
 
   // The warning comes after a silence of 4 s. The members are shown as failed 6 s later.
   const auto is_warned = [&] { return lonely.Run({"members"}).err.starts_with(warning); };
-  ASSERT_TRUE(WaitUntil(kPatience, is_warned, Duration::Millis(50))) << cluster.Describe();
+  ASSERT_TRUE(WaitUntil(kTestDeadline, is_warned, Duration::Millis(50))) << cluster.Describe();
   const auto others_are = [&](const std::string& status) {
     for (const char* name : {"n1", "n2"}) {
       const nlohmann::json member = MemberAt(lonely, name);
@@ -120,30 +115,25 @@ TEST(CutOff, AgentWarnsThatItCannotKnowUntilTheNetworkIsBack) {
   const CommandResult wait = lonely.Run({"wait", "--for", "agree", "--timeout", "1s"});
   EXPECT_EQ(wait.exit_code, 4) << wait.out << wait.err;
   EXPECT_TRUE(WaitUntil(
-      kPatience, [&] { return others_are("failed"); }, Duration::Millis(50)))
+      kTestDeadline, [&] { return others_are("failed"); }, Duration::Millis(50)))
       << lonely.Run({"members", "-o", "json"}).out;
   EXPECT_TRUE(is_warned());
   EXPECT_EQ(cluster[0].Run({"members"}).err, "") << "the others still hear each other";
 
   ASSERT_OK(filter.Clear());
-  EXPECT_TRUE(cluster.WaitWhole(Duration::Seconds(20))) << cluster.Describe();
+  EXPECT_TRUE(cluster.WaitWhole()) << cluster.Describe();
   EXPECT_EQ(lonely.Run({"members"}).err, "");
 }
 
 TEST(RestartGrace, OfZeroReportsAKilledAgentBeforeTheTolerance) {
-  const std::string tolerance = absl::StrCat("--tolerance=", 2 * kPatience.seconds(), "s");
-  Cluster cluster("lan");
-  for (size_t i = 0; i < 4; ++i) {
-    const std::vector<size_t> peers = i == 0 ? std::vector<size_t>() : std::vector<size_t>{0};
-    ASSERT_OK(cluster.StartAgent(cluster.Add(peers, {"--restart-grace=0s", tolerance})));
-  }
-  ASSERT_TRUE(cluster.WaitWhole(Duration::Seconds(15))) << cluster.Describe();
+  Cluster cluster("lan", {kNeverFail.tolerance, "0s"});
+  ASSERT_OK(cluster.StartChain(4));
   cluster[2].Kill();
-  EXPECT_TRUE(cluster.WaitAllSee({"n3"}, "failed", kPatience)) << cluster.Describe();
+  EXPECT_TRUE(cluster.WaitAllSee({"n3"}, "failed")) << cluster.Describe();
 }
 
 TEST(RestartGrace, ByDefaultForgivesAKilledAgentThatIsStartedAgain) {
-  Cluster cluster("lan");
+  Cluster cluster("lan", kNeverFail);
   ASSERT_OK(cluster.StartChain(4));
   ASSERT_OK(cluster.WatchAll());
   cluster[1].Kill();
@@ -154,8 +144,8 @@ TEST(RestartGrace, ByDefaultForgivesAKilledAgentThatIsStartedAgain) {
     }
     return true;
   };
-  EXPECT_TRUE(WaitUntil(Duration::Seconds(10), restarted)) << cluster.Describe();
-  EXPECT_TRUE(cluster.WaitWhole(Duration::Seconds(10))) << cluster.Describe();
+  EXPECT_TRUE(WaitUntil(kTestDeadline, restarted)) << cluster.Describe();
+  EXPECT_TRUE(cluster.WaitWhole()) << cluster.Describe();
   EXPECT_EQ(cluster.CountEvents("member.failed"), 0) << cluster.Describe();
 }
 

@@ -54,21 +54,38 @@ class Cli : public Test {
   static void SetUpTestSuite() {
     cluster_ = std::make_unique<Cluster>("local");
     cluster_->Add({}, {"--tag=role=web", "--tag=zone=a"});
+    cluster_->set_detection(kFailOnlyKilled);  // Of two members' tolerances, the larger counts.
     cluster_->Add({0}, {"--tag=role=web", "--http=127.0.7.2:8500"});
     cluster_->Add({1}, {"--tag=role=db"});
     cluster_->Add({0});
     for (size_t i = 0; i < 4; ++i) ASSERT_OK(cluster_->StartAgent(i));
-    ASSERT_TRUE(cluster_->WaitWhole(Duration::Seconds(10))) << cluster_->Describe();
-    ASSERT_TRUE((*cluster_)[3].WaitRemembers(Duration::Seconds(5)));
+    ASSERT_TRUE(cluster_->WaitWhole()) << cluster_->Describe();
+    ASSERT_TRUE((*cluster_)[3].WaitRemembers());
     (*cluster_)[3].Kill();
-    ASSERT_TRUE(cluster_->WaitAllSee({"n4"}, "failed", Duration::Seconds(10)))
-        << cluster_->Describe();
+    ASSERT_TRUE(cluster_->WaitAllSee({"n4"}, "failed")) << cluster_->Describe();
   }
   static void TearDownTestSuite() { cluster_.reset(); }
 
   static Agent& first() { return (*cluster_)[0]; }
+  // The version of n1's member list, or an empty string while the list has a suspect.
+  static std::string SettledVersion() {
+    const nlohmann::json list = first().Get("/v1/members").value_or(nlohmann::json::object());
+    for (const nlohmann::json& member : list.value("members", nlohmann::json::array())) {
+      if (member["status"] == "suspect") return "";
+    }
+    return list.value("version", "");
+  }
+  // Returns the result of a run during which the list did not change, because a member can be a
+  // suspect for a moment on a busy machine.
   static CommandResult Run(const std::vector<std::string>& arguments) {
-    return first().Run(arguments);
+    CommandResult result;
+    EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
+      const std::string version = SettledVersion();
+      if (version.empty()) return false;
+      result = first().Run(arguments);
+      return SettledVersion() == version;
+    })) << cluster_->Describe();
+    return result;
   }
 
   static std::unique_ptr<Cluster> cluster_;
@@ -185,10 +202,10 @@ TEST_F(Cli, Status) {
   EXPECT_NE(Run({"status"}).out.find("n1"), std::string::npos);
 }
 
-TEST_F(Cli, Wait) {
+TIMING_TEST_F(Cli, Wait, kShortStall) {
   for (const char* condition :
        {"count>=3", "count=3", "alive=n2", "failed=n4", "agree", "count<4"}) {
-    const CommandResult result = Run({"wait", "--for", condition, "--timeout", "10s"});
+    const CommandResult result = Run({"wait", "--for", condition});
     EXPECT_EQ(result.exit_code, 0) << condition << ": " << result.err;
   }
   for (const char* condition : {"count>=4", "failed=n2", "left=n4"}) {
@@ -199,7 +216,7 @@ TEST_F(Cli, Wait) {
   }
 }
 
-TEST_F(Cli, ReachabilityOfAliveMembers) {
+TIMING_TEST_F(Cli, ReachabilityOfAliveMembers, kSuspicionStall) {
   const CommandResult result = Run({"reachability"});
   EXPECT_EQ(result.exit_code, 0) << result.out << result.err;
   const CommandResult json = Run({"reachability", "-o", "json"});
@@ -257,7 +274,7 @@ TEST_F(Cli, ForceLeaveRefusals) {
   const CommandResult unknown = Run({"force-leave", "web-9"});
   EXPECT_EQ(unknown.exit_code, 3) << unknown.err;
   EXPECT_NE(unknown.err.find("web-9"), std::string::npos) << unknown.err;
-  EXPECT_EQ(first().StatusOf("n2"), "alive");
+  EXPECT_TRUE(cluster_->WaitAllSee({"n2"}, "alive"));
 }
 
 TEST_F(Cli, JoinReportsEachAddress) {
@@ -288,7 +305,7 @@ TEST_F(Cli, WatchAndEventsShowAChangeAsItHappens) {
   EXPECT_TRUE(events.WaitOutput("member.returned")) << events.Output();
   EXPECT_TRUE(typed.WaitOutput("member.returned")) << typed.Output();
   EXPECT_TRUE(table.WaitOutput("4 alive")) << table.Output();
-  EXPECT_TRUE(WaitUntil(Duration::Seconds(10), [&] {
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
     const std::vector<std::string> lines = Lines(watch.Output());
     return std::any_of(lines.begin(), lines.end(), [](const std::string& line) {
       return line.find("n4") != std::string::npos && line.find("\"alive\"") != std::string::npos;
@@ -329,11 +346,11 @@ TEST_F(Cli, WatchAndEventsShowAChangeAsItHappens) {
 
 TEST_F(Cli, ReachabilityNamesTheSilentMember) {
   (*cluster_)[2].Pause();
-  const CommandResult result = Run({"reachability"});
+  const CommandResult result = first().Run({"reachability"});
   (*cluster_)[2].Resume();
   EXPECT_EQ(result.exit_code, 3) << result.out << result.err;
   EXPECT_NE((result.out + result.err).find("n3"), std::string::npos) << result.out << result.err;
-  EXPECT_TRUE(cluster_->WaitWhole(Duration::Seconds(10))) << cluster_->Describe();
+  EXPECT_TRUE(cluster_->WaitWhole()) << cluster_->Describe();
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "tests/e2e/harness/agent_cluster.h"
+#include "tests/testing/timing.h"  // IWYU pragma: export
 
 // Prints a status that is not OK, and ends the test.
 #define ASSERT_OK(expression)                                    \
@@ -15,6 +16,22 @@
   } while (false)
 
 namespace muster::e2e {
+
+// The stall limits of timing tests.
+// For a test in which no member may be suspected: a probe waits only 200 ms for its relays.
+inline constexpr StallLimit kSuspicionStall = CpuStall(Duration::Millis(100));
+// For a test with about a second of slack, which is the tolerance of the profile `local`.
+inline constexpr StallLimit kShortStall = CpuStall(Duration::Millis(300));
+// For a test that races with the agent's fixed disk timeouts. For example, `muster restart` fails
+// if a few synced writes take 2 s together.
+inline constexpr StallLimit kDiskStall = CpuOrDiskStall(Duration::Millis(300));
+// For a test that kills an agent and expects its events on disk. If a write takes more than 200 ms,
+// the agent delivers events without it.
+inline constexpr StallLimit kJournalStall = CpuOrDiskStall(Duration::Millis(100));
+
+// A restart waits for the disk, so it gets the longest tolerance with which a lost member still
+// fails within the 4 s for which the tests watch it.
+inline constexpr Detection kSlowRestart = {"3s"};
 
 // How often `part` occurs in `text`.
 inline size_t CountOf(const std::string& text, const std::string& part) {

@@ -18,12 +18,11 @@
 #include "src/base/system_error.h"
 #include "tests/e2e/cluster_test.h"
 #include "tests/e2e/harness/own_network.h"
+#include "tests/e2e/harness/running_command.h"
 #include "tests/e2e/harness/waiting.h"
 
 namespace muster::e2e {
 namespace {
-
-constexpr Duration kSoon = Duration::Seconds(20);
 
 // A disk of 1 MiB, mounted on an empty folder.
 class SmallDisk {
@@ -59,8 +58,8 @@ class DataFolder : public testing::Test {
     disk_ = std::make_unique<SmallDisk>(cluster_.folder().Sub("n2/data"));
     ASSERT_OK(cluster_.StartAgent(0));
     ASSERT_OK(cluster_.StartAgent(1));
-    ASSERT_TRUE(cluster_.WaitWhole(kSoon)) << cluster_.Describe();
-    ASSERT_TRUE(cluster_[1].WaitRemembers(kSoon));
+    ASSERT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
+    ASSERT_TRUE(cluster_[1].WaitRemembers());
   }
   void TearDown() override { cluster_[1].Kill(); }
 
@@ -91,32 +90,30 @@ class DataFolder : public testing::Test {
       const Incarnation before = AtPeer();
       cluster_[1].Kill();
       ASSERT_OK(cluster_.StartAgent(1, /*with_join=*/false));
-      EXPECT_TRUE(WaitUntil(
-          kSoon, [&] { return AtPeer() > before && cluster_[0].StatusOf("n2") == "alive"; }))
+      EXPECT_TRUE(
+          WaitUntil(kTestDeadline,
+                    [&] { return AtPeer() > before && cluster_[0].StatusOf("n2") == "alive"; }))
           << before.epoch() << " " << cluster_.Describe();
       const std::string status = Status();
       EXPECT_NE(status.find("\nData folder  failing for "), std::string::npos) << status;
       EXPECT_NE(status.find(error), std::string::npos) << status;
-      const std::string log = cluster_[1].Log();
-      const size_t line = log.find("event=data_folder.failed");
-      EXPECT_NE(line, std::string::npos) << log;
-      EXPECT_EQ(log.find("event=data_folder.failed", line + 1), std::string::npos)
-          << "logged twice";
+      EXPECT_TRUE(cluster_[1].WaitLog("event=data_folder.failed")) << cluster_[1].Log();
+      EXPECT_EQ(CountOf(cluster_[1].Log(), "event=data_folder.failed"), 1u) << "logged twice";
     }
   }
   void ExpectRecovery() {
     EXPECT_TRUE(WaitUntil(
-        kSoon, [&] { return Status().find("Data folder") == std::string::npos; },
+        kTestDeadline, [&] { return Status().find("Data folder") == std::string::npos; },
         Duration::Millis(200)))
         << Status();
     EXPECT_EQ(EpochOnDisk(), AtPeer().epoch());
   }
 
-  Cluster cluster_;
+  Cluster cluster_{"lan", kNeverFail};
   std::unique_ptr<SmallDisk> disk_;
 };
 
-TEST_F(DataFolder, AReadOnlyDiskStopsNoAgent) {
+TIMING_TEST_F(DataFolder, AReadOnlyDiskStopsNoAgent, kShortStall) {
   cluster_[1].Kill();
   disk_->SetReadOnly(true);
   StartTwice("identity.new: Read-only file system; mount it read-write");
@@ -136,7 +133,7 @@ TEST_F(DataFolder, AFullDiskStopsNoAgent) {
   ExpectRecovery();
 }
 
-TEST_F(DataFolder, CursorsMoveOnAFullDisk) {
+TIMING_TEST_F(DataFolder, CursorsMoveOnAFullDisk, kShortStall) {
   const std::string socket = cluster_[1].socket();
   const std::vector<std::string> read = {"events",     "--type=user",  "--cursor=c",
                                          "--name=a.*", "--timeout=1s", "--output=name"};
@@ -148,7 +145,8 @@ TEST_F(DataFolder, CursorsMoveOnAFullDisk) {
   };
   send("a.1");
   EXPECT_EQ(RunMuster(read, socket).out, "a.1\n");
-  EXPECT_TRUE(WaitUntil(kSoon, [&] { return Status().find("events.db") != std::string::npos; }));
+  EXPECT_TRUE(
+      WaitUntil(kTestDeadline, [&] { return Status().find("events.db") != std::string::npos; }));
   EXPECT_NE(Status().find("No space left on device"), std::string::npos) << Status();
   disk_->MakeRoom();
   ExpectRecovery();
@@ -168,7 +166,7 @@ TEST_F(DataFolder, UserEventsGoOnWithoutADisk) {
   send_both_ways("before");
   disk_->Fill();
   // Some events still fit into the file.
-  EXPECT_TRUE(WaitUntil(kSoon, [&] {
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
     send_both_ways(std::string(60000, 'x'));
     return Status().find("Data folder  failing for ") != std::string::npos;
   })) << Status();
@@ -176,11 +174,11 @@ TEST_F(DataFolder, UserEventsGoOnWithoutADisk) {
   disk_->MakeRoom();
   ExpectRecovery();
   send_both_ways("after");
-  const CommandResult all =
-      cluster_[1].Run({"events", "--type=user", "--from-start", "--timeout=1s", "-o", "jsonl"});
+  const RunningCommand all(cluster_.folder().path() + "/all",
+                           {"events", "--type=user", "--from-start", "-o", "jsonl"},
+                           cluster_[1].socket());
   for (const char* payload : {"before", "during", "after"}) {
-    const size_t first = all.out.find(absl::StrCat("\"payload\":\"", payload));
-    EXPECT_NE(first, std::string::npos) << payload;
+    EXPECT_TRUE(all.WaitOutput(absl::StrCat("\"payload\":\"", payload))) << payload;
   }
 }
 
@@ -203,8 +201,7 @@ TEST(Password, IsKeptFromOtherUsersAndFromCoreDumps) {
   ASSERT_EQ(chmod(path.c_str(), 0644), 0);
   cluster.Add({}, {"--config=" + path});
   ASSERT_OK(cluster.StartAgent(0));
-  const std::string log = cluster[0].Log();
-  EXPECT_NE(log.find("chmod o= " + path), std::string::npos) << log;
+  EXPECT_TRUE(cluster[0].WaitLog("chmod o= " + path)) << cluster[0].Log();
   const std::string limits = ReadFile(absl::StrCat("/proc/", cluster[0].pid(), "/limits"));
   const size_t line = limits.find("Max core file size");
   ASSERT_NE(line, std::string::npos);
@@ -221,13 +218,15 @@ TEST(SharedFolder, ACommandInTheServiceFileIsNotTaken) {
   Agent& agent = cluster[cluster.Add({})];
   ASSERT_OK(cluster.StartAgent(0));
   ASSERT_TRUE(agent.Call("PUT", "/v1/services/web:80", R"({"check": "tcp"})").ok());
-  agent.Terminate();
-  ASSERT_EQ(agent.WaitExit(Duration::Seconds(20)), 0);
   const std::string file = agent.data_folder() + "/services.json";
+  ASSERT_TRUE(WaitUntil(kTestDeadline, [&] { return CountOf(ReadFile(file), "tcp") > 0; }));
+  agent.Terminate();
+  ASSERT_EQ(agent.WaitExit(), 0);
   nlohmann::json saved = nlohmann::json::parse(ReadFile(file));
   saved["services"][0]["check"] = "exec:true";
   std::ofstream(file) << saved;
   ASSERT_OK(cluster.StartAgent(0));
+  EXPECT_TRUE(agent.WaitLog("its check is a command"));
   EXPECT_EQ(CountOf(agent.Log(), "its check is a command"), 1u) << agent.Log();
   EXPECT_TRUE((*agent.Get("/v1/services"))["services"].empty());
 }

@@ -20,8 +20,6 @@
 namespace muster::e2e {
 namespace {
 
-constexpr Duration kSoon = Duration::Seconds(20);
-
 // Sends numbered events through an agent, in a thread of its own, until it is stopped.
 class Source {
  public:
@@ -39,7 +37,7 @@ class Source {
     api::Client client = *api::Client::Create(url);
     while (!is_stopping_) {
       const std::string body = absl::StrCat(R"({"name":"n","payload":")", sent_ + 1, "\"}");
-      const auto answer = client.Call("POST", "/v1/user-events", body, Duration::Seconds(10));
+      const auto answer = client.Call("POST", "/v1/user-events", body, kTestDeadline);
       ASSERT_TRUE(answer.ok()) << answer.status();
       ASSERT_EQ(answer->status, 200) << answer->body;
       ++sent_;
@@ -74,10 +72,10 @@ class EventRecovery : public testing::Test {
  protected:
   void SetUp() override {
     ASSERT_OK(cluster_.StartChain(4));
-    ASSERT_TRUE(cluster_[kVictim].WaitRemembers(kSoon));
+    ASSERT_TRUE(cluster_[kVictim].WaitRemembers());
     Read();
     // The first event shows that the reader is there.
-    ASSERT_TRUE(WaitUntil(kSoon, [&] {
+    ASSERT_TRUE(WaitUntil(kTestDeadline, [&] {
       return cluster_[kVictim].Call("PUT", "/v1/cursors/c", R"({"after":"0-0"})").ok();
     }));
   }
@@ -122,13 +120,15 @@ class EventRecovery : public testing::Test {
     Source second(cluster_[1].url());
     for (int round = 1; round <= 10; ++round) {
       const int before = static_cast<int>(Seen().size());
-      ASSERT_TRUE(WaitUntil(kSoon, [&] { return static_cast<int>(Seen().size()) > before + 20; }))
-          << cluster_.Describe();
+      ASSERT_TRUE(WaitUntil(kTestDeadline, [&] {
+        return static_cast<int>(Seen().size()) > before + 20;
+      })) << cluster_.Describe();
       end_run(cluster_[kVictim]);
       Read();
     }
     const std::map<std::string, int> sent = {{"n1", first.Stop()}, {"n2", second.Stop()}};
-    EXPECT_TRUE(WaitUntil(kSoon, [&] { return Newest(Seen()) == sent; })) << cluster_.Describe();
+    EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return Newest(Seen()) == sent; }))
+        << cluster_.Describe();
     ExpectEachOnceInOrder(Seen());
     // The same for a reader that gets everything from disk.
     reader_.reset();
@@ -137,17 +137,17 @@ class EventRecovery : public testing::Test {
         std::vector<std::string>{"events", "--type=user", "--from-start", "-o", "jsonl"},
         cluster_[kVictim].socket());
     const auto all = [&] { return Parse(ReadFile(Path("all"))); };
-    EXPECT_TRUE(WaitUntil(kSoon, [&] { return Newest(all()) == sent; }));
+    EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return Newest(all()) == sent; }));
     ExpectEachOnceInOrder(all());
   }
 
   static constexpr size_t kVictim = 2;
-  Cluster cluster_{"local"};
+  Cluster cluster_{"local", kNeverFail};
   int readers_ = 0;
   std::unique_ptr<RunningCommand> reader_;
 };
 
-TEST_F(EventRecovery, AfterAKill) {
+TIMING_TEST_F(EventRecovery, AfterAKill, kJournalStall) {
   Recover([&](Agent& victim) {
     victim.Kill();
     reader_.reset();
@@ -155,7 +155,7 @@ TEST_F(EventRecovery, AfterAKill) {
   });
 }
 
-TEST_F(EventRecovery, AfterARestartOfTheProgram) {
+TIMING_TEST_F(EventRecovery, AfterARestartOfTheProgram, kDiskStall) {
   Recover([&](Agent& victim) {
     const CommandResult restarted = victim.Run({"restart"});
     ASSERT_EQ(restarted.exit_code, 0) << restarted.err;
@@ -163,17 +163,17 @@ TEST_F(EventRecovery, AfterARestartOfTheProgram) {
   });
 }
 
-TEST_F(EventRecovery, AfterAStop) {
+TIMING_TEST_F(EventRecovery, AfterAStop, kDiskStall) {
   Recover([&](Agent& victim) {
     victim.Terminate();
-    ASSERT_EQ(victim.WaitExit(kSoon), 0);
+    ASSERT_EQ(victim.WaitExit(), 0);
     reader_.reset();
     ASSERT_OK(cluster_.StartAgent(kVictim, false));
   });
 }
 
 // The sender itself is killed: what it has confirmed reaches the others.
-TEST_F(EventRecovery, AKilledSenderLosesNoAcceptedEvent) {
+TIMING_TEST_F(EventRecovery, AKilledSenderLosesNoAcceptedEvent, kJournalStall) {
   int accepted = 0;
   for (int round = 1; round <= 5; ++round) {
     for (int i = 0; i < 20; ++i) {
@@ -183,7 +183,7 @@ TEST_F(EventRecovery, AKilledSenderLosesNoAcceptedEvent) {
     cluster_[3].Kill();
     ASSERT_OK(cluster_.StartAgent(3, false));
   }
-  EXPECT_TRUE(WaitUntil(kSoon, [&] { return Newest(Seen())["n4"] == accepted; }))
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return Newest(Seen())["n4"] == accepted; }))
       << cluster_.Describe();
   ExpectEachOnceInOrder(Seen());
 }

@@ -20,7 +20,6 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr Duration kSoon = Duration::Seconds(20);
 constexpr int kNoMatch = 3;
 
 // ---- why ----
@@ -34,7 +33,7 @@ class Why : public testing::Test {
   // All agents can explain it. The witnesses saw this result over TCP.
   void ExpectCause(size_t victim, const std::string& words, const std::string& tcp) {
     const std::string name = cluster_[victim].name();
-    ASSERT_TRUE(cluster_.WaitAllSee({name}, "failed", kSoon)) << cluster_.Describe();
+    ASSERT_TRUE(cluster_.WaitAllSee({name}, "failed")) << cluster_.Describe();
     for (size_t i = 0; i < cluster_.size(); ++i) {
       if (!cluster_[i].responsive()) continue;
       const Json why = Ask(i, name);
@@ -58,14 +57,14 @@ class Why : public testing::Test {
   Cluster cluster_{"local"};
 };
 
-TEST_F(Why, AKilledAgentAndThenTheLossOfItsAccuser) {
+TIMING_TEST_F(Why, AKilledAgentAndThenTheLossOfItsAccuser, kShortStall) {
   cluster_[4].Kill();
   ExpectCause(4, "its agent does not run", "refused");
   const Json why = Ask(0, "n5");
   const std::string accuser = why["verdicts"][0]["by"][0];
   const size_t index = static_cast<size_t>(accuser[1] - '1');
   cluster_[index].Kill();
-  ASSERT_TRUE(cluster_.WaitAllSee({accuser}, "failed", kSoon)) << cluster_.Describe();
+  ASSERT_TRUE(cluster_.WaitAllSee({accuser}, "failed")) << cluster_.Describe();
   const size_t witness = index == 0 ? 1 : 0;
   const Json later = Ask(witness, "n5");
   ASSERT_EQ(later["missing"].size(), 1u) << later.dump(1);
@@ -75,30 +74,30 @@ TEST_F(Why, AKilledAgentAndThenTheLossOfItsAccuser) {
             std::string::npos);
 }
 
-TEST_F(Why, TheVerdictsSurviveARestart) {
+TIMING_TEST_F(Why, TheVerdictsSurviveARestart, kDiskStall) {
   cluster_[4].Kill();
-  ASSERT_TRUE(cluster_.WaitAllSee({"n5"}, "failed", kSoon)) << cluster_.Describe();
+  ASSERT_TRUE(cluster_.WaitAllSee({"n5"}, "failed")) << cluster_.Describe();
   const Json verdict = Ask(0, "n5")["verdicts"][0];
   ASSERT_EQ(verdict["type"], "member.failed");
   ASSERT_EQ(cluster_[0].Run({"restart"}).exit_code, 0);
-  ASSERT_TRUE(cluster_.WaitAllSee({"n5"}, "failed", kSoon)) << cluster_.Describe();
+  ASSERT_TRUE(cluster_.WaitAllSee({"n5"}, "failed")) << cluster_.Describe();
   const Json later = Ask(0, "n5")["verdicts"];
   EXPECT_EQ(std::count(later.begin(), later.end(), verdict), 1) << later.dump(1);
 }
 
-TEST_F(Why, AFrozenAgent) {
+TIMING_TEST_F(Why, AFrozenAgent, kShortStall) {
   cluster_[4].Pause();
   ExpectCause(4, "its agent hangs", "accepted, then silent");
   cluster_[4].Resume();
-  ASSERT_TRUE(cluster_.WaitWhole(kSoon)) << cluster_.Describe();
+  ASSERT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
   EXPECT_TRUE(cluster_[0].Run({"why", "n5"}).out.starts_with("n5 is alive"));
 }
 
-TEST_F(Why, AnUnreachableHost) {
+TIMING_TEST_F(Why, AnUnreachableHost, kShortStall) {
   PacketFilter filter;
   ASSERT_OK(filter.Cut({AddressOf(4)}, {AddressOf(0), AddressOf(1), AddressOf(2), AddressOf(3)}));
   // n5 lives, and thinks the same of the others.
-  ASSERT_TRUE(WaitUntil(kSoon, [this] { return cluster_[0].StatusOf("n5") == "failed"; }));
+  ASSERT_TRUE(WaitUntil(kTestDeadline, [this] { return cluster_[0].StatusOf("n5") == "failed"; }));
   const Json why = Ask(0, "n5");
   EXPECT_NE(why.value("cause", "").find("nothing answers at 127.0.7.5:7946"), std::string::npos)
       << why.dump(1);
@@ -129,7 +128,7 @@ class Doctor : public testing::Test {
   Cluster cluster_{"local"};
 };
 
-TEST_F(Doctor, FindsNothingWrongThenUdpThenDescriptors) {
+TIMING_TEST_F(Doctor, FindsNothingWrongThenUdpThenDescriptors, kDiskStall) {
   ASSERT_OK(cluster_.StartChain(3));
   const CommandResult healthy = cluster_[0].Run({"doctor"});
   EXPECT_EQ(healthy.exit_code, 0) << healthy.out << healthy.err;
@@ -158,7 +157,8 @@ TEST_F(Doctor, AWrongAddressAndADeadDatastore) {
   EXPECT_FALSE(Has(address, "--advertise")) << address;
   std::string datastore;
   EXPECT_TRUE(WaitUntil(
-      kSoon, [&] { return Has(datastore = Wrong(cluster_[agent], "datastore"), "fails: "); },
+      kTestDeadline,
+      [&] { return Has(datastore = Wrong(cluster_[agent], "datastore"), "fails: "); },
       Duration::Millis(200)))
       << datastore;
 }

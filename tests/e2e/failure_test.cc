@@ -41,20 +41,19 @@ class Failure : public testing::TestWithParam<Timing> {
       }
       return false;
     };
-    EXPECT_TRUE(WaitUntil(Duration::Seconds(5), is_seen)) << member << " at n" << at + 1;
+    EXPECT_TRUE(WaitUntil(kTestDeadline, is_seen)) << member << " at n" << at + 1;
     return failed_us;
   }
 
   Cluster cluster_;
 };
 
-TEST_P(Failure, KilledAgentIsFailedAtAllOthersInTimeAndNotBefore) {
+TIMING_TEST_P(Failure, KilledAgentIsFailedAtAllOthersInTimeAndNotBefore, kSuspicionStall) {
   ASSERT_OK(cluster_.StartChain(5));
   ASSERT_OK(cluster_.WatchAll());
   const int64_t killed_us = WallMicros();
   cluster_[2].Kill();
-  ASSERT_TRUE(cluster_.WaitAllSee({"n3"}, "failed", detection() + Duration::Seconds(5)))
-      << cluster_.Describe();
+  ASSERT_TRUE(cluster_.WaitAllSee({"n3"}, "failed")) << cluster_.Describe();
   for (const size_t other : {0, 1, 3, 4}) {
     const int64_t failed_us = FailedAt(other, "n3", killed_us);
     const Duration took = Duration::Micros(failed_us - killed_us);
@@ -65,7 +64,7 @@ TEST_P(Failure, KilledAgentIsFailedAtAllOthersInTimeAndNotBefore) {
   }
 }
 
-TEST_P(Failure, PauseBelowToleranceIsForgiven) {
+TIMING_TEST_P(Failure, PauseBelowToleranceIsForgiven, kSuspicionStall) {
   ASSERT_OK(cluster_.StartChain(5));
   ASSERT_OK(cluster_.WatchAll());
   const auto no_failure = [&] { return cluster_.CountEvents("member.failed") == 0; };
@@ -76,17 +75,17 @@ TEST_P(Failure, PauseBelowToleranceIsForgiven) {
     EXPECT_TRUE(HoldsFor(tolerance() / 2, no_failure)) << cluster_.Describe();
   }
   EXPECT_TRUE(HoldsFor(tolerance() + Duration::Seconds(1), no_failure)) << cluster_.Describe();
-  EXPECT_TRUE(cluster_.WaitWhole(Duration::Seconds(5))) << cluster_.Describe();
+  EXPECT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
 }
 
-TEST_P(Failure, PauseAboveToleranceFailsReturnsAndAccusesNobody) {
+TIMING_TEST_P(Failure, PauseAboveToleranceFailsReturnsAndAccusesNobody, kSuspicionStall) {
   ASSERT_OK(cluster_.StartChain(5));
   ASSERT_OK(cluster_.WatchAll());
   cluster_[3].Pause();
   ASSERT_TRUE(cluster_.WaitAllSee({"n4"}, "failed", detection() + Duration::Seconds(5)))
       << cluster_.Describe();
   cluster_[3].Resume();
-  ASSERT_TRUE(cluster_.WaitWhole(Duration::Seconds(10))) << cluster_.Describe();
+  ASSERT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
   const auto nobody_else_accused = [&] {
     for (size_t i = 0; i < cluster_.size(); ++i) {
       const int accused = cluster_.watcher(i).Count([](const SeenEvent& event) {
@@ -99,7 +98,7 @@ TEST_P(Failure, PauseAboveToleranceFailsReturnsAndAccusesNobody) {
   };
   EXPECT_TRUE(HoldsFor(tolerance() + Duration::Seconds(1), nobody_else_accused))
       << cluster_.Describe();
-  EXPECT_TRUE(cluster_.WaitWhole(Duration::Seconds(5))) << cluster_.Describe();
+  EXPECT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
   for (const size_t other : {0, 1, 2, 4}) {
     EXPECT_EQ(cluster_.watcher(other).CountType("member.returned", "n4"), 1) << "at n" << other + 1;
   }
@@ -107,7 +106,7 @@ TEST_P(Failure, PauseAboveToleranceFailsReturnsAndAccusesNobody) {
 
 // The kernel of the dead agent's host refuses connections. This proves that the network works, so
 // the only survivor does not wait longer than usual.
-TEST_P(Failure, OneOfTwoAgentsSeesTheOtherDie) {
+TIMING_TEST_P(Failure, OneOfTwoAgentsSeesTheOtherDie, kShortStall) {
   ASSERT_OK(cluster_.StartChain(2));
   ASSERT_OK(cluster_.Watch(0));
   const int64_t killed_us = WallMicros();
@@ -121,7 +120,7 @@ TEST_P(Failure, OneOfTwoAgentsSeesTheOtherDie) {
 
 // A frozen process answers nothing. With only two agents, the other one cannot know which of them
 // has lost the network, so it waits twice the tolerance.
-TEST_P(Failure, OneOfTwoAgentsWaitsTwiceAsLongForASilentOne) {
+TIMING_TEST_P(Failure, OneOfTwoAgentsWaitsTwiceAsLongForASilentOne, kShortStall) {
   ASSERT_OK(cluster_.StartChain(2));
   ASSERT_OK(cluster_.Watch(0));
   const int64_t paused_us = WallMicros();
@@ -131,7 +130,7 @@ TEST_P(Failure, OneOfTwoAgentsWaitsTwiceAsLongForASilentOne) {
   const Duration took = Duration::Micros(FailedAt(0, "n2", paused_us) - paused_us);
   EXPECT_GE((took + kSlack).micros(), (tolerance() * 2).micros());
   cluster_[1].Resume();
-  EXPECT_TRUE(cluster_.WaitWhole(Duration::Seconds(10))) << cluster_.Describe();
+  EXPECT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
 }
 
 INSTANTIATE_TEST_SUITE_P(Profiles, Failure,
@@ -139,12 +138,12 @@ INSTANTIATE_TEST_SUITE_P(Profiles, Failure,
                                          Timing{"lan", Duration::Seconds(4)}),
                          [](const auto& parameter) { return parameter.param.profile; });
 
-TEST(Leave, BySignalIsShownLeftAndNeverFailed) {
+TIMING_TEST(Leave, BySignalIsShownLeftAndNeverFailed, kSuspicionStall) {
   Cluster cluster("local");
   ASSERT_OK(cluster.StartChain(4));
   ASSERT_OK(cluster.WatchAll());
   cluster[1].Terminate();
-  const std::optional<int> code = cluster[1].WaitExit(Duration::Seconds(8));
+  const std::optional<int> code = cluster[1].WaitExit();
   ASSERT_TRUE(code.has_value()) << cluster.Describe();
   EXPECT_EQ(*code, 0) << cluster[1].Log();
   EXPECT_TRUE(cluster.WaitAllSee({"n2"}, "left", Duration::Seconds(2))) << cluster.Describe();
@@ -156,7 +155,7 @@ TEST(Leave, BySignalIsShownLeftAndNeverFailed) {
   EXPECT_TRUE(cluster.AllSee({"n2"}, "left")) << cluster.Describe();
 }
 
-TEST(Leave, ByCommandReportsTheReceiptsAndEndsTheAgent) {
+TIMING_TEST(Leave, ByCommandReportsTheReceiptsAndEndsTheAgent, kShortStall) {
   Cluster cluster("local");
   ASSERT_OK(cluster.StartChain(4));
   ASSERT_OK(cluster.WatchAll());
@@ -166,7 +165,7 @@ TEST(Leave, ByCommandReportsTheReceiptsAndEndsTheAgent) {
   ASSERT_TRUE(answer.is_object()) << left.out;
   EXPECT_EQ(answer.value("asked", 0), 3);
   EXPECT_EQ(answer.value("confirmed", 0), 3);
-  const std::optional<int> code = cluster[2].WaitExit(Duration::Seconds(8));
+  const std::optional<int> code = cluster[2].WaitExit();
   ASSERT_TRUE(code.has_value()) << cluster.Describe();
   EXPECT_EQ(*code, 0) << cluster[2].Log();
   EXPECT_TRUE(cluster.WaitAllSee({"n3"}, "left", Duration::Seconds(2))) << cluster.Describe();
@@ -174,14 +173,15 @@ TEST(Leave, ByCommandReportsTheReceiptsAndEndsTheAgent) {
 }
 
 TEST(Leave, AndComeBackAlive) {
-  Cluster cluster("local");
+  Cluster cluster("local", kNeverFail);
   ASSERT_OK(cluster.StartChain(3));
   const MemberRow before = cluster[0].Members()["n2"];
+  ASSERT_TRUE(cluster[1].WaitRemembers());
   cluster[1].Terminate();
-  ASSERT_TRUE(cluster[1].WaitExit(Duration::Seconds(8)).has_value());
-  ASSERT_TRUE(cluster.WaitAllSee({"n2"}, "left", Duration::Seconds(2))) << cluster.Describe();
+  ASSERT_TRUE(cluster[1].WaitExit().has_value());
+  ASSERT_TRUE(cluster.WaitAllSee({"n2"}, "left")) << cluster.Describe();
   ASSERT_OK(cluster.StartAgent(1, /*with_join=*/false));
-  ASSERT_TRUE(cluster.WaitWhole(Duration::Seconds(10))) << cluster.Describe();
+  ASSERT_TRUE(cluster.WaitWhole()) << cluster.Describe();
   EXPECT_EQ(cluster[0].Members()["n2"].id, before.id);
   EXPECT_GT(cluster[0].Members()["n2"].incarnation, before.incarnation);
 }
@@ -191,14 +191,14 @@ class Restart : public testing::TestWithParam<bool> {};
 // The parameter says whether the others have already reported the crash.
 TEST_P(Restart, FromDiskNeedsNoJoinFlagAndKeepsItsIdentity) {
   const bool after_verdict = GetParam();
-  Cluster cluster("local");
+  Cluster cluster("local", after_verdict ? kFailOnlyKilled : kNeverFail);
   ASSERT_OK(cluster.StartChain(5));
   ASSERT_OK(cluster.WatchAll());
   const MemberRow before = cluster[0].Members()["n4"];
-  ASSERT_TRUE(cluster[3].WaitRemembers(Duration::Seconds(5)));
+  ASSERT_TRUE(cluster[3].WaitRemembers());
   cluster[3].Kill();
   if (after_verdict) {
-    ASSERT_TRUE(cluster.WaitAllSee({"n4"}, "failed", Duration::Seconds(8))) << cluster.Describe();
+    ASSERT_TRUE(cluster.WaitAllSee({"n4"}, "failed")) << cluster.Describe();
   }
   ASSERT_OK(cluster.StartAgent(3, /*with_join=*/false));
   const auto renewed_everywhere = [&] {
@@ -208,12 +208,13 @@ TEST_P(Restart, FromDiskNeedsNoJoinFlagAndKeepsItsIdentity) {
     }
     return true;
   };
-  EXPECT_TRUE(WaitUntil(Duration::Seconds(10), renewed_everywhere)) << cluster.Describe();
-  EXPECT_TRUE(cluster.WaitWhole(Duration::Seconds(5))) << cluster.Describe();
+  EXPECT_TRUE(WaitUntil(kTestDeadline, renewed_everywhere)) << cluster.Describe();
+  EXPECT_TRUE(cluster.WaitWhole()) << cluster.Describe();
   EXPECT_EQ(cluster[0].Members()["n4"].id, before.id);
   EXPECT_EQ(cluster[0].Members().size(), 5u) << "a second entry\n" << cluster.Describe();
-  const int failures = cluster.CountEvents("member.failed");
-  EXPECT_EQ(failures, after_verdict ? 4 : 0) << cluster.Describe();
+  const int failures = after_verdict ? 4 : 0;
+  WaitUntil(kTestDeadline, [&] { return cluster.CountEvents("member.failed") >= failures; });
+  EXPECT_EQ(cluster.CountEvents("member.failed"), failures) << cluster.Describe();
 }
 
 INSTANTIATE_TEST_SUITE_P(Verdict, Restart, testing::Bool(), [](const auto& parameter) {
@@ -224,33 +225,33 @@ TEST(Outage, AfterAWholeOutageAllMeetAgain) {
   Cluster cluster("local");
   ASSERT_OK(cluster.StartChain(4));
   for (size_t i = 0; i < cluster.size(); ++i) {
-    ASSERT_TRUE(cluster[i].WaitRemembers(Duration::Seconds(5)));
+    ASSERT_TRUE(cluster[i].WaitRemembers());
   }
   for (size_t i = 0; i < cluster.size(); ++i) cluster[i].Kill();
   for (size_t i = 0; i < cluster.size(); ++i) ASSERT_OK(cluster[i].Start(/*with_join=*/false));
   for (size_t i = 0; i < cluster.size(); ++i) ASSERT_TRUE(cluster[i].WaitReady());
-  EXPECT_TRUE(cluster.WaitWhole(Duration::Seconds(15))) << cluster.Describe();
+  EXPECT_TRUE(cluster.WaitWhole()) << cluster.Describe();
 }
 
 TEST(ForceLeave, TurnsAFailedMemberIntoLeftAndPruneDropsIt) {
-  Cluster cluster("local");
+  Cluster cluster("local", kFailOnlyKilled);
   ASSERT_OK(cluster.StartChain(4));
-  ASSERT_TRUE(cluster[3].WaitRemembers(Duration::Seconds(5)));
+  ASSERT_TRUE(cluster[3].WaitRemembers());
   cluster[3].Kill();
-  ASSERT_TRUE(cluster.WaitAllSee({"n4"}, "failed", Duration::Seconds(8))) << cluster.Describe();
+  ASSERT_TRUE(cluster.WaitAllSee({"n4"}, "failed")) << cluster.Describe();
   const CommandResult forced = cluster[1].Run({"force-leave", "n4"});
   EXPECT_EQ(forced.exit_code, 0) << forced.err;
-  EXPECT_TRUE(cluster.WaitAllSee({"n4"}, "left", Duration::Seconds(5))) << cluster.Describe();
+  EXPECT_TRUE(cluster.WaitAllSee({"n4"}, "left")) << cluster.Describe();
   const CommandResult pruned = cluster[2].Run({"force-leave", "n4", "--prune"});
   EXPECT_EQ(pruned.exit_code, 0) << pruned.err;
   const auto gone = [&] {
     return cluster[0].StatusOf("n4").empty() && cluster[1].StatusOf("n4").empty() &&
            cluster[2].StatusOf("n4").empty() && cluster[0].Members().size() == 3;
   };
-  EXPECT_TRUE(WaitUntil(Duration::Seconds(5), gone)) << cluster.Describe();
+  EXPECT_TRUE(WaitUntil(kTestDeadline, gone)) << cluster.Describe();
   // The member can come back, because its agent had only crashed.
   ASSERT_OK(cluster.StartAgent(3, /*with_join=*/false));
-  EXPECT_TRUE(cluster.WaitWhole(Duration::Seconds(10))) << cluster.Describe();
+  EXPECT_TRUE(cluster.WaitWhole()) << cluster.Describe();
 }
 
 }  // namespace

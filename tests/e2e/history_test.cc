@@ -16,8 +16,6 @@
 namespace muster::e2e {
 namespace {
 
-constexpr Duration kSoon = Duration::Seconds(20);
-
 class History : public testing::Test {
  protected:
   // Waits until the history of this agent has a line with all these texts.
@@ -32,7 +30,7 @@ class History : public testing::Test {
       }
       return false;
     };
-    if (WaitUntil(kSoon, has_line)) return testing::AssertionSuccess();
+    if (WaitUntil(kTestDeadline, has_line)) return testing::AssertionSuccess();
     return testing::AssertionFailure() << "no line with '" << texts[0] << "' in\n" << out;
   }
   // The ids of all changes, as `muster events --since` prints them.
@@ -51,13 +49,15 @@ class History : public testing::Test {
 };
 
 TEST_F(History, ExplainsACrashAndTheReturn) {
+  cluster_.set_detection(kFailOnlyKilled);
   ASSERT_OK(cluster_.StartChain(4));
+  ASSERT_TRUE(cluster_[3].WaitRemembers());  // By then, it has also recorded its start.
   cluster_[3].Kill();
-  ASSERT_TRUE(cluster_.WaitAllSee({"n4"}, "failed", kSoon)) << cluster_.Describe();
+  ASSERT_TRUE(cluster_.WaitAllSee({"n4"}, "failed")) << cluster_.Describe();
   EXPECT_TRUE(Tells(0, {"n4 failed", "so far", "its agent is gone"}));
   ASSERT_OK(cluster_.StartAgent(3));
-  ASSERT_TRUE(cluster_.WaitWhole(kSoon)) << cluster_.Describe();
-  EXPECT_TRUE(WaitUntil(kSoon, [&] {
+  ASSERT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
     return cluster_[0].Run({"history"}).out.find("so far") == std::string::npos;
   })) << cluster_[0].Run({"history"}).out;
   EXPECT_TRUE(Tells(3, {"n4 (this agent) did not run", "it was killed, or it crashed"}));
@@ -66,10 +66,11 @@ TEST_F(History, ExplainsACrashAndTheReturn) {
   EXPECT_EQ(cluster_[0].Run({"history", "n9"}).exit_code, 3);
 }
 
-TEST_F(History, OutlivesTheAgent) {
+TIMING_TEST_F(History, OutlivesTheAgent, kDiskStall) {
+  cluster_.set_detection(kNeverFail);
   ASSERT_OK(cluster_.StartChain(3));
   cluster_[2].Terminate();
-  EXPECT_EQ(cluster_[2].WaitExit(kSoon), 0);
+  EXPECT_EQ(cluster_[2].WaitExit(), 0);
   EXPECT_TRUE(Tells(0, {"n3 left", "on purpose"}));
   const std::vector<std::string> before = Ids(0);
   ASSERT_GE(before.size(), 3u);
@@ -92,7 +93,7 @@ TEST_F(History, TellsBothSidesOfACut) {
   EXPECT_TRUE(Tells(0, {"n3 failed", "cut off from the network"}));
   EXPECT_TRUE(Tells(2, {"n3 (this agent) was cut off", "so far"}));
   ASSERT_OK(filter.Clear());
-  ASSERT_TRUE(cluster_.WaitWhole(kSoon)) << cluster_.Describe();
+  ASSERT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
   EXPECT_TRUE(Tells(2, {"n3 (this agent) was cut off", "s  "}));
 }
 

@@ -107,7 +107,7 @@ class Hostile : public testing::Test {
 
   Agent& target() { return cluster_[0]; }
   bool WaitRejected(uint64_t at_least) {
-    return WaitUntil(Duration::Seconds(5), [&] { return target().RejectedTotal() >= at_least; });
+    return WaitUntil(kTestDeadline, [&] { return target().RejectedTotal() >= at_least; });
   }
   // Sends all datagrams. Expects that each is counted, gets no answer, and changes nothing.
   void ExpectIgnored(const std::vector<std::string>& datagrams) {
@@ -135,12 +135,12 @@ class Hostile : public testing::Test {
     } else {
       // Agents greet everybody at once.
       ASSERT_TRUE(
-          stranger->ReadExactly(seal::StreamSealer::kHelloBytes, Duration::Seconds(5)).has_value());
+          stranger->ReadExactly(seal::StreamSealer::kHelloBytes, kTestDeadline).has_value());
     }
     const uint64_t counted = target().RejectedTotal();
     stranger->Send(bytes);
     stranger->FinishSending();
-    const std::optional<std::string> answer = stranger->ReadToEnd(Duration::Seconds(12));
+    const std::optional<std::string> answer = stranger->ReadToEnd(kTestDeadline);
     ASSERT_TRUE(answer.has_value()) << what << ": the connection stays open";
     EXPECT_EQ(answer->size(), 0u) << what << ": it was answered";
     EXPECT_TRUE(WaitRejected(counted + 1)) << what << ": not counted";
@@ -157,11 +157,11 @@ TEST_F(Hostile, AValidMessageIsAnswered) {
   ASSERT_OK(tcp.status());
   ASSERT_TRUE(tcp->Greet(StrangerKey()));
   ASSERT_TRUE(tcp->Send(EncodedFrame("default", wire::StreamType::kPing)));
-  const std::optional<std::string> length = tcp->ReadExactly(4, Duration::Seconds(5));
+  const std::optional<std::string> length = tcp->ReadExactly(4, kTestDeadline);
   ASSERT_TRUE(length.has_value()) << "no answer to a sound ping over TCP\n" << cluster_.Describe();
   uint32_t size = 0;
   memcpy(&size, length->data(), sizeof(size));
-  const std::optional<std::string> body = tcp->ReadExactly(ntohl(size), Duration::Seconds(5));
+  const std::optional<std::string> body = tcp->ReadExactly(ntohl(size), kTestDeadline);
   ASSERT_TRUE(body.has_value());
   wire::Codec codec("default");
   wire::StreamMessage answer;
@@ -173,12 +173,12 @@ TEST_F(Hostile, AValidMessageIsAnswered) {
   ASSERT_OK(udp.status());
   const std::string ping = EncodedPing("default");
   ASSERT_TRUE(udp->Send(ping));
-  const std::optional<std::string> ack = udp->Receive(Duration::Seconds(5));
+  const std::optional<std::string> ack = udp->Receive(kTestDeadline);
   ASSERT_TRUE(ack.has_value()) << "no answer to a sound ping over UDP";
   EXPECT_LE(ack->size(), ping.size()) << "an amplifier";
 }
 
-TEST_F(Hostile, RandomDatagrams) {
+TIMING_TEST_F(Hostile, RandomDatagrams, kSuspicionStall) {
   Rng rng(kSeed);
   std::vector<std::string> datagrams;
   for (const size_t size : {1, 2, 5, 6, 13, 14, 15, 64, 1199, 1200, 1201, 1500, 9000, 65000}) {
@@ -190,7 +190,7 @@ TEST_F(Hostile, RandomDatagrams) {
   ExpectIgnored(datagrams);
 }
 
-TEST_F(Hostile, TruncatedAndDamagedPackets) {
+TIMING_TEST_F(Hostile, TruncatedAndDamagedPackets, kSuspicionStall) {
   Rng rng(kSeed + 1);
   const std::string sound = EncodedPing("default");
   std::vector<std::string> datagrams;
@@ -206,12 +206,12 @@ TEST_F(Hostile, TruncatedAndDamagedPackets) {
   ExpectIgnored(datagrams);
 }
 
-TEST_F(Hostile, PacketsOfAnotherCluster) {
+TIMING_TEST_F(Hostile, PacketsOfAnotherCluster, kSuspicionStall) {
   ExpectIgnored(
       {EncodedPing("staging"), EncodedPing("Default"), EncodedPing("default "), EncodedPing("x")});
 }
 
-TEST_F(Hostile, JunkStreams) {
+TIMING_TEST_F(Hostile, JunkStreams, kSuspicionStall) {
   Rng rng(kSeed + 2);
   const std::string sound = EncodedFrame("default", wire::StreamType::kJoin);
   for (const size_t size : {5, 100, 70'000}) {
@@ -243,14 +243,14 @@ TEST_F(Hostile, JunkStreams) {
   before_->Expect();
 }
 
-TEST_F(Hostile, AJoinFromAnotherClusterIsToldOnlyTheTwoNames) {
+TIMING_TEST_F(Hostile, AJoinFromAnotherClusterIsToldOnlyTheTwoNames, kSuspicionStall) {
   absl::StatusOr<RawTcp> stranger = RawTcp::Open(kStrangerIp, target().ip());
   ASSERT_OK(stranger.status());
   ASSERT_TRUE(stranger->Greet(StrangerKey()));
   const uint64_t counted = target().RejectedTotal();
   ASSERT_TRUE(stranger->Send(EncodedFrame("staging", wire::StreamType::kJoin)));
   stranger->FinishSending();
-  const std::optional<std::string> answer = stranger->ReadToEnd(Duration::Seconds(12));
+  const std::optional<std::string> answer = stranger->ReadToEnd(kTestDeadline);
   ASSERT_TRUE(answer.has_value()) << "the connection stays open";
   ASSERT_GT(answer->size(), wire::limits::kFrameHeaderBytes);
   wire::Codec codec("staging");
@@ -268,7 +268,7 @@ TEST_F(Hostile, AJoinFromAnotherClusterIsToldOnlyTheTwoNames) {
   before_->Expect();
 }
 
-TEST_F(Hostile, SilentConnectionsAreClosedAndBlockNobody) {
+TIMING_TEST_F(Hostile, SilentConnectionsAreClosedAndBlockNobody, kSuspicionStall) {
   const std::string part = EncodedFrame("default", wire::StreamType::kJoin).substr(0, 20);
   std::vector<RawTcp> idle;
   for (int i = 0; i < 200; ++i) {
@@ -286,10 +286,10 @@ TEST_F(Hostile, SilentConnectionsAreClosedAndBlockNobody) {
   before_->Expect();
   const size_t newcomer = cluster_.Add({0});
   ASSERT_OK(cluster_.StartAgent(newcomer));
-  EXPECT_TRUE(cluster_.WaitWhole(Duration::Seconds(10))) << cluster_.Describe();
+  EXPECT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
 }
 
-TEST_F(Hostile, SilentConnectionsMakeRoomForOthers) {
+TIMING_TEST_F(Hostile, SilentConnectionsMakeRoomForOthers, kShortStall) {
   std::vector<RawTcp> idle;
   for (int i = 0; i < 300; ++i) {  // more than twice the limit
     absl::StatusOr<RawTcp> connection = RawTcp::Open(kStrangerIp, target().ip());
@@ -301,9 +301,9 @@ TEST_F(Hostile, SilentConnectionsMakeRoomForOthers) {
   EXPECT_TRUE(cluster_.WaitWhole(Duration::Seconds(6))) << cluster_.Describe();
 }
 
-TEST_F(Hostile, AFloodOfEmptyConnectionsKeepsNobodyOut) {
+TIMING_TEST_F(Hostile, AFloodOfEmptyConnectionsKeepsNobodyOut, kShortStall) {
   const TcpFlood flood(kStrangerIp, target().ip(), 4000);
-  ASSERT_TRUE(WaitUntil(Duration::Seconds(10), [&] { return flood.opened() >= 2000; }));
+  ASSERT_TRUE(WaitUntil(kTestDeadline, [&] { return flood.opened() >= 2000; }));
   for (int i = 0; i < 3; ++i) {
     const size_t newcomer = cluster_.Add({0});
     ASSERT_OK(cluster_.StartAgent(newcomer));

@@ -20,7 +20,6 @@ namespace {
 constexpr char kAgentIp[] = "10.9.0.1";
 constexpr char kOtherIp[] = "10.9.0.2";
 constexpr uint16_t kPort = 8500;
-constexpr Duration kSoon = Duration::Seconds(10);
 constexpr int kNotPermitted = 6;
 constexpr int kUnreachable = 5;
 
@@ -59,8 +58,9 @@ class HttpAccess : public testing::Test {
   void Reload(const std::string& expected) {
     const size_t before = CountOf(cluster_[0].Log(), expected);
     kill(cluster_[0].pid(), SIGHUP);
-    EXPECT_TRUE(WaitUntil(kSoon, [&] { return CountOf(cluster_[0].Log(), expected) > before; }))
-        << cluster_[0].Log();
+    EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
+      return CountOf(cluster_[0].Log(), expected) > before;
+    })) << cluster_[0].Log();
   }
   // The answer to a request such as "GET /metrics".
   static std::string Ask(const std::string& request, const std::string& from_ip,
@@ -73,7 +73,7 @@ class HttpAccess : public testing::Test {
     connection->Send(absl::StrCat(request, " HTTP/1.1\r\nHost: ", host, "\r\n", authorization,
                                   "Connection: close\r\nContent-Length: ", body.size(), "\r\n\r\n",
                                   body));
-    return connection->ReadToEnd(kSoon).value_or("no answer");
+    return connection->ReadToEnd(kTestDeadline).value_or("no answer");
   }
   static std::string Scrape(const std::string& from_ip, const std::string& token,
                             const std::string& host = kAgentIp) {
@@ -100,7 +100,7 @@ class HttpAccess : public testing::Test {
 
 TEST_F(HttpAccess, AnotherHostReadsWithAToken) {
   Start();
-  EXPECT_NE(cluster_[0].Log().find("tokens cross the network unencrypted"), std::string::npos);
+  EXPECT_TRUE(cluster_[0].WaitLog("tokens cross the network unencrypted"));
   EXPECT_TRUE(IsStatus(Scrape(kOtherIp, ""), 403));
   EXPECT_TRUE(IsStatus(Scrape(kOtherIp, "wrong-0123456789abcdef"), 403));
   const std::string answer = Scrape(kOtherIp, Token("read"), "web-1.example:8500");
@@ -124,7 +124,7 @@ TEST_F(HttpAccess, CommandsSayWhichRightIsMissing) {
   EXPECT_EQ(Run({"leave"}, "use").exit_code, kNotPermitted);
   EXPECT_TRUE(cluster_[0].running());
   EXPECT_EQ(Run({"leave"}, "operate").exit_code, 0);
-  EXPECT_EQ(cluster_[0].WaitExit(kSoon), 0);
+  EXPECT_EQ(cluster_[0].WaitExit(), 0);
 }
 
 TEST_F(HttpAccess, AStrangerCannotChangeServices) {
@@ -160,13 +160,13 @@ TEST_F(HttpAccess, TokensAreReadAgain) {
   EXPECT_TRUE(IsStatus(Scrape(kOtherIp, "new-0123456789abcdef"), 403));
 }
 
-TEST_F(HttpAccess, TlsWithACertificateThatChanges) {
+TIMING_TEST_F(HttpAccess, TlsWithACertificateThatChanges, kDiskStall) {
   const std::string folder = cluster_.folder().path();
   ASSERT_TRUE(MakeTestCertificate(folder, "tls", kAgentIp));
   ASSERT_TRUE(MakeTestCertificate(folder, "next", kAgentIp));
   Start({"--tls-cert=" + Path("tls.crt"), "--tls-key=" + Path("tls.key")});
-  EXPECT_NE(cluster_[0].Log().find("api=unix:"), std::string::npos);
-  EXPECT_NE(cluster_[0].Log().find("https://10.9.0.1:8500"), std::string::npos);
+  EXPECT_TRUE(cluster_[0].WaitLog("api=unix:"));
+  EXPECT_TRUE(cluster_[0].WaitLog("https://10.9.0.1:8500"));
   EXPECT_EQ(cluster_[0].Log().find("unencrypted"), std::string::npos);
   const CommandResult list = Run({"members", "-o", "name"}, "read", "tls");
   EXPECT_EQ(list.out, "n1\n") << list.err;
@@ -190,11 +190,11 @@ TEST_F(HttpAccess, TlsWithACertificateThatChanges) {
   EXPECT_EQ(Run({"members"}, "read", "next").exit_code, 0);
 }
 
-TEST_F(HttpAccess, AnExpiredCertificateIsNamedAndStopsNoAgent) {
+TIMING_TEST_F(HttpAccess, AnExpiredCertificateIsNamedAndStopsNoAgent, kDiskStall) {
   const std::string folder = cluster_.folder().path();
   ASSERT_TRUE(MakeTestCertificate(folder, "tls", kAgentIp, -1));
   Start({"--tls-cert=" + Path("tls.crt"), "--tls-key=" + Path("tls.key")});
-  EXPECT_NE(cluster_[0].Log().find("tls.crt has expired"), std::string::npos) << cluster_[0].Log();
+  EXPECT_TRUE(cluster_[0].WaitLog("tls.crt has expired")) << cluster_[0].Log();
   const CommandResult refused = Run({"members"}, "read", "tls");
   EXPECT_EQ(refused.exit_code, kUnreachable) << refused.out;
   EXPECT_NE(refused.err.find("expired"), std::string::npos) << refused.err;

@@ -11,8 +11,6 @@
 namespace muster::e2e {
 namespace {
 
-constexpr Duration kBudget = Duration::Seconds(10);
-
 class Http : public testing::Test {
  protected:
   void SetUp() override {
@@ -25,7 +23,7 @@ class Http : public testing::Test {
     absl::StatusOr<api::Client> client = api::Client::Create(url);
     EXPECT_TRUE(client.ok()) << client.status().message();
     if (!client.ok()) return {};
-    const absl::StatusOr<api::Response> answer = client->Call(method, path, body, kBudget);
+    const absl::StatusOr<api::Response> answer = client->Call(method, path, body, kTestDeadline);
     EXPECT_TRUE(answer.ok()) << method << " " << path << ": " << answer.status().message();
     return answer.ok() ? *answer : api::Response();
   }
@@ -36,7 +34,7 @@ class Http : public testing::Test {
   }
 
   const std::string tcp_ = "http://127.0.7.1:8500";
-  Cluster cluster_{"local"};
+  Cluster cluster_{"local", kNeverFail};
 };
 
 TEST_F(Http, ReadsAreTheSameAsOverTheSocket) {
@@ -62,7 +60,7 @@ TEST_F(Http, WritesAreForbiddenAndChangeNothing) {
   }
   const CommandResult leave = RunMuster({"leave", "--agent", tcp_});
   EXPECT_EQ(leave.exit_code, 6) << leave.err;
-  EXPECT_TRUE(cluster_.AllSee({"n1", "n2", "n3"}, "alive")) << cluster_.Describe();
+  EXPECT_TRUE(cluster_.WaitAllSee({"n1", "n2", "n3"}, "alive")) << cluster_.Describe();
 }
 
 TEST_F(Http, ErrorsHaveTheirCodes) {
@@ -78,10 +76,10 @@ TEST_F(Http, ErrorsHaveTheirCodes) {
   EXPECT_EQ(Call(socket, "DELETE", "/v1/members/n2").status, 409);
   EXPECT_EQ(Call(socket, "POST", "/v1/join", "{").status, 400);
   EXPECT_EQ(Call(socket, "POST", "/v1/join", std::string(4 << 20, ' ')).status, 413);
-  EXPECT_TRUE(cluster_.AllSee({"n1", "n2", "n3"}, "alive")) << cluster_.Describe();
+  EXPECT_TRUE(cluster_.WaitAllSee({"n1", "n2", "n3"}, "alive")) << cluster_.Describe();
 }
 
-TEST_F(Http, WaitBlocksUntilTheTableChanges) {
+TIMING_TEST_F(Http, WaitBlocksUntilTheTableChanges, kSuspicionStall) {
   const api::Response now = Call(tcp_, "GET", "/v1/members");
   EXPECT_FALSE(now.etag.empty());
   const nlohmann::json table = nlohmann::json::parse(now.body, nullptr, false);
@@ -115,7 +113,7 @@ TEST_F(Http, SlowConnectionsKeepNobodyOut) {
   const CommandResult status = RunMuster({"status", "--agent", tcp_});
   EXPECT_EQ(status.exit_code, 0) << status.err;
   for (RawTcp& connection : slow) {
-    ASSERT_TRUE(connection.ReadToEnd(kBudget).has_value()) << "a connection stays open";
+    ASSERT_TRUE(connection.ReadToEnd(kTestDeadline).has_value()) << "a connection stays open";
   }
 }
 

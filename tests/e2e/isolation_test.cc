@@ -13,8 +13,7 @@ namespace {
 constexpr int kIsolated = 5;
 
 absl::StatusOr<api::Response> Ready(const Agent& agent) {
-  return api::Client::Create(agent.url())
-      ->Call("GET", "/v1/health/ready", "", Duration::Seconds(10));
+  return api::Client::Create(agent.url())->Call("GET", "/v1/health/ready", "", kTestDeadline);
 }
 
 bool IsReady(const Agent& agent) {
@@ -32,7 +31,7 @@ TEST(Isolation, ALoneSurvivorStaysReady) {
   EXPECT_NE(alone->body.find("1 of 2 members"), std::string::npos) << alone->body;
   ASSERT_OK(cluster.StartChain(1));
   for (const size_t index : {0, 1}) {
-    EXPECT_TRUE(WaitUntil(Duration::Seconds(5), [&] { return IsReady(cluster[index]); }))
+    EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return IsReady(cluster[index]); }))
         << cluster.Describe();
   }
   PacketFilter filter;
@@ -41,7 +40,7 @@ TEST(Isolation, ALoneSurvivorStaysReady) {
     const absl::StatusOr<nlohmann::json> status = cluster[1].Get("/v1/status");
     return status.ok() && status->value("isolated", false);
   };
-  ASSERT_TRUE(WaitUntil(Duration::Seconds(20), is_isolated)) << cluster.Describe();
+  ASSERT_TRUE(WaitUntil(kTestDeadline, is_isolated)) << cluster.Describe();
   EXPECT_TRUE(IsReady(cluster[1]));
   EXPECT_NE(Ready(cluster[1])->body.find("isolated"), std::string::npos) << "as a warning";
 }
@@ -51,10 +50,10 @@ TEST(Isolation, EndsAnAgentThatWantsIt) {
   ASSERT_OK(cluster.StartChain(2));
   cluster.Add({0}, {"--on-isolation=exit"});
   ASSERT_OK(cluster.StartAgent(2));
-  ASSERT_TRUE(cluster.WaitWhole(Duration::Seconds(10))) << cluster.Describe();
+  ASSERT_TRUE(cluster.WaitWhole()) << cluster.Describe();
   PacketFilter filter;
   ASSERT_OK(filter.Cut({cluster[2].ip()}, {cluster[0].ip(), cluster[1].ip()}));
-  const std::optional<int> code = cluster[2].WaitExit(Duration::Seconds(20));
+  const std::optional<int> code = cluster[2].WaitExit();
   ASSERT_TRUE(code.has_value()) << cluster.Describe();
   EXPECT_EQ(*code, kIsolated);
   for (const char* text : {"event=stop", "error: this agent is isolated", "check the network"}) {

@@ -41,7 +41,7 @@ TEST(Join, FiveAgentsEachThroughOnePeerSeeAll) {
   cluster.Add({0});
   cluster.Add({3});
   for (size_t i = 0; i < cluster.size(); ++i) ASSERT_OK(cluster.StartAgent(i));
-  ASSERT_TRUE(cluster.WaitWhole(Duration::Seconds(10))) << cluster.Describe();
+  ASSERT_TRUE(cluster.WaitWhole()) << cluster.Describe();
   std::set<std::string> ids;
   for (const auto& [name, row] : cluster[4].Members()) {
     ids.insert(row.id);
@@ -49,7 +49,7 @@ TEST(Join, FiveAgentsEachThroughOnePeerSeeAll) {
   }
   EXPECT_EQ(ids.size(), 5u);
   EXPECT_EQ(cluster[4].Members()["n3"].address, "127.0.7.3:7946");
-  EXPECT_TRUE(WaitUntil(Duration::Seconds(5),
+  EXPECT_TRUE(WaitUntil(kTestDeadline,
                         [&] {
                           std::set<std::string> digests;
                           for (size_t i = 0; i < cluster.size(); ++i)
@@ -70,7 +70,7 @@ TEST(Join, EightStartedTogetherMeetThroughOneSeed) {
   // The seed starts last, so every first attempt fails.
   for (size_t i = 8; i-- > 0;) ASSERT_OK(cluster[i].Start());
   for (size_t i = 0; i < 8; ++i) ASSERT_TRUE(cluster[i].WaitReady()) << cluster[i].Log();
-  EXPECT_TRUE(cluster.WaitWhole(Duration::Seconds(10))) << cluster.Describe();
+  EXPECT_TRUE(cluster.WaitWhole()) << cluster.Describe();
 }
 
 TEST(Join, ByDnsNameAndPort) {
@@ -81,15 +81,15 @@ TEST(Join, ByDnsNameAndPort) {
   const size_t guest = cluster.Add({});
   cluster[guest].options().join = {"localhost:7946"};
   ASSERT_OK(cluster.StartAgent(guest));
-  EXPECT_TRUE(cluster.WaitWhole(Duration::Seconds(10))) << cluster.Describe();
+  EXPECT_TRUE(cluster.WaitWhole()) << cluster.Describe();
 }
 
-TEST(Join, KeepsTryingSaysSoAndMeetsThePeerThatComesLater) {
+TIMING_TEST(Join, KeepsTryingSaysSoAndMeetsThePeerThatComesLater, kShortStall) {
   Cluster cluster;
   const size_t late = cluster.Add({});
   const size_t patient = cluster.Add({late});
   ASSERT_OK(cluster.StartAgent(patient));
-  ASSERT_TRUE(WaitUntil(Duration::Seconds(5), [&] { return !JoinError(cluster[patient]).empty(); }))
+  ASSERT_TRUE(WaitUntil(kTestDeadline, [&] { return !JoinError(cluster[patient]).empty(); }))
       << cluster[patient].Log();
   EXPECT_EQ(JoinState(cluster[patient]), "joining");
   EXPECT_NE(JoinError(cluster[patient]).find("127.0.7.1:7946"), std::string::npos)
@@ -101,7 +101,7 @@ TEST(Join, KeepsTryingSaysSoAndMeetsThePeerThatComesLater) {
   EXPECT_LE(complaints(), 4u) << cluster[patient].Log();
   EXPECT_EQ(JoinState(cluster[patient]), "joining");
   ASSERT_OK(cluster.StartAgent(late));
-  EXPECT_TRUE(cluster.WaitWhole(Duration::Seconds(15))) << cluster.Describe();
+  EXPECT_TRUE(cluster.WaitWhole()) << cluster.Describe();
   EXPECT_EQ(JoinState(cluster[patient]), "joined");
 }
 
@@ -110,14 +110,13 @@ TEST(Join, AnotherClusterIsToldBothNamesAndNeverMerges) {
   ASSERT_OK(cluster.StartChain(2));
   const size_t stranger = cluster.Add({0}, {"--cluster=staging"});
   ASSERT_OK(cluster.StartAgent(stranger));
-  ASSERT_TRUE(WaitUntil(Duration::Seconds(10), [&] {
-    return !JoinError(cluster[stranger]).empty();
-  })) << cluster[stranger].Log();
+  ASSERT_TRUE(WaitUntil(kTestDeadline, [&] { return !JoinError(cluster[stranger]).empty(); }))
+      << cluster[stranger].Log();
   const auto names_both = [](const std::string& text) {
     return text.find("default") != std::string::npos && text.find("staging") != std::string::npos;
   };
   EXPECT_TRUE(names_both(JoinError(cluster[stranger]))) << JoinError(cluster[stranger]);
-  EXPECT_TRUE(WaitUntil(Duration::Seconds(5), [&] {
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
     const std::string log = cluster[stranger].Log();
     const size_t line = log.find("event=join.failed");
     return line != std::string::npos && names_both(log.substr(line));
@@ -137,7 +136,7 @@ class Refused : public Test {
   // still has its three members.
   void ExpectRefused(size_t index, const std::vector<std::string>& parts) {
     ASSERT_OK(cluster_[index].Start());
-    const std::optional<int> code = cluster_[index].WaitExit(Duration::Seconds(15));
+    const std::optional<int> code = cluster_[index].WaitExit();
     ASSERT_TRUE(code.has_value()) << "it was let in\n" << cluster_.Describe();
     EXPECT_EQ(*code, 1);
     for (const std::string& part : parts) {
@@ -145,11 +144,11 @@ class Refused : public Test {
           << "'" << part << "' is missing in:\n"
           << cluster_[index].Log();
     }
-    EXPECT_TRUE(cluster_.AllSee({"n1", "n2", "n3"}, "alive")) << cluster_.Describe();
+    EXPECT_TRUE(cluster_.WaitAllSee({"n1", "n2", "n3"}, "alive")) << cluster_.Describe();
     EXPECT_EQ(cluster_[0].Members().size(), 3u) << cluster_.Describe();
   }
 
-  Cluster cluster_;
+  Cluster cluster_{"lan", kNeverFail};
 };
 
 TEST_F(Refused, TheNameOfALiveMember) {

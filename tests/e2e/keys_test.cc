@@ -16,8 +16,6 @@
 namespace muster::e2e {
 namespace {
 
-constexpr Duration kSoon = Duration::Seconds(20);
-
 class Keys : public testing::Test {
  protected:
   void SetUp() override {
@@ -28,7 +26,7 @@ class Keys : public testing::Test {
                    {"--key-file=" + KeyFile(i)});
       ASSERT_OK(cluster_.StartAgent(i));
     }
-    ASSERT_TRUE(cluster_.WaitWhole(kSoon)) << cluster_.Describe();
+    ASSERT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
   }
   std::string KeyFile(size_t agent) const {
     return cluster_.folder().path() + "/keys" + std::to_string(agent);
@@ -57,7 +55,7 @@ class Keys : public testing::Test {
   int events_sent_ = 0;
 };
 
-TEST_F(Keys, ARotationReplacesTheKeyAndNobodyIsLost) {
+TIMING_TEST_F(Keys, ARotationReplacesTheKeyAndNobodyIsLost, kDiskStall) {
   ASSERT_OK(cluster_.WatchAll());
   const std::string old = ReadFile(KeyFile(1));
   const CommandResult rotated = cluster_[1].Run({"keys", "rotate"});
@@ -75,9 +73,9 @@ TEST_F(Keys, ARotationReplacesTheKeyAndNobodyIsLost) {
 
   // A restarted agent has the new key.
   cluster_[2].Kill();
-  ASSERT_TRUE(cluster_[2].WaitExit(kSoon).has_value());
+  ASSERT_TRUE(cluster_[2].WaitExit().has_value());
   ASSERT_OK(cluster_.StartAgent(2));
-  EXPECT_TRUE(cluster_.WaitWhole(kSoon)) << cluster_.Describe();
+  EXPECT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
   EXPECT_EQ(cluster_.CountEvents("member.failed", "n1"), 0);
   EXPECT_EQ(cluster_.CountEvents("member.failed", "n2"), 0);
   for (size_t i = 0; i < 3; ++i) {
@@ -89,7 +87,7 @@ TEST_F(Keys, ARotationReplacesTheKeyAndNobodyIsLost) {
 
 // The way by hand, as in src/manual/keys.md: the new key never travels under the old
 // one.
-TEST_F(Keys, KeyFilesAndSignalsReplaceTheKeyInThreeRounds) {
+TIMING_TEST_F(Keys, KeyFilesAndSignalsReplaceTheKeyInThreeRounds, kDiskStall) {
   ASSERT_OK(cluster_.WatchAll());
   const seal::ClusterKey key = seal::ClusterKey::Make();
   const std::string old = ReadFile(KeyFile(0));
@@ -109,21 +107,22 @@ TEST_F(Keys, KeyFilesAndSignalsReplaceTheKeyInThreeRounds) {
       SendFromAll();
     }
     const std::string all = absl::StrCat(round.shown, round.shown, round.shown);
-    ASSERT_TRUE(WaitUntil(kSoon, [&] { return Shown(0) == all; })) << Shown(0) << "not " << all;
+    ASSERT_TRUE(WaitUntil(kTestDeadline, [&] { return Shown(0) == all; }))
+        << Shown(0) << "not " << all;
   }
   SendFromAll();
   for (size_t i = 0; i < 3; ++i) {
-    EXPECT_TRUE(
-        WaitUntil(kSoon, [&] { return cluster_.watcher(i).CountType("user") == events_sent_; }))
+    EXPECT_TRUE(WaitUntil(kTestDeadline,
+                          [&] { return cluster_.watcher(i).CountType("user") == events_sent_; }))
         << cluster_.watcher(i).CountType("user") << " of " << events_sent_;
   }
   EXPECT_EQ(cluster_.CountEvents("gap"), 0);
   EXPECT_EQ(cluster_.CountEvents("member.failed"), 0) << cluster_.Describe();
 }
 
-TEST_F(Keys, AMissingMemberHoldsARotationUntilItIsForced) {
+TIMING_TEST_F(Keys, AMissingMemberHoldsARotationUntilItIsForced, kDiskStall) {
   cluster_[2].Kill();
-  ASSERT_TRUE(cluster_.WaitAllSee({"n3"}, "failed", kSoon)) << cluster_.Describe();
+  ASSERT_TRUE(cluster_.WaitAllSee({"n3"}, "failed")) << cluster_.Describe();
   const std::string old = ReadFile(KeyFile(0));
   const CommandResult refused = cluster_[0].Run({"keys", "rotate"});
   EXPECT_EQ(refused.exit_code, 1);
@@ -148,7 +147,7 @@ TEST(PlainKeys, APlainClusterSaysThatItHasNoKeys) {
   }
 }
 
-TEST_F(Keys, AfterALeakTheThiefIsOutsideWithAllHisKeys) {
+TIMING_TEST_F(Keys, AfterALeakTheThiefIsOutsideWithAllHisKeys, kDiskStall) {
   const auto replace = [this](size_t agent, const std::string& file, const std::string& flags) {
     ProcessOptions options;
     options.argv = {"/bin/sh", "-c",
@@ -168,12 +167,12 @@ TEST_F(Keys, AfterALeakTheThiefIsOutsideWithAllHisKeys) {
   EXPECT_EQ(done.exit_code, 0) << done.err;
   EXPECT_EQ(CountOf(done.out, "works on n2, n1\ncut off: n3\n"), 1u) << done.out;
   for (size_t i = 0; i < 2; ++i) EXPECT_EQ(ReadFile(KeyFile(i)), ReadFile(KeyFile(9)));
-  EXPECT_TRUE(WaitUntil(kSoon, [this] { return cluster_[0].StatusOf("n3") == "failed"; }));
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [this] { return cluster_[0].StatusOf("n3") == "failed"; }));
   EXPECT_NE(cluster_[2].Run({"join", cluster_[0].ip()}).exit_code, 0);
   EXPECT_EQ(cluster_.CountEvents("member.failed", "n2"), 0);
 }
 
-TEST_F(Keys, TheTunnelOfThePageOnlyReads) {
+TIMING_TEST_F(Keys, TheTunnelOfThePageOnlyReads, kDiskStall) {
   const std::string socket = cluster_[0].socket() + ".read-only";
   ASSERT_EQ(cluster_[0].Run({"restart"}).exit_code, 0);
   EXPECT_EQ(CountOf(cluster_[0].Run({"page"}).out, "8080:" + socket + " "), 1u);

@@ -27,7 +27,7 @@ int64_t StreamBytes(Cluster& cluster) {
   return bytes;
 }
 
-TEST(Loss, OfTwentyPercentForAMinuteFailsNobody) {
+TIMING_TEST(Loss, OfTwentyPercentForAMinuteFailsNobody, kShortStall) {
   constexpr Duration kSpan = Duration::Seconds(60);
   Cluster cluster("lan");
   ASSERT_OK(cluster.StartChain(8));
@@ -46,11 +46,11 @@ TEST(Loss, OfTwentyPercentForAMinuteFailsNobody) {
   constexpr int64_t kStreamProbe = 80 + 60;
   EXPECT_GT(StreamBytes(cluster) - stream_bytes, kProbes / 3 / 4 * kStreamProbe);
   ASSERT_OK(filter.Clear());
-  EXPECT_TRUE(cluster.WaitWhole(Duration::Seconds(10))) << cluster.Describe();
+  EXPECT_TRUE(cluster.WaitWhole()) << cluster.Describe();
   EXPECT_EQ(cluster.CountEvents("member.failed"), 0);
 }
 
-TEST(Partition, FailsTheOtherSideAndHeals) {
+TIMING_TEST(Partition, FailsTheOtherSideAndHeals, kShortStall) {
   Cluster cluster("local");
   ASSERT_OK(cluster.StartChain(6));
   ASSERT_OK(cluster.WatchAll());
@@ -68,17 +68,17 @@ TEST(Partition, FailsTheOtherSideAndHeals) {
     }
     return true;
   };
-  ASSERT_TRUE(WaitUntil(Duration::Seconds(15), divided, Duration::Millis(50)))
-      << cluster.Describe();
+  ASSERT_TRUE(WaitUntil(kTestDeadline, divided, Duration::Millis(50))) << cluster.Describe();
   EXPECT_GT(filter.dropped().value_or(Counter()).packets, 0u);
   ASSERT_OK(filter.Clear());
-  EXPECT_TRUE(cluster.WaitWhole(Duration::Seconds(20))) << cluster.Describe();
+  EXPECT_TRUE(cluster.WaitWhole()) << cluster.Describe();
   // Each of the six agents saw three members fail once.
+  WaitUntil(kTestDeadline, [&] { return cluster.CountEvents("member.returned") >= 18; });
   EXPECT_EQ(cluster.CountEvents("member.failed"), 18) << cluster.Describe();
   EXPECT_EQ(cluster.CountEvents("member.returned"), 18) << cluster.Describe();
 }
 
-TEST(Partition, OfOneCutOffAgentLeavesTheOthersAlone) {
+TIMING_TEST(Partition, OfOneCutOffAgentLeavesTheOthersAlone, kShortStall) {
   Cluster cluster("local");
   ASSERT_OK(cluster.StartChain(5));
   ASSERT_OK(cluster.WatchAll());
@@ -90,16 +90,17 @@ TEST(Partition, OfOneCutOffAgentLeavesTheOthersAlone) {
     }
     return true;
   };
-  ASSERT_TRUE(WaitUntil(Duration::Seconds(10), cut_off)) << cluster.Describe();
+  ASSERT_TRUE(WaitUntil(kTestDeadline, cut_off)) << cluster.Describe();
   for (size_t i = 0; i < 4; ++i) {
+    WaitUntil(kTestDeadline, [&] { return cluster.watcher(i).CountType("member.failed") > 0; });
     EXPECT_EQ(cluster.watcher(i).CountType("member.failed"), 1) << "at n" << i + 1;
   }
-  EXPECT_TRUE(WaitUntil(Duration::Seconds(10), [&] {
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
     const absl::StatusOr<nlohmann::json> status = cluster[4].Get("/v1/status");
     return status.ok() && status->value("isolated", false);
   })) << cluster.Describe();
   ASSERT_OK(filter.Clear());
-  EXPECT_TRUE(cluster.WaitWhole(Duration::Seconds(20))) << cluster.Describe();
+  EXPECT_TRUE(cluster.WaitWhole()) << cluster.Describe();
 }
 
 }  // namespace

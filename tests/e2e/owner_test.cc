@@ -17,7 +17,6 @@
 namespace muster::e2e {
 namespace {
 
-constexpr Duration kSoon = Duration::Seconds(10);
 constexpr int kKeys = 100;
 
 using Owners = std::map<std::string, std::string>;  // by key
@@ -51,7 +50,7 @@ class Owner : public testing::Test {
       }
       return true;
     };
-    EXPECT_TRUE(WaitUntil(kSoon, agree, Duration::Millis(100))) << cluster_.Describe();
+    EXPECT_TRUE(WaitUntil(kTestDeadline, agree, Duration::Millis(100))) << cluster_.Describe();
     return agreed;
   }
   static std::set<std::string> NamesIn(const Owners& owners) {
@@ -60,7 +59,7 @@ class Owner : public testing::Test {
     return names;
   }
 
-  Cluster cluster_{"local"};
+  Cluster cluster_{"local", kFailOnlyKilled};
 };
 
 TEST_F(Owner, IsTheSameEverywhereAndOnlyTheKeysOfALostMemberMove) {
@@ -79,11 +78,11 @@ TEST_F(Owner, IsTheSameEverywhereAndOnlyTheKeysOfALostMemberMove) {
     before = after;
   };
   cluster_[4].Terminate();
-  ASSERT_EQ(cluster_[4].WaitExit(kSoon), 0);
-  ASSERT_TRUE(cluster_.WaitAllSee({"n5"}, "left", kSoon)) << cluster_.Describe();
+  ASSERT_EQ(cluster_[4].WaitExit(), 0);
+  ASSERT_TRUE(cluster_.WaitAllSee({"n5"}, "left")) << cluster_.Describe();
   expect_moved_from("n5");
   cluster_[3].Kill();
-  ASSERT_TRUE(cluster_.WaitAllSee({"n4"}, "failed", kSoon)) << cluster_.Describe();
+  ASSERT_TRUE(cluster_.WaitAllSee({"n4"}, "failed")) << cluster_.Describe();
   expect_moved_from("n4");
 }
 

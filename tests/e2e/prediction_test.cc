@@ -19,15 +19,17 @@ namespace {
 
 constexpr size_t kAgents = 50;
 constexpr double kShare = 0.15;
+// An acknowledgement that takes 20 ms causes indirect probes, which add to the traffic.
+constexpr StallLimit kProbeStall = CpuStall(Duration::Millis(20));
 
 void ExpectClose(const char* what, double real, double predicted) {
   std::fprintf(stderr, "%s: real %.3f, predicted %.3f\n", what, real, predicted);
   EXPECT_NEAR(predicted, real, real * kShare) << what;
 }
 
-TEST(PredictionTest, RealAgentsSendWhatTheSimulatorSays) {
+TIMING_TEST(PredictionTest, RealAgentsSendWhatTheSimulatorSays, kProbeStall) {
   bench::Fleet fleet(kAgents, "lan");
-  ASSERT_OK(fleet.StartTogether(Duration::Seconds(30)).status());
+  ASSERT_OK(fleet.StartTogether(kTestDeadline).status());
   bench::Idle(Duration::Seconds(5));
   PacketFilter filter;
   ASSERT_OK(filter.CountOnly());

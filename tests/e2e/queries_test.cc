@@ -18,7 +18,6 @@
 namespace muster::e2e {
 namespace {
 
-constexpr Duration kSoon = Duration::Seconds(20);
 // Longer than any budget of these tests: a command with it ends only because all results have come.
 constexpr char kNever[] = "--timeout=10m";
 
@@ -34,7 +33,7 @@ class Queries : public testing::Test {
                     i == 2 ? "--tag=role=db" : "--tag=role=web"});
       ASSERT_OK(cluster_.StartAgent(i));
     }
-    ASSERT_TRUE(cluster_.WaitWhole(kSoon)) << cluster_.Describe();
+    ASSERT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
   }
 
   std::string Handler(const std::string& match, const std::string& script) const {
@@ -46,7 +45,7 @@ class Queries : public testing::Test {
       return Handler("type = 'query', name = '" + name + "'", script);
     };
     const bool is_odd = agent == "n3";
-    const std::string hang = "echo >> started; exec sleep 25";
+    const std::string hang = absl::StrCat("echo >> started; exec sleep ", kTestDeadline.seconds());
     return Handler("", "cat >> events." + agent) +
            query("version", is_odd ? "echo 1.3" : "echo 1.4") +
            query("blob", "cat > asked." + agent + "; cat answer") +
@@ -62,10 +61,10 @@ class Queries : public testing::Test {
   }
   // Until so many runs of the handler `slow` hang on n3.
   bool WaitHanging(size_t runs) {
-    return WaitUntil(kSoon, [&] { return ReadFile(Path("started")).size() >= runs; });
+    return WaitUntil(kTestDeadline, [&] { return ReadFile(Path("started")).size() >= runs; });
   }
 
-  Cluster cluster_;
+  Cluster cluster_{"lan", kNeverFail};
   int commands_ = 0;
 };
 
@@ -104,7 +103,7 @@ TEST_F(Queries, PayloadAndAnswerHave64KiBByteForByte) {
   ProcessOptions shell;
   shell.argv = {"/bin/sh",
                 "-c",
-                R"("$0" --agent "$1" query blob - -o json --timeout 15s < "$2")",
+                R"("$0" --agent "$1" query blob - -o json --timeout 10m < "$2")",
                 MusterBinary(),
                 cluster_[0].socket(),
                 Path("payload")};
@@ -131,7 +130,8 @@ TEST_F(Queries, AQueryIsNoEventAndIsNotStored) {
   ASSERT_EQ(Run({"send", "later", "from-an-event", "--wait=all"}).exit_code, 0);
   ASSERT_TRUE(reader->WaitOutput("from-an-event"));
   for (const char* file : {"events.n1", "events.n2", "events.n3"}) {
-    ASSERT_TRUE(WaitUntil(kSoon, [&] { return Has(ReadFile(Path(file)), "from-an-event"); }));
+    ASSERT_TRUE(
+        WaitUntil(kTestDeadline, [&] { return Has(ReadFile(Path(file)), "from-an-event"); }));
   }
   // The output of the reader and of the handlers, the logs, and the data folders.
   for (const auto& file : std::filesystem::recursive_directory_iterator(cluster_.folder().path())) {
@@ -153,17 +153,17 @@ TEST_F(Queries, WhatHasComeIsShownWhenTheyEndEarly) {
   EXPECT_TRUE(Has(table->Messages(), "error: interrupted"));
 
   cluster_[1].Kill();
-  EXPECT_EQ(cut->WaitExit(kSoon), 5);
+  EXPECT_EQ(cut->WaitExit(), 5);
   EXPECT_TRUE(Has(cut->Messages(), "broke off the query"));
 
   cluster_[2].Kill();
   ASSERT_OK(cluster_.StartAgent(2));
-  EXPECT_EQ(lines->WaitExit(kSoon), 1);
+  EXPECT_EQ(lines->WaitExit(), 1);
   EXPECT_TRUE(Has(lines->Messages(), "gone: n3"));
   EXPECT_EQ(ReadFile(Path("started")).size(), 3u) << "the new run does not take it again";
 }
 
-TEST_F(Queries, AFloodLeavesRoomForAllElse) {
+TIMING_TEST_F(Queries, AFloodLeavesRoomForAllElse, kSuspicionStall) {
   ASSERT_OK(cluster_.WatchAll());
   std::vector<std::unique_ptr<RunningCommand>> flood;
   for (size_t i = 0; i < 24; ++i)
@@ -175,7 +175,8 @@ TEST_F(Queries, AFloodLeavesRoomForAllElse) {
   EXPECT_TRUE(Has(refused.err, "that is the limit"));
 
   EXPECT_EQ(Run({"send", "now", "from-an-event", "--wait=all"}).exit_code, 0);
-  EXPECT_TRUE(WaitUntil(kSoon, [&] { return Has(ReadFile(Path("events.n3")), "from-an-event"); }));
+  EXPECT_TRUE(
+      WaitUntil(kTestDeadline, [&] { return Has(ReadFile(Path("events.n3")), "from-an-event"); }));
   for (const std::vector<std::string>& words :
        {std::vector<std::string>{"why", "n3"}, {"keys", "list"}, {"status", "--all"}}) {
     const CommandResult result = Run(words);
@@ -185,7 +186,7 @@ TEST_F(Queries, AFloodLeavesRoomForAllElse) {
   EXPECT_EQ(cluster_.CountEvents("member.suspected"), 0);
 }
 
-TEST_F(Queries, TheStatusOfAllNeedsNoHandler) {
+TIMING_TEST_F(Queries, TheStatusOfAllNeedsNoHandler, kShortStall) {
   const CommandResult all = Run({"status", "--all", kNever});
   EXPECT_EQ(all.exit_code, 0) << all.err;
   EXPECT_EQ(CountOf(all.out, " alive "), 3u) << all.out;
@@ -198,7 +199,7 @@ TEST_F(Queries, TheStatusOfAllNeedsNoHandler) {
   EXPECT_TRUE(Has(silent.out, "Sums without n3: "));
 
   ASSERT_EQ(cluster_[1].Run({"away", "--for=5m"}).exit_code, 0);
-  ASSERT_TRUE(WaitUntil(kSoon, [&] { return cluster_[0].StatusOf("n2") == "away"; }));
+  ASSERT_TRUE(WaitUntil(kTestDeadline, [&] { return cluster_[0].StatusOf("n2") == "away"; }));
   const CommandResult away = Run({"status", "--all", kNever});
   EXPECT_EQ(away.exit_code, 0) << away.err;
   EXPECT_TRUE(Has(away.out, "Sums without n2: "));

@@ -120,7 +120,7 @@ bool RawTcp::Greet(const seal::HostKey& host) {
   seal::StreamSealer sealer(seal::StreamSealer::Side::kOpener, {.host = &host});
   Send(sealer.TakeOutput());
   const std::optional<std::string> hello =
-      ReadExactly(seal::StreamSealer::kHelloBytes, Duration::Seconds(5));
+      ReadExactly(seal::StreamSealer::kHelloBytes, kTestDeadline);
   if (!hello.has_value()) return false;
   sealer.Append(*hello);
   std::string_view body;

@@ -53,7 +53,7 @@ class Client {
 Client::Attempt AsksOver(const std::string& url) {
   return [url] {
     api::Client client = *api::Client::Create(url);
-    return client.Call("GET", "/v1/health/live", "", Duration::Seconds(10)).status();
+    return client.Call("GET", "/v1/health/live", "", kTestDeadline).status();
   };
 }
 
@@ -62,12 +62,12 @@ std::string StartOf(const Agent& agent) {
   return status.ok() ? status->value("started", "") : std::string(status.status().message());
 }
 
-TEST(Restart, KeepsProcessAndIdentityAndRefusesNobody) {
-  Cluster cluster("local");
+TIMING_TEST(Restart, KeepsProcessAndIdentityAndRefusesNobody, kDiskStall) {
+  Cluster cluster("local", kSlowRestart);
   ASSERT_OK(cluster.StartChain(3));
   const size_t index = cluster.Add({0}, {"--http=127.0.7.4:8500"});
   ASSERT_OK(cluster.StartAgent(index));
-  ASSERT_TRUE(cluster.WaitWhole(Duration::Seconds(10))) << cluster.Describe();
+  ASSERT_TRUE(cluster.WaitWhole()) << cluster.Describe();
   for (size_t i = 0; i < index; ++i) ASSERT_OK(cluster.Watch(i));
   Agent& agent = cluster[index];
   const MemberRow before = cluster[0].Members()["n4"];
@@ -87,7 +87,7 @@ TEST(Restart, KeepsProcessAndIdentityAndRefusesNobody) {
     const CommandResult restarted = agent.Run({"restart"});
     ASSERT_EQ(restarted.exit_code, 0) << restarted.err << cluster.Describe();
     EXPECT_EQ(restarted.out, expected);
-    ASSERT_TRUE(cluster.WaitWhole(Duration::Seconds(10))) << cluster.Describe();
+    ASSERT_TRUE(cluster.WaitWhole()) << cluster.Describe();
   }
   // Long enough to fail the member, if it had been missed.
   const auto unnoticed = [&] {
@@ -105,16 +105,16 @@ TEST(Restart, KeepsProcessAndIdentityAndRefusesNobody) {
   EXPECT_TRUE(agent.running());
 }
 
-TEST(Restart, APlannedAbsenceIsNoFailure) {
+TIMING_TEST(Restart, APlannedAbsenceIsNoFailure, kShortStall) {
   Cluster cluster("local");
   ASSERT_OK(cluster.StartChain(3));
   ASSERT_OK(cluster.Watch(0));
   ASSERT_OK(cluster.Watch(1));
-  const CommandResult away = cluster[2].Run({"away", "--for=1m"});
+  const CommandResult away = cluster[2].Run({"away", "--for=10m"});
   ASSERT_EQ(away.exit_code, 0) << away.err;
   EXPECT_EQ(away.out.substr(0, 11), "away until ");
   cluster[2].Terminate();
-  ASSERT_EQ(cluster[2].WaitExit(Duration::Seconds(10)), 0);
+  ASSERT_EQ(cluster[2].WaitExit(), 0);
   const auto is_away = [&] {
     return cluster[0].StatusOf("n3") == "away" && cluster[1].StatusOf("n3") == "away";
   };
@@ -122,13 +122,13 @@ TEST(Restart, APlannedAbsenceIsNoFailure) {
   const std::string list = cluster[0].Run({"members"}).out;
   EXPECT_NE(list.find(away.out.substr(0, away.out.size() - 1)), std::string::npos) << list;
   ASSERT_OK(cluster.StartAgent(2));
-  EXPECT_TRUE(cluster.WaitWhole(Duration::Seconds(5))) << cluster.Describe();
+  EXPECT_TRUE(cluster.WaitWhole()) << cluster.Describe();
   EXPECT_TRUE(cluster.CountEvents("member.failed") == 0 && cluster.CountEvents("member.left") == 0)
       << cluster.Describe();
 }
 
 // The test stands for systemd.
-TEST(Restart, TellsTheServiceManagerAgain) {
+TIMING_TEST(Restart, TellsTheServiceManagerAgain, kDiskStall) {
   Cluster cluster("local");
   cluster.Add({});
   sockaddr_un address = {AF_UNIX, ""};
@@ -146,7 +146,7 @@ TEST(Restart, TellsTheServiceManagerAgain) {
     if (size > 0) told += std::string(text, static_cast<size_t>(size)) + " ";
     return told == "READY=1 READY=1 ";
   };
-  EXPECT_TRUE(WaitUntil(Duration::Seconds(5), is_told_twice)) << told;
+  EXPECT_TRUE(WaitUntil(kTestDeadline, is_told_twice)) << told;
   close(manager);
 }
 
@@ -160,7 +160,7 @@ class Upgrade : public testing::Test {
     Install(MusterBinary());
     agent().options().program = program_;
     ASSERT_OK(cluster_.StartAgent(2));
-    ASSERT_TRUE(cluster_.WaitWhole(Duration::Seconds(10))) << cluster_.Describe();
+    ASSERT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
     ASSERT_OK(cluster_.Watch(0));
     started_ = StartOf(agent());
   }
@@ -183,12 +183,12 @@ class Upgrade : public testing::Test {
   }
   Agent& agent() { return cluster_[2]; }
 
-  Cluster cluster_{"local"};
+  Cluster cluster_{"local", kSlowRestart};
   std::string program_;
   std::string started_;
 };
 
-TEST_F(Upgrade, ABrokenProgramLeavesTheOldOneRunning) {
+TIMING_TEST_F(Upgrade, ABrokenProgramLeavesTheOldOneRunning, kDiskStall) {
   InstallScript("echo 'libmuster.so: no such file' >&2\nexit 1\n");
   const CommandResult refused = agent().Run({"restart"});
   EXPECT_EQ(refused.exit_code, 1) << refused.out;
@@ -203,13 +203,13 @@ TEST_F(Upgrade, ABrokenProgramLeavesTheOldOneRunning) {
 }
 
 // It passes the trial, and then disappears.
-TEST_F(Upgrade, AProgramThatCannotReplaceTheOldOneLeavesItRunning) {
+TIMING_TEST_F(Upgrade, AProgramThatCannotReplaceTheOldOneLeavesItRunning, kDiskStall) {
   InstallScript("rm " + program_ + "\necho 'ready to start: muster 9.9.9'\n");
   const CommandResult refused = agent().Run({"restart"});
   EXPECT_EQ(refused.exit_code, 1) << refused.out;
   EXPECT_NE(refused.err.find("the old program keeps running"), std::string::npos) << refused.err;
   EXPECT_EQ(StartOf(agent()), started_);
-  EXPECT_TRUE(WaitUntil(Duration::Seconds(4), [this] {
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [this] {
     return agent().Log().find("restart.failed") != std::string::npos;
   })) << agent().Log();
   agent().Terminate();
@@ -217,7 +217,7 @@ TEST_F(Upgrade, AProgramThatCannotReplaceTheOldOneLeavesItRunning) {
 }
 
 // The real program stands for one that would not know the TCP socket.
-TEST_F(Upgrade, AProgramGetsOnlyTheSocketsThatItNames) {
+TIMING_TEST_F(Upgrade, AProgramGetsOnlyTheSocketsThatItNames, kDiskStall) {
   const std::string passed = program_ + ".passed";
   InstallScript(
       "if [ \"$MUSTER_HANDOVER\" = trial ]; then\n"
@@ -232,13 +232,13 @@ TEST_F(Upgrade, AProgramGetsOnlyTheSocketsThatItNames) {
   std::getline(file, text);
   EXPECT_NE(text.find(",api="), std::string::npos) << text;
   EXPECT_EQ(text.find("tcp="), std::string::npos) << text;
-  EXPECT_TRUE(cluster_.WaitWhole(Duration::Seconds(10))) << cluster_.Describe();
+  EXPECT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
 }
 
-TEST_F(Upgrade, ASignalDuringTheTrialLeavesAtOnce) {
+TIMING_TEST_F(Upgrade, ASignalDuringTheTrialLeavesAtOnce, kDiskStall) {
   InstallScript("touch " + program_ + ".runs\nexec tail -f /dev/null\n");
   std::thread client([this] { EXPECT_FALSE(agent().Call("POST", "/v1/restart").ok()); });
-  EXPECT_TRUE(WaitUntil(Duration::Seconds(4), [&] { return fs::exists(program_ + ".runs"); }));
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return fs::exists(program_ + ".runs"); }));
   const absl::Status second = agent().Call("POST", "/v1/restart").status();
   EXPECT_NE(std::string(second.message()).find("already under way"), std::string::npos) << second;
   const TimePoint begin = Now();
@@ -249,14 +249,14 @@ TEST_F(Upgrade, ASignalDuringTheTrialLeavesAtOnce) {
 }
 
 // The signal meets the old program, the new one, or the moment between them.
-TEST_F(Upgrade, ASignalDuringTheReplacementLeavesAtOnce) {
+TIMING_TEST_F(Upgrade, ASignalDuringTheReplacementLeavesAtOnce, kDiskStall) {
   for (const int delay_ms : {0, 20, 50, 55, 60, 70, 90}) {
     ASSERT_OK(agent().Call("POST", "/v1/restart").status());
     HoldsFor(Duration::Millis(delay_ms), [] { return true; });
     agent().Terminate();
     ExpectLeftAndNeverFailed();
     ASSERT_OK(cluster_.StartAgent(2));
-    ASSERT_TRUE(cluster_.WaitWhole(Duration::Seconds(10))) << cluster_.Describe();
+    ASSERT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
   }
 }
 

@@ -18,9 +18,8 @@
 namespace muster::e2e {
 namespace {
 
-constexpr Duration kSoon = Duration::Seconds(10);
 // No check runs in this time, so only the end of a program can tell that it is gone.
-constexpr char kRarely[] = "--every=60s";
+constexpr char kRarely[] = "--every=1h";
 constexpr Duration kAtOnce = Duration::Seconds(2);
 constexpr char kOften[] = "--every=200ms";
 
@@ -32,12 +31,13 @@ class RunService : public testing::Test {
     ASSERT_OK(cluster_.WatchAll());
   }
 
-  Cluster cluster_{"local"};
+  Cluster cluster_{"local", kNeverFail};
 };
 
 TEST_F(RunService, IsUpAfterItsFirstGoodCheck) {
   const std::string ready = cluster_.folder().path() + "/ready";
-  WebServer web(cluster_[0], "web:8080", {"--check=exec:test -e " + ready, kOften});
+  WebServer web(cluster_[0], "web:8080",
+                {"--check=exec:test -e " + ready, kOften, "--check-timeout=1h"});
   ASSERT_TRUE(web.running()) << web.command().Messages();
   EXPECT_TRUE(HoldsFor(Duration::Seconds(1), [&] {
     return cluster_.CountEvents("service.up") == 0;
@@ -47,13 +47,13 @@ TEST_F(RunService, IsUpAfterItsFirstGoodCheck) {
   for (size_t i = 0; i < cluster_.size(); ++i) {
     const SeenService seen = ServiceAt(cluster_[i], web.address());
     EXPECT_EQ(seen.name + " " + seen.member, "web n1");
-    EXPECT_TRUE(
-        WaitUntil(kSoon, [&] { return cluster_.watcher(i).CountType("service.up", "n1") == 1; }))
+    EXPECT_TRUE(WaitUntil(kTestDeadline,
+                          [&] { return cluster_.watcher(i).CountType("service.up", "n1") == 1; }))
         << "n" << i + 1;
   }
 }
 
-TEST_F(RunService, IsDownAtOnceWhenItsProgramEnds) {
+TIMING_TEST_F(RunService, IsDownAtOnceWhenItsProgramEnds, kShortStall) {
   struct End {
     int port;
     int signal_number;
@@ -71,10 +71,10 @@ TEST_F(RunService, IsDownAtOnceWhenItsProgramEnds) {
       const std::string reason = ServiceAt(cluster_[i], web.address()).reason;
       EXPECT_NE(reason.find(end.reason), std::string::npos) << "n" << i + 1 << ": " << reason;
     }
-    EXPECT_EQ(web.command().WaitExit(kSoon), end.exit_code) << web.command().Messages();
+    EXPECT_EQ(web.command().WaitExit(), end.exit_code) << web.command().Messages();
   }
-  ASSERT_TRUE(
-      WaitUntil(kSoon, [&] { return cluster_.watcher(2).CountType("service.down", "n1") == 3; }));
+  ASSERT_TRUE(WaitUntil(kTestDeadline,
+                        [&] { return cluster_.watcher(2).CountType("service.down", "n1") == 3; }));
   nlohmann::json last;
   for (const SeenEvent& event : cluster_.Events(2)) {
     if (event.type == "service.down") last = nlohmann::json::parse(event.line);
@@ -93,20 +93,20 @@ TEST_F(RunService, IsDownWhileItAnswersBadlyOrHangs) {
   ASSERT_TRUE(WaitService(&cluster_, web.address(), "up")) << web.command().Messages();
   web.Signal(SIGUSR1);
   EXPECT_TRUE(WaitService(&cluster_, web.address(), "down"));
-  const std::string reason = ServiceAt(cluster_[1], web.address()).reason;
-  EXPECT_NE(reason.find("503"), std::string::npos) << reason;
+  const auto reason = [&] { return ServiceAt(cluster_[1], web.address()).reason; };
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return CountOf(reason(), "503") > 0; })) << reason();
   web.Signal(SIGUSR1);
   EXPECT_TRUE(WaitService(&cluster_, web.address(), "up"));
 
   web.Signal(SIGSTOP);
-  EXPECT_TRUE(WaitService(&cluster_, web.address(), "down", Duration::Seconds(15)));
-  EXPECT_NE(ServiceAt(cluster_[1], web.address()).reason, "");
+  EXPECT_TRUE(WaitService(&cluster_, web.address(), "down"));
+  EXPECT_NE(reason(), "");
   EXPECT_TRUE(web.running());
   web.Signal(SIGCONT);
   EXPECT_TRUE(WaitService(&cluster_, web.address(), "up"));
 }
 
-TEST_F(RunService, DrainsBeforeItsProgramGetsTheSignal) {
+TIMING_TEST_F(RunService, DrainsBeforeItsProgramGetsTheSignal, kShortStall) {
   constexpr Duration kDrain = Duration::Seconds(3);
   WebServer web(cluster_[0], "web:8080", {"--drain=3s", kRarely});
   ASSERT_TRUE(WaitService(&cluster_, web.address(), "up")) << web.command().Messages();
@@ -117,24 +117,25 @@ TEST_F(RunService, DrainsBeforeItsProgramGetsTheSignal) {
   web.command().Signal(SIGTERM);
   EXPECT_TRUE(WaitService(&cluster_, web.address(), "draining", kAtOnce));
   EXPECT_EQ(web.command().Output().find("SIGTERM"), std::string::npos) << "it still serves";
-  EXPECT_EQ(web.command().WaitExit(kSoon), 0) << web.command().Messages();
+  EXPECT_EQ(web.command().WaitExit(), 0) << web.command().Messages();
   EXPECT_GE((Now() - begin).millis(), kDrain.millis());
   EXPECT_NE(web.command().Output().find("SIGTERM"), std::string::npos);
   EXPECT_TRUE(WaitService(&cluster_, web.address(), "down", kAtOnce));
   for (size_t i = 0; i < cluster_.size(); ++i) {
-    EXPECT_TRUE(WaitUntil(kSoon, [&] {
+    EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
       return ServiceChanges(cluster_, i, web.address()) == "up draining down";
     })) << ServiceChanges(cluster_, i, web.address());
   }
 }
 
-TEST_F(RunService, TakesItsProgramAlongWhenItIsKilled) {
+TIMING_TEST_F(RunService, TakesItsProgramAlongWhenItIsKilled, kShortStall) {
   WebServer web(cluster_[0], "web:8080", {kRarely});
   ASSERT_TRUE(WaitService(&cluster_, web.address(), "up")) << web.command().Messages();
   web.command().Signal(SIGKILL);
   EXPECT_TRUE(WaitService(&cluster_, web.address(), "down", kAtOnce));
   EXPECT_NE(ServiceAt(cluster_[1], web.address()).reason, "");
-  EXPECT_TRUE(WaitUntil(kSoon, [&] { return !web.running(); })) << "it serves on, unregistered";
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return !web.running(); }))
+      << "it serves on, unregistered";
   EXPECT_NE(web.command().Output().find("SIGTERM"), std::string::npos);
 }
 
@@ -148,9 +149,9 @@ TEST_F(RunService, SaysWhyACheckNeverSucceeds) {
     SCOPED_TRACE(c.check);
     RunningCommand run(absl::StrCat(cluster_.folder().path(), "/", c.check),
                        {"run", "--service=web:8099", absl::StrCat("--check=", c.check), kOften,
-                        "--", "/bin/sleep", "60"},
+                        "--", "/bin/sleep", "600"},
                        cluster_[0].socket());
-    EXPECT_TRUE(WaitUntil(Duration::Seconds(15), [&] {
+    EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
       return run.Messages().find(c.part) != std::string::npos;
     })) << run.Messages();
     EXPECT_TRUE(run.running());

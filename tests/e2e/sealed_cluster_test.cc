@@ -22,7 +22,6 @@ namespace {
 
 // A wrong key must have its name within this time.
 constexpr Duration kNamed = Duration::Seconds(10);
-constexpr Duration kSoon = Duration::Seconds(20);
 
 class SealedCluster : public testing::Test {
  protected:
@@ -45,7 +44,7 @@ class SealedCluster : public testing::Test {
       ASSERT_OK(cluster_.StartAgent(
           cluster_.Add(i == 0 ? std::vector<size_t>() : std::vector<size_t>{i - 1}, flags)));
     }
-    ASSERT_TRUE(cluster_.WaitWhole(kSoon)) << cluster_.Describe();
+    ASSERT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
   }
   // A part of the agent's status; null if it does not answer.
   nlohmann::json Status(size_t index, const std::string& part) {
@@ -66,7 +65,7 @@ class SealedCluster : public testing::Test {
     }
     std::map<std::string, std::string> answers;
     for (const std::string& path : paths) {
-      const absl::StatusOr<api::Response> answer = client.Call("GET", path, "", kSoon);
+      const absl::StatusOr<api::Response> answer = client.Call("GET", path, "", kTestDeadline);
       EXPECT_TRUE(answer.ok()) << path << answer.status();
       if (answer.ok()) answers[path] = answer->body;
     }
@@ -91,7 +90,7 @@ TEST_F(SealedCluster, FormsAndKeepsItsIdentities) {
   const std::string id = cluster_[0].Members()["n3"].id;
   cluster_[2].Kill();
   ASSERT_OK(cluster_.StartAgent(2));
-  ASSERT_TRUE(cluster_.WaitWhole(kSoon)) << cluster_.Describe();
+  ASSERT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
   EXPECT_EQ(cluster_[0].Members()["n3"].id, id);
   for (const auto& file :
        std::filesystem::recursive_directory_iterator(cluster_[2].data_folder())) {
@@ -101,7 +100,7 @@ TEST_F(SealedCluster, FormsAndKeepsItsIdentities) {
   }
 }
 
-TEST_F(SealedCluster, NamesWhatIsWrongWithAJoiner) {
+TIMING_TEST_F(SealedCluster, NamesWhatIsWrongWithAJoiner, kShortStall) {
   StartSealed(2);
   const seal::ClusterKey other = seal::ClusterKey::Make();
   const size_t wrong = cluster_.Add({0}, {KeyFlag("other", other)});
@@ -135,7 +134,7 @@ TEST_F(SealedCluster, NamesWhatIsWrongWithAJoiner) {
 }
 
 // Each agent reads its settings from a file, and restarts itself to take them over.
-TEST_F(SealedCluster, APlainClusterBecomesSealedByTwoRollingRestarts) {
+TIMING_TEST_F(SealedCluster, APlainClusterBecomesSealedByTwoRollingRestarts, kDiskStall) {
   const std::string config = Write("config.toml", "");
   const std::string key_file = Write("key", key_.ToText() + "\n");
   constexpr size_t kCount = 3;
@@ -143,7 +142,7 @@ TEST_F(SealedCluster, APlainClusterBecomesSealedByTwoRollingRestarts) {
     ASSERT_OK(cluster_.StartAgent(cluster_.Add(
         i == 0 ? std::vector<size_t>() : std::vector<size_t>{i - 1}, {"--config=" + config})));
   }
-  ASSERT_TRUE(cluster_.WaitWhole(kSoon)) << cluster_.Describe();
+  ASSERT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
   ASSERT_OK(cluster_.WatchAll());
   for (const std::string mode : {"accept", "on"}) {
     Write("config.toml",
@@ -152,26 +151,27 @@ TEST_F(SealedCluster, APlainClusterBecomesSealedByTwoRollingRestarts) {
       const CommandResult restarted = cluster_[i].Run({"restart"});
       ASSERT_EQ(restarted.exit_code, 0) << restarted.err;
       ASSERT_OK(cluster_.Watch(i));
-      ASSERT_TRUE(cluster_.WaitWhole(kSoon)) << cluster_.Describe();
+      ASSERT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
       EXPECT_EQ(Status(i, "encryption")["mode"], mode);
     }
     for (size_t i = 0; i < kCount; ++i) {
-      EXPECT_TRUE(WaitUntil(kSoon, [&] { return Status(i, "encryption")["plain_members"] == 0; }))
-          << Status(i, "encryption");
+      EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
+        return Status(i, "encryption")["plain_members"] == 0;
+      })) << Status(i, "encryption");
     }
   }
   EXPECT_EQ(cluster_.CountEvents("member.failed"), 0);
   EXPECT_EQ(cluster_.CountEvents("member.left"), 0);
 }
 
-TEST_F(SealedCluster, AJoinCanBringTheKey) {
+TIMING_TEST_F(SealedCluster, AJoinCanBringTheKey, kDiskStall) {
   StartSealed(2);
   const size_t joiner = cluster_.Add({});
   ASSERT_OK(cluster_.StartAgent(joiner));
   const std::string file = cluster_.folder().path() + "/key";
   const CommandResult joined = cluster_[joiner].Run({"join", cluster_[0].ip(), "--key-file", file});
   EXPECT_EQ(joined.exit_code, 0) << joined.out << joined.err;
-  ASSERT_TRUE(cluster_.WaitWhole(kSoon)) << cluster_.Describe();
+  ASSERT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
   EXPECT_EQ(ReadFile(cluster_[joiner].data_folder() + "/keys"), key_.ToText() + "\n");
   // A member does not leave its cluster by mistake.
   const std::string other = Write("other", seal::ClusterKey::Make().ToText() + "\n");
@@ -183,7 +183,7 @@ TEST_F(SealedCluster, AJoinCanBringTheKey) {
 }
 
 // The old key may have leaked.
-TEST_F(SealedCluster, AJoinWithAKeyDropsTheOldOne) {
+TIMING_TEST_F(SealedCluster, AJoinWithAKeyDropsTheOldOne, kDiskStall) {
   StartSealed(1);
   const std::string file = Write("old", seal::ClusterKey::Make().ToText() + "\n");
   const size_t joiner = cluster_.Add({}, {"--key-file=" + file});
@@ -203,13 +203,14 @@ TEST_F(SealedCluster, ASignalReadsTheKeyFileAgain) {
     kill(cluster_[0].pid(), SIGHUP);
   };
   reload(next.ToText() + "\n" + key_.ToText() + "\n");
-  EXPECT_TRUE(WaitUntil(kSoon, [&] { return Status(0, "encryption")["keys"] == 2; }));
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return Status(0, "encryption")["keys"] == 2; }));
   EXPECT_EQ(Status(0, "encryption")["key"], seal::KeyIdText(next.id()));
   reload("scribble\n");
-  EXPECT_TRUE(WaitUntil(kSoon, [&] { return HasText(0, "encryption", "line 1 is not a key"); }));
+  EXPECT_TRUE(
+      WaitUntil(kTestDeadline, [&] { return HasText(0, "encryption", "line 1 is not a key"); }));
   EXPECT_EQ(Status(0, "encryption")["keys"], 2) << "the old keys stay";
   reload(next.ToText() + "\n");
-  EXPECT_TRUE(WaitUntil(kSoon, [&] { return Status(0, "encryption")["keys"] == 1; }));
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return Status(0, "encryption")["keys"] == 1; }));
   EXPECT_TRUE(Status(0, "encryption")["error"].is_null());
 }
 
@@ -218,9 +219,8 @@ TEST_F(SealedCluster, IgnoresRowsThatNoMemberWrote) {
   StartSealed(1, {store});
   const size_t outsider = cluster_.Add({}, {store});
   ASSERT_OK(cluster_.StartAgent(outsider));
-  EXPECT_TRUE(WaitUntil(Duration::Seconds(60), [&] {
-    return HasText(0, "store", R"("unsealed_rows":1)");
-  })) << Status(0, "store");
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return HasText(0, "store", R"("unsealed_rows":1)"); }))
+      << Status(0, "store");
   EXPECT_EQ(Status(0, "store")["rows"], 1);
 }
 
@@ -234,11 +234,11 @@ TEST_F(SealedCluster, ShowsItsSecretsToNobody) {
                   "--http-tokens=" + Write("tokens", "read " + token + "\n"),
                   "--datastore-file=" + Write("url", "redis://:" + password + "@127.0.7.1:1\n")});
   ASSERT_OK(cluster_.StartAgent(cluster_.Add({0}, {KeyFlag("key", key_)})));
-  ASSERT_TRUE(cluster_.WaitWhole(kSoon)) << cluster_.Describe();
+  ASSERT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
   const CommandResult remote = RunMuster(
       {"members", "--agent=http://" + http, "--token-file=" + Write("token", token + "\n")});
   ASSERT_EQ(remote.exit_code, 0) << remote.err;
-  ASSERT_TRUE(WaitUntil(kSoon, [&] { return Status(0, "store")["state"] == "failing"; }));
+  ASSERT_TRUE(WaitUntil(kTestDeadline, [&] { return Status(0, "store")["state"] == "failing"; }));
 
   const std::string identity = ReadFile(cluster_[0].data_folder() + "/identity");
   const size_t begin = identity.find("\nkey ") + 5;
@@ -247,8 +247,8 @@ TEST_F(SealedCluster, ShowsItsSecretsToNobody) {
   ASSERT_EQ(secrets[1].size(), secrets[0].size());
 
   kill(cluster_[0].pid(), SIGHUP);
-  ASSERT_TRUE(
-      WaitUntil(kSoon, [&] { return absl::StrContains(cluster_[0].Log(), "event=keys.read"); }));
+  ASSERT_TRUE(WaitUntil(kTestDeadline,
+                        [&] { return absl::StrContains(cluster_[0].Log(), "event=keys.read"); }));
   const std::string process = absl::StrCat("/proc/", cluster_[0].pid());
   std::map<std::string, std::string> places = Answers(0);
   for (const char* path : {"/metrics", "/v1/status"}) ASSERT_TRUE(places.contains(path)) << path;

@@ -19,7 +19,6 @@
 namespace muster::e2e {
 namespace {
 
-constexpr Duration kSoon = Duration::Seconds(10);
 constexpr char kDiscovery[] = "/v1/sd/prometheus?service=web";
 
 bool Contains(const std::string& text, const std::string& part) {
@@ -49,7 +48,7 @@ class Feeds : public testing::Test {
   }
   // Waits until the file names exactly these members: "12" for n1 and n2.
   bool WaitFile(const std::string& file, const std::string& members) {
-    return WaitUntil(kSoon, [&] { return MembersIn(ReadFile(Path(file))) == members; });
+    return WaitUntil(kTestDeadline, [&] { return MembersIn(ReadFile(Path(file))) == members; });
   }
   static std::string MembersIn(const std::string& text) {
     std::string members;
@@ -69,6 +68,7 @@ class Feeds : public testing::Test {
 };
 
 TEST_F(Feeds, KeepFilesInStepAndRunACommandForEachChange) {
+  cluster_.set_detection(kNeverFail);
   Start(3);
   const std::vector<std::string> formats = {"nginx", "haproxy", "prometheus", "hosts"};
   std::vector<std::unique_ptr<RunningCommand>> feeds;
@@ -94,21 +94,23 @@ TEST_F(Feeds, KeepFilesInStepAndRunACommandForEachChange) {
   ASSERT_EQ(cluster_[1].Run({"tags", "set", "rack=a"}).exit_code, 0);
   const auto runs = [&](const std::string& format) { return ReadFile(Path(format + ".runs")); };
   for (const std::string& format : formats) {
-    EXPECT_TRUE(WaitUntil(kSoon, [&] { return runs(format) == "\n\n"; })) << runs(format).size();
+    EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return runs(format) == "\n\n"; }))
+        << runs(format).size();
   }
   EXPECT_TRUE(HoldsFor(Duration::Seconds(1), [&] { return runs("nginx") == "\n\n"; }));
 
   Remove(1);
   EXPECT_TRUE(WaitFile("emptied", "")) << emptied->Messages();
   for (size_t i = 0; i < formats.size(); ++i) {
-    EXPECT_TRUE(WaitUntil(kSoon, [&] { return Contains(feeds[i]->Messages(), "--allow-empty"); }))
+    EXPECT_TRUE(
+        WaitUntil(kTestDeadline, [&] { return Contains(feeds[i]->Messages(), "--allow-empty"); }))
         << formats[i] << feeds[i]->Messages();
     EXPECT_EQ(MembersIn(ReadFile(Path(formats[i]))), "2") << "no file becomes empty by itself";
     EXPECT_EQ(feeds[i]->Interrupt(), 130);
   }
 }
 
-TEST_F(Feeds, KeepTheirListWhileTheAgentIsCutOff) {
+TIMING_TEST_F(Feeds, KeepTheirListWhileTheAgentIsCutOff, kDiskStall) {
   Start(3);
   const auto feed = Feed("nginx", "upstream");
   ASSERT_TRUE(WaitFile("upstream", "12")) << feed->Messages();
@@ -118,32 +120,34 @@ TEST_F(Feeds, KeepTheirListWhileTheAgentIsCutOff) {
   ASSERT_OK(filter.Cut({cluster_[2].ip()}, {cluster_[0].ip(), cluster_[1].ip()}));
   for (const std::vector<std::string>& command :
        {std::vector<std::string>{"services"}, std::vector<std::string>{"owner", "cron"}}) {
-    EXPECT_TRUE(WaitUntil(kSoon, [&] {
+    EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
       return cluster_[2].Run(command).err.starts_with("warning: cut off");
     })) << command[0];
   }
   const auto others_failed = [&] {
     return cluster_[2].StatusOf("n1") == "failed" && cluster_[2].StatusOf("n2") == "failed";
   };
-  ASSERT_TRUE(WaitUntil(kSoon, others_failed)) << cluster_.Describe();
-  EXPECT_TRUE(WaitUntil(kSoon, [&] { return Discovered() == "503"; })) << "no server accepts";
+  ASSERT_TRUE(WaitUntil(kTestDeadline, others_failed)) << cluster_.Describe();
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return Discovered() == "503"; }))
+      << "no server accepts";
   EXPECT_TRUE(HoldsFor(Duration::Seconds(2), [&] { return ReadFile(Path("upstream")) == before; }))
       << ReadFile(Path("upstream"));
   EXPECT_TRUE(Contains(feed->Messages(), "cut off")) << feed->Messages();
 
   ASSERT_OK(filter.Clear());
-  EXPECT_TRUE(WaitUntil(Duration::Seconds(20), [&] { return Discovered() == "12"; }))
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return Discovered() == "12"; }))
       << Discovered() << cluster_.Describe();
-  EXPECT_TRUE(WaitUntil(kSoon, [&] { return ReadFile(Path("upstream")) == before; }));
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return ReadFile(Path("upstream")) == before; }));
 }
 
-TEST_F(Feeds, KeepAListWhenMostMembersVanishAtOnce) {
+TIMING_TEST_F(Feeds, KeepAListWhenMostMembersVanishAtOnce, kDiskStall) {
   Start(5);
   const auto feed = Feed("nginx", "upstream");
   ASSERT_TRUE(WaitFile("upstream", "12")) << feed->Messages();
   for (const size_t index : {0, 1, 2}) cluster_[index].Kill();
-  ASSERT_TRUE(cluster_.WaitAllSee({"n1", "n2", "n3"}, "failed", kSoon)) << cluster_.Describe();
-  EXPECT_TRUE(WaitUntil(kSoon, [&] { return Discovered() == "503"; })) << "no server accepts";
+  ASSERT_TRUE(cluster_.WaitAllSee({"n1", "n2", "n3"}, "failed")) << cluster_.Describe();
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return Discovered() == "503"; }))
+      << "no server accepts";
   EXPECT_TRUE(HoldsFor(Duration::Seconds(2), [&] {
     return !MembersIn(ReadFile(Path("upstream"))).empty();
   })) << ReadFile(Path("upstream"));

@@ -18,28 +18,28 @@
 namespace muster::e2e {
 namespace {
 
-constexpr char kRarely[] = "--every=60s";
+constexpr char kRarely[] = "--every=1h";
 constexpr Duration kAtOnce = Duration::Seconds(2);
 // How long an agent that has started again waits for the programs that it knew.
 constexpr Duration kReunion = Duration::Seconds(10);
 
 // A program that holds its service does not wait for the disk.
 bool WaitSaved(const Agent& agent, const std::string& name) {
-  return WaitUntil(Duration::Seconds(10), [&] {
+  return WaitUntil(kTestDeadline, [&] {
     return ReadFile(agent.data_folder() + "/services.json").find(name) != std::string::npos;
   });
 }
 
 // n3 has a service of each kind: one in its config file, one set through the API, and one under
 // `muster run`.
-TEST(ServiceSurvival, ARestartOrCrashOfTheAgentTakesNothingDown) {
-  Cluster cluster("lan");
+TIMING_TEST(ServiceSurvival, ARestartOrCrashOfTheAgentTakesNothingDown, kDiskStall) {
+  Cluster cluster("lan", kNeverFail);
   ASSERT_OK(cluster.StartChain(2));
   const std::string config = cluster.folder().path() + "/services.toml";
   std::ofstream(config) << "[[service]]\nname = \"cache\"\nport = 9100\ncheck = \"tcp\"\n";
   cluster.Add({0}, {"--config=" + config});
   ASSERT_OK(cluster.StartAgent(2));
-  ASSERT_TRUE(cluster.WaitWhole(Duration::Seconds(15))) << cluster.Describe();
+  ASSERT_TRUE(cluster.WaitWhole()) << cluster.Describe();
   Agent& agent = cluster[2];
   ASSERT_OK(cluster.Watch(0));
   ASSERT_OK(cluster.Watch(1));
@@ -62,7 +62,7 @@ TEST(ServiceSurvival, ARestartOrCrashOfTheAgentTakesNothingDown) {
   const int before = losses();  // the agent may have looked before the program listened
   const CommandResult restarted = agent.Run({"restart"});
   ASSERT_EQ(restarted.exit_code, 0) << restarted.err;
-  ASSERT_TRUE(agent.WaitRemembers(Duration::Seconds(10)));
+  ASSERT_TRUE(agent.WaitRemembers());
   agent.Kill();
   ASSERT_OK(cluster.StartAgent(2, /*with_join=*/false));
   EXPECT_TRUE(HoldsFor(kReunion + Duration::Seconds(2), [&] { return losses() == before; }))
@@ -75,16 +75,16 @@ TEST(ServiceSurvival, ARestartOrCrashOfTheAgentTakesNothingDown) {
   EXPECT_TRUE(WaitService(&cluster, web.address(), "down", kAtOnce)) << "nobody holds it any more";
 }
 
-TEST(ServiceSurvival, AProgramThatEndedWithoutItsAgentIsDownAfterTheReturn) {
-  Cluster cluster("lan");
+TIMING_TEST(ServiceSurvival, AProgramThatEndedWithoutItsAgentIsDownAfterTheReturn, kShortStall) {
+  Cluster cluster("lan", kNeverFail);
   ASSERT_OK(cluster.StartChain(3));
   WebServer web(cluster[2], "web:8080", {kRarely});
   ASSERT_TRUE(WaitService(&cluster, web.address(), "up")) << web.command().Messages();
-  ASSERT_TRUE(cluster[2].WaitRemembers(Duration::Seconds(10)));
+  ASSERT_TRUE(cluster[2].WaitRemembers());
   ASSERT_TRUE(WaitSaved(cluster[2], "web"));
   cluster[2].Kill();
   web.command().Signal(SIGKILL);
-  EXPECT_TRUE(WaitUntil(Duration::Seconds(5), [&] { return !web.running(); }));
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return !web.running(); }));
   ASSERT_OK(cluster.StartAgent(2, /*with_join=*/false));
   EXPECT_TRUE(WaitService(&cluster, web.address(), "down", Duration::Seconds(5)))
       << "its port refuses connections\n"
@@ -92,14 +92,14 @@ TEST(ServiceSurvival, AProgramThatEndedWithoutItsAgentIsDownAfterTheReturn) {
 }
 
 TEST(ServiceSurvival, AMemberTakesItsServicesAlong) {
-  Cluster cluster("local");
+  Cluster cluster("local", kFailOnlyKilled);
   ASSERT_OK(cluster.StartChain(4));
   WebServer failing(cluster[2], "web:8080", {kRarely});
   WebServer leaving(cluster[3], "web:8080", {kRarely});
   for (const WebServer* web : {&failing, &leaving}) {
     ASSERT_TRUE(WaitService(&cluster, web->address(), "up")) << cluster.Describe();
   }
-  ASSERT_TRUE(cluster[2].WaitRemembers(Duration::Seconds(10)));
+  ASSERT_TRUE(cluster[2].WaitRemembers());
   cluster[2].Kill();
   cluster[3].Terminate();
   for (const auto& [web, reason] : {std::pair(&failing, "failed"), std::pair(&leaving, "left")}) {

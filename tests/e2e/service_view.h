@@ -6,6 +6,7 @@
 #include "src/base/time.h"
 #include "tests/e2e/harness/agent_cluster.h"
 #include "tests/e2e/harness/agent_process.h"
+#include "tests/testing/deadline.h"
 
 namespace muster::e2e {
 
@@ -22,7 +23,7 @@ SeenService ServiceAt(const Agent& agent, const std::string& address);
 
 // Waits until all running agents show the service with this status.
 bool WaitService(Cluster* cluster, const std::string& address, const std::string& status,
-                 Duration budget = Duration::Seconds(10));
+                 Duration budget = kTestDeadline);
 
 // The changes of a service in the events of one agent, in order: "up draining down".
 std::string ServiceChanges(const Cluster& cluster, size_t agent, const std::string& address);

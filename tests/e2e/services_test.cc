@@ -25,7 +25,6 @@
 namespace muster::e2e {
 namespace {
 
-constexpr Duration kSoon = Duration::Seconds(10);
 constexpr Duration kAtOnce = Duration::Seconds(2);
 constexpr int kServicesMax = 64;
 
@@ -64,7 +63,7 @@ class Services : public testing::Test {
     return path;
   }
 
-  Cluster cluster_{"local"};
+  Cluster cluster_{"local", kNeverFail};
 };
 
 TEST_F(Services, OfTheApiStayUntilTheyAreDeleted) {
@@ -85,7 +84,7 @@ TEST_F(Services, OfTheApiStayUntilTheyAreDeleted) {
   EXPECT_TRUE(WaitService(&cluster_, address, "up"));
 
   ASSERT_OK(cluster_[0].Call("DELETE", "/v1/services/db:5432").status());
-  EXPECT_TRUE(WaitUntil(kSoon, [&] {
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
     const std::string status = ServiceAt(cluster_[3], address).status;
     return status.empty() || status == "down";
   }));
@@ -93,7 +92,7 @@ TEST_F(Services, OfTheApiStayUntilTheyAreDeleted) {
   EXPECT_EQ(gone.message().substr(0, 3), "404") << gone;
 }
 
-TEST_F(Services, LiveAsLongAsTheConnectionThatHoldsThem) {
+TIMING_TEST_F(Services, LiveAsLongAsTheConnectionThatHoldsThem, kShortStall) {
   const std::string address = "127.0.7.1:8080";
   {
     const Holder program(cluster_[0], "web:8080");
@@ -110,7 +109,7 @@ TEST_F(Services, OfTheConfigFileAreCheckedByTheAgent) {
       "tags = { zone = \"a\" }\n");
   const size_t index = cluster_.Add({0}, {"--config=" + config});
   ASSERT_OK(cluster_.StartAgent(index));
-  ASSERT_TRUE(cluster_.WaitWhole(kSoon)) << cluster_.Describe();
+  ASSERT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
   const std::string address = cluster_[index].ip() + ":8080";
   EXPECT_TRUE(HoldsFor(Duration::Seconds(1), [&] {
     return ServiceAt(cluster_[0], address).status != "up";
@@ -124,7 +123,7 @@ TEST_F(Services, OfTheConfigFileAreCheckedByTheAgent) {
   EXPECT_EQ(ServiceAt(cluster_[0], address).tags["zone"], "a");
   for (const auto& [ill, well] : {std::pair(SIGSTOP, SIGCONT), std::pair(SIGUSR1, SIGUSR1)}) {
     server->Signal(ill);
-    EXPECT_TRUE(WaitService(&cluster_, address, "down", Duration::Seconds(15))) << ill;
+    EXPECT_TRUE(WaitService(&cluster_, address, "down")) << ill;
     EXPECT_NE(ServiceAt(cluster_[0], address).reason, "");
     server->Signal(well);
     EXPECT_TRUE(WaitService(&cluster_, address, "up")) << well;
@@ -176,10 +175,10 @@ TEST_F(Services, CanBeWaitedForAndFollowed) {
       cluster_[2].Run({"wait", "--for", "service=web>=2", "--timeout", "300ms"});
   EXPECT_EQ(late.exit_code, 4) << late.out << late.err;
   RunningCommand wait(cluster_.folder().path() + "/wait",
-                      {"wait", "--for", "service=web>=2", "--timeout", "10s"},
+                      {"wait", "--for", "service=web>=2", "--timeout", "10m"},
                       cluster_[2].socket());
   ASSERT_OK(Put(1, "web:8080"));
-  EXPECT_EQ(wait.WaitExit(kSoon), 0) << wait.Messages();
+  EXPECT_EQ(wait.WaitExit(), 0) << wait.Messages();
   EXPECT_TRUE(events.WaitOutput("127.0.7.2:8080")) << events.Output();
   EXPECT_EQ(events.Interrupt(), 130);
 }
@@ -190,10 +189,10 @@ TEST_F(Services, AreAtMost64OnAHost) {
   EXPECT_FALSE(refused.ok());
   EXPECT_NE(refused.message().find("64"), std::string::npos) << refused;
   WebServer program(cluster_[0], "web:9001");
-  EXPECT_TRUE(WaitUntil(kSoon, [&] {
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
     return program.command().Messages().find("64") != std::string::npos;
   })) << program.command().Messages();
-  EXPECT_TRUE(WaitUntil(kSoon, [&] {
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
     return CountOf(cluster_[2].Run({"services", "-o", "address"}).out, "\n") == kServicesMax;
   })) << "the others see all that were accepted";
   EXPECT_TRUE(Put(1, "web:9000").ok()) << "another host has room";

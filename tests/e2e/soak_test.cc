@@ -10,7 +10,7 @@
 namespace muster::e2e {
 namespace {
 
-TEST(SoakTest, AgentsRecoverAndLoseNoEvent) {
+TIMING_TEST(SoakTest, AgentsRecoverAndLoseNoEvent, kJournalStall) {
   bench::SoakOptions options;
   options.agents = 8;
   options.span = Duration::Seconds(40);

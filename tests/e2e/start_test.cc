@@ -16,15 +16,14 @@
 namespace muster::e2e {
 namespace {
 
-constexpr Duration kSoon = Duration::Seconds(15);
-
 std::vector<std::string> LinesOf(const Agent& agent) {
   return absl::StrSplit(agent.Log(), '\n', absl::SkipEmpty());
 }
 
 TEST(Start, ListeningComesFirstAndJoinedWhenItIsTrue) {
-  Cluster cluster("local");
-  ASSERT_OK(cluster.StartChain(3));
+  Cluster cluster("local", kNeverFail);
+  for (size_t i = 0; i < 3; ++i) ASSERT_OK(cluster.StartChain(1));
+  for (size_t i = 0; i < 3; ++i) ASSERT_TRUE(cluster[i].WaitLog("\njoined ")) << cluster[i].Log();
   EXPECT_EQ(CountOf(cluster[0].Log(), "\nno --join: waiting for other members\n"), 1u);
   EXPECT_EQ(CountOf(cluster[1].Log(), "\njoined 1 member\n"), 1u) << cluster[1].Log();
   EXPECT_EQ(CountOf(cluster[2].Log(), "\njoined 2 members\n"), 1u) << cluster[2].Log();
@@ -39,24 +38,24 @@ TEST(Start, ListeningComesFirstAndJoinedWhenItIsTrue) {
   EXPECT_TRUE(
       HoldsFor(Duration::Millis(500), [&] { return CountOf(cluster[3].Log(), "\njoined ") == 0; }));
   for (size_t i = 0; i < 3; ++i) cluster[i].Resume();
-  EXPECT_TRUE(WaitUntil(kSoon, [&] {
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
     return CountOf(cluster[3].Log(), "\njoined 3 members\n") == 1;
   })) << cluster[3].Log();
-  ASSERT_TRUE(cluster.WaitWhole(kSoon)) << cluster.Describe();
+  ASSERT_TRUE(cluster.WaitWhole()) << cluster.Describe();
   for (size_t i = 0; i < cluster.size(); ++i) {
     EXPECT_EQ(CountOf(cluster[i].Log(), "\njoined "), 1u) << cluster[i].Log();
   }
 }
 
 TEST(Start, TheLogHasOneClockAndOneForm) {
-  Cluster cluster("local");
+  Cluster cluster("local", kNeverFail);
   cluster.Add({}, {"--log-level=debug"});
   cluster.Add({0}, {"--log-format=json"});
   for (size_t i = 0; i < 2; ++i) ASSERT_OK(cluster.StartAgent(i));
-  ASSERT_TRUE(cluster.WaitWhole(kSoon)) << cluster.Describe();
+  ASSERT_TRUE(cluster.WaitWhole()) << cluster.Describe();
   for (size_t i = 0; i < 2; ++i) {
     cluster[i].Terminate();
-    EXPECT_EQ(cluster[i].WaitExit(kSoon), 0);
+    EXPECT_EQ(cluster[i].WaitExit(), 0);
   }
   size_t events = 0;
   for (const std::string& line : LinesOf(cluster[0])) {
@@ -96,19 +95,19 @@ class StartWithTags : public testing::Test {
   // The agent is killed, and starts again with these flags.
   void Restart(const std::vector<std::string>& flags) {
     cluster_[1].Kill();
-    ASSERT_TRUE(cluster_[1].WaitExit(kSoon).has_value());
+    ASSERT_TRUE(cluster_[1].WaitExit().has_value());
     cluster_[1].options().more = flags;
     ASSERT_OK(cluster_.StartAgent(1));
   }
   // Whether the other agent shows n2 with these tags.
   bool Has(const nlohmann::json& tags) {
-    return WaitUntil(kSoon, [&] {
+    return WaitUntil(kTestDeadline, [&] {
       const absl::StatusOr<nlohmann::json> member = cluster_[0].Get("/v1/members/n2");
       return member.ok() && (*member)["status"] == "alive" && (*member)["tags"] == tags;
     });
   }
 
-  Cluster cluster_{"local"};
+  Cluster cluster_{"local", kNeverFail};
 };
 
 TEST_F(StartWithTags, TheLastTagsStayAndThoseThatUsersSetOverrideFlags) {
@@ -116,7 +115,7 @@ TEST_F(StartWithTags, TheLastTagsStayAndThoseThatUsersSetOverrideFlags) {
   EXPECT_TRUE(Has({{"role", "web"}})) << cluster_.Describe();
   ASSERT_OK(
       cluster_[1].Call("PUT", "/v1/self/tags", R"({"tags":{"role":"db","zone":"a"}})").status());
-  ASSERT_TRUE(WaitUntil(kSoon, [this] {
+  ASSERT_TRUE(WaitUntil(kTestDeadline, [this] {
     return ReadFile(cluster_[1].data_folder() + "/identity").find("set-tag zone=a") !=
            std::string::npos;
   }));
@@ -136,8 +135,9 @@ TEST_F(StartWithTags, AConfigFileNamesThemToo) {
   EXPECT_TRUE(Has({{"role", "db"}})) << cluster_.Describe();
   std::ofstream(path) << "log-level = \"info\"\n";
   kill(cluster_[1].pid(), SIGHUP);
-  ASSERT_TRUE(WaitUntil(
-      kSoon, [this] { return cluster_[1].Log().find("event=reload") != std::string::npos; }));
+  ASSERT_TRUE(WaitUntil(kTestDeadline, [this] {
+    return cluster_[1].Log().find("event=reload") != std::string::npos;
+  }));
   EXPECT_TRUE(Has({{"role", "db"}})) << "the file names none now";
 }
 

@@ -59,16 +59,16 @@ class UnreadLog : public testing::TestWithParam<Log> {
           absl::StrCat("--log-file=/proc/", getpid(), "/fd/", pipe_.writer()));
     }
     ASSERT_OK(cluster_[index].Start());
-    ASSERT_TRUE(cluster_.WaitWhole(Duration::Seconds(15))) << cluster_.Describe();
+    ASSERT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
   }
 
   Agent& agent() { return cluster_[2]; }
 
   FullPipe pipe_;
-  Cluster cluster_{"local"};
+  Cluster cluster_{"local", kSlowRestart};
 };
 
-TEST_P(UnreadLog, LeavesTheAgentAliveAndComesOutLater) {
+TIMING_TEST_P(UnreadLog, LeavesTheAgentAliveAndComesOutLater, kSuspicionStall) {
   ASSERT_OK(cluster_.WatchAll());
   kill(agent().pid(), SIGHUP);  // opens the log file again
   // Long enough to fail the member, if it were frozen.
@@ -77,20 +77,20 @@ TEST_P(UnreadLog, LeavesTheAgentAliveAndComesOutLater) {
   })) << cluster_.Describe();
   std::string text;
   const std::string first_line = GetParam() == Log::kStderr ? " listening: name=n3" : "event=";
-  EXPECT_TRUE(WaitUntil(Duration::Seconds(10), [&] {
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
     pipe_.ReadTo(&text);
     return text.find(first_line) != std::string::npos &&
            text.find("event=reload") != std::string::npos;
   })) << text;
 }
 
-TEST_P(UnreadLog, DoesNotKeepTheAgentFromStopping) {
+TIMING_TEST_P(UnreadLog, DoesNotKeepTheAgentFromStopping, kDiskStall) {
   agent().Terminate();
   EXPECT_EQ(agent().WaitExit(Duration::Seconds(8)), 0) << cluster_.Describe();
   EXPECT_TRUE(cluster_.WaitAllSee({"n3"}, "left", Duration::Seconds(2))) << cluster_.Describe();
 }
 
-TEST_P(UnreadLog, DoesNotKeepTheAgentFromRestarting) {
+TIMING_TEST_P(UnreadLog, DoesNotKeepTheAgentFromRestarting, kDiskStall) {
   ASSERT_OK(cluster_.Watch(0));
   const CommandResult restarted = agent().Run({"restart"});
   EXPECT_EQ(restarted.exit_code, 0) << restarted.err;

@@ -18,8 +18,6 @@
 namespace muster::e2e {
 namespace {
 
-constexpr Duration kSoon = Duration::Seconds(20);
-
 // Three agents; n3 has handlers.
 class UserEvents : public testing::Test {
  protected:
@@ -33,7 +31,7 @@ class UserEvents : public testing::Test {
     cluster_.Add({0});
     cluster_.Add({0}, {"--config=" + config});
     for (size_t i = 0; i < 3; ++i) ASSERT_OK(cluster_.StartAgent(i));
-    ASSERT_TRUE(cluster_.WaitWhole(kSoon)) << cluster_.Describe();
+    ASSERT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
   }
 
   std::string Path(const std::string& file) const { return cluster_.folder().path() + "/" + file; }
@@ -68,10 +66,10 @@ class UserEvents : public testing::Test {
   }
   // Waits until a reader has begun with the cursor `a`: it gets all later events.
   void WaitReading(size_t agent) {
-    EXPECT_TRUE(WaitUntil(kSoon, [&] { return !CursorAt(agent).empty(); }));
+    EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return !CursorAt(agent).empty(); }));
   }
 
-  Cluster cluster_{"local"};
+  Cluster cluster_{"local", kFailOnlyKilled};
 };
 
 TEST_F(UserEvents, ReachEveryMemberInOrder) {
@@ -93,32 +91,32 @@ TEST_F(UserEvents, ReachEveryMemberInOrder) {
   EXPECT_EQ(Fields(first->Output(), "sequence"), Fields(third->Output(), "sequence"));
 }
 
-TEST_F(UserEvents, ReceiptsNameTheSilentMember) {
+TIMING_TEST_F(UserEvents, ReceiptsNameTheSilentMember, kDiskStall) {
   const CommandResult all = Run(0, {"send", "a", "--wait", "all"});
   EXPECT_EQ(all.exit_code, 0) << all.err;
   EXPECT_EQ(all.err, "received by 3 of 3\n");
   cluster_[2].Pause();
-  const CommandResult some = Run(0, {"send", "a", "--wait", "2", "--timeout", "10s"});
+  const CommandResult some = Run(0, {"send", "a", "--wait", "2"});
   EXPECT_EQ(some.exit_code, 0) << some.err;
-  const CommandResult missing = Run(0, {"send", "a", "--wait", "all", "--timeout", "300ms"});
+  const CommandResult missing = Run(0, {"send", "a", "--wait", "all", "--timeout", "1s"});
   EXPECT_EQ(missing.exit_code, 4) << missing.err;
   EXPECT_NE(missing.err.find("received by 2 of 3; not by: n3 ("), std::string::npos) << missing.err;
   cluster_[2].Resume();
 }
 
-TEST_F(UserEvents, ACursorSurvivesTheAgentAndItsReader) {
+TIMING_TEST_F(UserEvents, ACursorSurvivesTheAgentAndItsReader, kJournalStall) {
   auto reader = Read(2, "before", {"--cursor", "a"});
   WaitReading(2);
   SendToAll(0, "a", "one");
   ASSERT_TRUE(reader->WaitOutput("one"));
   // The reader confirms the event after printing it.
   const std::string id = nlohmann::json::parse(reader->Output())["id"];
-  ASSERT_TRUE(WaitUntil(kSoon, [&] { return CursorAt(2) == id; }));
+  ASSERT_TRUE(WaitUntil(kTestDeadline, [&] { return CursorAt(2) == id; }));
   EXPECT_EQ(reader->Interrupt(), 130);
   SendToAll(0, "a", "two");
   // An own event leaves when it is on disk, and all earlier changes with it.
   SendToAll(2, "a", "own");
-  ASSERT_TRUE(cluster_[2].WaitRemembers(kSoon));
+  ASSERT_TRUE(cluster_[2].WaitRemembers());
   cluster_[2].Kill();
   ASSERT_EQ(Run(0, {"send", "a", "three"}).exit_code, 0);
   ASSERT_OK(cluster_.StartAgent(2));
@@ -128,7 +126,7 @@ TEST_F(UserEvents, ACursorSurvivesTheAgentAndItsReader) {
   reader->Interrupt();
 }
 
-TEST_F(UserEvents, AReaderWithACursorOutlivesARestart) {
+TIMING_TEST_F(UserEvents, AReaderWithACursorOutlivesARestart, kDiskStall) {
   const auto reader = Read(2, "reader", {"--cursor", "a"});
   WaitReading(2);
   const CommandResult restarted = Run(2, {"restart"});
@@ -136,10 +134,10 @@ TEST_F(UserEvents, AReaderWithACursorOutlivesARestart) {
   SendToAll(0, "a", "after");
   EXPECT_TRUE(reader->WaitOutput("after")) << reader->Messages();
   cluster_[2].Terminate();
-  EXPECT_EQ(reader->WaitExit(kSoon), 5) << "the agent has stopped";
+  EXPECT_EQ(reader->WaitExit(), 5) << "the agent has stopped";
 }
 
-TEST_F(UserEvents, FromStartReplaysWhatTheAgentHas) {
+TIMING_TEST_F(UserEvents, FromStartReplaysWhatTheAgentHas, kDiskStall) {
   for (const char* name : {"a.1", "b", "a.2"}) SendToAll(0, name, "x");
   const CommandResult all =
       Run(1, {"events", "--type=user", "--name=a.*", "--from-start", "--timeout=2s", "-o", "name"});
@@ -156,24 +154,25 @@ TEST_F(UserEvents, ACommandConfirmsByItsExitCode) {
   const std::string command = absl::StrCat("cat >> ", log, "; ! tail -n 1 ", log,
                                            " | grep -qw bad || test -e ", Path("repaired"));
   const std::vector<std::string> arguments = {"events", "--type=user",   "--from-start", "--cursor",
-                                              "c",      "--timeout=10s", "--exec",       command};
+                                              "c",      "--timeout=10m", "--exec",       command};
   const CommandResult failed = Run(1, arguments);
   EXPECT_EQ(failed.exit_code, 1) << failed.err;
   EXPECT_NE(failed.err.find("exit code 1"), std::string::npos) << failed.err;
   std::ofstream(Path("repaired")) << "x";
   RunningCommand again(Path("again"), arguments, cluster_[1].socket());
-  EXPECT_TRUE(WaitUntil(kSoon, [&] { return ReadFile(log).find("last") != std::string::npos; }));
+  EXPECT_TRUE(
+      WaitUntil(kTestDeadline, [&] { return ReadFile(log).find("last") != std::string::npos; }));
   EXPECT_EQ(Fields(ReadFile(log), "payload"), "good bad bad last ");
 }
 
-TEST_F(UserEvents, RetainedEventsSurviveAllHostsAndReachNewcomers) {
+TIMING_TEST_F(UserEvents, RetainedEventsSurviveAllHostsAndReachNewcomers, kDiskStall) {
   const auto value = [&](size_t agent) {
     const auto answer = cluster_[agent].Get("/v1/retained?name=config");
     const bool has_one = answer.ok() && (*answer)["events"].size() == 1;
     return has_one ? (*answer)["events"][0].value("payload", "") : std::string("none");
   };
   const auto all_have = [&](const std::string& wanted) {
-    return WaitUntil(kSoon, [&] {
+    return WaitUntil(kTestDeadline, [&] {
       for (size_t i = 0; i < cluster_.size(); ++i) {
         if (value(i) != wanted) return false;
       }
@@ -188,35 +187,35 @@ TEST_F(UserEvents, RetainedEventsSurviveAllHostsAndReachNewcomers) {
   EXPECT_TRUE(all_have("new"));
   for (size_t i = 0; i < 3; ++i) {
     cluster_[i].Terminate();
-    EXPECT_EQ(cluster_[i].WaitExit(kSoon), 0);
+    EXPECT_EQ(cluster_[i].WaitExit(), 0);
   }
   for (size_t i = 0; i < 3; ++i) ASSERT_OK(cluster_.StartAgent(i));
-  ASSERT_TRUE(cluster_.WaitWhole(kSoon)) << cluster_.Describe();
+  ASSERT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
   ASSERT_OK(cluster_.StartAgent(cluster_.Add({0})));
   EXPECT_TRUE(all_have("new")) << value(0) << value(1) << value(2) << value(3);
   ASSERT_EQ(Run(3, {"send", "config", "--key=mode", "--retain"}).exit_code, 0);
   EXPECT_TRUE(all_have("none")) << "an empty payload removes it";
 }
 
-TEST_F(UserEvents, HandlersRunForUsersAndMembers) {
+TIMING_TEST_F(UserEvents, HandlersRunForUsersAndMembers, kDiskStall) {
   SendToAll(0, "run.me", "one");
   SendToAll(0, "other", "two");
-  EXPECT_TRUE(WaitUntil(kSoon, [&] { return !ReadFile(Path("handled")).empty(); }));
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return !ReadFile(Path("handled")).empty(); }));
   const CommandResult restarted = Run(2, {"restart"});
   EXPECT_EQ(restarted.exit_code, 0) << restarted.err;
   SendToAll(0, "run.me", "three");
-  EXPECT_TRUE(WaitUntil(kSoon, [&] {
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
     return ReadFile(Path("handled")).find("three") != std::string::npos;
   })) << cluster_[2].Log();
   EXPECT_EQ(ReadFile(Path("handled")).find("two"), std::string::npos);
-  ASSERT_TRUE(cluster_.WaitWhole(kSoon));
+  ASSERT_TRUE(cluster_.WaitWhole());
   cluster_[1].Kill();
-  EXPECT_TRUE(WaitUntil(kSoon, [&] {
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
     return ReadFile(Path("failed")).find("\"name\":\"n2\"") != std::string::npos;
   })) << cluster_[2].Log();
 }
 
-TEST_F(UserEvents, TooManyEventsGet429) {
+TIMING_TEST_F(UserEvents, TooManyEventsGet429, kDiskStall) {
   // An agent that can hold 250 own events. It has just started, and no member confirms them.
   const size_t small = cluster_.Add({}, {"--event-history=1000"});
   ASSERT_OK(cluster_.StartAgent(small));
@@ -225,7 +224,7 @@ TEST_F(UserEvents, TooManyEventsGet429) {
   std::map<int, int> answers;
   for (int i = 0; i < 1000 && answers[429] == 0; ++i) {
     const auto answer =
-        client->Call("POST", "/v1/user-events", R"({"name":"flood"})", Duration::Seconds(10));
+        client->Call("POST", "/v1/user-events", R"({"name":"flood"})", kTestDeadline);
     ASSERT_TRUE(answer.ok()) << answer.status();
     ++answers[answer->status];
   }

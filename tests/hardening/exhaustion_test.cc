@@ -38,7 +38,6 @@ using e2e::RawTcp;
 using e2e::WaitUntil;
 
 constexpr char kStranger[] = "127.0.9.9";
-constexpr Duration kSoon = Duration::Seconds(15);
 
 // A value of /proc/PID/status, in bytes; such as VmHWM, the most memory that it ever had.
 size_t MemoryOf(pid_t pid, const std::string& key) {
@@ -119,7 +118,7 @@ class Exhaustion : public ::testing::Test {
 };
 
 // Each liar says that it knows 2^31 members, and then begins the longest frame, without its end.
-TEST_F(Exhaustion, AThousandLiarsGetLittleMemory) {
+TIMING_TEST_F(Exhaustion, AThousandLiarsGetLittleMemory, e2e::kSuspicionStall) {
   constexpr size_t kLiars = 1000;
   constexpr size_t kAtOnce = 125;  // the agent takes 128 connections with messages
   constexpr size_t kGrowthMax = 64u << 20;
@@ -134,7 +133,8 @@ TEST_F(Exhaustion, AThousandLiarsGetLittleMemory) {
       ASSERT_OK(liar.status());
       ASSERT_TRUE(liar->Greet(StrangerKey()));
       ASSERT_TRUE(liar->Send(claim));
-      ASSERT_TRUE(liar->ReadExactly(4, kSoon).has_value()) << "a sound ping must be answered";
+      ASSERT_TRUE(liar->ReadExactly(4, kTestDeadline).has_value())
+          << "a sound ping must be answered";
       ASSERT_TRUE(liar->Send(length + part));
       liars.push_back(*std::move(liar));
     }
@@ -146,7 +146,7 @@ TEST_F(Exhaustion, AThousandLiarsGetLittleMemory) {
   before_->Expect();
 }
 
-TEST_F(Exhaustion, AJoinThatIsCutAtAnyByteLeavesNothing) {
+TIMING_TEST_F(Exhaustion, AJoinThatIsCutAtAnyByteLeavesNothing, e2e::kSuspicionStall) {
   const std::string join = Frame(wire::StreamType::kJoin);
   const size_t files = OpenFiles(target().pid());
   for (size_t size = 0; size < join.size(); ++size) {
@@ -156,17 +156,17 @@ TEST_F(Exhaustion, AJoinThatIsCutAtAnyByteLeavesNothing) {
     ASSERT_TRUE(size == 0 || stranger->Send(join.substr(0, size)));
     if (size % 2 == 0) continue;  // it hangs up at once
     stranger->FinishSending();
-    const std::optional<std::string> answer = stranger->ReadToEnd(kSoon);
+    const std::optional<std::string> answer = stranger->ReadToEnd(kTestDeadline);
     ASSERT_TRUE(answer.has_value()) << "the connection stays open after " << size << " bytes";
     EXPECT_TRUE(answer->empty()) << size;
   }
-  EXPECT_TRUE(WaitUntil(kSoon, [&] { return OpenFiles(target().pid()) <= files; }))
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return OpenFiles(target().pid()) <= files; }))
       << OpenFiles(target().pid()) << " files are open, " << files << " before";
   before_->Expect();
 }
 
 // The agent may open only a few more files. Clients of its API and strangers want many more.
-TEST_F(Exhaustion, WithoutFreeFilesTheAgentStaysAMember) {
+TIMING_TEST_F(Exhaustion, WithoutFreeFilesTheAgentStaysAMember, e2e::kSuspicionStall) {
   constexpr size_t kClients = 500;
   constexpr Duration kSpan = Duration::Seconds(10);  // more than twice the tolerance
   const rlimit few = {64, 64};
@@ -179,7 +179,7 @@ TEST_F(Exhaustion, WithoutFreeFilesTheAgentStaysAMember) {
                                          [](const auto& client) { return client.is_connected(); });
     EXPECT_GT(connected, 64);
     const e2e::TcpFlood flood(kStranger, target().ip(), 200);
-    EXPECT_TRUE(WaitUntil(kSoon, [&] { return OpenFiles(target().pid()) >= 60; }))
+    EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return OpenFiles(target().pid()) >= 60; }))
         << "only " << OpenFiles(target().pid()) << " files are open";
     EXPECT_TRUE(HoldsFor(kSpan, [&] {
       for (size_t i = 1; i < cluster_.size(); ++i) {
@@ -193,7 +193,7 @@ TEST_F(Exhaustion, WithoutFreeFilesTheAgentStaysAMember) {
   EXPECT_LT(used, kSpan / 2) << "it must not turn round a listener that it cannot serve";
   EXPECT_TRUE(WaitUntil(Duration::Seconds(5), [&] { return target().Get("/v1/status").ok(); }));
   ASSERT_OK(cluster_.StartAgent(cluster_.Add({0})));
-  EXPECT_TRUE(cluster_.WaitWhole(kSoon)) << cluster_.Describe();
+  EXPECT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
 }
 
 }  // namespace

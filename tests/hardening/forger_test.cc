@@ -32,7 +32,6 @@ namespace muster::hardening {
 namespace {
 
 constexpr size_t kMembers = 5;
-constexpr Duration kSoon = Duration::Seconds(15);
 constexpr uint64_t kSeed = 1;
 constexpr size_t kLogBytesMax = 10'000;  // by which an agent's log may grow in one attack
 // Agents cannot reach these addresses, but each packet to them is counted.
@@ -66,7 +65,7 @@ class Forged : public ::testing::TestWithParam<Network> {
       cluster_.Add(peers, flags);
       ASSERT_OK(cluster_.StartAgent(i));
     }
-    ASSERT_TRUE(cluster_.WaitWhole(kSoon)) << cluster_.Describe();
+    ASSERT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
     ASSERT_OK(cluster_.WatchAll());
     absl::StatusOr<Forger> forger = Forger::Open();
     ASSERT_OK(forger.status());
@@ -142,7 +141,7 @@ class Forged : public ::testing::TestWithParam<Network> {
 
 // Random bytes, random bytes behind a true header, and true datagrams with one bit flipped. Half of
 // the last ones seem to come from their true sender.
-TEST_P(Forged, RandomAndAlteredDatagramsChangeNothing) {
+TIMING_TEST_P(Forged, RandomAndAlteredDatagramsChangeNothing, e2e::kSuspicionStall) {
   const std::vector<Datagram> recorded = Record(Duration::Seconds(3));
   ASSERT_FALSE(recorded.empty());
   Rng rng(kSeed);
@@ -167,7 +166,7 @@ TEST_P(Forged, RandomAndAlteredDatagramsChangeNothing) {
 
 // Each datagram goes to every member, also to those that it was not for. One of them has restarted
 // since, and has forgotten what it got before.
-TEST_P(Forged, RepeatedTrafficChangesNothing) {
+TIMING_TEST_P(Forged, RepeatedTrafficChangesNothing, e2e::kSuspicionStall) {
   const std::vector<Datagram> recorded = Record(HowMuch().recorded);
   ASSERT_FALSE(recorded.empty());
   cluster_[1].Kill();
@@ -180,8 +179,8 @@ TEST_P(Forged, RepeatedTrafficChangesNothing) {
     }
     return true;
   };
-  ASSERT_TRUE(e2e::WaitUntil(kSoon, is_known)) << cluster_.Describe();
-  ASSERT_TRUE(cluster_.WaitWhole(kSoon)) << cluster_.Describe();
+  ASSERT_TRUE(e2e::WaitUntil(kTestDeadline, is_known)) << cluster_.Describe();
+  ASSERT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
   TakeNote();
   const uint64_t size = recorded.size();
   Attack(size * kMembers * HowMuch().repetitions, [&](uint64_t number, Datagram* datagram) {
@@ -198,7 +197,7 @@ TEST_P(Forged, ATagCanBeReadInAPlainClusterOnly) {
   ASSERT_OK(recorder.status());
   ASSERT_OK(
       cluster_[0].Call("PUT", "/v1/self/tags", R"({"tags":{"a":")" + tag + R"("}})").status());
-  ASSERT_TRUE(e2e::WaitUntil(kSoon, [&] {
+  ASSERT_TRUE(e2e::WaitUntil(kTestDeadline, [&] {
     const auto member = cluster_[kMembers - 1].Get("/v1/members/n1");
     return member.ok() && member->dump().find(tag) != std::string::npos;
   }));
@@ -217,7 +216,7 @@ INSTANTIATE_TEST_SUITE_P(Networks, Forged, ::testing::Values(Network::kPlain, Ne
 // In a plain cluster, each of these claims would make the others ask or refute.
 class SealedOnly : public Forged {};
 
-TEST_P(SealedOnly, PlainClaimsAreNotHeard) {
+TIMING_TEST_P(SealedOnly, PlainClaimsAreNotHeard, e2e::kSuspicionStall) {
   std::vector<Datagram> claims;
   ::muster::testing::Forge forge("default");
   for (const auto& [name, row] : cluster_[0].Members()) {

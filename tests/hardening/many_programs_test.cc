@@ -30,7 +30,7 @@ class ApiClient {
     address.sun_family = AF_UNIX;
     path.copy(address.sun_path, sizeof(address.sun_path) - 1);
     EXPECT_EQ(connect(fd_, reinterpret_cast<sockaddr*>(&address), sizeof(address)), 0);
-    const timeval patience{30, 0};
+    const timeval patience{kTestDeadline.seconds(), 0};
     setsockopt(fd_, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
     const std::string text = request + " HTTP/1.1\r\nHost: muster\r\n\r\n";
     EXPECT_GT(send(fd_, text.data(), text.size(), MSG_NOSIGNAL), 0);
@@ -57,8 +57,6 @@ class ApiClient {
 
 class ManyPrograms : public ::testing::Test {
  protected:
-  static constexpr Duration kPatience = Duration::Seconds(30);
-
   // Starts the agent after this `ulimit`. Its handler writes down the limit that it gets.
   void Start(const std::string& ulimit) {
     rlimit files = {};
@@ -91,18 +89,19 @@ class ManyPrograms : public ::testing::Test {
     }
     EXPECT_TRUE(ApiClient(read_only(), "GET /metrics").Gets("HTTP/1.1 200 "));
     ASSERT_OK(cluster_.StartAgent(cluster_.Add({0})));
-    EXPECT_TRUE(cluster_.WaitWhole(kPatience)) << cluster_.Describe();
+    EXPECT_TRUE(cluster_.WaitWhole()) << cluster_.Describe();
   }
   void ExpectLimitsOfHandlers(const std::string& limits) {
     ASSERT_OK(agent().Call("POST", "/v1/user-events", R"({"name": "limit"})").status());
-    EXPECT_TRUE(e2e::WaitUntil(kPatience, [&] { return e2e::ReadFile(Path("limits")) == limits; }))
-        << e2e::ReadFile(Path("limits"));
+    EXPECT_TRUE(e2e::WaitUntil(kTestDeadline, [&] {
+      return e2e::ReadFile(Path("limits")) == limits;
+    })) << e2e::ReadFile(Path("limits"));
   }
 
   e2e::Cluster cluster_;
 };
 
-TEST_F(ManyPrograms, AThousandLongConnectionsKeepNoCommandOut) {
+TIMING_TEST_F(ManyPrograms, AThousandLongConnectionsKeepNoCommandOut, e2e::kDiskStall) {
   ASSERT_NO_FATAL_FAILURE(Start("-Sn 1024"));
   std::deque<ApiClient> waits, streams, holds;
   Open(&waits, 470, read_only(), "GET /v1/services?name=db&wait=10m&index=4611686018427387904");
@@ -140,7 +139,7 @@ TEST_F(ManyPrograms, AThousandLongConnectionsKeepNoCommandOut) {
 
 TEST_F(ManyPrograms, ALowHardLimitLeavesDescriptorsForGossip) {
   ASSERT_NO_FATAL_FAILURE(Start("-n 256"));
-  EXPECT_TRUE(absl::StrContains(agent().Log(), "may open only 256 files")) << agent().Log();
+  EXPECT_TRUE(agent().WaitLog("may open only 256 files")) << agent().Log();
   std::deque<ApiClient> streams;
   int accepted = 0;
   for (int i = 0; i < 300; ++i) {

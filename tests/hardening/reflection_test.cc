@@ -129,7 +129,7 @@ TEST_F(Reflection, AJoinerThatNamesTheVictimCostsItAHandfulOfPackets) {
     joiners.push_back(*std::move(joiner));
   }
   for (e2e::RawTcp& joiner : joiners) {
-    EXPECT_TRUE(joiner.ReadExactly(4, Duration::Seconds(10)).has_value()) << "no refusal";
+    EXPECT_TRUE(joiner.ReadExactly(4, kTestDeadline).has_value()) << "no refusal";
   }
   WaitForAll();
   const e2e::Counter reflected = AtVictim();

@@ -28,8 +28,6 @@ namespace {
 using e2e::HoldsFor;
 using e2e::WaitUntil;
 
-constexpr Duration kStarted = Duration::Seconds(20);
-
 // ---- Handlers ----
 
 size_t ChildrenOf(pid_t pid) {
@@ -44,7 +42,7 @@ size_t ChildrenOf(pid_t pid) {
 
 // Payloads reach the handler as data. Nothing in them is run, and nothing in tags.
 TEST(Handlers, HostileDataIsOnlyData) {
-  e2e::Cluster cluster("local");
+  e2e::Cluster cluster("local", e2e::kFailOnlyKilled);
   const std::string folder = cluster.folder().path();
   const std::string trap = folder + "/trap";
   const std::string seen = folder + "/seen";
@@ -59,13 +57,13 @@ TEST(Handlers, HostileDataIsOnlyData) {
   cluster.Add({0}, {"--tag=role=" + hostile[0]});
   cluster.Add({0});
   for (size_t i = 0; i < cluster.size(); ++i) ASSERT_OK(cluster.StartAgent(i));
-  ASSERT_TRUE(cluster.WaitWhole(kStarted)) << cluster.Describe();
+  ASSERT_TRUE(cluster.WaitWhole()) << cluster.Describe();
   for (const std::string& payload : hostile) {
     const auto sent = cluster[2].Run({"send", "deploy", payload, "--wait=all"});
     ASSERT_EQ(sent.exit_code, 0) << sent.err;
   }
   const std::string zeros =
-      R"({"name":"deploy","payload_base64":"AAAkKHRvdWNoIHgpAA==","wait":"all"})";
+      R"({"name":"deploy","payload_base64":"AAAkKHRvdWNoIHgpAA==","wait":"all","timeout":"10m"})";
   ASSERT_TRUE(cluster[2].Call("POST", "/v1/user-events", zeros).ok());
   cluster[1].Kill();
   const auto lines = [&] {
@@ -76,7 +74,7 @@ TEST(Handlers, HostileDataIsOnlyData) {
     }
     return events;
   };
-  ASSERT_TRUE(WaitUntil(kStarted, [&] { return lines().size() == hostile.size() + 2; }))
+  ASSERT_TRUE(WaitUntil(kTestDeadline, [&] { return lines().size() == hostile.size() + 2; }))
       << e2e::ReadFile(seen);
   for (size_t i = 0; i < hostile.size(); ++i) {
     EXPECT_EQ(lines()[i].value("payload", ""), hostile[i]);
@@ -101,24 +99,28 @@ TEST(Handlers, AThousandEventsLeaveNoProcessAndNoFile) {
   const auto runs = [&] { return e2e::ReadFile(folder + "/runs").size(); };
   // The first event opens the files of the history.
   ASSERT_TRUE(agent.Call("POST", "/v1/user-events", R"({"name":"count"})").ok());
-  ASSERT_TRUE(WaitUntil(kStarted, [&] { return runs() == 1; }));
+  ASSERT_TRUE(WaitUntil(kTestDeadline, [&] { return runs() == 1; }));
   const auto files_before = files();
   size_t children_max = 0;
   for (int i = 1; i < kEvents; ++i) {
     ASSERT_TRUE(agent.Call("POST", "/v1/user-events", R"({"name":"count"})").ok()) << i;
     if (i % 50 == 0) children_max = std::max(children_max, ChildrenOf(agent.pid()));
   }
-  EXPECT_TRUE(WaitUntil(Duration::Seconds(60), [&] { return runs() == kEvents; })) << runs();
+  // The deadline applies to each run, because all of them together can take longer.
+  for (size_t done = runs(); done < kEvents; done = runs()) {
+    ASSERT_TRUE(WaitUntil(kTestDeadline, [&] { return runs() > done; })) << done;
+  }
+  EXPECT_EQ(runs(), size_t{kEvents});
   EXPECT_LE(children_max, 1u) << "one handler runs one program at a time";
   EXPECT_TRUE(WaitUntil(
-      kStarted, [&] { return ChildrenOf(agent.pid()) == 0 && files() <= files_before + 2; }))
+      kTestDeadline, [&] { return ChildrenOf(agent.pid()) == 0 && files() <= files_before + 2; }))
       << ChildrenOf(agent.pid()) << " children, " << files() << " files; before: " << files_before;
 }
 
 // ---- Clocks ----
 
 // libfaketime gives n2 a wall clock of its own, which this test sets. Its monotonic clock is true.
-TEST(Clocks, AWallClockThatJumpsChangesNothing) {
+TIMING_TEST(Clocks, AWallClockThatJumpsChangesNothing, e2e::kSuspicionStall) {
   utsname system = {};
   ASSERT_EQ(uname(&system), 0);
   const std::string library =
@@ -139,7 +141,7 @@ TEST(Clocks, AWallClockThatJumpsChangesNothing) {
                                       {"FAKETIME_NO_CACHE", "1"},
                                       {"FAKETIME_DONT_FAKE_MONOTONIC", "1"}};
   for (size_t i = 0; i < cluster.size(); ++i) ASSERT_OK(cluster.StartAgent(i));
-  ASSERT_TRUE(cluster.WaitWhole(kStarted)) << cluster.Describe();
+  ASSERT_TRUE(cluster.WaitWhole()) << cluster.Describe();
   ASSERT_OK(cluster.WatchAll());
   for (const char* offset : {"+1h", "-1h", "+1y", "-1y", "+0"}) {
     set_clock(offset);
@@ -156,7 +158,7 @@ TEST(Clocks, AWallClockThatJumpsChangesNothing) {
   set_clock("-1y");
   cluster[1].Kill();
   ASSERT_OK(cluster.StartAgent(1));
-  EXPECT_TRUE(cluster.WaitWhole(kStarted)) << "a start with a wrong clock: " << cluster.Describe();
+  EXPECT_TRUE(cluster.WaitWhole()) << "a start with a wrong clock: " << cluster.Describe();
 }
 
 // ---- Small packets ----
@@ -182,7 +184,7 @@ class SmallPackets {
   const int before_;
 };
 
-TEST(Links, OfThe1280BytesOfIpv6AreEnough) {
+TIMING_TEST(Links, OfThe1280BytesOfIpv6AreEnough, e2e::kSuspicionStall) {
   constexpr size_t kMembers = 10;
   const SmallPackets link(1280);
   e2e::Cluster cluster("local");
@@ -191,13 +193,13 @@ TEST(Links, OfThe1280BytesOfIpv6AreEnough) {
     cluster.Add(peers, {absl::StrCat("--tag=notes=", std::string(500, 'x'))});
   }
   for (size_t i = 0; i < kMembers; ++i) ASSERT_OK(cluster[i].Start());
-  ASSERT_TRUE(cluster.WaitWhole(kStarted)) << cluster.Describe();
+  ASSERT_TRUE(cluster.WaitWhole()) << cluster.Describe();
   ASSERT_OK(cluster.WatchAll());
   const std::string changed(500, 'y');
   const auto answer =
       cluster[3].Call("PUT", "/v1/self/tags", R"({"tags":{"notes":")" + changed + R"("}})");
   ASSERT_TRUE(answer.ok()) << answer.status();
-  EXPECT_TRUE(WaitUntil(kStarted, [&] {
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
     const auto member = cluster[9].Get("/v1/members/n4");
     return member.ok() && member->dump().find(changed) != std::string::npos;
   }));

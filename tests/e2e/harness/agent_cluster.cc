@@ -17,7 +17,6 @@ namespace muster::e2e {
 namespace {
 
 constexpr size_t kAddressesPerGroup = 250;
-constexpr Duration kMeeting = Duration::Seconds(15);
 constexpr size_t kLogTailBytes = 3000;
 
 }  // namespace
@@ -61,6 +60,7 @@ size_t Cluster::Add(const std::vector<size_t>& join_through, const std::vector<s
   options.ip = AddressOf(index);
   options.folder = folder_.Sub(options.name);
   options.profile = profile_;
+  options.detection = detection_;
   for (const size_t peer : join_through) options.join.push_back(agents_[peer]->ip());
   options.more = more;
   agents_.push_back(std::make_unique<Agent>(std::move(options)));
@@ -73,7 +73,7 @@ absl::Status Cluster::StartChain(size_t count) {
     const size_t index = size() == 0 ? Add({}) : Add({size() - 1});
     MUSTER_RETURN_IF_ERROR(StartAgent(index));
   }
-  if (WaitWhole(kMeeting)) return absl::OkStatus();
+  if (WaitWhole()) return absl::OkStatus();
   return absl::DeadlineExceededError(absl::StrCat("the agents did not meet\n", Describe()));
 }
 

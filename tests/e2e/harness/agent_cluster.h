@@ -8,6 +8,7 @@
 #include "src/base/time.h"
 #include "tests/e2e/harness/agent_process.h"
 #include "tests/e2e/harness/watcher.h"
+#include "tests/testing/deadline.h"
 
 namespace muster::e2e {
 
@@ -31,9 +32,13 @@ class ScratchFolder {
 // Agents n1, n2, ... on 127.0.7.1, 127.0.7.2, ... The constructor starts none of them.
 class Cluster {
  public:
-  explicit Cluster(std::string profile = "lan") : profile_(std::move(profile)) {}
+  explicit Cluster(std::string profile = "lan", Detection detection = {})
+      : profile_(std::move(profile)), detection_(detection) {}
   // Stops all running agents.
   ~Cluster();
+
+  // Applies to the agents that are added from now on.
+  void set_detection(Detection detection) { detection_ = detection; }
 
   // Adds an agent that joins through these earlier agents (by index). Returns its index.
   size_t Add(const std::vector<size_t>& join_through, const std::vector<std::string>& more = {});
@@ -58,9 +63,9 @@ class Cluster {
   // Whether all running agents, except paused ones, show all of `names` with this status.
   bool AllSee(const std::vector<std::string>& names, const std::string& status);
   bool WaitAllSee(const std::vector<std::string>& names, const std::string& status,
-                  Duration budget);
+                  Duration budget = kTestDeadline);
   // Waits until all running agents, except paused ones, show exactly the running agents as alive.
-  bool WaitWhole(Duration budget);
+  bool WaitWhole(Duration budget = kTestDeadline);
   std::vector<std::string> RunningNames();
 
   // The tables and the ends of the logs, for the message of a failed test.
@@ -68,6 +73,7 @@ class Cluster {
 
  private:
   const std::string profile_;
+  Detection detection_;
   ScratchFolder folder_;
   std::vector<std::unique_ptr<Agent>> agents_;
   std::vector<std::vector<std::unique_ptr<Watcher>>> watchers_;  // by agent, one per watched run

@@ -6,6 +6,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
@@ -18,8 +19,6 @@
 
 namespace muster::e2e {
 namespace {
-
-constexpr Duration kCallBudget = Duration::Seconds(10);
 
 std::string TextOf(const nlohmann::json& object, const char* key) {
   const auto found = object.find(key);
@@ -91,6 +90,11 @@ absl::Status Agent::Start(bool with_join) {
                   "--advertise=" + options_.ip,
                   "--data-dir=" + data_folder(),
                   "--profile=" + options_.profile};
+  const auto [tolerance, restart_grace] = options_.detection;
+  if (tolerance != nullptr) process.argv.push_back(absl::StrCat("--tolerance=", tolerance));
+  if (restart_grace != nullptr) {
+    process.argv.push_back(absl::StrCat("--restart-grace=", restart_grace));
+  }
   if (with_join) {
     for (const std::string& peer : options_.join) process.argv.push_back("--join=" + peer);
   }
@@ -149,11 +153,15 @@ std::string Agent::Log() const {
   return whole.size() <= log_begin_ ? std::string() : whole.substr(log_begin_);
 }
 
+bool Agent::WaitLog(const std::string& text) const {
+  return WaitUntil(kTestDeadline, [&] { return Log().find(text) != std::string::npos; });
+}
+
 absl::StatusOr<nlohmann::json> Agent::Call(const std::string& method, const std::string& path,
                                            const std::string& body) const {
   absl::StatusOr<api::Client> client = api::Client::Create(url());
   if (!client.ok()) return client.status();
-  const absl::StatusOr<api::Response> answer = client->Call(method, path, body, kCallBudget);
+  const absl::StatusOr<api::Response> answer = client->Call(method, path, body, kTestDeadline);
   if (!answer.ok()) return answer.status();
   if (answer->status != 200) {
     return absl::InternalError(absl::StrCat(answer->status, " ", answer->body));
@@ -211,7 +219,13 @@ uint64_t Agent::RejectedTotal() const {
   return total;
 }
 
-CommandResult Agent::Run(const std::vector<std::string>& arguments, Duration budget) const {
+CommandResult Agent::Run(std::vector<std::string> arguments, Duration budget) const {
+  const bool has_timeout = std::ranges::any_of(
+      arguments, [](const std::string& argument) { return argument.starts_with("--timeout"); });
+  // `muster run` has no time limit, and warns about the flag.
+  if (!has_timeout && arguments.at(0) != "run") {
+    arguments.insert(arguments.begin(), absl::StrCat("--timeout=", budget.millis(), "ms"));
+  }
   return RunMuster(arguments, socket(), budget);
 }
 

@@ -12,6 +12,7 @@
 #include "src/base/ids.h"
 #include "src/base/time.h"
 #include "tests/e2e/harness/child_process.h"
+#include "tests/testing/deadline.h"
 
 namespace muster::e2e {
 
@@ -21,7 +22,7 @@ std::string MusterBinary();
 // Runs `muster ARGUMENTS`. If `socket` is not empty, the command asks the agent with this API
 // socket.
 CommandResult RunMuster(const std::vector<std::string>& arguments, const std::string& socket = "",
-                        Duration budget = Duration::Seconds(20));
+                        Duration budget = kTestDeadline);
 
 // Writes a new cluster key to the file `path`, which only its owner can read.
 absl::Status WriteKeyFile(const std::string& path);
@@ -35,11 +36,23 @@ struct MemberRow {
   Incarnation incarnation;
 };
 
+// Overrides the failure detection timeouts of the profile.
+struct Detection {
+  const char* tolerance = nullptr;
+  const char* restart_grace = nullptr;
+};
+// For tests that are not about failure detection. No member fails within kTestDeadline, however
+// slow the machine is. A stalled member can still be a suspect for a moment.
+inline constexpr Detection kNeverFail = {"10m"};
+// The same, except that an agent fails if its port refuses connections, which load cannot cause.
+inline constexpr Detection kFailOnlyKilled = {kNeverFail.tolerance, "1s"};
+
 struct AgentOptions {
   std::string name;
   std::string ip;      // of 127.0.0.0/8; bound and advertised, port 7946
   std::string folder;  // must exist; for data folder, socket and log
   std::string profile = "lan";
+  Detection detection;
   std::vector<std::string> join;
   std::vector<std::string> more;  // further flags
   int stderr_fd = -1;             // instead of the log
@@ -55,13 +68,13 @@ class Agent {
   // Starts the program, and does not wait. `with_join` == false leaves out the --join flags.
   absl::Status Start(bool with_join = true);
   // Waits until this run listens: then its API answers.
-  bool WaitReady(Duration budget = Duration::Seconds(10));
+  bool WaitReady(Duration budget = kTestDeadline);
 
   void Kill();       // SIGKILL
   void Pause();      // SIGSTOP
   void Resume();     // SIGCONT
   void Terminate();  // SIGTERM: it leaves
-  std::optional<int> WaitExit(Duration budget) { return process_.WaitExit(budget); }
+  std::optional<int> WaitExit(Duration budget = kTestDeadline) { return process_.WaitExit(budget); }
   bool running() { return process_.running(); }
   // Whether it runs and is not paused.
   bool responsive() { return !paused_ && running(); }
@@ -80,10 +93,12 @@ class Agent {
 
   // Waits until the agent has saved the address of a peer. An agent that is killed earlier needs
   // --join to find its cluster again.
-  bool WaitRemembers(Duration budget) const;
+  bool WaitRemembers(Duration budget = kTestDeadline) const;
 
   // The log of this run so far.
   std::string Log() const;
+  // Waits until Log() contains `text`. A thread writes the log, so it can lag behind the API.
+  bool WaitLog(const std::string& text) const;
 
   // One API call. Any HTTP status but 200 is an error with the text of the answer.
   absl::StatusOr<nlohmann::json> Call(const std::string& method, const std::string& path,
@@ -97,9 +112,8 @@ class Agent {
   std::string Describe() const;
   // Sum of `rejected` in the agent's status over all reasons.
   uint64_t RejectedTotal() const;
-  // Runs the command line against this agent.
-  CommandResult Run(const std::vector<std::string>& arguments,
-                    Duration budget = Duration::Seconds(20)) const;
+  // Runs the command line against this agent. Its --timeout is `budget` unless `arguments` has one.
+  CommandResult Run(std::vector<std::string> arguments, Duration budget = kTestDeadline) const;
 
  private:
   AgentOptions options_;

@@ -9,6 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "src/base/time.h"
+#include "tests/testing/deadline.h"
 
 namespace muster::e2e {
 
@@ -42,7 +43,7 @@ class Process {
   // Kills and reaps the process, even if it is stopped. Does nothing if it has ended.
   void Kill();
   // The exit code (128 + n after signal n), or nothing if the process still runs after `budget`.
-  std::optional<int> WaitExit(Duration budget);
+  std::optional<int> WaitExit(Duration budget = kTestDeadline);
 
   // How many processes have crashed so far: abort, segmentation fault and so on. Test programs fail
   // if this is not zero.
@@ -63,6 +64,6 @@ struct CommandResult {
 };
 
 // Runs a command until it ends. Kills it after `budget`.
-CommandResult RunCommand(ProcessOptions options, Duration budget = Duration::Seconds(20));
+CommandResult RunCommand(ProcessOptions options, Duration budget = kTestDeadline);
 
 }  // namespace muster::e2e

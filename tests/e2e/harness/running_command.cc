@@ -27,12 +27,12 @@ std::string RunningCommand::Output() const { return ReadFile(path_); }
 std::string RunningCommand::Messages() const { return ReadFile(path_ + ".err"); }
 
 bool RunningCommand::WaitOutput(const std::string& part) const {
-  return WaitUntil(Duration::Seconds(10), [&] { return Output().find(part) != std::string::npos; });
+  return WaitUntil(kTestDeadline, [&] { return Output().find(part) != std::string::npos; });
 }
 
 std::optional<int> RunningCommand::Interrupt() {
   process_.Signal(SIGINT);
-  return process_.WaitExit(Duration::Seconds(5));
+  return process_.WaitExit();
 }
 
 }  // namespace muster::e2e

@@ -6,6 +6,7 @@
 
 #include "src/base/time.h"
 #include "tests/e2e/harness/child_process.h"
+#include "tests/testing/deadline.h"
 
 namespace muster::e2e {
 
@@ -22,7 +23,7 @@ class RunningCommand {
   bool running() { return process_.running(); }
   void Signal(int signal_number) { process_.Signal(signal_number); }
   std::optional<int> Interrupt();
-  std::optional<int> WaitExit(Duration budget) { return process_.WaitExit(budget); }
+  std::optional<int> WaitExit(Duration budget = kTestDeadline) { return process_.WaitExit(budget); }
 
  private:
   const std::string path_;

@@ -3,6 +3,7 @@
 #include <time.h>
 
 #include "src/base/time.h"
+#include "tests/testing/deadline.h"  // IWYU pragma: export
 
 namespace muster::e2e {
 

@@ -23,8 +23,11 @@ std::string FieldText(const nlohmann::json& object, const char* key) {
 }  // namespace
 
 Watcher::Watcher(const std::string& url) : url_(url) {
-  thread_ = std::thread([this] { Read(); });
-  WaitUntil(Duration::Seconds(10), [this] { return connected(); });
+  thread_ = std::thread([this] {
+    Read();
+    ended_ = true;
+  });
+  WaitUntil(kTestDeadline, [this] { return connected() || ended_; });
 }
 
 Watcher::~Watcher() {

@@ -25,7 +25,7 @@ struct SeenEvent {
 // could miss a short change.
 class Watcher {
  public:
-  // Returns when the first event (`hello`) has arrived, or after 10 s.
+  // Returns when the first event (`hello`) has arrived, or the stream has ended.
   explicit Watcher(const std::string& url);
   // Stop the agent first. Otherwise this waits for the next heartbeat of the stream.
   ~Watcher();
@@ -44,6 +44,7 @@ class Watcher {
 
   const std::string url_;
   std::atomic<bool> greeted_ = false;
+  std::atomic<bool> ended_ = false;
   std::atomic<bool> stopping_ = false;
   mutable std::mutex mutex_;
   std::vector<SeenEvent> events_;  // guarded by mutex_

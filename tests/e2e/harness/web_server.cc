@@ -13,7 +13,6 @@
 namespace muster::e2e {
 namespace {
 
-constexpr Duration kStart = Duration::Seconds(10);
 constexpr char kGreeting[] = "listening, process ";
 
 // Each run has its own output.
@@ -43,7 +42,7 @@ WebServer::WebServer(const Agent& agent, const std::string& service,
     : address_(agent.ip() + service.substr(service.find(':'))),
       command_(NextOutputPath(agent), RunArguments(service, address_, flags), agent.socket()) {
   std::string output;
-  WaitUntil(kStart, [&] {
+  WaitUntil(kTestDeadline, [&] {
     output = command_.Output();
     return output.ends_with('\n') || !command_.running();
   });

@@ -16,7 +16,7 @@ class WebServer {
  public:
   // `service` is its name and port, such as "web:8080"; the server listens on the agent's IP
   // address. `flags` are for `muster run`. Returns when the server listens or `muster run` has
-  // ended, after 10 s at the latest.
+  // ended.
   WebServer(const Agent& agent, const std::string& service,
             const std::vector<std::string>& flags = {});
   ~WebServer();

@@ -31,12 +31,11 @@ def serve(address):
     print("listening, process", os.getpid(), flush=True)
     while True:
         client, _ = server.accept()
-        client.settimeout(1)
         try:
             if client.recv(4096):
                 client.sendall(f"HTTP/1.1 {answer}\r\nContent-Length: 0\r\n\r\n".encode())
         except OSError:
-            pass  # the client is gone, or says nothing
+            pass  # the client is gone
         client.close()
 
 
