@@ -12,6 +12,7 @@ namespace muster::bench::stores {
 Rows::Rows(const std::string& url, const std::string& cluster, size_t handles) : cluster_(cluster) {
   const absl::StatusOr<store::DatastoreUrl> parsed = store::ParseDatastoreUrl(url);
   MUSTER_CHECK(parsed.ok());
+  session_.RunClocks();
   for (size_t i = 0; i < handles; ++i) {
     stores_.push_back(
         session_.Adopt(store::OpenPresenceStore(*parsed, nullptr, session_.Options(cluster))));

@@ -32,6 +32,7 @@ using contract::MakeRecord;
 
 class SilentNameServer : public ::testing::Test {
  protected:
+  SilentNameServer() { session_.RunClocks(); }
   static void SetUpTestSuite() {
     ASSERT_EQ(unshare(CLONE_NEWNS | CLONE_NEWNET), 0) << "needs root";
     ASSERT_EQ(mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr), 0);
@@ -75,7 +76,7 @@ class SilentNameServer : public ::testing::Test {
   contract::Session session_;
 };
 
-TEST_F(SilentNameServer, ALateAnswerServesAllLaterTries) {
+TIMING_TEST_F(SilentNameServer, ALateAnswerServesAllLaterTries, contract::kStoreStall) {
   const fixtures::Impostor impostor(session_.loop().get(), [](int, std::string_view bytes) {
     return std::string(bytes.empty() ? "" : "HTTP/1.1 400 Bad Request\r\n\r\n");
   });
@@ -94,7 +95,8 @@ TEST_F(SilentNameServer, ALateAnswerServesAllLaterTries) {
   }
 }
 
-TEST_F(SilentNameServer, AnOperationThatWaitsBehindAnotherNamesItToo) {
+TIMING_TEST_F(SilentNameServer, AnOperationThatWaitsBehindAnotherNamesItToo,
+              contract::kStoreStall) {
   PresenceStore* store = session_.Open("redis://db.example");
   int ended = 0;
   for (int i = 0; i < 2; ++i) {
@@ -104,23 +106,27 @@ TEST_F(SilentNameServer, AnOperationThatWaitsBehindAnotherNamesItToo) {
     });
     session_.loop().RunFor(Duration::Millis(20));
   }
-  EXPECT_TRUE(session_.loop().RunUntil([&] { return ended == 2; }, Duration::Seconds(7)));
+  const TimePoint begin = session_.loop().Now();
+  EXPECT_TRUE(session_.loop().RunUntil([&] { return ended == 2; }));
+  EXPECT_LE(session_.loop().Now() - begin, Duration::Seconds(7));
 }
 
-TEST_F(SilentNameServer, ClosingDoesNotWaitForIt) {
+TIMING_TEST_F(SilentNameServer, ClosingDoesNotWaitForIt, contract::kStoreStall) {
   for (const char* url : {"redis://db.example", "postgresql://muster@db.example/x"}) {
     PresenceStore* store = session_.Open(url);
     std::optional<absl::Status> ended;
     store->Scan([&](const absl::StatusOr<PresenceScan>& scan) { ended = scan.status(); });
     session_.loop().RunFor(Duration::Millis(200));
     EXPECT_FALSE(ended.has_value()) << *ended;
-    EXPECT_TRUE(session_.Close(store, Duration::Millis(500)));
+    const TimePoint begin = session_.loop().Now();
+    EXPECT_TRUE(session_.Close(store));
+    EXPECT_LE(session_.loop().Now() - begin, Duration::Millis(500));
     EXPECT_TRUE(ended.has_value() && absl::IsCancelled(*ended));
   }
 }
 
 // glibc gives up after 10 s: the second operation finds the question of the first one.
-TEST_F(SilentNameServer, TakesOneThreadAndTheBudgetAtMost) {
+TIMING_TEST_F(SilentNameServer, TakesOneThreadAndTheBudgetAtMost, contract::kStoreStall) {
   const auto threads = [] {
     return std::distance(std::filesystem::directory_iterator("/proc/self/task"), {});
   };
@@ -138,7 +144,7 @@ TEST_F(SilentNameServer, TakesOneThreadAndTheBudgetAtMost) {
   }
 }
 
-TEST_F(SilentNameServer, HostsAfterItHaveTheirOwnTime) {
+TIMING_TEST_F(SilentNameServer, HostsAfterItHaveTheirOwnTime, contract::kStoreStall) {
   const fixtures::Impostor impostor(session_.loop().get(), [](int, std::string_view bytes) {
     return std::string(bytes.empty() ? "" : "HTTP/1.1 400 Bad Request\r\n\r\n");
   });

@@ -28,6 +28,8 @@ using contract::MakeId;
 using contract::MakeRecord;
 
 constexpr int kReservedSessions = 3;  // of them, for superusers
+// Its label is too long for DNS, so the look-up fails without a query to a name server.
+const std::string kUnknownHost = std::string(64, 'x') + ".invalid";
 
 class PostgresqlAccessTest : public PostgresqlTest {
  protected:
@@ -174,9 +176,9 @@ TEST_F(PostgresqlAccessTest, RowsThatNoAgentWrote) {
 
 TEST_F(PostgresqlAccessTest, PeopleCanReadTheRows) {
   const PresenceRecord record = MakeRecord(1);
-  ASSERT_TRUE(session().Upsert(Open(), record, Duration::Seconds(60)).ok());
+  ASSERT_TRUE(session().Upsert(Open(), record).ok());
   EXPECT_EQ(Query("SELECT name || ' ' || address || ' ' || incarnation FROM muster_presence"
-                  " WHERE now() - refreshed < interval '10 s' AND expires > now()"),
+                  " WHERE now() - refreshed < interval '5 min' AND expires > now()"),
             record.name + " " + record.address.ToString() + " " + record.incarnation.ToString());
   // These columns steer nothing.
   Query("UPDATE muster_presence SET name = 'other', address = '10.9.9.9:1'");
@@ -209,7 +211,7 @@ TEST_F(PostgresqlAccessTest, AServersClockThatIsSet) {
   for (const PresenceRow& row : scan->rows) {
     const bool is_refreshed = row.record.id == MakeId(1);
     EXPECT_GE(row.age, Duration::Zero());
-    EXPECT_LE(row.age, Duration::Seconds(10));
+    EXPECT_LE(row.age, kTestDeadline);
     EXPECT_LE(row.expires_in, is_refreshed ? ttl : ttl + Duration::Seconds(3600));
   }
 }
@@ -223,13 +225,12 @@ TEST_F(PostgresqlAccessTest, ManyAgentsThatStartTogether) {
     Query("DROP TABLE IF EXISTS muster_presence");
     uint64_t ended = 0;
     for (uint64_t n = 0; n < kAgents; ++n) {
-      stores[n]->Upsert(MakeRecord(n), Duration::Seconds(60),
-                        [&](const absl::StatusOr<size_t>& live) {
-                          EXPECT_TRUE(live.ok()) << live.status();
-                          ++ended;
-                        });
+      stores[n]->Upsert(MakeRecord(n), contract::kLife, [&](const absl::StatusOr<size_t>& live) {
+        EXPECT_TRUE(live.ok()) << live.status();
+        ++ended;
+      });
     }
-    ASSERT_TRUE(session().loop().RunUntil([&] { return ended == kAgents; }, Duration::Seconds(6)));
+    ASSERT_TRUE(session().loop().RunUntil([&] { return ended == kAgents; }));
     EXPECT_EQ(session().Scan(stores[0])->rows.size(), kAgents);
   }
 }
@@ -240,12 +241,18 @@ TEST_F(PostgresqlAccessTest, AServerWithoutAnotherSession) {
   std::list<PostgresqlConnection> others;
   for (int i = 0; i < kServerSessions - kReservedSessions; ++i) {
     others.emplace_back(&thread, [this] { return ParseDatastoreUrl(Url()); });
-    ASSERT_EQ(others.back().Run({"SELECT 1", {}}).status, absl::OkStatus());
+    // The server can still count a session whose client has ended.
+    ASSERT_TRUE(session().loop().RunUntil([&] {
+      return others.back().Run({"SELECT 1", {}}).status.ok();
+    }));
   }
   PresenceStore* late = Open();
   ExpectError(session().Scan(late).status(), StatusCode::kResourceExhausted);
   others.pop_back();
   ASSERT_TRUE(QueryBecomes(CountSessions(), absl::StrCat(others.size())));
+  // The session of that query can also take the free place for a moment.
+  ASSERT_TRUE(session().loop().RunUntil(
+      [&] { return !absl::IsResourceExhausted(session().Scan(late).status()); }));
   ExpectWorks(late);
 }
 
@@ -258,15 +265,15 @@ TEST_F(PostgresqlAccessTest, AUnixSocket) {
 TEST_F(PostgresqlAccessTest, NamesOfHosts) {
   const std::string rest = absl::StrCat(":", server().port(), "/", database());
   ExpectWorks(Open("postgresql://muster:pw-4711@localhost" + rest));
-  const auto scan = session().Scan(Open("postgresql://muster:pw-4711@no.such.host.invalid" + rest));
+  const auto scan = session().Scan(Open("postgresql://muster:pw-4711@" + kUnknownHost + rest));
   EXPECT_TRUE(absl::IsUnavailable(scan.status()) || absl::IsDeadlineExceeded(scan.status()))
       << scan.status();
   ExpectError(scan.status(), scan.status().code());
 }
 
 TEST_F(PostgresqlAccessTest, SeveralHosts) {
-  ExpectWorks(Open(absl::StrCat("postgresql://muster:pw-4711@127.0.0.1:1,no.such.host.invalid,",
-                                "127.0.0.1:", server().port(), "/", database())));
+  ExpectWorks(Open(absl::StrCat("postgresql://muster:pw-4711@127.0.0.1:1,", kUnknownHost,
+                                ",127.0.0.1:", server().port(), "/", database())));
   const absl::Status both =
       session().Scan(Open("postgresql://muster:pw-4711@127.0.0.1:1,127.0.0.1:2/x")).status();
   ExpectError(both, StatusCode::kUnavailable);

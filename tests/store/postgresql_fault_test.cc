@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "src/base/rng.h"
+#include "src/store/datastore/postgresql_connection.h"
 #include "tests/e2e/harness/child_process.h"
 #include "tests/e2e/harness/waiting.h"
 #include "tests/store/postgresql_fixture.h"
@@ -25,6 +26,9 @@ using fixtures::Impostor;
 
 class PostgresqlFaultTest : public PostgresqlTest {};
 
+// For tests that look at a connection before the store closes it for being idle.
+constexpr StallLimit kIdleStall = CpuStall(PostgresqlConnection::kIdleKept / 2);
+
 // The processor time that this process has used.
 Duration ProcessorTime() {
   rusage usage;
@@ -38,7 +42,7 @@ std::string UrlOf(const Impostor& impostor) {
 }
 
 // The end of a session that nobody uses is noticed without being asked, and costs nothing.
-TEST_F(PostgresqlFaultTest, AnIdleConnectionThatTheServerEnds) {
+TIMING_TEST_F(PostgresqlFaultTest, AnIdleConnectionThatTheServerEnds, kIdleStall) {
   PresenceStore* store = Open();
   ExpectWorks(store);
   EXPECT_EQ(Query(absl::StrCat("SELECT pg_terminate_backend(pid) FROM pg_stat_activity",
@@ -47,7 +51,7 @@ TEST_F(PostgresqlFaultTest, AnIdleConnectionThatTheServerEnds) {
   const Duration before = ProcessorTime();
   session().loop().RunFor(Duration::Millis(500));
   EXPECT_LT(ProcessorTime() - before, Duration::Millis(100)) << "the loop is kept busy";
-  EXPECT_EQ(Query(CountSessions()), "0");
+  EXPECT_TRUE(QueryBecomes(CountSessions(), "0"));
   ExpectWorks(store);
   ASSERT_TRUE(server().Stop().ok());
   session().loop().RunFor(Duration::Millis(100));
@@ -59,7 +63,7 @@ TEST_F(PostgresqlFaultTest, AnIdleConnectionThatTheServerEnds) {
 TEST_F(PostgresqlFaultTest, ASessionThatIsEndedAmidAStatement) {
   ExpectWorks(Open());
   auto blocker = e2e::Process::Start(
-      {.argv = server().ClientCommand("BEGIN; LOCK TABLE muster_presence; SELECT pg_sleep(60)",
+      {.argv = server().ClientCommand("BEGIN; LOCK TABLE muster_presence; SELECT pg_sleep(3600)",
                                       database()),
        .environment = {},
        .stdout_path = "",
@@ -74,9 +78,9 @@ TEST_F(PostgresqlFaultTest, ASessionThatIsEndedAmidAStatement) {
   const std::string waiting =
       absl::StrCat(" FROM pg_stat_activity WHERE usename = 'muster' AND datname = '", database(),
                    "' AND wait_event_type = 'Lock'");
-  ASSERT_TRUE(QueryBecomes("SELECT count(*)" + waiting, "1", Duration::Seconds(3)));
+  ASSERT_TRUE(QueryBecomes("SELECT count(*)" + waiting, "1"));
   EXPECT_EQ(Query("SELECT pg_terminate_backend(pid)" + waiting), "t");
-  ASSERT_TRUE(session().loop().RunUntil([&] { return ended.has_value(); }, Duration::Seconds(2)));
+  ASSERT_TRUE(session().loop().RunUntil([&] { return ended.has_value(); }));
   ExpectError(*ended, StatusCode::kUnavailable);
 }
 
@@ -91,7 +95,8 @@ TEST_F(PostgresqlFaultTest, ADatabaseThatIsDropped) {
 }
 
 // Together, the silent hosts take longer than an operation with one host may.
-TEST_F(PostgresqlFaultTest, EachHostHasItsOwnTime) {
+TIMING_TEST_F(PostgresqlFaultTest, EachHostHasItsOwnTime, contract::kStoreStall) {
+  session().RunClocks();
   const fixtures::BlackHole hole;
   const Impostor silent(session().loop().get(),
                         [](int, std::string_view) { return std::string(); });
@@ -107,8 +112,7 @@ TEST_F(PostgresqlFaultTest, EachHostHasItsOwnTime) {
   for (int i = 0; i < 2; ++i) {  // the second waits for the first
     store->Scan([&](const absl::StatusOr<PresenceScan>& scan) { ended.push_back(scan.status()); });
   }
-  ASSERT_TRUE(session().loop().RunUntil([&] { return failed && ended.size() == 2; },
-                                        Duration::Seconds(30)));
+  ASSERT_TRUE(session().loop().RunUntil([&] { return failed && ended.size() == 2; }));
   EXPECT_EQ(ended, std::vector<absl::Status>(2));
   EXPECT_EQ(failed->fact,
             absl::StrCat("127.0.0.1, port ", hole.port(), ": does not answer; 127.0.0.1, port ",
@@ -117,8 +121,10 @@ TEST_F(PostgresqlFaultTest, EachHostHasItsOwnTime) {
 }
 
 TEST_F(PostgresqlFaultTest, ASilentHostNamesTheSettingForMoreTime) {
-  const Impostor silent(session().loop().get(),
-                        [](int, std::string_view) { return std::string(); });
+  const Impostor silent(session().loop().get(), [this](int, std::string_view bytes) {
+    if (!bytes.empty()) session().AdvanceClocks(PresenceStore::kConnectBudget);
+    return std::string();
+  });
   const std::string text =
       ExpectError(session().Scan(Open(UrlOf(silent))).status(), StatusCode::kDeadlineExceeded);
   EXPECT_TRUE(absl::StrContains(text, "no answer within 2.000s")) << text;
@@ -160,14 +166,14 @@ TEST_F(PostgresqlFaultTest, SomethingElseThatListens) {
 }
 
 // An agent at rest holds no session of the server.
-TEST_F(PostgresqlFaultTest, AConnectionThatIsNotUsedIsGivenBack) {
+TIMING_TEST_F(PostgresqlFaultTest, AConnectionThatIsNotUsedIsGivenBack, kIdleStall) {
   PresenceStore* store = Open();
   ExpectWorks(store);
   EXPECT_EQ(Query(CountSessions()), "1");
   // A hundredth of the time between two refreshes.
   session().loop().RunFor(Duration::Millis(300));
   // The loop stands still here, so it closes nothing later.
-  EXPECT_TRUE(e2e::WaitUntil(Duration::Seconds(10), [&] { return Query(CountSessions()) == "0"; }));
+  EXPECT_TRUE(e2e::WaitUntil(kTestDeadline, [&] { return Query(CountSessions()) == "0"; }));
   ExpectWorks(store);
 }
 
@@ -175,11 +181,16 @@ TEST_F(PostgresqlFaultTest, AStatementThatStallsIsEndedOnTheServer) {
   PresenceStore* const store = Open();
   ExpectWorks(store);
   Query(
-      "CREATE FUNCTION stall() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(120); "
+      "CREATE FUNCTION stall() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(3600); "
       "RETURN NEW; END';"
       " CREATE TRIGGER stall BEFORE INSERT ON muster_presence FOR EACH ROW EXECUTE FUNCTION "
       "stall()");
-  EXPECT_TRUE(absl::IsDeadlineExceeded(session().Upsert(store, MakeRecord(2)).status()));
+  std::optional<absl::Status> ended;
+  store->Upsert(MakeRecord(2), contract::kLife, [&](const auto& live) { ended = live.status(); });
+  EXPECT_TRUE(QueryBecomes(CountSessions() + " AND wait_event = 'PgSleep'", "1"));
+  session().AdvanceClocks(PresenceStore::kOperationBudget);
+  ASSERT_TRUE(session().loop().RunUntil([&] { return ended.has_value(); }));
+  EXPECT_TRUE(absl::IsDeadlineExceeded(*ended)) << *ended;
   EXPECT_TRUE(QueryBecomes(CountSessions(), "0"));
 }
 

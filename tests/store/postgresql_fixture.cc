@@ -1,7 +1,5 @@
 #include "tests/store/postgresql_fixture.h"
 
-#include <uv.h>
-
 #include <cstdlib>
 #include <memory>
 #include <utility>
@@ -44,22 +42,18 @@ const std::string& PostgresqlTest::database() {
     database_ = absl::StrCat("test", ++databases);
     const absl::Status created = server().CreateDatabase(database_);
     EXPECT_TRUE(created.ok()) << created;
-    uv_update_time(session_.loop().get());
   }
   return database_;
 }
 
-// Budgets count from the loop's own time, which stands still while a test waits for a process.
 std::string PostgresqlTest::Query(const std::string& sql) {
   auto answer = server().Query(sql, database());
-  uv_update_time(session_.loop().get());
   EXPECT_TRUE(answer.ok()) << sql << ": " << answer.status();
   return answer.value_or("");
 }
 
-bool PostgresqlTest::QueryBecomes(const std::string& sql, const std::string& expected,
-                                  Duration budget) {
-  return session_.loop().RunUntil([&] { return Query(sql) == expected; }, budget);
+bool PostgresqlTest::QueryBecomes(const std::string& sql, const std::string& expected) {
+  return session_.loop().RunUntil([&] { return Query(sql) == expected; });
 }
 
 std::string PostgresqlTest::CountSessions() const {

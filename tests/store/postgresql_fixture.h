@@ -31,8 +31,7 @@ class PostgresqlTest : public testing::Test {
   // As the superuser, in the test's database; expected to succeed.
   std::string Query(const std::string& sql);
   // Until the superuser reads `expected`.
-  bool QueryBecomes(const std::string& sql, const std::string& expected,
-                    Duration budget = Duration::Seconds(10));
+  bool QueryBecomes(const std::string& sql, const std::string& expected);
   // How many sessions the role "muster" has in the test's database.
   std::string CountSessions() const;
 

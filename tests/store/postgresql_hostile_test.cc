@@ -48,7 +48,7 @@ std::string Message(char kind, const std::string& body) {
 }
 
 // The beginning of a message that no flood completes. libpq allocates its length at once, and under
-// the address sanitizer, a gigabyte would use up the store's time.
+// the address sanitizer, a gigabyte would take seconds.
 std::string Endless(char kind) {
   return absl::StrCat(std::string(1, kind), Number(kFlood + kFlood / 2, 4));
 }
@@ -104,14 +104,14 @@ class PostgresqlHostile : public ::testing::Test {
               return bytes[0] == 'P' ? answer : bytes[0] == 'X' ? "" : welcome;
             }};
   }
-  // It answers the next statement with `flood_`. A copy of that would use up the store's time.
+  // It answers the next statement with `flood_`. That is moved, because a copy is slow.
   Impostor Flooder() {
     return {session_.loop().get(), [this](int, std::string_view bytes) -> std::string {
               if (bytes.empty() || bytes[0] == 'X') return "";
               return bytes[0] == 'P' ? std::exchange(flood_, {}) : Welcome();
             }};
   }
-  // How an upsert, a scan and an erase end; at once, all of them.
+  // How an upsert, a scan and an erase end; at once, all of them. Only for timing tests.
   std::vector<absl::Status> AllThree(PresenceStore* store) {
     const TimePoint begin = session_.loop().Now();
     std::vector<absl::Status> ends = {session_.Upsert(store, MakeRecord(1)).status(),
@@ -157,7 +157,7 @@ TEST_F(PostgresqlHostile, NoAnswerTakesMoreMemoryThanAnyOfOurs) {
 }
 
 // In pieces: what comes in faster than the store's thread reads it, no limit sees.
-TEST_F(PostgresqlHostile, NorDoesAGreeting) {
+TIMING_TEST_F(PostgresqlHostile, NorDoesAGreeting, contract::kStoreStall) {
   const std::string flood = Message('R', Number(0, 4)) + Endless('N') +
                             std::string(8 * PostgresqlConnection::kGreetingBytesMax, 'S');
   const Impostor impostor(
@@ -174,7 +174,7 @@ TEST_F(PostgresqlHostile, NorWhatComesUnasked) {
   flood_ = Repeated("S", kFlood, Columns(1) + Row({Number(7, 8)}) + End() + Endless('N'));
   const Impostor impostor = Flooder();
   EXPECT_EQ(session_.Upsert(Open(impostor), MakeRecord(1)).value(), 7u);
-  EXPECT_TRUE(session_.loop().RunUntil([&] { return impostor.open() == 0; }, Duration::Seconds(3)))
+  EXPECT_TRUE(session_.loop().RunUntil([&] { return impostor.open() == 0; }))
       << "it goes on listening";
 }
 
@@ -195,7 +195,7 @@ TEST_F(PostgresqlHostile, MoreRowsThanWereAskedFor) {
   EXPECT_EQ(scan_of(4097).status().code(), StatusCode::kFailedPrecondition);
 }
 
-TEST_F(PostgresqlHostile, NoErrorRepeatsThePassword) {
+TIMING_TEST_F(PostgresqlHostile, NoErrorRepeatsThePassword, contract::kStoreStall) {
   const std::string sayings[] = {
       "your password is hunter2, by the way hunter2",
       std::string(290, 'x') + "hunter2hunter2",

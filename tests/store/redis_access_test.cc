@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "src/base/time.h"
+#include "src/store/datastore/redis_connection.h"
 #include "src/store/datastore/redis_store.h"
 #include "tests/e2e/harness/waiting.h"
 #include "tests/store/contract/session.h"
@@ -141,11 +142,13 @@ TEST_F(RedisAccess, FilesAreReadForEachConnection) {
               "not a regular file");
 }
 
-TEST_F(RedisAccess, TheWrongSchemeIsNamed) {
+TIMING_TEST_F(RedisAccess, TheWrongSchemeIsNamed, contract::kStoreStall) {
   const Server server = Start({.certificate = Certificate("own")});
   ExpectFails("redis://" + At(server->tls_port()), Code::kUnavailable, "change redis to rediss");
+  session_.RunClocks();  // the server does not respond to the handshake
   ExpectFails("rediss://" + At(server->port()) + "?sslmode=require", Code::kUnavailable,
               "change rediss to redis");
+  session_.StopClocks();
   const Server plain = Start(
       {.sentinel = absl::StrCat("sentinel monitor main 127.0.0.1 ", server->tls_port(), " 2\n")});
   ExpectFails("redis+sentinel://" + At(plain->port()) + "/main", Code::kUnavailable,
@@ -174,24 +177,28 @@ TEST_F(RedisAccess, TheHandshakeNamesTheHostAndNoPlainTextFollows) {
 TEST_F(RedisAccess, SentinelsThatDoNotHelpAreSkipped) {
   const Server master = Start({});
   const Server replica = Start({});
-  ASSERT_TRUE(replica->Command({"REPLICAOF", "127.0.0.1", absl::StrCat(master->port())}).ok());
+  // A replica of `master` would make the sentinels find each other and open further connections.
+  ASSERT_TRUE(replica->Command({"REPLICAOF", "127.0.0.1", "1"}).ok());
   const auto watching = [](const std::string& name, const Server& server) {
     return absl::StrCat("sentinel monitor ", name, " 127.0.0.1 ", server->port(), " 2\n");
   };
   const Server good = Start({.sentinel = watching("main", master)});
   const Server wrong = Start({.sentinel = watching("main", replica)});
   const Server foreign = Start({.sentinel = watching("other", replica)});
-  const Server frozen = Start({.sentinel = watching("other", replica)});
+  const fixtures::Impostor frozen(session_.loop().get(), [this](int, std::string_view bytes) {
+    if (!bytes.empty()) session_.AdvanceClocks(RedisConnection::kSentinelBudget);
+    return std::string();
+  });
   const Server dead = Start({});
-  frozen->Pause();
   dead->Kill();
-  const auto url = [](const std::vector<const Server*>& sentinels) {
+  const auto url = [](const std::vector<uint16_t>& ports) {
     std::string text = "redis+sentinel://";
-    for (const Server* each : sentinels) text += At((*each)->port()) + ",";
+    for (const uint16_t port : ports) text += At(port) + ",";
     text.back() = '/';
     return text + "main";
   };
-  PresenceStore* store = session_.Open(url({&dead, &frozen, &foreign, &wrong, &good}));
+  PresenceStore* store = session_.Open(
+      url({dead->port(), frozen.port(), foreign->port(), wrong->port(), good->port()}));
   session_.ExpectWorks(store, 1);
   EXPECT_TRUE(HasRow(master, 1));
   // Both connections are kept: only this question adds one.
@@ -203,21 +210,23 @@ TEST_F(RedisAccess, SentinelsThatDoNotHelpAreSkipped) {
   session_.ExpectWorks(store, 2);
   EXPECT_EQ(connections(), before + 1);
 
-  ExpectFails(url({&dead}), Code::kUnavailable, "connection refused");
-  ExpectFails(url({&dead, &foreign, &dead}), Code::kFailedPrecondition, "knows no master of this");
-  ExpectFails(url({&dead, &foreign}), Code::kFailedPrecondition,
+  ExpectFails(url({dead->port()}), Code::kUnavailable, "connection refused");
+  ExpectFails(url({dead->port(), foreign->port(), dead->port()}), Code::kFailedPrecondition,
+              "knows no master of this");
+  ExpectFails(url({dead->port(), foreign->port()}), Code::kFailedPrecondition,
               absl::StrCat(At(dead->port()), ": cannot connect: 127.0.0.1: connection refused; ",
                            At(foreign->port()), ": it knows no master"));
-  ExpectFails(url({&foreign}), Code::kFailedPrecondition,
+  ExpectFails(url({foreign->port()}), Code::kFailedPrecondition,
               absl::StrCat("redis-cli -h 127.0.0.1 -p ", foreign->port(), " SENTINEL MASTERS"));
-  ExpectFails(url({&wrong, &dead}), Code::kUnavailable, "it is not a master");
+  ExpectFails(url({wrong->port(), dead->port()}), Code::kUnavailable, "it is not a master");
   ExpectFails("redis://" + At(good->port()), Code::kFailedPrecondition, "redis+sentinel://");
   good->Kill();
   EXPECT_FALSE(session_.Scan(store).ok()) << "no sentinel confirms the master";
 }
 
 // Together they take longer than an operation with one host may.
-TEST_F(RedisAccess, SilentSentinelsAndAFrozenMasterHaveTheirOwnTime) {
+TIMING_TEST_F(RedisAccess, SilentSentinelsAndAFrozenMasterHaveTheirOwnTime, contract::kStoreStall) {
+  session_.RunClocks();
   const Server master = Start({});
   const Server sentinel =
       Start({.sentinel = absl::StrCat("sentinel monitor main 127.0.0.1 ", master->port(), " 2\n")});
@@ -276,7 +285,7 @@ TEST_F(RedisAccess, AFailoverWithTlsAndLogins) {
   const Server first = Start({.certificate = own, .arguments = user});
   const Server second = Start({.certificate = own, .arguments = user});
   const auto soon = [](auto condition) {
-    return e2e::WaitUntil(Duration::Seconds(30), condition, Duration::Millis(50));
+    return e2e::WaitUntil(kTestDeadline, condition, Duration::Millis(50));
   };
   ASSERT_TRUE(second->Command({"REPLICAOF", "127.0.0.1", absl::StrCat(first->tls_port())}).ok());
   ASSERT_TRUE(soon([&] { return Says(second, {"INFO"}, "master_link_status:up"); }));
@@ -296,8 +305,13 @@ TEST_F(RedisAccess, AFailoverWithTlsAndLogins) {
 
   // The sentinel cannot make the old master a replica, or end its connections.
   ASSERT_TRUE(first->Command({"ACL", "SETUSER", "default", "-slaveof", "-client"}).ok());
-  ASSERT_TRUE(soon([&] { return Says(sentinel, {"SENTINEL", "FAILOVER", "main"}, "OK"); }));
   ASSERT_TRUE(soon([&] {
+    // A sentinel refuses or aborts a failover while its information on the replica is too old.
+    const std::string state = sentinel->Command({"SENTINEL", "MASTER", "main"}).value_or("");
+    if (absl::StrContains(state, absl::StrCat("\nport\n", first->tls_port(), "\n")) &&
+        !absl::StrContains(state, "failover_in_progress")) {
+      sentinel->Command({"SENTINEL", "FAILOVER", "main"}).IgnoreError();
+    }
     return Says(sentinel, {"SENTINEL", "get-master-addr-by-name", "main"},
                 absl::StrCat(second->tls_port()));
   }));

@@ -1,6 +1,5 @@
 #include <gtest/gtest.h>
 
-#include <algorithm>
 #include <cstdlib>
 #include <future>
 #include <memory>
@@ -120,7 +119,7 @@ TEST_F(RedisFault, ScriptsAreKnownByTheirHashAndSentWhenTheyAreNot) {
 }
 
 // Everything that only time ends, side by side: the whole budget of 5 s is waited for but once.
-TEST_F(RedisFault, WhoeverKeepsUsWaitingGetsTheBudgetAndNoMore) {
+TIMING_TEST_F(RedisFault, WhoeverKeepsUsWaitingGetsTheBudgetAndNoMore, contract::kStoreStall) {
   PresenceStore* kept = Open();
   Fill(kept, 1);
   server_->Pause();
@@ -141,6 +140,7 @@ TEST_F(RedisFault, WhoeverKeepsUsWaitingGetsTheBudgetAndNoMore) {
         return ParseDatastoreUrl(server_->Url());
       });
 
+  session_.RunClocks();
   const TimePoint begin = session_.loop().Now();
   struct End {
     absl::StatusCode code;
@@ -157,16 +157,8 @@ TEST_F(RedisFault, WhoeverKeepsUsWaitingGetsTheBudgetAndNoMore) {
     store->Erase(MakeId(1), kTop, [&](const absl::StatusOr<bool>& gone) { note(gone.status()); });
   }
   // The loop meanwhile does what it likes, undisturbed.
-  TimePoint last = begin;
-  Duration longest;
-  ASSERT_TRUE(session_.loop().RunUntil(
-      [&] {
-        const TimePoint now = session_.loop().Now();
-        longest = std::max(longest, now - last);
-        last = now;
-        return ends.size() == 15;
-      },
-      Duration::Seconds(7)));
+  const Duration longest = session_.loop().LongestTurnUntil([&] { return ends.size() == 15; });
+  session_.StopClocks();
   EXPECT_LT(longest, Duration::Millis(500));
   for (const End& end : ends) {
     EXPECT_EQ(end.code, absl::StatusCode::kDeadlineExceeded);
@@ -289,7 +281,7 @@ TEST_F(RedisFault, RowsThatAreNotWhatTheyShouldBe) {
   PresenceStore* store = Open();
   Fill(store, 9);
   EXPECT_EQ(Seen(store), "9/0");
-  Run({"SET", Row(1), "a text", "PX", "60000"});
+  Run({"SET", Row(1), "a text", "PX", "3600000"});
   Run({"PERSIST", Row(2)});
   Run({"HSET", Row(3), "record", std::string(5'000'000, 'x')});
   Run({"HSET", Row(4), "ttl", "soon"});
@@ -387,11 +379,11 @@ TEST_F(RedisFault, AServerThatCannotSaveIsReadFromAllTheSame) {
   const auto writes = [&] {
     return (status = session_.Upsert(store, MakeRecord(1)).status()).ok();
   };
-  ASSERT_TRUE(session_.loop().RunUntil([&] { return !writes(); }, Duration::Seconds(25)));
+  ASSERT_TRUE(session_.loop().RunUntil([&] { return !writes(); }));
   EXPECT_TRUE(absl::StrContains(status.message(), "MISCONF")) << status;
   EXPECT_EQ(Seen(store), "1/0");
   disk.Free();
-  EXPECT_TRUE(session_.loop().RunUntil(writes, Duration::Seconds(25))) << status;
+  EXPECT_TRUE(session_.loop().RunUntil(writes)) << status;
 }
 
 TEST_F(RedisFault, AReplicaIsReadFromAndNotWrittenTo) {

@@ -36,7 +36,7 @@ class RedisHostile : public ::testing::Test {
               return bytes.empty() ? std::string() : words;
             }};
   }
-  // How an upsert, a scan and an erase end; at once, all of them.
+  // How an upsert, a scan and an erase end; at once, all of them. Only for timing tests.
   std::vector<absl::Status> AllThree(PresenceStore* store) {
     const TimePoint begin = session_.loop().Now();
     std::vector<absl::Status> ends = {session_.Upsert(store, MakeRecord(1)).status(),
@@ -53,7 +53,7 @@ std::string Bulk(const std::string& text) {
   return absl::StrCat("$", text.size(), "\r\n", text, "\r\n");
 }
 
-TEST_F(RedisHostile, WhatIsNoRedisIsSaidToBeNone) {
+TIMING_TEST_F(RedisHostile, WhatIsNoRedisIsSaidToBeNone, contract::kStoreStall) {
   const std::string sayings[] = {
       "HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n",
       "220 mail.example.com ESMTP\r\n",
@@ -74,7 +74,7 @@ TEST_F(RedisHostile, WhatIsNoRedisIsSaidToBeNone) {
   }
 }
 
-TEST_F(RedisHostile, AnswersThatFitNoQuestion) {
+TIMING_TEST_F(RedisHostile, AnswersThatFitNoQuestion, contract::kStoreStall) {
   const std::string sayings[] = {
       "+OK\r\n",
       "$-1\r\n",
@@ -165,8 +165,7 @@ TEST_F(RedisHostile, AConnectionThatIsClosedAgainAndAgain) {
   PresenceStore* store = Open(*impostor);
   for (int i = 0; i < 5; ++i) EXPECT_FALSE(session_.Upsert(store, MakeRecord(1)).ok());
   EXPECT_EQ(asked, 5) << "an error is not asked for again";
-  session_.loop().RunFor(Duration::Millis(20));
-  EXPECT_EQ(impostor->open(), 0u);
+  EXPECT_TRUE(session_.loop().RunUntil([&] { return impostor->open() == 0; }));
   EXPECT_EQ(impostor->connections(), 5);
 }
 
@@ -186,7 +185,7 @@ TEST_F(RedisHostile, AKeptConnectionThatNoLongerLetsUsInIsMadeAnew) {
   EXPECT_EQ(impostor.connections(), 2);
 }
 
-TEST_F(RedisHostile, NoErrorRepeatsThePassword) {
+TIMING_TEST_F(RedisHostile, NoErrorRepeatsThePassword, contract::kStoreStall) {
   const std::string sayings[] = {
       "-ERR unknown command 'AUTH', with args beginning with: 'hunter2' \r\n",
       "-WRONGPASS hunter2 is wrong\r\n",

@@ -108,7 +108,8 @@ class SqliteFaultTest : public testing::Test {
   contract::Session session_;
 };
 
-TEST_F(SqliteFaultTest, BehindAFrozenDiskOperationsFailAtOnce) {
+TIMING_TEST_F(SqliteFaultTest, BehindAFrozenDiskOperationsFailAtOnce, contract::kStoreStall) {
+  session_.RunClocks();
   PresenceStore* store = Open();
   place_.Freeze();
   EXPECT_TRUE(absl::IsDeadlineExceeded(session_.Upsert(store, MakeRecord(1)).status()));
@@ -130,14 +131,14 @@ TEST_F(SqliteFaultTest, CloseWaitsForTheDisk) {
   store->Upsert(MakeRecord(1), Duration::Seconds(60),
                 [&](const auto& live) { codes.push_back(live.status().code()); });
   store->Scan([&](const auto& scan) { codes.push_back(scan.status().code()); });
-  EXPECT_FALSE(session_.loop().RunUntil([] { return false; }, Duration::Millis(200)));
+  session_.loop().RunFor(Duration::Millis(200));
   store->Close([&] { closed = true; });
   // The callers are told at once; the store ends when the disk has let go.
-  EXPECT_TRUE(session_.loop().RunUntil([&] { return codes.size() == 2; }, Duration::Seconds(2)));
+  EXPECT_TRUE(session_.loop().RunUntil([&] { return codes.size() == 2; }));
   EXPECT_EQ(codes, std::vector<absl::StatusCode>(2, absl::StatusCode::kCancelled));
   EXPECT_FALSE(session_.loop().RunUntil([&] { return closed; }, Duration::Millis(300)));
   place_.Thaw();
-  EXPECT_TRUE(session_.loop().RunUntil([&] { return closed; }, Duration::Seconds(5)));
+  EXPECT_TRUE(session_.loop().RunUntil([&] { return closed; }));
   EXPECT_FALSE(std::filesystem::exists(path_ + "-wal")) << "closed for good";
 }
 

@@ -32,7 +32,7 @@ std::string WithPort(const std::string& url, uint16_t port) {
   return std::regex_replace(url, std::regex(R"(:\d+/)"), absl::StrCat(":", port, "/"));
 }
 
-TEST_P(PresenceFaults, AStoreThatIsGoneFailsAtOnceAndComesBack) {
+TIMING_TEST_P(PresenceFaults, AStoreThatIsGoneFailsAtOnceAndComesBack, kStoreStall) {
   PresenceStore* store = Open();
   session_->ExpectWorks(store, 1);
   place_->TakeAway();
@@ -48,32 +48,27 @@ TEST_P(PresenceFaults, AStoreThatIsGoneFailsAtOnceAndComesBack) {
   EXPECT_EQ(Numbers(*session_->Scan(store)), GetParam().keeps_rows ? "2,1" : "2");
 }
 
-TEST_P(PresenceFaults, AFrozenStoreGetsTheBudgetAndTheLoopGoesOn) {
+TIMING_TEST_P(PresenceFaults, AFrozenStoreGetsTheBudgetAndTheLoopGoesOn, kStoreStall) {
   PresenceStore* store = Open();
   session_->ExpectWorks(store);
   place_->Freeze();
+  session_->RunClocks();
   const TimePoint begin = Now();
   std::optional<absl::Status> ended;
   store->Upsert(MakeRecord(1), kLife, [&](const auto& live) { ended = live.status(); });
-  TimePoint last = begin;
-  Duration longest;
-  const auto has_ended = [&] {
-    longest = std::max(longest, Now() - last);
-    last = Now();
-    return ended.has_value();
-  };
-  EXPECT_TRUE(
-      session_->loop().RunUntil(has_ended, PresenceStore::kOperationBudget + Duration::Seconds(1)));
+  const Duration longest = session_->loop().LongestTurnUntil([&] { return ended.has_value(); });
+  const Duration took = Now() - begin;
+  session_->StopClocks();
   place_->Thaw();
-  EXPECT_GE(last - begin, PresenceStore::kOperationBudget - Duration::Millis(100));
+  EXPECT_GE(took, PresenceStore::kOperationBudget - Duration::Millis(100));
+  EXPECT_LE(took, PresenceStore::kOperationBudget + Duration::Seconds(1));
   // Roomy, for machines that do much else; the benchmark measures it.
   EXPECT_LT(longest, Duration::Millis(250));
   const std::string text =
       ExpectError(ended.value_or(absl::OkStatus()), StatusCode::kDeadlineExceeded);
   EXPECT_TRUE(NamesOnlyAFile(text, *store)) << text;
   // A disk first has to finish the operation that it held up.
-  EXPECT_TRUE(
-      session_->loop().RunUntil([&] { return session_->Scan(store).ok(); }, Duration::Seconds(10)));
+  EXPECT_TRUE(session_->loop().RunUntil([&] { return session_->Scan(store).ok(); }));
   session_->ExpectWorks(store);
 }
 
@@ -109,7 +104,7 @@ TEST_P(ServerFaults, AServerThatDiesAmidAnOperation) {
   session_->loop().RunFor(Duration::Millis(100));
   EXPECT_TRUE(ended.empty());
   place_->TakeAway();
-  EXPECT_TRUE(session_->loop().RunUntil([&] { return ended.size() == 5; }, Duration::Seconds(2)));
+  EXPECT_TRUE(session_->loop().RunUntil([&] { return ended.size() == 5; }));
   EXPECT_EQ(ended, std::vector<StatusCode>(5, StatusCode::kUnavailable));
   place_->BringBack();
   session_->ExpectWorks(store);
@@ -126,7 +121,8 @@ TEST_P(ServerFaults, ARestartBetweenTwoOperationsIsNoError) {
   session_->ExpectWorks(store);
 }
 
-TEST_P(ServerFaults, AnAddressThatSwallowsPacketsGetsTwoSeconds) {
+TIMING_TEST_P(ServerFaults, AnAddressThatSwallowsPacketsGetsTwoSeconds, kStoreStall) {
+  session_->RunClocks();
   const fixtures::BlackHole hole;
   PresenceStore* store = session_->Open(WithPort(place_->Url(), hole.port()));
   const TimePoint begin = Now();
@@ -138,7 +134,7 @@ TEST_P(ServerFaults, AnAddressThatSwallowsPacketsGetsTwoSeconds) {
   EXPECT_LT(Now() - begin, PresenceStore::kConnectBudget + Duration::Millis(500));
 }
 
-TEST_P(ServerFaults, ClosingDoesNotWaitForTheServer) {
+TIMING_TEST_P(ServerFaults, ClosingDoesNotWaitForTheServer, kStoreStall) {
   const fixtures::BlackHole hole;
   const fixtures::Impostor silent(session_->loop().get(),
                                   [](int, std::string_view) { return std::string(); });
@@ -147,7 +143,9 @@ TEST_P(ServerFaults, ClosingDoesNotWaitForTheServer) {
     std::optional<absl::Status> ended;
     store->Scan([&](const auto& scan) { ended = scan.status(); });
     session_->loop().RunFor(Duration::Millis(50));
-    EXPECT_TRUE(session_->Close(store, Duration::Millis(500)));
+    const TimePoint begin = Now();
+    EXPECT_TRUE(session_->Close(store));
+    EXPECT_LE(Now() - begin, Duration::Millis(500));
     EXPECT_TRUE(ended.has_value() && absl::IsCancelled(*ended));
   }
 }

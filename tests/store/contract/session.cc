@@ -14,27 +14,21 @@
 namespace muster::store::contract {
 namespace {
 
-// Well above what presence_store.h promises, so that a miss is not a matter of a slow machine.
-constexpr Duration kPatience = PresenceStore::kOperationBudget + Duration::Seconds(5);
-
 int64_t RealWallMicros() {
   return std::chrono::duration_cast<std::chrono::microseconds>(
              std::chrono::system_clock::now().time_since_epoch())
       .count();
 }
 
-int64_t RealMonotonicMicros() {
-  return std::chrono::duration_cast<std::chrono::microseconds>(
-             std::chrono::steady_clock::now().time_since_epoch())
-      .count();
-}
+TimePoint RealNow() { return TimePoint::FromMicros(static_cast<int64_t>(uv_hrtime() / 1000)); }
 
 // Starts an operation, and turns the loop until it calls back.
 template <typename Result, typename Start>
 absl::StatusOr<Result> Await(Loop* loop, Start start) {
   const auto answer = std::make_shared<std::optional<absl::StatusOr<Result>>>();
   start([answer](absl::StatusOr<Result> result) { *answer = std::move(result); });
-  if (!loop->RunUntil([&] { return answer->has_value(); }, kPatience)) {
+  if (!loop->RunUntil([&] { return answer->has_value(); })) {
+    ADD_FAILURE() << "the operation never called back";
     return absl::InternalError("the operation never called back");
   }
   return std::move(**answer);
@@ -68,7 +62,7 @@ PresenceRecord MakeRecord(uint64_t n, const std::string& cluster) {
   return record;
 }
 
-Session::Session() { std::signal(SIGPIPE, SIG_IGN); }
+Session::Session() : started_wall_us_(RealWallMicros()) { std::signal(SIGPIPE, SIG_IGN); }
 
 Session::~Session() {
   while (!stores_.empty()) {
@@ -80,13 +74,34 @@ PresenceOptions Session::Options(const std::string& cluster) {
   PresenceOptions options;
   options.loop = loop_.get();
   options.cluster = cluster;
-  options.wall_us = [this] { return RealWallMicros() + step_us_; };
-  options.monotonic = [this] { return TimePoint::FromMicros(RealMonotonicMicros() + step_us_); };
+  options.wall_us = [this] { return started_wall_us_ + Elapsed().micros(); };
+  options.monotonic = [this] { return TimePoint() + Elapsed(); };
   options.on_notice = [this](const std::string& text) { notices_.push_back(text); };
   return options;
 }
 
-void Session::AdvanceClocks(Duration span) { step_us_ += span.micros(); }
+Duration Session::Elapsed() {
+  const std::lock_guard lock(clock_mutex_);
+  if (!last_reading_) return elapsed_ += Duration::Micros(1);
+  const TimePoint now = RealNow();
+  return elapsed_ += now - std::exchange(*last_reading_, now);
+}
+
+void Session::RunClocks() {
+  const std::lock_guard lock(clock_mutex_);
+  last_reading_ = RealNow();
+}
+
+void Session::StopClocks() {
+  const std::lock_guard lock(clock_mutex_);
+  if (last_reading_) elapsed_ += RealNow() - *last_reading_;
+  last_reading_.reset();
+}
+
+void Session::AdvanceClocks(Duration span) {
+  const std::lock_guard lock(clock_mutex_);
+  elapsed_ += span;
+}
 
 PresenceStore* Session::Adopt(std::unique_ptr<PresenceStore> store) {
   stores_.push_back(std::move(store));
@@ -97,15 +112,15 @@ PresenceStore* Session::Open(const std::string& url, UrlSource fresh) {
   return Adopt(OpenPresenceStore(ParseDatastoreUrl(url).value(), std::move(fresh), Options()));
 }
 
-bool Session::Close(PresenceStore* store, Duration budget) {
+bool Session::Close(PresenceStore* store) {
   const auto found = std::find_if(stores_.begin(), stores_.end(),
                                   [store](const auto& each) { return each.get() == store; });
   if (found == stores_.end()) return false;
   auto closed = std::make_shared<bool>(false);
   store->Close([closed] { *closed = true; });
   EXPECT_FALSE(*closed) << "closed was called within Close";
-  const bool done = loop_.RunUntil([closed] { return *closed; }, budget);
-  EXPECT_TRUE(done) << "the store did not close within " << FormatDuration(budget);
+  const bool done = loop_.RunUntil([closed] { return *closed; });
+  EXPECT_TRUE(done) << "the store did not close";
   if (!done) found->release();
   stores_.erase(found);
   return done;

@@ -1,9 +1,10 @@
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,7 @@
 #include "src/base/time.h"
 #include "src/store/datastore/presence_store.h"
 #include "tests/store/contract/store_loop.h"
+#include "tests/testing/timing.h"
 
 namespace muster::store::contract {
 
@@ -22,6 +24,9 @@ inline constexpr Incarnation kTop = Incarnation::FromRaw(~uint64_t{0});
 inline constexpr Duration kLife = Duration::Seconds(3600);
 // The password of the servers.
 inline constexpr char kPassword[] = "pw-4711";
+
+// For timing tests, which have at least twice as much slack.
+inline constexpr StallLimit kStoreStall = CpuOrDiskStall(Duration::Millis(250));
 
 // Expects the code, and a text of one printable line with no password in it. Returns the text.
 std::string ExpectError(const absl::Status& status, absl::StatusCode code);
@@ -43,9 +48,12 @@ class Session {
   ~Session();
 
   Loop& loop() { return loop_; }
-  // What to open a store of this session with. The clocks are the real ones plus AdvanceClocks().
+  // What to open a store of this session with.
   PresenceOptions Options(const std::string& cluster = "prod");
-  // Moves both injected clocks.
+  // The injected clocks are stopped at first, so that a slow machine cannot make an operation time
+  // out. Stopped clocks still advance by a microsecond per reading, which keeps time stamps unique.
+  void RunClocks();
+  void StopClocks();
   void AdvanceClocks(Duration span);
   // What the stores told the operator.
   const std::vector<std::string>& notices() const { return notices_; }
@@ -54,8 +62,8 @@ class Session {
   PresenceStore* Adopt(std::unique_ptr<PresenceStore> store);
   // Opens and adopts the store at `url`, for the cluster "prod".
   PresenceStore* Open(const std::string& url, UrlSource fresh = nullptr);
-  // False if `closed` did not come within the budget; then the store is leaked.
-  bool Close(PresenceStore* store, Duration budget = Duration::Seconds(10));
+  // False if `closed` did not come within kTestDeadline; then the store is leaked.
+  bool Close(PresenceStore* store);
 
   absl::StatusOr<size_t> Upsert(PresenceStore* store, const PresenceRecord& record,
                                 Duration ttl = Duration::Seconds(3600));
@@ -65,8 +73,14 @@ class Session {
   void ExpectWorks(PresenceStore* store, uint64_t n = 1);
 
  private:
+  // The time on the injected clocks since the start of the session.
+  Duration Elapsed();
+
   Loop loop_;
-  std::atomic<int64_t> step_us_{0};
+  const int64_t started_wall_us_;
+  std::mutex clock_mutex_;  // guards the next two members
+  Duration elapsed_;
+  std::optional<TimePoint> last_reading_;  // of the real clock; unset while the clocks are stopped
   std::vector<std::unique_ptr<PresenceStore>> stores_;
   std::vector<std::string> notices_;
 };

@@ -2,10 +2,21 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <fstream>
+
 namespace muster::store::contract {
 namespace {
 
 constexpr uint64_t kTickMs = 10;
+
+// How long this thread has waited for a CPU so far.
+Duration RunQueueDelay() {
+  int64_t running_ns = 0;
+  int64_t queued_ns = 0;
+  std::ifstream("/proc/thread-self/schedstat") >> running_ns >> queued_ns;
+  return Duration::Micros(queued_ns / 1000);
+}
 
 }  // namespace
 
@@ -45,6 +56,23 @@ bool Loop::RunUntil(const std::function<bool()>& condition, Duration budget) {
 
 void Loop::RunFor(Duration span) {
   RunUntil([] { return false; }, span);
+  RunPending();  // in case the process was descheduled for the whole span
+}
+
+Duration Loop::LongestTurnUntil(const std::function<bool()>& condition) {
+  const auto read_clock = [this] {
+    const Duration queued = RunQueueDelay();
+    return Now() - queued;
+  };
+  TimePoint last = read_clock();
+  Duration longest;
+  EXPECT_TRUE(RunUntil([&] {
+    const TimePoint now = read_clock();
+    longest = std::max(longest, now - last);
+    last = now;
+    return condition();
+  }));
+  return longest;
 }
 
 void Loop::RunPending() { uv_run(&loop_, UV_RUN_NOWAIT); }

@@ -5,6 +5,7 @@
 #include <functional>
 
 #include "src/base/time.h"
+#include "tests/testing/deadline.h"
 
 namespace muster::store::contract {
 
@@ -24,9 +25,12 @@ class Loop {
 
   // Turns the loop until `condition` holds, asking after each turn; false when `budget` ends first.
   // Looks again every 10 ms at the latest, for conditions that are not the loop's.
-  bool RunUntil(const std::function<bool()>& condition, Duration budget);
+  bool RunUntil(const std::function<bool()>& condition, Duration budget = kTestDeadline);
   // Turns the loop for the whole of `span`: for what only real time can show.
   void RunFor(Duration span);
+  // Like RunUntil, and returns the longest time for which the loop was blocked or busy between two
+  // turns. Time in the run queue is not included, because other processes cause it.
+  Duration LongestTurnUntil(const std::function<bool()>& condition);
   // Turns the loop until nothing is left to do now, without waiting for anything.
   void RunPending();
 

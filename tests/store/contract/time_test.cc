@@ -5,10 +5,10 @@ namespace {
 
 constexpr Duration kSecond = Duration::Seconds(1);
 
-TEST_P(PresenceContract, ARowThatIsNotRefreshedExpires) {
+TIMING_TEST_P(PresenceContract, ARowThatIsNotRefreshedExpires, kStoreStall) {
   PresenceStore* store = Open();
-  ASSERT_TRUE(session_->Upsert(store, MakeRecord(1), kSecond).ok());
   ASSERT_TRUE(session_->Upsert(store, MakeRecord(2)).ok());
+  ASSERT_TRUE(session_->Upsert(store, MakeRecord(1), kSecond).ok());
   EXPECT_EQ(session_->Scan(store)->rows.size(), 2u);
   Pass(kSecond + Duration::Millis(100));
   const auto scan = session_->Scan(store);
@@ -26,7 +26,7 @@ TEST_P(PresenceContract, AnExpiredRowDoesNotCount) {
   EXPECT_EQ(session_->Upsert(store, MakeRecord(3)).value(), 1u);
 }
 
-TEST_P(PresenceContract, ARefreshProlongsARow) {
+TIMING_TEST_P(PresenceContract, ARefreshProlongsARow, kStoreStall) {
   PresenceStore* store = Open();
   for (int i = 0; i < 4; ++i) {
     ASSERT_TRUE(session_->Upsert(store, MakeRecord(1), kSecond).ok());
@@ -53,7 +53,8 @@ TEST_P(PresenceContract, AgeAndRestAreByTheClockOfTheStore) {
   record.created_us = 1;
   record.refreshed_us = 2;
   record.expires_us = 3;
-  ASSERT_TRUE(session_->Upsert(store, record, Duration::Seconds(100)).ok());
+  const TimePoint begin = Now();
+  ASSERT_TRUE(session_->Upsert(store, record, kLife).ok());
   Pass(Duration::Millis(300));
   const auto scan = session_->Scan(store);
   ASSERT_TRUE(scan.ok()) << scan.status();
@@ -61,19 +62,21 @@ TEST_P(PresenceContract, AgeAndRestAreByTheClockOfTheStore) {
   const PresenceRow& row = scan->rows[0];
   EXPECT_EQ(row.record, record);
   EXPECT_GE(row.age, Duration::Millis(250));
-  EXPECT_LE(row.age, Duration::Seconds(5));
-  EXPECT_GE(row.expires_in, Duration::Seconds(95));
-  EXPECT_LE(row.expires_in, Duration::Millis(99'750));
+  const Duration oldest = Now() - begin + kSecond;
+  EXPECT_LE(row.age, oldest);
+  EXPECT_GE(row.expires_in, kLife - oldest);
+  EXPECT_LE(row.expires_in, kLife - Duration::Millis(250));
 }
 
 TEST_P(PresenceContract, ALongLifeIsKept) {
   PresenceStore* store = Open();
   const Duration month = Duration::Seconds(30 * 86'400);
+  const TimePoint begin = Now();
   ASSERT_TRUE(session_->Upsert(store, MakeRecord(1), month).ok());
   const auto scan = session_->Scan(store);
   ASSERT_TRUE(scan.ok()) << scan.status();
   ASSERT_EQ(scan->rows.size(), 1u);
-  EXPECT_GT(scan->rows[0].expires_in, month - Duration::Seconds(10));
+  EXPECT_GT(scan->rows[0].expires_in, month - (Now() - begin) - kSecond);
   EXPECT_LE(scan->rows[0].expires_in, month);
 }
 

@@ -33,13 +33,13 @@ TEST_P(PresenceContract, ADamagedRowIsMendedByItsHost) {
   EXPECT_EQ(scan->damaged, 0u);
 }
 
-TEST_P(PresenceContract, ADamagedRowGoesWithItsTime) {
+TIMING_TEST_P(PresenceContract, ADamagedRowGoesWithItsTime, kStoreStall) {
   PresenceStore* store = Open();
-  ASSERT_TRUE(session_->Upsert(store, MakeRecord(1), Duration::Seconds(1)).ok());
+  ASSERT_TRUE(session_->Upsert(store, MakeRecord(1), Duration::Seconds(2)).ok());
   place_->Damage("prod", MakeId(1));
   ASSERT_EQ(session_->Scan(store)->damaged, 1u);
   size_t stored = 1;
-  for (int i = 0; i < 8 && stored != 0; ++i) {
+  for (int i = 0; i < 10 && stored != 0; ++i) {
     Pass(Duration::Millis(500));
     ASSERT_TRUE(session_->Scan(store).ok());
     stored = place_->StoredRows("prod");
@@ -76,8 +76,8 @@ TEST_P(PresenceContract, AWipeBetweenAnyTwoCallsIsNoError) {
 
 // Two processes write, erase and read the same few rows with nothing between them. Whatever the
 // order, each answer is one that some order explains, and in the end the last write of each row
-// stands.
-TEST_P(PresenceContract, TwoHandlesRace) {
+// stands. This and the next are timing tests, because SQLite waits only 1.5 s for the other handle.
+TIMING_TEST_P(PresenceContract, TwoHandlesRace, kStoreStall) {
   constexpr uint64_t kHosts = 4;
   constexpr int kCalls = 300;
   Rng rng(20'231);
@@ -91,8 +91,7 @@ TEST_P(PresenceContract, TwoHandlesRace) {
     EXPECT_TRUE(status.ok()) << status;
   };
   while (called < kCalls) {
-    ASSERT_TRUE(session_->loop().RunUntil([&] { return called - ended < 40; },
-                                          PresenceStore::kOperationBudget));
+    ASSERT_TRUE(session_->loop().RunUntil([&] { return called - ended < 40; }));
     PresenceStore* store = stores[rng.Below(2)];
     PresenceRecord record = MakeRecord(rng.Below(kHosts));
     record.incarnation = Incarnation::Of(1 + rng.Below(3), 0);
@@ -117,7 +116,7 @@ TEST_P(PresenceContract, TwoHandlesRace) {
         });
     }
   }
-  ASSERT_TRUE(session_->loop().RunUntil([&] { return ended == called; }, Duration::Seconds(15)));
+  ASSERT_TRUE(session_->loop().RunUntil([&] { return ended == called; }));
   EXPECT_EQ(failed, 0);
   for (uint64_t n = 0; n < kHosts; ++n) {
     ASSERT_TRUE(session_->Upsert(stores[n % 2], MakeRecord(n)).ok());
@@ -127,7 +126,7 @@ TEST_P(PresenceContract, TwoHandlesRace) {
 
 // An erase with the incarnation that was seen, while the host starts again: whichever comes first,
 // the row of the new run stays.
-TEST_P(PresenceContract, ARestartedHostWinsAgainstEveryErase) {
+TIMING_TEST_P(PresenceContract, ARestartedHostWinsAgainstEveryErase, kStoreStall) {
   PresenceStore* host = Open();
   PresenceStore* other = Open();
   for (uint64_t epoch = 1; epoch <= 40; ++epoch) {
@@ -147,8 +146,7 @@ TEST_P(PresenceContract, ARestartedHostWinsAgainstEveryErase) {
       ++ended;
     });
     if (epoch % 2 != 0) write();
-    ASSERT_TRUE(
-        session_->loop().RunUntil([&] { return ended == 2; }, PresenceStore::kOperationBudget));
+    ASSERT_TRUE(session_->loop().RunUntil([&] { return ended == 2; }));
     const auto scan = session_->Scan(other);
     ASSERT_TRUE(scan.ok()) << scan.status();
     ASSERT_EQ(scan->rows.size(), 1u) << epoch;

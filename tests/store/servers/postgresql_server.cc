@@ -16,15 +16,13 @@
 #include "absl/strings/str_cat.h"
 #include "src/base/time.h"
 #include "tests/e2e/harness/waiting.h"
+#include "tests/testing/deadline.h"
 
 namespace muster::store::servers {
 namespace {
 
 namespace fs = std::filesystem;
 
-constexpr Duration kPostgresqlStart = Duration::Seconds(30);
-constexpr Duration kPostgresqlStop = Duration::Seconds(10);
-constexpr Duration kGoneBudget = Duration::Seconds(5);
 constexpr Duration kStep = Duration::Millis(5);
 constexpr int kPortTries = 5;
 
@@ -50,11 +48,14 @@ std::string FindPrograms() {
   return newest;
 }
 
-// A process that nobody has reaped yet has ended too.
-bool HasEnded(pid_t pid) {
+// Also true if the process does not exist.
+bool HasState(pid_t pid, const char* state) {
   const std::string facts = ReadAll(absl::StrCat("/proc/", pid, "/stat"));
-  return facts.empty() || facts.find(") Z ") != std::string::npos;
+  return facts.empty() || facts.find(absl::StrCat(") ", state, " ")) != std::string::npos;
 }
+
+// A process that nobody has reaped yet has ended too.
+bool HasEnded(pid_t pid) { return HasState(pid, "Z"); }
 
 // A port that nobody has at the moment.
 uint16_t FreePort() {
@@ -129,7 +130,7 @@ absl::Status PostgresqlServer::Initialise() {
                        .environment = {},
                        .stdout_path = "",
                        .stderr_path = ""},
-                      kPostgresqlStart);
+                      kTestDeadline);
   if (made.exit_code != 0) return absl::InternalError("initdb: " + made.out + made.err);
   return WriteAccessRules();
 }
@@ -167,7 +168,7 @@ absl::Status PostgresqlServer::Restart() {
   if (!started.ok()) return started.status();
   process_ = *std::move(started);
   e2e::WaitUntil(
-      kPostgresqlStart, [this] { return IsReady() || !process_.running(); }, kStep);
+      kTestDeadline, [this] { return IsReady() || !process_.running(); }, kStep);
   if (IsReady() && process_.running()) return absl::OkStatus();
   Kill();
   return absl::InternalError("PostgreSQL does not start: " + Log());
@@ -220,19 +221,21 @@ absl::Status PostgresqlServer::CreateDatabase(const std::string& name) const {
 
 absl::Status PostgresqlServer::Stop() {
   process_.Signal(SIGINT);
-  if (process_.WaitExit(kPostgresqlStop).has_value()) return absl::OkStatus();
+  if (process_.WaitExit(kTestDeadline).has_value()) return absl::OkStatus();
   return absl::DeadlineExceededError("PostgreSQL does not stop: " + Log());
 }
 
 void PostgresqlServer::Kill() {
+  if (!process_.running()) return;
+  Pause();
   const std::vector<pid_t> children = Children();
   process_.Kill();
   // They end when they miss their parent, but not while they stand still. Until then they hold the
   // memory that a new server wants.
   for (const pid_t child : children) kill(child, SIGKILL);
   e2e::WaitUntil(
-      kGoneBudget, [&children] { return std::all_of(children.begin(), children.end(), HasEnded); },
-      kStep);
+      kTestDeadline,
+      [&children] { return std::all_of(children.begin(), children.end(), HasEnded); }, kStep);
 }
 
 std::vector<pid_t> PostgresqlServer::Children() const {
@@ -244,14 +247,19 @@ std::vector<pid_t> PostgresqlServer::Children() const {
   return children;
 }
 
-void PostgresqlServer::SignalAll(int signal_number) {
-  process_.Signal(signal_number);
-  for (const pid_t child : Children()) kill(child, signal_number);
+void PostgresqlServer::Pause() {
+  process_.Signal(SIGSTOP);
+  // The list of children is only complete when their parent has stopped.
+  e2e::WaitUntil(
+      kTestDeadline, [this] { return !process_.running() || HasState(process_.pid(), "T"); },
+      kStep);
+  for (const pid_t child : Children()) kill(child, SIGSTOP);
 }
 
-void PostgresqlServer::Pause() { SignalAll(SIGSTOP); }
-
-void PostgresqlServer::Resume() { SignalAll(SIGCONT); }
+void PostgresqlServer::Resume() {
+  for (const pid_t child : Children()) kill(child, SIGCONT);
+  process_.Signal(SIGCONT);
+}
 
 std::string PostgresqlServer::Log() const { return ReadAll(folder_ + "/log"); }
 

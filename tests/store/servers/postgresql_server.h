@@ -77,7 +77,6 @@ class PostgresqlServer {
   bool IsReady() const;
   std::vector<std::string> AsServer(std::vector<std::string> command) const;
   std::vector<pid_t> Children() const;
-  void SignalAll(int signal_number);
 
   PostgresqlServerOptions options_;
   std::string programs_;  // the folder of initdb and postgres

@@ -15,6 +15,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "tests/e2e/harness/waiting.h"
+#include "tests/testing/deadline.h"
 
 namespace muster::store::fixtures {
 namespace {
@@ -22,8 +23,6 @@ namespace {
 // Debian's redis-tools brings the server under another name; it goes by the name it is called.
 constexpr char kProgram[] = "/usr/bin/redis-check-rdb";
 constexpr char kCalled[] = "redis-server";
-constexpr Duration kRedisStart = Duration::Seconds(10);
-constexpr Duration kRedisStop = Duration::Seconds(5);
 
 // A port that is free now. Another process may take it before the server does; then the start
 // fails and is tried again.
@@ -82,8 +81,10 @@ absl::StatusOr<std::string> Ask(redisContext* context, const std::vector<std::st
 
 absl::StatusOr<std::unique_ptr<RedisServer>> RedisServer::Start(RedisServerOptions options) {
   std::unique_ptr<RedisServer> server(new RedisServer(std::move(options)));
-  char folder[] = "/tmp/muster-redis-XXXXXX";
-  if (mkdtemp(folder) == nullptr) return absl::InternalError("mkdtemp failed");
+  // In memory if possible, because a sentinel does not respond while it syncs its configuration.
+  std::string folder =
+      absl::StrCat(access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp", "/muster-redis-XXXXXX");
+  if (mkdtemp(folder.data()) == nullptr) return absl::InternalError("mkdtemp failed");
   server->folder_ = folder;
   std::error_code error;
   std::filesystem::create_symlink(kProgram, server->folder_ + "/" + kCalled, error);
@@ -146,7 +147,7 @@ absl::Status RedisServer::Launch() {
   if (!process.ok()) return process.status();
   process_ = *std::move(process);
   const bool decided =
-      e2e::WaitUntil(kRedisStart, [this] { return !process_.running() || Answers(); });
+      e2e::WaitUntil(kTestDeadline, [this] { return !process_.running() || Answers(); });
   if (decided && process_.running()) return absl::OkStatus();
   process_.Kill();
   std::ifstream output(log);
@@ -164,7 +165,7 @@ bool RedisServer::Answers() {
 void RedisServer::Stop() {
   process_.Signal(SIGTERM);
   process_.Signal(SIGCONT);
-  if (!process_.WaitExit(kRedisStop).has_value()) process_.Kill();
+  if (!process_.WaitExit(kTestDeadline).has_value()) process_.Kill();
 }
 
 void RedisServer::Kill() { process_.Kill(); }
@@ -184,11 +185,12 @@ absl::Status RedisServer::Restart() {
 
 absl::StatusOr<std::string> RedisServer::Command(const std::vector<std::string>& arguments,
                                                  int database) {
-  const Context context(redisConnectWithTimeout("127.0.0.1", port_, {5, 0}), redisFree);
+  const timeval limit = {kTestDeadline.seconds(), 0};
+  const Context context(redisConnectWithTimeout("127.0.0.1", port_, limit), redisFree);
   if (context == nullptr || context->err != 0) {
     return absl::UnavailableError(context == nullptr ? "no memory" : context->errstr);
   }
-  redisSetTimeout(context.get(), {5, 0});
+  redisSetTimeout(context.get(), limit);
   if (!options_.password.empty()) {
     const auto in = Ask(context.get(), {"AUTH", options_.password});
     if (!in.ok()) return in.status();

@@ -25,7 +25,7 @@ struct RedisServerOptions {
   std::vector<std::string> arguments = {};
 };
 
-// A real Redis server on 127.0.0.1, in a folder of its own in /tmp. It ends with this object, and
+// A real Redis server on 127.0.0.1, in a temporary directory. It ends with this object, and
 // with the thread that started it: start servers from the test's main thread.
 class RedisServer {
  public:
