@@ -280,7 +280,7 @@ class ThreadedStore final : public PresenceStore {
   struct Operation {
     std::function<absl::Status()> work;  // for the thread; keeps the result for `deliver`
     std::function<void(const absl::Status& end)> deliver;
-    uint64_t deadline_ms = 0;  // by uv_now()
+    TimePoint deadline;        // by PresenceOptions::monotonic
     Duration extra_time = {};  // after the deadline
     bool has_begun = false;
     bool has_begun_late = false;      // earlier operations used up most of its time
@@ -302,6 +302,7 @@ class ThreadedStore final : public PresenceStore {
   void Turn();
   void Begin(const std::shared_ptr<Operation>& operation);
   void Worked(Operation* operation, const std::optional<absl::Status>& status);
+  void ExpireIn(Duration left, Operation* operation);
   void Expire(Operation* operation);
   void DeliverFront();
   absl::StatusOr<DatastoreUrl> ReadUrl();
@@ -330,9 +331,7 @@ class ThreadedStore final : public PresenceStore {
 
 // An operation that is refused gets its error in the order of the calls, too.
 void ThreadedStore::Add(const std::shared_ptr<Operation>& operation) {
-  // The loop reads the clock only once a turn. After a long turn, uv_now() is too old.
-  uv_update_time(options_.loop);
-  operation->deadline_ms = uv_now(options_.loop) + static_cast<uint64_t>(kOperationBudget.millis());
+  operation->deadline = thread_.Now() + kOperationBudget;
   const auto waiting = std::count_if(operations_.begin(), operations_.end(), [](const auto& each) {
     return !each->has_begun && !each->end;
   });
@@ -373,10 +372,9 @@ void ThreadedStore::Turn() {
 // Afterwards, the operation is running or has ended.
 void ThreadedStore::Begin(const std::shared_ptr<Operation>& operation) {
   operation->has_begun = true;
-  const uint64_t now_ms = uv_now(options_.loop);
-  operation->has_begun_late =
-      now_ms + static_cast<uint64_t>(kConnectBudget.millis()) > operation->deadline_ms;
-  if (now_ms >= operation->deadline_ms) {
+  const Duration left = operation->deadline - thread_.Now();
+  operation->has_begun_late = left < kConnectBudget;
+  if (left <= Duration::Zero()) {
     const std::string fact =
         "earlier operations used up the time limit of " + FormatDuration(kOperationBudget);
     operation->end = last_failure_.ok() ? Error(errors::kTimedOut, fact) : TimeoutError(*operation);
@@ -388,7 +386,7 @@ void ThreadedStore::Begin(const std::shared_ptr<Operation>& operation) {
     return;
   }
   StopWatching();
-  deadline_.Start(operation->deadline_ms - now_ms, [this, operation] { Expire(operation.get()); });
+  ExpireIn(left, operation.get());
   const auto status = std::make_shared<std::optional<absl::Status>>();
   thread_.Run([operation, status] { *status = operation->work(); },
               [this, operation, status] { Worked(operation.get(), *status); });
@@ -403,7 +401,7 @@ void ThreadedStore::Worked(Operation* operation, const std::optional<absl::Statu
     if (operation->end->ok() && thread_.extra_time() > Duration::Zero()) {
       // The waiting operations use the connection that this time was for.
       for (const std::shared_ptr<Operation>& each : operations_)
-        each->deadline_ms += static_cast<uint64_t>(thread_.extra_time().millis());
+        each->deadline += thread_.extra_time();
     }
     Watch();
     TurnSoon();
@@ -427,12 +425,16 @@ Error ThreadedStore::TimeoutError(const Operation& operation) const {
   return slow.ok() ? NoAnswer("no answer within " + budget) : slow;
 }
 
+void ThreadedStore::ExpireIn(Duration left, Operation* operation) {
+  deadline_.Start(static_cast<uint64_t>(left.millis_ceil()),
+                  [this, operation] { Expire(operation); });
+}
+
+// The timer runs on the loop's clock, which can lag, so the store's clock decides.
 void ThreadedStore::Expire(Operation* operation) {
-  if (const Duration more = thread_.extra_time() - operation->extra_time; more > Duration::Zero()) {
-    operation->extra_time += more;
-    deadline_.Start(static_cast<uint64_t>(more.millis()), [this, operation] { Expire(operation); });
-    return;
-  }
+  operation->extra_time = std::max(operation->extra_time, thread_.extra_time());
+  const Duration left = operation->deadline + operation->extra_time - thread_.Now();
+  if (left > Duration::Zero()) return ExpireIn(left, operation);
   last_failure_ = TimeoutError(*operation);  // before Stop, which ends a look-up
   operation->end = last_failure_;
   thread_.Stop();

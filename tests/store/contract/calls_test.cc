@@ -7,8 +7,6 @@
 namespace muster::store::contract {
 namespace {
 
-constexpr Duration kPatience = PresenceStore::kOperationBudget + Duration::Seconds(5);
-
 // Writes down how each call ended, in the order of the callbacks.
 class Protocol {
  public:
@@ -49,7 +47,7 @@ TEST_P(PresenceContract, CallbacksComeOnceLaterAndInOrder) {
     if (call % 3 == 2) store->Erase(MakeId(n), Incarnation::Of(9, 9), protocol.Erase(call));
     ASSERT_TRUE(protocol.ended().empty()) << "a callback ran within the call";
   }
-  ASSERT_TRUE(session_->loop().RunUntil([&] { return protocol.Has(30); }, kPatience));
+  ASSERT_TRUE(session_->loop().RunUntil([&] { return protocol.Has(30); }));
   // Nothing comes twice.
   session_->loop().RunFor(Duration::Millis(100));
   ASSERT_EQ(protocol.ended().size(), 30u);
@@ -57,6 +55,17 @@ TEST_P(PresenceContract, CallbacksComeOnceLaterAndInOrder) {
     EXPECT_EQ(protocol.ended()[static_cast<size_t>(call)],
               std::make_pair(call, absl::StatusCode::kOk));
   }
+}
+
+TEST_P(PresenceContract, TheTimeLimitOfAnOperationFollowsTheInjectedClock) {
+  PresenceStore* store = Open();
+  Protocol protocol;
+  store->Scan(protocol.Scan(0));
+  session_->AdvanceClocks(PresenceStore::kOperationBudget);
+  store->Scan(protocol.Scan(1));
+  ASSERT_TRUE(session_->loop().RunUntil([&] { return protocol.Has(2); }));
+  EXPECT_EQ(protocol.ended()[0], std::make_pair(0, absl::StatusCode::kDeadlineExceeded));
+  EXPECT_EQ(protocol.ended()[1], std::make_pair(1, absl::StatusCode::kOk));
 }
 
 TEST_P(PresenceContract, OperationsTakeEffectInTheOrderOfTheCalls) {
@@ -70,7 +79,7 @@ TEST_P(PresenceContract, OperationsTakeEffectInTheOrderOfTheCalls) {
   store->Scan([&](const auto& scan) { answers.push_back(10 + scan->rows.size()); });
   store->Erase(MakeId(1), Incarnation::Of(9, 9),
                [&](const auto& removed) { answers.push_back(20 + removed.value()); });
-  ASSERT_TRUE(session_->loop().RunUntil([&] { return answers.size() == 6; }, kPatience));
+  ASSERT_TRUE(session_->loop().RunUntil([&] { return answers.size() == 6; }));
   EXPECT_EQ(answers, (std::vector<size_t>{1, 2, 12, 21, 11, 20}));
 }
 
@@ -90,8 +99,7 @@ TEST_P(PresenceContract, CallbacksMayCallTheStore) {
     });
     story += "(later) ";
   });
-  ASSERT_TRUE(session_->loop().RunUntil([&] { return story.find("empty") != std::string::npos; },
-                                        kPatience))
+  ASSERT_TRUE(session_->loop().RunUntil([&] { return story.find("empty") != std::string::npos; }))
       << story;
   EXPECT_EQ(story, "upsert (later) scan erase empty");
 }
@@ -104,8 +112,7 @@ TEST_P(PresenceContract, MoreThanTheQueueHoldsIsRefused) {
     store->Upsert(MakeRecord(static_cast<uint64_t>(call)), kLife, protocol.Upsert(call));
   }
   ASSERT_TRUE(protocol.ended().empty()) << "a callback ran within the call";
-  ASSERT_TRUE(session_->loop().RunUntil([&] { return protocol.Has(static_cast<size_t>(calls)); },
-                                        kPatience));
+  ASSERT_TRUE(session_->loop().RunUntil([&] { return protocol.Has(static_cast<size_t>(calls)); }));
   for (int call = 0; call < calls; ++call) {
     const auto expected = call < static_cast<int>(PresenceStore::kQueueMax)
                               ? absl::StatusCode::kOk
@@ -160,7 +167,7 @@ TEST_P(PresenceContract, CallbacksMayCloseTheStore) {
     store->Scan(protocol.Scan(1));
   });
   store->Scan(protocol.Scan(0));
-  ASSERT_TRUE(session_->loop().RunUntil([&] { return closed; }, kPatience));
+  ASSERT_TRUE(session_->loop().RunUntil([&] { return closed; }));
   ASSERT_EQ(protocol.ended().size(), 2u);
   EXPECT_EQ(protocol.ended()[0], std::make_pair(0, absl::StatusCode::kCancelled));
   EXPECT_EQ(protocol.ended()[1], std::make_pair(1, absl::StatusCode::kCancelled));
@@ -186,7 +193,7 @@ TEST_P(PresenceContract, ACallerThatNeverRestsDoesNotHoldTheLoopUp) {
   store->Close([&] { closed = true; });
   for (int turn = 0; turn < 2; ++turn) session_->loop().RunPending();
   EXPECT_LE(calls, 2);
-  ASSERT_TRUE(session_->loop().RunUntil([&] { return closed; }, kPatience));
+  ASSERT_TRUE(session_->loop().RunUntil([&] { return closed; }));
   EXPECT_EQ(calls, 100);
 }
 
