@@ -4,15 +4,16 @@ import json
 import os
 
 from embedded import LibraryTest
+from embedded import TOLERANCE
 from embedded import error_of
 from embedded import failures
 from embedded import shown
 from tests.harness import agents
+from tests.harness import timing
 from tests.life.rack import read
 from tests.life.rack import until
+from tests.life.rack import with_tolerance
 from tools.examples.library import muster
-
-WAIT_ALL = "--wait all --timeout 30s"
 
 
 def keys_of(host):
@@ -34,9 +35,10 @@ class BesideAgents:
     def check_one_key(self, key, hosts, member):
         for host in *hosts, member.host:
             until(lambda: keys_of(host), key.split())
-        self.said(hosts[0], f"send with-new-key {WAIT_ALL}")
+        self.said(hosts[0], "send with-new-key --wait all")
         self.assertEqual(member.event("user").name, "with-new-key")
 
+    @with_tolerance(TOLERANCE)
     def test_keys_rotate(self):
         first, second, member = self.start_cluster()
         self.said(first, "keys rotate")
@@ -45,6 +47,7 @@ class BesideAgents:
         self.check_one_key(new, [first, second], member)
         self.assertEqual(failures(first), [])
 
+    @with_tolerance(TOLERANCE)
     def test_keys_replace_begins_at_the_embedded_member(self):
         first, second, member = self.start_cluster()
         new = self.new_key()
@@ -57,6 +60,7 @@ class BesideAgents:
         self.check_one_key(new, [first, second], member)
         self.assertEqual(failures(first), [])
 
+    @with_tolerance(TOLERANCE)
     def test_keys_replace_ends_at_the_embedded_member(self):
         first, second, member = self.start_cluster()
         new = self.new_key()
@@ -66,6 +70,7 @@ class BesideAgents:
         self.check_one_key(new, [first, second], member)
         self.assertEqual(failures(first), [])
 
+    @with_tolerance(TOLERANCE)
     def test_keys_replace_with_force_locks_a_thief_out(self):
         first, thief, member = self.start_cluster()
         new = self.new_key()
@@ -77,6 +82,7 @@ class BesideAgents:
         self.check_one_key(new, [first], member)
         self.assertEqual(keys_of(thief), self.key.split())
 
+    @timing.test(limit=0.25)  # doctor compares the clocks to within 500 ms
     def test_doctor_and_why(self):
         first, second, member = self.start_cluster()
         checks = json.loads(self.said(first, "doctor -o json"))["checks"]
@@ -132,12 +138,12 @@ class BesideAgents:
                          [("early", b"on")], "ready means that it has the values")
         self.meet([first], [member])
 
-        self.assertIn("received by 2 of 2", self.said(first, f"send note hi --key k {WAIT_ALL}"))
-        note = member.events("user")[-1]
+        self.assertIn("received by 2 of 2", self.said(first, "send note hi --key k --wait all"))
+        note = member.event("user")
         self.assertEqual((note.name, note.key, note.payload, note.member.name, note.is_retained),
                          ("note", "k", b"hi", "n1", False))
-        self.said(first, f"send feature --key early --retain {WAIT_ALL}")
-        self.assertEqual(member.retained(), [])
+        self.said(first, "send feature --key early --retain --wait all")
+        until(member.retained, [])
 
         large = os.urandom(2**19).hex()
         member.send("file", large.encode(), key="large", retain=True)

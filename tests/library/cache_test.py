@@ -7,6 +7,8 @@ import threading
 from embedded import LibraryTest
 from embedded import STRICT
 from embedded import settings_of
+from tests.harness import agents
+from tests.harness import timing
 from tests.harness.programs import TOP
 from tests.life.rack import until
 
@@ -58,6 +60,7 @@ class CacheTest(LibraryTest):
         until(lambda: len(self.stored) >= wanted)
         until(self.unrepaired, [])
 
+    @timing.test(limit=0.15)  # a copy waits only 300 ms for another
     def test_copies_restart_crash_and_join_under_load(self):
         self.program = self.build("g++", "cache", "-std=c++17", *STRICT, "-pthread",
                                   f"{TOP}/tools/examples/library/cache.cpp", "-lmuster")
@@ -71,7 +74,7 @@ class CacheTest(LibraryTest):
         self.check()
 
         self.copies[second].terminate()
-        self.assertEqual(self.copies[second].wait(30), 0)
+        self.assertEqual(self.copies[second].wait(agents.DEADLINE), 0)
         self.start(second)
         self.check()
         self.copies[third].kill()

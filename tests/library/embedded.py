@@ -20,9 +20,7 @@ from tools.examples.library import muster
 SOURCES = Path(__file__).resolve().parent / "programs"
 HEADERS = f"-I{TOP}/src/embed/include"
 STRICT = ["-Wall", "-Wextra", "-Werror", "-pedantic"]
-# In seconds. Other stages run beside this one, so the second of the profile `local` is too short.
-TOLERANCE = 4
-TIMING = [f"tolerance={TOLERANCE}s", "restart-grace=0s"]
+TOLERANCE = 4  # in seconds, for the tests that need a short one
 
 
 def succeed(*command, **options):
@@ -202,7 +200,7 @@ class LibraryTest(rack.RackTest):
         self.assertEqual(succeed(program, *files, self.new_key().strip()), "")
 
     def add_host(self, *settings):
-        host = self.rack.add(*(f"--{each}" for each in (*TIMING, *settings)))
+        host = self.rack.add(*(f"--{each}" for each in ("restart-grace=0s", *settings)))
         host.flags.append(f"--key-file={write_key(host, self.key)}")
         host.environment["LD_LIBRARY_PATH"] = self.folder
         return host

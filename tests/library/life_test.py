@@ -16,6 +16,7 @@ from tests.harness import agents
 from tests.life.rack import read
 from tests.life.rack import stays
 from tests.life.rack import until
+from tests.life.rack import with_tolerance
 from tools.examples.library import muster
 
 BURST = 5000
@@ -54,7 +55,7 @@ class LifeTest(LibraryTest):
         member.offer("web:81", "down")
         until(lambda: [each["zone"] for each in first.ask("GET", "/v1/services")["services"]],
               ["west", "west"])
-        code, said = first.run("status --all --timeout 30s -o json")
+        code, said = first.run("status --all -o json")
         self.assertEqual(code, 0, said)
         row, = (each for each in json.loads(said)["members"] if each["name"] == "n3")
         self.assertEqual(
@@ -64,10 +65,11 @@ class LifeTest(LibraryTest):
         self.assertGreater(int(row["load"]["bytes_out"]), 0)
         self.assertEqual(member.counters()["members_up"], 3)
 
-        code, said = first.run("query version --member n3 --timeout 30s")
+        code, said = first.run("query version --member n3")
         self.assertEqual(code, 1, said)
         self.assertIn("no_handler: n3", said)
 
+    @with_tolerance(TOLERANCE)
     def test_a_crash_is_no_leave(self):
         first, crashing = self.start_agent(), self.start_member()
         closing, leaving, watcher = (self.start_member() for _ in range(3))
@@ -84,6 +86,7 @@ class LifeTest(LibraryTest):
         self.assertEqual(statuses(first, "n4"), ["left"])
         self.assertEqual(sorted(failures(first)), ["n2", "n3"])
 
+    @with_tolerance(TOLERANCE)
     def test_a_member_that_is_away_does_not_fail(self):
         first, _, member = self.start_cluster()
         member.away(600)
@@ -114,7 +117,7 @@ class LifeTest(LibraryTest):
         old_id = own_id(old)
         old.set_tags({"role": "db"})
         old.offer("web:80")
-        first.succeeds("wait --for service=web>=1 --timeout 30s")
+        first.succeeds("wait --for service=web>=1")
         until(lambda: '"n1"' in read(f"{host.data}/members.jsonl"))
         old.kill()
         until(lambda: statuses(first, "n2"), ["failed"])
@@ -129,9 +132,8 @@ class LifeTest(LibraryTest):
         self.assertEqual(statuses(first, "n2"), ["alive"])
         self.assertEqual(first.ask("GET", "/v1/members/n2")["tags"], {})
         until(lambda: first.ask("GET", "/v1/services")["services"], [])
-        first.succeeds("send later --wait all --timeout 30s")
-        self.assertEqual([each.name for each in new.events("user") if not each.is_retained],
-                         ["later"])
+        first.succeeds("send later --wait all")
+        until(lambda: [each.name for each in new.events("user") if not each.is_retained], ["later"])
 
     def test_a_leave_loses_no_event_that_was_sent_before(self):
         first, reader, sender = self.start_agent(), self.start_member(), self.start_member()

@@ -11,15 +11,18 @@ from pathlib import Path
 from embedded import CProgram
 from embedded import LibraryTest
 from embedded import SOURCES
+from embedded import TOLERANCE
 from embedded import error_of
 from embedded import failures
 from embedded import settings_of
 from embedded import shown
 from embedded import statuses
 from tests.harness import agents
+from tests.harness import timing
 from tests.life.rack import read
 from tests.life.rack import sh
 from tests.life.rack import until
+from tests.life.rack import with_tolerance
 from tools.examples.library import muster
 
 PORT = 7946
@@ -85,6 +88,7 @@ class ProcessTest(LibraryTest):
         switch = self.rack.switch
         sh(f"ip link add eth0 up type veth peer name stranger netns {switch}\n"
            f"ip address add {STRANGER}/24 dev eth0; ip -n {switch} link set stranger master br0 up")
+        self.addCleanup(sh, "ip link del eth0")
 
     def check_libuv_pipe_remains(self, before, program):
         """libuv opens one pipe for the whole process."""
@@ -140,7 +144,7 @@ class ProcessTest(LibraryTest):
         for command in ["ready"], ["offer", "web:80"], ["leave"]:
             self.assertEqual(program.call(*command).code, muster.STOPPED)
         program.succeeds("close")
-        agent.succeeds("send after-the-fork --wait 2 --timeout 30s")
+        agent.succeeds("send after-the-fork --wait 2")
         self.assertEqual(shown(agent, "n2"), [("alive", "")])
 
     def test_a_child_of_fork_takes_over_from_its_dead_parent(self):
@@ -185,6 +189,7 @@ class ProcessTest(LibraryTest):
             program.end()
         self.assertEqual((codes[0], codes[-1]), (muster.FAILED, muster.OK))
 
+    @with_tolerance(TOLERANCE)
     def test_it_survives_while_the_program_has_no_descriptor_left(self):
         agent, program = self.start_pair()
         self.plug_in()
@@ -198,6 +203,7 @@ class ProcessTest(LibraryTest):
         agent.succeeds("keys rotate")
         self.assertEqual(failures(agent), [])
 
+    @timing.test(limit=0.5)  # an attempt to join ends after 1.5 s
     def test_a_peer_that_hangs_up_causes_no_sigpipe(self):
         self.plug_in()
         peer, program = self.start_c(self.add_host()), self.start_c(self.add_host())
@@ -226,6 +232,7 @@ class ProcessTest(LibraryTest):
         program.succeeds("close")
         program.end()
 
+    @with_tolerance(TOLERANCE)
     def test_garbage_and_the_debug_log_reach_only_the_queue(self):
         agent, host = self.start_agent(), self.add_host()
         # Without a key, garbage gets as far as protobuf, which has a log of its own.

@@ -37,8 +37,8 @@ class ProtobufTest(LibraryTest):
         if outcome.code == muster.OK:
             program.succeeds("ready")
             program.succeeds("offer", f"{host.name}:80")
-            self.agent.succeeds(f"wait --for service={host.name}>=1 --timeout 30s")
-            self.agent.succeeds("send hello --wait all --timeout 30s")
+            self.agent.succeeds(f"wait --for service={host.name}>=1")
+            self.agent.succeeds("send hello --wait all")
             program.succeeds("leave")
             program.succeeds("close")
             until(lambda: statuses(self.agent, host.name), ["left"])

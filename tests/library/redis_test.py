@@ -3,7 +3,6 @@
 import os
 import shutil
 import signal
-from pathlib import Path
 
 from embedded import LibraryTest
 from embedded import SOURCES
@@ -15,6 +14,9 @@ from embedded import succeed
 from tests.harness import agents
 from tests.life.rack import read
 from tests.life.rack import until
+from tests.life.rack import with_tolerance
+
+READY = "to accept connections"  # in the log of Redis
 
 
 def is_running(pid):
@@ -32,11 +34,12 @@ class RedisTest(LibraryTest):
 
     def start_redis(self, name):
         self.socket = f"{self.folder}/{name}.sock"
+        started = self.host.log().count(READY)
         self.redis = self.host.spawn(
             f"{self.folder}/redis-server", "--port", "0", "--unixsocket", self.socket,
             "--dir", self.folder, "--dbfilename", f"{name}.rdb",
             "--enable-debug-command", "yes", "--enable-module-command", "yes")
-        until(Path(self.socket).exists)
+        until(lambda: self.host.log().count(READY) > started)
 
     def ask(self, *words):
         return succeed("redis-cli", "-e", "-s", self.socket, *words).strip()
@@ -46,6 +49,7 @@ class RedisTest(LibraryTest):
         until(lambda: self.ask("MUSTER.UP"), "2")
         self.meet([self.agent], [])
 
+    @with_tolerance(TOLERANCE)
     def test_a_host_that_blocks_stays_alive(self):
         self.start_redis("first")
         self.load()
@@ -65,7 +69,7 @@ class RedisTest(LibraryTest):
         # Otherwise it ends within a second after its parent.
         until(lambda: "bgsave" in read(f"/proc/{child}/cmdline"))
         os.kill(child, signal.SIGSTOP)
-        self.agent.succeeds("send during-the-save --wait all --timeout 30s")
+        self.agent.succeeds("send during-the-save --wait all")
         self.redis.kill()
         self.redis.wait()
         until(lambda: shown(self.agent, "n2"), [("failed", "process gone")])
@@ -74,6 +78,7 @@ class RedisTest(LibraryTest):
         self.assertEqual(len(shown(self.agent, "n2")), 1)
         self.assertTrue(is_running(child))
 
+    @with_tolerance(TOLERANCE)
     def test_unload_and_load_again(self):
         self.start_redis("first")
         for _ in range(3):

@@ -8,6 +8,7 @@ from embedded import LibraryTest
 from embedded import error_of
 from embedded import settings_of
 from embedded import statuses
+from tests.harness import agents
 from tests.harness.programs import TOP
 from tests.life.rack import read
 from tests.life.rack import until
@@ -45,10 +46,10 @@ class RingTest(LibraryTest):
         self.assertEqual([agent.run("owners --count 2 --service cache -o address", key)[1].split()
                           for key in KEYS], ring)
         for _ in range(20):
-            second.leave(30)
+            second.leave(agents.DEADLINE)
             second.close()
             second.open(*settings_of(second.host), "zone=a")
-            second.ready(30)
+            second.ready(agents.DEADLINE)
             second.offer("cache:1")
         until(lambda: ring_of(first), ring)
         until(lambda: statuses(agent, "n3"), ["alive", "left"])
@@ -96,7 +97,7 @@ class RingTest(LibraryTest):
         self.assertEqual([each.type for each in choosy.events()],
                          ["user", "service.up", "service.draining"])
         deaf.stop()
-        self.assertEqual(deaf.next(30).type, "self.stopped")
+        self.assertEqual(deaf.next(agents.DEADLINE).type, "self.stopped")
         self.assertEqual(error_of(deaf.send, "late").code, muster.STOPPED)
 
     def test_its_texts_speak_of_a_member(self):

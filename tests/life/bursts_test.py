@@ -4,7 +4,9 @@ import json
 import signal
 import subprocess
 
+from rack import DEADLINE
 from rack import RackTest
+from rack import TIMEOUT
 from rack import read
 from rack import until
 
@@ -23,22 +25,22 @@ def follow(host, *flags):
 
 def send_lines(host, count):
     lines = "".join(f"{number:.<200}\n" for number in range(count))
-    sent = subprocess.run(host.command("send bulk - --lines"), input=lines, text=True, timeout=100,
-                          capture_output=True)
+    sent = subprocess.run(host.command("send bulk - --lines", TIMEOUT), input=lines, text=True,
+                          timeout=2 * DEADLINE, capture_output=True)
     assert sent.returncode == 0, sent.stderr
     assert len(set(sent.stdout.split())) == count
 
 
 class BurstsTest(RackTest):
     def test_a_burst_of_many_shares_arrives_in_order_and_shares_datagrams(self):
-        sender, reader, _ = self.rack.start(3, SMALL_HISTORY, "--tolerance=8s")
+        sender, reader, _ = self.rack.start(3, SMALL_HISTORY)
         seen = follow(reader)
         send_lines(sender, 12_000)
         until(lambda: seen() == [str(number) for number in range(12_000)])
         assert int(reader.get("/v1/status")["traffic"]["udp_packets_out"]) < 12_000 / 4
 
     def test_a_reader_with_a_cursor_gets_a_burst_and_confirms_it_in_few_requests(self):
-        sender, reader = self.rack.start(2, SMALL_HISTORY, "--tolerance=8s")
+        sender, reader = self.rack.start(2, SMALL_HISTORY)
         seen = follow(reader, "--cursor=audit", "--verbose")
         send_lines(sender, 12_000)
         until(lambda: seen() == [str(number) for number in range(12_000)])
@@ -47,7 +49,7 @@ class BurstsTest(RackTest):
         assert 0 < reader.log().count("PUT /v1/cursors/audit") < 12_000 / 4
 
     def test_a_sender_waits_for_a_frozen_member_but_not_for_a_frozen_reader(self):
-        sender, reader, frozen = self.rack.start(3, SMALL_HISTORY, "--tolerance=30s")
+        sender, reader, frozen = self.rack.start(3, SMALL_HISTORY)
         seen = follow(frozen)
         follow(reader)
         self.rack.processes[-1].send_signal(signal.SIGSTOP)

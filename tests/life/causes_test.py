@@ -5,16 +5,19 @@ import re
 import subprocess
 
 import routes
+from rack import DEADLINE
 from rack import RackTest
+from rack import TIMEOUT
 from rack import until
+from tests.harness import timing
 
 GENERAL = {"bad_value", "not_found", "conflict", "forbidden", "busy", "unavailable", "failed"}
 
 
 def cause_of(host, line):
     """From the last line that a command prints with -o json."""
-    run = subprocess.run(host.command(f"{line} -o json"), stdin=subprocess.DEVNULL, text=True,
-                         capture_output=True, timeout=60)
+    run = subprocess.run(host.command(f"{line} -o json", TIMEOUT), stdin=subprocess.DEVNULL,
+                         text=True, capture_output=True, timeout=DEADLINE)
     assert run.returncode != 0, run.stdout
     return json.loads(run.stderr.splitlines()[-1])["error"]["cause"]
 
@@ -50,6 +53,7 @@ class CausesTest(RackTest):
             error = host.get(f"/v1/{path}", "POST", json.dumps(body))["error"]
             assert words in error["message"] and "SECRET" not in str(error), error
 
+    @timing.test(limit=1)  # an attempt to join ends after 1.5 s
     def test_each_failed_join_has_its_own_remedy(self):
         host, other = self.rack.add(), self.rack.add("--cluster=blue")
         other.flags.remove("--join=10.22.0.1")
@@ -85,7 +89,7 @@ class CausesTest(RackTest):
             with subprocess.Popen(host.command(f"{line} --timeout 300ms"), stdin=subprocess.PIPE,
                                   stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as run:
                 try:
-                    code = run.wait(20)
+                    code = run.wait(DEADLINE)
                 finally:
                     run.kill()
                 assert code in (1, 4) and b"300ms" in run.stderr.read(), line

@@ -7,12 +7,15 @@ from down_services_test import PYTHON
 from down_services_test import logged
 from down_services_test import reasons
 from down_services_test import write
+from rack import DEADLINE
 from rack import RackTest
 from rack import meet
 from rack import read
 from rack import sh
 from rack import stays
 from rack import until
+from rack import with_tolerance
+from tests.harness import timing
 
 # Arguments: IP, port, a file for its requests, and perhaps a certificate. A path such as /302 is
 # the status of the response.
@@ -85,7 +88,8 @@ def configured(rack, **services):
     for name, service in services.items():
         check, options = (service, {}) if isinstance(service, str) else service
         text += f'[[service]]\nname = "{name}"\nport = 8080\nevery = "200ms"\ncheck = "{check}"\n'
-        text += "".join(f"check-{key} = {json.dumps(value)}\n" for key, value in options.items())
+        text += "".join(f"check-{key} = {json.dumps(value)}\n"
+                        for key, value in {"timeout": f"{DEADLINE}s", **options}.items() if value)
     return rack.add(f"--config={write(f'{rack.folder}/muster.toml', text)}")
 
 
@@ -174,15 +178,18 @@ class ChecksTest(RackTest):
         ca, certificate = make_certificate(self.rack)
         host, = self.rack.start(1)
         run = host.spawn(*host.command(f"run --service web:8080 --check https:/ --check-ca {ca} "
-                                       "--check-host web.test --drain 0s --"),
+                                       f"--check-host web.test --check-timeout {DEADLINE}s "
+                                       "--drain 0s --"),
                          PYTHON, "-c", SERVER, "0.0.0.0", "8080", "/dev/null", certificate)
         until(lambda: up(host), {"web"})
         run.terminate()
-        assert run.wait(30) == 143
+        assert run.wait(DEADLINE) == 143
 
+    @with_tolerance()
     def test_checks_that_hang_hold_up_nothing(self):
-        names = {f"name{n}": f"http://slow{n}.test/" for n in range(32)}
-        ports = {f"port{n}": ("https:/", {"insecure": True}) for n in range(32)}
+        default_timeout = {"timeout": None}
+        names = {f"name{n}": (f"http://slow{n}.test/", default_timeout) for n in range(32)}
+        ports = {f"port{n}": ("https:/", {"insecure": True, **default_timeout}) for n in range(32)}
         host = configured(self.rack, **names, **ports)
         other = self.rack.add()
         listen(host, 8080, SILENT)
@@ -218,6 +225,7 @@ class ChecksTest(RackTest):
         host.start()
         until(lambda: reasons(host), down)
 
+    @timing.test(limit=0.1)
     def test_a_server_does_not_see_the_check_tcp(self):
         host = configured(self.rack, db="tcp")
         listen(host, 8080, COUNTER)

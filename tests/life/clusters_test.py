@@ -84,9 +84,9 @@ class ClustersTest(RackTest):
         until(lambda: values(host), {"db": "prod", "prod": "prod"})
         remedy = re.search(r"run: muster (restart \S+)", host.says("doctor", 0, "set aside"))[1]
         rename(host, "staging")
-        assert values(host) == {"db": "staging", "staging": "staging"}
+        until(lambda: values(host), {"db": "staging", "staging": "staging"})
         rename(host, "prod")
-        assert values(host) == {"db": "prod", "prod": "prod"}
+        until(lambda: values(host), {"db": "prod", "prod": "prod"})
         host.succeeds(f"join {prod.ip}")
         host.says("restart --restore ../nothing", 2, "nothing is set aside", "../nothing")
         host.succeeds(remedy)

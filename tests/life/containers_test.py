@@ -9,6 +9,7 @@ from rack import read
 from rack import save
 from rack import stays
 from rack import until
+from rack import with_tolerance
 from tests.harness import agents
 
 A, B, C = "10.22.0.101", "10.22.0.102", "10.22.0.103"
@@ -78,6 +79,7 @@ class ContainersTest(RackTest):
         assert offer(host, address=A, check=f"http://{B}/")["error"]["cause"] == "bad_check"
         assert listed(host, "") == []
 
+    @with_tolerance()
     def test_a_container_is_asked_at_its_own_address_while_its_member_is_missing(self):
         first, second = self.rack.start(2)
         serve(second, A)
@@ -125,6 +127,8 @@ class ContainersTest(RackTest):
         offer(fra2, status="down")
         gets(fra1, ams)
         assert f"{ams.ip}:8080 comes and goes" not in gateway.log()
+        for host in fra1, fra2:
+            until(lambda: host.get("/v1/members/n1")["tags"], {"zone": "fra"})
         assert {host.muster("owner job --near -q") for host in (gateway, fra1, fra2)} in (
             {"0 n1"}, {"0 n2"}, {"0 n3"})
         ams.says("owner job --near -q", 0, "n4")

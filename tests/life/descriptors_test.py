@@ -19,8 +19,8 @@ import socket, ssl, time
 dns = socket.create_connection(("127.0.0.1", 8600))
 tls = ssl._create_unverified_context().wrap_socket(socket.create_connection(("127.0.0.1", 8443)))
 print("clients are connected", flush=True)
-time.sleep(99)"""
-SILENT_SERVER = "import socket, time; own = socket.create_server(('', 5432)); time.sleep(99)"
+time.sleep(999)"""
+SILENT_SERVER = "import socket, time; own = socket.create_server(('', 5432)); time.sleep(999)"
 
 
 def inherited(path):
@@ -56,7 +56,7 @@ def walk(rack, host, datastore, port):
     until(lambda: "clients are connected" in host.log())
     until(lambda: f":{port:04X} 01 " in read(f"/proc/{host.agent.pid}/net/tcp"))
     host.says("send job", 0)
-    program = shlex.quote(f"{lister} run; exec sleep 99")
+    program = shlex.quote(f"{lister} run; exec sleep 999")
     for line in (f"run --service web:80 --check 'exec:{lister} run-check' -- sh -c {program}",
                  f"events --type user --from-start --exec '{lister} events'",
                  f"feed nginx --service web --allow-empty --to - --exec '{lister} feed'"):

@@ -5,12 +5,14 @@ import json
 import subprocess
 from pathlib import Path
 
+from rack import DEADLINE
 from rack import Host
 from rack import RackTest
 from rack import meet
 from rack import read
 from rack import sh
 from rack import until
+from tests.harness import timing
 
 # Without a sync, the kernel writes a page after 30 s.
 BEFORE_THE_KERNEL = 20
@@ -31,6 +33,15 @@ def after_a_power_cut(host: Host) -> dict[str, bytes]:
     return {}
 
 
+def read_events(host: Host, cursor: str, flags: str = "", payloads: tuple[str, ...] = ()) -> None:
+    """Runs a reader until its cursor exists and it has printed these payloads."""
+    reader = host.spawn(*host.command(f"events --cursor {cursor} {flags} -o jsonl"))
+    until(lambda: bool(host.get(f"/v1/cursors?name={cursor}")["cursors"]))
+    until(lambda: [each for each in payloads if f'"payload":"{each}"' not in host.log()], [])
+    reader.terminate()
+    reader.wait(DEADLINE)
+
+
 def waits_for_a_thaw(host: Host) -> list[str]:
     """For each such thread, the number of its system call; -1 is a page fault."""
     return [read(f"{task}/syscall").split()[0]
@@ -46,6 +57,7 @@ class DisksTest(RackTest):
         self.addCleanup(sh, f"umount -l {host.data}")
         return host
 
+    @timing.test(limit=2)
     def test_each_confirmed_change_reaches_the_device(self) -> None:
         hosts = [self.add_with_disk(), self.add_with_disk()]
         for host in hosts:
@@ -61,7 +73,7 @@ class DisksTest(RackTest):
         sender.succeeds("send config kept-value --key k --retain --wait all")
         for host in hosts:
             reaches(host, "events.db", "kept-value")
-        sender.run("events --cursor kept-cursor --timeout 2s")
+        read_events(sender, "kept-cursor")
         reaches(sender, "events.db", "kept-cursor")
         sender.succeeds("tags set role=kept-tag")
         reaches(sender, "identity", "kept-tag")
@@ -74,7 +86,7 @@ class DisksTest(RackTest):
         sender.start()
         host.start()
         meet([sender, host])
-        host.run("events --type user --cursor audit --timeout 2s")
+        read_events(host, "audit", "--type user")
         sender.succeeds("send row stored --wait all")
         until(lambda: b"stored" in after_a_power_cut(host).get("events.db-wal", b""))
         host.kill()
@@ -120,7 +132,7 @@ class DisksTest(RackTest):
         sender.start()
         host.start()
         meet([sender, host])
-        host.run("events --type user --cursor audit --timeout 2s")
+        read_events(host, "audit", "--type user")
         sender.succeeds("send config kept --key k --retain --wait all")
         link.unlink()
         link.write_text(f'#!/bin/sh\n[ "$MUSTER_HANDOVER" = trial ] || fsfreeze -f {host.data}\n'
@@ -139,4 +151,5 @@ class DisksTest(RackTest):
         finally:
             sh(f"fsfreeze -u {host.data}")
         until(lambda: host.get("/v1/status")["data_folder"]["error"], None)
-        host.says("events --type user --cursor audit -o jsonl --timeout 2s", 4, "kept", "frozen")
+        read_events(host, "audit", "--type user", ("kept", "frozen"))
+        host.says("events --type user --cursor audit --timeout 200ms", 4)

@@ -3,11 +3,13 @@
 import os
 import sys
 
+from rack import DEADLINE
 from rack import RackTest
 from rack import meet
 from rack import read
 from rack import stays
 from rack import until
+from tests.harness import timing
 
 PYTHON = "/usr/bin/python3" if os.path.exists("/usr/bin/python3") else sys.executable
 LAG = "s behind"
@@ -31,7 +33,7 @@ def start_with_checks(rack, **checks):
     host = rack.add(f"--config={rack.folder}/muster.toml")
     write(f"{rack.folder}/muster.toml", "".join(
         f'[[service]]\nname = "{name}"\nport = 8080\ncheck = "{check}"\nevery = "200ms"\n'
-        for name, check in checks.items()))
+        f'check-timeout = "{DEADLINE}s"\n' for name, check in checks.items()))
     host.start()
     return host
 
@@ -72,6 +74,7 @@ class DownServicesTest(RackTest):
                 assert LAG not in each.muster(f"{line} -o json"), line
         assert LAG not in other.log() + read(f"{host.data}/services.json")
 
+    @timing.test(limit=0.5)  # the search for a cause ends after 1 s
     def test_a_missing_program_is_named_without_its_arguments(self):
         host = start_with_checks(self.rack, path=f"exec:/no/such --password {SECRET}",
                                  name=f"exec:no-such {SECRET}", quote=f"exec:test {SECRET} -gt 1")
@@ -108,11 +111,13 @@ class DownServicesTest(RackTest):
         host.get("/v1/services/job:9000", "PUT", '{"status": "down", "reason": "paused"}')
         assert "try:" not in host.says("doctor", 3, "job:9000 is down: paused")
 
+    @timing.test(limit=0.5)  # the search for a cause ends after 1 s
     def test_muster_run_says_why_its_service_is_not_up(self):
         host, = self.rack.start(1)
         host.spawn(*host.command("run --service web:8080 --"), *server("127.0.0.1"))
         for port, check in ((1, write_probe(self.rack)), (2, "/no/such")):
-            host.spawn(*host.command(f"run --service db:{port} --check exec:{check} -- sleep 60"))
+            host.spawn(*host.command(f"run --service db:{port} --check exec:{check} "
+                                     f"--check-timeout {DEADLINE}s -- sleep 999"))
         for part in ("listens on 127.0.0.1:8080", "the check printed: replica is",
                      "there is no program /no/such"):
             until(lambda: part in host.log())

@@ -10,6 +10,7 @@ from rack import meet
 from rack import save
 from rack import sh
 from rack import until
+from tests.harness import timing
 
 # Each route that can change something: a request, and how its effect shows.
 CHANGES = {
@@ -49,6 +50,7 @@ def request_of(route):
 
 
 class DurableTest(RackTest):
+    @timing.test(limit=0.1)  # the agent waits only 200 ms for the write of an event
     def test_a_kill_takes_back_no_confirmed_change(self):
         host = self.rack.add()
         prepare(host)
@@ -95,6 +97,6 @@ class DurableTest(RackTest):
             host.start()
             until(lambda: (name, any(name in line and "level=warning" in line
                                      for line in host.log()[logged:].splitlines())),
-                  (name, True), 10)
+                  (name, True))
             meet(self.rack.hosts)
             host.stop()

@@ -6,11 +6,13 @@ import signal
 import subprocess
 
 from programs_test import write
+from rack import DEADLINE
 from rack import RackTest
 from rack import meet
 from rack import places
 from rack import save
 from rack import until
+from rack import with_tolerance
 
 
 def value(host):
@@ -47,6 +49,7 @@ class EvidenceTest(RackTest):
         for command in ("members", "services", "retained", "owner job"):
             assert "warning: this agent has not joined" in second.muster(command), command
 
+    @with_tolerance()
     def test_old_addresses_that_refuse_do_not_hide_that_all_peers_are_silent(self):
         first, *others = hosts = self.rack.start(3)
         save(hosts)
@@ -63,6 +66,7 @@ class EvidenceTest(RackTest):
         status = first.get("/v1/status")
         assert status["isolated"] and status["agreement"]["hears_nobody"], status
 
+    @with_tolerance(4)  # the longest with which a finding takes 15 s
     def test_a_value_that_never_arrives_is_a_finding(self):
         first, second = self.rack.start(2)
         second.drop("ip length > 600")
@@ -120,7 +124,7 @@ class EvidenceTest(RackTest):
         save([first])
         first.succeeds("restart")
         third = self.rack.add("--http=10.22.0.99:7980")
-        assert third.launch().wait(30) != 0
+        assert third.launch().wait(DEADLINE) != 0
         third.flags.pop()
         third.start()
         first.says("history", 0, "n3", "joined")

@@ -5,9 +5,11 @@ import re
 import socket
 
 import routes
+from rack import DEADLINE
 from rack import RackTest
 from rack import meet
 from rack import read
+from rack import with_tolerance
 
 TOO_MUCH = {
     "at most 1024": [json.dumps({f"k{n}": 1 for n in range(30_000)}), json.dumps([{}] * 90_000)],
@@ -17,6 +19,7 @@ TOO_MUCH = {
 
 
 class FloodsTest(RackTest):
+    @with_tolerance()
     def test_each_route_names_the_limit_that_a_request_passes(self):
         first, second = self.rack.add(), self.rack.add()
         first.before = ["prlimit", "--data=200000000", "--cpu=20"]
@@ -54,7 +57,7 @@ class FloodsTest(RackTest):
         size, before = len(routes.ask(host, "GET", "/v1/retained")[2]), resident()
         readers = [socket.socket(socket.AF_UNIX) for _ in range(30)]
         for reader in readers:
-            reader.settimeout(30)
+            reader.settimeout(DEADLINE)
             reader.connect(host.socket)
             reader.sendall(b"GET /v1/retained HTTP/1.1\r\nHost: muster\r\n\r\n")
             assert reader.recv(12).endswith(b"200")

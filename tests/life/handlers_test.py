@@ -7,9 +7,11 @@ import signal
 import subprocess
 
 from programs_test import write
+from rack import DEADLINE
 from rack import RackTest
 from rack import read
 from rack import until
+from tests.harness import timing
 
 # While the file $HANG exists, each look at a path with "slow" in it waits.
 HANGING_MOUNT = """
@@ -36,6 +38,7 @@ def add_host(rack, for_job):
         [[handler]]
         match = {{ type = ["user", "gap"] }}
         run = ["{script}"]
+        timeout = "{DEADLINE}s"
         """)]
     return host
 
@@ -76,15 +79,16 @@ class HandlersTest(RackTest):
             until(lambda: got(host), ["job", "next"])
             assert not lost(host)
 
+    @timing.test(limit=0.1)  # the agent waits only 200 ms for the write of an event
     def test_an_event_whose_handler_ends_the_agent_is_given_up(self):
         for ending in "kill -KILL $PPID", "kill $PPID", "kill -QUIT $PPID", "$LEAVE":
             host = add_host(self.rack, f"{ending}; exec sleep 999")
             leave = "LEAVE=" + " ".join(host.command("leave"))
             host.start(leave)
             host.run("send job")
-            host.agent.wait(30)
+            host.agent.wait(DEADLINE)
             for _ in range(2):
-                host.launch(leave).wait(30)
+                host.launch(leave).wait(DEADLINE)
             host.start(leave)
             host.succeeds("send next")
             until(lambda: got(host), ["job", "job", "job", "gap", "next"])
@@ -109,7 +113,7 @@ class HandlersTest(RackTest):
             logged = len(host.log())
             way()
             if way is not ways[0]:
-                host.agent.wait(30)
+                host.agent.wait(DEADLINE)
                 host.start(f"PID={pid}")
         until(lambda: got(host), ["job"] * 5)
         assert "handler.again" not in host.log()
@@ -161,7 +165,7 @@ class HandlersTest(RackTest):
             host.says("status", 0, "redis://")
             host.succeeds("send job")
             for line in (f"run --service web:80 --check 'exec:{note} run-check' -- sh -c "
-                         f"'{note} run; exec sleep 99'", f"join 'exec:{note} join-command'",
+                         f"'{note} run; exec sleep 999'", f"join 'exec:{note} join-command'",
                          f"events --type user --from-start --exec '{note} events'"):
                 host.spawn(*host.command(line))
             for kind in "handler", "check", "join", "run-check", "join-command", "events", "run":

@@ -1,5 +1,6 @@
 """Hosts with only IPv6, hosts with both IP versions, and addresses that do not stay."""
 
+from rack import DEADLINE
 from rack import RackTest
 from rack import TOP
 from rack import meet
@@ -70,7 +71,7 @@ class Ipv6Test(RackTest):
         save([second])
         second.stop()
         second.sh(f"ip address del {second.ip}/24 dev eth0")
-        assert second.launch().wait(30) == 1
+        assert second.launch().wait(DEADLINE) == 1
         assert "IPv6, but all peers have IPv4" in second.log()
 
     def test_ipv6_gives_way_to_an_ipv4_address_that_comes_late(self):

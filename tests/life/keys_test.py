@@ -8,17 +8,20 @@ import signal
 import subprocess
 
 from programs_test import write
+from rack import DEADLINE
 from rack import RackTest
+from rack import TIMEOUT
 from rack import meet
 from rack import read
 from rack import save
 from rack import until
+from rack import with_tolerance
 
 
 def replace(host, key, flags=""):
     """The exit code, and what the command prints."""
-    run = subprocess.run(host.command(f"keys replace - {flags}"), input=key, text=True, timeout=60,
-                         stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    run = subprocess.run(host.command(f"keys replace - {flags}", TIMEOUT), input=key, text=True,
+                         timeout=DEADLINE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     return run.returncode, run.stdout
 
 
@@ -38,7 +41,8 @@ class KeysTest(RackTest):
         until(lambda: len(first.members("left")), 2)
 
         first.says("keys rotate", 0, "3 of 3", "miss this change: n3, n4", "'muster reload'")
-        answer = json.loads(subprocess.check_output(first.command("keys rotate -o json -q")))
+        answer = json.loads(subprocess.check_output(
+            first.command("keys rotate -o json -q", TIMEOUT)))
         assert [each["name"] for each in answer["left"]] == ["n3", "n4"], answer
         assert "copy the key file" in answer["left_hint"], answer
 
@@ -51,6 +55,7 @@ class KeysTest(RackTest):
         meet([first, second, early, late])
         assert "left" not in first.says("keys rotate", 0)
 
+    @with_tolerance()
     def test_a_leaked_key_does_not_return_with_a_host(self):
         old, new = (subprocess.check_output([self.rack.program, "keygen"], text=True)
                     for _ in range(2))

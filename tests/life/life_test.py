@@ -8,6 +8,7 @@ from rack import meet
 from rack import places
 from rack import save
 from rack import until
+from rack import with_tolerance
 
 
 class Life:
@@ -133,11 +134,14 @@ class Life:
 
 
 class LifeTest(RackTest):
+    @with_tolerance()
     def test_the_life_of_two_hosts(self):
         Life(self.rack, 2).live()
 
+    @with_tolerance()
     def test_the_life_of_three_hosts(self):
         Life(self.rack, 3).live()
 
+    @with_tolerance()
     def test_the_life_of_five_hosts(self):
         Life(self.rack, 5).live()

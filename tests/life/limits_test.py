@@ -5,6 +5,7 @@ import os
 import subprocess
 import sys
 
+from rack import DEADLINE
 from rack import RackTest
 from rack import meet
 from rack import read
@@ -130,7 +131,8 @@ def write(path, content):
 def expect_refusal(host, command, words):
     run = subprocess.run(["bash", "-c", f"{CAPS}; exec {host.program} {command}"],
                          cwd=host.rack.folder, env={**os.environ, "MUSTER_AGENT": host.socket},
-                         stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60)
+                         stdin=subprocess.DEVNULL, capture_output=True, text=True,
+                         timeout=DEADLINE)
     assert run.returncode in (1, 2) and words in run.stderr and "try: " in run.stderr, (
         command, words, run.returncode, run.stderr[:1000])
 
@@ -195,6 +197,6 @@ class LimitsTest(RackTest):
         run = subprocess.run(
             ["unshare", "--uts", "sh", "-ec", 'hostname n1; exec "$@"', "-",
              *own.command("feed hosts --service '*' --allow-dots --to - --once")],
-            capture_output=True, text=True, timeout=60, check=True)
+            capture_output=True, text=True, timeout=DEADLINE, check=True)
         assert run.stdout.splitlines()[1:] == ["10.22.0.1 n1 web", "10.22.0.2 web"], run.stdout
         assert "left out: 'LocalHost', 'N1', 'ip6-loopback';" in run.stderr, run.stderr

@@ -5,6 +5,7 @@ import re
 from rack import RackTest
 from rack import meet
 from rack import until
+from rack import with_tolerance
 
 LOST = r"zone ams: all 2 members failed(?: at \d\d:\d\d:\d\d UTC)?; its link or its power may be"
 
@@ -14,6 +15,7 @@ def count(text):
 
 
 class LostZoneTest(RackTest):
+    @with_tolerance()
     def test_a_lost_zone_is_one_fact(self):
         for zone in ("fra", "fra", "lon", "ams", "ams"):
             self.rack.add(f"--zone={zone}").start()

@@ -10,6 +10,7 @@ from rack import ReleasedTest
 from rack import meet
 from rack import stays
 from rack import until
+from rack import with_tolerance
 
 INNER = "172.17.0.2"
 
@@ -32,6 +33,7 @@ class NatTest(RackTest):
             each.says("send hello --wait all", 0, "2 of 2")
             each.says("doctor", 0, "udp ok")
 
+    @with_tolerance()
     def test_a_first_host_with_its_inner_address_is_told_on_both_sides(self):
         first, second = self.rack.add(), self.rack.add()
         first.flags, second.flags = [f"--advertise={INNER}"], []
@@ -48,6 +50,7 @@ class NatTest(RackTest):
         for host in self.rack.hosts:
             host.says("status --check", 0)
 
+    @with_tolerance()
     def test_a_host_that_only_dials_out_fails_once_and_says_why(self):
         first, _, host = self.rack.start(3)
         host.sh("nft 'table ip in { chain in { type filter hook prerouting priority -400; "
@@ -69,6 +72,7 @@ class NatTest(RackTest):
         host.says(f"join {first.ip}", 1, "no firewall rejects port 7946")
         host.says("join 127.0.0.1", 1, "leads back to this agent")
 
+    @with_tolerance()
     def test_history_knows_that_a_proxy_has_answered(self):
         first, _, host = self.rack.start(3)
         with host.entered():
@@ -88,6 +92,7 @@ class NatTest(RackTest):
 
 
 class OlderMemberTest(ReleasedTest):
+    @with_tolerance()
     def test_an_older_member_stays_and_is_named(self):
         old, host = self.rack.add(), self.rack.add()
         old.program = self.first_release

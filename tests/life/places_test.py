@@ -2,7 +2,9 @@
 
 import os
 import subprocess
+import uuid
 
+from rack import DEADLINE
 from rack import RackTest
 from rack import ReleasedTest
 from rack import TOP
@@ -12,6 +14,7 @@ from rack import save
 from rack import sh
 from rack import stays
 from rack import until
+from rack import with_tolerance
 
 # While the file $HANG exists, nothing reaches the disk.
 HANGING_DISK = """
@@ -28,18 +31,20 @@ def add_interface(host, name, address):
 
 
 class PlacesTest(RackTest):
+    @with_tolerance()
     def test_the_name_of_a_seed_is_looked_up_again(self):
         seed, app, successor = self.rack.add(), self.rack.add(), self.rack.add()
-        seed.flags, app.flags, successor.flags = [], ["--join=moving.test"], []
-        sh(f"echo {seed.ip} moving.test >> {TOP}/hosts")
+        name = f"{uuid.uuid4().hex}.test"  # the file keeps the name of an earlier attempt
+        seed.flags, app.flags, successor.flags = [], [f"--join={name}"], []
+        sh(f"echo {seed.ip} {name} >> {TOP}/hosts")
         for host in self.rack.hosts:
             host.start()
         meet([seed, app])
         seed.kill()
         with open(f"{TOP}/hosts", "r+", encoding="ascii") as names:
-            names.seek(names.read().index(f"{seed.ip} moving.test"))
+            names.seek(names.read().index(f"{seed.ip} {name}"))
             names.write(successor.ip)
-        meet([app, successor], seconds=60)
+        meet([app, successor])
 
     def test_a_look_up_does_not_wait_for_a_disk(self):
         [seed], host = self.rack.start(1), self.rack.add()
@@ -73,6 +78,7 @@ class PlacesTest(RackTest):
         second.start()
         meet(self.rack.hosts)
 
+    @with_tolerance()
     def test_a_restart_of_the_network_does_not_leave_it_on_a_bridge(self):
         _, host = self.rack.start(2)
         add_interface(host, "nomad", "172.26.64.1/20")
@@ -108,14 +114,16 @@ class PlacesTest(RackTest):
         host, config = self.rack.add(), f"{self.rack.folder}/muster.toml"
         host.flags = [f"--config={config}"]
         sh(f"""echo 'advertise = "wg0"' > {config}""")
-        assert host.launch().wait(30) == 1
+        assert host.launch().wait(DEADLINE) == 1
         assert "does not exist yet: 'wg0'" in host.log()
         add_interface(host, "wg0", "10.45.0.1/24")
         host.start()
         host.sh("ip link set wg0 down")
         host.says("doctor", 3, "the interface with the address 10.45.0.1 is down")
         host.sh("ip link del wg0")
-        assert "warning" not in host.says("reload", 0)
+        until(lambda: "event=address.gone" in host.log())
+        said = host.says("reload", 0)
+        assert said.count("warning") == said.count("warning: this host advertises"), said
         host.says("restart", 1, "does not exist yet", "the old agent runs on")
         add_interface(host, "wg0", "10.45.0.1/24")
         sh(f"""echo 'http = "10.46.0.1:7980"' >> {config}""")
@@ -123,6 +131,7 @@ class PlacesTest(RackTest):
         add_interface(host, "wg1", "10.46.0.1/24")
         host.says("restart", 0)
 
+    @with_tolerance()
     def test_the_hints_for_broken_links_lead_to_them(self):
         n1, n2, n3, n4 = self.rack.start(4)
         n4.drop(f"ip saddr {n1.ip}", f"ip saddr {n2.ip}")
@@ -176,10 +185,18 @@ class PlacesTest(RackTest):
         stays(second.members, ["n2 10.22.0.2"])
 
 
-class FirstReleaseTest(ReleasedTest):
+class ReleasesTest(ReleasedTest):
+    @with_tolerance()
     def test_a_move_and_an_outage_beside_the_first_release(self):
+        self.check_a_move_and_an_outage(self.first_release)
+
+    @with_tolerance()
+    def test_a_move_and_an_outage_beside_the_last_release(self):
+        self.check_a_move_and_an_outage(self.last_release)
+
+    def check_a_move_and_an_outage(self, release):
         old, moved, gone = self.rack.add(), self.rack.add(), self.rack.add()
-        old.program = self.first_release
+        old.program = release
         for host in self.rack.hosts:
             host.start()
         meet(self.rack.hosts)

@@ -9,12 +9,16 @@ import socket
 import subprocess
 import sys
 
+from rack import DEADLINE
 from rack import RackTest
+from rack import TIMEOUT
 from rack import meet
 from rack import read
 from rack import sh
 from rack import until
+from rack import with_tolerance
 from tests.harness import agents
+from tests.harness import timing
 
 AS_NOBODY = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"]
 PYTHON = "/usr/bin/python3" if os.path.exists("/usr/bin/python3") else sys.executable
@@ -59,13 +63,14 @@ class ProgramsTest(RackTest):
             [[handler]]
             match = {{ type = "user" }}
             run = ["{script}", "{marks}"]
+            timeout = "{DEADLINE}s"
             [[handler]]
             run = ["/no/such/program"]
             [[service]]
             name = "db"
             port = 1
             check = "exec:{script} {marks}"
-            every = "10s"
+            check-timeout = "{DEADLINE}s"
             """)
         host, = self.rack.start(1, f"--config={config}")
         until(lambda: "[[handler]] number 2 cannot run" in host.log())
@@ -75,10 +80,10 @@ class ProgramsTest(RackTest):
         killed, stopped, fed = (host.spawn(*host.command(line)) for line in (events, events, feed))
         until(lambda: len(read(marks).split()) >= 5)
         stopped.terminate()
-        assert stopped.wait(30) == -signal.SIGTERM
+        assert stopped.wait(DEADLINE) == -signal.SIGTERM
         for parent in killed, fed, host.agent:
             parent.kill()
-        until(lambda: [pid for pid in read(marks).split() if runs(pid)], [], 5)
+        until(lambda: [pid for pid in read(marks).split() if runs(pid)], [])
 
     def test_a_command_can_ask_on_the_terminal(self):
         host, = self.rack.start(1)
@@ -104,12 +109,12 @@ class ProgramsTest(RackTest):
     def test_a_program_in_the_background_is_named(self):
         host, = self.rack.start(1)
         daemon = ("import os, socket, time; own = socket.create_server(('', 8080))\n"
-                  "if os.fork() == 0: time.sleep(20)")
-        assert run(host, "-q", PYTHON, "-c", daemon).wait(30) == 1
+                  "if os.fork() == 0: time.sleep(999)")
+        assert run(host, "-q", PYTHON, "-c", daemon).wait(DEADLINE) == 1
         assert "went to the background" in host.log()
         hidden = ["unshare", "--mount", "sh", "-c",
                   'mount -t proc -o subset=pid proc /proc && exec "$0" "$@"']
-        assert run(host, "", "true", before=hidden).wait(30) == 1
+        assert run(host, "", "true", before=hidden).wait(DEADLINE) == 1
         assert "another program listens on port 8080" in host.log(), "also without /proc/net"
 
     def test_process_one_collects_orphans_and_passes_on_signals(self):
@@ -132,9 +137,9 @@ class ProgramsTest(RackTest):
         until(lambda: len(read(marks)) >= 40)
         for outer, code in (runner, 128 + signal.SIGTERM), (host.agent, 0):
             first, = children(outer.pid)
-            until(lambda: len(children(first)) < 5, seconds=5)
+            until(lambda: len(children(first)) < 5)
             os.kill(int(first), signal.SIGTERM)
-            assert outer.wait(30) == code
+            assert outer.wait(DEADLINE) == code
 
     def test_a_program_gets_the_sockets_and_the_ear_of_systemd(self):
         host, = self.rack.start(1)
@@ -147,11 +152,11 @@ class ProgramsTest(RackTest):
                    "tell = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)\n"
                    "tell.connect('\\0' + env['NOTIFY_SOCKET'][1:])\n"
                    "socket.send_fds(tell, [f'MAINPID={me}\\nREADY=1'.encode()], [3]); "
-                   "time.sleep(60)")
+                   "time.sleep(999)")
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
             manager.bind(f"{self.rack.folder}/notify")
             manager.setsockopt(socket.SOL_SOCKET, socket.SO_PASSCRED, 1)
-            manager.settimeout(30)
+            manager.settimeout(DEADLINE)
             runner = run(host, "", *AS_NOBODY, PYTHON, "-c", program,
                          before=["env", f"NOTIFY_SOCKET={self.rack.folder}/notify",
                                  PYTHON, "-c", activate])
@@ -162,17 +167,18 @@ class ProgramsTest(RackTest):
             assert stored.getsockname()[1] == 8080
         web_is_up(host)
 
+    @with_tolerance()
     def test_a_program_ends_when_its_host_is_isolated_or_evicted(self):
         first, evicted, isolated = self.rack.start(3)
         runners = [run(host, "--on-isolation exit --drain 100ms", *WEB) for host in self.rack.hosts]
         for host in self.rack.hosts:
             host.says("services web --status up --expect 3", 0)
         isolated.drop("iif eth0")
-        assert runners[2].wait(30) == 5
-        assert run(isolated, "--on-isolation exit", *WEB).wait(30) == 5, "it is still isolated"
+        assert runners[2].wait(DEADLINE) == 5
+        assert run(isolated, "--on-isolation exit", *WEB).wait(DEADLINE) == 5, "still isolated"
         assert isolated.agent.poll() is None
         first.says("force-leave n2 --evict", 0)
-        assert runners[1].wait(30) == 6
+        assert runners[1].wait(DEADLINE) == 6
         assert "this host was evicted" in evicted.log()
         assert runners[0].poll() is None
 
@@ -181,7 +187,7 @@ class ProgramsTest(RackTest):
         host.says("restart", 0)
         share = ("from socket import *; own = socket(AF_INET, SOCK_DGRAM)\n"
                  "own.setsockopt(SOL_SOCKET, SO_REUSEADDR, 1); own.bind(('', 7946))")
-        assert host.spawn(*AS_NOBODY, PYTHON, "-c", share).wait(30) == 1
+        assert host.spawn(*AS_NOBODY, PYTHON, "-c", share).wait(DEADLINE) == 1
         assert "Address already in use" in host.log()
 
     def test_feed_writes_files_that_it_cannot_replace(self):
@@ -273,7 +279,7 @@ class ProgramsTest(RackTest):
         third.says("restart", 0)
         until(lambda: [runs(pid) for pid in read(marks).split()], [False, True])
         third.stop()
-        assert not any(map(runs, read(marks).split()))
+        until(lambda: any(map(runs, read(marks).split())), False)
 
     def test_wait_needs_no_agent_yet(self):
         first, second = self.rack.add(), self.rack.add()
@@ -282,14 +288,14 @@ class ProgramsTest(RackTest):
         os.mkdir(home)
         os.chown(home, 65534, 65534)
         as_user = [*AS_NOBODY, "env", f"XDG_STATE_HOME={home}"]
-        waiting = first.spawn(*as_user, self.rack.program, "wait", "--for=count>=2", "--timeout=1m")
+        waiting = first.spawn(*as_user, self.rack.program, "wait", "--for=count>=2", TIMEOUT)
         until(lambda: "for the agent: no agent runs on this host" in first.log())
         first.start(*as_user)
         first.says("restart", 0)
         first.kill()
         first.start(*as_user)
         second.start()
-        assert waiting.wait(60) == 0
+        assert waiting.wait(DEADLINE) == 0
         assert first.log().count("waiting up to") == 1
 
     def test_a_cursor_outlives_a_killed_agent(self):
@@ -302,21 +308,22 @@ class ProgramsTest(RackTest):
         host.says("cursors list", 0, "2 cursors")
         for number in "123":
             sender.says(f"send a {number}", 0)
-        host.agent.wait(30)
+        host.agent.wait(DEADLINE)
         until(lambda: host.log().count("the agent is gone"), 2)
         sender.says("send a 4", 0)
         host.start()
         until(lambda: [json.loads(line)["payload"] for line in read(got).splitlines()],
               list("1234"))
         host.says("leave", 0)
-        assert (reader.wait(60), everything.wait(60)) == (5, 5)
+        assert (reader.wait(DEADLINE), everything.wait(DEADLINE)) == (5, 5)
         assert host.log().count("the agent is gone") == 2
 
+    @timing.test(limit=0.25)  # a completion waits only 500 ms for the agent
     def test_bash_completes_a_tag_and_runs_nothing_of_it(self):
         host, = self.rack.start(1)
         tag = f"note='$(touch {self.rack.folder}/ran)' `id`; \"a\"! b:c"
-        subprocess.run([*host.command("tags set"), tag], check=True, capture_output=True,
-                       timeout=60)
+        subprocess.run(host.command("tags set", TIMEOUT, tag), check=True, capture_output=True,
+                       timeout=DEADLINE)
         # Sourced by a real bash on a terminal. `muster` prints its arguments, unless it completes.
         start = write(f"{self.rack.folder}/start", f"""
             muster() {{
@@ -331,7 +338,8 @@ class ProgramsTest(RackTest):
             stdin=terminal, stdout=terminal, stderr=terminal))
         for typed in ("no\t\t", "note='\t", '"note=\t'):
             os.write(keyboard, f"muster tags set {typed}\n".encode())
-        until(lambda: read(f"{self.rack.folder}/words"), f"{tag}\n" * 3)
+        until(lambda: read(f"{self.rack.folder}/words").count("\n"), 3)
+        assert read(f"{self.rack.folder}/words") == f"{tag}\n" * 3
         assert not os.path.exists(f"{self.rack.folder}/ran")
         os.close(keyboard)
         os.close(terminal)

@@ -6,10 +6,13 @@ import string
 import subprocess
 
 from programs_test import write
+from rack import DEADLINE
 from rack import RackTest
+from rack import TIMEOUT
 from rack import meet
 from rack import read
 from rack import stays
+from rack import with_tolerance
 
 # It notes each run. Its pause lets repeated requests arrive while it runs.
 SHOUT = r"""#!/bin/sh
@@ -18,13 +21,14 @@ printf '%.16s\n' "$payload" >> "$1"
 sleep 0.1
 printf %s "$payload" | tr a-z A-Z
 """
+TOLERANCE = 4  # in seconds; that of the default profile
 SIZES = [16, 65_536, 16, 65_536, 16]  # each host asks once
 
 
 def start_with_loss(rack):
     script = write(f"{rack.folder}/shout", SHOUT, 0o755)
     for _ in SIZES:
-        host = rack.add("--tolerance=4s")  # that of the default profile
+        host = rack.add()
         config = write(f"{host.data}.toml", f"""
             [[handler]]
             match = {{ type = "query", name = "shout" }}
@@ -46,8 +50,8 @@ def ask_from_each(rack):
     runs = []
     for host, size in zip(rack.hosts, SIZES):
         payload = "".join(random.choices(string.ascii_lowercase, k=size))
-        run = subprocess.run(host.command("query shout - --timeout 30s -o json"), input=payload,
-                             text=True, timeout=60, capture_output=True)
+        run = subprocess.run(host.command("query shout - -o json", TIMEOUT), input=payload,
+                             text=True, timeout=2 * DEADLINE, capture_output=True)
         assert run.stdout, run.stderr
         results = json.loads(run.stdout)["results"]
         seen = sorted((each["member"]["name"], each["result"], each.get("detail"),
@@ -64,11 +68,13 @@ def ask_from_each(rack):
 
 
 class QueriesTest(RackTest):
+    @with_tolerance(TOLERANCE)
     def test_a_query_runs_once_on_all_hosts_at_30_percent_loss(self):
         start_with_loss(self.rack)
         share = ask_from_each(self.rack)
         assert share < 0.8, share
 
+    @with_tolerance(TOLERANCE)
     def test_a_query_runs_once_on_all_hosts_if_packets_are_doubled_and_lost(self):
         start_with_loss(self.rack)
         for host in self.rack.hosts:

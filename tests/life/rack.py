@@ -14,12 +14,15 @@ from tests.harness import networks
 from tests.harness import programs
 from tests.harness import suites
 from tests.harness import switches
+from tests.harness import timing
 from tests.life import remedies
 
 TOP = "/run/life"
 PROGRAM = f"{TOP}/muster"  # a copy that all users reach
 AT_ONCE = 6
 RELEASED = "--released"
+DEADLINE = agents.DEADLINE
+TIMEOUT = f"--timeout={DEADLINE}s"  # for a command
 
 sh = switches.sh
 
@@ -30,7 +33,7 @@ def prepare(program):
     shutil.copy(program, PROGRAM)
 
 
-def until(look, wanted=True, seconds=30):
+def until(look, wanted=True, seconds=DEADLINE):
     """Waits until the function returns this."""
     end = time.monotonic() + seconds
     while (seen := look()) != wanted:
@@ -99,7 +102,9 @@ class Host(agents.AgentHost):
     # ---- the agent ----
 
     def all_flags(self):
-        return ["--profile=local", *super().all_flags()]
+        has_own = any(flag.startswith("--tolerance") for flag in self.flags)
+        tolerance = [] if has_own else [f"--tolerance={self.rack.tolerance}s"]
+        return ["--profile=local", *tolerance, *super().all_flags()]
 
     def reinstall(self):
         shutil.rmtree(self.data)
@@ -120,6 +125,7 @@ class Host(agents.AgentHost):
         return [self.rack.program, *super().command(line, *words)[1:]]
 
     def run(self, line, *words, stdin=""):
+        line = line if "--timeout" in " ".join([line, *words]) else f"{TIMEOUT} {line}"
         code, said = super().run(line, *words, stdin=stdin)
         remedies.type_all(self, said)
         return code, said
@@ -149,7 +155,7 @@ def places(some):
     return sorted(f"{host.name} {host.ip}" for host in some)
 
 
-def meet(some, seconds=30):
+def meet(some, seconds=DEADLINE):
     """Waits until each shows exactly these hosts as alive."""
     for host in some:
         until(host.members, places(some), seconds)
@@ -165,7 +171,8 @@ def save(some):
 
 
 class Rack:
-    def __init__(self, diary):
+    def __init__(self, diary, tolerance=DEADLINE):
+        self.tolerance = tolerance  # in seconds
         self.folder = tempfile.mkdtemp(dir=TOP)
         self.switch = os.path.basename(self.folder)
         self.program = f"{self.folder}/muster"
@@ -191,21 +198,34 @@ class Rack:
         return list(self.hosts)
 
 
+def with_tolerance(seconds=1):
+    """For a test that waits for a member to be marked failed, or asserts that none is.
+
+    A stall can make a healthy member exceed such a short tolerance, so this is a timing test.
+    """
+    def decorate(method):
+        method.tolerance = seconds
+        return timing.test(limit=seconds / 2)(method)
+    return decorate
+
+
 class RackTest(unittest.TestCase):
-    """Each test has a rack of its own."""
+    """Each test has a rack of its own. Load cannot reach the default tolerance of its agents."""
 
     def setUp(self):
         self.diary = []
-        self.rack = Rack(self.diary)
+        method = getattr(self, self._testMethodName)
+        self.rack = Rack(self.diary, getattr(method, "tolerance", DEADLINE))
         self.addCleanup(self.rack.close)
 
 
 class ReleasedTest(RackTest):
-    """Runs only with --released, because the first release may have to be built."""
+    """Runs only with --released, because the releases may have to be built."""
 
     def setUp(self):
         super().setUp()
         self.first_release = os.environ["FIRST_RELEASE"]
+        self.last_release = os.environ["LAST_RELEASE"]
 
 
 def run_tests(folder, variables=dict):
@@ -213,7 +233,8 @@ def run_tests(folder, variables=dict):
     words, is_released = [word for word in sys.argv[1:] if word != RELEASED], RELEASED in sys.argv
     networks.isolate(lambda: {
         "PATH": os.environ["PATH"], programs.TESTED: programs.tested(), **variables(),
-        "FIRST_RELEASE": releases.program(releases.COMMITS[1]) if is_released else ""})
+        **{name: releases.program(releases.COMMITS[choose(releases.COMMITS)])
+           for name, choose in (("FIRST_RELEASE", min), ("LAST_RELEASE", max)) if is_released}})
     prepare(programs.tested())
     tests = [test for test in suites.discover(folder, words)
              if isinstance(test, ReleasedTest) == is_released]

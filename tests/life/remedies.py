@@ -4,6 +4,8 @@ import re
 import shlex
 import subprocess
 
+from tests.harness import agents
+
 # In quotes, or after a colon.
 COMMAND = re.compile(r"'(?:sudo )?muster ([^']*)'|: (?:sudo )?muster ((?:'[^']*'|[^;|&<>()'])*)")
 SAMPLES = {"NAME:PORT": "web:80", "DURATION": "5s"}
@@ -19,10 +21,10 @@ def type_all(host, said):
     for line in re.findall(r"^ *try: .*", said, re.MULTILINE):
         for command in map("".join, COMMAND.findall(line)):
             if (command, error and error[0]) not in TYPED:
-                TYPED.add((command, error and error[0]))
                 code, again = _type(host, command)
                 is_circle = error and error[0] in again and command.startswith(LOOKING)
                 assert code != 2 and not is_circle, f"{said}\nmuster {command}\n{again}"
+                TYPED.add((command, error and error[0]))
 
 
 def _type(host, command):
@@ -33,5 +35,5 @@ def _type(host, command):
     socket = host.socket if command.startswith(LOOKING) else f"{host.data}.no-agent"
     done = subprocess.run([host.rack.program, "--timeout=1s", first, *words], text=True,
                           env=host.environment | {"MUSTER_AGENT": socket}, input="text",
-                          capture_output=True, timeout=60)
+                          capture_output=True, timeout=agents.DEADLINE)
     return done.returncode, done.stderr

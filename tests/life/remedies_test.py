@@ -3,6 +3,7 @@
 import re
 import subprocess
 
+from rack import DEADLINE
 from rack import RackTest
 from rack import meet
 from rack import places
@@ -10,6 +11,8 @@ from rack import save
 from rack import sh
 from rack import stays
 from rack import until
+from rack import with_tolerance
+from tests.harness import timing
 
 
 def ready(host):
@@ -30,6 +33,7 @@ def start_with_file(rack, text="", joins=True):
 
 
 class RemediesTest(RackTest):
+    @with_tolerance()
     def test_exit_spares_a_pair(self):
         first, second = self.rack.start(2, "--on-isolation=exit")
         second.power_off()
@@ -38,17 +42,19 @@ class RemediesTest(RackTest):
         assert "nobody else can tell" in first.log()
         assert ready(first) == []
 
+    @with_tolerance()
     def test_exit_stops_an_isolated_host_once(self):
         host = self.rack.start(3, "--on-isolation=exit")[-1]
         save(self.rack.hosts)
         host.drop("iif eth0")
-        assert host.agent.wait(30) == 5
+        assert host.agent.wait(DEADLINE) == 5
         host.says("members", 5, "the last agent ended at", "is isolated")
         host.start()
         stays(lambda: ready(host), ["isolated"])
         host.drop()
         until(lambda: ready(host), [])
 
+    @with_tolerance()
     def test_force_leave_ends_a_doubt_as_it_stands(self):
         first, *others = self.rack.start(3)
         for host in others:
@@ -60,6 +66,7 @@ class RemediesTest(RackTest):
         first.says("force-leave 'n*' --prune", 0, "n2: removed", "n3: removed")
         first.says("force-leave 'n*'", 3, "no failed member matches")
 
+    @with_tolerance()
     def test_force_leave_spares_the_live_namesake(self):
         first, second = self.rack.start(2)
         second.kill()
@@ -72,6 +79,7 @@ class RemediesTest(RackTest):
                    "the live member of this name stays")
         meet(self.rack.hosts)
 
+    @with_tolerance()
     def test_a_member_whose_seed_is_dead_is_ready(self):
         first, second = self.rack.start(2)
         save(self.rack.hosts)
@@ -94,7 +102,7 @@ class RemediesTest(RackTest):
         self.rack.start(1)
         twin = self.rack.add()
         twin.name = "n1"
-        assert twin.launch(f"NOTIFY_SOCKET={self.rack.folder}/none").wait(30) == 6
+        assert twin.launch(f"NOTIFY_SOCKET={self.rack.folder}/none").wait(DEADLINE) == 6
         twin.says("status", 5, "the cluster refused this agent", "choose another --name")
 
     def test_restart_says_if_the_agent_is_not_back_or_has_ended(self):
@@ -133,10 +141,11 @@ class RemediesTest(RackTest):
         self.rack.start(1)
         host = start_with_file(self.rack)
         meet(self.rack.hosts)
-        configure(host, 'cluster = "shop"\ntolerance = "soon"')
+        configure(host, 'cluster = "shop"\nforget-after = "soon"')
         host.says("restart", 1)
         stays(self.rack.hosts[0].members, places(self.rack.hosts), seconds=1)
 
+    @timing.test(limit=1)  # an attempt to join ends after 1.5 s
     def test_doctor_names_a_refused_join_while_the_agent_is_alone(self):
         [first] = self.rack.start(1)
         host = start_with_file(self.rack, 'cluster = "shop"', joins=False)
@@ -189,6 +198,7 @@ class RemediesTest(RackTest):
         second.start()
         first.says("history", 0, "s - n2 left")
 
+    @with_tolerance()
     def test_members_are_forgotten_as_soon_as_wanted(self):
         first, second = self.rack.start(2, "--forget-after=15s")
         second.kill()
@@ -216,6 +226,6 @@ class RemediesTest(RackTest):
         host, = self.rack.start(1)
         host.kill()
         sh(f"chown 65534 {host.data}/identity")
-        assert host.launch().wait(30) != 0
+        assert host.launch().wait(DEADLINE) != 0
         with open(f"{host.data}.log", encoding="utf-8") as log:
             assert "identity belongs to another user" in log.read()

@@ -1,20 +1,24 @@
 """What stands in the agent's closed files stays there, and only the file changes it."""
 
+import contextlib
 import os
 import re
 import subprocess
 
 import routes
+from rack import DEADLINE
 from rack import RackTest
 from rack import read
 from rack import until
+from tests.harness import agents
 
 MARK = "hunter2"
 TOKEN = f"token-{MARK}-0123456789"
 SECRETS = {
     "datastore": f'datastore = "redis://ann:url-{MARK}@127.0.0.1:1/0"',
     "join": f'join = ["exec:false --token join-{MARK}", "exec:PASSWORD=env-{MARK} false"]',
-    "service": f'[[service]]\nname = "db"\nport = 5432\ncheck = "exec:PW=check-{MARK} false"',
+    "service": f'[[service]]\nname = "db"\nport = 5432\ncheck = "exec:PW=check-{MARK} false"\n'
+               f'check-timeout = "{DEADLINE}s"',
     "handler": f'[[handler]]\nmatch = {{ type = "user" }}\nrun = ["/bin/false", "run-{MARK}"]',
 }
 # Mistakes that people make in these settings.
@@ -112,7 +116,7 @@ class SecretsTest(RackTest):
         def look(secret, words, **variables):
             run = subprocess.run([self.rack.program, *words], env={**os.environ, **variables},
                                  cwd=self.rack.folder, stdin=subprocess.DEVNULL, text=True,
-                                 stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60)
+                                 stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=DEADLINE)
             assert run.returncode != 0, (words, run.stdout)
             if secret[10:24].lower() in run.stdout.lower():
                 leaks.append((words, run.stdout))
@@ -157,7 +161,10 @@ class SecretsTest(RackTest):
         before = state()
         cursor = before[1][0][0]
         host.says("tags set a=b", 0)  # an event that the handler passes over
-        newest = re.search(r"id: (\S+)", routes.ask(host, "GET", "/v1/events")[2])[1]
+        with contextlib.closing(agents.Connection(host.socket)) as connection:
+            connection.request("GET", "/v1/events")
+            newest = next(line.split()[1].decode() for line in connection.getresponse()
+                          if line.startswith(b"id: "))
         bodies = [each for each in BODIES if each != {"name": "hello"}] + [{"after": newest}]
         list(routes.walk(host, ["db:5432", "db", "*", cursor], bodies, values=("1", cursor)))
         status, _, text = routes.ask(host, "GET", f"/v1/events?cursor={cursor}",

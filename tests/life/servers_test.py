@@ -8,6 +8,7 @@ from rack import read
 from rack import save
 from rack import stays
 from rack import until
+from rack import with_tolerance
 from tests.harness import agents
 
 MUSTER_PORT = ("udp dport 7946", "tcp dport 7946", "tcp sport 7946")
@@ -38,12 +39,14 @@ class Balancer:
 
 
 class ServersTest(RackTest):
+    @with_tolerance()
     def test_the_dead_server_of_a_pair_goes_and_stays_out(self):
         balancer = Balancer(self.rack, 2)
         self.rack.hosts[1].power_off()
         balancer.gets(1)
         stays(balancer.fed, [1], seconds=7)
 
+    @with_tolerance()
     def test_servers_stay_while_only_musters_port_is_blocked(self):
         balancer = Balancer(self.rack, 3)
         balancer.host.drop(*MUSTER_PORT)
@@ -56,11 +59,13 @@ class ServersTest(RackTest):
         until(lambda: "kept" in balancer.host.get("/v1/services"), False)
         balancer.gets(1, 2)
 
+    @with_tolerance()
     def test_without_a_doubt_the_member_list_counts(self):
         balancer = Balancer(self.rack, 3)
         self.rack.hosts[2].kill()
         balancer.gets(1, 2)
 
+    @with_tolerance()
     def test_after_a_start_the_servers_of_the_last_list_are_asked(self):
         balancer = Balancer(self.rack, 3)
         save(self.rack.hosts)

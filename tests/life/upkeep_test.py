@@ -8,6 +8,7 @@ import subprocess
 from pathlib import Path
 
 from programs_test import AS_NOBODY
+from rack import DEADLINE
 from rack import RackTest
 from rack import meet
 from rack import read
@@ -18,6 +19,7 @@ SRV_OF_C = b"id\0\0\0\1\0\0\0\0\0\0\1c\7service\6muster\10internal\0\0\41\0\1"
 
 
 def service(name, more="", check="true"):
+    more += "" if "check-timeout" in more else f'\ncheck-timeout = "{DEADLINE}s"'
     return f'[[service]]\nname = "{name}"\nport = 80\ncheck = "exec:{check}"\n{more}\n'
 
 
@@ -66,7 +68,7 @@ class UpkeepTest(RackTest):
         self.host.ask("PUT", "/v1/services/web:80", {"status": "up"}, expected=(409,))
         self.host.says("maintenance web:80 --end", 0, "it is up")
 
-        run = self.host.command("run --service job:81 --check exec:true -- sleep 99")
+        run = self.host.command("run --service job:81 --check exec:true -- sleep 999")
         program = self.host.spawn(*run)
         self.host.says("maintenance job:81", 0)
         program.kill()
@@ -102,7 +104,7 @@ class UpkeepTest(RackTest):
         self.assertEqual(changes(self.other, "web"), ["service.up"])
         self.other.says("feed nginx --service c --to - --once", 0, ":80 weight=3;")
         with self.other.entered(), socket.socket(type=socket.SOCK_DGRAM) as client:
-            client.settimeout(30)
+            client.settimeout(DEADLINE)
             client.sendto(SRV_OF_C, ("127.0.0.1", 53))
             self.assertIn(struct.pack(">3H", 1, 3, 80), client.recv(512), "priority, weight, port")
         self.other.says("feed prometheus --service a --status up,down --to - --once", 0,
@@ -140,13 +142,13 @@ class UpkeepTest(RackTest):
         stays(runs, "AABCaabc", 1)
 
     def test_time_limits_name_their_settings(self):
-        self.reload(a=service("slow", 'check-timeout = "30s"', "sleep 10.5") +
-                    service("late", 'check-timeout = "200ms"', "sleep 1") +
-                    handler("sleep 9", "query", 'timeout = "200ms"'))
+        self.reload(a=service("slow", check="sleep 10.5") +
+                    service("late", 'check-timeout = "200ms"', "sleep 999") +
+                    handler("sleep 999", "query", 'timeout = "200ms"'))
         self.other.says("query q --member n2 -o wide", 1, "'timeout' in its [[handler]]")
         self.host.says("doctor", 3, "raise check-timeout", "number 1 of", "'timeout' in its")
-        self.other.says(f"feed nginx --service web --to {self.folder}/list --once --exec 'sleep 9' "
-                        "--exec-timeout 100ms", 1, "--exec-timeout sets")
+        self.other.says(f"feed nginx --service web --to {self.folder}/list --once "
+                        "--exec 'sleep 999' --exec-timeout 100ms", 1, "--exec-timeout sets")
         until(lambda: shown(self.other), {"web": "up", "slow": "up", "late": "down"})
 
     def test_the_remedies_for_utf_16_and_for_a_failed_check_work(self):

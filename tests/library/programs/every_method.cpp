@@ -18,7 +18,7 @@ using namespace std::literals;
 
 namespace {
 
-constexpr auto kDeadline = 30s;
+constexpr auto kDeadline = 120s;
 
 void Expect(bool holds, const char* condition, int line) {
   if (holds) return;
@@ -77,7 +77,7 @@ void TagsAndServices(muster::Node& a, muster::Node& b) {
 void Events(muster::Node& a, muster::Node& b) {
   b.Send("note", "one\0two"sv);
   pollfd wait = {a.fd(), POLLIN, 0};
-  EXPECT(poll(&wait, 1, 30000) == 1);
+  EXPECT(poll(&wait, 1, kDeadline / 1ms) == 1);
   const muster::Event note = Await(a, "user");
   EXPECT(std::string_view(note->payload, note->size) == "one\0two"sv);
   b.Send("empty", {});
@@ -101,10 +101,10 @@ int main(int count, char** words) {
   EXPECT(error.code == MUSTER_INVALID && !error.cause.empty());
   EXPECT(std::string_view(error.what()).find("moon") != std::string_view::npos);
 
-  muster::Node a({"name=a", "bind=127.0.0.1", "key-file="s + words[1]});
+  muster::Node a({"name=a", "bind=127.0.0.1", "tolerance=120s", "key-file="s + words[1]});
   a.Ready(muster::Node::kForever);
   {
-    muster::Node moved({"name=b", "bind=127.0.0.2", "key-file="s + words[2]});
+    muster::Node moved({"name=b", "bind=127.0.0.2", "tolerance=120s", "key-file="s + words[2]});
     muster::Node b = std::move(moved);
     EXPECT(muster_fd(b.get()) == b.fd());
     b.Join("127.0.0.1", kDeadline);

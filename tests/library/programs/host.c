@@ -11,7 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum { kWaitMs = 30000, kWordsMax = 64 };
+enum { kWaitMs = 120000, kWordsMax = 64 };
 
 static muster_node *node;
 

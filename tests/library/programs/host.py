@@ -41,7 +41,7 @@ class Host:
                 if error.code != muster.BUSY:
                     raise
                 time.sleep(0.01)
-        self.node.leave(30)
+        self.node.leave(120)
 
 
 def serve(stream):

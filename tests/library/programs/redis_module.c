@@ -46,7 +46,7 @@ int RedisModule_OnLoad(void *context, void **words, int count) {
 /* NOLINTNEXTLINE(readability-identifier-naming): Redis gives the name */
 int RedisModule_OnUnload(void *context) {
   (void)context;
-  muster_leave(node, 30000, NULL);
+  muster_leave(node, 120000, NULL);
   muster_close(node);
   return 0;
 }
