@@ -14,6 +14,7 @@ from tests.life.rack import until
 
 CLIENTS, COPIES = 6380, 6381
 WRITES_MAX = 5000
+KEYS_PER_CHANGE = 200  # otherwise a slow machine would have ever more keys to check
 
 
 class CacheTest(LibraryTest):
@@ -39,7 +40,9 @@ class CacheTest(LibraryTest):
             ip = hosts[number % len(hosts)].ip
             if self.ask(ip, CLIENTS, f"put k{number} v{number}") == "ok 2":
                 self.stored[f"k{number}"] = f"v{number}"
-            if done.wait(0.01):
+            while not done.wait(0.01) and len(self.stored) >= self.keys_max:
+                pass
+            if done.is_set():
                 return
 
     def owners(self, key):
@@ -57,8 +60,10 @@ class CacheTest(LibraryTest):
                           if self.ask(ip, CLIENTS, f"get {key}") != f"ok {value}"], [])
         self.agent.says(f"services cache --status up --expect {len(self.copies)}", 0)
         wanted = len(self.stored) + 50
+        self.keys_max = max(self.keys_max, wanted)
         until(lambda: len(self.stored) >= wanted)
         until(self.unrepaired, [])
+        self.keys_max = len(self.stored) + KEYS_PER_CHANGE
 
     @timing.test(limit=0.15)  # a copy waits only 300 ms for another
     def test_copies_restart_crash_and_join_under_load(self):
@@ -68,7 +73,7 @@ class CacheTest(LibraryTest):
         first, second, third, fourth = (self.add_host() for _ in range(4))
         for host in first, second, third:
             self.start(host)
-        done = threading.Event()
+        done, self.keys_max = threading.Event(), KEYS_PER_CHANGE
         load = self.enterContext(concurrent.futures.ThreadPoolExecutor()).submit(self.write, done)
         self.addCleanup(done.set)
         self.check()
