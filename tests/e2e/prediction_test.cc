@@ -35,6 +35,8 @@ TIMING_TEST(PredictionTest, RealAgentsSendWhatTheSimulatorSays, kProbeStall) {
   ASSERT_OK(filter.CountOnly());
   const int64_t begin_us = WallMicros();
   bench::Idle(Duration::Seconds(15));
+  // Reading the counters takes a while on a busy machine, so the agents must not send meanwhile.
+  for (size_t i = 0; i < kAgents; ++i) fleet[i].Pause();
   const double agent_seconds = static_cast<double>(WallMicros() - begin_us) / 1e6 * kAgents;
   const auto udp = filter.udp();
   const auto tcp = filter.tcp();
