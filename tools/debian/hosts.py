@@ -3,9 +3,11 @@
 They run in namespaces of this machine, so this needs root.
 """
 
+import contextlib
 import errno
 import fcntl
 import os
+import select
 import shutil
 import signal
 import subprocess
@@ -14,6 +16,7 @@ import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 MIRROR = "http://deb.debian.org/debian"
+DEADLINE = 120  # seconds; it only detects a hang, so load must not be able to reach it
 CACHE_DAYS = 30  # later, Debian can have newer packages
 # Ignored signals are inherited: SIGHUP from nohup, and SIGINT and SIGQUIT from `&` in a script.
 AS_AFTER_LOGIN = ("env", "--default-signal")
@@ -66,6 +69,7 @@ class Host:
         self._root = lan.root
         self._boot = None
         self._pid = None
+        self._systemd = None  # a descriptor of that process
         lan.connect(self._network, address)
 
     def start(self):
@@ -74,12 +78,18 @@ class Host:
             stdin=subprocess.DEVNULL)
         children = f"/proc/{self._boot.pid}/task/{self._boot.pid}/children"
 
-        def is_up():
+        def find_systemd():
+            """Earlier children of `boot` still see the files of this machine."""
             with open(children, encoding="utf-8") as opened:
-                self._pid = opened.read().strip()
-            return self._pid and self.run("systemctl is-system-running --wait", check=False) in (
-                "running", "degraded")
-        wait_for(is_up, f"systemd on {self.name}")
+                pid = opened.read().strip()
+            with contextlib.suppress(OSError), open(f"/proc/{pid}/comm", encoding="utf-8") as name:
+                return name.read() == "systemd\n" and pid
+            return None
+
+        self._pid = wait_for(find_systemd, f"systemd on {self.name}")
+        self._systemd = os.pidfd_open(int(self._pid))
+        wait_for(lambda: self.run("systemctl is-system-running --wait", check=False) in (
+            "running", "degraded"), f"the boot of {self.name}")
 
     def power_off(self):
         """All processes end at once. The disk stays."""
@@ -87,6 +97,11 @@ class Host:
             self._boot.send_signal(signal.SIGKILL)
             self._boot.wait()
             self._boot = None
+        if self._systemd is not None:
+            # It ends last. Until then, a process that waits for the disk keeps its ports and locks.
+            select.select([self._systemd], [], [], DEADLINE)
+            os.close(self._systemd)
+            self._systemd = None
 
     def run(self, command, check=True, user="root", online=False):
         """The output of a shell command, without the last line end.
@@ -173,7 +188,7 @@ class Lan:
         self._networks.append(name)
 
 
-def wait_for(condition, what, seconds=30):
+def wait_for(condition, what, seconds=DEADLINE):
     """Returns the first true result of `condition`."""
     end = time.monotonic() + seconds
     while True:
