@@ -7,29 +7,32 @@ import sys
 
 from client import CONFIG
 from client import MANUAL
-from client import PATIENT
 from client import WEB
 from client import Client
 from client import ips
 from client import manual
 from client import offer
 from client import serve
+from tests.compat import releases
+from tests.life.rack import DEADLINE
 from tests.life.rack import RackTest
 from tests.life.rack import ReleasedTest
 from tests.life.rack import read
 from tests.life.rack import until
+from tests.life.rack import with_tolerance
 
 MUSTER_PORT = ("udp dport 7946", "tcp dport 7946", "tcp sport 7946")
+FIRST_FORMAT_WITH_DNS = 3
 
 # Asks until a file exists. It never asks twice, and prints each result.
-ASKER = """
+ASKER = f"""
 import os, socket, struct, sys, time
 query = struct.pack(">6H", 7, 0, 1, 0, 0, 0)
 query += b"\\3web\\7service\\6muster\\10internal\\0\\0\\1\\0\\1"
 udp = socket.socket(type=socket.SOCK_DGRAM)
-udp.settimeout(30)
+udp.settimeout({DEADLINE})
 udp.connect(("127.0.0.1", 8600))
-for _ in range(20_000):
+for _ in range({DEADLINE} * 1000):
     if os.path.exists(sys.argv[1]):
         break
     udp.send(query)
@@ -44,7 +47,7 @@ class AgentTest(RackTest):
         client = Client(self.rack)
         client.write(CONFIG, "")
         client.host.start()
-        server = self.rack.start(1, PATIENT)[1]
+        server = self.rack.start(1)[1]
         offer(server)
         client.write(CONFIG, manual(CONFIG))
         client.host.says("restart", 0)
@@ -55,7 +58,7 @@ class AgentTest(RackTest):
     def test_the_names_of_consul(self):
         client = Client(self.rack, manual(f"{CONFIG}, in place of Consul"))
         client.host.start()
-        primary, replica = self.rack.start(2, PATIENT)[1:]
+        primary, replica = self.rack.start(2)[1:]
         offer(primary, "db:5432", '{"status": "up", "tags": {"role": "primary"}}')
         offer(replica, "db:5433")
         for domain in "consul", "dc1.consul", "dc1.dc.consul":
@@ -69,10 +72,11 @@ class AgentTest(RackTest):
         assert client.dig("db.service.dc2.consul").status == "NXDOMAIN"
         assert client.dig("db.service.muster.internal").status == "REFUSED"
 
+    @with_tolerance(4)
     def test_in_a_cut_the_answers_are_those_of_feed(self):
         client = Client(self.rack)
         client.host.start()
-        servers = self.rack.start(3, PATIENT)[1:]
+        servers = self.rack.start(3)[1:]
         running = [serve(host) for host in servers]
         file = f"{self.rack.folder}/upstream"
         client.host.spawn(*client.host.command(f"feed nginx --service web --to {file}"))
@@ -98,15 +102,15 @@ class AgentTest(RackTest):
         both_have(servers[:2])
         client.finds([servers[0].ip], "n2.node.muster.internal")
         client.host.drop()
-        until(is_stale, False, seconds=60)
+        until(is_stale, False)
         both_have(servers[:2])
 
     def test_a_restart_loses_no_query(self):
         client = Client(self.rack)
         client.host.start()
-        servers = self.rack.start(2, PATIENT)[1:]
+        servers = self.rack.start(2)[1:]
         for host in servers:
-            offer(host)
+            serve(host)  # if its member is not back within a second, the agent connects to it
         client.finds(ips(servers), WEB)
         results, end = f"{self.rack.folder}/results", f"{self.rack.folder}/end"
         asker = client.host.spawn("sh", "-c", f'exec "$@" > {results}', "-", sys.executable, "-c",
@@ -118,27 +122,51 @@ class AgentTest(RackTest):
         count = len(read(results))
         until(lambda: len(read(results)) > count + 1000)
         os.mkdir(end)
-        assert asker.wait(60) == 0
+        assert asker.wait(DEADLINE) == 0
         lines = read(results).splitlines()
         assert set(lines) == {"rcode 0 records 2"}, {line: lines.count(line) for line in set(lines)}
 
 
-class FirstReleaseTest(ReleasedTest):
+def install(program, client):
+    """The next start or restart of the client's agent runs this program."""
+    client.host.program = f"{client.root}/muster"
+    subprocess.run(["install", program, f"{client.host.program}.new"], check=True)
+    os.replace(f"{client.host.program}.new", client.host.program)
+
+
+class ReleasesTest(ReleasedTest):
+    def test_each_release_with_dns_responds_beside_this_program_and_after_an_upgrade(self):
+        clients = [Client(self.rack)]
+        for version, commit in releases.COMMITS.items():
+            if version >= FIRST_FORMAT_WITH_DNS:
+                clients.append(Client(self.rack))
+                install(releases.all_programs()[commit], clients[-1])
+
+        def all_find_all():
+            for client in clients:
+                client.finds(ips(self.rack.hosts), WEB)
+                client.finds([f"1 1 8080 {host.name}.node.muster.internal."
+                              for host in self.rack.hosts], WEB, "SRV", "+tcp")
+
+        for host in self.rack.hosts:
+            host.start()
+            offer(host)
+        all_find_all()
+        for client in clients[1:]:
+            install(self.rack.program, client)
+            client.host.says("restart", 0)
+            assert os.path.samefile(f"/proc/{client.host.agent.pid}/exe", client.host.program)
+        all_find_all()
+
     def test_after_a_rollback_nobody_waits_for_an_answer(self):
         """The first release would keep a socket that it does not know, and never read it."""
         client = Client(self.rack)
         host = client.host
-        host.program = f"{client.root}/muster"
-
-        def install(program):
-            subprocess.run(["install", program, f"{host.program}.new"], check=True)
-            os.replace(f"{host.program}.new", host.program)
-
-        install(self.rack.program)
+        install(self.rack.program, client)
         host.start()
         offer(host)
         client.finds([host.ip], WEB)
-        install(self.first_release)
+        install(self.first_release, client)
         said = host.muster("restart")
         assert not said.startswith("0 ") and "dns" in said, said
         assert client.dig(WEB).records() == [host.ip]
@@ -149,7 +177,7 @@ class FirstReleaseTest(ReleasedTest):
         for transport in "+notcp", "+tcp":
             assert "connection refused" in (text := client.dig(WEB, transport).text), text
 
-        install(self.rack.program)
+        install(self.rack.program, client)
         host.says("restart", 0)
         client.write(CONFIG, manual(CONFIG))
         host.says("restart", 0)

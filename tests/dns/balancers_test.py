@@ -2,7 +2,6 @@
 
 import socket
 
-from client import PATIENT
 from client import RESOLVED
 from client import WEB
 from client import Client
@@ -35,7 +34,7 @@ class BalancersTest(RackTest):
     def test_balancers_follow_a_service_that_dies_drains_and_returns(self):
         client = Client(self.rack)
         client.host.start()
-        first, second = self.rack.start(2, PATIENT)[1:]
+        first, second = self.rack.start(2)[1:]
         running = {host: serve(host) for host in (first, second)}
         client.install("nginx")
         client.follow_manual("/etc/nginx/conf.d/web.conf")
@@ -105,4 +104,6 @@ class BalancersTest(RackTest):
         client.follow_manual(RESOLVED)
         client.start("systemd-resolved")
         until(client.glibc, ips(servers))
-        assert len(found := client.musl()) == 29 and set(found) < set(ips(servers)), found
+        found = []  # musl gives up after 5 s
+        until(lambda: found.extend(client.musl()) or bool(found))
+        assert len(found) == 29 and set(found) < set(ips(servers)), found

@@ -8,13 +8,15 @@ import sys
 
 import stock
 import unpacked
+from tests.harness.agents import wait_for
+from tests.life.rack import DEADLINE
+from tests.life.rack import TIMEOUT
 from tests.life.rack import TOP
 from tests.life.rack import read
 from tests.life.rack import until
 
 WEB = "web.service.muster.internal"
 CONFIG = "/etc/muster/muster.toml"
-PATIENT = "--tolerance=4s"  # other stages keep the machine busy
 MANUAL = read(f"{unpacked.TOP}/src/manual/dns.md")
 SERVER = f"{unpacked.TOP}/tests/dns/server.py"
 DNSMASQ = "/etc/dnsmasq.d/muster.conf"
@@ -89,7 +91,7 @@ class Client:
     """Adds a host to the rack. Its agent answers DNS as the manual says."""
 
     def __init__(self, rack, config=None):
-        self.host = rack.add(PATIENT)
+        self.host = rack.add()
         self.root = f"{self.host.data}.root"
         self.running = {}
         for folder in TOP, "/run/systemd", "/var":
@@ -136,8 +138,9 @@ class Client:
     def run(self, *command):
         return subprocess.run(
             [*self.host.namespace, *self.host.before, *command],
+            env={**os.environ, "RES_OPTIONS": "attempts:5"},  # glibc's maximum, of 5 s each
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-            timeout=120).stdout
+            timeout=2 * DEADLINE).stdout
 
     def python(self, script):
         return self.run(sys.executable, "-c", script)
@@ -157,7 +160,8 @@ class Client:
         return sorted({line.strip() for line in answers.splitlines() + failures})
 
     def dig(self, *words):
-        return Answer(self.run(*unpacked.command("dig"), "@127.0.0.1", "-p", "8600", *words))
+        return Answer(self.run(*unpacked.command("dig"), f"+timeout={DEADLINE}", "+tries=1",
+                               "@127.0.0.1", "-p", "8600", *words))
 
     def finds(self, records, *words):
         until(lambda: self.dig(*words).records(), sorted(records))
@@ -174,5 +178,10 @@ class Client:
     def addresses(self, *command):
         return sorted(re.findall(r"^(\S+) +STREAM", self.run(*command), re.MULTILINE))
 
-    def doctor(self):
-        return " ".join(self.run(*self.host.command("doctor")).split())
+    def doctor_says(self, *parts):
+        """Waits for these parts, because the lookups of `doctor` have a fixed, short timeout."""
+        def find_fault():
+            said = " ".join(self.run(*self.host.command("doctor", TIMEOUT)).split())
+            missing = [part for part in parts if " ".join(part.split()) not in said]
+            return missing and f"doctor does not print {missing}: {said}"
+        wait_for(find_fault)

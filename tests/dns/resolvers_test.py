@@ -4,17 +4,18 @@ import collections
 
 import unpacked
 from client import DNSMASQ
-from client import PATIENT
 from client import RESOLVED
 from client import WEB
 from client import Client
 from client import ips
 from client import manual
 from client import offer
+from tests.harness import timing
 from tests.life.rack import RackTest
 from tests.life.rack import until
 
 OTHER_NAME, OTHER_IP = "www.example.com", "192.0.2.1"
+RESOLVER_STALL = 0.5  # seconds; a resolver gives up on a server that responds much later
 
 
 class Site:
@@ -23,7 +24,7 @@ class Site:
     def __init__(self, rack, config=None):
         self.client = Client(rack, config)
         self.client.host.start()
-        self.servers = rack.start(2, PATIENT)[1:]
+        self.servers = rack.start(2)[1:]
         for host in self.servers:
             offer(host)
 
@@ -33,37 +34,38 @@ class Site:
                    "--no-resolv", "--local=/#/", f"--host-record={OTHER_NAME},{OTHER_IP}")
         return host.ip
 
-    def look_ups_follow_the_service(self):
+    def look_ups_follow_the_service(self, test):
         """Also shows that the resolver caches neither an answer nor a missing name."""
         client = self.client
         until(client.glibc, ips(self.servers))
         until(client.musl, ips(self.servers))
         for look_up in client.glibc, client.musl:
             until(lambda: look_up(OTHER_NAME), [OTHER_IP])
-        said = client.run(*unpacked.command("dig"), "+short", OTHER_NAME)
-        assert said == f"{OTHER_IP}\n", said
+        until(lambda: client.run(*unpacked.command("dig"), "+short", OTHER_NAME), f"{OTHER_IP}\n")
+        timing.run(test.id(), self.first_look_up_shows_each_change, RESOLVER_STALL)
+
+    def first_look_up_shows_each_change(self):
+        self.set_up(self.servers)
+        until(self.client.glibc, ips(self.servers))
         for left in self.servers[1:], [], self.servers[:1]:
-            for host in self.servers:
-                offer(host, body='{"status": "%s"}' % ("up" if host in left else "down"))
-            client.finds(ips(left), WEB)
-            assert client.glibc() == ips(left)
+            self.set_up(left)
+            assert self.client.glibc() == ips(left)
 
-
-def doctor_prints(client, path):
-    said = client.doctor()
-    for line in path, *manual(path).splitlines():
-        assert line.strip() in said, f"doctor does not print '{line}': {said}"
+    def set_up(self, some):
+        """The service is up on these hosts, and down on the others."""
+        for host in self.servers:
+            offer(host, body='{"status": "%s"}' % ("up" if host in some else "down"))
+        self.client.finds(ips(some), WEB)
 
 
 def doctor_is_content(client):
-    said = client.doctor()
-    assert "resolver ok programs find" in said, said
+    client.doctor_says("resolver ok programs find")
 
 
 def start_without_and_with(client, name, path):
     client.start(name)
     until(lambda: client.glibc(OTHER_NAME), [OTHER_IP])
-    doctor_prints(client, path)
+    client.doctor_says(path, *manual(path).splitlines())
     client.follow_manual(path)
     client.start(name)
 
@@ -75,7 +77,7 @@ class ResolversTest(RackTest):
         client.install("dnsmasq")
         client.write("/etc/dnsmasq.d/site.conf", f"server={site.start_name_server()}\n")
         start_without_and_with(client, "dnsmasq", DNSMASQ)
-        site.look_ups_follow_the_service()
+        site.look_ups_follow_the_service(self)
         doctor_is_content(client)
         client.append("/etc/dnsmasq.conf", "stop-dns-rebind\n")
         client.start("dnsmasq")
@@ -94,7 +96,7 @@ class ResolversTest(RackTest):
               forward-addr: {site.start_name_server()}
             """)
         start_without_and_with(client, "unbound", "/etc/unbound/unbound.conf.d/muster.conf")
-        site.look_ups_follow_the_service()
+        site.look_ups_follow_the_service(self)
         doctor_is_content(client)
 
     def test_resolved(self):
@@ -107,9 +109,10 @@ class ResolversTest(RackTest):
                      "ADMIN_STATE=configured\nOPER_STATE=routable\n"
                      f"DNS={site.start_name_server()}\n")
         start_without_and_with(client, "systemd-resolved", RESOLVED)
-        site.look_ups_follow_the_service()
+        site.look_ups_follow_the_service(self)
         doctor_is_content(client)
 
+    @timing.test(RESOLVER_STALL)  # resolved would change to the other server
     def test_doctor_finds_the_trap_of_resolved(self):
         site = Site(self.rack)
         client, server = site.client, site.start_name_server()
@@ -120,8 +123,7 @@ class ResolversTest(RackTest):
         until(lambda: client.glibc(OTHER_NAME), [OTHER_IP])
         client.finds(ips(site.servers), WEB)
         assert client.glibc() == []
-        said = client.doctor()
-        assert all(part in said for part in ("DNS=", server, "dnsmasq")), said
+        client.doctor_says("DNS=", server, "dnsmasq")
 
     def test_a_host_without_a_resolver(self):
         site = Site(self.rack)
@@ -129,18 +131,18 @@ class ResolversTest(RackTest):
         client.write("/etc/resolv.conf", f"nameserver {server}\n")
         until(lambda: client.glibc(OTHER_NAME), [OTHER_IP])
         lines = manual(DNSMASQ) + manual(f"{DNSMASQ}, at the end").replace("10.0.0.2", server)
-        assert " ".join(lines.split()) in (said := client.doctor()), said
+        client.doctor_says(lines)
         client.install("dnsmasq")
         client.write(DNSMASQ, lines)
         client.start("dnsmasq")
         client.follow_manual("/etc/resolv.conf")
-        site.look_ups_follow_the_service()
+        site.look_ups_follow_the_service(self)
         for kind in "service", "near":
             client.append("/etc/resolv.conf", f"search example.com {kind}.muster.internal\n")
-            assert client.glibc("web") == client.musl("web") == ips(site.servers[:1])
+            until(lambda: [client.glibc("web"), client.musl("web")], [ips(site.servers[:1])] * 2)
             if kind == "service":
                 doctor_is_content(client)
-        assert "hides 'search service.muster.internal'" in (said := client.doctor()), said
+        client.doctor_says("hides 'search service.muster.internal'")
 
     def test_the_agent_as_first_name_server_serves_glibc_and_doctor_names_the_limits(self):
         site = Site(self.rack, 'dns = "127.0.0.2:53"')
@@ -150,15 +152,15 @@ class ResolversTest(RackTest):
         until(client.glibc, ips(site.servers))
         until(lambda: client.glibc(OTHER_NAME), [OTHER_IP])
         doctor_is_content(client)
-        assert "only for glibc" in (said := client.doctor()), said
+        client.doctor_says("only for glibc")
         client.append("/etc/resolv.conf", "options rotate\n")
-        assert "remove 'rotate'" in (said := client.doctor()), said
+        client.doctor_says("remove 'rotate'")
 
     def test_glibc_prefers_near_addresses_in_its_subnet(self):
         client = Client(self.rack)
         client.host.start()
         client.start_dnsmasq()
-        servers = [self.rack.add(PATIENT) for _ in range(4)]
+        servers = [self.rack.add() for _ in range(4)]
         for host in servers:
             host.start()
             offer(host)

@@ -12,6 +12,7 @@ from client import SERVER
 from client import WEB
 from client import Client
 from client import manual
+from tests.life.rack import DEADLINE
 from tests.life.rack import RackTest
 from tests.life.rack import meet
 from tests.life.rack import read
@@ -75,6 +76,7 @@ class Container:
             check = "{check.format(ip=self.ip)}"
             check-host = "{SITE}"
             check-ca = "{CA}"
+            check-timeout = "{DEADLINE}s"
             every = "1s"
             """)
         self.start()
