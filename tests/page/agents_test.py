@@ -10,6 +10,7 @@ from page_test import HEADLINE
 from page_test import TRUST
 from tests.harness import agents
 from tests.harness import programs
+from tests.harness import timing
 
 
 def address(number):
@@ -37,13 +38,15 @@ class AgentsTest(unittest.TestCase):
 
     def expect(self, headline, trust="."):
         script = f"/^{headline}$/.test({HEADLINE}) && /{trust}/.test({TRUST})"
-        self.assertTrue(self.browser.wait(script, 60),
+        self.assertTrue(self.browser.wait(script),
                         f"{headline!r}, {trust!r}: {self.browser.run(f'[{HEADLINE}, {TRUST}]')}")
 
     def forget(self, number):
         self.hosts[number].kill()
         self.hosts[1].succeeds(f"force-leave n{number} --prune")
 
+    # The agents need a short tolerance, so a stall can add failures to the expected ones.
+    @timing.test(limit=0.5)
     def test_what_it_says(self):
         self.open(1)
         self.expect(r"All 7 members are up\.", "All 6 members that it hears agree")
@@ -63,18 +66,20 @@ class AgentsTest(unittest.TestCase):
         self.open(4)
         self.expect(r"All 3 members in zone a failed at .* Or n4 is on the cut-off side\. "
                     r"2 others are up\.", "^This page may be wrong")
-        subprocess.run(["nft", "delete table ip split"], check=True)
+        self.heal()
         self.expect(r"All 5 members are up\.")
 
     def open(self, number):
-        """The agent may need a moment until it listens."""
-        for _ in range(20):
-            self.browser.open(f"http://{address(number)}:8500/")
-            if self.browser.wait("document.querySelector('#headline') !== null", 3):
-                return
-        self.fail(f"no page from n{number}")
+        agents.wait_for(lambda: self.hosts[number].why_not("live"))
+        self.browser.open(f"http://{address(number)}:8500/")
+        self.assertTrue(self.browser.wait("document.querySelector('#headline') !== null"),
+                        f"no page from n{number}")
+
+    def heal(self):
+        subprocess.run(["nft", "add table ip split; delete table ip split"], check=True)
 
     def split(self, one, other):
+        self.addCleanup(self.heal)
         subprocess.run(["nft", "-f", "-"], check=True, text=True, input=f"""
             table ip split {{
               chain in {{

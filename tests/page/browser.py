@@ -9,6 +9,8 @@ import subprocess
 import tempfile
 import time
 
+from tests.harness.agents import DEADLINE
+
 
 class Browser:
     """One Chromium with one page. Use it in a `with` statement."""
@@ -72,7 +74,7 @@ class Browser:
         data = json.dumps(request).encode() + b"\0"
         while data:
             data = data[os.write(self.input, data):]
-        until = time.monotonic() + 30
+        until = time.monotonic() + DEADLINE
         while True:
             message = self.read(until)
             if message.get("id") != self.number:
@@ -117,7 +119,7 @@ class Browser:
         logged = [each["entry"] for each in self.happened("Log.entryAdded")]
         return [*thrown, *(each for each in logged if each["level"] == "error")]
 
-    def wait(self, script, seconds=30):
+    def wait(self, script, seconds=DEADLINE):
         """Waits until the expression is true, and returns it."""
         until = time.monotonic() + seconds
         while True:

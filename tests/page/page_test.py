@@ -10,6 +10,7 @@ import stories
 from browser import Browser
 from server import PAGE
 from server import Server
+from tests.harness import timing
 
 HEADLINE = "document.querySelector('#headline')?.textContent.trim()"
 TRUST = "document.querySelector('#trust')?.textContent.trim()"
@@ -50,7 +51,13 @@ class PageTest(unittest.TestCase):
         self.browser.show()
         self.browser.open(self.server.url + query)
         text = "(document.querySelector('#headline')?.textContent ?? 'Asking')"
-        self.assertTrue(self.browser.wait(f"!{text}.startsWith('Asking')"), "it shows nothing")
+        # If its first requests take 5 s, the page reports that until they succeed.
+        self.assertTrue(self.browser.wait(f"!/^(Asking|No answer)/.test({text})"),
+                        "it shows nothing")
+
+    def shown(self, script):
+        """The value of the script, at a moment when a stall has not hidden the picture."""
+        return self.browser.wait(f"!document.querySelector('#picture').hidden && [{script}]")[0]
 
     def expect(self, script, pattern):
         """Waits until the text matches as a whole."""
@@ -67,8 +74,8 @@ class PageTest(unittest.TestCase):
 
     def test_an_incident_is_one_row_and_a_member_one_line(self):
         self.open(stories.majority())
-        rows = self.browser.run("[...document.querySelectorAll('#incidents li')]"
-                                ".map((each) => each.innerText.replace(/\\s+/g, ' '))")
+        rows = self.shown("[...document.querySelectorAll('#incidents li')]"
+                          ".map((each) => each.innerText.replace(/\\s+/g, ' '))")
         self.assertEqual(len(rows), 4, rows)
         self.assertRegex(rows[0], " UTC all 9 members in zone b failed: .* still down$")
         self.assertRegex(rows[1], " UTC cache-a2 left$")
@@ -87,7 +94,7 @@ class PageTest(unittest.TestCase):
 
     def test_what_happened_to_the_agent_itself(self):
         self.open(stories.restarted())
-        rows = self.browser.run("document.querySelector('#incidents').innerText")
+        rows = self.shown("document.querySelector('#incidents').innerText")
         self.assertRegex(rows, "this agent\\s+heard no other member\\s+for 30 s")
         self.assertRegex(rows, "db-b2\\s+restarted, after an upgrade or a crash")
         self.assertRegex(rows, "this agent\\s+did not run\\s+for 2 min")
@@ -129,15 +136,20 @@ class PageTest(unittest.TestCase):
     def test_2000_members(self):
         self.open(stories.large())
         self.expect(HEADLINE, "All 400 members in zone eu-c failed .* 1,600 others are up.")
-        self.assertLess(self.browser.run("document.documentElement.scrollHeight"), 2000)
+        self.assertLess(self.shown("document.documentElement.scrollHeight"), 2000)
         self.browser.call("Performance.enable", timeDomain="threadTicks")
-        busy = []
-        for _ in range(2):
+        self.addCleanup(self.browser.call, "Performance.disable")
+
+        def busy():
             values = self.browser.call("Performance.getMetrics")["metrics"]
-            busy.append(next(each["value"] for each in values if each["name"] == "TaskDuration"))
+            return next(each["value"] for each in values if each["name"] == "TaskDuration")
+
+        def is_mostly_idle():
+            before = busy()
             time.sleep(2)
-        self.browser.call("Performance.disable")
-        self.assertLess(busy[1] - busy[0], 0.3, "seconds of processor time in two seconds")
+            self.assertLess(busy() - before, 0.3, "seconds of processor time in two seconds")
+
+        timing.run(self.id(), is_mostly_idle, limit=0.3)
         self.browser.run("document.querySelector('#find').value = 'node-1234'; "
                          "document.querySelector('#find').oninput()")
         self.expect("document.querySelector('#names button').innerText", "node-1234")
@@ -145,8 +157,8 @@ class PageTest(unittest.TestCase):
     def test_10000_members_and_it_says_what_it_leaves_out(self):
         self.open(stories.large(10000))
         self.expect(HEADLINE, "All 2,000 members in zone eu-c failed .* 8,000 others are up.")
-        self.assertIn("This page shows only a part", self.browser.run("document.body.innerText"))
-        self.assertLess(self.browser.run("document.documentElement.scrollHeight"), 4000)
+        self.assertIn("This page shows only a part", self.shown("document.body.innerText"))
+        self.assertLess(self.shown("document.documentElement.scrollHeight"), 4000)
         self.browser.run("document.querySelector('#find').value = 'node-9876'; "
                          "document.querySelector('#find').oninput()")
         self.expect("document.querySelector('#names button').innerText", "node-9876")
@@ -253,7 +265,7 @@ class PageTest(unittest.TestCase):
     def test_phones_and_dark_rooms(self):
         self.open(stories.majority())
         self.browser.show(360, 740, "dark")
-        self.assertEqual(self.browser.run("document.documentElement.scrollWidth"), 360)
+        self.assertEqual(self.shown("document.documentElement.scrollWidth"), 360)
         colour = self.browser.run("getComputedStyle(document.body).backgroundColor")
         self.assertLess(max(int(each) for each in re.findall(r"\d+", colour)), 40, colour)
 

@@ -4,9 +4,11 @@ import http.server
 import json
 import os
 import re
+import sys
 import threading
 
 import stories
+from tests.harness.agents import DEADLINE
 
 PAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../src/api/page")
 TYPES = {"html": "text/html", "css": "text/css", "js": "text/javascript"}
@@ -73,6 +75,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 class Server(http.server.ThreadingHTTPServer):
     """An agent on a free port. `story` can be changed at any time; None: no answer."""
     daemon_threads = True
+    request_queue_size = 128  # or a slow server drops connections
 
     def __init__(self, story, address="127.0.0.1"):
         super().__init__((address, 0), Handler)
@@ -83,7 +86,11 @@ class Server(http.server.ThreadingHTTPServer):
         self.url = f"http://{address}:{self.server_port}/"
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
+    def handle_error(self, request, client_address):
+        if not isinstance(sys.exc_info()[1], ConnectionError):  # the browser has left the page
+            super().handle_error(request, client_address)
+
     def wait_for(self, target, status):
         """True as soon as it has given this answer."""
         with self.answering:
-            return self.answering.wait_for(lambda: (target, status) in self.answered, 30)
+            return self.answering.wait_for(lambda: (target, status) in self.answered, DEADLINE)
