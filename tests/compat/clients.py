@@ -3,6 +3,7 @@
 import json
 import subprocess
 import threading
+import time
 
 
 class Worker:
@@ -40,10 +41,12 @@ class Sender(Worker):
 
     def work(self):
         with self.pause:
+            began = time.monotonic()
             self.host.ask("POST", "/v1/user-events",
                           {"name": "number", "payload": str(self.sent + 1)})
             self.sent += 1
-        self.stopping.wait(0.05)
+        # On a busy machine it sends less often, so that it does not take the CPU from the agents.
+        self.stopping.wait(min(max(0.05, 5 * (time.monotonic() - began)), 1))
 
 
 class Reader(Worker):

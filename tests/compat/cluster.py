@@ -51,9 +51,9 @@ class Cluster:
 
     def kill(self, host, program):
         """The old agent has no time to prepare anything."""
+        host.install(program)
         with host.sender.pause:
             host.kill()
-            host.install(program)
             host.start()
 
     # ---- what all agents show ----

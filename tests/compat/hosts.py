@@ -7,6 +7,8 @@ import sys
 import clients
 from tests.harness import agents
 
+TIMEOUT = f"--timeout={agents.DEADLINE}s"
+
 
 class Host(agents.AgentHost):
     """`key`: of the cluster; empty: it is not sealed. `peers`: addresses to join through."""
@@ -16,6 +18,7 @@ class Host(agents.AgentHost):
         super().__init__(f"{self.folder}/muster", f"n{number}", f"{self.folder}/data")
         self.address = f"127.38.0.{number}"
         self.peers = peers
+        self.tolerance = agents.DEADLINE  # seconds
         self.mark = ""
         self.workers = []
         os.makedirs(self.data, mode=0o700)
@@ -35,14 +38,20 @@ class Host(agents.AgentHost):
     # ---- the agent ----
 
     def all_flags(self):
-        # They probe often, but forgive the silence of a killed agent on a busy machine.
-        timing = ["--profile=local", "--tolerance=4s", "--no-batch"]
+        timing = ["--profile=local", f"--tolerance={self.tolerance}s", "--no-batch"]
         return [*super().all_flags(), f"--advertise={self.address}", f"--tag=home={self.name}",
                 *timing, *(f"--join={peer}" for peer in self.peers)]
 
     def start(self, *variables):
         self.launch(*variables)
         agents.wait_for(lambda: self.why_not("ready"))
+
+    def run(self, line, *words, stdin=""):
+        return super().run(f"{TIMEOUT} {line}", *words, stdin=stdin)
+
+    def expect_to_reach_all(self):
+        """A probe has a short, fixed timeout, so a busy machine may need several checks."""
+        agents.wait_for(lambda: self.ask("POST", "/v1/reachability")["missing"])
 
     def runs_installed_program(self):
         return os.path.samefile(f"/proc/{self.agent.pid}/exe", self.program)

@@ -82,9 +82,9 @@ class LargeValues(unittest.TestCase):
         host.start()
 
     def test_1_all_members_get_them(self) -> None:
-        self.assertEqual(send(self.sender, "small", b"on", "--wait=4", "--timeout=20s")[0], 0)
+        self.assertEqual(send(self.sender, "small", b"on", "--wait=4")[0], 0)
         self.away.succeeds("restart")  # it has written the event
-        self.away.agent.kill()
+        self.away.kill()
         for key, value in VALUES.items():
             status, text = send(self.sender, key, value)
             self.assertEqual(status, 0, text)
@@ -112,6 +112,8 @@ class LargeValues(unittest.TestCase):
         self.assertNotIn("gap", story(self.late, "last"))
 
     def test_3_they_are_named(self) -> None:
+        agents.wait_for(lambda: [name for name in ("n3", "n4", "n5")
+                                 if name not in versions_check(self.holder).get("finding", "")])
         check = versions_check(self.holder)
         self.assertEqual(check["result"], "wrong")
         for part in "n3", "n4", "n5", "config --key api", "config --key full":
@@ -137,8 +139,9 @@ class LargeValues(unittest.TestCase):
             self.replace(host, self.new)
             expect_values(host, values)
         for host in self.cluster.hosts:
-            host.agent.kill()
+            host.kill()
         self.back.peers = []
+        self.back.tolerance = 1  # it waits that long for the others
         self.replace(self.back, self.new)  # alone, so it has them from its disk
         expect_values(self.back, values)
         self.assertEqual(glob.glob(f"{self.cluster.folder.name}/*/data/*.damaged*"), [])
@@ -157,7 +160,6 @@ def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:
             continue
         for kind in ("plain", "sealed"):
             case = type(f"large_{kind}_with_{release}", (LargeValues,), {
-                "release": release, "old": released_program, "new": programs.tested(),
-                "is_sealed": kind == "sealed"})
+                "old": released_program, "new": programs.tested(), "is_sealed": kind == "sealed"})
             suite.addTests(loader.loadTestsFromTestCase(case))
     return suite

@@ -6,6 +6,7 @@ import subprocess
 from pathlib import Path
 
 from facts import Facts
+from tests.harness.agents import DEADLINE
 
 LIST_EXPORTS = """
 for (const [name, value] of Object.entries(await import(process.argv[1]))) {
@@ -20,7 +21,7 @@ for (const [name, value] of Object.entries(await import(process.argv[1]))) {
 
 
 def output_of(*command: str) -> str:
-    return subprocess.check_output(command, text=True, timeout=60)
+    return subprocess.check_output(command, text=True, timeout=DEADLINE)
 
 
 def flags_in(text: str) -> set[str]:

@@ -6,9 +6,10 @@ import tempfile
 import unittest
 
 import releases
-from hosts import Host
+from hosts import TIMEOUT, Host
 from own_addresses_test import version_of
 from tests.harness import programs
+from tests.harness import timing
 
 
 class OlderCommands(unittest.TestCase):
@@ -32,11 +33,12 @@ class OlderCommands(unittest.TestCase):
         return host
 
     def fails(self, code: int, pattern: str, *arguments: str) -> None:
-        run = subprocess.run([self.old, f"--agent={self.host.socket}", *arguments], text=True,
-                             stdin=subprocess.DEVNULL, capture_output=True, timeout=60)
+        run = subprocess.run([self.old, f"--agent={self.host.socket}", TIMEOUT, *arguments],
+                             text=True, stdin=subprocess.DEVNULL, capture_output=True)
         self.assertEqual(run.returncode, code, run.stderr)
         self.assertRegex(run.stderr, pattern)
 
+    @timing.test(limit=1)  # an agent waits only 2 s for the greeting of a peer with a key
     def test_join(self) -> None:
         self.fails(1, "try: name another host[;:] the first", "join", self.host.address)
         self.fails(1, "try: start an agent at that address", "join", "127.38.0.203")
@@ -64,6 +66,6 @@ def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:
     for release, old in releases.all_programs().items():
         if version_of(old) >= (0, 9, 0):
             case = type(f"commands_of_{release}", (OlderCommands,),
-                        {"release": release, "old": old, "new": programs.tested()})
+                        {"old": old, "new": programs.tested()})
             suite.addTests(loader.loadTestsFromTestCase(case))
     return suite

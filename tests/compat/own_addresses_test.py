@@ -69,7 +69,8 @@ class OwnAddresses(unittest.TestCase):
         for line in ("maintenance a:1", "owners key",
                      "run --service a:1 --weight 2 --check exec:true -- sleep 9",
                      "feed prometheus --service api --status up --to - --once"):
-            done = subprocess.run([self.new, *self.older.command(line)[1:]], capture_output=True)
+            done = subprocess.run([self.new, hosts.TIMEOUT, *self.older.command(line)[1:]],
+                                  capture_output=True)
             self.assertIn(b"needs Muster 0.11.0", done.stderr)
 
     def test_2_the_agent_says_so(self) -> None:
@@ -111,7 +112,6 @@ def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:
         if version >= (0, 10, 0):
             continue
         case = type(f"own_addresses_with_{release}", (OwnAddresses,), {
-            "release": release, "old": released_program, "new": programs.tested(),
-            "skips_them": version >= (0, 4, 0)})
+            "old": released_program, "new": programs.tested(), "skips_them": version >= (0, 4, 0)})
         suite.addTests(loader.loadTestsFromTestCase(case))
     return suite

@@ -22,13 +22,14 @@ class Queries(unittest.TestCase):
                         else "not all have joined")
         rejected = older.ask("GET", "/v1/status")["rejected"]
 
-        answer = asking.ask("POST", "/v1/queries", {"name": "version", "timeout": "30s"})
+        timeout = f"{agents.DEADLINE}s"
+        answer = asking.ask("POST", "/v1/queries", {"name": "version", "timeout": timeout})
         self.assertEqual({each["member"]["name"]: each["result"] for each in answer["results"]},
                          {asking.name: "no_handler", other.name: "no_handler",
                           older.name: "too_old"})
         self.assertFalse(answer["timed_out"])
 
-        rows = asking.ask("GET", "/v1/status/all?timeout=30s")["members"]
+        rows = asking.ask("GET", f"/v1/status/all?timeout={timeout}")["members"]
         self.assertEqual([row["result"] for row in rows], ["answered", "answered", "too_old"])
         self.assertEqual(rows[2]["version"], ".".join(map(str, version_of(self.old))))
         self.assertEqual(older.ask("GET", "/v1/status")["rejected"].get("malformed", 0),
@@ -40,6 +41,6 @@ def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:
     for release, released_program in releases.all_programs().items():
         if version_of(released_program) < (0, 10, 0):
             case = type(f"queries_with_{release}", (Queries,),
-                        {"release": release, "old": released_program, "new": programs.tested()})
+                        {"old": released_program, "new": programs.tested()})
             suite.addTests(loader.loadTestsFromTestCase(case))
     return suite

@@ -9,8 +9,11 @@ import library
 import names
 import steps
 from tests.harness import programs
+from tests.harness import timing
 
 HERE = Path(__file__).resolve().parent
+# The recorded steps cannot change, and some give a command only 2 s.
+STALL_LIMIT = 1
 
 
 class Record(unittest.TestCase):
@@ -27,10 +30,12 @@ class Record(unittest.TestCase):
     def test_names(self) -> None:
         self.expect_all_of("names.txt", names.of_all(self.program, HERE.parents[1]))
 
+    @timing.test(limit=STALL_LIMIT)
     def test_answers(self) -> None:
         with steps.player_for(self.record, self.program) as player:
             self.expect_all_of("answers.txt", player.play("answers.steps"))
 
+    @timing.test(limit=STALL_LIMIT)
     def test_data_folders(self) -> None:
         self.expect_all_of("stored.txt", steps.stored(self.record, self.program))
 

@@ -7,6 +7,8 @@ import struct
 import threading
 import time
 
+from tests.harness.agents import DEADLINE
+
 PORT = 7946
 CLUSTER = b"default"
 PING, ACK, PULL, GOSSIP, PART = 1, 3, 5, 6, 9  # types of packets
@@ -120,7 +122,7 @@ class Member:
 
     def exchange(self, to, frames):
         """Sends frames on a new stream. Returns the fields of the first answer."""
-        with socket.create_connection((to, PORT), 30, (self.address, 0)) as connection, \
+        with socket.create_connection((to, PORT), DEADLINE, (self.address, 0)) as connection, \
                 connection.makefile("rb") as answer:
             ours = b"MU1\3" + bytes(32) + os.urandom(32)
             connection.sendall(ours)

@@ -82,7 +82,7 @@ class Tomorrow(unittest.TestCase):
 
     def test_a_state_in_each_ack(self):
         self.member.in_acks = self.member.record(claim=7)
-        self.assertEqual(self.near.ask("POST", "/v1/reachability")["missing"], [])
+        self.near.expect_to_reach_all()
 
     def test_message_type_and_guest(self):
         for counter, (kind, fields) in enumerate([(77, b""), (tomorrow.PART, number(23, 77))], 1):

@@ -1,5 +1,6 @@
 """Five hosts get another program, one after the other, and then the first one again."""
 
+import contextlib
 import glob
 import unittest
 
@@ -8,20 +9,30 @@ import releases
 from cluster import Cluster
 from tests.harness import agents
 from tests.harness import programs
+from tests.harness import timing
 
 # None of these may be in the history of any host.
 TROUBLE = ("member.failed,member.left,member.leaving,member.reaped,service.down,service.draining,"
            "conflict,history.lost,store.failed,store.replaced")
+TOLERANCE = 4  # seconds, as by default
+STALL_LIMIT = 1  # seconds; a killed agent needs several steps to return within the tolerance
 
 
 class Upgrade(unittest.TestCase):
     """The tests are one story, in the order of their names."""
-    release = released_program = new_program = ""
+    released_program = new_program = ""
     is_sealed = False
 
     @classmethod
     def setUpClass(cls):
-        cls.cluster = cls.enterClassContext(Cluster(cls.released_program, cls.is_sealed))
+        cls.running = cls.enterClassContext(contextlib.ExitStack())
+
+    @classmethod
+    def start_new_cluster(cls):
+        cls.running.close()
+        cls.cluster = cls.running.enter_context(Cluster(cls.released_program, cls.is_sealed))
+        for host in cls.cluster.hosts:
+            host.tolerance = TOLERANCE
         cls.cluster.start(cls.released_program, "first")
 
     def replace_all(self, program, mark, ways):
@@ -34,7 +45,7 @@ class Upgrade(unittest.TestCase):
             if self.is_sealed and number == 2 and mark == "new":
                 self.rotate_among_both_versions(host)
             for each in self.cluster.hosts:
-                self.assertEqual(each.ask("POST", "/v1/reachability")["missing"], [])
+                each.expect_to_reach_all()
 
     def rotate_among_both_versions(self, host):
         host.succeeds("keys", "rotate")
@@ -43,27 +54,24 @@ class Upgrade(unittest.TestCase):
         for answer in host.ask("GET", "/v1/keys"), host.ask("POST", "/v1/doctor"):
             self.assertEqual("older members" in str(answer), has_oldest, answer)
 
-    def test_1_upgrade_one_by_one(self):
+    @timing.test(limit=STALL_LIMIT)
+    def test_1_an_upgrade_and_a_rollback_miss_no_member_or_service(self):
+        self.start_new_cluster()
         self.replace_all(self.new_program, "new", [self.cluster.restart, self.cluster.kill])
-
-    def test_2_roll_back_one_by_one(self):
-        self.assertEqual({host.mark for host in self.cluster.hosts}, {"new"}, "upgrade failed")
         self.replace_all(self.released_program, "back", [self.cluster.kill, self.cluster.restart])
-
-    def test_3_no_member_or_service_was_missed(self):
         for host in self.cluster.hosts:
             self.assertEqual(host.ask("GET", f"/v1/history?type={TROUBLE}"), [])
             restarts = host.ask("GET", "/v1/history?type=member.restarted")
             others = {each.name for each in self.cluster.hosts if each is not host}
             self.assertEqual({event["member"]["name"] for event in restarts}, others)
 
-    def test_4_each_reader_had_each_event_once_and_in_order(self):
+    def test_2_each_reader_had_each_event_once_and_in_order(self):
         for host in self.cluster.hosts:
             host.sender.stop()
         for host in self.cluster.hosts:
             self.expect_all_events(host.reader)
 
-    def test_5_each_folder_has_all_events(self):
+    def test_3_each_folder_has_all_events(self):
         for host in self.cluster.hosts:
             self.expect_all_events(clients.Reader(host, "all", "--from-start"))
             self.assertEqual(glob.glob(f"{host.data}/*.damaged*"), [])
@@ -88,7 +96,7 @@ def load_tests(loader, *_):
     for release, released_program in releases.all_programs().items():
         for kind in ("plain", "sealed"):
             case = type(f"{kind}_with_{release}", (Upgrade,), {
-                "release": release, "released_program": released_program,
-                "new_program": programs.tested(), "is_sealed": kind == "sealed"})
+                "released_program": released_program, "new_program": programs.tested(),
+                "is_sealed": kind == "sealed"})
             suite.addTests(loader.loadTestsFromTestCase(case))
     return suite
