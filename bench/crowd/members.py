@@ -24,7 +24,7 @@ from bench.crowd.messages import ALIVE, ANSWER, ASK, MARKS, PORT, TREE_ASK, UP
 from tests.compat import tomorrow
 from tests.compat.tomorrow import ACK, GOSSIP, PART, PING, PULL, SERVICES
 from tests.compat.tomorrow import checksum, nested, number, parse, varint
-from tests.harness.agents import Failure
+from tests.harness.agents import DEADLINE, Failure
 
 IP_PKTINFO = 8
 PING_EVERY_S = 0.02
@@ -109,7 +109,7 @@ class Script:
             self.versions[i] += 1
             payload = b"" if status is None else messages.service_set(i % 200, status)
             for agent in agents:
-                if not self.flights.acquire(timeout=30):
+                if not self.flights.acquire(timeout=DEADLINE):
                     raise Failure(f"the agent at {agent} does not confirm services")
                 body = messages.set_event(i, self.versions[i], payload, next(self.numbers))
                 self.send(1, agent, PART, number(23, SERVICES) + nested(24, body))
@@ -194,8 +194,9 @@ class Script:
                     far.sendall(data)
                 far.shutdown(socket.SHUT_WR)
 
+        source = self.source, tomorrow.PORT
         with contextlib.suppress(OSError), near, \
-                socket.create_connection((self.source, tomorrow.PORT), 30, (agent, 0)) as far, \
+                socket.create_connection(source, DEADLINE, (agent, 0)) as far, \
                 far.makefile("rb") as answers:
             threading.Thread(target=pass_on, daemon=True).start()
             near.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)

@@ -10,9 +10,8 @@ from pathlib import Path
 from bench.crowd.agent import Agent
 from bench.crowd.members import Members, Script, loop_seconds
 from bench.crowd.messages import ALIVE, DOWN, FAILED, LEFT, SUSPECT, UP
-from tests.harness.agents import Failure
+from tests.harness.agents import DEADLINE, Failure
 
-PATIENCE_S = 120
 DAY_S = 86_400
 REPLACED, MISSED = 100, 20
 # After so many changes, an agent writes the history anew, and its lists (for each member).
@@ -23,8 +22,8 @@ def until(holds: Callable[[], bool], what: str) -> float:
     """Returns the seconds that it took."""
     began = time.monotonic()
     while not holds():
-        if time.monotonic() - began > PATIENCE_S:
-            raise Failure(f"not within {PATIENCE_S} s: {what}")
+        if time.monotonic() - began > DEADLINE:
+            raise Failure(f"not within {DEADLINE} s: {what}")
         time.sleep(0.25)
     return time.monotonic() - began
 
