@@ -8,6 +8,7 @@
 #include "src/base/status_macros.h"
 #include "tests/store/servers/postgresql_server.h"
 #include "tests/store/servers/redis_server.h"
+#include "tests/testing/deadline.h"
 
 namespace muster::e2e {
 namespace {
@@ -27,7 +28,7 @@ class Sqlite : public Datastore {
     if (sqlite3_open_v2(path_.c_str(), &lock_, SQLITE_OPEN_READWRITE, nullptr) != SQLITE_OK) {
       return Failure();
     }
-    sqlite3_busy_timeout(lock_, 3000);
+    sqlite3_busy_timeout(lock_, static_cast<int>(kTestDeadline.millis()));
     return sqlite3_exec(lock_, "BEGIN IMMEDIATE", nullptr, nullptr, nullptr) == SQLITE_OK
                ? absl::OkStatus()
                : Failure();
@@ -60,7 +61,9 @@ absl::StatusOr<RedisServer*> SharedRedis() {
 absl::StatusOr<PostgresqlServer*> SharedPostgresql() {
   static std::unique_ptr<PostgresqlServer> server;
   if (server == nullptr) {
-    absl::StatusOr<std::unique_ptr<PostgresqlServer>> started = PostgresqlServer::Start();
+    // Agents log in for each operation, and SCRAM takes much more CPU time. tests/store uses it.
+    absl::StatusOr<std::unique_ptr<PostgresqlServer>> started =
+        PostgresqlServer::Start({.authentication = "md5", .settings = {"password_encryption=md5"}});
     if (!started.ok()) return started.status();
     server = *std::move(started);
   }

@@ -21,7 +21,6 @@ using Scenes = std::vector<std::unique_ptr<Scene>>;
 
 constexpr size_t kAgents = 3;
 const std::set<std::string> kNames = {"n1", "n2", "n3"};
-constexpr Duration kRecovery = Duration::Seconds(20);
 
 // The SQLite file of a scene.
 std::string FileOf(Scene& scene) {
@@ -64,12 +63,13 @@ std::vector<Damage> AllDamages() {
   };
 }
 
-TEST(Damaged, SqliteFilesUnderRunningAgents) {
+TIMING_TEST(Damaged, SqliteFilesUnderRunningAgents, kSceneStall) {
   const std::vector<Damage> damages = AllDamages();
   Scenes scenes;
   for (size_t s = 0; s < damages.size(); ++s) {
     Scene::Options options;
     options.profile = "lan";
+    options.detection = {};
     options.first_address = s * 10;
     scenes.push_back(std::make_unique<Scene>(options));
   }
@@ -85,7 +85,7 @@ TEST(Damaged, SqliteFilesUnderRunningAgents) {
     absl::Status error;
     // A new reader must find rows that were written after the damage.
     EXPECT_TRUE(WaitUntil(
-        kRecovery,
+        kTestDeadline,
         [&] {
           const std::unique_ptr<PresenceRows> rows = scene.RowsOf(scene.options().cluster);
           return std::all_of(kNames.begin(), kNames.end(), [&](const std::string& name) {
@@ -97,7 +97,7 @@ TEST(Damaged, SqliteFilesUnderRunningAgents) {
         Duration::Millis(200)))
         << error << "\n"
         << scene.cluster().Describe();
-    EXPECT_TRUE(scene.WaitStoreState("ok", kRecovery)) << scene.StoreOf(0);
+    EXPECT_TRUE(scene.WaitStoreState("ok")) << scene.StoreOf(0);
     EXPECT_EQ(scene.RowsOf(scene.options().cluster)->Names(), kNames) << "an invented row";
     EXPECT_EQ(scene.Disturbances(kNames), "") << scene.cluster().Describe();
   }
@@ -109,9 +109,10 @@ TEST(Damaged, AFileThatIsReplacedIsReported) {
   ASSERT_OK(scene.cluster().WatchAll());
   std::ofstream(FileOf(scene) + ".made") << "no database, but a letter\n";
   fs::rename(FileOf(scene) + ".made", FileOf(scene));
-  ASSERT_OK(scene[0].Get("/v1/presence").status());
+  ASSERT_TRUE(WaitUntil(kTestDeadline, [&] { return scene[0].Get("/v1/presence").ok(); }))
+      << scene.cluster().Describe();
   EXPECT_EQ(scene.Metric(0, "muster_store_notices_total"), 1);
-  EXPECT_TRUE(WaitUntil(Duration::Seconds(5), [&] {
+  EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
     return scene.cluster().CountEvents("store.replaced") == 1 &&
            scene[0].Log().find("event=store.replaced") != std::string::npos;
   })) << scene.cluster().Describe();

@@ -19,10 +19,6 @@ using Scenes = std::vector<std::unique_ptr<Scene>>;
 constexpr size_t kAgents = 3;
 const std::set<std::string> kNames = {"n1", "n2", "n3"};
 
-// How long the agents may take to use the store again. They refresh every 6 s, but after half a
-// minute of errors the next attempt can be 16 s away.
-constexpr Duration kRecovery = Duration::Seconds(25);
-
 void FormAll(const Scenes& scenes) {
   for (const auto& scene : scenes) {
     ASSERT_OK(scene->Form(kAgents));
@@ -37,10 +33,9 @@ void ExpectUntouched(Scene& scene) {
 
 void ExpectRecovers(Scene& scene) {
   const TimePoint begin = Now();
-  EXPECT_TRUE(scene.WaitStoreState("ok", kRecovery)) << scene.kind() << " " << scene.StoreOf(0);
-  EXPECT_TRUE(scene.rows().Become(kNames, kRecovery))
-      << scene.kind() << " " << scene.rows().error() << "\n"
-      << scene.cluster().Describe();
+  EXPECT_TRUE(scene.WaitStoreState("ok")) << scene.kind() << " " << scene.StoreOf(0);
+  EXPECT_TRUE(scene.rows().Become(kNames)) << scene.kind() << " " << scene.rows().error() << "\n"
+                                           << scene.cluster().Describe();
   std::cout << scene.kind() << ": in use again after " << (Now() - begin).millis() << " ms\n";
 }
 
@@ -108,10 +103,11 @@ void ExpectCalm(Scene& scene, const nlohmann::json& earlier, const std::vector<D
   EXPECT_GE(scene.Metric(0, "muster_store_refresh_errors_total"), 1);
 }
 
-// The store hangs for half a minute. The tolerance is one second.
-TEST(Frozen, StoreChangesOnlyTheStatus) {
-  const Scenes scenes = MakeScenes(Scene::Options(), kDatastoreKinds);
-  FormAll(scenes);
+// The store hangs for half a minute. The tolerance of 4 s is below the time limit of an operation.
+TIMING_TEST(Frozen, StoreChangesOnlyTheStatus, kSceneStall) {
+  const Scenes scenes =
+      MakeScenes({.profile = "lan", .detection = {}, .connect_timeout = 2}, kDatastoreKinds);
+  ASSERT_NO_FATAL_FAILURE(FormAll(scenes));
   std::vector<std::vector<Duration>> used;
   for (const auto& scene : scenes) {
     ASSERT_OK(scene->store().Freeze());
@@ -120,10 +116,10 @@ TEST(Frozen, StoreChangesOnlyTheStatus) {
   const TimePoint frozen = Now();
   std::vector<nlohmann::json> failing;
   for (const auto& scene : scenes) {
-    ASSERT_TRUE(scene->WaitStoreState("failing", Duration::Seconds(14))) << scene->StoreOf(0);
+    ASSERT_TRUE(scene->WaitStoreState("failing")) << scene->StoreOf(0);
     failing.push_back(scene->StoreOf(0));
   }
-  for (const auto& scene : scenes) ExpectComesAndGoes(*scene);
+  for (const auto& scene : scenes) ASSERT_NO_FATAL_FAILURE(ExpectComesAndGoes(*scene));
   const auto no_accusation = [&] {
     return std::all_of(scenes.begin(), scenes.end(), [](const std::unique_ptr<Scene>& scene) {
       return scene->cluster().CountEvents("member.suspected") == 0 &&
@@ -140,25 +136,27 @@ TEST(Frozen, StoreChangesOnlyTheStatus) {
     ExpectRecovers(*scene);
     ExpectUntouched(*scene);
     EXPECT_EQ(scene->Metric(0, "muster_store_up"), 1);
-    EXPECT_EQ(scene->FindSecret(scene->store().secret()), "");
+    EXPECT_EQ(scene->FindSecret({scene->store().secret()}), "");
     // Each agent reports the fault once.
+    WaitUntil(kTestDeadline, [&] {
+      return scene->cluster().CountEvents("store.recovered") >= static_cast<int>(kAgents);
+    });
     EXPECT_EQ(scene->cluster().CountEvents("store.failed"), static_cast<int>(kAgents));
     EXPECT_EQ(scene->cluster().CountEvents("store.recovered"), static_cast<int>(kAgents));
   }
 }
 
 // The server dies and comes back with another password. The agents' URL file is updated later.
-TEST(Killed, ServerComesBackWithAnotherPassword) {
-  Scene::Options options;
-  options.url_in_file = true;
-  const Scenes scenes = MakeScenes(options, {"redis", "postgresql"});
-  FormAll(scenes);
+TIMING_TEST(Killed, ServerComesBackWithAnotherPassword, kSceneStall) {
+  const Scenes scenes =
+      MakeScenes({.profile = "lan", .detection = {}, .url_in_file = true}, {"redis", "postgresql"});
+  ASSERT_NO_FATAL_FAILURE(FormAll(scenes));
   std::vector<std::string> secrets;
   for (const auto& scene : scenes) secrets.push_back(scene->store().secret());
   for (const auto& scene : scenes) scene->server()->Kill();
   for (const auto& scene : scenes) {
-    ASSERT_TRUE(scene->WaitStoreState("failing", Duration::Seconds(14))) << scene->StoreOf(0);
-    ExpectComesAndGoes(*scene);
+    ASSERT_TRUE(scene->WaitStoreState("failing")) << scene->StoreOf(0);
+    ASSERT_NO_FATAL_FAILURE(ExpectComesAndGoes(*scene));
     const CommandResult listed = (*scene)[0].Run({"presence", "list"});
     EXPECT_EQ(listed.exit_code, 1) << listed.out;
     EXPECT_NE(listed.err.find(scene->kind()), std::string::npos) << listed.err;
@@ -171,19 +169,19 @@ TEST(Killed, ServerComesBackWithAnotherPassword) {
   }
   for (const auto& scene : scenes) {
     // The old password is refused, and the status says so.
-    EXPECT_TRUE(WaitUntil(kRecovery, [&] {
+    EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
       const std::string error = scene->StoreOf(0)["error"].dump();
       return error.find("password") != std::string::npos ||
              error.find("WRONGPASS") != std::string::npos;
     })) << scene->StoreOf(0);
-    for (const std::string& secret : secrets) EXPECT_EQ(scene->FindSecret(secret), "");
+    EXPECT_EQ(scene->FindSecret(secrets), "");
     scene->WriteUrlFile();
     scene->RenewRows();
   }
   for (const auto& scene : scenes) {
     ExpectRecovers(*scene);
     ExpectUntouched(*scene);
-    for (const std::string& secret : secrets) EXPECT_EQ(scene->FindSecret(secret), "");
+    EXPECT_EQ(scene->FindSecret(secrets), "");
   }
 }
 

@@ -10,11 +10,12 @@
 #include "src/base/time.h"
 #include "src/store/datastore/presence_store.h"
 #include "tests/store/contract/session.h"
+#include "tests/testing/deadline.h"
 
 namespace muster::e2e {
 
 // Reads and writes the rows of one cluster with Muster's own store code, on a separate connection.
-// Only for the main thread.
+// An operation is repeated if it times out or finds the file locked. Only for the main thread.
 class PresenceRows {
  public:
   // `url` as for --datastore.
@@ -30,7 +31,7 @@ class PresenceRows {
   const absl::Status& error() const { return error_; }
 
   // Waits until exactly these hosts have a row.
-  bool Become(const std::set<std::string>& names, Duration budget);
+  bool Become(const std::set<std::string>& names, Duration budget = kTestDeadline);
 
  private:
   store::contract::Session session_;

@@ -20,7 +20,6 @@ namespace {
 
 // Agents refresh their row every 6 s. At a refresh they also handle changes in the store.
 constexpr Duration kRefresh = Duration::Seconds(7);
-constexpr Duration kNextRefresh = Duration::Seconds(10);
 constexpr Duration kAtOnce = Duration::Seconds(2);
 
 bool IsTime(const nlohmann::json& value) {
@@ -31,7 +30,7 @@ bool IsTime(const nlohmann::json& value) {
 class PresenceRowsOfAgents : public testing::Test {
  protected:
   void SetUp() override {
-    scenes_ = MakeScenes(Scene::Options(), kDatastoreKinds);
+    scenes_ = MakeScenes({.detection = kFailOnlyKilled}, kDatastoreKinds);
     for (const auto& scene : scenes_) {
       ASSERT_OK(scene->Form(3));
       ASSERT_OK(scene->cluster().WatchAll());
@@ -39,7 +38,7 @@ class PresenceRowsOfAgents : public testing::Test {
   }
   void TearDown() override {
     for (const auto& scene : scenes_) {
-      EXPECT_EQ(scene->FindSecret(scene->store().secret()), "") << scene->kind();
+      EXPECT_EQ(scene->FindSecret({scene->store().secret()}), "") << scene->kind();
     }
   }
   // Runs one step for all kinds before the next step, so that their waiting times overlap.
@@ -54,11 +53,11 @@ class PresenceRowsOfAgents : public testing::Test {
   std::vector<std::unique_ptr<Scene>> scenes_;
 };
 
-TEST_F(PresenceRowsOfAgents, AreRemovedByALeaveAndAForceLeaveButNotByACrash) {
+TIMING_TEST_F(PresenceRowsOfAgents, AreRemovedByALeaveAndAForceLeaveButNotByACrash, kSceneStall) {
   std::vector<store::PresenceRecord> dead;
   ForEach([](Scene& scene) { scene[2].Terminate(); });
   ForEach([](Scene& scene) {
-    EXPECT_EQ(scene[2].WaitExit(Duration::Seconds(5)).value_or(-1), 0) << scene[2].Log();
+    EXPECT_EQ(scene[2].WaitExit().value_or(-1), 0) << scene[2].Log();
     EXPECT_EQ(scene.rows().Names(), (std::set<std::string>{"n1", "n2"})) << "gone with its agent";
     EXPECT_EQ(scene.Accusations(), 0) << scene.cluster().Describe();
   });
@@ -67,9 +66,8 @@ TEST_F(PresenceRowsOfAgents, AreRemovedByALeaveAndAForceLeaveButNotByACrash) {
     scene[1].Kill();
   });
   ForEach([](Scene& scene) {
-    ASSERT_TRUE(WaitUntil(Duration::Seconds(10), [&] {
-      return scene[0].StatusOf("n2") == "failed";
-    })) << scene.cluster().Describe();
+    ASSERT_TRUE(WaitUntil(kTestDeadline, [&] { return scene[0].StatusOf("n2") == "failed"; }))
+        << scene.cluster().Describe();
     EXPECT_EQ(scene.rows().Names(), (std::set<std::string>{"n1", "n2"})) << "a crash leaves it";
     const CommandResult forced = scene[0].Run({"force-leave", "n2"});
     EXPECT_EQ(forced.exit_code, 0) << forced.err;
@@ -81,13 +79,14 @@ TEST_F(PresenceRowsOfAgents, AreRemovedByALeaveAndAForceLeaveButNotByACrash) {
     EXPECT_EQ(scenes_[s]->rows().Names().size(), 2u);
   }
   ForEach([](Scene& scene) {
-    EXPECT_TRUE(scene.rows().Become({"n1"}, kNextRefresh)) << scene[0].Log();
-    EXPECT_GE(scene.Metric(0, "muster_store_erases_total"), 2);
+    EXPECT_TRUE(scene.rows().Become({"n1"})) << scene[0].Log();
+    EXPECT_TRUE(WaitUntil(kTestDeadline,
+                          [&] { return scene.Metric(0, "muster_store_erases_total") >= 2; }));
     ASSERT_OK(scene[1].Start());
   });
   // If the host starts again, it is a member again, and its row stays.
   ForEach([](Scene& scene) {
-    EXPECT_TRUE(scene.cluster().WaitWhole(Duration::Seconds(5))) << scene.cluster().Describe();
+    EXPECT_TRUE(scene.cluster().WaitWhole()) << scene.cluster().Describe();
     EXPECT_TRUE(scene.rows().Become({"n1", "n2"}, kAtOnce)) << scene[1].Log();
   });
 }
@@ -100,12 +99,12 @@ TEST_F(PresenceRowsOfAgents, OfAHostThatLeftAreRemovedUnlessItStartedAgain) {
     scene[2].Terminate();
   });
   ForEach([](Scene& scene) {
-    ASSERT_TRUE(scene[2].WaitExit(Duration::Seconds(5)).has_value());
-    ASSERT_TRUE(scene.cluster().WaitAllSee({"n3"}, "left", kAtOnce)) << scene.cluster().Describe();
+    ASSERT_TRUE(scene[2].WaitExit().has_value());
+    ASSERT_TRUE(scene.cluster().WaitAllSee({"n3"}, "left")) << scene.cluster().Describe();
   });
   for (size_t s = 0; s < scenes_.size(); ++s) ASSERT_OK(scenes_[s]->rows().Plant(left[s]));
   ForEach([](Scene& scene) {
-    EXPECT_TRUE(scene.rows().Become({"n1", "n2"}, kNextRefresh)) << scene.cluster().Describe();
+    EXPECT_TRUE(scene.rows().Become({"n1", "n2"})) << scene.cluster().Describe();
   });
   // The row of a later start of this host, which no agent has seen yet.
   for (size_t s = 0; s < scenes_.size(); ++s) {
@@ -121,7 +120,7 @@ TEST_F(PresenceRowsOfAgents, OfAHostThatLeftAreRemovedUnlessItStartedAgain) {
   });
 }
 
-TEST_F(PresenceRowsOfAgents, FollowTagsAndIncarnation) {
+TIMING_TEST_F(PresenceRowsOfAgents, FollowTagsAndIncarnation, kSceneStall) {
   std::vector<Incarnation> before;
   std::vector<size_t> tagged;
   ForEach([&](Scene& scene) {
@@ -129,8 +128,8 @@ TEST_F(PresenceRowsOfAgents, FollowTagsAndIncarnation) {
     std::ofstream(config) << "tag = [\"role=web\"]\n";
     tagged.push_back(scene.Add({"--config=" + config}));
     ASSERT_OK(scene.Launch());
-    ASSERT_TRUE(scene.cluster().WaitWhole(Duration::Seconds(10))) << scene.cluster().Describe();
-    ASSERT_TRUE(scene.rows().Become({"n1", "n2", "n3", "n4"}, Duration::Seconds(5)));
+    ASSERT_TRUE(scene.cluster().WaitWhole()) << scene.cluster().Describe();
+    ASSERT_TRUE(scene.rows().Become({"n1", "n2", "n3", "n4"}));
     const store::PresenceRecord record = scene.rows().Of("n4")->record;
     EXPECT_EQ(record.tags, (std::vector<std::pair<std::string, std::string>>{{"role", "web"}}));
     before.push_back(record.incarnation);
@@ -147,7 +146,8 @@ TEST_F(PresenceRowsOfAgents, FollowTagsAndIncarnation) {
     EXPECT_EQ(record.tags,
               (std::vector<std::pair<std::string, std::string>>{{"role", "db"}, {"zone", "a"}}));
     EXPECT_GT(record.incarnation, before[s]);
-    EXPECT_EQ(record.incarnation, scene[0].Members()["n4"].incarnation);
+    EXPECT_TRUE(WaitUntil(
+        kTestDeadline, [&] { return scene[0].Members()["n4"].incarnation == record.incarnation; }));
     EXPECT_EQ(record.agent, scene.rows().Of("n1")->record.agent);
     ++s;
   });
@@ -164,9 +164,9 @@ TEST_F(PresenceRowsOfAgents, OfAnotherClusterAreNeitherSeenNorFollowed) {
   });
   size_t s = 0;
   ForEach([&](Scene& scene) {
-    EXPECT_TRUE(others[s]->Become({"n4", "n5"}, Duration::Seconds(5)));
+    EXPECT_TRUE(others[s]->Become({"n4", "n5"}));
     Agent& one = scene[strangers[s].first];
-    EXPECT_TRUE(WaitUntil(Duration::Seconds(5), [&] { return one.Members().size() == 2; }))
+    EXPECT_TRUE(WaitUntil(kTestDeadline, [&] { return one.Members().size() == 2; }))
         << scene.cluster().Describe();
     ++s;
   });
@@ -188,8 +188,9 @@ TEST_F(PresenceRowsOfAgents, OfAnotherClusterAreNeitherSeenNorFollowed) {
 
 TEST_F(PresenceRowsOfAgents, AreListedAndPurgedByCommand) {
   ForEach([](Scene& scene) {
-    ASSERT_OK(scene.rows().Plant(StrayRecord(77, "127.0.40.77", scene.options().cluster)));
-    const std::string stray = StrayRecord(77, "127.0.40.77", scene.options().cluster).name;
+    const store::PresenceRecord record = StrayRecord(77, "127.0.40.77", scene.options().cluster);
+    ASSERT_OK(scene.rows().Plant(record));
+    const std::string& stray = record.name;
     const CommandResult table = scene[0].Run({"presence", "list"});
     EXPECT_EQ(table.exit_code, 0) << table.err;
     for (const std::string& word : {std::string("NAME"), std::string("n1 *"), scene[1].address(),
@@ -197,9 +198,17 @@ TEST_F(PresenceRowsOfAgents, AreListedAndPurgedByCommand) {
       EXPECT_NE(table.out.find(word), std::string::npos) << word << " is missing in\n" << table.out;
     }
 
-    const CommandResult listed = scene[0].Run({"presence", "list", "-o", "json"});
+    // An agent may refresh its row in between, or be suspect for a moment.
+    CommandResult listed;
+    nlohmann::json answer;
+    WaitUntil(kTestDeadline, [&] {
+      if (!scene.rows().Plant(record).ok()) return true;
+      listed = scene[0].Run({"presence", "list", "-o", "json"});
+      answer = nlohmann::json::parse(listed.out, nullptr, false);
+      return !answer.contains("rows") || (answer["rows"][0]["name"] == stray &&
+                                          listed.out.find("suspect") == std::string::npos);
+    });
     EXPECT_EQ(listed.exit_code, 0) << listed.err;
-    nlohmann::json answer = nlohmann::json::parse(listed.out, nullptr, false);
     ASSERT_TRUE(answer.is_object() && answer["rows"].is_array()) << listed.out;
     ASSERT_EQ(answer["rows"].size(), 4u) << listed.out;
     EXPECT_EQ(answer["rows"][0]["name"], stray) << "freshest first";
@@ -226,18 +235,22 @@ TEST_F(PresenceRowsOfAgents, AreListedAndPurgedByCommand) {
   });
   // A live host writes its row again.
   ForEach([](Scene& scene) {
-    EXPECT_EQ(scene[0].Run({"presence", "purge", "n2"}).exit_code, 0);
-    EXPECT_EQ(scene.rows().Names(), (std::set<std::string>{"n1", "n3"}));
+    // It may do so before the test has looked.
+    EXPECT_TRUE(WaitUntil(kTestDeadline, [&] {
+      EXPECT_EQ(scene[0].Run({"presence", "purge", "n2"}).exit_code, 0);
+      return HasFailure() || scene.rows().Names() == std::set<std::string>{"n1", "n3"};
+    }));
   });
   ForEach([](Scene& scene) {
-    EXPECT_TRUE(scene.rows().Become({"n1", "n2", "n3"}, kNextRefresh));
-    EXPECT_TRUE(scene.cluster().AllSee({"n1", "n2", "n3"}, "alive")) << scene.cluster().Describe();
+    EXPECT_TRUE(scene.rows().Become({"n1", "n2", "n3"}));
+    EXPECT_TRUE(scene.cluster().WaitAllSee({"n1", "n2", "n3"}, "alive"))
+        << scene.cluster().Describe();
   });
 }
 
-TEST_F(PresenceRowsOfAgents, AppearInStatusAndMetrics) {
+TIMING_TEST_F(PresenceRowsOfAgents, AppearInStatusAndMetrics, kSceneStall) {
   ForEach([](Scene& scene) {
-    ASSERT_TRUE(WaitUntil(kNextRefresh, [&] { return scene.StoreOf(0).value("rows", 0) == 3; }))
+    ASSERT_TRUE(WaitUntil(kTestDeadline, [&] { return scene.StoreOf(0).value("rows", 0) == 3; }))
         << scene.StoreOf(0);
     nlohmann::json store = scene.StoreOf(0);
     EXPECT_EQ(store["kind"], scene.kind());
@@ -284,7 +297,7 @@ TEST(Secrets, ComeFromTheEnvironmentOrAFileToo) {
   }
   for (const auto& scene : scenes) {
     SCOPED_TRACE(scene->kind());
-    ASSERT_TRUE(scene->cluster().WaitWhole(Duration::Seconds(10))) << scene->cluster().Describe();
+    ASSERT_TRUE(scene->cluster().WaitWhole()) << scene->cluster().Describe();
     const std::string secret = scene->store().secret();
     ASSERT_NE(secret, "");
     for (size_t i = 0; i < 2; ++i) {
@@ -293,7 +306,7 @@ TEST(Secrets, ComeFromTheEnvironmentOrAFileToo) {
       EXPECT_NE(words.find("agent"), std::string::npos) << words;
       EXPECT_EQ(words.find(secret), std::string::npos) << words;
     }
-    EXPECT_EQ(scene->FindSecret(secret), "");
+    EXPECT_EQ(scene->FindSecret({secret}), "");
   }
 }
 

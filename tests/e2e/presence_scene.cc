@@ -1,5 +1,6 @@
 #include "tests/e2e/presence_scene.h"
 
+#include <algorithm>
 #include <fstream>
 #include <set>
 #include <utility>
@@ -16,7 +17,6 @@
 namespace muster::e2e {
 namespace {
 
-constexpr Duration kMeeting = Duration::Seconds(15);
 constexpr size_t kAddressesPerScene = 40;
 
 int CountOf(const std::string& text, const std::string& part) {
@@ -29,13 +29,14 @@ int CountOf(const std::string& text, const std::string& part) {
 std::string BodyOf(const Agent& agent, const std::string& path) {
   absl::StatusOr<api::Client> client = api::Client::Create(agent.url());
   if (!client.ok()) return "";
-  const absl::StatusOr<api::Response> answer = client->Call("GET", path, "", Duration::Seconds(10));
+  const absl::StatusOr<api::Response> answer = client->Call("GET", path, "", kTestDeadline);
   return answer.ok() ? answer->body : std::string();
 }
 
 }  // namespace
 
-Scene::Scene(Options options) : options_(std::move(options)), cluster_(options_.profile) {
+Scene::Scene(Options options)
+    : options_(std::move(options)), cluster_(options_.profile, options_.detection) {
   absl::StatusOr<std::unique_ptr<Datastore>> made =
       MakeDatastore(options_.kind, cluster_.folder().path());
   made_ = made.status();
@@ -49,13 +50,18 @@ std::unique_ptr<PresenceRows> Scene::RowsOf(const std::string& cluster) {
   return std::make_unique<PresenceRows>(store_->url(), cluster);
 }
 
-void Scene::WriteUrlFile() { std::ofstream(url_file()) << store_->url() << "\n"; }
+std::string Scene::AgentUrl() const {
+  if (kind() != "postgresql") return store_->url();
+  return absl::StrCat(store_->url(), "?connect_timeout=", options_.connect_timeout);
+}
+
+void Scene::WriteUrlFile() { std::ofstream(url_file()) << AgentUrl() << "\n"; }
 
 size_t Scene::Add(const std::vector<std::string>& more) {
   std::vector<std::string> flags = options_.flags;
   flags.push_back("--cluster=" + options_.cluster);
   flags.push_back(options_.url_in_file ? "--datastore-file=" + url_file()
-                                       : "--datastore=" + store_->url());
+                                       : "--datastore=" + AgentUrl());
   flags.insert(flags.end(), more.begin(), more.end());
   const size_t index = cluster_.Add({}, flags);
   cluster_[index].options().ip = AddressOf(options_.first_address + index);
@@ -69,6 +75,15 @@ absl::Status Scene::Launch() {
   return absl::OkStatus();
 }
 
+absl::Status Scene::LaunchAndWait() {
+  MUSTER_RETURN_IF_ERROR(Launch());
+  for (size_t i = 0; i < cluster_.size(); ++i) {
+    if (cluster_[i].WaitReady()) continue;
+    return absl::UnavailableError(absl::StrCat("an agent did not start:\n", cluster_[i].Log()));
+  }
+  return absl::OkStatus();
+}
+
 std::optional<Duration> Scene::TimeToMeet(TimePoint begin, size_t agents, Duration budget) {
   if (!cluster_.WaitWhole(budget - (Now() - begin))) return std::nullopt;
   const Duration took = Now() - begin;
@@ -78,16 +93,20 @@ std::optional<Duration> Scene::TimeToMeet(TimePoint begin, size_t agents, Durati
 
 absl::Status Scene::Form(size_t count) {
   MUSTER_RETURN_IF_ERROR(made_);
+  // Creating a SQLite file and its log takes several syncs, during which agents would report it as
+  // locked. `rows_` keeps both open.
+  rows_->All();
+  MUSTER_RETURN_IF_ERROR(RowsOf("setup")->Plant(StrayRecord(1, "127.0.40.1", "setup")));
   for (size_t i = 0; i < count; ++i) Add();
   const TimePoint begin = Now();
   MUSTER_RETURN_IF_ERROR(Launch());
   std::set<std::string> names;
   for (size_t i = 0; i < cluster_.size(); ++i) names.insert(cluster_[i].name());
-  if (!TimeToMeet(begin, cluster_.size(), kMeeting)) {
+  if (!TimeToMeet(begin, cluster_.size(), kTestDeadline)) {
     return absl::DeadlineExceededError(
         absl::StrCat(kind(), ": the agents did not meet\n", cluster_.Describe()));
   }
-  if (!rows_->Become(names, kMeeting)) {
+  if (!rows_->Become(names) || !WaitStoreState("ok")) {
     return absl::DeadlineExceededError(
         absl::StrCat(kind(), ": not every agent has its row: ", rows_->error().ToString(), "\n",
                      cluster_.Describe()));
@@ -96,6 +115,8 @@ absl::Status Scene::Form(size_t count) {
 }
 
 void Scene::KillAll() {
+  // Otherwise the last agents could notice that the first ones are gone.
+  for (size_t i = 0; i < cluster_.size(); ++i) cluster_[i].Pause();
   for (size_t i = 0; i < cluster_.size(); ++i) cluster_[i].Kill();
 }
 
@@ -107,9 +128,9 @@ nlohmann::json Scene::StoreOf(size_t index) {
 
 std::string Scene::StoreStateOf(size_t index) { return StoreOf(index).value("state", ""); }
 
-bool Scene::WaitStoreState(const std::string& state, Duration budget) {
+bool Scene::WaitStoreState(const std::string& state) {
   return WaitUntil(
-      budget,
+      kTestDeadline,
       [&] {
         for (size_t i = 0; i < cluster_.size(); ++i) {
           if (cluster_[i].responsive() && StoreStateOf(i) != state) return false;
@@ -155,10 +176,11 @@ std::string Scene::Disturbances(const std::set<std::string>& members) {
   return text;
 }
 
-std::string Scene::FindSecret(const std::string& secret) {
-  if (secret.empty()) return "";
-  const auto shows = [&secret](const std::string& text) {
-    return text.find(secret) != std::string::npos;
+std::string Scene::FindSecret(const std::vector<std::string>& secrets) {
+  if (store_ == nullptr || store_->secret().empty()) return "";
+  const auto shows = [&secrets](const std::string& text) {
+    return std::ranges::any_of(
+        secrets, [&](const std::string& secret) { return text.find(secret) != std::string::npos; });
   };
   for (size_t i = 0; i < cluster_.size(); ++i) {
     const Agent& agent = cluster_[i];

@@ -15,8 +15,12 @@
 #include "tests/e2e/harness/agent_cluster.h"
 #include "tests/e2e/harness/agent_process.h"
 #include "tests/e2e/presence_rows.h"
+#include "tests/testing/timing.h"
 
 namespace muster::e2e {
+
+// For timing tests with scenes. It is low because agents suspect a member after 200 ms.
+inline constexpr StallLimit kSceneStall = CpuOrDiskStall(Duration::Millis(100));
 
 // The agents of one cluster. They share a datastore, and have no --join.
 class Scene {
@@ -26,10 +30,13 @@ class Scene {
     std::string profile = "local";
     std::string cluster = "default";
     size_t first_address = 0;  // AddressOf() of the first agent; must differ between scenes
+    Detection detection = kNeverFail;
     // This makes agents refresh their row every 6 s, so that tests are fast.
     std::vector<std::string> flags = {"--record-ttl=60s"};
     // Passes the URL with --datastore-file, so that it can be changed later.
     bool url_in_file = false;
+    // In seconds, for PostgreSQL. The default of 2 s is too short for a busy machine.
+    int connect_timeout = 60;
   };
 
   explicit Scene(Options options);
@@ -55,6 +62,9 @@ class Scene {
   size_t Add(const std::vector<std::string>& more = {});
   // Starts all agents that do not run, without waiting for them.
   absl::Status Launch();
+  // Launch(), and then waits until all agents listen. A start syncs the data directory, so time
+  // limits for the datastore count from here.
+  absl::Status LaunchAndWait();
   // The time from `begin` until all running agents show exactly the running agents as alive.
   // Nothing if that takes longer than `budget`.
   std::optional<Duration> TimeToMeet(TimePoint begin, size_t agents, Duration budget);
@@ -65,7 +75,7 @@ class Scene {
   // The field "store" of the agent's status. Empty if the agent does not answer.
   nlohmann::json StoreOf(size_t index);
   std::string StoreStateOf(size_t index);
-  bool WaitStoreState(const std::string& state, Duration budget);
+  bool WaitStoreState(const std::string& state);
   // A counter or gauge without labels from /metrics; -1 if it does not exist.
   double Metric(size_t index, const std::string& name);
   // How often the logs of all runs report a suspected or failed member, or a conflict.
@@ -73,10 +83,12 @@ class Scene {
   // Describes what is wrong. Returns "" if no member was suspected or failed, no agent has ended,
   // and all of `members` see each other as alive.
   std::string Disturbances(const std::set<std::string>& members);
-  // Where an agent's output or answers contain the password; "" if nowhere.
-  std::string FindSecret(const std::string& secret);
+  // Where an agent's output or answers contain one of the passwords; "" if nowhere.
+  std::string FindSecret(const std::vector<std::string>& secrets);
 
  private:
+  std::string AgentUrl() const;
+
   Options options_;
   absl::Status made_;
   Cluster cluster_;

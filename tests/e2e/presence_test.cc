@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <iostream>
 #include <map>
+#include <tuple>
 
 #include "absl/strings/str_cat.h"
 #include "tests/e2e/cluster_test.h"
@@ -36,20 +37,28 @@ class Presence : public testing::TestWithParam<std::string> {
 INSTANTIATE_TEST_SUITE_P(Kinds, Presence, testing::ValuesIn(kDatastoreKinds),
                          [](const auto& parameter) { return parameter.param; });
 
-TEST_P(Presence, EightStartedTogetherFormOneClusterEachTime) {
-  constexpr int kRounds = 20;
-  Duration longest;
-  for (int round = 1; round <= kRounds; ++round) {
-    Scene scene(WithKind());
-    ASSERT_OK(scene.status());
-    for (size_t i = 0; i < kTogether; ++i) scene.Add();
-    const TimePoint begin = Now();
-    ASSERT_OK(scene.Launch());
-    const std::optional<Duration> took = scene.TimeToMeet(begin, kTogether, kMeetWithin);
-    ASSERT_TRUE(took.has_value()) << "round " << round << "\n" << scene.cluster().Describe();
-    longest = std::max(longest, *took);
-  }
-  Print(GetParam(), absl::StrCat("the slowest of ", kRounds, " meetings"), longest);
+// The parameters are the kind of datastore and the number of the round.
+class Rounds : public testing::TestWithParam<std::tuple<std::string, int>> {};
+
+INSTANTIATE_TEST_SUITE_P(
+    Kinds, Rounds, testing::Combine(testing::ValuesIn(kDatastoreKinds), testing::Range(0, 20)),
+    [](const auto& parameter) {
+      return absl::StrCat(std::get<0>(parameter.param), "_", std::get<1>(parameter.param));
+    });
+
+// Starts eight agents, which must form one cluster before their first periodic refresh.
+void ExpectMeeting(Scene& scene, const std::string& what) {
+  ASSERT_OK(scene.LaunchAndWait());
+  const std::optional<Duration> took = scene.TimeToMeet(Now(), kTogether, kMeetWithin);
+  ASSERT_TRUE(took.has_value()) << what << "\n" << scene.cluster().Describe();
+  Print(scene.kind(), what, *took);
+}
+
+TIMING_TEST_P(Rounds, EightStartedTogetherFormOneCluster, kSceneStall) {
+  Scene scene({.kind = std::get<0>(GetParam())});
+  ASSERT_OK(scene.status());
+  for (size_t i = 0; i < kTogether; ++i) scene.Add();
+  ExpectMeeting(scene, "eight started together have met");
 }
 
 // Members by name.
@@ -67,7 +76,7 @@ void ExpectSameHostsLater(Scene& scene, const Table& before) {
   }
 }
 
-TEST_P(Presence, AllKilledMeetAgainAlsoAtNewAddresses) {
+TIMING_TEST_P(Presence, AllKilledMeetAgainAlsoAtNewAddresses, kSceneStall) {
   Scene scene(WithKind());
   ASSERT_OK(scene.Form(kTogether));
   const Table first = scene[0].Members();
@@ -75,22 +84,14 @@ TEST_P(Presence, AllKilledMeetAgainAlsoAtNewAddresses) {
 
   scene.KillAll();
   EXPECT_EQ(scene.rows().Names().size(), kTogether) << "a crash leaves the rows";
-  TimePoint begin = Now();
-  ASSERT_OK(scene.Launch());
-  std::optional<Duration> took = scene.TimeToMeet(begin, kTogether, kMeetWithin);
-  ASSERT_TRUE(took.has_value()) << scene.cluster().Describe();
-  Print(GetParam(), "eight killed and started again have met", *took);
+  ASSERT_NO_FATAL_FAILURE(ExpectMeeting(scene, "eight killed and started again have met"));
   ExpectSameHostsLater(scene, first);
   const Table second = scene[0].Members();
 
   // The agents start at new addresses, so the remembered peers and the rows are all wrong.
   scene.KillAll();
   for (size_t i = 0; i < kTogether; ++i) scene[i].options().ip = AddressOf(100 + i);
-  begin = Now();
-  ASSERT_OK(scene.Launch());
-  took = scene.TimeToMeet(begin, kTogether, kMeetWithin);
-  ASSERT_TRUE(took.has_value()) << scene.cluster().Describe();
-  Print(GetParam(), "the same at new addresses", *took);
+  ASSERT_NO_FATAL_FAILURE(ExpectMeeting(scene, "the same at new addresses"));
   ExpectSameHostsLater(scene, second);
   for (const auto& [name, row] : scene[0].Members()) {
     EXPECT_EQ(row.address.substr(0, 9), AddressOf(100).substr(0, 9)) << name;
@@ -109,7 +110,7 @@ bool AreTwoPairs(Scene& scene) {
   return true;
 }
 
-TEST(Pairs, ThatFormedApartMerge) {
+TIMING_TEST(Pairs, ThatFormedApartMerge, kSceneStall) {
   const auto scenes = MakeScenes(Scene::Options(), kDatastoreKinds);
   std::vector<std::string> left;
   std::vector<std::string> right;
@@ -123,9 +124,9 @@ TEST(Pairs, ThatFormedApartMerge) {
   ASSERT_OK(filter.Cut(left, right));
   for (const auto& scene : scenes) ASSERT_OK(scene->Launch());
   for (const auto& scene : scenes) {
-    ASSERT_TRUE(WaitUntil(Duration::Seconds(10), [&] { return AreTwoPairs(*scene); }))
+    ASSERT_TRUE(WaitUntil(kTestDeadline, [&] { return AreTwoPairs(*scene); }))
         << scene->cluster().Describe();
-    ASSERT_TRUE(scene->rows().Become({"n1", "n2", "n3", "n4"}, Duration::Seconds(10)));
+    ASSERT_TRUE(scene->rows().Become({"n1", "n2", "n3", "n4"}));
   }
   // They see each other's rows, but get no answer. This is longer than any single attempt.
   EXPECT_TRUE(HoldsFor(Duration::Seconds(2), [&] {
@@ -143,7 +144,7 @@ TEST(Pairs, ThatFormedApartMerge) {
 }
 
 // Each pair uses --join, because the store is not there yet.
-TEST(Pairs, MergeOnceTheirStoreCanBeReached) {
+TIMING_TEST(Pairs, MergeOnceTheirStoreCanBeReached, kSceneStall) {
   const auto scenes = MakeScenes(Scene::Options(), {"redis", "postgresql"});
   for (const auto& scene : scenes) {
     ASSERT_OK(scene->status());
@@ -154,15 +155,14 @@ TEST(Pairs, MergeOnceTheirStoreCanBeReached) {
     ASSERT_OK(scene->Launch());
   }
   for (const auto& scene : scenes) {
-    ASSERT_TRUE(WaitUntil(Duration::Seconds(10), [&] { return AreTwoPairs(*scene); }))
+    ASSERT_TRUE(WaitUntil(kTestDeadline, [&] { return AreTwoPairs(*scene); }))
         << scene->cluster().Describe();
-    ASSERT_TRUE(scene->WaitStoreState("failing", Duration::Seconds(10)))
-        << scene->StoreOf(0).dump();
+    ASSERT_TRUE(scene->WaitStoreState("failing")) << scene->StoreOf(0).dump();
   }
   for (const auto& scene : scenes) {
     ASSERT_OK(scene->server()->StartAgain());
     const TimePoint begin = Now();
-    const std::optional<Duration> took = scene->TimeToMeet(begin, 4, Duration::Seconds(15));
+    const std::optional<Duration> took = scene->TimeToMeet(begin, 4, kTestDeadline);
     ASSERT_TRUE(took.has_value()) << scene->cluster().Describe();
     Print(scene->kind(), "two pairs have merged after the store came", *took);
     EXPECT_EQ(scene->Accusations(), 0) << scene->cluster().Describe();
@@ -175,8 +175,8 @@ void RestartElsewhere(Scene& scene) {
   scene[2].Kill();
   ASSERT_OK(ForgetPeers(scene[2].data_folder()));
   scene[2].options().ip = AddressOf(scene.options().first_address + 20);
+  ASSERT_OK(scene.LaunchAndWait());
   const TimePoint begin = Now();
-  ASSERT_OK(scene.Launch());
   const auto moved_everywhere = [&] {
     for (size_t i = 0; i < 3; ++i) {
       const MemberRow row = scene[i].Members()["n3"];
@@ -189,7 +189,7 @@ void RestartElsewhere(Scene& scene) {
   const MemberRow after = scene[0].Members()["n3"];
   EXPECT_EQ(after.id, before.id);
   EXPECT_GT(after.incarnation, before.incarnation);
-  EXPECT_TRUE(scene.cluster().WaitWhole(Duration::Seconds(5))) << scene.cluster().Describe();
+  EXPECT_TRUE(scene.cluster().WaitWhole()) << scene.cluster().Describe();
   for (size_t i = 0; i < 3; ++i) EXPECT_EQ(scene[i].Members().size(), 3u) << scene[i].Describe();
   // The host still has one row, with the new address.
   EXPECT_TRUE(WaitUntil(Duration::Seconds(5), [&] {
@@ -199,17 +199,22 @@ void RestartElsewhere(Scene& scene) {
   EXPECT_EQ(scene.rows().All().size(), 3u);
 }
 
-TEST(Moved, HostIsTheSameMember) {
-  const auto scenes = MakeScenes(Scene::Options(), kDatastoreKinds);
+TIMING_TEST(Moved, HostIsTheSameMember, kSceneStall) {
+  const auto scenes = MakeScenes({.detection = {"2s"}}, kDatastoreKinds);
   for (const auto& scene : scenes) {
     SCOPED_TRACE(scene->kind());
-    ASSERT_OK(scene->Form(3));
+    for (int i = 0; i < 2; ++i) scene->Add();
+    // Only the first run of n3 has a long tolerance, so that its restart may take any time.
+    AgentOptions& moving = (*scene)[scene->Add()].options();
+    moving.detection = kNeverFail;
+    ASSERT_OK(scene->Form(0));
+    moving.detection = scene->options().detection;
     ASSERT_OK(scene->cluster().WatchAll());
     RestartElsewhere(*scene);
     if (HasFatalFailure()) return;
   }
   // Long enough to fail the member, if it were still probed at its old address.
-  EXPECT_TRUE(HoldsFor(Duration::Seconds(3), [&] {
+  EXPECT_TRUE(HoldsFor(Duration::Seconds(4), [&] {
     return std::all_of(scenes.begin(), scenes.end(), [](const std::unique_ptr<Scene>& scene) {
       return scene->cluster().CountEvents("member.failed") == 0 &&
              scene->cluster().CountEvents("conflict") == 0;
@@ -217,7 +222,7 @@ TEST(Moved, HostIsTheSameMember) {
   }));
 }
 
-TEST_P(Presence, ACopyOfADataFolderIsRefusedWithBothAddresses) {
+TIMING_TEST_P(Presence, ACopyOfADataFolderIsRefusedWithBothAddresses, kSceneStall) {
   Scene scene(WithKind());
   ASSERT_OK(scene.Form(3));
   const Table before = scene[0].Members();
@@ -227,13 +232,13 @@ TEST_P(Presence, ACopyOfADataFolderIsRefusedWithBothAddresses) {
   ASSERT_OK(CopyDataFolder(scene[1].data_folder(), scene[copy].data_folder()));
   ASSERT_OK(ForgetPeers(scene[copy].data_folder()));
   ASSERT_OK(scene[copy].Start());
-  const std::optional<int> code = scene[copy].WaitExit(Duration::Seconds(15));
+  const std::optional<int> code = scene[copy].WaitExit();
   ASSERT_TRUE(code.has_value()) << "it was let in\n" << scene.cluster().Describe();
   EXPECT_EQ(*code, 1);
   const std::string log = scene[copy].Log();
   EXPECT_NE(log.find(scene[1].address()), std::string::npos) << log;
   EXPECT_NE(log.find(scene[copy].address()), std::string::npos) << log;
-  EXPECT_TRUE(scene.cluster().WaitWhole(Duration::Seconds(5))) << scene.cluster().Describe();
+  EXPECT_TRUE(scene.cluster().WaitWhole()) << scene.cluster().Describe();
   const Table after = scene[0].Members();
   EXPECT_EQ(after.size(), before.size()) << scene.cluster().Describe();
   EXPECT_EQ(after.at("n2").id, before.at("n2").id);
@@ -245,9 +250,9 @@ TEST_P(Presence, ACopyOfADataFolderIsRefusedWithBothAddresses) {
   EXPECT_EQ(scene.rows().All().size(), 3u);
 }
 
-TEST_P(Presence, TwoHundredDeadRowsHardlyDelayAStart) {
+TIMING_TEST_P(Presence, TwoHundredDeadRowsHardlyDelayAStart, kSceneStall) {
   Scene::Options options = WithKind();
-  options.flags = {};  // the default TTL, so that the live member does not refresh its row
+  options.flags = {};  // the default TTL, so that the live member refreshes its row only after 27 s
   Scene scene(options);
   ASSERT_OK(scene.Form(1));
   // Half of the addresses refuse connections, the other half never answers.
@@ -261,9 +266,8 @@ TEST_P(Presence, TwoHundredDeadRowsHardlyDelayAStart) {
   ASSERT_EQ(rows.size(), 201u);
   EXPECT_EQ(rows.back().record.name, "n1") << "the way in is the last that is tried";
   const size_t newcomer = scene.Add();
-  const TimePoint begin = Now();
-  ASSERT_OK(scene.Launch());
-  const std::optional<Duration> took = scene.TimeToMeet(begin, 2, Duration::Seconds(10));
+  ASSERT_OK(scene.LaunchAndWait());
+  const std::optional<Duration> took = scene.TimeToMeet(Now(), 2, kTestDeadline);
   ASSERT_TRUE(took.has_value()) << scene.cluster().Describe();
   Print(GetParam(), "joined past 200 dead rows", *took);
   EXPECT_LE(took->millis(), 2000);
