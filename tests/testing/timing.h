@@ -63,6 +63,7 @@ class TimingTestShell : public Base {
 
 }  // namespace muster
 
+// NOLINTBEGIN(bugprone-macro-parentheses): a base class cannot be in parentheses.
 #define MUSTER_TIMING_ATTEMPT(suite, name, fixture)       \
   class suite##_##name##_Attempt : public fixture {       \
    public:                                                \
@@ -77,6 +78,7 @@ class TimingTestShell : public Base {
    private:                                               \
     void TestBody() override;                             \
   }
+// NOLINTEND(bugprone-macro-parentheses)
 
 #define MUSTER_TIMING_TEST(suite, name, fixture, type_id, limit)                    \
   MUSTER_TIMING_ATTEMPT(suite, name, fixture);                                      \
