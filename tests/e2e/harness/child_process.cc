@@ -39,7 +39,8 @@ std::vector<char*> Pointers(const std::vector<std::string>& texts) {
   sigset_t none;
   sigemptyset(&none);
   sigprocmask(SIG_SETMASK, &none, nullptr);
-  signal(SIGPIPE, SIG_DFL);
+  // A test that runs in the background or under nohup has inherited ignored signals.
+  for (const int number : {SIGHUP, SIGINT, SIGPIPE}) signal(number, SIG_DFL);
   const int in = open("/dev/null", O_RDONLY);
   if (in < 0 || dup2(in, 0) < 0 || dup2(out, 1) < 0 || dup2(err, 2) < 0) _exit(127);
   execve(argv[0], argv, environment);
