@@ -54,16 +54,20 @@ class HandlersTest : public testing::Test {
     bool stopped = false;
     handlers_->Stop([&] { stopped = true; });
     EXPECT_TRUE(loop_.RunUntil([&] { return stopped; }));
+    AwaitWrites();
+    handlers_.reset();
+  }
+  void AwaitWrites() {
     // A write can be followed by one more.
     for (int round = 0; round < 2; ++round) {
       bool is_written = false;
       writer_.Run([] { return true; }, [&](bool) { is_written = true; });
       EXPECT_TRUE(loop_.RunUntil([&] { return is_written; }));
     }
-    handlers_.reset();
   }
   // Ends the agent as a kill does: the file of the tries stays as it is.
   void Crash() {
+    AwaitWrites();  // a program does not wait for a slow disk
     const std::string tries = Read("tries");
     Stop();
     temp_.Write("tries", tries);
