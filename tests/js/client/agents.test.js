@@ -9,9 +9,11 @@ import { fileURLToPath } from 'node:url';
 import { Muster } from 'muster-client';
 
 import { Muster as BrowserMuster } from '../../../src/js/client/browser.js';
-import { Cluster, start } from '../../../tools/examples/testing/cluster.js';
+import { Cluster, FAILS_AT_ONCE, start, until } from '../../../tools/examples/testing/cluster.js';
+import { DEADLINE_MS } from '../../../tools/examples/testing/timing.js';
 
 const SERVER = fileURLToPath(new URL('../../../src/js/client/example/server.js', import.meta.url));
+const WAIT = { wait: 'all', timeout: DEADLINE_MS };
 
 let cluster;
 let here;
@@ -37,7 +39,7 @@ async function seen(lists, name, status) {
 }
 
 test('watch shows how members join and fail', async () => {
-  await cluster.startAgent(3);
+  await cluster.startAgent(3, FAILS_AT_ONCE);
   await seen(here.watch(), 'n3', 'alive');
   await cluster.kill(3);
   await seen(here.watch({ name: 'n3' }), 'n3', 'failed');
@@ -48,7 +50,7 @@ test('watch shows how members join and fail', async () => {
 test('an event reaches the other member, and receipts tell so', async () => {
   const events = await there.subscribe({ name: 'cache.*' });
   await here.send('other', 'not wanted');
-  const sent = await here.send('cache.drop', 'users/17', { wait: 'all' });
+  const sent = await here.send('cache.drop', 'users/17', WAIT);
   assert.deepEqual([sent.received, sent.expected, sent.missing], [2, 2, []]);
   const { name, payload, from } = await next(events);
   assert.deepEqual([name, payload, from.name], ['cache.drop', 'users/17', 'n1']);
@@ -56,15 +58,16 @@ test('an event reaches the other member, and receipts tell so', async () => {
 });
 
 test('a cursor goes on after a restart of the reader and of its agent', async () => {
-  const first = await there.subscribe({ cursor: 'mine' });
+  const first = await there.subscribe({ cursor: 'my-cursor' });
   assert.ok(first.hasNewCursor);
   for (const payload of ['a', 'b', 'c']) await here.send('letter', payload);
   for (const payload of ['a', 'b']) assert.equal((await next(first)).payload, payload);
   await first.return(); // so 'b' is not confirmed
+  await until('the cursor is on disk', async () => (await cluster.stored(2)).includes('my-cursor'));
   await cluster.kill(2);
   await here.send('letter', 'd');
   await cluster.startAgent(2);
-  const second = await there.subscribe({ cursor: 'mine' });
+  const second = await there.subscribe({ cursor: 'my-cursor' });
   assert.ok(!second.hasNewCursor);
   // The crash can have undone the latest confirmation.
   const { payload } = await next(second);
@@ -75,7 +78,7 @@ test('a cursor goes on after a restart of the reader and of its agent', async ()
 });
 
 test('retained events are there later, until an empty one removes them', async () => {
-  const options = { key: 'limit', retain: true, wait: 'all' };
+  const options = { key: 'limit', retain: true, ...WAIT };
   await here.send('settings', new Uint8Array([0, 255]), options);
   const [{ key, payload }] = await there.retained({ name: 'settings' });
   assert.deepEqual([key, payload], ['limit', new Uint8Array([0, 255])]);
@@ -84,7 +87,7 @@ test('retained events are there later, until an empty one removes them', async (
 });
 
 test('a retained value may have 1 MiB', async () => {
-  const options = { key: 'api', retain: true, wait: 'all' };
+  const options = { key: 'api', retain: true, ...WAIT };
   const value = '\x01\u00e4.'.repeat(1 << 18);
   const events = await there.subscribe({ name: 'large' });
   await here.send('large', value, options);
@@ -100,7 +103,7 @@ test('overlapping calls of all kinds arrive in order, and bad ones fail alone', 
   const kinds = {
     10: ['mixed', '\ud800'],
     11: ['mixed', 17],
-    20: ['mixed', 'x', { wait: 'all' }],
+    20: ['mixed', 'x', WAIT],
     200: ['mixed', 'x'.repeat(500_000), large],
     300: ['mixed', '\u20ac\0'.repeat(16_000)],
     400: ['mixed', new Uint8Array([255, 0])],
@@ -149,11 +152,10 @@ test('calls that wait for a silent member keep their places, and wait side by si
   const payloads = Array.from({ length: 30 }, (_, at) => `${at}`.padEnd(at % 5 ? 0 : 60_000));
   payloads[3] = 'x'.repeat(1 << 20);
   const optionsOf = (at) => ({
-    ...(at % 3 !== 2 && { wait: 'all', timeout: 60_000 }),
+    ...(at % 3 !== 2 && WAIT),
     ...(at === 3 && { key: 'large', retain: true }),
   });
-  // On a busy machine, the pause can be longer than the tolerance of the others.
-  const silent = await cluster.startAgent(5, '--tolerance=60s');
+  const silent = await cluster.startAgent(5);
   for (const muster of [here, there]) await seen(muster.watch(), 'n5', 'alive');
   silent.pause();
   let answered = 0;

@@ -231,12 +231,12 @@ test('where the arrival of a request cannot be seen, receipts hold no later call
 });
 
 test('an older agent gets single requests in order, and batches after its upgrade', async (t) => {
+  const clock = t.mock.method(performance, 'now', () => 0);
   agent.hasBatches = false;
   await Promise.all(send('abc'));
   await Promise.all(send('def'));
   agent.hasBatches = true;
-  const later = performance.now() + 10_001;
-  t.mock.method(performance, 'now', () => later);
+  clock.mock.mockImplementation(() => 10_001);
   await Promise.all(send('ghi'));
   assert.deepEqual(requests(), ['a', 'bc', 'b', 'c', 'd', 'e', 'f', 'g', 'hi']);
 });

@@ -8,6 +8,9 @@ import { after, before, test } from 'node:test';
 import { Muster } from 'muster-client';
 
 import { Cluster, until } from '../../../tools/examples/testing/cluster.js';
+import { DEADLINE_MS, timed } from '../../../tools/examples/testing/timing.js';
+
+const LONG = { timeout: DEADLINE_MS };
 
 let cluster;
 let here;
@@ -17,9 +20,7 @@ before(async () => {
   cluster = await Cluster.start(1);
   await cluster.startAgent(2, '--tag=role=db');
   [here, there] = [1, 2].map((number) => new Muster(cluster.address(number), { onRetry() {} }));
-  for (const muster of [here, there]) {
-    await until('both have met', async () => (await muster.members()).length === 2);
-  }
+  await cluster.untilJoined();
 });
 
 after(() => cluster?.stop());
@@ -32,7 +33,7 @@ async function answer(t, muster, ...call) {
 }
 
 async function askThere(name, payload, options) {
-  const { results } = await here.query(name, payload, { members: ['n2'], ...options });
+  const { results } = await here.query(name, payload, { members: ['n2'], ...LONG, ...options });
   assert.equal(results.length, 1);
   return results[0];
 }
@@ -56,11 +57,11 @@ async function reasonOf({ signal }) {
 
 test('each member has a result, and tags choose members', async (t) => {
   await answer(t, there, 'cache.*', ({ from, name, payload }) => `${from.name} ${name} ${payload}`);
-  const { results, ...sums } = await here.query('cache.has', 'users/17');
+  const { results, ...sums } = await here.query('cache.has', 'users/17', LONG);
   assert.deepEqual(sums, { name: 'cache.has', asked: 2, answered: 1, timed_out: false });
   assert.deepEqual(results.map(({ member, result, payload }) => [member.name, result, payload])
     .sort(), [['n1', 'no_handler', undefined], ['n2', 'answered', 'n1 cache.has users/17']]);
-  const chosen = await here.query('cache.has', '', { tags: ['role=db'] });
+  const chosen = await here.query('cache.has', '', { tags: ['role=db'], ...LONG });
   assert.deepEqual([chosen.asked, chosen.answered], [1, 1]);
   assert.equal((await askThere('other')).result, 'no_handler');
 });
@@ -80,6 +81,7 @@ test('onResult gets a result before the query ends, and handlers overlap', async
   await answer(t, there, 'order', ({ payload }) => (payload ? 'inner' : released));
   const seen = [];
   const { results } = await here.query('order', '', {
+    ...LONG,
     async onResult(result) {
       seen.push(result);
       release((await askThere('order', 'again')).payload);
@@ -117,11 +119,16 @@ test('bad calls are refused', async () => {
 });
 
 test('at the timeout, the member is silent, and the signal of its handler aborts', async (t) => {
-  const { handler, called } = hanging();
-  await answer(t, there, 'slow', (query) => query.payload || handler(query));
-  const { timed_out: timedOut, results } = await here.query('slow', '', { timeout: 1_000 });
-  assert.deepEqual([timedOut, results[1].result], [true, 'silent']);
-  assert.equal((await reasonOf(await called)).code, 'timeout');
+  let query;
+  await answer(t, there, 'slow', (each) => each.payload || hanging().handler(query = each));
+  // The query must reach the handler before its timeout.
+  await timed(t, { stallMs: 200 }, async () => {
+    query = undefined;
+    const { timed_out: timedOut, results } = await here.query('slow', '', { timeout: 1_000 });
+    assert.deepEqual([timedOut, results[1].result], [true, 'silent']);
+    assert.ok(query, 'the handler was not called');
+  });
+  assert.equal((await reasonOf(query)).code, 'timeout');
   assert.equal((await askThere('slow', 'goes on')).payload, 'goes on');
 });
 
@@ -129,12 +136,12 @@ test('a signal or an exception of onResult ends a query', async (t) => {
   const { handler, called } = hanging();
   await answer(t, there, 'ends', handler);
   const stop = new AbortController();
-  const asked = here.query('ends', '', { timeout: 60_000, signal: stop.signal });
+  const asked = here.query('ends', '', { ...LONG, signal: stop.signal });
   await called;
   stop.abort();
   await assert.rejects(asked, { name: 'AbortError' });
   const onResult = () => { throw new Error('enough'); };
-  await assert.rejects(here.query('ends', '', { timeout: 60_000, onResult }), /enough/);
+  await assert.rejects(here.query('ends', '', { ...LONG, onResult }), /enough/);
 });
 
 test('stop and a signal end the answering, and its open queries fail', async () => {
@@ -162,13 +169,15 @@ test('a signal ends the wait for an agent', async () => {
 test('after a crash of the agent, its query is lost, and the answering goes on', async (t) => {
   const { handler, called } = hanging();
   await answer(t, there, 'again', (query) => query.payload || handler(query));
-  const lost = assert.rejects(there.query('again', '', { timeout: 60_000 }), { code: 'lost' });
+  const lost = assert.rejects(there.query('again', '', LONG), { code: 'lost' });
   const query = await called;
   await cluster.kill(2);
   await lost;
   assert.equal((await reasonOf(query)).code, 'lost');
   await cluster.startAgent(2);
-  await until('it answers', async () => (await askThere('again', 'back')).payload === 'back');
+  // A query for the previous process of the agent gets no response, so this timeout is short.
+  await until('it answers', async () => (
+    (await askThere('again', 'back', { timeout: 5_000 })).payload === 'back'));
 });
 
 test('if the agent refuses the program after a restart, `ended` says so', async () => {

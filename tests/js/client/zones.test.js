@@ -8,6 +8,7 @@ import { after, before, test } from 'node:test';
 import { Muster } from 'muster-client';
 
 import { Cluster, until } from '../../../tools/examples/testing/cluster.js';
+import { DEADLINE_MS } from '../../../tools/examples/testing/timing.js';
 
 const KEYS = Array.from({ length: 60 }, (_, at) => `jobs/${at} ?#`);
 
@@ -81,7 +82,7 @@ test('with `near`, each zone has its own owner', async () => {
 const WATCHES = [[{ near: true }, 'n3'], [{ nearMin: 2 }, 'n1,n2,n3']];
 for (const [filter, atFirst] of WATCHES) {
   test(`a watch with ${JSON.stringify(filter)} follows a member to another zone`, async () => {
-    const lists = west.watchServices({ ...filter, signal: AbortSignal.timeout(20_000) });
+    const lists = west.watchServices({ ...filter, signal: AbortSignal.timeout(DEADLINE_MS) });
     assert.equal(hosts((await lists.next()).value), atFirst);
     for (const [zone, expected] of [['west', 'n2,n3'], ['east', atFirst]]) {
       await move(2, zone);

@@ -7,6 +7,7 @@ import { feathers } from '@feathersjs/feathers';
 import sync from 'feathers-sync-muster';
 
 import { Cluster, until } from '../../../tools/examples/testing/cluster.js';
+import { DEADLINE_MS, timed } from '../../../tools/examples/testing/timing.js';
 import released from './0.9.0/index.cjs';
 
 let cluster;
@@ -50,16 +51,23 @@ for (const [name, [count, ...versions]] of Object.entries(VERSIONS)) {
 test('records leave while a loop runs that needs no I/O', async (t) => {
   const { notes, heard, arrive } = await pair(t);
   let id = 0;
-  for (; heard.length === 0 && id < 50_000; id += 1) await notes.create({ id });
+  const end = Date.now() + DEADLINE_MS;
+  for (; heard.length === 0 && Date.now() < end; id += 1) await notes.create({ id });
   assert.notEqual(heard.length, 0);
   await arrive(id);
 });
 
 test('teardown waits for the records of a bulk call', async (t) => {
-  const { here, notes, arrive } = await pair(t);
-  await notes.create(Array.from({ length: 3_000 }, (_, id) => ({ id })));
-  await here.teardown();
-  await arrive(3_000);
+  const errors = t.mock.method(console, 'error').mock;
+  // A teardown gives up if the agent accepts no event for 2 s.
+  await timed(t, { stallMs: 1_000, disk: true }, async (attempt) => {
+    const { here, notes, arrive } = await pair(attempt);
+    errors.resetCalls();
+    await notes.create(Array.from({ length: 3_000 }, (_, id) => ({ id })));
+    await here.teardown();
+    assert.deepEqual(errors.calls.map((call) => call.arguments.join(' ')), []);
+    await arrive(3_000);
+  });
 });
 
 test('if the agent dies in a burst, calls go on, and each record arrives once', async (t) => {

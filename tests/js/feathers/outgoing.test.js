@@ -2,8 +2,6 @@
 // see of it. The folder 0.9.0 has that release of the package, unchanged.
 
 import assert from 'node:assert/strict';
-import { readFile, readdir } from 'node:fs/promises';
-import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 
 import { AuthenticationService, JWTStrategy, authenticate } from '@feathersjs/authentication';
@@ -78,6 +76,7 @@ class Site {
     app.on('connection', (connection) => app.channel('all').join(connection));
     app.publish(() => app.channel('all'));
     const server = await app.listen(0, '127.0.0.1');
+    server.keepAliveTimeout = 0; // or it could close a connection that a late request reuses
     await until('the port', () => server.address());
     await app.sync.ready;
     this.url = `http://127.0.0.1:${server.address().port}`;
@@ -127,15 +126,6 @@ async function pair(t, { sender = sync, receiver = sync, ...options } = {}) {
   return { here, there, settle };
 }
 
-// All files of a folder, as one text. An agent may rename one meanwhile.
-async function contentOf(folder) {
-  const files = (await readdir(folder, { withFileTypes: true })).filter((file) => file.isFile());
-  const read = ({ name }) => readFile(join(folder, name), 'latin1').catch((error) => {
-    if (error.code !== 'ENOENT') throw error;
-  });
-  return (await Promise.all(files.map(read))).join('\n');
-}
-
 test('no password, hash or token reaches a data folder, by any way of logging in', async (t) => {
   const { here, there, settle } = await pair(t, { params: ['user'] });
   const logins = [[LOGINS[0], 'users', 'password'], [LOGINS[1], 'admins', 'pin']];
@@ -170,12 +160,13 @@ test('no password, hash or token reaches a data folder, by any way of logging in
   assert.deepEqual(paths(here), Object.keys(here.app.services).sort());
   assert.deepEqual(paths(there), ['admins', 'notes', 'posts', 'users']);
   assert.doesNotMatch(here.sent.join('\n'), SECRET);
-  for (const folder of ['n1', 'n2'].map((name) => join(cluster.folder, name))) {
+  for (const agent of [1, 2]) {
     // Events do not wait for a slow disk. They reach it in their order.
-    await until(`the last event in ${folder}`, async () => /isLast/.test(await contentOf(folder)));
-    const stored = await contentOf(folder);
-    assert.ok(stored.includes('by socket'), folder);
-    assert.ok(!SECRET.test(stored), folder);
+    await until(`the last event of n${agent}`,
+      async () => /isLast/.test(await cluster.stored(agent)));
+    const stored = await cluster.stored(agent);
+    assert.ok(stored.includes('by socket'), `n${agent}`);
+    assert.ok(!SECRET.test(stored), `n${agent}`);
   }
 });
 

@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 
-import { Cluster, PROGRAM, until } from '../../../tools/examples/testing/cluster.js';
+import { Cluster, FAILS_AT_ONCE, PROGRAM } from '../../../tools/examples/testing/cluster.js';
 
 export const TOKENS = {
   read: 'read-0123456789abcdef',
@@ -23,14 +23,10 @@ export async function startAgents(zones) {
   const first = [`--http=${cluster.ip(1)}:7980`, `--http-tokens=${await secret('tokens', tokens)}`,
     `--dns=${cluster.ip(1)}:7953`];
   for (const [at, zone] of zones.entries()) {
-    await cluster.startAgent(at + 1, `--zone=${zone}`, ...(at === 0 ? first : []),
+    await cluster.startAgent(at + 1, `--zone=${zone}`, ...(at === 0 ? first : [FAILS_AT_ONCE]),
       `--key-file=${await secret(`keys${at}`, key)}`,
       `--datastore=sqlite:${cluster.folder}/shared.db`);
   }
-  const url = `http://${cluster.ip(1)}:7980`;
-  await until('all members are alive', async () => {
-    const { members } = await (await fetch(`${url}/v1/members?status=alive`)).json();
-    return members.length === zones.length;
-  });
-  return { cluster, url };
+  await cluster.untilJoined();
+  return { cluster, url: `http://${cluster.ip(1)}:7980` };
 }

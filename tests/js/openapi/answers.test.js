@@ -4,11 +4,13 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 
 import { until } from '../../../tools/examples/testing/cluster.js';
+import { DEADLINE_MS } from '../../../tools/examples/testing/timing.js';
 import { startAgents, TOKENS } from './agents.js';
 import { DescribedApi, expectMatch } from './described.js';
 
 const LINES = 'application/jsonl';
-const PATIENCE = { timeout: 60_000 };
+const PATIENCE = { timeout: DEADLINE_MS };
+const timeout = '60s'; // the longest that all routes accept
 
 let cluster;
 let api;
@@ -19,7 +21,7 @@ before(async () => {
   ({ cluster, url } = await startAgents(['a', 'a', 'b', 'b']));
   api = await DescribedApi.read(url, TOKENS.operate);
   ({ routes } = await api.call('listRoutes'));
-  await until('each host has a row', async () => (await api.call('listPresence')).rows[3]);
+  await until('each host has a row', async () => (await callDatastore('listPresence')).rows[3]);
   await Promise.all([cluster.kill(3), cluster.kill(4)]);
   await until('two members have failed',
     async () => (await api.call('listMembers', { status: ['failed', 'left'] })).members[1]);
@@ -29,6 +31,13 @@ after(() => cluster?.stop());
 
 async function next(items) {
   return (await items.next()).value;
+}
+
+// The status is 503 while another agent has locked the file for a write to a slow disk.
+function callDatastore(id, values) {
+  return until(`${id} succeeds`, () => api.call(id, values).catch((error) => {
+    if (!error.message.startsWith(`${id}: 503 `)) throw error;
+  }));
 }
 
 async function revalidate(id, values = {}) {
@@ -61,7 +70,8 @@ test('a wrong type, a missing field and an unknown field are found', async () =>
 });
 
 test('members', PATIENCE, async () => {
-  const filter = { status: ['alive', 'failed'], tag: ['role', 'zone=a'], name: 'n*', limit: 1 };
+  const status = ['alive', 'suspect', 'failed'];
+  const filter = { status, tag: ['role', 'zone=a'], name: 'n*', limit: 1 };
   const { next_cursor: cursor } = await api.call('listMembers', filter);
   const { members } = await api.call('listMembers', { ...filter, cursor });
   assert.deepEqual(members.map(({ name }) => name), ['n2']);
@@ -71,8 +81,8 @@ test('members', PATIENCE, async () => {
     await api.call('explainMember', { name });
   }
   await api.call('pingMember', { name: 'n2' });
-  await api.call('checkReachability', { timeout: '5s' });
-  await api.call('getClusterStatus', { timeout: '5s' });
+  await api.call('checkReachability', { timeout });
+  await api.call('getClusterStatus', { timeout });
 });
 
 test('this agent', PATIENCE, async () => {
@@ -118,7 +128,7 @@ test('services', PATIENCE, async () => {
 });
 
 test('events', PATIENCE, async () => {
-  await api.call('sendEvent', { body: { name: 'a', payload: 'b', wait: 'all', timeout: '5s' } });
+  await api.call('sendEvent', { body: { name: 'a', payload: 'b', wait: 'all', timeout } });
   const retained = { name: 'last', key: 'k', retain: true, payload_base64: '/w==' };
   await api.call('sendEvents', { body: { events: [retained] } });
   assert.equal((await api.call('listRetainedEvents', { name: '*' })).events.length, 1);
@@ -151,7 +161,7 @@ test('queries', PATIENCE, async () => {
   const queries = await api.call('streamQueries', { name: 'version' });
   assert.equal((await next(queries)).type, 'hello');
   const answer = async (body) => api.call('answerQuery', { name: (await next(queries)).id, body });
-  const body = { name: 'version', members: ['n1', 'n2', 'n3'], timeout: '20s' };
+  const body = { name: 'version', members: ['n1', 'n2', 'n3'], timeout };
   const [whole] = await Promise.all([api.call('sendQuery', { body }), answer({ payload: '1' })]);
   assert.deepEqual(whole.results.map(({ result }) => result), ['answered', 'no_handler', 'gone']);
   const lines = await api.call('sendQuery', { body, stream: true });
@@ -181,7 +191,7 @@ test('errors', PATIENCE, async () => {
 
 test('the datastore, keys, and the end of members', PATIENCE, async () => {
   await api.call('listKeys');
-  await api.call('removePresence', { name: 'n3' });
+  await callDatastore('removePresence', { name: 'n3' });
   await api.call('forceLeave', { name: 'n*', prune: true, evict: false });
   await api.call('changeKeys', { body: { action: 'add', force: true } });
   const { started } = await api.call('getStatus');

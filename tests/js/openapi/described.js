@@ -76,9 +76,12 @@ export class DescribedApi {
     const { url, headers } = this.#request(operation, values);
     if (body) expectMatch(operation.requestBody.content['application/json'].schema, body);
     else assert.ok(!operation.requestBody, `${id} needs a body`);
+    // The agent closes an idle connection, which a late request could otherwise reuse.
     const response = await fetch(url, {
       method: operation.method,
-      headers: { ...headers, Accept: accept, Authorization: `Bearer ${token}` },
+      headers: {
+        ...headers, Accept: accept, Authorization: `Bearer ${token}`, Connection: 'close',
+      },
       body: JSON.stringify(body),
     });
     if (response.status !== expect) {

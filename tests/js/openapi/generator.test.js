@@ -10,6 +10,7 @@ import { promisify } from 'node:util';
 import SwaggerParser from '@apidevtools/swagger-parser';
 import { Muster } from 'muster-client';
 
+import { timed } from '../../../tools/examples/testing/timing.js';
 import { startAgents, TOKENS } from './agents.js';
 
 const URL_IN_MANUAL = 'http://127.0.0.1:7980';
@@ -44,7 +45,7 @@ test('a validator accepts it, and refuses a damaged copy', async () => {
   await assert.rejects(SwaggerParser.validate(damaged), /schema validation failed/);
 });
 
-test('the client that the manual generates lists members and sends an event', async () => {
+test('the client that the manual generates lists members and sends an event', async (t) => {
   const section = (await read('src/manual/api.md')).split('## Generate a client')[1].split('\n## ');
   const [, name, program] = section[0].match(/^```js file=(\S+)\n(.*?)^```/ms);
   const [install, ...commands] = section[0].match(/^```sh needs=registry\n(.*?)\n```/ms)[1]
@@ -61,11 +62,16 @@ test('the client that the manual generates lists members and sends an event', as
   await writeFile(`${folder}/openapi.json`, served);
   await writeFile(`${folder}/use.token`, `${TOKENS.use}\n`);
   await writeFile(`${folder}/${name}`, program);
-  const script = commands.join(' && ');
-  assert.ok(script.includes(URL_IN_MANUAL) && !program.includes('://'), 'it must ask our agent');
-  const { stdout } = await promisify(exec)(script.replaceAll(URL_IN_MANUAL, url),
-    { cwd: folder, env: { ...process.env, npm_config_offline: 'true' } });
-  assert.equal(stdout, 'n1 alive\nn2 alive\n2 members have the event\n');
+  const last = commands.pop();
+  assert.ok(last.includes(URL_IN_MANUAL) && !program.includes('://'), 'it must ask our agent');
+  const run = async (script) => (await promisify(exec)(script.replaceAll(URL_IN_MANUAL, url),
+    { cwd: folder, env: { ...process.env, npm_config_offline: 'true' } })).stdout;
+  assert.equal(await run(commands.join(' && ')), '');
+  // The program omits a member that is suspect, and waits only 5 s for the receipts.
+  await timed(t, { stallMs: 200, disk: true }, async () => {
+    await cluster.untilJoined();
+    assert.equal(await run(last), 'n1 alive\nn2 alive\n2 members have the event\n');
+  });
 
   let received;
   for await (const event of await new Muster(cluster.address(2)).subscribe({ fromStart: true })) {

@@ -12,6 +12,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
 import { Cluster, start } from '../../../tools/examples/testing/cluster.js';
+import { DEADLINE_MS } from '../../../tools/examples/testing/timing.js';
 import { Registry } from './registry.js';
 
 const EXAMPLES = fileURLToPath(new URL('../../../tools/examples', import.meta.url));
@@ -34,7 +35,8 @@ async function run(cwd, program, ...args) {
     npm_config_audit: 'false',
     npm_config_update_notifier: 'false',
   };
-  return (await promisify(execFile)(program, args, { cwd, env, timeout: 240_000 })).stdout;
+  const timeout = 2 * DEADLINE_MS; // npm writes thousands of files
+  return (await promisify(execFile)(program, args, { cwd, env, timeout })).stdout;
 }
 
 async function pack(out) {

@@ -4,35 +4,44 @@
 import http from 'node:http';
 import { text } from 'node:stream/consumers';
 
+import { DEADLINE_MS } from '../testing/timing.js';
+
 const TICK_MS = 5;
-const PATIENCE_MS = 10_000;
+// After a stall, all requests that are due would exceed the connection limit of nginx.
+const PENDING_MAX = 100;
 
 export class Load {
   sent = 0;
   failures = []; // what each said
   inARow = 0; // good answers since the last failure
   served = new Set(); // the text of each answer
-  #pending = 0;
+  #pending = new Set();
   #timer;
-  #idle;
 
   constructor(url, perSecond) {
     const start = performance.now();
     this.#timer = setInterval(() => {
       const due = (performance.now() - start) / 1000 * perSecond;
-      while (this.sent < due) this.#send(url);
+      while (this.sent < due && this.#pending.size < PENDING_MAX) {
+        const request = this.#send(url).then(() => this.#pending.delete(request));
+        this.#pending.add(request);
+      }
     }, TICK_MS);
+  }
+
+  // Resolves when the requests that were sent so far have ended.
+  async flush() {
+    await Promise.all(this.#pending);
   }
 
   // Resolves when all requests have ended.
   async stop() {
     clearInterval(this.#timer);
-    if (this.#pending > 0) await new Promise((resolve) => { this.#idle = resolve; });
+    await this.flush();
   }
 
   async #send(url) {
     this.sent += 1;
-    this.#pending += 1;
     try {
       this.served.add(await get(url));
       this.inARow += 1;
@@ -40,15 +49,13 @@ export class Load {
       this.failures.push(error.message);
       this.inARow = 0;
     }
-    this.#pending -= 1;
-    if (this.#pending === 0) this.#idle?.();
   }
 }
 
 // The text of a good answer; anything else is an error.
 export function get(url) {
   return new Promise((resolve, reject) => {
-    const request = http.get(url, { agent: false, timeout: PATIENCE_MS }, (response) => {
+    const request = http.get(url, { agent: false, timeout: DEADLINE_MS }, (response) => {
       if (response.statusCode !== 200) reject(new Error(`status ${response.statusCode}`));
       text(response).then(resolve, reject);
     });

@@ -7,12 +7,14 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
 import { Cluster, PROGRAM, start, until } from '../testing/cluster.js';
+import { DEADLINE_MS } from '../testing/timing.js';
 import { get } from './load.js';
 
 const BACKEND = fileURLToPath(new URL('backend.js', import.meta.url));
 const START = fileURLToPath(new URL('start.sh', import.meta.url));
 
 const HOSTS = 3;
+const FOREVER = `${DEADLINE_MS}ms`;
 
 export class Site {
   static BACKENDS = 10;
@@ -51,15 +53,26 @@ export class Site {
   async startBackend(number) {
     const [ip, port] = this.backend(number).split(':');
     const program = await start(PROGRAM,
-      ['run', `--service=web:${port}`, '--drain=2s', '--', 'node', BACKEND, ip, port],
+      ['run', `--service=web:${port}`, `--drain=${FOREVER}`, '--', 'node', BACKEND, ip, port],
       /^ready: /, { MUSTER_AGENT: this.cluster.address(this.hostOf(number)) });
     this.#backends.set(number, program);
   }
 
-  // As a deployment does it.
-  async restartBackend(number) {
-    await this.#backends.get(number).stop();
+  // As a deployment does it, except that the drain does not last for a fixed time: a second signal
+  // ends it when `untilUnused` has resolved.
+  async restartBackend(number, untilUnused) {
+    const backend = this.#backends.get(number);
+    process.kill(backend.pid, 'SIGTERM');
+    await untilUnused();
+    await backend.stop();
     await this.startBackend(number);
+  }
+
+  // After a reload, the old workers run until they have finished their requests.
+  async countNginxWorkers() {
+    const { folder } = this.balancers.find(({ kind }) => kind === 'nginx');
+    const pid = Number(await readFile(`${folder}/nginx.pid`, 'ascii'));
+    return (await readFile(`/proc/${pid}/task/${pid}/children`, 'ascii')).match(/\d+/g).length;
   }
 
   // The program dies at once. `muster run` sees it, and ends, too.
@@ -71,7 +84,7 @@ export class Site {
   // Resolves when the host of the balancers knows so many backends.
   async untilUp(count) {
     await promisify(execFile)(PROGRAM,
-      ['wait', `--for=service=web>=${count}`, '--timeout=20s', `--agent=${this.agent}`]);
+      ['wait', `--for=service=web>=${count}`, `--timeout=${FOREVER}`, `--agent=${this.agent}`]);
   }
 
   // The agent on the host of the balancers.
@@ -88,6 +101,7 @@ export class Site {
       { MUSTER_AGENT: this.agent });
     const balancer = {
       kind,
+      folder,
       program,
       url: `http://${address}/`,
       // Whether muster feed has told it of this backend.

@@ -2,13 +2,17 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 
+import { Muster } from '../client/index.js';
+import { DEADLINE_MS } from './timing.js';
+
 export const PROGRAM = process.env.MUSTER_PROGRAM;
-const PATIENCE_MS = 20_000;
+// The flag for an agent that must be reported as failed soon after it is killed.
+export const FAILS_AT_ONCE = '--restart-grace=0s';
 
 const children = new Set(); // end with us
 process.on('exit', () => children.forEach((child) => child.kill()));
@@ -49,7 +53,7 @@ export async function start(command, args, isReady, environment = {}) {
 async function inTime(promise, expected) {
   let timer;
   const late = new Promise((_, reject) => {
-    timer = setTimeout(() => reject(new Error(`expected: ${expected()}`)), PATIENCE_MS);
+    timer = setTimeout(() => reject(new Error(`expected: ${expected()}`)), DEADLINE_MS);
   });
   try {
     return await Promise.race([promise, late]);
@@ -59,8 +63,8 @@ async function inTime(promise, expected) {
 }
 
 // Waits until `check` returns something true, and returns that.
-export async function until(expected, check, patienceMs = PATIENCE_MS) {
-  const end = Date.now() + patienceMs;
+export async function until(expected, check, deadlineMs = DEADLINE_MS) {
+  const end = Date.now() + deadlineMs;
   for (;;) {
     const result = await check();
     if (result) return result;
@@ -74,12 +78,33 @@ export class Cluster {
   #options; // of all agents
   #running = new Map(); // agents by number
 
+  // Their tolerance is so long that load cannot make a member fail.
   static async start(count, ...options) {
     const cluster = new Cluster();
-    cluster.#options = options;
+    cluster.#options = [`--tolerance=${DEADLINE_MS}ms`, ...options];
     cluster.folder = await mkdtemp(join(tmpdir(), 'muster-examples-'));
     for (let number = 1; number <= count; number += 1) await cluster.startAgent(number);
+    await cluster.untilJoined();
     return cluster;
+  }
+
+  // Resolves when each agent lists all agents as alive.
+  async untilJoined() {
+    for (const number of this.#running.keys()) {
+      const muster = new Muster(this.address(number), { onWarning() {} });
+      await until(`n${number} lists all members as alive`, async () => (
+        (await muster.members({ status: 'alive' })).length === this.#running.size));
+    }
+  }
+
+  // All files of an agent, as one text. The agent may rename one meanwhile.
+  async stored(number) {
+    const folder = `${this.folder}/n${number}`;
+    const files = (await readdir(folder, { withFileTypes: true })).filter((file) => file.isFile());
+    const read = ({ name }) => readFile(join(folder, name), 'latin1').catch((error) => {
+      if (error.code !== 'ENOENT') throw error;
+    });
+    return (await Promise.all(files.map(read))).join('\n');
   }
 
   // An address of this machine. Each test process has its own.

@@ -4,45 +4,66 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { until } from '../../testing/cluster.js';
+import { timed } from '../../testing/timing.js';
 import { Load } from '../load.js';
 import { Site } from '../site.js';
 
 const PER_SECOND = 100;
+const NGINX_WORKERS = 2;
 
-// Runs a test under load, and stops all programs after it.
-function testSite(name, body) {
-  test(name, async () => {
-    const site = await Site.start();
-    let loads = [];
-    try {
-      for (const kind of ['nginx', 'haproxy']) await site.addBalancer(kind);
-      loads = site.balancers.map(({ url }) => new Load(url, PER_SECOND));
-      await until('all backends answer through both balancers', () => (
-        loads.every(({ served }) => served.size === Site.BACKENDS)));
-      await body(site, loads);
-    } finally {
-      await Promise.all(loads.map((load) => load.stop()));
-      await site.close();
-    }
+// Starts all programs and the requests, for the length of a test or an attempt.
+async function open(t) {
+  const site = await Site.start();
+  const loads = [];
+  t.after(async () => {
+    await Promise.all(loads.map((load) => load.stop()));
+    await site.close();
   });
+  for (const kind of ['nginx', 'haproxy']) await site.addBalancer(kind);
+  loads.push(...site.balancers.map(({ url }) => new Load(url, PER_SECOND)));
+  await until('all backends answer through both balancers', () => (
+    loads.every(({ served }) => served.size === Site.BACKENDS)));
+  return { site, loads };
 }
 
-testSite('a killed backend leaves both balancers', async (site, loads) => {
-  site.killBackend(3);
-  for (const [index, { kind, knows }] of site.balancers.entries()) {
-    await until(`${kind} no longer has the backend`, async () => !await knows(3));
-    await until('20 requests to each of the others', () => loads[index].inARow > 200);
-    // HAProxy alone would need five seconds, in which 50 requests fail.
-    assert.ok(loads[index].failures.length < 20, `${kind}: ${loads[index].failures}`);
-  }
-});
+// Whether the backend gets one of the next requests. They are so many that at least one worker of
+// the balancer goes through its whole list, even while old and new workers run.
+async function isUsed(load, backend) {
+  const end = load.sent + 3 * NGINX_WORKERS * Site.BACKENDS;
+  load.served.clear();
+  await until('more requests', () => load.sent >= end);
+  await load.flush();
+  return load.served.has(`${backend}\n`);
+}
 
-testSite('a restart of all backends in turn loses no request', async (site, loads) => {
-  for (let number = 1; number <= Site.BACKENDS; number += 1) await site.restartBackend(number);
+test('a killed backend leaves both balancers', (t) => (
+  timed(t, { stallMs: 500 }, async (attempt) => {
+    const { site, loads } = await open(attempt);
+    await attempt.begin();
+    site.killBackend(3);
+    for (const [index, { kind, knows }] of site.balancers.entries()) {
+      await until(`${kind} no longer has the backend`, async () => !await knows(3));
+      await until('20 requests to each of the others', () => loads[index].inARow > 200);
+      // HAProxy alone would need five seconds, in which 50 requests fail.
+      assert.ok(loads[index].failures.length < 20, `${kind}: ${loads[index].failures}`);
+    }
+  })));
+
+test('a restart of all backends in turn loses no request', async (t) => {
+  const { site, loads } = await open(t);
+  for (let number = 1; number <= Site.BACKENDS; number += 1) {
+    await site.restartBackend(number, async () => {
+      await Promise.all(loads.map((load) => until('the draining backend gets no request',
+        async () => !await isUsed(load, site.backend(number)))));
+      await until('the old workers of nginx have ended',
+        async () => await site.countNginxWorkers() === NGINX_WORKERS);
+    });
+  }
   for (const { failures } of loads) assert.deepEqual(failures, []);
 });
 
-testSite('an agent that restarts takes no backend away', async (site, loads) => {
+test('an agent that restarts takes no backend away', async (t) => {
+  const { site, loads } = await open(t);
   await site.cluster.kill(site.balancerHost);
   await site.cluster.startAgent(site.balancerHost);
   await site.untilUp(Site.BACKENDS);

@@ -12,7 +12,6 @@ import { Site } from '../site.js';
 
 const UNPACK = fileURLToPath(new URL('../../unpack', import.meta.url));
 const ALERTS = fileURLToPath(new URL('../../monitoring/alerts.yml', import.meta.url));
-const PATIENCE_MS = 60_000; // a change passes up to three timers of 5 s in Prometheus
 
 test('Prometheus follows a service', async () => {
   // A download may take longer than a start.
@@ -62,7 +61,7 @@ test('Prometheus follows a service', async () => {
       const targets = await until(`both jobs have the backends ${backends}`, async () => {
         const active = await targetsOf('file', 'http');
         return active.length === expected.length && active;
-      }, PATIENCE_MS);
+      });
       const found = targets.map(({ labels, scrapeUrl }) => (
         `${labels.job} ${labels.member} ${scrapeUrl}`));
       assert.deepEqual(found.sort(), expected.sort());
@@ -74,10 +73,10 @@ test('Prometheus follows a service', async () => {
 
     all.filter((number) => number !== 3).forEach((number) => site.killBackend(number));
     await until('the alert begins', async () => (await get('alerts')).alerts.some(({ labels }) => (
-      labels.alertname === 'MusterServiceDown' && labels.service === 'web')), PATIENCE_MS);
+      labels.alertname === 'MusterServiceDown' && labels.service === 'web')));
     await until('the dead stay targets', async () => (await targetsOf('all')).filter((target) => (
       target.health === 'down' && target.discoveredLabels.__meta_muster_status === 'down'
-    )).length === all.length, PATIENCE_MS);
+    )).length === all.length);
   } finally {
     await prometheus?.stop();
     await feed?.stop();

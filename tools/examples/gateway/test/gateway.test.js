@@ -11,6 +11,7 @@ import { promisify } from 'node:util';
 import { Muster } from 'muster-client';
 
 import { Cluster, start, until } from '../../testing/cluster.js';
+import { timed } from '../../testing/timing.js';
 
 const ORIGIN = fileURLToPath(new URL('../origin.js', import.meta.url));
 const GATEWAY = fileURLToPath(new URL('../start.sh', import.meta.url));
@@ -58,7 +59,9 @@ class Site {
   }
 
   async change(path, value) {
-    const { status } = await fetch(this.origin + path, { method: 'PUT', body: value });
+    // The origin closes an idle connection, which a late request could otherwise reuse.
+    const { status } = await fetch(this.origin + path,
+      { method: 'PUT', body: value, headers: { connection: 'close' } });
     assert.equal(status, 204);
   }
 
@@ -74,27 +77,24 @@ class Site {
   }
 }
 
-// Runs a test, and stops all programs after it.
-function testSite(name, options, body) {
-  test(name, async () => {
-    const site = new Site();
-    try {
-      await site.open(...options);
-      await body(site);
-    } finally {
-      await site.close();
-    }
-  });
+// Starts all programs, for the length of a test or an attempt.
+async function open(t, ...options) {
+  const site = new Site();
+  t.after(() => site.close());
+  await site.open(...options);
+  return site;
 }
 
-testSite('gateways serve an entity from memory until it changes', [], async (site) => {
+test('gateways serve an entity from memory until it changes', async (t) => {
+  const site = await open(t);
   await site.change('/one', 'old');
   await site.serveFromMemory({ '/one': 'old' });
   await site.change('/one', 'new');
   await site.serveFromMemory({ '/one': 'new' });
 });
 
-testSite('an answer that was on its way during a change is not kept', [], async (site) => {
+test('an answer that was on its way during a change is not kept', async (t) => {
+  const site = await open(t);
   const asked = [];
   let late;
   const origin = http.createServer(({ url }, response) => {
@@ -124,7 +124,8 @@ testSite('an answer that was on its way during a change is not kept', [], async 
   origin.close();
 });
 
-testSite('no entity is stale after agents were killed amid 1,000 changes', [], async (site) => {
+test('no entity is stale after agents were killed amid 1,000 changes', async (t) => {
+  const site = await open(t);
   const paths = Array.from({ length: 1000 }, (_, count) => `/entities/${count}`);
   const all = (value) => Object.fromEntries(paths.map((path) => [path, value]));
   await forEach(paths, (path) => site.change(path, 'old'));
@@ -144,12 +145,16 @@ testSite('no entity is stale after agents were killed amid 1,000 changes', [], a
   await site.serveFromMemory(all('new'));
 });
 
-testSite('after lost events, a gateway drops everything', ['--event-history-bytes=1MiB'],
-  async (site) => {
+// Agent 1 drops the event after about 10 s. A gateway waits for its agent only for 25 s, and then
+// begins a new stream, which has no gap.
+test('after lost events, a gateway drops everything', (t) => (
+  timed(t, { stallMs: 1_000, disk: true }, async (attempt) => {
+    const site = await open(attempt, '--event-history-bytes=1MiB', '--tolerance=4s');
     // A short event would wait in the socket of agent 2. A long one is only offered to it.
     const path = `/${'long'.repeat(250)}`;
     await site.change(path, 'old');
     await site.serveFromMemory({ [path]: 'old' });
+    await attempt.begin();
     // Agent 2 stands still until agent 1 no longer has the event of this change.
     site.cluster.agent(2).pause();
     await site.change(path, 'new');
@@ -164,4 +169,4 @@ testSite('after lost events, a gateway drops everything', ['--event-history-byte
     await until('a gap at gateway 2', () => said.some((line) => line.includes('the event gap')))
       .catch((error) => assert.fail(`${error.message}; it and the agents said:\n${logs()}`));
     await site.serveFromMemory({ [path]: 'new' });
-  });
+  })));
