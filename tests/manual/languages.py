@@ -1,6 +1,12 @@
 """What the programs of the pages for Python and Go must do."""
 
 
+def await_start(job):
+    """It gets only the events that are sent after its stream has begun."""
+    for text in "holding shop", "hello":
+        job.expect(text)
+
+
 def check(page, job):
     for text in "member web-3 alive", "event greeting gr\xfc\xdfe":
         job.expect(text)

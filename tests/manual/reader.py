@@ -10,9 +10,9 @@ import checkout
 import hosts
 from blocks import Fault
 from disks import USER
+from hosts import wait_for
 
-PATIENCE = 60  # seconds for an effect to show
-LONGEST = 300  # seconds for one command
+LONGEST = 900  # seconds for one command; some compile or simulate
 CONFIG = "/etc/muster/muster.toml"
 ENDED_IN_ORDER = ("", "0", "130", "143")
 
@@ -56,11 +56,6 @@ def _mark(when, text, nth):
     return mark
 
 
-def wait_for(condition, what, seconds=PATIENCE):
-    """Returns the first true result of `condition`."""
-    return hosts.wait_for(condition, what, seconds)
-
-
 class Host(hosts.Host):
     """Knows the others by name, and has no name server. Its own name is 127.0.1.1, as in Debian."""
 
@@ -78,6 +73,7 @@ class Host(hosts.Host):
 
     def start_after_reboot(self):
         self._boot.wait(LONGEST)
+        super().power_off()
         self.start()
 
     def write(self, path, text, append=False, make_folder=True):
@@ -188,7 +184,6 @@ class Page:
                 self._type(host, block.line, "sudo muster config check /tmp/block.toml")
             elif "background" in block.attributes:
                 self.jobs.append(Job(host, block))
-                time.sleep(1)  # the reader changes to another terminal
             else:
                 commands = list(blocks.commands(block))
                 for line, command in commands:
@@ -196,7 +191,7 @@ class Page:
                     self._type(host, line, command, is_last * int(block.attributes.get("exit", 0)))
 
     def _type(self, host, line, command, expected=0):
-        end = time.monotonic() + (PATIENCE if LOOKS.match(command) else 0)
+        end = time.monotonic() + (hosts.DEADLINE if LOOKS.match(command) else 0)
         typed = checkout.for_host(command, host)
         code, output = host.type(typed)
         if re.match(r"sudo (?:systemctl )?reboot\b", command):

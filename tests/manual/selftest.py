@@ -1,6 +1,7 @@
 """Proof that the test of the manual finds faults: made-up pages, and what it must say."""
 
 import contextlib
+import math
 import signal
 import tempfile
 
@@ -80,7 +81,9 @@ def run(program, package):
         with tempfile.NamedTemporaryFile("w", suffix=".md") as file:
             file.write(page)
             file.flush()
-            faults, _ = Trial("a", file.name, "", program, its_package).run(bool(its_package))
+            # The page is meant to fail, so no stall is a reason to repeat it.
+            trial = Trial("a", file.name, "", program, its_package, stall_limit=math.inf)
+            faults, _ = trial.run(bool(its_package))
         found = [fault.partition(".md:")[2] for fault in faults]
         if len(found) != len(expected) or not all(map(str.startswith, found, expected)):
             wrong.append(f"expected {expected}, found {found} in:\n{page}")

@@ -6,6 +6,7 @@ import dataclasses
 import os
 import re
 import runpy
+import tempfile
 import traceback
 
 import blocks
@@ -15,8 +16,15 @@ import reader
 import words
 from blocks import Fault
 from checks import markdown
+from tests.harness import timing
 
 NOT_INSTALLED = ("README", "start", "install")
+# The commands run as they are written, so their default timeouts apply. The shortest are 2 s.
+STALL_LIMIT = 1
+
+
+class PageFailed(Exception):
+    """An attempt has noted faults."""
 
 
 @dataclasses.dataclass
@@ -27,6 +35,7 @@ class Trial:
     program: str
     package: str
     is_verbose: bool = False
+    stall_limit: float = STALL_LIMIT
     faults: list = dataclasses.field(default_factory=list)
     counts: collections.Counter = dataclasses.field(default_factory=collections.Counter)
     line: int = 1  # where the reader is
@@ -36,14 +45,17 @@ class Trial:
         with open(self.path, encoding="utf-8") as opened:
             text = opened.read()
         with self._noting_faults():
-            helper = runpy.run_path(self.helper) if os.path.exists(self.helper) else {}
+            helper = self._load_helper()
             found = self._read(text, helper.get("WRONG", ()))
             steps = self._steps(found, helper)
             if with_hosts and (steps or any(block.needs_hosts for block in found)):
-                self._follow(found, helper, steps)
+                self._follow_with_retries(found, self._root(found, helper))
         self.faults.sort(key=lambda fault: fault.line)
         return [f"{os.path.relpath(self.path)}:{each.line}: {each}" for each in self.faults], \
             self.counts
+
+    def _load_helper(self):
+        return runpy.run_path(self.helper) if os.path.exists(self.helper) else {}
 
     @contextlib.contextmanager
     def _noting_faults(self):
@@ -85,7 +97,7 @@ class Trial:
                 steps[when, lines[nth - 1]].append(function)
         return steps
 
-    def _follow(self, found, helper, steps):
+    def _root(self, found, helper):
         packages = list(helper.get("PACKAGES", ()))
         for block in found:
             if block.needs_hosts:
@@ -93,8 +105,30 @@ class Trial:
                                         block.text):
                     packages += [name for name in names.split()
                                  if name != "muster" and re.fullmatch(r"\w[\w+.-]*", name)]
+        return disks.root_with(self.package, packages)
+
+    def _follow_with_retries(self, found, root):
+        """Keeps the faults of the last attempt."""
+        earlier = len(self.faults)
+
+        def attempt():
+            del self.faults[earlier:]
+            self.counts["ran"] = 0
+            with self._noting_faults():
+                # A helper can have variables, so each attempt loads it again.
+                self._follow(found, self._steps(found, self._load_helper()), root)
+            if self.faults[earlier:]:
+                raise PageFailed
+
+        try:
+            timing.run(f"manual {self.name}", attempt, self.stall_limit, tempfile.gettempdir())
+        except PageFailed:
+            pass
+        except AssertionError as stalled:
+            self.faults.append(Fault(self.line, str(stalled)))
+
+    def _follow(self, found, steps, root):
         is_installed = self.name not in NOT_INSTALLED
-        root = disks.root_with(self.package, packages)
         with hosts.Lan() as lan, contextlib.ExitStack() as running:
             lan.root = disks.with_muster(root, f"{lan.folder}/package", self.package, is_installed)
             page = reader.Page(lan, self.is_verbose)

@@ -17,8 +17,8 @@ def without_times(table):
             for line in table.strip().splitlines()]
 
 
-def wait_for_row(page, pattern):
-    command = checkout.for_host("bazel run //:muster -- members", page.web1)
+def wait_for_row(page, pattern, words="members"):
+    command = checkout.for_host(f"bazel run //:muster -- {words}", page.web1)
     wait_for(lambda: re.search(pattern, page.web1.type(command)[1]), f"web-1 shows '{pattern}'")
 
 
@@ -42,6 +42,11 @@ def the_third_host_does_the_same(page):
 @after("STATUS")
 def members_prints_what_is_shown(page):
     assert without_times(page.output) == without_times(page.block.text), page.output
+
+
+@before("presence list")
+def the_agent_has_written_its_record(page):
+    wait_for_row(page, r"web-1 \*", "presence list")
 
 
 @after("presence list")

@@ -55,6 +55,11 @@ def the_reader_gets_the_event(page):
     page.job(STREAM, page.web1).expect('"payload":"user:7"')
 
 
+@after("queries?name=version")
+def the_stream_of_queries_is_open(page):
+    page.job("queries?name=version").expect('{"type":"hello"')
+
+
 @after("> openapi.json")
 def the_package_has_the_same_file(page):
     page.web1.run(f"cmp /home/{USER}/openapi.json /usr/share/doc/muster/manual/openapi.json")

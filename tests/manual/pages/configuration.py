@@ -34,6 +34,12 @@ def the_handler_runs(page):
     page.web1.expect("journalctl -t muster-alert", "web-3")
 
 
+@before("MUSTER_AGENT")
+def the_two_agents_have_started(page):
+    for job in page.jobs:
+        job.expect("listening")
+
+
 @after("MUSTER_AGENT")
 def lists_the_two_agents(page):
     assert "web-1-127.0.0.1" in page.output and "2 alive" in page.output, page.output

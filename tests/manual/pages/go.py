@@ -1,6 +1,12 @@
 """The program does all that the page says, also across a restart of its agent."""
 
 import languages
+from reader import after
+
+
+@after("sudo ./app")
+def the_program_has_started(page):
+    languages.await_start(page.job("sudo ./app", page.web1))
 
 
 def finish(page):

@@ -37,7 +37,11 @@ def expect_three(page):
 
 
 def crash(host):
-    host.run("systemctl kill --signal KILL muster; systemctl stop muster")
+    """In one step, because systemd would start a killed agent again after 2 s."""
+    folder = "/run/systemd/system/muster.service.d"
+    host.run(f"""set -e; mkdir {folder}
+        printf '[Service]\\nKillSignal=KILL\\n' >{folder}/crash.conf
+        systemctl daemon-reload; systemctl stop muster; rm -r {folder}; systemctl daemon-reload""")
 
 
 def prepare(page):

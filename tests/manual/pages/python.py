@@ -1,6 +1,12 @@
 """The program does all that the page says, also across a restart of its agent."""
 
 import languages
+from reader import after
+
+
+@after("-u app.py")
+def the_program_has_started(page):
+    languages.await_start(page.job("-u app.py", page.web1))
 
 
 def finish(page):
