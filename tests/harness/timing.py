@@ -125,6 +125,7 @@ def run(name: str, attempt: Callable[[], Value], limit: float, disk: str = "") -
             if len(stalls) == ATTEMPTS:
                 raise Failure(blame_machine(max(stalls))) from error
             announce_retry(name, stalls[-1], len(stalls) + 1)
+            print(f"  the previous attempt failed with {error!r:.500}", flush=True)
         finally:
             meter.stop()
 

@@ -41,7 +41,8 @@ class RetryTest(unittest.TestCase):
     def test_each_retry_is_printed(self) -> None:
         with stalls_of(2.3, 1.5) as printed:
             self.assertEqual(timing.run("t", failing(2), limit=1), "result")
-        self.assertEqual([line for line in printed.getvalue().splitlines() if line],
+        self.assertEqual(printed.getvalue().count("failed with AssertionError('too late')"), 2)
+        self.assertEqual([line for line in printed.getvalue().splitlines() if "RETRY" in line],
                          ["RETRY t: the machine stalled for 2.3 s (attempt 2 of 3)",
                           "RETRY t: the machine stalled for 1.5 s (attempt 3 of 3)"])
 
