@@ -6,13 +6,10 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { fileURLToPath } from 'node:url';
 
-import { Muster } from 'muster-client';
-
 import { Cluster, start, until } from '../testing/cluster.js';
 
 const APP = fileURLToPath(new URL('app.mjs', import.meta.url));
 const MOST = { ofRedis: 3, ofShortRun: 12 };
-const STALL_MS = 60_000;
 
 const settings = JSON.parse(process.argv[2]);
 
@@ -35,7 +32,7 @@ class App {
   async says(field) {
     const hasSaid = () => this.said[field] || this.said.fault;
     for (let before = -1; ;) {
-      if (await until(field, hasSaid, STALL_MS).catch(() => false)) break;
+      if (await until(field, hasSaid).catch(() => false)) break;
       delete this.said.count;
       this.child.send('count');
       await until(`an answer of the ${this.name}`, () => this.said.count !== undefined);
@@ -76,6 +73,7 @@ async function measure(addresses, servers, records) {
     const usage = Object.fromEntries(pids.map(([name, pid], at) => (
       [name, { us: (cpuSeconds(pid) - before[at]) / records * 1e6, mib: peakMib(pid) }])));
     const begin = await producer.says('start');
+    await producer.says('end'); // over Redis, it can get its own records after the follower
     follower.check();
     return { seconds: end - begin, loop: producer.said.created - begin, usage };
   } finally {
@@ -98,9 +96,6 @@ async function overMuster(records) {
   const cluster = await Cluster.start(3);
   try {
     const addresses = [1, 2, 3].map((number) => cluster.address(number));
-    for (const address of addresses) {
-      await until('three members', async () => (await new Muster(address).members()).length === 3);
-    }
     const names = ["the producer's agent", "the follower's agent", 'the third agent'];
     const agents = Object.fromEntries(names.map((name, at) => [name, cluster.agent(at + 1).pid]));
     return await measure(addresses, agents, records);
