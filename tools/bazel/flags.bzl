@@ -65,8 +65,11 @@ _QUICK_TESTS = _below("tests", "compat e2e fuzz scenario store testing unit") + 
 # With sanitizers, these layers compile in half the time so, and their tests mostly wait.
 _QUICK_WHEN_CHECKED = _below("src", "agent api cli dns embed member runtime store")
 
-# The thread sanitizer watches these. All other objects are those of the normal build.
-_THREADED = (_below("src", "agent embed member runtime store") + _below("tests", "store testing") +
+# The thread sanitizer watches these. All other objects are those of the normal build. The core has
+# no threads, but it shares events with those of libmuster, so the sanitizer must see each change of
+# their reference counts.
+_THREADED = (_below("src", "agent core embed member runtime store") +
+             _below("tests", "store testing") +
              _below("tests/unit", "agent embed member runtime store"))
 
 VARIANTS = [struct(level = level, role = role) for level in _LEVELS for role in _ROLES]
