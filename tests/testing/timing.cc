@@ -38,7 +38,8 @@ std::string SecondsText(Duration span) {
 // Adds the run queue delay of each thread of `pid` and its descendants, by thread id.
 void ReadQueueDelays(pid_t pid, std::map<std::string, Duration>& delays) {
   const std::string tasks = absl::StrCat("/proc/", pid, "/task/");
-  DIR* const listing = opendir(tasks.c_str());
+  // Not opendir(): the thread sanitizer would take its descriptor for an earlier one.
+  DIR* const listing = fdopendir(open(tasks.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (listing == nullptr) return;  // The process has ended.
   std::vector<pid_t> children;
   while (const dirent* entry = readdir(listing)) {
