@@ -13,6 +13,7 @@
 #include "src/base/rng.h"
 #include "src/store/datastore/sqlite_store.h"
 #include "src/store/sqlite/sqlite_files.h"
+#include "tests/testing/timing.h"
 #include "tests/unit/store/sqlite_place.h"
 
 namespace muster::store {
@@ -218,7 +219,8 @@ TEST_F(SqliteDamageTest, DamageUnderAnOpenConnection) {
 
 // Two processes find the same damage at the same time. One of them moves the file away, and both
 // must then use the same new file.
-TEST_F(SqliteDamageTest, OneOfSeveralProcessesMovesItAside) {
+TIMING_TEST_F(SqliteDamageTest, OneOfSeveralProcessesMovesItAside,
+              CpuOrDiskStall(Duration::Millis(500))) {
   const std::string sound = MakeFile();
   constexpr uint64_t kProcesses = 3;
   for (int round = 0; round < 10; ++round) {

@@ -10,6 +10,7 @@
 #include "src/store/datastore/sqlite_rows.h"
 #include "src/store/datastore/sqlite_store.h"
 #include "src/store/sqlite/sqlite_files.h"
+#include "tests/testing/timing.h"
 #include "tests/unit/store/sqlite_place.h"
 
 namespace muster::store {
@@ -334,7 +335,7 @@ TEST_F(SqliteFileTest, ALockedFileIsAnErrorWithinTheBudget) {
 }
 
 // Each process writes, reads and erases as fast as it can, from the first opening on.
-TEST_F(SqliteFileTest, ProcessesShareAFile) {
+TIMING_TEST_F(SqliteFileTest, ProcessesShareAFile, CpuOrDiskStall(Duration::Millis(500))) {
   constexpr uint64_t kProcesses = 4;
   std::vector<pid_t> children;
   for (uint64_t process = 0; process < kProcesses; ++process) {
