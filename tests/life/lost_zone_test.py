@@ -6,6 +6,7 @@ from rack import RackTest
 from rack import meet
 from rack import until
 from rack import with_tolerance
+from tests.harness.switches import Drop
 
 LOST = r"zone ams: all 2 members failed(?: at \d\d:\d\d:\d\d UTC)?; its link or its power may be"
 
@@ -23,10 +24,9 @@ class LostZoneTest(RackTest):
         here, inside = self.rack.hosts[0], self.rack.hosts[3]
         here.says("doctor", 0, "members are up in ams, fra, lon")
 
-        for host in self.rack.hosts[3:]:
-            host.drop("iif eth0 ip saddr 10.22.0.1-10.22.0.3")
-        for host in self.rack.hosts[:3]:
-            host.drop("iif eth0 ip saddr 10.22.0.4-10.22.0.5")
+        # Both directions break in one step, or else the suspicions of ams would reach the others.
+        ams, others = frozenset(["n4", "n5"]), frozenset(["n1", "n2", "n3"])
+        self.rack.bridge.filter([Drop(ams, others), Drop(others, ams)])
         for line, code in (("status", 0), ("status --check", 0), ("doctor", 3), ("why n4", 0),
                            ("history n5", 0), ("history", 0)):
             assert count(here.says(line, code, "zone ams")) == 1, here.said
@@ -35,8 +35,7 @@ class LostZoneTest(RackTest):
         # One member is too few to say anything about its zone.
         assert "zone lon" not in inside.says("status", 0, "zone fra: all 2 members failed")
 
-        for host in self.rack.hosts:
-            host.drop()
+        self.rack.bridge.filter([])
         meet(self.rack.hosts)
         for line in ("status", "status --check", "doctor", "why n4"):
             assert "zone ams" not in here.says(line, 0), here.said
