@@ -427,6 +427,7 @@ TEST_F(HistoryKeeperTest, LossIsAPartOfTheHistory) {
   Start();
   ASSERT_TRUE(loop_.RunUntil([&] { return told_.size() == 2; }));
   EXPECT_EQ(told_[1], "history.lost: 1 event is missing here: the file was damaged");
+  Drain();  // an earlier write that still succeeds would report the loss without the error
   RemoveFolder();
   api::StreamEvent large = Event(++number_, TimeNow());
   large.data.insert(
