@@ -250,7 +250,7 @@ INSTANTIATE_TEST_SUITE_P(
     [](const auto& parameter) { return parameter.param.first; });
 
 TEST(HistoryText, EachHistoryIsReadAsItWasPrinted) {
-  for (int seed = 1; seed <= kSeeds; ++seed) {
+  for (int seed = 1; seed <= 300; ++seed) {
     for (const History& history : {Generate(seed), GenerateWide(seed), GenerateNat(seed)}) {
       const absl::StatusOr<History> read = ParseHistory(ToText(history));
       ASSERT_TRUE(read.ok()) << read.status();
