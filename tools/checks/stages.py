@@ -85,6 +85,7 @@ STAGES = {
     "dns": Stage("real programs find services by name", Scripts(["tests/dns/run"]), HOSTS),
     "library": Stage("libmuster beside agents, and in other programs", Scripts(
         ["tests/library/run"]), HOSTS),
+    "sweeps": Stage("statistical runs of the simulator", Bazel(SWEEPS), (needs.GOOGLETEST,)),
     "tidy": Stage("house rules and linters", Scripts(
         ["tools/tidy --selftest", "tools/tidy", "tools/checks/test"], uses_program=False)),
     "package": Stage("Debian package on clean hosts", Scripts(["tools/debian/test"]), HOSTS),
@@ -94,7 +95,6 @@ STAGES = {
     "compat": Stage("released programs beside this one", Scripts(
         ["tests/compat/run", "tests/life/run --released", "tests/dns/run --released",
          "tests/library/run --released"]), HOSTS),
-    "sweeps": Stage("statistical runs of the simulator", Bazel(SWEEPS), (needs.GOOGLETEST,)),
     "field": Stage("histories with real agents, disks and commands", Scripts(
         ["tests/field/selftest", "tools/field --wave"]),
         (*HOSTS, needs.LOOP_DEVICES, *needs.programs("mkfs.ext4", "redis-check-rdb"))),
@@ -125,8 +125,8 @@ STAGES = {
 # Some of these wait, so they run side by side. A stage of DEFAULT runs only beside others of
 # DEFAULT, because any other stage would bring its packages. Bazel runs one command at a time, so
 # each group has at most one of its stages.
-SIDE_BY_SIDE = [("life", "e2e", "api"), ("examples", "metrics", "dns", "library"),
-                ("tidy", "package", "page", "manual"), ("compat", "sweeps"), ("bazel", "modules")]
+SIDE_BY_SIDE = [("life", "e2e", "api"), ("examples", "metrics", "dns", "library", "sweeps"),
+                ("tidy", "package", "page", "manual"), ("bazel", "modules")]
 
 # What `tools/test` runs: today's behaviour. `tools/setup test` installs what these need.
 DEFAULT = ["unit", "life", "e2e", "api"]
