@@ -51,12 +51,12 @@ _SMALL = (_below("src", "embed store/disk") + _below("src/core", "asking joining
           _below("src/member", "address common keys queries schema standing") +
           _below("src/runtime", "checks programs"))
 
-# These parts of the program format text, run once, or wait for another process. They compile in
-# about half the time at -Og. link_order.bzl keeps their code out of the other folders.
+# These parts of the program format text, run once, or wait for another process. They compile much
+# faster at -Og. link_order.bzl keeps their code out of the other folders.
 _COLD = _below("src", "agent api cli on_demand sim/report sim/run store/datastore store/sqlite")
 
 # The exceptions below those folders: they work for each event, member or request.
-_HOT = _below("src", "agent/events api/context api/http api/offer")
+_HOT = _below("src", "agent/events api/context api/http api/offer api/requests")
 
 # Test cases spend their time in what they test, and are compiled in half the time so. In these
 # folders, that also holds for their helpers.
