@@ -29,14 +29,14 @@ TEST_P(PresenceContract, AnExpiredRowDoesNotCount) {
 TIMING_TEST_P(PresenceContract, ARefreshProlongsARow, kStoreStall) {
   PresenceStore* store = Open();
   for (int i = 0; i < 4; ++i) {
-    ASSERT_TRUE(session_->Upsert(store, MakeRecord(1), kSecond).ok());
-    Pass(Duration::Millis(400));
+    if (i > 0) Pass(Duration::Millis(1100));
+    ASSERT_TRUE(session_->Upsert(store, MakeRecord(1), Duration::Seconds(3)).ok());
   }
-  // Sixteen tenths after the first, four after the last.
+  // The TTL of the first write has run out, and that of the last one has just begun.
   const auto scan = session_->Scan(store);
   ASSERT_TRUE(scan.ok()) << scan.status();
   EXPECT_EQ(Numbers(*scan), "1");
-  EXPECT_TRUE(BecomesLive(store, 0, Duration::Seconds(2)));
+  EXPECT_TRUE(BecomesLive(store, 0, Duration::Seconds(4)));
 }
 
 TEST_P(PresenceContract, ARefreshWithAShorterLifeShortensIt) {
