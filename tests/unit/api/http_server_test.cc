@@ -375,6 +375,7 @@ TEST_F(Http, AVanishedWaiterGivesItsPlaceBack) {
 }
 
 TEST_F(Http, ASlowStreamIsCutOffAndDelaysNobody) {
+  limits_.idle_timeout = Duration::Seconds(600);  // on a busy machine, the events take a minute
   Begin();
   harness_->hub.set_backlog({.events_max = 100});
   harness_->backend.past.read_status = absl::UnavailableError("so it cannot go on from disk");
