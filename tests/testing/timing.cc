@@ -3,15 +3,18 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
 #include <condition_variable>
+#include <cstddef>
 #include <cstdio>
-#include <fstream>
+#include <cstring>
 #include <map>
 #include <mutex>
+#include <sstream>
 #include <thread>
 #include <utility>
 
@@ -35,26 +38,46 @@ std::string SecondsText(Duration span) {
   return absl::StrFormat("%.1f s", static_cast<double>(span.micros()) / 1e6);
 }
 
+// Returns the bytes of a file in /proc, or nothing if its process has ended. `read_call` is
+// SYS_read, or SYS_getdents64 for a directory.
+// libuv closes descriptors by a raw system call, which the thread sanitizer does not see. If this
+// thread got the same number from open(), that would be reported as a race with the event loop.
+std::string ReadProc(const std::string& path, int read_call = SYS_read) {
+  std::string bytes;
+  const int64_t fd = syscall(SYS_openat, AT_FDCWD, path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (fd < 0) return bytes;
+  alignas(dirent64) char buffer[4096];
+  for (int64_t size = 0; (size = syscall(read_call, fd, buffer, sizeof buffer)) > 0;) {
+    bytes.append(buffer, static_cast<size_t>(size));
+  }
+  syscall(SYS_close, fd);
+  return bytes;
+}
+
+std::vector<std::string> ListProc(const std::string& path) {
+  const std::string entries = ReadProc(path, SYS_getdents64);
+  std::vector<std::string> names;
+  uint16_t size = 0;
+  for (size_t at = 0; at < entries.size(); at += size) {
+    std::memcpy(&size, &entries[at + offsetof(dirent64, d_reclen)], sizeof size);
+    const char* const name = &entries[at + offsetof(dirent64, d_name)];
+    if (name[0] != '.') names.emplace_back(name);
+  }
+  return names;
+}
+
 // Adds the run queue delay of each thread of `pid` and its descendants, by thread id.
 void ReadQueueDelays(pid_t pid, std::map<std::string, Duration>& delays) {
   const std::string tasks = absl::StrCat("/proc/", pid, "/task/");
-  // Not opendir(): the thread sanitizer would take its descriptor for an earlier one.
-  DIR* const listing = fdopendir(open(tasks.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (listing == nullptr) return;  // The process has ended.
-  std::vector<pid_t> children;
-  while (const dirent* entry = readdir(listing)) {
-    const std::string thread = entry->d_name;
-    if (thread.starts_with('.')) continue;
+  for (const std::string& thread : ListProc(tasks)) {
     int64_t running_ns = 0;
     int64_t queued_ns = 0;
-    if (std::ifstream(tasks + thread + "/schedstat") >> running_ns >> queued_ns) {
+    if (std::istringstream(ReadProc(tasks + thread + "/schedstat")) >> running_ns >> queued_ns) {
       delays[thread] = Duration::Micros(queued_ns / 1000);
     }
-    std::ifstream list(tasks + thread + "/children");
-    for (pid_t child = 0; list >> child;) children.push_back(child);
+    std::istringstream children(ReadProc(tasks + thread + "/children"));
+    for (pid_t child = 0; children >> child;) ReadQueueDelays(child, delays);
   }
-  closedir(listing);
-  for (const pid_t child : children) ReadQueueDelays(child, delays);
 }
 
 class RunQueueProbe {
