@@ -207,6 +207,7 @@ uint64_t Agent::RejectedTotal() const {
   uint64_t total = 0;
   if (!status.ok() || !status->contains("rejected")) return 0;
   for (const auto& item : (*status)["rejected"].items()) {
+    if (item.key() == "unsolicited") continue;
     uint64_t count = 0;
     if (item.value().is_number_unsigned()) {
       count = item.value().get<uint64_t>();
