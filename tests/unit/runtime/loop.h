@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "src/runtime/loop/timer.h"
+#include "tests/testing/deadline.h"
 
 namespace muster::runtime {
 
@@ -15,7 +16,7 @@ namespace muster::runtime {
 class Loop {
  public:
   // Only a test that fails waits so long.
-  static constexpr uint64_t kLimitMs = 30'000;
+  static constexpr uint64_t kLimitMs = kTestDeadline.millis();
 
   Loop() { uv_loop_init(&loop_); }
   Loop(const Loop&) = delete;
