@@ -3,17 +3,9 @@
 #include <string>
 
 #include "gtest/gtest.h"
-#include "tests/sim/swarm.h"
 
 namespace muster::sim {
 namespace {
-
-TEST(TomorrowTest, AllRulesOfTheSwarmHold) {
-  for (uint64_t seed = 1; seed <= 24; ++seed) {
-    const SwarmPlan plan{.seed = seed, .has_tomorrow = true};
-    EXPECT_FALSE(Swarm(plan).Run().failed()) << "swarm_test " << PlanArguments(plan);
-  }
-}
 
 TEST(TomorrowTest, ANewcomerGetsTheUnknownThingsFromAMemberOfToday) {
   Cluster cluster({});

@@ -44,7 +44,7 @@ BESIDE_COMPILERS = ("--jobs=HOST_CPUS*3", "--local_test_jobs=HOST_CPUS*2")
 
 # Statistical runs of the simulator.
 SWEEPS = ["//tests/referee:sweeps_test", "//tests/sim:swarm_test", "//tests/sim:swarm_self_test",
-          "//tests/sim:swarm_of_seeds_test"]
+          "//tests/sim:swarm_of_seeds_test", "//tests/sim:swarm_of_versions_test"]
 BENCHMARKS = ["//bench/..."]
 # The inputs of the fuzzers look for memory errors, which only the sanitizers show.
 FUZZERS = ["//tests/fuzz/..."]
