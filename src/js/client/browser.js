@@ -15,6 +15,7 @@ async function open(url, options) {
   return {
     status: response.status,
     retryAfter: response.headers.get('retry-after'),
+    warning: response.headers.get('muster-warning'),
     chunks: chunks(response.body.getReader()),
   };
 }

@@ -18,6 +18,9 @@ const DETAIL_BYTES = 256; // of the reason for a failed query
 // After these errors, the same request can work later.
 const PASSING = new Set(['unreachable', 'lost', 'timeout', 'busy', 'unavailable']);
 
+// An exception of `onWarning` fails only these kinds of request, which have changed nothing.
+const LISTS = new Set(['members', 'services', 'owner', 'owners', 'retained']);
+
 // After these events, the list of members or of services differs.
 const CHANGES = {
   members: ['joined', 'suspected', 'refuted', 'away', 'failed', 'leaving', 'left',
@@ -38,7 +41,7 @@ export class Client {
   #token;
   #onRetry;
   #onWarning;
-  #warnings = {}; // the last one of each kind of answer
+  #warnings = {}; // those of the last response of each kind
   #sender;
 
   constructor(agent, open, { token, onRetry, onWarning } = {}) {
@@ -79,20 +82,24 @@ export class Client {
   }
 
   async #aboutKey(what, key, { signal, ...filter } = {}) {
-    const path = `/v1/${what}/${encodeURIComponent(key)}${query(filter)}`;
-    const answer = await this.#call('GET', path, { signal });
-    this.#warn(what, answer.warning);
-    return answer;
+    return this.#call('GET', `/v1/${what}/${encodeURIComponent(key)}${query(filter)}`, { signal });
   }
 
-  #warn(what, warning) {
-    const last = this.#warnings[what];
-    this.#warnings[what] = warning;
-    if (warning && warning !== last) this.#onWarning(warning);
+  // Reports the warnings of a response, unless the last response of its kind had them, too.
+  #warn(kind, ...warnings) {
+    const last = this.#warnings[kind];
+    this.#warnings[kind] = warnings;
+    for (const warning of new Set(warnings)) {
+      try {
+        if (warning && !last?.includes(warning)) this.#onWarning(warning);
+      } catch (error) {
+        if (LISTS.has(kind)) throw error;
+        console.error('muster: onWarning has failed:', error);
+      }
+    }
   }
 
   #list(what, { [what]: items, warning }) {
-    this.#warn(what, warning);
     return warning ? Object.defineProperty(items, 'warning', { value: warning }) : items;
   }
 
@@ -111,10 +118,12 @@ export class Client {
     // What is near also changes when a member moves to another zone.
     const moves = filter.near || filter.nearMin ? ['member.updated', 'member.restarted'] : [];
     const changes = { type: [CHANGES[what], ...moves].join() };
-    for await (const events of this.#events(changes, { signal })) {
-      // After `hello` and `reset`, any change can have been missed.
+    // Each connection is followed by a read of the list, which reports the warning.
+    for await (const events of this.#events(changes, { signal, isQuiet: true })) {
+      // After `hello` and `reset`, any change can have been missed. So versions are compared only
+      // within one connection, and never across a restart of the agent.
       const isOld = ({ type, version }) =>
-        type.includes('.') && !moves.includes(type) && Number(version) <= seen;
+        type.includes('.') && !moves.includes(type) && version && BigInt(version) <= seen;
       if (events.every(isOld)) continue;
       let list = await read();
       yield this.#list(what, list);
@@ -124,7 +133,7 @@ export class Client {
         list = await read({ wait: '1s', index: version });
         if (list.version !== version || list.warning !== warning) yield this.#list(what, list);
       }
-      seen = Number(list.version);
+      seen = list.version && BigInt(list.version);
     }
   }
 
@@ -156,12 +165,13 @@ export class Client {
       name, ...payloadField(payload), tags, members, timeout: `${timeout}ms`,
     });
     const headers = { 'content-type': 'application/json' };
-    const options = { headers, body, patience: REQUEST_MS + timeout, signal };
+    const progress = {};
+    const options = { headers, body, patience: REQUEST_MS + timeout, signal, progress };
     const results = [];
     for await (const lines of this.#lines('POST', '/v1/queries?stream=1', options)) {
       for (const line of lines) {
         signal?.throwIfAborted();
-        if (line.asked !== undefined) return { ...line, results };
+        if (line.asked !== undefined) return withWarning({ ...line, results }, progress);
         results.push(withPayload(line));
         await onResult?.(results.at(-1));
       }
@@ -278,6 +288,7 @@ export class Client {
     };
     const filter = { type: 'user', name, cursor, from_start: fromStart && 1 };
     let isOpen = false;
+    let host; // The agent gets another id with a new data directory.
     try {
       for await (const events of this.#events(filter, place)) {
         for (const event of events) {
@@ -285,7 +296,8 @@ export class Client {
             yield withPayload(event);
             place.after = event.id;
             if (cursor && Date.now() - confirmed.at > CONFIRM_MS) await confirm();
-          } else if (event.type === 'hello' && !place.after) {
+          } else if (event.type === 'hello' && (!place.after || event.self !== host)) {
+            host = event.self;
             place.after = event.id;
             confirmed.after = event.id;
             yield isOpen ? { type: 'gap', id: event.id, time: event.time } : event;
@@ -308,7 +320,8 @@ export class Client {
       try {
         const headers = { accept: 'application/jsonl' };
         if (place.after) headers['last-event-id'] = place.after;
-        const options = { headers, patience: SILENCE_MS, signal: place.signal };
+        const { signal, isQuiet } = place;
+        const options = { headers, patience: SILENCE_MS, signal, isQuiet };
         for await (const events of this.#lines('GET', `/v1/events${query(filter)}`, options)) {
           retries.reset();
           yield events;
@@ -322,29 +335,38 @@ export class Client {
   }
 
   // An answer of JSON lines, as lists of values that arrived together.
-  async *#lines(method, path, options) {
+  async *#lines(method, path, { isQuiet, progress = {}, ...options }) {
     let rest = '';
-    for await (const text of this.#read(method, path, options)) {
+    let isFirst = true;
+    for await (const text of this.#read(method, path, { ...options, progress })) {
       // A large value comes in many pieces. Only the new piece is searched.
       const lines = text.split('\n');
       lines[0] = rest + lines[0];
       rest = lines.pop();
-      if (lines.length > 0) yield lines.map((line) => JSON.parse(line));
+      if (lines.length === 0) continue;
+      const values = lines.map((line) => JSON.parse(line));
+      const warning = values.find((value) => value.warning)?.warning;
+      if (!isQuiet && (isFirst || warning)) this.#warn(kindOf(path), progress.warning, warning);
+      isFirst = false;
+      yield values;
     }
   }
 
-  async #call(method, path, { body, patience = REQUEST_MS, signal, progress }) {
+  async #call(method, path, { body, patience = REQUEST_MS, signal, progress = {} }) {
     const headers = body && { 'content-type': 'application/json' };
     const options = { headers, body, patience, signal, progress };
     let text = '';
     for await (const piece of this.#read(method, path, options)) text += piece;
-    return JSON.parse(text);
+    const answer = JSON.parse(text);
+    this.#warn(kindOf(path), progress.warning, answer?.warning);
+    return withWarning(answer, progress);
   }
 
   // The text of an answer, in pieces. An agent that is silent for `patience` ms counts as lost.
-  // `progress` gets the `status` of the answer and the text of a `refusal`. If `open` can see when
-  // the whole request is at the agent, it calls `progress.onArrival` with a promise of that.
-  async *#read(method, path, { headers, body, patience, signal, progress = {} }) {
+  // `progress` gets the `status` and the `warning` of the header, and the text of a `refusal`. If
+  // `open` can see when the whole request is at the agent, it calls `progress.onArrival` with a
+  // promise of that.
+  async *#read(method, path, { headers, body, patience, signal, progress }) {
     signal?.throwIfAborted();
     const abort = new AbortController();
     const cancel = () => abort.abort(signal.reason);
@@ -369,6 +391,8 @@ export class Client {
         { method, headers: { ...headers, ...authorization }, body, signal: abort.signal },
         progress.onArrival));
       progress.status = answer.status;
+      progress.warning = answer.warning ? headerText(answer.warning) : undefined;
+      if (answer.status >= 400) this.#warn('error', progress.warning);
       const chunks = answer.chunks[Symbol.asyncIterator]();
       const decoder = new TextDecoder();
       let refusal = '';
@@ -380,7 +404,7 @@ export class Client {
         else refusal += text;
       }
       progress.refusal = refusal;
-      if (answer.status >= 400) throw refused(answer, refusal);
+      if (answer.status >= 400) throw refused(answer, refusal, progress.warning);
     } finally {
       signal?.removeEventListener('abort', cancel);
       abort.abort(); // closes the connection if it is still open
@@ -538,10 +562,12 @@ class Sender {
   }
 
   #onBatchAnswer(calls, { status, refusal }, answer, failure) {
-    const ids = (answer ?? parsed(refusal))?.ids;
+    const { ids, unsaved, warning = failure?.warning } = answer ?? parsed(refusal) ?? {};
     this.#batchAt = Array.isArray(ids) ? performance.now() : -Infinity;
     if (Array.isArray(ids)) {
-      calls.slice(0, ids.length).forEach((call, at) => this.#onTaken(call, { id: ids[at] }));
+      const notes = { ...(unsaved && { unsaved }), ...(warning && { warning }) };
+      calls.slice(0, ids.length)
+        .forEach((call, at) => this.#onTaken(call, { id: ids[at], ...notes }));
       const rest = calls.slice(ids.length);
       if (rest.length === 0) return;
       if (failure) {
@@ -663,12 +689,28 @@ function parsed(text) {
   }
 }
 
-function refused({ status, retryAfter }, text) {
+// The first part of the route, such as 'services'. One member is not a list.
+function kindOf(path) {
+  return /^\/v1\/(members\/|[\w-]+)/.exec(path)[1];
+}
+
+// Many responses have their warning only in the header.
+function withWarning(answer, { warning }) {
+  return warning && !answer?.warning ? { ...answer, warning } : answer;
+}
+
+// The agent sends UTF-8, but Node and browsers read each byte of a header as one character.
+function headerText(value) {
+  return new TextDecoder().decode(Uint8Array.from(value, (byte) => byte.charCodeAt(0)));
+}
+
+function refused({ status, retryAfter }, text, warning) {
   const { code, message, ...details } = parsed(text)?.error ?? {
     code: status >= 500 ? 'unavailable' : 'bad_request',
     message: `the answer has the status ${status}`,
   };
   if (retryAfter) details.retryAfter = retryAfter * 1000;
+  if (warning) details.warning = warning;
   return new MusterError(code, message, details);
 }
 

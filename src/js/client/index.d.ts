@@ -69,6 +69,10 @@ export interface Gap {
 
 export interface Sent {
   id: string;
+  /** The agent has the event only in memory so far, so a crash of the agent can lose it. */
+  unsaved?: boolean;
+  /** Why the event is unsaved, or why it may not reach all members. */
+  warning?: string;
   /** This and the next fields are set if you asked for receipts with `wait`. */
   enough?: boolean;
   received?: number;
@@ -240,7 +244,10 @@ export interface Options {
    * default prints a warning at the first attempt.
    */
   onRetry?: (error: MusterError, attempt: number) => void;
-  /** Called once for each new reason why a list or an owner may be wrong. The default prints it. */
+  /**
+   * Gets each warning of the agent, unless the previous response to the same kind of call had it,
+   * too. The default prints it.
+   */
   onWarning?: (warning: string) => void;
 }
 
@@ -259,6 +266,8 @@ export class MusterError extends Error {
   hint?: string;
   /** When a busy agent wants to be asked again, in ms. */
   retryAfter?: number;
+  /** The warning that the response had besides the error. */
+  warning?: string;
 }
 
 export class Muster {
@@ -272,7 +281,7 @@ export class Muster {
 
   members(filter?: MemberFilter): Promise<List<Member>>;
   /** Takes a name or an id. */
-  member(name: string, options?: Cancellable): Promise<Member>;
+  member(name: string, options?: Cancellable): Promise<Member & { warning?: string }>;
   /** The status of the agent, as `muster status -o json` prints it. */
   status(options?: Cancellable): Promise<Record<string, unknown>>;
   /** The list now, and again after each change. Connects again by itself. */

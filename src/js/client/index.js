@@ -51,6 +51,7 @@ function opener(agent) {
     request.on('response', (response) => resolve({
       status: response.statusCode,
       retryAfter: response.headers['retry-after'],
+      warning: response.headers['muster-warning'],
       chunks: response,
     }));
     request.on('error', (error) => reject(explain(error, agent)));

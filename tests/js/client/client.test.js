@@ -89,6 +89,34 @@ test('if the agent has lost its data, the subscription tells of a gap, and goes 
   await events.return();
 });
 
+test('an agent with another host id means a gap, even if it accepts the last id', async () => {
+  agent.fields = { self: 'first' };
+  const events = await muster.subscribe();
+  agent.cut();
+  agent.publish({ name: 'a' });
+  assert.equal((await next(events)).name, 'a');
+  agent.fields = { self: 'second' };
+  agent.cut();
+  assert.equal((await next(events)).type, 'gap');
+  await events.return();
+});
+
+test('a watcher follows versions of any size, and lower ones after a restart', async () => {
+  agent.version = 2n ** 63n;
+  const lists = muster.watchServices();
+  await next(lists);
+  const change = async (version) => {
+    Object.assign(agent, { version, services: [`${version}`] });
+    agent.publish({ type: 'service.up', version: `${version}` });
+    assert.deepEqual(await next(lists), [`${version}`]);
+  };
+  await change(2n ** 63n + 1n);
+  agent.cut();
+  await change(1n);
+  await change(2n);
+  await lists.return();
+});
+
 test('payloads are text or bytes', async () => {
   const events = await muster.subscribe();
   for (const payload of ['Gr\u00fc\u00dfe', new Uint8Array([0, 255, 10])]) {

@@ -11,6 +11,8 @@ export class FakeAgent {
   services = []; // each change needs a new version
   version = 1;
   warning; // of the services
+  header; // Muster-Warning of all responses
+  fields = {}; // further ones in each response to a send, and in `hello`
   requests = [];
   authorization; // of the last request
   refusals = []; // answers to the next requests: [status, headers, body]
@@ -55,6 +57,9 @@ export class FakeAgent {
     this.authorization = request.headers.authorization;
     const asked = { method: request.method, path: pathname, body, bytes: bytes.length, response };
     this.requests.push(asked);
+    if (this.header) {
+      response.setHeader('muster-warning', Buffer.from(this.header).toString('latin1'));
+    }
     const refusal = this.refusals.shift();
     if (refusal) {
       response.writeHead(refusal[0], refusal[1]).end(JSON.stringify(refusal[2]));
@@ -63,7 +68,7 @@ export class FakeAgent {
     } else if (pathname.startsWith('/v1/user-events')) {
       const [status, headers, answer] = this.#take(pathname.endsWith('/batch'), body);
       await this.delay(asked);
-      response.writeHead(status, headers).end(JSON.stringify(answer));
+      response.writeHead(status, headers).end(JSON.stringify({ ...answer, ...this.fields }));
     } else if (pathname.startsWith('/v1/cursors/')) {
       this.cursors[pathname.slice('/v1/cursors/'.length)] = body.after;
       response.end(JSON.stringify(body));
@@ -98,7 +103,8 @@ export class FakeAgent {
       return;
     }
     const after = lastEventId ?? this.cursors[parameters.get('cursor')] ?? `1-${this.log.length}`;
-    response.write(`${JSON.stringify({ id: after, type: 'hello', version: '1', members: [] })}\n `);
+    const hello = { id: after, type: 'hello', version: '1', members: [], ...this.fields };
+    response.write(Buffer.from(`${JSON.stringify(hello)}\n `));
     const number = Number(after.split('-')[1]);
     for (const event of this.log.slice(number)) response.write(`${JSON.stringify(event)}\n`);
     this.#streams.add(response);

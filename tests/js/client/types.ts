@@ -7,6 +7,8 @@ const stop = new AbortController();
 
 const members: Member[] = await muster.members({ status: 'alive', tag: 'role=web' });
 const { missing = [] } = await muster.send('cache.drop', members[0].name, { wait: '90%' });
+const { unsaved, warning } = await muster.send('cache.drop');
+if (unsaved) warning?.toUpperCase();
 missing.map(({ name, status }) => `${name}: ${status}`);
 
 for await (const event of await muster.subscribe({ cursor: 'mine', signal: stop.signal })) {

@@ -48,6 +48,7 @@ async function sendNote(request, response) {
     response.writeHead(403).end();
     return;
   }
+  // The result includes `warning` and `unsaved`, so the browser gets them, too.
   response.end(JSON.stringify(await muster.send('note', payload)));
 }
 
