@@ -1,4 +1,4 @@
-import type { Application } from '@feathersjs/feathers';
+import type { Application, HookContext } from '@feathersjs/feathers';
 
 declare function sync(options?: sync.Options): (app: Application) => void;
 
@@ -18,6 +18,12 @@ declare namespace sync {
      * `path`, `method`, `type`, `event` and `id`, and the record as `result` and `dispatch`.
      */
     context?: string[];
+    /**
+     * Makes all hosts end with the same version of a record, by withholding an `updated` or
+     * `patched` event that a later event for that record has superseded. Set it on all hosts.
+     * A function returns the id of a record, or undefined for events that always arrive.
+     */
+    converge?: boolean | ((record: any, context: HookContext) => unknown);
     /** The default is JSON. */
     serialize?: (message: object) => string | Uint8Array;
     deserialize?: (data: any) => object;

@@ -17,6 +17,7 @@ const LIMITS = {
 
 // Holds payloads until the agent has them. `send` must keep the order of calls that overlap.
 module.exports = class Outbox {
+  onUnsaved = () => {}; // called when the agent begins to accept events without storing them
   #send;
   #onError;
   #limits;
@@ -28,6 +29,7 @@ module.exports = class Outbox {
   #turnBytes = 0;
   #answers = 0;
   #isAgentAway = false;
+  #isUnsaved = false;
   #sleepers = new Set();
 
   constructor(send, onError, limits = {}) {
@@ -96,10 +98,22 @@ module.exports = class Outbox {
       this.#waitingBytes -= length;
       this.#sending += 1;
       this.#sendingBytes += length;
-      this.#send(payload).then(() => this.#onAnswer(length), (error) => {
+      this.#send(payload).then((sent) => {
+        this.#onAnswer(length);
+        if (Boolean(sent?.unsaved) !== this.#isUnsaved) this.#toggleUnsaved();
+      }, (error) => {
         this.#onError(error);
         this.#onAnswer(length);
       });
+    }
+  }
+
+  #toggleUnsaved() {
+    this.#isUnsaved = !this.#isUnsaved;
+    try {
+      if (this.#isUnsaved) this.onUnsaved();
+    } catch (error) {
+      this.#onError(error);
     }
   }
 

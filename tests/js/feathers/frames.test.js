@@ -3,6 +3,7 @@ import { test } from 'node:test';
 
 import Frames from '../../../src/js/feathers/frames.cjs';
 import ReleasedFrames from './0.9.0/frames.cjs';
+import FramesOf11 from './0.11.0/frames.cjs';
 
 const LARGE = '\u20ac'.repeat(60_000); // 3 bytes each
 
@@ -58,6 +59,19 @@ for (const [name, [Sender, Receiver]] of Object.entries(PAIRS)) {
     const frames = messages.flatMap((message) => here.pack(message)).map(carried);
     const arrived = [...frames, ...frames].map((frame) => there.unpack(frame));
     assert.deepEqual(arrived.filter((each) => each !== undefined), messages);
+  });
+}
+
+for (const Receiver of [Frames, FramesOf11, ReleasedFrames]) {
+  test('stamps change no message, and only this version reads them', () => {
+    const here = new Frames();
+    const there = new Receiver();
+    const stamp = { time: 7, by: 'a', record: 'b' };
+    for (const message of ['a', LARGE, Buffer.from([255]), undefined, 'b']) {
+      const frames = message ? here.pack(message, stamp) : here.packStamp(stamp);
+      assert.deepEqual(frames.map((frame) => there.unpack(carried(frame))).pop(), message);
+      assert.deepEqual(there.stamp, Receiver === Frames ? stamp : undefined);
+    }
   });
 }
 

@@ -5,6 +5,8 @@ import sync from 'feathers-sync-muster';
 
 const app = feathers();
 app.configure(sync({ agent: 'unix:/run/agent.sock', params: ['user'], context: ['tenant'] }));
+sync({ converge: true });
+sync({ converge: (record, { params }) => [params.tenant, record.id] });
 app.use('messages', { async create() { return {}; } });
 app.service('messages').hooks({
   after: { create: (context: HookContext) => { context[sync.SYNC] = false; } },
