@@ -85,6 +85,7 @@ absl::StatusOr<Journal::Contents> Journal::Load(const JournalTime& now) {
     unusable_ = Open(now, &contents);
     if (!unusable_.ok()) unusable_ = LoadWithoutRoom(unusable_, now, &contents);
   }
+  if (unusable_.ok()) unusable_ = RecoverPending(now, &contents);
   if (!unusable_.ok()) {
     Close();
     needs_restart_ = Error::Of(unusable_).Is(errors::kUnknownFormat);
@@ -94,8 +95,23 @@ absl::StatusOr<Journal::Contents> Journal::Load(const JournalTime& now) {
   }
   // The last run may have ended between a write and its sync.
   if (can_write_) sync_error_.Update(connection_->SyncLog());
+  pending_.Remove();
   Rest();
   return contents;
+}
+
+absl::Status Journal::RecoverPending(const JournalTime& now, Contents* contents) {
+  MUSTER_ASSIGN_OR_RETURN(const JournalBatch batch, pending_.Read(contents->newest, now));
+  if (batch.entries.empty()) return absl::OkStatus();
+  Duration away = contents->away;
+  if (away == Duration::Max()) {
+    // The last run crashed while it created the journal.
+    away = Duration::Micros(std::max<int64_t>(now.wall_us - batch.entries.back().time_us, 0));
+  }
+  MUSTER_RETURN_IF_ERROR(Write(batch, now));
+  MUSTER_RETURN_IF_ERROR(ReadAll(now, contents));
+  contents->away = away;
+  return absl::OkStatus();
 }
 
 absl::Status Journal::LoadWithoutRoom(const absl::Status& failure, const JournalTime& now,

@@ -14,6 +14,7 @@
 #include "src/store/journal/journal_entry.h"
 #include "src/store/journal/journal_tables.h"
 #include "src/store/journal/journal_trimmer.h"
+#include "src/store/journal/pending_file.h"
 #include "src/store/sqlite/sqlite_connection.h"
 
 namespace muster::store {
@@ -35,7 +36,7 @@ class Journal {
   static constexpr Duration kLifeSignEvery = Duration::Seconds(3600);
 
   Journal(const std::string& folder, const JournalLimits& limits)
-      : path_(folder + "/events.db"), limits_(limits) {}
+      : path_(folder + "/events.db"), pending_(folder), limits_(limits) {}
   Journal(const Journal&) = delete;
   Journal& operator=(const Journal&) = delete;
 
@@ -47,7 +48,8 @@ class Journal {
   };
   // Reads the file at the start. This also works on a full or read-only disk. A damaged file is
   // renamed, as presence.db is. A missing one is no error: the first Write() creates it. After any
-  // other error, later calls fail with it, because this run knows nothing of the file.
+  // other error, later calls fail with it, because this run knows nothing of the file. Events that
+  // a crash has left in the PendingFile are first moved into the journal.
   absl::StatusOr<Contents> Load(const JournalTime& now);
   // Another try, after Load() has failed. The places of this run are above `start`. Fails for good
   // if only a new run can continue the file.
@@ -81,6 +83,7 @@ class Journal {
   absl::Status OpenToRead();
   absl::Status LoadWithoutRoom(const absl::Status& failure, const JournalTime& now,
                                Contents* contents);
+  absl::Status RecoverPending(const JournalTime& now, Contents* contents);
   absl::Status ReadAll(const JournalTime& now, Contents* contents);
   // Leaves out what the core has forgotten, and returns its keys.
   absl::Status ReadState(const JournalTime& now, JournalBatch* state,
@@ -94,6 +97,7 @@ class Journal {
   void Rest();
 
   const std::string path_;
+  const PendingFile pending_;
   const JournalLimits limits_;
   absl::Status unusable_ = absl::FailedPreconditionError("events.db was not loaded");
   bool needs_restart_ = false;  // LoadLate() is of no use

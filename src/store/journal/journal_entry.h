@@ -45,6 +45,8 @@ struct JournalCursor {
   Sequence after;  // the last event that the reader has confirmed
   // When it last had a reader. Unset: an older version, which does not note that, ran last.
   std::optional<TimePoint> read_at = {};
+  // The `match` of the handler that owns this cursor. Empty if a version before 0.12.0 wrote it.
+  std::string handler_match = {};
 };
 
 // What is written together. A crash leaves all of it, or nothing.

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/base/status_macros.h"
 #include "src/store/disk/durable_file.h"
+#include "src/store/journal/pending_file.h"
 
 namespace muster::store {
 namespace {
@@ -14,7 +15,7 @@ bool IsThere(const std::string& path) { return access(path.c_str(), F_OK) == 0; 
 
 // After a crash, the log has the last batches. It moves first, so that a second try ends the move.
 absl::Status MoveDatabase(const std::string& from, const std::string& to) {
-  for (const char* const suffix : {"-wal", "-shm", ""}) {
+  for (const char* const suffix : {PendingFile::kSuffix, "-wal", "-shm", ""}) {
     if (IsThere(from + suffix)) MUSTER_RETURN_IF_ERROR(RenameDurably(from + suffix, to + suffix));
   }
   return absl::OkStatus();

@@ -205,6 +205,7 @@ std::string Encode(const JournalCursor& cursor, const JournalClock& clock) {
   Record record;
   SetLast(cursor.after, &record);
   if (cursor.read_at) record.set_clock_us(clock.ToFile(*cursor.read_at));
+  record.set_handler_match(cursor.handler_match);
   return record.SerializeAsString();
 }
 
@@ -213,6 +214,7 @@ JournalCursor DecodeCursor(std::string_view name, std::string_view bytes,
   const Record record = Parse(bytes);
   JournalCursor cursor = {std::string(name), LastOf(record)};
   if (record.clock_us() != 0) cursor.read_at = clock.FromFile(record.clock_us());
+  cursor.handler_match = record.handler_match();
   return cursor;
 }
 

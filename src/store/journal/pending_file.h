@@ -1,0 +1,37 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "src/base/user_event.h"
+#include "src/store/journal/journal_entry.h"
+
+namespace muster::store {
+
+// The file events.db-pending. It stores events while the thread of the journal waits for an fsync,
+// so that they survive a crash of the agent. It is never synced. All calls block on the disk.
+class PendingFile {
+ public:
+  static constexpr char kSuffix[] = "-pending";
+
+  explicit PendingFile(const std::string& folder) : path_(folder + "/events.db" + kSuffix) {}
+
+  // Both write the entries and the senders of the batch. Append() fails if the file already has
+  // `bytes_max` bytes. After an error, the file can end in a partial batch, so do not append to it.
+  absl::Status Replace(const JournalBatch& batch, const JournalTime& now) const;
+  absl::Status Append(const JournalBatch& batch, const JournalTime& now, size_t bytes_max) const;
+
+  // Returns the entries after this place, with their senders and retained values. It stops at a
+  // partial or damaged batch. A missing file is not an error.
+  absl::StatusOr<JournalBatch> Read(const Sequence& after, const JournalTime& now) const;
+
+  // A file that remains is harmless, because Read() skips the entries that the journal has.
+  void Remove() const;
+
+ private:
+  std::string path_;
+};
+
+}  // namespace muster::store

@@ -1,0 +1,106 @@
+#include "src/store/journal/pending_file.h"
+
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "src/store/journal/journal.h"
+#include "src/store/journal/journal_shelf.h"
+#include "tests/unit/store/journal_place.h"
+
+namespace muster::store {
+namespace {
+
+class PendingFileTest : public fixtures::JournalPlaceTest {
+ protected:
+  using Texts = std::vector<std::string>;
+  static constexpr size_t kRoom = 1 << 20;
+
+  PendingFile file() const { return PendingFile(folder_); }
+  std::string pending_path() const { return path() + PendingFile::kSuffix; }
+  Journal::Contents Load() const {
+    Journal journal(folder_, {});
+    const absl::StatusOr<Journal::Contents> loaded = journal.Load(now());
+    EXPECT_TRUE(loaded.ok()) << loaded.status();
+    return loaded.value_or(Journal::Contents());
+  }
+  void WriteToJournal(const JournalBatch& batch) const {
+    Journal journal(folder_, {});
+    ASSERT_TRUE(journal.Load(now()).ok());
+    ASSERT_TRUE(journal.Write(batch, now()).ok());
+  }
+  JournalBatch Value(uint64_t number) const {
+    UserEvent event = Keyed(1, number, "key");
+    event.version = number;
+    JournalBatch batch = Batch(number, event);
+    batch.retained = {batch.entries[0].event};
+    return batch;
+  }
+};
+
+TEST_F(PendingFileTest, TheNextStartMovesItsEventsIntoTheJournal) {
+  WriteToJournal(Batch(1, Event(1, 1)));
+  ASSERT_TRUE(file().Replace(Batch(1, Event(1, 1)), now()).ok());
+  ASSERT_TRUE(file().Append(Value(2), now(), kRoom).ok());
+  Reboot(Duration::Seconds(100));
+  const Journal::Contents loaded = Load();
+  EXPECT_EQ(Lines(loaded.state.entries), (Texts{"3-1 n1:1", "3-2 n1:2"}));
+  EXPECT_EQ(loaded.away, Duration::Seconds(100));
+  ASSERT_EQ(loaded.state.senders.size(), 1u);
+  EXPECT_EQ(loaded.state.senders[0].last, (Sequence{5, 2}));
+  ASSERT_EQ(loaded.state.retained.size(), 1u);
+  EXPECT_EQ(monotonic_ - loaded.state.retained[0]->sent_at, Duration::Seconds(100));
+  EXPECT_FALSE(std::filesystem::exists(pending_path()));
+  EXPECT_EQ(Lines(Load().state.entries), Lines(loaded.state.entries));
+}
+
+TEST_F(PendingFileTest, ValuesFromBeforeTheFirstBatchAreNotTakenForOldOnes) {
+  ASSERT_TRUE(file().Replace(Value(1), now()).ok());
+  Pass(Duration::Seconds(3));
+  const Journal::Contents loaded = Load();
+  EXPECT_EQ(loaded.state.retained.size(), 1u);
+  EXPECT_EQ(loaded.away, Duration::Seconds(3));
+}
+
+TEST_F(PendingFileTest, AStaleFileChangesNothing) {
+  WriteToJournal(Value(2));
+  ASSERT_TRUE(file().Replace(Value(1), now()).ok());
+  const Journal::Contents loaded = Load();
+  EXPECT_EQ(Lines(loaded.state.entries), Texts{"3-2 n1:2"});
+  EXPECT_EQ(loaded.state.senders.at(0).last, (Sequence{5, 2}));
+  EXPECT_EQ(loaded.state.retained.at(0)->payload, "2");
+}
+
+TEST_F(PendingFileTest, EachTruncationKeepsTheCompleteBatches) {
+  ASSERT_TRUE(file().Replace(Value(1), now()).ok());
+  const uintmax_t first = std::filesystem::file_size(pending_path());
+  ASSERT_TRUE(file().Append(Value(2), now(), kRoom).ok());
+  for (uintmax_t size = std::filesystem::file_size(pending_path()); size-- > 0;) {
+    std::filesystem::resize_file(pending_path(), size);
+    EXPECT_EQ(file().Read({}, now())->entries.size(), size >= first ? 1u : 0u) << size;
+  }
+}
+
+TEST_F(PendingFileTest, AFullFileTakesNoMoreUntilItIsReplaced) {
+  ASSERT_TRUE(file().Replace(Value(1), now()).ok());
+  const uintmax_t size = std::filesystem::file_size(pending_path());
+  EXPECT_FALSE(file().Append(Value(2), now(), size).ok());
+  EXPECT_TRUE(file().Append(Value(2), now(), size + 1).ok());
+  ASSERT_TRUE(file().Replace(Value(3), now()).ok());
+  EXPECT_EQ(Lines(file().Read({}, now())->entries), Texts{"3-3 n1:3"});
+}
+
+TEST_F(PendingFileTest, ItStaysWithTheJournalOfItsCluster) {
+  WriteToJournal(Batch(1, Event(1, 1)));
+  ASSERT_TRUE(file().Replace(Value(2), now()).ok());
+  const JournalShelf shelf(folder_);
+  ASSERT_TRUE(shelf.SetAside("old").ok());
+  EXPECT_EQ(Lines(Load().state.entries), Texts());
+  ASSERT_TRUE(shelf.Exchange("new", "old").ok());
+  EXPECT_EQ(Lines(Load().state.entries), (Texts{"3-1 n1:1", "3-2 n1:2"}));
+}
+
+}  // namespace
+}  // namespace muster::store
