@@ -77,6 +77,14 @@ absl::Status CursorTable::Set(const std::string& name, const Sequence& after,
   return absl::OkStatus();
 }
 
+void CursorTable::SetHandlerMatch(const std::string& name, const std::string& match,
+                                  store::JournalBatch* changes) {
+  const auto found = positions_.find(name);
+  if (found == positions_.end() || found->second.saved.handler_match == match) return;
+  found->second.saved.handler_match = match;
+  changes->cursors.push_back(found->second.saved);
+}
+
 std::shared_ptr<void> CursorTable::Hold(const std::string& name) {
   if (Find(name) == nullptr) return nullptr;
   const std::shared_ptr<Use>& use = positions_[name].use;

@@ -40,6 +40,8 @@ class CursorTable {
   const store::JournalCursor* Find(const std::string& name) const;
   std::vector<api::CursorState> List() const;
   absl::Status Set(const std::string& name, const Sequence& after, store::JournalBatch* changes);
+  void SetHandlerMatch(const std::string& name, const std::string& match,
+                       store::JournalBatch* changes);
   std::shared_ptr<void> Hold(const std::string& name);
   void Remove(const std::string& name, store::JournalBatch* changes);
 

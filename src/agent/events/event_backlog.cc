@@ -31,6 +31,10 @@ void KeepLastValues(std::vector<UserEventRef>* values) {
            [](const UserEventRef& event) { return std::make_pair(event->name, event->key); });
 }
 
+void KeepLastMarks(std::vector<store::JournalSender>* senders) {
+  KeepLast(senders, [](const store::JournalSender& sender) { return sender.sender; });
+}
+
 template <typename Item>
 void Append(std::vector<Item>* items, std::vector<Item>* more) {
   std::move(more->begin(), more->end(), std::back_inserter(*items));
@@ -57,7 +61,7 @@ const JournalBatch& EventBacklog::BeginWrite() {
   writing_bytes_ = std::exchange(next_bytes_, 0);
   writing_ = std::exchange(next_, {});
   is_writing_ = true;
-  KeepLast(&writing_.senders, [](const store::JournalSender& sender) { return sender.sender; });
+  KeepLastMarks(&writing_.senders);
   KeepLastValues(&writing_.retained);
   KeepLast(&writing_.cursors, [](const store::JournalCursor& cursor) { return cursor.name; });
   return writing_;
@@ -83,6 +87,17 @@ void EventBacklog::EndWrite(bool is_written) {
 const JournalEntry* EventBacklog::After(const Sequence& place) const {
   const JournalEntry* const found = FindAfter(writing_.entries, place);
   return found != nullptr ? found : FindAfter(next_.entries, place);
+}
+
+JournalBatch EventBacklog::CopyAfter(const Sequence& place) {
+  JournalBatch copy;
+  for (const JournalEntry* entry = After(place); entry != nullptr; entry = After(entry->place)) {
+    copy.entries.push_back(*entry);
+  }
+  KeepLastMarks(&next_.senders);
+  copy.senders = writing_.senders;
+  copy.senders.insert(copy.senders.end(), next_.senders.begin(), next_.senders.end());
+  return copy;
 }
 
 void EventBacklog::Shorten(const Sequence& shown) {

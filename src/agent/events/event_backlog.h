@@ -26,15 +26,14 @@ class EventBacklog {
   bool is_writing() const { return is_writing_; }
   // The batch stays as it is until EndWrite, so another thread can read it.
   const store::JournalBatch& BeginWrite();
-  // The place of its last entry; unset if it has none.
-  Sequence writing_until() const {
-    return writing_.entries.empty() ? Sequence() : writing_.entries.back().place;
-  }
   // If it was not written, it becomes a part of the next batch.
   void EndWrite(bool is_written);
 
   // The first entry after this place; null if there is none. Valid until the next change.
   const store::JournalEntry* After(const Sequence& place) const;
+
+  // Returns the entries after this place, and the newest mark of each sender.
+  store::JournalBatch CopyAfter(const Sequence& place);
 
   // For a disk that fails for long: if the next batch has more entries than the limits allow, gaps
   // take the place of the entries up to `shown`.

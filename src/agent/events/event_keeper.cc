@@ -43,9 +43,17 @@ EventKeeper::EventKeeper(const Options& options)
       folder_(*options.folder),
       journal_(folder_.path(), options.limits),
       timer_(folder_.loop(), runtime::Timer::kBackground),
+      patience_(folder_.loop(), runtime::Timer::kBackground),
       sync_timer_(folder_.loop(), runtime::Timer::kBackground),
       backlog_(options.limits),
-      cursors_(runtime::MonotonicNow) {
+      pending_(folder_.loop(), folder_.path(), options.limits),
+      cursors_(runtime::MonotonicNow),
+      ids_{options.first_number, {}},
+      senders_([this] {
+        const absl::Status& outcome = folder_.outcome(member::FolderWriter::kEvents);
+        return std::string(outcome.ok() ? "the write to events.db has not completed yet"
+                                        : outcome.message());
+      }) {
   posts_.Start(folder_.loop());
   folder_.OnFlush(member::FolderWriter::kEvents, [this] { Hurry(); });
   start_.events_max = options.limits.events_max;
@@ -70,10 +78,11 @@ void EventKeeper::Load(uint64_t epoch) {
     past = std::move(loaded->state);
     // A full disk can have kept the epoch of an earlier run from being saved.
     epoch = std::max(epoch, loaded->newest.epoch + 1);
+    ids_.last_stored = loaded->newest;
   } else {
     unread_.emplace(Sequence{epoch, 0});
   }
-  stream_ = EventStream({epoch, 0});
+  stream_ = EventStream({epoch, ids_.first_number});
   for (store::JournalCursor& cursor : past.cursors) {
     if (start_.away > kAwayCredibleMax) cursor.read_at.reset();
     cursors_.Restore(std::move(cursor), &backlog_.next());
@@ -99,7 +108,7 @@ void EventKeeper::LoadLate() {
     LogNotices(notices);
     if (!loaded.ok()) {
       folder_.Note(member::FolderWriter::kEvents, loaded.status());
-      return EndWrite(loaded.status());
+      return EndWrite(loaded.status(), {});
     }
     backlog_.EndWrite(false);
     TakePast(*std::move(loaded));
@@ -132,13 +141,13 @@ void EventKeeper::TakePast(store::Journal::Contents past) {
 
 void EventKeeper::SetAside(const std::string& cluster, std::function<void()> forget,
                            member::FolderWriter::Done done) {
-  if (backlog_.is_writing()) {
-    // This job ends after that of the batch.
-    const auto again = [this, cluster, forget, done](bool) {
-      if (!is_closing_) SetAside(cluster, forget, done);
-    };
+  const auto again = [this, cluster, forget, done](auto...) {
+    if (!is_closing_) SetAside(cluster, forget, done);
+  };
+  // This job ends after that of the batch.
+  if (backlog_.is_writing())
     return folder_.Run([] { return true; }, again, runtime::Worker::kUrgent);
-  }
+  if (pending_.is_writing()) return pending_.WhenIdle(again);
   store::JournalBatch last = backlog_.BeginWrite();
   ShowAll();
   backlog_.EndWrite(true);
@@ -148,7 +157,15 @@ void EventKeeper::SetAside(const std::string& cluster, std::function<void()> for
     journal_.Write(last, now).IgnoreError();  // the senders were told if the disk fails
     return journal_.BeginAnew([&] { return shelf.SetAside(cluster); }, now);
   };
-  folder_.Run(move, std::move(done), runtime::Worker::kUrgent);
+  is_moving_ = true;
+  const auto end = [this, done = std::move(done), moved = added_](const absl::Status& status) {
+    is_moving_ = false;
+    pending_.OnJournalWritten(moved.place);
+    if (status.ok()) NoteStored(moved);
+    done(status);
+    WatchBatch();
+  };
+  folder_.Run(move, end, runtime::Worker::kUrgent);
   for (const api::CursorState& cursor : cursors_.List()) {
     backlog_.next().cursors.push_back(*cursors_.Find(cursor.name));
   }
@@ -161,9 +178,24 @@ void EventKeeper::SetAside(const std::string& cluster, std::function<void()> for
 void EventKeeper::Close() {
   is_closing_ = true;
   timer_.Close();
+  patience_.Close();
   sync_timer_.Close();
   posts_.Close();
   ShowAll();  // member events behind them belong to the history
+}
+
+void EventKeeper::WarnOfDroppedEvents() const {
+  // Otherwise no reader or sender knows of these events, and the next run fetches them again.
+  if (!is_late_ && !is_failing_ && !is_closing_) return;
+  const size_t dropped = added_.events - stored_.events;
+  if (dropped == 0) return;
+  LOG(WARNING) << runtime::LogLine()
+                      .Add("event", "events.dropped")
+                      .Add("events", dropped)
+                      .Add("detail",
+                           "the agent stops before these user events were written to disk; those "
+                           "that no other member has received are lost")
+                      .text();
 }
 
 void EventKeeper::Hurry() {
@@ -184,10 +216,8 @@ void EventKeeper::Send(core::events::Draft draft, std::function<void(const Sent&
   if (!status.ok()) result.status = status;
   if (!result.status.ok()) {
     posts_.Post([result, done = std::move(done)] { done({result, 0, {}}); });
-  } else if (result.request != 0) {
-    for_receipts_.Insert(result.request, {result, std::move(done)});
   } else {
-    for_disk_.push_back({result, std::move(done)});
+    senders_.Add(result, std::move(done));
   }
 }
 
@@ -208,36 +238,10 @@ void EventKeeper::SendAll(std::span<const core::events::Draft> drafts,
   if (all.taken.empty()) return posts_.Post([all, done = std::move(done)] { done(all); });
   core::events::SendResult last;
   last.sequence = all.taken.back();
-  for_disk_.push_back(
-      {last, [all = std::move(all), done = std::move(done)](const Sent& sent) mutable {
-         all.unsaved = sent.unsaved;
-         done(all);
-       }});
-}
-
-std::string EventKeeper::Unsaved() const {
-  return std::string(folder_.outcome(member::FolderWriter::kEvents).message());
-}
-
-void EventKeeper::TakeReceipts(const EventReport& report) {
-  Sending* const found = for_receipts_.Find(report.request);
-  if (found == nullptr) return;
-  const Sending sending = std::move(*found);
-  for_receipts_.Erase(report.request);
-  sending.done({sending.result, report.expected, report.missing, Unsaved()});
-}
-
-void EventKeeper::Release(const Sequence& last) {
-  if (last <= released_) return;
-  released_ = last;
-  // This fails only while the agent stops. Then other members fetch the events after its next
-  // start.
-  node_.run([&] { node_.port->Written(last); }).IgnoreError();
-  while (!for_disk_.empty() && for_disk_.front().result.sequence <= released_) {
-    const Sending sending = std::move(for_disk_.front());
-    for_disk_.pop_front();
-    sending.done({sending.result, 0, {}, Unsaved()});
-  }
+  senders_.Add(last, [all = std::move(all), done = std::move(done)](const Sent& sent) mutable {
+    all.unsaved = sent.unsaved;
+    done(all);
+  });
 }
 
 // ---- Reports of the node ----
@@ -256,7 +260,7 @@ void EventKeeper::Take(const EventReport& report) {
   switch (report.kind) {
     case EventReport::Kind::kReceipts:
       // It can come within Send(), before the callback is stored.
-      return posts_.Post([this, report] { TakeReceipts(report); });
+      return posts_.Post([this, report] { senders_.TakeReceipts(report); });
     case EventReport::Kind::kEvent:
       next.senders.push_back({report.event->sender, report.event->sequence, report.event->sent_at});
       if (report.event->sender == self_) is_urgent_ = true;
@@ -290,6 +294,10 @@ void EventKeeper::AddEntry(JournalEntry entry, TimePoint time) {
   entry.place = stream_.PlaceEntry();
   entry.time_us = now.wall_us - (now.monotonic - time).micros();
   entry.sender_name = node_.name_of(entry.sender);
+  added_.place = entry.place;
+  if (entry.event) ++added_.events;
+  if (entry.event && entry.sender == self_)
+    added_.own = std::max(added_.own, entry.event->sequence);
   backlog_.Add(std::move(entry));
 }
 
@@ -302,7 +310,8 @@ bool EventKeeper::HasBatches(size_t count) {
 
 void EventKeeper::Plan() {
   if (node_.port != nullptr) node_.port->SetBehind(HasBatches(kBehindAfter));
-  if (backlog_.is_writing() || is_closing_) return;
+  if (backlog_.is_writing()) return WatchBatch();
+  if (is_closing_) return;
   const uint64_t now_ms = timer_.now_ms();
   uint64_t delay_ms = kPauseWithoutReadersMs;
   if (is_failing_) {
@@ -327,13 +336,37 @@ void EventKeeper::StartTimer(uint64_t delay_ms) {
 void EventKeeper::OnTimer() {
   if (!backlog_.is_writing()) return BeginWrite();
   // The second time, the disk does not only take a moment.
-  if (std::exchange(is_late_, true)) {
+  if (std::exchange(is_slow_, true)) {
     folder_.Note(member::FolderWriter::kEvents,
                  Error(errors::kDiskHangs, "cannot write events.db: the disk does not answer"));
   }
   StartTimer(kRetryMs);
-  ShowAll();
+  WatchBatch();
   backlog_.Shorten(stream_.newest());
+}
+
+void EventKeeper::WatchBatch() {
+  if (!backlog_.is_writing() || stored_.place == added_.place) return;
+  if (!is_late_ && !patience_.is_active()) {
+    patience_.Start(patience_ms_, [this] {
+      is_late_ = true;
+      ShowAll();
+    });
+  }
+  if (!is_slow_ || is_failing_ || is_moving_ || !pending_.can_write()) return;
+  pending_.Write(&backlog_, added_.place, Now(), [this, last = added_](bool is_written) {
+    if (is_written) NoteStored(last);
+    WatchBatch();
+  });
+}
+
+void EventKeeper::NoteStored(const Mark& mark) {
+  if (mark.place <= stored_.place) return;
+  stored_ = mark;
+  senders_.NoteStored(mark.own);
+  is_late_ = false;
+  patience_.Stop();
+  ShowUntil(mark.place);
 }
 
 void EventKeeper::BeginWrite() {
@@ -343,25 +376,28 @@ void EventKeeper::BeginWrite() {
     next_sweep_ms_ = last_write_ms_ + kSweepMs;
     cursors_.Sweep(&backlog_.next());
   }
-  StartTimer(patience_ms_);
+  StartTimer(patience_ms_ / 4);
   const store::JournalBatch& batch = backlog_.BeginWrite();
+  WatchBatch();
   if (node_.port != nullptr && !is_failing_) node_.port->SetBehind(false);
   if (unread_ && !unread_->is_read()) return LoadLate();
   folder_.Write(
       member::FolderWriter::kEvents,
       [this, &batch, now = Now()] { return journal_.Write(batch, now); },
-      [this](const absl::Status& status) { EndWrite(status); });
+      [this, last = added_](const absl::Status& status) { EndWrite(status, last); });
 }
 
-void EventKeeper::EndWrite(const absl::Status& status) {
-  is_late_ = false;
+void EventKeeper::EndWrite(const absl::Status& status, const Mark& last) {
+  is_slow_ = is_late_ = false;
+  patience_.Stop();
   is_failing_ = !status.ok();
   has_written_ = has_written_ || status.ok();
   timer_.Stop();
   if (status.ok()) {
     if (is_closing_) folder_.Run([this] { journal_.Close(); });
     if (!sync_timer_.is_active()) sync_timer_.Start(kSyncMs, [this] { Sync(); });
-    ShowUntil(backlog_.writing_until());
+    pending_.OnJournalWritten(last.place);
+    NoteStored(last);
     backlog_.EndWrite(true);
   } else {
     backlog_.EndWrite(false);
@@ -392,7 +428,12 @@ void EventKeeper::ShowUntil(const Sequence& last) {
     if (entry.sender == self_ && entry.event) own = std::max(own, entry.event->sequence);
     stream_.Show(entry);
   }
-  Release(own);
+  if (own <= released_) return;
+  released_ = own;
+  // This fails only while the agent stops. Then other members fetch the events after its next
+  // start.
+  node_.run([&] { node_.port->Written(own); }).IgnoreError();
+  senders_.Release(own);
 }
 
 void EventKeeper::ShowAll() { ShowUntil(kEnd); }
@@ -438,6 +479,11 @@ absl::Status EventKeeper::SetCursor(const std::string& name, const Sequence& aft
   const absl::Status status = cursors_.Set(name, after, &backlog_.next());
   Plan();
   return status;
+}
+
+void EventKeeper::SetHandlerMatch(const std::string& cursor, const std::string& match) {
+  cursors_.SetHandlerMatch(cursor, match, &backlog_.next());
+  Plan();
 }
 
 void EventKeeper::RemoveCursor(const std::string& name) {

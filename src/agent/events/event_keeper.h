@@ -2,7 +2,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -14,10 +13,12 @@
 #include "absl/status/status.h"
 #include "src/agent/events/cursor_table.h"
 #include "src/agent/events/event_backlog.h"
+#include "src/agent/events/event_ids.h"
+#include "src/agent/events/pending_writer.h"
 #include "src/agent/events/unread_past.h"
+#include "src/agent/events/waiting_senders.h"
 #include "src/api/offer/parts.h"
 #include "src/base/ids.h"
-#include "src/base/lookup_map.h"
 #include "src/base/time.h"
 #include "src/base/user_event.h"
 #include "src/core/guest_ports.h"
@@ -41,8 +42,11 @@ namespace muster::agent {
 // A sync follows kSyncMs after the first batch that has none. So it does not delay the sender, and
 // an idle keeper has nothing to sync.
 //
-// If the disk fails, or a batch takes longer than kPatienceMs, events go on without being written.
-// They wait in memory, and are written when the disk works again.
+// A batch can wait behind an fsync. After a quarter of kPatienceMs, its events and all later ones
+// are therefore copied to the pending file, which counts as written.
+//
+// If the disk fails, or neither write ends within kPatienceMs, events go on without being written,
+// and their senders are told so. They wait in memory, and are written when the disk works again.
 class EventKeeper : public api::UserEvents {
  public:
   static constexpr uint64_t kPauseMs = 100;
@@ -67,6 +71,7 @@ class EventKeeper : public api::UserEvents {
     HostId self;
     uint64_t epoch = 0;  // of this run
     uint64_t patience_ms = kPatienceMs;
+    uint64_t first_number = 0;  // see event_ids.h
   };
   // Reads the file. Blocks, so call it before the loop runs. If the file cannot be used, the keeper
   // works without it, and tries again every kRetryMs.
@@ -100,15 +105,19 @@ class EventKeeper : public api::UserEvents {
   // Shows what waits. The next Flush() of the folder writes it, and closes the file. The keeper
   // must live until the loop has ended.
   void Close();
+  // Call it just before the process ends. Logs the number of events that the disk has not taken.
+  void WarnOfDroppedEvents() const;
 
   // ---- api::UserEvents ----
   Sequence newest() const override { return stream_.newest(); }
+  bool IsOwnId(const Sequence& id) const override { return ids_.Contains(id, newest()); }
   void Publish(std::function<void(const Sequence& place)> publish) override;
   void Listen(std::function<void(const store::JournalEntry&)> listener) override;
   void Read(const Sequence& after, size_t max, ReadDone done) override;
   bool IsOfHandler(const std::string& name) const override { return cursors_.IsOfHandler(name); }
   const store::JournalCursor* FindCursor(const std::string& name) const override;
   absl::Status SetCursor(const std::string& name, const Sequence& after) override;
+  void SetHandlerMatch(const std::string& cursor, const std::string& match) override;
   std::shared_ptr<void> HoldCursor(const std::string& name) override { return cursors_.Hold(name); }
   std::vector<api::CursorState> cursors() const override { return cursors_.List(); }
   void RemoveCursor(const std::string& name) override;
@@ -119,10 +128,11 @@ class EventKeeper : public api::UserEvents {
   core::events::Stats stats() const override { return node_.port->stats(); }
 
  private:
-  // An own event, until it is on disk or has its receipts.
-  struct Sending {
-    core::events::SendResult result;
-    std::function<void(const Sent&)> done;
+  // A position in the entries of this run.
+  struct Mark {
+    Sequence place;
+    Sequence own;       // the sequence of the last own event up to there
+    size_t events = 0;  // up to there
   };
 
   void Load(uint64_t epoch);
@@ -135,16 +145,14 @@ class EventKeeper : public api::UserEvents {
   void StartTimer(uint64_t delay_ms);
   void OnTimer();
   void BeginWrite();
-  void EndWrite(const absl::Status& status);
+  void EndWrite(const absl::Status& status, const Mark& last);
+  // Starts to wait for entries that are not stored, and copies them if their batch is slow.
+  void WatchBatch();
+  void NoteStored(const Mark& mark);
   void Sync();
   void ShowUntil(const Sequence& last);
   void ShowAll();
   void Hurry();
-  std::string Unsaved() const;
-  void TakeReceipts(const core::EventReport& report);
-  // Own events up to `last` are on disk, or will not be. So they may leave. Do not call it within a
-  // report.
-  void Release(const Sequence& last);
 
   const HostId self_;
   const uint64_t patience_ms_;
@@ -154,22 +162,28 @@ class EventKeeper : public api::UserEvents {
 
   store::Journal journal_;  // only the jobs of the folder use it
   runtime::PostQueue posts_;
-  runtime::Timer timer_;       // for the next batch, or for the patience with the present one
-  runtime::Timer sync_timer_;  // active while a batch is written, but not synced
+  runtime::Timer timer_;              // for the next batch, or until the present one is slow
+  runtime::Timer patience_;           // active while entries wait for a write that is under way
+  runtime::Timer sync_timer_;         // active while a batch is written, but not synced
   std::optional<UnreadPast> unread_;  // set if this run began without its file
   EventBacklog backlog_;
+  PendingWriter pending_;
+  Mark added_;
+  Mark stored_;              // in the journal or in the pending file
   bool is_urgent_ = false;   // somebody waits for the next batch
   bool is_failing_ = false;  // the last batch was not written
-  bool is_late_ = false;     // the present batch takes too long
+  bool is_slow_ = false;     // the present batch is, so the pending file is in use
+  bool is_late_ = false;     // no write has ended within the patience
+  bool is_moving_ = false;   // the file is being set aside
   bool has_written_ = false;
   uint64_t last_write_ms_ = 0;
 
   EventStream stream_{Sequence()};
   CursorTable cursors_;
   uint64_t next_sweep_ms_ = 0;  // of the cursors
-  Sequence released_;
-  std::deque<Sending> for_disk_;               // in the order of their sequences
-  LookupMap<uint64_t, Sending> for_receipts_;  // by request
+  EventIdRange ids_;
+  Sequence released_;  // the last own event that may leave
+  WaitingSenders senders_;
   bool is_closing_ = false;
 };
 

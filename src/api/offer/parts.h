@@ -65,6 +65,8 @@ class UserEvents {
   // ---- The stream ----
   // The place of the newest event that readers have seen.
   virtual Sequence newest() const = 0;
+  // False if the id is in the future, or comes from another agent or data folder.
+  virtual bool IsOwnId(const Sequence& id) const { return id <= newest(); }
   // For an event that is not written, such as a member event: `publish` gets its place when all
   // earlier events have been published. It runs at once, within the call, unless some of them are
   // being written. The only callback that does so.
@@ -84,6 +86,8 @@ class UserEvents {
   // Creates a cursor or moves it, never backwards. kInvalidArgument: the name is not valid, or
   // `after` is a place that does not exist. kFailedPrecondition: too many cursors.
   virtual absl::Status SetCursor(const std::string& name, const Sequence& after) = 0;
+  // Sets store::JournalCursor::handler_match, if the cursor exists.
+  virtual void SetHandlerMatch(const std::string& /*cursor*/, const std::string& /*match*/) {}
   // The cursor has a reader, and does not expire, as long as the result lives. Null: unknown.
   virtual std::shared_ptr<void> HoldCursor(const std::string& name) = 0;
   virtual std::vector<CursorState> cursors() const = 0;  // sorted by name
@@ -96,7 +100,7 @@ class UserEvents {
     std::vector<HostId> missing;      // of these
     std::string unsaved = {};         // why the event is not on disk; empty: it is
   };
-  // `done` runs when the event is on disk, or when its receipts are there.
+  // `done` runs when the event is on disk or has waited too long for it, and has its receipts.
   virtual void Send(core::events::Draft draft, std::function<void(const Sent&)> done) = 0;
   struct SentAll {
     std::vector<Sequence> taken;            // of the first drafts

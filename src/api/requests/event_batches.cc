@@ -73,7 +73,10 @@ class Batch : public std::enable_shared_from_this<Batch> {
   Outcome Take(const UserEvents::SentAll& sent) {
     const std::string sender = context_.backend.self().ToHex();
     for (const Sequence& each : sent.taken) answer_.ids.push_back(EventId(sender, each));
-    if (!sent.unsaved.empty()) call_.WarnOfUnsaved(sent.unsaved);
+    if (!sent.unsaved.empty()) {
+      call_.WarnOfUnsaved(sent.unsaved);
+      answer_.unsaved = true;
+    }
     const bool has_no_room = absl::IsResourceExhausted(sent.refusal.status);
     if (!has_no_room || context_.backend.now() >= until_) return Answer(sent.refusal);
     pause_ = sent.taken.empty() ? std::min(pause_ * 2, kLooksAtLeastEvery) : kFirstLookAfter;

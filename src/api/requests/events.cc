@@ -63,8 +63,8 @@ absl::StatusOr<std::optional<int64_t>> ParseMoment(const Context& context,
                    "' is neither a duration such as 1h, nor a time such as 2026-12-22T18:00:00Z"));
 }
 
-// Reads the id of an event in this agent's stream. kInvalidArgument: it is none. kNotFound: there
-// is no such event yet.
+// Reads the id of an event in this agent's stream. kInvalidArgument: it is none. kNotFound: this
+// agent has not given it out.
 absl::StatusOr<Sequence> ParsePlace(const Context& context, const char* subject,
                                     const std::string& text) {
   const std::optional<Sequence> place = Sequence::FromString(text);
@@ -72,7 +72,7 @@ absl::StatusOr<Sequence> ParsePlace(const Context& context, const char* subject,
     return Error(errors::kBadParameter, absl::StrCat(subject, " '", text.substr(0, 100),
                                                      "' is not the id of an event, such as 3-118"));
   }
-  if (*place <= context.backend.user_events()->newest()) return *place;
+  if (context.backend.user_events()->IsOwnId(*place)) return *place;
   return Error(errors::kNoSuchEvent,
                absl::StrCat("this agent has no event '", text,
                             "': it comes from another agent, or the data folder is new"),

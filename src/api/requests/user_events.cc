@@ -104,8 +104,11 @@ std::vector<MemberStatus> Absent(const Backend& backend, const UserEvents::Sent&
 Outcome AnswerSent(const Backend& backend, Call& call, const std::optional<Wanted>& wanted,
                    const UserEvents::Sent& sent) {
   if (!sent.result.status.ok()) return RefusalOf(sent.result);
-  if (!sent.unsaved.empty()) call.WarnOfUnsaved(sent.unsaved);
   SendAnswer answer;
+  if (!sent.unsaved.empty()) {
+    call.WarnOfUnsaved(sent.unsaved);
+    answer.unsaved = true;
+  }
   answer.id = EventId(backend.self().ToHex(), sent.result.sequence);
   if (!wanted) return MakeReply(std::move(answer));
   const size_t received = sent.expected - std::min(sent.expected, sent.missing.size());

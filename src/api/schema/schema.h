@@ -358,7 +358,8 @@ struct LeaveAnswer {
 
 struct ReloadAnswer {
   std::vector<std::string> needs_restart;  // settings that have changed, but are not in use yet
-  MUSTER_JSON_FIELDS(needs_restart)
+  IfSet<std::vector<std::string>> warnings = {}, notes = {};
+  MUSTER_JSON_FIELDS(needs_restart, warnings, notes)
 };
 
 struct RestartAnswer {
@@ -407,7 +408,8 @@ struct SendAnswer {
   IfSet<int64_t> received, expected;
   IfSet<std::vector<MemberStatus>> missing;
   IfSet<std::vector<MemberStatus>> absent = {};  // failed: they get it when they return
-  MUSTER_JSON_FIELDS(id, enough, received, expected, missing, absent)
+  IfSet<bool> unsaved = {};  // with or without `wait`: a crash of the agent can lose the event
+  MUSTER_JSON_FIELDS(id, enough, received, expected, missing, absent, unsaved)
 };
 
 struct BatchEvent {
@@ -425,7 +427,8 @@ struct BatchRequest {
 // If an event is refused, the ErrorAnswer has this field, too.
 struct BatchAnswer {
   std::vector<std::string> ids;  // of the events that were taken: the first ones of the request
-  MUSTER_JSON_FIELDS(ids)
+  IfSet<bool> unsaved = {};      // as in SendAnswer
+  MUSTER_JSON_FIELDS(ids, unsaved)
 };
 
 struct RetainedAnswer {
@@ -470,6 +473,11 @@ struct KeysMember : MemberStatus {
   IfSet<bool> unsaved = {};
   MUSTER_JSON_FIELDS_AFTER(MemberStatus, sends_with, keys, encryption, error, unsaved)
 };
+
+// Follows the names of the members that have `unsaved`.
+inline constexpr char kUnsavedKeysAdvice[] =
+    "after each key change, update their 'key' or 'key-secret', or they return to their old keys "
+    "at their next start, even to a leaked one";
 
 struct KeysAnswer {
   IfSet<std::string> key;  // the id of the key that was added, used or removed

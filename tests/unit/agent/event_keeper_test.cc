@@ -8,12 +8,15 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <system_error>
 #include <utility>
 #include <vector>
 
 #include "src/runtime/loop/clock.h"
 #include "tests/testing/temp_folder.h"
+#include "tests/testing/timing.h"
+#include "tests/unit/agent/log_lines.h"
 #include "tests/unit/member/test_host.h"
 #include "tests/unit/runtime/loop.h"
 
@@ -128,6 +131,14 @@ class EventKeeperTest : public testing::Test {
   void Stop() {
     keeper_->Close();
     EXPECT_TRUE(member::Flush(loop_, writer_));
+    uv_run(loop_.get(), UV_RUN_DEFAULT);  // the thread of the pending file can still work
+  }
+  // Returns why the event is not stored.
+  std::string SendAndWait(const std::string& payload, size_t receipts = 0) {
+    std::optional<std::string> unsaved;
+    keeper_->Send(Draft(payload, receipts), [&](const auto& sent) { unsaved = sent.unsaved; });
+    EXPECT_TRUE(loop_.RunUntil([&] { return unsaved.has_value(); }));
+    return unsaved.value_or("no response");
   }
 
   static std::string TextOf(const JournalEntry& entry) {
@@ -135,10 +146,11 @@ class EventKeeperTest : public testing::Test {
   }
   // What a new run would find now.
   // Reads a copy, because a journal expects to be alone with its file. It sets damaged ones aside.
-  Strings OnDisk() const {
+  Strings OnDisk(bool with_pending = false) const {
     const TempFolder copy;
     std::error_code ignored;
-    for (const char* file : {"/events.db", "/events.db-wal"}) {
+    for (const char* file : {"/events.db", "/events.db-wal", "/events.db-pending"}) {
+      if (!with_pending && std::string_view(file).ends_with("pending")) continue;
       std::filesystem::copy_file(folder_ + file, copy.path() + file, ignored);
     }
     store::Journal journal(copy.path(), {});
@@ -414,6 +426,61 @@ TEST_F(EventKeeperTest, EventsDoNotWaitForASlowDisk) {
   EXPECT_TRUE(loop_.RunUntil([&] { return OnDisk().size() == 3; }));
   EXPECT_EQ(OnDisk(), (Strings{"peer:1", "self:2", "peer:3"}));
   EXPECT_EQ(seen_.size(), 3u) << "nobody sees an event twice";
+}
+
+TIMING_TEST_F(EventKeeperTest, EventsBehindAnFsyncAreStoredInThePendingFile,
+              CpuOrDiskStall(Duration::Seconds(1))) {
+  Stop();
+  Start(2000);
+  {
+    const Blockade blockade(&writer_);
+    EXPECT_EQ(SendAndWait("1"), "");
+    node_->Receive("2");
+    EXPECT_EQ(SendAndWait("3", 2), "");
+    EXPECT_EQ(OnDisk(), Strings());
+    EXPECT_EQ(OnDisk(/*with_pending=*/true), (Strings{"self:1", "peer:2", "self:3"}));
+  }
+  EXPECT_TRUE(
+      loop_.RunUntil([&] { return !std::filesystem::exists(folder_ + "/events.db-pending"); }));
+  EXPECT_EQ(OnDisk(), (Strings{"self:1", "peer:2", "self:3"}));
+  EXPECT_EQ(seen_, OnDisk());
+}
+
+TEST_F(EventKeeperTest, EachResponseSaysSoUntilTheWritesHaveCaughtUp) {
+  Stop();
+  Start(EventKeeper::kPatienceMs);
+  std::filesystem::create_directory(folder_ + "/events.db-pending.new");
+  {
+    const Blockade blockade(&writer_);
+    EXPECT_NE(SendAndWait("1"), "");
+    EXPECT_NE(SendAndWait("2", 2), "");
+    std::optional<std::string> of_batch;
+    keeper_->SendAll(std::vector{Draft("3")}, [&](const auto& all) { of_batch = all.unsaved; });
+    ASSERT_TRUE(loop_.RunUntil([&] { return of_batch.has_value(); }));
+    EXPECT_NE(of_batch, "");
+    const LogLines log;
+    keeper_->WarnOfDroppedEvents();
+    EXPECT_EQ(log.Count("event=events.dropped events=3"), 1);
+  }
+  EXPECT_TRUE(loop_.RunUntil([&] { return SendAndWait("4").empty(); }));
+  const LogLines log;
+  keeper_->WarnOfDroppedEvents();
+  EXPECT_EQ(log.Count("events.dropped"), 0);
+}
+
+TEST(EventIds, OfAnotherDataFolderAreNotOwnOnes) {
+  const uint64_t own = FirstEventNumber(kSelf);
+  const uint64_t other = FirstEventNumber(kPeer);
+  const EventIdRange range{own, {}};
+  const Sequence newest{3, own + 50};
+  for (const Sequence id : {newest, {3, own}, {2, own + 900}, {2, 17}, Sequence()}) {
+    EXPECT_TRUE(range.Contains(id, newest)) << id.ToString();
+  }
+  for (const Sequence id : {newest.Next(), {4, own}, {3, 17}, {3, other + 17}, {1, other + 17}}) {
+    EXPECT_FALSE(range.Contains(id, newest)) << id.ToString();
+  }
+  const Sequence end_of_long_run{2, own + 5'000'000'000};
+  EXPECT_TRUE((EventIdRange{own, end_of_long_run}.Contains(end_of_long_run.Next(), newest)));
 }
 
 TEST_F(EventKeeperTest, AnUnreadableFileIsToldAtTheStart) {

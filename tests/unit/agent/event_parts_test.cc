@@ -102,15 +102,15 @@ TEST(EventBacklog, ABatchHasOneStateOfEachThing) {
 TEST(EventBacklog, AFailedBatchComesBeforeTheNextOne) {
   EventBacklog backlog({});
   backlog.next().entries = {Entry(1), Entry(2)};
-  backlog.BeginWrite();
-  EXPECT_EQ(backlog.writing_until(), (Sequence{3, 2}));
+  EXPECT_EQ(backlog.BeginWrite().entries.back().place, (Sequence{3, 2}));
   backlog.next().entries = {Entry(4)};
   EXPECT_EQ(backlog.After({3, 1})->place.number, 2u);
   EXPECT_EQ(backlog.After({3, 3})->place.number, 4u);
   EXPECT_EQ(backlog.After({3, 4}), nullptr);
   backlog.EndWrite(false);
-  EXPECT_EQ(backlog.BeginWrite().entries.size(), 3u);
-  EXPECT_EQ(backlog.writing_until(), (Sequence{3, 4}));
+  const store::JournalBatch& second = backlog.BeginWrite();
+  EXPECT_EQ(second.entries.size(), 3u);
+  EXPECT_EQ(second.entries.back().place, (Sequence{3, 4}));
   backlog.EndWrite(true);
   EXPECT_EQ(backlog.After({}), nullptr);
 }
