@@ -5,6 +5,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "src/api/schema/json.h"
 #include "src/base/error.h"
 #include "src/base/hash.h"
 #include "src/base/strings.h"
@@ -15,6 +16,9 @@ namespace {
 
 constexpr char kRunExample[] = "run = [\"/usr/local/bin/on-event\", \"web\"]";
 
+constexpr std::string_view kCursorPrefix = "handler:";
+constexpr size_t kCursorDigits = 16;
+
 constexpr size_t kHandlersMax = 10'000;
 // Each needs one of the agent's cursors.
 constexpr size_t kHandlersOfUserEventsMax = 1'024;
@@ -22,6 +26,14 @@ constexpr size_t kHandlersOfUserEventsMax = 1'024;
 constexpr size_t kHandlersOfQueriesMax = 1'024;
 // Of all patterns for tags, in RE2's program size. A usual pattern has 10 to 30.
 constexpr size_t kPatternStepsMax = 500'000;
+
+// In the cursor of a handler.
+struct StoredMatch {
+  std::vector<std::string> type;
+  std::string name;
+  std::vector<std::string> tags;
+  MUSTER_JSON_FIELDS(type, name, tags)
+};
 
 // `index` is its place among all. Adds the size of its patterns to `steps`.
 absl::StatusOr<HandlerSettings> ResolveHandler(const HandlerConfig& config, size_t index,
@@ -140,7 +152,27 @@ std::string HandlerSettings::CursorName() const {
     for (const std::string& text : *list) digest.Add(std::string_view(text));
   }
   digest.Add(std::string_view(config.name));
-  return absl::StrCat("handler:", absl::Hex(digest.value(), absl::kZeroPad16));
+  return absl::StrCat(ToAbsl(kCursorPrefix), absl::Hex(digest.value(), absl::kZeroPad16));
+}
+
+std::string HandlerSettings::MatchText() const {
+  StoredMatch match{config.types, config.name, config.tags};
+  std::ranges::sort(match.type);
+  std::ranges::sort(match.tags);
+  return api::DumpJson(api::ToJson(std::move(match)));
+}
+
+bool IsHandlerCursor(std::string_view name) {
+  return name.starts_with(kCursorPrefix) && name.size() == kCursorPrefix.size() + kCursorDigits;
+}
+
+HandlerSettings HandlerOfMatch(const std::string& match) {
+  size_t steps = 0;
+  if (const std::optional<StoredMatch> stored = api::ReadAnswer<StoredMatch>(match)) {
+    auto settings = ResolveHandler({stored->type, stored->name, stored->tags, {"/"}}, 0, &steps);
+    if (settings.ok() && settings->events) return *std::move(settings);
+  }
+  return *ResolveHandler({{"user"}, "", {}, {"/"}}, 0, &steps);
 }
 
 }  // namespace muster::agent

@@ -36,7 +36,14 @@ struct HandlerSettings {
   bool has_cursor() const { return events && events->wants_user_events(); }
   // Under this name, the agent remembers what the handler has done. It changes with the handler.
   std::string CursorName() const;
+  // Its `match` as a text that is equal for equal matches, and that HandlerOfMatch() can read.
+  std::string MatchText() const;
 };
+
+// Whether this can be a result of HandlerSettings::CursorName().
+bool IsHandlerCursor(std::string_view name);
+// The events of a handler that no longer exists. If `match` is unreadable, all user events.
+HandlerSettings HandlerOfMatch(const std::string& match);
 
 // The handlers that are right. Each mistake adds to `problems` a kInvalidArgument with three lines,
 // see src/member/common/start_failure.h.

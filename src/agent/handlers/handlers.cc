@@ -57,7 +57,8 @@ Handlers::Handlers(uv_loop_t* loop, std::vector<HandlerSettings> settings, api::
       tags_of_(std::move(tags_of)),
       disk_(loop, kProgramFilesPatienceMs),
       tries_(loop, folder),
-      queries_(loop, tags_of_, std::move(text_of), &stats_) {
+      queries_(loop, tags_of_, std::move(text_of), &stats_),
+      backlogs_(events, &stats_, tags_of_, [this] { WakeSoon(); }) {
   ChooseShownPaths(&settings);
   Configure(std::move(settings));
   std::set<std::string> cursors;
@@ -82,41 +83,86 @@ void Handlers::ChooseShownPaths(std::vector<HandlerSettings>* settings) {
   }
 }
 
-void Handlers::Configure(std::vector<HandlerSettings> settings) {
+BacklogReport Handlers::Configure(std::vector<HandlerSettings> settings) {
+  std::set<std::string> names;
+  for (const HandlerSettings& each : settings) names.insert(each.CursorName());
   std::multimap<std::string, std::unique_ptr<Handler>> old;
+  std::vector<HandlerKey> removed, added;
   for (auto& handler : std::exchange(handlers_, {})) {
-    const std::string name = handler->settings.CursorName();
+    const HandlerSettings& each = handler->settings;
+    const std::string name = each.CursorName();
+    if (each.events && !names.contains(name)) removed.push_back({name, each.MatchText()});
     old.emplace(name, std::move(handler));
   }
+  for (const HandlerSettings& each : settings) {
+    if (!old.contains(each.CursorName())) added.push_back({each.CursorName(), each.MatchText()});
+  }
+  const std::map<std::string, std::string> edited = FindEditedHandlers(removed, added);
   ++configurations_;
   turn_ = 0;
   queries_.RemoveAll();
+  BacklogReport report;
   for (HandlerSettings& each : settings) {
-    const auto same = old.extract(each.CursorName());
+    const auto former = edited.find(each.CursorName());
+    const auto same = old.extract(former != edited.end() ? former->second : each.CursorName());
     Handler& handler = *handlers_.emplace_back(same ? std::move(same.mapped())
                                                     : std::make_unique<Handler>(loop_, &disk_));
+    if (former != edited.end()) report.notes.push_back(CarryOver(handler, each));
     if (each.has_cursor()) handler.cursor = each.CursorName();
     handler.settings = std::move(each);
     if (handler.settings.queries) queries_.Add(&handler.settings, &handler.of_queries);
     if (!same && hub_ != nullptr) OpenReader(handler);
   }
   for (auto& [name, handler] : old) {
-    TakeBackTry(*handler);
-    tries_.Forget(name);
-    if (handler->event && handler->process.is_running()) Confirm(*handler, handler->event->place);
-    CloseReader(*handler);
+    std::string warning = Remove(*handler, names.contains(name));
+    if (!warning.empty()) report.warnings.push_back(std::move(warning));
     removed_.push_back(std::move(handler));
   }
   std::erase_if(removed_, [this](const auto& each) {
     return !each->is_busy && !queries_.HasJobOf(&each->settings);
   });
   if (hub_ != nullptr) Continue();
+  return report;
+}
+
+std::string Handlers::CarryOver(Handler& handler, const HandlerSettings& settings) {
+  TakeBackTry(handler);
+  tries_.Forget(handler.cursor);
+  handler.tries = {};
+  handler.pause.Stop();
+  handler.pause_ms = 0;
+  handler.of_events.Clear();
+  handler.of_queries.Clear();
+  std::string note = backlogs_.CarryOver(handler.cursor, settings);
+  if (handler.cursor.empty()) return note;
+  events_->RemoveCursor(handler.cursor);
+  handler.cursor_hold = events_->HoldCursor(settings.CursorName());
+  return note;
+}
+
+std::string Handlers::Remove(Handler& handler, bool has_twin) {
+  TakeBackTry(handler);
+  tries_.Forget(handler.cursor);
+  const bool is_running = handler.event && handler.process.is_running();
+  const uint64_t taken = handler.event && !is_running ? 1 : 0;
+  if (is_running) Confirm(handler, handler.event->place);
+  std::unique_ptr<api::EventReader> reader = CloseReader(handler);
+  if (reader == nullptr || has_twin) return "";
+  backlogs_.Retire(handler.cursor);
+  return backlogs_.Drop(handler.settings, std::move(reader), taken);
 }
 
 void Handlers::Start(api::EventHub* hub) {
   hub_ = hub;
+  std::vector<const HandlerSettings*> settings;
+  for (const auto& handler : handlers_) settings.push_back(&handler->settings);
+  backlogs_.CheckCursors(settings, hub);
   for (const auto& handler : handlers_) OpenReader(*handler);
   Continue();
+}
+
+void Handlers::WakeSoon() {
+  wake_.Start(0, [this] { Continue(); });
 }
 
 void Handlers::OpenReader(Handler& handler) {
@@ -124,7 +170,7 @@ void Handlers::OpenReader(Handler& handler) {
   if (!filter) return;
   api::EventReader::Options options;
   options.filter = *filter;
-  options.wake = [this] { wake_.Start(0, [this] { Continue(); }); };
+  options.wake = [this] { WakeSoon(); };
   if (!handler.cursor.empty()) {
     const store::JournalCursor* const cursor = events_->FindCursor(handler.cursor);
     options.after = cursor != nullptr ? cursor->after : events_->newest();
@@ -133,19 +179,20 @@ void Handlers::OpenReader(Handler& handler) {
       options.after = std::max(*options.after, {begun.epoch, begun.number - 1});
     }
     Confirm(handler, *options.after);
+    events_->SetHandlerMatch(handler.cursor, handler.settings.MatchText());
   }
   handler.asked = Asked::kNo;
   handler.reader = std::make_unique<api::EventReader>(hub_, std::move(options));
 }
 
-void Handlers::CloseReader(Handler& handler) {
+std::unique_ptr<api::EventReader> Handlers::CloseReader(Handler& handler) {
   // The reader has passed events that the handler does not want.
   if (handler.reader != nullptr && !handler.event) Confirm(handler, handler.reader->place());
   handler.is_counted = false;
   handler.event.reset();
   handler.pause.Stop();
-  handler.reader.reset();
   handler.cursor_hold.reset();
+  return std::move(handler.reader);
 }
 
 void Handlers::Stop(std::function<void()> stopped) {
@@ -161,6 +208,7 @@ void Handlers::Stop(std::function<void()> stopped) {
     handler->process.Kill();
   }
   for (const auto& handler : removed_) handler->process.Kill();
+  backlogs_.Stop();
   hub_ = nullptr;
   wake_.Stop();
   stopped_ = std::move(stopped);
@@ -270,6 +318,7 @@ api::Dns::Check Handlers::Judge(const std::vector<ProgramFile>& files) const {
 }
 
 void Handlers::Continue() {
+  backlogs_.Continue();
   size_t without_event = 0;
   while (running_ < kRunningMax && !is_last_try_ && without_event++ < handlers_.size()) {
     Handler& handler = *handlers_[turn_];

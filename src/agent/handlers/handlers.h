@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "src/agent/handlers/handler_backlogs.h"
 #include "src/agent/handlers/handler_settings.h"
 #include "src/agent/handlers/handler_tries.h"
 #include "src/agent/handlers/query_handlers.h"
@@ -55,8 +56,8 @@ class Handlers {
   // Sets `shown_path`. Waits for the disk.
   static void ChooseShownPaths(std::vector<HandlerSettings>* settings);
   // Replaces the settings, after ChooseShownPaths(). A handler that stays goes on, also with a new
-  // timeout. One that is removed ends its present run.
-  void Configure(std::vector<HandlerSettings> settings);
+  // timeout or a new `run`. One that is removed ends its present run.
+  BacklogReport Configure(std::vector<HandlerSettings> settings);
 
   // ---- Who ends the agent ----
   // `process` has asked for a restart or a leave. If it belongs to a handler, then Stop() counts as
@@ -102,8 +103,13 @@ class Handlers {
   };
 
   api::Dns::Check Judge(const std::vector<ProgramFile>& files) const;
+  // Gives the state of `handler` to the edited version `settings`.
+  std::string CarryOver(Handler& handler, const HandlerSettings& settings);
+  // Returns a warning if events are lost. `has_twin`: an equal handler stays.
+  std::string Remove(Handler& handler, bool has_twin);
+  void WakeSoon();
   void OpenReader(Handler& handler);
-  void CloseReader(Handler& handler);
+  std::unique_ptr<api::EventReader> CloseReader(Handler& handler);
   void Continue();
   // False: there is no event for it.
   bool TakeNext(Handler& handler);
@@ -134,6 +140,7 @@ class Handlers {
   size_t turn_ = 0;           // the handler that may start next
   api::HandlerStats stats_;
   QueryHandlers queries_;
+  HandlerBacklogs backlogs_;
   std::function<void()> stopped_;
 };
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "src/runtime/programs/environment.h"
 #include "src/runtime/programs/program_check.h"
 #include "src/runtime/programs/sandbox.h"
 
@@ -50,11 +51,12 @@ void RunRecord::Note(const HandlerSettings& handler, std::string_view key, std::
     LOG(INFO) << HandlerLine("handler.works", handler).text();
     return;
   }
-  LOG(WARNING) << HandlerLine("handler.failed", handler)
-                      .Add(key, value)
-                      .Add("detail", problem_)
-                      .Add("output", result.output)
-                      .text();
+  runtime::LogLine line = HandlerLine("handler.failed", handler);
+  line.Add(key, value).Add("detail", problem_).Add("output", result.output);
+  if (result.lacks_datastore && result.start_error == 0) {
+    line.Add("note", runtime::kDatastoreWithheld);
+  }
+  LOG(WARNING) << line.text();
 }
 
 bool RunRecord::IsAbout(const ProgramFile& file) const {

@@ -37,13 +37,15 @@ class RunRecord {
   void Note(const HandlerSettings& handler, std::string_view key, std::string_view value,
             const runtime::ProgramRun::Result& result);
 
+  void Clear() { *this = RunRecord(disk_); }
+
   const std::string& problem() const { return problem_; }        // empty: none
   const Error& sandbox_limit() const { return sandbox_limit_; }  // that may explain it
   // Whether the program's file is still as it was at the last failure.
   bool IsAbout(const ProgramFile& file) const;
 
  private:
-  runtime::Errands* const disk_;
+  runtime::Errands* disk_;
   std::string problem_;
   Error sandbox_limit_;
   // Empty: unknown. The answer of the disk can outlive this object.

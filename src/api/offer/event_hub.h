@@ -158,7 +158,9 @@ class EventReader {
   std::optional<StreamEvent> Next();
   // Whether events wait for this reader, and it needs no disk for them.
   bool has_new() const { return is_live() && !is_behind() && !unread_.empty(); }
-  // The same without a copy. Null: there is no event now.
+  // Whether it has read all events until now, also those on disk.
+  bool is_at_end() const { return is_live() && unread_.empty(); }
+  // The same as Next() without a copy. Null: there is no event now.
   std::shared_ptr<const SharedEvent> NextShared();
   // All events up to here were read, or are not wanted.
   Sequence place() const;

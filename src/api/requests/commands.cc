@@ -171,9 +171,12 @@ Outcome DoSetAway(Context& context, Call& call) {
 Outcome DoReload(Context& context, Call& call) {
   if (!context.on_reload)
     return MakeError({errors::kUnavailable, "this agent has no files to read"});
-  context.on_reload(call.Later([](const absl::StatusOr<std::vector<std::string>>& needs_restart) {
-    return needs_restart.ok() ? MakeReply(ReloadAnswer{*needs_restart})
-                              : MakeError(needs_restart.status());
+  context.on_reload(call.Later([](const absl::StatusOr<ReloadResult>& result) {
+    if (!result.ok()) return MakeError(result.status());
+    ReloadAnswer answer{result->needs_restart};
+    if (!result->warnings.empty()) answer.warnings = result->warnings;
+    if (!result->notes.empty()) answer.notes = result->notes;
+    return MakeReply(std::move(answer));
   }));
   return kLater;
 }

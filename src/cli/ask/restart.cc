@@ -105,6 +105,12 @@ Outcome RunReload(Context& context) {
   if (!answer.ok()) return answer.failure();
   PrintAnswer(context.output, answer->body, "",
               [&] { context.output.DataLine("the agent has read its files again"); });
+  for (const std::string& note : answer->notes.value_or(std::vector<std::string>())) {
+    context.output.Talk("note: " + TerminalSafe(note));
+  }
+  for (const std::string& warning : answer->warnings.value_or(std::vector<std::string>())) {
+    context.output.Warn(warning);
+  }
   for (const std::string& setting : answer->needs_restart) {
     context.output.Talk("warning: the change of '" + TerminalSafe(setting) +
                         "' needs 'muster restart'");

@@ -1,0 +1,79 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "src/agent/handlers/handler_settings.h"
+#include "src/api/offer/event_hub.h"
+#include "src/api/offer/parts.h"
+#include "src/base/user_event.h"
+
+namespace muster::agent {
+
+// What a change of the handlers did with their waiting events, as lines for the operator.
+struct BacklogReport {
+  std::vector<std::string> notes;
+  std::vector<std::string> warnings;
+};
+
+struct HandlerKey {
+  std::string cursor;  // HandlerSettings::CursorName()
+  std::string match;   // HandlerSettings::MatchText()
+};
+
+// If exactly one removed and one added handler have the same match, then it is one handler that
+// was edited. Returns the old cursor name for each such new one.
+std::map<std::string, std::string> FindEditedHandlers(const std::vector<HandlerKey>& removed,
+                                                      const std::vector<HandlerKey>& added);
+
+// Decides what happens to the events that wait for a handler when that is edited or removed. An
+// edited handler continues with them. Those of a removed handler are counted as lost.
+class HandlerBacklogs {
+ public:
+  // All pointers must outlive this object. `wake` must lead to a later call of Continue().
+  HandlerBacklogs(api::UserEvents* events, api::HandlerStats* stats, TagsOf tags_of,
+                  std::function<void()> wake)
+      : events_(*events), stats_(*stats), tags_of_(std::move(tags_of)), wake_(std::move(wake)) {}
+
+  // Compares the cursors on disk with the handlers, which can have changed while no agent ran.
+  void CheckCursors(const std::vector<const HandlerSettings*>& handlers, api::EventHub* hub);
+
+  // Gives the position of the cursor `from` to the handler `to`, and returns a note about it.
+  std::string CarryOver(const std::string& from, const HandlerSettings& to);
+  // Counts the events that `reader` has for a removed handler, and `taken` more. Returns a warning,
+  // or nothing if no event is known to be lost. The count can go on with events on disk.
+  std::string Drop(HandlerSettings removed, std::unique_ptr<api::EventReader> reader,
+                   uint64_t taken);
+  // The cursor stays, in case its handler is added again, but no other handler can take it over.
+  void Retire(const std::string& cursor);
+
+  void Continue();
+  // Logs what is counted so far.
+  void Stop();
+
+ private:
+  struct Count {
+    HandlerSettings handler;
+    std::unique_ptr<api::EventReader> reader;
+    Sequence until;
+    uint64_t events = 0;
+  };
+
+  // Returns true when the count is complete.
+  bool Advance(Count& count);
+  void LogLoss(const Count& count);
+
+  api::UserEvents& events_;
+  api::HandlerStats& stats_;
+  const TagsOf tags_of_;
+  const std::function<void()> wake_;
+  std::list<Count> counts_;
+};
+
+}  // namespace muster::agent
