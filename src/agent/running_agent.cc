@@ -16,6 +16,7 @@
 #include "src/agent/common/error_codes.h"
 #include "src/agent/common/print_failure.h"
 #include "src/agent/datastore/sealed_store.h"
+#include "src/agent/events/event_ids.h"
 #include "src/agent/query_views.h"
 #include "src/agent/start/logging.h"
 #include "src/agent/start/options.h"
@@ -31,6 +32,7 @@
 #include "src/runtime/event_log.h"
 #include "src/runtime/host_addresses.h"
 #include "src/runtime/loop/clock.h"
+#include "src/runtime/programs/environment.h"
 #include "src/runtime/sockaddr.h"
 #include "src/store/datastore/presence_factory.h"
 
@@ -121,6 +123,9 @@ absl::Status RunningAgent::Start() {
   StartJoinLimit();
   report_->TellListening(settings_, server_->urls());
   for (const std::string& note : settings_.notes) LOG(INFO) << runtime::DetailLine("note", note);
+  if (runtime::WithholdsDatastore({})) {
+    LOG(INFO) << runtime::DetailLine("note", runtime::kDatastoreWithheld);
+  }
   member_.own_keys().WarnIfOpen();
   report_->TellReady();
   return absl::OkStatus();
@@ -141,7 +146,8 @@ absl::Status RunningAgent::StartMember(TimePoint started) {
   MUSTER_RETURN_IF_ERROR(member_.Bind([this] {
     const store::IdentityRecord& record = member_.identity().record;
     events_ = std::make_unique<EventKeeper>(
-        EventKeeper::Options{&member_.folder(), settings_.event_limits, record.id(), record.epoch});
+        EventKeeper::Options{&member_.folder(), settings_.event_limits, record.id(), record.epoch,
+                             EventKeeper::kPatienceMs, FirstEventNumber(record.id())});
     history_ = std::make_unique<HistoryKeeper>(&member_.folder());
     return member::Member::Hooks{
         .user_events = binding_->TakeStart(events_.get()),
@@ -218,6 +224,7 @@ void RunningAgent::StartBackend(TimePoint started) {
   info.version = kVersion;
   info.profile = core::ProfileName(settings_.profile);
   info.started = started;
+  info.run_offset = member::RandomBits() >> 33;
   backend_ =
       std::make_unique<api::DriverBackend>(&member_.driver(), std::move(parts), std::move(info));
   backend_->events().RecallMembers();
@@ -391,7 +398,7 @@ void RunningAgent::Reload(api::Reloaded done) {
 void RunningAgent::TakeFiles(const Reread& files, api::Reloaded done) {
   const absl::Status access = http_access_.Take(files.access);
   if (access.ok() && server_ != nullptr) server_->SetAccess(http_access_.access());
-  const absl::StatusOr<std::vector<std::string>> fixed = TakeConfig(files);
+  const absl::StatusOr<api::ReloadResult> fixed = TakeConfig(files);
   if (!fixed.ok())
     LOG(ERROR) << runtime::DetailLine("reload.failed", ToStd(fixed.status().message()));
   member_.own_keys().Reload([access, fixed, done = std::move(done)](const absl::Status& keys) {
@@ -405,11 +412,11 @@ void RunningAgent::TakeFiles(const Reread& files, api::Reloaded done) {
   });
 }
 
-absl::StatusOr<std::vector<std::string>> RunningAgent::TakeConfig(const Reread& files) {
+absl::StatusOr<api::ReloadResult> RunningAgent::TakeConfig(const Reread& files) {
   if (!config_.reload) {
     LOG(INFO) << runtime::DetailLine("reload",
                                      "no tags and log level were read: there is no --config file");
-    return std::vector<std::string>();
+    return api::ReloadResult();
   }
   const absl::StatusOr<Settings>& wanted = files.settings;
   MUSTER_RETURN_IF_ERROR(wanted.status());
@@ -421,14 +428,15 @@ absl::StatusOr<std::vector<std::string>> RunningAgent::TakeConfig(const Reread& 
     LOG(WARNING) << runtime::DetailLine("reload.warning", warning);
   member_.services().Configure(wanted->services);
   ReserveCursors(wanted->handlers, events_.get());
-  handlers_->Configure(wanted->handlers);
+  BacklogReport report = handlers_->Configure(wanted->handlers);
+  report.warnings.insert(report.warnings.begin(), files.warnings.begin(), files.warnings.end());
   settings_.tags = wanted->tags;
   settings_.log_level = wanted->log_level;
   std::vector<std::string> fixed = FixedDifferences(settings_, *wanted);
   LOG(INFO) << "event=reload taken=tags,log-level,service,handler needs_restart="
             << (fixed.empty() ? "none" : absl::StrJoin(fixed, ","));
   SetLogLevel(wanted->log_level);
-  return fixed;
+  return api::ReloadResult{std::move(fixed), std::move(report.warnings), std::move(report.notes)};
 }
 
 // ---- A restart ----
@@ -526,6 +534,7 @@ void RunningAgent::ReplaceProgram() {
                              dns.tcp,
                              handover_.api_read};
   LOG(INFO) << runtime::DetailLine("restart", program_.path);
+  events_->WarnOfDroppedEvents();
   FlushLog(kFlushMillisMax);
   const absl::Status failed = program_.Replace(handover.Only(trial_.taken()));
   LOG(ERROR) << runtime::DetailLine("restart.failed", ToStd(failed.message()));
@@ -558,6 +567,7 @@ void RunningAgent::StopWithMessage(const core::Event& event, ExitCode exit_code)
 
 void RunningAgent::Exit(ExitCode exit_code, const char* why) {
   LOG(INFO) << runtime::DetailLine("stop", why);
+  if (events_ != nullptr) events_->WarnOfDroppedEvents();
   if (server_ != nullptr) server_->UnlinkSockets();
   FlushLog();
   std::_Exit(static_cast<int>(exit_code));
@@ -598,6 +608,7 @@ void RunningAgent::CloseMember(bool is_store_closed) {
   member_.Close(close_events, [this, is_store_closed](bool clean) {
     // Everything else is done, so do not wait for the disk.
     if (!is_store_closed || !clean) Exit(lifecycle_.exit_code(), "a disk does not answer");
+    if (events_ != nullptr) events_->WarnOfDroppedEvents();
     // Signals are handled until the end, so that a second signal can end a slow stop.
     signals_.Close();
     if (report_ != nullptr) report_->Close();

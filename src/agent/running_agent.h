@@ -69,8 +69,7 @@ class RunningAgent : private Lifecycle::Steps {
   void Reload(api::Reloaded done);
   struct Reread;
   void TakeFiles(const Reread& files, api::Reloaded done);
-  // Returns the settings that have changed, but need a restart.
-  absl::StatusOr<std::vector<std::string>> TakeConfig(const Reread& files);
+  absl::StatusOr<api::ReloadResult> TakeConfig(const Reread& files);
 
   // ---- Lifecycle::Steps ----
   void TryProgram(Lifecycle::Tried tried) override;

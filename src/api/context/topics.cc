@@ -41,7 +41,7 @@ std::shared_ptr<Topic> Topics::Find(const std::string& key, Subject subject,
 }
 
 bool Topics::IsUpToDate(const Topic& topic, uint64_t index) const {
-  return index >= VersionOf(topic.subject_) || topic.WasTheSameAt(index);
+  return index == VersionOf(topic.subject_) || topic.WasTheSameAt(index);
 }
 
 void Topics::Publish(Topic& topic, const std::shared_ptr<Edition>& edition) {

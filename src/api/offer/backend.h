@@ -31,6 +31,9 @@ struct AgentInfo {
   std::string version;  // of the software
   std::string profile;  // "local", "lan", "wan"
   TimePoint started;
+  // Random, below 2^31. It is added to versions and query ids, so that those of another run do not
+  // match, even if that run had the same epoch in another data folder.
+  uint64_t run_offset = 0;
 };
 
 // The agent's state at one moment, for GET /v1/status, the metrics and `doctor`.
@@ -80,7 +83,9 @@ class Backend {
   virtual HostId self() const = 0;
   virtual uint64_t epoch() const = 0;    // of this run
   virtual uint64_t version() const = 0;  // rises with every change that users see
-  virtual size_t size() const = 0;       // members in the table, including pruned ones
+  // The version that users see for this version of the node.
+  virtual uint64_t ToVersion(uint64_t of_node) const { return of_node; }
+  virtual size_t size() const = 0;  // members in the table, including pruned ones
   // A member as users see it, without changes that are held back (src/core/shown/README.md,
   // "Batches"). A member that users do not see has the state kPruned. The copy is small and stays
   // valid, so a list can show one version of the table.
@@ -100,6 +105,8 @@ class Backend {
   std::string warning(std::optional<standing::List> list = std::nullopt) const;
   bool is_address_gone() const { return !facts().address_fault.finding.empty(); }
   virtual core::Awaited awaited() const = 0;
+  // A member that has left, and that the list omits because a later one has its name.
+  virtual std::optional<wire::Update> FindSuperseded(const HostId&) const { return std::nullopt; }
 
   // ---- Parts ----
   const Parts& parts() const { return parts_; }
@@ -148,9 +155,14 @@ using ProgramTried = std::function<void(const absl::StatusOr<std::string>& versi
 // takes from the shelf; can be empty.
 using RestartProgram = std::function<void(const std::string& restore, ProgramTried tried)>;
 
-// Reads the agent's files again, as after SIGHUP. `done` gets the first error, or the settings that
-// have changed and need a restart.
-using Reloaded = std::function<void(const absl::StatusOr<std::vector<std::string>>& needs_restart)>;
+struct ReloadResult {
+  std::vector<std::string> needs_restart;  // settings that have changed, but are not in use yet
+  std::vector<std::string> warnings;
+  std::vector<std::string> notes;
+};
+
+// Reads the agent's files again, as after SIGHUP. `done` gets the result, or the first error.
+using Reloaded = std::function<void(const absl::StatusOr<ReloadResult>& result)>;
 using ReloadFiles = std::function<void(Reloaded done)>;
 
 // Where clients reach the agent.

@@ -12,6 +12,19 @@ core::MemberView DriverBackend::view(size_t index) const {
   return view;
 }
 
+std::optional<wire::Update> DriverBackend::FindSuperseded(const HostId& id) const {
+  if (IndexOf(id) >= 0) return std::nullopt;
+  const core::Node& node = driver_->node();
+  for (wire::Update& former : node.memory().Of({id})) {
+    const bool is_recent = Duration::Seconds(former.age_s) < node.options().tombstone_for;
+    if (former.state < wire::State::kLeft || !is_recent || !former.attributes) continue;
+    if (node.members().AllNamed(former.attributes->name).empty()) continue;
+    former.state = wire::State::kLeft;  // the node remembers it as pruned
+    return std::move(former);
+  }
+  return std::nullopt;
+}
+
 StatusView DriverBackend::status() const {
   const core::Node& node = driver_->node();
   const core::MemberTable& members = node.members();

@@ -128,7 +128,7 @@ EventAnswer EventShape(const Backend& backend, const core::Event& event,
       AddMemberEvent(backend, event, &answer);
       answer.by = std::move(by);
   }
-  answer.version = event.version != 0 ? event.version : backend.version();
+  answer.version = event.version != 0 ? backend.ToVersion(event.version) : backend.version();
   return answer;
 }
 

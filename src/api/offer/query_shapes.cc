@@ -105,7 +105,7 @@ IncomingQuery IncomingShape(const Backend& backend, Queries::Incoming query) {
 }
 
 std::string IncomingId(const Backend& backend, uint64_t id) {
-  return absl::StrCat(backend.epoch(), "-", id);
+  return absl::StrCat(backend.epoch() + backend.info().run_offset, "-", id);
 }
 
 std::optional<uint64_t> ReadIncomingId(const Backend& backend, std::string_view text) {

@@ -109,6 +109,22 @@ Json MemberShape(const Backend& backend, const core::MemberView& member, std::st
   return ToJson(std::move(answer));
 }
 
+std::optional<MemberAnswer> SupersededShape(const Backend& backend, std::string_view text) {
+  const std::optional<HostId> id = HostId::FromHex(text);
+  const std::optional<wire::Update> member = id ? backend.FindSuperseded(*id) : std::nullopt;
+  if (!member) return std::nullopt;
+  const wire::Attributes attributes = member->attributes.value_or(wire::Attributes());
+  MemberAnswer answer;
+  static_cast<MemberReference&>(answer) = Refer(attributes.name, member->id, attributes.address);
+  answer.status = wire::StateName(member->state);
+  answer.incarnation = member->incarnation.ToString();
+  answer.since = FormatTime(backend.now_us() - Duration::Seconds(member->age_s).micros());
+  answer.tags = attributes.tags;
+  answer.reason = wire::ReasonText(member->reason);
+  answer.agent = wire::VersionOf(attributes);
+  return answer;
+}
+
 MembersAnswer MembersShape(const Backend& backend) {
   MembersAnswer answer{backend.cluster(), backend.self().ToHex(), backend.version(), {}, {}, {}};
   if (std::string warning = backend.warning(standing::List::kMembers); !warning.empty())
@@ -307,7 +323,7 @@ ReadyAnswer ReadyShape(const Backend& backend) {
 }
 
 uint64_t ServicesVersion(const Backend& backend) {
-  return (backend.epoch() << 32) + backend.services()->version();
+  return (backend.epoch() << 32) + backend.info().run_offset + backend.services()->version();
 }
 
 }  // namespace muster::api

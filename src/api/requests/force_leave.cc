@@ -87,6 +87,10 @@ struct Expulsion {
   }
 
   Reply ByName(const std::string& text) const {
+    if (const auto superseded = SupersededShape(backend, text); superseded && !evict) {
+      // It has already left, and is no longer in the list.
+      return MakeReply(ForceLeaveAnswer{static_cast<const MemberStatus&>(*superseded), prune});
+    }
     const absl::StatusOr<Pattern> name = Pattern::Glob(text);
     const Namesakes found = name.ok() ? FindNamesakes(backend, *name) : Namesakes();
     if (!found.failed.empty()) return Run(found.failed, found.live);

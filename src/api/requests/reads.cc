@@ -48,6 +48,10 @@ Outcome ReadShort(Context& context, Call& call, const std::string& key,
 }
 
 void WriteMember(const Backend& backend, const std::string& name, Edition& edition) {
+  if (std::optional<MemberAnswer> superseded = SupersededShape(backend, name)) {
+    edition.news = 0;
+    return edition.Finish(MakeReply(*std::move(superseded)), 0);
+  }
   const absl::StatusOr<size_t> index = FindMember(backend, name);
   if (!index.ok()) {
     edition.news = static_cast<uint64_t>(index.status().code());

@@ -7,6 +7,7 @@
 #include "src/api/schema/schema.h"
 #include "src/api/schema/services.h"
 #include "src/base/error_codes.h"
+#include "src/base/ids.h"
 #include "src/cli/ask/commands.h"
 #include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
@@ -158,6 +159,21 @@ Result<WaitState> FindMember(const Condition& condition, const Members& members)
   return finding;
 }
 
+// The list omits a member that has left if a later one has its name, but the agent knows its id.
+Result<WaitState> FindMemberOrId(Context& context, const Condition& condition,
+                                 const Members& members) {
+  Result<WaitState> listed = FindMember(condition, members);
+  if (listed.ok() || !listed.failure().Is(errors::kNoSuchMember) ||
+      !HostId::FromHex(condition.name)) {
+    return listed;
+  }
+  const auto former = Ask<Member>(context, "GET", MemberPath(condition.name));
+  if (!former.ok() || former->status != condition.status) return listed;
+  Members only;
+  only.members.push_back(*former);
+  return FindMember(condition, only);
+}
+
 Duration TimeLeft(Context& context, TimePoint start) {
   return context.timeout - (context.clock.Now() - start);
 }
@@ -243,7 +259,7 @@ Outcome WaitAtAgent(Context& context, TimePoint start, const std::string& text, 
   }
   const bool counts = condition.kind == Condition::Kind::kCount;
   return WaitFor<Members>(context, start, text, kMembersPath, [&](const Members& members) {
-    return counts ? FindCount(condition, members) : FindMember(condition, members);
+    return counts ? FindCount(condition, members) : FindMemberOrId(context, condition, members);
   });
 }
 

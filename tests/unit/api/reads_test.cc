@@ -147,8 +147,7 @@ TEST_F(Reads, WaitBlocksUntilTheVersionPasses) {
 
 TEST_F(Reads, WaitEndsWithTheCurrentBody) {
   for (const std::string& path : {std::string("/v1/members/n2"), std::string("/v1/status")}) {
-    const auto call =
-        Get(path + "?wait=700ms&index=" + std::to_string(backend.table_version + 1000));
+    const auto call = Get(path + "?wait=700ms&index=" + std::to_string(backend.table_version));
     Advance(Duration::Millis(699));
     EXPECT_FALSE(call->answered()) << path;
     Advance(Duration::Millis(1));
@@ -160,6 +159,11 @@ TEST_F(Reads, WaitEndsWithTheCurrentBody) {
 TEST_F(Reads, AnOldIndexIsAnsweredAtOnce) {
   EXPECT_EQ(Get(WaitTarget("30s", -1))->status(), 200);
   EXPECT_EQ(Get(WaitTarget("0s"))->status(), 200);
+}
+
+TEST_F(Reads, AnIndexAboveTheVersionIsAnsweredImmediately) {
+  EXPECT_EQ(Get(WaitTarget("30s", 1))->status(), 200);
+  EXPECT_EQ(Get(WaitTarget("30s", 1000))->status(), 200);
 }
 
 TEST_F(Reads, WaitIsCutToItsLimit) {
