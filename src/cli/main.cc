@@ -225,6 +225,7 @@ Result<api::Client> ClientFor(const GlobalOptions& global, Output* output) {
     if (!warning.empty()) output->Talk("warning: " + TerminalSafe(warning));
     client->set_token(*std::move(token));
   }
+  client->set_on_warning([output](std::string_view warning) { output->Warn(warning); });
   return *std::move(client);
 }
 

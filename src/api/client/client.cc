@@ -29,6 +29,8 @@ namespace {
 constexpr size_t kUnixPathBytesMax = 107;
 // Far above a list of 20,000 members. No agent sends a longer answer.
 constexpr size_t kBodyBytesMax = 256 * 1024 * 1024;
+// A longer timeout does not affect how long the agent holds a request.
+constexpr Duration kTimeoutSentMax = Duration::Seconds(3600);
 
 std::string HeaderOf(CURL* easy, const char* name) {
   curl_header* header = nullptr;
@@ -86,6 +88,7 @@ class Transfer {
   void Prepare(const ClientTarget& target);
   bool DeliverLines(std::string_view data);
   size_t Take(std::string_view data);
+  void ReportWarning();
   absl::Status Explain(CURLcode code) const;
 
   CURL* easy_;
@@ -95,7 +98,8 @@ class Transfer {
   const std::string url_;  // of the agent, for errors
   const Duration timeout_;
   const std::function<bool(std::string_view line)> on_line_;
-  std::string line_;  // its beginning
+  std::function<void(std::string_view warning)> on_warning_;  // null after its call
+  std::string line_;                                          // its beginning
   Response response_;
   bool stopped_ = false;               // on_line returned false
   bool has_progress_ = false;          // see TakeProgress()
@@ -108,7 +112,8 @@ Transfer::Transfer(const ClientTarget& target, Request request)
       path_(request.path),
       url_(target.url),
       timeout_(request.timeout),
-      on_line_(std::move(request.on_line)) {
+      on_line_(std::move(request.on_line)),
+      on_warning_(target.on_warning) {
   if (easy_ == nullptr) return;
   Prepare(target);
   const std::string address = absl::StrCat(target.base, ToAbsl(request.path));
@@ -166,6 +171,9 @@ void Transfer::Prepare(const ClientTarget& target) {
   add("Expect:");  // no round trip before a large body
   if (!target.token.empty()) add("Authorization: Bearer " + target.token);
   if (!target.last_event_id.empty()) add("Last-Event-ID: " + target.last_event_id);
+  if (timeout_ < kTimeoutSentMax) {
+    add(absl::StrCat("Muster-Timeout: ", std::max<int64_t>(timeout_.millis(), 1), "ms"));
+  }
   curl_easy_setopt(easy_, CURLOPT_HTTPHEADER, headers_);
   curl_easy_setopt(
       easy_, CURLOPT_WRITEFUNCTION, +[](char* data, size_t, size_t size, void* self) {
@@ -199,9 +207,14 @@ bool Transfer::DeliverLines(std::string_view data) {
   return true;
 }
 
+void Transfer::ReportWarning() {
+  if (on_warning_) std::exchange(on_warning_, nullptr)(HeaderOf(easy_, "Muster-Warning"));
+}
+
 // Returns how many bytes were taken. Any other number than all ends the transfer.
 size_t Transfer::Take(std::string_view data) {
   has_progress_ = true;
+  ReportWarning();
   long status = 0;  // NOLINT: libcurl's own type
   curl_easy_getinfo(easy_, CURLINFO_RESPONSE_CODE, &status);
   if (on_line_ && status == 200) return DeliverLines(data) ? data.size() : 0;
@@ -235,6 +248,7 @@ absl::StatusOr<Response> Transfer::Finish(CURLcode result) {
   response_.status = static_cast<int>(status);
   response_.etag = HeaderOf(easy_, "ETag");
   response_.warning = HeaderOf(easy_, "Muster-Warning");
+  ReportWarning();
   return std::move(response_);
 }
 

@@ -21,16 +21,17 @@ struct Response {
   int status = 0;
   std::string body;
   std::string etag;
-  std::string warning = {};  // why the agent's list of members may be wrong
+  std::string warning = {};  // the header Muster-Warning
 };
 
 // The API of one agent.
 struct ClientTarget {
-  std::string url;            // as the user gave it
-  std::string socket_path;    // empty: TCP
-  std::string base;           // the URL before the path
-  std::string token;          // can be empty
-  std::string last_event_id;  // can be empty
+  std::string url;                                           // as the user gave it
+  std::string socket_path;                                   // empty: TCP
+  std::string base;                                          // the URL before the path
+  std::string token;                                         // can be empty
+  std::string last_event_id;                                 // can be empty
+  std::function<void(std::string_view warning)> on_warning;  // can be null
 };
 
 class Transfer;
@@ -47,6 +48,11 @@ class Client {
 
   // Sent as "Authorization: Bearer ...".
   void set_token(std::string token) { target_.token = std::move(token); }
+  // Gets Response::warning of each answer, also an empty one, and for a stream before its first
+  // line. Another() and AsyncClient inherit it. It must not use the client.
+  void set_on_warning(std::function<void(std::string_view warning)> on_warning) {
+    target_.on_warning = std::move(on_warning);
+  }
   // Sent as "Last-Event-ID".
   void set_last_event_id(std::string id) { target_.last_event_id = std::move(id); }
   // Runs when a stream has passed on all lines that have arrived, before it waits for more. It

@@ -72,6 +72,20 @@ void Call::Conclude(Outcome outcome) {
   exchange_->Answer(outcome.ok() ? **std::move(outcome) : MakeError(outcome.status()));
 }
 
+absl::Status Call::ReadTimeout() {
+  constexpr Duration kTimeForAnswer = Duration::Millis(500);
+  const std::string& text = request().timeout;
+  if (text.empty()) return absl::OkStatus();
+  Duration timeout;
+  if (!ParseDuration(text, &timeout)) {
+    return Error(errors::kBadParameter,
+                 "the header Muster-Timeout '" + text.substr(0, 100) + "' is not a duration",
+                 "write a number and a unit, for example Muster-Timeout: 1500ms");
+  }
+  hold_until_ = context_.backend.now() + (timeout - std::min(timeout / 2, kTimeForAnswer));
+  return absl::OkStatus();
+}
+
 void Call::Queue(Step step) {
   context_.slices.Add(exchange_, [run = Later(std::move(step))]() mutable {
     run();
@@ -89,7 +103,8 @@ void Call::QueueRead(Step step) {
   if (!list_ || !exchange_->is_long() || !IsOnItsWay(context_.backend.facts(), *list_)) {
     return queue();
   }
-  context_.held.Add(*list_, standing::kHoldMax, std::move(queue));
+  const TimePoint until = std::min(hold_until_, context_.backend.now() + standing::kHoldMax);
+  context_.held.Add(*list_, until, std::move(queue));
 }
 
 Outcome Call::InSteps(Step step) {

@@ -124,6 +124,8 @@ class Call : public std::enable_shared_from_this<Call> {
   void SetDeadline(Duration delay, Step late) {
     deadline_ = context_.After(delay, Later(std::move(late)));
   }
+  // Reads the header Muster-Timeout. QueueRead() then leaves time for the answer to arrive.
+  absl::Status ReadTimeout();
   // Runs `step` once, in the queue of all requests.
   void Queue(Step step);
   // The same for a step that reads the state. It first waits for a list that is on its way, and
@@ -162,6 +164,7 @@ class Call : public std::enable_shared_from_this<Call> {
   RequestTarget target_;
   std::string subject_;
   std::optional<standing::List> list_;  // that the answer shows
+  TimePoint hold_until_ = TimePoint::Never();
   Timers::Id deadline_ = 0;
   size_t* counter_ = nullptr;  // in the context
   bool is_answered_ = false;

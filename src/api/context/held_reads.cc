@@ -4,8 +4,8 @@
 
 namespace muster::api {
 
-void HeldReads::Add(standing::List list, Duration longest, std::function<void()> go_on) {
-  held_.push_back({list, backend_.now() + longest, std::move(go_on)});
+void HeldReads::Add(standing::List list, TimePoint until, std::function<void()> go_on) {
+  held_.push_back({list, until, std::move(go_on)});
   Plan();
 }
 

@@ -19,8 +19,8 @@ class HeldReads {
 
   HeldReads(const Backend* backend, Timers* timers) : backend_(*backend), timers_(*timers) {}
 
-  // `go_on` runs when the list is no longer on its way, or after `longest`.
-  void Add(standing::List list, Duration longest, std::function<void()> go_on);
+  // `go_on` runs when the list is no longer on its way, or at `until`.
+  void Add(standing::List list, TimePoint until, std::function<void()> go_on);
   // Lets all go on now.
   void End();
 

@@ -40,7 +40,8 @@ struct Request {
   std::string if_none_match;
   std::string last_event_id;
   std::string body;
-  int process = 0;  // of the client, on a unix socket; 0: unknown
+  int process = 0;           // of the client, on a unix socket; 0: unknown
+  std::string timeout = {};  // Muster-Timeout
 };
 
 // One complete answer. Empty header fields are not sent.

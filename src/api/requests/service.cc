@@ -111,6 +111,9 @@ void Service::HandleRequest(std::shared_ptr<Exchange> exchange) {
   const std::optional<standing::List> list = ListOf(*route, *target);
   const auto call = std::make_shared<Call>(context, std::move(exchange), *std::move(target),
                                            std::move(subject), list);
+  if (const absl::Status read = call->ReadTimeout(); !read.ok()) {
+    return call->exchange()->Answer(MakeError(read));
+  }
   call->QueueRead([&context, route, own = call.get()] { return route->handler(context, *own); });
 }
 
@@ -130,8 +133,8 @@ bool Service::WouldHold(const Request& request) const {
 }
 
 void Service::OnEvent(TimePoint now, const core::Event& event) {
-  if (event.version > version_) {
-    version_ = event.version;
+  if (const uint64_t version = context_->backend.ToVersion(event.version); version > version_) {
+    version_ = version;
     lists_changed_ = true;
     context_->changed = now;
   }
