@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "src/base/error_codes.h"
 #include "src/base/status_macros.h"
 #include "src/runtime/join_remedy.h"
 #include "src/runtime/loop/clock.h"
@@ -149,14 +150,15 @@ std::string Dialler::JoinFailure() const {
 }
 
 void Dialler::JoinAddresses(const std::string& target, const std::vector<Address>& addresses,
-                            const Error& error, const std::shared_ptr<Batch>& batch) {
+                            const Error& error, const std::shared_ptr<Batch>& batch,
+                            bool is_retry) {
   Error failure = error;
   if (failure.ok()) {
     Prepare(addresses);
     const absl::StatusOr<uint64_t> request = node_->Join(MonotonicNow(), addresses, effects_);
     if (request.ok()) {
       batch->open += addresses.size();
-      requests_[*request] = {target, addresses.size(), batch};
+      requests_[*request] = {target, addresses.size(), batch, is_retry};
       flush_();
       batch->End();
       return;
@@ -212,6 +214,11 @@ void Dialler::OnEvent(const core::Event& event) {
   const auto found = requests_.find(event.request);
   if (event.type != core::EventType::kJoinTried || found == requests_.end()) return;
   posts_.Post([this, request = found->second, peer = event.address, error = event.error] {
+    // The first host of a cluster chooses its address again after it has accepted this join.
+    if (error != nullptr && error->Is(errors::kPeerNotReachable) && !request.is_retry &&
+        !is_closed_) {
+      return JoinAddresses(request.target, {peer}, Error(), request.batch, /*is_retry=*/true);
+    }
     if (error != nullptr) in_vain_(peer);
     request.batch->Result(request.target, peer, error != nullptr ? *error : Error());
     request.batch->End();

@@ -62,6 +62,7 @@ class Dialler {
     std::string target;
     size_t answers = 0;  // still to come
     std::shared_ptr<Batch> batch;
+    bool is_retry = false;
   };
 
   void Prepare(const std::vector<Address>& addresses);
@@ -71,7 +72,8 @@ class Dialler {
   std::string JoinFailure() const;
   // `error` is set if the target did not resolve.
   void JoinAddresses(const std::string& target, const std::vector<Address>& addresses,
-                     const Error& error, const std::shared_ptr<Batch>& batch);
+                     const Error& error, const std::shared_ptr<Batch>& batch,
+                     bool is_retry = false);
 
   uv_loop_t* const loop_;
   SocketBinder& sockets_;

@@ -1,0 +1,40 @@
+"""Commands in the first seconds of a host."""
+
+import contextlib
+
+from rack import RackTest
+from rack import meet
+from tests.harness import agents
+from tests.harness import timing
+
+
+class FirstContactTest(RackTest):
+    @timing.test(limit=0.15)
+    def test_a_held_request_is_answered_within_the_timeout_of_its_command(self):
+        for line in "members", "services", "retained", "member n1", "wait --for count>=1":
+            host = self.rack.add()
+            host.flags = ["--join=10.22.0.99"]
+            host.start()
+            said = host.muster(f"{line.replace('n1', host.name)} --timeout 1s")
+            self.assertRegex(said, "^0 .*warning: ", line)
+            host.kill()
+
+    def test_a_timeout_header_must_be_a_duration(self):
+        [host] = self.rack.start(1)
+        with contextlib.closing(agents.Connection(host.socket)) as connection:
+            connection.request("GET", "/v1/members", headers={"Muster-Timeout": "soon"})
+            response = connection.getresponse()
+            self.assertEqual(response.status, 400)
+            self.assertIn("Muster-Timeout: 1500ms", response.read().decode())
+
+    @timing.test(limit=0.5)
+    def test_the_first_join_succeeds_although_the_first_host_changes_its_address(self):
+        first, second = self.rack.add(), self.rack.add()
+        first.flags, second.flags = [], []
+        first.sh("ip link add nat0 up type veth peer name peer0; ip link set peer0 up; "
+                 "ip address add 10.0.2.15/24 dev nat0; ip route replace default dev nat0")
+        first.start()
+        second.start()
+        self.assertEqual(first.members(), ["n1 10.0.2.15"])
+        second.succeeds("join", first.ip)
+        meet([first, second])
