@@ -15,6 +15,7 @@
 #include "src/base/system_error.h"
 #include "src/runtime/event_log.h"
 #include "src/runtime/join_remedy.h"
+#include "src/runtime/programs/environment.h"
 #include "src/runtime/sockaddr.h"
 
 namespace muster::runtime {
@@ -201,7 +202,10 @@ void SeedBook::Run(Seed* seed, const Resolver::Done& done) {
     // A member runs it again and again, and no join fails that would report the problem.
     const std::string& fact = printed.problem.fact;
     if (std::exchange(seed->logged, fact) != fact && !fact.empty()) {
-      LogWarning(DetailLine("join.command", problem.At(seed->target.text).Line()));
+      LogLine line;
+      line.Add("event", "join.command").Add("detail", problem.At(seed->target.text).Line());
+      if (result.lacks_datastore) line.Add("note", kDatastoreWithheld);
+      LogWarning(line.text());
     }
     printed.peers.empty() ? done({}, problem) : ResolveAll(printed.peers, done);
   };

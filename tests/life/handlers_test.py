@@ -145,6 +145,29 @@ class HandlersTest(RackTest):
         host.says("restart", 1, "did not end within")
         host.stop()
 
+    def test_a_command_that_names_the_datastore_gets_it_and_the_others_get_a_note(self):
+        url, host = "redis://:hunter2@127.0.0.1", self.rack.add()
+        host.environment = {**host.environment, "MUSTER_DATASTORE": url}
+        named = f'test "$MUSTER_DATASTORE" = {url} && touch {host.data}-'
+        unnamed = ": $MUSTER_DATASTORE_FILE; env | grep -q ^MUSTER_DATASTOR[E]="
+        host.flags = [f"--join=exec:{named}join", f"--join=exec:{unnamed}", "--config=" + write(
+            f"{host.data}-config", "".join(f"""
+                [[handler]]
+                run = ["/bin/sh", "-c", '{command}']
+                [[service]]
+                name = "{name}"
+                port = 1
+                check = 'exec:{command}2'
+                """ for name, command in (("a", f"{named}command"), ("b", unnamed))))]
+        host.launch()
+        host.says("send job", 0)
+        host.spawn(*host.command("events --type user --from-start --exec", f"{named}events"))
+        for kind in "join", "command", "command2", "events":
+            until(lambda: (kind, os.path.exists(f"{host.data}-{kind}")), (kind, True))
+        for event in "note", "handler.failed", "service.down", "join.command":
+            until(lambda: any(f"event={event} " in line and "contains a password" in line
+                              for line in host.log().splitlines()))
+
     def test_only_the_agent_and_the_program_of_run_inherit_a_password(self):
         for url, is_secret in ("redis://:hunter2@127.0.0.1", True), ("redis://127.0.0.1", False):
             host = self.rack.add()

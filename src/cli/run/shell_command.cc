@@ -77,7 +77,7 @@ class TerminalLoan {
   if (output >= 0) dup2(output, STDOUT_FILENO);
   // What the command leaves running must not hold a pipe or a lock of our caller.
   close_range(STDERR_FILENO + 1, ~0U, 0);
-  const std::vector<std::string> inherited = runtime::EnvironmentOfCommands();
+  const std::vector<std::string> inherited = runtime::EnvironmentOfCommand({command.text});
   std::vector<char*> variables = PointersTo(inherited);
   environ = variables.data();
   for (const auto& [name, value] : command.variables) setenv(name.c_str(), value.c_str(), 1);

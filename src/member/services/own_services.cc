@@ -19,6 +19,7 @@
 #include "src/runtime/event_log.h"
 #include "src/runtime/loop/clock.h"
 #include "src/runtime/peer_target.h"
+#include "src/runtime/programs/environment.h"
 
 namespace muster::member {
 namespace {
@@ -525,6 +526,7 @@ void OwnServices::LogStatus(const Own& own) {
     const std::string output =
         runtime::PlainLine(runtime::WithoutArguments(own.result->output, own.check->target().text));
     if (!output.empty()) line.Add("output", output);
+    if (own.result->lacks_datastore) line.Add("note", runtime::kDatastoreWithheld);
   }
   runtime::LogWarning(line.text());
 }
@@ -566,7 +568,7 @@ std::vector<model::Finding> OwnServices::Examine() {
     if (own.order.status != ServiceStatus::kDown || is_unchecked) continue;
     if (++down > kDownServicesNamed) continue;
     Error cause = FindCause(own);
-    if (own.result && !own.result->output.empty()) {
+    if (own.result && (!own.result->output.empty() || own.result->lacks_datastore)) {
       cause = cause.OrTry(
           "read the check's output in the agent's log: sudo journalctl -u muster | grep "
           "service.down");

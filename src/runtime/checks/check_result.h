@@ -27,9 +27,10 @@ struct CheckResult {
   Kind kind = Kind::kWell;
   std::string reason = {};  // for all members, such as "connection refused"; empty if it is well
   int number = 0;
-  std::string output = {};  // the end of a command's output; it can hold secrets
-  Error cause = {};         // if the check itself has found it
-  Address dialed = {};      // by an HTTP check that could not connect
+  std::string output = {};       // the end of a command's output; it can hold secrets
+  Error cause = {};              // if the check itself has found it
+  Address dialed = {};           // by an HTTP check that could not connect
+  bool lacks_datastore = false;  // as in ProgramRun::Result
 };
 
 }  // namespace muster::runtime

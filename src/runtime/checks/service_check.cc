@@ -28,8 +28,12 @@ CheckResult ResultOfRun(const ProgramRun::Result& run) {
   if (run.start_error != 0 && !run.is_late) {
     return {Kind::kSystemError, run.problem, run.start_error};
   }
-  if (run.exit_code != 0) return {Kind::kExitCode, run.problem, run.exit_code, run.output};
-  return {run.is_late ? Kind::kTimedOut : Kind::kOther, run.problem, 0, run.output};
+  const Kind other = run.is_late ? Kind::kTimedOut : Kind::kOther;
+  return {.kind = run.exit_code != 0 ? Kind::kExitCode : other,
+          .reason = run.problem,
+          .number = run.exit_code,
+          .output = run.output,
+          .lacks_datastore = run.lacks_datastore};
 }
 
 }  // namespace

@@ -2,12 +2,33 @@
 
 #include <unistd.h>
 
+#include <algorithm>
+#include <cstdlib>
+
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "src/base/strings.h"
 
 namespace muster::runtime {
+namespace {
+
+constexpr char kDatastoreVariable[] = "MUSTER_DATASTORE";
+
+// MUSTER_DATASTORE_FILE is another variable.
+bool NamesDatastore(std::string_view text) {
+  const auto is_in_name = [](unsigned char c) { return absl::ascii_isalnum(c) || c == '_'; };
+  const size_t size = std::string_view(kDatastoreVariable).size();
+  for (size_t at = 0; (at = text.find(kDatastoreVariable, at)) != text.npos; at += size) {
+    const bool begins = at == 0 || !is_in_name(static_cast<unsigned char>(text[at - 1]));
+    const bool ends =
+        at + size == text.size() || !is_in_name(static_cast<unsigned char>(text[at + size]));
+    if (begins && ends) return true;
+  }
+  return false;
+}
+
+}  // namespace
 
 std::vector<std::string> WholeEnvironment() {
   std::vector<std::string> variables;
@@ -17,11 +38,16 @@ std::vector<std::string> WholeEnvironment() {
   return variables;
 }
 
-std::vector<std::string> EnvironmentOfCommands() {
-  constexpr std::string_view kDatastore = "MUSTER_DATASTORE=";
+bool WithholdsDatastore(const std::vector<std::string>& words) {
+  const char* const url = std::getenv(kDatastoreVariable);
+  return url != nullptr && HoldsPassword(url) && std::ranges::none_of(words, NamesDatastore);
+}
+
+std::vector<std::string> EnvironmentOfCommand(const std::vector<std::string>& words) {
   std::vector<std::string> variables = WholeEnvironment();
-  std::erase_if(variables, [kDatastore](std::string_view variable) {
-    return variable.starts_with(kDatastore) && HoldsPassword(variable.substr(kDatastore.size()));
+  if (!WithholdsDatastore(words)) return variables;
+  std::erase_if(variables, [](std::string_view variable) {
+    return variable.substr(0, variable.find('=')) == kDatastoreVariable;
   });
   return variables;
 }

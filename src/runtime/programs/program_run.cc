@@ -41,10 +41,11 @@ void ProgramRun::Start(uv_loop_t* loop, const std::vector<std::string>& run, int
                        Duration timeout, Done done) {
   done_ = std::move(done);
   result_ = Result();
+  result_.lacks_datastore = WithholdsDatastore(run);
   output_bytes_ = 0;
   remind_ = nullptr;
   timeout_ = timeout;
-  Child::Order order = {run[0], run, EnvironmentOfCommands(), {input, -1, -1}};
+  Child::Order order = {run[0], run, EnvironmentOfCommand(run), {input, -1, -1}};
   order.error = OpenPipes(&order.streams);
   if (order.error == 0 && input < 0) order.error = EMFILE;
   child_.Start(loop, std::move(order), [this](const Child::End& end) { Finish(end); });

@@ -21,7 +21,7 @@ namespace muster::runtime {
 // -1: there is no memory, or no descriptor.
 int OpenMemoryFile(std::string_view content);
 
-// One run of a program, as a Child: without a shell, and with EnvironmentOfCommands().
+// One run of a program, as a Child: without a shell, and with EnvironmentOfCommand().
 //
 // The output is read in small portions, ten times a second. So a program that floods it has to
 // wait, and the loop does not.
@@ -31,13 +31,14 @@ class ProgramRun {
   static constexpr size_t kOutputBytesMax = 1024 * 1024;
 
   struct Result {
-    std::string problem;    // such as "exit code 3"; empty: exit code 0
-    std::string output;     // its end
-    bool is_flood = false;  // more than kOutputBytesMax
-    std::string data = {};  // see KeepData()
-    int exit_code = 0;      // 0 also if it did not start, or a signal ended it
-    int start_error = 0;    // the errno, if it did not start
-    bool is_late = false;   // it was killed at its time limit
+    std::string problem;           // such as "exit code 3"; empty: exit code 0
+    std::string output;            // its end
+    bool is_flood = false;         // more than kOutputBytesMax
+    std::string data = {};         // see KeepData()
+    int exit_code = 0;             // 0 also if it did not start, or a signal ended it
+    int start_error = 0;           // the errno, if it did not start
+    bool is_late = false;          // it was killed at its time limit
+    bool lacks_datastore = false;  // see WithholdsDatastore()
   };
   using Done = std::function<void(const Result& result)>;
 
