@@ -36,11 +36,12 @@ Failure Unreadable(const UserFile& file, const std::string& what, int number) {
 
 }  // namespace
 
-Result<std::string> ReadUserFile(const UserFile& file) {
+Result<std::string> ReadUserFile(const UserFile& file, struct stat* info) {
   const std::string what = "cannot read the " + file.kind + " " + file.path;
   std::FILE* const opened = std::fopen(file.path.c_str(), "rbe");
 
   if (opened == nullptr) return Unreadable(file, what, errno);
+  if (info != nullptr) fstat(fileno(opened), info);
   std::string bytes;
   char buffer[4096];
   size_t got = 0;

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <sys/stat.h>
+
 #include <cstddef>
 #include <string>
 
@@ -17,7 +19,7 @@ struct UserFile {
   std::string remedy;  // if there is no such file
 };
 
-// Its text, as UserText() gives it.
-Result<std::string> ReadUserFile(const UserFile& file);
+// Its text, as UserText() gives it. `info`, unless it is null, describes the file that was opened.
+Result<std::string> ReadUserFile(const UserFile& file, struct stat* info = nullptr);
 
 }  // namespace muster::cli

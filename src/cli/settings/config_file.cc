@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_format.h"
 #include "src/base/address.h"
+#include "src/base/strings.h"
 #include "src/cli/common/error_codes.h"
 #include "src/cli/common/terminal_text.h"
 #include "src/cli/common/user_file.h"
@@ -261,16 +262,36 @@ bool IsBesideAnother(const agent::Config& config) {
 
 }  // namespace
 
-Result<ConfigFile> ReadConfigFile(const std::string& path, const std::set<std::string>& settings,
-                                  bool is_in_folder) {
-  const Result<std::string> text =
+Result<ConfigFile> ReadConfigFile(const std::string& path, const std::set<std::string>& settings) {
+  const Result<ConfigSource> source = ReadConfigSource(path, /*is_in_folder=*/false);
+  if (!source.ok()) return source.failure();
+  return ParseConfigFile(*source, settings, /*is_in_folder=*/false);
+}
+
+Result<ConfigSource> ReadConfigSource(const std::string& path, bool is_in_folder) {
+  ConfigSource source{path, "", {}};
+  Result<std::string> text =
       ReadUserFile({"config file", path, kFileBytesMax, ExitCode::kUsage,
                     is_in_folder ? "remove this link, or restore its file"
-                                 : "check the path that you gave, or that of MUSTER_CONFIG"});
+                                 : "check the path that you gave, or that of MUSTER_CONFIG"},
+                   &source.info);
   if (!text.ok()) return text.failure();
-  const Result<toml::table> parsed = ParseToml(*text, path, "name = \"web-1\"");
+  source.text = *std::move(text);
+  return source;
+}
+
+Result<ConfigFile> ParseConfigFile(const ConfigSource& source,
+                                   const std::set<std::string>& settings, bool is_in_folder) {
+  const std::string& path = source.path;
+  const Result<toml::table> parsed = ParseToml(source.text, path, "name = \"web-1\"");
   if (!parsed.ok()) return parsed.failure();
   ConfigFile file;
+  file.source = source;
+  if (S_ISREG(source.info.st_mode) && (source.info.st_mode & S_IWOTH) != 0) {
+    file.warnings.push_back("every user can write " + path +
+                            ", and so can run commands as the agent; run: chmod o-w " +
+                            ShellWord(path));
+  }
   const Origin origin{path, settings, is_in_folder};
   TagReader tags(origin, &file);
   for (const auto& [key, node] : *parsed) {

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <sys/stat.h>
+
 #include <map>
 #include <set>
 #include <string>
@@ -18,7 +20,15 @@ struct ConfigItem {
   int line = 0;
 };
 
+// A config file as it was read.
+struct ConfigSource {
+  std::string path;
+  std::string text;
+  struct stat info {};
+};
+
 struct ConfigFile {
+  ConfigSource source;
   std::vector<ConfigItem> items;  // in the order of the file
   std::vector<agent::HandlerConfig> handlers;
   std::vector<member::ServiceConfig> services;
@@ -33,8 +43,11 @@ struct ConfigFile {
 // name the line. The result is an error if the file cannot be read or is not TOML. `settings`: the
 // keys that belong at the top of the file.
 Result<ConfigFile> ReadConfigFile(const std::string& path,
-                                  const std::set<std::string>& settings = {},
-                                  bool is_in_folder = false);
+                                  const std::set<std::string>& settings = {});
+// Its two steps.
+Result<ConfigSource> ReadConfigSource(const std::string& path, bool is_in_folder);
+Result<ConfigFile> ParseConfigFile(const ConfigSource& source,
+                                   const std::set<std::string>& settings, bool is_in_folder);
 
 // The config file of an agent that was started without --config: "/etc/muster/muster.toml" if it or
 // a file of its folder exists, and the agent's data folder is "/var/lib/muster". Empty for all

@@ -4,16 +4,23 @@
 #include <climits>
 #include <filesystem>
 #include <iterator>
+#include <map>
+#include <optional>
 #include <string_view>
 #include <system_error>
+#include <tuple>
 #include <vector>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "src/base/error_codes.h"
+#include "src/base/strings.h"
 #include "src/base/system_error.h"
 #include "src/cli/common/error_codes.h"
 #include "src/cli/common/failure.h"
+#include "src/cli/settings/config_trust.h"
 
 namespace muster::cli {
 namespace {
@@ -60,6 +67,79 @@ Result<std::vector<std::string>> ListFolderFiles(const std::string& config_path,
   return paths;
 }
 
+// Tables are equal if they differ only in their place.
+template <typename Table>
+bool HasEqualTable(const std::vector<Table>& tables, Table table) {
+  return std::ranges::any_of(tables, [&table](const Table& other) {
+    table.place = other.place;
+    return table == other;
+  });
+}
+
+bool ContainsLines(const std::string& text, const std::string& lines) {
+  const absl::string_view wanted = absl::StripAsciiWhitespace(lines);
+  return !wanted.empty() && absl::StrContains(absl::StrCat("\n", text), absl::StrCat("\n", wanted));
+}
+
+// A tool may have assembled the config file from the files of its folder. Removes from `part` what
+// `config` already has, and returns whether there was any. Such a part need not be valid by itself.
+bool RemoveAssembled(const ConfigFile& config, const ConfigSource& source,
+                     Result<ConfigFile>* part) {
+  const auto is_in_config = [&config](const agent::HandlerConfig& handler) {
+    return HasEqualTable(config.handlers, handler);
+  };
+  // A handler that the config file continues with more keys is another handler.
+  if (ContainsLines(config.source.text, source.text) &&
+      (!part->ok() || std::ranges::all_of((*part)->handlers, is_in_config))) {
+    *part = ConfigFile();
+    return true;
+  }
+  if (!part->ok()) return false;
+  size_t removed = std::erase_if((*part)->handlers, is_in_config);
+  removed += std::erase_if((*part)->services, [&config](const member::ServiceConfig& service) {
+    return HasEqualTable(config.services, service);
+  });
+  removed += std::erase_if((*part)->items, [&config](const ConfigItem& item) {
+    return std::ranges::any_of(config.items, [&item](const ConfigItem& other) {
+      return item.key == other.key && item.values == other.values;
+    });
+  });
+  return removed > 0;
+}
+
+void RemoveUntrustedCommands(const ConfigSource& config, ConfigFile* part) {
+  const auto runs_command = [](const member::ServiceConfig& service) {
+    return service.check.starts_with("exec:");
+  };
+  if (part->handlers.empty() && std::ranges::none_of(part->services, runs_command)) return;
+  const std::optional<UntrustedEntry> entry = FindUntrustedEntry(config, part->source);
+  if (!entry) return;
+  part->handlers.clear();
+  std::erase_if(part->services, runs_command);
+  part->warnings.push_back(absl::StrCat(
+      "the handlers and the services with exec: checks in ", part->source.path,
+      " are ignored, because ", entry->path, " belongs to user ", entry->owner,
+      " and is in a directory that every user can write; if you trust its content, run: sudo chown "
+      "-h ",
+      config.info.st_uid, " ", ShellWord(entry->path)));
+}
+
+void WarnOfEqualHandlers(ConfigFile* file) {
+  using Words = std::vector<std::string>;
+  std::map<std::tuple<Words, Words, std::string, Words>, size_t> first;
+  for (size_t i = 0; i < file->handlers.size(); ++i) {
+    const agent::HandlerConfig& each = file->handlers[i];
+    const auto [found, is_new] =
+        first.emplace(std::tie(each.run, each.types, each.name, each.tags), i);
+    if (is_new) continue;
+    file->warnings.push_back(
+        absl::StrCat("[[handler]] ", each.place.Short(i), " is equal to [[handler]] ",
+                     file->handlers[found->second].place.Short(found->second),
+                     ", so its program runs twice for each event; remove one of them"));
+    return;
+  }
+}
+
 }  // namespace
 
 bool HasFolderFiles(const std::string& config_path) {
@@ -72,12 +152,22 @@ void AddFolderFiles(const std::string& config_path, ConfigFile* file) {
   const auto report = [file](const Failure& problem) { file->problems.emplace(INT_MAX, problem); };
   const Result<std::vector<std::string>> paths = ListFolderFiles(config_path, &file->warnings);
   if (!paths.ok()) return report(paths.failure());
+  const ConfigFile config = *file;
+  std::vector<std::string> assembled;
   for (const std::string& path : *paths) {
-    Result<ConfigFile> more = ReadConfigFile(path, {}, /*is_in_folder=*/true);
+    const Result<ConfigSource> source = ReadConfigSource(path, /*is_in_folder=*/true);
+    if (!source.ok()) {
+      report(source.failure());
+      continue;
+    }
+    Result<ConfigFile> more = ParseConfigFile(*source, {}, /*is_in_folder=*/true);
+    if (RemoveAssembled(config, *source, &more)) assembled.push_back(path);
     if (!more.ok()) {
       report(more.failure());
       continue;
     }
+    RemoveUntrustedCommands(config.source, &*more);
+    std::ranges::move(more->warnings, std::back_inserter(file->warnings));
     for (const ConfigItem& item : more->items) {
       report({errors::kBadConfigFile, "a file of the config folder cannot set '" + item.key + "'",
               absl::StrCat("line ", item.line, " of ", path),
@@ -88,6 +178,13 @@ void AddFolderFiles(const std::string& config_path, ConfigFile* file) {
     std::ranges::move(more->handlers, std::back_inserter(file->handlers));
     std::ranges::move(more->unread_tables, std::back_inserter(file->unread_tables));
   }
+  WarnOfEqualHandlers(file);
+  if (assembled.empty()) return;
+  file->warnings.push_back(absl::StrCat(
+      config_path, " repeats settings from ", assembled[0],
+      assembled.size() > 1 ? absl::StrCat(" and ", assembled.size() - 1, " more") : "",
+      ", so the agent uses them only once; if you assemble the config file from that directory, "
+      "give the directory another name"));
 }
 
 }  // namespace muster::cli

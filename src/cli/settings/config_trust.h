@@ -1,0 +1,24 @@
+#pragma once
+
+#include <sys/types.h>
+
+#include <optional>
+#include <string>
+
+#include "src/cli/settings/config_file.h"
+
+namespace muster::cli {
+
+struct UntrustedEntry {
+  std::string path;
+  uid_t owner = 0;
+};
+
+// Any user can create an entry in a world-writable directory. So such an entry is trusted only if
+// it belongs to root, to the user of this process, or to the owner of the config file. Returns the
+// first untrusted entry on the way from the directory of `config` to `file`, which is in its
+// folder. Symbolic links are followed.
+std::optional<UntrustedEntry> FindUntrustedEntry(const ConfigSource& config,
+                                                 const ConfigSource& file);
+
+}  // namespace muster::cli
