@@ -84,6 +84,21 @@ class RingTest(LibraryTest):
             self.assertIn(text, error.text)
             self.assertNotIn(self.key[:30], error.text)
 
+    def test_a_replacement_that_lives_only_in_memory_is_reported_everywhere(self):
+        agent = self.start_agent()
+        last, earlier = (self.start_member(f"key={self.key}", host=self.host_without_key())
+                         for _ in range(2))
+        self.meet([agent], [last, earlier])
+        key = self.new_key()
+        self.assertEqual(agent.run("keys replace -", stdin=key)[0], 3)
+        error_of(earlier.replace_key, key.strip())
+        last.replace_key(key.strip())
+        for member in last, earlier:
+            until(lambda: "keys.unsaved detail=" in str(member.events("log")))
+        self.assertIn("keys.unsaved member=n3", str(last.events("log")))
+        for line in "keys list", "doctor":
+            agent.says(line, 0, "keys only in memory: n2, n3;")
+
     def test_only_chosen_events_are_queued(self):
         agent = self.start_agent()
         deaf, choosy = self.start_member("events=none"), self.start_member("events=user,service.*")

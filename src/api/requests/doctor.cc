@@ -32,6 +32,8 @@ using Checkup = Inquiries::Checkup;
 using Peer = Inquiries::Peer;
 
 // Times in the logs of two hosts still fit together.
+// In a larger cluster, it would cost too much to ask all members about their keys.
+constexpr size_t kAskedForKeysMax = 512;
 constexpr Duration kClocksApart = Duration::Millis(500);
 // The agent holds up to 128 streams of other members, and as many requests.
 constexpr uint64_t kDescriptorsSpare = 256;
@@ -403,6 +405,17 @@ CheckAnswer CheckCertificate(const Patient& subject) {
   return Ok(absl::StrCat("the certificate of the API is valid for ", FormatDuration(left)));
 }
 
+// No member can know whether the source of its keys was updated, so this is only a note.
+std::vector<Dns::Check> NoteUnsavedKeys(const Backend& backend, const ClusterKeys::Result& keys) {
+  std::vector<std::string> names;
+  for (const ClusterKeys::Member& member : keys.members) {
+    if (member.is_unsaved) names.push_back(backend.NameOf(member.id, member.id.ToHex()));
+  }
+  if (names.empty()) return {};
+  return {{"keys", absl::StrCat("note: these members have their keys only in memory: ",
+                                List(std::move(names)), "; ", kUnsavedKeysAdvice)}};
+}
+
 }  // namespace
 
 std::string WeakerMembers(const Backend& backend) {
@@ -474,15 +487,18 @@ Outcome ExamineHost(Context& context, Call& call) {
   using Checks = std::vector<Dns::Check>;
   struct Results {
     std::optional<Checkup> checkup;
-    std::optional<Checks> of_agent, of_dns;
+    std::optional<Checks> of_agent, of_dns, of_keys;
   };
   const auto results = std::make_shared<Results>();
   // All parts run at once, because each can take seconds. The last one answers.
   auto answer = call.Later([&context, results]() -> Outcome {
-    if (!results->checkup || !results->of_agent || !results->of_dns) return kLater;
+    if (!results->checkup || !results->of_agent || !results->of_dns || !results->of_keys) {
+      return kLater;
+    }
     if (!results->checkup->status.ok()) return MakeError(results->checkup->status);
     Checks more = *results->of_agent;
     more.insert(more.begin(), CheckLimitUses(LimitUses(context)));
+    more.insert(more.end(), results->of_keys->begin(), results->of_keys->end());
     more.insert(more.end(), results->of_dns->begin(), results->of_dns->end());
     return MakeReply(Diagnose(context.backend, *results->checkup, context.certificate(), more));
   });
@@ -495,6 +511,16 @@ Outcome ExamineHost(Context& context, Call& call) {
   Dns* const dns = context.backend.dns();
   if (dns == nullptr) results->of_dns.emplace();
   if (!context.on_examine) results->of_agent.emplace();
+  if (context.backend.encryption_state().mode == "off" ||
+      context.backend.size() > kAskedForKeysMax) {
+    results->of_keys.emplace();
+  } else {
+    context.backend.cluster_keys()->Run(
+        {}, call.Later([&context, take = fill(&Results::of_keys)](const auto& keys) mutable {
+          take(NoteUnsavedKeys(context.backend, keys));
+          return Outcome(kLater);
+        }));
+  }
   context.backend.inquiries()->Examine(fill(&Results::checkup));
   if (dns != nullptr) dns->Examine(fill(&Results::of_dns));
   if (context.on_examine) context.on_examine(fill(&Results::of_agent));

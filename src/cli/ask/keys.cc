@@ -40,6 +40,15 @@ Result<Answer<api::KeysAnswer>> Send(Context& context, api::KeysRequest request)
                               context.TimeoutOr(kRotationTimeout));
 }
 
+// Empty if all members store their keys in a file.
+std::string UnsavedNames(const api::KeysAnswer& answer) {
+  std::vector<std::string> names;
+  for (const api::KeysMember& member : answer.members) {
+    if (member.unsaved.value_or(false)) names.push_back(member.name);
+  }
+  return TerminalSafe(absl::StrJoin(names, ", "));
+}
+
 std::string RenderKeys(const api::KeysAnswer& answer, const Output& output) {
   Table table = {"MEMBER", "SENDS WITH", "KEYS"};
   size_t answers = 0;
@@ -58,6 +67,10 @@ std::string RenderKeys(const api::KeysAnswer& answer, const Output& output) {
   std::string summary = absl::StrCat(answers, " of ", answer.members.size(), " members answered");
   for (const std::string& point : answer.open.value_or(std::vector<std::string>())) {
     summary += "\nopen: " + TerminalSafe(point);
+  }
+  if (const std::string names = UnsavedNames(answer); !names.empty()) {
+    absl::StrAppend(&summary, "\nnote: these members have their keys only in memory: ", names, "; ",
+                    api::kUnsavedKeysAdvice);
   }
   return table.Render(output, summary);
 }
@@ -95,13 +108,9 @@ void WarnOfLeft(Output& output, const api::KeysAnswer& answer) {
 
 void WarnOfNextStarts(Output& output, const api::KeysAnswer& answer) {
   WarnOfLeft(output, answer);
-  std::vector<std::string> names;
-  for (const api::KeysMember& member : answer.members) {
-    if (member.unsaved.value_or(false)) names.push_back(member.name);
-  }
+  const std::string names = UnsavedNames(answer);
   if (names.empty()) return;
-  output.Talk("warning: these members have this change only in memory: " +
-              TerminalSafe(absl::StrJoin(names, ", ")) +
+  output.Talk("warning: these members have this change only in memory: " + names +
               "\n  try: before they start again, put the key file of this agent into their 'key' "
               "or 'key-secret'");
 }

@@ -1,5 +1,6 @@
 #include "src/member/keys/own_keys.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <memory>
 #include <optional>
@@ -126,8 +127,11 @@ void OwnKeys::BeginNext() {
 void OwnKeys::End(const Request& request, Next next) {
   const absl::Status status = next.ring.status();
   if (!status.ok()) return request.done(status);
+  const bool has_changed = !std::ranges::equal(ring_.keys(), next.ring->keys(), {},
+                                               &seal::ClusterKey::id, &seal::ClusterKey::id);
   ring_ = *std::move(next.ring);
   if (request.edit != nullptr) {
+    if (has_changed) WarnOfUnsavedKeys();
     is_switch_unsaved_ = false;
   } else if (next.replacement != 0 && next.replacement == replacement_ && !is_replacing_) {
     ring_.Use(replacement_).IgnoreError();  // the file is older than the switch
@@ -159,6 +163,7 @@ void OwnKeys::NoteUse(seal::KeyId id) {
   TakeTurn(HostId());
   runtime::LogInfo(
       runtime::LogLine().Add("event", "keys.changed").Add("kept", seal::KeyIdText(id)).text());
+  WarnOfUnsavedKeys();
   SaveSwitch();
 }
 
@@ -379,10 +384,14 @@ void OwnKeys::NoteChange(const HostId& from, const KeyChange& change) {
                        .Add(kWhat[static_cast<size_t>(change.kind)], seal::KeyIdText(change.id))
                        .Add("by", from.ToHex())
                        .text());
-  if (!settings_.is_in_memory || change.kind != Kind::kUse) return;
+}
+
+void OwnKeys::WarnOfUnsavedKeys() const {
+  if (!settings_.is_in_memory) return;
   runtime::LogWarning(runtime::DetailLine(
       "keys.unsaved",
-      "the cluster has a new key; put it into 'key' or 'key-secret' before the next start"));
+      "the keys have changed only in memory; update 'key' or 'key-secret' before the next start, "
+      "or this member returns to its old keys, even to a leaked one"));
 }
 
 }  // namespace muster::member

@@ -108,6 +108,7 @@ class OwnKeys final : public model::Encryption {
   // A peer has used this key.
   void NoteUse(seal::KeyId id);
   void SaveSwitch();
+  void WarnOfUnsavedKeys() const;
 
   size_t other_members() const;  // that are up
   absl::Status CheckInstall(const seal::ClusterKey& first) const;
