@@ -73,9 +73,20 @@ void LogLeft(const model::ClusterKeys::Result& result) {
 }
 
 absl::Status ResultOfReplacement(const core::Node& node, const model::ClusterKeys::Result& result) {
+  const auto name_of = member::KeyService::MembersOf(&node).name_of;
+  for (const model::ClusterKeys::Member& each : result.members) {
+    // This member has already logged its own change.
+    if (!each.is_unsaved || each.id == node.id()) continue;
+    runtime::LogWarning(runtime::LogLine()
+                            .Add("event", "keys.unsaved")
+                            .Add("member", name_of(each.id))
+                            .Add("detail",
+                                 "its keys are only in memory; update its 'key' or 'key-secret' "
+                                 "before its next start, or it returns to the leaked key")
+                            .text());
+  }
   if (result.gates == model::ClusterKeys::kGates) LogLeft(result);
   if (!result.status.ok() || result.gates == model::ClusterKeys::kGates) return result.status;
-  const auto name_of = member::KeyService::MembersOf(&node).name_of;
   std::vector<std::string> missing;
   for (const model::ClusterKeys::Member& each : result.members) {
     if (!each.error.empty()) missing.push_back(absl::StrCat(name_of(each.id), ": ", each.error));
@@ -158,7 +169,8 @@ void RunningMember::OnEvent(const core::Event& event) {
 void RunningMember::AwaitReady(int ms, Done done) {
   const auto look = [this, ms](bool is_late) -> Result {
     const standing::Facts facts = member_.facts();
-    if (HasAllLists(facts)) return absl::OkStatus();
+    const bool has_join = !settings_.seeds.empty() && !member_.driver().joins_only_itself();
+    if (HasAllLists(facts) || (!has_join && HasWaitedAlone(facts))) return absl::OkStatus();
     if (!is_late) return std::nullopt;
     const Error last = facts.key_refusal.ok() ? facts.join_error : facts.key_refusal;
     const Error slow(errors::kTimedOut,

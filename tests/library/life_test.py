@@ -135,6 +135,25 @@ class LifeTest(LibraryTest):
         first.succeeds("send later --wait all")
         until(lambda: [each.name for each in new.events("user") if not each.is_retained], ["later"])
 
+    def test_without_join_it_is_ready_with_a_doubt_while_its_former_peer_is_off(self):
+        first, host = self.start_agent(), self.add_host()
+        folder = f"data-dir={host.data}"
+        old = self.start_member(folder, host=host)
+        until(lambda: '"n1"' in read(f"{host.data}/members.jsonl"))
+        old.kill()
+        first.power_off()
+
+        with_join = self.python_on(host)
+        with_join.open(*settings_of(host), folder)
+        self.assertEqual(error_of(with_join.ready, 3).code, muster.TIMEOUT)
+        with_join.kill()
+
+        host.flags.remove("--join=10.22.0.1")
+        alone = self.python_on(host)
+        alone.open(*settings_of(host), folder)
+        alone.ready(5)
+        self.assertNotEqual(alone.members().doubt, "")
+
     def test_a_leave_loses_no_event_that_was_sent_before(self):
         first, reader, sender = self.start_agent(), self.start_member(), self.start_member()
         self.meet([first], [reader, sender])

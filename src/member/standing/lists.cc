@@ -104,6 +104,10 @@ bool HasAllLists(const Facts& facts) {
          GeneralDoubt(facts).finding.empty();
 }
 
+bool HasWaitedAlone(const Facts& facts) {
+  return !facts.has_company && facts.uptime() >= kHoldMax && Exclusion(facts).finding.empty();
+}
+
 core::Doubt GeneralDoubt(const Facts& facts) {
   if (!facts.address_fault.finding.empty()) return facts.address_fault;
   if (core::Doubt doubt = Exclusion(facts); !doubt.finding.empty() && !facts.has_met()) {

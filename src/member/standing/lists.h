@@ -23,6 +23,9 @@ bool IsWhole(const Facts& facts, List list);
 bool IsOnItsWay(const Facts& facts, List list);
 // Each list is whole by the word of a peer, or because no other member runs.
 bool HasAllLists(const Facts& facts);
+// No peer has responded for as long as a request is held, and none is known to exclude this member.
+// A member without `join` is then ready, although its lists are in doubt.
+bool HasWaitedAlone(const Facts& facts);
 // Why this list may be wrong.
 core::Doubt ListDoubt(const Facts& facts, List list);
 // The part of it that concerns every answer: the member is not in touch with its cluster.

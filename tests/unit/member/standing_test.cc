@@ -107,6 +107,18 @@ TEST_F(StandingTest, ProgressIsEvidenceButMakesNoListWhole) {
   EXPECT_FALSE(HasAllLists(facts_));
 }
 
+TEST_F(StandingTest, TheWaitForFormerPeersEndsUnlessTheyRejectTheKey) {
+  facts_.was_member = facts_.own.has_no_sign = true;
+  EXPECT_FALSE(HasWaitedAlone(facts_));
+  Pass(2);
+  EXPECT_TRUE(HasWaitedAlone(facts_));
+  EXPECT_TRUE(Warns(List::kMembers));
+  facts_.key_refusal = other_key_;
+  EXPECT_FALSE(HasWaitedAlone(facts_));
+  Meet();
+  EXPECT_FALSE(HasWaitedAlone(facts_));
+}
+
 TEST_F(StandingTest, SilenceLeavesAFormerMemberReadyButARefusedKeyDoesNot) {
   facts_.was_member = facts_.own.has_no_sign = details_.expects_others = true;
   Pass(60);
