@@ -31,9 +31,9 @@ namespace {
 using Checkup = Inquiries::Checkup;
 using Peer = Inquiries::Peer;
 
-// Times in the logs of two hosts still fit together.
 // In a larger cluster, it would cost too much to ask all members about their keys.
 constexpr size_t kAskedForKeysMax = 512;
+// Times in the logs of two hosts still fit together.
 constexpr Duration kClocksApart = Duration::Millis(500);
 // The agent holds up to 128 streams of other members, and as many requests.
 constexpr uint64_t kDescriptorsSpare = 256;
