@@ -1,4 +1,4 @@
-"""The program does all that the page says, also across a restart of its agent."""
+"""The program does all that the page says, also across restarts of itself and its agent."""
 
 import languages
 from reader import after
@@ -10,4 +10,4 @@ def the_program_has_started(page):
 
 
 def finish(page):
-    languages.check(page, page.job("sudo ./app", page.web1))
+    languages.check(page, page.job("sudo ./app", page.web1), "sh -c 'exec ./app'")
