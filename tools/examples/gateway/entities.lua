@@ -55,6 +55,14 @@ function M.serve(origin)
   ngx.print(answer.body)
 end
 
+local last_warning -- An agent that is not ready repeats it at each attempt.
+
+local function warn(warning)
+  if not warning or warning == last_warning then return end
+  last_warning = warning
+  ngx.log(ngx.WARN, "muster: ", warning)
+end
+
 -- Sends a request to the agent, and returns the connection behind the header of the answer.
 local function get(agent, target)
   local connection = ngx.socket.tcp()
@@ -62,16 +70,24 @@ local function get(agent, target)
   assert(connection:connect(agent))
   assert(connection:send("GET " .. target .. " HTTP/1.0\r\nAccept: application/jsonl\r\n\r\n"))
   local status = assert(connection:receive("*l"))
+  repeat
+    local line = assert(connection:receive("*l"))
+    warn(line:match("^Muster%-Warning: (.*)"))
+  until line == ""
   assert(status:find(" 200 ", 1, true), status)
-  repeat local line = assert(connection:receive("*l")) until line == ""
   return connection
 end
 
 local function read_events(agent)
-  get(agent, "/v1/health/ready"):close() -- whether it has joined the cluster
+  local ready = get(agent, "/v1/health/ready") -- whether it has joined the cluster
+  for _, warning in ipairs(cjson.decode(assert(ready:receive("*a"))).warnings or {}) do
+    warn(warning)
+  end
+  ready:close()
   local connection = get(agent, "/v1/events?type=user&name=" .. EVENT)
   while not ngx.worker.exiting() do
     local event = cjson.decode(assert(connection:receive("*l")))
+    warn(event.warning)
     if event.type == "user" then
       drop(event.payload)
     else
@@ -79,6 +95,7 @@ local function read_events(agent)
       -- are lost.
       drop_all()
       state:set("is_connected", true)
+      last_warning = nil
       ngx.log(ngx.NOTICE, "muster: memory is used from now on, after the event ", event.type)
     end
   end

@@ -7,6 +7,7 @@
 
 Each method is the function of muster.h with its name. Times are in seconds; None means no limit.
 Python handles a signal only after a call has returned, so wait in short steps.
+After members(), owner(), owners() or retained(), `node.doubt` says why the result may be wrong.
 
 As a program, it joins and prints events: python3 muster.py name=db-1 join=10.0.1.11
 """
@@ -68,6 +69,8 @@ class Event:
 class Node:
     """A member of a cluster. The end of a `with` block leaves and closes."""
 
+    doubt = ""  # why the last result may be wrong
+
     def __init__(self, *settings: str) -> None:
         error = _Error()
         self._node = _library().muster_open(_texts(settings), error)
@@ -111,19 +114,19 @@ class Node:
             return _event(event.contents) if event else None
 
     def members(self, service: str | None = None) -> Members:
-        with self._result(_library().muster_members, _text(service)) as found:
+        with self._list(service) as found:
             members = Members(_member(each.contents) for each in found[0].at[:found[0].count])
             members.doubt = _str(found[0].doubt)
             return members
 
     def owner(self, key: str, tag: str | None = None, service: str | None = None) -> Member | None:
-        with self._result(_library().muster_members, _text(service)) as found:
+        with self._list(service) as found:
             owner = _library().muster_owner(found, _text(key), _text(tag))
             return _member(owner.contents) if owner else None
 
     def owners(self, key: str, count: int, tag: str | None = None,
                service: str | None = None) -> list[Member]:
-        with self._result(_library().muster_members, _text(service)) as found:
+        with self._list(service) as found:
             room = (POINTER(_Member) * count)()
             size = _library().muster_owners(found, _text(key), _text(tag), room, count)
             return [_member(each.contents) for each in room[:size]]
@@ -145,7 +148,7 @@ class Node:
                    _RETAIN if retain else 0)
 
     def retained(self, name: str | None = None) -> list[Event]:
-        with self._result(_library().muster_retained, _text(name)) as events:
+        with self._list(None), self._result(_library().muster_retained, _text(name)) as events:
             return [_event(each.contents) for each in _until_null(events)]
 
     def replace_key(self, key: str, force: bool = False) -> None:
@@ -159,6 +162,12 @@ class Node:
         error = _Error()
         if function(self._node, *arguments, error) != OK:
             raise _exception(error)
+
+    @contextlib.contextmanager
+    def _list(self, service: str | None) -> Iterator[Any]:
+        with self._result(_library().muster_members, _text(service)) as found:
+            self.doubt = _str(found[0].doubt)
+            yield found
 
     def _result(self, function: Any, *arguments: object) -> contextlib.AbstractContextManager[Any]:
         if result := function(self._node, *arguments):

@@ -124,6 +124,24 @@ test('an answer that was on its way during a change is not kept', async (t) => {
   origin.close();
 });
 
+test('a gateway logs the warnings of its agent', async (t) => {
+  const site = await open(t);
+  const agent = http.createServer(({ url }, response) => {
+    response.setHeader('Muster-Warning', 'in the header');
+    if (url === '/v1/health/ready') response.end('{"warnings": ["of readiness"]}');
+    else response.write('{"type": "hello", "warning": "in the stream"}\n');
+  }).listen(`${site.cluster.folder}/warning.sock`);
+  t.after(() => agent.close().closeAllConnections());
+  await once(agent, 'listening');
+  const { said, stop } = await start(GATEWAY, [`${site.cluster.folder}/gateway3`,
+    `${site.cluster.ip(3)}:8080`, site.origin, `unix:${agent.address()}`], /memory is used/);
+  agent.closeAllConnections();
+  await stop();
+  for (const where of ['in the header', 'of readiness', 'in the stream']) {
+    assert.match(said.join('\n'), new RegExp(`\\[warn\\].*muster: ${where}`));
+  }
+});
+
 test('no entity is stale after agents were killed amid 1,000 changes', async (t) => {
   const site = await open(t);
   const paths = Array.from({ length: 1000 }, (_, count) => `/entities/${count}`);
