@@ -19,11 +19,13 @@ ISOLATED = ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc
 def isolate(environment: Callable[[], dict[str, str]]) -> None:
     """Starts this script again under ISOLATED, and returns only there. Needs root.
 
-    `environment` is called before, so it can build and download. The script gets only its result.
+    `environment` is called before, so it can build and download. The script gets only its result,
+    and the variables whose names begin with TEST_.
     """
     if IS_ISOLATED not in os.environ:
+        options = {name: value for name, value in os.environ.items() if name.startswith("TEST_")}
         os.execvpe(ISOLATED[0], [*ISOLATED, os.path.abspath(sys.argv[0]), *sys.argv[1:]],
-                   {**environment(), IS_ISOLATED: "1"})
+                   {**options, **environment(), IS_ISOLATED: "1"})
 
 
 def enter_own_network() -> None:
