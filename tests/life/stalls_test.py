@@ -43,6 +43,9 @@ SEED = int(os.environ.get("TEST_SEED", random.randrange(10**9)))
 CREATION, SYNC, CHECKPOINT = r"events\.db\S*", r"events\.db-wal", r"events\.db"
 LARGE, LARGE_SENDS = 60_000, 12  # of each kind; together they fill the WAL, which has 4 MiB
 
+# An agent that waits for a CPU also misses its 200 ms. Linux may divide the CPU among sessions.
+PRIORITY = ["setsid", "sh", "-c", 'echo -20 >/proc/self/autogroup; exec nice -n -20 "$@"', "-"]
+
 
 @dataclasses.dataclass
 class Sent:
@@ -145,6 +148,7 @@ class StallsTest(RackTest):
         sh(f"mkdir {disk}; mkfs.ext4 -q -m0 {disk}.image 128M >/dev/null\n"
            f"mount -o loop {disk}.image {disk}; rm {disk}.image")
         self.addCleanup(sh, f"umount -l {disk}")
+        host.before = PRIORITY
         host.data = f"{disk}/data"
         host.socket = f"{host.data}/agent.sock"
         self.slow_syncs = SlowSyncs(Path(self.rack.folder), Path(disk), host.environment)
@@ -216,8 +220,8 @@ class StallsTest(RackTest):
                 log_offset = len(self.host.log())
                 with sender.sending(size):
                     self.await_sync(sync, log_offset)
-        self.assertEqual({(each.kind, each.is_unsaved) for each in sender.sent},
-                         {(kind, False) for kind in KINDS})
+                self.assertEqual([each for each in sender.sent if each.is_unsaved is not False], [])
+        self.assertEqual({each.kind for each in sender.sent}, set(KINDS))
 
     def test_each_send_warns_during_a_freeze_and_none_after_it(self) -> None:
         host, sender = self.host, Sender(self.host)
