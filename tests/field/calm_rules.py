@@ -13,6 +13,7 @@ from truth import NEVER, Facts, Mark, Truth
 from views import Views
 
 WRITEBACK = 35  # seconds until a kernel has written its cache back
+RETRY = 10      # seconds until an agent has noticed that its disk works again
 
 
 @dataclasses.dataclass
@@ -114,19 +115,23 @@ def _owed(evidence: Evidence) -> dict[str, str]:
     return owed
 
 
+def _covers(gap: dict[str, Any], event_id: str) -> bool:
+    sender, sequence = event_id.split(":")
+    return sender == gap["from"]["id"] and (
+        _place(gap["first"]) <= _place(sequence) <= _place(gap["last"]))
+
+
 def _lacking(evidence: Evidence) -> Iterator[tuple[str, list[Sent]]]:
     """For each reader and handler, the events for which it has got nothing, not even a gap."""
     events, owed = _events(evidence), _owed(evidence)
     for host, consumer, got in _consumers(evidence):
-        gaps = [(each["from"]["id"], _place(each["first"]), _place(each["last"]))
-                for each in got if each["type"] == "gap"]
+        gaps = [each for each in got if each["type"] == "gap"]
         lacking = []
         for payload in owed.keys() - {each.get("payload") for each in got}:
-            sent, (sender, sequence) = events[payload], owed[payload].split(":")
+            sent = events[payload]
             if (sent.began > evidence.ledger.owed_since[host]
                     and (consumer == READER or sent.name == PLAIN)
-                    and not any(sender == of and first <= _place(sequence) <= last
-                                for of, first, last in gaps)):
+                    and not any(_covers(gap, owed[payload]) for gap in gaps)):
                 lacking.append(sent)
         yield f"the {consumer} of {host}", sorted(lacking, key=lambda sent: sent.number)
 
@@ -156,12 +161,31 @@ def _power_cut_takes_little(evidence: Evidence) -> Iterator[str]:
 
 @rule("needless gap", is_final=True)
 def _no_gap_without_loss(evidence: Evidence) -> Iterator[str]:
-    if any(host.had(Mark.NEW_FOLDER, Mark.BURST, Mark.POWER_CUT, Mark.BAD_DISK)
-           for host in evidence.truth.hosts()):
+    """A frozen disk excuses only a gap for events that their sender has not confirmed."""
+    hosts = evidence.truth.hosts()
+    if any(host.had(Mark.NEW_FOLDER, Mark.BURST, Mark.POWER_CUT, Mark.FULL_DISK) for host in hosts):
         return
+    frozen = [host for host in hosts if host.had(Mark.BAD_DISK)]
+    if any(host.had(Mark.RESTART) for host in frozen):  # it may have started without events.db
+        return
+    safe = [sent.id for sent in _events(evidence).values() if sent.is_safe()]
     for host, consumer, got in _consumers(evidence):
         for gap in (each for each in got if each["type"] == "gap"):
-            yield f"the {consumer} of {host} has got a gap, although no event was lost: {gap}"
+            if not frozen or any(_covers(gap, event_id) for event_id in safe):
+                yield f"the {consumer} of {host} has got a gap for events that must exist: {gap}"
+
+
+@rule("needless warning", is_final=True)
+def _slow_syncs_delay_no_write(evidence: Evidence) -> Iterator[str]:
+    for sent in evidence.ledger.sent:
+        # A step sets its marks up to a second earlier or later.
+        host, since, until = sent.host, sent.began - 2, sent.warned + 2
+        if (sent.warned < NEVER and host.had(Mark.SLOW_SYNCS, since=since, until=until)
+                and not host.had(Mark.DELAYED, since=since, until=until)
+                and not host.had(Mark.BAD_DISK, since=since - RETRY, until=until)
+                and not host.had(Mark.STARVED, until=until)):
+            yield (f"{host} has reported {sent.number} as unsaved at {sent.warned:.0f}s, although "
+                   "only its fsyncs were slow")
 
 
 @rule("once", is_final=True)

@@ -21,6 +21,7 @@ class Sent:
     key: str = ""             # of a retained value
     id: str = ""              # SENDER:SEQUENCE; empty if it was refused, or no answer came
     confirmed: float = NEVER  # when the agent has said that the event is on its disk
+    warned: float = NEVER     # when an agent that was up all the time has said that it is not
 
     def is_safe(self) -> bool:
         """Whether its sender has confirmed it, and must still have it."""

@@ -16,6 +16,7 @@ from diary import Diary
 from disks import Disk
 from host_rules import judge_exit, judge_other_exit
 from tests.harness import agents, switches
+from tests.harness.slow_syncs import SlowSyncs
 from threads import wait
 from truth import Facts, Mark, State
 from units import Unit, UnitFile
@@ -25,6 +26,8 @@ BOOT = 8  # the uptime at which the programs of a host start, in seconds
 
 
 class Machine:
+    slow_syncs: SlowSyncs  # only if a step of the history needs it
+
     def __init__(self, facts: Facts, switch: switches.Switch, folder: Path, logs: Path,
                  diary: Diary) -> None:
         self.facts = facts

@@ -18,6 +18,7 @@ from machines import Machine
 from muster import REDIS, Muster
 from products import Product
 from tests.harness import switches
+from tests.harness.slow_syncs import SlowSyncs
 from threads import background
 from truth import LONG_AGO, Mark, State, Truth
 from views import Views
@@ -121,8 +122,11 @@ class Rack:
             facts.is_member = False
             host = Machine(facts, self._switch, self._folder, self._logs, self.diary)
             self._hosts.append(host)
-        if any(step.kind == "clock" and facts.number in step.hosts for step in self.history.steps):
+        kinds = {step.kind for step in self.history.steps if facts.number in step.hosts}
+        if "clock" in kinds:
             host.fake_clock()
+        if kinds & {"slowsync", "stallkill"}:
+            host.slow_syncs = SlowSyncs(host.home, host.disk.folder, host.environment)
         self.product.install(host)
         host.power_on()
         self.product.give_key(host)

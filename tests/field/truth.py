@@ -38,6 +38,9 @@ class Mark(enum.Enum):
     FORCED_OUT = enum.auto()  # `force-leave` has succeeded while the datastore was in reach
     POWER_CUT = enum.auto()   # the disk has lost what was not synced
     BAD_DISK = enum.auto()    # it is full, read-only or frozen
+    FULL_DISK = enum.auto()
+    SLOW_SYNCS = enum.auto()  # each fsync takes 450 ms, which the manual allows
+    DELAYED = enum.auto()     # during slow fsyncs, the machine has stalled for a moment
     NEW_FOLDER = enum.auto()  # the data folder was emptied or restored
     NEW_ADDRESS = enum.auto()
     CLOCK_STEP = enum.auto()

@@ -63,7 +63,7 @@ class Workload:
                 self.send(host, VALUE, key="shared")
 
     def send(self, host: Machine, name: str, count: int = 1, key: str = "") -> None:
-        began = self._truth.now()
+        began, changes = self._truth.now(), host.facts.changes
         batch = [Sent(host.facts, next(self._numbers), name, began, key if key != "shared" else "")
                  for _ in range(count)]
         self._ledger.sent += batch
@@ -76,6 +76,8 @@ class Workload:
                 sent.id = event_id
                 if event_id and not answer.is_in_memory:
                     sent.confirmed = self._truth.now()
+                elif event_id and host.facts.is_up and host.facts.changes == changes:
+                    sent.warned = self._truth.now()
             self._diary.note(f"        {host} has sent {name} {batch[0].number} x{count}: "
                              f"{batch[0].id[28:] or answer.body}"
                              f"{' (in memory)' if answer.is_in_memory else ''}")

@@ -74,6 +74,7 @@ class CalmTest(ClusterTest):
 
     def test_a_full_disk_owes_a_gap_that_covers_the_event(self) -> None:
         self.b.mark(Mark.BAD_DISK)
+        self.b.mark(Mark.FULL_DISK)
         self.send()
         self.deliver_gap("1-2", "1-9")
         self.assert_broken("4 events")
@@ -86,6 +87,29 @@ class CalmTest(ClusterTest):
         self.assert_broken()
         self.deliver(sent, (self.c, READER))
         self.assert_broken("4 events")
+
+    def test_a_kill_during_a_stall_may_take_only_what_had_a_warning(self) -> None:
+        for stall in Mark.BAD_DISK, Mark.SLOW_SYNCS:
+            self.a.mark(stall)
+        event, value = self.send(), self.send(VALUE, "k")
+        self.a.mark(Mark.EXIT)
+        self.assert_broken("4 events", "done")
+        self.deliver_gap("1-1", "1-1")
+        self.assert_broken("needless gap", "done")
+        for sent in event, value:
+            sent.confirmed, sent.warned = NEVER, self.time
+        self.assert_broken()
+
+    def test_slow_syncs_excuse_a_warning_only_while_the_machine_stalls(self) -> None:
+        self.a.mark(Mark.BAD_DISK)
+        self.a.mark(Mark.DELAYED)
+        self.time += 20
+        self.a.mark(Mark.SLOW_SYNCS)
+        sent = self.send()
+        sent.confirmed, sent.warned = NEVER, self.time
+        self.assert_broken("needless warning")
+        self.a.mark(Mark.DELAYED)
+        self.assert_broken()
 
     def test_a_new_folder_is_owed_no_earlier_events(self) -> None:
         self.send()

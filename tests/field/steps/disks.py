@@ -35,6 +35,7 @@ def _copy_folder(host: Machine, is_whole: bool) -> Path:
 
 @kind(4, most_hosts=2, is_common=True, is_trouble=False, hurts_release=True)
 def full(scene: Scene) -> None:
+    scene.host.facts.mark(Mark.FULL_DISK)
     scene.host.disk.set_full(True)
     _keep_bad(scene, scene.host.disk.refill)
     scene.host.disk.set_full(False)
