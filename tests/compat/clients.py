@@ -36,15 +36,21 @@ class Sender(Worker):
 
     def __init__(self, host):
         self.sent = 0
-        self.pause = threading.Lock()
+        self.sequences = {}  # by number
+        self.unsaved = set()  # the numbers of the events that a crash may take
+        self.pause = threading.RLock()
         super().__init__(host)
 
     def work(self):
         with self.pause:
             began = time.monotonic()
-            self.host.ask("POST", "/v1/user-events",
-                          {"name": "number", "payload": str(self.sent + 1)})
-            self.sent += 1
+            number = self.sent + 1
+            answer = self.host.ask("POST", "/v1/user-events",
+                                   {"name": "number", "payload": str(number)})
+            self.sequences[number] = answer["id"].partition(":")[2]
+            if answer.get("unsaved"):
+                self.unsaved.add(number)
+            self.sent = number
         # On a busy machine it sends less often, so that it does not take the CPU from the agents.
         self.stopping.wait(min(max(0.05, 5 * (time.monotonic() - began)), 1))
 
@@ -55,6 +61,7 @@ class Reader(Worker):
     def __init__(self, host, name, *options):
         self.path = f"{host.folder}/{name}"
         self.options = options
+        self.has_no_cursor = not any(each.startswith("--cursor") for each in options)
         with open(self.path, "wb"):
             pass  # so that it can be read from now on
         super().__init__(host)
@@ -69,16 +76,18 @@ class Reader(Worker):
             process.wait()
         self.stopping.wait(0.1)
 
-    def numbers(self):
-        """What came from each sender, in order. A gap counts as 0.
+    def events(self):
+        """The numbered events and the gaps of each sender, in order, without repetitions.
 
-        After its agent was killed, a reader can get an event again. It then has the same id.
+        After a crash, a reader with a cursor can get an event again. If the agent had not written
+        it, it has a new id. The history of a data folder must have each event only once.
         """
         # The file grows. Read line by line, the rest of a half-written line would look like a line.
         with open(self.path, "rb") as file:
             events = [json.loads(line) for line in file.read().split(b"\n")[:-1]]
         found = {}
-        for event in {event["id"]: event for event in events}.values():
+        for event in events:
             if event["type"] != "user" or event["name"] == "number":
-                found.setdefault(event["from"]["name"], []).append(int(event.get("payload", 0)))
-        return found
+                key = event["id"] if self.has_no_cursor else event.get("sequence", event["id"])
+                found.setdefault(event["from"]["name"], {}).setdefault(key, event)
+        return {name: list(each.values()) for name, each in found.items()}

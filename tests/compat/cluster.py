@@ -1,14 +1,17 @@
 """Five hosts, and what each of them must show."""
 
+import os
 import subprocess
 import tempfile
 
 import hosts
 from tests.harness import agents
+from tests.harness import timing
 
 # Why an agent rejects a message that it does not understand.
 UNREADABLE = ("version", "flags", "checksum", "malformed", "limit", "state", "stream_protocol",
               "wrong_key")
+RESTART_STALL = 0.5  # seconds; a released agent that restarts gives up on its disk after 1 s
 
 
 class Cluster:
@@ -50,11 +53,34 @@ class Cluster:
         host.succeeds("restart")
 
     def kill(self, host, program):
-        """The old agent has no time to prepare anything."""
-        host.install(program)
+        """The agent has no time to prepare anything."""
         with host.sender.pause:
             host.kill()
+            if os.path.exists(f"{host.data}/events.db-pending"):  # no released program reads it
+                host.start()
+                host.wait_until_written()
+                host.kill()
+            host.install(program)
             host.start()
+
+    # ---- the same for released agents, which lose events without a warning if the disk stalls ----
+
+    def restart_released(self, host, program):
+        written = host.sender.sent
+        host.wait_until_written()
+        meter = timing.StallMeter(list, [lambda: timing.sync_probe(host.folder)])
+        meter.start()
+        try:
+            self.restart(host, program)
+            if meter.longest() > RESTART_STALL:
+                host.sender.unsaved.update(range(written + 1, host.sender.sent + 1))
+        finally:
+            meter.stop()
+
+    def kill_released(self, host, program):
+        with host.sender.pause:
+            host.wait_until_written()
+            self.kill(host, program)
 
     # ---- what all agents show ----
 

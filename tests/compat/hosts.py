@@ -1,8 +1,11 @@
 """A host: its installed program, its agent, and a service of each kind."""
 
+import contextlib
 import os
 import subprocess
 import sys
+import uuid
+from pathlib import Path
 
 import clients
 from tests.harness import agents
@@ -52,6 +55,23 @@ class Host(agents.AgentHost):
     def expect_to_reach_all(self):
         """A probe has a short, fixed timeout, so a busy machine may need several checks."""
         agents.wait_for(lambda: self.ask("POST", "/v1/reachability")["missing"])
+
+    def wait_until_written(self):
+        """Waits until events.db has all earlier events, which no released agent reports.
+
+        Batches are written one after the other. So the batch with the first marker is complete
+        once any part of a later batch is in the files.
+        """
+        def lacks(marker):
+            for suffix in "-wal", "":
+                with contextlib.suppress(FileNotFoundError):
+                    if marker.encode() in Path(f"{self.data}/events.db{suffix}").read_bytes():
+                        return ""
+            return f"{self.name} has not written the event {marker}"
+
+        for marker in uuid.uuid4().hex, uuid.uuid4().hex:
+            self.ask("POST", "/v1/user-events", {"name": "marker", "payload": marker})
+            agents.wait_for(lambda: lacks(marker))
 
     def runs_installed_program(self):
         return os.path.samefile(f"/proc/{self.agent.pid}/exe", self.program)

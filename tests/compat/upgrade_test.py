@@ -2,6 +2,7 @@
 
 import contextlib
 import glob
+import tempfile
 import unittest
 
 import clients
@@ -54,10 +55,11 @@ class Upgrade(unittest.TestCase):
         for answer in host.ask("GET", "/v1/keys"), host.ask("POST", "/v1/doctor"):
             self.assertEqual("older members" in str(answer), has_oldest, answer)
 
-    @timing.test(limit=STALL_LIMIT)
+    @timing.test(limit=STALL_LIMIT, disk=tempfile.gettempdir())
     def test_1_an_upgrade_and_a_rollback_miss_no_member_or_service(self):
         self.start_new_cluster()
-        self.replace_all(self.new_program, "new", [self.cluster.restart, self.cluster.kill])
+        self.replace_all(self.new_program, "new",
+                         [self.cluster.restart_released, self.cluster.kill_released])
         self.replace_all(self.released_program, "back", [self.cluster.kill, self.cluster.restart])
         for host in self.cluster.hosts:
             self.assertEqual(host.ask("GET", f"/v1/history?type={TROUBLE}"), [])
@@ -77,17 +79,25 @@ class Upgrade(unittest.TestCase):
             self.assertEqual(glob.glob(f"{host.data}/*.damaged*"), [])
 
     def expect_all_events(self, reader):
-        sent = {host.name: host.sender.sent for host in self.cluster.hosts}
+        senders = {host.name: host.sender for host in self.cluster.hosts}
+        sent = {name: sender.sent for name, sender in senders.items()}
 
         def missing():
-            last = {name: numbers[-1] for name, numbers in reader.numbers().items()}
+            last = {name: int(each[-1].get("payload", 0)) for name, each in reader.events().items()}
             return "" if last == sent else f"{reader.host.name} has {last} of the events {sent}"
 
         agents.wait_for(missing)
         reader.stop()
-        for name, numbers in reader.numbers().items():
-            wrong = [pair for pair in zip([0, *numbers], numbers) if pair[1] != pair[0] + 1]
-            self.assertEqual(wrong, [], f"{reader.host.name} has events of {name} out of order")
+        for name, events in reader.events().items():
+            sender, what = senders[name], f"the events of {name} on {reader.host.name}"
+            numbers = [int(each["payload"]) for each in events if each["type"] == "user"]
+            self.assertEqual([pair for pair in zip(numbers, numbers[1:]) if pair[0] >= pair[1]], [],
+                             f"{what} are out of order")
+            self.assertEqual(sender.sequences.keys() - numbers - sender.unsaved, set(),
+                             f"{what} are incomplete")
+            unsaved = {sender.sequences[number] for number in sender.unsaved}
+            for gap in (each for each in events if each["type"] != "user"):
+                self.assertLessEqual({gap["first"], gap["last"]}, unsaved, f"{what} have a gap")
 
 
 def load_tests(loader, *_):
