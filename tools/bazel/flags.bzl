@@ -55,8 +55,8 @@ _SMALL = (_below("src", "embed store/disk") + _below("src/core", "asking joining
 # faster at -Og. link_order.bzl keeps their code out of the other folders.
 _COLD = _below("src", "agent api cli on_demand sim/report sim/run store/datastore store/sqlite")
 
-# The exceptions below those folders: they work for each event, member or request.
-_HOT = _below("src", "agent/events api/context api/http api/offer api/requests")
+# The exceptions below those folders: they work for each event, member, query or request.
+_HOT = _below("src", "agent/dns agent/events api/context api/http api/offer api/requests")
 
 # Test cases spend their time in what they test, and are compiled in half the time so. In these
 # folders, that also holds for their helpers.
