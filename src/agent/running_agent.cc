@@ -210,6 +210,7 @@ void RunningAgent::StartBackend(TimePoint started) {
   parts.handlers = &handlers_->stats();
   parts.facts = [this] { return member_.facts(); };
   parts.judge = [this] { return member_.Judge(); };
+  parts.find_superseded = [this](const HostId& id) { return api::FindSuperseded(node(), id); };
   parts.change_tags = [this](const auto& set, const auto& remove) {
     return member_.ChangeTags(set, remove);
   };
@@ -225,6 +226,7 @@ void RunningAgent::StartBackend(TimePoint started) {
   info.profile = core::ProfileName(settings_.profile);
   info.started = started;
   info.run_offset = member::RandomBits() >> 33;
+  info.first_version = (node().identity().epoch << 32) + info.run_offset;
   backend_ =
       std::make_unique<api::DriverBackend>(&member_.driver(), std::move(parts), std::move(info));
   backend_->events().RecallMembers();
@@ -588,6 +590,7 @@ void RunningAgent::Close() {
   }
   if (has_run_) backend_->events().Publish(api::SelfEvent{"self.stopped", stop_reason_, 0});
   backend_->events().Close();
+  events_->WarnOfUnsavedEvents();
   member_.queries().Suspend("its agent is stopping");
   handlers_->Stop([this] {
     server_ == nullptr ? ClosePresence() : server_->Close([this] { ClosePresence(); });

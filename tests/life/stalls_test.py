@@ -271,6 +271,6 @@ class StallsTest(RackTest):
         """The agent cannot remove its socket before the thaw."""
         sender = Sender(self.host)
         with self.shutdown_during_a_freeze(sender) as count:
-            until(lambda: "event=member.left" in self.host.log())
+            until(lambda: "event=events.unsaved events=" in self.host.log())
         if self.dropped() != count:
             self.assertEqual((self.dropped(), sender.stored()), ([], sender.numbers()))

@@ -20,8 +20,10 @@ uint64_t FirstEventNumber(const HostId& host) {
 bool EventIdRange::Contains(const Sequence& id, const Sequence& newest) const {
   if (id.epoch >= newest.epoch) return id <= newest && id.number >= first_number;
   if (id.number < kEventsOfRunMax) return true;  // versions before 0.12.0 count from 0
-  return id.number >= first_number &&
-         id.number < std::max(first_number, last_stored.number) + kEventsOfRunMax;
+  // The stored events can also be from before the host got a new identity.
+  const auto [low, high] = std::minmax(id.number, last_stored.number);
+  if (id.epoch <= last_stored.epoch && high - low < kEventsOfRunMax) return true;
+  return id.number >= first_number && id.number < first_number + kEventsOfRunMax;
 }
 
 }  // namespace muster::agent

@@ -33,20 +33,30 @@ void LogNotices(const std::vector<std::string>& notices) {
   }
 }
 
+void LogUnstored(std::string_view event, size_t count, std::string_view detail) {
+  if (count == 0) return;
+  LOG(WARNING)
+      << runtime::LogLine().Add("event", event).Add("events", count).Add("detail", detail).text();
+}
+
 }  // namespace
 
 // ---- Start and end ----
 
 EventKeeper::EventKeeper(const Options& options)
     : self_(options.self),
-      patience_ms_(options.patience_ms),
       folder_(*options.folder),
       journal_(folder_.path(), options.limits),
       timer_(folder_.loop(), runtime::Timer::kBackground),
-      patience_(folder_.loop(), runtime::Timer::kBackground),
       sync_timer_(folder_.loop(), runtime::Timer::kBackground),
       backlog_(options.limits),
-      pending_(folder_.loop(), folder_.path(), options.limits),
+      watch_(folder_.loop(), folder_.path(), options.limits, options.patience_ms, &backlog_,
+             {.on_stored =
+                  [this](const BatchWatch::Mark& mark) {
+                    senders_.NoteStored(mark.own);
+                    ShowUntil(mark.place);
+                  },
+              .on_late = [this] { ShowAll(); }}),
       cursors_(runtime::MonotonicNow),
       ids_{options.first_number, {}},
       senders_([this] {
@@ -147,7 +157,7 @@ void EventKeeper::SetAside(const std::string& cluster, std::function<void()> for
   // This job ends after that of the batch.
   if (backlog_.is_writing())
     return folder_.Run([] { return true; }, again, runtime::Worker::kUrgent);
-  if (pending_.is_writing()) return pending_.WhenIdle(again);
+  if (watch_.AwaitCopy(again)) return;
   store::JournalBatch last = backlog_.BeginWrite();
   ShowAll();
   backlog_.EndWrite(true);
@@ -157,13 +167,10 @@ void EventKeeper::SetAside(const std::string& cluster, std::function<void()> for
     journal_.Write(last, now).IgnoreError();  // the senders were told if the disk fails
     return journal_.BeginAnew([&] { return shelf.SetAside(cluster); }, now);
   };
-  is_moving_ = true;
-  const auto end = [this, done = std::move(done), moved = added_](const absl::Status& status) {
-    is_moving_ = false;
-    pending_.OnJournalWritten(moved.place);
-    if (status.ok()) NoteStored(moved);
+  const auto end = [this, done = std::move(done),
+                    moved = watch_.BeginMove()](const absl::Status& status) {
+    watch_.EndMove(moved, status.ok());
     done(status);
-    WatchBatch();
   };
   folder_.Run(move, end, runtime::Worker::kUrgent);
   for (const api::CursorState& cursor : cursors_.List()) {
@@ -178,24 +185,25 @@ void EventKeeper::SetAside(const std::string& cluster, std::function<void()> for
 void EventKeeper::Close() {
   is_closing_ = true;
   timer_.Close();
-  patience_.Close();
+  watch_.Close();
   sync_timer_.Close();
   posts_.Close();
   ShowAll();  // member events behind them belong to the history
 }
 
+void EventKeeper::WarnOfUnsavedEvents() const {
+  if (!watch_.is_late()) return;
+  LogUnstored("events.unsaved", watch_.unstored_events(),
+              "these user events are not on disk yet; they are dropped unless the disk responds "
+              "before the agent ends");
+}
+
 void EventKeeper::WarnOfDroppedEvents() const {
   // Otherwise no reader or sender knows of these events, and the next run fetches them again.
-  if (!is_late_ && !is_failing_ && !is_closing_) return;
-  const size_t dropped = added_.events - stored_.events;
-  if (dropped == 0) return;
-  LOG(WARNING) << runtime::LogLine()
-                      .Add("event", "events.dropped")
-                      .Add("events", dropped)
-                      .Add("detail",
-                           "the agent stops before these user events were written to disk; those "
-                           "that no other member has received are lost")
-                      .text();
+  if (!watch_.is_late() && !is_failing_ && !is_closing_) return;
+  LogUnstored("events.dropped", watch_.unstored_events(),
+              "the agent stops before these user events were written to disk; those that no other "
+              "member has received are lost");
 }
 
 void EventKeeper::Hurry() {
@@ -250,7 +258,7 @@ void EventKeeper::OnReports(const std::vector<EventReport>& reports) {
   for (const EventReport& report : reports) {
     if (report.part != core::kServicesPart) Take(report);
   }
-  if (is_failing_ || is_late_) posts_.Post([this] { ShowAll(); });
+  if (is_failing_ || watch_.is_late()) posts_.Post([this] { ShowAll(); });
   Plan();
 }
 
@@ -294,10 +302,7 @@ void EventKeeper::AddEntry(JournalEntry entry, TimePoint time) {
   entry.place = stream_.PlaceEntry();
   entry.time_us = now.wall_us - (now.monotonic - time).micros();
   entry.sender_name = node_.name_of(entry.sender);
-  added_.place = entry.place;
-  if (entry.event) ++added_.events;
-  if (entry.event && entry.sender == self_)
-    added_.own = std::max(added_.own, entry.event->sequence);
+  watch_.Add(entry, entry.sender == self_);
   backlog_.Add(std::move(entry));
 }
 
@@ -310,7 +315,7 @@ bool EventKeeper::HasBatches(size_t count) {
 
 void EventKeeper::Plan() {
   if (node_.port != nullptr) node_.port->SetBehind(HasBatches(kBehindAfter));
-  if (backlog_.is_writing()) return WatchBatch();
+  if (backlog_.is_writing()) return watch_.Check();
   if (is_closing_) return;
   const uint64_t now_ms = timer_.now_ms();
   uint64_t delay_ms = kPauseWithoutReadersMs;
@@ -335,38 +340,10 @@ void EventKeeper::StartTimer(uint64_t delay_ms) {
 
 void EventKeeper::OnTimer() {
   if (!backlog_.is_writing()) return BeginWrite();
-  // The second time, the disk does not only take a moment.
-  if (std::exchange(is_slow_, true)) {
-    folder_.Note(member::FolderWriter::kEvents,
-                 Error(errors::kDiskHangs, "cannot write events.db: the disk does not answer"));
-  }
+  folder_.Note(member::FolderWriter::kEvents,
+               Error(errors::kDiskHangs, "cannot write events.db: the disk does not answer"));
   StartTimer(kRetryMs);
-  WatchBatch();
   backlog_.Shorten(stream_.newest());
-}
-
-void EventKeeper::WatchBatch() {
-  if (!backlog_.is_writing() || stored_.place == added_.place) return;
-  if (!is_late_ && !patience_.is_active()) {
-    patience_.Start(patience_ms_, [this] {
-      is_late_ = true;
-      ShowAll();
-    });
-  }
-  if (!is_slow_ || is_failing_ || is_moving_ || !pending_.can_write()) return;
-  pending_.Write(&backlog_, added_.place, Now(), [this, last = added_](bool is_written) {
-    if (is_written) NoteStored(last);
-    WatchBatch();
-  });
-}
-
-void EventKeeper::NoteStored(const Mark& mark) {
-  if (mark.place <= stored_.place) return;
-  stored_ = mark;
-  senders_.NoteStored(mark.own);
-  is_late_ = false;
-  patience_.Stop();
-  ShowUntil(mark.place);
 }
 
 void EventKeeper::BeginWrite() {
@@ -376,30 +353,28 @@ void EventKeeper::BeginWrite() {
     next_sweep_ms_ = last_write_ms_ + kSweepMs;
     cursors_.Sweep(&backlog_.next());
   }
-  StartTimer(patience_ms_ / 4);
+  StartTimer(kRetryMs);
   const store::JournalBatch& batch = backlog_.BeginWrite();
-  WatchBatch();
+  const BatchWatch::Mark last = watch_.BeginBatch(/*may_copy=*/!is_failing_);
   if (node_.port != nullptr && !is_failing_) node_.port->SetBehind(false);
   if (unread_ && !unread_->is_read()) return LoadLate();
   folder_.Write(
       member::FolderWriter::kEvents,
       [this, &batch, now = Now()] { return journal_.Write(batch, now); },
-      [this, last = added_](const absl::Status& status) { EndWrite(status, last); });
+      [this, last](const absl::Status& status) { EndWrite(status, last); });
 }
 
-void EventKeeper::EndWrite(const absl::Status& status, const Mark& last) {
-  is_slow_ = is_late_ = false;
-  patience_.Stop();
+void EventKeeper::EndWrite(const absl::Status& status, const BatchWatch::Mark& last) {
   is_failing_ = !status.ok();
   has_written_ = has_written_ || status.ok();
   timer_.Stop();
   if (status.ok()) {
     if (is_closing_) folder_.Run([this] { journal_.Close(); });
     if (!sync_timer_.is_active()) sync_timer_.Start(kSyncMs, [this] { Sync(); });
-    pending_.OnJournalWritten(last.place);
-    NoteStored(last);
+    watch_.EndBatch(last, true);
     backlog_.EndWrite(true);
   } else {
+    watch_.EndBatch(last, false);
     backlog_.EndWrite(false);
     ShowAll();
     backlog_.Shorten(stream_.newest());

@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "src/agent/events/batch_watch.h"
 #include "src/agent/events/cursor_table.h"
 #include "src/agent/events/event_backlog.h"
 #include "src/agent/events/event_ids.h"
-#include "src/agent/events/pending_writer.h"
 #include "src/agent/events/unread_past.h"
 #include "src/agent/events/waiting_senders.h"
 #include "src/api/offer/parts.h"
@@ -42,11 +42,9 @@ namespace muster::agent {
 // A sync follows kSyncMs after the first batch that has none. So it does not delay the sender, and
 // an idle keeper has nothing to sync.
 //
-// A batch can wait behind an fsync. After a quarter of kPatienceMs, its events and all later ones
-// are therefore copied to the pending file, which counts as written.
-//
-// If the disk fails, or neither write ends within kPatienceMs, events go on without being written,
-// and their senders are told so. They wait in memory, and are written when the disk works again.
+// If the disk fails, or BatchWatch finds that it takes longer than kPatienceMs, events go on
+// without being written, and their senders are told so. They wait in memory, and are written when
+// the disk works again.
 class EventKeeper : public api::UserEvents {
  public:
   static constexpr uint64_t kPauseMs = 100;
@@ -105,7 +103,9 @@ class EventKeeper : public api::UserEvents {
   // Shows what waits. The next Flush() of the folder writes it, and closes the file. The keeper
   // must live until the loop has ended.
   void Close();
-  // Call it just before the process ends. Logs the number of events that the disk has not taken.
+  // Both log the number of events that the disk has not taken. Call the first one when a stop
+  // begins, because a frozen disk can block it, and the second one just before the process ends.
+  void WarnOfUnsavedEvents() const;
   void WarnOfDroppedEvents() const;
 
   // ---- api::UserEvents ----
@@ -128,13 +128,6 @@ class EventKeeper : public api::UserEvents {
   core::events::Stats stats() const override { return node_.port->stats(); }
 
  private:
-  // A position in the entries of this run.
-  struct Mark {
-    Sequence place;
-    Sequence own;       // the sequence of the last own event up to there
-    size_t events = 0;  // up to there
-  };
-
   void Load(uint64_t epoch);
   void LoadLate();
   void TakePast(store::Journal::Contents past);
@@ -145,36 +138,26 @@ class EventKeeper : public api::UserEvents {
   void StartTimer(uint64_t delay_ms);
   void OnTimer();
   void BeginWrite();
-  void EndWrite(const absl::Status& status, const Mark& last);
-  // Starts to wait for entries that are not stored, and copies them if their batch is slow.
-  void WatchBatch();
-  void NoteStored(const Mark& mark);
+  void EndWrite(const absl::Status& status, const BatchWatch::Mark& last);
   void Sync();
   void ShowUntil(const Sequence& last);
   void ShowAll();
   void Hurry();
 
   const HostId self_;
-  const uint64_t patience_ms_;
   member::FolderWriter& folder_;
   core::events::Start start_;
   Node node_;
 
   store::Journal journal_;  // only the jobs of the folder use it
   runtime::PostQueue posts_;
-  runtime::Timer timer_;              // for the next batch, or until the present one is slow
-  runtime::Timer patience_;           // active while entries wait for a write that is under way
-  runtime::Timer sync_timer_;         // active while a batch is written, but not synced
+  runtime::Timer timer_;       // for the next batch, or for the report that the present one hangs
+  runtime::Timer sync_timer_;  // active while a batch is written, but not synced
   std::optional<UnreadPast> unread_;  // set if this run began without its file
   EventBacklog backlog_;
-  PendingWriter pending_;
-  Mark added_;
-  Mark stored_;              // in the journal or in the pending file
+  BatchWatch watch_;
   bool is_urgent_ = false;   // somebody waits for the next batch
   bool is_failing_ = false;  // the last batch was not written
-  bool is_slow_ = false;     // the present batch is, so the pending file is in use
-  bool is_late_ = false;     // no write has ended within the patience
-  bool is_moving_ = false;   // the file is being set aside
   bool has_written_ = false;
   uint64_t last_write_ms_ = 0;
 

@@ -479,6 +479,8 @@ TEST(EventIds, OfAnotherDataFolderAreNotOwnOnes) {
   for (const Sequence id : {newest.Next(), {4, own}, {3, 17}, {3, other + 17}, {1, other + 17}}) {
     EXPECT_FALSE(range.Contains(id, newest)) << id.ToString();
   }
+  EXPECT_TRUE((EventIdRange{own, {2, other + 20}}.Contains({1, other + 17}, newest)))
+      << "the identity was deleted, but not the events";
   const Sequence end_of_long_run{2, own + 5'000'000'000};
   EXPECT_TRUE((EventIdRange{own, end_of_long_run}.Contains(end_of_long_run.Next(), newest)));
 }

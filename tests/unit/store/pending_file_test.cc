@@ -3,9 +3,11 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
+#include <fstream>
 #include <string>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "src/store/journal/journal.h"
 #include "src/store/journal/journal_shelf.h"
 #include "tests/unit/store/journal_place.h"
@@ -62,6 +64,23 @@ TEST_F(PendingFileTest, ValuesFromBeforeTheFirstBatchAreNotTakenForOldOnes) {
   const Journal::Contents loaded = Load();
   EXPECT_EQ(loaded.state.retained.size(), 1u);
   EXPECT_EQ(loaded.away, Duration::Seconds(3));
+}
+
+// An agent of 0.12.0 left this file when it was killed. All later versions must read it.
+TEST_F(PendingFileTest, AFileOfFormat6IsRead) {
+  std::ofstream(pending_path(), std::ios::binary) << absl::HexStringToBytes(
+      "60000000000000006c622d3c051074450a0682fbadd2e00a123508011988acab5d72e3a5c921d4cfaab9d2f9b5fd"
+      "2a026e313001380150a9fec8d4d5fa980358a8fec8d4d5fa98036a0566697273741a1f1988acab5d72e3a5c921d4"
+      "cfaab9d2f9b5fd3001380158a8fec8d4d5fa980392000000000000003efa0a9fea7dbad00a0683fbadd2e00a1246"
+      "08011988acab5d72e3a5c921d4cfaab9d2f9b5fd2a026e313001380240014801508d858bd5d5fa9803588d858bd5"
+      "d5fa980360016a06636f6e66696772046461726b7a026f6e1a1f1988acab5d72e3a5c921d4cfaab9d2f9b5fd3001"
+      "380158a9fec8d4d5fa98031a1f1988acab5d72e3a5c921d4cfaab9d2f9b5fd30013802588d858bd5d5fa9803");
+  const Journal::Contents loaded = Load();
+  ASSERT_EQ(loaded.state.retained.size(), 1u);
+  EXPECT_EQ(loaded.state.retained[0]->key, "dark");
+  EXPECT_EQ(loaded.state.retained[0]->payload, "on");
+  EXPECT_EQ(loaded.state.entries.back().event->name, "config");
+  EXPECT_EQ(loaded.state.senders.at(0).last, loaded.state.retained[0]->sequence);
 }
 
 TEST_F(PendingFileTest, AStaleFileChangesNothing) {
