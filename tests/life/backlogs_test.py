@@ -88,6 +88,18 @@ class BacklogsTest(RackTest):
         until(lambda: self.got("old"), NUMBERS)
         self.assertEqual((self.got("new"), self.host.log().count("handler.lost")), ([], 1))
 
+    def test_a_handler_that_returns_in_place_of_another_gets_its_own_backlog_too(self):
+        self.gate.touch()
+        self.start_with_backlog(self.handler("a"))
+        until(lambda: self.got("a"), NUMBERS)
+        for text, number in ("", "6"), (self.handler("b", "/missing"), "7"):
+            write(self.config, text)
+            self.host.succeeds("reload")
+            self.host.succeeds("send job", number)
+        write(self.config, self.handler("a"))
+        self.assertNotIn("lost", self.host.muster("reload"))
+        until(lambda: self.got("a"), [*NUMBERS, "6", "7"])
+
     def test_two_candidates_get_no_backlog_and_a_restart_counts_it(self):
         self.gate.touch()
         self.start_with_backlog(self.handler("old", "/missing"))

@@ -51,7 +51,7 @@ void HandlerBacklogs::CheckCursors(const std::vector<const HandlerSettings*>& ha
     removed.push_back({each.name, cursor->handler_match});
   }
   for (const auto& [to, from] : FindEditedHandlers(removed, added)) {
-    CarryOver(from, *configured[to]);
+    if (!Covers(to, from)) CarryOver(from, *configured[to]);
     events_.RemoveCursor(from);
   }
   for (const HandlerKey& each : removed) {
@@ -63,10 +63,18 @@ void HandlerBacklogs::CheckCursors(const std::vector<const HandlerSettings*>& ha
       HandlerSettings handler = HandlerOfMatch(each.match);
       handler.shown_path = each.cursor;
       api::EventReader::Options options{*handler.events, cursor->after, wake_};
-      Drop(std::move(handler), std::make_unique<api::EventReader>(hub, std::move(options)), 0);
+      counts_.push_back({std::move(handler),
+                         std::make_unique<api::EventReader>(hub, std::move(options)),
+                         events_.newest(), 0, /*is_exact=*/!each.match.empty()});
     }
     Retire(each.cursor);
   }
+}
+
+bool HandlerBacklogs::Covers(const std::string& to, const std::string& from) const {
+  const store::JournalCursor* const own = events_.FindCursor(to);
+  const store::JournalCursor* const other = events_.FindCursor(from);
+  return own != nullptr && other != nullptr && own->after <= other->after;
 }
 
 std::string HandlerBacklogs::CarryOver(const std::string& from, const HandlerSettings& to) {
@@ -118,11 +126,15 @@ bool HandlerBacklogs::Advance(Count& count) {
 void HandlerBacklogs::LogLoss(const Count& count) {
   if (count.events == 0) return;
   stats_.lost += count.events;
-  LOG(WARNING) << HandlerLine("handler.lost", count.handler)
-                      .Add("events", count.events)
-                      .Add("detail",
-                           "the handler was removed or replaced while these events waited for it")
-                      .text();
+  LOG(WARNING)
+      << HandlerLine("handler.lost", count.handler)
+             .Add("events", count.events)
+             .Add("detail",
+                  count.is_exact
+                      ? "the handler was removed or replaced while these events waited for it"
+                      : "a handler of an older version was removed or replaced; its match is "
+                        "unknown, so up to this many events may have waited for it")
+             .text();
 }
 
 void HandlerBacklogs::Continue() {

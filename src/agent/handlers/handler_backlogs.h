@@ -42,8 +42,11 @@ class HandlerBacklogs {
       : events_(*events), stats_(*stats), tags_of_(std::move(tags_of)), wake_(std::move(wake)) {}
 
   // Compares the cursors on disk with the handlers, which can have changed while no agent ran.
+  // Call Continue() afterwards.
   void CheckCursors(const std::vector<const HandlerSettings*>& handlers, api::EventHub* hub);
 
+  // Whether `to` is the cursor of a handler that returns, and will get all events of `from`, too.
+  bool Covers(const std::string& to, const std::string& from) const;
   // Gives the position of the cursor `from` to the handler `to`, and returns a note about it.
   std::string CarryOver(const std::string& from, const HandlerSettings& to);
   // Counts the events that `reader` has for a removed handler, and `taken` more. Returns a warning,
@@ -63,6 +66,7 @@ class HandlerBacklogs {
     std::unique_ptr<api::EventReader> reader;
     Sequence until;
     uint64_t events = 0;
+    bool is_exact = true;
   };
 
   // Returns true when the count is complete.

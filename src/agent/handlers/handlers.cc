@@ -86,6 +86,7 @@ void Handlers::ChooseShownPaths(std::vector<HandlerSettings>* settings) {
 BacklogReport Handlers::Configure(std::vector<HandlerSettings> settings) {
   std::set<std::string> names;
   for (const HandlerSettings& each : settings) names.insert(each.CursorName());
+  std::set<std::string> covered = names;  // cursors whose events another handler still gets
   std::multimap<std::string, std::unique_ptr<Handler>> old;
   std::vector<HandlerKey> removed, added;
   for (auto& handler : std::exchange(handlers_, {})) {
@@ -97,7 +98,10 @@ BacklogReport Handlers::Configure(std::vector<HandlerSettings> settings) {
   for (const HandlerSettings& each : settings) {
     if (!old.contains(each.CursorName())) added.push_back({each.CursorName(), each.MatchText()});
   }
-  const std::map<std::string, std::string> edited = FindEditedHandlers(removed, added);
+  std::map<std::string, std::string> edited = FindEditedHandlers(removed, added);
+  std::erase_if(edited, [&](const auto& pair) {
+    return backlogs_.Covers(pair.first, pair.second) && covered.insert(pair.second).second;
+  });
   ++configurations_;
   turn_ = 0;
   queries_.RemoveAll();
@@ -114,7 +118,7 @@ BacklogReport Handlers::Configure(std::vector<HandlerSettings> settings) {
     if (!same && hub_ != nullptr) OpenReader(handler);
   }
   for (auto& [name, handler] : old) {
-    std::string warning = Remove(*handler, names.contains(name));
+    std::string warning = Remove(*handler, covered.contains(name));
     if (!warning.empty()) report.warnings.push_back(std::move(warning));
     removed_.push_back(std::move(handler));
   }
@@ -140,15 +144,16 @@ std::string Handlers::CarryOver(Handler& handler, const HandlerSettings& setting
   return note;
 }
 
-std::string Handlers::Remove(Handler& handler, bool has_twin) {
+std::string Handlers::Remove(Handler& handler, bool is_covered) {
   TakeBackTry(handler);
   tries_.Forget(handler.cursor);
   const bool is_running = handler.event && handler.process.is_running();
   const uint64_t taken = handler.event && !is_running ? 1 : 0;
   if (is_running) Confirm(handler, handler.event->place);
   std::unique_ptr<api::EventReader> reader = CloseReader(handler);
-  if (reader == nullptr || has_twin) return "";
-  backlogs_.Retire(handler.cursor);
+  if (reader == nullptr) return "";
+  if (!events_->IsOfHandler(handler.cursor)) backlogs_.Retire(handler.cursor);
+  if (is_covered) return "";
   return backlogs_.Drop(handler.settings, std::move(reader), taken);
 }
 

@@ -105,8 +105,8 @@ class Handlers {
   api::Dns::Check Judge(const std::vector<ProgramFile>& files) const;
   // Gives the state of `handler` to the edited version `settings`.
   std::string CarryOver(Handler& handler, const HandlerSettings& settings);
-  // Returns a warning if events are lost. `has_twin`: an equal handler stays.
-  std::string Remove(Handler& handler, bool has_twin);
+  // Returns a warning if events are lost. `is_covered`: another handler gets them.
+  std::string Remove(Handler& handler, bool is_covered);
   void WakeSoon();
   void OpenReader(Handler& handler);
   std::unique_ptr<api::EventReader> CloseReader(Handler& handler);
