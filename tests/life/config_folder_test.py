@@ -86,6 +86,14 @@ class ConfigFolderTest(RackTest):
         stays(lambda: read(runs), "ran\n", 0.5)
         self.assertIn("0.toml and 3 more, so the agent uses them only once", host.log())
 
+    def test_a_file_that_only_resembles_lines_of_the_config_is_read(self):
+        config = self.lay_out("echo '# Managed by a tool' >muster.d/comment.toml")
+        web = '[[service]]\nname = "web"\nport = 80'
+        write(config.parent / "muster.d/a.toml", web)
+        write(config, f"# Managed by a tool\n{read(config)}{web}80\n")
+        self.assertEqual(self.muster("show", "--config", config).count('name = "web"'), 2)
+        self.assertNotIn("repeats", self.muster("check", config))
+
     def test_handlers_that_differ_or_are_in_two_files_of_the_folder_all_stay(self):
         config = self.lay_out("rm muster.d/a.toml")
         for name in "ab":

@@ -94,8 +94,9 @@ class UpkeepTest(RackTest):
         self.assertRegex(self.reload(a=service("a"), b=service("b")), "^0 (?!.*restart)")
         until(lambda: shown(self.other), {"web": "up", "a": "up", "b": "up"})
         os.remove(self.folder / "b.toml")
-        for wrong in ("[[service", 'name = "x"', service("web"), service("c", "weight = 257"),
-                      service("c", 'check-timeout = "2h"'), "[[handler]]\nrun = ['x']",
+        for wrong in ("[[service", 'name = "x"', service("web", check="false"),
+                      service("c", "weight = 257"), service("c", 'check-timeout = "2h"'),
+                      "[[handler]]\nrun = ['x']",
                       "".join(service(f"s{number}") for number in range(64))):
             self.assertRegex(self.reload(c=wrong), "^1 .*muster.d/c.toml")
             self.assertEqual(shown(self.host), {"web": "up", "a": "up", "b": "up"})

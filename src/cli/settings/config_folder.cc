@@ -14,6 +14,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "src/base/error_codes.h"
 #include "src/base/strings.h"
@@ -77,25 +78,30 @@ bool HasEqualTable(const std::vector<Table>& tables, Table table) {
 }
 
 bool ContainsLines(const std::string& text, const std::string& lines) {
-  const absl::string_view wanted = absl::StripAsciiWhitespace(lines);
-  return !wanted.empty() && absl::StrContains(absl::StrCat("\n", text), absl::StrCat("\n", wanted));
+  const auto normalized = [](const std::string& each) {
+    std::string joined = "\n";
+    for (const absl::string_view line : absl::StrSplit(each, '\n', absl::SkipWhitespace())) {
+      absl::StrAppend(&joined, absl::StripAsciiWhitespace(line), "\n");
+    }
+    return joined;
+  };
+  return absl::StrContains(normalized(text), normalized(lines));
 }
 
 // A tool may have assembled the config file from the files of its folder. Removes from `part` what
-// `config` already has, and returns whether there was any. Such a part need not be valid by itself.
+// `config` already has, and returns whether there was any.
 bool RemoveAssembled(const ConfigFile& config, const ConfigSource& source,
                      Result<ConfigFile>* part) {
-  const auto is_in_config = [&config](const agent::HandlerConfig& handler) {
-    return HasEqualTable(config.handlers, handler);
-  };
-  // A handler that the config file continues with more keys is another handler.
-  if (ContainsLines(config.source.text, source.text) &&
-      (!part->ok() || std::ranges::all_of((*part)->handlers, is_in_config))) {
+  // A part that is not valid by itself, such as half of a table, can only be compared as text.
+  const bool is_valid = part->ok() && (*part)->items.empty() && (*part)->problems.empty();
+  if (!is_valid && ContainsLines(config.source.text, source.text)) {
     *part = ConfigFile();
     return true;
   }
   if (!part->ok()) return false;
-  size_t removed = std::erase_if((*part)->handlers, is_in_config);
+  size_t removed = std::erase_if((*part)->handlers, [&config](const agent::HandlerConfig& handler) {
+    return HasEqualTable(config.handlers, handler);
+  });
   removed += std::erase_if((*part)->services, [&config](const member::ServiceConfig& service) {
     return HasEqualTable(config.services, service);
   });
@@ -129,6 +135,7 @@ void WarnOfEqualHandlers(ConfigFile* file) {
   std::map<std::tuple<Words, Words, std::string, Words>, size_t> first;
   for (size_t i = 0; i < file->handlers.size(); ++i) {
     const agent::HandlerConfig& each = file->handlers[i];
+    if (each.types == Words{"query"}) continue;  // only the first one gets a query
     const auto [found, is_new] =
         first.emplace(std::tie(each.run, each.types, each.name, each.tags), i);
     if (is_new) continue;
