@@ -33,6 +33,8 @@ using Peer = Inquiries::Peer;
 
 // In a larger cluster, it would cost too much to ask all members about their keys.
 constexpr size_t kAskedForKeysMax = 512;
+// A member that does not answer about its keys must not delay the other checks for long.
+constexpr Duration kKeysPatience = Duration::Millis(500);
 // Times in the logs of two hosts still fit together.
 constexpr Duration kClocksApart = Duration::Millis(500);
 // The agent holds up to 128 streams of other members, and as many requests.
@@ -511,17 +513,22 @@ Outcome ExamineHost(Context& context, Call& call) {
   Dns* const dns = context.backend.dns();
   if (dns == nullptr) results->of_dns.emplace();
   if (!context.on_examine) results->of_agent.emplace();
-  if (context.backend.encryption_state().mode == "off" ||
-      context.backend.size() > kAskedForKeysMax) {
-    results->of_keys.emplace();
-  } else {
-    context.backend.cluster_keys()->Run(
-        {}, call.Later([&context, take = fill(&Results::of_keys)](const auto& keys) mutable {
-          take(NoteUnsavedKeys(context.backend, keys));
-          return Outcome(kLater);
-        }));
-  }
-  context.backend.inquiries()->Examine(fill(&Results::checkup));
+  const auto take_keys = [&context, take = fill(&Results::of_keys)](const auto& keys) mutable {
+    take(NoteUnsavedKeys(context.backend, keys));
+    return Outcome(kLater);
+  };
+  // Only the keys come afterwards, because the agent has few places for questions to members.
+  const auto take_checkup = [&context, &call, take = fill(&Results::checkup),
+                             take_keys = take_keys](const Checkup& checkup) mutable {
+    take(checkup);
+    const Backend& backend = context.backend;
+    if (backend.encryption_state().mode == "off" || backend.size() > kAskedForKeysMax) {
+      return take_keys(ClusterKeys::Result());
+    }
+    backend.cluster_keys()->Run({.key = "", .patience = kKeysPatience}, call.Later(take_keys));
+    return Outcome(kLater);
+  };
+  context.backend.inquiries()->Examine(call.Later(take_checkup));
   if (dns != nullptr) dns->Examine(fill(&Results::of_dns));
   if (context.on_examine) context.on_examine(fill(&Results::of_agent));
   return kLater;

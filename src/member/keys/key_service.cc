@@ -123,7 +123,8 @@ KeyService::Members KeyService::MembersOf(const core::Node* node) {
 void KeyService::Run(Order order, Done done) {
   if (Result refusal = Check(order); !refusal.status.ok()) return RefuseLater(done, refusal);
   if (order.action == Action::kReplace) return Replace(std::move(order), done);
-  Ask(KeyChange(), kListFor, done, [this, order = std::move(order), done](const Answers& answers) {
+  const Duration patience = order.patience > Duration::Zero() ? order.patience : kListFor;
+  Ask(KeyChange(), patience, done, [this, order = std::move(order), done](const Answers& answers) {
     Begin(order, answers, done);
   });
 }

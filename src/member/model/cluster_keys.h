@@ -30,6 +30,8 @@ class ClusterKeys {
     // the id that the last answer named; empty: the agent decides. kReplace: the text of a key.
     std::string key;
     bool is_forced = false;  // also if members are missing
+    // kList: how long it waits for members that do not answer. Zero: as long as other actions.
+    Duration patience = Duration::Zero();
   };
 
   // The keys of a member.
