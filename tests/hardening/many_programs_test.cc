@@ -104,7 +104,10 @@ class ManyPrograms : public ::testing::Test {
 TIMING_TEST_F(ManyPrograms, AThousandLongConnectionsKeepNoCommandOut, e2e::kDiskStall) {
   ASSERT_NO_FATAL_FAILURE(Start("-Sn 1024"));
   std::deque<ApiClient> waits, streams, holds;
-  Open(&waits, 470, read_only(), "GET /v1/services?name=db&wait=10m&index=4611686018427387904");
+  const absl::StatusOr<nlohmann::json> services = agent().Get("/v1/services?name=db");
+  ASSERT_OK(services.status());
+  Open(&waits, 470, read_only(),
+       "GET /v1/services?name=db&wait=10m&index=" + services->value("version", ""));
   Open(&streams, 530, read_only(), "GET /v1/events?type=user");
   for (ApiClient& stream : streams) ASSERT_TRUE(stream.Gets("event: hello"));
   EXPECT_TRUE(ApiClient(read_only(), "GET /v1/events").Gets("the limit is 1000 for this client"));

@@ -34,6 +34,7 @@ struct AgentInfo {
   // Random, below 2^31. It is added to versions and query ids, so that those of another run do not
   // match, even if that run had the same epoch in another data folder.
   uint64_t run_offset = 0;
+  uint64_t first_version = 0;  // is added to the versions of the node, which begin at 0
 };
 
 // The agent's state at one moment, for GET /v1/status, the metrics and `doctor`.
@@ -83,9 +84,7 @@ class Backend {
   virtual HostId self() const = 0;
   virtual uint64_t epoch() const = 0;    // of this run
   virtual uint64_t version() const = 0;  // rises with every change that users see
-  // The version that users see for this version of the node.
-  virtual uint64_t ToVersion(uint64_t of_node) const { return of_node; }
-  virtual size_t size() const = 0;  // members in the table, including pruned ones
+  virtual size_t size() const = 0;       // members in the table, including pruned ones
   // A member as users see it, without changes that are held back (src/core/shown/README.md,
   // "Batches"). A member that users do not see has the state kPruned. The copy is small and stays
   // valid, so a list can show one version of the table.
@@ -105,8 +104,6 @@ class Backend {
   std::string warning(std::optional<standing::List> list = std::nullopt) const;
   bool is_address_gone() const { return !facts().address_fault.finding.empty(); }
   virtual core::Awaited awaited() const = 0;
-  // A member that has left, and that the list omits because a later one has its name.
-  virtual std::optional<wire::Update> FindSuperseded(const HostId&) const { return std::nullopt; }
 
   // ---- Parts ----
   const Parts& parts() const { return parts_; }

@@ -12,9 +12,8 @@ core::MemberView DriverBackend::view(size_t index) const {
   return view;
 }
 
-std::optional<wire::Update> DriverBackend::FindSuperseded(const HostId& id) const {
-  if (IndexOf(id) >= 0) return std::nullopt;
-  const core::Node& node = driver_->node();
+std::optional<wire::Update> FindSuperseded(const core::Node& node, const HostId& id) {
+  if (node.members().IndexOf(id) >= 0) return std::nullopt;
   for (wire::Update& former : node.memory().Of({id})) {
     const bool is_recent = Duration::Seconds(former.age_s) < node.options().tombstone_for;
     if (former.state < wire::State::kLeft || !is_recent || !former.attributes) continue;

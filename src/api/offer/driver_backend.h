@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -20,9 +21,7 @@ class DriverBackend : public Backend {
  public:
   // `driver` must outlive this object.
   DriverBackend(runtime::Driver* driver, Parts parts, AgentInfo info = {})
-      : Backend(std::move(parts), std::move(info)),
-        driver_(driver),
-        first_version_((driver->node().identity().epoch << 32) + this->info().run_offset) {}
+      : Backend(std::move(parts), std::move(info)), driver_(driver) {}
 
   uv_loop_t* loop() const { return driver_->loop(); }
   EventHub& events() { return events_; }
@@ -32,8 +31,9 @@ class DriverBackend : public Backend {
   const std::string& cluster() const override { return driver_->node().identity().cluster; }
   HostId self() const override { return driver_->node().id(); }
   uint64_t epoch() const override { return driver_->node().identity().epoch; }
-  uint64_t version() const override { return ToVersion(driver_->node().showing().version); }
-  uint64_t ToVersion(uint64_t of_node) const override { return first_version_ + of_node; }
+  uint64_t version() const override {
+    return info().first_version + driver_->node().showing().version;
+  }
   size_t size() const override { return driver_->node().members().size(); }
   core::MemberView view(size_t index) const override;
   std::string_view name(size_t index) const override {
@@ -50,7 +50,6 @@ class DriverBackend : public Backend {
   standing::Facts facts() const override;
   standing::Standing Judge() const override;
   core::Awaited awaited() const override { return driver_->node().memory().awaited(); }
-  std::optional<wire::Update> FindSuperseded(const HostId& id) const override;
 
   void Join(const std::vector<std::string>& targets, JoinResult on_result,
             std::function<void()> on_done) override {
@@ -69,8 +68,10 @@ class DriverBackend : public Backend {
 
  private:
   runtime::Driver* const driver_;
-  const uint64_t first_version_;
   EventHub events_{this};
 };
+
+// For Parts::find_superseded.
+std::optional<wire::Update> FindSuperseded(const core::Node& node, const HostId& id);
 
 }  // namespace muster::api

@@ -128,7 +128,8 @@ EventAnswer EventShape(const Backend& backend, const core::Event& event,
       AddMemberEvent(backend, event, &answer);
       answer.by = std::move(by);
   }
-  answer.version = event.version != 0 ? backend.ToVersion(event.version) : backend.version();
+  answer.version =
+      event.version != 0 ? backend.info().first_version + event.version : backend.version();
   return answer;
 }
 

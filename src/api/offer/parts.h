@@ -5,6 +5,7 @@
 #include <functional>
 #include <limits>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
@@ -213,6 +214,8 @@ struct Parts {
   // As in member::Member. Null: only what the node knows counts.
   std::function<standing::Facts()> facts = nullptr;
   std::function<standing::Standing()> judge = nullptr;
+  // A member that has left, and that the list omits because a later one has its name. Can be null.
+  std::function<std::optional<wire::Update>(const HostId& id)> find_superseded = nullptr;
 };
 
 }  // namespace muster::api

@@ -111,7 +111,8 @@ Json MemberShape(const Backend& backend, const core::MemberView& member, std::st
 
 std::optional<MemberAnswer> SupersededShape(const Backend& backend, std::string_view text) {
   const std::optional<HostId> id = HostId::FromHex(text);
-  const std::optional<wire::Update> member = id ? backend.FindSuperseded(*id) : std::nullopt;
+  const auto& find = backend.parts().find_superseded;
+  const std::optional<wire::Update> member = id && find ? find(*id) : std::nullopt;
   if (!member) return std::nullopt;
   const wire::Attributes attributes = member->attributes.value_or(wire::Attributes());
   MemberAnswer answer;

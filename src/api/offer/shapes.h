@@ -70,7 +70,7 @@ ReadyAnswer ReadyShape(const Backend& backend);
 // that the `index` of a client is never ahead of it.
 uint64_t ServicesVersion(const Backend& backend);
 
-// Unset unless `text` is the id of a member that Backend::FindSuperseded() knows.
+// Unset unless `text` is the id of a member that Parts::find_superseded knows.
 std::optional<MemberAnswer> SupersededShape(const Backend& backend, std::string_view text);
 
 }  // namespace muster::api

@@ -133,7 +133,8 @@ bool Service::WouldHold(const Request& request) const {
 }
 
 void Service::OnEvent(TimePoint now, const core::Event& event) {
-  if (const uint64_t version = context_->backend.ToVersion(event.version); version > version_) {
+  const uint64_t version = context_->backend.info().first_version + event.version;
+  if (version > version_) {
     version_ = version;
     lists_changed_ = true;
     context_->changed = now;

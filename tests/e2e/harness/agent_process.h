@@ -110,8 +110,8 @@ class Agent {
   std::string StatusOf(const std::string& name) const;
   // All names and statuses, for messages: "n1 alive, n2 failed".
   std::string Describe() const;
-  // Sum of `rejected` in the agent's status. It leaves out `unsolicited`, which counts the acks that
-  // real peers send too late on a busy machine.
+  // Sum of `rejected` in the agent's status. It leaves out `unsolicited`, which counts the acks
+  // that real peers send too late on a busy machine.
   uint64_t RejectedTotal() const;
   // Runs the command line against this agent. Its --timeout is `budget` unless `arguments` has one.
   CommandResult Run(std::vector<std::string> arguments, Duration budget = kTestDeadline) const;

@@ -60,7 +60,7 @@ TEST_F(BadClients, StreamsAndBlockingReadsOutliveTheLimit) {
   Begin(LongTime());
   const auto stream = OpenStream();
   const auto waiter = Connect();
-  waiter->Send("GET /v1/members?wait=500s&index=99 HTTP/1.1\r\nHost: x\r\n\r\n");
+  waiter->Send("GET " + WaitingRead() + " HTTP/1.1\r\nHost: x\r\n\r\n");
   ASSERT_TRUE(loop_.RunUntil([&] { return places_.taken() == 2; }));
   ASSERT_EQ(server_->connections(), 2u);
   ShortenTime();

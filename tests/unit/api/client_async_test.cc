@@ -61,7 +61,7 @@ TEST_F(AsyncClientTest, AStreamLivesUntilItIsCancelled) {
 TEST_F(AsyncClientTest, SaysWhyThereIsNoAnswer) {
   std::optional<absl::StatusOr<Response>> late;
   client().Send({.method = "GET",
-                 .path = "/v1/members?wait=60s&index=1000000",
+                 .path = WaitingRead(),
                  .timeout = Duration::Millis(50),
                  .done = Into(&late)});
   ASSERT_TRUE(loop_.RunUntil([&] { return late.has_value(); }));

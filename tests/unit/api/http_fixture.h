@@ -81,6 +81,10 @@ class Http : public testing::Test {
         each_turn);
     return response;
   }
+  // A request that waits until the member list changes.
+  std::string WaitingRead() const {
+    return "/v1/members?wait=500s&index=" + std::to_string(harness_->backend.table_version);
+  }
   bool SomebodyWaits() const { return !harness_->service.NextDeadline().is_never(); }
   // One raw exchange; the connection is closed after it.
   std::string Raw(const std::string& request) {

@@ -359,7 +359,7 @@ TEST_F(Http, AVanishedWaiterGivesItsPlaceBack) {
   for (const bool tcp : {false, true}) {
     tcp ? BeginTcp() : Begin();
     const auto client = Connect();
-    client->Send("GET /v1/members?wait=500s&index=99 HTTP/1.1\r\nHost: localhost\r\n\r\n");
+    client->Send("GET " + WaitingRead() + " HTTP/1.1\r\nHost: localhost\r\n\r\n");
     ASSERT_TRUE(loop_.RunUntil([&] { return SomebodyWaits(); }));
     EXPECT_EQ(places_.taken(), 1u);
     client->Hangup();
@@ -398,7 +398,7 @@ TEST_F(Http, CloseAnswersWhatWaitsAndEndsStreams) {
   Begin();
   const auto stream = OpenStream();
   auto waiter = std::make_unique<RawClient>(folder_.socket());
-  waiter->Send("GET /v1/members?wait=500s&index=99 HTTP/1.1\r\nHost: x\r\n\r\n");
+  waiter->Send("GET " + WaitingRead() + " HTTP/1.1\r\nHost: x\r\n\r\n");
   ASSERT_TRUE(loop_.RunUntil([&] { return server_->connections() == 2; }));
   ASSERT_TRUE(loop_.RunUntil([&] { return SomebodyWaits(); }));
   uv_run(loop_.get(), UV_RUN_NOWAIT);

@@ -183,7 +183,8 @@ TEST_F(Reads, WaitAndIndexGoTogether) {
 
 TEST(ReadLimits, AWaiterIsForgottenWithItsClient) {
   ServiceHarness harness;
-  const std::string target = "/v1/members?wait=30s&index=1000";
+  const std::string target =
+      "/v1/members?wait=30s&index=" + std::to_string(harness.backend.table_version);
   const auto closed = harness.Get(target);
   const auto vanished = harness.Get(target);
   const Waiters& waiters = harness.service.context().waiters;

@@ -284,14 +284,15 @@ TEST_F(ServerTest, AChangeEndsAWait) {
 TEST_F(ServerTest, AServiceEndsAWait) {
   const ServiceInstance& web = services_.Add(first_->node().id(), "web", 80);
   const uint64_t version = std::stoull(Get("/v1/services")["version"].get<std::string>());
-  // The request comes after some of the changes.
-  const std::string later = std::to_string(version + 100);
-  const Response changed = Call(0, "GET", "/v1/services?wait=9s&index=" + later, "", [&] {
+  int turns = 0;
+  const std::string path = "/v1/services?wait=500s&index=" + std::to_string(version);
+  const Response changed = Call(0, "GET", path, "", [&] {
+    if (++turns != 30) return;  // by then, the request usually waits
     ++services_.version_now;
     backend_->events().Publish(ServiceChange{web, ServiceStatus::kUp});
   });
   EXPECT_EQ(changed.status, 200);
-  EXPECT_GT(std::stoull((*ParseJson(changed.body))["version"].get<std::string>()), version + 100);
+  EXPECT_EQ((*ParseJson(changed.body))["version"], std::to_string(version + 1));
 }
 
 TEST_F(ServerTest, TheAgentLearnsAtOnceThatAProgramHasEnded) {

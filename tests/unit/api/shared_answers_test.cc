@@ -240,7 +240,8 @@ TEST_F(SharedAnswers, ListsWithoutReadersAreDropped) {
   const Topics& topics = service.context().topics;
   Get("/v1/members");
   EXPECT_TRUE(service.NextDeadline().is_never()) << "a short list is not worth a wake-up";
-  const auto waiting = Get("/v1/members?name=n2&wait=10m&index=1000");
+  const auto waiting =
+      Get(absl::StrCat("/v1/members?name=n2&wait=10m&index=", backend.table_version));
   for (int i = 0; i < 2100; ++i) Get(absl::StrCat("/v1/members/x", i));
   EXPECT_LT(topics.size(), 2100u);
   Advance(Topics::kIdleFor);

@@ -117,10 +117,10 @@ TEST_F(Tls, ABlockingReadEndsWithItsClient) {
   Limits limits;
   limits.heartbeat = Duration::Millis(1);
   BeginTcp(limits);
+  const std::string path = WaitingRead();
   loop_.RunClient([&] {
     Client client = MakeClient();
-    const auto answer =
-        client.Call("GET", "/v1/members?wait=500s&index=99", "", Duration::Millis(300));
+    const auto answer = client.Call("GET", path, "", Duration::Millis(300));
     EXPECT_EQ(answer.status().code(), absl::StatusCode::kDeadlineExceeded) << answer.status();
   });
   EXPECT_TRUE(loop_.RunUntil([&] {
