@@ -45,6 +45,7 @@ async function get(path, last = {}) {
   if (json?.error) throw Object.assign(new Error(json.error.message), { refusal: json.error });
   last.etag = answer.headers.get('ETag');
   last.index = answer.headers.get('Muster-Version');
+  last.warning = answer.headers.get('Muster-Warning');
   return json;
 }
 
@@ -148,6 +149,7 @@ function say({ tone, lead, rest = '', aside = '' }, ...trust) {
 // How far one can trust this host.
 function trust({ isIsolated, hasLostMost }) {
   const { name, cluster, agreement: { peers }, findings } = status;
+  const warning = reads.status.warning ?? reads.services.warning;
   const line = ['Seen by ', { b: clip(name) }, ` in cluster ${clip(cluster)}. `];
   if (isIsolated || hasLostMost) {
     line.unshift({ b: 'This page may be wrong. ' }, isIsolated
@@ -158,6 +160,8 @@ function trust({ isIsolated, hasLostMost }) {
     line.unshift({ b: `This was at ${utc(still, 0)}. ` });
   } else if (findings.length > 0) {
     if (!isIsolated) line.push({ b: 'It has a problem: ' }, `${findings[0].finding}.`);
+  } else if (warning && !isIsolated && !hasLostMost) {
+    line.push({ b: 'Warning: ' }, `${warning}.`);
   } else if (peers > 0) {
     line.push(peers === 1 ? 'The other member agrees.'
       : `All ${many(peers, 'member')} that it hears agree.`);

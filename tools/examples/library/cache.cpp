@@ -101,6 +101,7 @@ class Cache {
   std::string AnswerClient(std::string request) {
     const std::string verb = TakeWord(&request), key = TakeWord(&request);
     const muster::List copies = node_.servers("cache");
+    if (!copies.doubt().empty()) std::cerr << "warning: " << copies.doubt() << '\n';
     if (verb == "put") {
       const auto now = std::chrono::system_clock::now().time_since_epoch().count();
       return "ok " + std::to_string(Store(copies, key, std::to_string(now) + " " + request));

@@ -9,7 +9,9 @@ int main(int argc, char** argv) try {
   std::cout << std::unitbuf;
   muster::Node node(std::vector<std::string>(argv + 1, argv + argc));
   node.Ready(std::chrono::seconds(30));
-  for (const muster_member* member : node.members()) {
+  const muster::List members = node.members();
+  if (!members.doubt().empty()) std::cerr << "warning: " << members.doubt() << '\n';
+  for (const muster_member* member : members) {
     std::cout << member->name << " is " << member->status << '\n';
   }
   while (const muster::Event event = node.Next(muster::Node::kForever)) {
