@@ -18,8 +18,10 @@ uint64_t FirstEventNumber(const HostId& host) {
 }
 
 bool EventIdRange::Contains(const Sequence& id, const Sequence& newest) const {
-  if (id.epoch >= newest.epoch) return id <= newest && id.number >= first_number;
-  if (id.number < kEventsOfRunMax) return true;  // versions before 0.12.0 count from 0
+  if (id > newest) return false;
+  // Versions before 0.12.0 count from 0. In a later run, such an id comes before all events.
+  if (id.number < kEventsOfRunMax) return true;
+  if (id.epoch == newest.epoch) return id.number >= first_number;
   // The stored events can also be from before the host got a new identity.
   const auto [low, high] = std::minmax(id.number, last_stored.number);
   if (id.epoch <= last_stored.epoch && high - low < kEventsOfRunMax) return true;

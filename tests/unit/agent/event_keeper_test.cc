@@ -473,10 +473,10 @@ TEST(EventIds, OfAnotherDataFolderAreNotOwnOnes) {
   const uint64_t other = FirstEventNumber(kPeer);
   const EventIdRange range{own, {}};
   const Sequence newest{3, own + 50};
-  for (const Sequence id : {newest, {3, own}, {2, own + 900}, {2, 17}, Sequence()}) {
+  for (const Sequence id : {newest, {3, own}, {2, own + 900}, {2, 17}, {3, 17}, Sequence()}) {
     EXPECT_TRUE(range.Contains(id, newest)) << id.ToString();
   }
-  for (const Sequence id : {newest.Next(), {4, own}, {3, 17}, {3, other + 17}, {1, other + 17}}) {
+  for (const Sequence id : {newest.Next(), {4, own}, {4, 17}, {3, other + 17}, {1, other + 17}}) {
     EXPECT_FALSE(range.Contains(id, newest)) << id.ToString();
   }
   EXPECT_TRUE((EventIdRange{own, {2, other + 20}}.Contains({1, other + 17}, newest)))
