@@ -25,4 +25,4 @@ static int SyncSlowly(long call, int fd) {
 }
 
 int fsync(int fd) { return SyncSlowly(SYS_fsync, fd); }
-int fdatasync(int fd) { return SyncSlowly(SYS_fdatasync, fd); }
+int fdatasync(int fildes) { return SyncSlowly(SYS_fdatasync, fildes); }

@@ -19,7 +19,8 @@ constexpr char kDatastoreVariable[] = "MUSTER_DATASTORE";
 bool NamesDatastore(std::string_view text) {
   const auto is_in_name = [](unsigned char c) { return absl::ascii_isalnum(c) || c == '_'; };
   const size_t size = std::string_view(kDatastoreVariable).size();
-  for (size_t at = 0; (at = text.find(kDatastoreVariable, at)) != text.npos; at += size) {
+  for (size_t at = 0; (at = text.find(kDatastoreVariable, at)) != std::string_view::npos;
+       at += size) {
     const bool begins = at == 0 || !is_in_name(static_cast<unsigned char>(text[at - 1]));
     const bool ends =
         at + size == text.size() || !is_in_name(static_cast<unsigned char>(text[at + size]));
