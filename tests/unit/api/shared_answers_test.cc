@@ -246,8 +246,7 @@ TEST_F(SharedAnswers, ListsWithoutReadersAreDropped) {
   EXPECT_LT(topics.size(), 2100u);
   Advance(Topics::kIdleFor);
   EXPECT_EQ(topics.size(), 1u);
-  backend.table_version = 1000;
-  Announce();
+  SetTag(1, "changed");
   EXPECT_EQ(waiting->status(), 200);
 }
 
