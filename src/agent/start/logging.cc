@@ -141,7 +141,8 @@ void FlushLog(int millis_max) {
     return LogWriter::StandardError().is_writing() ||
            (file_writer != nullptr && file_writer->is_writing());
   };
-  for (int waited = 0; waited < millis_max && is_writing(); ++waited) poll(nullptr, 0, 1);
+  const TimePoint until = runtime::MonotonicNow() + Duration::Millis(millis_max);
+  while (is_writing() && runtime::MonotonicNow() < until) poll(nullptr, 0, 1);
 }
 
 bool IsStandardErrorTheJournal() {
