@@ -5,6 +5,9 @@ import assert from 'node:assert/strict';
 import SwaggerParser from '@apidevtools/swagger-parser';
 import Ajv from 'ajv/dist/2020.js';
 
+// The agent closes an idle connection, which a late request could otherwise reuse.
+const CLOSE = { Connection: 'close' };
+
 // These belong to HTTP or to browsers, not to the API.
 const COMMON_HEADERS = ['cache-control', 'connection', 'content-length', 'content-security-policy',
   'content-type', 'date', 'keep-alive', 'transfer-encoding', 'x-content-type-options'];
@@ -49,7 +52,7 @@ export class DescribedApi {
     const api = new DescribedApi();
     api.#url = url;
     api.#token = token;
-    const description = await (await fetch(`${url}/v1/openapi.json`)).json();
+    const description = await (await fetch(`${url}/v1/openapi.json`, { headers: CLOSE })).json();
     close(description);
     const { paths } = await SwaggerParser.dereference(description);
     for (const [path, methods] of Object.entries(paths)) {
@@ -76,12 +79,9 @@ export class DescribedApi {
     const { url, headers } = this.#request(operation, values);
     if (body) expectMatch(operation.requestBody.content['application/json'].schema, body);
     else assert.ok(!operation.requestBody, `${id} needs a body`);
-    // The agent closes an idle connection, which a late request could otherwise reuse.
     const response = await fetch(url, {
       method: operation.method,
-      headers: {
-        ...headers, Accept: accept, Authorization: `Bearer ${token}`, Connection: 'close',
-      },
+      headers: { ...headers, ...CLOSE, Accept: accept, Authorization: `Bearer ${token}` },
       body: JSON.stringify(body),
     });
     if (response.status !== expect) {
