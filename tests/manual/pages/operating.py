@@ -71,6 +71,7 @@ def compare_files(page):
         muster -q wait --for 'count>=1' --timeout 1m --agent /tmp/plain/agent.sock &&
         ls /tmp/plain; kill $!""").split())
     fleeting = {"identity.new", "presence.db-journal"}  # they are there only for a moment
+    fleeting.add("events.db-pending")  # see tests/life/stalls_test.py
     fleeting.add("tries")  # only a host with a handler has it
     fleeting.update(("cluster.json", "events-of-staging.db"))  # see tests/life/clusters_test.py
     fleeting.update(("members.jsonl.changes", "maintenance.json"))  # see tests/compat
