@@ -103,7 +103,7 @@ void Try(std::string_view text) {
   };
   harness.service.context().on_reload = [is_owner](const Reloaded& done) {
     MUSTER_CHECK(is_owner);
-    done(std::vector<std::string>{"name"});
+    done(ReloadResult{{"name"}, {"a warning"}, {"a note"}});
   };
   harness.Send(exchange);
   harness.Advance(kLongerThanAnyWait);
