@@ -104,8 +104,8 @@ class ManyPrograms : public ::testing::Test {
 TIMING_TEST_F(ManyPrograms, AThousandLongConnectionsKeepNoCommandOut, e2e::kDiskStall) {
   ASSERT_NO_FATAL_FAILURE(Start("-Sn 1024"));
   std::deque<ApiClient> waits, streams, holds;
-  absl::StatusOr<nlohmann::json> services = agent().Get("/v1/services?name=db");
-  ASSERT_OK(services.status());
+  const absl::StatusOr<nlohmann::json> services = agent().Get("/v1/services?name=db");
+  ASSERT_TRUE(services.ok()) << services.status();
   Open(&waits, 470, read_only(),
        "GET /v1/services?name=db&wait=10m&index=" + services->value("version", ""));
   Open(&streams, 530, read_only(), "GET /v1/events?type=user");
