@@ -31,7 +31,10 @@ async function open(t, Client, agent, onWarning) {
     } else response.end(line({ ...LISTS, id: '1', asked: 0 }));
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
-  t.after(() => server.close().closeAllConnections());
+  t.after(() => {
+    server.close();
+    server.closeAllConnections();
+  });
   const warnings = [];
   const muster = new Client(`http://127.0.0.1:${server.address().port}`,
     { onWarning: onWarning ?? ((warning) => warnings.push(warning)) });
