@@ -73,6 +73,7 @@ absl::Status Member::Bind(const std::function<Hooks()>& make_hooks) {
       &folder_, identity_->record.id(), first_address_, std::move(hooks.on_service_change),
       std::move(hooks.on_services_moved), settings_.serves_host});
   add_facts_ = std::move(hooks.add_facts);
+  cluster_change_ = std::move(hooks.cluster_change);
   const bool is_confined = hooks.user_events.confinement != nullptr;
   core::events::Port* events = nullptr;
   core::asking::Port* asking = nullptr;
@@ -151,6 +152,7 @@ standing::Facts Member::facts() const {
 standing::Standing Member::Judge() const {
   standing::Details details = standing::DetailsOf(driver_->node(), driver_->now());
   details.is_first_host = driver_->joins_only_itself() && driver_->node().members().size() == 1;
+  details.cluster_change = cluster_change_();
   return standing::Judge(facts(), details);
 }
 

@@ -64,6 +64,9 @@ class Member {
     std::function<model::MemberSummary()> summarize;
     // Adds what only the owner knows.
     std::function<void(standing::Facts*)> add_facts;
+    std::function<standing::ClusterChange()> cluster_change = [] {
+      return standing::ClusterChange();
+    };
   };
 
   // `loop` and `settings` must outlive the member.
@@ -143,6 +146,7 @@ class Member {
   std::unique_ptr<EarlyValues> user_events_;
   standing::Refusals refusals_;
   std::function<void(standing::Facts*)> add_facts_;
+  std::function<standing::ClusterChange()> cluster_change_;
   bool has_said_goodbye_ = false;
   bool are_services_closed_ = false;
 };

@@ -23,6 +23,13 @@ struct Sightings {
   bool were_at_start = false;            // that was at the first look
 };
 
+// The consequences of a change of the `cluster` setting. Each text is a sentence, or empty.
+struct ClusterChange {
+  core::Doubt lost_name;  // the setting has vanished, and no peer has been reached since
+  core::Doubt archived;   // stored data were archived, and only the operator knows if that is right
+  std::string note;       // does not fail the check
+};
+
 // What takes a walk over the members. Only Judge() reads it.
 struct Details {
   std::string name;
@@ -31,6 +38,7 @@ struct Details {
   size_t not_back = 0;          // members of the last run
   bool expects_others = false;  // some member has failed, or is not back
   bool is_first_host = false;   // `join` names only this member, and it knows no other
+  ClusterChange cluster_change;
 };
 
 // All that is known of this member's place in its cluster, at one moment.

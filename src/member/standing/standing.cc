@@ -162,10 +162,19 @@ Standing Judge(const Facts& facts, const Details& details) {
   standing.not_ready = WhyNotReady(facts, details);
   const std::optional<Finding> no_place = JudgeJoined(facts);
   if (no_place) standing.findings.push_back(*no_place);
+  const ClusterChange& change = details.cluster_change;
+  if (const core::Doubt& lost = change.lost_name; !lost.finding.empty()) {
+    standing.findings.push_back({kJoinedClaim, "cluster name lost", lost.finding, lost.remedy});
+  }
   AddReports(facts, details, &standing.findings);
-  if (no_place) return standing;  // that explains each lack of evidence
-  AddLacksOfEvidence(facts, &standing.findings);
-  standing.remark = RemarkOnOthers(facts, details);
+  if (!no_place) AddLacksOfEvidence(facts, &standing.findings);
+  if (const core::Doubt& data = change.archived; !data.finding.empty()) {
+    standing.findings.push_back({kEventsClaim, "data archived", data.finding, data.remedy, false});
+  }
+  if (!no_place) standing.remark = RemarkOnOthers(facts, details);
+  if (!change.note.empty()) {
+    absl::StrAppend(&standing.remark, standing.remark.empty() ? "" : "; ", change.note);
+  }
   return standing;
 }
 
