@@ -131,7 +131,10 @@ test('a gateway logs the warnings of its agent', async (t) => {
     if (url === '/v1/health/ready') response.end('{"warnings": ["of readiness"]}');
     else response.write('{"type": "hello", "warning": "in the stream"}\n');
   }).listen(`${site.cluster.folder}/warning.sock`);
-  t.after(() => agent.close().closeAllConnections());
+  t.after(() => {
+    agent.close();
+    agent.closeAllConnections();
+  });
   await once(agent, 'listening');
   const { said, stop } = await start(GATEWAY, [`${site.cluster.folder}/gateway3`,
     `${site.cluster.ip(3)}:8080`, site.origin, `unix:${agent.address()}`], /memory is used/);
