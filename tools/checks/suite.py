@@ -28,6 +28,8 @@ TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))
 BAZEL_OUTPUT = ["--curses=no", "--show_progress_rate_limit=30", "--noshow_loading_progress",
                 "--test_summary=none", "--test_output=summary", "--keep_going"]
 NO_TESTS_FOUND = 4  # an exit code of Bazel
+# This limit only catches a hang, like --test_timeout in .bazelrc.
+SCRIPT_SECONDS = 3600
 # The text of a failure ends at an empty line, unless that line joins two tracebacks.
 FAILURE = re.compile(
     r"""^(?:FAILED:?\ (?!\((?:failures|errors)=)|(?<====\n)ERROR:\ |FAIL:\ )
@@ -163,14 +165,26 @@ class Suite:
     def _scripts(self, work: Scripts) -> Count:
         total = Count()
         for command in work.commands:
-            program, *arguments = command.split()
-            done = subprocess.run([f"{TOP}/{program}", *arguments], stdin=subprocess.DEVNULL,
-                                  env={**os.environ, **(self._program or {})}, text=True,
-                                  errors="replace", stdout=subprocess.PIPE,
-                                  stderr=subprocess.STDOUT)
-            print(done.stdout, end="", flush=True)
-            total.add(count_script(command, done.stdout, done.returncode))
+            output, code = _run_script(command, self._program or {})
+            print(output, end="", flush=True)
+            total.add(count_script(command, output, code))
         return total
+
+
+def _run_script(command: str, variables: dict[str, str]) -> tuple[str, int]:
+    """Returns the output and the exit code. A script that hangs is killed, and has failed."""
+    program, *arguments = command.split()
+    # A pipe would stay open for as long as any child of the script runs.
+    with tempfile.TemporaryFile("w+", errors="replace") as output:
+        try:
+            code = subprocess.run([f"{TOP}/{program}", *arguments], stdin=subprocess.DEVNULL,
+                                  env={**os.environ, **variables}, stdout=output,
+                                  stderr=subprocess.STDOUT, timeout=SCRIPT_SECONDS).returncode
+            ending = ""
+        except subprocess.TimeoutExpired:
+            code, ending = 1, f"\nFAILED did not finish within {SCRIPT_SECONDS} s\n"
+        output.seek(0)
+        return output.read() + ending, code
 
 
 def _both_ends(text: str) -> list[str]:

@@ -86,6 +86,12 @@ class Stages(unittest.TestCase):
         self.assertIn(f"repeated after a stall:\n  {retry}\n",
                       self.expect(["good"], 0, "2 passed, 0 failed"))
 
+    def test_a_script_that_hangs_fails(self):
+        (self.top / "good").write_text("#!/bin/sh\nexec sleep 600\n")
+        self.enterContext(mock.patch.object(suite, "SCRIPT_SECONDS", 0.1))
+        self.assertIn("good did not finish within 0.1 s",
+                      self.expect(["good"], 1, "0 passed, 1 failed"))
+
     def test_a_stage_with_unchanged_inputs_is_skipped_unless_it_is_named(self):
         suite.STAGES["slow"] = Stage("slow", stages.Bazel(["//a"]))
         self.enterContext(mock.patch.object(stages, "ALL", ["good", "slow"]))
