@@ -38,7 +38,7 @@ struct Details {
   size_t not_back = 0;          // members of the last run
   bool expects_others = false;  // some member has failed, or is not back
   bool is_first_host = false;   // `join` names only this member, and it knows no other
-  ClusterChange cluster_change;
+  ClusterChange cluster_change = {};
 };
 
 // All that is known of this member's place in its cluster, at one moment.
