@@ -196,7 +196,11 @@ bool Dialler::joins_only_itself() const {
 }
 
 void Dialler::Explain(core::Event* event) {
-  if (event->type != core::EventType::kJoinTried || event->error == nullptr) return;
+  if (event->type != core::EventType::kJoinTried) return;
+  if (event->error == nullptr) {
+    was_accepted_ = true;
+    return;
+  }
   const Address& peer = event->address;
   const Error of_sockets = sockets_.WhyOutOfReach(peer);
   const Error error =

@@ -54,6 +54,7 @@ class Dialler {
   Error last_join_error() const;
   bool joins_only_itself() const;
   bool was_member() const { return was_member_; }
+  bool was_accepted() const { return was_accepted_; }
 
  private:
   struct Batch;
@@ -93,6 +94,7 @@ class Dialler {
   Error last_error_;  // with its remedy
   bool logs_ = false;
   bool was_member_ = false;
+  bool was_accepted_ = false;
   bool is_closed_ = false;
 };
 

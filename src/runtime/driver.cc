@@ -391,6 +391,8 @@ bool Driver::joins_only_itself() const { return impl_->dialler.joins_only_itself
 
 bool Driver::was_member() const { return impl_->dialler.was_member(); }
 
+bool Driver::was_accepted() const { return impl_->dialler.was_accepted(); }
+
 const core::Node& Driver::node() const { return *impl_->node; }
 
 TimePoint Driver::now() const { return MonotonicNow(); }

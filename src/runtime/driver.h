@@ -132,6 +132,8 @@ class Driver {
   bool joins_only_itself() const;
   // The last run knew other members.
   bool was_member() const;
+  // A peer has accepted a join of this run. It is true before the listeners learn of that peer.
+  bool was_accepted() const;
   const core::Node& node() const;
   TimePoint now() const;                    // the monotonic clock, read now
   int64_t ToUnixMicros(TimePoint t) const;  // by the present wall clock

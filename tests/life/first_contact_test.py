@@ -38,3 +38,15 @@ class FirstContactTest(RackTest):
         self.assertEqual(first.members(), ["n1 10.0.2.15"])
         second.succeeds("join", first.ip)
         meet([first, second])
+
+    @timing.test(limit=0.5)
+    def test_a_peer_that_never_responded_does_not_fix_the_address_of_the_first_host(self):
+        first, second = self.rack.add(), self.rack.add()
+        first.flags, second.flags = ["--join=10.23.0.9"], []
+        for host in first, second:
+            host.sh("ip link add nat0 up type veth peer name peer0; ip link set peer0 up; "
+                    "ip address add 10.0.2.15/24 dev nat0; ip route replace default dev nat0")
+            host.start()
+        self.assertEqual(first.members(), ["n1 10.0.2.15"])
+        second.succeeds("join", first.ip)
+        meet([first, second])

@@ -86,6 +86,12 @@ void AddressKeeper::OnEvent(const core::Event& event) {
       event.type != core::EventType::kMemberReturned)
     return;
   if (event.member == driver_->node().id()) return;
+  // The first member has dialled this host. Addresses that never accepted it, such as a mistyped
+  // one, say nothing about the network of the cluster.
+  if (former_.empty() && !driver_->was_accepted()) {
+    peers_.clear();
+    leads_to_peer_ = false;
+  }
   if (!leads_to_peer_ || IsOfOtherVersion()) ChooseAgain();
   home_ = advertised();
   Look();
