@@ -54,8 +54,9 @@ Error WithJoinRemedy(const Error& error, const Address& peer, const Address& own
       {errors::kPeerBusy, "try again in a few seconds"},
       {errors::kOwnAddress, "name another host: the first host of a cluster joins nobody"},
       {errors::kOtherCluster,
-       "set the same 'cluster' on both hosts and run 'muster restart' (after a change of "
-       "--cluster, stop and start the agent), or correct the address"}};
+       "correct the address, or set the same 'cluster' on both hosts. Change it only on the host "
+       "that is in the wrong cluster, because that host leaves its present members, and run "
+       "'muster restart' there (after a change of --cluster, stop and start the agent)"}};
   for (const auto& [cause, remedy] : remedies) {
     if (error.Is(cause)) return error.OrTry(remedy);
   }

@@ -39,7 +39,8 @@ Error VerdictError(const wire::StreamMessage& answer, const Identity& self) {
               "choose another --advertise"};
     case wire::JoinVerdict::kCloned:
       return {errors::kIdTaken, "this host id already runs as " + both,
-              "a data folder was copied: start with an empty --data-dir"};
+              "a data folder was copied: start with an empty --data-dir, and keep only the key "
+              "file if the cluster has one"};
     case wire::JoinVerdict::kFull:  // agents before 0.8.0 do not say their limit
       return {errors::kClusterFull, "the cluster is full: it has reached --max-members of " + other,
               "restart all agents with a higher --max-members, or run 'muster leave' on a member "
@@ -79,7 +80,7 @@ Error UnreachableDoorError(const wire::Attributes& door, const Address& dialled)
   return {errors::kPeerNotReachable,
           "'" + door.name + "' advertises " + advertised + ", where it does not answer",
           "on '" + door.name + "', set --advertise " + dialled.ToString() +
-              "; or let UDP and TCP through to " + advertised};
+              " if all members can reach it there; or let UDP and TCP through to " + advertised};
 }
 
 Error StreamEndError(StreamEnd end, const Error& why, const Identity& self) {

@@ -297,7 +297,8 @@ void Self::OnStreamAck(StreamId stream, const wire::StreamMessage& ack) {
   stop.SetError({errors::kIdTaken,
                  "host id " + turn_.identity.id.ToHex() + " also runs at " + where.ToString() +
                      " and started earlier",
-                 "give this agent a data folder of its own"});
+                 "give this agent a data folder of its own, and keep only the key file if the "
+                 "cluster has one"});
 }
 
 void Self::Check() const {

@@ -24,12 +24,16 @@ namespace {
 constexpr mode_t kFolderMode = 0700;
 constexpr mode_t kModeWithGroup = 0710;
 constexpr mode_t kParentMode = 0755;
+constexpr char kIfItWasInUse[] =
+    ". If an agent has used this folder, correct its permissions instead, because a new folder "
+    "lacks the identity, the key file and the events of this host";
 
 Error Failure(const std::string& what, const std::string& path, int error) {
   Error cause = muster::FileError(error, path);
   if (cause.Is(errors::kFileForbidden) || cause.Is(errors::kNoSuchFile) ||
       cause.Is(errors::kBadPath)) {
     cause.remedy = "choose a folder that this user may write with --data-dir DIR";
+    if (cause.Is(errors::kFileForbidden) && what != "create") cause.remedy += kIfItWasInUse;
   } else if (error == ENOLCK) {
     cause.remedy = "choose a folder on a local disk with --data-dir DIR";
   }
