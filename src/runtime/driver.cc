@@ -52,6 +52,9 @@ struct Driver::Impl : StreamTable::Handler {
   void OnPacket(const Address& from, std::string_view bytes);
   void OnStreamOpened(core::StreamId stream, const Address& peer, const HostId& opener) override;
   void OnStreamMessage(core::StreamId stream, std::string_view body) override;
+  void OnValidFrame(const Address& peer, seal::KeyId theirs) override {
+    sealing.NoteFrame(peer, theirs);
+  }
   void OnStreamDrained(core::StreamId stream) override;
   void OnStreamEnded(core::StreamId stream, core::StreamEnd end) override;
   void OnWrongKey(core::StreamId stream, const Address& peer, seal::KeyId theirs) override;
@@ -186,9 +189,9 @@ void Driver::Impl::OnWrongKey(core::StreamId stream, const Address& peer, seal::
   const TimePoint now = MonotonicNow();
   // The port of a caller changes with each call.
   const bool is_ours = stream % 2 != 0;
-  sealing.NoteStranger(now, is_ours ? peer : peer.WithPort(0), theirs);
+  sealing.NoteStranger(now, is_ours ? peer : peer.WithPort(0), theirs, *node);
   node->HandleStreamClosed(now, stream, core::StreamEnd::kWrongKey, effects,
-                           seal::KeyMismatch(credentials, theirs));
+                           seal::KeyMismatch(credentials, theirs, node->members().up_count() > 1));
   Flush();
 }
 

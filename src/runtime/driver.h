@@ -140,7 +140,7 @@ class Driver {
   Traffic traffic() const;
   LoopLag loop_lag() const;
   // The last few hosts that have no key in common with this agent; the last one heard is the last.
-  // seal::KeyMismatch says what to do.
+  // Skip those that are refuted. seal::KeyMismatch says what to do.
   const std::vector<Stranger>& strangers() const;
   // Members that are up, and from which no sealed datagram has come. With Encryption::kOn: 0.
   size_t plain_members() const;

@@ -23,9 +23,23 @@ const Stranger& Strangers::Note(TimePoint now, const Address& address, seal::Key
   } else {
     std::rotate(found, found + 1, all_.end());
   }
-  all_.back().last = now;
-  ++all_.back().count;
-  return all_.back();
+  Stranger& stranger = all_.back();
+  if (now - stranger.last > kRetriesWithin) {
+    stranger.shares_ip = false;
+  } else if (stranger.is_refuted) {
+    stranger.shares_ip = address.port() == 0;
+  }
+  stranger.is_refuted = false;
+  stranger.last = now;
+  ++stranger.count;
+  return stranger;
+}
+
+void Strangers::Refute(const Address& from, Evidence evidence) {
+  for (Stranger& stranger : all_) {
+    if (stranger.is_refuted || (stranger.shares_ip && evidence == Evidence::kDatagram)) continue;
+    stranger.is_refuted = stranger.address == from || stranger.address == from.WithPort(0);
+  }
 }
 
 bool Strangers::IsLogDue(TimePoint now) {
@@ -38,8 +52,9 @@ absl::Status Sealing::Start(const seal::Credentials& credentials, const core::Id
                             bool logs) {
   const bool has_key = credentials.keys != nullptr && !credentials.keys->empty();
   if (!has_key && credentials.encryption != Encryption::kOff) {
-    return Error(errors::kBadSetting, "encryption needs a key",
-                 "copy the key file of a member, or make a new key with 'muster keygen'");
+    return Error(
+        errors::kBadSetting, "encryption needs a key",
+        "copy the key file of a member; for a new cluster, 'muster keygen' generates a key");
   }
   MUSTER_CHECK(sodium_init() >= 0);
   uint64_t run = 0;
@@ -84,16 +99,32 @@ void Sealing::Send(const core::Effects::Datagram& datagram, std::string_view byt
 bool Sealing::Open(TimePoint now, const Address& from, std::string_view* bytes, core::Node* node) {
   const seal::DatagramSealer::Opened opened = sealer_->Open(from, *bytes);
   *bytes = opened.datagram;
-  if (opened.reject == wire::Reject::kNone) return true;
+  if (opened.reject == wire::Reject::kNone) {
+    // With `accept`, a peer with another key also sends plain datagrams.
+    if (opened.key != 0 || credentials_.encryption == Encryption::kOff) {
+      strangers_.Refute(from, Strangers::Evidence::kDatagram);
+    }
+    return true;
+  }
   node->NoteRejected(opened.reject);
-  if (opened.reject == wire::Reject::kWrongKey) NoteStranger(now, from, opened.key);
+  if (opened.reject == wire::Reject::kWrongKey) NoteStranger(now, from, opened.key, *node);
   return false;
 }
 
-void Sealing::NoteStranger(TimePoint now, const Address& peer, seal::KeyId theirs) {
+void Sealing::NoteStranger(TimePoint now, const Address& peer, seal::KeyId theirs,
+                           const core::Node& node) {
   const Stranger& stranger = strangers_.Note(now, peer, theirs);
   if (logs_ && strangers_.IsLogDue(now)) {
-    LogStranger(peer, stranger.count, seal::KeyMismatch(credentials_, theirs).Line());
+    const bool has_members = node.members().up_count() > 1;
+    LogStranger(peer, stranger.count, seal::KeyMismatch(credentials_, theirs, has_members).Line());
+  }
+}
+
+void Sealing::NoteFrame(const Address& peer, seal::KeyId theirs) {
+  // A stream can use any common key, while the datagrams of the peer remain unreadable.
+  if (credentials_.encryption == Encryption::kOff || theirs == 0 ||
+      credentials_.keys->Find(theirs) != nullptr) {
+    strangers_.Refute(peer, Strangers::Evidence::kStream);
   }
 }
 

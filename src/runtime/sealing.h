@@ -23,6 +23,10 @@ struct Stranger {
   seal::KeyId key = 0;  // the key that it sends with; 0: it is not sealed
   TimePoint last = {};  // when it was last heard
   uint64_t count = 0;   // datagrams and streams
+  // This agent has understood that address since, so nobody must report the entry.
+  bool is_refuted = false;
+  // It called again soon after it was refuted, so a member has the same IP, as behind a NAT.
+  bool shares_ip = false;
 };
 
 // The last few strangers. Anybody can forge them, so they take no more memory than this.
@@ -30,8 +34,14 @@ class Strangers {
  public:
   static constexpr size_t kMax = 8;
   static constexpr Duration kLogEvery = Duration::Seconds(10);
+  // A host that wants to join tries again within this time.
+  static constexpr Duration kRetriesWithin = Duration::Seconds(60);
+  enum class Evidence : uint8_t { kDatagram, kStream };
 
   const Stranger& Note(TimePoint now, const Address& address, seal::KeyId key);
+  // This agent has understood `from`. Refutes the entries of that address, and those of callers
+  // with its IP. If a member shares that IP, its steady datagrams do not count.
+  void Refute(const Address& from, Evidence evidence);
   // Whether it is time for a line in the log. True at most once in kLogEvery.
   bool IsLogDue(TimePoint now);
   const std::vector<Stranger>& all() const { return all_; }  // the last one heard is the last
@@ -62,7 +72,9 @@ class Sealing {
   // False: it is dropped, and `node` has counted it. Otherwise `*bytes` is what the node gets.
   bool Open(TimePoint now, const Address& from, std::string_view* bytes, core::Node* node);
   // A host has no key in common with this agent. `theirs` as in Stranger.
-  void NoteStranger(TimePoint now, const Address& peer, seal::KeyId theirs);
+  void NoteStranger(TimePoint now, const Address& peer, seal::KeyId theirs, const core::Node& node);
+  // A stream has carried a valid frame of `peer`, which sends its datagrams with the key `theirs`.
+  void NoteFrame(const Address& peer, seal::KeyId theirs);
 
   const Strangers& strangers() const { return strangers_; }
   // Members that are up, and from which no sealed datagram has come.

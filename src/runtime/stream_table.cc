@@ -423,6 +423,7 @@ void StreamTable::HandleBytes(Stream* stream, std::string_view bytes) {
         if (stream->phase == Stream::Phase::kClosing) Shutdown(stream);
         break;
       case Result::kFrame:
+        handler_->OnValidFrame(stream->peer, stream->sealer.their_key());
         if (stream->is_silent) {
           stream->is_silent = false;
           silent_.Remove(stream->id, stream->peer);

@@ -85,6 +85,8 @@ class StreamTable {
     virtual void OnStreamOpened(core::StreamId stream, const Address& peer,
                                 const HostId& opener) = 0;
     virtual void OnStreamMessage(core::StreamId stream, std::string_view body) = 0;
+    // Precedes each message. `theirs`: the key that the peer sends datagrams with; 0: it has none.
+    virtual void OnValidFrame(const Address& /*peer*/, seal::KeyId /*theirs*/) {}
     virtual void OnStreamDrained(core::StreamId /*stream*/) {}  // after AwaitDrain()
     // Also called for accepted streams that never had a message. Not called for streams closed
     // with CloseAfterFlush().

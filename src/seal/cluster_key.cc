@@ -193,25 +193,40 @@ absl::Status KeyRing::Remove(KeyId id) {
   return absl::OkStatus();
 }
 
-Error KeyMismatch(const Credentials& ours, KeyId theirs) {
+Error KeyMismatch(const Credentials& ours, KeyId theirs, bool has_members) {
   const bool has_key = ours.keys != nullptr && !ours.keys->empty();
   if (theirs == 0) {
-    return {errors::kPeerNotSealed, "is not sealed, and this agent is",
-            "start it with the key file of this agent, or this agent with --encryption=accept"};
+    return {
+        errors::kPeerNotSealed, "the peer does not use encryption, but this agent requires it",
+        has_members
+            ? "if the peer belongs to this cluster, copy the key file of this agent to it and "
+              "restart it with --encryption=on. If it has members that also lack the key, use "
+              "--encryption=accept on all agents until they have it"
+            : "if the peer is a new host, copy the key file of this agent to it and restart it. To "
+              "turn on encryption in a running cluster, use --encryption=accept on this agent and "
+              "the others until all of them have the key"};
   }
+  constexpr char kAdmitPeer[] =
+      "if the peer belongs to this cluster, restart it with --encryption=accept. To turn on "
+      "encryption, use that setting on each agent until all of them have the key";
   if (!has_key) {
-    // `muster join` of 0.9.0 looks for this remedy.
-    return {errors::kKeyMissing, "the cluster is sealed, and this agent has no key",
-            "start it with --key-file"};
+    // `muster join` of 0.9.0 looks for the second remedy.
+    return {errors::kKeyMissing, "the peer uses encryption, but this agent has no key",
+            has_members ? kAdmitPeer : "start it with --key-file"};
   }
   if (ours.encryption == Encryption::kOff) {
-    return {errors::kEncryptionOff, "the cluster is sealed, and this agent is not",
-            "start it with --encryption=on"};
+    return {errors::kEncryptionOff, "the peer uses encryption, but this agent runs without it",
+            has_members ? kAdmitPeer : "restart this agent with --encryption=on"};
   }
   return {errors::kKeyDiffers,
-          absl::StrCat("uses the key ", KeyIdText(theirs), ", this agent has ",
+          absl::StrCat("the peer uses the key ", KeyIdText(theirs), ", but this agent uses ",
                        KeyIdText(ours.keys->first().id())),
-          "copy the key file of a member, then run 'muster reload'"};
+          has_members
+              ? "if the peer has the wrong key, copy the key file of this agent to it and run "
+                "'muster reload' there. If this agent and its members have missed a key change, "
+                "copy the key file of the peer to them instead"
+              : "if this agent has the wrong key, copy the key file of a member to this host and "
+                "run 'muster reload'. If the peer has the wrong key, do that on the peer instead"};
 }
 
 }  // namespace muster::seal

@@ -133,9 +133,9 @@ struct Credentials {
   std::function<void(KeyId)> on_used = nullptr;
 };
 
-// Why this agent and another one cannot talk, with the remedy: "uses the key 3f9a12bc, ...". The
-// text goes behind the address of the other one. `theirs`: the key that it sends with; 0: it is not
-// sealed.
-Error KeyMismatch(const Credentials& ours, KeyId theirs);
+// Why this agent and a peer cannot talk, with the remedy. The caller shows the address of the peer
+// before it. `theirs`: the key that the peer sends with; 0: it is not sealed. `has_members`: other
+// members are up, which the remedy must not cut off from this agent.
+Error KeyMismatch(const Credentials& ours, KeyId theirs, bool has_members = false);
 
 }  // namespace muster::seal

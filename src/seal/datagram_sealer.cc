@@ -239,7 +239,7 @@ DatagramSealer::Opened DatagramSealer::Open(const Address& from, std::string_vie
   opened_.resize(covered + kChecksumBytes);
   PutChecksum({opened_.data(), covered}, opened_.data() + covered);
   if (credentials_.on_used) credentials_.on_used(id);
-  return {opened_};
+  return {opened_, Reject::kNone, id};
 }
 
 DatagramSealer::Opened DatagramSealer::OpenPlain(const Address& from, std::string_view bytes) {

@@ -81,9 +81,9 @@ class DatagramSealer {
 
   struct Opened {
     std::string_view datagram;  // for the node; valid until the next call
-    // Not kNone: the datagram is dropped. kWrongKey: `key` is missing here; 0: it was plain.
+    // Not kNone: the datagram is dropped. kWrongKey: `key` is missing here.
     wire::Reject reject = wire::Reject::kNone;
-    KeyId key = 0;
+    KeyId key = 0;  // with kNone and kWrongKey: the key of the sender; 0: the datagram was plain
   };
   Opened Open(const Address& from, std::string_view bytes);
 

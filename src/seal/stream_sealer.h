@@ -63,7 +63,7 @@ class StreamSealer {
   // The host that has proved to be the opener. Zero: this side opened the stream, or asks for no
   // proof.
   const HostId& opener() const { return opener_; }
-  // After kWrongKey: the key that the other side sends with; 0: it is not sealed.
+  // After its hello: the key that the other side sends with; 0: it is not sealed.
   KeyId their_key() const { return their_key_; }
 
  private:

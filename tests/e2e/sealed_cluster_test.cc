@@ -112,8 +112,8 @@ TIMING_TEST_F(SealedCluster, NamesWhatIsWrongWithAJoiner, kShortStall) {
   };
   const Case cases[] = {
       {wrong, "uses the key " + seal::KeyIdText(key_.id())},
-      {missing, "the cluster is sealed, and this agent has no key"},
-      {plain, "the cluster is sealed, and this agent is not"},
+      {missing, "the peer uses encryption, but this agent has no key"},
+      {plain, "the peer uses encryption, but this agent runs without it"},
   };
   for (const Case& each : cases) {
     ASSERT_OK(cluster_[each.joiner].Start());
@@ -129,7 +129,7 @@ TIMING_TEST_F(SealedCluster, NamesWhatIsWrongWithAJoiner, kShortStall) {
   EXPECT_TRUE(HasText(0, "encryption", seal::KeyIdText(other.id()))) << Status(0, "encryption");
   const std::string shown = cluster_[0].Run({"status"}).out;
   EXPECT_TRUE(absl::StrContains(shown, "Stranger")) << shown;
-  EXPECT_TRUE(HasText(plain, "encryption", "start it with --encryption=on"))
+  EXPECT_TRUE(HasText(plain, "encryption", "restart this agent with --encryption=on"))
       << Status(plain, "encryption");
 }
 

@@ -278,10 +278,14 @@ const CommandText kKeygenText = {
     "keygen", "", "print a new key for a cluster",
     R"(  muster keygen
   (umask 077; muster keygen > cluster.key)    write it to a file that nobody else can read
-  muster agent --key-file cluster.key         on each host, with a copy of this file
+  muster agent --key-file cluster.key         on each host of a new cluster, with a copy of it
 )",
     R"(All members of a cluster have the same key. Without it, nobody can read their traffic, join
 them, or forge a message. The agent refuses a key file that other users can read.
+
+In a running cluster, an agent that restarts with a key cannot reach those without one. So first
+restart each agent with --key-file FILE --encryption=accept. When all agents have the key, restart
+each with --key-file FILE --encryption=on. To change an existing key, use 'muster keys rotate'.
 )"};
 
 const CommandText kKeysListText = {"keys list", "", "show which keys each member has",
@@ -334,7 +338,8 @@ All members can talk to each other throughout. If a member cannot complete a ste
 it and stops. Run it again, on any host, to continue.
 
 Failed members can come back with the old key. So the rotation does not begin while members are
-missing. Start them, or remove them with 'muster force-leave'.
+missing. Start them, or remove them with 'muster force-leave' if they are gone for good: a removed
+member cannot rejoin until it gets the new key file.
 
 A member that left by itself does not stop the rotation, but it may only be rebooting. The command
 names it, and says how it gets the new key.

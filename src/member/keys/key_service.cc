@@ -192,14 +192,18 @@ void KeyService::OnQuestion(const core::AskReport& report) {
 
 KeyService::Result KeyService::Check(const Order& order) const {
   if (own_.ring().empty() || own_.encryption() == seal::Encryption::kOff) {
-    return Refusal(Error(errors::kEncryptionOff, "this agent uses no key: its traffic is plain",
-                         "make a key with 'muster keygen', and start all agents with --key-file"));
+    return Refusal(Error(errors::kEncryptionOff,
+                         "this agent uses no key, so its traffic is not encrypted",
+                         "copy the same key file to all hosts ('muster keygen' generates one), and "
+                         "restart each agent with --key-file FILE --encryption=accept. When all "
+                         "agents have the key, restart each with --key-file FILE --encryption=on"));
   }
   if (order.action == Action::kList) return {};
   if (own_.encryption() != seal::Encryption::kOn) {
     return Refusal(Error(errors::kEncryptionOff,
                          "this agent still accepts plain traffic, so its keys cannot be changed",
-                         "start all agents with --encryption on"));
+                         "use --encryption=accept until 'muster keys list' shows the same key for "
+                         "all members, then restart each agent with --encryption=on"));
   }
   // The text can be a key, so no error quotes it.
   if (order.action == Action::kAdd || order.action == Action::kReplace) {
@@ -223,9 +227,10 @@ KeyService::Result KeyService::CheckMissing(const Answers& answers) const {
   if (!silent.empty()) {
     absl::StrAppend(&text, text.empty() ? "" : "; ", "no answer: ", Names(silent));
   }
-  return Refusal(
-      Error(errors::kMembersMissing, absl::StrCat("members are missing (", text, ")"),
-            "start them, or remove them with 'muster force-leave'; --force cuts them off"));
+  return Refusal(Error(
+      errors::kMembersMissing, absl::StrCat("members are missing (", text, ")"),
+      "start them, or remove them with 'muster force-leave' if they are gone for good. A member "
+      "that is removed, or skipped with --force, cannot rejoin until it gets the new key file"));
 }
 
 KeyService::Result KeyService::CheckMembers(const Order& order, const Answers& answers) const {

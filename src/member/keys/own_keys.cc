@@ -63,6 +63,14 @@ absl::Status MakeChange(const KeyChange& change, seal::KeyRing* ring) {
   return absl::OkStatus();
 }
 
+// A host that calls this agent, and is called by it, has two entries.
+bool IsAlsoKnownByPort(const runtime::Stranger& caller, const std::vector<runtime::Stranger>& all) {
+  return std::ranges::any_of(all, [&caller](const runtime::Stranger& other) {
+    return other.address.port() != 0 && other.address.WithPort(0) == caller.address &&
+           other.key == caller.key;
+  });
+}
+
 }  // namespace
 
 OwnKeys::OwnKeys(uv_loop_t* loop, KeySettings settings, StartKeys start, Clock clock)
@@ -101,7 +109,8 @@ void OwnKeys::BeginNext() {
           ring = ReadKeyFile(settings_.file, settings_.is_default_file, &next->replacement);
           if (ring.ok() && ring->empty() && had_keys) {
             ring = Error(errors::kNoSuchFile, absl::StrCat("there is no file ", settings_.file),
-                         "put the key file back; to run without a key, restart the agent");
+                         "put the key file back before the next restart, because an agent without "
+                         "the key cannot rejoin an encrypted cluster");
           }
         } else if (ring.ok()) {
           const bool waits = Settle(next->replacement, &*ring);
@@ -133,6 +142,7 @@ void OwnKeys::End(const Request& request, Next next) {
   if (request.edit != nullptr) {
     if (has_changed) WarnOfUnsavedKeys();
     is_switch_unsaved_ = false;
+    if (!settings_.is_in_memory) error_ = {};  // the file that could not be read is replaced
   } else if (next.replacement != 0 && next.replacement == replacement_ && !is_replacing_) {
     ring_.Use(replacement_).IgnoreError();  // the file is older than the switch
   }
@@ -188,9 +198,9 @@ void OwnKeys::WarnIfOpen() const {
         "the leaked key works here until a member uses the new one; 'muster keys list' says more"));
   }
   if (encryption_ != seal::Encryption::kOff) return;
-  runtime::LogWarning(runtime::DetailLine(
-      "encryption.off",
-      "anybody on the network can control this agent; 'muster keygen' makes a key"));
+  runtime::LogWarning(runtime::DetailLine("encryption.off",
+                                          "anybody on the network can control this agent; 'muster "
+                                          "keygen --help' explains how to turn on encryption"));
 }
 
 void OwnKeys::Reload(Done done) {
@@ -219,17 +229,21 @@ model::EncryptionState OwnKeys::state() const {
   state.error = error_;
   if (driver_ == nullptr) return state;
   if (encryption_ != seal::Encryption::kOff) state.plain_members = driver_->plain_members();
-  for (const runtime::Stranger& stranger : driver_->strangers()) {
-    if (driver_->now() - stranger.last > kStrangerFor) continue;
-    // One of us has got the right key since. With encryption off, a common key does not help.
+  std::vector<runtime::Stranger> strangers = driver_->strangers();
+  std::erase_if(strangers, [now = driver_->now()](const runtime::Stranger& stranger) {
+    return stranger.is_refuted || now - stranger.last > kStrangerFor;
+  });
+  for (const runtime::Stranger& stranger : strangers) {
+    if (IsAlsoKnownByPort(stranger, strangers)) continue;
+    // This agent has received that key since. With encryption off, a common key does not help.
     const bool has_common_key = stranger.key != 0 && ring_.Find(stranger.key) != nullptr;
     if (has_common_key && encryption_ != seal::Encryption::kOff) continue;
     const Address& address = stranger.address;
-    state.strangers.push_back(
-        {address.port() == 0 ? address.IpToString() : address.ToString(),
-         stranger.key == 0 ? "" : seal::KeyIdText(stranger.key),
-         seal::KeyMismatch({&ring_, nullptr, encryption_}, stranger.key).Line(), stranger.last,
-         stranger.count});
+    const Error problem =
+        seal::KeyMismatch({&ring_, nullptr, encryption_}, stranger.key, other_members() > 0);
+    state.strangers.push_back({address.port() == 0 ? address.IpToString() : address.ToString(),
+                               stranger.key == 0 ? "" : seal::KeyIdText(stranger.key),
+                               problem.Line(), stranger.last, stranger.count, problem});
   }
   return state;
 }
@@ -239,18 +253,26 @@ size_t OwnKeys::other_members() const {
 }
 
 absl::Status OwnKeys::CheckInstall(const seal::ClusterKey& first) const {
+  const size_t others = other_members();
   if (settings_.encryption == seal::Encryption::kOff) {
     return Error(errors::kEncryptionOff, "this agent was started with --encryption off",
-                 "start it without that flag");
+                 others == 0 ? "start it without that flag"
+                             : "restart it with --key-file FILE --encryption=accept, which keeps "
+                               "it connected to the members that have no key");
   }
   const bool is_known = !ring_.empty() && ring_.first().id() == first.id();
-  const size_t others = other_members();
   if (is_known || others == 0) return absl::OkStatus();
-  return Error(errors::kWouldLoseMembers,
-               absl::StrCat("this agent is in a cluster with ", others,
-                            others == 1 ? " other member" : " other members",
-                            ", and would lose those that do not have this key"),
-               "'muster leave' first, or give the key to all members");
+  return Error(
+      errors::kWouldLoseMembers,
+      absl::StrCat("this agent is in a cluster with ", others,
+                   others == 1 ? " other member" : " other members",
+                   ", and would lose those that do not have this key"),
+      encryption_ == seal::Encryption::kOn
+          ? "to move only this host, run 'muster leave' first. To move all members, give them the "
+            "key with 'muster keys add -', and switch to it with 'muster keys use'"
+          : "to move only this host, run 'muster leave' first. To move all members, restart each "
+            "with --key-file FILE --encryption=accept, and use --encryption=on only when all of "
+            "them have the key");
 }
 
 void OwnKeys::Install(const std::vector<std::string>& keys, Installed done) {

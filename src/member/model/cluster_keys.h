@@ -77,6 +77,7 @@ struct EncryptionState {
     std::string advice;   // what does not fit, and what to do
     TimePoint last;       // when it was last heard
     uint64_t count = 0;   // datagrams and streams
+    Error problem = {};   // `advice` with its cause, and with fact and remedy apart
   };
   std::string mode = "off";         // off, accept, on
   std::string key;                  // id of the key that this agent sends with; empty: it has none

@@ -152,6 +152,15 @@ TEST_F(OwnKeysTest, AReloadTakesOnlyASoundFile) {
   EXPECT_EQ(keys_.ring().ToText(), second_ + first_);
 }
 
+TEST_F(OwnKeysTest, AChangeThatReplacesTheFileEndsItsError) {
+  Write("nonsense");
+  EXPECT_NE(Reload(), "");
+  EXPECT_FALSE(keys_.state().error.ok());
+  Apply(KeyChange::Add(seal::ClusterKey::Make()));
+  EXPECT_EQ(Await(1), "");
+  EXPECT_TRUE(keys_.state().error.ok());
+}
+
 TEST_F(KeysTest, EncryptionFollowsFromTheKey) {
   Config config;
   const auto read = [&]() -> absl::StatusOr<StartKeys> {

@@ -413,15 +413,16 @@ TEST_F(DriverTest, AWrongKeyIsNamedOnBothSides) {
     Stop(joiner);
     return error;
   };
-  EXPECT_EQ(error_of(3, theirs, sealed),
-            sealed.address() + ": uses the key " + our_key + ", this agent has " + their_key +
-                " (this agent runs muster test); copy the key file of a member, then run "
-                "'muster reload'");
+  EXPECT_EQ(error_of(3, theirs, sealed), sealed.address() + ": the peer uses the key " + our_key +
+                                             ", but this agent uses " + their_key +
+                                             " (this agent runs muster test); " +
+                                             seal::KeyMismatch(theirs.credentials(), 1).remedy);
   EXPECT_EQ(error_of(4, none, sealed),
             sealed.address() +
-                ": the cluster is sealed, and this agent has no key (this agent runs muster test); "
-                "start it with --key-file");
-  EXPECT_EQ(error_of(5, theirs, plain).find(plain.address() + ": is not sealed"), 0u);
+                ": the peer uses encryption, but this agent has no key (this agent runs muster "
+                "test); start it with --key-file");
+  EXPECT_EQ(error_of(5, theirs, plain).find(plain.address() + ": the peer does not use encryption"),
+            0u);
   const std::vector<Stranger>& strangers = sealed.driver->strangers();
   ASSERT_TRUE(loop_.RunUntil([&] { return strangers.size() == 2; }));
   EXPECT_EQ(strangers[0].key, seal::KeyNumber(2).id());

@@ -61,6 +61,39 @@ TEST(StrangersTest, KeepsTheLastFewAndSeldomLogs) {
   EXPECT_TRUE(strangers.IsLogDue(start + Strangers::kLogEvery));
 }
 
+TEST(StrangersTest, OnlyTheSameAddressRefutesAnEntry) {
+  Strangers strangers;
+  const Address peer = Address::V4(0x0a000001, 7946);
+  strangers.Note({}, peer, 7);
+  strangers.Note({}, peer.WithPort(0), 7);
+  const auto refuted = [&] {
+    return std::pair(strangers.all()[0].is_refuted, strangers.all()[1].is_refuted);
+  };
+  strangers.Refute(Address::V4(0x0a000002, 7946), Strangers::Evidence::kStream);
+  EXPECT_EQ(refuted(), std::pair(false, false));
+  strangers.Refute(peer.WithPort(7947), Strangers::Evidence::kDatagram);
+  EXPECT_EQ(refuted(), std::pair(false, true)) << "the port of a caller is unknown";
+  strangers.Refute(peer, Strangers::Evidence::kDatagram);
+  EXPECT_EQ(refuted(), std::pair(true, true));
+  EXPECT_FALSE(strangers.Note({}, peer, 7).is_refuted);
+}
+
+TEST(StrangersTest, DatagramsOfAMemberDoNotHideACallerWithTheSameIp) {
+  Strangers strangers;
+  const Address member = Address::V4(0x0a000001, 7946);
+  TimePoint now = TimePoint::FromMicros(1'000'000);
+  const auto is_refuted_by = [&](Strangers::Evidence evidence) {
+    strangers.Note(now, member.WithPort(0), 7);
+    strangers.Refute(member, evidence);
+    return strangers.all()[0].is_refuted;
+  };
+  EXPECT_TRUE(is_refuted_by(Strangers::Evidence::kDatagram));
+  EXPECT_FALSE(is_refuted_by(Strangers::Evidence::kDatagram)) << "it has called again";
+  EXPECT_TRUE(is_refuted_by(Strangers::Evidence::kStream));
+  now = now + Strangers::kRetriesWithin + Duration::Seconds(1);
+  EXPECT_TRUE(is_refuted_by(Strangers::Evidence::kDatagram));
+}
+
 TEST(LagMeterTest, QuantilesOfTheLastSamples) {
   LagMeter lag;
   EXPECT_EQ(lag.QuantileMs(50), 0);

@@ -164,9 +164,20 @@ TEST(StreamSealerTest, BothSidesCanNameTheOthersKey) {
   EXPECT_EQ(stream.accepter.sealer.their_key(), KeyNumber(1).id());
   EXPECT_EQ(stream.carried.find("secret"), std::string::npos);
   EXPECT_EQ(KeyMismatch(a.credentials(), KeyNumber(2).id()).Line(),
-            "uses the key " + KeyIdText(KeyNumber(2).id()) + ", this agent has " +
+            "the peer uses the key " + KeyIdText(KeyNumber(2).id()) + ", but this agent uses " +
                 KeyIdText(KeyNumber(1).id()) +
-                "; copy the key file of a member, then run 'muster reload'");
+                "; if this agent has the wrong key, copy the key file of a member to this host and "
+                "run 'muster reload'. If the peer has the wrong key, do that on the peer instead");
+}
+
+TEST(KeyMismatchTest, AMemberOfAPlainClusterIsNotToldToRequireAKey) {
+  for (const Holder& plain : {Holder({}, Encryption::kOff), Holder({1}, Encryption::kOff)}) {
+    const Error of_member = KeyMismatch(plain.credentials(), 7, /*has_members=*/true);
+    EXPECT_EQ(of_member.code, KeyMismatch(plain.credentials(), 7).code);
+    EXPECT_NE(of_member.remedy.find("--encryption=accept"), std::string::npos);
+    EXPECT_EQ(of_member.remedy.find("--encryption=on"), std::string::npos);
+  }
+  EXPECT_EQ(KeyMismatch({}, 7).remedy, "start it with --key-file") << "0.9.0 looks for this";
 }
 
 TEST(StreamSealerTest, AProofIsForOneStreamOnly) {
