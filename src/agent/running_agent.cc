@@ -133,7 +133,7 @@ absl::Status RunningAgent::Start() {
 
 absl::Status RunningAgent::OpenFolder() {
   MUSTER_RETURN_IF_ERROR(member_.Open());
-  binding_ = std::make_unique<ClusterBinding>(&member_);
+  binding_ = std::make_unique<ClusterBinding>(&member_, settings_.has_cluster_setting);
   if (!settings_.group_id || !settings_.socket_path.starts_with(settings_.data_dir + "/")) {
     return absl::OkStatus();
   }
@@ -160,7 +160,8 @@ absl::Status RunningAgent::StartMember(TimePoint started) {
               facts->min_members = static_cast<size_t>(settings_.min_members);
               facts->stops_if_isolated = settings_.exit_if_isolated;
               if (presence_ != nullptr) facts->rows = presence_->sightings();
-            }};
+            },
+        .cluster_change = [this] { return binding_->Describe(); }};
   }));
   settings_.advertise = member_.first_address();
   events_->Attach({&member_.user_events(),
@@ -211,6 +212,10 @@ void RunningAgent::StartBackend(TimePoint started) {
   parts.facts = [this] { return member_.facts(); };
   parts.judge = [this] { return member_.Judge(); };
   parts.find_superseded = [this](const HostId& id) { return api::FindSuperseded(node(), id); };
+  parts.former_peers = [this] { return binding_->former_peers().members(); };
+  parts.forget_former_peer = [this](const HostId& id) {
+    return binding_->former_peers().Forget(id);
+  };
   parts.change_tags = [this](const auto& set, const auto& remove) {
     return member_.ChangeTags(set, remove);
   };
@@ -449,6 +454,8 @@ void RunningAgent::Restart(const std::string& restore, const api::ProgramTried& 
       handlers_->ForgetRequests();
       if (!version.ok()) binding_->OrderRestore("", [](const absl::Status&) {});
     }
+    // A package upgrade restarts the agent, too, but nobody has looked at its status then.
+    if (version.ok() && *version == kVersion) binding_->Acknowledge();
     tried(version);
   };
   if (restore.empty()) return lifecycle_.Restart(answer);

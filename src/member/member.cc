@@ -74,7 +74,7 @@ absl::Status Member::Bind(const std::function<Hooks()>& make_hooks) {
       std::move(hooks.on_services_moved), settings_.serves_host});
   add_facts_ = std::move(hooks.add_facts);
   cluster_change_ = std::move(hooks.cluster_change);
-  const bool is_confined = hooks.user_events.confinement != nullptr;
+  const bool is_confined = hooks.user_events.is_confined;
   core::events::Port* events = nullptr;
   core::asking::Port* asking = nullptr;
   core::asking::QueryPort* queries = nullptr;
@@ -85,6 +85,7 @@ absl::Status Member::Bind(const std::function<Hooks()>& make_hooks) {
     tell(reports);
     services_->OnReports(reports);
     user_events_->OnReports(reports, driver_->node().id());
+    if (data_origin_ != nullptr) data_origin_->OnReports(reports);
   };
   config.on_ask_reports = [this](const auto& reports) {
     for (const core::AskReport& report : reports) OnAskReport(report);
@@ -99,6 +100,7 @@ absl::Status Member::Bind(const std::function<Hooks()>& make_hooks) {
   keys_.Watch(driver_.get());
   questions_ = std::make_unique<Questions>(loop_, asking, run);
   inquiries_ = std::make_unique<Inquiries>(questions_.get(), driver_.get(), settings_.data_dir);
+  data_origin_ = std::make_unique<DataOrigin>(questions_.get(), driver_.get(), events);
   cluster_keys_ = std::make_unique<KeyService>(questions_.get(), &keys_,
                                                KeyService::MembersOf(&driver_->node()));
   queries_ = std::make_unique<QueryHub>(QueryHub::Options{
@@ -159,7 +161,7 @@ standing::Standing Member::Judge() const {
 void Member::OnAskReport(const core::AskReport& report) {
   if (report.kind != core::AskReport::Kind::kQuestion) {
     questions_->OnReport(report);
-  } else if (!inquiries_->OnQuestion(report)) {
+  } else if (!inquiries_->OnQuestion(report) && !data_origin_->OnQuestion(report)) {
     cluster_keys_->OnQuestion(report);
   }
 }
@@ -168,6 +170,7 @@ void Member::OnEvent(const core::Event& event) {
   refusals_.OnEvent(event, driver_->node().id());
   services_->OnEvent(event);
   members_->OnEvent(event);
+  data_origin_->OnChange();
   address_->OnEvent(event);
   if (event.type == core::EventType::kEpochRaised) keeper_->RaiseEpoch(event.value);
   if (event.type == core::EventType::kStopEvicted) has_said_goodbye_ = true;

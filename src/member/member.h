@@ -24,6 +24,7 @@
 #include "src/member/model/inquiries.h"
 #include "src/member/model/queries.h"
 #include "src/member/own_identity.h"
+#include "src/member/queries/data_origin.h"
 #include "src/member/queries/inquiries.h"
 #include "src/member/queries/query_hub.h"
 #include "src/member/queries/questions.h"
@@ -90,6 +91,7 @@ class Member {
   ServiceKeeper& services() const { return *services_; }
   QueryHub& queries() const { return *queries_; }
   model::Inquiries& inquiries() const { return *inquiries_; }
+  DataOrigin& data_origin() const { return *data_origin_; }
   model::ClusterKeys& cluster_keys() const { return *cluster_keys_; }
   OwnKeys& own_keys() { return keys_; }
   // The owner writes its own files there, too.
@@ -139,6 +141,7 @@ class Member {
   std::unique_ptr<AddressKeeper> address_;
   std::unique_ptr<Questions> questions_;
   std::unique_ptr<Inquiries> inquiries_;
+  std::unique_ptr<DataOrigin> data_origin_;
   std::unique_ptr<KeyService> cluster_keys_;
   std::unique_ptr<QueryHub> queries_;
   std::unique_ptr<ServiceKeeper> services_;

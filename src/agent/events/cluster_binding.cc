@@ -1,33 +1,28 @@
 #include "src/agent/events/cluster_binding.h"
 
 #include <glog/logging.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <utility>
+#include <cstdint>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "src/base/error.h"
 #include "src/base/error_codes.h"
-#include "src/member/address/member_file.h"
 #include "src/runtime/event_log.h"
 #include "src/runtime/loop/clock.h"
-#include "src/store/disk/durable_file.h"
 
 namespace muster::agent {
 namespace {
 
-// No event tells that the member list has become whole.
-constexpr uint64_t kAwaitListMs = 10;
-// Each id twice, for a million members.
-constexpr size_t kNoteBytesMax = size_t{80} << 20;
+using member::OriginStage;
 
-void WarnIfUnsaved(const absl::Status& status) {
-  if (status.ok()) return;
-  LOG(WARNING) << runtime::DetailLine("cluster.unsaved", Error::Of(status).Line());
-}
+// No event tells that a list has become complete.
+constexpr uint64_t kAwaitListMs = 10;
+constexpr uint64_t kAskAgainMs = 50;
+constexpr int64_t kTickMs = 1000;
+// The time spent waiting is saved so often within `forget-after`.
+constexpr int64_t kSavesPerWait = 16;
 
 std::string RestoreCommand(const std::string& cluster) {
   return "muster restart --restore='" + absl::StrReplaceAll(cluster, {{"'", "'\\''"}}) + "'";
@@ -37,42 +32,64 @@ std::string RestoreCommand(const std::string& cluster) {
 
 // ---- The start ----
 
-ClusterBinding::ClusterBinding(member::Member* member)
+ClusterBinding::ClusterBinding(member::Member* member, bool has_cluster_setting)
     : member_(*member),
       cluster_(member->identity().record.cluster),
-      path_(member->folder().path() + "/cluster.json"),
       shelf_(member->folder().path()),
-      timer_(member->folder().loop()) {
-  ReadNote();
+      note_file_(&member->folder(), "cluster.json"),
+      last_file_(&member->folder(), "last-change.json"),
+      former_peers_(member, has_cluster_setting),
+      survey_(member, &note_, [this] { decision_.Start(kAwaitListMs, [this] { Decide(); }); }),
+      decision_(member->folder().loop()),
+      tick_(member->folder().loop()),
+      review_(member->folder().loop()) {
+  ReadFiles();
   NoteChange();
-  SaveAtStart();
+  note_file_.SaveAtStart(NoteText());
   if (!note_.restore.empty()) Restore();
+  if (!last_.unreviewed.empty() && !shelf_.Has(last_.unreviewed)) last_.unreviewed.clear();
 }
 
-void ClusterBinding::ReadNote() {
-  const auto text = store::ReadSmallFile(path_, kNoteBytesMax);
-  if (text.ok() && !*text) return;
-  if (text.ok()) note_ = model::ReadAnswer<Note>(**text).value_or(Note());
+void ClusterBinding::ReadFiles() {
+  if (const auto text = last_file_.Read()) {
+    last_ = model::ReadAnswer<LastChange>(*text).value_or(LastChange());
+  }
+  const std::optional<std::string> text = note_file_.Read();
+  if (!text) return;
+  note_ = model::ReadAnswer<PendingChange>(*text).value_or(PendingChange());
+  if (note_.origin.empty()) {  // 0.11.0 wrote it
+    std::ranges::sort(note_.awaited);
+    note_.former = note_.mates;
+  }
   if (!note_.cluster.empty()) return;
   LOG(WARNING) << runtime::DetailLine(
-      "cluster.unknown", "cannot read " + path_ + ", so the stored events reach no other member");
-  note_ = {"unknown", "", {}, {}, ""};
+      "cluster.unknown",
+      "cannot read " + note_file_.path() + ", so the stored events reach no established member");
+  note_ = {.cluster = "unknown"};
 }
 
 void ClusterBinding::NoteChange() {
-  const member::OwnIdentity& identity = member_.identity();
-  const std::string& former = identity.former_cluster;
+  const std::string& former = member_.identity().former_cluster;
   if (note_.cluster.empty()) note_.cluster = former.empty() ? cluster_ : former;
   if (note_.cluster == cluster_) return Settle();
   if (!former.empty() && note_.restore.empty() && shelf_.Has(cluster_)) note_.restore = cluster_;
   if (note_.cluster != former || !note_.since.empty()) return;
   note_.since = model::FormatTime(runtime::UnixMicrosNow());
-  for (const wire::Update& mate :
-       member::ReadFormerMembers(member_.folder().path(), identity.former_peers).members) {
+  if (former_peers_.cluster() != former) return;
+  bool has_live_peer = false;
+  for (const wire::Update& mate : former_peers_.members()) {
     note_.mates.push_back(mate.id.ToHex());
-    if (wire::IsUp(mate.state)) note_.awaited.push_back(mate.id.ToHex());
+    // One that has left may be in another cluster of the new name, where this host is to follow it.
+    if (wire::MayReturn(mate.state, mate.reason)) note_.awaited.push_back(mate.id.ToHex());
+    has_live_peer = has_live_peer || wire::IsUp(mate.state);
   }
+  note_.was_last = !note_.mates.empty() && !has_live_peer;
   std::ranges::sort(note_.mates);
+  std::ranges::sort(note_.awaited);
+  note_.former = note_.mates;
+  // All members choose the same one, so that the new hosts of any two recognize each other.
+  note_.origin = member_.identity().record.id().ToHex();
+  if (!note_.mates.empty()) note_.origin = std::min(note_.origin, note_.mates[0]);
 }
 
 void ClusterBinding::Restore() {
@@ -88,56 +105,53 @@ void ClusterBinding::Restore() {
                        shelf_.PathOf(note_.cluster));
   note_.restore.clear();
   Settle();
-  SaveAtStart();
+  last_ = {};
+  last_file_.SaveAtStart(std::nullopt);
+  note_file_.SaveAtStart(NoteText());
 }
 
 core::events::Start ClusterBinding::TakeStart(EventKeeper* events) {
   events_ = events;
   core::events::Start start = events->TakeStart();
+  start.confinement = &confinement_;
   if (note_.cluster == cluster_) return start;
-  if (!events->lacks_past() && start.senders.empty() && start.retained.empty()) {
+  const bool is_empty = !events->lacks_past() && start.senders.empty() && start.retained.empty();
+  if (is_empty && !note_.is_invited) {
     Settle();
-    SaveAtStart();
-  } else {
-    start.confinement = &confinement_;
+    note_file_.SaveAtStart(NoteText());
+    return start;
   }
+  had_values_ = events->lacks_past() ||
+                std::ranges::any_of(start.retained, [](auto& each) { return !each->is_removal(); });
+  start.is_confined = is_pending_ = true;
   return start;
 }
 
 void ClusterBinding::Start(std::function<void(const std::string&)> tell) {
   tell_ = std::move(tell);
   if (!news_.empty()) Tell(news_);
-  if (confinement_ == nullptr) return;
-  std::vector<HostId> mates;
-  for (const std::string& id : note_.mates) mates.push_back(HostId::FromHex(id).value_or(HostId()));
-  Admit(mates);
+  member_.data_origin().SetKeeper(std::bind_front(&ClusterBinding::Answer, this));
+  if (is_pending_) BeginPending();
 }
 
-// ---- The note ----
-
-member::FolderWriter::Job ClusterBinding::SaveJob() const {
-  if (note_.cluster != cluster_ || !note_.restore.empty()) {
-    return [path = path_, note = note_] {
-      return store::ReplaceDurably(path, model::DumpJson(model::ToJson(note)) + "\n");
-    };
-  }
-  return [path = path_] {
-    const bool is_gone = access(path.c_str(), F_OK) != 0 || unlink(path.c_str()) == 0;
-    return is_gone ? absl::OkStatus() : store::FileError("remove", path, errno);
-  };
+void ClusterBinding::Close() {
+  decision_.Close();
+  tick_.Close();
+  review_.Close();
 }
 
-// If the disk hangs, the note is written when it answers, before all later writes.
-void ClusterBinding::SaveAtStart() {
-  WarnIfUnsaved(member_.folder().Await(SaveJob()).value_or(absl::OkStatus()));
-}
+// ---- Commands ----
 
-void ClusterBinding::Save() { member_.folder().Run(SaveJob(), WarnIfUnsaved); }
+std::optional<std::string> ClusterBinding::NoteText() const {
+  if (note_.cluster == cluster_ && note_.restore.empty()) return std::nullopt;
+  return model::DumpJson(model::ToJson(note_));
+}
 
 void ClusterBinding::OrderRestore(const std::string& cluster, member::FolderWriter::Done done) {
   if (cluster.empty() && note_.restore.empty()) return done(absl::OkStatus());
   note_.restore = cluster;
-  const auto order = [shelf = shelf_, cluster, save = SaveJob()]() -> absl::Status {
+  const auto order = [shelf = shelf_, cluster,
+                      save = note_file_.SaveJob(NoteText())]() -> absl::Status {
     if (cluster.empty() || shelf.Has(cluster)) return save();
     return Error(errors::kBadValue, "nothing is set aside of the cluster '" + cluster + "'",
                  "name a cluster that has a file like " + shelf.PathOf("NAME"));
@@ -148,84 +162,231 @@ void ClusterBinding::OrderRestore(const std::string& cluster, member::FolderWrit
   });
 }
 
+void ClusterBinding::Acknowledge() {
+  if (last_.unreviewed.empty()) return;
+  last_.unreviewed.clear();
+  SaveLast();
+}
+
+// ---- Questions of other members ----
+
+member::OriginAnswer ClusterBinding::Answer(const HostId& from,
+                                            const member::OriginQuestion& question) {
+  const member::Origin& theirs = question.origin;
+  if (question.is_invitation && !is_pending_ && theirs.cluster != cluster_) {
+    if (note_.cluster != cluster_) {
+      // The disk has not archived the journal yet. That must not keep the other members waiting.
+      invitation_.emplace(from, theirs);
+      return {.stage = OriginStage::kShared,
+              .origin = theirs.host,
+              .is_same_name = true,
+              .first_peer = {}};
+    }
+    Adopt(from, theirs);
+  }
+  member::OriginAnswer answer;
+  if (is_pending_) {
+    answer.stage = note_.is_shared ? OriginStage::kShared : OriginStage::kPending;
+    answer.origin = survey_.origin().host;
+    answer.is_same_name = note_.cluster == theirs.cluster;
+    answer.knows_origin = survey_.IsSameOrigin(theirs.host);
+  } else if (last_.to == cluster_) {
+    answer.stage = last_.is_archived ? OriginStage::kArchived : OriginStage::kRenamed;
+    answer.origin = HostId::FromHex(last_.origin).value_or(HostId());
+    answer.is_same_name = last_.from == theirs.cluster;
+    answer.knows_origin = theirs.host == member_.identity().record.id() ||
+                          std::ranges::binary_search(last_.former, theirs.host.ToHex());
+  }
+  return answer;
+}
+
+// This host is about to get the data, and must not pass them on to another cluster either.
+void ClusterBinding::Adopt(const HostId& from, const member::Origin& origin) {
+  note_ = {.cluster = origin.cluster,
+           .since = model::FormatTime(runtime::UnixMicrosNow()),
+           .mates = {from.ToHex()},
+           .restore = note_.restore,
+           .origin = origin.host.ToHex(),
+           .is_invited = true,
+           .is_shared = true};
+  note_file_.Save(NoteText());
+  Command([this] { confinement_->Confine(); });
+  BeginPending();
+}
+
 // ---- Renamed or moved ----
 
+void ClusterBinding::BeginPending() {
+  is_pending_ = true;
+  tick_.Repeat(kTickMs, [this] { Tick(); });
+  OnChange();
+}
+
+void ClusterBinding::EndPending(bool is_archived) {
+  is_pending_ = had_values_ = false;
+  tick_.Stop();
+  survey_.Reset();
+  last_ = {note_.cluster, cluster_,    survey_.origin().host.ToHex(),
+           note_.former,  is_archived, last_.unreviewed};
+}
+
 void ClusterBinding::OnChange() {
-  if (confinement_ != nullptr && !timer_.is_active()) timer_.Start(0, [this] { Decide(); });
+  former_peers_.OnChange();
+  if (is_pending_ && !decision_.is_active()) decision_.Start(0, [this] { Decide(); });
+}
+
+// It counts ticks, because a step of the wall clock must not end the wait.
+void ClusterBinding::Tick() {
+  if (member_.driver().node().members().size() == 1) return;
+  if (note_.is_shared && member_.facts().has_company) {
+    const int64_t limit_ms = member_.driver().node().options().tombstone_for.millis();
+    note_.waited_ms += kTickMs;
+    if (note_.waited_ms % std::max(limit_ms / kSavesPerWait, kTickMs) < kTickMs) {
+      note_file_.Save(NoteText());
+    }
+  }
+  survey_.ForgetUnaccepted();
+  survey_.Poll();
+  OnChange();
 }
 
 void ClusterBinding::Decide() {
+  using Action = ownership::Verdict::Action;
   const core::Node& node = member_.driver().node();
-  if (confinement_ == nullptr || node.own_state().proofs.met_at.is_never()) return;
+  if (!is_pending_ || node.own_state().proofs.met_at.is_never()) return;
   if (member_.facts().has_company && !node.own_state().proofs.list.is_whole) {
-    return timer_.Start(kAwaitListMs, [this] { Decide(); });
+    return decision_.Start(kAwaitListMs, [this] { Decide(); });
   }
-  bool has_mate = false;
-  std::vector<HostId> strangers;
-  for (const core::MemberView& other : node.members().all()) {
-    if (other.has_left() || other.id() == node.id()) continue;
-    const bool is_mate = std::ranges::binary_search(note_.mates, other.id().ToHex());
-    has_mate = has_mate || is_mate;
-    if (!is_mate) strangers.push_back(other.id());
+  const auto contacts = survey_.Collect(confinement_);
+  if (!contacts || contacts->empty()) return;
+  const ownership::Verdict verdict =
+      ownership::Decide({node.id(), note_.is_shared, note_.is_invited}, *contacts);
+  switch (verdict.action) {
+    case Action::kWait:
+      survey_.ForgetUnaccepted();
+      return decision_.Start(kAskAgainMs, [this] { Decide(); });
+    case Action::kInvite:
+      return survey_.Invite(verdict.members);
+    case Action::kShare:
+    case Action::kComplete:
+      return Share(*contacts, verdict.action == Action::kComplete);
+    case Action::kArchive:
+      return SetAside(node.member(verdict.members[0])->attributes().name);
   }
-  // A renamed cluster can get new hosts. They start after the change, and come to it.
-  const bool is_our_cluster = has_mate || node.own_state().proofs.welcomed_by.is_zero();
-  const int64_t since_us = model::ParseTime(note_.since).value_or(INT64_MAX);
-  for (const HostId& id : strangers) {
-    const wire::Attributes& stranger = node.member(id)->attributes();
-    if (!is_our_cluster || std::cmp_less(stranger.boot, since_us)) return SetAside(stranger.name);
-  }
-  for (const HostId& id : strangers) note_.mates.push_back(id.ToHex());
-  std::ranges::sort(note_.mates);
-  const size_t met = std::erase_if(note_.awaited, [&node](const std::string& id) {
-    return node.member(HostId::FromHex(id).value_or(HostId())) != nullptr;
-  });
-  Admit(strangers);
-  if (note_.awaited.empty()) {
-    member_.driver()
-        .Command([this] { std::exchange(confinement_, nullptr)->Lift(); })
-        .IgnoreError();
-    Settle();
-  }
-  if (met > 0 || !strangers.empty() || confinement_ == nullptr) Save();
 }
 
-// Here and below, a command fails only while the agent stops.
-void ClusterBinding::Admit(const std::vector<HostId>& members) {
-  const auto admit = [&] {
-    for (const HostId& id : members) confinement_->Admit(id);
-  };
-  member_.driver().Command(admit).IgnoreError();
+void ClusterBinding::Share(const std::vector<ownership::Contact>& contacts, bool is_complete) {
+  using ownership::Contact;
+  Command([&] {
+    for (const Contact& contact : contacts) confinement_->Admit(contact.id);
+  });
+  const bool was_waiting = !note_.awaited.empty();
+  bool has_changed = !std::exchange(note_.is_shared, true);
+  for (const Contact& contact : contacts) {
+    if (contact.known == Contact::Known::kAccepted || contact.reply == Contact::Reply::kNone)
+      continue;
+    has_changed = true;
+    const std::string id = contact.id.ToHex();
+    if (std::erase(note_.awaited, id) == 0) {
+      note_.mates.insert(std::ranges::lower_bound(note_.mates, id), id);
+    }
+  }
+  // New hosts alone do not show that this is a rename, so only a former peer ends the wait early.
+  const bool are_all_back = was_waiting && note_.awaited.empty();
+  const Duration limit = member_.driver().node().options().tombstone_for;
+  if (is_complete || are_all_back || note_.waited_ms >= limit.millis()) {
+    Command([this] { confinement_->Lift(); });
+    EndPending(false);
+    SaveLast();
+    Settle();
+  }
+  if (has_changed || !is_pending_) note_file_.Save(NoteText());
 }
 
 void ClusterBinding::SetAside(const std::string& stranger) {
-  const auto forget = [this, confinement = std::exchange(confinement_, nullptr)] {
-    const core::Node& node = member_.driver().node();
+  const core::Node& node = member_.driver().node();
+  // These were meant for the cluster with the new name.
+  const auto is_of_this_run = [&node](const UserEventRef& value) {
+    return value->sender == node.id() && value->sent_at >= node.own_state().proofs.started;
+  };
+  Keys keys;
+  for (const UserEventRef& value : member_.user_events().retained()) {
+    if (!is_of_this_run(value)) keys.emplace(value->name, value->key);
+  }
+  const ownership::Archive archive{had_values_ || !keys.empty(), note_.is_shared, note_.was_last};
+  EndPending(true);
+  if (archive.has_values) last_.unreviewed = note_.cluster;
+  SaveLast();
+  member_.data_origin().BeginAnew();
+
+  const auto forget = [this, is_of_this_run, archive, keys] {
     const std::vector<UserEventRef> values = member_.user_events().retained();
-    member_.driver().Command([&] { confinement->BeginAnew(); }).IgnoreError();
-    // These were meant for the cluster with the new name.
+    Command([this] { confinement_->BeginAnew(); });
     for (const UserEventRef& value : values) {
-      if (value->sender == node.id() && value->sent_at >= node.own_state().proofs.started) {
-        member_.user_events().Repeat(value);
-      }
+      if (is_of_this_run(value)) member_.user_events().Repeat(value);
     }
+    if (archive.has_values) ReviewWhenFetched(archive, keys);
   };
   events_->SetAside(note_.cluster, forget, [this, stranger](const absl::Status& moved) {
-    const std::string what =
-        absl::StrCat(stranger, " never was in the cluster '", note_.cluster,
-                     "', so the events, values and cursors of that cluster are ");
+    const std::string what = absl::StrCat(
+        "the member ", stranger, " appears to belong to a cluster other than '", note_.cluster,
+        "', so the events, values and cursors of '", note_.cluster, "' are ");
     if (!moved.ok()) return Tell(what + "not in use: " + Error::Of(moved).Line());
     Tell(absl::StrCat(what, "set aside in ", shelf_.PathOf(note_.cluster),
                       "; to share them with this cluster, run: ", RestoreCommand(note_.cluster)));
     Settle();
-    Save();
+    note_file_.Save(NoteText());
+    if (const auto invited = std::exchange(invitation_, {})) Adopt(invited->first, invited->second);
   });
 }
+
+void ClusterBinding::ReviewWhenFetched(const ownership::Archive& archive, const Keys& keys) {
+  ownership::Archive at_best = archive;
+  at_best.is_replaced = true;
+  if (ownership::NeedsReview(at_best)) return;
+  review_.Repeat(kAskAgainMs, [this, keys] {
+    if (!member_.user_events().proof().is_whole && member_.facts().has_company) return;
+    const auto replaces = [&](const UserEventRef& value) {
+      return value->sender != member_.driver().node().id() &&
+             keys.contains({value->name, value->key});
+    };
+    if (std::ranges::any_of(member_.user_events().retained(), replaces)) Acknowledge();
+    review_.Stop();
+  });
+}
+
+// A command fails only while the agent stops.
+void ClusterBinding::Command(const std::function<void()>& command) {
+  member_.driver().Command(command).IgnoreError();
+}
+
+// ---- What users see ----
 
 void ClusterBinding::Tell(std::string news) {
   news_ = std::move(news);
   LOG(WARNING) << runtime::DetailLine("cluster.data", news_);
   tell_(news_);
+}
+
+standing::ClusterChange ClusterBinding::Describe() const {
+  standing::ClusterChange change = former_peers_.Describe();
+  if (is_pending_ && note_.is_shared) {
+    const std::string limit = FormatDuration(member_.driver().node().options().tombstone_for);
+    change.note =
+        absl::StrCat("the rename from '", note_.cluster,
+                     "' is pending until all former members have joined, or for at most ", limit);
+  }
+  if (const std::string& name = last_.unreviewed; !name.empty() && !review_.is_active()) {
+    change.archived.finding = absl::StrCat(
+        "the retained values of the cluster '", name, "' were set aside in ", shelf_.PathOf(name),
+        ", because this host appears to have moved to another cluster");
+    change.archived.remedy = absl::StrCat(
+        "if the host was moved, confirm that with 'muster restart'; if the cluster was only "
+        "renamed "
+        "and lacks its values, run: ",
+        RestoreCommand(name));
+  }
+  return change;
 }
 
 std::optional<model::Finding> ClusterBinding::Examine() const {

@@ -1,17 +1,23 @@
 #pragma once
 
-#include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "src/agent/events/cluster_files.h"
 #include "src/agent/events/event_keeper.h"
+#include "src/agent/events/former_peers.h"
+#include "src/agent/events/origin_survey.h"
+#include "src/agent/events/ownership_rule.h"
 #include "src/base/ids.h"
 #include "src/core/guest_ports.h"
 #include "src/member/member.h"
 #include "src/member/model/findings.h"
-#include "src/member/schema/json.h"
+#include "src/member/queries/origin_messages.h"
+#include "src/member/standing/facts.h"
 #include "src/runtime/loop/timer.h"
 #include "src/store/journal/journal_shelf.h"
 
@@ -22,7 +28,7 @@ namespace muster::agent {
 class ClusterBinding {
  public:
   // Call it after Member::Open(), and before the journal is read. Blocks.
-  explicit ClusterBinding(member::Member* member);
+  ClusterBinding(member::Member* member, bool has_cluster_setting);
 
   // Confines the guest if its events may be of another cluster. `events` must outlive this object.
   core::events::Start TakeStart(EventKeeper* events);
@@ -30,45 +36,57 @@ class ClusterBinding {
   void Start(std::function<void(const std::string&)> tell);
   // The members have changed.
   void OnChange();
-  void Close() { timer_.Close(); }
+  void Close();
 
   // The next start takes the journal of this cluster from the shelf. Empty: it does not.
   void OrderRestore(const std::string& cluster, member::FolderWriter::Done done);
+  // The operator accepts that the data stay in the archive.
+  void Acknowledge();
+  FormerPeers& former_peers() { return former_peers_; }
+  standing::ClusterChange Describe() const;
   // For `muster doctor`: what this run has told.
   std::optional<model::Finding> Examine() const;
 
  private:
-  // The file cluster.json. Without it, events.db belongs to the cluster in the identity.
-  struct Note {
-    std::string cluster;               // that events.db belongs to
-    std::string since;                 // when this host got another name
-    std::vector<std::string> mates;    // ids of the members that may get its events, sorted
-    std::vector<std::string> awaited;  // those that were up, and have not been met again
-    std::string restore;
-    MUSTER_JSON_FIELDS(cluster, since, mates, awaited, restore)
-  };
+  using Keys = std::set<std::pair<std::string, std::string>>;  // name and key
 
-  void ReadNote();
+  void ReadFiles();
   void NoteChange();
   void Restore();
-  // Writes the note as it is now, or removes the file if it is not needed.
-  member::FolderWriter::Job SaveJob() const;
-  void SaveAtStart();
-  void Save();
-  void Settle() { note_ = {cluster_, "", {}, {}, note_.restore}; }
+  // The content of cluster.json. Unset: the file is not needed.
+  std::optional<std::string> NoteText() const;
+  void SaveLast() const { last_file_.Save(model::DumpJson(model::ToJson(last_))); }
+  void Settle() { note_ = {.cluster = cluster_, .restore = note_.restore}; }
+
+  member::OriginAnswer Answer(const HostId& from, const member::OriginQuestion& question);
+  void Adopt(const HostId& from, const member::Origin& origin);
+  void BeginPending();
+  void EndPending(bool is_archived);
+  void Tick();
   void Decide();
-  void Admit(const std::vector<HostId>& members);
+  void Share(const std::vector<ownership::Contact>& contacts, bool is_complete);
   void SetAside(const std::string& stranger);
+  void ReviewWhenFetched(const ownership::Archive& archive, const Keys& keys);
+  void Command(const std::function<void()>& command);
   void Tell(std::string news);
 
   member::Member& member_;
   const std::string cluster_;
-  const std::string path_;
   const store::JournalShelf shelf_;
-  Note note_;
+  const ClusterFile note_file_;
+  const ClusterFile last_file_;
+  FormerPeers former_peers_;
+  PendingChange note_;
+  LastChange last_;
+  OriginSurvey survey_;
   EventKeeper* events_ = nullptr;
-  core::events::Confinement* confinement_ = nullptr;  // null: it is decided
-  runtime::Timer timer_;
+  core::events::Confinement* confinement_ = nullptr;
+  std::optional<std::pair<HostId, member::Origin>> invitation_;  // during the archiving
+  bool is_pending_ = false;
+  bool had_values_ = false;  // at the start; the guest can be holding them back
+  runtime::Timer decision_;
+  runtime::Timer tick_;
+  runtime::Timer review_;
   std::function<void(const std::string&)> tell_;
   std::string news_;
 };

@@ -314,6 +314,8 @@ CheckedSettings CheckSettings(const Config& config, const member::HostFacts& hos
   CheckedSettings checked;
   Settings& settings = checked.settings;
   checked.problems = member::CheckSettings(config, host, &settings);
+  settings.has_cluster_setting =
+      config.origins.contains("--cluster") || config.cluster != Config().cluster;
   checked.Note(ResolvePaths(config, host, &settings));
   checked.Note(ResolveRecordTtl(config, &settings));
   checked.Note(ResolveDatastore(config, &settings));

@@ -37,8 +37,9 @@ struct HttpSettings {
 
 // A checked Config with all defaults. All paths are absolute.
 struct Settings : member::Settings {
-  store::DatastoreUrl datastore;  // can hold a password; unset if datastore_file is given
-  std::string datastore_file;     // read before each connection; can be empty
+  store::DatastoreUrl datastore;    // can hold a password; unset if datastore_file is given
+  std::string datastore_file;       // read before each connection; can be empty
+  bool has_cluster_setting = true;  // false: `cluster` is the default, because nothing sets it
   Duration record_ttl;
   store::JournalLimits event_limits;
   std::string socket_path;

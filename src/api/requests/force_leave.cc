@@ -43,10 +43,14 @@ Namesakes FindNamesakes(const Backend& backend, const Pattern& pattern) {
     if (member.state == wire::State::kLeft) found.left.push_back(NamesakeAt(backend, i));
     if (!member.is_tombstone() && found.live.empty()) found.live.push_back(NamesakeAt(backend, i));
   }
-  for (const wire::Update* member : backend.awaited().members) {
-    const wire::Attributes known = member->attributes.value_or(wire::Attributes());
-    if (!pattern.Matches(known.name)) continue;
-    found.failed.push_back({member->id, Refer(known.name, member->id, known.address)});
+  const auto add_absent = [&](const wire::Update& member) {
+    const wire::Attributes known = member.attributes.value_or(wire::Attributes());
+    if (!pattern.Matches(known.name)) return;
+    found.failed.push_back({member.id, Refer(known.name, member.id, known.address)});
+  };
+  for (const wire::Update* member : backend.awaited().members) add_absent(*member);
+  if (backend.parts().former_peers) {
+    for (const wire::Update& member : backend.parts().former_peers()) add_absent(member);
   }
   return found;
 }
@@ -56,13 +60,16 @@ struct Expulsion {
   bool prune = false;
   bool evict = false;
 
+  absl::Status Remove(const HostId& id) const {
+    const auto& forget = backend.parts().forget_former_peer;
+    return forget && forget(id) ? absl::OkStatus() : backend.ForceLeave(id, prune, evict);
+  }
+
   // `meant` is not empty.
   Reply Run(const std::vector<Namesake>& meant, const std::vector<Namesake>& live = {}) const {
     std::vector<MemberReference> others;
     for (const Namesake& member : meant) {
-      if (const absl::Status done = backend.ForceLeave(member.id, prune, evict); !done.ok()) {
-        return MakeError(done);
-      }
+      if (const absl::Status done = Remove(member.id); !done.ok()) return MakeError(done);
       if (member.id != meant[0].id) others.push_back(member.shown);
     }
     ForceLeaveAnswer answer{{meant[0].shown, "left", {}}, prune};

@@ -14,11 +14,17 @@ constexpr Duration kRetryWhileConfined = Duration::Millis(100);
 }  // namespace
 
 ConfinedEvents::ConfinedEvents(const GuestTools& tools, const Start& start)
-    : tools_(tools), events_(std::in_place, tools, start) {
+    : tools_(tools), events_(std::in_place, tools, start), is_lifted_(!start.is_confined) {
   as_new_.events_max = start.events_max;
   as_new_.bytes_max = start.bytes_max;
-  admitted_.Insert(tools.turn.identity.id);
   *start.confinement = this;
+}
+
+void ConfinedEvents::Confine() {
+  admitted_ = {};
+  comparisons_ = {};
+  is_lifted_ = false;
+  revision_ = 0;
 }
 
 void ConfinedEvents::Admit(const HostId& member) {
@@ -32,12 +38,39 @@ void ConfinedEvents::BeginAnew() {
   is_lifted_ = true;
 }
 
+std::optional<bool> ConfinedEvents::HasOtherValues(const HostId& member) {
+  comparisons_.Insert(member, Comparison());
+  const Comparison& comparison = *comparisons_.Find(member);
+  const MemberView* const other = tools_.view.FindOther(member);
+  if (other != nullptr && !comparison.has_other_values) {
+    Ask ask = events_->marks().Sums();
+    ask.after = comparison.after;
+    GuestMailer(&tools_.turn, tools_.view, tools_.part).Send(other->attributes().address, ask);
+  }
+  return comparison.has_other_values;
+}
+
+void ConfinedEvents::Compare(const HostId& member, std::string_view body) {
+  Comparison* const comparison = comparisons_.Find(member);
+  if (comparison == nullptr || comparison->has_other_values) return;
+  MarkList list;
+  if (!Decode(tools_.turn.now, body, &list) || list.digest != 0) return;
+  const bool has_other = std::ranges::any_of(list.marks, [this](const Mark& mark) {
+    return mark.is_value && events_->marks().LatestOf(mark.subject) != mark.latest;
+  });
+  if (has_other || list.marks.size() < kMarksMax) {
+    comparison->has_other_values = has_other;
+  } else {
+    comparison->after = list.marks.back().subject.hi;
+  }
+}
+
 bool ConfinedEvents::IsSilent() const {
   if (is_lifted_) return false;
   const MemberTable& table = tools_.view.table();
   if (std::exchange(revision_, table.revision()) != table.revision()) {
     has_stranger_ = std::ranges::any_of(table.all(), [this](const MemberView& member) {
-      return !member.has_left() && !admitted_.contains(member.id());
+      return member.is_up() && member.id() != tools_.turn.identity.id && !IsAdmitted(member.id());
     });
   }
   // The first member that we meet may have moved to another cluster before us.
@@ -59,12 +92,12 @@ void ConfinedEvents::Written(const Sequence& last) {
 }
 
 void ConfinedEvents::OnPacket(const Source& source, std::string_view body) {
-  const bool is_admitted = is_lifted_ || admitted_.contains(source.sender);
-  if (is_admitted && !IsSilent()) events_->OnPacket(source, body);
+  if (!IsAdmitted(source.sender)) return Compare(source.sender, body);
+  if (!IsSilent()) events_->OnPacket(source, body);
 }
 
 void ConfinedEvents::OnDigest(const Source& source, uint32_t theirs) {
-  if (!IsSilent()) events_->OnDigest(source, theirs);
+  if (IsAdmitted(source.sender) && !IsSilent()) events_->OnDigest(source, theirs);
 }
 
 TimePoint ConfinedEvents::next() const {

@@ -19,9 +19,11 @@ class ConfinedEvents : public Guest, public Port, public Confinement {
   ConfinedEvents(const GuestTools& tools, const Start& start);
 
   // ---- Confinement ----
+  void Confine() override;
   void Admit(const HostId& member) override;
   void Lift() override { is_lifted_ = true; }
   void BeginAnew() override;
+  std::optional<bool> HasOtherValues(const HostId& member) override;
 
   // ---- Port ----
   SendResult Send(Draft draft) override;
@@ -40,13 +42,22 @@ class ConfinedEvents : public Guest, public Port, public Confinement {
   void Check() const override { events_->Check(); }
 
  private:
+  // With the marks of a member that is not admitted.
+  struct Comparison {
+    uint64_t after = 0;  // as in Ask
+    std::optional<bool> has_other_values;
+  };
+
   bool IsSilent() const;
+  bool IsAdmitted(const HostId& member) const { return is_lifted_ || admitted_.contains(member); }
+  void Compare(const HostId& member, std::string_view body);
 
   GuestTools tools_;
   Start as_new_;  // only the limits
   std::optional<Events> events_;
   LookupSet<HostId> admitted_;
-  bool is_lifted_ = false;
+  LookupMap<HostId, Comparison> comparisons_;
+  bool is_lifted_;
   Sequence written_;  // during the silence
   // Of the table, when has_stranger_ was computed. 0: never.
   mutable uint64_t revision_ = 0;

@@ -55,6 +55,8 @@ class Events : public Guest, public Port {
   void Run() override;
   void Check() const override;
 
+  const MarkTable& marks() const { return marks_; }
+
  private:
   static constexpr Duration kForgetEvery = Duration::Seconds(3600);
 

@@ -41,12 +41,17 @@ using ApplyChange = std::string (*)(std::string_view old, std::string_view chang
 class Confinement {
  public:
   virtual ~Confinement() = default;
+  // From now on, no member gets the events until it is admitted.
+  virtual void Confine() = 0;
   // This member may get the events.
   virtual void Admit(const HostId& member) = 0;
   // All members may get them.
   virtual void Lift() = 0;
   // The guest forgets all, and goes on as a new member, without a confinement.
   virtual void BeginAnew() = 0;
+  // Whether a member that is not admitted has a retained value that this guest lacks. Unset: it has
+  // not responded yet. Each such call sends a request, which all versions understand.
+  virtual std::optional<bool> HasOtherValues(const HostId& member) = 0;
 };
 
 // What the guest needs at its start.
@@ -72,8 +77,9 @@ struct Start {
   std::vector<SenderMark> senders;
   std::vector<UserEventRef> history;   // at most the limits above; in any order
   std::vector<UserEventRef> retained;  // the newest of each name and key, removals too
-  // Not null: the guest is confined. The pointer is set like that of its port.
+  // Not null: the guest can be confined. The pointer is set like that of its port.
   Confinement** confinement = nullptr;
+  bool is_confined = false;  // from the start; it needs `confinement`
 };
 
 // An event that a user wants to send.

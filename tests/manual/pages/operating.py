@@ -73,7 +73,9 @@ def compare_files(page):
     fleeting = {"identity.new", "presence.db-journal"}  # they are there only for a moment
     fleeting.add("events.db-pending")  # see tests/life/stalls_test.py
     fleeting.add("tries")  # only a host with a handler has it
-    fleeting.update(("cluster.json", "events-of-staging.db"))  # see tests/life/clusters_test.py
+    # See tests/life/clusters_test.py.
+    fleeting.update(("cluster.json", "former-peers.json", "last-change.json",
+                     "events-of-staging.db"))
     fleeting.update(("members.jsonl.changes", "maintenance.json"))  # see tests/compat
     in_code = set(fleeting)
     for path in glob.glob("src/agent/**/*.cc", root_dir=TOP, recursive=True) + glob.glob(

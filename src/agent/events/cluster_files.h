@@ -1,0 +1,72 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "src/member/common/folder_writer.h"
+#include "src/member/schema/json.h"
+
+// The files that a change of the cluster's name leaves in the data folder. Ids are hexadecimal.
+
+namespace muster::agent {
+
+// cluster.json. Without it, events.db belongs to the cluster in the identity. 0.11.0 reads and
+// writes the first five fields.
+struct PendingChange {
+  std::string cluster = {};               // that events.db belongs to
+  std::string since = {};                 // when this host got another name; only 0.11.0 uses it
+  std::vector<std::string> mates = {};    // former peers and accepted members, sorted
+  std::vector<std::string> awaited = {};  // former peers that have not been accepted yet, sorted
+  std::string restore = {};
+  std::vector<std::string> former = {};  // former peers, sorted
+  std::string origin = {};               // member::Origin::host; empty: this host
+  bool is_invited = false;               // as in ownership::Holder
+  bool is_shared = false;                // as in ownership::Holder
+  bool was_last = false;                 // as in ownership::Archive
+  int64_t waited_ms = 0;                 // for `awaited`, while other members were there
+  MUSTER_JSON_FIELDS(cluster, since, mates, awaited, restore, former, origin, is_invited, is_shared,
+                     was_last, waited_ms)
+};
+
+// last-change.json: how the last change has ended. Hosts that get the new name later ask for it.
+struct LastChange {
+  std::string from = {}, to = {};
+  std::string origin = {};
+  std::vector<std::string> former = {};
+  bool is_archived = false;
+  std::string unreviewed = {};  // the cluster whose archive the operator has yet to look at
+  MUSTER_JSON_FIELDS(from, to, origin, former, is_archived, unreviewed)
+};
+
+// former-peers.json, until the host reaches a member.
+struct FormerCluster {
+  std::string cluster = {};
+  std::vector<std::string> peers = {};    // the addresses that the identity had
+  std::vector<std::string> removed = {};  // by `muster force-leave`
+  MUSTER_JSON_FIELDS(cluster, peers, removed)
+};
+
+// One of these files.
+class ClusterFile {
+ public:
+  ClusterFile(member::FolderWriter* folder, const std::string& name)
+      : folder_(*folder), path_(folder->path() + "/" + name) {}
+
+  const std::string& path() const { return path_; }
+  // Blocks. Unset: there is no file. Empty: it cannot be read.
+  std::optional<std::string> Read() const;
+  // Without a text, all three remove the file.
+  member::FolderWriter::Job SaveJob(std::optional<std::string> text) const;
+  void Save(std::optional<std::string> text) const;
+  // Blocks. If the disk hangs, the file is written when it responds, before all later writes.
+  void SaveAtStart(std::optional<std::string> text) const;
+
+ private:
+  member::FolderWriter& folder_;
+  const std::string path_;
+};
+
+}  // namespace muster::agent

@@ -1,0 +1,95 @@
+#include "src/agent/events/ownership_rule.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+namespace muster::agent::ownership {
+namespace {
+
+using member::OriginStage;
+using Action = Verdict::Action;
+using Known = Contact::Known;
+using Reply = Contact::Reply;
+
+enum class Kind : uint8_t {
+  kRelated,  // it belongs to the holder's cluster
+  kForeign,  // it belongs to another one
+  kUnknown,  // a later reply will tell
+  kPlain,    // it claims no origin, so it is either a new host or a member of another cluster
+};
+
+bool HasSameOrigin(const Contact& contact) {
+  const member::OriginAnswer& answer = contact.answer;
+  return answer.stage != OriginStage::kNone && answer.is_same_name &&
+         (contact.is_origin_known || answer.knows_origin);
+}
+
+Kind KindOf(const Holder& holder, const Contact& contact) {
+  const member::OriginAnswer& answer = contact.answer;
+  if (contact.reply == Reply::kNone) {
+    return contact.known == Known::kStranger ? Kind::kUnknown : Kind::kRelated;
+  }
+  if (HasSameOrigin(contact)) {
+    return answer.stage == OriginStage::kArchived ? Kind::kForeign : Kind::kRelated;
+  }
+  if (contact.known == Known::kAccepted) return Kind::kRelated;
+  // A single moved host archives its data, so it must not take those of a running cluster away.
+  if (answer.stage == OriginStage::kPending && holder.is_shared) return Kind::kUnknown;
+  if (answer.stage == OriginStage::kPending || answer.stage == OriginStage::kShared) {
+    return Kind::kForeign;
+  }
+  // Older versions and the library cannot show their origin. A new host cannot tell which of them
+  // are former peers, so it relies on the host that has invited it.
+  const bool may_be_peer = contact.known == Known::kFormerPeer || holder.is_invited;
+  return !answer.has_journal && may_be_peer ? Kind::kRelated : Kind::kPlain;
+}
+
+// `related` has the holder, and the contacts that are known to be related or new.
+bool IsNew(const Holder& holder, const Contact& contact, const std::set<HostId>& related) {
+  const bool has_company = holder.is_shared || related.size() > 1;
+  if (!contact.answer.has_data && (has_company || contact.known == Known::kFormerPeer)) return true;
+  // If two hosts of different clusters meet, the slower one must not keep its data for that reason.
+  if (contact.answer.stage == OriginStage::kArchived && !has_company) return false;
+  return related.contains(contact.answer.first_peer);
+}
+
+}  // namespace
+
+Verdict Decide(const Holder& holder, std::span<const Contact> contacts) {
+  std::set<HostId> related = {holder.id};
+  std::vector<const Contact*> plain;
+  bool must_wait = contacts.empty();
+  for (const Contact& contact : contacts) {
+    const Kind kind = KindOf(holder, contact);
+    if (kind == Kind::kForeign) return {Action::kArchive, {contact.id}};
+    if (kind == Kind::kRelated) related.insert(contact.id);
+    if (kind == Kind::kPlain) plain.push_back(&contact);
+    must_wait = must_wait || kind == Kind::kUnknown;
+  }
+  if (must_wait) return {Action::kWait};
+  if (std::ranges::any_of(contacts, ShowsCompletion)) return {Action::kComplete};
+
+  std::vector<HostId> invited;
+  const auto accept = [&](const Contact* contact) {
+    if (!IsNew(holder, *contact, related)) return false;
+    related.insert(contact->id);
+    if (contact->reply == Reply::kAnswer) invited.push_back(contact->id);
+    return true;
+  };
+  // A new host can have joined through another new host.
+  while (std::erase_if(plain, accept) > 0) {
+  }
+  if (!plain.empty()) return {Action::kArchive, {plain[0]->id}};
+  return {invited.empty() ? Action::kShare : Action::kInvite, std::move(invited)};
+}
+
+bool ShowsCompletion(const Contact& contact) {
+  return HasSameOrigin(contact) && contact.answer.stage == OriginStage::kRenamed;
+}
+
+bool NeedsReview(const Archive& archive) {
+  return archive.has_values && (archive.was_shared || archive.was_last || !archive.is_replaced);
+}
+
+}  // namespace muster::agent::ownership

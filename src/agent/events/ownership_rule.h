@@ -1,0 +1,63 @@
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "src/base/ids.h"
+#include "src/member/queries/origin_messages.h"
+
+// Decides whether data from before a change of the cluster's name may be shared with the present
+// members (README.md). These are pure functions, and no time is among their arguments.
+
+namespace muster::agent::ownership {
+
+// The host that decides.
+struct Holder {
+  HostId id;
+  bool is_shared = false;   // it has accepted a member under the new name
+  bool is_invited = false;  // it is a new host, and has the data from another one
+};
+
+// Another member that is running.
+struct Contact {
+  enum class Known : uint8_t { kStranger, kFormerPeer, kAccepted };
+  enum class Reply : uint8_t { kNone, kOlderVersion, kAnswer };
+
+  HostId id;
+  Known known = Known::kStranger;
+  Reply reply = Reply::kNone;
+  // Of an older version, only `has_data` and `first_peer` are set.
+  member::OriginAnswer answer = {};
+  bool is_origin_known = false;  // `answer.origin` is the holder's, or is one of its former peers
+};
+
+struct Verdict {
+  enum class Action : uint8_t {
+    kWait,      // decide again with new replies
+    kInvite,    // `members` are new hosts, which must take the origin first
+    kShare,     // with all contacts
+    kComplete,  // the same, and a contact has completed the rename
+    kArchive,   // `members` belong to another cluster
+  };
+  Action action = Action::kWait;
+  std::vector<HostId> members = {};
+};
+
+// `contacts` are those of a complete member list.
+Verdict Decide(const Holder& holder, std::span<const Contact> contacts);
+
+// Whether this answer shows that the rename of the holder's cluster is complete.
+bool ShowsCompletion(const Contact& contact);
+
+struct Archive {
+  bool has_values = false;
+  bool was_shared = false;   // under the new name
+  bool was_last = false;     // all former peers had left the old cluster before this host
+  bool is_replaced = false;  // the present cluster has its own value for one of the keys
+};
+
+// Whether the change may have been a rename after all, which only the operator knows.
+bool NeedsReview(const Archive& archive);
+
+}  // namespace muster::agent::ownership
