@@ -91,3 +91,112 @@ class ClustersTest(RackTest):
         host.says("restart --restore ../nothing", 2, "nothing is set aside", "../nothing")
         host.succeeds(remedy)
         until(lambda: values(prod).get("staging"), "staging")
+
+    def join(self, host, other):
+        host.succeeds(f"join {other.ip}")
+
+    def test_a_spare_host_takes_no_values_away_after_one_was_retired(self):
+        spare = self.start("new")
+        *hosts, retired = self.form("old", 3)
+        for host in hosts:
+            rename(host, "new")
+        retired.kill()
+        self.join(hosts[1], hosts[0])
+        hosts[0].says("status --check", 0, "the rename from 'old' is pending")
+        hosts[1].succeeds("send config later --key later --retain --wait all")
+        hosts[0].succeeds("restart")
+        self.join(spare, hosts[0])
+        for host in (spare, *hosts):
+            until(lambda: values(host), {"db": "old", "old": "old", "later": "later"})
+            host.says("status --check", 0)
+            assert "cluster.data" not in host.log(), host.log()
+
+    def test_a_rename_ends_without_a_retired_host_after_forget_after(self):
+        *hosts, retired = self.form("old", 3)
+        retired.kill()
+        for host in hosts:
+            rename(host, "new")
+        # This saves waiting for a day. The other host learns of the end from this one.
+        hosts[0].kill()
+        path = f"{hosts[0].data}/cluster.json"
+        write(path, json.dumps(json.loads(read(path)) | {"waited_ms": 86_398_000}), 0o600)
+        hosts[0].start()
+        self.join(hosts[1], hosts[0])
+        for host in hosts:
+            until(lambda: os.path.exists(f"{host.data}/cluster.json"), False)
+            assert "pending" not in host.says("status --check", 0)
+            assert values(host) == {"db": "old", "old": "old"}
+
+    def test_a_new_host_may_start_first_and_publish_while_it_joins(self):
+        hosts, new = self.form("old", 2), self.rack.add()
+        new.flags = ["--cluster=new", f"--join={hosts[0].ip}"]
+        new.start()
+        new.succeeds("send config early --key mine --retain")
+        for host in hosts:
+            rename(host, "new")
+            self.join(host, new)
+        for host in (new, *hosts):
+            until(lambda: values(host), {"db": "old", "old": "old", "mine": "early"})
+            until(lambda: os.path.exists(f"{host.data}/cluster.json"), False)
+            assert "cluster.data" not in host.log(), host.log()
+
+    def test_a_restarted_cluster_that_invites_a_moved_host_keeps_its_values(self):
+        prod, staging = self.form("prod", 2), self.form("staging", 2)
+        staging[0].succeeds("send config newer --key db --retain --wait all")
+        rename(staging[0], "prod")
+        for host in prod:
+            host.succeeds("restart")
+        self.join(prod[0], staging[0])
+        for host in (staging[0], *prod):
+            until(lambda: values(host), {"db": "prod", "prod": "prod"})
+            host.says("status --check", 0)
+
+    def test_a_new_host_does_not_carry_the_values_of_a_moved_one(self):
+        (prod,), (moved,), new = self.form("prod", 1), self.form("staging", 1), self.start("prod")
+        rename(moved, "prod")
+        self.join(new, moved)
+        until(lambda: values(new), {"db": "staging", "staging": "staging"})
+        new.kill()
+        new.start()
+        self.join(new, prod)
+        for host in (moved, new, prod):
+            until(lambda: values(host), {"db": "prod", "prod": "prod"})
+        moved.says("status --check", 3, "set aside", "--restore")
+
+    def test_the_check_fails_until_the_operator_has_looked_at_an_archive(self):
+        hosts, others = self.form("old", 2), [self.start("new") for _ in range(2)]
+        self.join(*others)
+        for host in hosts:
+            rename(host, "new")
+            self.join(host, others[0])
+            host.says("status --check", 3, "set aside", "events-of-old.db")
+            until(lambda: os.path.exists(f"{host.data}/cluster.json"), False)
+        hosts[0].kill()
+        hosts[0].start()
+        said = hosts[0].says("status --check", 3, "set aside")
+        hosts[0].succeeds(re.search(r"run: muster (restart \S+)", said)[1])
+        hosts[1].succeeds("restart")
+        for host in (*hosts, *others):
+            until(lambda: values(host), {"db": "old", "old": "old"})
+            host.says("status --check", 0)
+
+    def test_a_host_that_has_lost_the_setting_fails_the_check(self):
+        host, peer = self.form("shop", 2)
+        write(f"{host.data}.toml", "", 0o600)
+        for _ in range(2):
+            host.succeeds("restart")
+            host.says("status --check", 3, "was in the cluster 'shop'", 'cluster = "shop"')
+        rename(host, "shop")
+        meet([host, peer])
+        save([host])
+        host.says("status --check", 0)
+        write(f"{host.data}.toml", "", 0o600)
+        host.succeeds("restart")
+        host.says("status --check", 3, "was in the cluster 'shop'")
+        host.succeeds(f"force-leave {peer.name}")
+        host.says("status --check", 0)
+
+    def test_being_alone_after_an_explicit_rename_is_only_a_note(self):
+        host, _ = self.form("shop", 2)
+        rename(host, "default")
+        host.says("status --check", 0, "has reached no member since it left the cluster 'shop'")
