@@ -7,6 +7,11 @@ from history import FEWEST_HOSTS, JOINS, MOST_HOSTS, History, Kind, Step
 
 LATEST_START = 50  # seconds
 OVERLAP, SAME_HOST, WITH_KEY = 0.7, 0.5, 0.4  # probabilities
+RENAMES = frozenset(("rename_retire", "rename_add"))
+# While a rename is pending, a host that has stored values alone looks like another cluster, and the
+# operator must decide (clusters.md). These steps never leave a host in that state.
+WITH_RENAMES = RENAMES | {"restart", "kill", "pause", "clock", "rename", "tags", "reload",
+                          "register", "service", "burst"}
 
 
 def _hosts_of(steps: list[Step], *kinds: str) -> set[int]:
@@ -16,9 +21,11 @@ def _hosts_of(steps: list[Step], *kinds: str) -> set[int]:
 def is_fair(steps: list[Step], n: int, kinds: Mapping[str, Kind]) -> bool:
     """Whether the manual promises that all is well after these steps."""
     hurting = [name for name, kind in kinds.items() if kind.hurts_release]
+    used = {step.kind for step in steps}
     return (
         # A cluster needs two hosts.
-        len(_hosts_of(steps, "remove")) <= 1
+        len(_hosts_of(steps, "remove", "rename_retire")) <= 1
+        and (used <= WITH_RENAMES or not used & RENAMES)
         # Hosts with new addresses find each other only through a host with its old address.
         and len(_hosts_of(steps, "move", "renumber")) <= n - 2
         # No change to this source tree can mend a released program.

@@ -43,6 +43,7 @@ class Settings:
     is_rolled_back: bool = False
     encryption: str = ""
     cluster: str = ""
+    join: tuple[str, ...] = ()  # in place of the seeds of the history
     conf: str = ""  # the value of a tag in the config file
 
 
@@ -72,6 +73,7 @@ class Muster(Product):
         """`is_mixed`: the even hosts run `release` from the start."""
         super().__init__(history, diary)
         self._program, self._release, self._is_mixed = program, release, is_mixed
+        self.cluster = ""  # the name that a new host gets; empty: the default
         self._settings: dict[Machine, Settings] = {}
         self._configuring = threading.Lock()
         self._notify = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)  # that of systemd
@@ -91,7 +93,8 @@ class Muster(Product):
         def unit(line: str, *words: str) -> list[str]:
             return self._command(host, *line.split(), *words)
 
-        self._settings[host] = Settings(self._is_mixed and host.facts.number % 2 == 0)
+        self._settings[host] = Settings(self._is_mixed and host.facts.number % 2 == 0,
+                                        cluster=self.cluster)
         self.configure(host)
         host.environment |= {"MUSTER_AGENT": f"unix:{host.home}/sock",
                              "NOTIFY_SOCKET": self._notify.getsockname()}
@@ -124,7 +127,8 @@ class Muster(Product):
 
         history = self._history
         top = {"name": host.facts.name, "data-dir": str(host.data), "socket": f"{host.home}/sock",
-               "join": self.seeds, "datastore": history.join == "redis" and f"redis://{REDIS}",
+               "join": own.join or self.seeds,
+               "datastore": history.join == "redis" and f"redis://{REDIS}",
                "encryption": own.encryption, "dns": history.work and "127.0.0.1:53",
                "forget-after": history.forget and f"{history.forget}s",
                "event-history": history.keep, "cluster": own.cluster}

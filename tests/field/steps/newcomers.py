@@ -55,7 +55,7 @@ def transfer(scene: Scene) -> None:
     for key in ("shared", "staging"):
         muster.run(host, "send", VALUE, str(FOREIGN), "--key", key, "--retain")
     scene.last()
-    muster.configure(host, cluster="")
+    muster.configure(host, cluster=muster.cluster)
     if scene.step.how == "stop" or not scene.admin.restart(host):
         host.stop_agent()
     _take_in(scene, host)
