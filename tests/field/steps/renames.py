@@ -1,6 +1,5 @@
 """The cluster gets a new name, one host at a time, while the set of hosts changes."""
 
-import contextlib
 import time
 from collections.abc import Callable
 
@@ -23,33 +22,32 @@ def _rename(scene: Scene, host: Machine, door: Machine | None) -> None:
         rack.muster.configure(host, cluster=rack.muster.cluster)
         scene.admin.apply_settings(host)
     if door and rack.history.join == "hand":
-        scene.admin.insist(f"the join of {host}",
-                           lambda: rack.product.run(host, "join", door.facts.ip))
+        ip = door.facts.ip
+        scene.admin.insist(f"the join of {host}", lambda: rack.product.run(host, "join", ip))
 
 
-def _roll_out(scene: Scene, hosts: list[Machine], after_first: Callable[[], None],
-              door: Machine | None = None) -> None:
-    """Each host loses all its peers at its restart, so its links count as cut until the end."""
+def _roll_out(scene: Scene, hosts: list[Machine], before: Callable[[int], None],
+              new: Machine | None = None) -> None:
+    """`before` gets the number of renamed hosts. Hosts with different names have no link."""
     everyone = frozenset(host.facts.number for host in scene.rack.hosts())
-    with contextlib.ExitStack() as cuts:
-        for host in [door, *hosts] if door else hosts:
-            own = frozenset([host.facts.number])
-            cuts.enter_context(scene.rack.filter.bad_links(own, everyone - own))
-            if host is door:
-                continue
-            _rename(scene, host, door)
-            door = door or host
-            if host is hosts[0]:
-                after_first()
+    renamed = frozenset([new.facts.number] if new else [])
+    door = new if scene.step.how == "first" else None
+    for count, host in enumerate(hosts):
+        own = frozenset([host.facts.number])
+        with scene.rack.filter.bad_links(renamed, everyone - renamed):
+            before(count)
             time.sleep(scene.step.len / len(hosts))
+            with scene.rack.filter.bad_links(own, everyone - own):
+                _rename(scene, host, door)
+        renamed, door = renamed | own, door or host
 
 
 @kind(2, holds_keys=True, is_joint=True)
 def rename_retire(scene: Scene) -> None:
     """The host is switched off for good instead of getting the new name."""
-    def retire() -> None:
+    def retire(renamed: int) -> None:
         with scene.host.turn:
-            if scene.host.facts.is_member:
+            if renamed == 1 and scene.host.facts.is_member:
                 scene.host.cut_power()
                 scene.host.facts.is_member = False
 
@@ -66,13 +64,10 @@ def rename_add(scene: Scene) -> None:
     # The manual asks for `join` on a host that publishes before it is a member.
     rack.muster.configure(new, join=tuple(host.facts.ip for host in hosts))
 
-    def start() -> None:
-        new.facts.is_member = True
-        new.start()
-        wait(lambda: rack.product.run(new, "status", "-o", "name"), _ANSWERS, 0.5)
+    def start(renamed: int) -> None:
+        if renamed == (0 if scene.step.how == "first" else 1):
+            new.facts.is_member = True
+            new.start()
+            wait(lambda: rack.product.run(new, "status", "-o", "name"), _ANSWERS, 0.5)
 
-    if scene.step.how == "first":
-        start()
-        _roll_out(scene, hosts, lambda: None, new)
-    else:
-        _roll_out(scene, hosts, start)
+    _roll_out(scene, hosts, start, new)
