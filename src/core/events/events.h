@@ -55,9 +55,9 @@ class Events : public Guest, public Port {
   void Run() override;
   void Check() const override;
 
-  const MarkTable& marks() const { return marks_; }
-
  private:
+  friend class ConfinedEvents;  // compares the marks
+
   static constexpr Duration kForgetEvery = Duration::Seconds(3600);
 
   bool Dispatch(const Source& source, std::string_view body);
