@@ -15,6 +15,7 @@
 #include "src/core/guests/fields.h"
 #include "src/member/keys/key_messages.h"
 #include "src/member/queries/inquiry_messages.h"
+#include "src/member/queries/origin_messages.h"
 #include "src/member/queries/query_texts.h"
 #include "src/member/services/service_set.h"
 #include "src/seal/datagram_sealer.h"
@@ -268,6 +269,11 @@ void AddAgent(Messages& messages) {
   messages["keys/remove"] = Sample(Change{Change::Kind::kRemove, 5}, text, member::ParseKeyChange);
   messages["keys/state"] = Sample(member::KeyState{seal::Encryption::kOn, {5, 6}, 6, "disk full"},
                                   text, member::ParseKeyState);
+  messages["origin/question"] =
+      Sample(member::OriginQuestion{{"old", Id(1)}, true}, text, member::ParseOriginQuestion);
+  messages["origin/answer"] = Sample(
+      member::OriginAnswer{member::OriginStage::kShared, Id(1), true, false, true, true, Id(2)},
+      text, member::ParseOriginAnswer);
   messages["reach/question"] = Sample(member::Inquiry(), text, member::ParseInquiry);
   messages["reach/answer"] =
       Sample(member::ReachAnswer{true, false, 5}, text, member::ParseReachAnswer);
