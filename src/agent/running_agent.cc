@@ -159,7 +159,8 @@ absl::Status RunningAgent::StartMember(TimePoint started) {
             [this](standing::Facts* facts) {
               facts->min_members = static_cast<size_t>(settings_.min_members);
               facts->stops_if_isolated = settings_.exit_if_isolated;
-              if (presence_ != nullptr) facts->rows = presence_->sightings();
+              facts->rows = presence_ == nullptr ? standing::Sightings{.is_first_look = true}
+                                                 : presence_->sightings();
             },
         .cluster_change = [this] { return binding_->Describe(); }};
   }));

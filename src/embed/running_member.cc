@@ -17,7 +17,7 @@
 #include "src/member/services/service_set.h"
 #include "src/member/services/service_settings.h"
 #include "src/member/settings.h"
-#include "src/member/standing/lists.h"
+#include "src/member/standing/state.h"
 #include "src/runtime/embedding/error_codes.h"
 #include "src/runtime/event_log.h"
 #include "src/runtime/loop/clock.h"
@@ -169,8 +169,9 @@ void RunningMember::OnEvent(const core::Event& event) {
 void RunningMember::AwaitReady(int ms, Done done) {
   const auto look = [this, ms](bool is_late) -> Result {
     const standing::Facts facts = member_.facts();
-    const bool has_join = !settings_.seeds.empty() && !member_.driver().joins_only_itself();
-    if (HasAllLists(facts) || (!has_join && HasWaitedAlone(facts))) return absl::OkStatus();
+    if (HasAllLists(facts) || (!member_.has_seeds() && HasWaitedAlone(facts))) {
+      return absl::OkStatus();
+    }
     if (!is_late) return std::nullopt;
     const Error last = facts.key_refusal.ok() ? facts.join_error : facts.key_refusal;
     const Error slow(errors::kTimedOut,

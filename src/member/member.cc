@@ -7,10 +7,15 @@
 #include "src/base/error_codes.h"
 #include "src/base/status_macros.h"
 #include "src/base/version.h"
-#include "src/member/standing/lists.h"
+#include "src/member/standing/state.h"
 #include "src/runtime/loop/clock.h"
 
 namespace muster::member {
+namespace {
+
+constexpr uint64_t kMilestonePollMs = 20;
+
+}  // namespace
 
 Member::Member(uv_loop_t* loop, const Settings* settings, StartKeys keys,
                const Inherited& inherited)
@@ -18,7 +23,8 @@ Member::Member(uv_loop_t* loop, const Settings* settings, StartKeys keys,
       settings_(*settings),
       inherited_(inherited),
       keys_(loop, settings_.keys, std::move(keys)),
-      folder_(loop, settings_.data_dir) {}
+      folder_(loop, settings_.data_dir),
+      milestone_timer_(loop) {}
 
 // ---- The start ----
 
@@ -133,6 +139,7 @@ void Member::Start(std::function<void(TimePoint now, const core::Event&)> before
     after(event);
   });
   address_->Start(driver_.get());
+  WatchMilestones();
 }
 
 // ---- While it runs ----
@@ -140,15 +147,30 @@ void Member::Start(std::function<void(TimePoint now, const core::Event&)> before
 standing::Facts Member::facts() const {
   standing::Facts facts = standing::FactsOf(driver_->node(), driver_->now());
   facts.address_fault = address_->fault();
+  facts.never_had_address = address_->never_had_address();
   if (facts.join == core::JoinState::kAlone) facts.join = driver_->join_state();
+  facts.dials_seeds = facts.join == core::JoinState::kJoining && has_seeds();
   facts.was_member = driver_->was_member();
   facts.join_error = driver_->last_join_error();
-  facts.key_refusal = refusals_.of_key();
-  facts.command_refusal = refusals_.of_command();
   facts.services = services_->proof();
   facts.events = user_events_->proof();
   add_facts_(&facts);
+  refusals_.AddTo(&facts, driver_->node(),
+                  [this](const Address& address) { return driver_->IsSeed(address); });
+  facts.milestones = milestones_;
+  facts.milestones = milestones_ = Advance(facts);
   return facts;
+}
+
+// No event reports the end of a search or of a fetch, so a new member polls until then.
+void Member::WatchMilestones() {
+  if (milestones_.was_complete || driver_->was_member() || milestone_timer_.is_active()) return;
+  milestone_timer_.Start(kMilestonePollMs, [this] {
+    const standing::State state = StateOf(facts());
+    if (state == standing::State::kSearching || state == standing::State::kSyncing) {
+      WatchMilestones();
+    }
+  });
 }
 
 standing::Standing Member::Judge() const {
@@ -172,6 +194,7 @@ void Member::OnEvent(const core::Event& event) {
   members_->OnEvent(event);
   data_origin_->OnChange();
   address_->OnEvent(event);
+  WatchMilestones();
   if (event.type == core::EventType::kEpochRaised) keeper_->RaiseEpoch(event.value);
   if (event.type == core::EventType::kStopEvicted) has_said_goodbye_ = true;
   if (event.type == core::EventType::kLeaveDone) {
@@ -194,6 +217,7 @@ void Member::CloseServices() {
 void Member::Close(std::function<void()> before_flush, std::function<void(bool clean)> closed) {
   CloseServices();
   auto close_parts = [this, before_flush = std::move(before_flush), closed = std::move(closed)] {
+    milestone_timer_.Close();
     if (address_ != nullptr) address_->Close();
     if (user_events_ != nullptr) user_events_->Close();
     if (questions_ != nullptr) questions_->Close();

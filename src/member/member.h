@@ -34,6 +34,7 @@
 #include "src/member/standing/refusals.h"
 #include "src/member/standing/standing.h"
 #include "src/runtime/driver.h"
+#include "src/runtime/loop/timer.h"
 #include "src/wire/message.h"
 
 namespace muster::member {
@@ -103,6 +104,8 @@ class Member {
   // ---- How it stands (standing/README.md) ----
   standing::Facts facts() const;
   standing::Standing Judge() const;
+  // Whether the `join` setting names another host than this one.
+  bool has_seeds() const { return !settings_.seeds.empty() && !driver_->joins_only_itself(); }
 
   // ---- Commands that change the identity: as in IdentityKeeper ----
   absl::Status ConfigureTags(const wire::Tags& tags) { return keeper_->ConfigureTags(tags); }
@@ -128,6 +131,7 @@ class Member {
   void StartUserEvents(core::events::Port* port, bool is_confined);
   void OnAskReport(const core::AskReport& report);
   void OnEvent(const core::Event& event);
+  void WatchMilestones();
 
   uv_loop_t* const loop_;
   const Settings& settings_;
@@ -148,6 +152,9 @@ class Member {
   std::unique_ptr<runtime::Driver> driver_;
   std::unique_ptr<EarlyValues> user_events_;
   standing::Refusals refusals_;
+  // facts() advances them, so that readiness that a caller has seen is never withdrawn by a sync.
+  mutable standing::Milestones milestones_;
+  runtime::Timer milestone_timer_;
   std::function<void(standing::Facts*)> add_facts_;
   std::function<standing::ClusterChange()> cluster_change_;
   bool has_said_goodbye_ = false;

@@ -195,6 +195,10 @@ bool Dialler::joins_only_itself() const {
          seeds_->addresses() == std::vector{node_->identity().attributes.address};
 }
 
+bool Dialler::IsSeed(const Address& address) const {
+  return std::ranges::count(seeds_->addresses(), address) > 0;
+}
+
 void Dialler::Explain(core::Event* event) {
   if (event->type != core::EventType::kJoinTried) return;
   if (event->error == nullptr) {

@@ -53,6 +53,7 @@ class Dialler {
   core::JoinState join_state() const;
   Error last_join_error() const;
   bool joins_only_itself() const;
+  bool IsSeed(const Address& address) const;
   bool was_member() const { return was_member_; }
   bool was_accepted() const { return was_accepted_; }
 

@@ -392,6 +392,8 @@ Error Driver::last_join_error() const { return impl_->dialler.last_join_error();
 
 bool Driver::joins_only_itself() const { return impl_->dialler.joins_only_itself(); }
 
+bool Driver::IsSeed(const Address& address) const { return impl_->dialler.IsSeed(address); }
+
 bool Driver::was_member() const { return impl_->dialler.was_member(); }
 
 bool Driver::was_accepted() const { return impl_->dialler.was_accepted(); }

@@ -130,6 +130,8 @@ class Driver {
   Error last_join_error() const;
   // There are seeds, but only this agent itself.
   bool joins_only_itself() const;
+  // Whether a seed has resolved to this address.
+  bool IsSeed(const Address& address) const;
   // The last run knew other members.
   bool was_member() const;
   // A peer has accepted a join of this run. It is true before the listeners learn of that peer.

@@ -80,7 +80,7 @@ class EvidenceTest(RackTest):
         second.drop()
         second.says("status --check", 0)
 
-    def test_a_wrong_key_is_not_ready_by_each_way_to_join(self):
+    def test_a_wrong_key_fails_the_check_by_each_way_to_join(self):
         key, store = self.new_key(), f"--datastore=sqlite:{self.rack.folder}/rows.db"
         first, by_disk, by_rows, by_command = hosts = [self.rack.add() for _ in range(4)]
         for host in hosts:
@@ -97,7 +97,8 @@ class EvidenceTest(RackTest):
             host.start()
         by_command.run(f"join {first.ip}")
         for host in hosts[1:]:
-            until(lambda: host.get("/v1/health/ready")["reasons"], ["wrong key"])
+            reasons = [] if host is by_command else ["wrong key"]
+            until(lambda: host.get("/v1/health/ready")["reasons"], reasons)
             host.says("status --check", 3, "copy the key file")
             write(host.data + ".keys", key, 0o600)
             host.succeeds("reload")

@@ -33,8 +33,8 @@ void Outsiders::Add(TimePoint now, const store::PresenceRow& row, bool is_readab
       record.id == node_.id() || (record.address == node_.identity().attributes.address &&
                                   now - row.age - kFreshSlack < first_scan_);
   if (is_own || fresh_for <= Duration()) return;
-  hosts_.push_back(
-      {record.id, record.incarnation.epoch(), now - row.age, now + fresh_for, is_readable});
+  hosts_.push_back({record.id, record.incarnation.epoch(), now - row.age, now + fresh_for,
+                    record.address, is_readable, !record.seal.empty()});
 }
 
 // The probes judge a member, and the attempts to join judge one of the last run.
@@ -52,7 +52,8 @@ standing::Sightings Outsiders::At(TimePoint now) const {
   standing::Sightings rows;
   for (const Host& host : hosts_) {
     if (host.stale_at <= now) continue;
-    ++(host.is_readable ? rows.readable : rows.unreadable);
+    ++(host.is_readable ? rows.readable : host.has_key ? rows.unreadable : rows.keyless);
+    if (host.is_readable) rows.addresses.push_back(host.address);
     rows.was_one_refreshed |= host.is_readable && host.refreshed > since_;
     rows.since = since_;
     rows.were_at_start = since_ == first_scan_;

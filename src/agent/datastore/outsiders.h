@@ -29,7 +29,9 @@ class Outsiders {
     uint64_t epoch = 0;
     TimePoint refreshed;
     TimePoint stale_at;
+    Address address;
     bool is_readable = false;
+    bool has_key = false;
   };
 
   void Add(TimePoint now, const store::PresenceRow& row, bool is_readable);

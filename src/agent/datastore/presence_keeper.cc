@@ -197,7 +197,7 @@ void PresenceKeeper::Looked(absl::StatusOr<store::PresenceScan> scan) {
   // This agent may be the one that is left out. It must see whether the rows stay fresh, and
   // whether a new key opens them.
   const standing::Sightings rows = outsiders_.At(now);
-  if (rows.readable + rows.unreadable >= std::max<size_t>(Count().up, 1)) {
+  if (rows.count() >= std::max<size_t>(Count().up, 1)) {
     plan_.LookBy(now + PresencePlan::kLookEvery);
   } else if (status_.unsealed_rows > 0 && Count().up <= 1) {
     plan_.LookBy(now + PresencePlan::kLookLater);
@@ -319,7 +319,10 @@ standing::Sightings PresenceKeeper::sightings() const {
   standing::Sightings rows = outsiders_.At(options_.driver->now());
   const bool has_no_scan = store_ != nullptr && status_.looks == 0;
   rows.is_first_look = has_no_scan && status_.look_errors == 0;
-  rows.is_unread = has_no_scan && status_.kind != "sqlite";
+  if (store_ == nullptr || status_.kind == "sqlite") return rows;
+  rows.is_unread = has_no_scan;
+  rows.is_unwritten = status_.refreshes == 0;
+  if (rows.is_unread || rows.is_unwritten) rows.error = status_.error;
   return rows;
 }
 

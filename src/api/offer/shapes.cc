@@ -45,11 +45,15 @@ AgreementStatus AgreementOf(const Backend& backend, const StatusView& status) {
   return agreement;
 }
 
-void AddStanding(const standing::Standing& standing, StatusAnswer* answer) {
+void AddStanding(const standing::Standing& standing, const core::Agreement& peers,
+                 StatusAnswer* answer) {
+  answer->state = StateName(standing.state);
+  answer->agreement.agreed = standing.Agrees(peers);
   answer->ready = standing.is_ready();
   answer->findings = std::vector<FindingAnswer>();
   for (const standing::Finding& each : standing.findings) {
-    answer->findings->push_back({std::string(each.claim), each.text, each.remedy});
+    answer->findings->push_back({std::string(each.claim), each.text, each.remedy, each.label});
+    if (each.is_symptom) answer->findings->back().symptom = true;
     if (each.is_fault && !answer->fault) answer->fault = FaultAnswer{each.text, each.remedy};
   }
   if (!answer->fault && !standing.remark.empty()) answer->remark = standing.remark;
@@ -162,7 +166,7 @@ StatusAnswer StatusShape(const Backend& backend, const Addresses& addresses, Tim
   answer.join = {JoinStateName(status.join), status.last_join_error.Line()};
   answer.join.problem = Problem::Of(status.last_join_error);
   if (status.was_member) answer.join.was_member = true;
-  AddStanding(backend.Judge(), &answer);
+  AddStanding(backend.Judge(), status.agreement, &answer);
   if (std::string zone = OwnZone(backend); !zone.empty()) answer.zone = std::move(zone);
   for (const LostZone& lost : FindLostZones(backend, status)) {
     if (!answer.lost_zones) answer.lost_zones = std::vector<LostZoneAnswer>();

@@ -30,6 +30,7 @@ namespace {
 
 using Checkup = Inquiries::Checkup;
 using Peer = Inquiries::Peer;
+using standing::Rank;
 
 // In a larger cluster, it would cost too much to ask all members about their keys.
 constexpr size_t kAskedForKeysMax = 512;
@@ -70,9 +71,8 @@ struct Patient {
     return member && (member->level() < wire::Level::kFourth ||
                       wire::VersionOf(member->attributes()) == "0.10.0");
   }
-  const standing::Finding* FindNotReached() const {
-    const auto found = std::ranges::find(
-        standing.findings, std::string_view(standing::kNotReachedLabel), &standing::Finding::label);
+  const standing::Finding* Find(Rank rank) const {
+    const auto found = std::ranges::find(standing.findings, rank, &standing::Finding::rank);
     return found == standing.findings.end() ? nullptr : &*found;
   }
   // Its silence to the question of the checkup proves nothing.
@@ -86,6 +86,13 @@ CheckAnswer Ok(std::string finding) { return {"", "ok", std::move(finding), ""};
 CheckAnswer Skipped(std::string finding) { return {"", "skipped", std::move(finding), ""}; }
 CheckAnswer Wrong(const std::string& finding, const std::string& remedy) {
   return {"", "wrong", HideSecrets(finding), HideSecrets(remedy)};
+}
+CheckAnswer Ranked(Rank rank, CheckAnswer check) {
+  if (check.result == "wrong") check.rank = static_cast<int64_t>(rank);
+  return check;
+}
+CheckAnswer Wrong(const standing::Finding& finding) {
+  return Ranked(finding.rank, Wrong(finding.text, finding.remedy));
 }
 
 std::string Count(size_t count, const char* noun) {
@@ -110,7 +117,7 @@ bool DoZonesExplainWarning(const Patient& subject) {
 CheckAnswer CheckJoin(const Patient& subject) {
   const StatusView& status = subject.status;
   for (const standing::Finding& finding : subject.standing.findings) {
-    if (finding.claim == standing::kJoinedClaim) return Wrong(finding.text, finding.remedy);
+    if (finding.claim == standing::kJoinedClaim) return Wrong(finding);
   }
   const std::string& remark = subject.standing.remark;
   const size_t alive = status.count(wire::State::kAlive);
@@ -170,7 +177,7 @@ CheckAnswer SilentPeers(const Patient& subject, const std::string& found, bool i
   const std::string finding =
       absl::StrCat(found, "; probes are answered, but not the question of this check, by ",
                    List(subject.Names([](const Peer& p) { return !p.has_answered; })));
-  if (!is_udp || subject.FindNotReached() != nullptr) return Skipped(finding);
+  if (!is_udp || subject.Find(Rank::kUnreachable) != nullptr) return Skipped(finding);
   const auto foreign = subject.Names(
       [&subject](const Peer& p) { return !p.has_answered && subject.HasOtherIpVersion(p); });
   if (!foreign.empty()) {
@@ -242,15 +249,14 @@ CheckAnswer CheckAddress(const Patient& subject) {
     return Ok(absl::StrCat(Count(reached.size(), "member"), " reached this agent at ", text));
   }
   if (subject.checkup.is_link_down) {
-    return Wrong(absl::StrCat("the interface with the address ", address.IpToString(), " is down"),
-                 "check its cable or tunnel, and bring it up; 'ip address' shows its state");
+    return Ranked(
+        Rank::kOwnAddress,
+        Wrong(absl::StrCat("the interface with the address ", address.IpToString(), " is down"),
+              "check its cable or tunnel, and bring it up; 'ip address' shows its state"));
   }
-  if (subject.backend.is_address_gone()) {
-    const core::Doubt gone = subject.backend.facts().address_fault;
-    return Wrong(gone.finding, gone.remedy);
+  for (const Rank rank : {Rank::kOwnAddress, Rank::kUnreachable}) {
+    if (const standing::Finding* found = subject.Find(rank)) return Wrong(*found);
   }
-  if (const standing::Finding* found = subject.FindNotReached())
-    return Wrong(found->text, found->remedy);
   const bool has_answer = std::ranges::any_of(subject.checkup.peers, &Peer::has_answered);
   const auto probed = subject.Names([](const Peer& p) { return p.gets_udp || p.gets_tcp; });
   if (!has_answer && (!probed.empty() || !is_own)) {
@@ -265,17 +271,20 @@ CheckAnswer CheckAddress(const Patient& subject) {
     candidates.push_back(candidate.IpToString());
   }
   if (!is_own) {
-    return Wrong(
-        absl::StrCat("other members are told to use ", text,
-                     ", which is not an address of this host"),
-        absl::StrCat("behind a NAT or in a container, forward port ", address.port(),
-                     "; without a NAT, bring up its interface, or start the agent again with ",
-                     candidates.empty() ? "the right --advertise" : "--advertise=",
-                     absl::StrJoin(candidates, " or ")));
+    return Ranked(
+        Rank::kUnreachable,
+        Wrong(
+            absl::StrCat("other members are told to use ", text,
+                         ", which is not an address of this host"),
+            absl::StrCat("behind a NAT or in a container, forward port ", address.port(),
+                         "; without a NAT, bring up its interface, or start the agent again with ",
+                         candidates.empty() ? "the right --advertise" : "--advertise=",
+                         absl::StrJoin(candidates, " or "))));
   }
-  return Wrong(absl::StrCat("no member reaches this agent at ", text),
-               absl::StrCat("let UDP and TCP port ", address.port(),
-                            " through to this host, or set --bind=", text));
+  return Ranked(Rank::kUnreachable,
+                Wrong(absl::StrCat("no member reaches this agent at ", text),
+                      absl::StrCat("let UDP and TCP port ", address.port(),
+                                   " through to this host, or set --bind=", text)));
 }
 
 CheckAnswer CheckDescriptors(const Patient& subject) {
@@ -321,10 +330,13 @@ CheckAnswer CheckDatastore(const Patient& subject) {
   if (presence == nullptr) return Ok("none is used");
   const store::PresenceStatus& status = presence->status();
   if (status.state == store::PresenceStatus::State::kFailing) {
-    return Wrong(
+    const CheckAnswer check = Wrong(
         absl::StrCat(status.url, " fails: ", status.error.Summary(),
                      "; members do not need it to see each other, but new hosts may not find them"),
         status.error.remedy);
+    const bool is_cause =
+        ObstacleOf(subject.backend.facts()) == standing::Obstacle::kDatastoreUnusable;
+    return is_cause ? Ranked(Rank::kNotJoined, check) : check;
   }
   return Ok(absl::StrCat(status.kind, " ", store::PresenceStateName(status.state)));
 }
@@ -377,8 +389,11 @@ CheckAnswer CheckEncryption(const Patient& subject) {
   }
   if (!state.strangers.empty()) {
     const EncryptionState::Stranger& last = state.strangers.back();
-    return Wrong(absl::StrCat("the host ", last.address, " has no key in common with this agent"),
-                 last.advice);
+    const CheckAnswer check =
+        Wrong(absl::StrCat("the host ", last.address, " has no key in common with this agent"),
+              last.advice);
+    // The wrong key of an outsider explains no problem of this agent.
+    return subject.Find(Rank::kKey) == nullptr ? check : Ranked(Rank::kKey, check);
   }
   if (state.mode != "off" && state.plain_members > 0) {
     return Wrong(absl::StrCat(Count(state.plain_members, "member"),
@@ -418,6 +433,21 @@ std::vector<Dns::Check> NoteUnsavedKeys(const Backend& backend, const ClusterKey
                                 List(std::move(names)), "; ", kUnsavedKeysAdvice)}};
 }
 
+void MarkSymptoms(std::vector<CheckAnswer>* checks) {
+  std::vector<CheckAnswer*> ranked;
+  for (CheckAnswer& check : *checks) {
+    if (check.rank) ranked.push_back(&check);
+  }
+  // If two checks report the same problem, the check of the address is the more specific one.
+  std::ranges::stable_partition(ranked, [](auto* check) { return check->name == "address"; });
+  std::vector<Rank> ranks;
+  for (const CheckAnswer* check : ranked) ranks.push_back(static_cast<Rank>(*check->rank));
+  const std::vector<bool> symptoms = FindSymptoms(ranks);
+  for (size_t i = 0; i < ranked.size(); ++i) {
+    if (symptoms[i]) ranked[i]->symptom = true;
+  }
+}
+
 }  // namespace
 
 std::string WeakerMembers(const Backend& backend) {
@@ -442,8 +472,8 @@ DoctorAnswer Diagnose(const Backend& backend, const Checkup& checkup, const Vali
                         certificate, backend.Judge(), FindLostZones(backend, status)};
   const std::pair<const char*, std::optional<CheckAnswer>> checks[] = {
       {"cluster", CheckJoin(subject)},
-      {"udp", CheckPath(subject, "UDP", &Peer::gets_udp, &Peer::reaches_udp)},
-      {"tcp", CheckPath(subject, "TCP", &Peer::gets_tcp, &Peer::reaches_tcp)},
+      {"udp", Ranked(Rank::kLinks, CheckPath(subject, "UDP", &Peer::gets_udp, &Peer::reaches_udp))},
+      {"tcp", Ranked(Rank::kLinks, CheckPath(subject, "TCP", &Peer::gets_tcp, &Peer::reaches_tcp))},
       {"address", CheckAddress(subject)},
       {"clock", CheckClock(subject)},
       {"descriptors", CheckDescriptors(subject)},
@@ -470,7 +500,7 @@ DoctorAnswer Diagnose(const Backend& backend, const Checkup& checkup, const Vali
   for (const standing::Finding& finding : subject.standing.findings) {
     if (finding.claim == standing::kJoinedClaim) continue;
     if (finding.claim == standing::kReachableClaim && has_bad_path) continue;
-    answer.checks.push_back(Wrong(finding.text, finding.remedy));
+    answer.checks.push_back(Wrong(finding));
     answer.checks.back().name = "evidence";
     answer.ok = false;
   }
@@ -480,6 +510,7 @@ DoctorAnswer Diagnose(const Backend& backend, const Checkup& checkup, const Vali
     answer.checks.back().name = check.name;
     answer.ok = answer.ok && !is_wrong;
   }
+  MarkSymptoms(&answer.checks);
   return answer;
 }
 

@@ -199,7 +199,8 @@ struct AgreementStatus {
   int64_t agreeing = 0;                  // all but those whose list has differed for 15 s
   std::vector<DifferingPeer> differing;  // all whose list differs now, even if only for a moment
   IfSet<bool> hears_nobody = {};         // although members are missed; then nobody agrees
-  MUSTER_JSON_FIELDS(peers, agreeing, differing, hears_nobody)
+  IfSet<bool> agreed = {};               // unset: the agent is older than 0.12.0
+  MUSTER_JSON_FIELDS(peers, agreeing, differing, hears_nobody, agreed)
 };
 
 struct JoinStatus {
@@ -295,10 +296,11 @@ struct StatusAnswer {
   IfSet<std::string> zone = {};  // of this member
   IfSet<std::vector<LostZoneAnswer>> lost_zones = {};
   IfSet<std::vector<FindingAnswer>> findings = {};  // unset: the agent is older than 0.10.1
+  IfSet<std::string> state = {};                    // unset: the agent is older than 0.12.0
   MUSTER_JSON_FIELDS(name, id, cluster, version, started, address, api, profile, tolerance_ms,
                      members, view, agreement, health, isolated, probation, ready, notes, warning,
                      join, rejected, loop_lag_ms, traffic, encryption, data_folder, store,
-                     read_socket, fault, remark, dns, zone, lost_zones, findings)
+                     read_socket, fault, remark, dns, zone, lost_zones, findings, state)
 
   int64_t members_up() const {
     int64_t up = 0;
@@ -307,11 +309,11 @@ struct StatusAnswer {
     }
     return up;
   }
-  // At this moment, all peers have this agent's member list, and the agent is not joining.
+  // The agent decides that. Only for an older one is it derived from the other fields.
   bool agrees() const {
-    return agreement.agreeing >= agreement.peers && agreement.differing.empty() &&
-           !agreement.hears_nobody.value_or(false) && join.state != "joining" && !isolated &&
-           !fault;
+    return agreement.agreed.value_or(
+        agreement.agreeing >= agreement.peers && agreement.differing.empty() &&
+        !agreement.hears_nobody.value_or(false) && join.state != "joining" && !isolated && !fault);
   }
 };
 
@@ -586,7 +588,9 @@ struct CheckAnswer {
   std::string result;  // ok, wrong, skipped
   std::string finding;
   TextOrNull remedy;
-  MUSTER_JSON_FIELDS(name, result, finding, remedy)
+  IfSet<int64_t> rank = {};
+  IfSet<bool> symptom = {};
+  MUSTER_JSON_FIELDS(name, result, finding, remedy, rank, symptom)
 };
 
 struct DoctorAnswer {

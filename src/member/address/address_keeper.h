@@ -33,6 +33,7 @@ class AddressKeeper {
 
   // Has a finding while the host lacks the address that it advertises.
   const core::Doubt& fault() const { return fault_; }
+  bool never_had_address() const { return driver_ != nullptr && !has_had_address_; }
 
  private:
   const Address& advertised() const { return driver_->node().identity().attributes.address; }

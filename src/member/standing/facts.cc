@@ -72,13 +72,10 @@ Facts FactsOf(const core::Node& node, TimePoint now) {
 }
 
 Details DetailsOf(const core::Node& node, TimePoint now) {
-  const core::Awaited awaited = node.memory().awaited();
-  return {
-      .name = node.members().DisplayName(0),
-      .disagreement = Disagreement(node, now),
-      .failure = OneFailure(node),
-      .not_back = awaited.not_back,
-      .expects_others = !awaited.members.empty() || node.members().count(wire::State::kFailed) > 0};
+  return {.name = node.members().DisplayName(0),
+          .disagreement = Disagreement(node, now),
+          .failure = OneFailure(node),
+          .not_back = node.memory().awaited().not_back};
 }
 
 }  // namespace muster::standing

@@ -1,11 +1,38 @@
 #include "src/member/standing/refusals.h"
 
 #include <algorithm>
+#include <vector>
 
 #include "src/base/error_codes.h"
 
 namespace muster::standing {
 namespace {
+
+constexpr size_t kFailuresMax = 1024;
+
+// The addresses of the members of the last run that had not left.
+std::vector<Address> ExpectedPeers(const core::Node& node) {
+  std::vector<Address> peers;
+  for (const wire::Update* member : node.memory().awaited().members) {
+    peers.push_back(member->attributes->address);
+  }
+  for (const core::MemberView& member : node.members().all()) {
+    if (member.state == wire::State::kFailed) peers.push_back(member.attributes().address);
+  }
+  return peers;
+}
+
+// The address of a member that has left, or of a stale record, may belong to another cluster now.
+// So may that of a seed, if this member knows that it is the last of its cluster.
+bool IsExpected(const Address& address, bool is_seed, const Facts& facts, const core::Node& node) {
+  std::vector<Address> expected = ExpectedPeers(node);
+  const Sightings& rows = facts.rows;
+  if (rows.were_at_start) {
+    expected.insert(expected.end(), rows.addresses.begin(), rows.addresses.end());
+  }
+  return std::ranges::count(expected, address) > 0 ||
+         (is_seed && (!facts.was_member || !expected.empty()));
+}
 
 bool IsAnswer(const Error& error) {
   constexpr ErrorCode kWithoutAnswer[] = {
@@ -22,16 +49,33 @@ bool IsAboutKey(const Error& error) {
 }
 
 void Refusals::OnEvent(const core::Event& event, const HostId& self) {
-  const bool is_attempt = event.type == core::EventType::kJoinTried;
-  if (is_attempt ? event.error == nullptr : event.batch != 0 && event.member != self) *this = {};
-  if (!is_attempt || event.error == nullptr) return;
-  if (event.request != 0) {
-    if (IsAnswer(*event.error)) of_command_ = *event.error;
-  } else if (IsAboutKey(*event.error)) {
-    of_key_ = *event.error;
-    refuser_ = event.address;
-  } else if (event.address == refuser_) {
-    of_key_ = {};
+  if (event.type != core::EventType::kJoinTried) {
+    if (event.batch != 0 && event.member != self) of_command_ = {};
+  } else if (event.error == nullptr) {
+    *this = {};
+  } else if (event.request == 0) {
+    if (failures_.size() == kFailuresMax) failures_.erase(failures_.begin());
+    failures_[event.address] = *event.error;
+  } else if (IsAnswer(*event.error)) {
+    of_command_ = *event.error;
+  }
+}
+
+void Refusals::AddTo(Facts* facts, const core::Node& node,
+                     const std::function<bool(const Address&)>& is_seed) const {
+  facts->command_refusal = of_command_;
+  Sightings& rows = facts->rows;
+  for (const Address& address : rows.addresses) {
+    const auto found = failures_.find(address);
+    if (found == failures_.end()) continue;
+    ++(found->second.Is(errors::kPeerRefuses) ? rows.refusing : rows.failing);
+  }
+  if (facts->has_met()) return;
+  for (const auto& [address, error] : failures_) {
+    if (!IsAboutKey(error) || !IsExpected(address, is_seed(address), *facts, node)) continue;
+    facts->key_refusal = error;
+    // A host that has a key is the stronger evidence.
+    if (!error.Is(errors::kPeerNotSealed)) return;
   }
 }
 

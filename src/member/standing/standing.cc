@@ -1,9 +1,11 @@
 #include "src/member/standing/standing.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "src/base/error_codes.h"
 #include "src/member/standing/lists.h"
 #include "src/member/standing/refusals.h"
 #include "src/wire/message.h"
@@ -11,24 +13,26 @@
 namespace muster::standing {
 namespace {
 
-// Only for the peers that it knew from the start. A host that comes later must not be able to take
-// this one out of service.
-bool IsLockedOut(const Facts& facts, const Details& details) {
-  if (facts.has_met()) return false;
-  if (IsAboutKey(facts.command_refusal)) return true;
-  const Sightings& rows = facts.rows;
-  if (rows.were_at_start && (rows.readable == 0 || !facts.key_refusal.ok())) return true;
-  return !facts.key_refusal.ok() && facts.was_member &&
-         (details.expects_others || facts.join == core::JoinState::kJoining);
+constexpr char kNotReachedLabel[] = "not reached";
+
+bool Explains(Rank cause, Rank problem) {
+  if (problem == Rank::kStoredData || cause == Rank::kProbation) return false;
+  if (Separates(cause)) return true;
+  // UDP and TCP can be blocked for different reasons, and each has its own remedy.
+  return problem == Rank::kLists || (cause == Rank::kUnreachable && problem != Rank::kProbation);
 }
 
-std::vector<std::string> WhyNotReady(const Facts& facts, const Details& details) {
+std::vector<std::string> WhyNotReady(const Facts& facts, State state) {
   std::vector<std::string> reasons;
   if (facts.up < facts.min_members) {
     reasons.push_back(absl::StrCat(facts.up, " of ", facts.min_members, " members"));
   }
-  if (facts.is_joining_first()) reasons.emplace_back("joining");
-  if (IsLockedOut(facts, details)) reasons.emplace_back("wrong key");
+  const bool waits = AwaitsFirstSync(facts);
+  if (facts.is_joining_first() || (waits && state == State::kSearching)) {
+    reasons.emplace_back("joining");
+  }
+  if (waits && state == State::kSyncing) reasons.emplace_back("syncing");
+  if (state == State::kLockedOut) reasons.emplace_back("wrong key");
   // Otherwise a host that has stopped because it was isolated would serve again after its restart.
   if (facts.stops_if_isolated && facts.own.has_no_sign) reasons.emplace_back("isolated");
   if (facts.is_away) reasons.emplace_back("away");
@@ -42,40 +46,76 @@ Finding Isolation(const Facts& facts) {
       facts.silence.finding, "; silent for ",
       seconds < 60 ? absl::StrCat(seconds, "s") : FormatDuration(Duration::Seconds(seconds)));
   if (!facts.join_error.ok()) absl::StrAppend(&text, " (", facts.join_error.Summary(), ")");
-  return {kJoinedClaim, "isolated", std::move(text), facts.silence.remedy};
+  return {Rank::kPartitioned, kJoinedClaim, "isolated", std::move(text), facts.silence.remedy};
 }
 
 Finding FirstJoin(const Facts& facts) {
-  const Error& error = facts.join_error;
+  const Error& error = facts.key_refusal.ok() ? facts.join_error : facts.key_refusal;
   const std::string text = absl::StrCat(facts.self, " has not joined");
-  if (!error.ok()) return {kJoinedClaim, "joining", text + ": " + error.Summary(), error.remedy};
-  return {kJoinedClaim, "joining", text, "wait a few seconds: its first attempt has not finished"};
+  if (error.ok()) {
+    return {Rank::kNotJoined, kJoinedClaim, "joining", text,
+            "wait a few seconds: its first attempt has not finished"};
+  }
+  return {IsAboutKey(error) ? Rank::kKey : Rank::kNotJoined, kJoinedClaim, "joining",
+          text + ": " + error.Summary(), error.remedy};
+}
+
+Rank RankOf(Obstacle obstacle) {
+  return obstacle == Obstacle::kDatastoreUnusable || obstacle == Obstacle::kRecordsUnreachable
+             ? Rank::kNotJoined
+             : Rank::kKey;
 }
 
 // Why it has no place in its cluster.
-std::optional<Finding> JudgeJoined(const Facts& facts) {
-  if (const core::Doubt& gone = facts.address_fault; !gone.finding.empty()) {
-    return Finding{kJoinedClaim, "address lost", gone.finding, gone.remedy};
+std::optional<Finding> FindSeparation(const Facts& facts, State state) {
+  const Obstacle obstacle = ObstacleOf(facts);
+  if (facts.own.is_isolated && (facts.has_met() || obstacle == Obstacle::kNone)) {
+    return Isolation(facts);
   }
-  const core::Doubt exclusion = Exclusion(facts);
-  const bool is_excluded = !exclusion.finding.empty();
-  if (facts.own.is_isolated && (facts.has_met() || !is_excluded)) return Isolation(facts);
-  if (is_excluded) return Finding{kJoinedClaim, "cannot join", exclusion.finding, exclusion.remedy};
-  if (facts.is_joining_first()) return FirstJoin(facts);
+  if (obstacle != Obstacle::kNone) {
+    const core::Doubt exclusion = Exclusion(facts);
+    return Finding{RankOf(obstacle), kJoinedClaim, "cannot join", exclusion.finding,
+                   exclusion.remedy};
+  }
+  if (facts.is_joining_first() || (state == State::kSearching && AwaitsFirstSync(facts))) {
+    return FirstJoin(facts);
+  }
   const Error& refusal = facts.command_refusal;
   if (facts.has_company || refusal.ok()) return std::nullopt;
   return Finding{
-      kJoinedClaim, "cannot join",
+      IsAboutKey(refusal) ? Rank::kKey : Rank::kNotJoined, kJoinedClaim, "cannot join",
       absl::StrCat(facts.self, " is alone, and its last join was refused: ", refusal.Summary()),
       absl::StrCat(refusal.remedy, refusal.remedy.empty() ? "" : "; then ",
                    "join again, or run 'muster restart' to stay alone")};
+}
+
+// An address that the host never had is normal behind a NAT. So it is a possible cause only while
+// no peer has responded, and the other possible cause is named, too.
+std::optional<Finding> FindCause(const Facts& facts, State state) {
+  if (const core::Doubt& gone = facts.address_fault; !gone.finding.empty()) {
+    return Finding{Rank::kOwnAddress, kJoinedClaim, "address lost", gone.finding, gone.remedy};
+  }
+  std::optional<Finding> cause = FindSeparation(facts, state);
+  const bool is_silent =
+      facts.join_error.Is(errors::kPeerSilent) || facts.join_error.Is(errors::kPeerUnreachable);
+  if (!cause || cause->rank == Rank::kKey || !facts.never_had_address || facts.has_met() ||
+      !is_silent) {
+    return cause;
+  }
+  const std::string address = facts.address.IpToString();
+  cause->rank = Rank::kOwnAddress;
+  cause->text = absl::StrCat("this host does not have the address ", address,
+                             " that it advertises; ", cause->text);
+  cause->remedy = absl::StrCat("bring up the interface or tunnel that has ", address,
+                               "; if that is the address of a NAT, then ", cause->remedy);
+  return cause;
 }
 
 // What other members have found out about this one.
 void AddReports(const Facts& facts, const Details& details, std::vector<Finding>* findings) {
   if (facts.own.is_on_probation) {
     findings->push_back(
-        {kReachableClaim, "on probation",
+        {Rank::kProbation, kReachableClaim, "on probation",
          absl::StrCat("on probation: the others report ", facts.self,
                       " as failed, because it lost too many packets or failed repeatedly; it "
                       "returns when its network has been good for a while"),
@@ -84,7 +124,7 @@ void AddReports(const Facts& facts, const Details& details, std::vector<Finding>
          false});
   }
   if ((facts.notes & wire::kNoUdp) != 0) {
-    findings->push_back({kReachableClaim, "no udp",
+    findings->push_back({Rank::kLinks, kReachableClaim, "no udp",
                          "no udp: UDP packets to or from this host are lost, TCP works; let UDP "
                          "through to the port of each member",
                          "let UDP through to " + facts.address.ToString() +
@@ -93,12 +133,12 @@ void AddReports(const Facts& facts, const Details& details, std::vector<Finding>
   }
   if ((facts.notes & wire::kPartlyReachable) != 0) {
     findings->push_back(
-        {kReachableClaim, "partly reachable",
+        {Rank::kLinks, kReachableClaim, "partly reachable",
          "partly reachable: some members cannot reach this host; look at 'muster reachability'",
          "'muster reachability' on this host names the broken links", false});
   }
   if (!details.disagreement.empty()) {
-    findings->push_back({kMembersClaim, "lists differ", details.disagreement,
+    findings->push_back({Rank::kLists, kMembersClaim, "lists differ", details.disagreement,
                          "compare 'muster members' on this host and on the peers that do not agree",
                          false});
   }
@@ -110,16 +150,17 @@ Finding NotReached(const Facts& facts) {
   const Address& seen = facts.own.refused_as;
   if (!seen.is_set()) {
     return {
-        kReachableClaim, kNotReachedLabel,
+        Rank::kUnreachable, kReachableClaim, kNotReachedLabel,
         absl::StrCat("for ", facts.patience().seconds(), "s, no probe has reached ", facts.self),
         remedy + "; 'muster doctor' tests that"};
   }
   const std::string text =
       absl::StrCat(facts.self, " reaches other members, but they do not reach it at ", address);
   if (seen.WithPort(0) == facts.address.WithPort(0))
-    return {kReachableClaim, kNotReachedLabel, text, remedy};
+    return {Rank::kUnreachable, kReachableClaim, kNotReachedLabel, text, remedy};
   return {
-      kReachableClaim, kNotReachedLabel, text + "; they see it as " + seen.IpToString(),
+      Rank::kUnreachable, kReachableClaim, kNotReachedLabel,
+      text + "; they see it as " + seen.IpToString(),
       absl::StrCat(remedy, "; if others cannot use that address, set --advertise ",
                    seen.IpToString(), ", and forward port ", facts.address.port(), " from there")};
 }
@@ -134,7 +175,8 @@ void AddLacksOfEvidence(const Facts& facts, std::vector<Finding>* findings) {
   for (const auto& [list, claim] : kLists) {
     const core::Doubt lack = LackOfEvidence(facts, list);
     if (lack.finding.empty()) continue;
-    findings->push_back({claim, std::string(claim) + " unconfirmed", lack.finding, lack.remedy});
+    findings->push_back(
+        {Rank::kLists, claim, std::string(claim) + " unconfirmed", lack.finding, lack.remedy});
   }
 }
 
@@ -155,23 +197,68 @@ std::string RemarkOnOthers(const Facts& facts, const Details& details) {
   return remark;
 }
 
+void AddMissingData(const Facts& facts, State state, std::vector<Finding>* findings) {
+  if (state == State::kSyncing && AwaitsFirstSync(facts)) {
+    findings->push_back(
+        {Rank::kLists, kEventsClaim, "syncing",
+         absl::StrCat(facts.self, " is still fetching members, services and retained values"),
+         absl::StrCat("wait until it has them, which delays readiness by at most ",
+                      kFirstSyncMax.seconds(), "s"),
+         false});
+  }
+  if (const core::Doubt lack = AbandonedSync(facts); !lack.finding.empty()) {
+    findings->push_back(
+        {Rank::kStoredData, kEventsClaim, "sync abandoned", lack.finding, lack.remedy});
+  }
+}
+
+void SortByRank(std::vector<Finding>* findings) {
+  std::ranges::stable_sort(*findings, {}, &Finding::rank);
+  std::vector<Rank> ranks;
+  for (const Finding& finding : *findings) ranks.push_back(finding.rank);
+  const std::vector<bool> symptoms = FindSymptoms(ranks);
+  for (size_t i = 0; i < symptoms.size(); ++i) (*findings)[i].is_symptom = symptoms[i];
+}
+
 }  // namespace
+
+std::vector<bool> FindSymptoms(const std::vector<Rank>& problems) {
+  std::vector<bool> symptoms(problems.size());
+  for (size_t cause = 0; cause < problems.size(); ++cause) {
+    for (size_t i = 0; i < problems.size(); ++i) {
+      const bool is_later = std::pair(problems[cause], cause) < std::pair(problems[i], i);
+      if (is_later && Explains(problems[cause], problems[i])) symptoms[i] = true;
+    }
+  }
+  return symptoms;
+}
+
+bool Standing::Agrees(const core::Agreement& peers) const {
+  return state > State::kDegraded && std::ranges::none_of(findings, &Finding::is_fault) &&
+         peers.differing.empty() && !peers.hears_nobody;
+}
 
 Standing Judge(const Facts& facts, const Details& details) {
   Standing standing;
-  standing.not_ready = WhyNotReady(facts, details);
-  const std::optional<Finding> no_place = JudgeJoined(facts);
-  if (no_place) standing.findings.push_back(*no_place);
+  standing.state = StateOf(facts);
+  standing.not_ready = WhyNotReady(facts, standing.state);
+  std::vector<Finding>& findings = standing.findings;
   const ClusterChange& change = details.cluster_change;
   if (const core::Doubt& lost = change.lost_name; !lost.finding.empty()) {
-    standing.findings.push_back({kJoinedClaim, "cluster name lost", lost.finding, lost.remedy});
+    findings.push_back(
+        {Rank::kNotJoined, kJoinedClaim, "cluster name lost", lost.finding, lost.remedy});
   }
-  AddReports(facts, details, &standing.findings);
-  if (!no_place) AddLacksOfEvidence(facts, &standing.findings);
+  const std::optional<Finding> cause = FindCause(facts, standing.state);
+  if (cause) findings.push_back(*cause);
+  AddReports(facts, details, &findings);
+  if (!cause) AddLacksOfEvidence(facts, &findings);
+  AddMissingData(facts, standing.state, &findings);
   if (const core::Doubt& data = change.archived; !data.finding.empty()) {
-    standing.findings.push_back({kEventsClaim, "data archived", data.finding, data.remedy, false});
+    findings.push_back(
+        {Rank::kStoredData, kEventsClaim, "data archived", data.finding, data.remedy, false});
   }
-  if (!no_place) standing.remark = RemarkOnOthers(facts, details);
+  SortByRank(&findings);
+  if (!cause) standing.remark = RemarkOnOthers(facts, details);
   if (!change.note.empty()) {
     absl::StrAppend(&standing.remark, standing.remark.empty() ? "" : "; ", change.note);
   }

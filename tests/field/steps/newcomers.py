@@ -34,7 +34,13 @@ def oldkey(scene: Scene) -> None:
         knows_peers = all(step.kind != "store" for step in rack.history.steps) and any(
             each.has_been_up_for(_ANSWERS) and each.is_plugged for each in rack.truth.members())
     time.sleep(LOOK)
-    if knows_peers and "not ready" not in rack.muster.alarm(host):
+    alarm = rack.muster.alarm(host)
+    # Neither the target of `muster join` nor a host without a key can end a host's readiness.
+    may_be_ready = rack.history.join == "hand" or (
+        rack.history.join != "list" and not rack.product.key)
+    if knows_peers and not alarm:
+        rack.diary.find("false ok", f"{host} has a stale key, but its check passes")
+    elif knows_peers and not may_be_ready and "not ready" not in alarm:
         rack.diary.find("false ok", f"{host} has a stale key, but is ready")
     scene.last()
     if rack.product.key:

@@ -100,6 +100,17 @@ TEST_F(DiagnosisTest, Cluster) {
   ExpectWrong("cluster", "has not joined: 10.0.0.9:7946 does not answer", "start it");
 }
 
+TEST_F(DiagnosisTest, APartitionExplainsTheFailedProbes) {
+  for (Inquiries::Peer& peer : checkup_.peers) peer = {peer.id};
+  backend_.status_view.notes = wire::kNoUdp;
+  EXPECT_FALSE(Of("udp").symptom || Of("tcp").symptom);
+  backend_.status_view.own.is_isolated = true;
+  backend_.doubt_now = {"nobody answers", "check the network", backend_.now()};
+  EXPECT_TRUE(Of("udp").symptom && Of("tcp").symptom && !Of("cluster").symptom);
+  checkup_.is_link_down = true;
+  EXPECT_TRUE(Of("cluster").symptom && !Of("address").symptom);
+}
+
 TEST_F(DiagnosisTest, UdpAndTcpBothWays) {
   checkup_.peers[0].gets_udp = false;
   ExpectWrong("udp", "no answer from n2", "let UDP port 7946 through, in both directions");

@@ -8,6 +8,7 @@
 
 #include "src/base/error_codes.h"
 #include "src/member/standing/lists.h"
+#include "src/member/standing/refusals.h"
 #include "tests/unit/core/claims.h"
 #include "tests/unit/core/node_harness.h"
 
@@ -120,7 +121,7 @@ TEST_F(StandingTest, TheWaitForFormerPeersEndsUnlessTheyRejectTheKey) {
 }
 
 TEST_F(StandingTest, SilenceLeavesAFormerMemberReadyButARefusedKeyDoesNot) {
-  facts_.was_member = facts_.own.has_no_sign = details_.expects_others = true;
+  facts_.was_member = facts_.own.has_no_sign = true;
   Pass(60);
   EXPECT_EQ(NotReady(), Words());
   EXPECT_FALSE(HasAllLists(facts_));
@@ -144,16 +145,13 @@ TEST_F(StandingTest, OnlyUnreadableRowsAtTheStartMakeAHostUnready) {
 }
 
 TEST_F(StandingTest, LiveHostsOutOfReachAreAFindingButDeadOnesAreNot) {
-  facts_.rows = {.readable = 1, .since = facts_.now, .were_at_start = true};
+  facts_.rows = {.readable = 1, .refusing = 1, .since = facts_.now, .were_at_start = true};
   facts_.join_error = Error(errors::kPeerRefuses, "connection refused");
   Pass(15);
   EXPECT_EQ(Labels(), Words());
   facts_.rows.was_one_refreshed = true;
   EXPECT_EQ(Labels(), Words{"cannot join"});
   EXPECT_EQ(NotReady(), Words());
-  facts_.rows = {};
-  facts_.key_refusal = other_key_;
-  EXPECT_TRUE(Judge(facts_, details_).is_ok()) << "the address of a stale row";
 }
 
 TEST_F(StandingTest, AnUnreadDatastoreIsNotAnEmptyOne) {
@@ -162,6 +160,112 @@ TEST_F(StandingTest, AnUnreadDatastoreIsNotAnEmptyOne) {
   Pass(15);
   EXPECT_EQ(Labels(), Words{"cannot join"});
   EXPECT_FALSE(IsOnItsWay(facts_, List::kMembers));
+}
+
+TEST_F(StandingTest, ANewHostWaitsForItsFirstSyncOnlyOnce) {
+  Meet();
+  EXPECT_EQ(NotReady(), Words{"syncing"});
+  Confirm();
+  facts_.milestones = Advance(facts_);
+  facts_.events = core::Proof();
+  EXPECT_EQ(StateOf(facts_), State::kSyncing);
+  EXPECT_EQ(NotReady(), Words());
+}
+
+TEST_F(StandingTest, TheWaitForTheFirstSyncHasABound) {
+  Meet();
+  Pass(59);
+  Confirm();
+  facts_.events->is_whole = false;
+  EXPECT_EQ(NotReady(), Words{"syncing"});
+  Pass(1);
+  EXPECT_EQ(NotReady(), Words());
+  EXPECT_TRUE(Warns(List::kValues));
+}
+
+TEST_F(StandingTest, AnAbandonedSyncKeepsItsWarning) {
+  Meet();
+  facts_.milestones = Advance(facts_);
+  facts_.has_company = false;
+  facts_.own.proofs.due_since = TimePoint::Never();
+  Pass(3600);
+  EXPECT_EQ(Labels(), Words{"sync abandoned"});
+  EXPECT_TRUE(Warns(List::kValues));
+  facts_.milestones.was_complete = true;
+  EXPECT_EQ(Labels(), Words()) << "the first host has seen a brief visitor";
+}
+
+TEST_F(StandingTest, AnAddressThatTheHostLacksIsACauseOnlyWhileNoPeerResponds) {
+  facts_.join = core::JoinState::kJoining;
+  facts_.never_had_address = true;
+  facts_.join_error = Error(errors::kPeerRefuses, "connection refused");
+  EXPECT_EQ(Judge(facts_, details_).findings.at(0).rank, Rank::kNotJoined);
+  facts_.join_error = Error(errors::kPeerSilent, "no answer", "open the port");
+  const Finding cause = Judge(facts_, details_).findings.at(0);
+  EXPECT_EQ(cause.rank, Rank::kOwnAddress);
+  EXPECT_TRUE(cause.remedy.starts_with("bring up the interface")) << cause.remedy;
+  EXPECT_TRUE(cause.remedy.ends_with("a NAT, then open the port")) << cause.remedy;
+}
+
+TEST(RankTest, ACauseExplainsItsSymptoms) {
+  using enum Rank;
+  using Flags = std::vector<bool>;
+  EXPECT_EQ(FindSymptoms({kLinks, kPartitioned, kProbation, kLists, kStoredData}),
+            (Flags{true, false, true, true, false}));
+  EXPECT_EQ(FindSymptoms({kUnreachable, kLinks, kLists}), (Flags{false, true, true}));
+  EXPECT_EQ(FindSymptoms({kProbation, kLinks, kLinks}), (Flags{false, false, false}));
+  EXPECT_EQ(FindSymptoms({kLists, kLists}), (Flags{false, true}));
+}
+
+class RefusalsTest : public StandingTest {
+ protected:
+  static Address AddressOf(uint64_t host) { return Member(host, {}).attributes->address; }
+  static wire::Update Member(uint64_t host, wire::State state) {
+    return core::Full(host, core::NodeHarness::kFirst, state);
+  }
+  void Fail(uint64_t host, const Error& error, uint64_t request = 0) {
+    core::Event event;
+    event.type = core::EventType::kJoinTried;
+    event.address = AddressOf(host);
+    event.request = request;
+    event.SetError(error);
+    refusals_.OnEvent(event, HostId());
+  }
+  State StateWith(const std::vector<wire::Update>& former, uint64_t seed = 9) {
+    const core::NodeHarness restarted(core::Options(), 1, {.guests = {}, .former = former});
+    Facts facts = facts_;
+    facts.was_member = !former.empty();
+    refusals_.AddTo(&facts, restarted.node(),
+                    [seed](const Address& each) { return each == AddressOf(seed); });
+    return StateOf(facts);
+  }
+
+  Refusals refusals_;
+  const wire::Update alive_ = Member(1, wire::State::kAlive);
+  const wire::Update left_ = Member(2, wire::State::kLeft);
+};
+
+TEST_F(RefusalsTest, OnlyAnExpectedHostLocksOut) {
+  Fail(2, other_key_);
+  EXPECT_EQ(StateWith({alive_, left_}), State::kAlone);
+  EXPECT_EQ(StateWith({}), State::kAlone) << "the address of a stale row";
+  EXPECT_EQ(StateWith({left_}, /*seed=*/2), State::kAlone) << "the last host";
+  EXPECT_EQ(StateWith({alive_}, /*seed=*/2), State::kLockedOut) << "a pod with an old key";
+  EXPECT_EQ(StateWith({}, /*seed=*/2), State::kLockedOut);
+  facts_.rows = {.readable = 1, .addresses = {AddressOf(2)}, .since = facts_.now};
+  EXPECT_EQ(StateWith({}), State::kDegraded) << "the row has appeared after the start";
+  facts_.rows.were_at_start = true;
+  EXPECT_EQ(StateWith({}), State::kLockedOut);
+}
+
+TEST_F(RefusalsTest, TheNextResultFromThatHostEndsALockout) {
+  Fail(1, other_key_, /*request=*/7);
+  EXPECT_EQ(StateWith({alive_}), State::kAlone) << "a command";
+  Fail(1, other_key_);
+  Fail(2, Error(errors::kPeerSilent, "no answer"));
+  EXPECT_EQ(StateWith({alive_, left_}), State::kLockedOut);
+  Fail(1, Error(errors::kPeerNotSealed, "has no key"));
+  EXPECT_EQ(StateWith({alive_, left_}), State::kDegraded);
 }
 
 }  // namespace
