@@ -33,23 +33,19 @@ std::string Certainty(const api::OwnerAnswer& owner) {
          (owner.near.value_or(true) ? "" : "; they are from all zones, because too few are near");
 }
 
-bool IsSettled(const api::OwnerAnswer& owner, Duration settled) {
-  return owner.agreeing >= owner.peers && !owner.hears_nobody.value_or(false) &&
-         Duration::Millis(owner.settled_ms) >= settled;
-}
-
 Result<Owner> AskUntilSettled(Context& context, const std::string& path, Duration settled) {
-  // The status is only read to pause between two questions, until the list of members changes.
+  // A change of the member list ends the pause between two requests early.
   constexpr Duration kPause = Duration::Millis(250);
   // Without --timeout, there must be time for the wait itself.
   const Duration limit = context.TimeoutOr(context.timeout + settled);
   LongPoll pause(context, kStatusPath, limit, kPause);
   Result<Owner> owner = Failure();
   const auto status = pause.Until<api::StatusAnswer>(
-      [&](const api::StatusAnswer&) -> Result<std::string> {
+      [&](const api::StatusAnswer& agent) -> Result<std::string> {
         owner = Ask<api::OwnerAnswer>(context, "GET", path);
         if (!owner.ok()) return owner.failure();
-        return IsSettled(*owner, settled) ? "" : Certainty(*owner);
+        if (!agent.agrees()) return Disagreement(agent);
+        return Duration::Millis(owner->settled_ms) >= settled ? "" : Certainty(*owner);
       },
       {errors::kTimedOut, "the candidates have not settled within " + FormatSpan(limit), "",
        "use a longer --timeout, or look at 'muster status'"});

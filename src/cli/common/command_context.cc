@@ -113,22 +113,6 @@ Failure FailureOfResponse(const api::Response& response, const std::string& url)
   return failure;
 }
 
-std::string Disagreement(const api::StatusAnswer& status) {
-  if (status.join.state == "joining") {
-    return "the agent has not joined yet" +
-           (status.join.last_error.empty() ? "" : ": " + status.join.last_error);
-  }
-  if (status.agreement.hears_nobody.value_or(false)) return kHearsNobody;
-  const std::vector<api::DifferingPeer>& differing = status.agreement.differing;
-  std::string text =
-      std::to_string(status.agreement.peers - static_cast<int64_t>(differing.size())) + " of " +
-      std::to_string(status.agreement.peers) + " peers agree";
-  const char* separator = "; these do not: ";
-  for (const api::DifferingPeer& peer : differing)
-    text += std::exchange(separator, ", ") + peer.name;
-  return text;
-}
-
 bool HasEnded(const Member& member) { return member.status == "failed" || member.status == "left"; }
 
 // Members with the same name can be listed as NAME~ID.
@@ -339,6 +323,25 @@ Result<api::Response> LongPoll::Next() {
 void LongPoll::Seen(uint64_t version) {
   stuck_ = version_ == version && context_.clock.Now() - asked_at_ < asked_for_ / 2;
   version_ = version;
+}
+
+std::string Disagreement(const api::StatusAnswer& status) {
+  if (status.join.state == "joining") {
+    return "the agent has not joined yet" +
+           (status.join.last_error.empty() ? "" : ": " + status.join.last_error);
+  }
+  if (status.agreement.hears_nobody.value_or(false)) return kHearsNobody;
+  if (status.fault) return status.fault->finding;
+  if (status.state == "searching") return "the agent is still looking for its peers";
+  if (status.state == "syncing") return "the agent is still fetching the lists of its peers";
+  const std::vector<api::DifferingPeer>& differing = status.agreement.differing;
+  std::string text =
+      std::to_string(status.agreement.peers - static_cast<int64_t>(differing.size())) + " of " +
+      std::to_string(status.agreement.peers) + " peers agree";
+  const char* separator = "; these do not: ";
+  for (const api::DifferingPeer& peer : differing)
+    text += std::exchange(separator, ", ") + peer.name;
+  return text;
 }
 
 Result<Answer<api::StatusAnswer>> WaitForAgreement(Context& context, Duration limit,

@@ -268,7 +268,10 @@ class LongPoll {
   bool stuck_ = false;  // the agent answered early, without a change
 };
 
-// Waits until the agent has joined, and all peers that it hears from have the same list of members.
+// Why StatusAnswer::agrees() is false.
+std::string Disagreement(const api::StatusAnswer& status);
+
+// Waits until the agent has complete lists, and all peers that it hears from have the same members.
 // Returns the status answer. After `limit` it fails with kTimedOut, and names the peers that
 // differ. `spent`: the part of `limit` that is over already.
 Result<Answer<api::StatusAnswer>> WaitForAgreement(Context& context, Duration limit,

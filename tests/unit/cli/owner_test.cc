@@ -13,6 +13,11 @@ std::string OwnerBody(int agreeing, int settled_ms) {
          std::to_string(agreeing) + R"(,"settled_ms":)" + std::to_string(settled_ms) + "}";
 }
 
+constexpr char kAgreeing[] = R"({"name":"n1","view":{"version":"3"}})";
+constexpr char kDiffering[] =
+    R"({"name":"n1","view":{"version":"3"},)"
+    R"("agreement":{"peers":4,"agreeing":3,"differing":[{"name":"n4"}]}})";
+
 using OwnerTest = CommandTest;
 
 TEST_F(OwnerTest, PrintsOnlyTheOwner) {
@@ -37,9 +42,9 @@ TEST_F(OwnerTest, NobodyIsAFailure) {
 }
 
 TEST_F(OwnerTest, WaitsUntilTheCandidatesSettle) {
-  agent_.On("GET /v1/status", R"({"name":"n1","view":{"version":"3"}})");
-  agent_.On("GET /v1/status",
-            Reply{.body = R"({"name":"n1","view":{"version":"3"}})", .waits = true});
+  agent_.On("GET /v1/status", kAgreeing);
+  agent_.On("GET /v1/status", Reply{.body = kDiffering, .waits = true});
+  agent_.On("GET /v1/status", Reply{.body = kAgreeing, .waits = true});
   agent_.On(kOwner, OwnerBody(4, 1'000));
   agent_.On(kOwner, OwnerBody(3, 6'000));
   agent_.On(kOwner, OwnerBody(4, 7'000));
@@ -48,10 +53,21 @@ TEST_F(OwnerTest, WaitsUntilTheCandidatesSettle) {
   EXPECT_EQ(out_, "web-2\n");
 }
 
+TEST_F(OwnerTest, TheAgentDecidesWhetherThePeersAgree) {
+  constexpr char kSyncing[] =
+      R"({"view":{"version":"3"},"state":"syncing","agreement":{"agreed":false}})";
+  agent_.On("GET /v1/status", kSyncing);
+  agent_.On("GET /v1/status", Reply{.body = kSyncing, .waits = true});
+  agent_.On(kOwner, OwnerBody(4, 60'000));
+  for (const char* command : {"owner user:7 --settled=5s", "wait --for agree"}) {
+    EXPECT_EQ(Run(command), ExitCode::kTimedOut) << command;
+    EXPECT_TRUE(HasPart(err_, "still fetching the lists")) << command;
+  }
+}
+
 TEST_F(OwnerTest, CandidatesThatDoNotSettle) {
-  agent_.On("GET /v1/status", R"({"name":"n1","view":{"version":"3"}})");
-  agent_.On("GET /v1/status",
-            Reply{.body = R"({"name":"n1","view":{"version":"3"}})", .waits = true});
+  agent_.On("GET /v1/status", kDiffering);
+  agent_.On("GET /v1/status", Reply{.body = kDiffering, .waits = true});
   agent_.On(kOwner, OwnerBody(3, 60'000));
   EXPECT_EQ(Run("owner user:7 --settled=5s"), ExitCode::kTimedOut);
   EXPECT_EQ(out_, "");
