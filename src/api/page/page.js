@@ -159,7 +159,9 @@ function trust({ isIsolated, hasLostMost }) {
   if (still !== null) {
     line.unshift({ b: `This was at ${utc(still, 0)}. ` });
   } else if (findings.length > 0) {
-    if (!isIsolated) line.push({ b: 'It has a problem: ' }, `${findings[0].finding}.`);
+    // The headline reports an isolation whose cause is unknown.
+    const [{ code, finding }] = findings;
+    if (!(isIsolated && code === 'isolated')) line.push({ b: 'It has a problem: ' }, `${finding}.`);
   } else if (warning && !isIsolated && !hasLostMost) {
     line.push({ b: 'Warning: ' }, `${warning}.`);
   } else if (peers > 0) {

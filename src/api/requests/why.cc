@@ -189,6 +189,27 @@ void AddLostZone(const Backend& backend, const core::MemberView& member, WhyAnsw
   answer->advice = zone->remedy;
 }
 
+// A problem of this agent comes first if the question is about this agent, or if the problem keeps
+// it from knowing the state of other members.
+void AddOwnProblem(const Backend& backend, const HostId& id, WhyAnswer* answer) {
+  const std::vector<standing::Finding> findings = backend.Judge().findings;
+  if (findings.empty()) return;
+  const standing::Finding& first = findings.front();
+  if (id == backend.self()) {
+    const bool is_up = backend.Find(id)->is_up();
+    answer->cause = absl::StrCat(answer->name, " has a problem: ", first.text, ".",
+                                 is_up ? "" : " " + answer->cause);
+    answer->advice = first.remedy;
+  } else if (Separates(first.rank)) {
+    answer->cause =
+        absl::StrCat("This agent has a problem, so it may be wrong about ", answer->name, ": ",
+                     first.text, ". As far as it knows, ", answer->cause);
+    answer->advice =
+        absl::StrCat(first.remedy, answer->advice.empty() ? "" : ". If this host has no problem, ",
+                     answer->advice);
+  }
+}
+
 // What one member has tried.
 std::vector<PathAnswer> PathsOf(const Backend& backend, const Evidence& evidence) {
   std::vector<PathAnswer> paths;
@@ -319,6 +340,7 @@ Reply Explain(Context& context, const HostId& id, const PastEvents& past,
   answer.cause = std::move(cause.sentence);
   answer.advice = std::move(cause.advice);
   AddLostZone(backend, member, &answer);
+  AddOwnProblem(backend, id, &answer);
   return MakeReply(std::move(answer));
 }
 

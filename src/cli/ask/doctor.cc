@@ -1,4 +1,7 @@
+#include <algorithm>
+#include <cstdint>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "absl/strings/str_split.h"
@@ -14,11 +17,24 @@ Paint PaintOfCheck(const std::string& result) {
   return result == "ok" ? Paint::kGood : Paint::kFaint;
 }
 
+// Causes come first, then the other problems, then the symptoms, and then the checks that passed.
+std::vector<api::CheckAnswer> Sorted(std::vector<api::CheckAnswer> checks) {
+  std::ranges::stable_sort(checks, {}, [](const api::CheckAnswer& check) {
+    return std::tuple(check.result != "wrong", check.symptom.value_or(false),
+                      check.rank.value_or(INT64_MAX));
+  });
+  return checks;
+}
+
 std::string RenderChecks(const api::DoctorAnswer& answer, const Output& output) {
   Table table = {"CHECK", "RESULT", "FINDING"};
   int64_t wrong = 0;
   std::string remedies;  // on a terminal they stand below: a wrapped command cannot be copied
-  for (const api::CheckAnswer& check : answer.checks) {
+  for (const api::CheckAnswer& check : Sorted(answer.checks)) {
+    if (check.symptom.value_or(false)) {
+      table.AddRow({check.name, {"symptom", Paint::kFaint}, check.finding});
+      continue;
+    }
     table.AddRow({check.name, {check.result, PaintOfCheck(check.result)}, check.finding});
     if (check.result != "wrong") continue;
     ++wrong;
@@ -59,7 +75,8 @@ const CommandText kDoctorText = {
 )",
     R"(The agent and up to five other members probe each other over UDP and TCP. If a check finds a
 problem, it suggests a remedy, and the exit code is 3. A service of this host that is down counts as
-a problem, and so does a lost zone.
+a problem, and so does a lost zone. The likeliest cause comes first, and a problem that it explains
+is shown as a symptom.
 
 An agent with --dns also looks up the name of this host: on its own port, and the way programs do.
 If programs cannot resolve it, the remedy shows the config file for this host's resolver.

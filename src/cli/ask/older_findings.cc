@@ -3,6 +3,7 @@
 #include <utility>
 
 namespace muster::cli {
+namespace {
 
 std::string ExplainNote(const std::string& note) {
   if (note == "no udp") {
@@ -14,6 +15,8 @@ std::string ExplainNote(const std::string& note) {
   }
   return note;
 }
+
+}  // namespace
 
 std::vector<api::FindingAnswer> FindingsOfOlderAgent(const api::StatusAnswer& status,
                                                      const std::string& agreement) {

@@ -141,8 +141,20 @@ bool AreAllFailuresOfLostZones(const api::StatusAnswer& status) {
   });
 }
 
+// What is wrong with the agent, the likeliest cause first, and without the symptoms.
+std::vector<api::FindingAnswer> Causes(const api::StatusAnswer& status, int64_t now_us) {
+  if (!status.findings) return FindingsOfOlderAgent(status, Agreement(status.agreement, now_us));
+  std::vector<api::FindingAnswer> causes = *status.findings;
+  std::erase_if(causes, [](const auto& finding) { return finding.symptom.value_or(false); });
+  return causes;
+}
+
 std::string RenderStatus(const api::StatusAnswer& status, int64_t now_us, const Output& output) {
   Table table;
+  for (const api::FindingAnswer& cause : Causes(status, now_us)) {
+    table.AddField("Problem", cause.finding, Paint::kBad);
+    if (!cause.remedy.empty()) table.AddField("Try", cause.remedy);
+  }
   table.AddField("Agent", status.name + ", muster " + status.version + ", started " +
                               FormatAgo(status.started, now_us));
   table.AddField("Id", status.id);
@@ -157,10 +169,9 @@ std::string RenderStatus(const api::StatusAnswer& status, int64_t now_us, const 
   table.AddField("View", "version " + std::to_string(status.view.version) + ", digest " +
                              status.view.digest + ", changed " +
                              FormatAgo(status.view.changed, now_us));
-  const bool do_all_agree = status.agreement.agreeing >= status.agreement.peers &&
-                            !status.agreement.hears_nobody.value_or(false);
   table.AddField("Agreement", Agreement(status.agreement, now_us),
-                 do_all_agree ? Paint::kGood : Paint::kWarning);
+                 status.agrees() ? Paint::kGood : Paint::kWarning);
+  if (status.state) table.AddField("State", *status.state);
   table.AddField(
       "Join",
       status.join.state + (status.join.last_error.empty() ? "" : ": " + status.join.last_error),
@@ -169,11 +180,6 @@ std::string RenderStatus(const api::StatusAnswer& status, int64_t now_us, const 
   table.AddField("Isolated", status.isolated ? "yes" : "no",
                  status.isolated ? Paint::kBad : Paint::kNone);
   if (status.probation) table.AddField("Probation", "yes", Paint::kBad);
-  for (const std::string& note : status.notes)
-    table.AddField("Note", TerminalSafe(ExplainNote(note)), Paint::kWarning);
-  if (status.fault && !status.isolated && status.join.state != "joining") {
-    table.AddField("Finding", status.fault->finding, Paint::kBad);
-  }
   table.AddField("Health",
                  std::to_string(status.health) + (status.health == 0 ? " (good)" : " (0 is good)"),
                  status.health == 0 ? Paint::kNone : Paint::kWarning);
@@ -201,11 +207,9 @@ std::string RenderStatus(const api::StatusAnswer& status, int64_t now_us, const 
   return table.Render(output);
 }
 
-// What is wrong with the agent, the likeliest cause first.
+// Why --check fails.
 std::vector<api::FindingAnswer> Problems(const api::StatusAnswer& status, int64_t now_us) {
-  std::vector<api::FindingAnswer> problems =
-      status.findings ? *status.findings
-                      : FindingsOfOlderAgent(status, Agreement(status.agreement, now_us));
+  std::vector<api::FindingAnswer> problems = Causes(status, now_us);
   if (!status.ready) {
     problems.insert(problems.begin() + (problems.empty() ? 0 : 1),
                     {"", "not ready",

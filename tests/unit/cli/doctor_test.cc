@@ -31,6 +31,23 @@ TEST_F(DoctorTest, ARemedyCanHaveTheLinesOfAFile) {
             "                a: b\n");
 }
 
+TEST_F(DoctorTest, TheCauseComesFirstAndSymptomsDoNotCount) {
+  agent_.On("POST /v1/doctor",
+            R"({"checks":[{"name":"clock","result":"ok","finding":"fits"},)"
+            R"({"name":"udp","result":"wrong","finding":"a","remedy":"b","rank":7,"symptom":true},)"
+            R"({"name":"disk","result":"wrong","finding":"full"},)"
+            R"({"name":"address","result":"wrong","finding":"gone","remedy":"c","rank":1}]})");
+  EXPECT_EQ(Run("doctor"), ExitCode::kNoMatch);
+  EXPECT_EQ(out_,
+            "CHECK    RESULT   FINDING\n"
+            "address  wrong    gone\n"
+            "                  try: c\n"
+            "disk     wrong    full\n"
+            "udp      symptom  a\n"
+            "clock    ok       fits\n"
+            "2 problems\n");
+}
+
 TEST_F(DoctorTest, AHealthyHost) {
   agent_.On("POST /v1/doctor",
             R"({"ok":true,"checks":[{"name":"clock","result":"ok","finding":"fits"}]})");
