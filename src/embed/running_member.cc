@@ -58,7 +58,7 @@ absl::Status ResultOfLeave(const core::Event& done) {
   if (done.asked == 0 || done.value > 0) return absl::OkStatus();
   return Error(errors::kTimedOut,
                "no member has confirmed the leave, so they may report this one as failed",
-               "remove it there with 'muster force-leave'");
+               "if it will not return, remove it there with 'muster force-leave'");
 }
 
 void LogLeft(const model::ClusterKeys::Result& result) {

@@ -390,15 +390,17 @@ CheckAnswer CheckEncryption(const Patient& subject) {
   if (!state.strangers.empty()) {
     const EncryptionState::Stranger& last = state.strangers.back();
     const CheckAnswer check =
-        Wrong(absl::StrCat("the host ", last.address, " has no key in common with this agent"),
-              last.advice);
+        Wrong(absl::StrCat("the host ", last.address,
+                           " has no key in common with this agent: ", last.problem.fact),
+              last.problem.remedy);
     // The wrong key of an outsider explains no problem of this agent.
     return subject.Find(Rank::kKey) == nullptr ? check : Ranked(Rank::kKey, check);
   }
   if (state.mode != "off" && state.plain_members > 0) {
-    return Wrong(absl::StrCat(Count(state.plain_members, "member"),
-                              state.plain_members == 1 ? " does not encrypt" : " do not encrypt"),
-                 "'muster keys list' names them; give them the key file, and restart them");
+    return Wrong(
+        absl::StrCat(Count(state.plain_members, "member"),
+                     state.plain_members == 1 ? " does not encrypt" : " do not encrypt"),
+        "'muster keys list' names them; restart each with the key file and --encryption=accept");
   }
   if (state.mode == "off") return Ok("off; anybody on the network can control this agent");
   if (state.mode == "accept") {

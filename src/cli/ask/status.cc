@@ -236,8 +236,11 @@ std::string Notes(const api::StatusAnswer& status, int64_t now_us) {
   if (encryption.plain_members > 0 || !encryption.error.empty()) {
     text += "; note: encryption is " + FormatEncryption(encryption);
   }
-  for (const std::string& stranger : FormatStrangers(encryption, now_us)) {
-    text += "; note: " + stranger;
+  // For an agent that has not joined, the fault already names the key mismatch.
+  if (!status.fault || status.join.state == "joined") {
+    for (const std::string& stranger : FormatStrangers(encryption, now_us)) {
+      text += "; note: " + stranger;
+    }
   }
   if (status.store.fails()) text += "; note: the datastore " + FormatStore(status.store, now_us);
   if (!status.data_folder.error.empty()) {
@@ -284,6 +287,7 @@ const CommandText kStatusText = {"status", "",
 )",
                                  R"(--check passes if:
   - the agent is ready, and has joined or is the first of its cluster
+  - no stored data are missing, or were archived without a review
   - it is not isolated and not on probation
   - within 15 s, a member has reached it, and peers have confirmed its members, services and events
   - no peer has had a different member list for 15 s

@@ -297,7 +297,7 @@ const CommandText kWaitText = {"wait", "--for CONDITION", "wait until a conditio
   alive=NAME        the member is alive; 'suspect' is not enough; the name need not be known yet
   failed=NAME       the member failed; if the name is unknown, the exit code is 3
   left=NAME         the member left; if the name is unknown, the exit code is 3
-  agree             all peers that the agent hears from have the same list of members
+  agree             the agent has complete lists, and its peers have the same list of members
 Quote a condition that contains > or <. Otherwise the shell treats the rest as a file name.
 The NAME of a member can be its host id or its address.
 If the condition does not hold within --timeout (10s), the exit code is 4.

@@ -53,14 +53,16 @@ core::Doubt Exclusion(const Facts& facts) {
     case Obstacle::kRecordsWithOtherKey:
       return {absl::StrCat("the datastore shows ", Hosts(facts.rows.unreadable),
                            " of this cluster with another key than ", facts.self, " has"),
-              "copy the key file of a member to each host that lacks it, then run 'muster reload'",
+              "copy the key file of a member to each host that has the wrong key, then run "
+              "'muster reload' there",
               {}};
     case Obstacle::kRecordsWithoutKey:
-      return {absl::StrCat("the datastore shows ", Hosts(facts.rows.keyless),
-                           " of this cluster without encryption, but ", facts.self, " requires it"),
-              "start those hosts with the key file of this one; to enable encryption host by host, "
-              "set --encryption=accept until all hosts have the key",
-              {}};
+      return {
+          absl::StrCat("the datastore shows ", Hosts(facts.rows.keyless),
+                       " of this cluster without encryption, but ", facts.self, " requires it"),
+          "if they are new hosts, restart them with the key file of this one. To turn on "
+          "encryption in a running cluster, use --encryption=accept until all hosts have the key",
+          {}};
     case Obstacle::kRecordsUnreachable:
       return UnreachableRecords(facts);
   }

@@ -206,7 +206,8 @@ TEST_F(DiagnosisTest, Encryption) {
   ExpectWrong("encryption", "2 members do not encrypt", "muster keys list");
   state.plain_members = 1;
   ExpectWrong("encryption", "1 member does not encrypt", "muster keys list");
-  state.strangers.push_back({"10.0.0.9", "", "give it the key", {}, 1});
+  state.strangers.push_back(
+      {"10.0.0.9", "", "", {}, 1, {errors::kKeyDiffers, "other key", "give it the key"}});
   ExpectWrong("encryption", "10.0.0.9 has no key in common", "give it the key");
   state.error = {errors::kBadKey, "the key file is empty"};
   ExpectWrong("encryption", "the key file is empty", "muster reload");
