@@ -236,7 +236,7 @@ std::string Notes(const api::StatusAnswer& status, int64_t now_us) {
   if (encryption.plain_members > 0 || !encryption.error.empty()) {
     text += "; note: encryption is " + FormatEncryption(encryption);
   }
-  // For an agent that has not joined, the fault already names the key mismatch.
+  // If a key mismatch keeps the agent from joining, its fault already says so.
   if (!status.fault || status.join.state == "joined") {
     for (const std::string& stranger : FormatStrangers(encryption, now_us)) {
       text += "; note: " + stranger;

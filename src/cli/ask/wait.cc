@@ -235,7 +235,8 @@ bool NeedsWholeList(const Condition& condition) {
 std::optional<Failure> WaitForRejoin(Context& context, TimePoint start, const std::string& text) {
   constexpr Duration kLookEvery = Duration::Millis(250);  // a join need not change the view
   const auto lacks = [](const api::StatusAnswer& status) {
-    const bool rejoins = status.join.state == "joining" && status.join.was_member.value_or(false);
+    const bool rejoins = status.join.state == "joining" && status.join.was_member.value_or(false) &&
+                         status.state != "alone";
     return std::string(rejoins ? "the agent has not joined its cluster again" : "");
   };
   return LongPoll(context, kStatusPath, TimeLeft(context, start), kLookEvery)
