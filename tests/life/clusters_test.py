@@ -95,6 +95,15 @@ class ClustersTest(RackTest):
     def join(self, host, other):
         host.succeeds(f"join {other.ip}")
 
+    def skip_the_wait(self, host):
+        """This saves waiting for a day. The other hosts learn of the end from this one."""
+        if len(host.members()) > 1:
+            save([host])
+        host.kill()
+        path = f"{host.data}/cluster.json"
+        write(path, json.dumps(json.loads(read(path)) | {"waited_ms": 86_398_000}), 0o600)
+        host.start()
+
     def test_a_spare_host_takes_no_values_away_after_one_was_retired(self):
         spare = self.start("new")
         *hosts, retired = self.form("old", 3)
@@ -116,16 +125,48 @@ class ClustersTest(RackTest):
         retired.kill()
         for host in hosts:
             rename(host, "new")
-        # This saves waiting for a day. The other host learns of the end from this one.
-        hosts[0].kill()
-        path = f"{hosts[0].data}/cluster.json"
-        write(path, json.dumps(json.loads(read(path)) | {"waited_ms": 86_398_000}), 0o600)
-        hosts[0].start()
+        self.skip_the_wait(hosts[0])
         self.join(hosts[1], hosts[0])
         for host in hosts:
             until(lambda: os.path.exists(f"{host.data}/cluster.json"), False)
             assert "pending" not in host.says("status --check", 0)
             assert values(host) == {"db": "old", "old": "old"}
+
+    def test_a_second_rename_may_begin_before_the_first_one_ends(self):
+        *hosts, retired = self.form("old", 3)
+        retired.kill()
+        for host in hosts:
+            rename(host, "mid")
+        self.join(*hosts)
+        hosts[1].succeeds("send config mid --key mid --retain --wait all")
+        hosts.append(self.start("mid"))
+        self.join(hosts[2], hosts[1])
+        meet(hosts)
+        rename(hosts[0], "new")
+        self.skip_the_wait(hosts[1])
+        for host in hosts[1:]:
+            until(lambda: os.path.exists(f"{host.data}/cluster.json"), False)
+        new = self.start("new")
+        self.join(new, hosts[0])
+        for host in hosts[1:]:
+            rename(host, "new")
+            self.join(host, new)
+        hosts[1].succeeds("send config new --key new --retain --wait all")
+        for host in (new, *hosts):
+            until(lambda: values(host), {"db": "old", "old": "old", "mid": "mid", "new": "new"})
+            assert "cluster.data" not in host.log(), host.log()
+
+    def test_a_cluster_may_get_its_first_values_during_a_rename(self):
+        hosts = [self.start("old") for _ in range(2)]
+        self.join(*hosts)
+        save(hosts)
+        rename(hosts[0], "new")
+        for host in hosts:
+            host.succeeds(f"send config set --key {host.name} --retain")
+        rename(hosts[1], "new")
+        self.join(*hosts)
+        for host in hosts:
+            until(lambda: values(host), {"n1": "set", "n2": "set"})
 
     def test_a_new_host_may_start_first_and_publish_while_it_joins(self):
         hosts, new = self.form("old", 2), self.rack.add()

@@ -28,6 +28,12 @@ std::string RestoreCommand(const std::string& cluster) {
   return "muster restart --restore='" + absl::StrReplaceAll(cluster, {{"'", "'\\''"}}) + "'";
 }
 
+void InsertSorted(const HostId& id, std::vector<std::string>* ids) {
+  const std::string text = id.ToHex();
+  const auto place = std::ranges::lower_bound(*ids, text);
+  if (place == ids->end() || *place != text) ids->insert(place, text);
+}
+
 }  // namespace
 
 // ---- The start ----
@@ -73,6 +79,11 @@ void ClusterBinding::NoteChange() {
   if (note_.cluster.empty()) note_.cluster = former.empty() ? cluster_ : former;
   if (note_.cluster == cluster_) return Settle();
   if (!former.empty() && note_.restore.empty() && shelf_.Has(cluster_)) note_.restore = cluster_;
+  if (note_.is_shared && !former.empty() && former_peers_.cluster() == former) {
+    note_.via = former;
+    note_.waited_ms = 0;
+    for (const wire::Update& peer : former_peers_.members()) InsertSorted(peer.id, &note_.former);
+  }
   if (note_.cluster != former || !note_.since.empty()) return;
   note_.since = model::FormatTime(runtime::UnixMicrosNow());
   if (former_peers_.cluster() != former) return;
@@ -188,12 +199,12 @@ member::OriginAnswer ClusterBinding::Answer(const HostId& from,
   if (is_pending_) {
     answer.stage = note_.is_shared ? OriginStage::kShared : OriginStage::kPending;
     answer.origin = survey_.origin().host;
-    answer.is_same_name = note_.cluster == theirs.cluster;
+    answer.is_same_name = survey_.origin().SharesNameWith(theirs);
     answer.knows_origin = survey_.IsSameOrigin(theirs.host);
   } else if (last_.to == cluster_) {
     answer.stage = last_.is_archived ? OriginStage::kArchived : OriginStage::kRenamed;
     answer.origin = HostId::FromHex(last_.origin).value_or(HostId());
-    answer.is_same_name = last_.from == theirs.cluster;
+    answer.is_same_name = theirs.SharesNameWith({last_.from, answer.origin, last_.via});
     answer.knows_origin = theirs.host == member_.identity().record.id() ||
                           std::ranges::binary_search(last_.former, theirs.host.ToHex());
   }
@@ -207,6 +218,7 @@ void ClusterBinding::Adopt(const HostId& from, const member::Origin& origin) {
            .mates = {from.ToHex()},
            .restore = note_.restore,
            .origin = origin.host.ToHex(),
+           .via = origin.via,
            .is_invited = true,
            .is_shared = true};
   note_file_.Save(NoteText());
@@ -226,7 +238,7 @@ void ClusterBinding::EndPending(bool is_archived) {
   is_pending_ = had_values_ = false;
   tick_.Stop();
   survey_.Reset();
-  last_ = {note_.cluster, cluster_,    survey_.origin().host.ToHex(),
+  last_ = {note_.cluster, note_.via,   cluster_,        survey_.origin().host.ToHex(),
            note_.former,  is_archived, last_.unreviewed};
 }
 
@@ -286,10 +298,10 @@ void ClusterBinding::Share(const std::vector<ownership::Contact>& contacts, bool
     if (contact.known == Contact::Known::kAccepted || contact.reply == Contact::Reply::kNone)
       continue;
     has_changed = true;
-    const std::string id = contact.id.ToHex();
-    if (std::erase(note_.awaited, id) == 0) {
-      note_.mates.insert(std::ranges::lower_bound(note_.mates, id), id);
-    }
+    std::erase(note_.awaited, contact.id.ToHex());
+    InsertSorted(contact.id, &note_.mates);
+    // The new hosts of that member know only its origin.
+    if (ownership::HasSameOrigin(contact)) InsertSorted(contact.answer.origin, &note_.former);
   }
   // New hosts alone do not show that this is a rename, so only a former peer ends the wait early.
   const bool are_all_back = was_waiting && note_.awaited.empty();

@@ -21,24 +21,25 @@ struct PendingChange {
   std::vector<std::string> mates = {};    // former peers and accepted members, sorted
   std::vector<std::string> awaited = {};  // former peers that have not been accepted yet, sorted
   std::string restore = {};
-  std::vector<std::string> former = {};  // former peers, sorted
+  std::vector<std::string> former = {};  // hosts that stand for the same origin, sorted
   std::string origin = {};               // member::Origin::host; empty: this host
+  std::string via = {};                  // member::Origin::via
   bool is_invited = false;               // as in ownership::Holder
   bool is_shared = false;                // as in ownership::Holder
   bool was_last = false;                 // as in ownership::Archive
   int64_t waited_ms = 0;                 // for `awaited`, while other members were there
-  MUSTER_JSON_FIELDS(cluster, since, mates, awaited, restore, former, origin, is_invited, is_shared,
-                     was_last, waited_ms)
+  MUSTER_JSON_FIELDS(cluster, since, mates, awaited, restore, former, origin, via, is_invited,
+                     is_shared, was_last, waited_ms)
 };
 
 // last-change.json: how the last change has ended. Hosts that get the new name later ask for it.
 struct LastChange {
-  std::string from = {}, to = {};
+  std::string from = {}, via = {}, to = {};
   std::string origin = {};
   std::vector<std::string> former = {};
   bool is_archived = false;
   std::string unreviewed = {};  // the cluster whose archive the operator has yet to look at
-  MUSTER_JSON_FIELDS(from, to, origin, former, is_archived, unreviewed)
+  MUSTER_JSON_FIELDS(from, via, to, origin, former, is_archived, unreviewed)
 };
 
 // former-peers.json, until the host reaches a member.

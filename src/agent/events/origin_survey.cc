@@ -14,8 +14,8 @@ constexpr Duration kPollPatience = Duration::Millis(500);
 }  // namespace
 
 member::Origin OriginSurvey::origin() const {
-  return {change_.cluster,
-          HostId::FromHex(change_.origin).value_or(member_.identity().record.id())};
+  return {change_.cluster, HostId::FromHex(change_.origin).value_or(member_.identity().record.id()),
+          change_.via};
 }
 
 bool OriginSurvey::IsSameOrigin(const HostId& id) const {

@@ -19,18 +19,14 @@ enum class Kind : uint8_t {
   kPlain,    // it claims no origin, so it is either a new host or a member of another cluster
 };
 
-bool HasSameOrigin(const Contact& contact) {
-  const member::OriginAnswer& answer = contact.answer;
-  return answer.stage != OriginStage::kNone && answer.is_same_name &&
-         (contact.is_origin_known || answer.knows_origin);
-}
-
-Kind KindOf(const Holder& holder, const Contact& contact) {
+// `origins` are those of the contacts that have the holder's. They can differ from it, because
+// members do not all remember the same former peers.
+Kind KindOf(const Holder& holder, const Contact& contact, const std::set<HostId>& origins) {
   const member::OriginAnswer& answer = contact.answer;
   if (contact.reply == Reply::kNone) {
     return contact.known == Known::kStranger ? Kind::kUnknown : Kind::kRelated;
   }
-  if (HasSameOrigin(contact)) {
+  if (HasSameOrigin(contact) || (answer.is_same_name && origins.contains(answer.origin))) {
     return answer.stage == OriginStage::kArchived ? Kind::kForeign : Kind::kRelated;
   }
   if (contact.known == Known::kAccepted) return Kind::kRelated;
@@ -46,22 +42,34 @@ Kind KindOf(const Holder& holder, const Contact& contact) {
 }
 
 // `related` has the holder, and the contacts that are known to be related or new.
-bool IsNew(const Holder& holder, const Contact& contact, const std::set<HostId>& related) {
+bool IsNew(const Holder& holder, const Contact& contact, const std::set<HostId>& related,
+           const std::set<HostId>& former_peers) {
   const bool has_company = holder.is_shared || related.size() > 1;
   if (!contact.answer.has_data && (has_company || contact.known == Known::kFormerPeer)) return true;
   // If two hosts of different clusters meet, the slower one must not keep its data for that reason.
   if (contact.answer.stage == OriginStage::kArchived && !has_company) return false;
+  if (contact.known == Known::kFormerPeer) {
+    // It had no data when it got the new name, and has been among former peers since.
+    if (former_peers.contains(contact.answer.first_peer)) return true;
+  } else if (contact.answer.had_values) {
+    return false;
+  }
   return related.contains(contact.answer.first_peer);
 }
 
 }  // namespace
 
 Verdict Decide(const Holder& holder, std::span<const Contact> contacts) {
+  std::set<HostId> origins, former_peers;
+  for (const Contact& contact : contacts) {
+    if (HasSameOrigin(contact)) origins.insert(contact.answer.origin);
+    if (contact.known == Known::kFormerPeer) former_peers.insert(contact.id);
+  }
   std::set<HostId> related = {holder.id};
   std::vector<const Contact*> plain;
   bool must_wait = contacts.empty();
   for (const Contact& contact : contacts) {
-    const Kind kind = KindOf(holder, contact);
+    const Kind kind = KindOf(holder, contact, origins);
     if (kind == Kind::kForeign) return {Action::kArchive, {contact.id}};
     if (kind == Kind::kRelated) related.insert(contact.id);
     if (kind == Kind::kPlain) plain.push_back(&contact);
@@ -72,7 +80,7 @@ Verdict Decide(const Holder& holder, std::span<const Contact> contacts) {
 
   std::vector<HostId> invited;
   const auto accept = [&](const Contact* contact) {
-    if (!IsNew(holder, *contact, related)) return false;
+    if (!IsNew(holder, *contact, related, former_peers)) return false;
     related.insert(contact->id);
     if (contact->reply == Reply::kAnswer) invited.push_back(contact->id);
     return true;
@@ -82,6 +90,12 @@ Verdict Decide(const Holder& holder, std::span<const Contact> contacts) {
   }
   if (!plain.empty()) return {Action::kArchive, {plain[0]->id}};
   return {invited.empty() ? Action::kShare : Action::kInvite, std::move(invited)};
+}
+
+bool HasSameOrigin(const Contact& contact) {
+  const member::OriginAnswer& answer = contact.answer;
+  return answer.stage != OriginStage::kNone && answer.is_same_name &&
+         (contact.is_origin_known || answer.knows_origin);
 }
 
 bool ShowsCompletion(const Contact& contact) {

@@ -47,6 +47,7 @@ struct Verdict {
 // `contacts` are those of a complete member list.
 Verdict Decide(const Holder& holder, std::span<const Contact> contacts);
 
+bool HasSameOrigin(const Contact& contact);
 // Whether this answer shows that the rename of the holder's cluster is complete.
 bool ShowsCompletion(const Contact& contact);
 

@@ -50,13 +50,14 @@ OriginAnswer DataOrigin::Answer(const HostId& from, const OriginQuestion& questi
     if (question.is_invitation) in_memory_ = question.origin;
     answer.stage = OriginStage::kShared;
     answer.origin = in_memory_->host;
-    answer.is_same_name = in_memory_->cluster == question.origin.cluster;
+    answer.is_same_name = in_memory_->SharesNameWith(question.origin);
   }
   const core::events::Stats stats = events_.stats();
   answer.has_data = stats.retained_keys > 0 || stats.history_events > 0;
   OnChange();
   const core::MemberView* const first = driver_.node().members().Find(first_peer_);
-  const bool is_new = !had_values_ && !(was_member_ && answer.has_journal);
+  answer.had_values = had_values_;
+  const bool is_new = !was_member_ || !answer.has_journal;
   if (is_new && first != nullptr && first->incarnation.epoch() == first_peers_epoch_) {
     answer.first_peer = first_peer_;
   }

@@ -17,6 +17,11 @@ namespace muster::member {
 struct Origin {
   std::string cluster;
   HostId host;
+  // If the name has changed again before the rename was complete: the name in between. The other
+  // hosts may have completed that rename since.
+  std::string via = {};
+
+  bool SharesNameWith(const Origin& other) const;
 };
 
 // What has become of a member's data since the change. The values travel: never renumber.
@@ -37,13 +42,14 @@ struct OriginQuestion {
 struct OriginAnswer {
   OriginStage stage = OriginStage::kNone;
   HostId origin;              // its Origin::host
-  bool is_same_name = false;  // its Origin::cluster is that of the question
+  bool is_same_name = false;  // its origin shares a name with that of the question
   bool knows_origin = false;  // the Origin::host of the question is one of its former peers
   bool has_data = false;      // any event or retained value
   bool has_journal = false;   // false in the library
-  // The first member that it reached. Zero if it had data of its own before, or if that member has
-  // restarted since.
+  // The first member that it reached under this name. Zero if either has restarted since.
   HostId first_peer;
+  // It had values before that, other than those that it set while it was joining.
+  bool had_values = false;
 };
 
 // Readers ignore additional words at the end. Nullopt: the text is another message.

@@ -342,6 +342,27 @@ TEST(OwnershipRuleTest, AnEstablishedClusterWithoutDataGetsNone) {
   EXPECT_EQ(ActionFor({one, other}), Action::kArchive);
 }
 
+TEST(OwnershipRuleTest, OnlyAFormerPeerMayHaveSetValuesAlone) {
+  Contact other{IdOf(1), Contact::Known::kStranger, Contact::Reply::kAnswer};
+  other.answer.has_data = other.answer.has_journal = other.answer.had_values = true;
+  other.answer.first_peer = IdOf(0);
+  EXPECT_EQ(ActionFor({other}), Action::kArchive);
+  other.known = Contact::Known::kFormerPeer;
+  EXPECT_EQ(ActionFor({other}), Action::kInvite);
+}
+
+TEST(OwnershipRuleTest, AFormerPeerShowsThatAForgottenOriginIsTheSame) {
+  Contact invited{IdOf(1), Contact::Known::kStranger, Contact::Reply::kAnswer};
+  invited.answer.stage = OriginStage::kShared;
+  invited.answer.origin = IdOf(3);
+  invited.answer.is_same_name = true;
+  Contact peer = invited;
+  peer.id = IdOf(2);
+  peer.answer.knows_origin = true;
+  EXPECT_EQ(ActionFor({invited}), Action::kArchive);
+  EXPECT_EQ(ActionFor({invited, peer}), Action::kShare);
+}
+
 TEST(OwnershipRuleTest, OnlyAnEvidentMoveNeedsNoReview) {
   EXPECT_FALSE(NeedsReview({}));
   EXPECT_FALSE(NeedsReview({.has_values = true, .is_replaced = true}));
@@ -354,15 +375,15 @@ TEST(OwnershipRuleTest, OnlyAnEvidentMoveNeedsNoReview) {
 TEST(OriginMessagesTest, TheTextsAreFixed) {
   const std::string one = "00000000000000010000000000000001";
   const std::string two = "00000000000000020000000000000001";
-  const std::string question = "origin 1 " + one + " 612062";
-  const std::string answer = "origin 2 " + one + " " + two + " 1 0 1 1";
+  const std::string question = "origin 1 " + one + " 612062 -";
+  const std::string answer = "origin 2 " + one + " " + two + " 1 0 1 1 0";
   EXPECT_EQ(ToText(member::OriginQuestion{{"a b", IdOf(0)}, true}), question);
   EXPECT_EQ(
       ToText(member::OriginAnswer{OriginStage::kShared, IdOf(0), true, false, true, true, IdOf(1)}),
       answer);
   EXPECT_EQ(ToText(member::ParseOriginQuestion(question + " more").value()), question);
   EXPECT_EQ(ToText(member::ParseOriginAnswer(answer + " more").value()), answer);
-  for (const std::string& text : {std::string(), question + "6", "origin 1 " + one + " xy"}) {
+  for (const std::string& text : {std::string(), question + "6", "origin 1 " + one + " xy -"}) {
     EXPECT_FALSE(member::ParseOriginQuestion(text)) << text;
   }
   for (const std::string& text : {question, answer + "1", "origin 9" + answer.substr(8)}) {
