@@ -290,7 +290,7 @@ TEST_F(SelfConflictTest, TheAgentThatStartedLaterStops) {
   EXPECT_EQ(h_.Events(EventType::kStopConflict)[0].detail,
             "host id " + IdOf(0).ToHex() +
                 " also runs at 10.0.0.9:7946 and started earlier; give this agent a data folder of "
-                "its own");
+                "its own, and keep only the key file if the cluster has one");
 }
 
 TEST_F(SelfConflictTest, TheAgentThatStartedEarlierStays) {
