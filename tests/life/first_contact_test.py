@@ -4,6 +4,8 @@ import contextlib
 
 from rack import RackTest
 from rack import meet
+from rack import stays
+from rack import until
 from tests.harness import agents
 from tests.harness import timing
 
@@ -42,11 +44,24 @@ class FirstContactTest(RackTest):
     @timing.test(limit=0.5)
     def test_a_peer_that_never_responded_does_not_fix_the_address_of_the_first_host(self):
         first, second = self.rack.add(), self.rack.add()
-        first.flags, second.flags = ["--join=10.23.0.9"], []
+        first.flags, second.flags = [], []
         for host in first, second:
             host.sh("ip link add nat0 up type veth peer name peer0; ip link set peer0 up; "
                     "ip address add 10.0.2.15/24 dev nat0; ip route replace default dev nat0")
             host.start()
+        first.says("join 10.23.0.9", 1)
         self.assertEqual(first.members(), ["n1 10.0.2.15"])
         second.succeeds("join", first.ip)
         meet([first, second])
+
+    def test_a_local_member_does_not_move_the_first_host_away_from_its_seeds(self):
+        first = self.rack.add()
+        first.flags = ["--join=10.22.0.50"]
+        first.sh("ip link add nat0 up type veth peer name peer0; ip link set peer0 up; "
+                 "ip address add 10.0.2.15/24 dev nat0; ip route replace default dev nat0")
+        first.start()
+        first.spawn(self.rack.program, "agent", "--name=local", "--profile=local",
+                    "--bind=0.0.0.0:7947", "--advertise=10.0.2.15:7947", "--join=127.0.0.1",
+                    f"--data-dir={self.rack.folder}/local")
+        until(first.members, ["local 10.0.2.15", "n1 10.22.0.1"])
+        stays(first.members, ["local 10.0.2.15", "n1 10.22.0.1"], seconds=1)

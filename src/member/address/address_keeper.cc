@@ -86,10 +86,10 @@ void AddressKeeper::OnEvent(const core::Event& event) {
       event.type != core::EventType::kMemberReturned)
     return;
   if (event.member == driver_->node().id()) return;
-  // The first member has dialled this host. Addresses that never accepted it, such as a mistyped
-  // one, say nothing about the network of the cluster.
+  // The first member has dialled this host. An address that never accepted it, such as a mistyped
+  // one, says nothing about the network of the cluster, unless the `join` setting names it.
   if (former_.empty() && !driver_->was_accepted()) {
-    peers_.clear();
+    std::erase_if(peers_, [this](const Address& peer) { return !driver_->IsSeed(peer); });
     leads_to_peer_ = false;
   }
   if (!leads_to_peer_ || IsOfOtherVersion()) ChooseAgain();
