@@ -11,11 +11,6 @@
 #include "src/runtime/loop/clock.h"
 
 namespace muster::member {
-namespace {
-
-constexpr uint64_t kMilestonePollMs = 20;
-
-}  // namespace
 
 Member::Member(uv_loop_t* loop, const Settings* settings, StartKeys keys,
                const Inherited& inherited)
@@ -24,7 +19,7 @@ Member::Member(uv_loop_t* loop, const Settings* settings, StartKeys keys,
       inherited_(inherited),
       keys_(loop, settings_.keys, std::move(keys)),
       folder_(loop, settings_.data_dir),
-      milestone_timer_(loop) {}
+      milestones_(loop, [this] { return facts(); }) {}
 
 // ---- The start ----
 
@@ -139,7 +134,7 @@ void Member::Start(std::function<void(TimePoint now, const core::Event&)> before
     after(event);
   });
   address_->Start(driver_.get());
-  WatchMilestones();
+  if (!driver_->was_member()) milestones_.Watch();
 }
 
 // ---- While it runs ----
@@ -157,20 +152,8 @@ standing::Facts Member::facts() const {
   add_facts_(&facts);
   refusals_.AddTo(&facts, driver_->node(),
                   [this](const Address& address) { return driver_->IsSeed(address); });
-  facts.milestones = milestones_;
-  facts.milestones = milestones_ = Advance(facts);
+  milestones_.AddTo(&facts);
   return facts;
-}
-
-// No event reports the end of a search or of a fetch, so a new member polls until then.
-void Member::WatchMilestones() {
-  if (milestones_.was_complete || driver_->was_member() || milestone_timer_.is_active()) return;
-  milestone_timer_.Start(kMilestonePollMs, [this] {
-    const standing::State state = StateOf(facts());
-    if (state == standing::State::kSearching || state == standing::State::kSyncing) {
-      WatchMilestones();
-    }
-  });
 }
 
 standing::Standing Member::Judge() const {
@@ -194,7 +177,7 @@ void Member::OnEvent(const core::Event& event) {
   members_->OnEvent(event);
   data_origin_->OnChange();
   address_->OnEvent(event);
-  WatchMilestones();
+  if (!driver_->was_member()) milestones_.Watch();
   if (event.type == core::EventType::kEpochRaised) keeper_->RaiseEpoch(event.value);
   if (event.type == core::EventType::kStopEvicted) has_said_goodbye_ = true;
   if (event.type == core::EventType::kLeaveDone) {
@@ -217,7 +200,7 @@ void Member::CloseServices() {
 void Member::Close(std::function<void()> before_flush, std::function<void(bool clean)> closed) {
   CloseServices();
   auto close_parts = [this, before_flush = std::move(before_flush), closed = std::move(closed)] {
-    milestone_timer_.Close();
+    milestones_.Close();
     if (address_ != nullptr) address_->Close();
     if (user_events_ != nullptr) user_events_->Close();
     if (questions_ != nullptr) questions_->Close();
