@@ -213,10 +213,8 @@ void RunningAgent::StartBackend(TimePoint started) {
   parts.facts = [this] { return member_.facts(); };
   parts.judge = [this] { return member_.Judge(); };
   parts.find_superseded = [this](const HostId& id) { return api::FindSuperseded(node(), id); };
-  parts.former_peers = [this] { return binding_->former_peers().members(); };
-  parts.forget_former_peer = [this](const HostId& id) {
-    return binding_->former_peers().Forget(id);
-  };
+  parts.former_peers = [this] { return binding_->AbsentPeers(); };
+  parts.forget_former_peer = [this](const HostId& id) { return binding_->ForgetPeer(id); };
   parts.change_tags = [this](const auto& set, const auto& remove) {
     return member_.ChangeTags(set, remove);
   };

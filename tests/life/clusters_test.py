@@ -59,6 +59,36 @@ class ClustersTest(RackTest):
             until(lambda: os.path.exists(f"{host.data}/cluster.json"), False)
             assert "cluster.data" not in host.log(), host.log()
 
+    def test_force_leave_ends_a_rename_that_waits_for_a_retired_host(self):
+        *hosts, retired = self.form("old", 3)
+        retired.stop()
+        for host in hosts:
+            rename(host, "new")
+        hosts[1].succeeds(f"join {hosts[0].ip}")
+        hosts[0].says("status --check", 0, "is pending", "run: muster force-leave n3")
+        hosts[0].succeeds("force-leave n3")
+        for host in hosts:
+            until(lambda: os.path.exists(f"{host.data}/cluster.json"), False)
+        newcomer = self.start("new")
+        newcomer.succeeds("send config own --key mine --retain")
+        newcomer.succeeds(f"join {hosts[0].ip}")
+        for host in *hosts, newcomer:
+            until(lambda: values(host), {"db": "old", "old": "old", "mine": "own"})
+
+    def test_new_hosts_that_have_only_sent_events_may_join_a_pending_rename(self):
+        *hosts, retired = self.form("old", 3)
+        retired.stop()
+        for host in hosts:
+            rename(host, "new")
+        hosts[1].succeeds(f"join {hosts[0].ip}")
+        hosts[0].says("status --check", 0, "is pending")
+        first, second = self.start("new"), self.start("new")
+        second.succeeds(f"join {first.ip}")
+        second.succeeds("send hello --wait all")
+        first.succeeds(f"join {hosts[0].ip}")
+        for host in *hosts, first, second:
+            until(lambda: values(host), {"db": "old", "old": "old"})
+
     def test_moved_hosts_bring_nothing_along_whoever_dials(self):
         prod, staging = self.form("prod", 1), self.form("staging", 4)
         for host in staging[:3]:

@@ -91,7 +91,10 @@ void ClusterBinding::NoteChange() {
   for (const wire::Update& mate : former_peers_.members()) {
     note_.mates.push_back(mate.id.ToHex());
     // One that has left may be in another cluster of the new name, where this host is to follow it.
-    if (wire::MayReturn(mate.state, mate.reason)) note_.awaited.push_back(mate.id.ToHex());
+    if (wire::MayReturn(mate.state, mate.reason)) {
+      note_.awaited.push_back(mate.id.ToHex());
+      note_.names.emplace_back(mate.id.ToHex(), mate.attributes->name);
+    }
     has_live_peer = has_live_peer || wire::IsUp(mate.state);
   }
   note_.was_last = !note_.mates.empty() && !has_live_peer;
@@ -177,6 +180,29 @@ void ClusterBinding::Acknowledge() {
   if (last_.unreviewed.empty()) return;
   last_.unreviewed.clear();
   SaveLast();
+}
+
+std::vector<wire::Update> ClusterBinding::AbsentPeers() const {
+  if (!is_pending_ || !note_.is_shared) return former_peers_.members();
+  std::vector<wire::Update> absent;
+  for (const auto& [hex, name] : note_.names) {
+    const std::optional<HostId> id = HostId::FromHex(hex);
+    if (!id || !std::ranges::binary_search(note_.awaited, hex)) continue;
+    absent.emplace_back().id = *id;
+    absent.back().attributes.emplace().name = name;
+  }
+  return absent;
+}
+
+bool ClusterBinding::ForgetPeer(const HostId& id) {
+  if (!is_pending_ || !note_.is_shared) return former_peers_.Forget(id);
+  if (std::erase(note_.awaited, id.ToHex()) == 0) return false;
+  if (note_.awaited.empty()) {
+    note_.waited_ms = member_.driver().node().options().tombstone_for.millis();
+  }
+  note_file_.Save(NoteText());
+  OnChange();
+  return true;
 }
 
 // ---- Questions of other members ----
@@ -387,6 +413,11 @@ standing::ClusterChange ClusterBinding::Describe() const {
     change.note =
         absl::StrCat("the rename from '", note_.cluster,
                      "' is pending until all former members have joined, or for at most ", limit);
+    if (const std::vector<wire::Update> absent = AbsentPeers(); !absent.empty()) {
+      const std::string& name = absent[0].attributes->name;
+      absl::StrAppend(&change.note, "; if ", name, " will not return, run: muster force-leave ",
+                      name);
+    }
   }
   if (const std::string& name = last_.unreviewed; !name.empty() && !review_.is_active()) {
     change.archived.finding = absl::StrCat(

@@ -20,6 +20,7 @@
 #include "src/member/standing/facts.h"
 #include "src/runtime/loop/timer.h"
 #include "src/store/journal/journal_shelf.h"
+#include "src/wire/message.h"
 
 namespace muster::agent {
 
@@ -42,7 +43,10 @@ class ClusterBinding {
   void OrderRestore(const std::string& cluster, member::FolderWriter::Done done);
   // The operator accepts that the data stay in the archive.
   void Acknowledge();
-  FormerPeers& former_peers() { return former_peers_; }
+  // The members under the previous name that this host still waits for.
+  std::vector<wire::Update> AbsentPeers() const;
+  // For `muster force-leave`. False: it is not one of them.
+  bool ForgetPeer(const HostId& id);
   standing::ClusterChange Describe() const;
   // For `muster doctor`: what this run has told.
   std::optional<model::Finding> Examine() const;

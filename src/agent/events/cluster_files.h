@@ -28,8 +28,9 @@ struct PendingChange {
   bool is_shared = false;                // as in ownership::Holder
   bool was_last = false;                 // as in ownership::Archive
   int64_t waited_ms = 0;                 // for `awaited`, while other members were there
+  model::StringMap names = {};           // of `awaited`, by id
   MUSTER_JSON_FIELDS(cluster, since, mates, awaited, restore, former, origin, via, is_invited,
-                     is_shared, was_last, waited_ms)
+                     is_shared, was_last, waited_ms, names)
 };
 
 // last-change.json: how the last change has ended. Hosts that get the new name later ask for it.

@@ -8,7 +8,8 @@ namespace {
 using ownership::Contact;
 
 constexpr Duration kReplyPatience = Duration::Seconds(2);
-// It ends before the next poll.
+// It ends before the next poll. An accepted member gets no more time, because it stays accepted if
+// it does not reply, and sends wait meanwhile.
 constexpr Duration kPollPatience = Duration::Millis(500);
 
 }  // namespace
@@ -90,7 +91,12 @@ void OriginSurvey::Ask(const std::vector<HostId>& members, bool is_invitation) {
       replies_[answer.from] = ContactOf(answer.from, &answer.text);
     on_replies_();
   };
-  member_.data_origin().Ask(members, {origin(), is_invitation}, kReplyPatience, done);
+  const bool are_accepted =
+      !is_invitation && std::ranges::all_of(members, [this](const HostId& id) {
+        return KnownAs(id) == Contact::Known::kAccepted;
+      });
+  member_.data_origin().Ask(members, {origin(), is_invitation},
+                            are_accepted ? kPollPatience : kReplyPatience, done);
 }
 
 void OriginSurvey::ForgetUnaccepted() {

@@ -53,7 +53,7 @@ OriginAnswer DataOrigin::Answer(const HostId& from, const OriginQuestion& questi
     answer.is_same_name = in_memory_->SharesNameWith(question.origin);
   }
   const core::events::Stats stats = events_.stats();
-  answer.has_data = stats.retained_keys > 0 || stats.history_events > 0;
+  answer.has_data = stats.retained_keys > 0;
   OnChange();
   const core::MemberView* const first = driver_.node().members().Find(first_peer_);
   answer.had_values = had_values_;

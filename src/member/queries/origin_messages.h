@@ -44,7 +44,7 @@ struct OriginAnswer {
   HostId origin;              // its Origin::host
   bool is_same_name = false;  // its origin shares a name with that of the question
   bool knows_origin = false;  // the Origin::host of the question is one of its former peers
-  bool has_data = false;      // any event or retained value
+  bool has_data = false;      // any retained value
   bool has_journal = false;   // false in the library
   // The first member that it reached under this name. Zero if either has restarted since.
   HostId first_peer;
