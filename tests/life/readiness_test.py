@@ -74,7 +74,7 @@ class ReadinessTest(RackTest):
     def test_no_owner_is_settled_before_the_first_join(self):
         host = self.start_with("--join=10.22.0.99")
         for line in "owner job --settled 1ms", "wait --for agree":
-            host.says(f"{line} --timeout 1s", 4, "has not joined")
+            assert host.says(f"{line} --timeout 3s", 4, "has not joined").count("warning:") <= 1
 
     @with_tolerance()
     def test_another_cluster_at_the_address_of_a_member_that_left_is_no_lockout(self):

@@ -48,7 +48,8 @@ AgreementStatus AgreementOf(const Backend& backend, const StatusView& status) {
 void AddStanding(const standing::Standing& standing, const core::Agreement& peers,
                  StatusAnswer* answer) {
   answer->state = StateName(standing.state);
-  answer->agreement.agreed = standing.Agrees(peers);
+  constexpr const char* kLevels[] = {kNoAgreement, kConverging, kFullAgreement};
+  answer->agreement.level = kLevels[static_cast<size_t>(standing.ConsensusWith(peers))];
   answer->ready = standing.is_ready();
   answer->findings = std::vector<FindingAnswer>();
   for (const standing::Finding& each : standing.findings) {

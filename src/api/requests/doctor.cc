@@ -501,7 +501,8 @@ DoctorAnswer Diagnose(const Backend& backend, const Checkup& checkup, const Vali
   });
   for (const standing::Finding& finding : subject.standing.findings) {
     if (finding.claim == standing::kJoinedClaim) continue;
-    if (finding.claim == standing::kReachableClaim && has_bad_path) continue;
+    const bool is_about_path = finding.rank == Rank::kUnreachable || finding.rank == Rank::kLinks;
+    if (is_about_path && has_bad_path) continue;
     answer.checks.push_back(Wrong(finding));
     answer.checks.back().name = "evidence";
     answer.ok = false;

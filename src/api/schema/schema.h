@@ -194,13 +194,18 @@ struct DifferingPeer {
   MUSTER_JSON_FIELDS(name, since)
 };
 
+// The values of AgreementStatus::level.
+inline constexpr char kNoAgreement[] = "none";
+inline constexpr char kConverging[] = "converging";
+inline constexpr char kFullAgreement[] = "full";
+
 struct AgreementStatus {
   int64_t peers = 0;                     // heard from lately
   int64_t agreeing = 0;                  // all but those whose list has differed for 15 s
   std::vector<DifferingPeer> differing;  // all whose list differs now, even if only for a moment
   IfSet<bool> hears_nobody = {};         // although members are missed; then nobody agrees
-  IfSet<bool> agreed = {};               // unset: the agent is older than 0.12.0
-  MUSTER_JSON_FIELDS(peers, agreeing, differing, hears_nobody, agreed)
+  IfSet<std::string> level = {};         // unset: the agent is older than 0.12.0
+  MUSTER_JSON_FIELDS(peers, agreeing, differing, hears_nobody, level)
 };
 
 struct JoinStatus {
@@ -309,12 +314,16 @@ struct StatusAnswer {
     }
     return up;
   }
-  // The agent decides that. Only for an older one is it derived from the other fields.
-  bool agrees() const {
-    return agreement.agreed.value_or(
-        agreement.agreeing >= agreement.peers && agreement.differing.empty() &&
-        !agreement.hears_nobody.value_or(false) && join.state != "joining" && !isolated && !fault);
+  // The agent decides it. Only for an older one is it derived from the other fields.
+  std::string agreement_level() const {
+    if (agreement.level) return *agreement.level;
+    if (agreement.agreeing < agreement.peers || agreement.hears_nobody.value_or(false) ||
+        join.state == "joining" || isolated || fault) {
+      return kNoAgreement;
+    }
+    return agreement.differing.empty() ? kFullAgreement : kConverging;
   }
+  bool agrees() const { return agreement_level() == kFullAgreement; }
 };
 
 struct LiveAnswer {

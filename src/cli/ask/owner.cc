@@ -42,9 +42,12 @@ Result<Owner> AskUntilSettled(Context& context, const std::string& path, Duratio
   Result<Owner> owner = Failure();
   const auto status = pause.Until<api::StatusAnswer>(
       [&](const api::StatusAnswer& agent) -> Result<std::string> {
-        owner = Ask<api::OwnerAnswer>(context, "GET", path);
+        // Updates on their way do not matter, because the candidates must not have changed.
+        const bool do_peers_agree = agent.agreement_level() != api::kNoAgreement;
+        // The first request reports a mistake in the command. More would only repeat its warning.
+        if (do_peers_agree || !owner.ok()) owner = Ask<api::OwnerAnswer>(context, "GET", path);
         if (!owner.ok()) return owner.failure();
-        if (!agent.agrees()) return Disagreement(agent);
+        if (!do_peers_agree) return Disagreement(agent);
         return Duration::Millis(owner->settled_ms) >= settled ? "" : Certainty(*owner);
       },
       {errors::kTimedOut, "the candidates have not settled within " + FormatSpan(limit), "",

@@ -170,7 +170,7 @@ std::string RenderStatus(const api::StatusAnswer& status, int64_t now_us, const 
                              status.view.digest + ", changed " +
                              FormatAgo(status.view.changed, now_us));
   table.AddField("Agreement", Agreement(status.agreement, now_us),
-                 status.agrees() ? Paint::kGood : Paint::kWarning);
+                 status.agreement_level() == api::kNoAgreement ? Paint::kWarning : Paint::kGood);
   if (status.state) table.AddField("State", *status.state);
   table.AddField(
       "Join",

@@ -31,9 +31,10 @@ core::Doubt UnreachableRecords(const Facts& facts) {
   const Error& error = facts.join_error;
   return {absl::StrCat("the datastore shows ", Hosts(facts.rows.readable), " that ", facts.self,
                        " cannot join", error.ok() ? "" : ": ", error.Summary()),
-          IsAboutKey(error) ? error.remedy
-                            : "'muster presence' has the addresses; let UDP and TCP through to "
-                              "them, and from them",
+          IsAboutKey(error)
+              ? error.remedy
+              : "'muster presence list' has the addresses; let UDP and TCP through to "
+                "them, and from them",
           {}};
 }
 

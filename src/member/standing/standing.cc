@@ -40,7 +40,33 @@ std::vector<std::string> WhyNotReady(const Facts& facts, State state) {
   return reasons;
 }
 
+Finding NotReached(const Facts& facts) {
+  const std::string address = facts.address.ToString();
+  const std::string remedy = "let UDP and TCP through to " + address;
+  const Address& seen = facts.own.refused_as;
+  if (!seen.is_set()) {
+    return {
+        Rank::kUnreachable, kReachableClaim, kNotReachedLabel,
+        absl::StrCat("for ", facts.patience().seconds(), "s, no probe has reached ", facts.self),
+        remedy + "; 'muster doctor' tests that"};
+  }
+  const std::string text =
+      absl::StrCat(facts.self, " reaches other members, but they do not reach it at ", address);
+  if (seen.WithPort(0) == facts.address.WithPort(0))
+    return {Rank::kUnreachable, kReachableClaim, kNotReachedLabel, text, remedy};
+  return {
+      Rank::kUnreachable, kReachableClaim, kNotReachedLabel,
+      text + "; they see it as " + seen.IpToString(),
+      absl::StrCat(remedy, "; if others cannot use that address, set --advertise ",
+                   seen.IpToString(), ", and forward port ", facts.address.port(), " from there")};
+}
+
 Finding Isolation(const Facts& facts) {
+  // A peer has responded, and has found that it cannot reach this member.
+  if (facts.own.refused_as.is_set()) {
+    const Finding cause = NotReached(facts);
+    return {Rank::kPartitioned, kJoinedClaim, "isolated", cause.text, cause.remedy};
+  }
   const int64_t seconds = (facts.now - facts.silence.since).seconds();
   std::string text = absl::StrCat(
       facts.silence.finding, "; silent for ",
@@ -106,8 +132,11 @@ std::optional<Finding> FindCause(const Facts& facts, State state) {
   cause->rank = Rank::kOwnAddress;
   cause->text = absl::StrCat("this host does not have the address ", address,
                              " that it advertises; ", cause->text);
-  cause->remedy = absl::StrCat("bring up the interface or tunnel that has ", address,
-                               "; if that is the address of a NAT, then ", cause->remedy);
+  cause->remedy =
+      absl::StrCat("bring up the interface or tunnel that has ", address,
+                   ", or correct --advertise. If that is "
+                   "the address of a NAT, check that it forwards port ",
+                   facts.address.port(), " to this host, and that the peers are running");
   return cause;
 }
 
@@ -144,27 +173,6 @@ void AddReports(const Facts& facts, const Details& details, std::vector<Finding>
   }
 }
 
-Finding NotReached(const Facts& facts) {
-  const std::string address = facts.address.ToString();
-  const std::string remedy = "let UDP and TCP through to " + address;
-  const Address& seen = facts.own.refused_as;
-  if (!seen.is_set()) {
-    return {
-        Rank::kUnreachable, kReachableClaim, kNotReachedLabel,
-        absl::StrCat("for ", facts.patience().seconds(), "s, no probe has reached ", facts.self),
-        remedy + "; 'muster doctor' tests that"};
-  }
-  const std::string text =
-      absl::StrCat(facts.self, " reaches other members, but they do not reach it at ", address);
-  if (seen.WithPort(0) == facts.address.WithPort(0))
-    return {Rank::kUnreachable, kReachableClaim, kNotReachedLabel, text, remedy};
-  return {
-      Rank::kUnreachable, kReachableClaim, kNotReachedLabel,
-      text + "; they see it as " + seen.IpToString(),
-      absl::StrCat(remedy, "; if others cannot use that address, set --advertise ",
-                   seen.IpToString(), ", and forward port ", facts.address.port(), " from there")};
-}
-
 void AddLacksOfEvidence(const Facts& facts, std::vector<Finding>* findings) {
   if (facts.own.refused_as.is_set() || facts.IsOverdue(facts.own.proofs.probed_at)) {
     findings->push_back(NotReached(facts));
@@ -191,7 +199,9 @@ std::string RemarkOnOthers(const Facts& facts, const Details& details) {
                         " (normal if all hosts share one config)");
   }
   std::string remark = absl::StrCat(facts.self, " is the only live member");
-  for (const std::string& more : {details.failure, facts.join_error.Line()}) {
+  // A host with another key is not expected here, and has a note of its own.
+  const std::string error = IsAboutKey(facts.join_error) ? "" : facts.join_error.Line();
+  for (const std::string& more : {details.failure, error}) {
     if (!more.empty()) absl::StrAppend(&remark, "; ", more);
   }
   return remark;
@@ -233,9 +243,12 @@ std::vector<bool> FindSymptoms(const std::vector<Rank>& problems) {
   return symptoms;
 }
 
-bool Standing::Agrees(const core::Agreement& peers) const {
-  return state > State::kDegraded && std::ranges::none_of(findings, &Finding::is_fault) &&
-         peers.differing.empty() && !peers.hears_nobody;
+Consensus Standing::ConsensusWith(const core::Agreement& peers) const {
+  if (state <= State::kDegraded || std::ranges::any_of(findings, &Finding::is_fault) ||
+      peers.hears_nobody || std::ranges::any_of(peers.differing, &core::Differing::is_lasting)) {
+    return Consensus::kNone;
+  }
+  return peers.differing.empty() ? Consensus::kFull : Consensus::kConverging;
 }
 
 Standing Judge(const Facts& facts, const Details& details) {

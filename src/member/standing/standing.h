@@ -52,6 +52,13 @@ struct Finding {
   bool is_symptom = false;  // an earlier finding explains it
 };
 
+// Whether the peers agree with this member.
+enum class Consensus : uint8_t {
+  kNone,        // its lists are incomplete or have a fault, or a peer has differed for long
+  kConverging,  // a peer differs at this moment, which is normal just after a change
+  kFull,
+};
+
 struct Standing {
   State state = State::kAlone;
   // Why balancers must not use this host. A finding alone is no reason: otherwise the last host of
@@ -62,8 +69,7 @@ struct Standing {
 
   bool is_ready() const { return not_ready.empty(); }
   bool is_ok() const { return is_ready() && findings.empty(); }
-  // Whether this member's lists are complete, and all peers have its member list at this moment.
-  bool Agrees(const core::Agreement& peers) const;
+  Consensus ConsensusWith(const core::Agreement& peers) const;
 };
 
 Standing Judge(const Facts& facts, const Details& details);

@@ -111,6 +111,13 @@ TEST_F(DiagnosisTest, APartitionExplainsTheFailedProbes) {
   EXPECT_TRUE(Of("cluster").symptom && !Of("address").symptom);
 }
 
+TEST_F(DiagnosisTest, ProbationIsReportedBesideBlockedUdp) {
+  checkup_.peers[0].gets_udp = false;
+  backend_.status_view.own.is_on_probation = true;
+  ExpectWrong("evidence", "on probation", "check the load");
+  EXPECT_LT(Of("evidence").rank, Of("udp").rank);
+}
+
 TEST_F(DiagnosisTest, UdpAndTcpBothWays) {
   checkup_.peers[0].gets_udp = false;
   ExpectWrong("udp", "no answer from n2", "let UDP port 7946 through, in both directions");

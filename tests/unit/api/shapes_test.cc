@@ -77,7 +77,7 @@ TEST(Shapes, Status) {
             R"("held":0})");
   EXPECT_EQ(DumpJson(json["agreement"]),
             R"({"peers":4,"agreeing":3,"differing":[{"name":"n2","since":)"
-            R"("1970-01-01T00:00:02.000Z"}],"agreed":false})");
+            R"("1970-01-01T00:00:02.000Z"}],"level":"none"})");
   EXPECT_EQ(json["ready"], true);
   EXPECT_EQ(DumpJson(json["join"]), R"({"state":"joined","last_error":null})");
   EXPECT_EQ(json["rejected"]["checksum"], 7);

@@ -46,16 +46,15 @@ TEST_F(OwnerTest, WaitsUntilTheCandidatesSettle) {
   agent_.On("GET /v1/status", Reply{.body = kDiffering, .waits = true});
   agent_.On("GET /v1/status", Reply{.body = kAgreeing, .waits = true});
   agent_.On(kOwner, OwnerBody(4, 1'000));
-  agent_.On(kOwner, OwnerBody(3, 6'000));
   agent_.On(kOwner, OwnerBody(4, 7'000));
   EXPECT_EQ(Run("owner user:7 --settled=5s"), ExitCode::kOk);
-  EXPECT_EQ(agent_.requests().size(), 6u);
+  EXPECT_EQ(agent_.requests().size(), 5u);
   EXPECT_EQ(out_, "web-2\n");
 }
 
 TEST_F(OwnerTest, TheAgentDecidesWhetherThePeersAgree) {
   constexpr char kSyncing[] =
-      R"({"view":{"version":"3"},"state":"syncing","agreement":{"agreed":false}})";
+      R"({"view":{"version":"3"},"state":"syncing","agreement":{"level":"none"}})";
   agent_.On("GET /v1/status", kSyncing);
   agent_.On("GET /v1/status", Reply{.body = kSyncing, .waits = true});
   agent_.On(kOwner, OwnerBody(4, 60'000));
@@ -63,6 +62,12 @@ TEST_F(OwnerTest, TheAgentDecidesWhetherThePeersAgree) {
     EXPECT_EQ(Run(command), ExitCode::kTimedOut) << command;
     EXPECT_TRUE(HasPart(err_, "still fetching the lists")) << command;
   }
+}
+
+TEST_F(OwnerTest, SteadyUpdatesDoNotDelaySettledCandidates) {
+  agent_.On("GET /v1/status", R"({"view":{"version":"3"},"agreement":{"level":"converging"}})");
+  agent_.On(kOwner, OwnerBody(4, 60'000));
+  EXPECT_EQ(OutputOf("owner user:7 --settled=5s"), "web-2\n");
 }
 
 TEST_F(OwnerTest, CandidatesThatDoNotSettle) {

@@ -204,7 +204,18 @@ TEST_F(StandingTest, AnAddressThatTheHostLacksIsACauseOnlyWhileNoPeerResponds) {
   const Finding cause = Judge(facts_, details_).findings.at(0);
   EXPECT_EQ(cause.rank, Rank::kOwnAddress);
   EXPECT_TRUE(cause.remedy.starts_with("bring up the interface")) << cause.remedy;
-  EXPECT_TRUE(cause.remedy.ends_with("a NAT, then open the port")) << cause.remedy;
+  EXPECT_TRUE(cause.remedy.find("a NAT, check that it forwards") != std::string::npos)
+      << cause.remedy;
+}
+
+TEST_F(StandingTest, APeerThatDiffersBrieflyIsConverging) {
+  Meet();
+  Confirm();
+  core::Agreement peers;
+  peers.differing.push_back({HostId(), facts_.now, false});
+  EXPECT_EQ(Judge(facts_, details_).ConsensusWith(peers), Consensus::kConverging);
+  peers.differing[0].is_lasting = true;
+  EXPECT_EQ(Judge(facts_, details_).ConsensusWith(peers), Consensus::kNone);
 }
 
 TEST(RankTest, ACauseExplainsItsSymptoms) {
