@@ -75,6 +75,22 @@ class ClustersTest(RackTest):
         for host in *hosts, newcomer:
             until(lambda: values(host), {"db": "old", "old": "old", "mine": "own"})
 
+    def test_a_member_that_is_down_does_not_stop_sends_during_a_rename(self):
+        first, second, down, retired = self.form("old", 4)
+        retired.stop()
+        for host in first, second, down:
+            rename(host, "new")
+        for host in second, down:
+            host.succeeds(f"join {first.ip}")
+        until(lambda: len(json.loads(read(f"{second.data}/cluster.json"))["awaited"]), 1)
+        save([second])
+        down.power_off()
+        second.succeeds("restart")
+        until(lambda: "warning" in second.get("/v1/members"), False)
+        second.says("status --check", 0, "is pending")
+        second.succeeds("send config later --key db --retain")
+        until(lambda: values(first)["db"], "later")
+
     def test_new_hosts_that_have_only_sent_events_may_join_a_pending_rename(self):
         *hosts, retired = self.form("old", 3)
         retired.stop()

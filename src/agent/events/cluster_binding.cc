@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <span>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
@@ -295,6 +296,7 @@ void ClusterBinding::Decide() {
   if (member_.facts().has_company && !node.own_state().proofs.list.is_whole) {
     return decision_.Start(kAwaitListMs, [this] { Decide(); });
   }
+  AdmitIfAllAreAccepted();
   const auto contacts = survey_.Collect(confinement_);
   if (!contacts || contacts->empty()) return;
   const ownership::Verdict verdict =
@@ -311,6 +313,19 @@ void ClusterBinding::Decide() {
     case Action::kArchive:
       return SetAside(node.member(verdict.members[0])->attributes().name);
   }
+}
+
+// No member can then be in another cluster. So after a restart, sends need not wait for the reply
+// of a member that is down.
+void ClusterBinding::AdmitIfAllAreAccepted() {
+  const auto others = std::span(member_.driver().node().members().all()).subspan(1);
+  const auto is_accepted = [this](const core::MemberView& member) {
+    return survey_.KnownAs(member.id()) == ownership::Contact::Known::kAccepted;
+  };
+  if (!note_.is_shared || !std::ranges::all_of(others, is_accepted)) return;
+  Command([&] {
+    for (const core::MemberView& member : others) confinement_->Admit(member.id());
+  });
 }
 
 void ClusterBinding::Share(const std::vector<ownership::Contact>& contacts, bool is_complete) {

@@ -68,6 +68,7 @@ class ClusterBinding {
   void EndPending(bool is_archived);
   void Tick();
   void Decide();
+  void AdmitIfAllAreAccepted();
   void Share(const std::vector<ownership::Contact>& contacts, bool is_complete);
   void SetAside(const std::string& stranger);
   void ReviewWhenFetched(const ownership::Archive& archive, const Keys& keys);

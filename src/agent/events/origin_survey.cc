@@ -8,8 +8,7 @@ namespace {
 using ownership::Contact;
 
 constexpr Duration kReplyPatience = Duration::Seconds(2);
-// It ends before the next poll. An accepted member gets no more time, because it stays accepted if
-// it does not reply, and sends wait meanwhile.
+// It ends before the next poll.
 constexpr Duration kPollPatience = Duration::Millis(500);
 
 }  // namespace
@@ -91,12 +90,7 @@ void OriginSurvey::Ask(const std::vector<HostId>& members, bool is_invitation) {
       replies_[answer.from] = ContactOf(answer.from, &answer.text);
     on_replies_();
   };
-  const bool are_accepted =
-      !is_invitation && std::ranges::all_of(members, [this](const HostId& id) {
-        return KnownAs(id) == Contact::Known::kAccepted;
-      });
-  member_.data_origin().Ask(members, {origin(), is_invitation},
-                            are_accepted ? kPollPatience : kReplyPatience, done);
+  member_.data_origin().Ask(members, {origin(), is_invitation}, kReplyPatience, done);
 }
 
 void OriginSurvey::ForgetUnaccepted() {

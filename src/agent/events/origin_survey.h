@@ -27,6 +27,7 @@ class OriginSurvey {
   member::Origin origin() const;
   // Whether an origin with this host, and with the same name, is that of this host.
   bool IsSameOrigin(const HostId& id) const;
+  ownership::Contact::Known KnownAs(const HostId& id) const;
   // Unset: a round is under way. It begins one if a member has not been asked yet.
   std::optional<std::vector<ownership::Contact>> Collect(core::events::Confinement* confinement);
   void Invite(const std::vector<HostId>& members) { Ask(members, true); }
@@ -39,7 +40,6 @@ class OriginSurvey {
 
  private:
   ownership::Contact ContactOf(const HostId& id, const std::string* reply) const;
-  ownership::Contact::Known KnownAs(const HostId& id) const;
   void Ask(const std::vector<HostId>& members, bool is_invitation);
 
   member::Member& member_;
