@@ -180,6 +180,7 @@ std::string RenderStatus(const api::StatusAnswer& status, int64_t now_us, const 
   table.AddField("Isolated", status.isolated ? "yes" : "no",
                  status.isolated ? Paint::kBad : Paint::kNone);
   if (status.probation) table.AddField("Probation", "yes", Paint::kBad);
+  for (const std::string& note : status.notes) table.AddField("Note", note, Paint::kWarning);
   table.AddField("Health",
                  std::to_string(status.health) + (status.health == 0 ? " (good)" : " (0 is good)"),
                  status.health == 0 ? Paint::kNone : Paint::kWarning);
