@@ -140,6 +140,23 @@ void TellOfRemoval(Output& output, const SendOptions& options) {
                                      : "the payload is empty, so " + removes);
 }
 
+// After a change of the cluster's name, the agent rejects events while it checks a new member. That
+// takes one round trip, so it must not fail a send that follows a join.
+Result<Answer<api::SendAnswer>> PostEvent(Context& context, const std::string& body,
+                                          Duration longest) {
+  constexpr Duration kRetryFor = Duration::Seconds(2);
+  constexpr Duration kRetryEvery = Duration::Millis(50);
+  const TimePoint end = context.clock.Now() + std::min(kRetryFor, context.timeout / 2);
+  while (true) {
+    auto answer = Ask<api::SendAnswer>(context, "POST", "/v1/user-events", body, longest);
+    if (answer.ok() || !answer.failure().Is(errors::kSendingTooFast) ||
+        context.clock.Now() >= end) {
+      return answer;
+    }
+    context.clock.Pause(kRetryEvery);
+  }
+}
+
 Outcome RunSend(Context& context, const SendOptions& options) {
   if (options.has_lines) return SendLines(context, {options.name, options.key, options.is_text});
   api::SendRequest request;
@@ -164,8 +181,7 @@ Outcome RunSend(Context& context, const SendOptions& options) {
     request.timeout = std::to_string(patience.millis_ceil()) + "ms";
     longest = patience + Duration::Seconds(5);  // the agent answers at the end of `patience`
   }
-  const auto answer =
-      Ask<api::SendAnswer>(context, "POST", "/v1/user-events", BodyOf(std::move(request)), longest);
+  const auto answer = PostEvent(context, BodyOf(std::move(request)), longest);
   if (!answer.ok()) return answer.failure();
   PrintAnswer(context.output, answer->body, answer->id,
               [&] { context.output.DataLine(TerminalSafe(answer->id)); });

@@ -20,6 +20,15 @@ TEST_F(SendTest, PrintsTheId) {
   EXPECT_EQ(OutputOf("send cache.drop -o json"), std::string(kSent) + "\n");
 }
 
+TEST_F(SendTest, RetriesBrieflyIfTheAgentCannotTakeTheEventYet) {
+  const Reply busy{429, R"({"error":{"code":"busy","cause":"sending_too_fast","message":"m"}})"};
+  agent_.On("POST /v1/user-events", busy);
+  agent_.On("POST /v1/user-events", kSent);
+  agent_.On("POST /v1/user-events", busy);
+  EXPECT_EQ(OutputOf("send a"), "0f3a:3-118\n");
+  EXPECT_EQ(Run("send a"), ExitCode::kError);
+}
+
 TEST_F(SendTest, EveryOptionReachesTheAgent) {
   agent_.On("POST /v1/user-events", kSent);
   process_.input = "from a pipe";
