@@ -431,6 +431,7 @@ std::vector<Dns::Check> NoteUnsavedKeys(const Backend& backend, const ClusterKey
     if (member.is_unsaved) names.push_back(backend.NameOf(member.id, member.id.ToHex()));
   }
   if (names.empty()) return {};
+  std::ranges::sort(names);
   return {{"keys", absl::StrCat("note: these members have their keys only in memory: ",
                                 List(std::move(names)), "; ", kUnsavedKeysAdvice)}};
 }
