@@ -115,7 +115,7 @@ TEST_F(DiagnosisTest, ProbationIsReportedBesideBlockedUdp) {
   checkup_.peers[0].gets_udp = false;
   backend_.status_view.own.is_on_probation = true;
   ExpectWrong("evidence", "on probation", "check the load");
-  EXPECT_LT(Of("evidence").rank, Of("udp").rank);
+  EXPECT_LT(Of("evidence").rank.value_or(99), Of("udp").rank.value_or(0));
 }
 
 TEST_F(DiagnosisTest, UdpAndTcpBothWays) {
