@@ -151,7 +151,7 @@ absl::Status RunningAgent::StartMember(TimePoint started) {
     history_ = std::make_unique<HistoryKeeper>(&member_.folder());
     return member::Member::Hooks{
         .user_events = binding_->TakeStart(events_.get()),
-        .on_event_reports = [this](const auto& reports) { events_->OnReports(reports); },
+        .on_event_reports = [this](const auto& reports) { binding_->OnReports(reports); },
         .on_service_change = [this](const auto& change) { backend_->events().Publish(change); },
         .on_services_moved = [this] { backend_->events().NoteServicesChanged(); },
         .summarize = [this] { return OwnSummary(*backend_); },

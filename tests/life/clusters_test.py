@@ -105,6 +105,21 @@ class ClustersTest(RackTest):
         for host in *hosts, first, second:
             until(lambda: values(host), {"db": "old", "old": "old"})
 
+    def test_events_from_before_the_join_move_with_the_host(self):
+        [prod], [host] = self.form("prod", 1), self.form("staging", 1)
+        host.succeeds("send note stale")
+        rename(host, "prod")
+        host.succeeds("send note early")
+        host.succeeds(f"join {prod.ip}")
+        host.says("history", 0, "set aside in")
+        host.succeeds("send note late --wait all")
+
+        def notes(each):
+            lines = each.run("events --name note --from-start --timeout 1s -o jsonl")[1]
+            return re.findall(r'"payload":"(\w+)"', lines)
+        until(lambda: notes(prod), ["early", "late"])
+        until(lambda: notes(host), ["late"])
+
     def test_moved_hosts_bring_nothing_along_whoever_dials(self):
         prod, staging = self.form("prod", 1), self.form("staging", 4)
         for host in staging[:3]:

@@ -149,6 +149,14 @@ void ClusterBinding::Start(std::function<void(const std::string&)> tell) {
   if (is_pending_) BeginPending();
 }
 
+void ClusterBinding::OnReports(const std::vector<core::EventReport>& reports) {
+  const bool is_undecided = is_pending_ && !note_.is_shared;
+  if (!is_undecided && !carried_.awaits_copies()) return events_->OnReports(reports);
+  const HostId self = member_.identity().record.id();
+  if (is_undecided) carried_.Collect(reports, self);
+  events_->OnReports(carried_.HideCopies(reports, self));
+}
+
 void ClusterBinding::Close() {
   decision_.Close();
   tick_.Close();
@@ -335,6 +343,7 @@ void ClusterBinding::Share(const std::vector<ownership::Contact>& contacts, bool
   });
   const bool was_waiting = !note_.awaited.empty();
   bool has_changed = !std::exchange(note_.is_shared, true);
+  carried_.Clear();
   for (const Contact& contact : contacts) {
     if (contact.known == Contact::Known::kAccepted || contact.reply == Contact::Reply::kNone)
       continue;
@@ -375,6 +384,12 @@ void ClusterBinding::SetAside(const std::string& stranger) {
   const auto forget = [this, is_of_this_run, archive, keys] {
     const std::vector<UserEventRef> values = member_.user_events().retained();
     Command([this] { confinement_->BeginAnew(); });
+    size_t unsent = 0;
+    Command([&] { unsent = carried_.SendAgain(&member_.user_events()); });
+    LOG_IF(WARNING, unsent > 0) << runtime::DetailLine(
+        "cluster.data",
+        absl::StrCat("of the events that this host has sent since its start, ", unsent,
+                     " are only in the archive, and do not reach the new cluster"));
     for (const UserEventRef& value : values) {
       if (is_of_this_run(value)) member_.user_events().Repeat(value);
     }

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "src/agent/events/carried_events.h"
 #include "src/agent/events/cluster_files.h"
 #include "src/agent/events/event_keeper.h"
 #include "src/agent/events/former_peers.h"
@@ -37,6 +38,8 @@ class ClusterBinding {
   void Start(std::function<void(const std::string&)> tell);
   // The members have changed.
   void OnChange();
+  // Passes the reports of the node on to the EventKeeper.
+  void OnReports(const std::vector<core::EventReport>& reports);
   void Close();
 
   // The next start takes the journal of this cluster from the shelf. Empty: it does not.
@@ -84,6 +87,7 @@ class ClusterBinding {
   PendingChange note_;
   LastChange last_;
   OriginSurvey survey_;
+  CarriedEvents carried_;
   EventKeeper* events_ = nullptr;
   core::events::Confinement* confinement_ = nullptr;
   std::optional<std::pair<HostId, member::Origin>> invitation_;  // during the archiving
