@@ -18,6 +18,7 @@ TIMED_OUT = 4  # an exit code
 class Admin:
     def __init__(self, rack: Rack) -> None:
         self.keys = threading.RLock()  # no host is brought in during a change of keys
+        self.moved: list[Machine] = []  # from another cluster
         self._rack = rack
         self._deadline = rack.truth.now()
         self._chores: list[threading.Thread] = []
@@ -58,6 +59,14 @@ class Admin:
     def finish(self) -> None:
         for chore in self._chores:
             chore.join()
+        for host in self.moved:
+            self._confirm_move(host)
+
+    def _confirm_move(self, host: Machine) -> None:
+        """If the new cluster has none of its keys, the check of a moved host asks for this."""
+        if host.facts.is_member and wait(
+                lambda: "if the host was moved" in self._rack.muster.alarm(host), 2, 0.5):
+            self.apply_settings(host)
 
     def restart(self, host: Machine) -> bool:
         facts, now = host.facts, self._rack.truth.now

@@ -64,4 +64,5 @@ def transfer(scene: Scene) -> None:
     muster.configure(host, cluster=muster.cluster)
     if scene.step.how == "stop" or not scene.admin.restart(host):
         host.stop_agent()
+    scene.admin.moved.append(host)
     _take_in(scene, host)
