@@ -442,7 +442,8 @@ void MarkSymptoms(std::vector<CheckAnswer>* checks) {
     if (check.rank) ranked.push_back(&check);
   }
   // If two checks report the same problem, the check of the address is the more specific one.
-  std::ranges::stable_partition(ranked, [](auto* check) { return check->name == "address"; });
+  std::stable_partition(ranked.begin(), ranked.end(),
+                        [](auto* check) { return check->name == "address"; });
   std::vector<Rank> ranks;
   for (const CheckAnswer* check : ranked) ranks.push_back(static_cast<Rank>(*check->rank));
   const std::vector<bool> symptoms = FindSymptoms(ranks);
