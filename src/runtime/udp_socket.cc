@@ -1,15 +1,19 @@
 #include "src/runtime/udp_socket.h"
 
+#include <linux/sock_diag.h>
 #include <netinet/in.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <cstring>
 #include <memory>
 #include <string>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "src/base/system_error.h"
+#include "src/runtime/next_hop.h"
 #include "src/runtime/sockaddr.h"
 
 namespace muster::runtime {
@@ -18,6 +22,41 @@ namespace {
 // Room for a burst: if 256 agents join at once through one seed, it gets a few hundred packets
 // within milliseconds. This is kernel memory, used only while packets wait.
 constexpr int kReceiveBufferBytes = 1 << 20;
+// Packets for unresolved next hops may fill one of so many parts of the send buffer. It must be
+// less than half, because Linux reports a socket as writable only below that.
+constexpr uint32_t kSendBufferParts = 8;
+
+bool HasSendBacklog(int fd) {
+  uint32_t memory[SK_MEMINFO_VARS] = {};
+  socklen_t size = sizeof memory;
+  getsockopt(fd, SOL_SOCKET, SO_MEMINFO, memory, &size);
+  return memory[SK_MEMINFO_WMEM_ALLOC] > memory[SK_MEMINFO_SNDBUF] / kSendBufferParts;
+}
+
+void ForbidFragments(int fd, bool ipv6_socket) {
+  const int never_fragment = IP_PMTUDISC_DO;
+  setsockopt(fd, IPPROTO_IP, IP_MTU_DISCOVER, &never_fragment, sizeof never_fragment);
+  if (ipv6_socket) {
+    const int never_fragment_v6 = IPV6_PMTUDISC_DO;
+    setsockopt(fd, IPPROTO_IPV6, IPV6_MTU_DISCOVER, &never_fragment_v6, sizeof never_fragment_v6);
+  }
+}
+
+// Binds `fd` to the port that `owner` holds, for sending only. The address is a reserved multicast
+// group, so `fd` takes no packets from `owner`. Unlike SO_REUSEADDR, SO_REUSEPORT does not open the
+// port to other users in the meantime.
+bool BorrowPort(int fd, bool ipv6_socket, int owner, uint16_t port) {
+  const sockaddr_storage group = ToSockaddr(
+      ipv6_socket ? Address::V6({0xff, 0x0e}, port) : Address::V4(INADDR_UNSPEC_GROUP, port),
+      ipv6_socket);
+  const int on = 1;
+  const int off = 0;
+  setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &on, sizeof on);
+  setsockopt(owner, SOL_SOCKET, SO_REUSEPORT, &on, sizeof on);
+  const bool is_bound = bind(fd, reinterpret_cast<const sockaddr*>(&group), sizeof group) == 0;
+  setsockopt(owner, SOL_SOCKET, SO_REUSEPORT, &off, sizeof off);
+  return is_bound;
+}
 
 // False if the kernel has not taken the packet. `from` and `to` are of the socket's family.
 bool SendFrom(int fd, const sockaddr_storage& from, sockaddr_storage to, std::string_view bytes) {
@@ -87,12 +126,7 @@ void UdpSocket::Configure() {
                  sizeof kReceiveBufferBytes) != 0) {
     setsockopt(fd_, SOL_SOCKET, SO_RCVBUF, &kReceiveBufferBytes, sizeof kReceiveBufferBytes);
   }
-  const int never_fragment = IP_PMTUDISC_DO;
-  setsockopt(fd_, IPPROTO_IP, IP_MTU_DISCOVER, &never_fragment, sizeof never_fragment);
-  if (!bound_.is_v4()) {
-    const int never_fragment_v6 = IPV6_PMTUDISC_DO;
-    setsockopt(fd_, IPPROTO_IPV6, IPV6_MTU_DISCOVER, &never_fragment_v6, sizeof never_fragment_v6);
-  }
+  ForbidFragments(fd_, !bound_.is_v4());
 }
 
 absl::Status UdpSocket::StartReading(OnPacket on_packet, OnLateSend on_late_send) {
@@ -124,13 +158,30 @@ void UdpSocket::OnReceive(uv_udp_t* handle, ssize_t size, const uv_buf_t* buffer
   self->on_packet_(FromSockaddr(from), std::string_view(buffer->base, static_cast<size_t>(size)));
 }
 
+// Linux charges a packet to its socket until the next hop is resolved, or for 3 s if that host is
+// down. So such a packet gets a socket of its own. The kernel still sends it after close().
+bool UdpSocket::SendAsideIfUnresolved(const Address& to, std::string_view bytes) const {
+  if ((queued_ == 0 && !HasSendBacklog(fd_)) || !CanReach(bound_, to)) return false;
+  const bool ipv6 = !to.is_v4();
+  Address from = source_.is_set() && CanReach(source_, to) ? source_ : bound_;
+  if (from.is_v4() != to.is_v4()) from = Address::V4(INADDR_ANY, 0);  // bound to [::]
+  if (!IsNextHopUnresolved(from, to)) return false;
+  const int fd = socket(ipv6 ? AF_INET6 : AF_INET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  if (fd < 0) return false;
+  const absl::Cleanup close_it = [fd] { close(fd); };
+  ForbidFragments(fd, ipv6);
+  return BorrowPort(fd, ipv6, fd_, bound_.port()) &&
+         SendFrom(fd, ToSockaddr(from, ipv6), ToSockaddr(to, ipv6), bytes);
+}
+
 void UdpSocket::Send(const Address& to, std::string_view bytes, uint32_t probe_sequence) {
   const sockaddr_storage remote = ToSockaddr(to, !bound_.is_v4());
   const auto* target = reinterpret_cast<const sockaddr*>(&remote);
   const uv_buf_t buffer =
       uv_buf_init(const_cast<char*>(bytes.data()), static_cast<unsigned>(bytes.size()));
-  const bool is_sent = source_.is_set() && queued_ == 0 && CanReach(source_, to) &&
-                       SendFrom(fd_, ToSockaddr(source_, !bound_.is_v4()), remote, bytes);
+  const bool is_sent = SendAsideIfUnresolved(to, bytes) ||
+                       (source_.is_set() && queued_ == 0 && CanReach(source_, to) &&
+                        SendFrom(fd_, ToSockaddr(source_, !bound_.is_v4()), remote, bytes));
   const int sent = is_sent ? 0 : uv_udp_try_send(handle_.get(), &buffer, 1, target);
   if (sent >= 0) {
     ++counters_.packets_out;

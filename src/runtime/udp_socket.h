@@ -14,7 +14,7 @@
 namespace muster::runtime {
 
 // The UDP socket for gossip: non-blocking, don't-fragment. Failed sends are only counted. Use one
-// thread.
+// thread. Packets for dead hosts on the link cannot fill it: see NEIGHBOURS.md.
 //
 // It reads one packet per system call into one small buffer. libuv's recvmmsg mode uses chunks of
 // 64 KiB, so each packet of a burst takes memory pages of its own. An agent at rest gains nothing
@@ -66,6 +66,7 @@ class UdpSocket {
   int Bind(uv_loop_t* loop, const Address& bind, int taken_over);
   void Configure();
   absl::Status Read();
+  bool SendAsideIfUnresolved(const Address& to, std::string_view bytes) const;
   void Queue(const sockaddr* to, std::string_view bytes, uint32_t probe_sequence);
 
   Handle<uv_udp_t> handle_;
