@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "src/api/offer/json_text.h"
 #include "src/api/offer/shapes.h"
 #include "src/base/strings.h"
 #include "src/model/names.h"
@@ -11,6 +12,9 @@
 
 namespace muster::api {
 namespace {
+
+// What the other fields of a user event usually need as JSON.
+constexpr size_t kBytesBesidePayload = 256;
 
 void AddEvent(const UserEvent& event, UserEventAnswer* answer) {
   answer->type = "user";
@@ -186,7 +190,8 @@ StreamEvent ToStreamEvent(const store::JournalEntry& entry) {
     event.missed = CountOf(entry);
   }
   event.type = answer.type;
-  event.data = DumpJson(ToJson(std::move(answer)));
+  event.data.reserve(kBytesBesidePayload + (answer.payload ? answer.payload->size() * 5 / 4 : 0));
+  AppendJson(answer, &event.data);
   return event;
 }
 

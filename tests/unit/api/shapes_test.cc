@@ -6,7 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "absl/time/time.h"
 #include "src/api/offer/event_shapes.h"
+#include "src/api/offer/json_text.h"
 #include "src/api/offer/lookup.h"
 #include "src/model/names.h"
 #include "src/wire/codec.h"
@@ -19,6 +21,32 @@ TEST(Shapes, TimesAreRfc3339InUtcWithMilliseconds) {
   EXPECT_EQ(FormatTime(0), "1970-01-01T00:00:00.000Z");
   EXPECT_EQ(FormatTime(1'795'176'000'250'999), "2026-11-20T12:00:00.250Z");
   EXPECT_EQ(FormatTime(-5), "1970-01-01T00:00:00.000Z");
+}
+
+TEST(Shapes, TimesEqualThoseOfAbseil) {
+  for (int64_t us = 1; us < INT64_MAX / 2; us += us / 7 + 1) {
+    ASSERT_EQ(FormatTime(us), absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", absl::FromUnixMicros(us),
+                                               absl::UTCTimeZone()));
+  }
+}
+
+TEST(Shapes, TextWithoutATreeEqualsThatOfTheTree) {
+  std::vector<std::string> texts = {"", "\u00e4\u20ac\U0001f600", std::string(1000, '\1')};
+  for (int byte = 0; byte < 256; ++byte) {
+    for (const size_t before : {0, 7, 8, 255, 256}) {
+      texts.push_back(std::string(before, 'a') + static_cast<char>(byte) + "and \"more\" {");
+    }
+  }
+  for (const std::string& text : texts) {
+    UserEventAnswer answer;
+    answer.from.name = text;
+    answer.payload = text;
+    if (text.size() % 2 == 0) answer.id = text;
+    if (text.size() % 3 != 0) answer.retained = text.size() % 3 == 1;
+    std::string json;
+    AppendJson(answer, &json);
+    ASSERT_EQ(json, DumpJson(ToJson(answer)));
+  }
 }
 
 TEST(Shapes, Member) {

@@ -1,0 +1,41 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <type_traits>
+
+#include "src/api/schema/json.h"
+
+// Writes the same text as DumpJson(ToJson(value)), but builds no tree. That is several times
+// faster, which matters for what is written once per user event.
+
+namespace muster::api {
+
+void AppendJson(const std::string& text, std::string* out);
+
+inline void AppendJson(bool value, std::string* out) { *out += value ? "true" : "false"; }
+
+// For a struct whose fields are strings, booleans, other such structs, or IfSet of these.
+template <HasFields T>
+void AppendJson(T& value, std::string* out) {
+  *out += '{';
+  value.VisitFields([out]<typename Field>(std::string_view key, Field& field) {
+    const auto append = [&](auto& item) {
+      out->append(out->back() == '{' ? "\"" : ",\"").append(key).append("\":");
+      AppendJson(item, out);
+    };
+    if constexpr (!requires { Field::kMayBeLeftOut; }) {
+      append(field);
+    } else if (field) {
+      append(*field);
+    }
+  });
+  *out += '}';
+}
+
+// Other types, such as numbers, would be converted to bool.
+template <typename T>
+requires(!HasFields<T> && !std::is_same_v<T, bool> &&
+         !std::is_same_v<T, std::string>) void AppendJson(T& value, std::string* out) = delete;
+
+}  // namespace muster::api
