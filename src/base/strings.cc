@@ -1,6 +1,7 @@
 #include "src/base/strings.h"
 
 #include <algorithm>
+#include <cstring>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_replace.h"
@@ -33,6 +34,11 @@ CodePoint DecodeUtf8(std::string_view text) {
 }
 
 bool IsUtf8(std::string_view text) {
+  // Most texts are ASCII, which can be checked a word at a time.
+  for (uint64_t word = 0; text.size() >= sizeof word; text.remove_prefix(sizeof word)) {
+    std::memcpy(&word, text.data(), sizeof word);
+    if ((word & 0x8080'8080'8080'8080) != 0) break;
+  }
   while (!text.empty()) {
     const size_t length = DecodeUtf8(text).length;
     if (length == 0) return false;
