@@ -90,13 +90,14 @@ Record RecordOf(const UserEvent& event, const JournalClock& clock) {
   record.set_clock_us(clock.ToFile(event.sent_at));
   record.set_version(event.version);
   record.set_name(event.name);
-  record.set_key(event.key);
   record.set_payload(event.payload);
-  record.set_unread(event.unread);
+  // Even an empty string would be allocated.
+  if (!event.key.empty()) record.set_key(event.key);
+  if (!event.unread.empty()) record.set_unread(event.unread);
   return record;
 }
 
-UserEventRef EventOf(const Record& record, const JournalClock& clock) {
+UserEventRef EventOf(Record record, const JournalClock& clock) {
   auto event = std::make_shared<UserEvent>();
   event->sender = SenderOf(record);
   event->previous = FirstOf(record);
@@ -105,7 +106,7 @@ UserEventRef EventOf(const Record& record, const JournalClock& clock) {
   event->version = record.version();
   event->name = record.name();
   event->key = record.key();
-  event->payload = record.payload();
+  event->payload = std::move(*record.mutable_payload());
   event->unread = record.unread();
   return event;
 }
@@ -160,7 +161,7 @@ std::string Encode(const JournalEntry& entry, const JournalClock& clock) {
 }
 
 JournalEntry DecodeEntry(const Sequence& place, std::string_view bytes, const JournalClock& clock) {
-  const Record record = Parse(bytes);
+  Record record = Parse(bytes);
   JournalEntry entry;
   entry.place = place;
   entry.kind = static_cast<JournalEntry::Kind>(record.kind());
@@ -170,9 +171,9 @@ JournalEntry DecodeEntry(const Sequence& place, std::string_view bytes, const Jo
   entry.is_shown = !record.is_hidden();
   if (record.has_large()) {
     entry.kind = JournalEntry::Kind::kUser;
-    entry.event = EventOf(record.large(), clock);
+    entry.event = EventOf(std::move(*record.mutable_large()), clock);
   } else if (entry.kind == JournalEntry::Kind::kUser) {
-    entry.event = EventOf(record, clock);
+    entry.event = EventOf(std::move(record), clock);
   } else {
     entry.first = FirstOf(record);
     entry.last = LastOf(record);
@@ -258,10 +259,12 @@ JournalTables::JournalTables(SqliteConnection* connection, const JournalClock* c
       put_(connection,
            "INSERT INTO state(key, record, seal) VALUES(?1, ?2, ?3)"
            " ON CONFLICT(key) DO UPDATE SET record = excluded.record, seal = excluded.seal"),
+      // For OR REPLACE, SQLite would copy each page that the statement changes, in order to undo
+      // it.
       add_(connection,
-           "INSERT OR REPLACE INTO stream(place, sender, subject, record, seal)"
+           "INSERT OR IGNORE INTO stream(place, sender, subject, record, seal)"
            " VALUES(?1, ?2, ?3, ?4, ?5)"),
-      erase_at_(connection, "DELETE FROM stream WHERE place = ?1") {}
+      erase_(connection, "DELETE FROM stream WHERE place BETWEEN ?1 AND ?2") {}
 
 absl::Status JournalTables::Put(std::string_view key, std::string_view record) {
   put_.Reset();
@@ -307,13 +310,25 @@ absl::Status JournalTables::AddEntry(const JournalEntry& entry) {
   }
   add_.BindBlob(4, bytes);
   add_.BindInteger(5, SealOf(static_cast<uint64_t>(place), bytes));
+  MUSTER_RETURN_IF_ERROR(add_.Run());
+  if (sqlite3_changes(connection_->get()) > 0) return absl::OkStatus();
+  MUSTER_RETURN_IF_ERROR(EraseEntries({&entry, 1}));
+  add_.Reset();
   return add_.Run();
 }
 
-absl::Status JournalTables::EraseAt(const Sequence& place) {
-  erase_at_.Reset();
-  erase_at_.BindInteger(1, PackPlace(place));
-  return erase_at_.Run();
+absl::Status JournalTables::EraseEntries(std::span<const JournalEntry> entries) {
+  // One statement erases each run of consecutive places.
+  for (size_t first = 0, last = 0; first < entries.size(); first = ++last) {
+    while (last + 1 < entries.size() && entries[last + 1].place == entries[last].place.Next()) {
+      ++last;
+    }
+    erase_.Reset();
+    erase_.BindInteger(1, PackPlace(entries[first].place));
+    erase_.BindInteger(2, PackPlace(entries[last].place));
+    MUSTER_RETURN_IF_ERROR(erase_.Run());
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<bool> JournalTables::IsReplaced(const JournalEntry& entry) {

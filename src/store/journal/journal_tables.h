@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -80,7 +81,7 @@ class JournalTables {
   // Replaces a row of the same place. Then it is the same entry: after an error, a batch can be
   // written twice.
   absl::Status AddEntry(const JournalEntry& entry);
-  absl::Status EraseAt(const Sequence& place);
+  absl::Status EraseEntries(std::span<const JournalEntry> entries);
   // Whether a later event has the same name and key.
   absl::StatusOr<bool> IsReplaced(const JournalEntry& entry);
 
@@ -105,7 +106,7 @@ class JournalTables {
   // These run for each event, so SQLite parses them only once.
   SqliteStatement put_;
   SqliteStatement add_;
-  SqliteStatement erase_at_;
+  SqliteStatement erase_;
 };
 
 }  // namespace muster::store

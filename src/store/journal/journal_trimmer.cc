@@ -72,7 +72,6 @@ absl::Status JournalTrimmer::DropOldest(JournalTables* tables, std::optional<uin
       sender_hi ? JournalTables::kEventsOf : JournalTables::kEvents, sender_hi, take));
   LostEvents lost;
   for (const JournalEntry& entry : dropped) {
-    MUSTER_RETURN_IF_ERROR(tables->EraseAt(entry.place));
     Share& own = shares_[entry.sender.hi];
     for (Share* each : {&own, &total_}) {
       --each->events;
@@ -83,6 +82,7 @@ absl::Status JournalTrimmer::DropOldest(JournalTables* tables, std::optional<uin
     MUSTER_ASSIGN_OR_RETURN(const bool is_replaced, tables->IsReplaced(entry));
     if (entry.is_shown && !is_replaced) lost.Add(entry);
   }
+  MUSTER_RETURN_IF_ERROR(tables->EraseEntries(dropped));
   return AddGaps(tables, lost.Take());
 }
 
@@ -93,10 +93,8 @@ absl::Status JournalTrimmer::UniteGaps(JournalTables* tables) {
     return oldest.size() <= gaps_ / 2;
   }));
   LostEvents lost;
-  for (const JournalEntry& gap : oldest) {
-    MUSTER_RETURN_IF_ERROR(tables->EraseAt(gap.place));
-    lost.Add(gap);
-  }
+  for (const JournalEntry& gap : oldest) lost.Add(gap);
+  MUSTER_RETURN_IF_ERROR(tables->EraseEntries(oldest));
   gaps_ -= oldest.size();
   MUSTER_RETURN_IF_ERROR(AddGaps(tables, lost.Take()));
   // With very many senders, there is little to unite.

@@ -152,6 +152,29 @@ TEST_F(JournalTest, WhatIsWrittenAgainReplacesTheOldState) {
   EXPECT_EQ(loaded_.state.cursors[0].after, (Sequence{3, 2}));
 }
 
+TEST_F(JournalTest, AnEntryReplacesTheRowOfItsPlace) {
+  const auto journal = Open();
+  for (uint64_t n = 1; n <= 3; ++n) ASSERT_TRUE(journal->Write(Batch(n, Event(1, n)), now()).ok());
+  ASSERT_TRUE(journal->Write(Batch(2, Event(2, 7)), now()).ok());
+  EXPECT_EQ(OnDisk(), (Strings{"3-1 n1:1", "3-2 n2:7", "3-3 n1:3"}));
+}
+
+TEST_F(JournalTest, ErasingEntriesLeavesTheRowsBetweenThem) {
+  {
+    const auto journal = Open();
+    for (uint64_t n = 1; n <= 7; ++n) {
+      ASSERT_TRUE(journal->Write(Batch(n, Event(1, n)), now()).ok());
+    }
+    SqliteConnection connection = *SqliteConnection::Open(path());
+    JournalClock clock;
+    JournalTables tables(&connection, &clock);
+    std::vector<JournalEntry> erased;
+    for (const uint64_t n : {1, 2, 4, 5, 7}) erased.push_back(Entry(n, Event(1, n)));
+    ASSERT_TRUE(tables.EraseEntries(erased).ok());
+  }
+  EXPECT_EQ(OnDisk(), (Strings{"3-3 n1:3", "3-6 n1:6"}));
+}
+
 TEST_F(JournalTest, TheTimeOfACursorIsUnknownAfterAnOlderVersionRan) {
   JournalBatch batch;
   batch.cursors = {{"a", {3, 1}, now().monotonic}};
