@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { Cluster, start, until } from '../testing/cluster.js';
 
 const APP = fileURLToPath(new URL('app.mjs', import.meta.url));
+const AGENTS = ["the producer's agent", "the follower's agent", 'the third agent'];
 const MOST = { ofRedis: 3, ofShortRun: 12 };
 
 const settings = JSON.parse(process.argv[2]);
@@ -92,12 +93,12 @@ async function overRedis(records) {
   }
 }
 
-async function overMuster(records) {
+async function overMuster(program, records) {
+  Cluster.program = program;
   const cluster = await Cluster.start(3);
   try {
     const addresses = [1, 2, 3].map((number) => cluster.address(number));
-    const names = ["the producer's agent", "the follower's agent", 'the third agent'];
-    const agents = Object.fromEntries(names.map((name, at) => [name, cluster.agent(at + 1).pid]));
+    const agents = Object.fromEntries(AGENTS.map((name, at) => [name, cluster.agent(at + 1).pid]));
     return await measure(addresses, agents, records);
   } finally {
     await cluster.stop();
@@ -136,15 +137,25 @@ function report(kinds) {
     const verdict = settings.short ? 'not judged' : `${ratio <= most ? 'ok' : 'FAILED'}`;
     console.log(`${name}: ${ratio.toFixed(2)} times as long; at most ${most}: ${verdict}`);
   }
+  if (settings.baseline) {
+    const cpuOf = ({ usage }) => AGENTS.reduce((sum, name) => sum + usage[name].us, 0);
+    const [own, other] = [kinds[1], kinds[3]].map(({ runs }) => median(runs.map(cpuOf)));
+    console.log(`CPU of the three agents: ${own.toFixed(1)} us for a record; `
+      + `${(own / other).toFixed(2)} times that of the baseline`);
+  }
   return settings.short || ratios.every(([, ratio, most]) => ratio <= most);
 }
 
-const kinds = [['Redis', overRedis, 1], ['Muster', overMuster, 1], ['Muster', overMuster, 10]]
-  .map(([name, run, times]) => ({
-    name: `${name}, ${(settings.records * times).toLocaleString('en')}`,
-    run: () => run(settings.records * times),
-    runs: [],
-  }));
+const kinds = [
+  ['Redis', overRedis, 1],
+  ['Muster', (records) => overMuster(settings.binary, records), 1],
+  ['Muster', (records) => overMuster(settings.binary, records), 10],
+  settings.baseline && ['baseline', (records) => overMuster(settings.baseline, records), 1],
+].filter(Boolean).map(([name, run, times]) => ({
+  name: `${name}, ${(settings.records * times).toLocaleString('en')}`,
+  run: () => run(settings.records * times),
+  runs: [],
+}));
 let isPassed = false;
 try {
   for (let round = 0; round < settings.rounds; round += 1) {

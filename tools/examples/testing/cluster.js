@@ -74,6 +74,7 @@ export async function until(expected, check, deadlineMs = DEADLINE_MS) {
 }
 
 export class Cluster {
+  static program = PROGRAM;
   folder;
   #options; // of all agents
   #running = new Map(); // agents by number
@@ -120,7 +121,7 @@ export class Cluster {
   async startAgent(number, ...options) {
     const ip = this.ip(number);
     const join = number > 1 ? [`--join=${this.ip(1)}`] : [];
-    const agent = await start(PROGRAM, ['agent', `--name=n${number}`, `--bind=${ip}`,
+    const agent = await start(Cluster.program, ['agent', `--name=n${number}`, `--bind=${ip}`,
       `--advertise=${ip}`, `--data-dir=${this.folder}/n${number}`, ...join,
       ...this.#options, ...options], / listening: /);
     this.#running.set(number, agent);
