@@ -5,7 +5,6 @@
 #include "absl/status/status.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "absl/time/civil_time.h"
 #include "absl/time/time.h"
 #include "src/base/strings.h"
 #include "src/model/error_codes.h"
@@ -78,9 +77,9 @@ std::string DumpJson(const Json& value) {
 }
 
 std::string FormatTime(int64_t unix_us) {
-  // This runs for each event, and absl::FormatTime would take several times as long.
+  // This runs for each event, and absl::FormatTime is slower.
   const int64_t unix_ms = std::max<int64_t>(0, unix_us) / 1000;
-  const absl::CivilSecond time = absl::CivilSecond(1970) + unix_ms / 1000;
+  const auto time = absl::ToCivilSecond(absl::FromUnixMillis(unix_ms), absl::UTCTimeZone());
   const auto two = [](int number) { return absl::Dec(number, absl::kZeroPad2); };
   return absl::StrCat(time.year(), "-", two(time.month()), "-", two(time.day()), "T",
                       two(time.hour()), ":", two(time.minute()), ":", two(time.second()), ".",
