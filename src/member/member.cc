@@ -9,6 +9,7 @@
 #include "src/base/version.h"
 #include "src/member/standing/state.h"
 #include "src/runtime/loop/clock.h"
+#include "src/runtime/stand_in.h"
 
 namespace muster::member {
 namespace {
@@ -44,14 +45,11 @@ absl::StatusOr<runtime::Driver::Config> Member::ConfigureDriver() {
   address_ = std::make_unique<AddressKeeper>(settings_.address_rule, SeedAddresses(settings_.seeds),
                                              former_peers);
   MUSTER_ASSIGN_OR_RETURN(first_address_, address_->ChooseFirst(settings_.advertise));
-  FormerMembers former = ReadFormerMembers(settings_.data_dir, former_peers);
   runtime::Driver::Config config;
   config.bind = settings_.bind;
   config.adds_ipv6 = settings_.adds_ipv6;
   config.taken_over = inherited_.sockets;
   config.seeds = settings_.seeds;
-  config.remembered = std::move(former.other_peers);
-  config.start.former = std::move(former.members);
   config.options = settings_.options;
   config.identity.id = identity_->record.id();
   config.identity.epoch = identity_->record.epoch;
@@ -64,11 +62,17 @@ absl::StatusOr<runtime::Driver::Config> Member::ConfigureDriver() {
   config.seed = RandomBits();
   config.credentials = keys_.Provide(identity_->record.key.get());
   // After a restart in place, the member has missed nothing, and must not be silent.
-  if (!is_restart()) {
+  if (is_restart()) {
+    config.stand_in = std::make_shared<runtime::StandIn>(inherited_.sockets.udp, config.identity,
+                                                         config.credentials);
+  } else {
     std::vector<Address> peers = SeedAddresses(settings_.seeds);
     peers.insert(peers.end(), former_peers.begin(), former_peers.end());
     keys_.CatchUp(config.credentials.host, settings_.bind, peers);
   }
+  FormerMembers former = ReadFormerMembers(settings_.data_dir, former_peers);
+  config.remembered = std::move(former.other_peers);
+  config.start.former = std::move(former.members);
   return config;
 }
 

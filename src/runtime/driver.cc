@@ -23,6 +23,7 @@
 #include "src/runtime/loop/post_queue.h"
 #include "src/runtime/loop/timer.h"
 #include "src/runtime/socket_binder.h"
+#include "src/runtime/stand_in.h"
 #include "src/runtime/stream_table.h"
 #include "src/runtime/udp_socket.h"
 #include "src/seal/cluster_key.h"
@@ -47,6 +48,7 @@ struct Driver::Impl : StreamTable::Handler {
 
   absl::Status Open(Config* config);
   void AddIpv6ForMember(const Address& to);
+  void RelieveStandIn();
 
   // Inputs.
   void OnPacket(const Address& from, std::string_view bytes);
@@ -85,6 +87,7 @@ struct Driver::Impl : StreamTable::Handler {
   core::Effects effects;
   std::unique_ptr<core::Node> node;
 
+  std::shared_ptr<StandIn> stand_in;  // until the first turn of the loop
   UdpSocket udp;
   Sealing sealing;
   StreamTable streams;
@@ -137,9 +140,14 @@ absl::Status Driver::Impl::Open(Config* config) {
   limits.inbound_budget = config->options.stream_budget;
   const Sockets old = std::exchange(config->taken_over, {});
   Address& advertised = config->identity.attributes.address;
-  MUSTER_RETURN_IF_ERROR(
-      sockets.Open({config->bind, config->adds_ipv6, old.udp, old.tcp, limits, credentials},
-                   advertised, dialler.HasIpv6Peer(config->start.former)));
+  stand_in = std::move(config->stand_in);
+  if (stand_in != nullptr) posts.Post([this] { RelieveStandIn(); });
+  const auto release = [this] {
+    if (stand_in != nullptr) stand_in->Stop();
+  };
+  MUSTER_RETURN_IF_ERROR(sockets.Open(
+      {config->bind, config->adds_ipv6, old.udp, old.tcp, limits, credentials, release}, advertised,
+      dialler.HasIpv6Peer(config->start.former)));
   if (advertised.port() == 0) advertised = advertised.WithPort(udp.bound().port());
 
   node = std::make_unique<core::Node>(config->options, config->identity, config->seed,
@@ -152,6 +160,12 @@ absl::Status Driver::Impl::Open(Config* config) {
       }));
   dialler.Start(node.get());
   return absl::OkStatus();
+}
+
+void Driver::Impl::RelieveStandIn() {
+  for (const StandIn::Datagram& held : std::exchange(stand_in, nullptr)->Finish()) {
+    if (!closing) OnPacket(held.from, held.bytes);
+  }
 }
 
 void Driver::Impl::OnPacket(const Address& from, std::string_view bytes) {
@@ -307,6 +321,7 @@ void Driver::Close(std::function<void()> done) {
   MUSTER_CHECK(!impl_->closing);
   impl_->closing = true;
   impl_->events.Clear();
+  impl_->stand_in = nullptr;
   impl_->udp.Close();
   impl_->timer.Close();
   impl_->posts.Close();

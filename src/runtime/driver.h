@@ -20,6 +20,8 @@
 
 namespace muster::runtime {
 
+class StandIn;
+
 // Bytes and packets as the sockets saw them, with invalid ones. Payload without IP headers.
 struct Traffic {
   uint64_t udp_packets_out = 0;
@@ -58,6 +60,8 @@ class Driver {
     bool adds_ipv6 = false;
     // Left open by the previous program of this process. Used if they are bound to `bind`.
     Sockets taken_over;
+    // If set, it answers at the UDP socket of `taken_over` until the loop runs.
+    std::shared_ptr<StandIn> stand_in;
     std::vector<std::string> seeds;   // HOST[:PORT], IP or DNS name; resolved again and again
     std::vector<Address> remembered;  // peers of the last run that `start` lacks
     core::Options options;

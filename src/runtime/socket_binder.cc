@@ -33,8 +33,9 @@ absl::Status SocketBinder::Open(const Config& config, const Address& advertised,
 
 // Opens the sockets, or replaces them.
 absl::Status SocketBinder::Bind(const Address& bind) {
-  MUSTER_RETURN_IF_ERROR(
-      udp_.Open(loop_, bind, TakeOverSocket(std::exchange(config_.old_udp, -1), SOCK_DGRAM, bind)));
+  const int udp = TakeOverSocket(std::exchange(config_.old_udp, -1), SOCK_DGRAM, bind);
+  if (udp < 0) config_.release_old_udp();
+  MUSTER_RETURN_IF_ERROR(udp_.Open(loop_, bind, udp));
   const int tcp = TakeOverSocket(std::exchange(config_.old_tcp, -1), SOCK_STREAM, udp_.bound());
   if (is_open_) return streams_.Rebind(udp_.bound(), tcp);
   return streams_.Listen(loop_, udp_.bound(), config_.limits, handler_, config_.credentials, tcp);

@@ -2,6 +2,8 @@
 
 #include <uv.h>
 
+#include <functional>
+
 #include "absl/status/status.h"
 #include "src/base/address.h"
 #include "src/base/error.h"
@@ -22,6 +24,7 @@ class SocketBinder {
     int old_tcp = -1;
     StreamTable::Limits limits;
     seal::Credentials credentials;
+    std::function<void()> release_old_udp = [] {};  // a copy of it would keep the port busy
   };
 
   SocketBinder(uv_loop_t* loop, UdpSocket* udp, StreamTable* streams, StreamTable::Handler* handler)

@@ -1,0 +1,68 @@
+#pragma once
+
+#include <uv.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "src/base/address.h"
+#include "src/core/node.h"
+#include "src/runtime/loop/handle.h"
+#include "src/runtime/loop/timer.h"
+#include "src/runtime/udp_socket.h"
+#include "src/seal/cluster_key.h"
+#include "src/seal/datagram_sealer.h"
+#include "src/wire/codec.h"
+
+namespace muster::runtime {
+
+// Answers pings on a thread of its own, while a restarted agent reads its saved lists. In a large
+// cluster, that takes longer than the other members tolerate.
+//
+// Its acks have the epoch before that of the new run. So they announce nothing, and receivers never
+// take the encrypted datagrams of the new run for replays.
+class StandIn {
+ public:
+  // About as many as the socket would hold.
+  static constexpr size_t kHeldMax = 1024;
+  // A start that hangs must not look alive for ever.
+  static constexpr uint64_t kLimitMs = 20'000;
+
+  struct Datagram {
+    Address from;
+    std::string bytes;
+  };
+
+  // Uses a copy of the descriptor `udp`. Without resources for that or a thread, it does nothing.
+  StandIn(int udp, const core::Identity& identity, const seal::Credentials& credentials,
+          uint64_t limit_ms = kLimitMs);
+  ~StandIn() { Stop(); }
+
+  // Ends the thread, and releases the socket.
+  void Stop();
+  // Stops. Returns the datagrams that it has read and not answered, oldest first.
+  std::vector<Datagram> Finish();
+
+ private:
+  bool Answer(const Address& from, std::string_view bytes);
+
+  const seal::KeyRing keys_;
+  seal::DatagramSealer sealer_;
+  wire::Codec codec_;
+  wire::Packet ping_, ack_;
+  std::string encoded_;
+  std::vector<Datagram> held_;
+
+  uv_loop_t loop_{};
+  bool has_loop_ = false;
+  UdpSocket udp_;
+  Timer limit_{&loop_};
+  Handle<uv_async_t> stop_;
+  std::optional<uv_thread_t> thread_;
+};
+
+}  // namespace muster::runtime
