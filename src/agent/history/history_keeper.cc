@@ -146,13 +146,14 @@ void HistoryKeeper::Add(const api::StreamEvent& event) {
 void HistoryKeeper::Write() {
   if (std::exchange(is_writing_, true)) return;
   writing_ = std::exchange(waiting_, {});
-  const bool with_sync = std::exchange(is_sync_due_, false);
+  // A touch repeats a sync that has failed, but does not bring a planned one forward.
+  const bool is_retry = writing_.empty() && !sync_.is_active();
+  const bool with_sync = std::exchange(is_sync_due_, false) || is_retry;
   const auto write = [this, with_sync] {
     absl::Status status = writing_.empty() ? file_.Touch() : file_.Append(writing_);
     is_appended_ = status.ok();
     if (is_appended_ && file_.is_full()) status = Tidy().status();
-    // Without new lines, it does nothing, unless the last sync has failed.
-    if (with_sync || writing_.empty()) status.Update(file_.Sync());
+    if (with_sync) status.Update(file_.Sync());
     return status;
   };
   folder_.Write(member::FolderWriter::kHistory, write, [this, with_sync](const auto& status) {
