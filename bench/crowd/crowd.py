@@ -12,7 +12,7 @@ from collections.abc import Sequence
 
 from bench.crowd.agent import Agent
 from bench.crowd.clients import Clients, Follower, Reader
-from bench.crowd.members import Members, Script
+from bench.crowd.members import Cluster, Members, Script
 from tests.harness.agents import Failure
 from tests.harness.networks import enter_own_network
 
@@ -46,7 +46,7 @@ class Crowd:
         print(f"{time.monotonic() - self.begin:3.0f} s  {figure}: {measured}", file=sys.stderr)
 
     def add_members(self, stack: contextlib.ExitStack) -> Members:
-        members = Members(AGENT, "0.1.0")  # that version confirms no bursts
+        members = Members(Cluster(AGENT, "0.1.0"))  # that version confirms no bursts
         stack.callback(members.stop)
         members.do(Script.tell, [AGENT], range(1, self.settings.members - 1))
         count = self.settings.members

@@ -14,22 +14,22 @@ import struct
 import sys
 import threading
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from multiprocessing.connection import Connection
 from pathlib import Path
 from typing import Any
 
 from bench.crowd import messages
+from bench.crowd.encryption import ClusterKey, Datagrams, Stream, host_key_in
 from bench.crowd.messages import ALIVE, ANSWER, ASK, MARKS, PORT, TREE_ASK, UP
 from tests.compat import tomorrow
 from tests.compat.tomorrow import ACK, GOSSIP, PART, PING, PULL, SERVICES
 from tests.compat.tomorrow import checksum, nested, number, parse, varint
-from tests.harness.agents import DEADLINE, Failure
+from tests.harness.agents import DEADLINE, Failure, wait_for
 
 IP_PKTINFO = 8
 PING_EVERY_S = 0.02
 STREAM_PING, SUMMARY = 4, 6  # types of frames
-HELLO_BYTES = 68
 FLIGHTS_MAX = 64
 
 
@@ -51,15 +51,55 @@ class Notes:
 
     delays: list[float] = dataclasses.field(default_factory=list)  # of its acks
     stall: float = 0  # the longest one, without the time in which the agent had no CPU
+    silence: float = 0  # the longest time between two acks
     missing: int = 0  # acks
     probes: int = 0  # that it has sent
+
+
+@dataclasses.dataclass(frozen=True)
+class Cluster:
+    source: str  # its IP address
+    version: str  # of Muster, as the members claim it
+    key_file: str = ""
+    # The data directories of the other agents, by IP address. Their streams are passed on to the
+    # source, which accepts them only with the signature of their host.
+    folders: Mapping[str, str] = dataclasses.field(default_factory=dict)
+
+
+class First(tomorrow.Member):
+    """Member 0. Only a member with a host key can open a stream."""
+
+    def __init__(self, datagrams: Datagrams) -> None:
+        self.datagrams = datagrams
+        super().__init__(socket.inet_ntoa(messages.ip_of(0)), "first")
+
+    def answer(self) -> None:
+        own_id = struct.pack("<QQ", *self.id)
+        while not self.stopping.is_set():
+            with contextlib.suppress(TimeoutError):
+                data, agent = self.udp.recvfrom(2000)
+                packet = self.datagrams.open(own_id, agent[0], data)
+                if packet[1] == PING:
+                    self.sequence += 1
+                    ack = self.envelope(ACK, number(5, self.sequence) + number(12, packet[5]))
+                    self.udp.sendto(self.datagrams.seal(own_id, agent[0], ack, True), agent)
+
+    def exchange(self, to: str, frames: Sequence[bytes]) -> Any:
+        with socket.create_connection((to, tomorrow.PORT), DEADLINE, (self.address, 0)) as line:
+            stream = Stream(line, self.datagrams.key, self.secret.raw)
+            for frame in frames:
+                stream.send(frame)
+            return parse(next(stream.frames())[6:-8])
 
 
 class Script:
     """Lives in the process of the members. `agents` are IP addresses."""
 
-    def __init__(self, source: str, version: str) -> None:
-        self.source, self.version = source, version
+    def __init__(self, cluster: Cluster) -> None:
+        self.source, self.version, self.folders = cluster.source, cluster.version, cluster.folders
+        self.key = ClusterKey(cluster.key_file) if cluster.key_file else None
+        self.datagrams = Datagrams(self.key)
+        self.sending = threading.Lock()  # an agent drops encrypted datagrams that are far behind
         self.gone: set[int] = set()
         self.versions: collections.Counter[int] = collections.Counter()  # of services
         self.numbers = itertools.count(1)
@@ -68,21 +108,29 @@ class Script:
         self.askers: dict[int, str] = {}
         self.watched: tuple[str, int] | None = None
         self.pings: dict[int, tuple[float, int, float]] = {}
-        self.notes = Notes()
+        self.notes, self.last_ack = Notes(), 0.0
         self.udp = socket.socket(type=socket.SOCK_DGRAM)
         self.udp.setsockopt(socket.IPPROTO_IP, IP_PKTINFO, 1)
         self.udp.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 24)
         self.udp.bind(("0.0.0.0", PORT))  # the network of the benchmark has only loopback
-        # Only a member with a key can open a stream. It is member 0.
-        self.first = tomorrow.Member(socket.inet_ntoa(messages.ip_of(0)), "first")
+        self.first = First(self.datagrams)
         for work in self.answer, self.probe, self.accept:
             threading.Thread(target=work, daemon=True).start()
-        self.first.join(source)
+        self.first.join(self.source)
+        wait_for(lambda: "" if self.datagrams.knows(self.source) else "the source is silent")
 
-    def send(self, i: int, to: str, kind: int, fields: bytes, sequence: int = 0) -> None:
-        data = messages.packet(i, kind, number(5, sequence or next(self.numbers)) + fields)
+    def send(self, i: int, to: str, kind: int, fields: bytes, pid: int = 0) -> None:
+        """With the `pid` of the receiver, the time until its ack is measured."""
+        sequence = next(self.numbers)
+        data = messages.packet(i, kind, number(5, sequence) + fields)
         origin = (socket.IPPROTO_IP, IP_PKTINFO, struct.pack("i4s4x", 0, messages.ip_of(i)))
-        self.udp.sendmsg([data], [origin], 0, (to, tomorrow.PORT))
+        with self.sending:
+            data = self.datagrams.seal(messages.id_of(i), to, data, kind in (PING, ACK))
+            if pid:
+                with contextlib.suppress(OSError):  # it has ended
+                    used = loop_seconds(pid)
+                    self.pings[sequence] = time.monotonic(), pid, used
+            self.udp.sendmsg([data], [origin], 0, (to, tomorrow.PORT))
 
     # ---- Commands ----
 
@@ -118,6 +166,8 @@ class Script:
         """From now on, pings the agent with this IP and pid. Returns the notes up to now."""
         self.watched = agent
         notes, self.notes = self.notes, Notes()
+        last_ack, self.last_ack = self.last_ack, time.monotonic()
+        notes.silence = max(notes.silence, self.last_ack - last_ack)
         pings, self.pings = list(self.pings.values()), {}
         notes.missing = sum(time.monotonic() - sent > 1 for sent, _, _ in pings)
         return notes
@@ -128,26 +178,26 @@ class Script:
         while not self.first.stopping.wait(PING_EVERY_S):
             self.send(1, self.source, PING, b"")
             if watched := self.watched:
-                (agent, pid), sequence = watched, next(self.numbers)
-                with contextlib.suppress(OSError):  # it has ended
-                    self.pings[sequence] = time.monotonic(), pid, loop_seconds(pid)
-                self.send(1, agent, PING, b"" if agent == self.source else self.digests, sequence)
+                agent, pid = watched
+                self.send(1, agent, PING, b"" if agent == self.source else self.digests, pid)
 
     def take_ack(self, agent: str, ack: dict[int, Any]) -> None:
         if agent == self.source and 7 in ack:
             self.digests = digests_of(ack)
         if ping := self.pings.pop(ack[12], None):
             sent, pid, used = ping
-            self.notes.delays.append(delay := time.monotonic() - sent)
+            last_ack, self.last_ack = self.last_ack, time.monotonic()
+            self.notes.silence = max(self.notes.silence, self.last_ack - last_ack)
+            self.notes.delays.append(delay := self.last_ack - sent)
             with contextlib.suppress(OSError):
                 self.notes.stall = max(self.notes.stall, min(delay, loop_seconds(pid) - used))
 
     def answer(self) -> None:
         while not self.first.stopping.is_set():
             data, [(_, _, info)], _, (agent, _) = self.udp.recvmsg(2000, 64)
-            i, packet = messages.number_at(info[8:12]), parse(data[6:-8])
-            if i in self.gone:
+            if (i := messages.number_at(info[8:12])) in self.gone:
                 continue
+            packet = self.datagrams.open(messages.id_of(i), agent, data)
             if packet[1] == ACK:
                 self.take_ack(agent, packet)
             elif packet[1] == PING:
@@ -186,43 +236,42 @@ class Script:
             else:
                 threading.Thread(target=self.relay, args=(i, agent, near), daemon=True).start()
 
-    def relay(self, i: int, agent: str, near: socket.socket) -> None:
+    def relay(self, i: int, agent: str, accepted: socket.socket) -> None:
         """Leads a stream to the source, whose answers get the id of member i."""
         def pass_on() -> None:
             with contextlib.suppress(OSError):
-                while data := near.recv(65_536):
-                    far.sendall(data)
-                far.shutdown(socket.SHUT_WR)
+                for frame in near.frames():
+                    far.send(frame)
+                far.finish()
 
         source = self.source, tomorrow.PORT
-        with contextlib.suppress(OSError), near, \
-                socket.create_connection(source, DEADLINE, (agent, 0)) as far, \
-                far.makefile("rb") as answers:
+        with contextlib.suppress(OSError), accepted, \
+                socket.create_connection(source, DEADLINE, (agent, 0)) as opened:
+            far = Stream(opened, self.key, host_key_in(self.folders[agent]))
+            near = Stream(accepted, self.key)
             threading.Thread(target=pass_on, daemon=True).start()
-            near.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            near.sendall(answers.read(HELLO_BYTES))
-            while size := answers.read(4):
-                frame = answers.read(int.from_bytes(size, "big"))
+            for frame in far.frames():
                 if frame.startswith(messages.HEAD):
                     frame = frame[:8] + messages.sender_fields(i) + frame[26:-8]
                     frame += checksum(frame)
-                near.sendall(size + frame)
+                near.send(frame)
+            near.finish()
 
 
 class Members:
-    """Runs a Script, whose members have this version of Muster."""
+    """Runs a Script."""
 
-    def __init__(self, source: str, version: str) -> None:
+    def __init__(self, cluster: Cluster) -> None:
         self.pipe, theirs = multiprocessing.Pipe()
         self.process = multiprocessing.get_context("fork").Process(
-            target=self.serve, args=(theirs, source, version))
+            target=self.serve, args=(theirs, cluster))
         self.process.start()
         theirs.close()
 
-    def serve(self, pipe: Connection, source: str, version: str) -> None:
+    def serve(self, pipe: Connection, cluster: Cluster) -> None:
         self.pipe.close()
         sys.setswitchinterval(0.0005)
-        script = Script(source, version)
+        script = Script(cluster)
         with pipe, contextlib.ExitStack() as stack, contextlib.suppress(EOFError):
             stack.callback(script.first.stop)
             while order := pipe.recv():

@@ -2,18 +2,20 @@
 
 import contextlib
 import re
+import subprocess
 import tempfile
 import time
 from collections.abc import Callable
 from pathlib import Path
 
 from bench.crowd.agent import Agent
-from bench.crowd.members import Members, Script, loop_seconds
+from bench.crowd.members import Cluster, Members, Script, loop_seconds
 from bench.crowd.messages import ALIVE, DOWN, FAILED, LEFT, SUSPECT, UP
 from tests.harness.agents import DEADLINE, Failure
 
 DAY_S = 86_400
 REPLACED, MISSED = 100, 20
+SETTLING_S = 60  # among 10,000 members, an agent saves its lists 50 s after a change
 # After so many changes, an agent writes the history anew, and its lists (for each member).
 CHANGES_PER_CUT, KEPT_BY_CUT, CHANGES_PER_MEMBER = 21_000, 9000, 4
 
@@ -40,13 +42,18 @@ def members(agent: Agent, status: str) -> int:
 class Fleet(contextlib.ExitStack):
     """A source among `size` scripted members, and the agent that is measured."""
 
-    def __init__(self, binary: str, size: int) -> None:
+    def __init__(self, binary: str, size: int, is_encrypted: bool = False) -> None:
         super().__init__()
         self.size, self.next_member = size, size + 1
         folder = self.enter_context(tempfile.TemporaryDirectory())
-        limit = f"--max-members={max(20_000, 2 * size)}"
-        self.source = Agent(binary, folder, "127.0.0.1", limit)
-        self.agent = Agent(binary, folder, "127.0.0.2", limit, "--join=127.0.0.1",
+        flags = [f"--max-members={max(20_000, 2 * size)}"]
+        self.key_file = f"{folder}/key" if is_encrypted else ""
+        if is_encrypted:
+            Path(self.key_file).touch(0o600)
+            Path(self.key_file).write_bytes(subprocess.check_output([binary, "keygen"]))
+            flags.append(f"--key-file={self.key_file}")
+        self.source = Agent(binary, folder, "127.0.0.1", *flags)
+        self.agent = Agent(binary, folder, "127.0.0.2", *flags, "--join=127.0.0.1",
                            "--tag=zone=eu-west-1a")
         self.callback(self.source.close)
         self.callback(self.agent.close)
@@ -55,7 +62,8 @@ class Fleet(contextlib.ExitStack):
 
     def begin(self) -> None:
         self.source.start()
-        scripted = Members(self.source.ip, self.source.status()["version"])
+        scripted = Members(Cluster(self.source.ip, self.source.status()["version"], self.key_file,
+                                   {self.agent.ip: self.agent.data}))
         self.callback(scripted.stop)
         self.do = scripted.do
         self.do(Script.tell, [self.source.ip], range(1, self.size + 1))
@@ -111,10 +119,10 @@ class Fleet(contextlib.ExitStack):
         return int(re.findall(r"^write_bytes: (\d+)", io, re.M)[0])
 
     def disk_mb_a_day(self, seconds: int) -> float:
-        """The first half of the time only lets the agent finish what the join has begun."""
+        """At first, the agent finishes what the join has begun. That does not count."""
         before = 0
-        for second in range(2 * seconds):
-            before = self.written_bytes() if second == seconds else before
+        for second in range(SETTLING_S + seconds):
+            before = self.written_bytes() if second == SETTLING_S else before
             self.do(Script.publish, self.both, [100 + second // 2 * 3], UP if second % 2 else DOWN)
             time.sleep(1)
         steady = (self.written_bytes() - before) / seconds
@@ -136,9 +144,17 @@ class Fleet(contextlib.ExitStack):
         time.sleep(2)
         self.watch(False)
 
+    def restart(self) -> float:
+        """Returns the longest time without an answer to probes, until it has all lists again."""
+        up = services(self.agent, "up")
+        self.watch(True)
+        self.agent.succeeds("restart")
+        until(lambda: services(self.agent, "up") == up, "the agent has all services again")
+        return float(self.do(Script.watch, None).silence)
 
-def measure(binary: str, size: int, disk_seconds: int) -> dict[str, float]:
-    with Fleet(binary, size) as fleet:
+
+def measure(binary: str, size: int, is_encrypted: bool, disk_seconds: int) -> dict[str, float]:
+    with Fleet(binary, size, is_encrypted) as fleet:
         fleet.begin()
         figures = fleet.join()
         figures["replaced_ms"] = fleet.replace_hosts()
@@ -146,6 +162,7 @@ def measure(binary: str, size: int, disk_seconds: int) -> dict[str, float]:
         if disk_seconds:
             figures["disk_mb"] = fleet.disk_mb_a_day(disk_seconds)
         fleet.lose_zone()
+        figures["restart_s"] = fleet.restart()
     return {**figures, "stall_ms": 1000 * fleet.stall}
 
 
