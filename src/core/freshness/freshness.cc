@@ -44,7 +44,10 @@ void Freshness::OnChange(const Change& change) {
   const MemberView& member = view_.table()[change.index];
   if (replays_ == Replays::kIgnore || member.state != wire::State::kAlive) return;
   if (holders_.size() > 2 * view_.table().size()) holders_ = LookupMap<Address, HostId>();
-  holders_[member.attributes().address] = member.id();
+  // A large table finds the only member at an address quickly, and most are never contacted.
+  const Address& address = member.attributes().address;
+  const bool is_large = view_.table().size() > MemberOrder<Address>::kUnsortedMax;
+  if (!is_large || view_.table().AllAt(address).size() > 1) holders_[address] = member.id();
 }
 
 // A live member goes before one that had the address earlier.

@@ -1,6 +1,7 @@
 #include "src/core/freshness/freshness.h"
 
 #include "gtest/gtest.h"
+#include "src/wire/attributes.h"
 #include "tests/unit/core/part_harness.h"
 
 namespace muster::core {
@@ -29,6 +30,29 @@ TEST(FreshnessTest, OnlyAnOlderMemberThatHasNotLeftNeedsNoLabel) {
   older.state = wire::State::kLeft;
   h.Merge(older);
   EXPECT_FALSE(counts(0));
+}
+
+TEST(FreshnessTest, InALargeTableALabelIsForTheLatestLiveMemberAtTheAddress) {
+  Options options;
+  options.replays = Replays::kRefuse;
+  PartHarness h(options);
+  Freshness freshness(&h.turn, h.view);
+  const auto hear = [&](const wire::Update& claim) { freshness.OnChange(h.Merge(claim)); };
+  const auto receiver = [&, address = PartHarness::AddressOf(1)] {
+    wire::Packet packet;
+    freshness.Label(&address, &packet);
+    return packet.target_prefix;
+  };
+  constexpr uint64_t kMany = MemberOrder<Address>::kUnsortedMax + 2;
+  for (uint64_t n = kMany; n >= 1; --n) hear(Full(n, kFirst, wire::State::kAlive));
+  EXPECT_EQ(receiver(), IdOf(1).hi);
+  wire::Update successor = Full(kMany + 1, kFirst, wire::State::kAlive);
+  successor.attributes->address = PartHarness::AddressOf(1);
+  successor.attributes_hash = wire::AttributesHash(*successor.attributes);
+  hear(successor);
+  EXPECT_EQ(receiver(), successor.id.hi);
+  hear(Full(1, kFirst + 1, wire::State::kAlive));
+  EXPECT_EQ(receiver(), IdOf(1).hi);
 }
 
 }  // namespace
