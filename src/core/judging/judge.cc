@@ -27,6 +27,8 @@ constexpr size_t kSmallCluster = 32;
 constexpr size_t kSearchedAtOnce = 3;
 // With more suspicions than this, the bystanders share the work on those that lack their verdict.
 constexpr size_t kSuspectsAtOnce = 256;
+// Above this many members they always share it, because the first poll walks the table.
+constexpr size_t kLargeCluster = 5000;
 constexpr Duration kProbeAllWithin = Duration::Millis(100);
 // If evidence is missing, the next last look comes after this time.
 constexpr Duration kLookAgain = Duration::Millis(250);
@@ -90,8 +92,7 @@ bool Judge::IsVerdictExpected(Duration within) const {
   for (const Suspicion& suspicion : suspicions_.all()) {
     // Another accuser may give its verdict earlier than we do: one tolerance after the silence
     // began.
-    const TimePoint end =
-        std::min(suspicion.window_end, suspicion.began + ToleranceOf(suspicion.subject));
+    const TimePoint end = std::min(suspicion.window_end, suspicion.began + suspicion.tolerance);
     // Witnesses probe after the accuser's probe has failed. So for them, and for the members that
     // they tell, the silence began that much later.
     const TimePoint earliest = end - turn_.options.relay_patience();
@@ -161,6 +162,7 @@ void Judge::Accuse(const Flight& flight) {
   Suspicion& suspicion =
       suspicions_.Open(turn_.now, flight.target, true, began, began + WindowFor(flight));
   view_.NoteSilence(flight.target, began);
+  suspicion.tolerance = ToleranceOf(flight.target);
   suspicion.path_proven |= flight.stream_refused;
   suspicion.punctual_unanswered = flight.IsLate() ? 0 : 1;
   Testify(flight);
@@ -180,6 +182,7 @@ void Judge::Witness(const Flight& flight) {
   Suspicion* open = suspicions_.Find(flight.target);
   if (open == nullptr) {
     open = &suspicions_.Open(turn_.now, flight.target, false, began, window_end);
+    open->tolerance = tolerance;
     view_.NoteSilence(flight.target, began);
   } else if (open->accuser || open->witness) {
     return Testify(flight);
@@ -202,6 +205,7 @@ void Judge::OnSuspicionOfOthers(const HostId& id, const wire::Update& claim) {
   const Duration tolerance = ToleranceOf(id);
   const TimePoint began = turn_.now - std::min(Duration::Millis(claim.elapsed_ms), tolerance);
   if (Suspicion* open = suspicions_.Find(id)) {
+    open->tolerance = tolerance;
     // Our failed probe was before the accuser's first one, so it belongs to an earlier silence.
     if (!open->accuser && claim.elapsed_ms != 0 && open->began < began) {
       BeginSilenceAnew(*open, began);
@@ -209,9 +213,9 @@ void Judge::OnSuspicionOfOthers(const HostId& id, const wire::Update& claim) {
     return suspicions_.ExpectVerdict(id, began + tolerance + kVerdictAfterWindow);
   }
   Duration window = tolerance * 2;
-  if (suspicions_.size() > kSuspectsAtOnce)
+  if (suspicions_.size() > (view_.table().size() > kLargeCluster ? 0 : kSuspectsAtOnce))
     window += turn_.options.period / 2 * static_cast<int64_t>(turn_.rng.Below(suspicions_.size()));
-  suspicions_.Open(turn_.now, id, false, began, began + window);
+  suspicions_.Open(turn_.now, id, false, began, began + window).tolerance = tolerance;
   suspicions_.ExpectVerdict(id, began + tolerance + kVerdictAfterWindow);
   view_.NoteSilence(id, began);
 }
@@ -265,6 +269,8 @@ void Judge::Run() {
         break;
       case SuspicionStep::kPoll:
         Poll(subject);
+        // The rest stays due, and the host can answer probes before the next walk.
+        if (view_.table().size() > kLargeCluster) return;
         break;
       case SuspicionStep::kAskForVerdict:
         AskForVerdict(subject);

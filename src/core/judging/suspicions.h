@@ -24,6 +24,7 @@ struct Suspicion {
   bool witness = false;   // our probe failed too, after another member's
   TimePoint began;        // start of the silence (Judge::SilenceBegan)
   TimePoint window_end;   // the earliest verdict
+  Duration tolerance;     // of the subject; saves a lookup in each scan of all suspicions
   TimePoint next_repeat;  // the accuser's next probe
   TimePoint next_gate_ping;
   TimePoint next_poll;                         // next request for missing votes

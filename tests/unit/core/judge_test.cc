@@ -326,6 +326,24 @@ TEST_F(JudgeOfStrangersTest, WhereTheAccuserFallsSilentOthersJudgeAfterTwoTolera
   ExpectVerdictAfter(tolerance_ * 2);
 }
 
+TEST_F(JudgeTest, InALargeClusterABystanderPollsForFewSuspectsAtOnce) {
+  h_.Meet(5001);
+  for (uint64_t n = 1; n <= 200; ++n) h_.Merge(Short(n, kFirst, State::kSuspect));
+  h_.Pass(tolerance_ * 2 - Suspicions::kGateLead);
+  const auto count_polled = [this] {
+    std::set<HostId> polled;
+    for (const PartHarness::Sent& request : h_.Packets(PacketType::kVoteRequest)) {
+      polled.insert(request.packet.target);
+    }
+    return polled.size();
+  };
+  h_.judge.Run();
+  EXPECT_EQ(count_polled(), 1u) << "one in each call";
+  for (int i = 0; i < 200; ++i) h_.judge.Run();
+  EXPECT_GT(h_.judge.next(), h_.turn.now);
+  EXPECT_LE(count_polled(), 20u);
+}
+
 TEST_F(JudgeOfStrangersTest, AWitnessJudgesSooner) {
   HearSuspicion();
   h_.judge.Witness(h_.Unanswered(subject_));
