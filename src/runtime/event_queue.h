@@ -16,7 +16,7 @@ namespace muster::runtime {
 // once, it spreads their events over many turns of the loop, so that probes are still answered.
 class EventQueue {
  public:
-  static constexpr size_t kPerTurn = 256;
+  static constexpr size_t kPerTurn = 128;
   using Tell = std::function<void(TimePoint at, const core::Event& event)>;
 
   // `tell` may call all functions here.

@@ -9,7 +9,9 @@
 namespace muster::member {
 
 KeptServers::KeptServers(uv_loop_t* loop, Hooks hooks)
-    : loop_(loop), hooks_(std::move(hooks)), timer_(loop) {}
+    : loop_(loop), hooks_(std::move(hooks)), timer_(loop) {
+  posts_.Start(loop);
+}
 
 // It stays listed until the review, which sees all that were lost together.
 void KeptServers::Lose(const model::KeptServer& server, bool is_former) {
@@ -158,9 +160,17 @@ void KeptServers::Review() {
     }
   }
   reviewed_until_ = next == lost_.end() ? std::nullopt : std::optional(next->first);
-  for (const Key& key : missing) Judge(now, key);
+  for (const Key& key : missing) {
+    // The search for a substitute can walk the services of all members.
+    if (key != missing.front() && runtime::MonotonicNow() > now + kReviewedFor) {
+      reviewed_until_ = key;
+      break;
+    }
+    Judge(now, key);
+  }
   if (reviewed_until_) {
-    timer_.Start(1, [this] { Review(); });
+    // If a hook updates the loop's clock, libuv runs this timer before it reads the sockets.
+    timer_.Start(1, [this] { posts_.Post([this] { Review(); }); });
   } else if (!counts_.empty()) {
     ReviewIn(std::max(next_review_ - now, Duration::Millis(1)));
   }
@@ -204,6 +214,7 @@ void KeptServers::TakeAnswers() {
 
 void KeptServers::Close() {
   timer_.Close();
+  posts_.Close();
   unasked_.clear();
   for (const auto& probe : probes_) probe->Stop();
 }

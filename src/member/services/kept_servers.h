@@ -18,6 +18,7 @@
 #include "src/base/time.h"
 #include "src/member/model/service_directory.h"
 #include "src/runtime/checks/port_probe.h"
+#include "src/runtime/loop/post_queue.h"
 #include "src/runtime/loop/timer.h"
 
 namespace muster::member {
@@ -28,6 +29,7 @@ class KeptServers {
  public:
   static constexpr size_t kAskedAtOnce = 64;
   static constexpr size_t kReviewedAtOnce = 2048;
+  static constexpr Duration kReviewedFor = Duration::Millis(15);
   static constexpr Duration kAnswerWithin = Duration::Seconds(1);
   static constexpr Duration kAskEvery = Duration::Seconds(5);
   static constexpr Duration kSyncTimeout = Duration::Seconds(5);
@@ -101,6 +103,7 @@ class KeptServers {
   uv_loop_t* const loop_;
   Hooks hooks_;
   runtime::Timer timer_;
+  runtime::PostQueue posts_;
   std::map<Key, Lost> lost_;
   // Lost servers of services that are in no doubt. Reviews pass them over.
   std::map<Key, Lost> resting_;

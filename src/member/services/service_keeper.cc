@@ -140,7 +140,7 @@ bool ServiceKeeper::HasSubstitute(const model::KeptServer& server) const {
     return other.status == model::ServiceStatus::kUp && other.name == lost.name &&
            other.tags == lost.tags;
   };
-  return std::ranges::any_of(all(), [&](const model::SharedServices& services) {
+  return table_.AnyOf([&](const model::SharedServices& services) {
     if (std::ranges::none_of(services->shape(), is_alike)) return false;
     const core::MemberView* const member = driver_->node().member(services->member());
     return member != nullptr && wire::ZoneOf(member->attributes().tags) == server.member_zone;

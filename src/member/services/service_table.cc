@@ -195,6 +195,10 @@ std::vector<model::SharedServices> ServiceTable::all() const {
   return all;
 }
 
+bool ServiceTable::AnyOf(const std::function<bool(const model::SharedServices&)>& test) const {
+  return std::ranges::any_of(hosts_, [&test](const auto& host) { return test(host.second.shown); });
+}
+
 model::SharedServices ServiceTable::of(const HostId& member) const {
   const auto found = hosts_.find(member);
   return found == hosts_.end() ? nullptr : found->second.shown;

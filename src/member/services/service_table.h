@@ -59,6 +59,8 @@ class ServiceTable {
 
   // As in model::ServiceDirectory.
   std::vector<model::SharedServices> all() const;
+  // Searches them without a copy. `test` also gets empty sets.
+  bool AnyOf(const std::function<bool(const model::SharedServices&)>& test) const;
   model::SharedServices of(const HostId& member) const;
   const model::ServiceCounts& counts() const { return counts_; }
   uint64_t version() const { return version_; }
