@@ -9,11 +9,12 @@
 
 namespace muster::api {
 
-ZoneCensus CountZones(const Backend& backend, const StatusView& status) {
+ZoneCensus CountZones(const Backend& backend, const StatusView& status, const MemberVisit& visit) {
   ZoneCensus census(ZoneOfMember(backend, backend.self()), status.tolerance);
   for (size_t i = 0; i < backend.size(); ++i) {
     const core::MemberView member = backend.view(i);
     if (member.state == wire::State::kPruned) continue;
+    if (visit) visit(member);
     census.Add(ZoneOf(member.attributes().tags), wire::StateName(member.state),
                wire::ReasonText(member.reason),
                member.is_up() ? 0 : backend.ToUnixMicros(member.since()));
@@ -21,9 +22,13 @@ ZoneCensus CountZones(const Backend& backend, const StatusView& status) {
   return census;
 }
 
+bool MayHaveLostZones(const Backend& backend, const StatusView& status) {
+  return status.count(wire::State::kFailed) > 0 && !status.own.is_isolated &&
+         !backend.is_address_gone();
+}
+
 std::vector<LostZone> FindLostZones(const Backend& backend, const StatusView& status) {
-  if (status.count(wire::State::kFailed) == 0) return {};
-  if (status.own.is_isolated || backend.is_address_gone()) return {};
+  if (!MayHaveLostZones(backend, status)) return {};
   return CountZones(backend, status).Lost();
 }
 

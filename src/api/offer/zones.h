@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <vector>
 
 #include "src/api/offer/backend.h"
@@ -9,7 +10,14 @@
 namespace muster::api {
 
 // Reads the whole list of members.
-ZoneCensus CountZones(const Backend& backend, const StatusView& status);
+using MemberVisit = std::function<void(const core::MemberView&)>;
+
+// `visit` gets each member that is counted. A second walk over a large table would take as long.
+ZoneCensus CountZones(const Backend& backend, const StatusView& status,
+                      const MemberVisit& visit = nullptr);
+
+// False if no member has failed, or if this agent cannot tell because its own network is down.
+bool MayHaveLostZones(const Backend& backend, const StatusView& status);
 
 // By name. None while this agent is cut off itself: then it knows nothing about the other zones.
 std::vector<LostZone> FindLostZones(const Backend& backend, const StatusView& status);

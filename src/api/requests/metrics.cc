@@ -130,17 +130,32 @@ CountsByZone ByLabel(const CountsByZone& zones) {
   return labels;
 }
 
-void AddZones(const Backend& backend, const StatusView& status, Families* families) {
+constexpr uint32_t kImpairments[] = {wire::kNoUdp, wire::kPartlyReachable};
+
+struct MemberCounts {
   CountsByZone zones;
-  for (size_t i = 0; i < backend.size(); ++i) {
-    const core::MemberView member = backend.view(i);
-    if (member.state == wire::State::kPruned) continue;
+  uint64_t impaired[std::size(kImpairments)] = {};
+};
+
+// Walks the table only once, because that blocks the loop in a large cluster.
+MemberCounts CountMembers(const Backend& backend, const StatusView& status) {
+  MemberCounts counts;
+  const ZoneCensus census = CountZones(backend, status, [&counts](const core::MemberView& member) {
     const std::string_view zone = ZoneOf(member.attributes().tags);
-    auto found = zones.find(zone);
-    if (found == zones.end()) found = zones.emplace(zone, ZoneCounts()).first;
+    auto found = counts.zones.find(zone);
+    if (found == counts.zones.end()) found = counts.zones.emplace(zone, ZoneCounts()).first;
     ++found->second.members[static_cast<size_t>(member.state)];
-  }
-  for (const LostZone& lost : FindLostZones(backend, status)) zones[lost.zone].lost = 1;
+    if (!member.is_up()) return;
+    for (size_t note = 0; note < std::size(kImpairments); ++note) {
+      counts.impaired[note] += (member.attributes().notes & kImpairments[note]) != 0 ? 1 : 0;
+    }
+  });
+  if (!MayHaveLostZones(backend, status)) return counts;
+  for (const LostZone& lost : census.Lost()) counts.zones[lost.zone].lost = 1;
+  return counts;
+}
+
+void AddZones(const CountsByZone& zones, Families* families) {
   const CountsByZone labels = ByLabel(zones);
   families->Gauge("muster_zone_members", "Members by zone and status.");
   for (const auto& [zone, counts] : labels) {
@@ -205,19 +220,10 @@ void AddEvents(const EventCounts& events, Families* families) {
   }
 }
 
-void AddNotes(const Backend& backend, Families* families) {
-  constexpr uint32_t kNotes[] = {wire::kNoUdp, wire::kPartlyReachable};
-  uint64_t counts[std::size(kNotes)] = {};
-  for (size_t i = 0; i < backend.size(); ++i) {
-    const core::MemberView member = backend.view(i);
-    if (!member.is_up() || member.attributes().notes == 0) continue;
-    for (size_t note = 0; note < std::size(kNotes); ++note) {
-      counts[note] += (member.attributes().notes & kNotes[note]) != 0 ? 1 : 0;
-    }
-  }
+void AddNotes(const MemberCounts& counts, Families* families) {
   families->Gauge("muster_members_impaired", "Members with an impaired network, by note.");
-  for (size_t note = 0; note < std::size(kNotes); ++note) {
-    families->Add(counts[note], {{"note", wire::NoteNames(kNotes[note]).front()}});
+  for (size_t note = 0; note < std::size(kImpairments); ++note) {
+    families->Add(counts.impaired[note], {{"note", wire::NoteNames(kImpairments[note]).front()}});
   }
 }
 
@@ -387,10 +393,11 @@ std::string MetricsText(const Backend& backend, const EventCounts& events,
   AddAgent(backend, status, certificate, &families);
   AddConfig(backend.parts().config ? backend.parts().config() : ConfigState(), &families);
   AddView(status, &families);
-  AddZones(backend, status, &families);
+  const MemberCounts members = CountMembers(backend, status);
+  AddZones(members.zones, &families);
   AddServices(backend, &families);
   AddEvents(events, &families);
-  AddNotes(backend, &families);
+  AddNotes(members, &families);
   AddTraffic(status, &families);
   AddEncryption(backend.encryption_state(), &families);
   AddUserEvents(backend.user_events()->stats(), &families);
