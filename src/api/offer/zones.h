@@ -9,10 +9,9 @@
 
 namespace muster::api {
 
-// Reads the whole list of members.
 using MemberVisit = std::function<void(const core::MemberView&)>;
 
-// `visit` gets each member that is counted. A second walk over a large table would take as long.
+// Reads the whole list of members. `visit` gets each one that is counted, which saves a walk.
 ZoneCensus CountZones(const Backend& backend, const StatusView& status,
                       const MemberVisit& visit = nullptr);
 
