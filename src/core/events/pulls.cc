@@ -89,7 +89,10 @@ void Pulls::OnProgress(const HostId& subject, const Sequence& latest) {
       return due_.Set(subject, std::max(due_.at(subject), turn_.now + wanted->burst_patience));
     }
     // The end of the run had overtaken its start. That is no reason to wait, or to slow down.
-    if (std::exchange(wanted->has_early_end, false) && wanted->is_asking) {
+    const bool has_early_end = std::exchange(wanted->has_early_end, false);
+    // A long event is a whole answer, and is not marked as the end of a run.
+    const UserEventRef first = stores_.history.After(subject, wanted->after);
+    if (wanted->is_asking && (has_early_end || (first != nullptr && Mailer::IsLong(*first)))) {
       StopAsking(wanted);
       SpeedUp(wanted);
       due_.Set(subject, turn_.now);

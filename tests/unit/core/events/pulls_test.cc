@@ -1,5 +1,6 @@
 #include "src/core/events/pulls.h"
 
+#include <memory>
 #include <optional>
 #include <set>
 
@@ -119,6 +120,22 @@ TEST_F(PullsTest, EndsWhenTheEventIsThere) {
   marks_.Set({IdOf(9), false, {1, 2}, At(0)});
   pulls_.OnProgress(IdOf(9), {1, 2});
   EXPECT_TRUE(pulls_.next().is_never());
+}
+
+TEST_F(PullsTest, AsksForTheNextEventAsSoonAsALongOneIsThere) {
+  pulls_.Want({IdOf(9), false, {1, 50}, At(0)}, IdOf(3));
+  ASSERT_EQ(Asked(), 3u);
+  for (uint64_t number = 2; number < 50; ++number) {
+    auto event = std::make_shared<UserEvent>();
+    event->sender = IdOf(9);
+    event->sequence = {1, number};
+    event->payload.assign(kFragmentBytes, 'x');
+    history_.Add(event);
+    marks_.Set({IdOf(9), false, event->sequence, At(0)});
+    pulls_.OnProgress(IdOf(9), event->sequence);
+    ASSERT_EQ(pulls_.next(), h_.turn.now) << number;
+    ASSERT_EQ(Asked(), 3u);
+  }
 }
 
 // Older members answer with the value that they have, even if it is not newer.
