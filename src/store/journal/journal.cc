@@ -30,9 +30,8 @@ constexpr std::string_view kOwnLifeSign = "u";
 constexpr Duration kRemovalsKeptFor = Duration::Seconds(7 * 24 * 3600);
 
 // A checkpoint syncs the file, so it is the only slow part of a batch. This makes it rare: the log
-// grows to 4 MiB. By default, Debian's SQLite would write each freed page once more, with zeros.
-constexpr char kSettings[] =
-    "PRAGMA wal_autocheckpoint=1000;PRAGMA journal_size_limit=4194304;PRAGMA secure_delete=FAST";
+// grows to 4 MiB.
+constexpr char kSettings[] = "PRAGMA wal_autocheckpoint=1000;PRAGMA journal_size_limit=4194304";
 
 std::string KeyOf(char kind, std::string_view rest) { return std::string(1, kind).append(rest); }
 
