@@ -1,8 +1,8 @@
 #include "src/core/events/pulls.h"
 
-#include <memory>
 #include <optional>
 #include <set>
+#include <string>
 
 #include "gtest/gtest.h"
 #include "src/core/guests/fields.h"
@@ -126,10 +126,7 @@ TEST_F(PullsTest, AsksForTheNextEventAsSoonAsALongOneIsThere) {
   pulls_.Want({IdOf(9), false, {1, 50}, At(0)}, IdOf(3));
   ASSERT_EQ(Asked(), 3u);
   for (uint64_t number = 2; number < 50; ++number) {
-    auto event = std::make_shared<UserEvent>();
-    event->sender = IdOf(9);
-    event->sequence = {1, number};
-    event->payload.assign(kFragmentBytes, 'x');
+    const UserEventRef event = Shared(MakeEvent(9, number, 0, std::string(kFragmentBytes, 'x')));
     history_.Add(event);
     marks_.Set({IdOf(9), false, event->sequence, At(0)});
     pulls_.OnProgress(IdOf(9), event->sequence);
