@@ -38,12 +38,14 @@ class Page:
             yield self._line(match.start()), match[1] or match[2] or ""
 
     def anchors(self) -> set[str]:
-        """The names of the headings, as GitHub makes them."""
+        """The names of the headings, as GitHub makes them, and those of `<a id="NAME"></a>`."""
         seen: collections.Counter[str] = collections.Counter()
         for title in re.findall(r"^#+ +(.*)$", self.prose, re.MULTILINE):
             words = re.sub(r"\]\([^)]*\)", "", title).strip().lower()
             seen[re.sub(r"[^\w -]", "", words).replace(" ", "-")] += 1
-        return {f"{name}-{n}" if n else name for name, count in seen.items() for n in range(count)}
+        explicit = set(re.findall(r'^<a id="([\w-]+)"></a>$', self.prose, re.MULTILINE))
+        return explicit | {f"{name}-{n}" if n else name
+                           for name, count in seen.items() for n in range(count)}
 
 
 def parse(text: str) -> Page:
