@@ -138,10 +138,12 @@ void Server::HandOver(std::function<void(const Sockets&)> done) {
 std::string Server::warning() const {
   const Limits& limits = options_.limits;
   if (limits.scarce_descriptors == 0) return "";
-  return absl::StrCat("the agent may open only ", limits.scarce_descriptors, " files, so it takes ",
-                      limits.long_max, " event streams, waits and held services instead of ",
-                      Limits().long_max, "; start it with LimitNOFILE=", kDescriptors,
-                      " or 'ulimit -n ", kDescriptors, "'");
+  return absl::StrCat(
+      "the agent may open only ", limits.scarce_descriptors, " files, so it accepts ",
+      limits.long_max,
+      " long-lived requests (event streams, blocking reads and held services) instead of ",
+      Limits().long_max, "; start it with LimitNOFILE=", kDescriptors, " or 'ulimit -n ",
+      kDescriptors, "'");
 }
 
 void Server::SetAccess(const HttpAccess& access) {

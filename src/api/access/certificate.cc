@@ -38,15 +38,15 @@ bool ReadValidity(const gnutls_datum_t& chain, Validity* validity) {
 absl::StatusOr<std::shared_ptr<const Certificate>> Certificate::Parse(const std::string& chain,
                                                                       const std::string& key) {
   if (gnutls_check_version(nullptr) == nullptr) {
-    return Error(errors::kTlsLibraryMissing, "this host has no libgnutls.so.30",
+    return Error(errors::kTlsLibraryMissing, "libgnutls.so.30 is not installed on this host",
                  "install the package libgnutls30");
   }
   const gnutls_datum_t chain_datum = DatumOf(chain);
   const gnutls_datum_t key_datum = DatumOf(key);
   std::shared_ptr<Certificate> certificate(new Certificate());
   if (!ReadValidity(chain_datum, &certificate->validity_)) {
-    return Error(errors::kBadCertificate, "the --tls-cert file has no certificate",
-                 "it must be PEM, with the agent's own first");
+    return Error(errors::kBadCertificate, "the --tls-cert file contains no certificate",
+                 "use a PEM file that begins with the agent's own certificate");
   }
   int result = gnutls_certificate_allocate_credentials(&certificate->credentials_);
   if (result == GNUTLS_E_SUCCESS) {
@@ -54,14 +54,14 @@ absl::StatusOr<std::shared_ptr<const Certificate>> Certificate::Parse(const std:
                                                  &key_datum, GNUTLS_X509_FMT_PEM);
   }
   if (result == GNUTLS_E_CERTIFICATE_KEY_MISMATCH) {
-    return Error(errors::kBadCertificate, "the key does not belong to the certificate",
-                 "use the key that it was made with");
+    return Error(errors::kBadCertificate, "the private key does not match the certificate",
+                 "set --tls-key to the private key of this certificate");
   }
   if (result < 0) {
     return Error(
         errors::kBadCertificate,
         absl::StrCat("the certificate or its key cannot be used: ", gnutls_strerror(result)),
-        "write both as PEM, and the key without a password");
+        "use PEM format for both, and a private key without a password");
   }
   return certificate;
 }
@@ -83,11 +83,12 @@ constexpr int64_t kNoticeSeconds = int64_t{14} * 86'400;
 
 std::string Validity::Fault(int64_t now) const {
   if (expires == 0) return "";
-  if (begins > now) return "is not valid yet, so clients refuse it";
+  if (begins > now) return "is not valid yet, so clients reject it";
   const int64_t left = expires - now;
-  if (left <= 0) return "has expired, so clients refuse it";
+  if (left <= 0) return "has expired, so clients reject it";
   if (left >= std::min(kNoticeSeconds, (expires - begins) / 3)) return "";
-  return "expires in " + FormatDuration(Duration::Seconds(left)) + ", and then clients refuse it";
+  return "expires in " + FormatDuration(Duration::Seconds(left)) +
+         ", after which clients will reject it";
 }
 
 ssize_t SendOverTls(void* session, std::string_view bytes) {

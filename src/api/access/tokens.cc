@@ -39,24 +39,27 @@ absl::StatusOr<Tokens> Tokens::Parse(std::string_view text) {
     if (words.size() > 2 && words[2].front() == '#') words.resize(2);
     const std::optional<Right> right = ParseRight(ToStd(words[0]));
     if (!right) {
-      return BadLine(line, "does not begin with a right", "begin it with read, use or operate");
+      return BadLine(line, "does not begin with a permission",
+                     "begin it with read, use or operate");
     }
     if (words.size() != 2) {
-      return BadLine(line, "does not have exactly one token", "write a right, a space and a token");
+      return BadLine(line, "does not contain exactly one token",
+                     "write a permission, a space and a token");
     }
     const std::string_view token = ToStd(words[1]);
     if (token.size() < kBytesMin) {
       return BadLine(line, absl::StrCat("has a token with fewer than ", kBytesMin, " characters"),
-                     "make a random one: head -c 32 /dev/urandom | base64");
+                     "generate a random token: head -c 32 /dev/urandom | base64");
     }
     if (!std::all_of(token.begin(), token.end(), IsTokenCharacter)) {
-      return BadLine(line, "has a token that HTTP cannot carry", "use letters, digits and -._~+/=");
+      return BadLine(line, "has a token with invalid characters",
+                     "use only letters, digits and -._~+/=");
     }
     const Hash hash = HashOf(token);
     if (const auto [earlier, is_new] = indexes.emplace(hash, indexes.size()); !is_new) {
       return BadLine(
           line, absl::StrCat("has the same token as line ", tokens.entries_[earlier->second].line),
-          "keep one of the two lines");
+          "remove one of the two lines");
     }
     tokens.entries_.push_back({hash, *right, line});
   }

@@ -135,14 +135,13 @@ Transfer::~Transfer() {
 
 absl::Status Transfer::AddTo(CURLM* multi) {
   if (!path_.starts_with('/') || path_.find_first_of(" \r\n") != std::string::npos) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("'", path_, "' is not an escaped path of the API"));
+    return absl::InvalidArgumentError(absl::StrCat("'", path_, "' is not a URL-encoded API path"));
   }
   if (easy_ == nullptr || multi == nullptr) {
     return absl::InternalError(curl_easy_strerror(CURLE_FAILED_INIT));
   }
   if (curl_multi_add_handle(multi, easy_) != CURLM_OK) {
-    return absl::InternalError("libcurl refuses the request");
+    return absl::InternalError("libcurl rejected the request");
   }
   multi_ = multi;
   return absl::OkStatus();
@@ -225,7 +224,7 @@ size_t Transfer::Take(std::string_view data) {
 }
 
 absl::Status Transfer::Explain(CURLcode code) const {
-  if (too_long_) return Error(errors::kAgentHungUp, "its answer is too long");
+  if (too_long_) return Error(errors::kAgentHungUp, "its response is too large");
   if (code == CURLE_OPERATION_TIMEDOUT) {
     curl_off_t resolved_us = 0, connected_us = 0;
     curl_easy_getinfo(easy_, CURLINFO_NAMELOOKUP_TIME_T, &resolved_us);
@@ -265,7 +264,7 @@ absl::StatusOr<Client> Client::Create(std::string_view url) {
     if (target.socket_path.size() > kUnixPathBytesMax) {
       return Error(errors::kBadAddress,
                    absl::StrCat("the path in '", ToAbsl(url), "' has ", target.socket_path.size(),
-                                " bytes; a unix socket takes ", kUnixPathBytesMax),
+                                " bytes; the limit for a unix socket is ", kUnixPathBytesMax),
                    "start the agent with a shorter --socket PATH");
     }
     return Client(std::move(target));

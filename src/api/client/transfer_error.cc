@@ -12,8 +12,8 @@ namespace muster::api {
 namespace {
 
 constexpr char kStartOrChoose[] =
-    "start it with 'muster agent', or choose another agent with --agent: the path of its "
-    "agent.sock, or the address of its --http";
+    "start it with 'muster agent', or set --agent to the socket path or the --http address of "
+    "another agent";
 
 bool LibrarySays(std::string_view library_text, std::string_view words) {
   return library_text.find(words) != std::string_view::npos;
@@ -32,7 +32,8 @@ Error ConnectError(int number) {
     case EHOSTUNREACH:
     case EADDRNOTAVAIL:
       return {errors::kAgentUnreachable, fact,
-              "check the address in --agent, that its host runs, and that this host has a route"};
+              "check that the address in --agent is correct, that its host is up, and that this "
+              "host has a route to it"};
     default:
       return {errors::kAgentUnreachable, fact, SystemError(number).remedy};
   }
@@ -41,22 +42,25 @@ Error ConnectError(int number) {
 const char* CertificateRemedy(std::string_view detail) {
   if (LibrarySays(detail, "expired") || LibrarySays(detail, "not yet valid")) {
     return "check the clock of this host; renew the agent's certificate, and run 'muster reload' "
-           "there";
+           "on its host";
   }
-  if (LibrarySays(detail, "subject name")) return "use a name in --agent that the certificate has";
+  if (LibrarySays(detail, "subject name"))
+    return "set --agent to a host name that is listed in the certificate";
   return "set SSL_CERT_FILE to a file with the CA certificate that signed it";
 }
 
 }  // namespace
 
 Error TimeoutError(Reached reached, Duration timeout) {
-  const std::string within = " within " + FormatDuration(timeout);
-  if (reached == Reached::kAgent) return {errors::kAgentSilent, "no complete answer" + within};
+  const std::string limit = FormatDuration(timeout);
+  if (reached == Reached::kAgent)
+    return {errors::kAgentSilent, "no complete response arrived within " + limit};
   if (reached == Reached::kAddress) {
-    return {errors::kAgentSilent, "no connection" + within,
-            "check the address in --agent, that its host runs, and that firewalls let it through"};
+    return {errors::kAgentSilent, "the connection timed out after " + limit,
+            "check that the address in --agent is correct, that its host is up, and that no "
+            "firewall blocks the port"};
   }
-  return Error(errors::kNameServerSilent, "its name did not resolve" + within,
+  return Error(errors::kNameServerSilent, "its name did not resolve within " + limit,
                "use the IP address, or check the name servers in /etc/resolv.conf")
       .WithKind(errors::Kind::kDeadlineExceeded);
 }
@@ -74,9 +78,9 @@ Error TransferError(CURLcode code, int system_error, std::string_view detail) {
     case CURLE_RECV_ERROR:
     case CURLE_SEND_ERROR:
     case CURLE_PARTIAL_FILE:
-      return {errors::kAgentHungUp, "it closed the connection before the answer was complete",
-              "check with 'muster status' that it runs; an agent with TLS needs https:// in "
-              "--agent"};
+      return {
+          errors::kAgentHungUp, "it closed the connection before the response was complete",
+          "check with 'muster status' that it is running; if it uses TLS, use https:// in --agent"};
     case CURLE_PEER_FAILED_VERIFICATION:
       return {errors::kAgentCertificate, said, CertificateRemedy(detail)};
     case CURLE_SSL_CACERT_BADFILE:
@@ -84,14 +88,15 @@ Error TransferError(CURLcode code, int system_error, std::string_view detail) {
               "set SSL_CERT_FILE to a readable PEM file with the CA certificate"};
     case CURLE_SSL_CONNECT_ERROR:
       if (!LibrarySays(detail, "wrong version number")) {
-        return {errors::kAgentTls, "no TLS connection: " + said};
+        return {errors::kAgentTls, "the TLS handshake failed: " + said};
       }
-      return {errors::kNotAnAgent, "no TLS connection: " + said,
-              "that port has no TLS: write http:// in --agent, or start the agent with --tls-cert"};
+      return {
+          errors::kNotAnAgent, "the TLS handshake failed: " + said,
+          "that port does not use TLS: use http:// in --agent, or start the agent with --tls-cert"};
     case CURLE_UNSUPPORTED_PROTOCOL:
     case CURLE_WEIRD_SERVER_REPLY:
-      return {errors::kNotAnAgent, "the program there does not speak HTTP",
-              "name the port of the agent's --http in --agent, not the port for other agents"};
+      return {errors::kNotAnAgent, "the server at that address does not speak HTTP",
+              "set --agent to the agent's --http port, not to its gossip port"};
     default:
       return {errors::kAgentUnreachable, curl_easy_strerror(code)};
   }

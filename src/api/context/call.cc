@@ -163,7 +163,8 @@ Outcome Call::WhenSaved(Stored what, Step then) {
 }
 
 void Call::WarnOfUnsaved(std::string_view why) {
-  Warn(absl::StrCat("this change is in memory only, until the disk works again: ", ToAbsl(why)));
+  Warn(absl::StrCat("this change is held only in memory until the disk is writable again: ",
+                    ToAbsl(why)));
 }
 
 void Call::Warn(const std::string& more) {

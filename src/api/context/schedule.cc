@@ -45,10 +45,11 @@ bool Slices::Work(TimePoint until, Job* job) {
   // Time above one slice mostly went to other processes, so it does not count.
   job->worked += std::min(now - begin, limits_->slice);
   if (job->worked < limits_->work_max) return false;
-  job->exchange->Answer(MakeError(
-      {errors::kTooMuchWork,
-       absl::StrCat("the request needs more than ", FormatDuration(limits_->work_max), " of work"),
-       "ask for less: use limit=, or fewer and simpler patterns"}));
+  job->exchange->Answer(
+      MakeError({errors::kTooMuchWork,
+                 absl::StrCat("the request needs more than ", FormatDuration(limits_->work_max),
+                              " of processing time"),
+                 "request less data with limit=, or use fewer and simpler patterns"}));
   return true;
 }
 

@@ -200,9 +200,10 @@ void Connections::RefuseShort(Connection* connection, TimePoint now) {
   const bool is_of_source = CountsOf(connection->peer).answering >= limits_->source_requests_max;
   connection->refusal =
       MakeError({errors::kTooManyRequests,
-                 absl::StrCat(is_of_source ? limits_->source_requests_max : limits_->requests_max,
-                              is_of_source ? " requests from this address" : " requests",
-                              " are being answered already, and that is the limit"),
+                 is_of_source ? absl::StrCat("this address has reached the limit of ",
+                                             limits_->source_requests_max, " concurrent requests")
+                              : absl::StrCat("the agent has reached the limit of ",
+                                             limits_->requests_max, " concurrent requests"),
                  "try again in a second"});
   // With the literal "1", GCC 12 warns wrongly of an overlap.
   connection->refusal->retry_after = std::to_string(1);

@@ -104,7 +104,8 @@ bool IsPlainFirstLine(std::string_view method, std::string_view target, std::str
 // which host it is.
 std::string_view FindFault(const Fields& fields, std::string_view version) {
   if (fields.odd_line) {
-    return "each header field must be one line with CR LF, and an empty line must end the header";
+    return "each header field must be one line that ends with CR LF, and an empty line must end "
+           "the header";
   }
   if (fields.odd_name) return "the name of a header field is empty or contains whitespace";
   if (fields.odd_character) return "a header field contains a control character";
@@ -113,7 +114,8 @@ std::string_view FindFault(const Fields& fields, std::string_view version) {
   if (fields.authorizations > 1) return "the request has more than one Authorization header";
   if (fields.lengths > 1) return "the request has more than one Content-Length";
   if (fields.lengths + fields.encodings > 1) {
-    return "the request has a Transfer-Encoding and another length";
+    return "the request combines Transfer-Encoding with Content-Length or another "
+           "Transfer-Encoding";
   }
   if (fields.odd_encoding) return "the only Transfer-Encoding allowed is 'chunked'";
   return "";
@@ -248,8 +250,8 @@ MHD_Result HttpExchange::Receive(const char* data, size_t size) {
   std::string().swap(request_.body);
   if (body_bytes_ > max + kDroppedBytesMax) return MHD_NO;
   if (!reply_) {
-    reply_ = MakeError(
-        {errors::kRequestTooLarge, absl::StrCat("the body has more than ", max, " bytes")});
+    reply_ = MakeError({errors::kRequestTooLarge,
+                        absl::StrCat("the request body is larger than ", max, " bytes")});
   }
   dispatched_ = true;
   return MHD_YES;

@@ -234,9 +234,10 @@ void HttpServer::MakeRoom(HttpExchange& exchange) {
   if (may_be_large_ && may_be_large_(exchange.request(), &refusal)) {
     const auto large = std::ranges::count_if(exchanges_, &HttpExchange::has_large_body);
     if (std::cmp_less(large, limits_->large_bodies_max)) return exchange.AllowLargeBody();
-    refusal = MakeError({errors::kTooManyRequests,
-                         "the agent is receiving " + std::to_string(large) + " large values",
-                         "send the event again after 1 s"});
+    refusal =
+        MakeError({errors::kTooManyRequests,
+                   "the agent is already receiving " + std::to_string(large) + " large values",
+                   "send the event again after 1 s"});
     refusal->retry_after = std::to_string(1);
   }
   if (refusal) exchange.Refuse(*std::move(refusal));

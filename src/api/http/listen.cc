@@ -51,7 +51,7 @@ absl::Status RemoveStale(const std::string& path) {
   if (lstat(path.c_str(), &info) != 0) return absl::OkStatus();
   if (!S_ISSOCK(info.st_mode)) {
     return Error(errors::kSocketInUse, absl::StrCat("cannot create the socket ", path),
-                 "a file that is not a socket has this name",
+                 "the path exists and is not a socket",
                  "remove the file, or choose another path with --socket PATH");
   }
   const store::Descriptor probe(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
@@ -60,7 +60,7 @@ absl::Status RemoveStale(const std::string& path) {
       connect(probe.get(), reinterpret_cast<const sockaddr*>(&address), sizeof(address));
   if (connected == 0 || errno == EAGAIN) {
     return Error(errors::kSocketInUse, absl::StrCat("cannot create the socket ", path),
-                 "another agent uses it",
+                 "another agent is using it",
                  "stop that agent, or choose another path with --socket PATH");
   }
   if (errno != ECONNREFUSED) return SocketFileError(errno, "cannot check the socket", path);
@@ -126,10 +126,10 @@ absl::StatusOr<UnixListener> UnixListener::Open(const std::string& path, const s
                                                 int taken_over) {
   store::Descriptor old(TakeOverUnix(taken_over, path));
   if (path.size() > kPathBytesMax) {
-    return Error(
-        errors::kBadSetting, absl::StrCat("the path ", path, " is too long"),
-        absl::StrCat("it has ", path.size(), " bytes; a unix socket takes ", kPathBytesMax),
-        "choose a shorter path with --socket PATH");
+    return Error(errors::kBadSetting, absl::StrCat("the path ", path, " is too long"),
+                 absl::StrCat("it has ", path.size(), " bytes; the limit for a unix socket is ",
+                              kPathBytesMax),
+                 "choose a shorter path with --socket PATH");
   }
   gid_t gid = static_cast<gid_t>(-1);
   if (!group.empty()) {
@@ -154,10 +154,9 @@ absl::StatusOr<UnixListener> UnixListener::Open(const std::string& path, const s
     const bool is_foreign = errno == EPERM || errno == EINVAL;
     const Error cause =
         FileError(errno, path)
-            .During(absl::StrCat("cannot give the socket ", path, " to group ", group));
+            .During(absl::StrCat("cannot change the group of the socket ", path, " to ", group));
     if (!is_foreign) return cause;
-    return cause.WithRemedy(
-        "choose a group that the agent's user belongs to with --socket-group GROUP");
+    return cause.WithRemedy("set --socket-group to a group that the agent's user belongs to");
   }
   if (listen(fd.get(), kBacklog) != 0) return SocketFileError(errno, kCannotCreate, path);
   listener.fd_ = fd.Take();

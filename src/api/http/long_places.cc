@@ -33,19 +33,18 @@ bool LongPlaces::Take(Caller caller) {
 }
 
 Reply LongPlaces::Refusal(Caller caller) const {
-  std::string message = absl::StrCat(
-      taken_, " event streams, waits and held services are open already; the limit is ",
-      MaxFor(caller));
+  std::string message = absl::StrCat(taken_,
+                                     " long-lived requests (event streams, blocking reads and held "
+                                     "services) are already open; the limit is ",
+                                     MaxFor(caller));
   if (MaxFor(caller) < limits_->long_max) {
-    absl::StrAppend(&message, " for this client, and ", limits_->long_max,
-                    " for the agent's user and root");
+    absl::StrAppend(&message, "; the agent's user and root may open up to ", limits_->long_max);
   }
   std::string hint =
-      "stop a program that follows this agent, such as 'muster events', 'wait' or 'feed', and try "
-      "again";
+      "stop a client such as 'muster events', 'muster wait' or 'muster feed', and try again";
   if (limits_->scarce_descriptors > 0) {
-    absl::StrAppend(&message, ", because the agent may open only ", limits_->scarce_descriptors,
-                    " files");
+    absl::StrAppend(&message, "; the limit is reduced because the agent may open only ",
+                    limits_->scarce_descriptors, " files");
     absl::StrAppend(&hint, "; or start the agent with LimitNOFILE=", kDescriptorsWanted,
                     " or 'ulimit -n ", kDescriptorsWanted, "'");
   }

@@ -37,7 +37,7 @@ std::optional<std::string> Decode(std::string_view text, bool plus_is_blank) {
 absl::Status Bad(std::string_view part) {
   return Error(errors::kBadHttp,
                absl::StrCat("'", ToAbsl(part.substr(0, 200)), "' is not a valid part of a URL"),
-               "write each % as %25, and leave out %00");
+               "encode a literal % as %25, and do not use %00");
 }
 
 absl::Status ParsePath(std::string_view text, RequestTarget* target) {
@@ -87,8 +87,7 @@ absl::StatusOr<bool> RequestTarget::Flag(std::string_view key) const {
   const std::string* text = Find(key);
   if (text == nullptr || *text == "0" || *text == "false") return false;
   if (text->empty() || *text == "1" || *text == "true") return true;
-  return Error(errors::kBadParameter,
-               absl::StrCat(ToAbsl(key), " '", *text, "' is neither 0 nor 1"));
+  return Error(errors::kBadParameter, absl::StrCat(ToAbsl(key), " '", *text, "' must be 0 or 1"));
 }
 
 absl::StatusOr<RequestTarget> RequestTarget::Parse(std::string_view text) {

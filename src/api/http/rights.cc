@@ -37,9 +37,9 @@ absl::StatusOr<Right> RightOfToken(const Request& request, const Tokens& tokens)
   token.remove_prefix(kScheme.size());
   const Right right = tokens.RightOf(ToStd(token));
   if (right != Right::kNone) return right;
-  return Error(errors::kBadToken, "the agent does not know this token",
-               "check the token, and the agent's --http-tokens file; after changing that file, run "
-               "'muster reload' there");
+  return Error(errors::kBadToken, "the token is not valid for this agent",
+               "check the token against the agent's --http-tokens file; if you changed that file, "
+               "run 'muster reload' on the agent's host");
 }
 
 bool ReadsFreely(Caller caller, FreeReads free_reads) {
@@ -49,13 +49,32 @@ bool ReadsFreely(Caller caller, FreeReads free_reads) {
 
 Reply Lacks(Right needed, std::string_view has, std::string remedy,
             const ErrorCode& code = errors::kNeedsRight) {
-  return MakeError({code, absl::StrCat("this needs the right ", Quoted(needed), "; ", ToAbsl(has)),
-                    std::move(remedy)});
+  return MakeError(
+      {code, absl::StrCat("this request needs the ", Quoted(needed), " permission; ", ToAbsl(has)),
+       std::move(remedy)});
+}
+
+Reply LacksToken(const Request& request, Right needed, const HttpAccess& access) {
+  const bool has_tokens = !access.tokens.empty();
+  std::string remedy =
+      has_tokens
+          ? "send a token with --token-file FILE, or in the header 'Authorization: Bearer TOKEN'"
+          : "use the agent's unix socket, or start the agent with --http-tokens FILE";
+  if (needed == Right::kRead && request.caller == Caller::kRemote) {
+    remedy +=
+        "; or set http-read = \"anyone\", which lets every host read all data without a token";
+  }
+  // The web UI asks for a token if the message ends with "must send a token".
+  return Lacks(needed,
+               has_tokens ? "TCP clients must send a token"
+                          : "TCP clients require a token, but the agent has no tokens configured",
+               std::move(remedy));
 }
 
 Reply ForeignPage() {
-  return MakeError({errors::kForeignOrigin, "web pages of other sites may not use this API",
-                    "open the page from the agent itself"});
+  return MakeError({errors::kForeignOrigin,
+                    "cross-origin requests from other websites are not allowed",
+                    "open the web UI at the agent's own address"});
 }
 
 bool IsAllowedHost(std::string_view host, const HttpAccess& access) {
@@ -68,18 +87,17 @@ Reply ForeignHost(const Request& request, const HttpAccess& access) {
   std::string remedy = "use an IP address or localhost in the URL";
   if (const std::optional<std::string> name = NameInHostHeader(request.host)) {
     // A config file must not have the key twice.
-    const std::string change =
+    remedy +=
         access.hosts.empty()
-            ? absl::StrCat("http-hosts = [\"", *name, "\"] at the top of the agent's config file")
-            : absl::StrCat("\"", *name, "\" to the agent's list http-hosts");
-    absl::StrAppend(&remedy, "; or, if you control this name, add ", change,
-                    ", and run 'muster restart'");
+            ? absl::StrCat("; or, if you control this name, add http-hosts = [\"", *name,
+                           "\"] at the top of the agent's config file and run 'muster restart'")
+            : absl::StrCat("; or, if you control this name, add \"", *name,
+                           "\" to the agent's http-hosts setting and run 'muster restart'");
   }
   return MakeError(
       {errors::kBadHostHeader,
-       absl::StrCat("the Host header must be an IP address or localhost, or be listed in the "
-                    "setting http-hosts, not '",
-                    request.host.substr(0, 200), "'"),
+       absl::StrCat("the Host header '", request.host.substr(0, 200),
+                    "' is not an IP address, localhost, or a name listed in http-hosts"),
        std::move(remedy)});
 }
 
@@ -92,7 +110,7 @@ std::optional<Reply> CheckUser(const Request& request, Right needed, const HttpA
     return ForeignHost(request, access);
   }
   if (request.caller == Caller::kReader && !Includes(Right::kRead, needed)) {
-    return Lacks(needed, "this socket only reads", "run a muster command on the agent's host");
+    return Lacks(needed, "this socket is read-only", "run a muster command on the agent's host");
   }
   if (request.caller == Caller::kOwner || Includes(Right::kUse, needed)) return std::nullopt;
   // Commands of 0.9.0 look for the first words of this remedy.
@@ -124,13 +142,10 @@ std::optional<Reply> CheckPermission(const Request& request, Right needed,
   const Right free = ReadsFreely(request.caller, access.free_reads) ? Right::kRead : Right::kNone;
   if (Includes(std::min(*sent, free), needed)) return std::nullopt;
   if (*sent != Right::kNone) {
-    return Lacks(needed, absl::StrCat("this token has only ", Quoted(*sent)),
-                 "use a token with this right");
+    return Lacks(needed, absl::StrCat("the token grants only ", Quoted(*sent)),
+                 "use a token with that permission");
   }
-  return access.tokens.empty()
-             ? Lacks(needed, "over TCP, that takes a token, and the agent has none",
-                     "use the agent's unix socket, or give the agent --http-tokens FILE")
-             : Lacks(needed, "over TCP, that takes a token", "send one, with --token-file FILE");
+  return LacksToken(request, needed, access);
 }
 
 }  // namespace muster::api

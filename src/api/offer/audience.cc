@@ -77,7 +77,7 @@ bool Audience::Matches(const Listed& listed) const {
 
 absl::Status Audience::NobodyMatches() const {
   return Error(errors::kNoSuchMember,
-               words_.empty() ? "no member is up" : "no member that is up has " + words_,
+               words_.empty() ? "no member is up" : "no live member has " + words_,
                "list the members and their tags with 'muster members'");
 }
 

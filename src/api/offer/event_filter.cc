@@ -22,9 +22,9 @@ absl::StatusOr<EventFilter> EventFilter::Create(std::vector<std::string> types,
   for (const std::string& type : types) {
     const auto is_it = [&type](const auto& each) { return each.in_agent && type == each.name; };
     if (std::ranges::any_of(model::kEventTypes, is_it)) continue;
-    return Error(
-        errors::kBadParameter, absl::StrCat("unknown event type '", type, "'"),
-        "write whole types, such as member.failed,service.down; 'muster events --help' lists them");
+    return Error(errors::kBadParameter, absl::StrCat("unknown event type '", type, "'"),
+                 "use full type names, such as member.failed,service.down; 'muster events --help' "
+                 "lists them");
   }
   filter.types_ = std::move(types);
   if (name.empty()) return filter;

@@ -99,8 +99,8 @@ bool EventHub::SkipsArrival(const char* type, const HostId& member, const std::s
               [&](EventReader* reader) { is_wanted |= reader->options_.filter.Matches(event); });
   if (!is_wanted && !std::exchange(has_skipped_, true)) {
     Publish(SelfEvent{"history.lost",
-                      absl::StrCat("joins are missing here: over ", kArrivalsMax,
-                                   " members and services have come at once"),
+                      absl::StrCat("some join events were not recorded, because more than ",
+                                   kArrivalsMax, " members and services appeared at once"),
                       0});
   }
   return !is_wanted;

@@ -59,7 +59,7 @@ void AddMemberEvent(const Backend& backend, const core::Event& event, EventAnswe
   if (wire::IsUnconfirmed(event.reason)) answer->unconfirmed = true;
   if (event.has_foreign_listener) {
     answer->detail =
-        "something else listens at its address: another program, or a proxy that does not reach "
+        "something else is listening at its address: another program, or a proxy that cannot reach "
         "its agent";
   }
   answer->batch = event.batch;

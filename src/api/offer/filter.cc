@@ -138,7 +138,7 @@ absl::Status ServiceFilter::ParseNames(std::string_view key, std::string_view te
 absl::Status ServiceFilter::ParseNear(std::string_view text) {
   is_near_ = text.empty() || text == "1" || text == "true";
   if (is_near_ || text == "0" || text == "false") return absl::OkStatus();
-  return Error(errors::kBadParameter, absl::StrCat("near '", ToAbsl(text), "' is neither 0 nor 1"));
+  return Error(errors::kBadParameter, absl::StrCat("near '", ToAbsl(text), "' must be 0 or 1"));
 }
 
 absl::Status ServiceFilter::ParseNearMin(std::string_view text) {

@@ -61,10 +61,11 @@ absl::StatusOr<size_t> FindMember(const Backend& backend, std::string_view text)
   if (live.size() == 1) return live[0];
   if (gone) return *gone;
   if (FindAwaited(backend, text) != nullptr) {
-    return Error(errors::kMemberNotBack,
-                 absl::StrCat("'", ToAbsl(text),
-                              "' was a member before this agent's restart, and is not back yet"),
-                 "wait until it is back, or start its agent");
+    return Error(
+        errors::kMemberNotBack,
+        absl::StrCat("'", ToAbsl(text),
+                     "' was a member before this agent restarted, and has not rejoined yet"),
+        "wait until it rejoins, or start its agent");
   }
   return Error(errors::kNoSuchMember,
                absl::StrCat("no member named '", ToAbsl(text.substr(0, 200)), "'"));

@@ -28,7 +28,8 @@ re2::RE2::Options Options() {
 const char* Remedy(re2::RE2::ErrorCode error) {
   switch (error) {
     case re2::RE2::ErrorBadEscape:
-      return "this escape is unknown, and back-references are not supported; write \\\\ for a "
+      return "this escape sequence is unknown, and back-references are not supported; write \\\\ "
+             "for a "
              "backslash";
     case re2::RE2::ErrorBadPerlOp:
       return "look-ahead and look-behind are not supported; write (?:...) for a group";
@@ -36,8 +37,8 @@ const char* Remedy(re2::RE2::ErrorCode error) {
     case re2::RE2::ErrorMissingBracket:
       return "close each bracket, or write a backslash before one that is meant literally";
     case re2::RE2::ErrorRepeatArgument:
-      return "this is a regular expression: write .* for any text, or a backslash before a special "
-             "character to match it";
+      return "patterns are regular expressions: write .* to match any text, or a backslash before "
+             "a special character to match it";
     case re2::RE2::ErrorRepeatSize:
     case re2::RE2::ErrorPatternTooLarge:
       return "use smaller counts in braces";

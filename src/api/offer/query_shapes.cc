@@ -57,30 +57,29 @@ std::string ResultDetail(const core::QueryResult& result) {
     case QueryStatus::kFailed:
       break;
     case QueryStatus::kNoHandler:
-      return "no [[handler]] and no program there answers this name";
+      return "it has no [[handler]] or application that responds to this query";
     case QueryStatus::kTooOld:
-      return "its version of Muster knows no queries; upgrade it";
+      return "its version of Muster does not support queries; upgrade it";
     case QueryStatus::kGone:
-      return "it has failed, left or gone away during the query";
+      return "it failed, left or went away during the query";
     case QueryStatus::kRestarted:
-      return "its agent has restarted during the query, and may have run it before";
+      return "its agent restarted during the query, and may already have run it";
     case QueryStatus::kDropped:
-      return absl::StrCat("its answer found no room: answers of more than ",
-                          core::asking::kShortAnswerBytesMax, " bytes can have ",
+      return absl::StrCat("its response was dropped, because responses larger than ",
+                          core::asking::kShortAnswerBytesMax, " bytes are limited to ",
                           core::asking::kLongAnswersBytesMax >> 20,
-                          " MiB together; ask fewer members at a time");
+                          " MiB in total; query fewer members at a time");
     case QueryStatus::kSilent:
-      return "nothing has come from it in time";
+      return "it did not respond before the timeout";
     case QueryStatus::kBusy:
-      return "it had too many open queries to take this one; ask again later";
+      return "it had too many open queries to accept this one; try again later";
     case QueryStatus::kRunning:
-      return "it has taken the query, but no answer has come in time";
+      return "it accepted the query, but did not respond before the timeout";
     case QueryStatus::kInTransit:
-      return "the payload or the answer was still on its way; use a longer timeout";
+      return "the payload or the response was still in transit; use a longer timeout";
   }
-  return result.exit_code == 0
-             ? "its program has failed"
-             : absl::StrCat("its program has ended with exit code ", result.exit_code);
+  return result.exit_code == 0 ? "its handler failed"
+                               : absl::StrCat("its handler exited with code ", result.exit_code);
 }
 
 QueryResultAnswer ResultShape(core::QueryResult result) {

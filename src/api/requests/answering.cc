@@ -52,7 +52,7 @@ class QueryFeed : public LazyAnswer {
     if (bytes_ + BytesOf(query) > kUnreadQueryBytesMax) {
       backend_.parts().queries->Answer(query.id,
                                        {.status = core::QueryResult::Status::kFailed,
-                                        .detail = "its program does not read its queries"});
+                                        .detail = "its application is not reading queries"});
       return;
     }
     bytes_ += BytesOf(query);
@@ -87,7 +87,7 @@ absl::StatusOr<core::QueryResult> ParseQueryReply(const std::string& body) {
   const int64_t exit_code = reply.exit_code.value_or(0);
   if (exit_code < 0 || exit_code > kExitCodeMax) {
     return Error(errors::kBadField,
-                 absl::StrCat("exit_code ", exit_code, " is not from 0 to ", kExitCodeMax),
+                 absl::StrCat("exit_code ", exit_code, " is not between 0 and ", kExitCodeMax),
                  "send 1 for a failure, and put other numbers into 'error'");
   }
   core::QueryResult result;
@@ -98,7 +98,7 @@ absl::StatusOr<core::QueryResult> ParseQueryReply(const std::string& body) {
     return Error(errors::kBadField,
                  absl::StrCat("the field 'error' has ", result.detail.size(), " bytes; at most ",
                               core::asking::kQueryLabelBytesMax, " are allowed"),
-                 "shorten it, and send the whole text as 'payload'");
+                 "shorten it, and send the full text as 'payload'");
   }
   MUSTER_ASSIGN_OR_RETURN(result.data,
                           QueryPayloadOf(std::move(reply.payload), reply.payload_base64));
@@ -110,8 +110,9 @@ absl::StatusOr<core::QueryResult> ParseQueryReply(const std::string& body) {
 Outcome StreamQueries(Context& context, Call& call) {
   const std::string* const name = call.target().Find("name");
   if (name == nullptr || name->empty()) {
-    return Error(errors::kBadParameter, "name is missing: it says which queries you answer",
-                 "add a name or a glob, such as name=version; to ask members, use POST");
+    return Error(errors::kBadParameter,
+                 "the parameter 'name' is missing; it selects the queries that you respond to",
+                 "add a name or a glob, such as name=version; to send a query, use POST");
   }
   absl::StatusOr<Pattern> pattern = Pattern::Glob(*name);
   if (!pattern.ok()) return Error::Of(pattern.status()).At("name");
@@ -127,10 +128,10 @@ Outcome AnswerQuery(Context& context, Call& call) {
     return MakeReply(QueryReplyAnswer{call.subject()});
   }
   return Error(errors::kNoSuchQuery,
-               absl::StrCat("no query '", call.subject().substr(0, 100),
-                            "' waits for an answer: it has one, its time is over, or its stream "
-                            "has ended"),
-               "answer once, before the deadline, while GET /v1/queries is open");
+               absl::StrCat("the query '", call.subject().substr(0, 100),
+                            "' is not waiting for a response: it already has one, it timed out, or "
+                            "its stream has ended"),
+               "respond once, before the deadline, while GET /v1/queries is open");
 }
 
 }  // namespace muster::api

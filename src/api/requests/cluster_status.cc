@@ -45,7 +45,7 @@ class StatusQuery : public QueryRun {
         Add(*summary, at, &row);
       } else {
         result = {.status = core::QueryResult::Status::kFailed,
-                  .detail = "this agent cannot read its answer"};
+                  .detail = "this agent cannot parse its response"};
       }
     }
     row.result = ResultWord(result.status);
@@ -88,10 +88,9 @@ Outcome ShowClusterStatus(Context& context, Call& call) {
       ParseQueryTimeout(context, call.target().Find("timeout"), errors::kBadParameter));
   if (context.queries.of_status.size() >= kStatusQueriesMax) {
     return TooManyQueries({errors::kTooManyRequests,
-                           absl::StrCat(kStatusQueriesMax,
-                                        " requests for the status of all members are open, and "
-                                        "that is the limit"),
-                           "try again in a second, or ask through another member"});
+                           absl::StrCat("the agent has reached the limit of ", kStatusQueriesMax,
+                                        " concurrent requests for the status of all members"),
+                           "try again in a second, or send the request to another agent"});
   }
   return QueryRun::Start(call, std::make_shared<StatusQuery>(context, call, timeout));
 }

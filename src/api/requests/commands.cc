@@ -50,10 +50,10 @@ JoinResult ResultOfJoin(const std::string& target, const Address& address, const
 
 // An attempt ends before kJoinFor, unless the look-up of a name has taken time.
 Error Silence(const std::string& target) {
-  const std::string fact = absl::StrCat("no answer within ", FormatDuration(kJoinFor));
-  if (Address::Parse(target).ok()) return {errors::kPeerSilent, fact, "check that the host runs"};
+  const std::string fact = absl::StrCat("no response within ", FormatDuration(kJoinFor));
+  if (Address::Parse(target).ok()) return {errors::kPeerSilent, fact, "check that the host is up"};
   return {errors::kNameServerSilent, fact,
-          "the look-up of the name is slow: use the IP address, or check the name servers in "
+          "the DNS lookup is slow: use the IP address, or check the name servers in "
           "/etc/resolv.conf"};
 }
 
@@ -97,7 +97,7 @@ Outcome DoJoin(Context& context, Call& call) {
   Backend& backend = context.backend;
   if (!request.keys) return Join(backend, call, request.addresses);
   if (call.request().caller != Caller::kOwner || backend.encryption() == nullptr) {
-    return MakeError({errors::kNeedsRight, "only the agent's user may give it a key",
+    return MakeError({errors::kNeedsRight, "only the agent's user may give it an encryption key",
                       "use the agent's unix socket, as the agent's user"});
   }
   const auto then = [&backend, &call, targets = request.addresses](
@@ -170,7 +170,7 @@ Outcome DoSetAway(Context& context, Call& call) {
 
 Outcome DoReload(Context& context, Call& call) {
   if (!context.on_reload)
-    return MakeError({errors::kUnavailable, "this agent has no files to read"});
+    return MakeError({errors::kUnavailable, "this agent has no files to reload"});
   context.on_reload(call.Later([](const absl::StatusOr<ReloadResult>& result) {
     if (!result.ok()) return MakeError(result.status());
     ReloadAnswer answer{result->needs_restart};
@@ -190,7 +190,7 @@ Outcome DoRestart(Context& context, Call& call) {
         if (!version.ok()) {
           const Error error = Error::Of(version.status());
           return MakeError(error.WithRemedy(
-              absl::StrCat("the old program keeps running (muster ", context.backend.info().version,
+              absl::StrCat("the old binary keeps running (muster ", context.backend.info().version,
                            ")", error.remedy.empty() ? "" : "; ", error.remedy)));
         }
         Reply reply = MakeReply(RestartAnswer{*version, getpid()});

@@ -54,7 +54,7 @@ Outcome RemoveCursors(Context& context, Call& call) {
   if (cursors.empty()) {
     return MakeError({errors::kNoSuchCursor,
                       absl::StrCat("there is no cursor '", call.subject(), "'"),
-                      "'muster cursors list' shows the cursors"});
+                      "list the cursors with 'muster cursors list'"});
   }
   RemovedCursors answer;
   for (const CursorState& cursor : cursors) {
@@ -66,8 +66,8 @@ Outcome RemoveCursors(Context& context, Call& call) {
     return call.WhenSaved(Stored::kCursors, [answer] { return MakeReply(answer); });
   }
   return MakeError({errors::kCursorInUse,
-                    absl::StrCat("the cursor '", cursors[0].name, "' has a reader"),
-                    "first stop the program or remove the [[handler]] that reads it"});
+                    absl::StrCat("the cursor '", cursors[0].name, "' is in use"),
+                    "first stop the application or remove the [[handler]] that reads it"});
 }
 
 }  // namespace muster::api

@@ -95,8 +95,8 @@ CheckAnswer Wrong(const standing::Finding& finding) {
   return Ranked(finding.rank, Wrong(finding.text, finding.remedy));
 }
 
-std::string Count(size_t count, const char* noun) {
-  return absl::StrCat(count, " ", noun, count == 1 ? "" : "s");
+std::string Members(size_t count) {
+  return count == 1 ? "1 member" : absl::StrCat(count, " members");
 }
 
 std::string List(std::vector<std::string> names) {
@@ -124,8 +124,10 @@ CheckAnswer CheckJoin(const Patient& subject) {
   const size_t others = status.away ? alive : alive - std::min<size_t>(alive, 1);
   if (others == 0 && !remark.empty()) return Ok(remark);
   const bool has_note = !remark.empty() && !DoZonesExplainWarning(subject);
-  return Ok(absl::StrCat("this agent sees ", Count(others, "other live member"),
-                         has_note ? "; note: " + remark : ""));
+  const std::string seen = others == 1
+                               ? "this agent sees 1 other live member"
+                               : absl::StrCat("this agent sees ", others, " other live members");
+  return Ok(absl::StrCat(seen, has_note ? "; note: " + remark : ""));
 }
 
 // None in a cluster without zones.
@@ -146,10 +148,10 @@ std::optional<CheckAnswer> CheckZones(const Patient& subject) {
   const std::vector<std::string> down = census.Down();
   if (live.empty() && down.empty()) return std::nullopt;
   if (subject.status.own.is_isolated || subject.backend.is_address_gone()) {
-    return Skipped("this agent is cut off, so it cannot tell");
+    return Skipped("this agent is isolated, so it cannot check the zones");
   }
   return Ok(absl::StrCat(live.empty() ? "no zone is lost" : "members are up in " + List(live),
-                         down.empty() ? "" : "; note: none is up in " + List(down)));
+                         down.empty() ? "" : "; note: no member is up in " + List(down)));
 }
 
 CheckAnswer CheckClock(const Patient& subject) {
@@ -157,48 +159,58 @@ CheckAnswer CheckClock(const Patient& subject) {
   for (const Peer& peer : subject.checkup.peers) {
     if (peer.has_answered) leads.push_back(peer.clock_lead);
   }
-  if (leads.empty()) return Skipped("no other member said what time it is");
+  if (leads.empty()) return Skipped("no other member reported its time");
   std::sort(leads.begin(), leads.end());
   const Duration lead = leads[leads.size() / 2];
   const Duration apart = std::max(lead, -lead);
-  const std::string others = Count(leads.size(), "member");
+  const std::string others = Members(leads.size());
   if (apart <= kClocksApart) {
-    return Ok(absl::StrCat("within ", FormatDuration(kClocksApart), " of ", others));
+    return Ok(absl::StrCat("this host's clock is within ", FormatDuration(kClocksApart),
+                           " of the clocks of ", others));
   }
+  const std::string offset = FormatDuration(Duration::Millis(apart.millis()));
   return Wrong(
-      absl::StrCat("this clock is ", FormatDuration(Duration::Millis(apart.millis())),
-                   lead > Duration::Zero() ? " behind" : " ahead of", " the clocks of ", others),
-      "run a time service, such as chrony; members still detect failures, but the times in logs "
-      "and events are inconsistent");
+      lead > Duration::Zero()
+          ? absl::StrCat("this host's clock is ", offset, " behind the clocks of ", others)
+          : absl::StrCat("this host's clock is ", offset, " ahead of the clocks of ", others),
+      "run an NTP client such as chrony; failure detection still works, but timestamps in "
+      "logs and events are inconsistent");
 }
 
 // For peers that answer probes, but not the question. Where it does not pass, user events do not.
 CheckAnswer SilentPeers(const Patient& subject, const std::string& found, bool is_udp) {
   const std::string finding =
-      absl::StrCat(found, "; probes are answered, but not the question of this check, by ",
-                   List(subject.Names([](const Peer& p) { return !p.has_answered; })));
+      absl::StrCat(found, "; ", List(subject.Names([](const Peer& p) { return !p.has_answered; })),
+                   " responded to probes, but not to the connectivity test");
   if (!is_udp || subject.Find(Rank::kUnreachable) != nullptr) return Skipped(finding);
   const auto foreign = subject.Names(
       [&subject](const Peer& p) { return !p.has_answered && subject.HasOtherIpVersion(p); });
   if (!foreign.empty()) {
-    return Wrong(absl::StrCat("user events do not pass to ",
-                              "members that advertise the other IP version: ", List(foreign)),
-                 "set --advertise so that all members have IPv4 addresses, or all IPv6");
+    return Wrong(
+        absl::StrCat("user events cannot reach members that advertise the other IP version: ",
+                     List(foreign)),
+        "set --advertise so that all members use the same IP version");
   }
   const auto current =
       subject.Names([&subject](const Peer& p) { return !p.has_answered && !subject.IsOlder(p); });
   const auto older = subject.Names(
       [&subject](const Peer& p) { return !p.has_answered && subject.NeedsSameSource(p); });
   if (older.empty()) {
-    return Wrong(finding + ": too busy, or a proxy or firewall lets only some packets through",
-                 "run this again; 'muster send test --wait all' shows whether events pass");
+    return Wrong(
+        finding + "; the cause may be overload, or a proxy or firewall that drops some packets",
+        "run 'muster doctor' again; 'muster send test --wait all' shows whether events are "
+        "delivered");
   }
-  const std::string causes = absl::StrCat(
-      finding, ": too busy", current.empty() ? ", too old" : "",
-      ", or a NAT changes the source of packets between ", subject.NameOf(subject.backend.self()),
-      " and ", List(older), ", and then user events do not pass before 0.10.1");
+  const std::string causes =
+      absl::StrCat(finding,
+                   current.empty() ? "; the cause may be overload, an old version or NAT"
+                                   : "; the cause may be overload or NAT",
+                   "; before 0.11.0, user events are not delivered if NAT changes the source of "
+                   "packets between ",
+                   subject.NameOf(subject.backend.self()), " and ", List(older));
   if (current.empty()) return Skipped(causes);
-  return Wrong(causes, "run this again; if it persists, upgrade " + List(older));
+  return Wrong(causes,
+               "run 'muster doctor' again; if the problem persists, upgrade " + List(older));
 }
 
 std::string RemedyForPath(const Patient& subject, const char* transport, bool Peer::*gets) {
@@ -209,9 +221,9 @@ std::string RemedyForPath(const Patient& subject, const char* transport, bool Pe
   }
   const auto silent = subject.Names([](const Peer& p) { return !p.gets_udp && !p.gets_tcp; });
   return absl::StrCat(
-      silent.empty() ? "" : "check that the agent on " + List(silent) + " runs; if it does, ",
-      "let ", transport, " port ", absl::StrJoin(ports, " and "),
-      " through, in both directions, on both hosts and between them");
+      silent.empty() ? "" : "check that the agent is running on " + List(silent) + "; ", "open ",
+      transport, " port ", absl::StrJoin(ports, " and "),
+      " in both directions, on both hosts and in any firewall between them");
 }
 
 // `gets`: the peer answers us over this transport. `reaches`: we answer the peer.
@@ -224,18 +236,18 @@ CheckAnswer CheckPath(const Patient& subject, const char* transport, bool Peer::
       subject.Names([reaches](const Peer& p) { return p.has_answered && !(p.*reaches); });
   const size_t answered = subject.Names([](const Peer& p) { return p.has_answered; }).size();
   if (deaf.empty() && cut.empty()) {
-    const std::string found = absl::StrCat(Count(asked, "member"), " answered, and ", answered,
-                                           " of them reached this agent");
+    const std::string found =
+        absl::StrCat(Members(asked), " responded, and ", answered, " of them reached this agent");
     // Only a few members were asked.
     if (gets == &Peer::gets_udp && (subject.status.notes & wire::kPartlyReachable) != 0) {
-      return Wrong(absl::StrCat(found, ", but others cannot reach it directly"),
-                   "'muster reachability' on this host names them");
+      return Wrong(absl::StrCat(found, "; other members cannot reach it directly"),
+                   "run 'muster reachability' on this host to list them");
     }
     return answered == asked ? Ok(found) : SilentPeers(subject, found, gets == &Peer::gets_udp);
   }
   std::vector<std::string> faults;
-  if (!deaf.empty()) faults.push_back(absl::StrCat("no answer from ", List(deaf)));
-  if (!cut.empty()) faults.push_back(absl::StrCat("this agent is not reached by ", List(cut)));
+  if (!deaf.empty()) faults.push_back(absl::StrCat("no response from ", List(deaf)));
+  if (!cut.empty()) faults.push_back(absl::StrCat(List(cut), " cannot reach this agent"));
   return Wrong(absl::StrJoin(faults, "; "), RemedyForPath(subject, transport, gets));
 }
 
@@ -246,7 +258,7 @@ CheckAnswer CheckAddress(const Patient& subject) {
   const auto reached = subject.Names([](const Peer& p) { return p.reaches_udp || p.reaches_tcp; });
   const std::string text = address.ToString();
   if (!reached.empty()) {
-    return Ok(absl::StrCat(Count(reached.size(), "member"), " reached this agent at ", text));
+    return Ok(absl::StrCat(Members(reached.size()), " reached this agent at ", text));
   }
   if (subject.checkup.is_link_down) {
     return Ranked(
@@ -261,8 +273,8 @@ CheckAnswer CheckAddress(const Patient& subject) {
   const auto probed = subject.Names([](const Peer& p) { return p.gets_udp || p.gets_tcp; });
   if (!has_answer && (!probed.empty() || !is_own)) {
     // Without a witness, an address behind a NAT looks like a wrong one.
-    return Skipped(absl::StrCat("no member said whether it reaches this agent at ", text,
-                                is_own ? "" : ", which is not an address of this host"));
+    return Skipped(absl::StrCat("no member reported whether it can reach this agent at ", text,
+                                is_own ? "" : "; this is not an address of this host"));
   }
   if (!has_answer) return Ok(absl::StrCat(text, " belongs to this host"));
   std::vector<std::string> candidates;
@@ -274,25 +286,24 @@ CheckAnswer CheckAddress(const Patient& subject) {
     return Ranked(
         Rank::kUnreachable,
         Wrong(
-            absl::StrCat("other members are told to use ", text,
-                         ", which is not an address of this host"),
-            absl::StrCat("behind a NAT or in a container, forward port ", address.port(),
-                         "; without a NAT, bring up its interface, or start the agent again with ",
-                         candidates.empty() ? "the right --advertise" : "--advertise=",
-                         absl::StrJoin(candidates, " or "))));
+            absl::StrCat("this agent advertises ", text, ", which is not an address of this host"),
+            absl::StrCat("behind NAT or in a container, forward port ", address.port(),
+                         "; otherwise, bring up the interface with this address, or restart the "
+                         "agent with --advertise=",
+                         candidates.empty() ? "IP" : absl::StrJoin(candidates, " or "))));
   }
-  return Ranked(Rank::kUnreachable,
-                Wrong(absl::StrCat("no member reaches this agent at ", text),
-                      absl::StrCat("let UDP and TCP port ", address.port(),
-                                   " through to this host, or set --bind=", text)));
+  return Ranked(Rank::kUnreachable, Wrong(absl::StrCat("no member can reach this agent at ", text),
+                                          absl::StrCat("open UDP and TCP port ", address.port(),
+                                                       " on this host, or set --bind=", text)));
 }
 
 CheckAnswer CheckDescriptors(const Patient& subject) {
   const uint64_t open = subject.checkup.descriptors, max = subject.checkup.descriptors_max;
   const std::string text = absl::StrCat(open, " of ", max, " file descriptors are in use");
   if (open + kDescriptorsSpare <= max) return Ok(text);
-  return Wrong(text, absl::StrCat("raise the limit to ", kDescriptorsWanted,
-                                  " or more: LimitNOFILE= in the service, or ulimit -n"));
+  return Wrong(text,
+               absl::StrCat("raise the limit to ", kDescriptorsWanted,
+                            " or more, with LimitNOFILE= in the systemd unit or with ulimit -n"));
 }
 
 // A query sends to all members. If the kernel's table is full, sends of all programs fail.
@@ -302,10 +313,11 @@ std::optional<CheckAnswer> CheckNeighbours(const Patient& subject) {
   if (members * 2 < (max == 0 ? kUsualMax : std::min(max, kUsualMax))) return std::nullopt;
   const std::string setting =
       absl::StrCat("net.ipv", subject.status.address.is_v4() ? 4 : 6, ".neigh.default.gc_thresh3");
-  const std::string text = absl::StrCat(members, " members are on the link of this host, and ");
+  const std::string text = absl::StrCat(members, " members are on this host's network segment; ");
   if (max == 0)
     return CheckAnswer{"", "skipped", text + setting + " cannot be read in a container", ""};
-  const std::string finding = absl::StrCat(text, "the kernel keeps ", max, " neighbours");
+  const std::string finding =
+      absl::StrCat(text, "the kernel's neighbour (ARP) table holds ", max, " entries");
   if (members + members / 8 <= max) return Ok(finding);
   return Wrong(finding, absl::StrCat("sudo sysctl -w ", setting, "=", members * 2));
 }
@@ -313,26 +325,26 @@ std::optional<CheckAnswer> CheckNeighbours(const Patient& subject) {
 CheckAnswer CheckDisk(const Patient& subject) {
   const DataFolderState folder = subject.backend.folder();
   if (!folder.error.ok()) {
-    return Wrong(absl::StrCat("the data folder cannot be written: ", folder.error.Summary(),
+    return Wrong(absl::StrCat("the data directory is not writable: ", folder.error.Summary(),
                               "; the agent keeps running, but loses new state when it restarts"),
                  folder.error.remedy);
   }
   if (!subject.checkup.is_disk_known)
-    return Skipped("the system does not say how full the disk is");
+    return Skipped("the operating system does not report the free disk space");
   const uint64_t free = subject.checkup.disk_free;
-  const std::string text = absl::StrCat(free >> 20, " MiB are free on the disk of ", folder.path);
+  const std::string text = absl::StrCat(free >> 20, " MiB of disk space are free in ", folder.path);
   if (free >= kDiskSpare) return Ok(text);
   return Wrong(text, absl::StrCat("free at least ", kDiskSpare >> 20, " MiB"));
 }
 
 CheckAnswer CheckDatastore(const Patient& subject) {
   const Presence* const presence = subject.backend.presence();
-  if (presence == nullptr) return Ok("none is used");
+  if (presence == nullptr) return Ok("no datastore is configured");
   const store::PresenceStatus& status = presence->status();
   if (status.state == store::PresenceStatus::State::kFailing) {
     const CheckAnswer check = Wrong(
-        absl::StrCat(status.url, " fails: ", status.error.Summary(),
-                     "; members do not need it to see each other, but new hosts may not find them"),
+        absl::StrCat(status.url, " is failing: ", status.error.Summary(),
+                     "; existing members are not affected, but new hosts may not find the cluster"),
         status.error.remedy);
     const bool is_cause =
         ObstacleOf(subject.backend.facts()) == standing::Obstacle::kDatastoreUnusable;
@@ -354,10 +366,11 @@ std::optional<CheckAnswer> FindMissedValues(const Backend& backend) {
     if (value->is_large()) values.push_back(absl::StrCat(value->name, " --key ", value->key));
   }
   if (values.empty()) return std::nullopt;
-  return Wrong(absl::StrCat("older members (", List(std::move(older)),
-                            ") cannot read retained values of more than 64 KiB, and miss: ",
-                            List(std::move(values))),
-               "upgrade these members to 0.8.0 or later, or send smaller values from this host");
+  return Wrong(
+      absl::StrCat("older members (", List(std::move(older)),
+                   ") cannot read retained values larger than 64 KiB, so they lack these: ",
+                   List(std::move(values))),
+      "upgrade these members to 0.8.0 or later, or send smaller values from this host");
 }
 
 // Members of different versions form one cluster, so this is wrong only if some miss a value.
@@ -375,8 +388,9 @@ CheckAnswer CheckVersions(const Patient& subject) {
   if (others.empty()) return Ok(absl::StrCat("all members run ", own));
   std::string finding = absl::StrCat("this agent runs ", own);
   for (const auto& [version, names] : others) {
-    absl::StrAppend(&finding, "; ", Count(names.size(), "member"),
-                    names.size() == 1 ? " runs " : " run ", version, " (", List(names), ")");
+    finding += names.size() == 1 ? absl::StrCat("; 1 member runs ", version, " (", names[0], ")")
+                                 : absl::StrCat("; ", names.size(), " members run ", version, " (",
+                                                List(names), ")");
   }
   return Ok(std::move(finding));
 }
@@ -391,37 +405,40 @@ CheckAnswer CheckEncryption(const Patient& subject) {
     const EncryptionState::Stranger& last = state.strangers.back();
     const CheckAnswer check =
         Wrong(absl::StrCat("the host ", last.address,
-                           " has no key in common with this agent: ", last.problem.fact),
+                           " has no encryption key in common with this agent: ", last.problem.fact),
               last.problem.remedy);
     // The wrong key of an outsider explains no problem of this agent.
     return subject.Find(Rank::kKey) == nullptr ? check : Ranked(Rank::kKey, check);
   }
   if (state.mode != "off" && state.plain_members > 0) {
-    return Wrong(
-        absl::StrCat(Count(state.plain_members, "member"),
-                     state.plain_members == 1 ? " does not encrypt" : " do not encrypt"),
-        "'muster keys list' names them; restart each with the key file and --encryption=accept");
+    return Wrong(state.plain_members == 1
+                     ? "1 member does not use encryption"
+                     : absl::StrCat(state.plain_members, " members do not use encryption"),
+                 "list them with 'muster keys list', and restart each with the key file and "
+                 "--encryption=accept");
   }
-  if (state.mode == "off") return Ok("off; anybody on the network can control this agent");
+  if (state.mode == "off")
+    return Ok("warning: encryption is off, so anyone on the network can control this agent");
   if (state.mode == "accept") {
     return Ok(
-        "all members encrypt; note: hosts without the key are accepted until --encryption is on");
+        "all members use encryption; note: hosts without the key are still accepted until you set "
+        "--encryption=on");
   }
   const std::string weaker = WeakerMembers(subject.backend);
-  return Ok(absl::StrCat("all members encrypt", weaker.empty() ? "" : "; note: ", weaker));
+  return Ok(absl::StrCat("all members use encryption", weaker.empty() ? "" : "; note: ", weaker));
 }
 
 CheckAnswer CheckCertificate(const Patient& subject) {
   const Validity& certificate = subject.certificate;
-  if (certificate.expires == 0) return Ok("none is used");
+  if (certificate.expires == 0) return Ok("no TLS certificate is configured");
   const int64_t now = subject.backend.now_us() / 1'000'000;
   const std::string fault = certificate.Fault(now);
   if (!fault.empty()) {
-    return Wrong(absl::StrCat("the certificate of the API ", fault),
-                 "replace the files of --tls-cert and --tls-key, then run 'muster reload'");
+    return Wrong(absl::StrCat("the API's TLS certificate ", fault),
+                 "replace the --tls-cert and --tls-key files, then run 'muster reload'");
   }
   const Duration left = Duration::Seconds(certificate.expires - now);
-  return Ok(absl::StrCat("the certificate of the API is valid for ", FormatDuration(left)));
+  return Ok(absl::StrCat("the API's TLS certificate is valid for ", FormatDuration(left)));
 }
 
 // No member can know whether the source of its keys was updated, so this is only a note.
@@ -464,9 +481,9 @@ std::string WeakerMembers(const Backend& backend) {
   }
   if (names.empty()) return "";
   return absl::StrCat(
-      "because of older members (", List(std::move(names)),
-      "), recorded traffic can be replayed after a restart, an old key can decrypt a rotation that "
-      "was started there, and a snapshot can repeat nonces; upgrade them");
+      "some members run an old version (", List(std::move(names)),
+      "), so recorded traffic can be replayed after a restart, an old key can decrypt a key "
+      "rotation started on them, and a restored snapshot can repeat nonces; upgrade them");
 }
 
 DoctorAnswer Diagnose(const Backend& backend, const Checkup& checkup, const Validity& certificate,

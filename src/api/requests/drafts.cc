@@ -19,7 +19,7 @@ absl::StatusOr<std::string> PayloadOf(IfSet<std::string> text, const IfSet<std::
   }
   std::string payload = std::move(text).value_or("");
   if (base64 && !absl::Base64Unescape(*base64, &payload)) {
-    return Error(errors::kBadField, "payload_base64 is not base64");
+    return Error(errors::kBadField, "payload_base64 is not valid base64");
   }
   return payload;
 }
@@ -34,9 +34,10 @@ Error PayloadTooLarge(size_t size, size_t max) {
 
 absl::StatusOr<core::events::Draft> DraftOf(BatchEvent event) {
   if (!IsEventName(event.name)) {
-    return Error(errors::kBadEvent,
-                 absl::StrCat("event name '", event.name.substr(0, 100), "' is not 1 to ",
-                              UserEvent::kNameBytesMax, " letters, digits, and -._:/"));
+    return Error(
+        errors::kBadEvent,
+        absl::StrCat("event name '", event.name.substr(0, 100), "' must consist of 1 to ",
+                     UserEvent::kNameBytesMax, " letters, digits or the characters -._:/"));
   }
   core::events::Draft draft;
   draft.name = std::move(event.name);
@@ -47,7 +48,7 @@ absl::StatusOr<core::events::Draft> DraftOf(BatchEvent event) {
   if (const size_t size = draft.payload.size(); size > max) {
     if (size > UserEvent::kValueBytesMax) return PayloadTooLarge(size, max);
     return PayloadTooLarge(size, max).WithRemedy(
-        "a retained value may have 1 MiB: send it with a key, and retain it");
+        "send it as a retained event with an event key, which allows up to 1 MiB");
   }
   return draft;
 }

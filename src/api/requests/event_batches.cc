@@ -35,7 +35,7 @@ absl::StatusOr<Json> ReadBatch(const std::string& body) {
   MUSTER_RETURN_IF_ERROR(ReadRequestOf<BatchRequest>(json).status());
   if (!events.empty() && events.size() <= kBatchEventsMax) return events;
   return Error(errors::kBadField, absl::StrCat("the field 'events' has ", events.size(), " events"),
-               absl::StrCat("send 1 to ", kBatchEventsMax, " in one request"));
+               absl::StrCat("send 1 to ", kBatchEventsMax, " events per request"));
 }
 
 class Batch : public std::enable_shared_from_this<Batch> {

@@ -38,8 +38,8 @@ absl::StatusOr<EventFilter> ParseEventFilter(const RequestTarget& target) {
     types.insert(types.end(), words.begin(), words.end());
   }
   if (std::ranges::count(types, "query") > 0) {
-    return Error(errors::kBadParameter, "a query is not an event, and is not stored",
-                 "answer queries with a [[handler]] of the type query, or with "
+    return Error(errors::kBadParameter, "queries are not events, and are not stored",
+                 "respond to queries with a [[handler]] of type query, or with "
                  "GET /v1/queries?name=NAME");
   }
   // A reader of user events must know if some of them are lost.
@@ -75,8 +75,8 @@ absl::StatusOr<Sequence> ParsePlace(const Context& context, const char* subject,
   if (context.backend.user_events()->IsOwnId(*place)) return *place;
   return Error(errors::kNoSuchEvent,
                absl::StrCat("this agent has no event '", text,
-                            "': it comes from another agent, or the data folder is new"),
-               "begin without an id");
+                            "': the id comes from another agent, or the data directory is new"),
+               "start reading without an id");
 }
 
 absl::StatusOr<HistoryQuery> ParseQuery(const Context& context, const RequestTarget& target) {
@@ -84,7 +84,7 @@ absl::StatusOr<HistoryQuery> ParseQuery(const Context& context, const RequestTar
   MUSTER_ASSIGN_OR_RETURN(query.filter, ParseEventFilter(target));
   if (!query.filter.wants_history()) {
     return Error(errors::kBadParameter,
-                 "the history has no user events: read them with GET /v1/events");
+                 "the history does not include user events; read them with GET /v1/events");
   }
   for (const auto& [key, field] :
        {std::pair("since", &query.since_us), std::pair("until", &query.until_us)}) {
@@ -116,7 +116,7 @@ std::optional<Reply> RefuseHandlersCursor(const Context& context, const std::str
   return MakeError(
       {errors::kCursorInUse,
        absl::StrCat("the cursor '", name, "' belongs to a [[handler]] in the config file"),
-       "give your reader a cursor with another name"});
+       "choose another cursor name"});
 }
 
 // Where a stream begins.
@@ -185,7 +185,7 @@ Outcome OpenStream(Context& context, Call& call, EventReader::Options reader) {
       !id.empty() && IsEventSource(call.request()) &&
       !ParsePlace(context, "Last-Event-ID", id).ok()) {
     return ResetOfEventSource(
-        ResetText(backend, "", "the last id comes from another agent or data folder"));
+        ResetText(backend, "", "the last id comes from another agent or data directory"));
   }
   MUSTER_ASSIGN_OR_RETURN(const Beginning beginning, FindBeginning(context, call, reader.after));
   const auto open = [&context, &call, reader, beginning] {
@@ -241,7 +241,7 @@ Outcome SetCursor(Context& context, Call& call) {
     return MakeError({errors::kNoSuchCursor,
                       absl::StrCat("there is no cursor '", call.subject().substr(0, 100),
                                    "'; it never existed, has expired, or was removed"),
-                      "create it: read events with GET /v1/events?cursor=NAME"});
+                      "create it by reading events with GET /v1/events?cursor=NAME"});
   }
   MUSTER_RETURN_IF_ERROR(events.SetCursor(call.subject(), place));
   const CursorPosition answer{events.FindCursor(call.subject())->after.ToString()};

@@ -83,14 +83,14 @@ struct Expulsion {
     if (!pattern.ok()) return MakeError(pattern.status());
     if (evict) {
       return MakeError({errors::kBadParameter,
-                        absl::StrCat("the pattern '", text, "' cannot evict"),
-                        "leave out --evict (evict=1), or name one member"});
+                        absl::StrCat("cannot evict members by the pattern '", text, "'"),
+                        "omit --evict (evict=1), or name one member"});
     }
     Namesakes found = FindNamesakes(backend, *pattern);
     if (prune) found.failed.insert(found.failed.end(), found.left.begin(), found.left.end());
     if (!found.failed.empty()) return Run(found.failed);
     return MakeError({errors::kNoSuchMember, absl::StrCat("no failed member matches '", text, "'"),
-                      "muster members --status failed"});
+                      "list the failed members with 'muster members --status failed'"});
   }
 
   Reply ByName(const std::string& text) const {
@@ -103,11 +103,11 @@ struct Expulsion {
     if (!found.failed.empty()) return Run(found.failed, found.live);
     if (!found.left.empty()) {
       if (!evict || found.live.empty()) return Run(found.left, found.live);
-      return MakeError(
-          {errors::kMemberIsUp,
-           absl::StrCat("the former '", text, "' has left already, and a live member has its name"),
-           absl::StrCat("only if you mean the live one: muster force-leave --evict ",
-                        found.live[0].shown.id)});
+      return MakeError({errors::kMemberIsUp,
+                        absl::StrCat("the former member '", text,
+                                     "' has already left, and a live member now has its name"),
+                        absl::StrCat("to evict the live member, run: muster force-leave --evict ",
+                                     found.live[0].shown.id)});
     }
     const absl::StatusOr<size_t> index = FindMember(backend, text);
     return index.ok() ? Run({NamesakeAt(backend, *index)}) : MemberError(index.status());

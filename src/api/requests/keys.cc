@@ -72,8 +72,8 @@ Outcome ChangeKeys(Context& context, Call& call) {
       std::ranges::find(kActions, name, [](const auto& known) { return known.first; });
   if (action == kActions.end()) {
     // The value is not quoted: it can be a key.
-    return MakeError({errors::kBadField, "the field 'action' does not say how to change the keys",
-                      "send an action (add, use, remove or rotate), and the id of "
+    return MakeError({errors::kBadField, "the field 'action' is not a valid key operation",
+                      "send an action (add, use, remove or rotate) and the id of "
                       "a key"});
   }
   if (action->second == Action::kReplace && call.request().caller != Caller::kOwner) {

@@ -74,20 +74,21 @@ void AddAgent(const Backend& backend, const StatusView& status, const Validity& 
       .Add(1.0, {{"version", backend.info().version},
                  {"cluster", backend.cluster()},
                  {"profile", backend.info().profile}});
-  families->Gauge("muster_start_time_seconds", "Unix time of the agent's start.",
+  families->Gauge("muster_start_time_seconds", "Unix time at which the agent started.",
                   Seconds(backend.ToUnixMicros(backend.info().started)));
   const standing::Standing standing = backend.Judge();
   families->Gauge("muster_ready", "1 while the agent is ready.", standing.is_ready());
-  families->Gauge("muster_findings", "Findings of 'status --check', by the claim that they deny.");
+  families->Gauge("muster_findings", "Failing self-checks of 'muster status --check', by check.");
   for (const std::string_view claim : standing::kClaims) {
     families->Add(std::ranges::count(standing.findings, claim, &standing::Finding::claim),
                   {{"claim", std::string(claim)}});
   }
-  families->Gauge("muster_isolated", "1 while the agent hears no other member.",
+  families->Gauge("muster_isolated", "1 while the agent is isolated from all other members.",
                   status.own.is_isolated);
-  families->Gauge("muster_health", "Health of this agent, from 0 (good) to 8 (bad).",
+  families->Gauge("muster_health", "Local health score of this agent, from 0 (good) to 8 (bad).",
                   status.health);
-  families->Gauge("muster_data_folder_writable", "1 while the agent can write its data folder.",
+  families->Gauge("muster_data_folder_writable",
+                  "1 while the agent can write to its data directory.",
                   backend.folder().error.ok());
   if (certificate.expires != 0) {
     families->Gauge("muster_certificate_expiry_seconds",
@@ -103,10 +104,13 @@ void AddView(const StatusView& status, Families* families) {
   for (const wire::State state : kShownStates) {
     families->Add(status.count(state), {{"status", wire::StateName(state)}});
   }
-  families->Gauge("muster_agreement_peers", "Peers that this agent has heard from recently.",
+  families->Gauge("muster_agreement_peers",
+                  "Peers from which this agent recently received a message.",
                   status.agreement.peers);
-  families->Gauge("muster_agreement_agreeing", "Peers whose member list has not differed for 15 s.",
-                  status.agreeing());
+  families->Gauge(
+      "muster_agreement_agreeing",
+      "Peers that agree with this agent's member list, or have differed for less than 15 s.",
+      status.agreeing());
 }
 
 struct ZoneCounts {
@@ -164,7 +168,8 @@ void AddZones(const CountsByZone& zones, Families* families) {
                     {{"zone", zone}, {"status", wire::StateName(state)}});
     }
   }
-  families->Gauge("muster_zone_lost", "1 while a zone is lost: its members failed together.");
+  families->Gauge("muster_zone_lost",
+                  "1 while a zone is lost, meaning that its members failed together.");
   for (const auto& [zone, counts] : labels) families->Add(counts.lost, {{"zone", zone}});
 }
 
@@ -195,11 +200,11 @@ void AddServices(const Backend& backend, Families* families) {
       families->Add(numbers[static_cast<size_t>(status)], {{"status", ServiceStatusName(status)}});
     }
   };
-  families->Gauge("muster_services", "Services of all members by status.");
+  families->Gauge("muster_services", "Service instances on all members, by status.");
   add(counts);
-  families->Gauge("muster_own_services", "Services of this host by status.");
+  families->Gauge("muster_own_services", "Service instances on this host, by status.");
   add(own_counts);
-  families->Gauge("muster_service_instances", "Instances of each service by status.");
+  families->Gauge("muster_service_instances", "Instances of each service, by status.");
   for (const auto& [name, numbers] : WithFewNames(backend.services()->counts())) {
     for (const ServiceStatus status : kAll) {
       families->Add(uint64_t{numbers[static_cast<size_t>(status)]},
@@ -209,7 +214,7 @@ void AddServices(const Backend& backend, Families* families) {
 }
 
 void AddEvents(const EventCounts& events, Families* families) {
-  families->Counter("muster_events_total", "Events since the start of the agent, by type.");
+  families->Counter("muster_events_total", "Events since the agent started, by type.");
   for (auto i = static_cast<int>(core::EventType::kMemberJoined);
        i <= static_cast<int>(core::EventType::kClusterMerged); ++i) {
     const auto type = static_cast<core::EventType>(i);
@@ -236,11 +241,12 @@ void AddTraffic(const StatusView& status, Families* families) {
   families->Counter("muster_udp_bytes_total", "Bytes of UDP payload.")
       .Add(status.traffic.udp_bytes_in, in)
       .Add(status.traffic.udp_bytes_out, out);
-  families->Counter("muster_udp_send_errors_total",
-                    "UDP packets that the system refused to send: no route, firewall, too large.",
-                    status.traffic.udp_send_errors);
+  families->Counter(
+      "muster_udp_send_errors_total",
+      "UDP packets that the kernel could not send (no route, firewall, or too large).",
+      status.traffic.udp_send_errors);
   families->Counter("muster_udp_send_dropped_total",
-                    "UDP packets that were dropped, because the send queue was full.",
+                    "UDP packets that were dropped because the send queue was full.",
                     status.traffic.udp_send_dropped);
   families->Counter("muster_tcp_bytes_total", "Bytes of TCP payload between members.")
       .Add(status.traffic.tcp_bytes_in, in)
@@ -252,46 +258,49 @@ void AddTraffic(const StatusView& status, Families* families) {
 }
 
 void AddEncryption(const EncryptionState& state, Families* families) {
-  families->Gauge("muster_encryption", "1 for the mode of this agent: off, accept or on.");
+  families->Gauge("muster_encryption", "1 for this agent's encryption mode: off, accept or on.");
   for (const char* mode : {"off", "accept", "on"}) {
     families->Add(state.mode == mode, {{"mode", mode}});
   }
-  families->Gauge("muster_members_plain", "Members that are alive and do not encrypt.",
+  families->Gauge("muster_members_plain", "Live members that do not use encryption.",
                   state.plain_members);
   families->Gauge("muster_strangers",
-                  "Hosts that recently made contact and have no key in common with us.",
+                  "Hosts that recently connected without a matching encryption key.",
                   state.strangers.size());
 }
 
 void AddStore(const Backend& backend, const store::PresenceStatus& status, Families* families) {
   using State = store::PresenceStatus::State;
-  families->Gauge("muster_store_up", "1 while the datastore answers.", status.state == State::kOk);
+  families->Gauge("muster_store_up", "1 while the datastore responds.", status.state == State::kOk);
   families->Gauge("muster_store_state_since_seconds",
                   "Unix time of the last change of the datastore's state.",
                   Seconds(backend.ToUnixMicros(status.since)));
-  families->Gauge("muster_store_rows", "Live rows at the last count.", status.rows);
-  families->Gauge("muster_store_unsealed_rows",
-                  "Rows that are ignored, because no member of this cluster wrote them.",
-                  status.unsealed_rows);
+  families->Gauge("muster_store_rows", "Live datastore records at the last count.", status.rows);
+  families->Gauge(
+      "muster_store_unsealed_rows",
+      "Datastore records that are ignored because no member of this cluster wrote them.",
+      status.unsealed_rows);
   families->Gauge("muster_store_last_refresh_seconds",
-                  "Unix time of the last write of this agent's row; 0 if never.",
+                  "Unix time of the last write of this agent's datastore record; 0 if never.",
                   status.last_refresh == TimePoint()
                       ? 0.0
                       : Seconds(backend.ToUnixMicros(status.last_refresh)));
-  families->Counter("muster_store_refreshes_total", "Writes of this agent's row.",
+  families->Counter("muster_store_refreshes_total", "Writes of this agent's datastore record.",
                     status.refreshes);
-  families->Counter("muster_store_refresh_errors_total", "Failed writes of this agent's row.",
-                    status.refresh_errors);
-  families->Counter("muster_store_looks_total", "Reads of all rows.", status.looks);
-  families->Counter("muster_store_look_errors_total", "Failed reads of all rows.",
+  families->Counter("muster_store_refresh_errors_total",
+                    "Failed writes of this agent's datastore record.", status.refresh_errors);
+  families->Counter("muster_store_looks_total", "Full reads of the datastore.", status.looks);
+  families->Counter("muster_store_look_errors_total", "Failed full reads of the datastore.",
                     status.look_errors);
-  families->Counter("muster_store_erases_total", "Rows that this agent removed.", status.erases);
-  families->Counter("muster_store_erase_errors_total", "Failed removals of rows.",
+  families->Counter("muster_store_erases_total", "Datastore records that this agent removed.",
+                    status.erases);
+  families->Counter("muster_store_erase_errors_total", "Failed removals of datastore records.",
                     status.erase_errors);
   families->Counter("muster_store_damaged_rows_total",
-                    "Rows skipped because they could not be read.", status.damaged_rows);
+                    "Datastore records skipped because they could not be read.",
+                    status.damaged_rows);
   families->Counter("muster_store_notices_total",
-                    "Repairs of the datastore, such as a damaged file moved aside.",
+                    "Repairs of the datastore, such as moving a damaged file aside.",
                     status.notices);
 }
 
@@ -299,39 +308,45 @@ void AddUserEvents(const core::events::Stats& stats, Families* families) {
   families->Counter("muster_user_events_sent_total", "User events that this agent has sent.",
                     stats.sent);
   families->Counter("muster_user_events_refused_total",
-                    "User events that this agent did not send, because they came too fast.",
+                    "User events that this agent rejected because of the rate limit.",
                     stats.refused);
   families->Counter("muster_user_events_received_total",
-                    "User events of all members, including our own.", stats.delivered);
+                    "User events received from all members, including this agent.",
+                    stats.delivered);
   families->Counter("muster_user_events_recovered_total",
-                    "Received user events that this agent had to ask for.", stats.recovered);
-  families->Counter("muster_user_event_gaps_total", "Times that user events were lost for good.",
+                    "User events that this agent missed at first and then requested from a peer.",
+                    stats.recovered);
+  families->Counter("muster_user_event_gaps_total", "Times that user events were permanently lost.",
                     stats.lost);
-  families->Gauge("muster_user_events_waiting", "Own user events that have not left yet.",
-                  stats.waiting);
-  families->Gauge("muster_user_events_held", "User events held for members that were away.",
+  families->Gauge("muster_user_events_waiting",
+                  "User events that this agent has queued but not yet sent.", stats.waiting);
+  families->Gauge("muster_user_events_held",
+                  "User events held so that members can catch up after an outage.",
                   stats.history_events);
-  families->Gauge("muster_user_events_held_bytes", "Size of these events.", stats.history_bytes);
-  families->Gauge("muster_retained_keys", "Keys with a retained user event.", stats.retained_keys);
+  families->Gauge("muster_user_events_held_bytes",
+                  "Size of the user events held so that members can catch up.",
+                  stats.history_bytes);
+  families->Gauge("muster_retained_keys", "Event keys that have a retained user event.",
+                  stats.retained_keys);
   families->Gauge("muster_retained_bytes", "Size of the retained user events.",
                   stats.retained_bytes);
 }
 
 void AddLimits(const std::vector<LimitUse>& limits, Families* families) {
-  families->Gauge("muster_limit_used", "How much of a limit is used.");
+  families->Gauge("muster_limit_used", "Current usage of each limit.");
   for (const LimitUse& limit : limits) families->Add(limit.used, {{"limit", limit.name}});
-  families->Gauge("muster_limit_max", "The value of that limit.");
+  families->Gauge("muster_limit_max", "Maximum value of each limit.");
   for (const LimitUse& limit : limits) families->Add(limit.max, {{"limit", limit.name}});
 }
 
 void AddConfig(const ConfigState& config, Families* families) {
-  families->Gauge("muster_config_reload_failed", "1 if the last reload has failed.",
+  families->Gauge("muster_config_reload_failed", "1 if the last reload failed.",
                   config.has_reload_failed);
   families->Gauge("muster_config_restart_failed",
-                  "1 if the last restart was rejected, so that the old agent still runs.",
+                  "1 if the last restart was rejected and the old agent process is still running.",
                   config.has_restart_failed);
   families->Gauge("muster_config_restart_pending",
-                  "Changed settings that wait for a restart, as of the last reload.",
+                  "Changed settings that require a restart, as of the last reload.",
                   config.pending);
 }
 
@@ -340,16 +355,17 @@ void AddHandlers(const HandlerStats& stats, Families* families) {
       .Add(stats.succeeded, {{"result", "ok"}})
       .Add(stats.failed, {{"result", "failed"}});
   families->Counter("muster_handler_events_lost_total",
-                    "Events that no handler got, because they came too fast.", stats.lost);
+                    "Events that were not delivered to a handler because they arrived too fast.",
+                    stats.lost);
 }
 
 void AddOwnQueries(const OpenQueries& queries, Families* families) {
-  families->Counter("muster_queries_asked_total", "Queries that this agent has asked for users.",
+  families->Counter("muster_queries_asked_total", "User queries that this agent has sent.",
                     queries.asked);
   families->Counter("muster_queries_refused_total",
-                    "Queries that this agent did not ask, because too many were open.",
+                    "Queries that this agent rejected because too many were open.",
                     queries.refused);
-  families->Gauge("muster_queries_open", "Queries whose reader does not have all results yet.",
+  families->Gauge("muster_queries_open", "Queries whose client has not yet received all results.",
                   queries.of_users.size());
   families->Counter("muster_query_results_total",
                     "Results of this agent's queries, one for each member, by result.");
@@ -358,18 +374,17 @@ void AddOwnQueries(const OpenQueries& queries, Families* families) {
     families->Add(count == queries.results.end() ? uint64_t{0} : count->second,
                   {{"result", result}});
   }
-  families->Gauge("muster_query_programs", "Programs that answer queries through the API.",
+  families->Gauge("muster_query_programs", "Applications that respond to queries through the API.",
                   queries.programs.size());
 }
 
 void AddQueryAnswers(const Queries::Stats& stats, Families* families) {
-  families
-      ->Counter("muster_query_answers_total", "What this member has said to queries, by result.")
+  families->Counter("muster_query_answers_total", "Responses of this member to queries, by result.")
       .Add(stats.answered, {{"result", kQueryAnswered}})
       .Add(stats.failed, {{"result", kQueryFailed}})
       .Add(stats.no_handler, {{"result", kQueryNoHandler}})
       .Add(stats.late, {{"result", "late"}});
-  families->Gauge("muster_query_bytes", "Memory for queries and answers that are on their way.")
+  families->Gauge("muster_query_bytes", "Memory used by queries and responses in transit.")
       .Add(stats.bytes.asking, {{"side", "asking"}})
       .Add(stats.bytes.answering, {{"side", "answering"}});
 }
@@ -377,7 +392,8 @@ void AddQueryAnswers(const Queries::Stats& stats, Families* families) {
 void AddDns(const Dns::State& dns, Families* families) {
   families->Counter("muster_dns_queries_total", "DNS queries, by result.");
   for (const auto& [result, count] : dns.queries) families->Add(count, {{"result", result}});
-  families->Counter("muster_dns_truncated_total", "DNS answers that had no room for all records.",
+  families->Counter("muster_dns_truncated_total",
+                    "DNS responses that were truncated because not all records fit.",
                     dns.truncated);
   families->Gauge("muster_dns_tcp_connections", "Open TCP connections of DNS clients.",
                   dns.tcp_connections);

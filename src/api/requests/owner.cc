@@ -33,8 +33,8 @@ std::string WarnOfOlderMember(const Backend& backend) {
     const core::MemberView member = backend.view(i);
     if (!member.is_up() || member.level() >= wire::Level::kFourth) continue;
     return absl::StrCat(backend.DisplayName(i),
-                        " runs a version before 0.10.0, which does not see services with an "
-                        "address of their own, so it can name another owner; upgrade it");
+                        " runs a version before 0.10.0, which ignores services that have their own "
+                        "address, so it may choose a different owner; upgrade it");
   }
   return "";
 }
@@ -207,7 +207,7 @@ Outcome ListOwners(Context& context, Call& call) {
     return MakeError(
         {errors::kBadParameter,
          absl::StrCat("count '", text->substr(0, 100), "' is not a number from 1 to ", kOwnersMax),
-         "write the number of replicas, such as 2"});
+         "give the number of replicas, such as 2"});
   }
   return call.InSteps(OwnersSearch(context.backend, call.subject(), filter, count));
 }

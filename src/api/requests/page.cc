@@ -34,8 +34,8 @@ Outcome ShowPage(Context&, Call& call) {
                  .security_policy = kPolicy};
   }
   return MakeError({errors::kUnknownPath,
-                    absl::StrCat("the page has no file '", call.subject(), "'"),
-                    "GET / shows the page"});
+                    absl::StrCat("the web UI has no file '", call.subject(), "'"),
+                    "GET / serves the web UI"});
 }
 
 }  // namespace muster::api

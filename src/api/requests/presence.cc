@@ -36,15 +36,15 @@ Outcome WithRows(Context& context, Call& call, std::function<Outcome(Rows rows)>
   if (context.presence_calls >= context.limits.presence_calls_max) {
     return MakeError(Error(
         errors::kBusy,
-        absl::StrCat(context.presence_calls, " requests are waiting for the datastore already"),
-        "try again when one of them has ended"));
+        absl::StrCat(context.presence_calls, " requests are already waiting for the datastore"),
+        "try again when one of them has finished"));
   }
   call.CountIn(&context.presence_calls);
   call.SetDeadline(kStoreFor, [] {
     return StoreError(
         Error(errors::kDatastoreSilent,
-              absl::StrCat("the datastore did not answer within ", kStoreFor.seconds(), " s"),
-              "see the state of the datastore with 'muster status'"));
+              absl::StrCat("the datastore did not respond within ", kStoreFor.seconds(), " s"),
+              "check the state of the datastore with 'muster status'"));
   });
   presence->List(call.Later([then = std::move(then)](absl::StatusOr<Rows> rows) {
     return rows.ok() ? then(*std::move(rows)) : StoreError(Error::Of(rows.status()));
@@ -53,25 +53,26 @@ Outcome WithRows(Context& context, Call& call, std::function<Outcome(Rows rows)>
 }
 
 Reply NoRow(const std::string& message) {
-  return MakeError(Error(errors::kNoSuchRow, message, "list the rows with 'muster presence list'"));
+  return MakeError(
+      Error(errors::kNoSuchRow, message, "list the records with 'muster presence list'"));
 }
 
 // Removes rows one after the other, so that a long list does not fill the store's queue.
 Outcome Purge(const Backend& backend, Call& call, Rows rows, PurgeAnswer answer) {
   if (rows.empty()) {
     if (answer.removed > 0) return MakeReply(std::move(answer));
-    return NoRow(absl::StrCat("the row of '", call.subject().substr(0, 200),
-                              "' is gone, or a newer one has replaced it"));
+    return NoRow(absl::StrCat("the datastore record of '", call.subject().substr(0, 200),
+                              "' no longer exists, or was replaced by a newer one"));
   }
   const store::PresenceRecord record = rows.front().record;
   rows.erase(rows.begin());
   auto then = [&backend, &call, record, rest = std::move(rows),
                done = std::move(answer)](const absl::StatusOr<bool>& removed) mutable -> Outcome {
     if (!removed.ok()) {
-      const std::string before = done.removed == 0
-                                     ? ""
-                                     : absl::StrCat("removed ", done.removed,
-                                                    done.removed == 1 ? " row" : " rows", ", then");
+      const std::string before =
+          done.removed == 0   ? ""
+          : done.removed == 1 ? "removed 1 record, then failed"
+                              : absl::StrCat("removed ", done.removed, " records, then failed");
       return StoreError(Error::Of(removed.status()).At(before));
     }
     if (*removed) {
@@ -103,7 +104,7 @@ Outcome PurgePresence(Context& context, Call& call) {
     std::erase_if(rows,
                   [&](const auto& row) { return row.record.name != text && row.record.id != id; });
     if (!rows.empty()) return Purge(context.backend, call, std::move(rows), {});
-    return NoRow(absl::StrCat("the datastore has no row for '", text.substr(0, 200), "'"));
+    return NoRow(absl::StrCat("the datastore has no record for '", text.substr(0, 200), "'"));
   });
 }
 

@@ -169,8 +169,8 @@ Outcome CheckReachability(Context& context, Call& call) {
   if (context.checks_running >= context.limits.checks_max) {
     return MakeError(
         {errors::kTooManyRequests,
-         absl::StrCat(context.checks_running, " reachability checks are running already"),
-         "try again when one of them has ended"});
+         absl::StrCat(context.checks_running, " reachability checks are already running"),
+         "try again when one of them has finished"});
   }
   std::make_shared<Check>(context, call)->Start(longest);
   return kLater;

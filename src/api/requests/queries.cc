@@ -60,15 +60,16 @@ absl::StatusOr<QueryRun::Order> ParseUserQuery(const Context& context, const Cal
   MUSTER_ASSIGN_OR_RETURN(const bool is_stream, call.target().Flag("stream"));
   MUSTER_ASSIGN_OR_RETURN(auto request, ReadRequest<QueryRequest>(call.request().body));
   if (!IsEventName(request.name)) {
-    return Error(errors::kBadField,
-                 absl::StrCat("query name '", request.name.substr(0, 100), "' is not 1 to ",
-                              UserEvent::kNameBytesMax, " letters, digits, and -._:/"),
-                 "use a name such as app.version");
+    return Error(
+        errors::kBadField,
+        absl::StrCat("query name '", request.name.substr(0, 100), "' must consist of 1 to ",
+                     UserEvent::kNameBytesMax, " letters, digits or the characters -._:/"),
+        "use a name such as app.version");
   }
   // A script whose list came out empty must not ask everybody.
   if (request.members && request.members->empty()) {
     return Error(errors::kBadField, "the field 'members' is an empty list",
-                 "name a member, or leave the field out to ask all");
+                 "name a member, or omit the field to query all members");
   }
   MUSTER_ASSIGN_OR_RETURN(std::string payload,
                           QueryPayloadOf(std::move(request.payload), request.payload_base64));
@@ -90,8 +91,8 @@ Outcome AskMembers(Context& context, Call& call) {
     ++context.queries.refused;
     return TooManyQueries(
         {errors::kTooManyRequests,
-         absl::StrCat(kUserQueriesMax, " queries of this agent are open, and that is the limit"),
-         "try again in a second, or ask through another member"});
+         absl::StrCat("the agent has reached the limit of ", kUserQueriesMax, " open queries"),
+         "try again in a second, or send the query through another agent"});
   }
   return QueryRun::Start(call, std::make_shared<UserQuery>(context, call, std::move(order)));
 }

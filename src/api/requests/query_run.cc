@@ -30,7 +30,7 @@ absl::StatusOr<Duration> ParseQueryTimeout(const Context& context, const std::st
   }
   return Error(
       code,
-      absl::StrCat("timeout '", text->substr(0, 100), "' is not a duration above 0 and of at most ",
+      absl::StrCat("timeout '", text->substr(0, 100), "' is not a positive duration of at most ",
                    FormatDuration(limits.wait_max)),
       "write a number with a unit, such as 5s");
 }
@@ -94,7 +94,7 @@ absl::Status QueryRun::Begin() {
     const core::MemberView& member = members_[i].member;
     if (member.is_up()) continue;
     Take(i, {.status = core::QueryResult::Status::kGone,
-             .detail = absl::StrCat("it was not asked, because its status is ",
+             .detail = absl::StrCat("it was not queried, because its status is ",
                                     wire::StateName(member.state))});
   }
   if (order_.is_stream) exchange()->AnswerStream("application/jsonl", self_.lock());

@@ -32,7 +32,7 @@ absl::StatusOr<ServiceKey> ParseSubject(const std::string& subject) {
   if (key.name.empty() || key.port == 0) {
     return Error(errors::kBadParameter,
                  absl::StrCat("'", subject.substr(0, 100),
-                              "' is not a service and its port, such as web:8080"));
+                              "' is not a service name and port, such as web:8080"));
   }
   return key;
 }
@@ -57,7 +57,7 @@ absl::StatusOr<ServiceKey> FindSubject(const ServiceDirectory& directory, const 
   return Error(errors::kAmbiguousService,
                absl::StrCat("this host has ", key.ToString(),
                             " at several addresses: ", absl::StrJoin(known, ", ", ip_of)),
-               "name one of them as `address`");
+               "select one of them with `address`");
 }
 
 // The service of a request for maintenance, whose path may have only a name.
@@ -84,9 +84,9 @@ absl::StatusOr<ServiceKey> FindForMaintenance(const ServiceDirectory& directory,
   }
   const auto add = [](std::string* out, const ServiceKey& key) { *out += key.ToString(); };
   return Error(errors::kAmbiguousService,
-               absl::StrCat("this host has several services with the name ", name, ": ",
+               absl::StrCat("this host has several services named ", name, ": ",
                             absl::StrJoin(keys, ", ", add)),
-               "name one of them with its port, and with `address` if it has its own");
+               "add the port, and also `address` if the service has its own address");
 }
 
 // Unset: the request ends the maintenance.
@@ -101,7 +101,7 @@ absl::Status TakeStatus(const ServiceRequest& request, Order* order) {
   if (!request.status) return absl::OkStatus();
   if (!order->check.empty()) {
     return Error(errors::kBadField,
-                 absl::StrCat("status: the check '", WithoutSecrets(order->check),
+                 absl::StrCat("status: the health check '", WithoutSecrets(order->check),
                               "' determines the status"),
                  absl::StrCat("to set it ", "yourself, also send \"check\": \"\""));
   }
@@ -128,7 +128,7 @@ absl::Status TakeRequest(const ServiceRequest& request, Order* order) {
   MUSTER_RETURN_IF_ERROR(TakeStatus(request, order));
   if (!request.reason) return absl::OkStatus();
   if (order->status != ServiceStatus::kDown) {
-    return Error(errors::kBadField, "reason: it is only for the status down");
+    return Error(errors::kBadField, "reason: this field is allowed only with the status down");
   }
   order->reason = *request.reason;
   return absl::OkStatus();

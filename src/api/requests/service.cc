@@ -43,7 +43,7 @@ std::optional<Reply> FindRoute(const Request& request, const RequestTarget& targ
   if (allow.empty()) {
     return MakeError({errors::kUnknownPath,
                       absl::StrCat("unknown path '", path.substr(0, 200), "'"),
-                      "GET /v1 lists all requests"});
+                      "GET /v1 lists all routes"});
   }
   Reply reply = MakeError({errors::kWrongMethod,
                            absl::StrCat(request.method, " is not allowed for '", path, "'"),

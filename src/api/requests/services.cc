@@ -52,7 +52,8 @@ std::vector<ServiceAnswer> KeptServersOf(const Backend& backend, const ServiceFi
 
 // After an error, Prometheus keeps the targets that it has.
 Reply KeepTargets(const std::string& warning) {
-  return MakeError({errors::kListInDoubt, warning, "GET /v1/services shows the list anyway"});
+  return MakeError(
+      {errors::kListInDoubt, warning, "GET /v1/services returns the list even if it may be stale"});
 }
 
 // What an answer says besides the services.

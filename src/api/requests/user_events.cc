@@ -42,9 +42,9 @@ struct Wanted {
         (!wanted.is_share || wanted.number <= 100)) {
       return wanted;
     }
-    return Error(
-        errors::kBadField,
-        absl::StrCat("wait '", text, "' is not all, a number such as 3, or a share such as 90%"));
+    return Error(errors::kBadField,
+                 absl::StrCat("wait '", text,
+                              "' is not all, a number such as 3, or a percentage such as 90%"));
   }
 };
 
@@ -57,7 +57,8 @@ struct Sending {
 absl::Status ReadWait(const Context& context, const SendRequest& request, Sending* order) {
   if (!request.wait) {
     if (!request.timeout) return absl::OkStatus();
-    return Error(errors::kBadField, "timeout needs wait: without it, the answer comes at once");
+    return Error(errors::kBadField,
+                 "timeout requires wait, because without wait the agent responds immediately");
   }
   MUSTER_ASSIGN_OR_RETURN(order->wanted, Wanted::Parse(*request.wait));
   Duration& patience = order->draft.patience;

@@ -63,110 +63,124 @@ Cause OfFailure(const core::MemberView& member, const std::string& name) {
   const std::string port = std::to_string(member.attributes().address.port());
   switch (wire::CauseOf(member.reason)) {
     case Reason::kProcessGone:
-      return {
-          absl::StrCat(name, " failed because its agent does not run, or a firewall rejects ",
-                       "its port: connections to ", address, " are refused."),
-          "start the agent on that host; its log says why it ended. If it runs, open port " + port};
+      return {absl::StrCat(
+                  name, " failed because connections to ", address,
+                  " are refused. Either its agent is not running, or a firewall rejects the port."),
+              "start the agent on that host; its log shows why it stopped. If it is running, open "
+              "port " +
+                  port};
     case Reason::kProcessFrozen:
-      return {
-          absl::StrCat(name, " failed because its agent hangs, or a proxy hides that its host is ",
-                       "down: connections to ", address, " are accepted, but nobody answers."),
-          "if that host runs, look at its load, memory and disks, then restart its agent"};
+      return {absl::StrCat(name, " failed because connections to ", address,
+                           " are accepted but get no response. Either its agent is frozen, or the "
+                           "host is down behind a proxy."),
+              "if the host is up, check its load, memory and disks, and then restart its agent"};
     case Reason::kHostUnreachable:
-      return {absl::StrCat(name, " failed because nothing answers at ", address,
-                           ": the host is down, or the network to it is broken."),
-              absl::StrCat("check that the host runs, and that port ", port,
-                           " is open to it for UDP and TCP")};
+      return {absl::StrCat(
+                  name, " failed because its agent is unreachable at ", address,
+                  ". A firewall may be blocking the port, or the host or its network may be down."),
+              absl::StrCat("check that the host is up, and that its port ", port,
+                           " is open for UDP and TCP")};
     case Reason::kLossy:
-      return {absl::StrCat(name, " was taken out because it loses 40 % of its packets or more."),
-              "check the load and the network of that host; it comes back by itself when its "
-              "network is good"};
+      return {
+          absl::StrCat(name, " was marked failed because it loses 40 % or more of its packets."),
+          "check the load and the network of that host; it returns automatically when its network "
+          "recovers"};
     case Reason::kFlapping:
-      return {absl::StrCat(name, " was taken out because it failed again soon after its return."),
-              "check the load and the network of that host; it comes back by itself when its "
-              "network is good"};
+      return {
+          absl::StrCat(
+              name, " is on probation because it failed again soon after it recovered (flapping)."),
+          "check the load and the network of that host; it returns automatically when its network "
+          "recovers"};
     default:
-      return {absl::StrCat(name, " failed because it answered nobody."),
-              "check that the host runs"};
+      return {absl::StrCat(name, " failed because it did not respond to any member."),
+              "check that the host is up"};
   }
 }
 
 Cause OfForeignListener(const core::MemberView& member, const std::string& name) {
-  return {absl::StrCat(name, " failed because something else listens at ",
+  return {absl::StrCat(name, " failed because something else is listening at ",
                        member.attributes().address.ToString(),
-                       ": another program, an agent with another cluster, key or id, or a proxy "
-                       "that does not reach its agent."),
+                       ": another program, an agent with a different cluster name, encryption key "
+                       "or id, or a proxy that cannot reach its agent."),
           absl::StrCat("find out which host has this address now. If ", name,
-                       " is gone for good: muster force-leave ", name)};
+                       " is permanently gone, run: muster force-leave ", name)};
 }
 
 Cause OfLeave(const core::MemberView& member, const std::string& name) {
   switch (member.reason) {
     case Reason::kForced:
-      return {absl::StrCat(name, " had failed, and somebody marked it as left (force-leave)."), ""};
+      return {absl::StrCat(name, " had failed, and was then marked as left with force-leave."), ""};
     case Reason::kEvicted:
       return {absl::StrCat(name, " was stopped by force-leave --evict."),
               "start its agent again if the host should be in the cluster"};
     case Reason::kReplaced:
       return {absl::StrCat(name, " was replaced: another host took over its name or address."), ""};
     default:
-      return {absl::StrCat(name, " left the cluster on purpose: its agent was stopped."),
+      return {absl::StrCat(name, " left the cluster gracefully, because its agent was stopped."),
               "start its agent again if the host should be in the cluster"};
   }
 }
 
 Cause OfLiveMember(const core::MemberView& member, const WhyAnswer& found) {
   if (member.state == wire::State::kSuspect) {
-    return {absl::StrCat(found.name, " does not answer at this moment; it can still recover."),
-            "wait a few seconds, and ask again"};
+    return {absl::StrCat(found.name, " is not responding at the moment, but may still recover."),
+            "wait a few seconds, and try again"};
   }
   const uint32_t notes = member.attributes().notes;
   if ((notes & wire::kNoUdp) != 0) {
-    return {absl::StrCat(found.name, " is alive, but answers only over TCP: its UDP is blocked."),
-            absl::StrCat("let UDP port ", member.attributes().address.port(),
-                         " through on that host, in both directions")};
+    return {absl::StrCat(found.name,
+                         " is alive, but responds only over TCP. UDP appears to be blocked."),
+            absl::StrCat("open UDP port ", member.attributes().address.port(),
+                         " on that host, in both directions")};
   }
   if ((notes & wire::kPartlyReachable) != 0) {
-    return {absl::StrCat(found.name, " is alive, but only partly reachable: some members cannot ",
-                         "reach it directly."),
-            absl::StrCat("run 'muster reachability' on ", found.name, "; it names them")};
+    return {absl::StrCat(
+                found.name,
+                " is alive, but only partly reachable: some members cannot reach it directly."),
+            absl::StrCat("run 'muster reachability' on ", found.name, " to list them")};
   }
   if (found.evidence.empty()) {
-    return {absl::StrCat(found.name, " is alive, and no member ",
-                         found.not_asked ? "that was asked " : "", "has missed it lately."),
-            ""};
+    return {
+        absl::StrCat(
+            found.name,
+            found.not_asked
+                ? " is alive, and none of the queried members has had trouble reaching it recently."
+                : " is alive, and no member has had trouble reaching it recently."),
+        ""};
   }
   const EvidenceAnswer& last = found.evidence.front();
   if (last.outcome == OutcomeName(Evidence::End::kDropped)) {
     return {absl::StrCat(found.name, " is alive, but ", last.from.name,
-                         " could not reach it; other members could."),
+                         " could not reach it, although other members could."),
             "check the network between these two hosts"};
   }
-  return {absl::StrCat(found.name, " is alive: it was silent for a while, and answered again."),
-          ""};
+  return {
+      absl::StrCat(found.name, " is alive. It was unresponsive for a while, and then recovered."),
+      ""};
 }
 
 // `found`: what is known already, the verdicts and the evidence among it.
 Cause CauseOf(const Backend& backend, const core::MemberView& member, const WhyAnswer& found) {
   if (member.is_up()) return OfLiveMember(member, found);
   if (member.state == wire::State::kAway) {
-    return {absl::StrCat(found.name, " is away on purpose, until ",
+    return {absl::StrCat(found.name, " is away for planned downtime until ",
                          backend.TimeText(backend.back_at(member.id())), "."),
             ""};
   }
   if (member.state != wire::State::kFailed) return OfLeave(member, found.name);
   if (member.is_recalled() && wire::IsUnconfirmed(member.reason)) {
-    return {absl::StrCat(
-                found.name,
-                " was a member before the restart of the cluster, and has not answered since."),
-            absl::StrCat(OfFailure(member, found.name).advice,
-                         ". If it is gone for good: muster force-leave ", found.name)};
+    return {
+        absl::StrCat(found.name,
+                     " was a member before the cluster restarted, and has not responded since."),
+        absl::StrCat(OfFailure(member, found.name).advice,
+                     ". If it is permanently gone, run: muster force-leave ", found.name)};
   }
   Cause cause = member.has_foreign_listener ? OfForeignListener(member, found.name)
                                             : OfFailure(member, found.name);
   if (wire::IsUnconfirmed(member.reason)) {
-    absl::StrAppend(&cause.sentence, " No other member could confirm that, so the fault may be on ",
-                    "the side of the host that says so.");
+    absl::StrAppend(&cause.sentence,
+                    " No other member could confirm this, so the fault may lie with the host that "
+                    "reported it.");
   }
   return cause;
 }
@@ -185,7 +199,8 @@ void AddLostZone(const Backend& backend, const core::MemberView& member, WhyAnsw
     absl::StrAppend(&answer->cause, " Note: ", zone->Finding(), ".");
     return;
   }
-  answer->cause = absl::StrCat(answer->name, " failed with the rest of ", zone->Finding(), ".");
+  answer->cause =
+      absl::StrCat(answer->name, " failed together with the rest of ", zone->Finding(), ".");
   answer->advice = zone->remedy;
 }
 
@@ -202,8 +217,8 @@ void AddOwnProblem(const Backend& backend, const HostId& id, WhyAnswer* answer) 
     answer->advice = first.remedy;
   } else if (Separates(first.rank)) {
     answer->cause =
-        absl::StrCat("This agent has a problem, so it may be wrong about ", answer->name, ": ",
-                     first.text, ". As far as it knows, ", answer->cause);
+        absl::StrCat("This agent has a problem, so its view of ", answer->name,
+                     " may be wrong: ", first.text, ". According to this agent, ", answer->cause);
     answer->advice =
         absl::StrCat(first.remedy, answer->advice.empty() ? "" : ". If this host has no problem, ",
                      answer->advice);
@@ -243,8 +258,8 @@ void ReadEarlierVerdicts(Context& context, const HostId& id, History::Done done)
     if (const History::Done first = std::exchange(*pending, nullptr)) first(std::move(past));
   };
   context.After(kDiskPatience, [once] {
-    once(
-        Error(errors::kDiskHangs, "the disk does not answer").WithKind(errors::Kind::kUnavailable));
+    once(Error(errors::kDiskHangs, "the disk is not responding")
+             .WithKind(errors::Kind::kUnavailable));
   });
   // Times on disk are cut to milliseconds.
   backend.history()->Read({.until_us = backend.ToUnixMicros(backend.info().started) - 1000,
@@ -310,8 +325,8 @@ Reply Explain(Context& context, const HostId& id, const PastEvents& past,
   if (!found.status.ok()) return MakeError(found.status);
   const Backend& backend = context.backend;
   if (backend.IndexOf(id) < 0)
-    return MakeError(
-        {errors::kNoSuchMember, "the member is gone", "'muster members' lists the names"});
+    return MakeError({errors::kNoSuchMember, "the member is no longer in the member list",
+                      "list the names with 'muster members'"});
   const core::MemberView member = *backend.Find(id);
   WhyAnswer answer;
   static_cast<MemberStatus&>(answer) = StatusOf(backend, id);
@@ -351,8 +366,9 @@ Reply WithLastVerdict(const absl::Status& unknown, const PastEvents& past) {
   if (found.verdicts.empty()) return MemberError(unknown);
   const VerdictAnswer& last = found.verdicts.front();
   Error error = Error::Of(unknown);
-  absl::StrAppend(&error.fact, "; the last verdict was ", last.type, " at ", last.time);
-  if (!last.by.empty()) absl::StrAppend(&error.fact, " by ", absl::StrJoin(last.by, " or "));
+  absl::StrAppend(&error.fact, "; its last recorded event was ", last.type, " at ", last.time);
+  if (!last.by.empty())
+    absl::StrAppend(&error.fact, ", reported by ", absl::StrJoin(last.by, " or "));
   if (!last.reason.empty()) absl::StrAppend(&error.fact, ": ", last.reason);
   return MemberError(error.WithKind(errors::Kind::kNotFound));
 }

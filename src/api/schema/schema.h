@@ -488,8 +488,8 @@ struct KeysMember : MemberStatus {
 
 // Follows the names of the members that have `unsaved`.
 inline constexpr char kUnsavedKeysAdvice[] =
-    "after each key change, update their 'key' or 'key-secret', or they return to their old keys "
-    "at their next start, even to a leaked one";
+    "update their 'key' or 'key-secret' after each key change; otherwise they revert to their old "
+    "keys at the next start, even if one of them was leaked";
 
 struct KeysAnswer {
   IfSet<std::string> key;  // the id of the key that was added, used or removed

@@ -16,7 +16,7 @@ constexpr int64_t kTogetherTolerances = 3;
 // A single failure says nothing about its zone.
 constexpr size_t kFailuresMin = 2;
 
-constexpr char kIfGoneForGood[] = ". If a host is gone for good: muster force-leave NAME";
+constexpr char kIfGoneForGood[] = ". If a host is permanently gone, run: muster force-leave NAME";
 
 }  // namespace
 
@@ -67,23 +67,26 @@ LostZone ZoneCensus::Describe(const std::string& name, const Zone& zone) const {
     lossy += failure.sign == Sign::kLossy ? 1 : 0;
   }
   const bool is_whole = lost.members == zone.failures.size() + zone.absent;
-  lost.what = absl::StrCat("zone ", name, is_whole ? ": all " : ": its last ", lost.members,
-                           is_whole ? "" : " live", " members failed");
+  lost.what =
+      is_whole ? absl::StrCat("zone ", name, ": all ", lost.members, " members failed")
+               : absl::StrCat("zone ", name, ": its last ", lost.members, " live members failed");
   lost.is_silent = answering + lossy == 0;
   if (answering == lost.members) {
-    lost.why = "its hosts answer, but their agents do not";
-    lost.remedy = "restart the agents on these hosts; their logs say what happened";
+    lost.why = "its hosts are reachable, but their agents do not respond";
+    lost.remedy = "restart the agents on these hosts; their logs show what happened";
   } else if (answering > 0) {
-    lost.why = absl::StrCat(answering, " of its hosts still ",
-                            answering == 1 ? "answers" : "answer", ", the others do not");
-    lost.remedy = "'muster members --status failed' names them; ask 'muster why NAME' for each";
-  } else if (lossy > 0) {
-    lost.why = "its link may be losing packets";
-    lost.remedy = "check the link to that zone; its members come back when the link is good";
-  } else {
-    lost.why = "its link or its power may be down";
+    lost.why = absl::StrCat("only ", answering, " of its hosts can still be reached");
     lost.remedy =
-        absl::StrCat("check the link to that zone, and the power of its hosts", kIfGoneForGood);
+        "list them with 'muster members --status failed', and run 'muster why NAME' for each";
+  } else if (lossy > 0) {
+    lost.why = "its network link may be losing packets";
+    lost.remedy =
+        "check the network link to that zone; its members return automatically when the link "
+        "recovers";
+  } else {
+    lost.why = "its network link or its power may be down";
+    lost.remedy = absl::StrCat("check the network link to that zone and the power of its hosts",
+                               kIfGoneForGood);
   }
   return lost;
 }
@@ -98,8 +101,8 @@ void ZoneCensus::BlameOwnLink(std::vector<LostZone>* lost) const {
   if (std::ranges::count_if(*lost, is_with_last) < 2) return;
   for (LostZone& zone : *lost) {
     if (!is_with_last(zone)) continue;
-    zone.why = "no other zone answers, so the link of this agent's zone may be down";
-    zone.remedy = absl::StrCat("check the link of this agent's zone", kIfGoneForGood);
+    zone.why = "no other zone responds, so the network link of this agent's zone may be down";
+    zone.remedy = absl::StrCat("check the network link of this agent's zone", kIfGoneForGood);
   }
 }
 
