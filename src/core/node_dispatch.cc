@@ -353,10 +353,10 @@ void Node::Impl::OnOwnFrame(StreamId stream, StreamRole role) {
     turn_.out.DraftFrame(wire::StreamType::kReceipt);
     turn_.out.SendFrame(stream);
   }
-  HandleStreamClosed(
-      stream, StreamEnd::kBroken,
-      {errors::kOwnAddress, "this address leads back to this agent",
-       "name another host; if others use this address for this host, give it to --advertise"});
+  HandleStreamClosed(stream, StreamEnd::kBroken,
+                     {errors::kOwnAddress, "this address leads back to this agent",
+                      "join a different host; if other hosts reach this one at that address, pass "
+                      "it to --advertise"});
 }
 
 void Node::Impl::OnStreamAck(StreamId stream) {

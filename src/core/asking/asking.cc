@@ -74,7 +74,7 @@ absl::StatusOr<uint64_t> Asking::Begin(const std::vector<HostId>* some, std::str
                                        Duration patience, bool is_secret) {
   MUSTER_CHECK(body.size() <= kBodyBytesMax);
   if (open_.size() == kOpenMax) {
-    return Error(errors::kBusy, "this agent asks the other members too many things at once",
+    return Error(errors::kBusy, "this agent has too many pending requests to other members",
                  "try again in a few seconds");
   }
   Turn& turn = tools_.turn;

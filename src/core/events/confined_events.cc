@@ -82,7 +82,7 @@ SendResult ConfinedEvents::Send(Draft draft) {
   SendResult result;
   result.retry_after = kRetryWhileConfined;
   result.status = Error(errors::kSendingTooFast,
-                        "this agent is just finding out which cluster it has joined", "try again");
+                        "this agent is still determining which cluster it has joined", "try again");
   return result;
 }
 

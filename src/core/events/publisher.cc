@@ -19,8 +19,8 @@ namespace {
 absl::Status CheckLimits(const Draft& draft) {
   if (!IsEventName(draft.name)) {
     return Error(errors::kBadEvent,
-                 absl::StrCat("a name has 1 to ", UserEvent::kNameBytesMax,
-                              " letters, digits and -._:/; this one does not: '", draft.name, "'"));
+                 absl::StrCat("a name must consist of 1 to ", UserEvent::kNameBytesMax,
+                              " letters, digits and -._:/, but this one is '", draft.name, "'"));
   }
   if (draft.key.size() > UserEvent::kKeyBytesMax) {
     return Error(errors::kBadEvent,
@@ -49,8 +49,9 @@ absl::Status CheckReaders(const Draft& draft, const MemberTable& table) {
       errors::kMemberTooOld,
       absl::StrCat("the value has ", draft.payload.size(), " bytes, but the member ", name,
                    " reads at most ", UserEvent::kPayloadBytesMax),
-      absl::StrCat("upgrade it to 0.8.0 or later; if it is gone for good, run 'muster force-leave ",
-                   name, "'"));
+      absl::StrCat(
+          "upgrade it to 0.8.0 or later; if it is permanently gone, run 'muster force-leave ", name,
+          "'"));
 }
 
 }  // namespace
@@ -90,7 +91,7 @@ SendResult Publisher::Send(Draft draft) {
     ++parts_.stats.refused;
     parts_.confirmations.Hurry();
     result.status =
-        Error(errors::kSendingTooFast, "this agent sends more than the cluster can keep",
+        Error(errors::kSendingTooFast, "this agent has exceeded the rate limit for events",
               absl::StrCat("try again in ", FormatDuration(result.retry_after)));
     return result;
   }

@@ -48,8 +48,8 @@ absl::Status Retained::CheckRoom(TimePoint now, std::string_view name, std::stri
     const int64_t hours = std::max<int64_t>((oldest + kMemory - now).seconds() / 3600 + 3, 1);
     return Error(errors::kRetainedFull,
                  absl::StrCat("the cluster has removed ", values_.size() - keys_, " ",
-                              words.entries, " within a week, and remembers no more"),
-                 absl::StrCat("use one of these again, or try again in ", hours, " hours"));
+                              words.entries, " within a week, and cannot track more removals"),
+                 absl::StrCat("reuse one of the removed ones, or try again in ", hours, " hours"));
   }
   return absl::OkStatus();
 }

@@ -38,8 +38,8 @@ Error VerdictError(const wire::StreamMessage& answer, const Identity& self) {
               "the address " + own.address.ToString() + " is held by a live member " + both,
               "choose another --advertise"};
     case wire::JoinVerdict::kCloned:
-      return {errors::kIdTaken, "this host id already runs as " + both,
-              "a data folder was copied: start with an empty --data-dir, and keep only the key "
+      return {errors::kIdTaken, "this host id is already in use by " + both,
+              "a data directory was copied: start with an empty --data-dir, and keep only the key "
               "file if the cluster has one"};
     case wire::JoinVerdict::kFull:  // agents before 0.8.0 do not say their limit
       return {errors::kClusterFull, "the cluster is full: it has reached --max-members of " + other,
@@ -48,19 +48,20 @@ Error VerdictError(const wire::StreamMessage& answer, const Identity& self) {
     case wire::JoinVerdict::kUnreachable: {
       const std::string ip = own.address.IpToString(), seen = answer.seen_as.IpToString();
       return {errors::kNotReachable,
-              "you advertise " + ip + "; I see you as " + seen + " and nothing answers at " +
-                  own.address.ToString(),
-              "let UDP and TCP through to that port" +
+              "this agent advertises " + ip + ", but the peer sees it as " + seen +
+                  " and gets no response at " + own.address.ToString(),
+              "allow UDP and TCP traffic to that port" +
                   (seen == ip ? "" : "; if others cannot use " + ip + ", set --advertise " + seen)};
     }
     case wire::JoinVerdict::kOther:
-      return {errors::kPeerNewer, "refused for a reason that this version does not know",
+      return {errors::kPeerNewer,
+              "the peer rejected the join for a reason that this version does not know",
               "upgrade this agent"};
     case wire::JoinVerdict::kRetry:
     case wire::JoinVerdict::kAccepted:
       break;
   }
-  return {errors::kPeerBusy, "busy or undecided"};
+  return {errors::kPeerBusy, "the peer is busy, or cannot decide on the join yet"};
 }
 
 }  // namespace
@@ -70,17 +71,18 @@ Error RefusalError(const wire::StreamMessage& answer, const Identity& self) {
 }
 
 Error OtherClusterError(const wire::StreamMessage& answer, const Identity& self) {
-  return WithVersions({errors::kOtherCluster, "belongs to cluster '" + answer.cluster +
-                                                  "', this agent to '" + self.cluster + "'"},
-                      self, answer.version);
+  return WithVersions(
+      {errors::kOtherCluster, "the peer belongs to cluster '" + answer.cluster +
+                                  "', but this agent belongs to '" + self.cluster + "'"},
+      self, answer.version);
 }
 
 Error UnreachableDoorError(const wire::Attributes& door, const Address& dialled) {
   const std::string advertised = door.address.ToString();
   return {errors::kPeerNotReachable,
-          "'" + door.name + "' advertises " + advertised + ", where it does not answer",
+          "'" + door.name + "' advertises " + advertised + ", but does not respond there",
           "on '" + door.name + "', set --advertise " + dialled.ToString() +
-              " if all members can reach it there; or let UDP and TCP through to " + advertised};
+              " if all members can reach it there; or allow UDP and TCP traffic to " + advertised};
 }
 
 Error StreamEndError(StreamEnd end, const Error& why, const Identity& self) {
@@ -95,7 +97,7 @@ Error StreamEndError(StreamEnd end, const Error& why, const Identity& self) {
       {errors::kPeerUnreachable, "unreachable"},
       {errors::kPeerSilent, "no answer in time"},
       {errors::kPeerHungUp, "connection broken"},
-      {errors::kPeerNotMuster, "answered with junk"},
+      {errors::kPeerNotMuster, "the response is not in the Muster protocol"},
       {errors::kPeerHungUp, "no message in time"},
       {errors::kKeyDiffers, "uses another key"},
       {errors::kPeerNewer, "speaks a newer protocol", "upgrade this agent"}};

@@ -201,7 +201,8 @@ absl::StatusOr<Incarnation> Self::NextIncarnation() const {
 absl::StatusOr<Incarnation> Self::NextEpoch() const {
   const Incarnation own = view_.table().self().incarnation;
   if (own.epoch() + 1 >= Incarnation::kEpochMax) {
-    return Error(errors::kNoIncarnation, "no incarnation is left", "restart with a new --data-dir");
+    return Error(errors::kNoIncarnation, "this host has used up its incarnation numbers",
+                 "restart with a new --data-dir");
   }
   return Incarnation::Of(own.epoch() + 1, 0);
 }
@@ -211,17 +212,17 @@ absl::StatusOr<Incarnation> Self::NextEpoch() const {
 absl::Status Self::SetAway(Duration length) {
   if (turn_.is_leaving()) return Error(errors::kAgentLeaving, "this agent is leaving");
   if (length < Duration::Zero() || length > MemberTable::kAwayMax) {
-    return Error(errors::kBadValue, "an absence lasts at most 24h",
+    return Error(errors::kBadValue, "a member can be away for at most 24h",
                  "use 'muster leave', and start the agent again when it is back");
   }
   const bool is_away = turn_.mode == Turn::Mode::kAway;
   const bool ends = length == Duration::Zero();
   if (ends && !is_away) return absl::OkStatus();
   if (turn_.mode == Turn::Mode::kOnProbation) {
-    return Error(
-        errors::kOnProbation,
-        "the other members hold this agent failed, because it loses packets or fails often",
-        "repair its network, or use 'muster leave'");
+    return Error(errors::kOnProbation,
+                 "this agent is on probation: it stays marked as failed because it loses packets "
+                 "or fails often",
+                 "repair its network, or use 'muster leave'");
   }
   // Members behind a split may have barred this epoch. Once we are off, we cannot refute that.
   const absl::StatusOr<Incarnation> next = ends ? NextIncarnation() : NextEpoch();
@@ -297,7 +298,7 @@ void Self::OnStreamAck(StreamId stream, const wire::StreamMessage& ack) {
   stop.SetError({errors::kIdTaken,
                  "host id " + turn_.identity.id.ToHex() + " also runs at " + where.ToString() +
                      " and started earlier",
-                 "give this agent a data folder of its own, and keep only the key file if the "
+                 "give this agent its own data directory, and keep only the key file if the "
                  "cluster has one"});
 }
 

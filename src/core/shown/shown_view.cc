@@ -320,10 +320,11 @@ Doubt ShownView::DescribeLoss() const {
     absl::StrAppend(&doubt.finding, refusing, refusing == 1 ? " refuses" : " refuse",
                     " connections", silent > 0 ? ", " : ")");
   }
-  if (silent > 0) absl::StrAppend(&doubt.finding, silent, silent == 1 ? " is" : " are", " silent)");
+  if (silent > 0)
+    absl::StrAppend(&doubt.finding, silent, silent == 1 ? " is" : " are", " unresponsive)");
   doubt.remedy = absl::StrCat(
-      silent > 0 ? "this may be the smaller side of a split network" : "start their agents",
-      ". If they are gone for good: muster force-leave '*'");
+      silent > 0 ? "this may be the smaller side of a network partition" : "start their agents",
+      ". If they are permanently gone, run: muster force-leave '*'");
   return doubt;
 }
 
@@ -331,14 +332,16 @@ Doubt DescribeIsolation(const std::vector<std::string_view>& missed, uint16_t po
   Doubt doubt;
   if (missed.size() == 1) {
     const std::string name(missed[0]);
-    doubt.finding =
-        name + " does not answer, and nobody else can tell which of the two hosts is cut off";
-    doubt.remedy = "look at both. If it is gone for good: muster force-leave " + name;
+    doubt.finding = name +
+                    " does not respond, and there is no third member to determine which of the two "
+                    "hosts is isolated";
+    doubt.remedy = "check both hosts. If it is permanently gone, run: muster force-leave " + name;
   } else {
-    doubt.finding = absl::StrCat("cut off: none of the ", missed.size(), " other members answers");
+    doubt.finding =
+        absl::StrCat("isolated: none of the ", missed.size(), " other members responds");
     doubt.remedy =
         absl::StrCat("check this host's network and port ", port,
-                     " (UDP and TCP). If they are gone for good: muster force-leave '*'");
+                     " (UDP and TCP). If they are permanently gone, run: muster force-leave '*'");
   }
   return doubt;
 }
