@@ -18,15 +18,17 @@ inline void IgnoreKeyUsage(gnutls_session_t client) {
                                      begin);
 }
 
-// Where GnuTLS refuses what OpenSSL accepts. A fault goes on from "the server's certificate".
-inline constexpr char kKeyUsageFault[] = "lacks the key usage digitalSignature";
+// Where GnuTLS refuses what OpenSSL accepts.
+inline constexpr char kKeyUsageFault[] =
+    "the server's certificate lacks the key usage digitalSignature";
 inline constexpr char kKeyUsageRemedy[] =
-    "issue it again, with keyUsage=digitalSignature,keyEncipherment";
-inline constexpr char kStapleFault[] = "has Must-Staple, but the server staples no OCSP response";
+    "reissue it with keyUsage=digitalSignature,keyEncipherment";
+inline constexpr char kStapleFault[] =
+    "the server's certificate has Must-Staple, but the server staples no OCSP response";
 inline constexpr char kStapleRemedy[] =
-    "turn on OCSP stapling in the server, or issue it without Must-Staple";
+    "enable OCSP stapling on the server, or reissue the certificate without Must-Staple";
 inline constexpr char kCipherRemedy[] =
-    "let the server offer TLS 1.3, or TLS 1.2 with AES-GCM or ChaCha20; CBC ciphers with SHA-2 are "
-    "not used";
+    "configure the server to offer TLS 1.3, or TLS 1.2 with AES-GCM or ChaCha20; CBC ciphers with "
+    "SHA-2 are not used";
 
 }  // namespace muster

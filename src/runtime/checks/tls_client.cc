@@ -67,8 +67,7 @@ CheckResult ParseTrust(const CheckTarget& target, const TrustSource& source, Tru
 }
 
 CheckResult InvalidCertificate(const char* fault, const char* remedy) {
-  return TlsFailure("the certificate is not valid",
-                    absl::StrCat("the server's certificate ", fault), remedy);
+  return TlsFailure("the certificate is not valid", fault, remedy);
 }
 
 // `faults` has bits of gnutls_certificate_status_t.
@@ -76,9 +75,8 @@ CheckResult CertificateFailure(unsigned faults, const CheckTarget& target, const
   if ((faults & GNUTLS_CERT_SIGNER_NOT_FOUND) != 0) {
     return TlsFailure(
         "the certificate is from an unknown CA",
-        absl::StrCat("no CA certificate ",
-                     target.ca.empty() ? "of this host" : "in " + target.Option("ca"),
-                     " has signed the server's certificate"),
+        "the server's certificate is not signed by any CA in " +
+            (target.ca.empty() ? "the system's trust store" : target.Option("ca")),
         absl::StrCat("set ", target.Option("ca"),
                      " to the certificate of its CA, or to the certificate itself if it is "
                      "self-signed; the server must send any intermediate certificates"));
@@ -90,25 +88,26 @@ CheckResult CertificateFailure(unsigned faults, const CheckTarget& target, const
   }
   if ((faults & GNUTLS_CERT_NOT_ACTIVATED) != 0) {
     return TlsFailure("the certificate is not valid yet",
-                      "the server's certificate, or that of its CA, begins in the future",
+                      "the server's certificate, or that of its CA, has a start date in the future",
                       "correct the clock of this host, or of the host that issued it");
   }
   if ((faults & GNUTLS_CERT_UNEXPECTED_OWNER) != 0) {
     return TlsFailure("the certificate is for another name",
-                      "the server's certificate is not for " + host.name,
-                      "set " + target.Option("host") + " to a name that the certificate has");
+                      "the server's certificate is not valid for " + host.name,
+                      "set " + target.Option("host") + " to a name that the certificate contains");
   }
   if ((faults & GNUTLS_CERT_MISSING_OCSP_STATUS) != 0)
     return InvalidCertificate(kStapleFault, kStapleRemedy);
   return InvalidCertificate(
-      "has a wrong or weak signature, has a signer that is not a CA, or is not for servers",
-      "issue it again, with the extended key usage serverAuth");
+      "the server's certificate has an invalid or weak signature, has an issuer that is not a CA, "
+      "or is not a server certificate",
+      "reissue it with the extended key usage serverAuth");
 }
 
 CheckResult NoClientCertificate() {
   return TlsFailure("the server requires a client certificate",
-                    "the check sends no client certificate",
-                    "use the check tcp, or a command such as exec:curl -fsS --cert FILE URL");
+                    "the health check does not send a client certificate",
+                    "use a tcp check, or a command such as exec:curl -fsS --cert FILE URL");
 }
 
 CheckResult SessionFailure(gnutls_session_t session, ssize_t error, bool is_established) {
@@ -122,20 +121,20 @@ CheckResult SessionFailure(gnutls_session_t session, ssize_t error, bool is_esta
     return InvalidCertificate(kKeyUsageFault, kKeyUsageRemedy);
   if (is_alert && gnutls_alert_get(session) == GNUTLS_A_HANDSHAKE_FAILURE) {
     return TlsFailure("the TLS handshake failed",
-                      "the server accepts no cipher of the check, or not its host name",
+                      "the server rejects the ciphers or the host name of the health check",
                       kCipherRemedy);
   }
   if (error == GNUTLS_E_UNEXPECTED_PACKET || error == GNUTLS_E_UNEXPECTED_PACKET_LENGTH ||
       error == GNUTLS_E_RECORD_OVERFLOW) {
-    return TlsFailure("the answer is not TLS", "the program does not speak TLS on this port",
+    return TlsFailure("the answer is not TLS", "the service does not use TLS on this port",
                       "change https to http, or correct the port");
   }
   const char* const words = is_alert ? gnutls_alert_get_name(gnutls_alert_get(session))
                                      : gnutls_strerror(static_cast<int>(error));
   std::string said = words == nullptr ? "unknown alert" : words;
   if (said.ends_with('.')) said.pop_back();
-  return TlsFailure("the TLS handshake failed", "GnuTLS says: " + said,
-                    "the port must offer TLS 1.2 or 1.3, and know the host name that the check "
+  return TlsFailure("the TLS handshake failed", "GnuTLS reports: " + said,
+                    "the port must offer TLS 1.2 or 1.3, and accept the host name that the check "
                     "sends; if it has no TLS, change https to http");
 }
 

@@ -22,14 +22,14 @@ Error ConnectCause(int number, std::string_view ip, std::string_view listen_sett
   const std::string fact = std::strerror(number);
   const bool is_ipv6 = ip.find(':') != std::string_view::npos;
   if (is_ipv6 && (number == ENETUNREACH || number == EAFNOSUPPORT || number == EADDRNOTAVAIL)) {
-    return {errors::kNoIpv6, fact,
-            "give this host an IPv6 address and route, or write the server's IPv4 address into the "
-            "URL"};
+    return {
+        errors::kNoIpv6, fact,
+        "give this host an IPv6 address and route, or use the server's IPv4 address in the URL"};
   }
   switch (number) {
     case ECONNREFUSED:
       return {errors::kDatastoreRefuses, fact,
-              absl::StrCat("start the server, let it listen on this address (",
+              absl::StrCat("start the server, configure it to listen on this address (",
                            ToAbsl(listen_setting), "), or correct the host and port in the URL",
                            ip.starts_with("127.") || ip == "::1"
                                ? "; in a container, this address is the container itself"
@@ -40,9 +40,9 @@ Error ConnectCause(int number, std::string_view ip, std::string_view listen_sett
     case EHOSTUNREACH:
     case ETIMEDOUT:
       return {number == ETIMEDOUT ? errors::kDatastoreSilent : errors::kDatastoreUnreachable,
-              number == ETIMEDOUT ? "does not answer" : fact,
-              "check the address, that the server's host is up, and that firewalls let TCP through "
-              "to its port"};
+              number == ETIMEDOUT ? "the server does not respond" : fact,
+              "check the address, that the server's host is up, and that firewalls allow TCP "
+              "traffic to its port"};
     case EACCES:
     case EPERM:
       return {errors::kDatastoreUnreachable, fact,
@@ -96,8 +96,8 @@ Error WrongServerError(std::string fact) {
 // A process tries to load a library only once (src/on_demand).
 Error LibraryMissingError(std::string_view library, std::string_view package) {
   return {errors::kLibraryMissing, absl::StrCat("cannot load ", ToAbsl(library)),
-          absl::StrCat("install the package that has it (", ToAbsl(package),
-                       " on Debian and Ubuntu); then `muster restart`")};
+          absl::StrCat("install the package that provides it (", ToAbsl(package),
+                       " on Debian and Ubuntu); then run `muster restart`")};
 }
 
 void HostFailures::Add(std::string host, const Error& error) {

@@ -54,8 +54,8 @@ absl::Status CheckPostgresqlParameters(std::string_view text) {
     const std::string_view key = parameter.substr(0, parameter.find('='));
     if (key.empty() || !std::all_of(key.begin(), key.end(), IsHostByte) ||
         std::count(parameter.begin(), parameter.end(), '=') != 1) {
-      return InvalidUrl("has a parameter that is not NAME=VALUE",
-                        "in a value write %26 for '&', %3D for '=' and %25 for '%'");
+      return InvalidUrl("the datastore URL has a parameter that is not NAME=VALUE",
+                        "in a value, write %26 for '&', %3D for '=' and %25 for '%'");
     }
     text.remove_prefix(std::min(end + 1, text.size()));
   }
@@ -69,7 +69,8 @@ absl::Status CheckPostgresqlParameters(std::string_view text) {
 absl::Status CheckPostgresqlUrl(std::string_view text) {
   text.remove_prefix(text.find(kSchemeEnd) + kSchemeEnd.size());
   if (!PercentDecode(text)) {
-    return InvalidUrl("has a '%' without two hex digits after it, or has %00", kHowToEscape);
+    return InvalidUrl("the datastore URL has a '%' without two hex digits after it, or has %00",
+                      kHowToEscape);
   }
   const size_t at = text.find('@');
   if (at != std::string_view::npos) {
@@ -77,7 +78,8 @@ absl::Status CheckPostgresqlUrl(std::string_view text) {
     if (user_info.find_first_of("/?#") != std::string_view::npos ||
         std::count(user_info.begin(), user_info.end(), ':') > 1 ||
         text.find('@', at + 1) != std::string_view::npos) {
-      return InvalidUrl("has an '@', ':', '/', '?' or '#' that must be escaped", kHowToEscape);
+      return InvalidUrl("the datastore URL has an '@', ':', '/', '?' or '#' that must be escaped",
+                        kHowToEscape);
     }
     text.remove_prefix(at + 1);
   }
@@ -149,14 +151,14 @@ absl::Status WhyRejected(const std::string& url) {
   size_t index = 0;
   for (const absl::string_view parameter : absl::StrSplit(query, '&')) {
     if (ParseWithLibpq(absl::StrCat("postgresql://?", parameter)) == nullptr) {
-      return Unreadable(absl::StrCat("has the parameter ", ShownParameter(query, index),
-                                     ", which libpq does not know"),
-                        "remove it if it is for another driver, or correct its name; in a value "
+      return Unreadable(absl::StrCat("the datastore URL has the parameter ",
+                                     ShownParameter(query, index), ", which libpq does not know"),
+                        "remove it if it is for another driver, or correct its name; in a value, "
                         "write %26 for '&'");
     }
     ++index;
   }
-  return Unreadable("has a syntax that libpq cannot read", kPostgresqlForm);
+  return Unreadable("the datastore URL has a syntax that libpq cannot read", kPostgresqlForm);
 }
 
 // libpq checks the value only when it connects.
@@ -207,15 +209,15 @@ absl::StatusOr<PostgresqlTarget> PostgresqlTarget::Parse(const std::string& url)
   }
   const size_t count = std::max<size_t>({hosts.size(), addresses.size(), 1});
   if (!hosts.empty() && !addresses.empty() && hosts.size() != addresses.size()) {
-    return Unreadable("has different numbers of host and hostaddr",
+    return Unreadable("the datastore URL has different numbers of host and hostaddr values",
                       "write one hostaddr for each host");
   }
   if (ports.size() > 1 && ports.size() != count) {
-    return Unreadable("has different numbers of hosts and ports",
+    return Unreadable("the datastore URL has different numbers of hosts and ports",
                       "write one port, or one for each host");
   }
   if (!IsSslMode(target.Setting("sslmode"))) {
-    return Unreadable("has an sslmode that libpq does not know",
+    return Unreadable("the datastore URL has an sslmode that libpq does not know",
                       "write disable, allow, prefer, require, verify-ca or verify-full");
   }
   for (size_t i = 0; i < std::min(count, kHostsMax); ++i) {
@@ -408,7 +410,7 @@ absl::Status PostgresqlConnection::Connect(const PostgresqlTarget& target,
       return ConnectError(ETIMEDOUT, login_.ip, "").WithKind(ready.code());
     }
     if (absl::IsDeadlineExceeded(ready)) {
-      return Error(errors::kDatastoreSilent, "no answer within " + FormatDuration(budget),
+      return Error(errors::kDatastoreSilent, "no response within " + FormatDuration(budget),
                    "check that the server is not frozen or overloaded; if it is far away, give it "
                    "more time with connect_timeout=SECONDS in the URL");
     }

@@ -109,14 +109,14 @@ Error LoginCause(std::string_view sqlstate, std::string_view text, const Postgre
     return refused("correct the user and the password in the URL, with special characters as %XX");
   }
   if (Contains(text, "pg_hba.conf")) {
-    return {
-        errors::kPgHbaRejects, "",
-        absl::StrCat("add the line `", HbaLine(text, login),
-                     "` to the server's pg_hba.conf, above any that rejects it, and run: SELECT "
-                     "pg_reload_conf()",
-                     Contains(text, "no encryption") || Contains(text, "SSL off")
-                         ? "; if the server admits only TLS, set sslmode=require in the URL instead"
-                         : "")};
+    return {errors::kPgHbaRejects, "",
+            absl::StrCat(
+                "add the line `", HbaLine(text, login),
+                "` to the server's pg_hba.conf, above any line that rejects the login, and run: "
+                "SELECT pg_reload_conf()",
+                Contains(text, "no encryption") || Contains(text, "SSL off")
+                    ? "; if the server accepts only TLS, set sslmode=require in the URL instead"
+                    : "")};
   }
   if (Contains(text, "Peer authentication") || Contains(text, "Ident authentication")) {
     return refused(
@@ -132,9 +132,9 @@ Error LoginCause(std::string_view sqlstate, std::string_view text, const Postgre
   }
   if (Contains(text, "certificate")) {
     return {errors::kClientCertificate, "",
-            "name a client certificate for this role in the URL: sslcert=FILE&sslkey=FILE"};
+            "specify a client certificate for this role in the URL: sslcert=FILE&sslkey=FILE"};
   }
-  return refused("check user and password in the URL, and the server's pg_hba.conf");
+  return refused("check the user and the password in the URL, and the server's pg_hba.conf");
 }
 
 std::string ConnectionLimitRemedy(std::string_view text, const PostgresqlLogin& login) {
@@ -206,8 +206,9 @@ Error ServerCause(std::string_view sqlstate, std::string_view text, const Postgr
   if (sqlstate == "53100") return {errors::kDatastoreFull, "", "free space on the server's disk"};
   if (sqlstate == "53200") return {errors::kDatastoreFull, "", "free memory on the server"};
   if (sqlstate == "57P01" || sqlstate == "57P02" || sqlstate == "57P03") {
-    return {errors::kDatastoreNotReady, "",
-            "wait: the agent tries again by itself; if this lasts, see the server's log"};
+    return {
+        errors::kDatastoreNotReady, "",
+        "wait, because the agent retries automatically; if this persists, see the server's log"};
   }
   return {errors::kDatastoreError, ""};
 }
@@ -220,7 +221,8 @@ Error ConnectionCause(std::string_view sqlstate, std::string_view text,
                          " TO ", RoleOf(login))};
   }
   if (sqlstate.starts_with("42") || sqlstate.starts_with("22")) {
-    return {errors::kBadDatastoreUrl, "", "correct the parameter options in the URL, or PGOPTIONS"};
+    return {errors::kBadDatastoreUrl, "",
+            "correct the 'options' parameter in the URL, or PGOPTIONS"};
   }
   return ServerCause(sqlstate, text, login);
 }
@@ -248,7 +250,7 @@ Error StatementCause(std::string_view sqlstate, std::string_view text,
   if (sqlstate == "25006") {
     return {
         errors::kDatastoreReadOnly, "",
-        "connect to the primary: name all hosts in the URL, and add "
+        "connect to the primary: list all hosts in the URL, and add "
         "target_session_attrs=read-write; on a primary, turn default_transaction_read_only off"};
   }
   if (sqlstate == "57014" || sqlstate == "55P03") {
@@ -257,16 +259,17 @@ Error StatementCause(std::string_view sqlstate, std::string_view text,
             "server's load; if the role's statement_timeout or lock_timeout is below 4s, raise it"};
   }
   if (sqlstate == "XX001" || sqlstate == "XX002") {
-    return {errors::kDamaged, "",
-            "check the server's disk; after DROP TABLE muster_presence, the agents write it again"};
+    return {
+        errors::kDamaged, "",
+        "check the server's disk; after DROP TABLE muster_presence, the agents recreate the table"};
   }
   if (sqlstate == "42601") return {errors::kWrongServer, "", "use PostgreSQL 9.5 or later"};
   // 42P01: the table is missing again, although we have just created it.
   if ((sqlstate.starts_with("42") && sqlstate != "42P01") || sqlstate.starts_with("22") ||
       sqlstate.starts_with("23")) {
     return {errors::kForeignData, "",
-            "the table muster_presence is not Muster's: rename it, or give the role another schema "
-            "with ALTER ROLE ... SET search_path"};
+            "the table muster_presence was not created by Muster: rename it, or give the role "
+            "another schema with ALTER ROLE ... SET search_path"};
   }
   return ServerCause(sqlstate, text, login);
 }
@@ -284,15 +287,15 @@ Error LibpqCause(std::string_view text, const PostgresqlLogin& login) {
   if (Contains(text, "read-only") || Contains(text, "hot standby") ||
       Contains(text, "not in recovery")) {
     return {errors::kDatastoreReadOnly, "",
-            "name the primary among the hosts of the URL, with target_session_attrs=read-write"};
+            "include the primary among the hosts of the URL, with target_session_attrs=read-write"};
   }
   if (Contains(text, "does not match host name")) {
     return {errors::kServerCertificate, "",
-            "use a name that the certificate has, or sslmode=verify-ca"};
+            "use a host name that the certificate contains, or sslmode=verify-ca"};
   }
   if (Contains(text, "root certificate") || Contains(text, "certificate verify failed")) {
     return {errors::kServerCertificate, "",
-            "name the server's CA certificate in the URL: sslrootcert=FILE; check that neither "
+            "specify the server's CA certificate in the URL: sslrootcert=FILE; check that neither "
             "certificate has expired"};
   }
   // libpq's own words say what is wrong with these files.
@@ -306,8 +309,8 @@ Error LibpqCause(std::string_view text, const PostgresqlLogin& login) {
   }
   if (Contains(text, "running locally")) {
     return {errors::kDatastoreRefuses, "",
-            "start the server, or name its host or the folder of its socket in the URL; the "
-            "agent's user needs access to the socket"};
+            "start the server, or specify its host or its socket directory in the URL; the agent's "
+            "user needs access to the socket"};
   }
   if (const int number = ConnectErrnoIn(text))
     return ConnectError(number, login.ip, kListenSetting);
@@ -359,8 +362,8 @@ Error PostgresqlConnectError(std::string_view text, const PostgresqlLogin& login
   if (login.is_host_named) text = reason;
   if (Contains(reason, "unsupported startup parameter")) {
     return Error(errors::kBadDatastoreUrl, Cleaned(text, login),
-                 "PgBouncer takes no such parameter: remove it from the URL, and set it on the "
-                 "server with ALTER ROLE ... SET")
+                 "PgBouncer does not support this parameter: remove it from the URL, and set it on "
+                 "the server with ALTER ROLE ... SET")
         .WithKind(absl::StatusCode::kFailedPrecondition);
   }
   const size_t state = FindSqlState(text);

@@ -104,7 +104,7 @@ std::optional<uint64_t> NetworkOrder(std::string_view bytes) {
 bool IsTrue(std::string_view bytes) { return bytes.size() == 1 && bytes[0] != 0; }
 
 absl::Status Unexpected() {
-  return Error(errors::kWrongServer, "the server's answer has unexpected columns",
+  return Error(errors::kWrongServer, "the server's response has unexpected columns",
                "check that the server is PostgreSQL, and that muster_presence is Muster's table");
 }
 
@@ -193,14 +193,14 @@ absl::StatusOr<DatastoreUrl> ParsePostgresql(std::string_view text,
 absl::Status CheckWithLibpq(const DatastoreUrl& url) {
   const absl::StatusOr<PostgresqlTarget> target = PostgresqlTarget::Parse(url.text);
   if (target.ok() && !target->ConnectBudget()) {
-    return InvalidUrl("has a connect_timeout that is not a whole number",
+    return InvalidUrl("the datastore URL has a connect_timeout that is not a whole number",
                       "write the seconds without a unit, such as connect_timeout=10");
   }
   if (target.ok() && target->ignored_hosts > 0) {
     return InvalidUrl(
-        absl::StrCat("has ", target->hosts.size() + target->ignored_hosts,
+        absl::StrCat("the datastore URL has ", target->hosts.size() + target->ignored_hosts,
                      " hosts, but the agent tries only the first ", PostgresqlTarget::kHostsMax),
-        "remove the others, or write a name that has several addresses");
+        "remove the others, or use a DNS name that has several addresses");
   }
   const Error error = Error::Of(target.status());
   if (!error.Is(errors::kBadDatastoreUrl)) return absl::OkStatus();

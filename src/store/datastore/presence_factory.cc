@@ -58,19 +58,20 @@ const BackEnd* WhichClaims(std::string_view text) {
 }  // namespace
 
 absl::StatusOr<DatastoreUrl> ParseDatastoreUrl(std::string_view text, const PathResolver& resolve) {
-  if (text.empty()) return InvalidUrl("is empty", Forms());
+  if (text.empty()) return InvalidUrl("the datastore URL is empty", Forms());
   if (text.size() > kUrlBytesMax) {
-    return InvalidUrl(absl::StrCat("is longer than ", kUrlBytesMax, " bytes"), Forms());
+    return InvalidUrl(absl::StrCat("the datastore URL is longer than ", kUrlBytesMax, " bytes"),
+                      Forms());
   }
   const BackEnd* const back_end = WhichClaims(text);
   if (std::ranges::any_of(text,
                           [](char c) { return static_cast<uint8_t>(c) < 0x20 || c == 0x7f; })) {
-    return InvalidUrl("contains a control character",
+    return InvalidUrl("the datastore URL contains a control character",
                       "remove the line break, tab or other invisible character");
   }
-  if (back_end == nullptr) return InvalidUrl("names an unknown kind of datastore", Forms());
+  if (back_end == nullptr) return InvalidUrl("the datastore URL has an unknown scheme", Forms());
   if (!back_end->may_hold_blanks && text.find(' ') != std::string_view::npos) {
-    return InvalidUrl("contains a space", "remove it, or write %20 for it");
+    return InvalidUrl("the datastore URL contains a space", "remove it, or write %20 for it");
   }
   return back_end->parse(text, resolve);
 }

@@ -60,7 +60,7 @@ absl::Status ReadTags(const proto::PresenceRecord& from, PresenceRecord* to) {
       return DamagedRecord("a tag's key has a character that is not allowed");
     }
     if (!std::ranges::all_of(tag.value(), IsValueByte))
-      return DamagedRecord("a tag holds a control character");
+      return DamagedRecord("a tag contains a control character");
     to->tags.emplace_back(tag.key(), tag.value());
   }
   return absl::OkStatus();
@@ -147,7 +147,8 @@ absl::StatusOr<PresenceRecord> DecodePresence(std::string_view bytes) {
   record.created_us = body.created_us();
   record.refreshed_us = body.refreshed_us();
   record.expires_us = body.expires_us();
-  if (body.seal().size() > kSealBytesMax) return DamagedRecord("its seal is too long");
+  if (body.seal().size() > kSealBytesMax)
+    return DamagedRecord("its authentication tag is too long");
   record.seal = body.seal();
   return record;
 }

@@ -27,7 +27,7 @@
 namespace muster::store {
 namespace {
 
-constexpr char kSameTls[] = "turn TLS on for both the sentinels and the master, or off for both";
+constexpr char kSameTls[] = "enable TLS on both the sentinels and the master, or on neither";
 
 // The pauses before a command is repeated after a redirect or TRYAGAIN. A slot with a few thousand
 // small keys migrates within their sum. Longer faults are left to the retries of the caller.
@@ -344,8 +344,8 @@ absl::Status RedisConnection::DialMaster() {
       status = Enter(node_, &server_);
       if (status.ok()) status = CheckRole();
       if (status.ok()) return status;
-      masters.Add("", Error::Of(status).At(
-                          absl::StrCat("the sentinels name ", master->Shown(), " as the master")));
+      masters.Add("", Error::Of(status).At(absl::StrCat("the sentinels report ", master->Shown(),
+                                                        " as the master")));
     }
     if (absl::IsCancelled(status)) {
       ++turn_;
@@ -353,7 +353,7 @@ absl::Status RedisConnection::DialMaster() {
     }
   }
   if (!masters.empty()) return masters.Sum();
-  return sentinels.Sum().At("no sentinel names the master").WithKind(kind);
+  return sentinels.Sum().At("no sentinel reports a master").WithKind(kind);
 }
 
 absl::StatusOr<RedisHost> RedisConnection::AskSentinel() {
@@ -364,7 +364,7 @@ absl::StatusOr<RedisHost> RedisConnection::AskSentinel() {
     until = thread_->Allow(kSentinelBudget);
     const absl::Status login = sentinel_.LogIn(url_.sentinel_login, until);
     if (absl::IsUnauthenticated(login)) {
-      return Error(errors::kDatastoreLogin, "it refused the login",
+      return Error(errors::kDatastoreLogin, "it rejected the login",
                    "correct sentinel_username and sentinel_password in the URL");
     }
     MUSTER_RETURN_IF_ERROR(login);
@@ -373,7 +373,7 @@ absl::StatusOr<RedisHost> RedisConnection::AskSentinel() {
       const RedisReply reply,
       sentinel_.Ask({"SENTINEL", "get-master-addr-by-name", url_.master}, until));
   if (reply->type == REDIS_REPLY_NIL) {
-    return Error(errors::kNoRedisMaster, "it knows no master of this name",
+    return Error(errors::kNoRedisMaster, "it does not monitor a master with this name",
                  absl::StrCat("list the names with: redis-cli", url_.has_tls ? " --tls" : "",
                               " -h ", host.name, " -p ", host.port, " SENTINEL MASTERS"));
   }
@@ -422,7 +422,7 @@ absl::Status RedisConnection::CheckRole() {
   if (!reply.ok() || IsRedisMaster(**reply)) return reply.status();
   if ((*reply)->type == REDIS_REPLY_ERROR) return ServerError(**reply);
   return Error(errors::kNoRedisMaster, "it is not a master",
-               "wait for the end of a failover; if this lasts, see the logs of the sentinels")
+               "wait for the failover to finish; if this persists, see the logs of the sentinels")
       .WithKind(absl::StatusCode::kUnavailable);
 }
 
@@ -532,7 +532,7 @@ absl::StatusOr<RedisReply> RedisReader::Next() {
   void* reply = nullptr;
   if (redisReaderGetReply(reader_, &reply) != REDIS_OK) {
     if (taken_ > kReplyBytesMax) return TooLong();
-    return WrongServerError("the server does not speak the Redis protocol");
+    return WrongServerError("the server does not use the Redis protocol");
   }
   if (reply != nullptr) taken_ = 0;
   return RedisReply(static_cast<redisReply*>(reply));

@@ -28,14 +28,14 @@ struct Meaning {
 constexpr char kAddLogin[] =
     "add the login to the URL: redis://USER:PASSWORD@HOST, or redis://:PASSWORD@HOST";
 constexpr char kUseMaster[] =
-    "this is a replica: unless a failover is in progress, write its master into the URL; find it "
-    "with: redis-cli INFO replication";
-constexpr char kRedisWillRecover[] = "wait: the agent tries again by itself";
+    "this is a replica: unless a failover is in progress, use its master in the URL; find the "
+    "master with: redis-cli INFO replication";
+constexpr char kRedisWillRecover[] = "wait, because the agent retries automatically";
 constexpr char kBadRedirect[] =
     "this is a Redis Cluster whose redirects do not lead to the keys: check that its nodes agree, "
     "and that each announces an address or a host name: redis-cli --cluster check HOST:PORT";
 constexpr char kSlotMigrates[] =
-    "wait for the end of the slot migration; if it was interrupted, complete it: redis-cli "
+    "wait for the slot migration to finish; if it was interrupted, complete it: redis-cli "
     "--cluster fix HOST:PORT";
 
 // Errors that are known by their first word.
@@ -48,8 +48,8 @@ constexpr Meaning kWords[] = {
      "remove data from Redis, or raise its limit: redis-cli CONFIG SET maxmemory SIZE"},
     {"READONLY", errors::kDatastoreReadOnly, kUseMaster},
     {"MISCONF", errors::kDatastoreReadOnly,
-     "Redis cannot save to its disk, and its log says why: free space there, or let it write to "
-     "its folder"},
+     "Redis cannot save to its disk, and its log has the cause: free space there, or give it write "
+     "access to its directory"},
     {"NOREPLICAS", errors::kDatastoreReadOnly,
      "start the server's replicas, or lower min-replicas-to-write in redis.conf"},
     {"MOVED", errors::kWrongServer, kBadRedirect},
@@ -57,7 +57,7 @@ constexpr Meaning kWords[] = {
     {"NOSCRIPT", errors::kDatastoreError, "", absl::StatusCode::kNotFound},
     {"LOADING", errors::kDatastoreNotReady, kRedisWillRecover},
     {"BUSY", errors::kDatastoreNotReady,
-     "wait for the script of the other client, or end it: redis-cli SCRIPT KILL"},
+     "wait for the other client's script to finish, or stop it: redis-cli SCRIPT KILL"},
     {"MASTERDOWN", errors::kDatastoreNotReady, kUseMaster},
     {"TRYAGAIN", errors::kDatastoreNotReady, kSlotMigrates},
     {"CLUSTERDOWN", errors::kDatastoreNotReady,
@@ -118,7 +118,8 @@ std::string Printable(std::string_view reply, std::string_view secret) {
 std::string RightsRemedy(std::string_view reply, std::string_view user) {
   const bool is_plain = !user.empty() && std::ranges::all_of(user, IsHostByte);
   return absl::StrCat(
-      "give the user the missing rights: redis-cli ACL SETUSER ", is_plain ? ToAbsl(user) : "USER",
+      "grant the user the missing permissions: redis-cli ACL SETUSER ",
+      is_plain ? ToAbsl(user) : "USER",
       absl::StrContains(ToAbsl(reply), " access ")
           ? " '~muster:presence:*'"
           : " +select +eval +evalsha +scan +time +type +hset +hget +hmget +hstrlen +pexpire +pttl "
@@ -129,7 +130,7 @@ Error ErrorOfMeaning(const Meaning& meaning, const std::string& fact) {
   if (meaning.cause.name == errors::kRedisProtectedMode.name) {
     // The server's own text is long, and first advises to turn the protection off.
     return {meaning.cause,
-            "the server is in protected mode: it refuses other hosts while its user 'default' has "
+            "the server is in protected mode: it rejects other hosts while its user 'default' has "
             "no password",
             "on the server, run: redis-cli CONFIG SET requirepass PASSWORD; set requirepass in "
             "redis.conf too; all clients without a user of their own then need this password"};
@@ -141,8 +142,8 @@ Error ErrorOfMeaning(const Meaning& meaning, const std::string& fact) {
 const char* LoginRemedy(absl::string_view reply) {
   if (absl::StrContains(reply, "without any password configured") ||
       absl::StrContains(reply, "no password is set")) {
-    return "the server's user 'default' has no password: remove it from the URL, or name its user "
-           "there";
+    return "the server's user 'default' has no password: remove the password from the URL, or add "
+           "the user that it belongs to";
   }
   if (absl::StrContains(reply, "wrong number of arguments")) {
     return "Redis 5 has no users: write redis://:PASSWORD@HOST";
@@ -155,7 +156,7 @@ const char* LoginRemedy(absl::string_view reply) {
 
 Error RedisError(std::string_view reply, std::string_view secret, std::string_view user) {
   const Meaning* const meaning = MeaningOf(reply);
-  const std::string fact = "the server answered: " + Printable(reply, secret);
+  const std::string fact = "the server responded: " + Printable(reply, secret);
   if (meaning == nullptr) return {errors::kDatastoreError, fact};
   const Error error = ErrorOfMeaning(*meaning, fact);
   return error.Is(errors::kDatastoreForbidden) ? error.WithRemedy(RightsRemedy(reply, user))
@@ -171,7 +172,7 @@ Error RedisAuthError(std::string_view reply) {
         error.kind == absl::StatusCode::kPermissionDenied)
       return error;
   }
-  return {errors::kDatastoreLogin, "the server refused the user or the password",
+  return {errors::kDatastoreLogin, "the server rejected the user or the password",
           LoginRemedy(ToAbsl(reply))};
 }
 
@@ -187,10 +188,11 @@ Error AsSentinelError(const Error& error) {
         "the URL");
   }
   if (error.Is(errors::kDatastoreForbidden)) {
-    return error.WithRemedy("give the sentinel's user the right +sentinel|get-master-addr-by-name");
+    return error.WithRemedy(
+        "grant the sentinel's user the permission +sentinel|get-master-addr-by-name");
   }
   if (error.Is(errors::kWrongServer)) {
-    return error.WithRemedy("name the port of a sentinel; a server needs redis://HOST");
+    return error.WithRemedy("specify the port of a sentinel; for a Redis server, use redis://HOST");
   }
   return error;
 }

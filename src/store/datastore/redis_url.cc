@@ -32,7 +32,8 @@ std::string_view TakeUntil(char separator, std::string_view* text) {
 absl::Status DecodeInto(std::string_view text, std::string* decoded) {
   std::optional<std::string> result = PercentDecode(text);
   if (!result) {
-    return InvalidUrl("has a '%' without two hex digits after it, or has %00", kHowToEscape);
+    return InvalidUrl("the datastore URL has a '%' without two hex digits after it, or has %00",
+                      kHowToEscape);
   }
   *decoded = *std::move(result);
   return absl::OkStatus();
@@ -41,7 +42,8 @@ absl::Status DecodeInto(std::string_view text, std::string* decoded) {
 // `text` is user[:password], without the '@'.
 absl::Status ParseUserInfo(std::string_view text, RedisLogin* login) {
   if (text.find_first_of("/?#@") != std::string_view::npos) {
-    return InvalidUrl("has a '/', '?', '#' or '@' before the last '@'", kHowToEscape);
+    return InvalidUrl("the datastore URL has a '/', '?', '#' or '@' before the last '@'",
+                      kHowToEscape);
   }
   login->may_be_user = !text.empty() && text.find(':') == std::string_view::npos;
   if (!login->may_be_user) MUSTER_RETURN_IF_ERROR(DecodeInto(TakeUntil(':', &text), &login->user));
@@ -53,8 +55,9 @@ absl::Status ParseRedisPlace(std::string_view text, bool has_sentinels, RedisUrl
   std::string_view hosts = TakeUntil('/', &text);
   const auto count = static_cast<size_t>(std::count(hosts.begin(), hosts.end(), ',')) + 1;
   if (count > RedisUrl::kSentinelsMax) {
-    return InvalidUrl(absl::StrCat("has ", count, has_sentinels ? " sentinels" : " nodes"),
-                      absl::StrCat("name at most ", RedisUrl::kSentinelsMax));
+    return InvalidUrl(has_sentinels ? absl::StrCat("the datastore URL has ", count, " sentinels")
+                                    : absl::StrCat("the datastore URL has ", count, " nodes"),
+                      absl::StrCat("list at most ", RedisUrl::kSentinelsMax));
   }
   for (size_t i = 0; i < count; ++i) {
     MUSTER_ASSIGN_OR_RETURN(
@@ -64,14 +67,17 @@ absl::Status ParseRedisPlace(std::string_view text, bool has_sentinels, RedisUrl
   }
   if (has_sentinels) {
     MUSTER_RETURN_IF_ERROR(DecodeInto(TakeUntil('/', &text), &url->master));
-    if (url->master.empty()) return InvalidUrl("has no master name", kSentinelForm);
+    if (url->master.empty())
+      return InvalidUrl("the datastore URL has no master name", kSentinelForm);
   }
   const std::optional<int> database = text.empty() ? 0 : ParseNumber(text, 0, 1'000'000);
   if (!database && count > 1 && !has_sentinels) {
-    return InvalidUrl("has a master name, but its scheme is not for sentinels", kSentinelForm);
+    return InvalidUrl("the datastore URL has a master name, but its scheme is not for sentinels",
+                      kSentinelForm);
   }
   if (!database) {
-    return InvalidUrl("has a database that is not a number", "end with /0, or leave it out");
+    return InvalidUrl("the datastore URL has a database that is not a number",
+                      "end with /0, or leave it out");
   }
   url->database = *database;
   return absl::OkStatus();
@@ -100,12 +106,14 @@ absl::Status ParseRedisParameters(std::string_view text, RedisUrl* url) {
     if (found == known.end()) {
       std::string names;
       for (const auto& each : known) absl::StrAppend(&names, names.empty() ? "" : ", ", each.first);
-      return InvalidUrl("has an unknown parameter " + ShownParameter(query, index),
-                        absl::StrCat("use ", names, "; in a value write %26 for '&'"));
+      return InvalidUrl(
+          "the datastore URL has an unknown parameter " + ShownParameter(query, index),
+          absl::StrCat("use ", names, "; in a value, write %26 for '&'"));
     }
     if (value.empty() || !found->second->empty()) {
-      return InvalidUrl(absl::StrCat("has ", found->first, " twice or without a value"),
-                        absl::StrCat("write ", found->first, "=VALUE once"));
+      return InvalidUrl(
+          absl::StrCat("the datastore URL has ", found->first, " twice or without a value"),
+          absl::StrCat("write ", found->first, "=VALUE once"));
     }
     MUSTER_RETURN_IF_ERROR(DecodeInto(value, found->second));
   }
@@ -116,26 +124,33 @@ absl::Status ParseRedisParameters(std::string_view text, RedisUrl* url) {
 absl::Status CheckRedisParameters(const RedisUrl& url) {
   const TlsSettings& tls = url.tls;
   if (url.master.empty() && url.sentinel_login != RedisLogin()) {
-    return InvalidUrl("has a login for sentinels, but no sentinels", kSentinelForm);
+    return InvalidUrl("the datastore URL has a login for sentinels, but no sentinels",
+                      kSentinelForm);
   }
   if (!url.has_tls && tls != TlsSettings()) {
-    return InvalidUrl("has TLS parameters, but its scheme means plain text",
+    return InvalidUrl("the datastore URL has TLS parameters, but its scheme does not use TLS",
                       "change redis to rediss, or remove the parameters");
   }
   if (!tls.checks_name() && tls.mode != "verify-ca" && tls.mode != "require") {
-    return InvalidUrl("has an sslmode that is not verify-full, verify-ca or require",
-                      "leave it out for verify-full; without TLS, change rediss to redis");
+    return InvalidUrl(
+        "the datastore URL has an sslmode that is not verify-full, verify-ca or require",
+        "leave it out for verify-full; without TLS, change rediss to redis");
   }
   if (tls.mode == "verify-ca" && !tls.has_own_authorities()) {
-    return InvalidUrl("has sslmode=verify-ca, which would accept the certificate of any web site",
-                      "name your own CA certificate too: sslrootcert=FILE");
+    return InvalidUrl(
+        "the datastore URL has sslmode=verify-ca, which would accept the certificate of any web "
+        "site",
+        "also specify your own CA certificate: sslrootcert=FILE");
   }
   if (tls.mode == "require" && tls.authorities == "system") {
-    return InvalidUrl("has sslrootcert=system, but sslmode=require checks no certificate",
-                      "remove one of them");
+    return InvalidUrl(
+        "the datastore URL has sslrootcert=system, but sslmode=require does not verify "
+        "certificates",
+        "remove one of them");
   }
   if (tls.certificate.empty() && !(tls.key.empty() && tls.key_password.empty())) {
-    return InvalidUrl("has sslkey or sslpassword, but no client certificate", "add sslcert=FILE");
+    return InvalidUrl("the datastore URL has sslkey or sslpassword, but no client certificate",
+                      "add sslcert=FILE");
   }
   return absl::OkStatus();
 }
@@ -177,7 +192,7 @@ absl::StatusOr<RedisHost> RedisHost::Parse(std::string_view text, uint16_t defau
   };
   if (host.empty() || host.size() > kHostBytesMax ||
       !std::all_of(host.begin(), host.end(), is_allowed)) {
-    return InvalidUrl("has no host name or address", form);
+    return InvalidUrl("the datastore URL has no host name or address", form);
   }
   return RedisHost{std::string(host),
                    static_cast<uint16_t>(ParseNumber(port, 1, 65535).value_or(default_port))};
@@ -194,7 +209,7 @@ bool RedisUrl::Claims(std::string_view text) {
 }
 
 absl::StatusOr<RedisUrl> RedisUrl::Parse(std::string_view text, const PathResolver& resolve) {
-  if (!Claims(text)) return InvalidUrl("is not for Redis", kRedisForm);
+  if (!Claims(text)) return InvalidUrl("the datastore URL is not for Redis", kRedisForm);
   const std::string_view scheme = TakeUntil(':', &text);
   text.remove_prefix(2);
   RedisUrl url;
@@ -203,7 +218,8 @@ absl::StatusOr<RedisUrl> RedisUrl::Parse(std::string_view text, const PathResolv
     MUSTER_RETURN_IF_ERROR(ParseUserInfo(text.substr(0, at), &url.login));
     text.remove_prefix(at + 1);
   }
-  if (text.find('#') != std::string_view::npos) return InvalidUrl("has a '#'", kHowToEscape);
+  if (text.find('#') != std::string_view::npos)
+    return InvalidUrl("the datastore URL has a '#'", kHowToEscape);
   MUSTER_RETURN_IF_ERROR(
       ParseRedisPlace(TakeUntil('?', &text), scheme.ends_with("+sentinel"), &url));
   MUSTER_RETURN_IF_ERROR(ParseRedisParameters(text, &url));

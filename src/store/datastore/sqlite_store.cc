@@ -30,17 +30,18 @@ absl::StatusOr<DatastoreUrl> ParseSqlite(std::string_view text, const PathResolv
   // Other programs write "sqlite:///var/...", with an empty host before the path.
   if (path.starts_with("///")) path.remove_prefix(2);
   if (path.starts_with("//")) {
-    return InvalidUrl("names a host, but a SQLite file is always on this host",
+    return InvalidUrl("the datastore URL names a host, but a SQLite file is always on this host",
                       "write sqlite:/PATH");
   }
-  if (path.empty()) return InvalidUrl("names no file", "write sqlite:PATH");
+  if (path.empty()) return InvalidUrl("the datastore URL names no file", "write sqlite:PATH");
   if (path.back() == '/') {
-    return InvalidUrl("names a folder",
-                      "name a file in it, such as sqlite:/var/lib/muster/presence.db");
+    return InvalidUrl("the datastore URL names a directory",
+                      "specify a file in it, such as sqlite:/var/lib/muster/presence.db");
   }
   if (path.front() == ':') {
-    return InvalidUrl("names a database in memory, which is lost when the agent stops",
-                      "name a file, or write none");
+    return InvalidUrl(
+        "the datastore URL names an in-memory database, which is lost when the agent stops",
+        "specify a file, or use the datastore 'none'");
   }
   const std::string resolved = resolve ? resolve(std::string(path)) : std::string(path);
   const std::string url = absl::StrCat(ToAbsl(kSqliteScheme), resolved);
@@ -61,7 +62,7 @@ absl::StatusOr<PresenceRecord> RecordOf(const SqliteRow& row) {
   absl::StatusOr<PresenceRecord> record = DecodePresence(row.record);
   if (record.ok() && (record->cluster != row.cluster || record->id != row.id ||
                       record->incarnation != row.incarnation)) {
-    return absl::DataLossError("it is the record of another row");
+    return absl::DataLossError("the record does not match its table row");
   }
   return record;
 }
@@ -170,7 +171,7 @@ absl::StatusOr<Result> SqliteFile::Perform(const std::function<absl::StatusOr<Re
   if (result.ok()) {
     return Error(errors::kFileMoved,
                  absl::StrCat("cannot use ", path_, ": another process keeps replacing it"),
-                 "stop that process, or name another file")
+                 "stop that process, or choose another file")
         .WithKind(absl::StatusCode::kUnavailable);
   }
   if (absl::IsAborted(result.status())) {

@@ -40,16 +40,16 @@ Error Stopped(std::string fact) {
 
 Error NoAnswer(std::string fact) {
   return {errors::kDatastoreSilent, std::move(fact),
-          "check that the server is not frozen or overloaded, and the network path to it"};
+          "check that the server is not frozen or overloaded, and check the network path to it"};
 }
 
 Error DiskHangs(const std::string& file, const std::string& fact) {
   return {errors::kDiskHangs, absl::StrCat("cannot use ", file, ": ", fact),
-          "check that disk and its load; the kernel's log may have details: dmesg"};
+          "check that disk and its load; the kernel log may have details: dmesg"};
 }
 
-Error NoThread(const char* purpose, int number) {
-  Error error = SystemError(number).At(absl::StrCat("cannot start a thread ", purpose));
+Error NoThread(const char* what, int number) {
+  Error error = SystemError(number).At(what);
   if (number == EAGAIN) {
     error.remedy =
         "raise the limit for threads: TasksMax= in the systemd unit, the container's limit for "
@@ -59,9 +59,9 @@ Error NoThread(const char* purpose, int number) {
 }
 
 Error SilentNameServer(const std::string& fact) {
-  return {errors::kNameServerSilent, fact,
-          "check that each name server in /etc/resolv.conf answers, or write an IP address into "
-          "the URL"};
+  return {
+      errors::kNameServerSilent, fact,
+      "check that each name server in /etc/resolv.conf responds, or use an IP address in the URL"};
 }
 
 // `failed` is from getaddrinfo.
@@ -153,7 +153,9 @@ void StoreThread::Ended() {
   if (next_work_ != nullptr && !has_job()) Begin();
 }
 
-Error StoreThread::StartError() const { return NoThread("for the datastore", start_errno_); }
+Error StoreThread::StartError() const {
+  return NoThread("cannot start a thread for the datastore", start_errno_);
+}
 
 void StoreThread::Stop() {
   next_work_ = next_done_ = nullptr;
@@ -180,7 +182,7 @@ absl::Status StoreThread::Await(int socket, short events, TimePoint until) {
           .WithKind(absl::ErrnoToStatusCode(number));
     }
     if (sockets[1].revents != 0) return Stopped("the operation was stopped");
-    if (left == Duration::Zero()) return NoAnswer("no answer in time");
+    if (left == Duration::Zero()) return NoAnswer("no response in time");
     if (ready > 0) return absl::OkStatus();
   }
 }
@@ -199,13 +201,14 @@ std::optional<absl::StatusOr<StoreThread::Addresses>> StoreThread::SlowName::Col
 
 absl::Status StoreThread::Ask(const std::string& host, SlowName* name) {
   const auto question = std::make_shared<Question>();
-  if (question->answered < 0) return NoThread("to look up a name", errno);
+  if (question->answered < 0) return NoThread("cannot start a thread to look up a name", errno);
   const auto ask = [question, host] {
     (void)question->answer.Exchange(Resolve(host, 0));
     eventfd_write(question->answered, 1);
   };
   uv_thread_t asking;
-  if (const int failed = StartThread(&asking, ask)) return NoThread("to look up a name", failed);
+  if (const int failed = StartThread(&asking, ask))
+    return NoThread("cannot start a thread to look up a name", failed);
   pthread_detach(asking);
   name->question = question;
   name->asked = now_();
@@ -216,8 +219,8 @@ absl::StatusOr<StoreThread::Addresses> StoreThread::LookUp(const std::string& ho
                                                            TimePoint until) {
   absl::StatusOr<Addresses> numeric = Resolve(host, AI_NUMERICHOST);
   if (numeric.ok()) return numeric;
-  const Error slow = SilentNameServer(absl::StrCat("the look-up of ", host,
-                                                   " is slow: no name server has answered yet"))
+  const Error slow = SilentNameServer(absl::StrCat("the DNS lookup of ", host,
+                                                   " is slow: no name server has responded yet"))
                          .WithKind(absl::StatusCode::kDeadlineExceeded);
   for (auto& [other, name] : slow_names_) name.Collect();
   if (slow_names_.size() >= kSlowNamesMax && !slow_names_.contains(host)) {
@@ -381,8 +384,9 @@ void ThreadedStore::Begin(const std::shared_ptr<Operation>& operation) {
     return;
   }
   if (thread_.has_job() && !client_->file().empty()) {
-    operation->end = DiskHangs(client_->file(), "the disk still holds up an earlier operation")
-                         .WithKind(absl::StatusCode::kUnavailable);
+    operation->end =
+        DiskHangs(client_->file(), "an earlier operation is still waiting for the disk")
+            .WithKind(absl::StatusCode::kUnavailable);
     return;
   }
   StopWatching();
@@ -420,9 +424,9 @@ Error ThreadedStore::TimeoutError(const Operation& operation) const {
   }
   const std::string budget = FormatDuration(kOperationBudget + operation.extra_time);
   if (!client_->file().empty())
-    return DiskHangs(client_->file(), "no answer from the disk within " + budget);
+    return DiskHangs(client_->file(), "the disk did not respond within " + budget);
   const Error slow = thread_.SlowLookUp();
-  return slow.ok() ? NoAnswer("no answer within " + budget) : slow;
+  return slow.ok() ? NoAnswer("no response within " + budget) : slow;
 }
 
 void ThreadedStore::ExpireIn(Duration left, Operation* operation) {
@@ -452,7 +456,7 @@ void ThreadedStore::Close(std::function<void()> closed) {
   phase_ = Phase::kClosing;
   closed_ = std::move(closed);
   for (const std::shared_ptr<Operation>& each : operations_) {
-    if (!each->end) each->end = Stopped("closed before the operation ended");
+    if (!each->end) each->end = Stopped("the datastore was closed before the operation finished");
   }
   deadline_.Stop();
   StopWatching();
@@ -471,7 +475,8 @@ absl::StatusOr<DatastoreUrl> ThreadedStore::ReadUrl() {
   const DatastoreUrl last = url_.Get();
   absl::StatusOr<DatastoreUrl> url = fresh_ ? fresh_() : last;
   if (url.ok() && url->kind != last.kind) {
-    url = InvalidUrl(absl::StrCat("is no longer a ", last.kind, " URL"), "restart the agent");
+    url = InvalidUrl(absl::StrCat("the datastore URL is no longer a ", last.kind, " URL"),
+                     "restart the agent");
   }
   if (!url.ok()) return Error::Of(url.status()).WithKind(absl::StatusCode::kFailedPrecondition);
   url_.Exchange(*url);

@@ -31,7 +31,7 @@ constexpr off_t kTlsFileBytesMax = 16 << 20;
 
 // GnuTLS does not say why it cannot read a file, and it would wait for ever on a pipe.
 absl::Status CheckTlsFile(const char* parameter, const std::string& path) {
-  const std::string file = absl::StrCat("the file of ", parameter);
+  const std::string file = absl::StrCat("the ", parameter, " file");
   struct stat facts = {};
   Error error;
   if (stat(path.c_str(), &facts) != 0 || access(path.c_str(), R_OK) != 0) {
@@ -39,12 +39,12 @@ absl::Status CheckTlsFile(const char* parameter, const std::string& path) {
     error.fact = absl::StrCat("cannot read ", file, ": ", absl::AsciiStrToLower(error.fact));
   } else if (!S_ISREG(facts.st_mode)) {
     error = {errors::kBadPath, absl::StrCat("cannot read ", file, ": not a regular file"),
-             "name a PEM file"};
+             "specify a PEM file"};
   } else if (facts.st_size > kTlsFileBytesMax) {
     error = {errors::kFileTooLarge,
              absl::StrCat(file, " has ", facts.st_size, " bytes, and the limit is ",
                           kTlsFileBytesMax >> 20, " MiB"),
-             "name a PEM file with only what the server needs"};
+             "specify a PEM file with only what the server needs"};
   }
   return error.ok() ? absl::OkStatus() : error.WithKind(absl::StatusCode::kFailedPrecondition);
 }
@@ -52,43 +52,46 @@ absl::Status CheckTlsFile(const char* parameter, const std::string& path) {
 // `faults` has bits of gnutls_certificate_status_t.
 Error CertificateError(unsigned faults, const std::string& host) {
   const auto error = [](const std::string& fault, const char* remedy) {
-    return Error(errors::kServerCertificate, "the server's certificate " + fault, remedy);
+    return Error(errors::kServerCertificate, fault, remedy);
   };
   if ((faults & GNUTLS_CERT_SIGNER_NOT_FOUND) != 0) {
-    return error("is from an unknown CA",
-                 "name its CA certificate in the URL: sslrootcert=FILE; the server must send any "
-                 "intermediate certificates");
+    return error("the server's certificate is from an unknown CA",
+                 "specify its CA certificate in the URL: sslrootcert=FILE; the server must send "
+                 "any intermediate certificates");
   }
   if ((faults & GNUTLS_CERT_EXPIRED) != 0) {
-    return error("has expired",
+    return error("the server's certificate has expired",
                  "renew it or its CA certificate, or correct the clock of this host");
   }
   if ((faults & GNUTLS_CERT_NOT_ACTIVATED) != 0) {
-    return error("is not valid yet",
+    return error("the server's certificate is not valid yet",
                  "correct the clock of this host, or of the host that issued it");
   }
   if ((faults & GNUTLS_CERT_UNEXPECTED_OWNER) != 0) {
-    return error("is not for " + host,
-                 "use a name that the certificate has, or skip this check: add sslmode=verify-ca "
-                 "to a URL that has sslrootcert=FILE");
+    return error("the server's certificate is not valid for " + host,
+                 "use a host name that the certificate contains, or skip this check: add "
+                 "sslmode=verify-ca to a URL that has sslrootcert=FILE");
   }
   if ((faults & GNUTLS_CERT_PURPOSE_MISMATCH) != 0) {
-    return error("is not for servers", "issue it with the extended key usage serverAuth");
+    return error("the server's certificate is not valid for server authentication",
+                 "reissue it with the extended key usage serverAuth");
   }
   if ((faults & GNUTLS_CERT_MISSING_OCSP_STATUS) != 0) return error(kStapleFault, kStapleRemedy);
-  return error("has a wrong or weak signature, or a signer that is not a CA", "issue it again");
+  return error(
+      "the server's certificate has an invalid or weak signature, or an issuer that is not a CA",
+      "reissue it");
 }
 
 // `result` is from loading the client certificate and its key.
 const char* ClientCertificateRemedy(int result, const TlsSettings& settings) {
   if (result == GNUTLS_E_CERTIFICATE_KEY_MISMATCH)
-    return "name the key of this certificate with sslkey";
+    return "specify the key of this certificate with sslkey";
   if (result == GNUTLS_E_DECRYPTION_FAILED) {
     return settings.key_password.empty() ? "an encrypted key needs sslpassword in the URL"
                                          : "correct sslpassword in the URL";
   }
-  return "name it with sslcert and its key with sslkey, both PEM; an encrypted key needs "
-         "sslpassword";
+  return "specify it with sslcert and its key with sslkey, both in PEM format; an encrypted key "
+         "needs sslpassword";
 }
 
 // GnuTLS ends its texts with a period.
@@ -178,15 +181,17 @@ absl::Status GnuTlsSession::Trust(const TlsSettings& settings) {
     MUSTER_RETURN_IF_ERROR(CheckTlsFile("sslrootcert", settings.authorities));
     if (gnutls_certificate_set_x509_trust_file(credentials_, settings.authorities.c_str(),
                                                GNUTLS_X509_FMT_PEM) <= 0) {
-      return Error(errors::kServerCertificate, "the sslrootcert file has no certificate",
-                   "name a PEM file; convert a DER file with: openssl x509 -inform der -in FILE");
+      return Error(
+          errors::kServerCertificate, "the sslrootcert file has no certificate",
+          "specify a PEM file; convert a DER file with: openssl x509 -inform der -in FILE");
     }
   } else if (settings.mode == "require") {
     IgnoreKeyUsage(session_);
     return absl::OkStatus();
   } else if (gnutls_certificate_set_x509_system_trust(credentials_) <= 0) {
-    return Error(errors::kServerCertificate, "this host has no CA certificates",
-                 "install the package ca-certificates, or name one in the URL: sslrootcert=FILE");
+    return Error(
+        errors::kServerCertificate, "this host has no CA certificates",
+        "install the package ca-certificates, or specify one in the URL: sslrootcert=FILE");
   }
   const auto bytes = [](const char* text) {
     return reinterpret_cast<unsigned char*>(const_cast<char*>(text));
@@ -216,9 +221,9 @@ absl::Status GnuTlsSession::Handshake(TimePoint until) {
   const absl::StatusOr<ssize_t> end = Finish(until, [this] { return gnutls_handshake(session_); });
   if (absl::IsDeadlineExceeded(end.status())) {
     // Redis without TLS takes the handshake for the start of a command, and waits for the rest.
-    return Error(errors::kDatastoreTls, "no answer to the TLS handshake",
+    return Error(errors::kDatastoreTls, "no response to the TLS handshake",
                  "if this port has no TLS, change rediss to redis in the URL and remove its ssl "
-                 "parameters, or name the server's TLS port");
+                 "parameters, or use the server's TLS port");
   }
   if (!end.ok()) return end.status();
   if (*end == GNUTLS_E_CERTIFICATE_VERIFICATION_ERROR) {
@@ -246,12 +251,11 @@ absl::Status GnuTlsSession::Failure(ssize_t error) const {
                    "add sslcert=FILE&sslkey=FILE to the URL");
     }
     return Error(errors::kClientCertificate,
-                 absl::StrCat("the server refused the client certificate (", cause, ")"),
+                 absl::StrCat("the server rejected the client certificate (", cause, ")"),
                  "use a valid one from a CA in the server's tls-ca-cert-file");
   }
   if (error == GNUTLS_E_KEY_USAGE_VIOLATION) {
-    return Error(errors::kServerCertificate,
-                 absl::StrCat("the server's certificate ", kKeyUsageFault), kKeyUsageRemedy);
+    return Error(errors::kServerCertificate, kKeyUsageFault, kKeyUsageRemedy);
   }
   if (is_alert && gnutls_alert_get(session_) == GNUTLS_A_HANDSHAKE_FAILURE) {
     return Error(errors::kDatastoreTls, absl::StrCat("the TLS handshake failed (", cause, ")"),

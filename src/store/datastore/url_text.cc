@@ -27,8 +27,7 @@ bool IsIpv6(std::string_view text) {
 }  // namespace
 
 Error InvalidUrl(std::string_view fault, std::string_view remedy) {
-  return {errors::kBadDatastoreUrl, absl::StrCat("the datastore URL ", ToAbsl(fault)),
-          std::string(remedy)};
+  return {errors::kBadDatastoreUrl, std::string(fault), std::string(remedy)};
 }
 
 // Also knows the names that other drivers use, because users copy their URLs.
@@ -104,10 +103,11 @@ absl::Status SplitHostPort(std::string_view text, std::string_view form, std::st
   std::string_view rest;
   if (!text.empty() && text.front() == '[') {
     const size_t end = text.find(']');
-    if (end == std::string_view::npos) return InvalidUrl("has a '[' without a ']'", form);
+    if (end == std::string_view::npos)
+      return InvalidUrl("the datastore URL has a '[' without a ']'", form);
     *host = text.substr(1, end - 1);
     if (!IsIpv6(*host)) {
-      return InvalidUrl("has no IPv6 address between its brackets", form);
+      return InvalidUrl("the datastore URL has no IPv6 address between its brackets", form);
     }
     rest = text.substr(end + 1);
   } else {
@@ -115,14 +115,14 @@ absl::Status SplitHostPort(std::string_view text, std::string_view form, std::st
     rest = text.substr(host->size());
     if (std::count(text.begin(), text.end(), ':') > 1) {
       return InvalidUrl(
-          "has too many ':'",
+          "the datastore URL has too many ':'",
           absl::StrCat("put an IPv6 address in brackets ([::1]:PORT); ", ToAbsl(kHowToEscape)));
     }
   }
   if (rest.empty()) return absl::OkStatus();
   *port = rest.substr(1);
   if (rest.front() != ':' || !ParseNumber(*port, 1, 65535)) {
-    return InvalidUrl("has a port that is not a number from 1 to 65535",
+    return InvalidUrl("the datastore URL has a port that is not a number from 1 to 65535",
                       absl::StrCat(ToAbsl(form), "; ", ToAbsl(kHowToEscape)));
   }
   return absl::OkStatus();

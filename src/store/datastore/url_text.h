@@ -17,10 +17,10 @@ namespace muster::store {
 inline constexpr std::string_view kHiddenSecret = "***";
 // The remedy if the fault may be an unescaped special character.
 inline constexpr std::string_view kHowToEscape =
-    "in user and password write %25 for '%', %40 for '@', %3A for ':', %2F for '/', %3F for '?' "
-    "and %23 for '#'";
+    "in the user and the password, write %25 for '%', %40 for '@', %3A for ':', %2F for '/', %3F "
+    "for '?' and %23 for '#'";
 
-// kInvalidArgument. The fact is "the datastore URL <fault>".
+// kInvalidArgument. `fault` is a whole sentence about "the datastore URL".
 Error InvalidUrl(std::string_view fault, std::string_view remedy);
 
 // Whether the value of a parameter with this name is a secret.

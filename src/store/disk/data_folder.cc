@@ -25,25 +25,27 @@ constexpr mode_t kFolderMode = 0700;
 constexpr mode_t kModeWithGroup = 0710;
 constexpr mode_t kParentMode = 0755;
 constexpr char kIfItWasInUse[] =
-    ". If an agent has used this folder, correct its permissions instead, because a new folder "
-    "lacks the identity, the key file and the events of this host";
+    ". If an agent has used this directory, correct its permissions instead, because a new "
+    "directory lacks the identity, the key file and the events of this host";
+
+constexpr char kCannotCreate[] = "cannot create the data directory";
 
 Error Failure(const std::string& what, const std::string& path, int error) {
   Error cause = muster::FileError(error, path);
   if (cause.Is(errors::kFileForbidden) || cause.Is(errors::kNoSuchFile) ||
       cause.Is(errors::kBadPath)) {
-    cause.remedy = "choose a folder that this user may write with --data-dir DIR";
-    if (cause.Is(errors::kFileForbidden) && what != "create") cause.remedy += kIfItWasInUse;
+    cause.remedy = "use --data-dir DIR to choose a directory that this user can write to";
+    if (cause.Is(errors::kFileForbidden) && what != kCannotCreate) cause.remedy += kIfItWasInUse;
   } else if (error == ENOLCK) {
-    cause.remedy = "choose a folder on a local disk with --data-dir DIR";
+    cause.remedy = "choose a directory on a local disk with --data-dir DIR";
   }
   const bool is_denied = error == EACCES || error == EPERM || error == EROFS;
-  return cause.During(absl::StrCat("cannot ", what, " the data folder ", path))
+  return cause.During(absl::StrCat(what, " ", path))
       .WithKind(is_denied ? absl::StatusCode::kPermissionDenied : absl::StatusCode::kUnavailable);
 }
 
 Error Untrusted(const std::string& folder, std::string fact, std::string remedy) {
-  return {errors::kPathNotTrusted, "cannot trust the data folder " + folder, std::move(fact),
+  return {errors::kPathNotTrusted, "cannot trust the data directory " + folder, std::move(fact),
           std::move(remedy)};
 }
 
@@ -73,11 +75,10 @@ absl::Status CheckFiles(const std::string& folder) {
     for (const char* name : {"identity", "services.json", "events.db", "presence.db",
                              "history.jsonl", "members.jsonl", "servers.jsonl"}) {
       if (!path.filename().string().starts_with(name)) continue;
-      return Untrusted(
-          folder, path.string() + " belongs to another user",
-          absl::StrCat("choose another folder with --data-dir DIR; only if you put the file there "
-                       "yourself, run: chown -h ",
-                       geteuid(), " ", ShellWord(path.string())));
+      return Untrusted(folder, path.string() + " belongs to another user",
+                       absl::StrCat("choose another directory with --data-dir DIR; only if you put "
+                                    "the file there yourself, run: chown -h ",
+                                    geteuid(), " ", ShellWord(path.string())));
     }
   }
   return absl::OkStatus();
@@ -103,25 +104,25 @@ absl::Status MakeFolder(const std::string& path, bool is_in_use) {
        slash = path.find('/', slash + 1)) {
     const std::string parent = path.substr(0, slash);
     if (MakeDurably(parent, kParentMode) != 0 && errno != EEXIST) {
-      return Failure("create", path, errno);
+      return Failure(kCannotCreate, path, errno);
     }
   }
   if (MakeDurably(path, kFolderMode) != 0 && errno != EEXIST) {
-    return Failure("create", path, errno);
+    return Failure(kCannotCreate, path, errno);
   }
   struct stat info {};
-  if (stat(path.c_str(), &info) != 0) return Failure("read", path, errno);
-  if (!S_ISDIR(info.st_mode)) return Failure("use", path, ENOTDIR);
+  if (stat(path.c_str(), &info) != 0) return Failure("cannot read the data directory", path, errno);
+  if (!S_ISDIR(info.st_mode)) return Failure("cannot use the data directory", path, ENOTDIR);
   const mode_t mode = info.st_mode & 0777;
   const bool is_right = mode == kFolderMode || (is_in_use && mode == kModeWithGroup);
   if (!is_right && IsOurs(path) && chmod(path.c_str(), kFolderMode) != 0 && errno != EROFS) {
-    const Error failure = Failure("set the mode of", path, errno);
+    const Error failure = Failure("cannot set the mode of the data directory", path, errno);
     if (!failure.Is(errors::kFileForbidden) || info.st_uid == geteuid()) return failure;
     return failure.WithRemedy(
-        absl::StrCat("choose a folder of this user with --data-dir DIR, or run: chown ", geteuid(),
-                     " ", ShellWord(path)));
+        absl::StrCat("choose a directory that this user owns with --data-dir DIR, or run: chown ",
+                     geteuid(), " ", ShellWord(path)));
   }
-  if (stat(path.c_str(), &info) != 0) return Failure("read", path, errno);
+  if (stat(path.c_str(), &info) != 0) return Failure("cannot read the data directory", path, errno);
   const absl::Status trusted = CheckDataFolder(path, info, geteuid());
   return trusted.ok() ? CheckFiles(path) : trusted;
 }
@@ -164,7 +165,7 @@ absl::Status CheckDataFolder(const std::string& path, const struct stat& info, u
   if ((info.st_mode & 0022) != 0 && (info.st_mode & S_ISVTX) != 0) {
     return Untrusted(
         path, "other users can put an identity or commands into it",
-        "move the agent's files, if there are any, into a folder of its own: --data-dir " +
+        "move the agent's files, if there are any, into a separate directory: --data-dir " +
             ShellWord(path + "/muster"));
   }
   if ((info.st_mode & 0022) != 0) {
@@ -177,24 +178,24 @@ absl::Status CheckDataFolder(const std::string& path, const struct stat& info, u
 absl::StatusOr<DataFolder> DataFolder::Open(const std::string& path, int taken_over) {
   if (path.empty() || path.front() != '/') {
     return Error(errors::kBadValue,
-                 absl::StrCat("data folder '", path, "' is not an absolute path"));
+                 absl::StrCat("data directory '", path, "' is not an absolute path"));
   }
   // The lock of another folder is of no use.
   if (taken_over >= 0 && !IsFile(taken_over, path + "/lock")) close(std::exchange(taken_over, -1));
   MUSTER_RETURN_IF_ERROR(MakeFolder(path, taken_over >= 0));
   const int fd = taken_over >= 0 ? taken_over : OpenLock(path);
   if (fd < 0 && errno == ELOOP) {
-    return Error(errors::kBadPath, "cannot lock the data folder " + path,
+    return Error(errors::kBadPath, "cannot lock the data directory " + path,
                  path + "/lock is a symbolic link", "remove this link: no agent created it");
   }
-  if (fd < 0) return Failure("lock", path, errno);
+  if (fd < 0) return Failure("cannot lock the data directory", path, errno);
   DataFolder folder(path, fd);
   if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
     const int error = errno;
-    if (error != EWOULDBLOCK) return Failure("lock", path, error);
-    return Error(errors::kDataFolderInUse, absl::StrCat("the data folder ", path, " is in use"),
-                 Holder(fd) + " holds it; two agents cannot share an identity",
-                 "stop that agent, or give this one its own folder with --data-dir DIR");
+    if (error != EWOULDBLOCK) return Failure("cannot lock the data directory", path, error);
+    return Error(errors::kDataFolderInUse, absl::StrCat("the data directory ", path, " is in use"),
+                 Holder(fd) + " has locked it; two agents cannot share an identity",
+                 "stop that agent, or give this one its own directory with --data-dir DIR");
   }
   // The file has the id of this process, and a write could wait for a frozen disk.
   if (taken_over >= 0) return folder;
@@ -212,9 +213,10 @@ absl::Status DataFolder::AdmitGroup(uint32_t group_id) const {
                   chmod(path_.c_str(), kModeWithGroup) == 0)) {
     return absl::OkStatus();
   }
-  const Error failure = Failure("set the group of", path_, errno);
+  const Error failure = Failure("cannot set the group of the data directory", path_, errno);
   if (!failure.Is(errors::kFileForbidden)) return failure;
-  return failure.WithRemedy("the agent's user must own the folder, and be a member of that group");
+  return failure.WithRemedy(
+      "the agent's user must own the directory, and be a member of that group");
 }
 
 }  // namespace muster::store

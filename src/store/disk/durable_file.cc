@@ -100,10 +100,11 @@ absl::Status ReplaceDurably(const std::string& path, std::string_view text) {
 absl::Status FileError(std::string_view what, const std::string& path, int error) {
   Error cause = muster::FileError(error, path);
   // The agent creates these files itself, so no user has chosen their names.
-  if (error == ENOENT) cause.remedy = "create its folder";
+  if (error == ENOENT) cause.remedy = "create its directory";
   if (error == ELOOP) cause.remedy = "remove this symbolic link: no agent created it";
-  if (error == EISDIR) cause.remedy = "move this folder away: the agent needs the name for a file";
-  if (error == ENOLCK) cause.remedy = "use a local disk: this file system has no locks";
+  if (error == EISDIR)
+    cause.remedy = "move this directory elsewhere: the agent needs its name for a file";
+  if (error == ENOLCK) cause.remedy = "use a local disk: this file system does not support locks";
   return cause.At(absl::StrCat("cannot ", ToAbsl(what), " ", path))
       .WithKind(KindOfFileError(error));
 }

@@ -74,8 +74,7 @@ absl::StatusOr<IdentityRecord> LoadVersion(const std::string& path) {
   seal::Wipe(&*text);
   Error error = Error::Of(record.status());
   if (!error.Is(errors::kUnknownFormat)) return record;
-  error.fact = path + " " + error.fact;
-  return error;
+  return error.At(path);
 }
 
 bool IsLost(const absl::Status& read) { return absl::IsNotFound(read) || absl::IsDataLoss(read); }
@@ -117,8 +116,8 @@ absl::StatusOr<IdentityRecord> DecodeIdentity(std::string_view text) {
   // A later format may have another last line. But with ours, and a wrong checksum, a flipped bit
   // only makes the first line look like that of another format.
   if (has_other_format && (is_sound || !last.starts_with(kChecksumKey))) {
-    return Error(errors::kUnknownFormat, "has a newer format than this version of Muster reads",
-                 kInstallNewer);
+    return Error(errors::kUnknownFormat,
+                 "the file has a newer format than this version of Muster can read", kInstallNewer);
   }
   if (!is_sound) {
     return absl::DataLossError(text.find(kChecksumKey) == std::string_view::npos
@@ -136,10 +135,11 @@ absl::StatusOr<IdentityRecord> DecodeIdentity(std::string_view text) {
   if (record.key != nullptr && record.epoch != 0) return record;
   // Before hosts had keys, the second line was their id.
   if (record.more.starts_with("id ")) {
-    return Error(errors::kUnknownFormat, "is of Muster aa407cb or older, which was never released",
-                 "choose another folder with --data-dir DIR");
+    return Error(errors::kUnknownFormat,
+                 "the file was written by Muster aa407cb or older, which was never released",
+                 "choose another directory with --data-dir DIR");
   }
-  return Error(errors::kUnknownFormat, "lacks a line that this version of Muster needs",
+  return Error(errors::kUnknownFormat, "the file lacks a line that this version of Muster needs",
                kInstallNewer);
 }
 
@@ -156,20 +156,18 @@ absl::StatusOr<IdentityFile::Loaded> IdentityFile::Load() {
   const bool has_current = !absl::IsNotFound(current.status());
   const bool has_previous = !absl::IsNotFound(previous.status());
   if (!has_current && !has_previous) return Loaded();
-  const std::string fact =
-      has_current ? "is damaged: " + Error::Of(current.status()).fact : "is missing";
+  const std::string fact = has_current ? path_ + " is damaged: " + Error::Of(current.status()).fact
+                                       : path_ + " is missing";
   if (previous.ok()) {
-    Loaded loaded{*previous,
-                  absl::StrCat(path_, " ", fact, "; using the previous version, ", previous_path)};
+    Loaded loaded{*previous, absl::StrCat(fact, "; using the previous version, ", previous_path)};
     ++loaded.record.epoch;
     return loaded;
   }
-  return Error(
-      errors::kIdentityDamaged,
-      absl::StrCat(path_, " ", fact, has_previous ? ", and its previous version is damaged" : ""),
-      "this host's identity cannot be read from " + folder_,
-      absl::StrCat("restore the file from a backup, or remove ", ShellWord(path_),
-                   "* to start as a new host"));
+  return Error(errors::kIdentityDamaged,
+               absl::StrCat(fact, has_previous ? ", and its previous version is damaged" : ""),
+               "this host's identity cannot be read from " + folder_,
+               absl::StrCat("restore the file from a backup, or remove ", ShellWord(path_),
+                            "* to start as a new host"));
 }
 
 absl::Status IdentityFile::KeepPrevious() const {

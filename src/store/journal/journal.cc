@@ -89,8 +89,8 @@ absl::StatusOr<Journal::Contents> Journal::Load(const JournalTime& now) {
   if (!unusable_.ok()) {
     Close();
     needs_restart_ = Error::Of(unusable_).Is(errors::kUnknownFormat);
-    const Error cause = Error::Of(unusable_).OrTry("fix that");
-    unusable_ = cause.WithRemedy(cause.remedy + "; then `muster restart`");
+    const Error cause = Error::Of(unusable_).OrTry("fix the cause");
+    unusable_ = cause.WithRemedy(cause.remedy + "; then run `muster restart`");
     return unusable_;
   }
   // The last run may have ended between a write and its sync.
@@ -120,7 +120,7 @@ absl::Status Journal::LoadWithoutRoom(const absl::Status& failure, const Journal
   const bool exists = stat(path_.c_str(), &info) == 0;
   // If it has no content, or was damaged and renamed, the first Write() begins a new file.
   if (exists ? S_ISREG(info.st_mode) && info.st_size == 0 : errno == ENOENT) {
-    if (exists) notices_.push_back(path_ + " was empty; what it held before is lost");
+    if (exists) notices_.push_back(path_ + " was empty; its previous contents are lost");
     Close();
     *contents = {};
     clock_.Begin(now);
@@ -139,7 +139,7 @@ absl::StatusOr<Journal::Contents> Journal::LoadLate(const JournalTime& now, cons
   Close();
   needs_restart_ = true;
   cause.fact = path_ + " could not be read when the agent started";
-  unusable_ = cause.WithRemedy("`muster restart` reads it");
+  unusable_ = cause.WithRemedy("run `muster restart` to read it");
   return unusable_;
 }
 
@@ -314,7 +314,7 @@ absl::Status Journal::Judge(absl::Status status) {
   }
   if (!absl::IsDataLoss(status)) return status;
   Close();
-  unusable_ = Error::Of(status).WithRemedy("`muster restart` begins a new file");
+  unusable_ = Error::Of(status).WithRemedy("run `muster restart` to create a new file");
   return unusable_;
 }
 
@@ -327,7 +327,8 @@ absl::Status Journal::BeginAnew(const std::function<absl::Status()>& move_away,
   const Error error = Error::Of(move_away());
   if (error.ok()) return Load(now).status();
   needs_restart_ = true;
-  return unusable_ = error.WithRemedy(error.OrTry("fix that").remedy + "; then `muster restart`");
+  return unusable_ =
+             error.WithRemedy(error.OrTry("fix the cause").remedy + "; then run `muster restart`");
 }
 
 void Journal::Rest() {

@@ -47,7 +47,7 @@ absl::Status CheckSeal(const SqliteConnection& connection, uint64_t key, std::st
                        int64_t seal) {
   if (SealOf(key, record) == seal) return absl::OkStatus();
   return Error(errors::kDamaged,
-               absl::StrCat(connection.path(), " is damaged: a row has a wrong checksum"));
+               absl::StrCat(connection.path(), " is damaged: a record has an incorrect checksum"));
 }
 
 using Record = proto::JournalRecord;

@@ -62,7 +62,7 @@ Error SqliteCause(int primary, const std::string& words) {
     case SQLITE_READONLY:
       return Error(errors::kSqliteError, words,
                    "this user must be able to write the file, its -wal and -shm files, and its "
-                   "folder")
+                   "directory")
           .WithKind(Kind::kFailedPrecondition);
     case SQLITE_CONSTRAINT:
     case SQLITE_MISMATCH:
@@ -226,8 +226,8 @@ absl::Status SqliteLockedError(const std::string& path, const std::string& locke
   return Error(errors::kFileLocked,
                absl::StrCat("cannot use ", path, ": ",
                             locked == path ? "another process keeps it locked"
-                                           : "another process holds " + locked),
-               "if this lasts, end that process; find it with: fuser -v " + ShellWord(locked));
+                                           : "another process has locked " + locked),
+               "if this persists, stop that process; find it with: fuser -v " + ShellWord(locked));
 }
 
 SqliteStatement::SqliteStatement(SqliteConnection* connection, const char* sql)

@@ -116,10 +116,10 @@ absl::Status EnsureTables(SqliteConnection* connection, const SqliteSchema& sche
     const std::string use = absl::StrCat("SELECT ", part.columns, " FROM ", part.name, " LIMIT 0");
     const absl::Status usable = SqliteStatement(connection, use.c_str()).Run();
     if (absl::IsAborted(usable) && owner == Owner::kAnother) {
-      return Error(
-          errors::kForeignData,
-          absl::StrCat(connection->path(), " has a table ", part.name, " of another program"),
-          "name another file");
+      return Error(errors::kForeignData,
+                   absl::StrCat(connection->path(), " has a table ", part.name,
+                                " that belongs to another application"),
+                   "choose another file");
     }
     MUSTER_RETURN_IF_ERROR(usable);
   }
@@ -134,7 +134,7 @@ absl::StatusOr<Owner> Prepare(SqliteConnection* connection, const SqliteSchema& 
   MUSTER_RETURN_IF_ERROR(connection->Configure());
   MUSTER_ASSIGN_OR_RETURN(const Owner owner, FindOwner(connection));
   if (owner == Owner::kAnother && !schema.may_be_guest) {
-    return Error(errors::kForeignData, connection->path() + " is another program's database",
+    return Error(errors::kForeignData, connection->path() + " is another application's database",
                  "move it elsewhere");
   }
   if (owner == Owner::kUs) MUSTER_RETURN_IF_ERROR(CheckSqliteVersion(connection));
@@ -158,7 +158,7 @@ absl::StatusOr<SqliteDatabase> OpenOrCreate(const std::string& path, const Sqlit
   MUSTER_RETURN_IF_ERROR(CreateSqliteFile(path));
   absl::StatusOr<SqliteDatabase> database = OpenSqliteDatabase(path, schema);
   if (was_empty && database.ok()) {
-    notices->push_back(absl::StrCat(path, " was empty; what it held before is lost"));
+    notices->push_back(absl::StrCat(path, " was empty; its previous contents are lost"));
   }
   // A new file that a full disk has left empty would later look as if it had lost its content.
   if (!was_empty && !database.ok() && IsEmptyFile(path)) unlink(path.c_str());
@@ -196,7 +196,7 @@ absl::Status CheckSqlitePath(const std::string& path) {
   }
   return Error(errors::kForeignData,
                absl::StrCat("cannot use ", path, ": it is not a SQLite database"),
-               "name another file");
+               "choose another file");
 }
 
 absl::Status CreateSqliteFile(const std::string& path) {
@@ -213,8 +213,9 @@ absl::Status CreateSqliteFile(const std::string& path) {
   struct stat info {};
   if (stat(path.c_str(), &info) != 0) return FileError("read", path, errno);
   if (S_ISREG(info.st_mode)) return absl::OkStatus();
-  return Error(errors::kBadPath, absl::StrCat("cannot use ", path, ": it is a folder or a device"),
-               "move it away, or name another file");
+  return Error(errors::kBadPath,
+               absl::StrCat("cannot use ", path, ": it is a directory or a device"),
+               "move it elsewhere, or choose another file");
 }
 
 absl::StatusOr<std::string> MoveAsideSqliteFile(const std::string& path) {
@@ -272,8 +273,9 @@ absl::StatusOr<SqliteDatabase> OpenOrReplaceSqliteDatabase(const std::string& pa
 }
 
 absl::Status ForeignDamageError(const absl::Status& damage, const SqliteSchema& schema) {
-  return Error(errors::kForeignData, Error::Of(damage).fact + "; it is another program's database",
-               schema.may_be_guest ? "repair it, or name another file" : "move it elsewhere");
+  return Error(errors::kForeignData,
+               Error::Of(damage).fact + "; it is another application's database",
+               schema.may_be_guest ? "repair it, or choose another file" : "move it elsewhere");
 }
 
 absl::Status SetAsideSqliteFile(const std::string& path, const absl::Status& damage,
