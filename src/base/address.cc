@@ -77,13 +77,18 @@ absl::StatusOr<Address> Address::Parse(std::string_view text, uint16_t default_p
       return Malformed(text, "the port must be a number from 1 to 65535");
     }
   }
+  if (ip_text.empty() && !port_text.empty()) {
+    return Error::Of(Malformed(text, "the IP before the port is missing"))
+        .WithRemedy(
+            absl::StrCat("write IP:", port, ", or 0.0.0.0:", port, " to listen on all interfaces"));
+  }
   const std::string ip(ip_text);
   in_addr v4{};
   if (inet_pton(AF_INET, ip.c_str(), &v4) == 1) return V4(ntohl(v4.s_addr), port);
   std::array<uint8_t, 16> v6{};
   if (inet_pton(AF_INET6, ip.c_str(), v6.data()) == 1) return V6(v6, port);
   return Malformed(text, ip.find_first_not_of("0123456789.:abcdefABCDEF") == std::string::npos
-                             ? "its digits do not form an address"
+                             ? "it is not valid IPv4 or IPv6 notation"
                              : "a host name is not allowed here");
 }
 

@@ -24,7 +24,8 @@ Error SystemError(int number) {
       return {errors::kNoDescriptors, fact,
               "raise the limit for open files: LimitNOFILE= in the systemd unit, or ulimit -n"};
     case ENFILE:
-      return {errors::kNoDescriptors, fact, "raise the limit of this host: sysctl fs.file-max"};
+      return {errors::kNoDescriptors, fact,
+              "raise the system-wide limit for open files: sysctl fs.file-max"};
     case ENOMEM:
     case ENOBUFS:
       return {errors::kNoMemory, fact, "free memory, or raise the memory limit of this process"};
@@ -50,22 +51,24 @@ Error FileError(int number, const std::string& path) {
               "mount it read-write, or choose a writable path: a volume in a container, or one of "
               "ReadWritePaths= under systemd"};
     case EIO:
-      return {errors::kDiskError, fact, "check that disk; the kernel's log has details: dmesg"};
+      return {errors::kDiskError, fact, "check that disk; the kernel log has details: dmesg"};
     case EACCES:
     case EPERM:
       return {
           errors::kFileForbidden, fact,
-          "give this user access to it and to each folder above it: namei -l " + ShellWord(path)};
+          "give this user access to it and to each parent directory: namei -l " + ShellWord(path)};
     case ENOENT:
-      return {errors::kNoSuchFile, fact, "correct the path, or create what is missing"};
+      return {errors::kNoSuchFile, fact,
+              "correct the path, or create the missing file or directory"};
     case ENOTDIR:
-      return {errors::kBadPath, fact, "correct the path: a file is where it needs a folder"};
+      return {errors::kBadPath, fact,
+              "correct the path: one of its components is a file, not a directory"};
     case EISDIR:
-      return {errors::kBadPath, fact, "name a file, not a folder"};
+      return {errors::kBadPath, fact, "specify a file, not a directory"};
     case ENAMETOOLONG:
       return {errors::kBadPath, fact, "choose a shorter path"};
     case ELOOP:
-      return {errors::kBadPath, fact, "name the file itself, not a symbolic link"};
+      return {errors::kBadPath, fact, "specify the file itself, not a symbolic link"};
     default:
       return SystemError(number);
   }

@@ -73,14 +73,15 @@ absl::StatusOr<std::string_view> OnlyValue(std::string_view bytes) {
   if (!text.ok()) return text;
   const std::vector<UserLine> lines = ContentLines(*text);
   if (lines.size() > 1) {
-    return Error(errors::kBadValue, absl::StrCat("line ", lines[1].number, " holds a second value"),
-                 "remove it, or begin it with '#'");
+    return Error(errors::kBadValue,
+                 absl::StrCat("line ", lines[1].number, " contains a second value"),
+                 "remove it, or comment it out with '#'");
   }
   if (lines.size() == 1) return WithoutComment(lines[0].text);
   // A token can begin with '#'.
   const std::string_view word = WithoutBlanks(text->substr(0, text->find_last_not_of("\r\n") + 1));
   if (word.size() > 1 && word.find_first_of(" \t\r\n") == std::string::npos) return word;
-  return Error(errors::kBadValue, word.empty() ? "it is empty" : "it holds only comments");
+  return Error(errors::kBadValue, word.empty() ? "it is empty" : "it contains only comments");
 }
 
 }  // namespace muster

@@ -91,9 +91,9 @@ absl::Status CheckProtobuf() {
       const void* const wanted = dlsym(self, name);
       if (bound == wanted || ProtobufOf(bound) == ProtobufOf(wanted)) continue;
       error = {errors::kOtherProtobuf,
-               absl::StrCat("this program has another protobuf, in ", FileOf(bound),
-                            "; libmuster needs ", FileOf(wanted)),
-               "link the program with that protobuf, or link its own statically and with "
+               absl::StrCat("this application uses a different protobuf library, in ",
+                            FileOf(bound), "; libmuster needs ", FileOf(wanted)),
+               "link the application with that protobuf, or link its own statically and with "
                "-Wl,--exclude-libs,ALL (under Bazel, also features = "
                "[\"-supports_start_end_lib\"]); or run 'muster agent' beside it"};
       break;

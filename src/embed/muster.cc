@@ -54,7 +54,7 @@ std::vector<std::string> TextsOf(const char* const* texts) {
 
 absl::Status CheckFlags(int flags, int known, const char* name) {
   if ((flags & ~known) == 0) return absl::OkStatus();
-  return Error(errors::kBadValue, absl::StrCat("this function does not know the flags ", flags),
+  return Error(errors::kBadValue, absl::StrCat("this function does not support the flags ", flags),
                absl::StrCat("use 0 or ", name));
 }
 
@@ -220,7 +220,7 @@ int muster_send(muster_node* node, const char* name, const char* key, const void
     MUSTER_RETURN_IF_ERROR(CheckFlags(flags, MUSTER_RETAIN, "MUSTER_RETAIN"));
     if (payload == nullptr && size > 0) {
       return Error(errors::kBadEvent, absl::StrCat("the payload is NULL, but its size is ", size),
-                   "pass the payload, or the size 0");
+                   "pass a payload, or a size of 0");
     }
     core::events::Draft draft{TextOf(name), TextOf(key), "", flags == MUSTER_RETAIN};
     if (const size_t max = UserEvent::PayloadBytesMax(draft.is_retained); size > max) {

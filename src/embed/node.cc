@@ -22,7 +22,7 @@ size_t PlaceOf(runtime::LogLevel level) {
 
 }  // namespace
 
-Node::Node() : queue_(kQueue, {"reset", "the program has not read its events in time"}) {}
+Node::Node() : queue_(kQueue, {"reset", "the application did not read its events in time"}) {}
 
 absl::StatusOr<std::shared_ptr<Node>> Node::Open(const std::vector<std::string>& settings) {
   MUSTER_RETURN_IF_ERROR(CheckHostProcess());

@@ -36,24 +36,25 @@ absl::StatusOr<Address> OnlyIpOf(const std::vector<model::ServiceKey>& offered) 
   if (offered.size() == 1) return offered[0].ip;
   return Error(errors::kBadService,
                "this member offers " + offered[0].name + " at several addresses",
-               "name one of them with muster_offer_with()");
+               "select one of them with muster_offer_with()");
 }
 
 absl::Status ResultOfLeave(const core::Event& done) {
   if (done.asked == 0 || done.value > 0) return absl::OkStatus();
   return Error(errors::kTimedOut,
                "no member has confirmed the leave, so they may report this one as failed",
-               "if it will not return, remove it there with 'muster force-leave'");
+               "if it will not return, run 'muster force-leave' for it on another member");
 }
 
 void LogLeft(const model::ClusterKeys::Result& result) {
   for (const model::ClusterKeys::Absentee& each : result.left) {
-    runtime::LogWarning(runtime::LogLine()
-                            .Add("event", "keys.missed")
-                            .Add("member", each.name)
-                            .Add("detail", "it left by itself, and may return with only old keys")
-                            .Add("try", model::ClusterKeys::kHowToGetKeys)
-                            .text());
+    runtime::LogWarning(
+        runtime::LogLine()
+            .Add("event", "keys.missed")
+            .Add("member", each.name)
+            .Add("detail", "it left the cluster, and may return with only the old keys")
+            .Add("try", model::ClusterKeys::kHowToGetKeys)
+            .text());
   }
 }
 
@@ -67,7 +68,7 @@ absl::Status ResultOfReplacement(const core::Node& node, const model::ClusterKey
                             .Add("member", name_of(each.id))
                             .Add("detail",
                                  "its keys are only in memory; update its 'key' or 'key-secret' "
-                                 "before its next start, or it returns to the leaked key")
+                                 "before its next start, or it will revert to the leaked key")
                             .text());
   }
   if (result.gates == model::ClusterKeys::kGates) LogLeft(result);
@@ -76,10 +77,11 @@ absl::Status ResultOfReplacement(const core::Node& node, const model::ClusterKey
   for (const model::ClusterKeys::Member& each : result.members) {
     if (!each.error.empty()) missing.push_back(absl::StrCat(name_of(each.id), ": ", each.error));
   }
-  return Error(errors::kKeyNotEverywhere, "the key is taken, but the leaked one may still work",
+  return Error(errors::kKeyNotEverywhere,
+               "the new key is installed, but the leaked key may still work",
                absl::StrJoin(missing, "; "),
-               "give the new key to these members; if only strangers and dead hosts are left, "
-               "call again with MUSTER_FORCE")
+               "give the new key to these members; if only unknown or dead hosts remain, call "
+               "again with MUSTER_FORCE")
       .WithKind(errors::Kind::kResourceExhausted);
 }
 
@@ -160,7 +162,8 @@ void RunningMember::AwaitReady(int ms, Done done) {
     if (!is_late) return std::nullopt;
     const Error last = facts.key_refusal.ok() ? facts.join_error : facts.key_refusal;
     const Error slow(errors::kTimedOut,
-                     !facts.has_company ? "no peer has answered yet" : "values are on their way",
+                     !facts.has_company ? "no peer has responded yet"
+                                        : "the initial synchronization is still in progress",
                      "wait longer");
     return (last.ok() ? slow : last)
         .During(absl::StrCat("not ready within ", ms, " ms"))
@@ -198,7 +201,8 @@ void RunningMember::Leave(int ms, Done done) {
     };
     waits_.Add(kDrainMs, is_drained, [this](const absl::Status& drained) {
       if (!drained.ok()) {
-        runtime::LogWarning(runtime::DetailLine("leaving", "some own events have not left"));
+        runtime::LogWarning(
+            runtime::DetailLine("leaving", "some events of this member have not been sent"));
       }
       // It fails only if the member is stopping already.
       member_.driver().Leave().IgnoreError();
@@ -234,7 +238,7 @@ absl::Status RunningMember::Offer(const std::string& service,
   if (order.port == 0) {
     return Error(errors::kBadService,
                  absl::StrCat("'", service, "' is not NAME:PORT, with a port from 1 to 65535"),
-                 "write for example web:8080");
+                 "use a value such as web:8080");
   }
   member::ServiceKeeper& services = member_.services();
   MUSTER_ASSIGN_OR_RETURN(order.ip, address ? model::ParseServiceIp(*address)

@@ -65,13 +65,12 @@ constexpr Option kOptions[] = {
 
 Error UnknownSetting(const std::string& key) {
   // A longer text may be a secret in the wrong place.
-  const std::string shown = key.size() <= 24 && !MayBeToken(key)
-                                ? "'" + key + "'"
-                                : absl::StrCat("of ", key.size(), " bytes");
+  const std::string what = key.size() <= 24 && !MayBeToken(key)
+                               ? "unknown setting '" + key + "'"
+                               : absl::StrCat("unknown setting of ", key.size(), " bytes");
   const auto add_key = [](std::string* out, const Option& option) { *out += option.key; };
-  return member::UsageError("unknown setting " + shown,
-                            "the library has " + absl::StrJoin(kOptions, ", ", add_key),
-                            "use one of these; for all others, run 'muster agent'");
+  return member::UsageError(what, "the library supports " + absl::StrJoin(kOptions, ", ", add_key),
+                            "use one of these; if you need other settings, run 'muster agent'");
 }
 
 absl::StatusOr<Config> ReadConfig(const std::vector<std::string>& texts) {
@@ -89,10 +88,11 @@ absl::StatusOr<Config> ReadConfig(const std::vector<std::string>& texts) {
     std::string value(text.substr(std::min(end + 1, text.size())));
     if (is_flag && end == text.size() && i + 1 < texts.size()) value = texts[++i];
     if (value.empty() || texts[i].size() > Settings::kTextBytesMax) {
-      return member::UsageError(
-          absl::StrCat("the setting '", key, "' ", value.empty() ? "has no value" : "is too long"),
-          absl::StrCat("a setting is KEY=VALUE, in at most ", Settings::kTextBytesMax, " bytes"),
-          "correct it, or leave it out");
+      return member::UsageError(value.empty() ? "the setting '" + key + "' has no value"
+                                              : "the setting '" + key + "' is too long",
+                                absl::StrCat("a setting must have the form KEY=VALUE and at most ",
+                                             Settings::kTextBytesMax, " bytes"),
+                                "correct it, or leave it out");
     }
     if (option->list != nullptr) {
       (config.*option->list).push_back(std::move(value));
@@ -109,22 +109,23 @@ absl::StatusOr<Config> ReadConfig(const std::vector<std::string>& texts) {
 // What the agent allows, and a guest in a program does not.
 absl::Status CheckForLibrary(const Config& config) {
   if (config.name.empty()) {
-    return member::UsageError("the member has no name", "several members can share a host",
+    return member::UsageError("the member has no name",
+                              "the host name is not used, because several members can share a host",
                               "add the setting name=NAME, with a name that no other member has");
   }
   if (std::ranges::count(
           std::array{config.key.empty(), config.key_secret.empty(), config.key_file.empty()},
           false) > 1) {
-    return member::UsageError("the key is given in several ways",
-                              "'key', 'key-secret' and 'key-file' exclude each other",
+    return member::UsageError("the encryption key is set more than once",
+                              "'key', 'key-secret' and 'key-file' are mutually exclusive",
                               "keep one of them");
   }
   MUSTER_RETURN_IF_ERROR(
       member::CheckSecretFile("key-secret", config.key_secret, config.key_secret));
   for (const std::string& peer : config.join) {
     if (!runtime::PeerTarget::IsCommand(peer)) continue;
-    return member::BadSetting("--join", WithoutSecrets(peer), "the library runs no command",
-                              "run it yourself, and give each peer to muster_join()");
+    return member::BadSetting("--join", WithoutSecrets(peer), "the library does not run commands",
+                              "run it yourself, and pass each peer to muster_join()");
   }
   return absl::OkStatus();
 }
@@ -164,8 +165,9 @@ absl::StatusOr<Settings> ReadSettings(const std::vector<std::string>& texts,
                                !Address::Parse(config.bind).ok();
   if (takes_free_port) config.bind.resize(config.bind.size() - 2);
   if (takes_free_port && Address::Parse(config.advertise, 0).value_or(Address()).port() != 0) {
-    return member::BadSetting("--advertise", config.advertise, "'bind' takes any free port",
-                              "leave the port out here, or name one in 'bind'");
+    return member::BadSetting("--advertise", config.advertise,
+                              "'bind' is set to pick any free port",
+                              "omit the port here, or specify one in 'bind'");
   }
   MUSTER_RETURN_IF_ERROR(member::CheckSecretFile("--key-file", config.key_file, config.key_file));
   config.key_file = Absolute(config.key_file);
@@ -197,7 +199,7 @@ absl::StatusOr<EventChoice> EventChoice::Parse(const std::string& text) {
     const std::string& glob = choice.globs_.emplace_back(absl::StripAsciiWhitespace(part));
     if (MatchesAnyType(glob)) continue;
     return member::BadSetting(
-        "events", glob, "no event has such a type",
+        "events", glob, "it matches no event type",
         "write types such as events=member.*,service.*,user,log; or events=none");
   }
   // Who reads user events must learn of their loss.
@@ -228,7 +230,7 @@ absl::StatusOr<member::StartKeys> TakeKeys(const member::KeySettings& settings, 
   seal::Wipe(&given->text);
   if (!ring.ok()) return mistake(ring.status());
   if (ring->empty()) {
-    return mistake(Error(errors::kBadKey, "it has no key",
+    return mistake(Error(errors::kBadKey, "it contains no key",
                          "write one key per line, as 'muster keygen' prints it"));
   }
   return member::StartKeys{*std::move(ring), settings.encryption.value_or(seal::Encryption::kOn)};

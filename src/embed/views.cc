@@ -88,7 +88,8 @@ Roster MembersOf(const member::Member& member) {
     roster.peers.push_back(PeerOf(node, shown->id(), shown->attributes(), shown->state));
   }
   if (const size_t missing = node.awaited().not_back; missing > 0 && roster.doubt.empty()) {
-    roster.doubt = absl::StrCat("members of the last run that are not back yet: ", missing);
+    roster.doubt =
+        absl::StrCat("previously known members that have not reconnected yet: ", missing);
   }
   return Sorted(std::move(roster));
 }
@@ -134,7 +135,7 @@ std::optional<Notice> NoticeOf(const core::Node& node, const core::EventReport& 
   if (report.kind == core::EventReport::Kind::kGap) {
     return Notice{.type = "gap",
                   .detail = absl::StrCat("its events from ", report.first.ToString(), " to ",
-                                         report.last.ToString(), " are lost"),
+                                         report.last.ToString(), " were lost"),
                   .peer = PeerOf(node, report.sender)};
   }
   if (report.event == nullptr || !report.is_shown || !report.event->is_readable()) {

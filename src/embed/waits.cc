@@ -23,8 +23,9 @@ bool Waits::Try(const Wait& wait) const {
       wait.ms >= 0 && timer_.now_ms() - wait.since_ms >= static_cast<uint64_t>(wait.ms);
   std::optional<absl::Status> result = wait.look(is_late);
   if (!result && is_late) {
-    result = Error(errors::kTimedOut, absl::StrCat("it has not ended within ", wait.ms, " ms"),
-                   "wait longer");
+    result =
+        Error(errors::kTimedOut,
+              absl::StrCat("the operation did not finish within ", wait.ms, " ms"), "wait longer");
   }
   if (result) wait.done(*result);
   return result.has_value();

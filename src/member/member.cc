@@ -235,13 +235,13 @@ void Member::Close(std::function<void()> before_flush, std::function<void(bool c
 absl::Status StopReason(const core::Event& event) {
   if (event.type == core::EventType::kIsolationLasts) {
     return Error(errors::kIsolated, "this agent is isolated, so it stops (--on-isolation exit)",
-                 "no other member answers",
+                 "no other member responds",
                  "check the network of this host, then start the agent again");
   }
   const char* what = "this agent was evicted from the cluster";
   if (event.type == core::EventType::kStopConflict)
     what = "another agent has the same identity as this one";
-  if (event.type == core::EventType::kStopRefused) what = "the cluster refused this agent";
+  if (event.type == core::EventType::kStopRefused) what = "the cluster rejected this agent";
   return event.error->During(what);
 }
 

@@ -47,7 +47,8 @@ absl::Status SaveUnlessItHangs(FolderWriter* writer, const store::IdentityRecord
   const auto copy = std::make_shared<store::IdentityFile>(*file);
   const std::optional<absl::Status> saved =
       writer->Await([copy, record] { return copy->Save(record); });
-  if (!saved) return Error(errors::kDiskHangs, "cannot write identity: the disk does not answer");
+  if (!saved)
+    return Error(errors::kDiskHangs, "cannot write the identity file: the disk is not responding");
   *file = *copy;
   return *saved;
 }
@@ -78,7 +79,7 @@ absl::StatusOr<OwnIdentity> OpenIdentity(const std::string& folder, const std::s
                             .Add("event", "cluster.changed")
                             .Add("from", record.cluster)
                             .Add("to", cluster)
-                            .Add("detail", "this host keeps its id, and forgets its peers")
+                            .Add("detail", "this host keeps its id, but discards its saved peers")
                             .text());
     former_cluster = record.cluster;
     former_peers.swap(record.peers);
@@ -91,8 +92,8 @@ absl::StatusOr<OwnIdentity> OpenIdentity(const std::string& folder, const std::s
             .Add("event", "tags.dropped")
             .Add("tags", absl::StrJoin(record.set_tags, ",", absl::PairFormatter("=")))
             .Add("detail",
-                 "the tags of flags and config file leave no room for those "
-                 "that were set with 'muster tags set'")
+                 "the tags set with 'muster tags set' were dropped, because together with those "
+                 "from flags and the config file they exceed the limit")
             .text());
     record.set_tags.clear();
   }
@@ -103,7 +104,7 @@ absl::StatusOr<OwnIdentity> OpenIdentity(const std::string& folder, const std::s
   if (!saved.ok() && is_new) {
     return Error::Of(saved)
         .During("cannot save this host's identity")
-        .OrTry("choose another folder with --data-dir DIR");
+        .OrTry("choose another directory with --data-dir DIR");
   }
   // Earlier runs may have used this epoch without saving it, so take one that is likely to be new.
   // If peers know a higher one, the core goes above that when it joins.

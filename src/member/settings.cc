@@ -78,12 +78,12 @@ absl::Status ResolveAdvertise(const Config& config, const HostFacts& host, Setti
   if (!advertise.ok()) {
     const std::string names = absl::StrJoin(host.interfaces, ", ");
     Error error = Error::Of(advertise.status());
-    if (!names.empty()) error.remedy += "; or name an interface: " + names;
+    if (!names.empty()) error.remedy += "; or specify an interface: " + names;
     return error;
   }
   if (advertise->is_unspecified() || advertise->is_link_local()) {
     return BadSetting("--advertise", given, "other hosts cannot reach this address",
-                      "use an address where other hosts can reach this one");
+                      "use an address at which other hosts can reach this host");
   }
   settings->advertise = *advertise;
   return absl::OkStatus();
@@ -131,7 +131,8 @@ absl::Status ResolveNames(const Config& config, const HostFacts& host, Settings*
   }
   if (!wire::IsValidName(settings->name)) {
     constexpr char kRule[] =
-        "a name has 1 to 128 letters, digits, '-', '.' and '_'; '.' and '..' are not names";
+        "a name must consist of 1 to 128 letters, digits, '-', '.' and '_', and cannot be '.' or "
+        "'..'";
     constexpr char kRemedy[] = "choose one with --name NAME";
     return config.name.empty()
                ? UsageError("the host name cannot be the member's name: '" + settings->name + "'",
@@ -143,8 +144,8 @@ absl::Status ResolveNames(const Config& config, const HostFacts& host, Settings*
       std::any_of(config.cluster.begin(), config.cluster.end(),
                   [](char c) { return c < ' ' || c > '~'; })) {
     return BadSetting("--cluster", config.cluster,
-                      absl::StrCat("a cluster's name has 1 to ", wire::limits::kClusterBytesMax,
-                                   " printable ASCII characters"),
+                      absl::StrCat("a cluster name must consist of 1 to ",
+                                   wire::limits::kClusterBytesMax, " printable ASCII characters"),
                       "use the same short name on all hosts of the cluster");
   }
   return absl::OkStatus();
@@ -158,9 +159,10 @@ absl::Status ResolveForgetting(const Config& config, Settings* settings) {
   // Earlier, old news could bring a member back.
   const Duration least = options.recall_patience();
   if (time < least || time > options.tombstone_for) {
-    return BadSetting("--forget-after", config.forget_after,
-                      absl::StrCat("it must be from ", least.seconds(), "s (15 tolerances) to 24h"),
-                      "choose a value in that range, the same on all hosts");
+    return BadSetting(
+        "--forget-after", config.forget_after,
+        absl::StrCat("it must be from ", least.seconds(), "s (15 times the tolerance) to 24h"),
+        "choose a value in that range, the same on all hosts");
   }
   options.tombstone_for = time;
   options.tombstone_quiet = std::min(options.tombstone_quiet, time / 4);
@@ -172,9 +174,10 @@ absl::Status ResolveCompany(const Config& config, Settings* settings) {
   if (!config.min_members.empty() &&
       (!absl::SimpleAtoi(config.min_members, &settings->min_members) || settings->min_members < 1 ||
        settings->min_members > most)) {
-    return BadSetting("--min-members", config.min_members,
-                      absl::StrCat("it must be a whole number from 1 to ", most),
-                      "write how many members this host needs to be ready, for example 3");
+    return BadSetting(
+        "--min-members", config.min_members,
+        absl::StrCat("it must be a whole number from 1 to ", most),
+        "specify how many members must be up before this host is ready, for example 3");
   }
   settings->exit_if_isolated = config.on_isolation == "exit";
   if (settings->exit_if_isolated || config.on_isolation.empty() ||
@@ -198,8 +201,8 @@ absl::Status CheckAttributes(const Settings& settings) {
   attributes.agent = kVersion;
   const std::string broken = wire::CheckAttributes(attributes);
   if (broken.empty()) return absl::OkStatus();
-  return UsageError("other agents would refuse this name, address or tags", broken,
-                    "change the --name, --advertise or --tag that it names");
+  return UsageError("other agents would reject this name, address or tags", broken,
+                    "correct --name, --advertise or --tag accordingly");
 }
 
 }  // namespace
@@ -238,7 +241,7 @@ absl::Status ResolveTags(const Config& config, Settings* settings) {
     const size_t equals = tag.find('=');
     if (equals == std::string::npos || equals == 0) {
       return BadSetting("--tag", tag, "it does not have the form KEY=VALUE",
-                        "write for example --tag role=web");
+                        "use a value such as --tag role=web");
     }
     bytes += tag.size() - 1;
     settings->tags.emplace_back(tag.substr(0, equals), tag.substr(equals + 1));
@@ -250,9 +253,10 @@ absl::Status ResolveTags(const Config& config, Settings* settings) {
       tags.emplace_back(wire::kZoneTag, config.zone);
       bytes += tags.back().first.size() + config.zone.size();
     } else if (as_tag != config.zone) {
-      return BadSetting("--zone", config.zone,
-                        absl::StrCat("the tag 'zone' says '", ToAbsl(as_tag), "'"),
-                        "keep only one of them");
+      return BadSetting(
+          "--zone", config.zone,
+          absl::StrCat("it conflicts with the tag 'zone', which is '", ToAbsl(as_tag), "'"),
+          "keep only one of them");
     }
   }
   settings->keeps_last_tags = tags.empty() && !config.has_tags_in_file;
@@ -274,7 +278,7 @@ absl::Status ResolveTags(const Config& config, Settings* settings) {
 }
 
 absl::Status ResolveJoin(const Config& config, Settings* settings) {
-  constexpr char kRemedy[] = "keep only a few: one peer that answers is enough";
+  constexpr char kRemedy[] = "keep only a few: one reachable peer is enough";
   const auto commands = std::ranges::count_if(config.join, runtime::PeerTarget::IsCommand);
   MUSTER_RETURN_IF_ERROR(
       CheckCount("values of", "--join", config.join.size(), kListEntriesMax, kRemedy));
@@ -320,7 +324,7 @@ absl::Status ResolveTiming(const Config& config, Settings* settings) {
   options.batching = !config.no_batch;
   if (!config.max_members.empty() && !absl::SimpleAtoi(config.max_members, &options.members_max)) {
     return BadSetting("--max-members", config.max_members, "it is not a whole number",
-                      "write how many members the cluster can have, for example 20000");
+                      "specify the maximum number of members, for example 20000");
   }
   const bool known_range = options.members_max >= 1 && options.members_max <= 1'000'000;
   if (const absl::Status valid = options.Validate(); !valid.ok()) {

@@ -45,7 +45,7 @@ absl::Status CheckShape(std::string_view text, size_t values_max) {
       return Error(
           errors::kBadJson,
           absl::StrCat("the JSON has too many values; at most ", values_max, " are allowed"),
-          "send fewer; an event's payload is one string");
+          "send fewer values; an event's payload counts as one string");
     }
   }
   return absl::OkStatus();
@@ -125,9 +125,10 @@ absl::Status CheckUnderstood(const Json& sent, const Json& understood, const Fie
         (value == understood[name] || nlohmann::json(value) == nlohmann::json(understood[name]))) {
       continue;
     }
-    return Error(
-        errors::kBadField, absl::StrCat("the field '", name, "' must be ", type->second),
-        value.is_null() && !understood.contains(name) ? "leave it out, instead of null" : "");
+    return Error(errors::kBadField, absl::StrCat("the field '", name, "' must be ", type->second),
+                 value.is_null() && !understood.contains(name)
+                     ? "omit the field instead of sending null"
+                     : "");
   }
   for (const auto& [name, type] : types) {
     if (!understood.contains(name) || sent.contains(name)) continue;

@@ -20,30 +20,30 @@ using enum ServiceField::Setters;
 constexpr ServiceField kServiceFields[] = {
     // Only `run` also accepts the name of an interface.
     {"address", &ServiceAttributes::ip, kService, kAlsoLibrary, "0.10.0", "IP",
-     "the service's own IP, or an interface such as eth0; default: the address of the agent"},
+     "IP address of the service, or an interface such as eth0; default: the agent's address"},
     // The API has no default check, and rejects commands.
     {"check", &ServiceAttributes::check, kCheck, kAlsoApi, nullptr, "CHECK",
-     "tcp (default), http:/PATH, https:/PATH, a whole URL, or exec:COMMAND"},
+     "health check: tcp (default), http:/PATH, https:/PATH, a full URL, or exec:COMMAND"},
     {"check-host", &CheckOptions::host, kCheck, kAlsoApi, "0.10.0", "NAME",
-     "the Host header of the check, and the name that the certificate must have"},
+     "Host header of the health check, and the name that the certificate must match"},
     // The API takes the PEM text instead of a path.
     {"check-ca", &CheckOptions::ca, kCheck, kAlsoApi, "0.10.0", "FILE",
-     "trust these certificates (PEM), not those of the system"},
+     "trust these CA certificates (PEM) instead of the system's"},
     {"check-insecure", &CheckOptions::is_insecure, kCheck, kAlsoApi, "0.10.0", "",
      "accept any certificate"},
     {"check-status", &CheckOptions::status, kCheck, kAlsoApi, "0.10.0", "STATUS",
-     "the status that the response must have; default: 200 to 399"},
+     "expected HTTP status of the response; default: 200 to 399"},
     {"check-timeout", &CheckOptions::timeout, kCheck, kAlsoApi, "0.11.0", "DURATION",
-     "how long a check may take; default: --every, but from 1s to 10s"},
+     "health check timeout; default: --every, but at least 1s and at most 10s"},
     // From kEveryMin to kEveryMax, if there is a check. `run` has no upper limit.
     {"every", &ServiceAttributes::every, kCheck, kAlsoApi, nullptr, "DURATION",
-     "time between two checks; default: 2s"},
+     "interval between health checks; default: 2s"},
     {"failures", &ServiceAttributes::failures, kCheck, kConfigAndRun, nullptr, "N",
      "number of consecutive timeouts or bad responses before the service is down; default: 3",
-     kFailuresMax, "write how many checks in a row must fail, such as failures = 3"},
+     kFailuresMax, "specify how many consecutive health checks must fail, such as failures = 3"},
     {"weight", &ServiceAttributes::weight, kService, kAlsoApi, "0.11.0", "N",
-     "its share of the requests, from 1 (default) to 256", kWeightMax,
-     "write its share of the requests, such as 2; for no requests, use 'muster maintenance "
+     "load balancing weight, from 1 (default) to 256", kWeightMax,
+     "specify a relative weight, such as 2; to drain the service, use 'muster maintenance "
      "NAME:PORT'",
      100},
 };

@@ -10,8 +10,8 @@ namespace muster::model {
 namespace {
 
 constexpr char kWriteAnIp[] =
-    "write the IP at which other hosts reach the program; 'ip -br address' lists those of its host "
-    "or container";
+    "specify the IP at which other hosts reach the service; run 'ip -br address' on its host or in "
+    "its container to list the addresses";
 
 // Multicast, and for IPv4 the reserved addresses above it, with the broadcast.
 bool IsOfNoHost(const Address& ip) {
@@ -30,20 +30,24 @@ std::string ServiceKey::ToArguments() const {
 
 absl::StatusOr<Address> ParseServiceIp(std::string_view text) {
   if (text.empty()) return Address();
-  const std::string subject = absl::StrCat("address '", ToAbsl(text.substr(0, 100)), "' ");
+  const std::string shown(text.substr(0, 100));
   const absl::StatusOr<Address> read = Address::Parse(text, 1);
-  if (!read.ok()) return Error(errors::kBadService, subject + "is not an IP address", kWriteAnIp);
+  if (!read.ok())
+    return Error(errors::kBadService, "address '" + shown + "' is not an IP address", kWriteAnIp);
   // Without a port of its own, the result follows the default.
   if (read->port() == Address::Parse(text, 2)->port()) {
-    return Error(errors::kBadService, subject + "has a port, but the service has its own",
-                 "write only " + read->IpToString());
+    return Error(
+        errors::kBadService,
+        "address '" + shown + "' includes a port, but the service's port is set separately",
+        "write only " + read->IpToString());
   }
   if (IsOfNoHost(*read)) {
-    return Error(errors::kBadService, subject + "is not the address of one host", kWriteAnIp);
+    return Error(errors::kBadService, "address '" + shown + "' is not the address of a single host",
+                 kWriteAnIp);
   }
   if (read->is_link_local()) {
-    return Error(errors::kBadService, subject + "is link-local, so no router forwards to it",
-                 kWriteAnIp);
+    return Error(errors::kBadService,
+                 "address '" + shown + "' is link-local, so it is not routable", kWriteAnIp);
   }
   return read->WithPort(0);
 }

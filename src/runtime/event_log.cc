@@ -243,9 +243,10 @@ void EventLogger::Log(TimePoint at, const Event& event) {
   }
   if (++joins_ <= kJoinsMax) return LogEvent(event);
   if (joins_ > kJoinsMax + 1) return;
-  LogInfo(DetailLine(
-      "members.joined",
-      absl::StrCat("over ", kJoinsMax, " members have joined at once; the others get no line")));
+  LogInfo(
+      DetailLine("members.joined",
+                 absl::StrCat("more than ", kJoinsMax,
+                              " members joined simultaneously; the rest of them are not logged")));
 }
 
 void JoinWatch::Check() {

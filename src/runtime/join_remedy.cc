@@ -14,11 +14,11 @@ namespace {
 
 std::string RemedyIfRefused(const Address& peer) {
   if (peer.is_loopback()) {
-    return "start an agent at that address, or name the peer by an address that is not loopback";
+    return "start an agent at that address, or use the peer's non-loopback address";
   }
   return absl::StrCat(
-      "start the agent on that host, or correct the address; if it runs, check its firewall for "
-      "port ",
+      "start the agent on that host, or correct the address; if the agent is running, check its "
+      "firewall for port ",
       peer.port(), ", and its --bind",
       peer.is_v4() ? "" : ": IPv6 needs --bind '[::]', or an IPv6 peer");
 }
@@ -30,11 +30,11 @@ std::string RemedyIfUnreachable(const Address& peer, const Address& own) {
   }
   if (own.is_v4() != peer.is_v4() && !SourceTowards(peer).is_set()) {
     return absl::StrCat("this host has no route for IPv", peer.is_v4() ? 4 : 6,
-                        ": add one, or name a peer that has an IPv", peer.is_v4() ? 6 : 4,
+                        ": add one, or join a peer that has an IPv", peer.is_v4() ? 6 : 4,
                         " address");
   }
   return absl::StrCat(
-      "check that the address is right, that its host runs, that no firewall rejects port ",
+      "check that the address is correct, that its host is up, that no firewall rejects port ",
       peer.port(), ", and that this host has a route: ip route get ", peer.IpToString());
 }
 
@@ -42,20 +42,23 @@ std::string RemedyIfUnreachable(const Address& peer, const Address& own) {
 
 Error WithJoinRemedy(const Error& error, const Address& peer, const Address& own) {
   if (error.Is(errors::kPeerUnreachable)) return error.OrTry(RemedyIfUnreachable(peer, own));
-  const std::string port = absl::StrCat("port ", peer.port());
+  const std::string port = absl::StrCat(peer.port());
   const std::pair<ErrorCode, std::string> remedies[] = {
       {errors::kPeerRefuses, RemedyIfRefused(peer)},
-      {errors::kPeerSilent, "check that the host runs, that UDP and TCP reach its " + port +
-                                ", and that its agent does not hang"},
-      {errors::kPeerHungUp, "check that " + port +
-                                " there is that of an agent, and read its log; behind a proxy, "
-                                "also check that the host runs"},
-      {errors::kPeerNotMuster, "name the port of an agent: another program has " + port + " there"},
+      {errors::kPeerSilent,
+       "check that the host is up, that UDP and TCP traffic reaches its port " + port +
+           ", and that its agent is not frozen"},
+      {errors::kPeerHungUp,
+       "check that an agent listens on port " + port +
+           " of that host, and see its log; behind a proxy, also check that the host is up"},
+      {errors::kPeerNotMuster,
+       "specify the agent's port: another application uses port " + port + " on that host"},
       {errors::kPeerBusy, "try again in a few seconds"},
-      {errors::kOwnAddress, "name another host: the first host of a cluster joins nobody"},
+      {errors::kOwnAddress,
+       "join a different host: the first host of a cluster does not need to join"},
       {errors::kOtherCluster,
        "correct the address, or set the same 'cluster' on both hosts. Change it only on the host "
-       "that is in the wrong cluster, because that host leaves its present members, and run "
+       "that is in the wrong cluster, because that host leaves its current cluster, and run "
        "'muster restart' there (after a change of --cluster, stop and start the agent)"}};
   for (const auto& [cause, remedy] : remedies) {
     if (error.Is(cause)) return error.OrTry(remedy);

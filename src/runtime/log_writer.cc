@@ -99,8 +99,9 @@ void LogWriter::WriteOut(std::string lines, uint64_t dropped) {
 
 void LogWriter::TellLost() {
   if (lost_ == 0) return;
-  const std::string line = format_line(absl::StrCat(
-      "event=log.dropped lines=", lost_, " detail=\"they could not be written in time\""));
+  const std::string line =
+      format_line(absl::StrCat("event=log.dropped lines=", lost_,
+                               " detail=\"these log lines could not be written in time\""));
   if (WriteAll(line)) lost_ = 0;
 }
 

@@ -65,9 +65,9 @@ Error StrangeLine(const UserLine& line) {
   return {errors::kJoinCommandOutput,
           absl::StrCat("line ", line.number, " of its output is not HOST[:PORT]: '",
                        PlainLine(line.text.substr(0, kQuotedBytesMax)), "'"),
-          is_json ? "let the command print plain addresses, not JSON: for a list of strings, add | "
-                    "jq -r '.[]'"
-                  : "let the command print only addresses, one per line"};
+          is_json ? "make the command print plain addresses, not JSON: for a list of strings, add "
+                    "| jq -r '.[]'"
+                  : "make the command print only addresses, one per line"};
 }
 
 }  // namespace
@@ -112,7 +112,7 @@ PrintedPeers PrintedPeers::Failed(std::string how, int exit_code) {
       {errors::kJoinCommandFailed, std::move(how),
        exit_code == kShellFoundNoProgram
            ? "install its program, or correct the path"
-           : "run the command by itself, as the same user: it must print addresses, one per line"}};
+           : "run the command manually, as the same user: it must print addresses, one per line"}};
 }
 
 bool PeerTarget::IsCommand(std::string_view text) {
@@ -134,7 +134,7 @@ absl::StatusOr<PeerTarget> PeerTarget::ParseSetting(std::string_view text) {
 absl::StatusOr<PeerTarget> PeerTarget::Parse(std::string_view text) {
   if (IsCommand(text)) {
     return Malformed(ShowCommand(text.substr(kCommandPrefix.size())),
-                     "only --join and 'muster join' run a command");
+                     "only --join and 'muster join' can run a command");
   }
   PeerTarget target;
   target.text = text;
@@ -165,7 +165,7 @@ absl::StatusOr<PeerTarget> PeerTarget::Parse(std::string_view text) {
   }
   if (!std::all_of(target.host.begin(), target.host.end(), IsNameCharacter) ||
       target.host.front() == '-' || target.host.front() == '.') {
-    return Malformed(text, "a DNS name is made of letters, digits, '-', '_' and '.'");
+    return Malformed(text, "a DNS name consists of letters, digits, '-', '_' and '.'");
   }
   return target;
 }

@@ -53,7 +53,7 @@ absl::Status Sealing::Start(const seal::Credentials& credentials, const core::Id
   const bool has_key = credentials.keys != nullptr && !credentials.keys->empty();
   if (!has_key && credentials.encryption != Encryption::kOff) {
     return Error(
-        errors::kBadSetting, "encryption needs a key",
+        errors::kBadSetting, "encryption requires a key",
         "copy the key file of a member; for a new cluster, 'muster keygen' generates a key");
   }
   MUSTER_CHECK(sodium_init() >= 0);

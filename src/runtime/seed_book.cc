@@ -196,9 +196,10 @@ void SeedBook::Run(Seed* seed, const Resolver::Done& done) {
     Error problem = printed.problem;
     if (result.is_late)
       problem.remedy =
-          "that limit is fixed: let a timer write the addresses to a file, and print that file";
+          "this timeout cannot be changed: write the addresses to a file from a scheduled job, and "
+          "make the command print that file";
     const std::string said = PlainLine(result.output);
-    if (!problem.ok() && !said.empty()) problem.fact += ", and it said: " + said;
+    if (!problem.ok() && !said.empty()) problem.fact += "; its error output was: " + said;
     // A member runs it again and again, and no join fails that would report the problem.
     const std::string& fact = printed.problem.fact;
     if (std::exchange(seed->logged, fact) != fact && !fact.empty()) {

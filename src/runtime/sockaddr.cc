@@ -57,7 +57,7 @@ Error OtherVersionError(const Address& local) {
           absl::StrCat("this agent is bound to ", local.IpToString(),
                        " and cannot reach the other IP version"),
           absl::StrCat(local.is_loopback() ? "" : "start it without --bind, or ",
-                       "name a peer that has an ", local.is_v4() ? "IPv4" : "IPv6", " address")};
+                       "join a peer that has an ", local.is_v4() ? "IPv4" : "IPv6", " address")};
 }
 
 int OpenClientSocket(const Address& local, bool ipv6) {
@@ -101,12 +101,13 @@ std::string UnixPathOf(int fd) {
 absl::Status BindError(const char* what, const Address& address, int uv_error, const char* flag) {
   const std::string failed = absl::StrCat("cannot listen on ", what, " ", address.ToString());
   const Error no_ipv6(errors::kNoIpv6, failed, "this host has no IPv6",
-                      absl::StrCat("turn on IPv6, or name an IPv4 address with ", flag));
+                      absl::StrCat("enable IPv6, or specify an IPv4 address with ", flag));
   switch (uv_error) {
     case UV_EADDRINUSE:
-      return Error(errors::kPortInUse, failed, "another program holds the port",
-                   absl::StrCat("stop it, or choose another with ", flag,
-                                " IP:PORT; to find it: sudo ss -tulpn sport = :", address.port()));
+      return Error(errors::kPortInUse, failed, "another process is using the port",
+                   absl::StrCat("stop it, or choose another port with ", flag,
+                                " IP:PORT; to find the process, run: sudo ss -tulpn sport = :",
+                                address.port()));
     case UV_EACCES:
     case UV_EPERM:
       return Error(errors::kPortForbidden, failed, "the system does not permit it",
@@ -117,10 +118,10 @@ absl::Status BindError(const char* what, const Address& address, int uv_error, c
     case UV_EADDRNOTAVAIL:
       if (!address.is_v4() && ReadLifetimes().empty())
         return no_ipv6.WithKind(errors::Kind::kInvalidArgument);
-      return Error(
-          errors::kAddressNotLocal, failed, "no interface of this host has the address",
-          absl::StrCat("wait until its interface is up, or name one that `ip address` shows with ",
-                       flag, ", or ", address.is_v4() ? "0.0.0.0" : "[::]", " for all"));
+      return Error(errors::kAddressNotLocal, failed, "no interface of this host has the address",
+                   absl::StrCat("wait until its interface is up, or set ", flag,
+                                " to an address that `ip address` lists, or to ",
+                                address.is_v4() ? "0.0.0.0" : "[::]", " for all interfaces"));
     case UV_EAFNOSUPPORT:
       if (address.is_v4()) break;
       return no_ipv6;

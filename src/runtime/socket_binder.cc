@@ -49,8 +49,8 @@ absl::Status SocketBinder::BindAllInterfaces() {
   // The host may have no IPv6, or another program has that port. The IPv4 peers must not suffer.
   MUSTER_RETURN_IF_ERROR(Bind(AllInterfaces(false, port)));
   const Error cause = Error::Of(bound);
-  ipv6_error_ = Error(errors::kNoIpv6, cause.fact, "remove that cause, then run: muster restart")
-                    .At(cause.what);
+  ipv6_error_ =
+      Error(errors::kNoIpv6, cause.fact, "fix the cause, then run: muster restart").At(cause.what);
   LogWarning(DetailLine("ipv6.failed", ipv6_error_.Line()));
   return absl::OkStatus();
 }

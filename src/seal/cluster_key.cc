@@ -129,8 +129,9 @@ absl::StatusOr<KeyRing> KeyRing::FromText(std::string_view text) {
     const std::string_view word = line.text.substr(0, line.text.find_first_of(" \t"));
     std::optional<ClusterKey> key = ClusterKey::FromText(word);
     if (!key) {
-      return Error(errors::kBadKey, absl::StrCat("line ", line.number, " is not a key"),
-                   "'muster keygen' prints one");
+      return Error(errors::kBadKey,
+                   absl::StrCat("line ", line.number, " is not a valid encryption key"),
+                   "generate one with 'muster keygen'");
     }
     MUSTER_RETURN_IF_ERROR(ring.Add(*std::move(key)));
   }
@@ -168,7 +169,7 @@ absl::Status KeyRing::Add(ClusterKey key) {
   if (Find(key.id()) != nullptr) return absl::OkStatus();
   if (keys_.size() == kKeysMax) {
     return Error(errors::kTooManyKeys, absl::StrCat("there are already ", kKeysMax, " keys"),
-                 "remove one that nobody uses");
+                 "remove a key that no member uses");
   }
   keys_.push_back(std::move(key));
   return absl::OkStatus();
@@ -186,8 +187,9 @@ absl::Status KeyRing::Remove(KeyId id) {
   const ClusterKey* key = Find(id);
   if (key == nullptr) return Unknown(id);
   if (key == keys_.data()) {
-    return Error(errors::kKeyInUse, absl::StrCat("this agent sends with the key ", KeyIdText(id)),
-                 "use another one first");
+    return Error(errors::kKeyInUse,
+                 absl::StrCat("this agent encrypts its traffic with the key ", KeyIdText(id)),
+                 "switch to another key first");
   }
   keys_.erase(keys_.begin() + (key - keys_.data()));
   return absl::OkStatus();
@@ -196,18 +198,17 @@ absl::Status KeyRing::Remove(KeyId id) {
 Error KeyMismatch(const Credentials& ours, KeyId theirs, bool has_members) {
   const bool has_key = ours.keys != nullptr && !ours.keys->empty();
   if (theirs == 0) {
-    return {
-        errors::kPeerNotSealed, "the peer does not use encryption, but this agent requires it",
-        has_members
-            ? "if the peer belongs to this cluster, copy the key file of this agent to it and "
-              "restart it with --encryption=on. If it has members that also lack the key, use "
-              "--encryption=accept on all agents until they have it"
-            : "if the peer is a new host, copy the key file of this agent to it and restart it. To "
-              "turn on encryption in a running cluster, use --encryption=accept on this agent and "
-              "the others until all of them have the key"};
+    return {errors::kPeerNotSealed, "the peer does not use encryption, but this agent requires it",
+            has_members
+                ? "if the peer belongs to this cluster, copy the key file of this agent to it and "
+                  "restart it with --encryption=on. If it has members that also lack the key, use "
+                  "--encryption=accept on all agents until they have it"
+                : "if the peer is a new host, copy the key file of this agent to it and restart "
+                  "it. To enable encryption in a running cluster, use --encryption=accept on this "
+                  "agent and the others until all of them have the key"};
   }
   constexpr char kAdmitPeer[] =
-      "if the peer belongs to this cluster, restart it with --encryption=accept. To turn on "
+      "if the peer belongs to this cluster, restart it with --encryption=accept. To enable "
       "encryption, use that setting on each agent until all of them have the key";
   if (!has_key) {
     // `muster join` of 0.9.0 looks for the second remedy.

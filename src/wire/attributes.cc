@@ -111,17 +111,18 @@ std::string CheckAttributes(const Attributes& attributes) {
     case AttributesFault::kNone:
       return "";
     case AttributesFault::kNameLength:
-      return absl::StrCat("the name has ", attributes.name.size(), " bytes; it needs 1 to ",
+      return absl::StrCat("the name has ", attributes.name.size(), " bytes, but must have 1 to ",
                           limits::kNameBytesMax);
     case AttributesFault::kNameText:
-      return absl::StrCat("the name '", attributes.name, "' is '.', '..', or holds a character ",
-                          "other than letters, digits, '-', '.' and '_'");
+      return absl::StrCat(
+          "the name '", attributes.name,
+          "' is '.' or '..', or contains a character other than letters, digits, '-', '.' and '_'");
     case AttributesFault::kAddress:
       return absl::StrCat("'", attributes.address.ToString(),
-                          "' is not the address of one host, with a port");
+                          "' is not the address and port of a single host");
     case AttributesFault::kTagCount:
-      return absl::StrCat(attributes.tags.size(), " tags; at most ", limits::kTagsMax,
-                          " are allowed");
+      return absl::StrCat("there are ", attributes.tags.size(), " tags, but at most ",
+                          limits::kTagsMax, " are allowed");
     case AttributesFault::kTagBytes:
       return absl::StrCat("the tags together exceed ", limits::kTagBytesMax, " bytes");
     case AttributesFault::kTagKey:
@@ -138,7 +139,7 @@ std::string CheckAttributes(const Attributes& attributes) {
     case AttributesFault::kAgentText:
       return "the agent version is not printable ASCII";
   }
-  return "the attributes break an unknown rule";
+  return "the attributes are invalid";
 }
 
 bool IsValidName(std::string_view name) {

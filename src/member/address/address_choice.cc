@@ -24,11 +24,11 @@ const char* WhyUnusable(const InterfaceAddress& candidate, const AddressRule& ru
   const Address& address = candidate.address;
   if (address.is_loopback()) return "loopback";
   if (address.is_link_local()) return "link-local";
-  if (candidate.lifetime == runtime::Lifetime::kDuplicate) return "another host has it, too";
+  if (candidate.lifetime == runtime::Lifetime::kDuplicate) return "also used by another host";
   if (rule.versions == Versions::kIpv4 && !address.is_v4()) return "IPv6, but --bind is IPv4";
   if (rule.versions == Versions::kIpv6 && address.is_v4()) return "IPv4";
   const bool is_wanted = rule.interface.empty() || rule.interface == candidate.interface;
-  return is_wanted ? nullptr : "not that of --advertise";
+  return is_wanted ? nullptr : "not the --advertise interface";
 }
 
 absl::Status NoUsableAddress(const HostFacts& host, const AddressRule& rule) {
@@ -38,8 +38,8 @@ absl::Status NoUsableAddress(const HostFacts& host, const AddressRule& rule) {
                               "'"),
                  absl::StrCat("this host has ", absl::StrJoin(host.interfaces, ", "),
                               "; a host name is not allowed here"),
-                 "give --advertise an IP or one of these interfaces; if it is an interface that "
-                 "comes later, wait until it is up")
+                 "set --advertise to an IP or to one of these interfaces; if the interface is "
+                 "created later, wait until it is up")
         .WithSetting("--advertise");
   }
   const std::string all =
@@ -52,7 +52,7 @@ absl::Status NoUsableAddress(const HostFacts& host, const AddressRule& rule) {
                         ")");
       });
   return Error(
-      errors::kNoAddress, "found no address where other hosts can reach this one",
+      errors::kNoAddress, "cannot find an address at which other hosts can reach this host",
       absl::StrCat("this host has ", all.empty() ? "no address at all" : all),
       absl::StrCat(
           "wait until ", rule.interface.empty() ? "the network" : rule.interface,
@@ -144,7 +144,8 @@ absl::StatusOr<AddressChoice> ChooseAddress(const HostFacts& host, const Address
     if (find(peer.WithPort(0)) != usable.end()) continue;  // this host; perhaps a virtual IP
     const auto own = find(host.source_towards(peer));
     if (own == usable.end()) continue;
-    return Chosen(Steadiest(*own, usable), Basis::kPeer, "it leads to " + peer.IpToString());
+    return Chosen(Steadiest(*own, usable), Basis::kPeer,
+                  "it has the route to " + peer.IpToString());
   }
   for (const char* nowhere : kNowhere) {
     const auto own = find(host.source_towards(*Address::Parse(nowhere)));

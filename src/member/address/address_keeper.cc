@@ -179,14 +179,16 @@ void AddressKeeper::NoteWhetherGone(bool is_gone) {
   fault_ = {};
   if (!is_gone) {
     runtime::LogInfo(
-        runtime::DetailLine("address.back", "this host has the address that it advertises"));
+        runtime::DetailLine("address.back", "this host has its advertised address again"));
     return;
   }
-  fault_.finding = "this host advertises " + advertised().IpToString() + ", but no longer has it";
+  fault_.finding =
+      "this host advertises " + advertised().IpToString() + ", but no longer has that address";
   fault_.remedy =
-      rule_ ? "give it an address with a route to the other members"
-            : "bring its interface up again; if the address is gone for good, change --advertise "
-              "or --bind, then start the agent again (with a config file: muster restart)";
+      rule_
+          ? "give it an address with a route to the other members"
+          : "bring its interface up again; if the address is permanently gone, change --advertise "
+            "or --bind, then start the agent again (with a config file: muster restart)";
   runtime::LogWarning(runtime::DetailLine("address.gone", fault_.ToText()));
 }
 

@@ -66,7 +66,7 @@ std::vector<Address> PeersOf(const std::vector<wire::Update>& members) {
 
 void WarnOfLostMembers(const std::string& error) {
   runtime::LogWarning(runtime::DetailLine(
-      "members.lost", "members that do not come back may be missing from the list", error));
+      "members.lost", "members that do not reconnect may be missing from the list", error));
 }
 
 }  // namespace

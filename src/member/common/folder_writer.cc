@@ -105,7 +105,7 @@ void FolderWriter::EndLateSaves() {
     }
     savers_.pop_front();
     if (saver->done == nullptr) continue;
-    std::exchange(saver->done, nullptr)(Error(errors::kDiskHangs, "the disk does not answer"));
+    std::exchange(saver->done, nullptr)(Error(errors::kDiskHangs, "the disk is not responding"));
   }
   late_saves_.Stop();
 }

@@ -61,8 +61,8 @@ std::string FromUserFolder(const std::string& path) {
 std::string RemedyForSecret(const std::string& path, const std::string& command) {
   struct statvfs disk {};
   if (statvfs(path.c_str(), &disk) != 0 || (disk.f_flag & ST_RDONLY) == 0) return "run: " + command;
-  return "mount it with mode 0400 for this user, or name a copy: install -m 600 " +
-         ShellWord(path) + " COPY";
+  return "mount it with mode 0400 for this user, or use a copy: install -m 600 " + ShellWord(path) +
+         " COPY";
 }
 
 Error WarnOfOpenSecret(const std::string& path) {
@@ -90,8 +90,8 @@ absl::StatusOr<std::string> ReadSmallFile(const std::string& path, size_t bytes_
   if (more < 0 || length > bytes_max) {
     return Error(more < 0 ? errors::kBadPath : errors::kFileTooLarge,
                  absl::StrCat("it must be a regular file of at most ", bytes_max, " bytes"),
-                 more < 0 ? "name a regular file, not a folder, a pipe or a device"
-                          : "check that this is the right file, or shorten it")
+                 more < 0 ? "specify a regular file, not a directory, a pipe or a device"
+                          : "check that this is the correct file, or shorten it")
         .WithKind(errors::Kind::kOutOfRange);
   }
   text.resize(length);

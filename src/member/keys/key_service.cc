@@ -175,7 +175,7 @@ void KeyService::OnQuestion(const core::AskReport& report) {
       [this, question = report.number, from = report.member, change = ParseKeyChange(report.body)] {
         if (!change) {
           const std::string error =
-              absl::StrCat("muster ", kVersion, " does not know this request; upgrade it");
+              absl::StrCat("muster ", kVersion, " does not support this request; upgrade it");
           return questions_.SendAnswer(question, ToText(own_.AnswerWith(error)));
         }
         own_.Apply(from, *change, [this, question, change](KeyState state) {
@@ -193,27 +193,29 @@ void KeyService::OnQuestion(const core::AskReport& report) {
 KeyService::Result KeyService::Check(const Order& order) const {
   if (own_.ring().empty() || own_.encryption() == seal::Encryption::kOff) {
     return Refusal(Error(errors::kEncryptionOff,
-                         "this agent uses no key, so its traffic is not encrypted",
+                         "this agent uses no encryption key, so its traffic is not encrypted",
                          "copy the same key file to all hosts ('muster keygen' generates one), and "
                          "restart each agent with --key-file FILE --encryption=accept. When all "
                          "agents have the key, restart each with --key-file FILE --encryption=on"));
   }
   if (order.action == Action::kList) return {};
   if (own_.encryption() != seal::Encryption::kOn) {
-    return Refusal(Error(errors::kEncryptionOff,
-                         "this agent still accepts plain traffic, so its keys cannot be changed",
-                         "use --encryption=accept until 'muster keys list' shows the same key for "
-                         "all members, then restart each agent with --encryption=on"));
+    return Refusal(
+        Error(errors::kEncryptionOff,
+              "this agent still accepts unencrypted traffic, so its keys cannot be changed",
+              "use --encryption=accept until 'muster keys list' shows the same key for "
+              "all members, then restart each agent with --encryption=on"));
   }
   // The text can be a key, so no error quotes it.
   if (order.action == Action::kAdd || order.action == Action::kReplace) {
     if ((order.key.empty() && order.action == Action::kAdd) ||
         seal::ClusterKey::FromText(order.key))
       return {};
-    return Refusal(Error(errors::kBadKey, "this is not a key", "'muster keygen' prints one"));
+    return Refusal(Error(errors::kBadKey, "this is not a valid encryption key",
+                         "generate one with 'muster keygen'"));
   }
   if (ParseKeyId(order.key) || (order.action == Action::kRotate && order.key.empty())) return {};
-  return Refusal(Error(errors::kBadKey, "the id of a key has 8 hex digits",
+  return Refusal(Error(errors::kBadKey, "a key id must have 8 hex digits",
                        "'muster keys list' shows the ids"));
 }
 
@@ -225,11 +227,11 @@ KeyService::Result KeyService::CheckMissing(const Answers& answers) const {
   std::string text;
   if (!failed.empty()) absl::StrAppend(&text, "failed: ", Names(failed));
   if (!silent.empty()) {
-    absl::StrAppend(&text, text.empty() ? "" : "; ", "no answer: ", Names(silent));
+    absl::StrAppend(&text, text.empty() ? "" : "; ", "no response: ", Names(silent));
   }
   return Refusal(Error(
       errors::kMembersMissing, absl::StrCat("members are missing (", text, ")"),
-      "start them, or remove them with 'muster force-leave' if they are gone for good. A member "
+      "start them, or remove them with 'muster force-leave' if they are permanently gone. A member "
       "that is removed, or skipped with --force, cannot rejoin until it gets the new key file"));
 }
 
@@ -249,14 +251,14 @@ KeyService::Result KeyService::CheckMembers(const Order& order, const Answers& a
     return Refusal(
         Error(errors::kKeyNotEverywhere,
               absl::StrCat("these members lack the key ", order.key, ": ", Names(without)),
-              "'muster keys rotate' brings all members to one key"));
+              "run 'muster keys rotate' to switch all members to the same key"));
   }
   const std::vector<HostId> users = MembersThatUse(answers.members, key);
   if (order.action == Action::kRemove && !users.empty()) {
-    return Refusal(
-        Error(errors::kKeyInUse,
-              absl::StrCat("these members send with the key ", order.key, ": ", Names(users)),
-              "choose another key with 'muster keys use'"));
+    return Refusal(Error(errors::kKeyInUse,
+                         absl::StrCat("these members encrypt their traffic with the key ",
+                                      order.key, ": ", Names(users)),
+                         "choose another key with 'muster keys use'"));
   }
   return {};
 }
@@ -326,9 +328,9 @@ void KeyService::Replace(Order order, const Done& done) {
   const seal::ClusterKey& first = own_.ring().first();
   if (first.IsSameAs(key) && own_.replacement() != &first && !order.is_forced) {
     return RefuseLater(
-        done,
-        Refusal(Error(errors::kKeyInUse, "this agent already sends with this key",
-                      "make a new key with 'muster keygen'; if this is the new one, add --force")));
+        done, Refusal(Error(
+                  errors::kKeyInUse, "this agent already encrypts its traffic with this key",
+                  "generate a new key with 'muster keygen'; if this is the new one, add --force")));
   }
   own_.TakeReplacement(key, [this, is_forced = order.is_forced, done](const absl::Status& taken) {
     taken.ok() ? PassGate(0, is_forced, done) : done(Refusal(taken));
@@ -339,8 +341,9 @@ void KeyService::PassGate(int passed, bool is_forced, const Done& done) {
   constexpr KeyChange::Kind kSteps[kGates] = {KeyChange::Kind::kProve, KeyChange::Kind::kSwitch,
                                               KeyChange::Kind::kKeep};
   if (own_.replacement() == nullptr) {
-    return done(Refusal(Error(errors::kKeyFileChanged, "the key file was changed meanwhile",
-                              "run the command again")));
+    return done(
+        Refusal(Error(errors::kKeyFileChanged, "the key file changed while the command was running",
+                      "run the command again")));
   }
   const auto key = std::make_shared<seal::ClusterKey>(own_.replacement()->Copy());
   const KeyChange change = KeyChange::AfterLeak(kSteps[passed], *key);
@@ -387,7 +390,7 @@ KeyService::Result KeyService::ResultOf(const Answers& answers, seal::KeyId key)
   missing.insert(missing.end(), answers.missing.begin(), answers.missing.end());
   std::sort(missing.begin(), missing.end());
   missing.erase(std::unique(missing.begin(), missing.end()), missing.end());
-  for (const HostId& id : missing) result.members.push_back({id, {}, "", "it does not answer"});
+  for (const HostId& id : missing) result.members.push_back({id, {}, "", "it does not respond"});
   result.open = OpenPoints(answers);
   if (key != 0) result.left = members_.left();  // a list changes no key
   return result;
@@ -397,8 +400,10 @@ std::vector<std::string> KeyService::OpenPoints(const Answers& answers) const {
   std::vector<std::string> open;
   if (own_.is_replacing()) {
     const std::vector<HostId> without = MembersWithout(answers.members, own_.replacement()->id());
-    open.push_back(absl::StrCat("the leaked key still works; run 'muster keys replace - < FILE' ",
-                                without.empty() ? "again" : "on " + Names(without)));
+    open.push_back(without.empty()
+                       ? "the leaked key still works; run 'muster keys replace - < FILE' again"
+                       : "the leaked key still works; run 'muster keys replace - < FILE' on " +
+                             Names(without));
   }
   std::vector<HostId> with_several;
   std::vector<HostId> plain;
@@ -408,7 +413,7 @@ std::vector<std::string> KeyService::OpenPoints(const Answers& answers) const {
   }
   if (!with_several.empty())
     open.push_back("more than one key is accepted by " + Names(with_several));
-  if (!plain.empty()) open.push_back("plain traffic is accepted by " + Names(plain));
+  if (!plain.empty()) open.push_back("unencrypted traffic is accepted by " + Names(plain));
   return open;
 }
 
@@ -418,8 +423,7 @@ std::string KeyService::Names(const std::vector<HostId>& members) const {
     absl::StrAppend(&text, i == 0 ? "" : ", ", members_.name_of(members[i]));
   }
   if (members.size() > kNamesMax) {
-    absl::StrAppend(&text, " and ", members.size() - kNamesMax,
-                    members.size() == kNamesMax + 1 ? " other" : " others");
+    absl::StrAppend(&text, " and ", members.size() - kNamesMax, " more");
   }
   return text;
 }

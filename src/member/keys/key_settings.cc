@@ -46,7 +46,7 @@ std::string HowToGetKeys(const std::string& path) {
   const std::string folder = std::filesystem::path(path).parent_path();
   std::error_code ignored;
   return absl::StrCat(
-      "copy it from another member, or make a key for a new cluster: ", "(umask 077; ",
+      "copy it from another member, or generate a key for a new cluster: ", "(umask 077; ",
       std::filesystem::exists(folder, ignored) ? "" : "mkdir -p " + ShellWord(folder) + "; ",
       "muster keygen > ", ShellWord(path), ")");
 }
@@ -86,10 +86,11 @@ absl::StatusOr<KeySettings> ResolveKeys(const Config& config, const std::string&
   if (settings.is_default_file && !data_dir.empty()) settings.file = data_dir + "/keys";
   settings.encryption = ParseEncryption(config.encryption);
   if (!config.encryption.empty() && !settings.encryption) {
-    return BadSetting("--encryption", config.encryption, "there is no such mode",
-                      MayBeToken(config.encryption)
-                          ? "a key belongs in a file with mode 600; name that file with --key-file"
-                          : "use on, off, or accept (talks to members with and without a key)");
+    return BadSetting(
+        "--encryption", config.encryption, "there is no such mode",
+        MayBeToken(config.encryption)
+            ? "a key belongs in a file with mode 600; pass that file to --key-file"
+            : "use on, off, or accept (which allows both encrypted and unencrypted traffic)");
   }
   return settings;
 }
@@ -98,8 +99,8 @@ absl::StatusOr<StartKeys> ReadKeys(const KeySettings& settings) {
   if (settings.file.empty()) {
     const Encryption wanted = settings.encryption.value_or(Encryption::kOff);
     if (wanted == Encryption::kOff) return StartKeys();
-    return UsageError(absl::StrCat("--encryption ", EncryptionName(wanted), " needs a key"),
-                      "there is no key file", "name one with --key-file FILE")
+    return UsageError(absl::StrCat("--encryption ", EncryptionName(wanted), " requires a key"),
+                      "there is no key file", "specify one with --key-file FILE")
         .WithSetting("--encryption");
   }
   seal::KeyId replacement = 0;
@@ -111,7 +112,7 @@ absl::StatusOr<StartKeys> ReadKeys(const KeySettings& settings) {
   const Encryption by_key = ring->empty() ? Encryption::kOff : Encryption::kOn;
   const Encryption encryption = settings.encryption.value_or(by_key);
   if (ring->empty() && encryption != Encryption::kOff) {
-    return UsageError(absl::StrCat("--encryption ", EncryptionName(encryption), " needs a key"),
+    return UsageError(absl::StrCat("--encryption ", EncryptionName(encryption), " requires a key"),
                       absl::StrCat("there is no file ", settings.file), HowToGetKeys(settings.file))
         .WithSetting("--encryption");
   }
@@ -121,7 +122,7 @@ absl::StatusOr<StartKeys> ReadKeys(const KeySettings& settings) {
 absl::Status CheckKeyFile(const std::string& path, const struct stat& info, uid_t user) {
   if (!S_ISREG(info.st_mode)) {
     return Error(errors::kBadPath, absl::StrCat(path, " is not a regular file"),
-                 "name a file that holds the key");
+                 "specify a file that contains the key");
   }
   if (info.st_uid != user && info.st_uid != 0) {
     return Error(errors::kSecretExposed,
@@ -142,7 +143,7 @@ absl::StatusOr<seal::KeyRing> ReadKeyFile(const std::string& path, bool is_defau
                                           seal::KeyId* replacement) {
   if (IsLink(path)) {
     return Error(errors::kBadPath, absl::StrCat(path, " is a symbolic link"),
-                 "name the file itself");
+                 "specify the file itself");
   }
   absl::StatusOr<std::optional<std::string>> text = store::ReadSmallFile(
       path, kBytesMax,
@@ -164,9 +165,9 @@ absl::StatusOr<seal::KeyRing> ReadKeyFile(const std::string& path, bool is_defau
   }
   seal::Wipe(&**text);
   if (is_long || (ring.ok() && ring->empty())) {
-    const std::string fault =
-        is_long ? absl::StrCat(" is too long: the limit is ", kBytesMax, " bytes") : " has no key";
-    return Error(errors::kBadKey, absl::StrCat(path, fault),
+    return Error(errors::kBadKey,
+                 is_long ? absl::StrCat(path, " is too long: the limit is ", kBytesMax, " bytes")
+                         : path + " contains no key",
                  "write one key per line, as 'muster keygen' prints it");
   }
   if (!ring.ok()) {

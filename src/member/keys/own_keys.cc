@@ -184,8 +184,8 @@ void OwnKeys::SaveSwitch() {
            if (saved.ok()) return;
            runtime::LogError(runtime::DetailLine(
                "keys.failed",
-               absl::StrCat("the key file still has the leaked key: ", saved.message(),
-                            "; fix that, and run 'muster keys replace - --force < FILE'")));
+               absl::StrCat("the key file still contains the leaked key: ", saved.message(),
+                            "; fix the cause, and run 'muster keys replace - --force < FILE'")));
          });
 }
 
@@ -193,14 +193,14 @@ void OwnKeys::SaveSwitch() {
 
 void OwnKeys::WarnIfOpen() const {
   if (is_replacing_) {
-    runtime::LogWarning(runtime::DetailLine(
-        "keys.replacing",
-        "the leaked key works here until a member uses the new one; 'muster keys list' says more"));
+    runtime::LogWarning(runtime::DetailLine("keys.replacing",
+                                            "this agent accepts the leaked key until a member uses "
+                                            "the new one; see 'muster keys list' for details"));
   }
   if (encryption_ != seal::Encryption::kOff) return;
   runtime::LogWarning(runtime::DetailLine("encryption.off",
-                                          "anybody on the network can control this agent; 'muster "
-                                          "keygen --help' explains how to turn on encryption"));
+                                          "anyone on the network can control this agent; 'muster "
+                                          "keygen --help' explains how to enable encryption"));
 }
 
 void OwnKeys::Reload(Done done) {
@@ -264,9 +264,8 @@ absl::Status OwnKeys::CheckInstall(const seal::ClusterKey& first) const {
   if (is_known || others == 0) return absl::OkStatus();
   return Error(
       errors::kWouldLoseMembers,
-      absl::StrCat("this agent is in a cluster with ", others,
-                   others == 1 ? " other member" : " other members",
-                   ", and would lose those that do not have this key"),
+      absl::StrCat("this agent is in a cluster of ", others + 1,
+                   " members, and would lose contact with those that do not have this key"),
       encryption_ == seal::Encryption::kOn
           ? "to move only this host, run 'muster leave' first. To move all members, give them the "
             "key with 'muster keys add -', and switch to it with 'muster keys use'"
@@ -337,7 +336,7 @@ KeyState OwnKeys::AnswerWith(std::string error) const {
 std::string OwnKeys::WhyNot(const HostId& from, const KeyChange& change) const {
   if (encryption_ != seal::Encryption::kOn) {
     return absl::StrCat("it runs with encryption ", EncryptionName(encryption_),
-                        "; its keys can be changed when this is 'on'");
+                        "; its keys can only be changed with encryption on");
   }
   if (change.is_after_leak()) {
     // A thief can sign with the old key, and with keys that he has added.
@@ -346,7 +345,7 @@ std::string OwnKeys::WhyNot(const HostId& from, const KeyChange& change) const {
     const seal::ClusterKey* const key = is_known ? ring_.Find(change.id) : nullptr;
     return key != nullptr && key->IsProof(change.proof, change.SignedText())
                ? ""
-               : "it has not run this command";
+               : "this command has not been run on that member";
   }
   if (is_replacing() || taking_ > 0)
     return "a leaked key is being replaced; finish 'muster keys replace' first";
@@ -413,7 +412,7 @@ void OwnKeys::WarnOfUnsavedKeys() const {
   runtime::LogWarning(runtime::DetailLine(
       "keys.unsaved",
       "the keys have changed only in memory; update 'key' or 'key-secret' before the next start, "
-      "or this member returns to its old keys, even to a leaked one"));
+      "or this member will revert to its old keys, including any leaked key"));
 }
 
 }  // namespace muster::member

@@ -49,9 +49,8 @@ class ClusterKeys {
     Address address;
   };
   static constexpr char kHowToGetKeys[] =
-      "copy the key file of a member over that of the host (with the package: "
-      "/var/lib/muster/keys), and keep its owner and mode; if the agent runs there, run 'muster "
-      "reload'";
+      "replace the key file of that host (/var/lib/muster/keys with the package) with a copy from "
+      "a member, and keep its owner and mode; if its agent is running, run 'muster reload'";
 
   struct Result {
     absl::Status status;  // an error: nothing was changed

@@ -99,7 +99,7 @@ void Inquiries::Ask(const std::vector<HostId>* some, const Inquiry& inquiry, Dur
                     Questions::Done done) {
   const auto send = [&](core::asking::Port& port) -> absl::StatusOr<uint64_t> {
     if (open_rounds_ >= kRoundsMax) {
-      return Error(errors::kBusy, "this agent is already asking the other members",
+      return Error(errors::kBusy, "this agent is already querying the other members",
                    "try again in a few seconds");
     }
     const std::string text = ToText(inquiry);

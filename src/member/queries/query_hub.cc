@@ -179,7 +179,7 @@ void QueryHub::EndProgram(const std::shared_ptr<Program>& program) {
   for (const uint64_t id : PendingIds()) {
     const auto found = pending_.find(id);
     if (found == pending_.end() || found->second.program != program) continue;
-    Finish(id, FailedWith("its program disconnected before it answered"));
+    Finish(id, FailedWith("its application disconnected before responding"));
   }
 }
 
@@ -207,8 +207,8 @@ bool QueryHub::Remove(uint64_t id) {
 void QueryHub::Finish(uint64_t id, core::QueryResult result) {
   if (!Remove(id)) return;
   if (result.data.size() > core::asking::kQueryBytesMax) {
-    result = FailedWith(absl::StrCat("its answer has ", result.data.size(), " bytes; the limit is ",
-                                     core::asking::kQueryBytesMax));
+    result = FailedWith(absl::StrCat("its response has ", result.data.size(),
+                                     " bytes; the limit is ", core::asking::kQueryBytesMax));
   }
   result.detail = CutToLabel(result.detail);
   if (result.status == QueryStatus::kAnswered) ++stats_.answered;

@@ -19,10 +19,11 @@ absl::Status Maintenance::CheckReason(const std::string& reason) {
     return Error(
         errors::kBadService,
         absl::StrCat("the reason has ", reason.size(), " bytes, and the limit is ", kReasonMax),
-        "write a shorter one");
+        "shorten the reason");
   }
   if (std::ranges::none_of(reason, absl::ascii_iscntrl)) return absl::OkStatus();
-  return Error(errors::kBadService, "the reason has a control character", "write one line of text");
+  return Error(errors::kBadService, "the reason contains a control character",
+               "write one line of text");
 }
 
 absl::Status Maintenance::Begin(const model::ServiceKey& key, Request request) {
@@ -70,7 +71,7 @@ std::optional<model::Finding> Maintenance::Row() const {
   if (state_.of_all) add("all services of this host", *state_.of_all);
   for (const auto& [key, request] : state_.services) add(key.ToString(), request.reason);
   if (parts.empty()) return std::nullopt;
-  return model::Finding{"maintenance", "taken out: " + absl::StrJoin(parts, ", ")};
+  return model::Finding{"maintenance", "drained: " + absl::StrJoin(parts, ", ")};
 }
 
 }  // namespace muster::member

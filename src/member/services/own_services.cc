@@ -117,7 +117,7 @@ void OwnServices::Restore(const SavedServices::Entry& entry, bool is_same_run) {
                            ? absl::OkStatus()
                            : CheckOrder(order, runtime::CheckSource::kApi);
   if (!read.ok() || order.port != entry.port || owner == kOwnerNames.size()) {
-    valid = Error(errors::kBadService, "this version of Muster does not understand it");
+    valid = Error(errors::kBadService, "this version of Muster cannot read it");
   }
   const Key key = order.key();
   const auto known = services_.find(key);
@@ -131,7 +131,7 @@ void OwnServices::Restore(const SavedServices::Entry& entry, bool is_same_run) {
   if (is_configured && known->second.order.check != entry.check) return;
   if (!is_configured && entry.check.starts_with("exec:")) {
     return LogDropped(TextOf(order),
-                      "its check is a command, and the config file does not have it");
+                      "its health check is a command that is not in the config file");
   }
   if (valid.ok() && !is_configured) valid = MakeRoom();
   if (!valid.ok()) {
@@ -277,12 +277,12 @@ absl::Status OwnServices::Put(const Order& order, Holder holder) {
              holder != 0 && other != 0 && other != holder) {
     const ServiceStatus status = known->second.order.status;
     return Error(errors::kServiceHeld,
-                 absl::StrCat("another program holds ", TextOf(order), ", which is ",
-                              kStatusNames[static_cast<size_t>(status)], " since ",
+                 absl::StrCat("another process has registered ", TextOf(order), ", which has been ",
+                              kStatusNames[static_cast<size_t>(status)], " for ",
                               FormatDuration(runtime::MonotonicNow() - known->second.since)),
                  status == ServiceStatus::kDraining
-                     ? "wait until that program has ended"
-                     : "stop that program, or use another name or port");
+                     ? "wait until that process has exited"
+                     : "stop that process, or use another name or port");
   }
 
   Own& own = services_[key];
@@ -328,7 +328,7 @@ absl::Status OwnServices::MakeRoom() {
                               " services, and that is the limit"),
                  are_all_configured
                      ? "remove a [[service]] from the config file, and run 'muster reload'"
-                     : "choose one in 'muster services', and stop its program or run 'muster "
+                     : "choose one in 'muster services', and stop its process or run 'muster "
                        "deregister NAME:PORT'");
   }
   services_.erase(gone);
@@ -362,8 +362,8 @@ absl::Status OwnServices::Remove(const model::ServiceKey& key) {
   }
   // Otherwise it would run on, and its next word would register it again.
   if (found->second.owner == Owner::kProgram && !found->second.is_gone()) {
-    return Error(errors::kServiceHeld, "a program holds " + service,
-                 "stop that program, and its service ends at once")
+    return Error(errors::kServiceHeld, "a running process has registered " + service,
+                 "stop that process, which deregisters the service immediately")
         .WithKind(errors::Kind::kFailedPrecondition);
   }
   EndCheck(&found->second);
@@ -408,12 +408,13 @@ void OwnServices::TakeMaintenance(Maintenance changed) {
 
 void OwnServices::EndMaintenanceOfUser(const Key& key) {
   if (!maintenance_.EndUnlessByOperator(key)) return;
-  runtime::LogWarning(
-      runtime::LogLine()
-          .Add("event", "maintenance.ended")
-          .Add("service", key.ToString())
-          .Add("detail", "it is a [[service]] now, and its maintenance needs the right 'operate'")
-          .text());
+  runtime::LogWarning(runtime::LogLine()
+                          .Add("event", "maintenance.ended")
+                          .Add("service", key.ToString())
+                          .Add("detail",
+                               "it is now a [[service]] in the config file, so maintenance "
+                               "requires the 'operate' permission")
+                          .text());
 }
 
 std::vector<model::ServiceKey> OwnServices::KeysInMaintenance() const {
@@ -449,8 +450,8 @@ absl::Status OwnServices::CanConfigure(const std::vector<ServiceSettings>& confi
     if (same == nullptr) ++others;
     if (same == nullptr || own.owner != Owner::kProgram) continue;
     return Error(errors::kServiceHeld, "bad [[service]], " + same->config.place.Long(0),
-                 "a program holds " + key.ToString(),
-                 "stop that program, or use another name or port");
+                 "a running process has registered " + key.ToString(),
+                 "stop that process, or use another name or port");
   }
   if (configured.size() + others <= model::ServiceDirectory::kPerHostMax) return absl::OkStatus();
   return Error(errors::kTooManyServices,
@@ -554,8 +555,8 @@ Error OwnServices::FindCause(const Own& own) {
                               [this] { return CurrentListeners(); });
   }
   if (own.is_gone()) {
-    return {errors::kNoListener, "its program has ended",
-            "start the program again, or run 'muster deregister " + own.order.key().ToArguments() +
+    return {errors::kNoListener, "its process has exited",
+            "start the service again, or run 'muster deregister " + own.order.key().ToArguments() +
                 "'"};
   }
 
@@ -586,10 +587,10 @@ std::vector<model::Finding> OwnServices::Examine() {
     Error cause = FindCause(own);
     if (own.result && (!own.result->output.empty() || own.result->lacks_datastore)) {
       cause = cause.OrTry(
-          "read the check's output in the agent's log: sudo journalctl -u muster | grep "
+          "see the health check's output in the agent's log: sudo journalctl -u muster | grep "
           "service.down");
     } else if (own.holder != 0 && own.order.check.empty()) {
-      cause = cause.OrTry("read the log of the program that registered it, such as 'muster run'");
+      cause = cause.OrTry("see the log of the process that registered it, such as 'muster run'");
     }
     named.push_back({TextOf(own.order), own.order.reason, std::move(cause)});
   }

@@ -37,8 +37,8 @@ std::string RemediesOf(const std::vector<DownService>& named) {
 
 model::Finding ServicesRow(const std::vector<DownService>& named, size_t down, size_t total) {
   if (down == 0) {
-    return {kServicesRow,
-            absl::StrCat(total, total == 1 ? " service" : " services", " on this host, none down")};
+    return {kServicesRow, total == 1 ? "1 service on this host, none down"
+                                     : absl::StrCat(total, " services on this host, none down")};
   }
   std::vector<std::string> findings(named.size());
   std::ranges::transform(named, findings.begin(), FindingOf);
@@ -47,12 +47,14 @@ model::Finding ServicesRow(const std::vector<DownService>& named, size_t down, s
 }
 
 model::Finding UnseenAddressesRow(const std::string& member, wire::Level level) {
-  const std::string who =
+  const std::string text =
       level == wire::Level::kFirst
-          ? absl::StrCat(member, " runs a version before 0.4.0, so other members")
-          : absl::StrCat("members before 0.10.0, such as ", member, ",");
-  return {"service addresses",
-          who + " do not see the services of this host that have an address of their own",
+          ? member +
+                " runs a version before 0.4.0, so other members cannot see this host's services "
+                "that have their own address"
+          : "members before 0.10.0, such as " + member +
+                ", cannot see this host's services that have their own address";
+  return {"service addresses", text,
           "upgrade the older members; 'muster members -o wide' shows their versions", true};
 }
 

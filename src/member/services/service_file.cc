@@ -164,7 +164,7 @@ void AddServersOf(const std::string& path, std::vector<model::KeptServer>* serve
   }
   if (!error.empty()) {
     runtime::LogWarning(runtime::DetailLine(
-        "servers.lost", "servers may be missing until their members are back", error));
+        "servers.lost", "service instances may be missing until their members reconnect", error));
   }
 }
 
@@ -193,7 +193,8 @@ absl::StatusOr<Maintenance::State> ReadMaintenance(const std::string& folder) {
   MUSTER_ASSIGN_OR_RETURN(const auto text, store::ReadSmallFile(path, kBytesMax));
   Maintenance::State state;
   if (!text) return state;
-  const Error damaged(errors::kDamaged, path + " is damaged", "begin the maintenance again");
+  const Error damaged(errors::kDamaged, path + " is damaged",
+                      "put the services into maintenance again");
   const auto saved = model::ReadAnswer<SavedMaintenance>(*text);
   if (!saved || !Maintenance::CheckReason(saved->all.value_or("")).ok()) return damaged;
   if (saved->all) state.of_all = *saved->all;

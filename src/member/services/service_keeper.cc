@@ -79,9 +79,9 @@ void ServiceKeeper::Start(runtime::Driver* driver, const std::vector<ServiceSett
   const std::string& folder = options_.folder->path();
   absl::StatusOr<SavedServices> saved = ReadServices(folder);
   if (!saved.ok()) {
-    runtime::LogWarning(runtime::DetailLine("services.lost",
-                                            "services that were set through the API are forgotten",
-                                            ToStd(saved.status().message())));
+    runtime::LogWarning(runtime::DetailLine(
+        "services.lost", "the services that were registered through the API are lost",
+        ToStd(saved.status().message())));
     saved = SavedServices();
   }
   const absl::StatusOr<Maintenance::State> maintenance = ReadMaintenance(folder);
@@ -227,7 +227,7 @@ std::vector<model::Finding> ServiceKeeper::Examine() {
   }
   if (const Error& problem = publisher_.problem(); problem.Is(errors::kRetainedFull)) {
     checks.push_back({"services",
-                      "other members do not know the services of this host: " + problem.fact,
+                      "other members have not received the services of this host: " + problem.fact,
                       problem.remedy});
   }
   return checks;
@@ -314,9 +314,9 @@ void ServiceKeeper::TakeSet(const UserEvent& event) {
             .Add("event", "services.refused")
             .Add("member", member->ToHex())
             .Add("sender", event.sender.ToHex())
-            .Add("detail", is_own ? "this agent cannot read them; do both run the same "
-                                    "version?"
-                                  : "they come from another member")
+            .Add("detail", is_own ? "this agent cannot read that member's services; check that "
+                                    "both run the same version"
+                                  : "that member's services were sent by a different member")
             .text());
   }
 }

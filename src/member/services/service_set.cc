@@ -151,7 +151,7 @@ const char* RemedyForService(wire::AttributesFault fault) {
 
 absl::Status CheckService(std::string_view name, uint16_t port, const wire::Tags& tags) {
   if (port == 0) {
-    return Error(errors::kBadService, "port 0 is not a port", "write one from 1 to 65535");
+    return Error(errors::kBadService, "port 0 is not valid", "use a port from 1 to 65535");
   }
   const wire::Attributes attributes = AttributesOf(name, port, tags);
   const wire::AttributesFault fault = wire::FindFault(attributes);

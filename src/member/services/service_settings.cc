@@ -33,7 +33,7 @@ absl::StatusOr<Order> ReadOrder(const ServiceConfig& config, const Address& host
   if (order.port == 0) {
     return Error(errors::kBadService,
                  absl::StrCat("port '", config.port, "' is not a number from 1 to 65535"),
-                 "write the port on which the program listens, such as port = 8080");
+                 "write the port on which the service listens, such as port = 8080");
   }
   model::Json texts = {
       {"check", config.check}, {"every", config.every}, {"failures", config.failures}};
@@ -69,19 +69,20 @@ absl::Status CheckOrder(const Order& order, runtime::CheckSource source) {
   MUSTER_RETURN_IF_ERROR(CheckService(order.name, order.port, order.tags));
   if (order.check.empty()) {
     if (order.check_options == runtime::CheckOptions()) return absl::OkStatus();
-    return Error(errors::kBadCheck, "the service has options for a check, but no check",
+    return Error(errors::kBadCheck, "the service has health check options, but no health check",
                  "add a check such as https:/health");
   }
   if (order.check.size() > kCheckBytesMax) {
     return Error(errors::kBadCheck,
-                 absl::StrCat("the check has ", order.check.size(), " bytes, and the limit is ",
-                              kCheckBytesMax),
+                 absl::StrCat("the health check has ", order.check.size(),
+                              " bytes, and the limit is ", kCheckBytesMax),
                  order.check.starts_with("exec:") ? "move the command into a script"
-                                                  : "write a shorter one");
+                                                  : "shorten the health check");
   }
   MUSTER_RETURN_IF_ERROR(runtime::ParseCheck(order.check, order.check_options, source).status());
   if (order.every >= model::kEveryMin && order.every <= model::kEveryMax) return absl::OkStatus();
-  return Error(errors::kBadCheck, "it cannot be checked every " + FormatDuration(order.every),
+  return Error(errors::kBadCheck,
+               "the health check interval " + FormatDuration(order.every) + " is out of range",
                "write a duration from 100ms to 1h");
 }
 
@@ -101,11 +102,12 @@ std::vector<ServiceSettings> ResolveServices(const std::vector<ServiceConfig>& c
     }
     const auto [first, is_new] = indexes.try_emplace(order->key(), i);
     if (!is_new) {
-      problems->push_back(Error(errors::kBadService, what,
-                                absl::StrCat(order->key().ToString(), " is already there, as ",
-                                             configs[first->second].place.Long(first->second)),
-                                "remove one of them, or change its name, port or address")
-                              .WithSetting(table));
+      problems->push_back(
+          Error(errors::kBadService, what,
+                absl::StrCat(order->key().ToString(), " is already defined by [[service]] ",
+                             configs[first->second].place.Long(first->second)),
+                "remove one of them, or change its name, port or address")
+              .WithSetting(table));
       continue;
     }
     services.push_back({config, *std::move(order)});
@@ -115,7 +117,7 @@ std::vector<ServiceSettings> ResolveServices(const std::vector<ServiceConfig>& c
     problems->push_back(
         Error(errors::kTooManyServices,
               absl::StrCat("too many services in the config file: ", services.size()),
-              absl::StrCat("a host can have ", kMax, "; the last is ",
+              absl::StrCat("the limit is ", kMax, " per host, and the last [[service]] is ",
                            configs.back().place.Long(configs.size() - 1)),
               "remove those that no other host needs")
             .WithKind(errors::Kind::kInvalidArgument));

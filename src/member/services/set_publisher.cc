@@ -84,10 +84,11 @@ void SetPublisher::Report(const absl::Status& status) {
   problem_ = std::move(problem);
   if (problem_.ok()) {
     runtime::LogInfo(
-        "event=services.sent detail=\"other members know the services of this host again\"");
+        "event=services.sent detail=\"the services of this host are being published again\"");
   } else {
     runtime::LogWarning(runtime::DetailLine(
-        "services.unsent", "other members do not know the services of this host", problem_.Line()));
+        "services.unsent", "other members have not received the services of this host",
+        problem_.Line()));
   }
 }
 

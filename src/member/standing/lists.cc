@@ -3,6 +3,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "src/member/standing/refusals.h"
 
 namespace muster::standing {
@@ -14,28 +15,31 @@ const char* NounOf(List list) {
 }
 
 std::string Hosts(size_t count) {
-  return absl::StrCat(count, count == 1 ? " live host" : " live hosts");
+  return count == 1 ? "1 live host" : absl::StrCat(count, " live hosts");
 }
 
 core::Doubt UnusableDatastore(const Facts& facts) {
   const Error& error = facts.rows.error;
-  return {absl::StrCat(facts.self, " is alone, and cannot ",
-                       facts.rows.is_unread ? "read its datastore to find others"
-                                            : "write to its datastore, so others cannot find it",
-                       error.ok() ? "" : ": ", error.Summary()),
-          error.remedy.empty() ? "'muster doctor' has the state of the datastore" : error.remedy,
+  const std::string text =
+      facts.rows.is_unread
+          ? absl::StrCat(facts.self, " has no peers, and cannot read its datastore to find any")
+          : absl::StrCat(
+                facts.self,
+                " has no peers, and cannot write to its datastore, so other hosts cannot find it");
+  return {absl::StrCat(text, error.ok() ? "" : ": ", error.Summary()),
+          error.remedy.empty() ? "'muster doctor' shows the state of the datastore" : error.remedy,
           {}};
 }
 
 core::Doubt UnreachableRecords(const Facts& facts) {
   const Error& error = facts.join_error;
-  return {absl::StrCat("the datastore shows ", Hosts(facts.rows.readable), " that ", facts.self,
-                       " cannot join", error.ok() ? "" : ": ", error.Summary()),
-          IsAboutKey(error)
-              ? error.remedy
-              : "'muster presence list' has the addresses; let UDP and TCP through to "
-                "them, and from them",
-          {}};
+  return {
+      absl::StrCat("the datastore shows ", Hosts(facts.rows.readable), " that ", facts.self,
+                   " cannot join", error.ok() ? "" : ": ", error.Summary()),
+      IsAboutKey(error)
+          ? error.remedy
+          : "allow UDP and TCP traffic to and from the addresses that 'muster presence list' shows",
+      {}};
 }
 
 }  // namespace
@@ -58,7 +62,7 @@ core::Doubt Exclusion(const Facts& facts) {
       return UnusableDatastore(facts);
     case Obstacle::kRecordsWithOtherKey:
       return {absl::StrCat("the datastore shows ", Hosts(facts.rows.unreadable),
-                           " of this cluster with another key than ", facts.self, " has"),
+                           " of this cluster with a different encryption key than ", facts.self),
               "copy the key file of a member to each host that has the wrong key, then run "
               "'muster reload' there",
               {}};
@@ -66,8 +70,8 @@ core::Doubt Exclusion(const Facts& facts) {
       return {
           absl::StrCat("the datastore shows ", Hosts(facts.rows.keyless),
                        " of this cluster without encryption, but ", facts.self, " requires it"),
-          "if they are new hosts, restart them with the key file of this one. To turn on "
-          "encryption in a running cluster, use --encryption=accept until all hosts have the key",
+          "if they are new hosts, restart them with the key file of this one. To enable encryption "
+          "in a running cluster, use --encryption=accept until all hosts have the key",
           {}};
     case Obstacle::kRecordsUnreachable:
       return UnreachableRecords(facts);
@@ -77,19 +81,20 @@ core::Doubt Exclusion(const Facts& facts) {
 
 core::Doubt LackOfEvidence(const Facts& facts, List list) {
   if (!IsUnconfirmed(facts, list)) return {};
-  return {absl::StrCat("for ", facts.patience().seconds(), "s, no peer has confirmed that ",
+  return {absl::StrCat("no peer has confirmed in the last ", facts.patience().seconds(), "s that ",
                        facts.self, " has all ", NounOf(list)),
-          "let UDP and TCP pass between the members, also packets of 1,200 bytes; "
+          "allow UDP and TCP traffic between the members, including packets of 1,200 bytes; "
           "'muster doctor' tests the ports",
           {}};
 }
 
 core::Doubt AbandonedSync(const Facts& facts) {
   if (!IsSyncAbandoned(facts)) return {};
-  return {absl::StrCat(facts.self, " may lack retained values, because all other members stopped ",
-                       "before it had fetched them"),
-          "start one of those members again; if they are gone for good, send the values again, and "
-          "restart this member",
+  return {absl::StrCat(facts.self,
+                       " may lack retained values, because all other members stopped before it had "
+                       "fetched them"),
+          "start one of those members again; if they are permanently gone, send the values again, "
+          "and restart this member",
           {}};
 }
 
@@ -109,10 +114,11 @@ core::Doubt ListDoubt(const Facts& facts, List list) {
     return list == List::kValues ? AbandonedSync(facts) : core::Doubt();
   }
   const bool is_new = !facts.has_met() && !facts.was_member;
-  const char* const state = is_new                              ? " has not joined"
-                            : facts.uptime() < facts.patience() ? " has just started"
-                                                                : " has just joined";
-  return {absl::StrCat(facts.self, state, ", and may not know all ", NounOf(list), " yet"),
+  const char* const text = is_new ? "$0 has not joined, and may not know all $1 yet"
+                           : facts.uptime() < facts.patience()
+                               ? "$0 has just started, and may not know all $1 yet"
+                               : "$0 has just joined, and may not know all $1 yet";
+  return {absl::StrReplaceAll(text, {{"$0", facts.self}, {"$1", NounOf(list)}}),
           is_new ? facts.join_error.Line() : "",
           {}};
 }

@@ -42,16 +42,16 @@ std::vector<std::string> WhyNotReady(const Facts& facts, State state) {
 
 Finding NotReached(const Facts& facts) {
   const std::string address = facts.address.ToString();
-  const std::string remedy = "let UDP and TCP through to " + address;
+  const std::string remedy = "allow UDP and TCP traffic to " + address;
   const Address& seen = facts.own.refused_as;
   if (!seen.is_set()) {
-    return {
-        Rank::kUnreachable, kReachableClaim, kNotReachedLabel,
-        absl::StrCat("for ", facts.patience().seconds(), "s, no probe has reached ", facts.self),
-        remedy + "; 'muster doctor' tests that"};
+    return {Rank::kUnreachable, kReachableClaim, kNotReachedLabel,
+            absl::StrCat("no probe has reached ", facts.self, " in the last ",
+                         facts.patience().seconds(), "s"),
+            remedy + "; 'muster doctor' tests the port"};
   }
   const std::string text =
-      absl::StrCat(facts.self, " reaches other members, but they do not reach it at ", address);
+      absl::StrCat(facts.self, " reaches other members, but they cannot reach it at ", address);
   if (seen.WithPort(0) == facts.address.WithPort(0))
     return {Rank::kUnreachable, kReachableClaim, kNotReachedLabel, text, remedy};
   return {
@@ -69,7 +69,7 @@ Finding Isolation(const Facts& facts) {
   }
   const int64_t seconds = (facts.now - facts.silence.since).seconds();
   std::string text = absl::StrCat(
-      facts.silence.finding, "; silent for ",
+      facts.silence.finding, "; no contact for ",
       seconds < 60 ? absl::StrCat(seconds, "s") : FormatDuration(Duration::Seconds(seconds)));
   if (!facts.join_error.ok()) absl::StrAppend(&text, " (", facts.join_error.Summary(), ")");
   return {Rank::kPartitioned, kJoinedClaim, "isolated", std::move(text), facts.silence.remedy};
@@ -109,11 +109,11 @@ std::optional<Finding> FindSeparation(const Facts& facts, State state) {
   }
   const Error& refusal = facts.command_refusal;
   if (facts.has_company || refusal.ok()) return std::nullopt;
-  return Finding{
-      IsAboutKey(refusal) ? Rank::kKey : Rank::kNotJoined, kJoinedClaim, "cannot join",
-      absl::StrCat(facts.self, " is alone, and its last join was refused: ", refusal.Summary()),
-      absl::StrCat(refusal.remedy, refusal.remedy.empty() ? "" : "; then ",
-                   "join again, or run 'muster restart' to stay alone")};
+  return Finding{IsAboutKey(refusal) ? Rank::kKey : Rank::kNotJoined, kJoinedClaim, "cannot join",
+                 absl::StrCat(facts.self,
+                              " has no peers, and its last join was rejected: ", refusal.Summary()),
+                 absl::StrCat(refusal.remedy, refusal.remedy.empty() ? "" : "; then ",
+                              "join again, or run 'muster restart' to keep running without peers")};
 }
 
 // An address that the host never had is normal behind a NAT. So it is a possible cause only while
@@ -146,26 +146,26 @@ void AddReports(const Facts& facts, const Details& details, std::vector<Finding>
   if (facts.own.is_on_probation) {
     findings->push_back(
         {Rank::kProbation, kReachableClaim, "on probation",
-         absl::StrCat("on probation: the others report ", facts.self,
-                      " as failed, because it lost too many packets or failed repeatedly; it "
-                      "returns when its network has been good for a while"),
+         absl::StrCat("on probation: the other members report ", facts.self,
+                      " as failed, because it lost too many packets or failed repeatedly; "
+                      "probation ends when its network has been stable for a while"),
          "check the load and the network of this host; on another host, 'muster why " +
-             details.name + "' has the evidence",
+             details.name + "' shows the evidence",
          false});
   }
   if ((facts.notes & wire::kNoUdp) != 0) {
     findings->push_back({Rank::kLinks, kReachableClaim, "no udp",
-                         "no udp: UDP packets to or from this host are lost, TCP works; let UDP "
-                         "through to the port of each member",
-                         "let UDP through to " + facts.address.ToString() +
-                             ", and from it; 'muster doctor' tests that",
+                         "no udp: UDP packets to or from this host are lost, but TCP works; allow "
+                         "UDP traffic to the port of each member",
+                         "allow UDP traffic to and from " + facts.address.ToString() +
+                             "; 'muster doctor' tests the port",
                          false});
   }
   if ((facts.notes & wire::kPartlyReachable) != 0) {
     findings->push_back(
         {Rank::kLinks, kReachableClaim, "partly reachable",
-         "partly reachable: some members cannot reach this host; look at 'muster reachability'",
-         "'muster reachability' on this host names the broken links", false});
+         "partly reachable: some members cannot reach this host; see 'muster reachability'",
+         "run 'muster reachability' on this host to list the broken links", false});
   }
   if (!details.disagreement.empty()) {
     findings->push_back({Rank::kLists, kMembersClaim, "lists differ", details.disagreement,
@@ -192,12 +192,13 @@ void AddLacksOfEvidence(const Facts& facts, std::vector<Finding>* findings) {
 std::string RemarkOnOthers(const Facts& facts, const Details& details) {
   if (!facts.silence.finding.empty()) return facts.silence.finding;
   if (const size_t count = details.not_back; count > 0) {
-    return absl::StrCat(count, count == 1 ? " member is" : " members are", " not back yet");
+    return count == 1 ? "1 member has not reconnected yet"
+                      : absl::StrCat(count, " members have not reconnected yet");
   }
   if (facts.up > 1 || facts.is_away) return "";
   if (details.is_first_host) {
-    return absl::StrCat("the first host: --join names only ", facts.self,
-                        " (normal if all hosts share one config)");
+    return absl::StrCat("this is the first host: --join lists only ", facts.self,
+                        " (normal if all hosts share one config file)");
   }
   std::string remark = absl::StrCat(facts.self, " is the only live member");
   // A host with another key is not expected here, and has a note of its own.

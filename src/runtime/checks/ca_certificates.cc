@@ -31,23 +31,23 @@ bool IsWholeDer(std::string_view der) {
 absl::StatusOr<std::string> ReadOpenCaFile(int fd, const std::string& path) {
   struct stat facts = {};
   if (fstat(fd, &facts) != 0 || !S_ISREG(facts.st_mode)) {
-    return Error(errors::kBadPath, path + " is not a regular file", "name a PEM file");
+    return Error(errors::kBadPath, path + " is not a regular file", "specify a PEM file");
   }
   std::string text;
   if (static_cast<size_t>(facts.st_size) > kCaFileBytesMax) {
     return Error(errors::kFileTooLarge,
                  absl::StrCat(path, " has ", facts.st_size, " bytes, and the limit is ",
                               kCaFileBytesMax >> 20, " MiB"),
-                 "name a PEM file with only the CA of this service");
+                 "specify a PEM file with only the CA of this service");
   }
   text.resize(static_cast<size_t>(facts.st_size));
   const ssize_t size = read(fd, text.data(), text.size());
   if (size < 0) return FileError(errno, path).At("cannot read " + path);
   text.resize(static_cast<size_t>(size));
   if (HasPemCertificates(text)) return text;
-  return Error(errors::kBadCheck, path + " has no certificate in PEM format, or a damaged one",
-               "name the certificate of the CA, not its key; convert a DER file with: openssl x509 "
-               "-inform der -in FILE");
+  return Error(errors::kBadCheck, path + " contains no PEM certificate, or a damaged one",
+               "specify the certificate of the CA, not its key; convert a DER file with: openssl "
+               "x509 -inform der -in FILE");
 }
 
 }  // namespace

@@ -18,24 +18,24 @@ const char* WildcardFor(const Address& where) { return where.is_v4() ? "0.0.0.0"
 
 Error ListensElsewhere(const Address& listener, const Address& where, bool is_local,
                        AddressOf owner) {
-  std::string fact = absl::StrCat("the program listens on ", listener.ToString());
+  std::string fact = "the service listens on " + listener.ToString();
   if (listener.is_loopback() && !where.is_loopback()) {
     absl::StrAppend(&fact, ", where other hosts cannot reach it");
   } else {
     const char* const version = listener.is_v4() ? " (IPv4 only)" : " (IPv6 only)";
     absl::StrAppend(&fact, listener.is_v4() != where.is_v4() ? version : "",
                     owner == AddressOf::kHost      ? ", but this host advertises "
-                    : owner == AddressOf::kService ? ", but the service has the address "
-                                                   : ", but the URL of the check leads to ",
+                    : owner == AddressOf::kService ? ", but its registered address is "
+                                                   : ", but the health check URL points to ",
                     where.IpToString());
   }
   return {errors::kListensElsewhere, fact,
-          absl::StrCat("let it listen on ", is_local ? where.IpToString() + " or on " : "",
+          absl::StrCat("configure it to listen on ", is_local ? where.IpToString() + " or on " : "",
                        WildcardFor(where), owner == AddressOf::kUrl ? ", or correct the URL" : "")};
 }
 
 const char* PlaceOfPort(AddressOf owner) {
-  return owner == AddressOf::kUrl ? "in the URL" : "of the service";
+  return owner == AddressOf::kUrl ? "the URL" : "the service definition";
 }
 
 // No connection to an address that this host does not have.
@@ -43,14 +43,14 @@ Error ForeignAddress(const Address& where, AddressOf owner) {
   if (owner != AddressOf::kHost) {
     return {
         errors::kCheckFailed, "this host cannot connect to " + where.ToString(),
-        absl::StrCat("start that container or host, or correct the address ", PlaceOfPort(owner),
+        absl::StrCat("start that container or host, or correct the address in ", PlaceOfPort(owner),
                      "; check firewalls, and the route: ip route get ", where.IpToString())};
   }
   return {errors::kAddressNotLocal,
-          absl::StrCat("the check connects to the advertised address ", where.IpToString(),
-                       ", which no interface here has"),
+          absl::StrCat("the health check connects to the advertised address ", where.IpToString(),
+                       ", which is not assigned to a local interface"),
           absl::StrCat("in a container, publish port ", where.port(),
-                       " or use the host's network; behind a NAT, forward that port, also for "
+                       " or use the host's network; behind a NAT, forward that port, including for "
                        "connections from inside")};
 }
 
@@ -63,37 +63,37 @@ std::string TlsOr(const CheckTarget& target, const char* remedy) {
 Error ExplainHttpStatus(const CheckTarget& target, int status) {
   const std::string host = target.Option("host");
   if (status == 404) {
-    return {errors::kCheckFailed, "the program does not know the path of the check",
-            "correct the path; if the program serves several sites, name one with " + host};
+    return {errors::kCheckFailed, "the service does not serve the path of the health check",
+            "correct the path; if the service hosts several sites, select one with " + host};
   }
   if (status == 400 || status == 421) {
-    return {errors::kCheckFailed, "the program rejects the request of the check",
+    return {errors::kCheckFailed, "the service rejects the health check request",
             TlsOr(target, "set the Host header with ") + host};
   }
   if (status == 401 || status == 403) {
-    return {errors::kCheckFailed, "the check sends no credentials",
-            absl::StrCat("check a path that is open to this host without a login, or accept ",
+    return {errors::kCheckFailed, "the health check does not send credentials",
+            absl::StrCat("use a path that this host can access without authentication, or accept ",
                          status, " with ", target.Option("status"))};
   }
   if (status < 300 || status > 399) return {};
-  return {errors::kCheckFailed, "the check follows no redirect",
-          absl::StrCat("check the new location, or accept ", status, " with ",
+  return {errors::kCheckFailed, "the health check does not follow redirects",
+          absl::StrCat("use the target of the redirect, or accept ", status, " with ",
                        target.Option("status"))};
 }
 
 Error WithTimeLimit(const CheckTarget& target, const Error& cause) {
   const std::string remedy = "if the check needs more time, raise " + target.Option("timeout");
-  if (cause.ok()) return {errors::kCheckFailed, "the check has reached its time limit", remedy};
+  if (cause.ok()) return {errors::kCheckFailed, "the health check timed out", remedy};
   return cause.WithRemedy(cause.remedy + "; " + remedy);
 }
 
 Error ExplainExitCode(int exit_code) {
   if (exit_code == kProgramNotFound) {
-    return {errors::kNoSuchFile, "a program or library that the check needs was not found",
+    return {errors::kNoSuchFile, "a program or library that the health check needs was not found",
             "install it, or correct its path"};
   }
   if (exit_code != kProgramNotRunnable) return {};
-  return {errors::kFileForbidden, "a program that the check calls cannot be run",
+  return {errors::kFileForbidden, "a program that the health check calls cannot be executed",
           "make it executable for the user that runs the check, or use a build for this processor"};
 }
 
@@ -106,7 +106,7 @@ Error ExplainSystemError(const CheckTarget& target, const Address& where, Addres
   }
   Error error = SpawnError(number);
   if (is_command || error.Is(errors::kNoDescriptors) || error.Is(errors::kNoMemory)) {
-    error.fact = "the check could not start, so the program may be healthy";
+    error.fact = "the health check could not start, so the service may be healthy";
     return error;
   }
   return IsLocalIp(where) ? Error() : ForeignAddress(where, owner);
@@ -124,9 +124,9 @@ Error FindListenerFault(const Listeners& listeners, const Address& where, bool i
   // A NAT can lead to another namespace, or to any address of this one but the loopback.
   if (!is_local && (found.empty() || outward != found.end())) return {};
   if (found.empty()) {
-    return {errors::kNoListener, absl::StrCat("no program listens on port ", where.port()),
-            absl::StrCat("start the program, or correct the port ", PlaceOfPort(owner),
-                         "; a container must publish it")};
+    return {errors::kNoListener, absl::StrCat("no process is listening on port ", where.port()),
+            absl::StrCat("start the service, or correct the port in ", PlaceOfPort(owner),
+                         "; a container must publish the port")};
   }
   return ListensElsewhere(outward != found.end() ? *outward : found[0], where, is_local, owner);
 }
@@ -134,29 +134,31 @@ Error FindListenerFault(const Listeners& listeners, const Address& where, bool i
 Error ExplainRefusal(const Listeners& listeners, const Address& where, bool is_local,
                      AddressOf owner) {
   if (!is_local && owner != AddressOf::kHost) {
-    return {errors::kNoListener, "no program accepts connections at " + where.ToString(),
-            absl::StrCat("start the program there, and let it listen on ", where.IpToString(),
-                         " or on ", WildcardFor(where), "; or correct the address and port ",
-                         PlaceOfPort(owner))};
+    return {errors::kNoListener, "no process accepts connections at " + where.ToString(),
+            absl::StrCat("start the service there, and configure it to listen on ",
+                         where.IpToString(), " or on ", WildcardFor(where),
+                         "; or correct the address and port in ", PlaceOfPort(owner))};
   }
   if (Error fault = FindListenerFault(listeners, where, is_local, owner); !fault.ok()) return fault;
   if (!listeners.is_complete) return is_local ? Error() : ForeignAddress(where, owner);
   std::vector<Address> found = listeners.On(where.port());
   if (!is_local && found.empty()) {
     return {errors::kNoListener,
-            absl::StrCat("no program listens on port ", where.port(), " in this network namespace"),
-            "start the program; if it runs elsewhere, forward " + where.ToString() + " to it"};
+            absl::StrCat("no process is listening on port ", where.port(),
+                         " in this network namespace"),
+            "start the service; if it runs elsewhere, forward " + where.ToString() + " to it"};
   }
   if (!is_local) return ForeignAddress(where, owner);
   std::erase_if(found, [&](const Address& each) { return each.is_v4() != where.is_v4(); });
   // The table does not show IPV6_V6ONLY.
   if (!AnyTakes(found, where))
     return ListensElsewhere(Address().WithPort(where.port()), where, true, owner);
-  return {errors::kCheckFailed,
-          absl::StrCat("port ", where.port(), " has a listener, but the check did not reach it"),
-          absl::StrCat("unless the program has just started, look for a firewall rule that rejects "
-                       "the port; in a container, let the program listen on ",
-                       WildcardFor(where))};
+  return {
+      errors::kCheckFailed,
+      absl::StrCat("port ", where.port(), " has a listener, but the health check did not reach it"),
+      absl::StrCat("unless the service has just started, look for a firewall rule that rejects the "
+                   "port; in a container, configure the service to listen on ",
+                   WildcardFor(where))};
 }
 
 Error FindCause(const CheckTarget& target, const Address& where, const CheckResult& result,
@@ -177,12 +179,12 @@ Error FindCause(const CheckTarget& target, const Address& where, const CheckResu
     }
     case CheckResult::Kind::kNotHttp:
       return {errors::kCheckFailed,
-              target.has_tls ? "the program speaks another protocol than HTTP/1.1 on this port"
-                             : "the program speaks TLS or another protocol on this port",
-              TlsOr(target, "use the check tcp, or correct the port ") + PlaceOfPort(owner)};
+              target.has_tls ? "the service does not use HTTP/1.1 on this port"
+                             : "the service uses TLS or a protocol other than HTTP on this port",
+              TlsOr(target, "use a tcp check, or correct the port in ") + PlaceOfPort(owner)};
     case CheckResult::Kind::kHungUp:
       return {errors::kCheckFailed, "the port accepts the connection, but sends no response",
-              TlsOr(target, "read the program's log")};
+              TlsOr(target, "see the service's log")};
     case CheckResult::Kind::kHttpStatus:
       return ExplainHttpStatus(target, result.number);
     case CheckResult::Kind::kExitCode:

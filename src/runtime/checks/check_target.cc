@@ -86,19 +86,19 @@ std::optional<WebHost> ReadWebHost(std::string_view written, uint16_t default_po
 // `rest` follows the scheme and its colon. Returns the remedy if it is wrong, or null.
 const char* ReadWebCheck(std::string_view rest, CheckTarget* target) {
   if (!rest.starts_with('/')) {
-    return "write a path or a whole URL, such as http:/health or http://localhost:8080/health";
+    return "write a path or a full URL, such as http:/health or http://localhost:8080/health";
   }
   if (rest.starts_with("//")) {
     rest = rest.substr(2, rest.find('#') - 2);
     const std::string_view server = rest.substr(0, rest.find_first_of("/?"));
     if (server.find('@') != std::string_view::npos) {
-      return "a check sends no user name or password: remove them, and check a path that needs no "
-             "login";
+      return "health checks do not send credentials: remove the user name and password, and use a "
+             "path that needs no authentication";
     }
     std::optional<WebHost> host = ReadWebHost(server, target->has_tls ? 443 : 80);
     if (!host) {
-      return "after '//', write a name or an IP address, and perhaps a port from 1 to 65535, such "
-             "as localhost:8080, 10.0.1.11 or [::1]:8080";
+      return "after '//', write a name or an IP address, and optionally a port from 1 to 65535, "
+             "such as localhost:8080, 10.0.1.11 or [::1]:8080";
     }
     target->server = *std::move(host);
     rest.remove_prefix(server.size());
@@ -129,21 +129,23 @@ const char* ReadCheckText(std::string_view text, CheckTarget* target) {
 }
 
 absl::Status RefuseIdleOptions(const CheckOptions& options, const CheckTarget& target) {
-  const auto idle = [&](std::string_view name, const std::string& when, const char* instead) {
-    return Error(errors::kBadCheck, target.Option(name) + " has no effect " + when,
-                 absl::StrCat("remove it, or ", instead));
+  const auto idle = [&](std::string_view name, const char* missing, const char* example) {
+    return Error(errors::kBadCheck,
+                 absl::StrCat(target.Option(name), " has no effect without ", missing),
+                 absl::StrCat("remove it, or use a check such as ", example));
   };
   const bool has_ca = !options.ca.empty();
   if (!target.has_tls && (has_ca || options.is_insecure)) {
-    return idle(has_ca ? "ca" : "insecure", "without HTTPS", "use a check such as https:/health");
+    return idle(has_ca ? "ca" : "insecure", "HTTPS", "https:/health");
   }
   if (has_ca && options.is_insecure) {
-    return idle("ca", "with " + target.Option("insecure"), "let the check verify the certificate");
+    return Error(errors::kBadCheck,
+                 target.Option("ca") + " has no effect with " + target.Option("insecure"),
+                 "remove one of the two options");
   }
   if (target.kind != CheckTarget::Kind::kHttp &&
       !(options.host.empty() && options.status.empty())) {
-    return idle(options.host.empty() ? "status" : "host", "without HTTP",
-                "use a check such as http:/health");
+    return idle(options.host.empty() ? "status" : "host", "HTTP", "http:/health");
   }
   return absl::OkStatus();
 }
@@ -183,27 +185,28 @@ absl::Status CheckCaOption(const CheckTarget& target) {
   const bool is_text = target.ca.find("-----BEGIN") != std::string::npos;
   if (target.source != CheckSource::kApi && is_text) {
     return Error(errors::kBadCheck, option + " takes a path, not PEM text",
-                 "save the certificate in a file, and name that file");
+                 "save the certificate in a file, and specify that file");
   }
   if (target.ca.size() > CheckTarget::kCaBytesMax) {
     return Error(errors::kBadCheck,
                  absl::StrCat(option, " has ", target.ca.size(), " bytes, and the limit is ",
                               CheckTarget::kCaBytesMax),
-                 is_text ? "send only the certificate of the root CA" : "write a shorter one");
+                 is_text ? "send only the certificate of the root CA" : "use a shorter path");
   }
   if (target.source == CheckSource::kApi) {
     if (target.ca.find("PRIVATE KEY") != std::string::npos) {
-      return Error(errors::kBadCheck, option + " has a private key", "send only the certificate");
+      return Error(errors::kBadCheck, option + " contains a private key",
+                   "send only the certificate");
     }
     if (HasPemCertificates(target.ca)) return absl::OkStatus();
     return Error(errors::kBadCheck, option + " is not a certificate in PEM format",
-                 "send the whole text of the CA's PEM file; the API takes no path");
+                 "send the contents of the CA's PEM file; the API does not accept a path");
   }
   const bool is_relative = target.source == CheckSource::kConfigFile && !target.ca.starts_with('/');
   if (!is_relative && target.ca.find('\0') == std::string::npos) return absl::OkStatus();
   return Error(errors::kBadCheck,
                option + " " + QuotedSetting(target.ca) + " is not an absolute path",
-               "write the whole path, such as /etc/muster/ca.pem");
+               "write the full path, such as /etc/muster/ca.pem");
 }
 
 }  // namespace
@@ -217,15 +220,16 @@ absl::StatusOr<CheckTarget> ParseCheck(std::string_view text, const CheckOptions
   CheckTarget target;
   target.source = source;
   if (const char* const remedy = ReadCheckText(text, &target)) {
-    return Error(errors::kBadCheck, QuotedSetting(text) + " is not a check", remedy);
+    return Error(errors::kBadCheck, QuotedSetting(text) + " is not a valid health check", remedy);
   }
   MUSTER_RETURN_IF_ERROR(RefuseIdleOptions(options, target));
   if (!options.host.empty()) {
     std::optional<WebHost> host = ReadWebHost(options.host, target.has_tls ? 443 : 80);
     if (!host) {
-      return Error(errors::kBadCheck,
-                   target.Option("host") + " " + QuotedSetting(options.host) + " is not a host",
-                   "write a name, and perhaps a port, such as www.example.com");
+      return Error(
+          errors::kBadCheck,
+          target.Option("host") + " " + QuotedSetting(options.host) + " is not a valid host name",
+          "write a name, and optionally a port, such as www.example.com");
     }
     target.host = *std::move(host);
   }
@@ -247,12 +251,15 @@ absl::Status CheckCaFile(const CheckTarget& target) {
 absl::Status CheckReach(const CheckTarget& target, const Address& service_ip) {
   const WebHost& server = target.server;
   if (!server.is_set() || server.is_localhost()) return absl::OkStatus();
-  const std::string rule = "a check from the API reaches only this host or the service's address";
   const std::string short_form = target.has_tls ? "https:/PATH" : "http:/PATH";
   if (!server.is_ip) {
-    return Error(errors::kBadCheck, rule + ", so it cannot use the name " + server.name,
-                 "write " + short_form + ", or a URL with localhost or one of these addresses, " +
-                     "and put the name in check_host");
+    return Error(
+        errors::kBadCheck,
+        "a health check set through the API may only connect to this host or the service's "
+        "address, so it cannot use the name " +
+            server.name,
+        "write " + short_form +
+            ", or a URL with localhost or one of these addresses, and put the name in check_host");
   }
   const Address ip = server.address.WithPort(0);
   // Linux takes 0.0.0.0 for the loopback. Each of the last two says yes if it cannot tell.
@@ -260,7 +267,10 @@ absl::Status CheckReach(const CheckTarget& target, const Address& service_ip) {
       (IsLocalIp(ip) && HostHas(ip))) {
     return absl::OkStatus();
   }
-  return Error(errors::kBadCheck, rule + ", and " + server.name + " is neither",
+  return Error(errors::kBadCheck,
+               "a health check set through the API may only connect to this host or the service's "
+               "address, and " +
+                   server.name + " is neither",
                "write " + short_form + ", or declare the service in the config file");
 }
 

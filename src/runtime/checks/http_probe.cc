@@ -126,7 +126,8 @@ CheckResult HttpProbe::TimeOut() const {
   CheckResult result = {CheckResult::Kind::kTimedOut, "no answer" + within};
   if (step_ == Step::kLookUp) {
     result.reason = "the name in the URL did not resolve" + within;
-    result.cause = {errors::kNameServerSilent, target_.server.name + ": the name server is slow",
+    result.cause = {errors::kNameServerSilent,
+                    target_.server.name + ": the name server did not respond in time",
                     "check the name servers in /etc/resolv.conf; or write the IP address in the "
                     "URL, and the name in " +
                         target_.Option("host")};

@@ -62,7 +62,7 @@ class TlsThreads {
 CheckResult CaFileHangs() {
   return {.kind = CheckResult::Kind::kTimedOut,
           .reason = "the check has no CA certificate",
-          .cause = {errors::kDiskHangs, "reading the CA file of the check takes too long",
+          .cause = {errors::kDiskHangs, "reading the CA file of the health check timed out",
                     "put that file on a local disk"}};
 }
 
@@ -138,7 +138,7 @@ void TlsExchange::Start(int socket, const CheckTarget& target, const WebHost& ho
     Finish({.kind = CheckResult::Kind::kOther,
             .reason = "it did not start",
             .cause = SystemError(error)
-                         .At("the check could not start, so the program may be healthy")
+                         .At("the health check could not start, so the service may be healthy")
                          .OrTry("raise the limit for threads: TasksMax= in the systemd unit")});
   }
 }
@@ -159,8 +159,9 @@ void TlsExchange::ExplainTimeOut(const std::string& within, CheckResult* result)
   if (job_->step == Job::Step::kFile) *result = CaFileHangs();
   if (job_->step != Job::Step::kHandshake) return;
   result->reason = "no TLS handshake" + within;
-  result->cause = {errors::kCheckFailed, "the port accepts the connection, but does not answer TLS",
-                   "if it has no TLS, change https to http; otherwise read the program's log"};
+  result->cause = {errors::kCheckFailed,
+                   "the port accepts the connection, but does not respond to the TLS handshake",
+                   "if it has no TLS, change https to http; otherwise see the service's log"};
 }
 
 void TlsExchange::Finish(const CheckResult& result) {

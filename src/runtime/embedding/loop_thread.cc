@@ -24,9 +24,9 @@ thread_local bool runs_loop = false;
 LoopThread* Owner() { return static_cast<LoopThread*>(thread_owner); }
 
 Error Broken(std::string_view fact) {
-  return {errors::kMemberBroken, "the member has stopped, because of a fault in Muster",
+  return {errors::kMemberBroken, "the member has stopped because of an internal error in Muster",
           std::string(absl::StripAsciiWhitespace(ToAbsl(fact))),
-          "close it and open it again; please report this text"};
+          "close it and open it again; please report this message"};
 }
 
 }  // namespace

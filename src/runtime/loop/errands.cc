@@ -23,7 +23,7 @@ struct Errands::Desk {
 Error Errands::ErrorOf(int error) {
   if (error == 0) return {};
   if (error != ETIMEDOUT) return SystemError(error).At("cannot start a thread");
-  return {errors::kDiskHangs, "the disk does not answer",
+  return {errors::kDiskHangs, "the disk is not responding",
           "check the disks and network mounts of this host"};
 }
 

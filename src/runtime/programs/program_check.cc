@@ -38,8 +38,8 @@ Error FaultOfMissing(const std::string& path, int error) {
   const std::string shown = WithoutSecrets(path);
   const size_t blank = path.find(' ');
   if (blank != std::string::npos && MayExecute(path.substr(0, blank))) {
-    return {errors::kNoSuchFile, "there is no program '" + shown + "': it is a whole command line",
-            "give the program and each argument by itself: [\"" + path.substr(0, blank) +
+    return {errors::kNoSuchFile, "there is no program '" + shown + "': this is a full command line",
+            "list the program and each argument separately: [\"" + path.substr(0, blank) +
                 "\", \"...\"]"};
   }
   Error fault = error == ENOENT ? Error(errors::kNoSuchFile, "there is no program " + shown,
@@ -47,8 +47,8 @@ Error FaultOfMissing(const std::string& path, int error) {
                                 : FileError(error, shown).At(shown);
   if ((error != ENOENT && error != EACCES) || !MayBeHidden(path)) return fault;
   return fault.WithRemedy(
-      "install it in a folder such as /usr/local/bin: systemd can hide /home, /root and /tmp from "
-      "a unit");
+      "install it in a directory such as /usr/local/bin: systemd can hide /home, /root and /tmp "
+      "from a unit");
 }
 
 // The kernel reads the first line of a script itself, and forgives nothing in it.
@@ -79,7 +79,8 @@ std::optional<Error> FindScriptFault(const std::string& path) {
   line.remove_prefix(begin);
   const std::string interpreter(line.substr(0, line.find_first_of(" \t")));
   if (MayExecute(interpreter)) return std::nullopt;
-  return Error(errors::kNoSuchFile, path + " needs " + interpreter + ", which cannot be run here",
+  return Error(errors::kNoSuchFile,
+               path + " needs " + interpreter + ", which cannot be executed on this host",
                "install it, or correct the first line of the script");
 }
 
@@ -89,11 +90,11 @@ std::optional<Error> FindProgramFault(const std::string& path) {
   struct stat info {};
   if (stat(path.c_str(), &info) != 0) return FaultOfMissing(path, errno);
   if (!S_ISREG(info.st_mode))
-    return Error(errors::kBadPath, path + " is not a file", "name a program");
+    return Error(errors::kBadPath, path + " is not a file", "specify an executable file");
   if (MayExecute(path)) return FindScriptFault(path);
   struct statvfs disk {};
   if (statvfs(path.c_str(), &disk) == 0 && (disk.f_flag & ST_NOEXEC) != 0) {
-    return Error(errors::kFileForbidden, path + " is on a disk where no program may run (noexec)",
+    return Error(errors::kFileForbidden, path + " is on a file system that is mounted with noexec",
                  "move it, for example to /usr/local/bin");
   }
   return Error(errors::kFileForbidden, path + " is not executable",

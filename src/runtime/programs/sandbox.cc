@@ -22,26 +22,31 @@ struct SandboxLimit {
 
 // The first that fits counts.
 constexpr SandboxLimit kSandboxLimits[] = {
-    {"sudo |sudo:|no new privileges", "forbids sudo and other setuid programs", nullptr},
+    {"sudo |sudo:|no new privileges", "the systemd sandbox forbids sudo and other setuid programs",
+     nullptr},
     {"ping: Operation not|ping: socket|check_icmp|check_ping|cap_net_raw|fping",
-     "forbids raw sockets",
+     "the systemd sandbox forbids raw sockets",
      "AmbientCapabilities=CAP_NET_RAW and CapabilityBoundingSet=CAP_NET_RAW"},
-    {"Read-only file system", "makes most folders read-only", "ReadWritePaths=FOLDER"},
-    {"Address family not supported", "allows only IP, unix and netlink sockets",
+    {"Read-only file system", "the systemd sandbox makes most directories read-only",
+     "ReadWritePaths=DIR"},
+    {"Address family not supported", "the systemd sandbox allows only IP, unix and netlink sockets",
      "RestrictAddressFamilies="},
-    {"/tmp|/var/tmp", "has its own /tmp and /var/tmp", "PrivateTmp=no"},
-    {"/home|/root|/run/user", "hides /home, /root and /run/user", "ProtectHome=read-only"},
+    {"/tmp|/var/tmp", "the systemd sandbox has its own /tmp and /var/tmp", "PrivateTmp=no"},
+    {"/home|/root|/run/user", "the systemd sandbox hides /home, /root and /run/user",
+     "ProtectHome=read-only"},
     {"/dev/sd|/dev/vd|/dev/xvd|/dev/nvme|/dev/md|/dev/mapper|/dev/disk|/dev/ttyS|/dev/ttyUSB|/dev/"
      "dri|/dev/kvm|/dev/ipmi|nvidia",
-     "hides devices", "PrivateDevices=no and ProtectClock=no"},
-    {"dmesg|/dev/kmsg", "hides the kernel's log",
+     "the systemd sandbox hides devices", "PrivateDevices=no and ProtectClock=no"},
+    {"dmesg|/dev/kmsg", "the systemd sandbox hides the kernel log",
      "ProtectKernelLogs=no, PrivateDevices=no, ProtectClock=no and SystemCallFilter=syslog"},
-    {"modinfo|/lib/modules", "hides the kernel's modules", "ProtectKernelModules=no"},
-    {"unshare|bwrap|podman", "forbids namespaces",
+    {"modinfo|/lib/modules", "the systemd sandbox hides kernel modules", "ProtectKernelModules=no"},
+    {"unshare|bwrap|podman", "the systemd sandbox forbids namespaces",
      "RestrictNamespaces=no and SystemCallFilter=@mount"},
-    {"setarch|linux32", "forbids setarch", "LockPersonality=no"},
-    {"Bad system call", "forbids programs for another processor", "SystemCallArchitectures="},
-    {"Operation not permitted", "forbids rare system calls", "SystemCallFilter="},
+    {"setarch|linux32", "the systemd sandbox forbids setarch", "LockPersonality=no"},
+    {"Bad system call", "the systemd sandbox forbids binaries for other architectures",
+     "SystemCallArchitectures="},
+    {"Operation not permitted", "the systemd sandbox forbids uncommon system calls",
+     "SystemCallFilter="},
 };
 
 // So "/srv/tmp" is not "/tmp".
@@ -63,10 +68,10 @@ Error FindSandboxLimit(std::string_view text) {
     for (const absl::string_view sign : absl::StrSplit(each.signs, '|')) {
       if (!BeginsAWord(text, ToStd(sign))) continue;
       return {
-          errors::kFileForbidden, absl::StrCat("the sandbox of the package ", each.limit),
+          errors::kFileForbidden, each.limit,
           each.lines == nullptr
-              ? "give it a unit of its own: 'muster run' checks a program, and muster-events@ "
-                "handles events"
+              ? "run it in a separate unit: use 'muster run' for a health check, or muster-events@ "
+                "for an event handler"
               : absl::StrCat(
                     "if it works in a shell of the user muster, add ", each.lines,
                     " below [Service] with 'sudo systemctl edit muster', and restart that unit")};
