@@ -94,7 +94,7 @@ export class Client {
         if (warning && !last?.includes(warning)) this.#onWarning(warning);
       } catch (error) {
         if (LISTS.has(kind)) throw error;
-        console.error('muster: onWarning has failed:', error);
+        console.error('muster: onWarning failed:', error);
       }
     }
   }
@@ -246,7 +246,7 @@ export class Client {
     running.add(abort);
     // Both times are the agent's, whose clock can differ from this one.
     const timer = setTimeout(() => abort.abort(new MusterError('timeout',
-      'the asking member waits no longer')), Date.parse(line.deadline) - Date.parse(line.time));
+      'the query has timed out')), Date.parse(line.deadline) - Date.parse(line.time));
     signal.addEventListener('abort', () => {
       clearTimeout(timer);
       running.delete(abort);
@@ -373,14 +373,14 @@ export class Client {
     signal?.addEventListener('abort', cancel);
     const soon = async (promise) => {
       const timer = setTimeout(() => abort.abort(new MusterError('timeout',
-        `the agent at ${this.agent} was silent for ${patience / 1000} s`)), patience);
+        `the agent at ${this.agent} did not respond for ${patience / 1000} s`)), patience);
       try {
         return await promise;
       } catch (error) {
         if (abort.signal.aborted) throw abort.signal.reason;
         if (error instanceof MusterError) throw error;
         throw new MusterError('lost',
-          `the connection to the agent at ${this.agent} broke: ${error.message}`, { cause: error });
+          `lost the connection to the agent at ${this.agent}: ${error.message}`, { cause: error });
       } finally {
         clearTimeout(timer);
       }
@@ -586,7 +586,7 @@ class Sender {
       this.#noBatchesAt = performance.now();
       if (status >= 400) return;
       this.#onFailure(calls, new MusterError('lost',
-        `the answer to ${calls.length} events has the status ${status}, but not their ids`));
+        `the response to ${calls.length} events has status ${status}, but lacks their ids`));
     }
   }
 
@@ -707,7 +707,7 @@ function headerText(value) {
 function refused({ status, retryAfter }, text, warning) {
   const { code, message, ...details } = parsed(text)?.error ?? {
     code: status >= 500 ? 'unavailable' : 'bad_request',
-    message: `the answer has the status ${status}`,
+    message: `the response has status ${status}`,
   };
   if (retryAfter) details.retryAfter = retryAfter * 1000;
   if (warning) details.warning = warning;

@@ -44,7 +44,7 @@ function receiver(app, { deserialize = JSON.parse }, { frames, versions, sendSta
     gapTimer ??= setTimeout(() => {
       gapTimer = undefined;
       try {
-        gap({ type: 'gap' }, 'events came too late to be ordered, so records may be stale');
+        gap({ type: 'gap' }, 'events arrived too late to be ordered, so records may be stale');
       } catch (error) {
         report(error);
       }
@@ -53,7 +53,7 @@ function receiver(app, { deserialize = JSON.parse }, { frames, versions, sendSta
   return (event) => {
     // An empty payload: another application has lost events.
     if (event.type === 'gap' || event.payload.length === 0) {
-      gap(event, 'events of other applications are lost');
+      gap(event, 'events from other applications were lost');
       return;
     }
     const data = frames.unpack(event.payload);

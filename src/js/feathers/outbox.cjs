@@ -45,7 +45,7 @@ module.exports = class Outbox {
       this.#turnBytes += payload.length;
     }
     if (this.#waitingBytes > (this.#isAgentAway ? this.#limits.awayBytes : this.#limits.bytes)) {
-      this.#onError(new Error(`${this.#drop()} events waited for the agent, and are lost`));
+      this.#onError(new Error(`${this.#drop()} events were lost while waiting for the agent`));
       this.#newer.push(''); // An empty payload tells the others.
     }
     this.#fill();
@@ -72,7 +72,7 @@ module.exports = class Outbox {
       await this.#sleep(this.#limits.closeMs, () => this.#sending === 0);
     }
     const left = this.#drop() + this.#sending;
-    if (left > 0) this.#onError(new Error(`the application ends before ${left} events were sent`));
+    if (left > 0) this.#onError(new Error(`the application is exiting with ${left} unsent events`));
   }
 
   #isFull() {

@@ -55,8 +55,8 @@ module.exports = class Outgoing {
     checkNames('context', context);
     checkNames('params', params);
     if (context.includes('params')) {
-      throw new TypeError("feathers-sync-muster: the option 'context' has 'params', which holds "
-        + "cookies and tokens; name single ones in the option 'params', such as ['user']");
+      throw new TypeError("feathers-sync-muster: the option 'context' lists 'params', which has "
+        + "cookies and tokens; list individual fields in the option 'params', such as ['user']");
     }
     this.#app = app;
     this.#fields = context;
