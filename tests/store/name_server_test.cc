@@ -84,7 +84,7 @@ TIMING_TEST_F(SilentNameServer, ALateAnswerServesAllLaterTries, contract::kStore
       session_.Open(absl::StrCat("postgresql://muster@late.example:", impostor.port(), "/x"));
   const Error slow = Error::Of(session_.Scan(store).status());
   EXPECT_TRUE(slow.Is(errors::kNameServerSilent)) << slow.Line();
-  EXPECT_TRUE(slow.fact.starts_with("the look-up of late.example is slow")) << slow.fact;
+  EXPECT_TRUE(slow.fact.starts_with("the DNS lookup of late.example is slow")) << slow.fact;
   AnswerLate("late");
   session_.loop().RunFor(Duration::Millis(200));
   for (int i = 0; i < 2; ++i) {

@@ -119,9 +119,9 @@ TIMING_TEST_F(PostgresqlFaultTest, EachHostHasItsOwnTime, contract::kStoreStall)
   ASSERT_TRUE(session().loop().RunUntil([&] { return failed && ended.size() == 2; }));
   EXPECT_EQ(ended, std::vector<absl::Status>(2));
   EXPECT_EQ(failed->fact,
-            absl::StrCat("127.0.0.1, port ", hole.port(), ": does not answer; 127.0.0.1, port ",
-                         silent.port(),
-                         ": no answer within 3.000s; 127.0.0.1, port 1: Connection refused"));
+            absl::StrCat("127.0.0.1, port ", hole.port(),
+                         ": the server does not respond; 127.0.0.1, port ", silent.port(),
+                         ": no response within 3.000s; 127.0.0.1, port 1: Connection refused"));
 }
 
 TEST_F(PostgresqlFaultTest, ASilentHostNamesTheSettingForMoreTime) {
@@ -131,7 +131,7 @@ TEST_F(PostgresqlFaultTest, ASilentHostNamesTheSettingForMoreTime) {
   });
   const std::string text =
       ExpectError(session().Scan(Open(UrlOf(silent))).status(), StatusCode::kDeadlineExceeded);
-  EXPECT_TRUE(absl::StrContains(text, "no answer within 2.000s")) << text;
+  EXPECT_TRUE(absl::StrContains(text, "no response within 2.000s")) << text;
   EXPECT_TRUE(absl::StrContains(text, "connect_timeout=SECONDS")) << text;
 }
 

@@ -69,7 +69,7 @@ TEST(PostgresqlErrorTest, TextsWithoutAStateAreJudgedByTheirWords) {
             "Connection refused");
   EXPECT_TRUE(absl::StrContains(
       PostgresqlConnectError("FATAL:  unsupported startup parameter: options\n").remedy,
-      "PgBouncer takes no such parameter"));
+      "PgBouncer does not support this parameter"));
   EXPECT_EQ(PostgresqlConnectError("").kind, StatusCode::kUnavailable);
   const absl::Status no_tls = PostgresqlConnectError(
       "connection to server at \"h\", port 5432 failed: server does not support SSL, but SSL was "

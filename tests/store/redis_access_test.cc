@@ -83,7 +83,7 @@ TEST_F(RedisAccess, TheServersCertificateIsVerified) {
                 Code::kFailedPrecondition, "is from an unknown CA");
   }
   ExpectFails(TlsUrl(server, Trusting(own) + client, "localhost"), Code::kFailedPrecondition,
-              "is not for localhost");
+              "is not valid for localhost");
   ExpectWorks(TlsUrl(server, Trusting(own) + client + "&sslmode=verify-ca", "localhost"));
   ExpectWorks(TlsUrl(server, "sslmode=require" + client, "localhost"));
 
@@ -91,7 +91,7 @@ TEST_F(RedisAccess, TheServersCertificateIsVerified) {
   const Server by_name = Start({.certificate = named});
   ExpectWorks(TlsUrl(by_name, Trusting(named) + Client(named), "localhost"));
   ExpectFails(TlsUrl(by_name, Trusting(named) + Client(named)), Code::kFailedPrecondition,
-              "is not for 127.0.0.1");
+              "is not valid for 127.0.0.1");
 
   const std::string old = Certificate("old", "127.0.0.1", -1);
   ExpectFails(TlsUrl(Start({.certificate = old}), Trusting(old)), Code::kFailedPrecondition,
@@ -108,7 +108,7 @@ TEST_F(RedisAccess, ClientCertificates) {
     ExpectFails(TlsUrl(server, Trusting(own)), Code::kFailedPrecondition,
                 "requires a client certificate; add sslcert=FILE&sslkey=FILE");
     ExpectFails(TlsUrl(server, Trusting(own) + Client(other)), Code::kFailedPrecondition,
-                "refused the client certificate");
+                "rejected the client certificate");
     ExpectWorks(TlsUrl(server, Trusting(own) + Client(own)));
   }
   const std::string start = TlsUrl(server, Trusting(own) + "&sslcert=");
@@ -132,7 +132,7 @@ TEST_F(RedisAccess, FilesAreReadForEachConnection) {
   const std::string url = TlsUrl(server, Trusting(folder_ / "late") + Client(own));
   PresenceStore* store = session_.Open(url);
   EXPECT_TRUE(absl::StrContains(session_.Scan(store).status().message(),
-                                "cannot read the file of sslrootcert: no such file"));
+                                "cannot read the sslrootcert file: no such file"));
   folder_.Write("late.crt", "no PEM");
   ExpectFails(url, Code::kFailedPrecondition, "has no certificate");
   folder_.Write("late.crt", folder_.Read("own.crt"));
@@ -152,9 +152,9 @@ TIMING_TEST_F(RedisAccess, TheWrongSchemeIsNamed, contract::kStoreStall) {
   const Server plain = Start(
       {.sentinel = absl::StrCat("sentinel monitor main 127.0.0.1 ", server->tls_port(), " 2\n")});
   ExpectFails("redis+sentinel://" + At(plain->port()) + "/main", Code::kUnavailable,
-              "; turn TLS on for both the sentinels and the master");
+              "; enable TLS on both the sentinels and the master");
   ExpectFails("redis+sentinel://" + At(server->port()) + "/main", Code::kFailedPrecondition,
-              "a server needs redis://HOST");
+              "for a Redis server, use redis://HOST");
 }
 
 TEST_F(RedisAccess, TheHandshakeNamesTheHostAndNoPlainTextFollows) {
@@ -212,10 +212,10 @@ TEST_F(RedisAccess, SentinelsThatDoNotHelpAreSkipped) {
 
   ExpectFails(url({dead->port()}), Code::kUnavailable, "connection refused");
   ExpectFails(url({dead->port(), foreign->port(), dead->port()}), Code::kFailedPrecondition,
-              "knows no master of this");
+              "does not monitor a master with this");
   ExpectFails(url({dead->port(), foreign->port()}), Code::kFailedPrecondition,
               absl::StrCat(At(dead->port()), ": cannot connect: 127.0.0.1: connection refused; ",
-                           At(foreign->port()), ": it knows no master"));
+                           At(foreign->port()), ": it does not monitor a master"));
   ExpectFails(url({foreign->port()}), Code::kFailedPrecondition,
               absl::StrCat("redis-cli -h 127.0.0.1 -p ", foreign->port(), " SENTINEL MASTERS"));
   ExpectFails(url({wrong->port(), dead->port()}), Code::kUnavailable, "it is not a master");
@@ -235,7 +235,7 @@ TIMING_TEST_F(RedisAccess, SilentSentinelsAndAFrozenMasterHaveTheirOwnTime, cont
   for (int i = 0; i < 4; ++i) url += At(hole.port()) + ",";
   master->Pause();
   ExpectFails(url + At(sentinel->port()) + "/main", Code::kDeadlineExceeded,
-              "the sentinels name " + At(master->port()) + " as the master: no answer");
+              "the sentinels report " + At(master->port()) + " as the master: no response");
   master->Resume();
 }
 

@@ -320,8 +320,7 @@ TEST(RedisReaderTest, RefusesResp3AndDeepArrays) {
                                    std::string("%1\r\n:1\r\n:2\r\n"), std::string(">0\r\n")}) {
     RedisReader reader;
     ASSERT_TRUE(reader.Feed(reply).ok());
-    EXPECT_EQ(Error::Of(reader.Next().status()).fact,
-              "the server does not speak the Redis protocol")
+    EXPECT_EQ(Error::Of(reader.Next().status()).fact, "the server does not use the Redis protocol")
         << reply;
   }
 }

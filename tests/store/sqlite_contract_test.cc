@@ -117,7 +117,7 @@ TIMING_TEST_F(SqliteFaultTest, BehindAFrozenDiskOperationsFailAtOnce, contract::
   for (int i = 0; i < 3; ++i) {
     const absl::Status later = session_.Scan(store).status();
     EXPECT_EQ(later.code(), absl::StatusCode::kUnavailable);
-    EXPECT_TRUE(absl::StrContains(later.message(), "holds up")) << later;
+    EXPECT_TRUE(absl::StrContains(later.message(), "is still waiting for the disk")) << later;
   }
   EXPECT_LE(session_.loop().Now() - begin, Duration::Seconds(1));
   place_.Thaw();

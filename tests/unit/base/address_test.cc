@@ -56,12 +56,22 @@ TEST_P(BadAddress, IsRefusedWithTheText) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Table, BadAddress,
-                         ::testing::Values("", ":", ":7946", "10.0.0", "10.0.0.1:", "10.0.0.1:0",
+                         ::testing::Values("", ":", "10.0.0", "10.0.0.1:", "10.0.0.1:0",
                                            "10.0.0.1:65536", "10.0.0.1:-1", "10.0.0.1:7x",
                                            "10.0.0.1: 7", "256.0.0.1", "10.0.0.1.2", "1.2.3.4/8",
                                            "localhost", "web-1:7946", "[::1", "[::1]7946",
-                                           "[::1]:", "[::1]:0", "[]:1", "::1::", ":::", "fe80::1%1",
+                                           "[::1]:", "[::1]:0", "::1::", ":::", "fe80::1%1",
                                            " 10.0.0.1", "10.0.0.1 "));
+
+TEST(Address, APortWithoutAnIpSuggestsTheWildcard) {
+  for (const std::string text : {":7980", "[]:7980"}) {
+    const absl::Status status = Address::Parse(text).status();
+    EXPECT_EQ(status.code(), absl::StatusCode::kInvalidArgument);
+    EXPECT_EQ(status.message(), "'" + text +
+                                    "' is not an IP address: the IP before the port is missing; "
+                                    "write IP:7980, or 0.0.0.0:7980 to listen on all interfaces");
+  }
+}
 
 TEST(Address, DefaultPortIsTheCallers) {
   const auto address = Address::Parse("10.0.0.1", 99);

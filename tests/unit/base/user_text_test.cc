@@ -25,9 +25,9 @@ TEST(UserTextTest, AValueIsFoundHoweverItsFileWasSaved) {
 
 TEST(UserTextTest, AnErrorNeverShowsTheValue) {
   EXPECT_EQ(ValueIn(" \n"), "error: it is empty");
-  EXPECT_EQ(ValueIn("# a note\n"), "error: it holds only comments");
+  EXPECT_EQ(ValueIn("# a note\n"), "error: it contains only comments");
   EXPECT_EQ(ValueIn("one\n\ntwo\n"),
-            "error: line 3 holds a second value; remove it, or begin it with '#'");
+            "error: line 3 contains a second value; remove it, or comment it out with '#'");
 }
 
 TEST(UserTextTest, WideEncodingsAreNamed) {

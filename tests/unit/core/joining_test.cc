@@ -137,7 +137,7 @@ TEST_F(JoiningTest, AJoinerThatAdvertisesTheRightAddressIsSentToItsFirewall) {
   answer.seen_as = h_.turn.identity.attributes.address;
   EXPECT_FALSE(joining_.OnAnswer(h_.Streamed(Effects::StreamVerb::kOpen).at(0), answer));
   ASSERT_EQ(Tried().size(), 1u);
-  EXPECT_TRUE(Tried()[0].detail.ends_with("; let UDP and TCP through to that port"))
+  EXPECT_TRUE(Tried()[0].detail.ends_with("; allow UDP and TCP traffic to that port"))
       << Tried()[0].detail;
 }
 
@@ -189,9 +189,9 @@ TEST_F(JoiningTest, AnAgentOfAnotherClusterIsNamed) {
   answer.version = h_.turn.identity.attributes.agent = "0.3.0";
   joining_.OnWrongCluster(RunNext().at(0), answer);
   ASSERT_EQ(Tried().size(), 1u);
-  EXPECT_EQ(
-      Tried()[0].detail,
-      "10.0.0.1:7946: belongs to cluster 'prod', this agent to 'default' (both run muster 0.3.0)");
+  EXPECT_EQ(Tried()[0].detail,
+            "10.0.0.1:7946: the peer belongs to cluster 'prod', but this agent belongs to "
+            "'default' (both run muster 0.3.0)");
   EXPECT_TRUE(h_.Events(EventType::kStopRefused).empty());
 }
 

@@ -226,7 +226,7 @@ TEST_F(SelfTest, AMemberThatIsAwayRefutesOnlyThatItHasFailed) {
 TEST_F(SelfTest, AnAbsenceLastsADayAtMost) {
   EXPECT_TRUE(self_.SetAway(MemberTable::kAwayMax).ok());
   EXPECT_EQ(Error::Of(self_.SetAway(Duration::Seconds(30 * 3600))).fact,
-            "an absence lasts at most 24h");
+            "a member can be away for at most 24h");
   EXPECT_FALSE(self_.SetAway(Duration::Seconds(-1)).ok());
   h_.turn.mode = Turn::Mode::kLeaving;
   EXPECT_EQ(self_.SetAway(Duration::Seconds(1)).message(), "this agent is leaving");
@@ -289,8 +289,8 @@ TEST_F(SelfConflictTest, TheAgentThatStartedLaterStops) {
   ASSERT_EQ(Count(EventType::kStopConflict), 1u);
   EXPECT_EQ(h_.Events(EventType::kStopConflict)[0].detail,
             "host id " + IdOf(0).ToHex() +
-                " also runs at 10.0.0.9:7946 and started earlier; give this agent a data folder of "
-                "its own, and keep only the key file if the cluster has one");
+                " also runs at 10.0.0.9:7946 and started earlier; give this agent its own data "
+                "directory, and keep only the key file if the cluster has one");
 }
 
 TEST_F(SelfConflictTest, TheAgentThatStartedEarlierStays) {

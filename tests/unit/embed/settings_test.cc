@@ -54,7 +54,7 @@ TEST(LibrarySettingsTest, EachMistakeIsNamed) {
       {{"--name"}, "'name' has no value"},
       {{"name=a", "http=127.0.0.1"}, "unknown setting 'http'"},
       {{std::string(43, 'k') + "="}, "unknown setting of 43 bytes"},
-      {{"name=a", "join=exec:true"}, "runs no command"},
+      {{"name=a", "join=exec:true"}, "does not run commands"},
       {{"name=a", "log-level=loud"}, "bad value for --log-level: 'loud'"},
       {{"name=a", "tolerance=5"}, "bad value for --tolerance: '5'"},
       {{"name=a", "data-dir=" + std::string(Settings::kTextBytesMax, 'x')}, "is too long"},

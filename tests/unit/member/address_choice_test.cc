@@ -40,8 +40,8 @@ TEST(AddressChoiceTest, Rules) {
     const char* peer;
     const char* chosen;
   } rows[] = {
-      {{}, "198.51.100.7", "10.0.0.9", "10.0.0.5 eth1: it leads to 10.0.0.9"},
-      {{}, "198.51.100.7", "10.9.9.9", "198.51.100.7 eth0: it leads to 10.9.9.9"},
+      {{}, "198.51.100.7", "10.0.0.9", "10.0.0.5 eth1: it has the route to 10.0.0.9"},
+      {{}, "198.51.100.7", "10.9.9.9", "198.51.100.7 eth0: it has the route to 10.9.9.9"},
       {{}, "198.51.100.7", "127.0.0.2", "198.51.100.7 eth0: it has the default route"},
       {{}, "198.51.100.7", "172.26.64.1", "198.51.100.7 eth0: it has the default route"},
       {{}, "169.254.7.7", "10.9.9.9", "198.51.100.7 eth0: the first address of this host"},

@@ -279,7 +279,7 @@ TEST(KeyServiceTest, MissingMembersForbidARotationUnlessItIsForced) {
   agents.silent = {17};
   const Result refused = agents.Rotate(0);
   EXPECT_EQ(Error::Of(refused.status).fact,
-            "members are missing (failed: n5, n10; no answer: n18)");
+            "members are missing (failed: n5, n10; no response: n18)");
   EXPECT_EQ(agents.KeysOf(0).size(), 1u) << "nothing has begun";
 
   const Result forced = agents.Rotate(0, true);
@@ -365,7 +365,7 @@ TEST(KeyServiceTest, StepsThatWouldCutMembersOffAreRefused) {
   Agents agents(3);
   const std::string old = agents.FirstOf(0);
   EXPECT_EQ(Error::Of(agents.Run(0, {Action::kRemove, old}).status).fact,
-            "these members send with the key " + old + ": n1, n2, n3");
+            "these members encrypt their traffic with the key " + old + ": n1, n2, n3");
   EXPECT_EQ(agents.Run(0, {Action::kUse, "12345678"}).status.code(), absl::StatusCode::kNotFound);
   const std::string fresh = agents.Run(0, {Action::kAdd, ""}).key;
   EXPECT_EQ(agents.FirstOf(1), old);

@@ -82,17 +82,18 @@ TEST_F(KeysTest, OtherOwnersLinksAndFoldersAreRefused) {
             "user 8 owns " + path_ + " and can read the key; run: chown 7 " + path_);
   ASSERT_EQ(unlink(path_.c_str()), 0);
   std::filesystem::create_symlink(folder_.Write("real", first_), path_);
-  EXPECT_EQ(ErrorOf(path_), path_ + " is a symbolic link; name the file itself");
+  EXPECT_EQ(ErrorOf(path_), path_ + " is a symbolic link; specify the file itself");
   EXPECT_EQ(ErrorOf(folder_.path()),
-            folder_.path() + " is not a regular file; name a file that holds the key");
+            folder_.path() + " is not a regular file; specify a file that contains the key");
 }
 
 TEST_F(KeysTest, AnErrorNamesTheLineAndNotItsContent) {
   Write(first_ + "hunter2\n");
   const std::string error = ErrorOf(path_);
-  EXPECT_EQ(error, "in " + path_ + ", line 2 is not a key; 'muster keygen' prints one");
+  EXPECT_EQ(error, "in " + path_ +
+                       ", line 2 is not a valid encryption key; generate one with 'muster keygen'");
   Write("# no key yet\n");
-  EXPECT_TRUE(absl::StrContains(ErrorOf(path_), path_ + " has no key; write one key"));
+  EXPECT_TRUE(absl::StrContains(ErrorOf(path_), path_ + " contains no key; write one key"));
   Write(std::string(20'000, '#'));
   EXPECT_TRUE(absl::StrContains(ErrorOf(path_), path_ + " is too long: the limit is 16384 bytes"));
 }
@@ -132,7 +133,7 @@ TEST_F(OwnKeysTest, AChangeIsOnDiskBeforeItCounts) {
 TEST_F(OwnKeysTest, ARefusedOrUnsavedChangeLeavesTheRing) {
   Apply({KeyChange::Kind::kRemove, keys_.ring().first().id()});
   EXPECT_TRUE(errors_.empty()) << "never within the call";
-  EXPECT_TRUE(Await(0).starts_with("this agent sends with the key")) << errors_[0];
+  EXPECT_TRUE(Await(0).starts_with("this agent encrypts its traffic with the key")) << errors_[0];
   EXPECT_FALSE(std::filesystem::exists(path_));
   std::filesystem::create_directories(path_ + ".new/x");
   Apply(KeyChange::Add(seal::ClusterKey::Make()));
@@ -173,7 +174,7 @@ TEST_F(KeysTest, EncryptionFollowsFromTheKey) {
     config.encryption = mode;
     const std::string error = PartsOf(read().status());
     EXPECT_TRUE(error.starts_with("--encryption " + std::string(mode) +
-                                  " needs a key\nthere is no file " + path_ + "\n"))
+                                  " requires a key\nthere is no file " + path_ + "\n"))
         << error;
   }
   config.encryption = "";

@@ -113,7 +113,7 @@ TEST_F(OwnIdentityTest, AFileOfANewerVersionIsRefusedInThreeLines) {
   std::ofstream(folder_ + "/identity") << "muster-identity 2\n";
   EXPECT_EQ(PartsOf(OpenIdentity(folder_, "blue").status()),
             "cannot read this host's identity\n" + folder_ +
-                "/identity has a newer format than this version of Muster reads\n"
+                "/identity: the file has a newer format than this version of Muster can read\n"
                 "install the newer version of Muster again");
 }
 

@@ -149,7 +149,7 @@ TEST_F(QueryHubTest, AProgramThatGoesFailsOnlyItsOwnQueries) {
   const uint64_t kept = Arrive("b");
   const core::QueryResult result = AnswerTo(Arrive("a"));
   EXPECT_EQ(result.status, Status::kFailed);
-  EXPECT_EQ(result.detail, "its program disconnected before it answered");
+  EXPECT_EQ(result.detail, "its application disconnected before responding");
   EXPECT_EQ(first_, Ids{kept}) << "no query runs twice";
   EXPECT_TRUE(hub_->Answer(kept, {}));
 }
@@ -176,7 +176,7 @@ TEST_F(QueryHubTest, KeepsTheLimitsOfAnAnswer) {
   Turn();
   hub_->Answer(1, {.data = std::string(65'537, 'x')});
   EXPECT_EQ(answers_[1].status, Status::kFailed);
-  EXPECT_EQ(answers_[1].detail, "its answer has 65537 bytes; the limit is 65536");
+  EXPECT_EQ(answers_[1].detail, "its response has 65537 bytes; the limit is 65536");
   hub_->Answer(2, {.status = Status::kFailed, .detail = std::string(254, 'x') + "\xe2\x82\xac"});
   EXPECT_EQ(answers_[2].detail, std::string(254, 'x'));
 }

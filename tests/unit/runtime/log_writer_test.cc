@@ -73,7 +73,8 @@ void FillAndRead(const Pipe& pipe) {
     for (absl::string_view line : absl::StrSplit(text, '\n', absl::SkipEmpty())) {
       size_t count = 1;
       if (absl::ConsumePrefix(&line, "event=log.dropped lines=")) {
-        ASSERT_TRUE(absl::ConsumeSuffix(&line, " detail=\"they could not be written in time\""));
+        ASSERT_TRUE(
+            absl::ConsumeSuffix(&line, " detail=\"these log lines could not be written in time\""));
         ASSERT_TRUE(absl::SimpleAtoi(line, &count));
       } else {
         ASSERT_EQ(line, absl::StrCat("line ", next));
@@ -111,7 +112,7 @@ TEST(LogWriterTest, CountsLinesThatFindNoRoomOnTheDisk) {
   writer.SwitchTo([] { return -1; });
   writer.Write("five\n");
   EXPECT_EQ(pipe.ReadUntil("five\n"),
-            "event=log.dropped lines=3 detail=\"they could not be written in time\"\n"
+            "event=log.dropped lines=3 detail=\"these log lines could not be written in time\"\n"
             "four\nfive\n");
   WaitForEnd(writer);
 }

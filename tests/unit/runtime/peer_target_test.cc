@@ -66,7 +66,7 @@ TEST(TargetTest, OnlyASettingNamesACommandAndOnlyItsProgramIsShown) {
   }
   EXPECT_EQ(
       PeerTarget::Parse("exec:list secret").status().message(),
-      "'exec:list ...' is not HOST or HOST:PORT: only --join and 'muster join' run a command");
+      "'exec:list ...' is not HOST or HOST:PORT: only --join and 'muster join' can run a command");
 }
 
 TEST(TargetTest, ReadsWhatToolsPrint) {

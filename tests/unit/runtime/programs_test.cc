@@ -133,7 +133,7 @@ TEST(ErrandsTest, NothingWaitsForWorkThatHangs) {
   errands.Ask([fd = ends[0]] { return AwaitEndOf(fd); }, take);
   errands.Ask([] { return 1; }, take);
   uv_run(loop.get(), UV_RUN_DEFAULT);
-  EXPECT_EQ(results, std::vector<std::string>(2, "the disk does not answer"));
+  EXPECT_EQ(results, std::vector<std::string>(2, "the disk is not responding"));
   close(ends[1]);
 }
 
@@ -181,7 +181,7 @@ TEST(ProgramCheckTest, SaysWhyAProgramCannotRun) {
   EXPECT_EQ(fault("#!/usr/bin/env sh\r\n"), " has Windows line endings");
   EXPECT_EQ(fault("\xef\xbb\xbf#!/bin/sh\n"), " has a byte order mark before its '#!'");
   EXPECT_EQ(fault("\xff\xfe#"), " is saved as UTF-16 or UTF-32");
-  EXPECT_EQ(fault("#!/no/perl -w\n"), " needs /no/perl, which cannot be run here");
+  EXPECT_EQ(fault("#!/no/perl -w\n"), " needs /no/perl, which cannot be executed on this host");
   EXPECT_FALSE(FindProgramFault("/bin/sh"));
   EXPECT_EQ(FindProgramFault(folder)->fact, folder + " is not a file");
   EXPECT_EQ(FindProgramFault("/no/such")->fact, "there is no program /no/such");

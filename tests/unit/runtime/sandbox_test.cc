@@ -14,7 +14,7 @@ TEST(SandboxTest, EachLimitNamesItsLineAndNoneIsTakenForASecret) {
   const std::pair<const char*, const char*> cases[] = {
       {"sudo -n true", "muster run"},
       {"ping: socket: Operation not permitted", "AmbientCapabilities=CAP_NET_RAW"},
-      {"touch: cannot touch '/srv/a': Read-only file system", "ReadWritePaths=FOLDER"},
+      {"touch: cannot touch '/srv/a': Read-only file system", "ReadWritePaths=DIR"},
       {"Address family not supported by protocol", "RestrictAddressFamilies= "},
       {"test -e /tmp/mark", "PrivateTmp=no"},
       {"ls /home", "ProtectHome=read-only"},

@@ -223,8 +223,9 @@ TEST_F(JoinCommandTest, ACommandThatFailsKeepsItsAddresses) {
   setenv("PEERS", "echo localhost:9 fd00::1 127.0.0.8; echo 127.0.0.7 >&2", 1);
   EXPECT_EQ(Ask(book), "127.0.0.1:9 127.0.0.8:7946 ");
   setenv("PEERS", "echo 127.0.0.6; printf 'not\\nallowed\\n' >&2; exit 3", 1);
-  EXPECT_EQ(Ask(book),
-            "127.0.0.1:9 127.0.0.8:7946 exec:eval ...: exit code 3, and it said: not allowed");
+  EXPECT_EQ(
+      Ask(book),
+      "127.0.0.1:9 127.0.0.8:7946 exec:eval ...: exit code 3; its error output was: not allowed");
   setenv("PEERS", "echo 127.0.0.5", 1);
   EXPECT_EQ(Ask(book), "127.0.0.5:7946 ");
 }
@@ -232,7 +233,7 @@ TEST_F(JoinCommandTest, ACommandThatFailsKeepsItsAddresses) {
 TEST_F(JoinCommandTest, SaysWhyThereIsNoAddress) {
   for (const auto& [command, error] :
        {std::pair("true", "exec:true: it printed no address"),
-        std::pair("/no/such", "exit code 127, and it said: "),
+        std::pair("/no/such", "exit code 127; its error output was: "),
         std::pair("echo fd00::1", "fd00::1: this agent is bound to 127.0.0.1"),
         std::pair("yes 127.0.0.2", "exec:yes ...: it printed more than 1048576 bytes")}) {
     SeedBook book = Book(command);

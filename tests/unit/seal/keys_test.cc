@@ -57,7 +57,7 @@ TEST(KeyRingTest, ErrorsNameTheLineButNotItsContent) {
   const absl::Status status = KeyRing::FromText("\n" + secret + "\n").status();
   EXPECT_TRUE(absl::IsInvalidArgument(status));
   const std::string message(status.message());
-  EXPECT_EQ(message, "line 2 is not a key; 'muster keygen' prints one");
+  EXPECT_EQ(message, "line 2 is not a valid encryption key; generate one with 'muster keygen'");
   KeyRing full;
   for (size_t i = 0; i < KeyRing::kKeysMax; ++i) ASSERT_TRUE(full.Add(ClusterKey::Make()).ok());
   EXPECT_TRUE(absl::IsResourceExhausted(full.Add(ClusterKey::Make())));

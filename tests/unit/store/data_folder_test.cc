@@ -85,7 +85,7 @@ TEST_F(DataFolderTest, ASecondHolderIsRefusedWithThePid) {
   EXPECT_NE(text.find("process " + std::to_string(getpid())), std::string::npos) << text;
   const Error error = Error::Of(second.status());
   EXPECT_TRUE(error.Is(errors::kDataFolderInUse));
-  EXPECT_EQ(error.what, "the data folder " + base_ + "/d is in use");
+  EXPECT_EQ(error.what, "the data directory " + base_ + "/d is in use");
   EXPECT_TRUE(error.remedy.ends_with("--data-dir DIR")) << text;
 }
 

@@ -49,8 +49,7 @@ TEST(DatastoreUrl, None) {
   EXPECT_FALSE(Parsed("sqlite:p").is_none());
   EXPECT_TRUE(
       Refused("nonesuch")
-          .starts_with(
-              "the datastore URL names an unknown kind of datastore; write none, sqlite:PATH, "));
+          .starts_with("the datastore URL has an unknown scheme; write none, sqlite:PATH, "));
   EXPECT_EQ(Parsed("none").shown, "none");
 }
 
@@ -211,7 +210,7 @@ TEST(DatastoreUrl, RedisSettingsThatCannotWork) {
         {"rediss://h?sslpassword=a&rest=b", "unknown parameter number 2;"},
         {"rediss://h?lone", "unknown parameter number 1;"},
         {"redis://a b", "write %20"},
-        {"host=h dbname=d", "unknown kind"},
+        {"host=h dbname=d", "unknown scheme"},
         {"redis://h?sentinel_password=hunter2", "no sentinels"},
         {"redis://a,b/m", "+sentinel://"},
         {"redis://a,", "no host name"},

@@ -154,7 +154,7 @@ TEST_F(IdentityFileTest, ANewerFormatIsNeitherDamagedNorReplaced) {
       const absl::Status status = Load().status();
       const std::string message(status.message());
       EXPECT_EQ(status.code(), absl::StatusCode::kFailedPrecondition) << text;
-      EXPECT_TRUE(message.starts_with(Path(suffix) + " ")) << message;
+      EXPECT_TRUE(message.starts_with(Path(suffix) + ": the file ")) << message;
       EXPECT_TRUE(message.ends_with("; install the newer version of Muster again")) << message;
     }
   }
@@ -167,8 +167,8 @@ TEST_F(IdentityFileTest, VersionsBeforeTheFirstReleaseAreNamed) {
   Write(Path(), WithChecksum("muster-identity 1\nid 0123456789abcdef0123456789abcdef\nepoch 2\n"));
   EXPECT_EQ(Load().status().message(),
             Path() +
-                " is of Muster aa407cb or older, which was never released; choose another "
-                "folder with --data-dir DIR");
+                ": the file was written by Muster aa407cb or older, which was never released; "
+                "choose another directory with --data-dir DIR");
 }
 
 TEST_F(IdentityFileTest, NewTagsOutliveDamageToTheFile) {

@@ -414,8 +414,8 @@ TEST_F(JournalTest, ANewerFormatIsNeitherReadNorReplaced) {
   const absl::Status status = journal.Load(now()).status();
   EXPECT_EQ(status.message(),
             path() +
-                " has format 2, and this version of Muster reads only format 1; install the "
-                "newer version of Muster again; then `muster restart`");
+                " has format 2, and this version of Muster reads only format 1; install the newer "
+                "version of Muster again; then run `muster restart`");
   EXPECT_EQ(journal.Write(Batch(2, Event(1, 2)), now()), status);
   EXPECT_EQ(journal.Read({}, 10).status(), status);
   EXPECT_EQ(ReadFile(), before);
@@ -473,7 +473,7 @@ TEST_F(JournalTest, AFileThatIsDeletedMeanwhileIsToldWithTheRemedy) {
   for (int i = 0; i < 2; ++i) {
     const absl::Status status = journal->Write(Batch(2, Event(1, 2)), now());
     EXPECT_EQ(status.message(),
-              path() + " was moved or deleted; `muster restart` begins a new file");
+              path() + " was moved or deleted; run `muster restart` to create a new file");
     EXPECT_EQ(journal->Read({}, 10).status(), status);
   }
   EXPECT_FALSE(std::filesystem::exists(path())) << "it would lack most of the state";
@@ -518,7 +518,7 @@ TEST_F(UnreadableJournal, NeedsARestartIfItsEventsWouldComeBehindNewerOnes) {
   ASSERT_TRUE(Open()->Write(Batch(1, Event(1, 1)), now()).ok());
   const absl::Status status = LoadLate({3, 0}).status();
   EXPECT_EQ(status.message(),
-            path() + " could not be read when the agent started; `muster restart` reads it");
+            path() + " could not be read when the agent started; run `muster restart` to read it");
   EXPECT_EQ(journal_->Write(Batch(1, Event(1, 2)), now()), status);
 }
 

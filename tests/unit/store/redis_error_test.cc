@@ -110,7 +110,7 @@ TEST(RedisErrorTest, EachCauseHasItsOwnRemedy) {
        "ann +select"},
       {"NOPERM No permissions to access a key", errors::kDatastoreForbidden, "ann '~muster:"},
       {"OOM command not allowed", errors::kDatastoreFull, "maxmemory"},
-      {"READONLY You can't write", errors::kDatastoreReadOnly, "write its master"},
+      {"READONLY You can't write", errors::kDatastoreReadOnly, "use its master"},
       {"MISCONF Errors writing to the AOF file", errors::kDatastoreReadOnly, "its disk"},
       {"NOREPLICAS Not enough", errors::kDatastoreReadOnly, "min-replicas-to-write"},
       {"LOADING Redis is loading", errors::kDatastoreNotReady, "wait"},
@@ -124,8 +124,9 @@ TEST(RedisErrorTest, EachCauseHasItsOwnRemedy) {
   }
   EXPECT_EQ(RedisError("ERR something new", "").remedy, "");
   EXPECT_TRUE(RedisAuthError("ERR wrong number of arguments").remedy.starts_with("Redis 5"));
-  EXPECT_TRUE(absl::StrContains(
-      RedisAuthError("ERR Client sent AUTH, but no password is set").remedy, "remove it"));
+  EXPECT_TRUE(
+      absl::StrContains(RedisAuthError("ERR Client sent AUTH, but no password is set").remedy,
+                        "remove the password"));
 }
 
 TEST(RedisErrorTest, ProtectedModeIsNamed) {

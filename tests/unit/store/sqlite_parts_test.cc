@@ -49,16 +49,16 @@ TEST_F(SqlitePartsTest, AConnectionNeedsAFile) {
 TEST_F(SqlitePartsTest, WhatCannotBeCreatedIsNamedWithItsRemedy) {
   EXPECT_EQ(SqliteFileLock::Take(path_ + "/x/presence.db").status().message(),
             "cannot create " + path_ +
-                "/x/presence.db.lock: No such file or directory; create its folder");
+                "/x/presence.db.lock: No such file or directory; create its directory");
   ASSERT_EQ(symlink("/nowhere", (path_ + ".lock").c_str()), 0);
   EXPECT_EQ(SqliteFileLock::Take(path_).status().message(),
             "cannot create " + path_ +
                 ".lock: Too many levels of symbolic links; remove this symbolic link: no agent "
                 "created it");
   ASSERT_EQ(mkdir(path_.c_str(), 0700), 0);
-  EXPECT_EQ(
-      CreateSqliteFile(path_).message(),
-      "cannot use " + path_ + ": it is a folder or a device; move it away, or name another file");
+  EXPECT_EQ(CreateSqliteFile(path_).message(),
+            "cannot use " + path_ +
+                ": it is a directory or a device; move it elsewhere, or choose another file");
 }
 
 TEST_F(SqlitePartsTest, AFileThatNobodyCallsADatabaseIsLeftAlone) {

@@ -147,7 +147,7 @@ TEST_F(OwnServicesTest, TwoOwnersOfOneServiceAreRefused) {
   services_->Start({Configured(81)}, {}, false);
   EXPECT_TRUE(services_->Put(Web(), 7).ok());
   ExpectError(services_->Put(Web(), 8), absl::StatusCode::kAlreadyExists,
-              "another program holds web:80, which is up since ");
+              "another process has registered web:80, which has been up for ");
   for (const OwnServices::Holder holder : {0, 8}) {
     ExpectError(services_->Put(Web(81), holder), absl::StatusCode::kAlreadyExists,
                 "web:81 is a [[service]] in the config file");
@@ -155,7 +155,7 @@ TEST_F(OwnServicesTest, TwoOwnersOfOneServiceAreRefused) {
   ExpectError(services_->Remove({"web", 81}), absl::StatusCode::kFailedPrecondition, "config file");
   ExpectError(services_->Remove({"web", 82}), absl::StatusCode::kNotFound, "web:82");
   ExpectError(services_->Remove({"web", 80}), absl::StatusCode::kFailedPrecondition,
-              "a program holds web:80");
+              "a running process has registered web:80");
   services_->Release({"web", 80}, 7);
   EXPECT_EQ(Text(), "80 down: the program is gone, 81 down: not checked yet");
 }
@@ -170,7 +170,7 @@ TEST_F(OwnServicesTest, BadOrdersChangeNothing) {
   ExpectError(services_->Put(order, 0), absl::StatusCode::kInvalidArgument, "1006 bytes");
   order.check = "tcp";
   order.every = Duration::Millis(1);
-  ExpectError(services_->Put(order, 0), absl::StatusCode::kInvalidArgument, "every 1ms");
+  ExpectError(services_->Put(order, 0), absl::StatusCode::kInvalidArgument, "interval 1ms");
   ExpectError(services_->Put(Web(0), 0), absl::StatusCode::kInvalidArgument, "port 0");
   EXPECT_EQ(changes_, 0);
   EXPECT_EQ(Text(), "");

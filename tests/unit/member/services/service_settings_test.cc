@@ -46,9 +46,11 @@ TEST(ServiceSettingsTest, MistakesAreNamed) {
        {Case{{"", "80"}, "service ''"}, Case{{"a b", "80"}, "'a b'"},
         Case{{"web", ""}, "port '' is not a number from 1 to 65535"},
         Case{{"web", "65536"}, "port '65536'"}, Case{{"web", "0"}, "port '0'"},
-        Case{{"web", "80", "ping"}, "'ping' is not a check\nwrite tcp, http:/PATH, https:/PATH"},
+        Case{{"web", "80", "ping"},
+             "'ping' is not a valid health check\nwrite tcp, http:/PATH, https:/PATH"},
         Case{{"web", "80", "tcp", "2"}, "every '2' is not a duration"},
-        Case{{"web", "80", "tcp", "10ms"}, "every 10ms\nwrite a duration from 100ms to 1h"},
+        Case{{"web", "80", "tcp", "10ms"},
+             "interval 10ms is out of range\nwrite a duration from 100ms to 1h"},
         Case{{"web", "80", "tcp", "2s", {"=x"}}, "tag key"}}) {
     const std::string problems = ProblemsOf({{"ok", "1"}, c.config});
     EXPECT_TRUE(absl::StartsWith(problems, "bad [[service]], number 2 in the config file\n"))
@@ -62,14 +64,15 @@ TEST(ServiceSettingsTest, EachServiceIsThereOnceAndThereAreAtMost64) {
   for (int port = 1; port <= 64; ++port) configs.push_back({"web", std::to_string(port)});
   EXPECT_EQ(ProblemsOf(configs), "");
   configs.push_back({"web", "7"});
-  EXPECT_TRUE(
-      absl::StartsWith(ProblemsOf(configs),
-                       "bad [[service]], number 65 in the config file\n"
-                       "web:7 is already there, as number 7 in the config file\nremove one"))
+  EXPECT_TRUE(absl::StartsWith(
+      ProblemsOf(configs),
+      "bad [[service]], number 65 in the config file\n"
+      "web:7 is already defined by [[service]] number 7 in the config file\nremove one"))
       << ProblemsOf(configs);
   configs.back().port = "65";
   EXPECT_EQ(ProblemsOf(configs),
-            "too many services in the config file: 65\na host can have 64; the last is number 65 "
+            "too many services in the config file: 65\nthe limit is 64 per host, and the last "
+            "[[service]] is number 65 "
             "in the config file\n"
             "remove those that no other host needs\n");
 }

@@ -76,15 +76,15 @@ TEST(CheckCauseTest, NamesTheAddressOfAListener) {
   const Error loopback = RefusalAt("10.0.1.11", {"127.0.0.1"});
   EXPECT_TRUE(loopback.Is(errors::kListensElsewhere));
   EXPECT_EQ(loopback.Line(),
-            "the program listens on 127.0.0.1:8080, where other hosts cannot reach it; let it "
-            "listen on 10.0.1.11 or on 0.0.0.0");
+            "the service listens on 127.0.0.1:8080, where other hosts cannot reach it; configure "
+            "it to listen on 10.0.1.11 or on 0.0.0.0");
   EXPECT_EQ(RefusalAt("10.0.1.11", {"::1", "10.9.9.9"}).fact,
-            "the program listens on 10.9.9.9:8080, but this host advertises 10.0.1.11");
+            "the service listens on 10.9.9.9:8080, but this host advertises 10.0.1.11");
   EXPECT_EQ(RefusalAt("fd00::1", {"0.0.0.0"}).Line(),
-            "the program listens on 0.0.0.0:8080 (IPv4 only), but this host advertises fd00::1; "
-            "let it listen on fd00::1 or on [::]");
+            "the service listens on 0.0.0.0:8080 (IPv4 only), but this host advertises fd00::1; "
+            "configure it to listen on fd00::1 or on [::]");
   EXPECT_EQ(RefusalAt("10.0.1.11", {"::"}).fact,
-            "the program listens on [::]:8080 (IPv6 only), but this host advertises 10.0.1.11");
+            "the service listens on [::]:8080 (IPv6 only), but this host advertises 10.0.1.11");
 }
 
 TEST(CheckCauseTest, ClaimsNoMoreThanTheListenersShow) {
@@ -102,7 +102,8 @@ TEST(CheckCauseTest, KnowsAContainerThatLacksTheAdvertisedAddress) {
   EXPECT_TRUE(RefusalAt("10.0.1.11", {"0.0.0.0"}, false).Is(errors::kAddressNotLocal));
   EXPECT_TRUE(RefusalAt("10.0.1.11", {"172.17.0.2"}, false).Is(errors::kAddressNotLocal));
   EXPECT_TRUE(RefusalAt("10.0.1.11", {}, false).Is(errors::kNoListener));
-  EXPECT_EQ(RefusalAt("10.0.1.11", {"127.0.0.1"}, false).remedy, "let it listen on 0.0.0.0");
+  EXPECT_EQ(RefusalAt("10.0.1.11", {"127.0.0.1"}, false).remedy,
+            "configure it to listen on 0.0.0.0");
 }
 
 TEST(CheckCauseTest, OnlyTheAddressOfTheHostIsCalledAdvertised) {
@@ -110,9 +111,9 @@ TEST(CheckCauseTest, OnlyTheAddressOfTheHostIsCalledAdvertised) {
   const Listeners loopback = {AddressList({"127.0.0.1"})};
   EXPECT_TRUE(FindListenerFault(loopback, where, false, AddressOf::kService).ok());
   EXPECT_EQ(ExplainRefusal(loopback, where, false, AddressOf::kService).fact,
-            "no program accepts connections at 172.17.0.2:8080");
+            "no process accepts connections at 172.17.0.2:8080");
   EXPECT_EQ(ExplainRefusal({AddressList({"10.0.1.11"})}, where, true, AddressOf::kService).fact,
-            "the program listens on 10.0.1.11:8080, but the service has the address 172.17.0.2");
+            "the service listens on 10.0.1.11:8080, but its registered address is 172.17.0.2");
 }
 
 TEST(CheckCauseTest, AUrlIsExplainedByTheAddressThatWasDialed) {
@@ -122,8 +123,8 @@ TEST(CheckCauseTest, AUrlIsExplainedByTheAddressThatWasDialed) {
       FindCause(*ParseCheck("http://localhost:8080"), *Address::Parse("10.0.1.11:443"), refused,
                 [] { return Listeners{AddressList({"10.0.1.11"})}; });
   EXPECT_EQ(cause.Line(),
-            "the program listens on 10.0.1.11:8080, but the URL of the check leads to 127.0.0.1; "
-            "let it listen on 127.0.0.1 or on 0.0.0.0, or correct the URL");
+            "the service listens on 10.0.1.11:8080, but the health check URL points to 127.0.0.1; "
+            "configure it to listen on 127.0.0.1 or on 0.0.0.0, or correct the URL");
 }
 
 TEST(CheckCauseTest, SaysWhyACommandCannotRun) {
@@ -136,7 +137,8 @@ TEST(CheckCauseTest, SaysWhyACommandCannotRun) {
   EXPECT_EQ(fact(folder.Write("plain", "true\n"), 126), folder / "plain is not executable");
   EXPECT_EQ(fact(folder.Write("crlf", "#!/bin/sh\r\n", 0700), 127),
             folder / "crlf has Windows line endings");
-  EXPECT_EQ(fact("cd /; no-such", 127), "a program or library that the check needs was not found");
+  EXPECT_EQ(fact("cd /; no-such", 127),
+            "a program or library that the health check needs was not found");
   EXPECT_EQ(fact("sh -c false", 1), "");
 }
 

@@ -69,7 +69,7 @@ TEST(ParseCheckTest, MistakesAreNamed) {
                                  "http://1",
                                  "http://a..b",
                                  "http://a\\b"}) {
-    EXPECT_EQ(FaultOfCheck(text).fact, "'" + text + "' is not a check");
+    EXPECT_EQ(FaultOfCheck(text).fact, "'" + text + "' is not a valid health check");
   }
   for (const char* const text : {"http://host/health x", "http:/a b", "https:/a\r\nX: y"}) {
     EXPECT_TRUE(FaultOfCheck(text).remedy.ends_with("%20"));
@@ -105,7 +105,8 @@ TEST(ParseCheckTest, ReadsTheHostAndTheStatuses) {
   EXPECT_EQ(target.host.text, "web:8443");
   EXPECT_EQ(target.statuses, (std::vector<int>{200, 401}));
   for (const char* const host : {"a b", "a\r\nX: y", "http://web", "web/"}) {
-    EXPECT_TRUE(FaultOfCheck("http:/", {.host = host}).fact.ends_with("is not a host")) << host;
+    EXPECT_TRUE(FaultOfCheck("http:/", {.host = host}).fact.ends_with("is not a valid host name"))
+        << host;
   }
   for (const char* const status :
        {"2xx", "199", "600", "200,", "200-299", "200,201,202,203,204,205,206,207,208"}) {
@@ -122,7 +123,7 @@ TEST(CheckCaTest, TheApiGivesTextAndAllOthersNameAFile) {
     return FaultOfCheck("https:/", {.ca = ca}, CheckSource::kApi).fact;
   };
   EXPECT_EQ(from_api(folder / "ca.crt"), "check_ca is not a certificate in PEM format");
-  EXPECT_EQ(from_api(pem + "-----BEGIN PRIVATE KEY-----"), "check_ca has a private key");
+  EXPECT_EQ(from_api(pem + "-----BEGIN PRIVATE KEY-----"), "check_ca contains a private key");
   EXPECT_EQ(from_api(std::string(4097, 'a')), "check_ca has 4097 bytes, and the limit is 4096");
   EXPECT_EQ(FaultOfCheck("https:/", {.ca = pem}).fact, "check-ca takes a path, not PEM text");
   EXPECT_EQ(FaultOfCheck("https:/", {.ca = "a"}).fact, "check-ca 'a' is not an absolute path");
