@@ -1,4 +1,4 @@
-"""The hosts have a firewall. One of them meets the faults of "It does not join"."""
+"""The hosts have a firewall, which blocks the join until the reader opens the port."""
 
 from reader import after, before
 
@@ -50,17 +50,3 @@ def the_cause_is_named(page):
 @after("muster history")
 def the_history_has_it(page):
     assert "web-3 failed: its agent is frozen" in page.output, page.output
-
-
-@before("grep -E")
-def the_name_was_forgotten(page):
-    page.web3.run("systemctl stop muster && rm -r /var/lib/muster && "
-                  "sed -i /^cluster/d /etc/muster/muster.toml && systemctl start muster")
-    said = page.web3.run("muster join 10.0.1.11", check=False)
-    assert "belongs to cluster 'shop-prod', this agent to 'default'" in said, said
-
-
-@after("grep -E")
-def the_difference_is_shown(page):
-    assert len(page.output.split("\n")) == 9, page.output
-    assert "shop-prod" in page.output and "default" in page.output, page.output
