@@ -1,6 +1,6 @@
 """The properties that each list must have at each moment, also during troubles.
 
-The numbers in their names are those of "After any trouble" in the manual's guarantees.md.
+The numbers in their names are those of "Consistency and recovery" in guarantees.md.
 To add a property, write a Rule, and name it in RULES.
 """
 
