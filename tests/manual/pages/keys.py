@@ -1,6 +1,6 @@
-"""After each change, all hosts have one key: a new one."""
+"""Enabling encryption causes no failure. After each change, all hosts have the same new key."""
 
-from reader import after
+from reader import after, before
 
 KEYS = "/var/lib/muster/keys"
 seen = []
@@ -14,13 +14,36 @@ def the_key(page):
     return min(keys)
 
 
-def prepare(page):
-    seen.append(page.web1.run("muster keygen").strip())
+@after("1i encryption")
+def all_encrypt(page):
     for host in page.hosts:
-        host.run(f"echo {seen[0]} | install -o muster -m 600 /dev/stdin {KEYS}")
-        host.run("muster restart >/dev/null 2>&1 &")
+        host.expect("muster status >/tmp/status && ! grep 'do not encrypt' /tmp/status")
+        host.expect("muster status", "hosts without the key are accepted")
+
+
+@after("grep Encryption")
+def nobody_has_failed(page):
+    assert "on, key" in page.output, page.output
     for host in page.hosts:
-        host.expect("muster status", "on, key")
+        host.expect("muster members --status 'alive!' --expect 3")
+        history = host.run("muster history -o jsonl")
+        assert "restarted" in history and "failed" not in history, history
+
+
+@before("--key-file cluster.key")
+def a_new_host_is_refused(page):
+    page.web3.run("systemctl stop muster && rm /var/lib/muster/* && systemctl start muster")
+    page.web3.expect("! muster join 10.0.1.11", "this agent has no key")
+
+
+@after("--key-file cluster.key")
+def the_new_host_is_a_member(page):
+    page.web3.expect("muster members --status 'alive!' --expect 3")
+
+
+@before("keys rotate")
+def all_have_the_first_key(page):
+    seen.append(page.web1.type("cat cluster.key")[1].strip())
     assert the_key(page) == seen[0]
 
 

@@ -1,6 +1,6 @@
-"""The key and the tokens take effect, and the rows of the table of rights hold."""
+"""The tokens take effect, and the table of permissions is correct."""
 
-from reader import after, before
+from reader import after
 
 API = "curl -sS --cacert tls.crt -o /dev/null -w '%{http_code}' https://10.0.1.11:7980"
 
@@ -8,33 +8,6 @@ API = "curl -sS --cacert tls.crt -o /dev/null -w '%{http_code}' https://10.0.1.1
 def code(host, path, token="", method="GET"):
     header = f' -H "Authorization: Bearer $(cat {token}.token)"' * bool(token)
     return host.type(f"{API}{path} -X {method}{header}")[1].strip()
-
-
-@after("1i encryption")
-def all_encrypt(page):
-    for host in page.hosts:
-        host.expect("muster status >/tmp/status && ! grep 'do not encrypt' /tmp/status")
-        host.expect("muster status", "hosts without the key are accepted")
-
-
-@after("grep Encryption")
-def nobody_has_failed(page):
-    assert "on, key" in page.output, page.output
-    for host in page.hosts:
-        host.expect("muster members --status 'alive!' --expect 3")
-        history = host.run("muster history -o jsonl")
-        assert "restarted" in history and "failed" not in history, history
-
-
-@before("--key-file cluster.key")
-def a_new_host_is_refused(page):
-    page.web3.run("systemctl stop muster && rm /var/lib/muster/* && systemctl start muster")
-    page.web3.expect("! muster join 10.0.1.11", "this agent has no key")
-
-
-@after("--key-file cluster.key")
-def the_new_host_is_a_member(page):
-    page.web3.expect("muster members --status 'alive!' --expect 3")
 
 
 @after("SSL_CERT_FILE")
