@@ -10,6 +10,7 @@ from reader import before
 from reader import wait_for
 
 AGENT = "-- agent"
+shown_tables = []
 
 
 def without_times(table):
@@ -20,6 +21,11 @@ def without_times(table):
 def wait_for_row(page, pattern, words="members"):
     command = checkout.for_host(f"bazel run //:muster -- {words}", page.web1)
     wait_for(lambda: re.search(pattern, page.web1.type(command)[1]), f"web-1 shows '{pattern}'")
+
+
+@after("STATUS")
+def remember_the_table(page):
+    shown_tables.append(page.block.text)
 
 
 @after("tools/demo")
@@ -39,9 +45,9 @@ def the_third_host_does_the_same(page):
         wait_for_row(page, rf"{name} +alive +\S+ +\S+ +[\d.]+ms")  # probed, so it has an RTT
 
 
-@after("STATUS")
+@after("-- members")
 def members_prints_what_is_shown(page):
-    assert without_times(page.output) == without_times(page.block.text), page.output
+    assert without_times(page.output) == without_times(shown_tables[0]), page.output
 
 
 @before("presence list")
