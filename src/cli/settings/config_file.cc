@@ -12,6 +12,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_format.h"
+#include "src/agent/start/foreign_keys.h"
+#include "src/api/schema/json.h"
 #include "src/base/address.h"
 #include "src/base/strings.h"
 #include "src/cli/common/error_codes.h"
@@ -27,6 +29,8 @@ namespace {
 
 // Far more than settings need. A wrong file must not fill the memory.
 constexpr size_t kFileBytesMax = 1 << 20;
+// A larger JSON file gets no hints, because parsing takes quadratic time in the keys of an object.
+constexpr size_t kJsonValuesMax = 10'000;
 
 // A value as the text that a flag would have; nullopt for lists, tables and dates.
 std::optional<std::string> TextOf(const toml::node& node) {
@@ -69,8 +73,84 @@ struct Origin {
 };
 
 // In TOML, a table ends only where the next one begins.
-constexpr char kMoveUp[] = "move a setting of the agent to the top of the file, above all tables";
+constexpr char kMoveUp[] = "move agent settings to the top of the file, above all tables";
 
+// For a key of Serf or Consul. `where`: its line, or its file.
+Failure ForeignKeyFailure(const std::string& what, const std::string& where,
+                          const agent::KeyHint& hint) {
+  return {errors::kBadConfigFile, what, where + "; " + hint.fact, hint.remedy};
+}
+// Reports the keys of Consul's health check definitions in `node`. False if it has none.
+bool ReportForeignCheck(const toml::node& node, const Origin& origin, ConfigFile* file) {
+  bool has_any = false;
+  if (const toml::array* const list = node.as_array()) {
+    for (const toml::node& each : *list) has_any |= ReportForeignCheck(each, origin, file);
+  } else if (const toml::table* const table = node.as_table()) {
+    for (const auto& [key, value] : *table) {
+      const auto hint = agent::FindKeyHint(agent::KeyScope::kCheck, key.str());
+      if (!hint) continue;
+      const int line = LineNumber(key.source());
+      file->Report(line, ForeignKeyFailure("unknown key '" + std::string(key.str()) +
+                                               "' in the health check of a [[service]]",
+                                           origin.Where(line), *hint));
+      has_any = true;
+    }
+  }
+  return has_any;
+}
+// The hint for an unknown key in a [[service]]. Nullopt if it is not one of Consul.
+std::optional<agent::KeyHint> FindServiceKeyHint(const std::string& name, const toml::node& value) {
+  // Without a URL, this is the agent's own setting, too far down in the file.
+  if (name == "http" && TextOf(value).value_or("").find("://") == std::string::npos)
+    return std::nullopt;
+  return agent::FindKeyHint(agent::KeyScope::kService, name);
+}
+// Reports an unknown key at the top of the file if it is one of Serf or Consul.
+bool ReportForeignSetting(const toml::key& key, const Origin& origin, ConfigFile* file) {
+  const std::string name(key.str());
+  // A file in the config directory cannot have settings, and `services` is usually a typo.
+  if (origin.is_in_folder || origin.settings.contains(name) || name == "services") return false;
+  const auto hint = agent::FindKeyHint(agent::KeyScope::kTop, name);
+  if (!hint) return false;
+  const int line = LineNumber(key.source());
+  file->Report(line, ForeignKeyFailure("unknown key '" + name + "' in the config file",
+                                       origin.Where(line), *hint));
+  return true;
+}
+// Reports each key of Serf or Consul in a JSON file once. `prefix` is the path to `value`.
+void ReportJsonKeys(const api::Json& value, agent::KeyScope scope, const std::string& prefix,
+                    std::set<std::string>* seen, ConfigFile* file) {
+  if (value.is_array()) {
+    for (const api::Json& each : value) ReportJsonKeys(each, scope, prefix, seen, file);
+  }
+  if (!value.is_object()) return;
+  for (auto it = value.begin(); it != value.end() && !file->has_too_many_problems(); ++it) {
+    const auto hint = agent::FindKeyHint(scope, it.key());
+    if (!hint) continue;
+    const std::string path = prefix + it.key();
+    if (seen->insert(path).second) {
+      file->Report(1, ForeignKeyFailure("the JSON key '" + path + "' must be converted",
+                                        "in " + file->source.path, *hint));
+    }
+    if (const auto below = agent::ScopeBelow(it.key()))
+      ReportJsonKeys(it.value(), *below, path + ".", seen, file);
+  }
+}
+// For a file that is not TOML. If it is JSON for Serf or Consul, the result lists its keys.
+Result<ConfigFile> ExplainForeignFile(const ConfigSource& source, const Failure& not_toml) {
+  const absl::StatusOr<api::Json> json = api::ParseJson(source.text, kJsonValuesMax);
+  if (!json.ok()) return not_toml;
+  ConfigFile file;
+  file.source = source;
+  file.Report(0, {errors::kBadConfigFile, "this file is not valid TOML: " + source.path,
+                  "it looks like a JSON config file for Serf or Consul",
+                  "convert it to TOML; to list the equivalent keys, run: muster config check " +
+                      ShellWord(source.path)});
+  std::set<std::string> seen;
+  ReportJsonKeys(*json, agent::KeyScope::kTop, "", &seen, &file);
+  if (seen.empty()) return not_toml;
+  return file;
+}
 // Collects the tags of `tag` and [tags].
 class TagReader {
  public:
@@ -111,7 +191,7 @@ class TagReader {
       Report(line, "bad value for the tag '" + name + "'",
              is_like_setting ? kMoveUp : "put it in quotes: " + name + " = \"...\"");
     } else if (name.find('=') != std::string::npos) {
-      Report(line, "bad name for a tag: '" + name + "'", "use a name without '='");
+      Report(line, "bad tag name: '" + name + "'", "use a name without '='");
     } else {
       Add(name, *text, line);
       if (!is_like_setting) return;
@@ -172,10 +252,21 @@ bool FillSlots(const toml::table& table, const std::vector<Slot>& slots, const s
       known += (known.empty() ? "" : ", ") + std::string(slot.key);
       if (slot.key == name) found = &slot;
     }
+    const bool is_service = kind == "service";
+    if (is_service && agent::ScopeBelow(name) == agent::KeyScope::kCheck &&
+        ReportForeignCheck(node, origin, file)) {
+      is_whole = false;
+      continue;
+    }
     if (found == nullptr) {
-      const bool is_setting = origin.settings.contains(name);
-      report("unknown key '" + name + "' in a [[" + kind + "]]",
-             is_setting ? kMoveUp : "use " + known);
+      const std::string what = "unknown key '" + name + "' in a [[" + kind + "]]";
+      const auto hint = is_service ? FindServiceKeyHint(name, node) : std::nullopt;
+      const bool is_setting = !hint && origin.settings.contains(name);
+      if (hint) {
+        file->Report(line, ForeignKeyFailure(what, origin.Where(line), *hint));
+      } else {
+        report(what, is_setting ? kMoveUp : "use " + known);
+      }
       if (!is_setting) is_whole = false;
       continue;
     }
@@ -277,8 +368,8 @@ Result<ConfigSource> ReadConfigSource(const std::string& path, bool is_in_folder
   ConfigSource source{path, "", {}};
   Result<std::string> text =
       ReadUserFile({"config file", path, kFileBytesMax, ExitCode::kUsage,
-                    is_in_folder ? "remove this link, or restore its file"
-                                 : "check the path that you gave, or that of MUSTER_CONFIG"},
+                    is_in_folder ? "remove this link, or restore its target"
+                                 : "check the path on the command line or in MUSTER_CONFIG"},
                    &source.info);
   if (!text.ok()) return text.failure();
   source.text = *std::move(text);
@@ -289,13 +380,13 @@ Result<ConfigFile> ParseConfigFile(const ConfigSource& source,
                                    const std::set<std::string>& settings, bool is_in_folder) {
   const std::string& path = source.path;
   const Result<toml::table> parsed = ParseToml(source.text, path, "name = \"web-1\"");
-  if (!parsed.ok()) return parsed.failure();
+  if (!parsed.ok()) return ExplainForeignFile(source, parsed.failure());
   ConfigFile file;
   file.source = source;
   if (S_ISREG(source.info.st_mode) && (source.info.st_mode & S_IWOTH) != 0) {
-    file.warnings.push_back("every user can write " + path +
-                            ", and so can run commands as the agent; run: chmod o-w " +
-                            ShellWord(path));
+    file.warnings.push_back(
+        path + " is world-writable, so any user can run commands as the agent; run: chmod o-w " +
+        ShellWord(path));
   }
   const Origin origin{path, settings, is_in_folder};
   TagReader tags(origin, &file);
@@ -308,13 +399,15 @@ Result<ConfigFile> ParseConfigFile(const ConfigSource& source,
       ReadTables("handler", node, origin, &file.handlers, &file);
     } else if (item.key == "service") {
       ReadTables("service", node, origin, &file.services, &file);
+    } else if (ReportForeignSetting(key, origin, &file)) {
+      continue;
     } else if (node.is_table() || node.is_array_of_tables()) {
       const std::string hint = DidYouMean(item.key, {"tags", "handler", "service"});
-      file.Report(
-          line,
-          Failure{errors::kBadConfigFile, "unknown table '" + item.key + "' in the config file",
-                  origin.Where(line) + (hint.empty() ? "" : "; ") + hint,
-                  "use [tags], [[handler]] or [[service]]; all other settings need no table"});
+      file.Report(line, Failure{errors::kBadConfigFile,
+                                "unknown table '" + item.key + "' in the config file",
+                                origin.Where(line) + (hint.empty() ? "" : "; ") + hint,
+                                "use [tags], [[handler]] or [[service]]; other settings belong "
+                                "above the first table"});
     } else if (Fill(node, &item)) {
       file.items.push_back(std::move(item));
     } else {

@@ -44,8 +44,8 @@ struct ConfigFile {
 
 // Reads a TOML file. A value is a text, a number, a boolean, or a list of these. The tags of `tag`
 // and of the table [tags] become one item, a list of "key=value" texts. All errors are kUsage; they
-// name the line. The result is an error if the file cannot be read or is not TOML. `settings`: the
-// keys that belong at the top of the file.
+// name the line. The result is an error if the file cannot be read or is not TOML. A JSON file for
+// Serf or Consul has a problem for each key instead. `settings`: the keys that belong at the top.
 Result<ConfigFile> ReadConfigFile(const std::string& path,
                                   const std::set<std::string>& settings = {});
 // Its two steps.

@@ -33,10 +33,13 @@ std::string RemedyOfForm(std::string_view text, std::string_view line, const std
     return "save the file with LF or CRLF line endings";
   }
   if (line.starts_with("```") || line.starts_with("~~~")) {
-    return "remove this line; it is the fence of a Markdown block";
+    return "remove this line; it is a Markdown code fence";
   }
   if (line.starts_with(';') || line.starts_with("//")) return "begin a comment with '#'";
   if (line.starts_with('{')) return "this looks like JSON; write TOML, for example " + example;
+  if (line.ends_with(" {") && line.find_first_of(":=") == std::string::npos) {
+    return "this looks like HCL; write TOML, and see from-consul.md in the manual";
+  }
   const size_t sign = line.find_first_of(":=\"'[");
   if (line == "---" || line.starts_with("- ") || (sign != std::string::npos && line[sign] == ':')) {
     return "this looks like YAML; write TOML, for example " + example;
