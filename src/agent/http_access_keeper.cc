@@ -20,8 +20,8 @@ void HttpAccessKeeper::Start(Duration period) {
 absl::Status HttpAccessKeeper::Take(absl::StatusOr<api::HttpAccess> fresh) {
   if (settings_.tokens_file.empty() && settings_.certificate_file.empty()) return absl::OkStatus();
   if (!fresh.ok()) {
-    const std::string detail =
-        absl::StrCat("the old tokens and certificate stay valid: ", fresh.status().message());
+    const std::string detail = absl::StrCat("the previous tokens and certificate remain in use: ",
+                                            fresh.status().message());
     LOG(ERROR) << runtime::DetailLine("reload.failed", detail);
     return fresh.status();
   }

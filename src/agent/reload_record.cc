@@ -13,7 +13,7 @@ void ReloadRecord::NoteReload(const absl::Status& result) {
 
 std::optional<api::Dns::Check> ReloadRecord::Examine() const {
   const std::string note = pending_.empty() ? ""
-                                            : "note: these changes wait for 'muster restart': " +
+                                            : "note: these changes require 'muster restart': " +
                                                   absl::StrJoin(pending_, ", ");
   const bool is_of_reload = !reload_error_.ok();
   const Error& error = is_of_reload ? reload_error_ : restart_error_;
@@ -24,9 +24,10 @@ std::optional<api::Dns::Check> ReloadRecord::Examine() const {
   const char* const command = is_of_reload ? "reload" : "restart";
   return api::Dns::Check{
       "config",
-      absl::StrCat("the last ", command,
-                   " failed, so the agent uses its old settings, and its next start may fail: ",
-                   error.Summary(), note.empty() ? "" : "; ", note),
+      absl::StrCat(
+          "the last ", command,
+          " failed, so the agent still uses its previous settings, and its next start may fail: ",
+          error.Summary(), note.empty() ? "" : "; ", note),
       absl::StrCat(error.OrTry("correct it").remedy, "; then run 'muster ", command, "'")};
 }
 

@@ -327,9 +327,9 @@ void RunningAgent::StartJoinLimit() {
   join_limit_.Start(static_cast<uint64_t>(limit_ms), [this, limit_ms] {
     if (member_.driver().join_state() == core::JoinState::kJoined) return;
     const Error last = member_.driver().last_join_error();
-    const Error silence(errors::kPeerSilent, "no peer has answered",
-                        "use a longer --join-timeout; check that UDP and TCP reach a --join peer, "
-                        "and that its name resolves quickly");
+    const Error silence(errors::kPeerSilent, "no peer has responded",
+                        "use a longer --join-timeout; check that a --join peer is reachable over "
+                        "UDP and TCP, and that its name resolves quickly");
     PrintFailure((last.ok() ? silence : last)
                      .During(absl::StrCat("could not join within ", limit_ms / 1000.0, "s")));
     Stop(ExitCode::kTimedOut);
@@ -410,7 +410,7 @@ void RunningAgent::Reload(api::Reloaded done) {
       },
       [this, done = std::move(done)](const Error& unread, Reread files) {
         if (!unread.ok()) {
-          const absl::Status failure = unread.At("cannot read the files of the settings");
+          const absl::Status failure = unread.At("cannot read the configuration files");
           files = {failure, failure, {}};
         }
         TakeFiles(files, done);
@@ -438,7 +438,7 @@ void RunningAgent::TakeFiles(const Reread& files, api::Reloaded done) {
     for (const absl::Status& status : {keys, access, fixed.status()}) {
       if (status.ok()) continue;
       Error error = Error::Of(status).WithKind(errors::Kind::kFailedPrecondition);
-      error.fact += "; the old values stay in use";
+      error.fact += "; the previous values remain in use";
       return done(absl::Status(error));
     }
     done(fixed);
@@ -447,8 +447,8 @@ void RunningAgent::TakeFiles(const Reread& files, api::Reloaded done) {
 
 absl::StatusOr<api::ReloadResult> RunningAgent::TakeConfig(const Reread& files) {
   if (!config_.reload) {
-    LOG(INFO) << runtime::DetailLine("reload",
-                                     "no tags and log level were read: there is no --config file");
+    LOG(INFO) << runtime::DetailLine(
+        "reload", "the tags and log level were not reloaded, because the agent has no config file");
     api::ReloadResult result;
     if (files.has_new_config) result.needs_restart = {"config"};
     return result;
@@ -512,7 +512,7 @@ void RunningAgent::TryProgram(Lifecycle::Tried done) {
         },
         [this, tried, version](const Error& unread, const std::optional<Settings>& wanted) {
           if (!unread.ok()) {
-            return tried(unread.At("cannot read the files of the settings")
+            return tried(unread.At("cannot read the configuration files")
                              .WithKind(errors::Kind::kFailedPrecondition));
           }
           next_cluster_ = wanted ? wanted->cluster : settings_.cluster;
@@ -651,7 +651,7 @@ void RunningAgent::CloseMember(bool is_store_closed) {
   };
   member_.Close(close_events, [this, is_store_closed](bool clean) {
     // Everything else is done, so do not wait for the disk.
-    if (!is_store_closed || !clean) Exit(lifecycle_.exit_code(), "a disk does not answer");
+    if (!is_store_closed || !clean) Exit(lifecycle_.exit_code(), "a disk is not responding");
     if (events_ != nullptr) events_->WarnOfDroppedEvents();
     // Signals are handled until the end, so that a second signal can end a slow stop.
     signals_.Close();

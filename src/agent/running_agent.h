@@ -87,7 +87,9 @@ class RunningAgent : private Lifecycle::Steps {
   void Leave(int signal) override;
   void BeginStop(bool was_leaving) override;
   void Close() override;
-  void ExitAtOnce(ExitCode exit_code) override { Exit(exit_code, "at once, without leaving"); }
+  void ExitAtOnce(ExitCode exit_code) override {
+    Exit(exit_code, "immediately, without leaving the cluster");
+  }
 
   absl::Status TryNewAddresses(const Settings& wanted);
   void ClosePresence();

@@ -20,6 +20,13 @@ std::string ReportLine(std::string_view event, std::string_view note, std::strin
   return runtime::LogLine().Add("event", event).Add("note", note).Add("detail", detail).text();
 }
 
+// The default datastore is a file in the data directory, where no other member has a record.
+bool HasSharedDatastore(const Settings& settings) {
+  if (!settings.datastore_file.empty()) return true;
+  return !settings.datastore.is_none() &&
+         settings.datastore.text != "sqlite:" + settings.data_dir + "/presence.db";
+}
+
 }  // namespace
 
 void SelfReport::TellListening(const Settings& settings, const std::vector<std::string>& apis) {
@@ -33,9 +40,10 @@ void SelfReport::TellListening(const Settings& settings, const std::vector<std::
   Announce(absl::StrCat("muster ", kVersion, " listening: ", facts),
            absl::StrCat("event=listening version=", kVersion, " ", facts));
   if (driver_.join_state() == core::JoinState::kAlone) {
-    const char* const text = settings.seeds.empty()
-                                 ? "no --join: waiting for other members"
-                                 : "--join names this agent: waiting for other members";
+    const char* const text =
+        HasSharedDatastore(settings) ? "looking for other members in the datastore"
+        : settings.seeds.empty()     ? "no --join: waiting for other members"
+                                     : "--join points to this agent: waiting for other members";
     Announce(text, runtime::DetailLine("alone", text));
   }
 }
@@ -64,20 +72,20 @@ void SelfReport::TellNotes(const wire::Attributes& own) {
   if ((began & wire::kNoUdp) != 0) {
     LOG(WARNING) << ReportLine(
         "note.began", "no udp",
-        absl::StrCat("UDP packets to or from this host are lost, but TCP works; "
-                     "let UDP port ",
-                     own.address.port(), " through, in both directions"));
+        absl::StrCat(
+            "UDP packets to or from this host are being lost, but TCP works; allow UDP port ",
+            own.address.port(), " in both directions"));
   }
   if ((began & wire::kPartlyReachable) != 0) {
-    LOG(WARNING) << ReportLine(
-        "note.began", "partly reachable",
-        "some members cannot reach this host directly; 'muster reachability' "
-        "on this host names them");
+    LOG(WARNING) << ReportLine("note.began", "partly reachable",
+                               "some members cannot reach this host directly; run 'muster "
+                               "reachability' on this host to list them");
   }
   if ((ended & wire::kNoUdp) != 0)
     LOG(INFO) << ReportLine("note.ended", "no udp", "UDP works again");
   if ((ended & wire::kPartlyReachable) != 0) {
-    LOG(INFO) << ReportLine("note.ended", "partly reachable", "all members reach this host again");
+    LOG(INFO) << ReportLine("note.ended", "partly reachable",
+                            "all members can reach this host again");
   }
 }
 

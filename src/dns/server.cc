@@ -31,9 +31,10 @@ absl::Status Server::Open(Sockets taken_over) {
   Address* const at = &parts_->address;
   absl::Status status;
   if (!at->is_loopback()) {
-    status = Error(errors::kBadSetting, absl::StrCat("cannot answer DNS on ", at->ToString()),
-                   "only this host may ask, so it must be a loopback address",
-                   "use --dns 127.0.0.1:8600, and let a resolver of this host forward to it");
+    status =
+        Error(errors::kBadSetting, absl::StrCat("cannot serve DNS on ", at->ToString()),
+              "it must be a loopback address, because only this host may query the agent",
+              "use --dns 127.0.0.1:8600, and let a resolver on this host forward queries to it");
   }
   if (status.ok()) status = parts_->tcp.Open(at, std::exchange(taken_over.tcp, -1));
   if (status.ok()) status = parts_->udp.Open(at, std::exchange(taken_over.udp, -1));

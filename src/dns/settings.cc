@@ -33,22 +33,23 @@ bool CanCarry(std::string_view name, std::string_view kind, std::string_view dom
 
 // Empty if `domain` is good.
 std::string_view FaultOf(const std::string& domain) {
-  if (domain.empty()) return "it is empty, and Muster cannot answer for all names";
+  if (domain.empty()) return "it is empty, and Muster cannot serve the root domain";
   const bool is_plain = std::ranges::all_of(domain, [](unsigned char c) {
     return absl::ascii_isalnum(c) || c == '-' || c == '_' || c == '.';
   });
   if (domain.find_first_of(", ") != std::string::npos) {
     return "it has a comma or a space; for several domains, repeat the flag";
   }
-  if (!is_plain) return "a domain has only ASCII letters, digits, '-', '_' and dots";
-  if (!HasGoodLabels(domain)) return "each part between dots must have 1 to 63 characters";
+  if (!is_plain) return "a domain may contain only ASCII letters, digits, '-', '_' and dots";
+  if (!HasGoodLabels(domain))
+    return "each label (the part between dots) must have 1 to 63 characters";
   if (domain.size() > kMaxDomain) return "it has more than 200 characters";
   if (domain.find_first_not_of("0123456789", domain.rfind('.') + 1) == std::string::npos) {
-    return "it ends in a number, so programs would read names in it as addresses";
+    return "it ends in a number, so applications would mistake its names for IP addresses";
   }
   const std::string dotted = absl::StrCat(".", domain);
   if (domain == "arpa" || dotted.ends_with(".in-addr.arpa") || dotted.ends_with(".ip6.arpa")) {
-    return "it is for reverse look-ups, which Muster does not answer";
+    return "it is reserved for reverse lookups, which Muster does not support";
   }
   return {};
 }
@@ -65,7 +66,8 @@ absl::StatusOr<std::string> ParseDomain(std::string_view text) {
   return Error(
       errors::kBadSetting,
       absl::StrCat("cannot use \"", absl::Utf8SafeCHexEscape(ToAbsl(text)), "\" as a DNS domain"),
-      absl::StrCat(ToAbsl(fault)), absl::StrCat("write it like --dns-domain ", kDefaultDomain));
+      absl::StrCat(ToAbsl(fault)),
+      absl::StrCat("use a domain name, for example --dns-domain ", kDefaultDomain));
 }
 
 bool CanCarryService(std::string_view name, std::string_view domain) {

@@ -72,27 +72,25 @@ int Bind(const Address& address, int type) {
 
 absl::Status ListenError(Transport transport, const Address& address, int error) {
   const std::string what = absl::StrCat(
-      "cannot answer DNS on ", transport == Transport::kUdp ? "UDP " : "TCP ", address.ToString());
+      "cannot serve DNS on ", transport == Transport::kUdp ? "UDP " : "TCP ", address.ToString());
   switch (error) {
     case UV_EADDRINUSE:
-      return Error(
-          errors::kPortInUse, what, "another program holds the port",
-          absl::StrCat(
-              "stop it, or choose another with --dns IP:PORT; to find it: sudo ss -tulpn sport = :",
-              address.port()));
+      return Error(errors::kPortInUse, what, "another process is using the port",
+                   absl::StrCat("stop that process, or choose another port with --dns IP:PORT; to "
+                                "find the process, run: sudo ss -tulpn sport = :",
+                                address.port()));
     case UV_EACCES:
     case UV_EPERM:
-      return Error(
-          errors::kPortForbidden, what,
-          "a port below 1024 needs the capability CAP_NET_BIND_SERVICE",
-          "add it to AmbientCapabilities and CapabilityBoundingSet of the unit, or use --dns " +
-              address.WithPort(8600).ToString());
+      return Error(errors::kPortForbidden, what,
+                   "a port below 1024 requires the CAP_NET_BIND_SERVICE capability",
+                   "add it to AmbientCapabilities and CapabilityBoundingSet in the systemd unit, "
+                   "or use --dns " +
+                       address.WithPort(8600).ToString());
     case UV_EADDRNOTAVAIL:
     case UV_EAFNOSUPPORT:
-      return Error(
-          errors::kAddressNotLocal, what, "no interface of this host has the address",
-          absl::StrCat(address.is_v4() ? "wait until lo is up" : "turn on IPv6 on lo",
-                       ", or name one that `ip address show lo` shows with --dns IP:PORT"));
+      return Error(errors::kAddressNotLocal, what, "no interface of this host has the address",
+                   absl::StrCat(address.is_v4() ? "wait until lo is up" : "enable IPv6 on lo",
+                                ", or set --dns to an address that 'ip address show lo' lists"));
     default:
       return SystemError(-error).During(what);
   }

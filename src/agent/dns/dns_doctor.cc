@@ -153,8 +153,7 @@ std::vector<std::pair<std::string, std::string>> GlobalServers(const std::string
 // ---- Remedies ----
 
 std::string WriteFile(const char* path, const char* unit, const std::string& lines) {
-  return absl::StrCat("write these lines into ", path, ", then run: systemctl restart ", unit,
-                      lines);
+  return absl::StrCat("write these lines to ", path, ", then run: systemctl restart ", unit, lines);
 }
 
 std::string ResolvedLines(const char* section, const dns::Settings& settings) {
@@ -205,7 +204,8 @@ std::string OtherRemedy(const std::string& root, const ResolvConf& conf,
   // Without a name server, the C library asks this host.
   const Address server = conf.servers.empty() ? Address::V4(0x7f000001, kDnsPort) : conf.servers[0];
   if (server == settings.address) {
-    return "look at the line 'hosts:' of /etc/nsswitch.conf, which needs 'dns', and at /etc/hosts";
+    return "check that the 'hosts:' line of /etc/nsswitch.conf includes 'dns', and that /etc/hosts "
+           "does not override the name";
   }
   if (server.is_loopback()) {
     // A program that runs goes before one that is only installed.
@@ -216,8 +216,8 @@ std::string OtherRemedy(const std::string& root, const ResolvConf& conf,
     if (Exists(root + "/etc/dnsmasq.conf")) return dnsmasq;
   }
   if (settings.address.port() == kDnsPort) {
-    return "a resolver needs port 53: start the agent with --dns 127.0.0.1:8600, and run this "
-           "again";
+    return "a resolver needs port 53, so start the agent with --dns 127.0.0.1:8600 and run this "
+           "command again";
   }
   return NewResolverRemedy(conf, settings);
 }
@@ -229,14 +229,15 @@ void CheckResolvConf(const ResolvConf& conf, const dns::Settings& settings, DnsC
   const bool is_mixed =
       has_agent ? conf.servers.size() > 1 : local > 0 && local < std::ssize(conf.servers);
   if (is_mixed && conf.rotates) {
-    absl::StrAppend(&check->finding,
-                    "; with 'options rotate', some look-ups go to a name server without this name");
+    absl::StrAppend(
+        &check->finding,
+        "; with 'options rotate', some lookups go to a name server that does not know this name");
     check->remedy = "remove 'rotate' from /etc/resolv.conf";
     return;
   }
   if (is_mixed && conf.servers[0] == settings.address) {
     absl::StrAppend(&check->finding,
-                    "; the agent is the first name server, which works only for glibc: dig, musl "
+                    "; the agent is the first name server, which works only with glibc; dig, musl "
                     "and Node's dns.resolve need a resolver, such as dnsmasq");
   }
   if (!check->remedy.empty()) return;
@@ -244,7 +245,8 @@ void CheckResolvConf(const ResolvConf& conf, const dns::Settings& settings, DnsC
     const auto is_ours = [&](const std::string& domain) { return hidden.ends_with("." + domain); };
     if (std::ranges::none_of(settings.domains, is_ours)) continue;
     if (std::ranges::count(conf.searched, hidden) > 0) continue;
-    absl::StrAppend(&check->finding, "; but not short names: a later line hides 'search ", hidden,
+    absl::StrAppend(&check->finding,
+                    "; short names do not resolve, because a later line overrides 'search ", hidden,
                     "'");
     check->remedy = absl::StrCat("keep only this 'search' or 'domain' line in /etc/resolv.conf",
                                  "\nsearch ", hidden, " ", absl::StrJoin(conf.searched, " "));
@@ -255,8 +257,9 @@ void CheckResolvConf(const ResolvConf& conf, const dns::Settings& settings, DnsC
 // `fault`: why programs do not find `name`; empty: they do.
 DnsCheck CheckResolver(const std::string& root, const dns::Settings& settings,
                        const std::string& name, const std::string& fault) {
-  DnsCheck check{"resolver", absl::StrCat("programs find ", name)};
-  if (!fault.empty()) check.finding = absl::StrCat("programs do not find ", name, ": ", fault);
+  DnsCheck check{"resolver", absl::StrCat("applications can resolve ", name)};
+  if (!fault.empty())
+    check.finding = absl::StrCat("applications cannot resolve ", name, ": ", fault);
   if (!UsesResolved(root)) {
     const ResolvConf conf = ReadResolvConf(root);
     if (!fault.empty()) check.remedy = OtherRemedy(root, conf, settings);
@@ -274,9 +277,10 @@ DnsCheck CheckResolver(const std::string& root, const dns::Settings& settings,
   // A mixed list works only while resolved happens to use the agent.
   if (fault.empty() && (own_file.empty() || others.empty())) return check;
   if (!others.empty()) {
-    absl::StrAppend(&check.finding, "; systemd-resolved ", own_file.empty() ? "would mix" : "mixes",
-                    " the agent with DNS=", others[0].first, " of ", others[0].second,
-                    ", and asks only one of them");
+    absl::StrAppend(&check.finding,
+                    "; systemd-resolved queries only one of its global name servers, so the agent "
+                    "conflicts with DNS=",
+                    others[0].first, " in ", others[0].second);
   }
   if (HasDelegates(root)) {
     check.remedy = DelegateRemedy(settings);
@@ -288,7 +292,7 @@ DnsCheck CheckResolver(const std::string& root, const dns::Settings& settings,
         WriteFile(kResolvedFile, "systemd-resolved", ResolvedLines("[Resolve]", settings));
   } else {
     check.remedy = absl::StrCat("move ", others[0].first, " to the settings of a network link, or ",
-                                "use systemd 258, dnsmasq or unbound; then run this again");
+                                "use systemd 258, dnsmasq or unbound; then run this command again");
   }
   return check;
 }
@@ -300,16 +304,17 @@ std::string ListOfNames(std::vector<std::string> names) {
 }
 
 DnsCheck CheckNames(const DnsPatient& patient) {
-  DnsCheck check = {"names", "DNS can carry the names of all services and members"};
+  DnsCheck check = {"names", "all service and member names are valid in DNS"};
   if (!patient.not_carried.empty()) {
-    check.finding = "DNS cannot carry: " + ListOfNames(patient.not_carried);
+    check.finding = "these names are not valid in DNS: " + ListOfNames(patient.not_carried);
     check.remedy =
-        "rename them: each part between dots needs 1 to 63 characters, and the name with its "
-        "domain can have 253; a service cannot have a reserved name, such as localhost";
+        "rename them; each label (the part between dots) must have 1 to 63 characters, the full "
+        "name including the domain at most 253, and a service cannot have a reserved name, such as "
+        "localhost";
   }
   if (!patient.merged.empty()) {
     absl::StrAppend(&check.finding,
-                    "; note: DNS ignores case, so one name has the addresses of all of these: ",
+                    "; note: DNS is case-insensitive, so these names share their addresses: ",
                     ListOfNames(patient.merged));
   }
   return check;
@@ -341,10 +346,10 @@ std::string QueryFor(const std::string& name, bool is_v4) {
 // Empty if the header says NOERROR and has a record.
 std::string FaultOfAnswer(std::string_view answer) {
   constexpr size_t kHeaderBytes = 12;
-  if (answer.size() < kHeaderBytes) return "the answer is broken";
+  if (answer.size() < kHeaderBytes) return "the response is malformed";
   const int code = answer[3] & 15;
-  if (code != 0) return absl::StrCat("the answer has the error code ", code);
-  return answer[6] == 0 && answer[7] == 0 ? "the answer is empty" : "";
+  if (code != 0) return absl::StrCat("the response has DNS error code ", code);
+  return answer[6] == 0 && answer[7] == 0 ? "the response is empty" : "";
 }
 
 }  // namespace
@@ -425,7 +430,8 @@ void DnsDoctor::AskSystem() {
       const auto is_own = [&own](const Address& each) { return each.bytes() == own.bytes(); };
       std::string& fault = examination_->system_faults[i].emplace(error.fact);
       if (!found.empty() && std::ranges::none_of(found, is_own)) {
-        fault = absl::StrCat("they get ", found[0].IpToString(), ", not ", own.IpToString());
+        fault = absl::StrCat("it resolves to ", found[0].IpToString(), " instead of ",
+                             own.IpToString());
       }
       NoteAnswer();
     };
@@ -454,7 +460,7 @@ void DnsDoctor::Finish() {
   ended->socket.Close();  // before a thread can get the same descriptor
   const dns::Settings& settings = ended->patient.settings;
   const std::string silence =
-      "no answer within " +
+      "no response within " +
       FormatDuration(Duration::Millis(static_cast<int64_t>(host_.patience_ms)));
   const std::string at = absl::StrCat(ended->names[0], " at ", settings.address.ToString());
   const auto tell = [waiting = ended->waiting,
@@ -463,24 +469,23 @@ void DnsDoctor::Finish() {
     for (const api::Dns::Examined& done : waiting) done(checks);
   };
   if (const std::string fault = ended->agent_fault.value_or(silence); !fault.empty()) {
-    return tell({{"dns", absl::StrCat("the agent does not answer for ", at, ": ", fault),
-                  absl::StrCat("let UDP and TCP port ", settings.address.port(),
-                               " through on the interface lo")}});
+    return tell({{"dns", absl::StrCat("the agent does not resolve ", at, ": ", fault),
+                  absl::StrCat("allow UDP and TCP port ", settings.address.port(),
+                               " on the loopback interface (lo)")}});
   }
   size_t shown = 0;  // the first name that is not found
   while (shown < ended->names.size() && ended->system_faults[shown] == "") ++shown;
   shown %= ended->names.size();
-  disk_.Ask(
-      [root = host_.root, settings, name = ended->names[shown],
-       fault = ended->system_faults[shown].value_or(silence)] {
-        return CheckResolver(root, settings, name, fault);
-      },
-      [tell, at](const Error& unread, DnsCheck resolver) {
-        if (!unread.ok()) {
-          resolver = {"resolver", "cannot read its files: " + unread.fact, unread.remedy, true};
-        }
-        tell({{"dns", absl::StrCat("the agent answers for ", at)}, resolver});
-      });
+  disk_.Ask([root = host_.root, settings, name = ended->names[shown],
+             fault = ended->system_faults[shown].value_or(
+                 silence)] { return CheckResolver(root, settings, name, fault); },
+            [tell, at](const Error& unread, DnsCheck resolver) {
+              if (!unread.ok()) {
+                resolver = {"resolver", "cannot read the resolver configuration: " + unread.fact,
+                            unread.remedy, true};
+              }
+              tell({{"dns", absl::StrCat("the agent resolves ", at)}, resolver});
+            });
 }
 
 }  // namespace muster::agent

@@ -12,8 +12,9 @@
 namespace muster::agent {
 namespace {
 
-constexpr char kWhyKept[] = "members are missing; their servers stay while they accept connections";
-constexpr char kWhyAwaited[] = "this agent has restarted, and the member is not back yet";
+constexpr char kWhyKept[] =
+    "some members are unreachable; their instances stay listed while they accept connections";
+constexpr char kWhyAwaited[] = "this agent has restarted, and the member has not responded since";
 constexpr size_t kMarkDigits = 4;
 
 std::vector<std::string> TagValuesOf(const api::ServiceInstance& service) {

@@ -70,8 +70,8 @@ void ClusterBinding::ReadFiles() {
   }
   if (!note_.cluster.empty()) return;
   LOG(WARNING) << runtime::DetailLine(
-      "cluster.unknown",
-      "cannot read " + note_file_.path() + ", so the stored events reach no established member");
+      "cluster.unknown", "cannot read " + note_file_.path() +
+                             ", so the stored events are not shared with established members");
   note_ = {.cluster = "unknown"};
 }
 
@@ -111,12 +111,14 @@ void ClusterBinding::Restore() {
   // If it is not there, the last start has ended after the exchange.
   const absl::Status exchanged =
       shelf_.Has(note_.restore) ? shelf_.Exchange(note_.cluster, note_.restore) : absl::OkStatus();
-  const std::string what = "the events, values and cursors of the cluster '" + note_.restore + "'";
   if (!exchanged.ok()) {
-    news_ = absl::StrCat(what, " return at the next start: ", Error::Of(exchanged).Line());
+    news_ = absl::StrCat("the events, retained values and cursors of cluster '", note_.restore,
+                         "' could not be restored, and the agent will retry at its next start: ",
+                         Error::Of(exchanged).Line());
     return;
   }
-  news_ = absl::StrCat(what, " are in use again; those until now are in ",
+  news_ = absl::StrCat("the events, retained values and cursors of cluster '", note_.restore,
+                       "' were restored; the data that they replaced is archived in ",
                        shelf_.PathOf(note_.cluster));
   note_.restore.clear();
   Settle();
@@ -176,8 +178,8 @@ void ClusterBinding::OrderRestore(const std::string& cluster, member::FolderWrit
   const auto order = [shelf = shelf_, cluster,
                       save = note_file_.SaveJob(NoteText())]() -> absl::Status {
     if (cluster.empty() || shelf.Has(cluster)) return save();
-    return Error(errors::kBadValue, "nothing is set aside of the cluster '" + cluster + "'",
-                 "name a cluster that has a file like " + shelf.PathOf("NAME"));
+    return Error(errors::kBadValue, "there is no archived data for cluster '" + cluster + "'",
+                 "specify a cluster that has an archive, such as " + shelf.PathOf("NAME"));
   };
   member_.folder().Run(order, [this, done = std::move(done)](const absl::Status& status) {
     if (!status.ok()) note_.restore.clear();
@@ -387,20 +389,24 @@ void ClusterBinding::SetAside(const std::string& stranger) {
     size_t unsent = 0;
     Command([&] { unsent = carried_.SendAgain(&member_.user_events()); });
     LOG_IF(WARNING, unsent > 0) << runtime::DetailLine(
-        "cluster.data",
-        absl::StrCat("of the events that this host has sent since its start, ", unsent,
-                     " are only in the archive, and do not reach the new cluster"));
+        "cluster.data", absl::StrCat("some events that this agent sent since it started exist only "
+                                     "in the archive and will not reach the new cluster (count: ",
+                                     unsent, ")"));
     for (const UserEventRef& value : values) {
       if (is_of_this_run(value)) member_.user_events().Repeat(value);
     }
     if (archive.has_values) ReviewWhenFetched(archive, keys);
   };
   events_->SetAside(note_.cluster, forget, [this, stranger](const absl::Status& moved) {
-    const std::string what = absl::StrCat(
-        "the member ", stranger, " appears to belong to a cluster other than '", note_.cluster,
-        "', so the events, values and cursors of '", note_.cluster, "' are ");
-    if (!moved.ok()) return Tell(what + "not in use: " + Error::Of(moved).Line());
-    Tell(absl::StrCat(what, "set aside in ", shelf_.PathOf(note_.cluster),
+    const std::string why = absl::StrCat(
+        "member ", stranger, " appears to belong to a cluster other than '", note_.cluster, "'");
+    if (!moved.ok()) {
+      return Tell(absl::StrCat(
+          why, "; the events, retained values and cursors of '", note_.cluster,
+          "' are no longer in use, but could not be archived: ", Error::Of(moved).Line()));
+    }
+    Tell(absl::StrCat(why, "; the events, retained values and cursors of '", note_.cluster,
+                      "' were archived in ", shelf_.PathOf(note_.cluster),
                       "; to share them with this cluster, run: ", RestoreCommand(note_.cluster)));
     Settle();
     note_file_.Save(NoteText());
@@ -451,12 +457,11 @@ standing::ClusterChange ClusterBinding::Describe() const {
   }
   if (const std::string& name = last_.unreviewed; !name.empty() && !review_.is_active()) {
     change.archived.finding = absl::StrCat(
-        "the retained values of the cluster '", name, "' were set aside in ", shelf_.PathOf(name),
+        "the retained values of cluster '", name, "' were archived in ", shelf_.PathOf(name),
         ", because this host appears to have moved to another cluster");
     change.archived.remedy = absl::StrCat(
         "if the host was moved, confirm that with 'muster restart'; if the cluster was only "
-        "renamed "
-        "and lacks its values, run: ",
+        "renamed and its values are missing, run: ",
         RestoreCommand(name));
   }
   return change;

@@ -56,16 +56,17 @@ std::vector<api::CursorState> CursorTable::List() const {
 absl::Status CursorTable::Set(const std::string& name, const Sequence& after,
                               store::JournalBatch* changes) {
   if (!IsEventName(name)) {
-    return Error(errors::kBadParameter,
-                 absl::StrCat("cursor name '", name.substr(0, 100), "' is not 1 to ",
-                              UserEvent::kNameBytesMax, " letters, digits, and -._:/"));
+    return Error(
+        errors::kBadParameter,
+        absl::StrCat("cursor name '", name.substr(0, 100), "' must consist of 1 to ",
+                     UserEvent::kNameBytesMax, " letters, digits or the characters -._:/"));
   }
   if (Find(name) == nullptr) {
     if (CountOfPrograms() >= kCursorsMax) Sweep(changes);
     if (CountOfPrograms() >= kCursorsMax && !IsOfHandler(name)) {
       return Error(errors::kTooManyCursors,
                    absl::StrCat("this agent already has ", CountOfPrograms(),
-                                " cursors, and that is the limit"),
+                                " cursors, which is the limit"),
                    "find unused ones with 'muster cursors list', and remove them with 'muster "
                    "cursors remove NAME'");
     }

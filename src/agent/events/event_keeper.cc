@@ -77,7 +77,7 @@ void EventKeeper::Load(uint64_t epoch) {
   if (awaited) {
     LogNotices(journal_.TakeNotices());
   } else {
-    awaited.emplace(Error(errors::kDiskHangs, "cannot read events.db: the disk does not answer"));
+    awaited.emplace(Error(errors::kDiskHangs, "cannot read events.db: the disk is not responding"));
   }
   absl::StatusOr<store::Journal::Contents>& loaded = *awaited;
   is_failing_ = !loaded.ok();
@@ -143,10 +143,9 @@ void EventKeeper::TakePast(store::Journal::Contents past) {
     AddEntry(std::move(gap), runtime::MonotonicNow());
   }
   if (past.state.retained.empty()) return;
-  LOG(WARNING) << runtime::DetailLine(
-      "events.reopened",
-      "events.db can be read now; retained values that no other member has are missing until "
-      "`muster restart`");
+  LOG(WARNING) << runtime::DetailLine("events.reopened",
+                                      "events.db is readable again; run 'muster restart' to load "
+                                      "the retained values that no other member has");
 }
 
 void EventKeeper::SetAside(const std::string& cluster, std::function<void()> forget,
@@ -194,16 +193,16 @@ void EventKeeper::Close() {
 void EventKeeper::WarnOfUnsavedEvents() const {
   if (!watch_.is_late()) return;
   LogUnstored("events.unsaved", watch_.unstored_events(),
-              "these user events are not on disk yet; they are dropped unless the disk responds "
-              "before the agent ends");
+              "these user events are not on disk yet; they will be dropped unless the disk "
+              "responds before the agent exits");
 }
 
 void EventKeeper::WarnOfDroppedEvents() const {
   // Otherwise no reader or sender knows of these events, and the next run fetches them again.
   if (!watch_.is_late() && !is_failing_ && !is_closing_) return;
   LogUnstored("events.dropped", watch_.unstored_events(),
-              "the agent stops before these user events were written to disk; those that no other "
-              "member has received are lost");
+              "the agent is stopping before these user events were written to disk; those that no "
+              "other member has received are lost");
 }
 
 void EventKeeper::Hurry() {
@@ -341,7 +340,7 @@ void EventKeeper::StartTimer(uint64_t delay_ms) {
 void EventKeeper::OnTimer() {
   if (!backlog_.is_writing()) return BeginWrite();
   folder_.Note(member::FolderWriter::kEvents,
-               Error(errors::kDiskHangs, "cannot write events.db: the disk does not answer"));
+               Error(errors::kDiskHangs, "cannot write events.db: the disk is not responding"));
   StartTimer(kRetryMs);
   backlog_.Shorten(stream_.newest());
 }

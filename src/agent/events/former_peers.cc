@@ -75,12 +75,12 @@ standing::ClusterChange FormerPeers::Describe() const {
   if (has_cluster_setting_) {
     if (members_.empty()) return change;
     change.note =
-        absl::StrCat("this host has reached no member since it left the cluster '", name, "'");
+        absl::StrCat("this host has not reached any member since it left cluster '", name, "'");
     return change;
   }
-  change.lost_name.finding = absl::StrCat(
-      "this host was in the cluster '", name,
-      "', but the 'cluster' setting is missing now, and the agent has reached no member since");
+  change.lost_name.finding = absl::StrCat("this host was in cluster '", name,
+                                          "', but the 'cluster' setting is now missing, and the "
+                                          "agent has not reached any member since");
   change.lost_name.remedy = absl::StrCat(
       "set cluster = \"", name,
       "\" again, and restart the agent; if the change is intended, set cluster = \"default\" "

@@ -85,7 +85,7 @@ std::string HandlerBacklogs::CarryOver(const std::string& from, const HandlerSet
     events_.SetCursor(to.CursorName(), after).IgnoreError();
     events_.SetHandlerMatch(to.CursorName(), to.MatchText());
   }
-  constexpr char kNote[] = "it continues with the events that waited for its previous version";
+  constexpr char kNote[] = "the new version takes over the pending events of the previous one";
   LOG(INFO) << HandlerLine("handler.changed", to).Add("detail", kNote).text();
   return absl::StrCat("the handler ", to.shown_path, " has changed; ", kNote);
 }
@@ -102,7 +102,7 @@ std::string HandlerBacklogs::Drop(HandlerSettings removed, std::unique_ptr<api::
       count.events == 0
           ? ""
           : absl::StrCat("the handler ", count.handler.shown_path,
-                         " was removed or replaced, and its waiting events are lost (",
+                         " was removed or replaced, and its pending events are lost (",
                          is_complete ? "" : "at least ", count.events, ")");
   if (is_complete) {
     LogLoss(count);
@@ -131,9 +131,9 @@ void HandlerBacklogs::LogLoss(const Count& count) {
              .Add("events", count.events)
              .Add("detail",
                   count.is_exact
-                      ? "the handler was removed or replaced while these events waited for it"
-                      : "a handler of an older version was removed or replaced; its match is "
-                        "unknown, so up to this many events may have waited for it")
+                      ? "the handler was removed or replaced while these events were pending"
+                      : "a handler from an older Muster version was removed or replaced; its match "
+                        "is unknown, so up to this many events may have been pending")
              .text();
 }
 

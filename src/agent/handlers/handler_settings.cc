@@ -47,8 +47,9 @@ absl::StatusOr<HandlerSettings> ResolveHandler(const HandlerConfig& config, size
   }
   for (const std::string& type : config.types) {
     if (type != "hello" && type != "reset") continue;
-    return member::UsageError(what, absl::StrCat("handlers get no event of the type '", type, "'"),
-                              "leave it out");
+    return member::UsageError(what,
+                              absl::StrCat("handlers do not receive events of type '", type, "'"),
+                              "remove it from match.type");
   }
   std::vector<std::string> types = config.types;
   const bool wants_queries = std::erase(types, "query") > 0;
@@ -80,10 +81,10 @@ absl::StatusOr<HandlerSettings> ResolveHandler(const HandlerConfig& config, size
     *steps += pattern->program_size();
     if (*steps > kPatternStepsMax) {
       return member::UsageError(
-          absl::StrCat("the patterns for tags are too large, from [[handler]] ",
-                       config.place.Short(index), " on"),
+          absl::StrCat("the tag patterns are too large, starting with [[handler]] ",
+                       config.place.Short(index)),
           absl::StrCat("together they compile to more than ", kPatternStepsMax, " steps"),
-          "use fewer patterns, or smaller counts in braces");
+          "use fewer patterns, or smaller repetition counts in braces");
     }
     settings.tags.emplace_back(tag.substr(0, equals),
                                std::make_shared<const api::Pattern>(*std::move(pattern)));
@@ -124,10 +125,10 @@ std::vector<HandlerSettings> ResolveHandlers(const std::vector<HandlerConfig>& c
     handlers.push_back(*std::move(handler));
   }
   if (cursors.size() > kHandlersOfUserEventsMax) {
-    refuse("handlers for user events", cursors.size(), kHandlersOfUserEventsMax);
+    refuse("user event handlers", cursors.size(), kHandlersOfUserEventsMax);
   }
   if (of_queries > kHandlersOfQueriesMax) {
-    refuse("handlers for queries", of_queries, kHandlersOfQueriesMax);
+    refuse("query handlers", of_queries, kHandlersOfQueriesMax);
   }
   return handlers;
 }

@@ -40,7 +40,7 @@ absl::Status WriteTriesLines(const std::string& path, const std::map<size_t, std
 
 void WarnOfUncountedTries(const absl::Status& status) {
   LOG(WARNING) << runtime::DetailLine(
-      "handler.tries", "the tries of handlers are not counted: " + Error::Of(status).Line());
+      "handler.tries", "cannot record the number of handler attempts: " + Error::Of(status).Line());
 }
 
 }  // namespace

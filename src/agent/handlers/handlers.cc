@@ -242,7 +242,8 @@ void Handlers::NoteRestart() {
     if (handler->asked != Asked::kYes || !handler->event) continue;
     LOG(INFO) << HandlerLine("handler.restart", handler->settings)
                      .Add("id", handler->event->place.ToString())
-                     .Add("detail", "it has restarted the agent; its event counts as handled")
+                     .Add("detail",
+                          "the handler restarted the agent, so its event counts as handled")
                      .text();
     Confirm(*handler, handler->event->place);
   }
@@ -271,7 +272,8 @@ void Handlers::Examine(Examined done) {
           const Error& unread, const std::vector<ProgramFile>& files) {
         if (asked_at != configurations_) return Examine(done);
         if (unread.ok()) return done({Judge(files)});
-        done({{"handlers", "cannot look at their programs: " + unread.fact, unread.remedy, true}});
+        done({{"handlers", "cannot inspect the handler programs: " + unread.fact, unread.remedy,
+               true}});
       });
 }
 
@@ -287,11 +289,11 @@ api::Dns::Check Handlers::Judge(const std::vector<ProgramFile>& files) const {
     const std::string name = "[[handler]] " + handler.settings.config.place.Short(i);
     const std::string named = absl::StrCat(name, " (", handler.settings.shown_path, ")");
     if (handler.tries.given_up.is_set()) {
-      find(
-          absl::StrCat("the event ", handler.tries.given_up.ToString(), " was given up: the agent ",
-                       "has ended ", kTriesMax, " times while ", named, " ran for it"),
-          "make sure that the program does not kill or stop the agent, and does not use up the "
-          "memory; then send the event again; 'muster restart' clears this finding");
+      find(absl::StrCat("event ", handler.tries.given_up.ToString(),
+                        " was skipped, because the agent exited ", kTriesMax, " times while ",
+                        named, " was processing it"),
+           "make sure that the program does not kill or stop the agent or exhaust the memory, then "
+           "send the event again; 'muster restart' clears this finding");
     }
     if (const std::optional<Error>& fault = files[i].fault) {
       find(absl::StrCat(name, " cannot run: ", fault->fact), fault->remedy);
@@ -305,7 +307,7 @@ api::Dns::Check Handlers::Judge(const std::vector<ProgramFile>& files) const {
     if (failed == nullptr) continue;
     if (failed->IsAbout(files[i])) {
       find(absl::StrCat("the last run of ", named, " failed: ", failed->problem(),
-                        handler.event && handler.pause_ms > 0 ? "; its events wait" : ""),
+                        handler.event && handler.pause_ms > 0 ? "; its events remain queued" : ""),
            "read its output in the agent's log ('sudo journalctl -u muster | grep "
            "handler.failed'), and fix it; a successful run, a change to the program, or 'muster "
            "restart' clears this finding");
@@ -318,8 +320,8 @@ api::Dns::Check Handlers::Judge(const std::vector<ProgramFile>& files) const {
     return {"handlers", absl::StrJoin(faults, "; "), absl::StrJoin(remedies, "; ")};
   }
   const size_t count = handlers_.size();
-  return {"handlers",
-          absl::StrCat(count, count == 1 ? " handler" : " handlers", " can run", notes)};
+  return {"handlers", count == 1 ? "1 handler can run" + notes
+                                 : absl::StrCat(count, " handlers can run", notes)};
 }
 
 void Handlers::Continue() {
@@ -357,7 +359,8 @@ std::optional<api::StreamEvent> Handlers::GiveUp(Handler& handler, const api::St
   stats_.lost += std::max<uint64_t>(event.missed, 1);
   LOG(WARNING) << HandlerLine("handler.given_up", handler.settings)
                       .Add("id", event.place.ToString())
-                      .Add("detail", "the agent has ended during each try; the event is given up")
+                      .Add("detail",
+                           "the agent exited during every attempt, so the event is skipped")
                       .text();
   handler.tries.given_up = event.place;
   tries_.Save(handler.cursor, handler.tries);
@@ -377,7 +380,8 @@ void Handlers::BeginTry(Handler& handler) {
   if (earlier % kTriesMax > 0 && handler.pause_ms == 0) {
     LOG(WARNING) << HandlerLine("handler.again", handler.settings)
                         .Add("id", handler.event->place.ToString())
-                        .Add("detail", "the agent has ended during the last run for this event")
+                        .Add("detail",
+                             "the agent exited during the previous attempt to handle this event")
                         .text();
   }
   handler.tries.place = handler.event->place;
@@ -402,7 +406,8 @@ void Handlers::Launch(Handler& handler) {
   handler.process.RemindAfter(kSlow, [&handler, place = handler.event->place] {
     LOG(WARNING) << HandlerLine("handler.slow", handler.settings)
                         .Add("id", place.ToString())
-                        .Add("detail", "it still runs after 30 s; its next events wait")
+                        .Add("detail",
+                             "the handler is still running after 30 s; later events remain queued")
                         .text();
   });
 }

@@ -41,8 +41,8 @@ void RunRecord::Note(const HandlerSettings& handler, std::string_view key, std::
   if (result.is_flood && !std::exchange(has_flooded_, true)) {
     LOG(WARNING) << HandlerLine("handler.flood", handler)
                         .Add("detail",
-                             "it prints more than 1 MiB in one run, and has to wait while the "
-                             "agent drops that; send its output to a file")
+                             "the handler printed more than 1 MiB in one run, and is slowed down "
+                             "while the agent discards the excess; redirect its output to a file")
                         .text();
   }
   if (ProblemOfHandler(result) == problem_) return;

@@ -35,9 +35,9 @@ api::SelfEvent RunWatch::Started(const HistoryFile::End& last_run, bool is_resta
   } else if (has_stopped) {
     event.reason = "it had been stopped";
   } else if (last_run.touched_us < now.wall_us - now.up_us) {
-    event.reason = "the host restarted";
+    event.reason = "no shutdown was recorded, and the host has rebooted since";
   } else {
-    event.reason = "it was killed, or it crashed";
+    event.reason = "no shutdown was recorded; it may have crashed or been killed";
   }
   return event;
 }
@@ -57,10 +57,10 @@ std::vector<api::SelfEvent> RunWatch::Look(const Clocks& now, int64_t due_us) {
   }
   const int64_t step_us = now.wall_us - last.wall_us - gap_us;
   if (std::abs(step_us) > kStepUs) {
+    const std::string step = FormatDuration(Duration::Micros(std::abs(step_us)));
     events.push_back({"self.clock",
-                      "the clock of the host was set " +
-                          FormatDuration(Duration::Micros(std::abs(step_us))) +
-                          (step_us > 0 ? " forward" : " back"),
+                      step_us > 0 ? "the clock of the host was set " + step + " forward"
+                                  : "the clock of the host was set " + step + " back",
                       0});
   }
   return events;
@@ -129,7 +129,8 @@ void HistoryKeeper::LookAtClocks() {
 void HistoryKeeper::TellOfLoss(size_t events, const std::string& why) {
   if (events == 0) return;
   tell_({"history.lost",
-         absl::StrCat(events, events == 1 ? " event is" : " events are", " missing here: ", why),
+         events == 1 ? "1 event is missing here: " + why
+                     : absl::StrCat(events, " events are missing here: ", why),
          0});
 }
 
@@ -178,8 +179,9 @@ void HistoryKeeper::EndWrite(const absl::Status& status) {
   if (!is_appended) waiting_.insert(0, written);
   if (is_sync_due_ || (status.ok() && !waiting_.empty())) Write();
   if (!is_appended) return;
-  TellOfLoss(std::exchange(lost_, 0),
-             before.ok() ? "too many at once" : std::string(before.message()));
+  TellOfLoss(std::exchange(lost_, 0), before.ok()
+                                          ? "events arrived faster than they could be written"
+                                          : std::string(before.message()));
 }
 
 void HistoryKeeper::Read(api::HistoryQuery query, Done done) {

@@ -148,7 +148,7 @@ absl::StatusOr<Program> Program::OfThisProcess() {
   }
   if (program.path.empty() || program.arguments.empty()) {
     return Error(errors::kUnavailable,
-                 "cannot find out how this agent was started: /proc is missing",
+                 "cannot determine how this agent was started, because /proc is not mounted",
                  "mount /proc, or restart the agent through its supervisor");
   }
   return program;
@@ -220,14 +220,14 @@ absl::StatusOr<std::string> Trial::Judge(const runtime::Child::End& end) {
     return *version;
   }
   std::string ended = absl::StrCat("exit code ", end.exit_code);
-  if (end.signal != 0) ended = absl::StrCat("ended by signal ", end.signal);
-  if (is_late) ended = absl::StrCat("it did not end within ", kLimitMs / 1000, " s");
+  if (end.signal != 0) ended = absl::StrCat("terminated by signal ", end.signal);
+  if (is_late) ended = absl::StrCat("it did not exit within ", kLimitMs / 1000, " s");
   const std::string words = OneLine(output);
   // Commands read this sentence: see ReadOlderBrokenProgram().
   return Error(errors::kNewProgramFails,
                absl::StrCat(path_, " does not start with the options of this agent: ", ended,
                             words.empty() ? "" : ": ", words),
-               "install a program that starts, or correct the agent's settings");
+               "install a working binary, or correct the agent's settings");
 }
 
 void Trial::Finish(const runtime::Child::End& end) {

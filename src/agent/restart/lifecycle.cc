@@ -21,7 +21,7 @@ bool Lifecycle::is_ending() const {
 
 void Lifecycle::Restart(Tried tried) {
   if (tried_ != nullptr || is_api_closed_) {
-    return tried(Error(errors::kRestartUnderWay, "a restart is already under way"));
+    return tried(Error(errors::kRestartUnderWay, "a restart is already in progress"));
   }
   tried_ = std::move(tried);
   if (is_ending()) return Decide(std::string());
@@ -60,7 +60,8 @@ void Lifecycle::Replace() {
       steps_.ReplaceProgram();
     } else {
       LOG(ERROR) << runtime::DetailLine(
-          "restart.failed", "the disk does not answer; run 'muster restart' when it does");
+          "restart.failed",
+          "the disk is not responding; run 'muster restart' again when it has recovered");
     }
     RunOn();
   });

@@ -20,8 +20,8 @@ std::vector<std::string> LimitWarnings(std::vector<std::string> warnings) {
   if (warnings.size() <= member::kProblemsMax) return warnings;
   const size_t more = warnings.size() - member::kProblemsMax;
   warnings.resize(member::kProblemsMax);
-  warnings.push_back(absl::StrCat("the list stops after ", member::kProblemsMax,
-                                  " warnings of this kind, and omits ", more));
+  warnings.push_back(absl::StrCat("only the first ", member::kProblemsMax,
+                                  " warnings of this kind are shown (", more, " omitted)"));
   return warnings;
 }
 
@@ -40,44 +40,48 @@ bool IsTagName(const std::string& name) {
   return wire::FindFault(attributes) == wire::AttributesFault::kNone;
 }
 
-// Each of these three returns the end of a sentence that begins with the handler, or nothing.
+// Each of these three returns a warning about the handler called `name`, or nothing.
 
-std::string JudgeHandlerFilters(const HandlerSettings& handler) {
+std::string JudgeHandlerFilters(const std::string& name, const HandlerSettings& handler) {
   const HandlerConfig& config = handler.config;
   const auto gaps = static_cast<size_t>(std::ranges::count(config.types, "gap"));
   if (gaps > 0 && gaps == config.types.size()) {
     if (config.name.empty() && config.tags.empty()) return "";
-    return "runs for every gap, because match.name and match.tags have no effect on that type; "
+    return name +
+           " runs for every gap, because match.name and match.tags have no effect on that type; "
            "remove them";
   }
   if (MatchesNoName(config.name)) {
-    return "has a match.name that no name can match; write one glob, such as \"cache.*\", and not "
-           "a list or a regular expression";
+    return name +
+           " has a match.name that can never match; write a single glob, such as \"cache.*\", "
+           "rather than a list or a regular expression";
   }
   if (std::ranges::all_of(handler.tags, [](const auto& tag) { return IsTagName(tag.first); })) {
     return "";
   }
-  return "has a key in match.tags that no tag can have; use only letters, digits, '-', '.', '_' "
+  return name +
+         " has an invalid tag name in match.tags; use only letters, digits, '-', '.', '_' "
          "and '/'";
 }
 
-std::string JudgeHandlerType(const HandlerSettings& handler, const std::string& type,
-                             const Settings& settings) {
-  const std::string never = "never runs for " + type + ", because ";
+std::string JudgeHandlerType(const std::string& name, const HandlerSettings& handler,
+                             const std::string& type, const Settings& settings) {
   // With a cursor, the handler gets this event after the next start.
   if (type == "self.stopped" && !handler.has_cursor()) {
-    return never +
-           "handlers stop together with the agent; use ExecStop= or ExecStopPost= in the systemd "
+    return name +
+           " never runs for self.stopped, because handlers stop together with the agent; use "
+           "ExecStop= or ExecStopPost= in the systemd "
            "unit, or a handler for member.left on another host";
   }
   const bool is_of_store = type.starts_with("store.");
   if (is_of_store && settings.datastore_file.empty() && settings.datastore.is_none()) {
-    return never + "the datastore is 'none'; remove the type, or set a datastore";
+    return name + " never runs for " + type +
+           ", because the datastore is 'none'; remove the type, or set a datastore";
   }
   if (!is_of_store && type != "agreement" && type != "cluster.merged") return "";
   if (handler.tags.empty() && handler.events->Matches({{}, type, ""})) return "";
-  return never +
-         "these events have no name and no tags to match; give this type a handler without "
+  return name + " never runs for " + type +
+         ", because these events have no name or tags to match; use a separate handler without "
          "match.name and match.tags";
 }
 
@@ -92,10 +96,11 @@ bool TakesQueriesOf(const HandlerSettings& earlier, const HandlerSettings& later
          });
 }
 
-std::string JudgeQueryHandler(const std::vector<HandlerSettings>& handlers, size_t index) {
+std::string JudgeQueryHandler(const std::string& name, const std::vector<HandlerSettings>& handlers,
+                              size_t index) {
   for (size_t i = 0; handlers[index].queries && i < index; ++i) {
     if (!handlers[i].queries || !TakesQueriesOf(handlers[i], handlers[index])) continue;
-    return absl::StrCat("never gets a query, because [[handler]] ",
+    return absl::StrCat(name, " never receives a query, because [[handler]] ",
                         handlers[i].config.place.Short(i),
                         " comes first and matches all its queries; change their order or their "
                         "match");
@@ -113,20 +118,20 @@ std::vector<std::string> FindIneffectiveSettings(const Config& config, const Set
   for (size_t i = 0; i < config.services.size(); ++i) {
     if (!config.services[i].check.empty()) continue;
     warnings.push_back("[[service]] " + config.services[i].place.Short(i) +
-                       " is never up, because its check is empty; write check = \"tcp\", or check "
-                       "= \"exec:true\" for a service that is always up");
+                       " is never up, because its health check is empty; write check = \"tcp\", or "
+                       "check = \"exec:true\" for a service that is always up");
   }
   for (size_t i = 0; i < settings.handlers.size(); ++i) {
     const HandlerSettings& handler = settings.handlers[i];
+    const std::string name = "[[handler]] " + handler.config.place.Short(i);
     const auto warn = [&](const std::string& text) {
-      if (text.empty()) return;
-      warnings.push_back(absl::StrCat("[[handler]] ", handler.config.place.Short(i), " ", text));
+      if (!text.empty()) warnings.push_back(text);
     };
-    warn(JudgeHandlerFilters(handler));
+    warn(JudgeHandlerFilters(name, handler));
     for (const std::string& type : handler.config.types) {
-      warn(JudgeHandlerType(handler, type, settings));
+      warn(JudgeHandlerType(name, handler, type, settings));
     }
-    warn(JudgeQueryHandler(settings.handlers, i));
+    warn(JudgeQueryHandler(name, settings.handlers, i));
   }
   return LimitWarnings(std::move(warnings));
 }

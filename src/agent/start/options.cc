@@ -36,16 +36,16 @@ constexpr Option kOptions[] = {
      "name of the cluster; clusters with different names never merge; default: 'default'",
      [](const Settings& s) { return s.cluster; }},
     {"--bind", "IP[:PORT]", &Config::bind,
-     "where to listen, UDP and TCP; default: 0.0.0.0:7946, and [::]:7946 once the agent has an "
-     "IPv6 peer or address",
+     "address to listen on for gossip traffic (UDP and TCP); default: 0.0.0.0:7946, or [::]:7946 "
+     "once the agent has an IPv6 peer or address",
      [](const Settings& s) { return s.bind.ToString(); }, Option::kInUse},
     {"--advertise", "IP[:PORT]", &Config::advertise,
-     "where other members reach this one, or an interface such as eth0; default: the --bind "
-     "address, or the one with a route to the other members",
+     "address that other members use to reach this agent, or an interface such as eth0; default: "
+     "the --bind address, or else the local address that has a route to the other members",
      AdvertiseOf},
     {"--join", "HOST[:PORT]", &Config::join,
-     "a member to join through, by IP or DNS name; can be repeated: one that answers is enough; "
-     "exec:COMMAND runs a shell command that prints members, one per line",
+     "IP address or DNS name of an existing member; can be repeated, and only one needs to "
+     "respond; exec:COMMAND runs a shell command that prints one address per line",
      [](const Settings& s) { return absl::StrJoin(s.seeds, ","); }},
     {"--join-timeout", "DURATION", &Config::join_timeout,
      "exit if the agent cannot join within this time; default: keep trying",
@@ -55,100 +55,105 @@ constexpr Option kOptions[] = {
     {"--tolerance", "DURATION", &Config::tolerance, kToleranceHelp,
      [](const Settings& s) { return FlagText(s.options.tolerance); }},
     {"--restart-grace", "DURATION", &Config::restart_grace,
-     "time allowed for a restart of this agent: while its host refuses connections, it counts as "
-     "alive for this long; 0s reports a killed agent at once; default: the tolerance",
+     "how long this member still counts as alive while its host refuses connections, as it does "
+     "during an agent restart; with 0s, a killed agent is reported immediately; default: the "
+     "tolerance",
      [](const Settings& s) { return FlagText(s.options.restart_grace); }},
     {"--tag", "K=V", &Config::tags,
-     "a tag of this member; can be repeated: at most 32, 512 bytes in total"},
+     "set a tag on this member; can be repeated, for up to 32 tags and 512 bytes in total"},
     {"--zone", "NAME", &Config::zone,
-     "where this host stands, such as a site or an availability zone; short for --tag zone=NAME"},
+     "this host's availability zone or site; short for --tag zone=NAME"},
     {"--data-dir", "DIR", &Config::data_dir,
-     "folder for identity, known peers and API socket; default: /var/lib/muster as root, else "
-     "$XDG_STATE_HOME/muster",
+     "data directory for the agent's identity, known peers and API socket; default: "
+     "/var/lib/muster for root, otherwise $XDG_STATE_HOME/muster",
      [](const Settings& s) { return s.data_dir; }, Option::kInUse},
     {"--datastore", "URL", &Config::datastore,
-     "where hosts find each other: sqlite:PATH, redis://..., rediss://... (TLS), "
-     "redis[s]+sentinel://..., postgresql://... or none; default: presence.db in the data folder",
+     "datastore for peer discovery: sqlite:PATH, redis://..., rediss://... (TLS), "
+     "redis[s]+sentinel://..., postgresql://... or none; default: presence.db in the data "
+     "directory",
      // With its password, so that a new one counts as a change. EffectiveConfig hides it.
      [](const Settings& s) { return s.datastore.text; }},
     {"--datastore-file", "FILE", &Config::datastore_file,
-     "read the datastore's URL from this file, so that its password is not on the command line",
+     "read the datastore URL from this file, to keep its password off the command line",
      [](const Settings& s) { return s.datastore_file; }, Option::kInUse},
     {"--key-file", "FILE", &Config::key_file,
-     "the cluster keys, one per line; 'muster keygen' generates one; default: keys in the data "
-     "folder",
+     "file with the encryption keys, one per line; generate a key with 'muster keygen'; default: "
+     "'keys' in the data directory",
      [](const Settings& s) { return s.keys.file; }},
     {"--encryption", "MODE", &Config::encryption,
-     "on (default with a key), off (default without one), or accept: also talk to members that "
-     "have no key yet",
+     "on (default with a key), off (default without one), or accept, which also allows members "
+     "that have no encryption key yet",
      [](const Settings& s) {
        return std::string(s.keys.encryption ? member::EncryptionName(*s.keys.encryption) : "");
      }},
     {"--record-ttl", "DURATION", &Config::record_ttl,
-     "how long this host's row stays in the datastore after its last refresh; default: 1h",
+     "how long this host's datastore record is kept after its last refresh; default: 1h",
      [](const Settings& s) { return FlagText(s.record_ttl); }},
     {"--event-history", "N", &Config::event_history,
-     "how many user events are kept for members and readers that were away; default: 32768",
+     "number of user events to keep, so that members and clients can catch up after an outage; "
+     "default: 32768",
      [](const Settings& s) { return absl::StrCat(s.event_limits.events_max); }},
     {"--event-history-bytes", "SIZE", &Config::event_history_bytes,
-     "maximum total size of these events; default: 8MiB",
+     "maximum total size of the user events that are kept; default: 8MiB",
      [](const Settings& s) { return TextOfSize(s.event_limits.bytes_max); }},
     {"--socket", "PATH", &Config::socket,
-     "path of the API socket; default: agent.sock in the data folder",
+     "path of the API socket; default: agent.sock in the data directory",
      [](const Settings& s) { return s.socket_path; }, Option::kInUse},
     {"--socket-group", "GROUP", &Config::socket_group,
-     "a group that may also use the API socket: read, send events and keep cursors",
+     "group whose users may use the API socket to read, send events and keep cursors",
      [](const Settings& s) { return s.socket_group; }},
-    {"--http", "HOST:PORT", &Config::http, "serve the API on TCP as well; default: off",
+    {"--http", "HOST:PORT", &Config::http,
+     "also serve the HTTP API on this TCP address; default: off",
      [](const Settings& s) { return s.http.address.is_set() ? s.http.address.ToString() : ""; },
      Option::kInUse},
     {"--http-read", "WHO", &Config::http_read,
      "who may read over TCP without a token: host (this host, default), token (nobody) or anyone",
      ReadersOf},
     {"--http-hosts", "NAME", &Config::http_hosts,
-     "a host name under which the API may be reached without a token or TLS; repeat the flag for "
-     "more; default: only IP addresses and localhost",
+     "host name that clients may use to reach the API without a token or TLS; can be repeated; "
+     "default: only IP addresses and localhost",
      [](const Settings& s) { return absl::StrJoin(s.http.hosts, ","); }},
     {"--http-tokens", "FILE", &Config::http_tokens,
-     "tokens for TCP, one per line: read TOKEN, use TOKEN or operate TOKEN",
+     "file with the access tokens for --http; each line is 'read TOKEN', 'use TOKEN' or 'operate "
+     "TOKEN'",
      [](const Settings& s) { return s.http.tokens_file; }, Option::kInUse},
-    {"--tls-cert", "FILE", &Config::tls_cert, "use TLS on --http, with this certificate (PEM)",
+    {"--tls-cert", "FILE", &Config::tls_cert, "enable TLS on --http with this certificate (PEM)",
      [](const Settings& s) { return s.http.certificate_file; }, Option::kInUse},
-    {"--tls-key", "FILE", &Config::tls_key, "the private key for this certificate",
+    {"--tls-key", "FILE", &Config::tls_key, "private key for --tls-cert",
      [](const Settings& s) { return s.http.key_file; }, Option::kInUse},
     {"--dns", "IP:PORT", &Config::dns,
-     "answer DNS queries for services and members at this address, such as 127.0.0.1:8600; must be "
-     "a loopback address; default: off",
+     "serve DNS for services and members on this loopback address, such as 127.0.0.1:8600; "
+     "default: off",
      [](const Settings& s) { return s.dns.address.is_set() ? s.dns.address.ToString() : ""; },
      Option::kInUse},
     {"--dns-domain", "NAME", &Config::dns_domains,
-     "the domain of these names; repeat the flag to add others, such as consul; default: "
-     "muster.internal",
+     "DNS domain to serve; repeat the flag to add others, such as consul; default: muster.internal",
      [](const Settings& s) { return absl::StrJoin(s.dns.domains, ","); }},
     {"--dns-ttl", "DURATION", &Config::dns_ttl,
-     "how long clients may cache an answer, even an empty one; default: 0s",
+     "how long clients may cache a DNS response, including an empty one; default: 0s",
      [](const Settings& s) { return FlagText(s.dns.ttl); }},
     {"--dns-near-min", "N", &Config::dns_near_min,
-     "names with 'near' use all zones if fewer instances are up in this host's zone; default: 1",
+     "'near' DNS names fall back to all zones if fewer than N instances are up in this host's "
+     "zone; default: 1",
      [](const Settings& s) { return absl::StrCat(s.dns.near_min); }},
     {"--max-members", "N", &Config::max_members,
-     "maximum number of members that are up or away, from 1 to 1000000; more are refused; default: "
-     "20000",
+     "maximum number of members that are up or away, from 1 to 1000000; additional members are "
+     "rejected; default: 20000",
      [](const Settings& s) { return absl::StrCat(s.options.members_max); }},
     {"--min-members", "N", &Config::min_members,
      "minimum number of live members for this host to be ready (/v1/health/ready); default: 1",
      [](const Settings& s) { return absl::StrCat(s.min_members); }},
     {"--on-isolation", "REACTION", &Config::on_isolation,
-     "if two or more others fall silent, and none answers: report (default), or exit with code 5 "
-     "after 2.5 tolerances, for a supervisor",
+     "what to do if two or more members become unresponsive and no other member responds: report "
+     "(default), or exit with code 5 after 2.5 times the tolerance, so that a supervisor can react",
      [](const Settings& s) { return std::string(s.exit_if_isolated ? "exit" : "report"); }},
     {"--forget-after", "DURATION", &Config::forget_after,
-     "how long failed and left members stay in the list, and the agent tries to reach them; "
-     "default: 24h",
+     "how long to keep failed and left members in the list and try to reconnect to them; default: "
+     "24h",
      [](const Settings& s) { return FlagText(s.options.tombstone_for); }},
     {"--no-batch", "", &Config::no_batch,
-     "show every join and failure at once; default: wait a few seconds, and show many as one "
-     "change",
+     "report every join and failure immediately; by default, the agent waits a few seconds to "
+     "report many as a single change",
      [](const Settings& s) { return std::to_string(!s.options.batching); }},
     {"--log-level", "LEVEL", &Config::log_level, "debug, info (default), warning or error"},
     {"--log-format", "STYLE", &Config::log_format,
@@ -156,10 +161,10 @@ constexpr Option kOptions[] = {
      [](const Settings& s) {
        return std::string(s.log_format == LogFormat::kJson ? "json" : "text");
      }},
-    {"--log-file", "FILE", &Config::log_file, "where to write the log; default: standard error",
+    {"--log-file", "FILE", &Config::log_file, "write the log to this file; default: standard error",
      [](const Settings& s) { return s.log_file; }, Option::kInUse},
     {"--config", "FILE", &Config::config_file,
-     "read settings from this TOML file; default: /etc/muster/muster.toml, for the agent in "
+     "read settings from this TOML file; default: /etc/muster/muster.toml if the data directory is "
      "/var/lib/muster"},
 };
 

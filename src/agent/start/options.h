@@ -35,9 +35,11 @@ std::span<const Option> AllOptions();
 
 // `muster sim` has these options, too.
 inline constexpr char kProfileHelp[] =
-    "timing for one rack (local), most networks (lan, default) or links with short outages (wan)";
+    "timing profile: local (a single rack), lan (most networks, default) or wan (links with short "
+    "outages)";
 inline constexpr char kToleranceHelp[] =
-    "how long a member can be silent and still count as alive; default: 1s, 4s or 12s, by profile";
+    "failure detection timeout; a member that responds again within this time is not marked as "
+    "failed; default: 1s (local), 4s (lan) or 12s (wan)";
 
 // In the form that flags accept: "4s" or "250ms".
 std::string FlagText(Duration span);

@@ -51,7 +51,7 @@ std::string WarnOfReaders(const std::string& path, const Settings& settings) {
   if (!warning.empty() || stat(path.c_str(), &info) != 0) return warning;
   if (info.st_gid != settings.group_id || (info.st_mode & S_IRGRP) == 0) return "";
   return absl::StrCat("the group ", settings.socket_group, " can read the secret in ", path,
-                      "; let the agent's user own the file, then run: chmod 600 ", path);
+                      "; make the agent's user the owner of the file, then run: chmod 600 ", path);
 }
 
 // The datastore's URL can hold a password. Then a warning if others can read the file with it.
@@ -71,7 +71,7 @@ Error FileMistake(const absl::Status& cause, std::string what, const char* flag,
     const std::string user = member::NameOfUser(geteuid());
     absl::StrAppend(&error.fact, " for the agent's user, ", user);
     error.remedy =
-        absl::StrCat("keep it in a folder that this user may enter, and run: sudo chown ", user,
+        absl::StrCat("keep it in a directory that this user can access, and run: sudo chown ", user,
                      " ", ShellWord(path));
   }
   return error.During(std::move(what)).WithKind(errors::Kind::kInvalidArgument).WithSetting(flag);
@@ -143,16 +143,17 @@ Preparation Prepare(const Config& config, const member::HostFacts& host) {
 
 absl::StatusOr<store::DatastoreUrl> ReadDatastoreFile(const std::string& path) {
   const auto mistake = [&path](const Error& cause) {
-    return FileMistake(cause.OrTry("write one URL"), "cannot read the datastore's URL from " + path,
+    return FileMistake(cause.OrTry("write one URL"), "cannot read the datastore URL from " + path,
                        "", path);
   };
   const absl::StatusOr<std::string> read = member::ReadSmallFile(path, kUrlFileBytesMax);
   if (const Error cause = Error::Of(read.status()); !cause.ok()) {
     if (cause.Is(errors::kFileTooLarge))
-      return mistake(cause.WithRemedy("write only the URL into this file"));
+      return mistake(cause.WithRemedy("put only the URL in this file"));
     if (!cause.Is(errors::kNoSuchFile)) return mistake(cause);
-    return mistake(cause.WithRemedy(
-        "write the URL into this file, and let the agent's user read it; or use --datastore URL"));
+    return mistake(
+        cause.WithRemedy("write the URL to this file and make it readable by the agent's user, or "
+                         "use --datastore URL"));
   }
   const absl::StatusOr<std::string_view> text = OnlyValue(*read);
   if (!text.ok()) return mistake(Error::Of(text.status()));
@@ -219,12 +220,12 @@ std::vector<std::string> HttpAccessWarnings(const HttpSettings& settings,
   std::vector<std::string> warnings;
   if (!settings.tokens_file.empty() && access.tokens.empty()) {
     warnings.push_back(settings.tokens_file +
-                       " has no tokens, so nobody can change anything over TCP");
+                       " contains no tokens, so no client can make changes over TCP");
   }
   if (!access.tokens.empty() && access.certificate == nullptr && !settings.address.is_loopback()) {
     warnings.emplace_back(
-        "tokens cross the network unencrypted: others on the network path can read and use them; "
-        "add --tls-cert and --tls-key");
+        "tokens are sent unencrypted, so anyone on the network path can read and use them; add "
+        "--tls-cert and --tls-key");
   }
   if (access.certificate != nullptr) {
     const std::string fault =

@@ -47,8 +47,9 @@ absl::Status ResolvePaths(const Config& config, const member::HostFacts& host, S
   settings->data_dir = member::FromUserFolder(config.data_dir);
   if (config.data_dir.empty()) {
     if (host.data_base.empty()) {
-      return Error(errors::kBadSetting, "there is no default data folder",
-                   "neither HOME nor XDG_STATE_HOME is set", "choose a folder with --data-dir DIR")
+      return Error(errors::kBadSetting, "there is no default data directory",
+                   "neither HOME nor XDG_STATE_HOME is set",
+                   "choose a directory with --data-dir DIR")
           .WithKind(errors::Kind::kFailedPrecondition);
     }
     settings->data_dir = host.data_base;
@@ -64,7 +65,7 @@ absl::Status ResolvePaths(const Config& config, const member::HostFacts& host, S
     return member::UsageError(
         absl::StrCat("the path of the API socket is too long: ", settings->socket_path),
         absl::StrCat("it has ", settings->socket_path.size(),
-                     " bytes; the limit for a unix socket is ", kSocketPathBytesMax),
+                     " bytes; the limit for a Unix socket is ", kSocketPathBytesMax),
         "choose a shorter path with --socket PATH, for example in /run");
   }
   if (settings->socket_path == own_socket && !host.run_base.empty()) {
@@ -76,9 +77,9 @@ absl::Status ResolvePaths(const Config& config, const member::HostFacts& host, S
   if (!config.socket_group.empty()) {
     settings->group_id = member::FindGroup(config.socket_group);
     if (!settings->group_id) {
-      return member::BadSetting("--socket-group", config.socket_group,
-                                "this host has no such group",
-                                "see `getent group`, or create it with groupadd");
+      return member::BadSetting(
+          "--socket-group", config.socket_group, "this host has no such group",
+          "list the groups with 'getent group', or create the group with groupadd");
     }
   }
   settings->log_file = member::FromUserFolder(config.log_file);
@@ -109,7 +110,7 @@ absl::Status ResolveDatastore(const Config& config, Settings* settings) {
     if (config.datastore_file.find("://") != std::string::npos) {
       return member::UsageError("bad value for --datastore-file",
                                 "it is a URL, not the name of a file",
-                                "write the URL into a file, or use --datastore URL")
+                                "write the URL to a file, or use --datastore URL")
           .WithSetting("--datastore-file");
     }
     return absl::OkStatus();
@@ -152,7 +153,7 @@ absl::StatusOr<store::JournalLimits> ResolveEventLimits(const Config& config) {
     return member::BadSetting(
         "--event-history", events,
         absl::StrCat("it must be a whole number from ", kEventsMin, " to ", kEventsMax),
-        "write how many events are kept, for example 32768");
+        "specify the number of events to keep, for example 32768");
   }
   const std::string& bytes = config.event_history_bytes;
   if (!bytes.empty() && (!ParseSize(bytes, &limits.bytes_max) || limits.bytes_max < kBytesMin ||
@@ -180,7 +181,7 @@ absl::StatusOr<api::FreeReads> ParseFreeReads(const std::string& value) {
   if (value == "token") return api::FreeReads::kNobody;
   if (value == "anyone") return api::FreeReads::kAnyone;
   return member::BadSetting(
-      "--http-read", value, "there is no such group of readers",
+      "--http-read", value, "it is not a known access mode",
       "use host (this host only), token (clients that send a token) or anyone");
 }
 
@@ -194,7 +195,7 @@ absl::Status CheckHttpCompany(const Config& config) {
   for (const auto& [flag, value] : options) {
     if (value->empty() || !config.http.empty()) continue;
     return member::UsageError(absl::StrCat(flag, " has no effect without --http"),
-                              "the API listens only on its unix socket", "add --http IP:PORT")
+                              "the API listens only on its Unix socket", "add --http IP:PORT")
         .WithSetting(flag);
   }
   if (config.tls_cert.empty() != config.tls_key.empty()) {
@@ -204,7 +205,8 @@ absl::Status CheckHttpCompany(const Config& config) {
   }
   if (config.http_read == "token" && config.http_tokens.empty()) {
     return member::UsageError("--http-read token needs --http-tokens",
-                              "without tokens, nobody could read", "add --http-tokens FILE")
+                              "without tokens, no client could read from the API",
+                              "add --http-tokens FILE")
         .WithSetting("--http-read");
   }
   return absl::OkStatus();
@@ -220,8 +222,8 @@ absl::StatusOr<std::vector<std::string>> ResolveHttpHosts(const Config& config) 
     if (!name) {
       return member::BadSetting(
           "--http-hosts", text,
-          "a host name has at most 253 letters, digits, '-', '_' and dots, with 1 to 63 characters "
-          "in each part",
+          "a host name consists of at most 253 letters, digits, '-', '_' and dots, with 1 to 63 "
+          "characters in each label",
           "write one name for each entry, without a scheme, port or wildcard, for example "
           "web-1.example.com");
     }
@@ -259,7 +261,7 @@ absl::StatusOr<dns::Settings> ResolveDns(const Config& config) {
                                                             : nullptr;
     if (idle == nullptr) return settings;
     return member::UsageError(absl::StrCat(idle, " has no effect without --dns"),
-                              "the agent does not answer DNS", "add --dns 127.0.0.1:8600")
+                              "the agent's DNS server is disabled", "add --dns 127.0.0.1:8600")
         .WithSetting(idle);
   }
   MUSTER_ASSIGN_OR_RETURN(settings.address, ParseListener("--dns", config.dns, "127.0.0.1:8600"));
@@ -267,11 +269,11 @@ absl::StatusOr<dns::Settings> ResolveDns(const Config& config) {
     return member::BadSetting(
         "--dns", config.dns, "it is not a loopback address",
         absl::StrCat("use 127.0.0.1:", settings.address.port(),
-                     "; containers and other hosts ask a resolver of this host"));
+                     "; containers and other hosts can query it through a resolver on this host"));
   }
   MUSTER_RETURN_IF_ERROR(member::CheckCount("values of", "--dns-domain", config.dns_domains.size(),
                                             member::kListEntriesMax,
-                                            "keep only the domains that programs use"));
+                                            "keep only the domains that your applications use"));
   if (!config.dns_domains.empty()) settings.domains.clear();
   std::set<std::string> known;
   for (const std::string& text : config.dns_domains) {
@@ -283,7 +285,7 @@ absl::StatusOr<dns::Settings> ResolveDns(const Config& config) {
   if (!config.dns_ttl.empty() && (!ParseDuration(config.dns_ttl, &ttl) || ttl > kDnsTtlMax ||
                                   ttl != Duration::Seconds(ttl.seconds()))) {
     return member::BadSetting("--dns-ttl", config.dns_ttl,
-                              "it must be a duration of whole seconds, from 0s to 24h",
+                              "it must be a whole number of seconds, from 0s to 24h",
                               "write a number and a unit, for example 0s or 5s");
   }
   size_t& least = settings.near_min;
@@ -292,7 +294,7 @@ absl::StatusOr<dns::Settings> ResolveDns(const Config& config) {
     return member::BadSetting(
         "--dns-near-min", config.dns_near_min,
         absl::StrCat("it must be a number from 1 to ", api::NearChoice::kMinimumMax),
-        "write how many instances can carry the load of a zone, for example 2");
+        "specify how many instances are needed to handle a zone's load, for example 2");
   }
   return settings;
 }
