@@ -53,8 +53,8 @@ const char* Fault(const core::EventReport& report, const Checkers::EventObservat
   const UserEvent* old = seen.old_value.get();
   switch (report.kind) {
     case ReportKind::kEvent:
-      if (event->sequence <= seen.latest) return "came again, or out of order";
-      if (!event->Follows(seen.latest)) return "came without the one before it";
+      if (event->sequence <= seen.latest) return "was delivered twice or out of order";
+      if (!event->Follows(seen.latest)) return "was delivered without its predecessor";
       return nullptr;
     case ReportKind::kValue:
       if (old == nullptr || old->rank() < event->rank()) return nullptr;
@@ -62,7 +62,8 @@ const char* Fault(const core::EventReport& report, const Checkers::EventObservat
     case ReportKind::kGap: {
       if (report.is_bypassed) return report.last < seen.latest ? nullptr : "was not bypassed";
       const Sequence first = seen.latest.is_set() ? seen.latest.Next() : Sequence{1, 1};
-      return report.first == first && report.last > seen.latest ? nullptr : "is a gap at no place";
+      return report.first == first && report.last > seen.latest ? nullptr
+                                                                : "is a gap at the wrong position";
     }
     case ReportKind::kBegin:
       return seen.has_delivered ? "was skipped" : nullptr;
@@ -120,7 +121,7 @@ void Checkers::ObserveTable(TimePoint at, int observer, uint32_t run,
   if (!table.empty()) {
     const Entry& self = table.front();
     if (IsTombstone(self.state) && !is_leaving && !self.incarnation.is_top()) {
-      Report(at, Rule::kSelf, "host ", observer + 1, " holds itself ", Text(self));
+      Report(at, Rule::kSelf, "host ", observer + 1, " lists itself as ", Text(self));
     }
   }
   // Entries usually keep their position. A removal moves the last entry into the gap.
@@ -190,7 +191,7 @@ void Checkers::ObserveFailed(TimePoint at, const FailedReport& report) {
   if (verdicts_.contains(key)) return;
   if (report.by != Prefix32(report.observer_id)) {
     Report(at, Rule::kThinAir, "host ", report.observer + 1, " shows ",
-           report.subject_id.ToHexPrefix(8), " as failed, but no member gave that verdict");
+           report.subject_id.ToHexPrefix(8), " as failed, but no member declared it failed");
     return;
   }
   verdicts_[key] = true;
@@ -207,7 +208,7 @@ void Checkers::ObserveFailed(TimePoint at, const FailedReport& report) {
                                            report.mutes) != SilenceLog::Answer::kAnswered;
   if (was_silent) return;
   Report(at, Rule::kPromise, "host ", report.observer + 1, " declared host ", report.subject + 1,
-         " ", report.subject_id.ToHexPrefix(8), " failed, but it was silent for less than ",
+         " ", report.subject_id.ToHexPrefix(8), " failed, but it was unresponsive for less than ",
          FormatDuration(report.tolerance));
 }
 
@@ -226,7 +227,7 @@ void Checkers::ObserveCell(TimePoint at, int host, const HostId& id, const wire:
   table_of_cell_.Insert(cell.hash, hash);
   if (*cell_of_table_.Find(hash) != cell.hash) {
     Report(at, Rule::kAgreement, "host ", host + 1,
-           " has another cell than a host with the same table");
+           " has a different cell from a host with the same table");
   } else if (*table_of_cell_.Find(cell.hash) != hash) {
     Report(at, Rule::kAgreement, "host ", host + 1,
            " has the same cell as a host with another table");
@@ -249,7 +250,7 @@ void Checkers::ObserveAgreement(TimePoint at, const AgreementReport& report) {
   for (const HostId& id : report.differing) {
     const Sent* peer = FindSent(id);
     if (peer == nullptr || !is_settled(*peer) || peer->cell != own->cell) continue;
-    Report(at, Rule::kAgreement, "host ", report.observer + 1, " says that ", id.ToHexPrefix(8),
+    Report(at, Rule::kAgreement, "host ", report.observer + 1, " reports that ", id.ToHexPrefix(8),
            " differs, but both tables are equal");
   }
   size_t possible = 0;
@@ -258,7 +259,7 @@ void Checkers::ObserveAgreement(TimePoint at, const AgreementReport& report) {
     if (!is_settled(peer) || peer.cell == own->cell) ++possible;
   }
   if (report.agreeing > possible) {
-    Report(at, Rule::kAgreement, "host ", report.observer + 1, " says that ", report.agreeing,
+    Report(at, Rule::kAgreement, "host ", report.observer + 1, " reports that ", report.agreeing,
            " peers agree, but only ", possible, " can");
   }
 }
@@ -275,7 +276,7 @@ void Checkers::ObserveEvent(TimePoint at, const core::EventReport& report,
   };
   if (const char* fault = Fault(report, seen)) Report(at, Rule::kEventOrder, text(fault));
   if (seen.holder >= 0) {
-    Report(at, Rule::kEventLost, text("was given up"), ", but host ", seen.holder + 1, " has it");
+    Report(at, Rule::kEventLost, text("was abandoned"), ", but host ", seen.holder + 1, " has it");
   }
 }
 

@@ -87,7 +87,7 @@ int QueryChecker::ObserveBegin(Query query) {
 
 bool QueryChecker::IsOpen(TimePoint at, int number) {
   if (number >= 0 && !At(number).is_over) return true;
-  Report(at, Rule::kQueryEnd, number, HostId(), "a report, but the query is not open");
+  Report(at, Rule::kQueryEnd, number, HostId(), "a report arrived for a query that is not open");
   return false;
 }
 
@@ -99,9 +99,10 @@ void QueryChecker::ObserveResult(TimePoint at, TimePoint local, int number,
   };
   Query& query = At(number);
   const auto found = query.members.find(report.member);
-  if (found == query.members.end()) return fault(Rule::kQueryEnd, "a result, but it was not asked");
+  if (found == query.members.end())
+    return fault(Rule::kQueryEnd, "a result arrived from a member that was not queried");
   Member& member = found->second;
-  if (member.result.has_value()) return fault(Rule::kQueryEnd, "a second result");
+  if (member.result.has_value()) return fault(Rule::kQueryEnd, "a second result arrived");
   const core::QueryResult& result = report.result;
   member.result = result.status;
   ++query.results;
@@ -109,13 +110,13 @@ void QueryChecker::ObserveResult(TimePoint at, TimePoint local, int number,
     const core::QueryResult given = Answer(number, report.member, result.status, member.bytes);
     if (member.said != result.status || result.data != given.data ||
         result.detail != given.detail || result.exit_code != given.exit_code) {
-      fault(Rule::kQueryBytes, "it has not given this answer");
+      fault(Rule::kQueryBytes, "the member did not send this response");
     }
   } else if (result.status >= QueryStatus::kSilent && local < query.until) {
-    fault(Rule::kQueryTruth, "it was given up before the timeout");
+    fault(Rule::kQueryTruth, "the member was abandoned before the timeout");
   } else if (!IsTrueReason(result.status, query, member, standing)) {
     fault(Rule::kQueryTruth,
-          absl::StrCat("status ", static_cast<int>(result.status), " is untrue"));
+          absl::StrCat("status ", static_cast<int>(result.status), " is incorrect"));
   }
 }
 
@@ -124,14 +125,15 @@ void QueryChecker::ObserveEnd(TimePoint at, int number) {
   Query& query = At(number);
   query.is_over = true;
   if (query.results == query.members.size()) return;
-  Report(at, Rule::kQueryEnd, number, query.asker, "it ends, but a member has no result");
+  Report(at, Rule::kQueryEnd, number, query.asker, "the query ended, but a member has no result");
 }
 
 void QueryChecker::ObserveDeadline(TimePoint at, TimePoint local, int number, TimePoint next) {
   const Query& query = At(number);
   const bool is_complete = query.results == query.members.size();
   if (next <= (is_complete ? local : std::max(local, query.until))) return;
-  Report(at, Rule::kQueryEnd, number, query.asker, "the node sleeps when the query must end");
+  Report(at, Rule::kQueryEnd, number, query.asker,
+         "the node has no timer for the end of the query");
 }
 
 // ---- A host that is asked ----
@@ -144,16 +146,19 @@ int QueryChecker::ObserveTake(TimePoint at, const HostId& member, wire::Level le
     return -1;
   };
   if (!absl::SimpleAtoi(report.name, &number) || number < 0 || number >= count()) {
-    return fault(Rule::kQueryBytes, "nobody has sent this name");
+    return fault(Rule::kQueryBytes, "no member sent a query with this name");
   }
   Query& query = At(number);
   if (report.member != query.asker || report.payload != Payload(number, query.payload_bytes)) {
-    return fault(Rule::kQueryBytes, "it has another sender or payload");
+    return fault(Rule::kQueryBytes, "the query has a different sender or payload");
   }
   const auto found = query.members.find(member);
-  if (found == query.members.end()) return fault(Rule::kQueryOnce, "taken, but it was not asked");
-  if (level < wire::Level::kFourth) return fault(Rule::kQueryOnce, "taken by an older version");
-  if (std::exchange(found->second.has_taken, true)) return fault(Rule::kQueryOnce, "taken again");
+  if (found == query.members.end())
+    return fault(Rule::kQueryOnce, "a member that was not queried accepted the query");
+  if (level < wire::Level::kFourth)
+    return fault(Rule::kQueryOnce, "an older version accepted the query");
+  if (std::exchange(found->second.has_taken, true))
+    return fault(Rule::kQueryOnce, "the member accepted the query twice");
   return number;
 }
 

@@ -29,7 +29,7 @@ Duration CommandLimit(const FeedOptions& options) {
 }
 
 std::string Meanwhile(const FeedOptions& options) {
-  return options.once ? "start the feed again when this is solved" : "it will be retried";
+  return options.once ? "run the feed again after you have fixed this" : "it will be retried";
 }
 
 // It prints the list of this feed.
@@ -43,10 +43,11 @@ std::string PrintingCommand(const FeedOptions& options) {
   return line + (options.allow_empty ? " --allow-empty" : "") + " --to - --once";
 }
 
-// "failed with exit code 3". Without an exit code, the command has reached its limit.
-std::string DescribeEnd(const std::optional<int>& exit_code, const FeedOptions& options) {
-  return exit_code ? "failed with exit code " + std::to_string(*exit_code)
-                   : "did not end within " + FormatSpan(CommandLimit(options)) +
+// `command` is its name in the message. Without an exit code, the command has reached its limit.
+std::string DescribeEnd(const std::string& command, const std::optional<int>& exit_code,
+                        const FeedOptions& options) {
+  return exit_code ? command + " failed with exit code " + std::to_string(*exit_code)
+                   : command + " did not finish within " + FormatSpan(CommandLimit(options)) +
                          " and was killed (--exec-timeout sets that limit)";
 }
 
@@ -54,10 +55,14 @@ std::string DescribeEnd(const std::optional<int>& exit_code, const FeedOptions& 
 
 bool LastingProblem::Note(const std::optional<Failure>& failure) {
   if (!failure) {
-    if (!what_.empty()) output_.Talk("solved: " + TerminalSafe(what_));
+    if (!what_.empty()) {
+      output_.Talk(is_agent_gone_ ? "reconnected to the agent"
+                                  : "problem resolved: " + TerminalSafe(what_));
+    }
     what_.clear();
   } else if (std::exchange(what_, failure->what) != failure->what || !has_warned_) {
     has_warned_ = true;
+    is_agent_gone_ = failure->is_agent_gone;
     output_.Talk("warning: " + TerminalSafe(what_) + "; " + meanwhile_);
     if (!failure->fact.empty()) output_.Talk("  " + TerminalSafe(failure->fact));
     if (!failure->remedy.empty()) output_.Talk("  try: " + TerminalSafe(failure->remedy));
@@ -154,15 +159,18 @@ Result<bool> Delivery::UpdateFile() {
       if (std::optional<Failure> failure = Check(path, *content)) return failure;
       const Result<std::optional<std::string>> now = ReadTarget(options_.to);
       if (now.ok() && *now == *old) return std::nullopt;
-      return Failure{errors::kFeedFile, "somebody changed " + options_.to + " during the check", "",
+      return Failure{errors::kFeedFile,
+                     "another process changed " + options_.to + " while --check was running", "",
                      ""};
     };
   }
   if (std::optional<Failure> failure = Rescue(old_text)) return *failure;
   if (std::optional<Failure> failure = ReplaceFile(options_.to, replacement)) return *failure;
   if (written_ == text_) {
-    context_.output.Talk("warning: somebody had " + std::string(*old ? "changed " : "removed ") +
-                         TerminalSafe(options_.to) + "; it has the list again");
+    context_.output.Talk(*old ? "warning: another process changed " + TerminalSafe(options_.to) +
+                                    "; the list was restored"
+                              : "warning: another process removed " + TerminalSafe(options_.to) +
+                                    "; the list was restored");
   }
   written_ = text_;
   return true;
@@ -173,9 +181,9 @@ Result<std::string> Delivery::ContentFor(const std::string& old) const {
   if (std::optional<std::string> content = WithHostsBlock(old, options_.service, text_)) {
     return *std::move(content);
   }
-  return Failure{errors::kFeedFile, "cannot find the block of this feed in " + options_.to,
-                 "it needs one line '" + MarkOfBlock("BEGIN", options_.service) +
-                     "', and then one line '" + MarkOfBlock("END", options_.service) + "'",
+  return Failure{errors::kFeedFile, "cannot find this feed's block in " + options_.to,
+                 "the file must contain one line '" + MarkOfBlock("BEGIN", options_.service) +
+                     "', followed by one line '" + MarkOfBlock("END", options_.service) + "'",
                  "add the missing line, or remove the whole block"};
 }
 
@@ -189,8 +197,8 @@ std::optional<Failure> Delivery::Check(const std::string& path, const std::strin
   if (!exit_code && context_.clock.Now() >= context_.deadline)
     return StoppedAfter(context_.timeout);
   return Failure{errors::kCommandFailed,
-                 "the check of the new file " + DescribeEnd(exit_code, options_) + ", so " +
-                     options_.to + " stays as it is",
+                 DescribeEnd("the --check command", exit_code, options_) + ", so " + options_.to +
+                     " was not changed",
                  options_.check,
                  exit_code == kNoSuchProgram
                      ? kInstallProgram
@@ -205,8 +213,8 @@ std::optional<Failure> Delivery::Rescue(const std::string& old) {
   const Result<std::string> copy = KeepCopy(options_.to, old);
   if (!copy.ok()) return copy.failure();
   rescued_ = old;
-  context_.output.Talk("this feed did not write " + TerminalSafe(options_.to) + "; a copy is in " +
-                       TerminalSafe(*copy));
+  context_.output.Talk("this feed did not write " + TerminalSafe(options_.to) +
+                       "; a backup was saved as " + TerminalSafe(*copy));
   return std::nullopt;
 }
 
@@ -226,7 +234,7 @@ bool Delivery::RunCommand() {
   if (!wants_command_) return command_problem_.Note(std::nullopt);
   pause_ = std::clamp(pause_ * 2, kPauseAfterFailure, kLongestPause);
   return command_problem_.Note(
-      Failure{errors::kCommandFailed, "the command " + DescribeEnd(exit_code, options_),
+      Failure{errors::kCommandFailed, DescribeEnd("the command", exit_code, options_),
               options_.exec, exit_code == kNoSuchProgram ? kInstallProgram : ""});
 }
 

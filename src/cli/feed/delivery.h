@@ -34,6 +34,7 @@ class LastingProblem {
   const std::string meanwhile_;
   std::string what_;  // empty: no problem
   bool has_warned_ = false;
+  bool is_agent_gone_ = false;  // the kind of the problem
 };
 
 // Brings each list to a running HAProxy and into the file, and then runs the command. What fails is

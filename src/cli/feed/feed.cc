@@ -42,7 +42,7 @@ Result<FeedTemplate> ReadTemplate(const std::string& path) {
   constexpr size_t kTemplateBytesMax = size_t{64} << 20;
   const Result<std::string> text =
       ReadUserFile({"template", path, kTemplateBytesMax, ExitCode::kUsage,
-                    "check its name, or use one of nginx, haproxy, prometheus, hosts"});
+                    "check the path, or use one of nginx, haproxy, prometheus, hosts"});
   if (!text.ok()) return text.failure();
   return FeedTemplate::Parse(path, *text);
 }
@@ -54,8 +54,8 @@ class Feed {
         options_(options),
         template_(std::move(own)),
         delivery_(context, options, [this](std::string_view content) { return IsOwn(content); }),
-        problem_(context.output, "the last list stays in use"),
-        wait_problem_(context.output, "the list is read each second instead") {}
+        problem_(context.output, "the previous list remains in use"),
+        wait_problem_(context.output, "the feed polls the list every second instead") {}
 
   Outcome Run();
 
@@ -181,7 +181,7 @@ Result<Answer<api::ServicesAnswer>> Feed::Read(Duration longest) {
   if (is_doubtful_ && (!answer->kept || services.empty())) {
     return Failure{
         ExitCode::kError,
-        {errors::kListInDoubt, "the list of services may be wrong", *answer->warning, ""}};
+        {errors::kListInDoubt, "the list of services may be stale", *answer->warning, ""}};
   }
   return answer;
 }
@@ -192,8 +192,9 @@ void Feed::WarnOfKept(const api::ServicesAnswer& answer) {
       [](const api::ServiceAnswer& server) { return server.reason == api::kServerAccepts; });
   if (std::exchange(kept_, kept) == kept || kept == 0) return;
   context_.output.Talk(
-      "warning: members are missing, but " + std::to_string(kept) + " of their servers " +
-      (kept == 1 ? "accepts connections and stays" : "accept connections and stay"));
+      "warning: some members are unreachable; keeping their service instances that still accept "
+      "connections (" +
+      std::to_string(kept) + ")");
 }
 
 std::optional<Failure> Feed::Deliver(const api::ServicesAnswer& answer) {
@@ -223,8 +224,8 @@ std::vector<Instance> Feed::WithoutFlapping(std::vector<Instance> up) {
       flaps_.Choose(context_.clock.Now(), std::move(up), template_ && template_->has_groups());
   for (const Instance& each : choice.began_to_flap) {
     context_.output.Talk("warning: " + each.service + " at " + each.address.ToString() +
-                         " comes and goes; while another instance is steady, it is left out until "
-                         "it has been up for " +
+                         " is flapping; as long as another instance is stable, it is excluded "
+                         "until it has been up for " +
                          FormatSpan(FlapFilter::kSteadyAfter));
   }
   return std::move(choice.listed);
@@ -284,17 +285,16 @@ std::optional<Failure> CheckFeed(const FeedOptions& options) {
       if (const auto own = ReadTemplate(kind); !own.ok()) return own.failure();
     }
     if (std::filesystem::equivalent(kind, options.to, error)) {
-      return Failure{errors::kBadUsage, "--to names the template itself: " + options.to,
+      return Failure{errors::kBadUsage, "--to points to the template itself: " + options.to,
                      "the list would overwrite it", "write the list to another file"};
     }
   } else if (std::find(kKinds.begin(), kKinds.end(), kind) == kKinds.end()) {
-    return Failure{errors::kBadUsage, "unknown kind of file: '" + kind + "'",
-                   DidYouMean(kind, kKinds),
+    return Failure{errors::kBadUsage, "unknown feed kind: '" + kind + "'", DidYouMean(kind, kKinds),
                    "use nginx, haproxy, prometheus, hosts, or the path of a template"};
   }
   if (kind == "haproxy" && options.service.find_first_of("*?[") != std::string::npos) {
-    return Failure{errors::kBadUsage, "haproxy needs the name of one service",
-                   "its backend gets this name", "repeat --service for each service"};
+    return Failure{errors::kBadUsage, "haproxy needs an exact service name",
+                   "the backend is named after the service", "repeat --service for each service"};
   }
   if (!options.haproxy_socket.empty() && kind != "haproxy") {
     return Failure{errors::kBadUsage, "--haproxy-socket is only for haproxy", "",
@@ -303,7 +303,7 @@ std::optional<Failure> CheckFeed(const FeedOptions& options) {
   }
   if (!options.status.empty() && kind != "prometheus") {
     return Failure{errors::kBadUsage, "--status is only for prometheus",
-                   "a balancer must not get instances that are down", "leave out --status"};
+                   "a load balancer must not receive instances that are down", "remove --status"};
   }
   if (options.to.empty() && (options.haproxy_socket.empty() || options.once)) {
     return Failure{errors::kBadUsage, "--to is missing", "it names the file to write",
@@ -311,7 +311,7 @@ std::optional<Failure> CheckFeed(const FeedOptions& options) {
   }
   if (!options.check.empty() && (options.to.empty() || options.to == "-")) {
     return Failure{errors::kBadUsage, "--check needs a file",
-                   "it runs before that file is replaced", "--to FILE, or leave out --check"};
+                   "it runs before that file is replaced", "--to FILE, or remove --check"};
   }
   return std::nullopt;
 }
@@ -335,54 +335,55 @@ const CommandText kFeedText = {
   muster feed hosts --service web --to - --once
   muster feed ./web.template --service web --to /etc/app/web.conf
 )",
-    R"(Runs until you interrupt it. The file lists the instances that are up. It is replaced as a
-whole, and only if its content changes. If somebody removes or changes it, it is restored within
-5 s. If 'feed' did not write the existing file, it keeps a copy next to it: .NAME.before-feed
+    R"(Writes the service instances that are up to a file, and keeps it current until interrupted.
+The file is replaced as a whole, and only if its content changes. If another process removes or
+changes it, it is restored within 5 s. An existing file that 'feed' did not write is first backed up
+as .NAME.before-feed in the same directory.
 
---check runs before a new file replaces the old one. The new file is in $NEW_FILE:
+--check validates a new file before it replaces the old one. Its path is in $NEW_FILE:
   --check 'haproxy -c -f /etc/haproxy/haproxy.cfg -f "$NEW_FILE"'
 
-Each change is written at once. But an instance that goes down three times in a minute stays out,
-until it has been up for 30 s. If all instances flap, all stay in.
+Changes are written immediately. However, an instance that goes down three times in a minute is
+excluded until it has been up for 30 s, unless all instances are flapping.
 
-While the agent is cut off, or if most members have vanished at once, the file keeps the servers
-that still accept connections. If no server remains, the file is left unchanged, with a warning.
+If the agent is isolated, or most members disappear simultaneously, the file keeps the instances
+that still accept connections. If none remain, 'feed' prints a warning and leaves the file as it is.
 
-nginx: 'server' lines. Include them in your configuration:
+nginx: writes 'server' lines, which you include in your configuration:
   upstream web { include /etc/nginx/web.servers; }
-nginx itself stops using a server that fails (max_fails=1 fail_timeout=10s). Keep that: it helps
-until the reload. For other parameters, use a template. Run 'nginx -t' before each reload, because
-'nginx -s reload' can exit with 0 although nginx refuses the new configuration.
+By default, nginx stops using a server that fails (max_fails=1 fail_timeout=10s). Keep this default,
+because it covers the time until the reload. To set other parameters, use a template. Run 'nginx -t'
+before each reload, because 'nginx -s reload' can exit with 0 even if nginx rejects the new file.
 
-haproxy: a whole 'backend' with the name of the service. Give HAProxy this file after your own, with
-a second '-f'. The backend has the settings of your last 'defaults' section, such as 'balance'.
-With --haproxy-socket, a running HAProxy gets each change at once, without a reload. Draining
-instances finish their requests. The socket needs 'level admin'. A server that you set to 'maint' or
-'drain' stays that way until you set it to 'ready'. When HAProxy starts, it reads the file.
-The file then has spare servers. If they are all in use, --exec runs, and should reload HAProxy.
-Without --to, write the backend yourself:
+haproxy: writes a complete 'backend' named after the service. Pass this file to HAProxy with a
+second '-f', after your own. The backend inherits settings such as 'balance' from your last
+'defaults' section. With --haproxy-socket, each change is applied to a running HAProxy immediately,
+without a reload, and draining instances finish their requests. The socket needs 'level admin'. A
+server that you set to 'maint' or 'drain' stays that way until you set it to 'ready'. In this mode,
+HAProxy reads the file at startup, and the file includes spare server slots. When all slots are in
+use, 'feed' runs --exec, which should reload HAProxy. Without --to, write the backend yourself:
   backend web
     server-template web 1-20 0.0.0.0:80 disabled
 
-prometheus: targets for 'file_sd_configs', with labels. 'http_sd_configs' needs no file. It asks an
-agent: http://AGENT/v1/sd/prometheus?service=web
+prometheus: writes labeled targets for 'file_sd_configs'. With 'http_sd_configs' you need no file,
+because Prometheus can query an agent: http://AGENT/v1/sd/prometheus?service=web
 
-hosts: lines with IP, member and service, in a marked block. All other lines of the file stay, so it
-can be /etc/hosts. dnsmasq follows such a file if its folder is named in --hostsdir. Reserved
-names such as localhost are left out. No other member gets the name of this host.
+hosts: writes a marked block of lines with IP address, member and service. The rest of the file is
+preserved, so you can use /etc/hosts. dnsmasq picks up changes if the file is in its --hostsdir.
+Reserved names such as localhost are omitted, and this host's name never points to another member.
 
-A template is any other text file. KIND is its path, with a '/' or a '.' in it. The part between
-{{each}} and {{end}} is repeated for each instance. {{each ,}} puts a comma between them.
+To use your own template, pass its path as KIND; the path must contain a '/' or a '.'. The text
+between {{each}} and {{end}} is repeated for each instance. {{each ,}} separates them with commas.
   {{each}}
   server {{address}} weight={{weight}};   # {{member}}
   {{end}}
 The fields are {{address}} (IP:PORT), {{ip}}, {{port}}, {{member}}, {{service}}, {{weight}} and
-{{tag.KEY}}, a tag of the service. {{tag.KEY|TEXT}} is TEXT if there is no such tag, or if the tag
-has a character other than letters, digits and -._~:/@+,=%
-The part between {{services}} and {{end}} is repeated for each service with an instance that is up:
+{{tag.KEY}} for a service tag. {{tag.KEY|TEXT}} falls back to TEXT if the tag is missing, or if it
+contains a character other than letters, digits and -._~:/@+,=%
+The text between {{services}} and {{end}} is repeated for each service that has an instance up:
   {{services}}upstream {{service}} { {{each}}server {{address}}; {{end}} }{{end}}
-{{services|dns}} is the same for a program that uses the names as host names. It leaves out, with a
-warning, a name that is not valid in DNS, and 'Web' if there is also a 'web'.
+Use {{services|dns}} instead if the service names serve as host names. It warns about and omits
+names that are not valid in DNS or that differ only in case, such as 'Web' if 'web' also exists.
 )"};
 
 }  // namespace
@@ -394,11 +395,11 @@ CommandDef FeedCommand() {
       values,
       {Required("KIND", &values->kind),
        AddingUp({"--service", "NAME",
-                 "the service; repeat it for more; except for haproxy, also a glob such as 'web-*'",
+                 "service name, or a glob such as 'web-*' (not for haproxy); can be repeated",
                  &values->service, Layers::kNone, true}),
        {"--to", "FILE", "the file to write; '-' is standard output", &values->to},
        {"--tag", "K=REGEX",
-        "only instances whose tag K fully matches REGEX; if repeated, all must match",
+        "include only instances whose tag K fully matches REGEX; if repeated, all must match",
         &values->tags},
        {"--exec", "COMMAND",
         "run this shell command after each change, and at startup; it is retried if it fails",
@@ -412,13 +413,16 @@ CommandDef FeedCommand() {
        {"--check", "COMMAND",
         "use a new file only if this shell command succeeds; the file is in $NEW_FILE",
         &values->check},
-       {"--haproxy-socket", "PATH", "the 'stats socket' of a running HAProxy, to change it at once",
+       {"--haproxy-socket", "PATH",
+        "update a running HAProxy immediately through this 'stats socket'",
         &values->haproxy_socket},
        {"--allow-empty", "", "write the list even if it has no instances", &values->allow_empty},
        {"--allow-dots", "",
-        "for hosts: also write names with a dot; any member can then claim a name on the internet",
+        "for hosts: also write names that contain a dot; any member can then override an internet "
+        "host name",
         &values->allow_dots},
-       {"--once", "", "write the file, run --exec, and stop; for the first start of a server",
+       {"--once", "",
+        "write the file, run --exec and exit; useful before a load balancer first starts",
         &values->once}},
       RunFeed,
       CheckFeed};

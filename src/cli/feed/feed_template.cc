@@ -56,9 +56,9 @@ std::string WarningOfNames(const std::set<std::string>& unfit,
     if (unfit.contains(each.service)) left_out.insert(each.service);
   }
   if (left_out.empty()) return "";
-  return absl::StrCat("these services are left out: ", QuotedNames(left_out),
-                      "; rename them: a name must differ from all others by more than case, and "
-                      "each part between dots needs 1 to 63 characters");
+  return absl::StrCat("these services are omitted: ", QuotedNames(left_out),
+                      "; rename them so that no two names differ only in case, and each label (the "
+                      "part between dots) has 1 to 63 characters");
 }
 
 // An IPv6 address has brackets.
@@ -76,8 +76,8 @@ class FeedTemplate::Parser {
     size_t begin = 0;
     for (size_t count = 1; (begin = text_.find("{{", at_)) != text_.npos; ++count) {
       if (count > kBracesMax) {
-        return Wrong(begin, absl::StrCat("it has more than ", kBracesMax, " words in braces"),
-                     "split it into several templates, each with a feed of its own");
+        return Wrong(begin, absl::StrCat("it has more than ", kBracesMax, " placeholders"),
+                     "split it into several templates, each with its own feed");
       }
       const size_t end = text_.find("}}", begin);
       if (end == text_.npos || text_.substr(begin, end - begin).find('\n') != text_.npos) {
@@ -88,16 +88,16 @@ class FeedTemplate::Parser {
     }
     AddText(text_.size());
     if (last().is_repeated) {
-      return Wrong(each_at_, "'{{each}}' has no '{{end}}'", "write '{{end}}' after the part");
+      return Wrong(each_at_, "'{{each}}' has no '{{end}}'", "close the section with '{{end}}'");
     }
     if (block().is_repeated) {
       return Wrong(services_at_, "'{{services}}' has no '{{end}}'",
-                   "write '{{end}}' after the part");
+                   "close the section with '{{end}}'");
     }
     if (!result_.has_groups() && block().sections.size() == 1) {
-      return Failure{errors::kBadTemplate, "the template " + path_ + " lists no instance",
+      return Failure{errors::kBadTemplate, "the template " + path_ + " does not list any instances",
                      Trim(text_).empty() ? "it is empty" : "it has no '{{each}}'",
-                     "write '{{each}}', the part for an instance, and '{{end}}'"};
+                     "put the text for one instance between '{{each}}' and '{{end}}'"};
     }
     return std::move(result_);
   }
@@ -130,8 +130,10 @@ class FeedTemplate::Parser {
     }
     const bool is_inside = last().is_repeated || (!is_each && block().is_repeated);
     if (is_end != is_inside) {
-      return Wrong(begin, is_end ? "no part begins before it" : "this part begins inside another",
-                   "write '{{each}}', the part for an instance, and '{{end}}'");
+      return Wrong(begin,
+                   is_end ? "'{{end}}' has no section to close"
+                          : "this section cannot be nested inside another",
+                   "put the text for one instance between '{{each}}' and '{{end}}'");
     }
     // A line with nothing else leaves no empty line.
     const size_t line = text_.substr(0, begin).find_last_not_of(" \t") + 1;  // npos + 1 is 0
@@ -165,7 +167,7 @@ class FeedTemplate::Parser {
                        : "use address, ip, port, member, service, weight or tag.KEY");
     }
     if (!last().is_repeated && !(block().is_repeated && name == "service")) {
-      return Wrong(at, "'{{" + std::string(word) + "}}' belongs to no instance",
+      return Wrong(at, "'{{" + std::string(word) + "}}' is outside an '{{each}}' section",
                    "write it between '{{each}}' and '{{end}}'");
     }
     const std::string instead(Trim(word.substr(std::min(bar + 1, word.size()))));
@@ -195,11 +197,10 @@ bool FeedTemplate::has_dns_groups() const {
 Result<FeedTemplate::Rendering> FeedTemplate::Render(const std::vector<Instance>& instances,
                                                      std::set<std::string> known) const {
   const auto too_large = [&instances](const std::string& fact) {
-    return Failure{
-        ExitCode::kError,
-        {errors::kBadTemplate,
-         absl::StrCat("the template is too large for ", instances.size(), " instances"), fact,
-         "shorten the part after '{{each}}', or choose fewer instances with --tag"}};
+    return Failure{ExitCode::kError,
+                   {errors::kBadTemplate,
+                    absl::StrCat("the template is too large for ", instances.size(), " instances"),
+                    fact, "shorten the '{{each}}' section, or select fewer instances with --tag"}};
   };
   size_t fields = 0;
   for (const Block& block : blocks_) {
@@ -222,7 +223,8 @@ Result<FeedTemplate::Rendering> FeedTemplate::Render(const std::vector<Instance>
     return bytes <= kTargetBytesMax;
   });
   if (bytes > kTargetBytesMax) {
-    return too_large(absl::StrCat("its text would be larger than ", kTargetBytesMax >> 20, " MiB"));
+    return too_large(
+        absl::StrCat("the output would be larger than ", kTargetBytesMax >> 20, " MiB"));
   }
   rendering.text.reserve(bytes);
   WriteAll(instances, unfit, &rendering.warning, [&rendering](std::string_view text) {
@@ -358,7 +360,7 @@ std::string FeedTemplate::Write(const Piece& piece, const Instance& instance,
     if (key != piece.tag) continue;
     if (IsPlain(value)) return value;
     *warning = "the tag " + key + " of " + instance.service + " at " + instance.member +
-               " is not used: a template takes only letters, digits and -._~:/@+,=%";
+               " is ignored, because a template accepts only letters, digits and -._~:/@+,=%";
   }
   return piece.text;
 }

@@ -66,8 +66,9 @@ std::string RemedyFor(std::string_view refusal, const std::string& backend) {
   if (refusal.find("static LB") != refusal.npos) {
     return "use 'balance roundrobin' or 'hash-type consistent', or let --exec reload HAProxy";
   }
-  return "give its servers an address, not a host name: 'server-template " + backend +
-         " 1-20 0.0.0.0:80 disabled'";
+  return "configure the backend's servers with an IP address instead of a host name: "
+         "'server-template " +
+         backend + " 1-20 0.0.0.0:80 disabled'";
 }
 
 }  // namespace
@@ -210,11 +211,11 @@ Result<std::string> HaproxySocket::Ask(const std::string& command) const {
           "run this as a user who may write to that socket, or add 'group NAME mode 660' to "
           "HAProxy's 'stats socket'";
     } else if (number == ENOENT && path_.find('/') == std::string::npos) {
-      remedy = "name the path of a unix socket from HAProxy's 'stats socket', not HOST:PORT";
+      remedy = "specify the Unix socket path from HAProxy's 'stats socket' line, not HOST:PORT";
     } else if (number == ENOENT || number == ECONNREFUSED) {
       remedy = "check that HAProxy runs with 'stats socket " + path_ + " level admin'";
     }
-    return Failure{errors::kHaproxyUnreachable, "cannot talk to HAProxy at " + path_,
+    return Failure{errors::kHaproxyUnreachable, "cannot communicate with HAProxy at " + path_,
                    std::strerror(number), remedy};
   };
   sockaddr_un address{};
@@ -262,16 +263,17 @@ std::optional<Failure> HaproxySocket::Update(const std::string& backend,
   if (slots.empty()) {
     // An answer with a table begins with the version of its format.
     const bool is_table = state->starts_with("1\n");
-    return Failure{
-        errors::kHaproxyRefuses, "HAProxy has no servers for the service " + backend,
-        is_table ? "they need names such as " + backend + "1" : std::string(Trim(*state)),
-        "give it a backend '" + backend + "' with 'server-template " + backend +
-            " 1-20 0.0.0.0:80 disabled'"};
+    return Failure{errors::kHaproxyRefuses, "HAProxy has no servers for the service " + backend,
+                   is_table ? "the servers must have names such as " + backend + "1"
+                            : std::string(Trim(*state)),
+                   "add a backend '" + backend + "' with 'server-template " + backend +
+                       " 1-20 0.0.0.0:80 disabled'"};
   }
   for (const HaproxyServer& slot : holds_[backend].Mark(&slots, instances)) {
     const std::string name = TerminalSafe(backend + "/" + slot.name);
     output_->Talk(name + " (" + slot.address.ToString() + ") was set to '" + WordOf(slot.state) +
-                  "' in HAProxy, and stays that way until: set server " + name + " state ready");
+                  "' in HAProxy, and stays that way until you run: set server " + name +
+                  " state ready");
   }
   if (std::ranges::any_of(instances, [](const Instance& each) { return each.weight != 0; })) {
     weighted_.insert(backend);
@@ -282,15 +284,15 @@ std::optional<Failure> HaproxySocket::Update(const std::string& backend,
     if (answer.ok() && IsDone(Trim(*answer))) continue;
     holds_[backend].Disown(SlotOf(command));
     if (!answer.ok()) return answer.failure();
-    return Failure{errors::kHaproxyRefuses, "HAProxy refused '" + command + "'",
+    return Failure{errors::kHaproxyRefuses, "HAProxy rejected '" + command + "'",
                    std::string(Trim(*answer)), RemedyFor(*answer, backend)};
   }
   if (plan.homeless == 0) return std::nullopt;
   return Failure{errors::kHaproxyRefuses,
-                 "HAProxy has no server left for " +
+                 "HAProxy has no free server slot for " +
                      Counted(static_cast<int64_t>(plan.homeless), "instance") + " of " + backend,
-                 "the backend has " + std::to_string(slots.size()),
-                 "raise the number of its 'server-template', and reload HAProxy"};
+                 "the backend's slot count is " + std::to_string(slots.size()),
+                 "increase the count in its 'server-template' line, and reload HAProxy"};
 }
 
 }  // namespace muster::cli

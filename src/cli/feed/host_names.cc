@@ -74,13 +74,15 @@ bool HostNames::Admit(const std::string& name, const Instance& instance) {
 std::string HostNames::Warning() const {
   std::string text;
   if (!reserved_.empty()) {
-    text = absl::StrCat("names that this host reserves, or reads as addresses, are left out: ",
-                        QuotedNames(reserved_), "; rename these members or services");
+    text = absl::StrCat(
+        "these names are omitted, because they are reserved on this host or look like IP "
+        "addresses: ",
+        QuotedNames(reserved_), "; rename these members or services");
   }
   if (dotted_.empty()) return text;
   return absl::StrCat(text, text.empty() ? "" : ". Also, ", "names such as '", *dotted_.begin(),
-                      "' are left out, because they could be those of other hosts; "
-                      "--allow-dots writes them");
+                      "' are omitted, because they could override the names of other hosts; use "
+                      "--allow-dots to include them");
 }
 
 }  // namespace muster::cli

@@ -25,13 +25,13 @@ std::vector<std::string> NearFilter::Choose(const std::string& own_zone, size_t 
   for (const std::string& service : everywhere_) {
     if (std::ranges::binary_search(before, service)) continue;
     notices.push_back(absl::StrCat("warning: too few instances of ", service, " are up ", zone,
-                                   ", so the list has those of all zones"));
+                                   ", so the list includes all zones"));
   }
   for (const std::string& service : before) {
     const bool is_listed = std::ranges::count(*counted, service, &Instance::service) > 0;
     if (!is_listed || std::ranges::binary_search(everywhere_, service)) continue;
     notices.push_back(
-        absl::StrCat("the list has only the instances of ", service, " ", zone, " again"));
+        absl::StrCat("the list is again limited to the instances of ", service, " ", zone));
   }
   return notices;
 }

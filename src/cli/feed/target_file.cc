@@ -57,8 +57,8 @@ Failure CannotWrite(
   Failure failure(ExitCode::kError, FileError(error, path).During("cannot write " + path));
   if (failure.Is(errors::kFileForbidden)) failure.remedy = if_forbidden;
   if (error == ENOENT) {
-    failure.remedy =
-        "correct --to, or create its folder: mkdir -p " + ShellWord(TargetOf(path).parent_path());
+    failure.remedy = "correct --to, or create its directory: mkdir -p " +
+                     ShellWord(TargetOf(path).parent_path());
   }
   return failure;
 }
@@ -66,7 +66,7 @@ Failure CannotWrite(
 Failure TooLargeFile(const std::string& path, size_t bytes) {
   return {errors::kFeedFile, "cannot write " + path,
           absl::StrCat("it has ", bytes, " bytes; the limit is ", kTargetBytesMax >> 20, " MiB"),
-          "check the path after --to, or give this feed a file of its own"};
+          "check the path after --to, or use a separate file for this feed"};
 }
 
 bool IsForbidden(int error) { return error == EACCES || error == EPERM || error == EROFS; }
@@ -171,7 +171,7 @@ std::optional<Failure> ReplaceFile(const std::string& path, const Replacement& r
                        error != 0     ? error
                        : is_read_only ? EROFS
                                       : EACCES,
-                       "let this user write to " + target.parent_path().string());
+                       "give this user write permission for " + target.parent_path().string());
   }
   if (replacement.check) {
     if (std::optional<Failure> failure = replacement.check(spare)) return failure;
@@ -197,7 +197,8 @@ Result<std::string> KeepCopy(const std::string& path, std::string_view text) {
   }
   const int error = MakeFile(&copy, kCopyMode, text);
   if (error == 0) return copy;
-  return Failure(ExitCode::kError, FileError(error, copy).During("cannot keep a copy of " + path));
+  return Failure(ExitCode::kError,
+                 FileError(error, copy).During("cannot save a backup of " + path));
 }
 
 }  // namespace muster::cli

@@ -71,9 +71,9 @@ void Health::WarnOfSilence(const runtime::CheckResult& result) {
     cause.remedy = "wait if the program is still starting, or correct the port in --service";
   }
   const bool is_http = plan_->check.kind == runtime::CheckTarget::Kind::kHttp;
-  Warn(plan_->service + " is not up yet: the check '" +
+  Warn(plan_->service + " is not up yet: the health check '" +
            (is_http ? WithoutSecrets(plan_->check_text) : plan_->check_text) +
-           (has_url ? "'" : "' at " + where_.ToString()) + " says '" + result.reason + "'",
+           (has_url ? "'" : "' at " + where_.ToString()) + " reports '" + result.reason + "'",
        cause, result);
 }
 

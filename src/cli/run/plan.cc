@@ -56,7 +56,8 @@ absl::StatusOr<Address> ReadOwnAddress(const std::string& text) {
     return Error(
         errors::kBadService,
         absl::StrCat("'", text.substr(0, 100), "' is neither an IP address nor an interface"),
-        "write an IP, or one of these interfaces: " + absl::StrJoin(host.interfaces, ", "));
+        "specify an IP address, or one of these interfaces: " +
+            absl::StrJoin(host.interfaces, ", "));
   }
   for (const bool is_v4 : {true, false}) {
     for (const member::InterfaceAddress& each : host.addresses) {
@@ -65,8 +66,9 @@ absl::StatusOr<Address> ReadOwnAddress(const std::string& text) {
     }
   }
   return Error(errors::kBadService,
-               absl::StrCat("the interface ", text, " is down, or has no address for other hosts"),
-               "start the program when the network is up, or write the IP");
+               absl::StrCat("the interface ", text,
+                            " is down, or has no address that other hosts can reach"),
+               "start the program when the network is up, or specify the IP address");
 }
 
 // How the program is taken down.
@@ -97,7 +99,7 @@ Result<Plan> ReadPlan(const RunOptions& options) {
   plan.port = PortOf(options.service);
   if (plan.port == 0) {
     return BadValue("--service", options.service,
-                    "it needs a name, and the port where the program listens", kExample);
+                    "it must consist of a name and the port that the program listens on", kExample);
   }
   Result<api::StringMap> tags = ReadTagWords(options.tags);
   if (!tags.ok()) return tags.failure();
@@ -106,7 +108,7 @@ Result<Plan> ReadPlan(const RunOptions& options) {
   const std::string name = plan.service.substr(0, plan.service.rfind(':'));
   if (const absl::Status valid = member::CheckService(name, plan.port, plan.tags); !valid.ok()) {
     return Failure(ExitCode::kUsage,
-                   Error::Of(valid).During("'" + plan.service + "' cannot be a service"));
+                   Error::Of(valid).During("'" + plan.service + "' is not a valid service"));
   }
   const absl::StatusOr<Address> ip = ReadOwnAddress(options.address);
   if (!ip.ok())

@@ -204,7 +204,7 @@ void Registration::StartPatience() {
   patience_.Start(static_cast<uint64_t>(plan_->warn_without_agent_after.millis()), [this] {
     has_warned_ = true;
     output_->Talk("warning: " + plan_->service + " is not registered yet: " +
-                  (problem_.empty() ? "the agent does not answer" : TerminalSafe(problem_)));
+                  (problem_.empty() ? "the agent is not responding" : TerminalSafe(problem_)));
   });
 }
 

@@ -40,7 +40,7 @@ OptionDef DefOf(const model::ServiceField& field, RunOptions* values) {
 std::vector<OptionDef> RunDefs(RunOptions* values) {
   std::vector<OptionDef> defs = {
       Required("COMMAND", &values->command),
-      {"--service", "NAME:PORT", "name of the service, and the port where the program listens",
+      {"--service", "NAME:PORT", "service name and the port that the program listens on",
        &values->service, Layers::kNone, true}};
   for (const model::ServiceField& field : model::ServiceFields()) {
     defs.push_back(DefOf(field, values));
@@ -53,9 +53,10 @@ std::vector<OptionDef> RunDefs(RunOptions* values) {
                 "report (default) or exit: stop the program if this host is isolated or evicted",
                 &values->on_isolation},
                {"--drain", "DURATION",
-                "time between 'draining' and the signal that stops the program; default: 1s",
+                "how long the service is 'draining' before the program receives the stop signal; "
+                "default: 1s",
                 SpanSetter(&values->drain)}});
-  defs.push_back({"--tag", "K=V", "a tag of the service; can be repeated", &values->tags});
+  defs.push_back({"--tag", "K=V", "set a tag on the service; can be repeated", &values->tags});
   return defs;
 }
 
@@ -70,7 +71,7 @@ Error WhyNotStarted(const std::string& program, int number) {
   if (!fault) {
     if (number != ENOENT) return runtime::SpawnError(number);
     return {errors::kNoSuchFile, "the program exists, but its dynamic loader does not",
-            "use a build for the C library and the processor of this system"};
+            "use a build that matches this system's C library and CPU architecture"};
   }
   if (access(program.c_str(), F_OK) == 0) return *fault;
   const size_t mark = program.find_first_of("= ");
@@ -117,8 +118,8 @@ void Supervisor::Launch(const Result<Address>& host) {
   if (host.ok() && runtime::AnyTakes(others, host->WithPort(plan_.port)) &&
       !AnyHasPort(sockets_, plan_.port)) {
     return Fail({errors::kPortInUse, "cannot start " + plan_.service,
-                 "another program listens on port " + std::to_string(plan_.port) + " already",
-                 "stop it first, or choose another port; 'sudo ss -tlpn' names it"},
+                 "another process is already listening on port " + std::to_string(plan_.port),
+                 "stop it first, or choose another port; 'sudo ss -tlpn' shows the process"},
                 kError);
   }
   program_.set_notify_socket(notifications_.Open());
@@ -137,8 +138,8 @@ void Supervisor::Launch(const Result<Address>& host) {
 void Supervisor::HandleRefusal(const Failure& failure) {
   if (!program_.is_running()) return Fail(failure, static_cast<int>(failure.exit));
   output_->Fail(failure);
-  output_->Talk("the program gets SIG" + std::string(sigabbrev_np(StopSignal(SIGTERM))) +
-                ", because the agent refuses " + plan_.service);
+  output_->Talk("sending SIG" + std::string(sigabbrev_np(StopSignal(SIGTERM))) +
+                " to the program, because the agent rejected " + plan_.service);
   own_exit_ = ExitCode::kError;
   is_stopping_ = true;
   health_.Close();
@@ -148,13 +149,15 @@ void Supervisor::HandleRefusal(const Failure& failure) {
 void Supervisor::HandleNotice(const std::string& notice) {
   if (is_stopping_) return;
   if (notice == api::kHostIsIsolated) {
-    own_exit_ = output_->Fail({errors::kIsolated, "this host is isolated, so the program ends",
-                               "no other member answers (--on-isolation exit)",
-                               "check the network of this host, then start the program again"});
+    own_exit_ =
+        output_->Fail({errors::kIsolated, "this host is isolated, so the program is being stopped",
+                       "no other member is responding (--on-isolation exit)",
+                       "check the network of this host, then start the program again"});
   } else if (notice == api::kHostIsEvicted) {
-    own_exit_ = output_->Fail({errors::kEvicted, "this host was evicted, so the program ends",
-                               "somebody has run 'muster force-leave --evict' for it",
-                               "start the agent again to rejoin, then the program"});
+    own_exit_ =
+        output_->Fail({errors::kEvicted, "this host was evicted, so the program is being stopped",
+                       "it was removed with 'muster force-leave --evict'",
+                       "start the agent again to rejoin, then start the program"});
   }
   if (own_exit_) Drain(StopSignal(SIGTERM));
 }
@@ -196,15 +199,15 @@ void Supervisor::Drain(int signal) {
 void Supervisor::HandleEnd(const ChildProgram::End& end) {
   exit_code_ = own_exit_ ? static_cast<int>(*own_exit_) : end.exit_code;
   constexpr char kStayInFront[] =
-      "start it in the foreground, for example nginx with -g 'daemon off;'";
+      "run the program in the foreground, for example nginx with -g 'daemon off;'";
   if (end.exit_code == 0 && !is_stopping_) {
     if (was_port_free_ && !runtime::Listeners::OfThisHost().On(plan_.port).empty()) {
       exit_code_ = static_cast<int>(output_->Fail(
           {errors::kCommandFailed, "the program of " + plan_.service + " went to the background",
-           "it still listens on its port, but it is not a service of the cluster",
-           std::string("stop it, and ") + kStayInFront}));
+           "it is still listening on its port, but is not available as a service in the cluster",
+           std::string("stop it, then ") + kStayInFront}));
     } else if (!health_.has_answered()) {
-      output_->Talk("warning: the program ended before " + plan_.service +
+      output_->Talk("warning: the program exited before " + plan_.service +
                     " was up; if it went to the background, " + kStayInFront);
     }
   }
@@ -238,40 +241,43 @@ ExitCode RunProgram(Output& output, const RunOptions& options, const Connect& co
 }
 
 const CommandText kRunText = {
-    "run", "--service NAME:PORT -- COMMAND...", "run a program, and let all members find it",
+    "run", "--service NAME:PORT -- COMMAND...", "run a program and register it as a service",
     R"(  muster run --service web:8080 -- ./server --port 8080
   muster run --service web:8080 --check http:/health --drain 5s -- ./server
   muster run --service web:80 --stop-signal QUIT -- nginx -g 'daemon off;'
   muster run --service web:8080 --address eth0 -- ./server     in a container
   muster run --service db:5432 --check 'exec:pg_isready -q' --tag role=primary -- ./start-db
 )",
-    R"(The program becomes a service of this host when its first check succeeds. Then every member
-shows it in 'muster services'. It is 'down' as soon as it exits or its port is closed, and after 3
-other failed checks in a row. The program must stay in the foreground.
+    R"(The program is registered as a service on this host when its first health check passes.
+Every member then lists it in 'muster services'. The service is marked 'down' as soon as the program
+exits or its port is closed, or after 3 consecutive health checks fail for another reason. The
+program must stay in the foreground.
 
-Checks:
-  tcp            it accepts a connection (default)
-  http:/PATH     it answers with a status from 200 to 399; https:/PATH does the same with TLS
-  URL            the same for a whole URL, such as https://localhost:8443/health
-  exec:COMMAND   this shell command exits with code 0
-Checks without a URL connect to the --address, or else to the one that the agent advertises. So the
-program must listen there, or on 0.0.0.0 (IPv6: [::]).
+Health checks:
+  tcp            the port accepts a connection (default)
+  http:/PATH     the response has a status from 200 to 399; https:/PATH does the same over TLS
+  URL            the same for a full URL, such as https://localhost:8443/health
+  exec:COMMAND   the shell command exits with code 0
+Health checks without a URL connect to --address, or by default to the agent's advertised address.
+The program must therefore listen on that address or on 0.0.0.0 (IPv6: [::]).
 
 Signals:
-  SIGTERM, SIGINT   the service is 'draining'; after --drain, the program gets the signal, or its
-                    --stop-signal. A second signal is passed on at once
-  SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGWINCH   are passed on at once, except the --stop-signal
-Ctrl-C stops the program at once, because the terminal sends SIGINT to it, too.
-If 'muster run' itself is killed, the program gets SIGTERM. In a systemd unit, set KillMode=mixed:
-otherwise the program gets SIGTERM before the service is draining. Socket activation, Type=notify
-and WatchdogSec= work as they do without 'muster run'.
+  SIGTERM, SIGINT   mark the service as 'draining', wait for --drain, then forward the signal (or
+                    send --stop-signal); a second signal is forwarded immediately
+  SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGWINCH   forwarded immediately, except the --stop-signal
+Ctrl-C stops the program immediately, because the terminal also sends SIGINT to it directly.
+If 'muster run' itself is killed, the program receives SIGTERM. In a systemd unit, set
+KillMode=mixed, or the program will receive SIGTERM before the service is drained. Socket
+activation, Type=notify and WatchdogSec= work as they do without 'muster run'.
 
-The exit code is that of the program, or 128 + N after signal N. If the program cannot start, it is
-127 or 126. If the agent refuses the service, the program gets SIGTERM, and the exit code is 1.
-If no agent is running, the program runs anyway. 'muster run' says so, and registers it later.
+The exit code is that of the program, or 128 + N if signal N terminated it. If the program cannot
+start, the exit code is 127 or 126. If the agent rejects the service, the program receives SIGTERM
+and the exit code is 1. If no agent is running, 'muster run' starts the program anyway, prints a
+warning, and registers the service later.
 
-With --on-isolation exit, the program is stopped when two or more members have been silent for 2.5
-tolerances and no other answers (exit code 5), or when this host is evicted (exit code 6).
+With --on-isolation exit, the program is stopped if two or more members have been unresponsive for
+2.5 times the tolerance and no other member responds (exit code 5), or if this host is evicted (exit
+code 6).
 )"};
 
 CommandDef RunProgramCommand() {

@@ -17,29 +17,29 @@ std::vector<OptionDef> AgentDefs(agent::Config* config, std::vector<OptionDef> o
 }
 
 const CommandText kAgentText = {
-    "agent", "", "run an agent; each host needs one",
+    "agent", "", "run the agent; each host needs one",
     R"(  muster agent                                           start the first agent of a cluster
   muster agent --join 10.0.0.7                           join a cluster through any member
   muster agent --advertise 127.0.0.2 --join 127.0.0.1    start a second agent on this host
-  muster agent --join 'exec:cat /etc/peers'              join through the hosts that it prints
+  muster agent --join 'exec:cat /etc/peers'              join the hosts that a command prints
   muster agent --tag role=web --tag zone=a --config /etc/muster.toml
 )",
-    R"(Each flag has an environment variable, shown in brackets. In a variable, commas separate
-several values. You can also put the flags in a config file (--config), in TOML:
+    R"(Each flag has an environment variable, shown in brackets. Separate multiple values in a
+variable with commas. You can also set the flags in a TOML config file (--config):
   advertise = "10.0.0.7"
   join = ["10.0.0.8", "db-1"]
   [tags]
   role = "web"
-Flags override environment variables; both override the config file. 'muster config check' finds the
-errors in such a file.
+Flags override environment variables; both override the config file. Use 'muster config check' to
+validate the file.
 
 Signals:
-  SIGTERM, SIGINT   leave the cluster, then stop; a second signal stops at once
-  SIGQUIT           stop at once, without leaving
-  SIGHUP            reopen the log file; reread the files of --key-file, --http-tokens,
-                    --tls-cert and --tls-key, and the services, handlers, tags and log level
+  SIGTERM, SIGINT   leave the cluster and shut down gracefully; a second signal stops immediately
+  SIGQUIT           stop immediately, without leaving the cluster
+  SIGHUP            reopen the log file; reload the services, handlers, tags and log level, and
+                    the files given by --key-file, --http-tokens, --tls-cert and --tls-key
 
-With --on-isolation exit, the agent exits with code 5 when no other member answers.
+With --on-isolation exit, the agent exits with code 5 when no other member responds.
 )"};
 
 CommandDef AgentCommand() {

@@ -190,7 +190,7 @@ agent::Preparation PrepareForOwner(const agent::Config& config, const member::Ho
   };
   if (owner.has_failed() && std::erase_if(prepared.problems, is_closed) > 0) {
     prepared.warnings.emplace_back(
-        "files that only the agent's user can read were not checked; run this with sudo");
+        "files that only the agent's user can read were not checked; run this command with sudo");
   }
   return prepared;
 }
@@ -216,7 +216,7 @@ ExitCode RunConfigCheck(Output& output, const SettingsOptions& options,
   if (problems.size() > member::kProblemsMax) {
     problems.resize(member::kProblemsMax);
     prepared.warnings.push_back("the check stopped after " + std::to_string(problems.size()) +
-                                " errors, and there are more; correct these, and run it again");
+                                " errors, and there are more; fix these and run it again");
   }
   const ExitCode exit = problems.empty() ? ExitCode::kOk : ExitCode::kError;
   if (IsJson(output)) {
@@ -265,15 +265,17 @@ const CommandText kConfigCheckText = {
     R"(  muster config check /etc/muster/muster.toml
   muster config check new.toml && mv new.toml /etc/muster/muster.toml
 )",
-    R"(Prints each problem that 'muster agent --config FILE' would have, with its line, and stops
-after 100. The exit code is then 1. The agent's flags and environment variables count, too.
+    R"(Reports up to 100 errors that 'muster agent --config FILE' would encounter, with their line
+numbers, and exits with code 1 if there are any. Agent flags and environment variables also apply.
 
-The check also reads the files that the config refers to: keys, tokens and certificates. It rejects
-handler and check programs that are missing or cannot run; the agent only warns about these. So run
-it as the agent's user, or as root.
+The command also reads the key, token and certificate files that the configuration refers to, so run
+it as the agent's user or as root. It rejects handler and health check programs that are missing or
+cannot run, whereas the agent only warns about them.
 
-An interface or a network that is not up yet is not an error. It only causes a warning, as does
-a file in the config folder that is not read, or a setting that can have no effect.
+An interface or network that is not up yet causes only a warning. So does an ignored file in the
+config directory, or a setting that has no effect.
+
+Given a JSON config file from Serf or Consul, the command lists Muster's equivalent for each key.
 )"};
 
 CommandDef ConfigCheckCommand() {
@@ -288,14 +290,14 @@ CommandDef ConfigCheckCommand() {
 }
 
 const CommandText kConfigShowText = {
-    "config show", "", "print the settings that an agent would have",
+    "config show", "", "print the effective settings of an agent",
     R"(  muster config show --config /etc/muster/muster.toml
   muster config show --origin
   muster config show --tolerance 2s -o json
 )",
-    R"(Takes the flags of 'muster agent', including those from the environment and from --config.
-The output is a config file with all defaults filled in. Options that are off are left out.
-Passwords are hidden, and so are values that look like a key.
+    R"(Accepts the same flags, environment variables and config file as 'muster agent'.
+The output is a config file with all defaults filled in. Disabled options are omitted. Passwords are
+hidden, as are values that look like an encryption key.
 
 With --origin, each line ends with 'flag', 'environment NAME', 'file FILE, line N' or 'default'.
 )"};

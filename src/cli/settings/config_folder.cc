@@ -68,7 +68,7 @@ void WarnOfUnreadEntries(const std::string& folder, std::vector<std::string> pat
 Result<std::vector<std::string>> ListFolderFiles(const std::string& config_path,
                                                  std::vector<std::string>* warnings) {
   const std::string folder = absl::StrCat(absl::StripSuffix(config_path, ".toml"), ".d");
-  const std::string what = "cannot read the config folder " + folder;
+  const std::string what = "cannot read the config directory " + folder;
   std::vector<std::string> paths, unread;
   size_t bytes = 0;
   std::error_code error, unseen;
@@ -86,8 +86,8 @@ Result<std::vector<std::string>> ListFolderFiles(const std::string& config_path,
     paths.push_back(it->path());
     if (paths.size() <= kFolderFilesMax && bytes <= kFolderBytesMax) continue;
     return Failure{errors::kBadConfigFile, what,
-                   absl::StrCat("with ", name, ", it has more than ", kFolderFilesMax, " files or ",
-                                kFolderBytesMax >> 20, " MiB"),
+                   absl::StrCat("including ", name, ", it has more than ", kFolderFilesMax,
+                                " files or ", kFolderBytesMax >> 20, " MiB"),
                    "remove the files that are not needed"};
   }
   if (error && error != std::errc::no_such_file_or_directory &&
@@ -158,10 +158,9 @@ void RemoveUntrustedCommands(const ConfigSource& config, ConfigFile* part) {
   part->handlers.clear();
   std::erase_if(part->services, runs_command);
   part->warnings.push_back(absl::StrCat(
-      "the handlers and the services with exec: checks in ", part->source.path,
+      "the handlers and the services with exec: health checks in ", part->source.path,
       " are ignored, because ", entry->path, " belongs to user ", entry->owner,
-      " and is in a directory that every user can write; if you trust its content, run: sudo chown "
-      "-h ",
+      " and is in a world-writable directory; if you trust its content, run: sudo chown -h ",
       config.info.st_uid, " ", ShellWord(entry->path)));
 }
 
@@ -175,7 +174,7 @@ void WarnOfEqualHandlers(ConfigFile* file) {
         first.emplace(std::tie(each.run, each.types, each.name, each.tags), i);
     if (is_new) continue;
     file->warnings.push_back(
-        absl::StrCat("[[handler]] ", each.place.Short(i), " is equal to [[handler]] ",
+        absl::StrCat("[[handler]] ", each.place.Short(i), " is identical to [[handler]] ",
                      file->handlers[found->second].place.Short(found->second),
                      ", so its program runs twice for each event; remove one of them"));
     return;
@@ -212,7 +211,8 @@ void AddFolderFiles(const std::string& config_path, ConfigFile* file) {
     RemoveUntrustedCommands(config.source, &*more);
     std::ranges::move(more->warnings, std::back_inserter(file->warnings));
     for (const ConfigItem& item : more->items) {
-      report({errors::kBadConfigFile, "a file of the config folder cannot set '" + item.key + "'",
+      report({errors::kBadConfigFile,
+              "a file in the config directory cannot set '" + item.key + "'",
               absl::StrCat("line ", item.line, " of ", path),
               "write [[service]] or [[handler]] above it, or move it to " + config_path});
     }

@@ -54,31 +54,31 @@ void WarnOfRest(const agent::Config& config, const agent::Settings& settings,
   const core::Options& options = settings.options;
   if (config.datastore == "none" && config.record_ttl != agent::Config().record_ttl) {
     warnings->push_back("--record-ttl " + config.record_ttl +
-                        " has no effect with --datastore none: remove one of them");
+                        " has no effect with --datastore none; remove one of them");
   } else if (ttl < options.tolerance * 2) {
-    warnings->push_back("a row stays in the datastore for " + FormatSpan(ttl) +
-                        ", less than two tolerances: a silent host can lose its row while it "
-                        "still counts as alive; raise --record-ttl to " +
+    warnings->push_back("datastore records expire after " + FormatSpan(ttl) +
+                        ", which is less than twice the tolerance, so an unresponsive host can "
+                        "lose its record while it still counts as alive; raise --record-ttl to " +
                         FormatSpan(options.tolerance * 10) + " or more");
   } else if (ttl < kShortTtl) {
-    warnings->push_back("a row stays in the datastore for " + FormatSpan(ttl) +
-                        ": after a longer absence a host finds its cluster only through --join "
-                        "and remembered peers; raise --record-ttl to 5m or more");
+    warnings->push_back("datastore records expire after " + FormatSpan(ttl) +
+                        ", so after a longer outage a host can find its cluster only through "
+                        "--join and remembered peers; raise --record-ttl to 5m or more");
   }
   if (settings.join_timeout && *settings.join_timeout < options.stream_budget) {
     warnings->push_back("--join-timeout " + FormatSpan(*settings.join_timeout) +
-                        " is too short: one slow answer can take " +
+                        " is too short, because a single slow response can take " +
                         FormatSpan(options.stream_budget) + "; raise it above that");
   }
 }
 
 void AddRecordBounds(const agent::Settings& settings, std::vector<sim::Bound>* bounds) {
-  bounds->push_back({"record_ttl", "a row without refresh expires after",
-                     sim::InSeconds(settings.record_ttl), sim::Unit::kSeconds, "--record-ttl"});
-  bounds->push_back({"record_refresh", "a row is refreshed every",
+  bounds->push_back({"record_ttl", "datastore record TTL", sim::InSeconds(settings.record_ttl),
+                     sim::Unit::kSeconds, "--record-ttl"});
+  bounds->push_back({"record_refresh", "datastore record refresh interval",
                      sim::InSeconds(std::min(settings.record_ttl / 10, kRefreshMax)),
                      sim::Unit::kSeconds,
-                     "TTL/10, at most 30 s; a random part of up to a tenth is taken off"});
+                     "TTL/10, at most 30 s, minus up to 10% of random jitter"});
 }
 
 std::string RenderBounds(const std::vector<sim::Bound>& bounds, const Output& output) {
@@ -152,14 +152,14 @@ ExitCode RunExplain(Output& output, const agent::Config& config, const ExplainOp
 }
 
 const CommandText kExplainText = {
-    "explain", "", "show what your settings mean: detection times, traffic, memory",
+    "explain", "", "estimate detection times, traffic and memory for your settings",
     R"(  muster explain --members 500
   muster explain --config /etc/muster.toml --members 2000
   muster explain --profile wan --tolerance 2s --loss 3%     warns if settings conflict
 )",
-    R"(Takes the flags of 'muster agent', including those from the environment and from --config.
-Each figure comes with its formula. No agent is needed. 'muster sim' tries out what this command
-calculates.
+    R"(Accepts the same flags, environment variables and config file as 'muster agent'.
+Each figure is shown with its formula, and no running agent is needed. To test these estimates in a
+simulation, use 'muster sim'.
 )"};
 
 CommandDef ExplainCommand() {

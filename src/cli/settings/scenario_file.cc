@@ -136,12 +136,12 @@ class ScenarioReader {
     const int last = dash == std::string_view::npos ? first : index(view.substr(dash + 1));
     if (first < 0 || last < first || last >= sim::kPlanMembersMax) {
       return Wrong(node, "'" + text + "' is not a member or a range of members",
-                   "members are called n0, n1, n2 ...",
+                   "members are named n0, n1, n2 ...",
                    "write \"n3\" for one member, \"n10-n14\" for five");
     }
     named_members_ += static_cast<size_t>(last - first) + 1;
     if (named_members_ > kNamedMembersMax) {
-      return Wrong(node, absl::StrCat("the events name too many members: ", named_members_),
+      return Wrong(node, absl::StrCat("the events refer to too many members: ", named_members_),
                    absl::StrCat("the limit is ", kNamedMembersMax, " in all events together"),
                    "use fewer events, or shorter ranges");
     }

@@ -83,10 +83,10 @@ std::optional<Failure> CheckPlan(const sim::Plan& plan) {
   const int64_t work = (plan.members + plan.joiners()) * plan.duration.seconds();
   if (work > sim::kPlanWorkMax) {
     return Failure{
-        errors::kSimulationTooLarge, "this run would take too long",
+        errors::kSimulationTooLarge, "this simulation would take too long",
         absl::StrCat(plan.members + plan.joiners(), " members for ", FormatSpan(plan.duration),
-                     " are ", work, " member-seconds; the limit is ", sim::kPlanWorkMax,
-                     ", about half an hour of work after the start"),
+                     " amount to ", work, " member-seconds; the limit is ", sim::kPlanWorkMax,
+                     ", which takes about half an hour plus startup"),
         "use fewer --members or a shorter --duration"};
   }
   return std::nullopt;
@@ -179,7 +179,7 @@ std::string Sizes(const std::vector<size_t>& sizes) {
 }
 
 std::string EventRows(const sim::RunResult& result, const Output& output) {
-  Table table({"AT", "MEMBER", "EVENT", "FIRST KNEW", "ALL KNEW"});
+  Table table({"AT", "MEMBER", "EVENT", "FIRST DETECTED", "DETECTED BY ALL"});
   const size_t shown = output.is_wide() ? result.spreads.size() : kEventsShown;
   for (size_t i = 0; i < result.spreads.size() && i < shown; ++i) {
     const sim::Spread& spread = result.spreads[i];
@@ -189,7 +189,8 @@ std::string EventRows(const sim::RunResult& result, const Output& output) {
   }
   std::string text = "\n" + table.Render(output);
   if (result.spreads.size() > shown) {
-    text += "... and " + std::to_string(result.spreads.size() - shown) + " more, with -o wide\n";
+    text += "... and " + std::to_string(result.spreads.size() - shown) +
+            " more; use -o wide to see all\n";
   }
   return text;
 }
@@ -210,26 +211,27 @@ std::string RenderRun(const Asked& asked, const sim::RunResult& result, const Ou
   const Detection first = DetectionOf(result, &sim::Spread::first);
   table.AddField("Crashes", std::to_string(first.crashes()));
   if (first.crashes() > 0) {
-    table.AddField("First knew", Quantiles(first));
-    table.AddField("All knew", Quantiles(DetectionOf(result, &sim::Spread::all)));
+    table.AddField("First detected", Quantiles(first));
+    table.AddField("Detected by all", Quantiles(DetectionOf(result, &sim::Spread::all)));
   }
   table.AddField("False failures",
                  std::to_string(result.false_failures) + " (" +
                      std::to_string(result.false_failures_at_healthy) +
-                     " reported by undisturbed members)",
+                     " reported by healthy members)",
                  verdict(result.false_failures));
   table.AddField("Other failures",
                  std::to_string(result.disturbed_failures) +
-                     " reports about members that were slow, cut off or restarted");
+                     " reports about members that were slow, isolated or restarted");
   table.AddField("Suspicions", std::to_string(result.suspicions));
   table.AddField("Bytes", absl::StrFormat("%.1f/s per member; p99 of 1-s windows: %.0f",
                                           result.bytes_mean, result.bytes_p99));
   table.AddField("Packets", absl::StrFormat("%.2f/s per member", result.packets_mean));
-  table.AddField("Converged",
-                 result.converged < 0 ? "not within the run"
-                                      : "all views equal " + sim::TimeText(result.converged) +
-                                            " after the last event",
-                 result.converged < 0 ? Paint::kWarning : Paint::kGood);
+  table.AddField(
+      "Converged",
+      result.converged < 0
+          ? "not within the run"
+          : "all member lists agreed " + sim::TimeText(result.converged) + " after the last event",
+      result.converged < 0 ? Paint::kWarning : Paint::kGood);
   table.AddField("At the end", Counted(static_cast<int64_t>(result.up_at_end), "member") +
                                    " shown as up, " + std::to_string(result.running_at_end) +
                                    " running");
@@ -313,10 +315,11 @@ ExitCode RunSim(Output& output, const SimOptions& options, const ProgressLine& p
   const Result<Asked> asked = PlanOf(options);
   if (!asked.ok()) return output.Fail(asked.failure());
   if (std::optional<Failure> failure = CheckMemory(asked->plan, room)) return output.Fail(*failure);
-  output.Talk("this run takes " + SimCost::Of(asked->plan).ToText());
-  const OutOfMemoryExit without_memory({errors::kFailed, "the simulation ran out of memory",
-                                        "it needs more than estimated, or other programs took some",
-                                        "use fewer --members, or a shorter --duration"});
+  output.Talk("this simulation takes " + SimCost::Of(asked->plan).ToText());
+  const OutOfMemoryExit without_memory(
+      {errors::kFailed, "the simulation ran out of memory",
+       "it needs more than estimated, or other processes are using the memory",
+       "use fewer --members, or a shorter --duration"});
   int64_t percent_before = -1;
   const sim::Progress tell = [&](Duration done, Duration duration) {
     const int64_t percent = 100 * done.micros() / duration.micros();
@@ -325,7 +328,7 @@ ExitCode RunSim(Output& output, const SimOptions& options, const ProgressLine& p
     progress("simulating: " + FormatSpan(Duration::Seconds(done.seconds())) + " of " +
              FormatSpan(duration) + " (" + std::to_string(percent) + " %)");
   };
-  if (progress) progress(absl::StrCat("simulating: ", asked->plan.members, " members join"));
+  if (progress) progress(absl::StrCat("simulating: ", asked->plan.members, " members are joining"));
   const sim::RunResult result = sim::Run(asked->plan, tell);
   if (progress) progress("");
   if (output.is_table()) {
@@ -333,10 +336,12 @@ ExitCode RunSim(Output& output, const SimOptions& options, const ProgressLine& p
   } else {
     output.DataLine(DumpJson(RunToJson(*asked, result)));
   }
-  for (const std::string& action : result.void_actions) output.Talk("without effect: " + action);
+  for (const std::string& action : result.void_actions)
+    output.Talk("event had no effect: " + action);
   if (result.broken_rules > 0) {
-    output.Talk("a bug in muster: its protocol broke its own rules " +
-                std::to_string(result.broken_rules) + " times; first: " + result.first_broken_rule);
+    output.Talk("this is a bug in Muster: protocol invariants were violated " +
+                std::to_string(result.broken_rules) +
+                " times; the first violation was: " + result.first_broken_rule);
   }
   if (options.report.empty()) return ExitCode::kOk;
   if (std::optional<Failure> failure = WriteReport(*asked, result, options.report)) {
@@ -366,23 +371,23 @@ Result<uint32_t> LossOf(const std::string& loss) {
 const CommandText kSimText = {
     "sim", "", "simulate a cluster with your settings, packet loss and faults",
     R"(  muster sim --members 500 --loss 5% --slow 3 --crash 2 --tolerance 4s --duration 5m
-  muster sim --members 200 --crash 20 --report crashes.html     also write a page with plots
+  muster sim --members 200 --crash 20 --report crashes.html     also write an HTML report
   muster sim --scenario rack-fails.toml -o json
 )",
-    R"(The simulation runs the agent's own protocol, in virtual time. It shows how fast crashes are
-detected, which members are wrongly reported as failed, and how much traffic there is. Runs are
-reproducible: the same flags give the same output. 'First knew' is the time until one member has
-reported an event, 'All knew' the time until all members have.
+    R"(The simulation runs the agent's own protocol in virtual time. It shows how quickly crashes
+are detected, which members are wrongly reported as failed, and how much traffic there is. The same
+flags always give the same output. 'First detected' is the time until one member has reported an
+event, and 'Detected by all' is the time until every member has.
 
-The members are n0, n1, n2 ... All join through the first three. The clock starts 5 s after all
-members know each other.
+The members are named n0, n1, n2 and so on, and all join through the first three. The clock starts
+5 s after all members have discovered each other.
   --crash   makes members crash at random times
-  --slow    makes members block repeatedly, as on a hung disk: their input and output stall
-            for 0.25 to 1.5 tolerances, while their timers run. Reports about slow members
-            are counted separately.
+  --slow    makes members block repeatedly, as on a hung disk: their input and output stall for
+            0.25 to 1.5 times the tolerance, while their timers keep running. Failure reports
+            about slow members are counted separately.
 
-A scenario file is TOML. It can set members, duration, loss, seed, latency, profile, tolerance and
-period; flags override it. Then it lists events:
+A scenario is a TOML file. It can set members, duration, loss, seed, latency, profile, tolerance and
+period; flags override these settings. The rest of the file lists events:
   [[event]]
   at = "10s"
   do = "crash"
@@ -390,7 +395,7 @@ period; flags override it. Then it lists events:
 
   do          other keys                       effect
   crash       members                          the process is killed
-  power-off   members                          the whole host is gone
+  power-off   members                          the host loses power
   restart     members, lost-disk = true        the process starts again
   pause       members                          the process is frozen until 'resume'
   block       members                          input and output stall until 'unblock'
@@ -404,9 +409,9 @@ period; flags override it. Then it lists events:
 
 100 members for 10 minutes take about a second. Memory and startup time grow with the square of the
 number of members: 1,000 need about 180 MiB, and 10,000 about 7 GiB. The command first prints an
-estimate of both on standard error. It refuses a run that does not fit into the free memory, or into
-the limit of a cgroup or of 'ulimit': then the exit code is 1. Members times seconds can be at most
-60,000,000.
+estimate of both to standard error. It exits with code 1 if the simulation would exceed the free
+memory, a cgroup limit or a 'ulimit'. The number of members multiplied by the duration in seconds
+must not exceed 60,000,000.
 )"};
 
 CommandDef SimCommand() {
@@ -423,15 +428,16 @@ CommandDef SimCommand() {
           {"--crash", "N", "number of members that crash; default: 0", CountSetter(&values->crash)},
           {"--profile", "PROFILE", agent::kProfileHelp, &values->profile},
           {"--tolerance", "DURATION", agent::kToleranceHelp, &values->tolerance},
-          {"--period", "DURATION", "time between two probes of a member; default: by profile",
+          {"--period", "DURATION", "probe interval for each member; default: set by the profile",
            &values->period},
           {"--latency", "DURATION", kLatencyHelp, SpanSetter(&values->latency)},
           {"--duration", "DURATION", "virtual time to simulate; default: 5m",
            SpanSetter(&values->duration)},
-          {"--seed", "N", "a different number gives a different random run; default: 1",
+          {"--seed", "N", "random seed; each seed gives a different run; default: 1",
            CountSetter(&values->seed)},
           {"--scenario", "FILE", "read settings and events from this TOML file", &values->scenario},
-          {"--report", "FILE", "also write a web page with the figures and plots", &values->report},
+          {"--report", "FILE", "also write an HTML report with the results and plots",
+           &values->report},
       },
       [](Outside& outside, const SimOptions& options) {
         return RunSim(outside.output, options, outside.progress, FindMemoryRoom());

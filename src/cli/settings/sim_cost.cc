@@ -65,7 +65,7 @@ SimCost SimCost::Of(const sim::Plan& plan) {
 
 std::string SimCost::ToText() const {
   const std::string of_start =
-      start.seconds() < 5 ? "" : absl::StrCat(" (", RoughTime(start), " of it for the start)");
+      start.seconds() < 5 ? "" : absl::StrCat(" (", RoughTime(start), " of it for startup)");
   return absl::StrCat("about ", RoughTime(total), of_start, " and ", RoughSize(bytes),
                       " of memory");
 }
@@ -81,7 +81,7 @@ std::optional<Failure> CheckMemory(const sim::Plan& plan, const MemoryRoom& room
   if (fitting > 100) fitting -= fitting % (fitting > 1000 ? 100 : 10);
   return Failure{
       ExitCode::kError,
-      {errors::kSimulationTooLarge, "this run does not fit into memory",
+      {errors::kSimulationTooLarge, "this simulation does not fit in memory",
        absl::StrCat(plan.members + joiners, " members need about ", RoughSize(cost.bytes), "; ",
                     room.limit, " allows ", RoughSize(room.bytes)),
        fitting < sim::kPlanMembersMin

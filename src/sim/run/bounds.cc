@@ -62,32 +62,33 @@ void AddDetection(const Circumstances& c, const Adder& add) {
   const double tolerance = InSeconds(o.tolerance);
   const double longest = InSeconds(o.ack_timeout_max);
   const int observers = std::min(c.members - 1, o.rings);
-  add("tolerance", "silence that is always forgiven", tolerance, Unit::kSeconds,
-      "T: --tolerance, or by the profile");
-  add("period", "each member is probed every", period, Unit::kSeconds,
-      "P: by the profile, at most T/4 if --tolerance is given");
-  add("observers", "members that probe each member",
+  add("tolerance", "tolerance (failure detection timeout)", tolerance, Unit::kSeconds,
+      "T: set by --tolerance or the profile");
+  add("period", "probe interval for each member", period, Unit::kSeconds,
+      "P: set by the profile; at most T/4 if --tolerance is given");
+  add("observers", "observers that probe each member",
       c.members <= o.rings + 1 ? c.members - 1 : observers, Unit::kCount,
       absl::StrCat("min(n - 1, ", o.rings, " rings)"));
-  add("first_probe_mean", "a crash waits for its first probe, mean", period / 2, Unit::kSeconds,
-      "P/2: probes come P apart, and the crash falls between two of them");
-  add("first_probe_latest", "... and at most, with no packet lost", period * 1.5, Unit::kSeconds,
+  add("first_probe_mean", "time from a crash to the first probe, mean", period / 2, Unit::kSeconds,
+      "P/2: probes are P apart, and the crash happens between two of them");
+  add("first_probe_latest", "... maximum, without packet loss", period * 1.5, Unit::kSeconds,
       "1.5 P: the longest gap between two probes of a member");
-  add("paths_latest", "direct probe, relays and TCP take at most", longest * 3, Unit::kSeconds,
-      absl::StrCat("3 x ", Text(o.ack_timeout_max),
-                   ": the longest ack timeout, for the direct ping, the relay and its answer"));
-  add("detection_earliest", "no member is declared failed before", tolerance, Unit::kSeconds,
-      "T: a shorter silence is forgiven");
-  add("detection_mean", "a crash is first reported after, mean", period / 2 + tolerance,
-      Unit::kSeconds, "P/2 + T, and a few round trips");
-  add("detection_latest", "a crash is known everywhere within", tolerance + period + longest * 2,
+  add("paths_latest", "time for direct, indirect and TCP probes, maximum", longest * 3,
       Unit::kSeconds,
+      absl::StrCat("3 x ", Text(o.ack_timeout_max),
+                   ": the longest ack timeout, for the direct ping, the relay and its response"));
+  add("detection_earliest", "failure detection time, minimum", tolerance, Unit::kSeconds,
+      "T: a shorter outage never marks a member as failed");
+  add("detection_mean", "time until a crash is first reported, mean", period / 2 + tolerance,
+      Unit::kSeconds, "P/2 + T, plus a few round trips");
+  add("detection_latest", "time until all members report a crash, maximum",
+      tolerance + period + longest * 2, Unit::kSeconds,
       absl::StrCat("T + P + 2 x ", Text(o.ack_timeout_max),
-                   ", with a third of the members alive and little loss"));
-  add("detection_lonely", "... by a member that hears at most one other",
+                   ", if a third of the members are alive and packet loss is low"));
+  add("detection_lonely", "... for a member in contact with at most one other",
       c.members <= 2 ? tolerance * 2 : std::max(60.0, tolerance * 2), Unit::kSeconds,
       c.members <= 2 ? "2 T: no third member can confirm it"
-                     : "max(2 T, 1 min): that member may be cut off itself");
+                     : "max(2 T, 1 min): that member may itself be isolated");
 }
 
 void AddNews(const Circumstances& c, const Adder& add) {
@@ -95,27 +96,28 @@ void AddNews(const Circumstances& c, const Adder& add) {
   const bool reaches_all = c.members - 1 <= o.copies;
   const double rounds =
       reaches_all ? 1 : std::ceil(std::log(c.members) / std::log(1.0 + o.push_fanout));
-  add("gossip", "news reaches all members within about",
+  add("gossip", "time for an update to reach all members, approx.",
       rounds * InSeconds(o.push_interval + c.latency), Unit::kSeconds,
       reaches_all
-          ? absl::StrCat("one push to all: up to ", o.copies, " other members are told at once")
+          ? absl::StrCat("one push to all: up to ", o.copies,
+                         " other members are notified simultaneously")
           : absl::StrFormat("%.0f pushes to %d members each, %s apart: log(n) to base %d", rounds,
                             o.push_fanout, Text(o.push_interval), o.push_fanout + 1));
   const double table = c.members * static_cast<double>(kFullUpdateBytes + c.attribute_bytes);
-  add("join_bytes", "a joiner is sent about", table, Unit::kBytes,
-      absl::StrCat("n x (", kFullUpdateBytes, " + ", c.attribute_bytes, " of name and tags)"));
-  add("join_time", "... within about",
+  add("join_bytes", "data sent to a joining member, approx.", table, Unit::kBytes,
+      absl::StrCat("n x (", kFullUpdateBytes, " + ", c.attribute_bytes, " for name and tags)"));
+  add("join_time", "time to send that data, approx.",
       InSeconds(c.latency * 8) + std::max(0.0, table - static_cast<double>(o.bulk_burst_bytes)) /
                                      static_cast<double>(o.bulk_bytes_per_second),
       Unit::kSeconds,
-      absl::StrCat("four round trips, and the part above ", o.bulk_burst_bytes, " bytes at ",
+      absl::StrCat("four round trips, plus the data beyond ", o.bulk_burst_bytes, " bytes at ",
                    o.bulk_bytes_per_second, " bytes per second"));
-  add("join_retry_max", "an unanswered join is repeated at least every",
-      InSeconds(o.join_retry_max), Unit::kSeconds,
-      "first after 50 ms, then doubling up to this; it never gives up");
-  add("leave_latest", "a leaving member is gone within", InSeconds(o.leave_budget), Unit::kSeconds,
-      "the budget for its peers' receipts; they confirm after two round trips");
-  add("tombstones", "a failed or left member is listed for", InSeconds(o.tombstone_for),
+  add("join_retry_max", "join retry interval, maximum", InSeconds(o.join_retry_max), Unit::kSeconds,
+      "starts at 50 ms and doubles up to this value; the agent retries indefinitely");
+  add("leave_latest", "time for a graceful leave, maximum", InSeconds(o.leave_budget),
+      Unit::kSeconds,
+      "the timeout for acknowledgments; peers normally confirm after two round trips");
+  add("tombstones", "time that a failed or left member stays listed", InSeconds(o.tombstone_for),
       Unit::kSeconds, absl::StrCat("at most ", o.tombstones_max, " of them"));
 }
 
@@ -123,20 +125,21 @@ void AddCost(const Circumstances& c, const Adder& add) {
   const core::Options& o = c.options;
   const double packets = (2 + 2.0 / o.extra_probe_periods) / InSeconds(o.period);
   const double each = IdlePacketBytes(o);
-  add("idle_packets", "an idle member sends, packets", packets, Unit::kPerSecond,
+  add("idle_packets", "packets sent by an idle member", packets, Unit::kPerSecond,
       absl::StrCat("a ping and an ack every P, and the same every ", o.extra_probe_periods,
                    " P to a random member; more if packets are lost"));
-  add("idle_bytes", "an idle member sends, bytes", packets * each, Unit::kBytesPerSecond,
-      absl::StrFormat("%.0f bytes per packet, with 28 of headers, for any n", each));
-  add("idle_bytes_cluster", "all members together", packets * each * c.members,
+  add("idle_bytes", "bytes sent by an idle member", packets * each, Unit::kBytesPerSecond,
+      absl::StrFormat("%.0f bytes per packet, including 28 for headers, regardless of n", each));
+  add("idle_bytes_cluster", "bytes sent by the whole idle cluster", packets * each * c.members,
       Unit::kBytesPerSecond, "n times that");
-  add("gossip_limit", "gossip of one member is limited to",
+  add("gossip_limit", "gossip rate limit per member",
       static_cast<double>(o.gossip_bytes_per_second), Unit::kBytesPerSecond,
       absl::StrCat("a token bucket, with bursts of ", o.gossip_burst_bytes, " bytes"));
   const size_t record = sizeof(core::MemberRecord) + c.attribute_bytes;
-  add("memory", "one agent's table takes about",
+  add("memory", "memory for one agent's member table, approx.",
       c.members * static_cast<double>(kViewEntryBytes + record), Unit::kBytes,
-      absl::StrCat("n x (", kViewEntryBytes, " of view + ", record, " of name, address and tags)"));
+      absl::StrCat("n x (", kViewEntryBytes, " for the state + ", record,
+                   " for name, address and tags)"));
 }
 
 }  // namespace
@@ -163,38 +166,38 @@ std::vector<std::string> WarningsOf(const Circumstances& c) {
                                     " leaves no room for two slow round trips through a "
                                     "relay (",
                                     Text(slow_round), " each at a latency of ", Text(c.latency),
-                                    "): raise --tolerance to ", Text(slow_round * 4), " or more"));
+                                    "); raise --tolerance to ", Text(slow_round * 4), " or more"));
   }
   if (c.latency * 20 > o.ack_timeout_max) {
     warnings.push_back(absl::StrCat("one in a hundred round trips takes ", Text(c.latency * 20),
-                                    " or more, longer than the longest ack "
-                                    "timeout, ",
-                                    Text(o.ack_timeout_max), ": many probes will need relays"));
+                                    " or more, which exceeds the longest ack timeout of ",
+                                    Text(o.ack_timeout_max), ", so many probes will need relays"));
   }
   if (o.period > o.tolerance / 4) {
     warnings.push_back(absl::StrCat("only ", o.tolerance / o.period,
                                     " probes fit into a tolerance of ", Text(o.tolerance),
-                                    " at a period of ", Text(o.period), ": choose a period of ",
+                                    " at a period of ", Text(o.period), "; choose a period of ",
                                     Text(o.tolerance / 4), " or less"));
   }
   if (c.loss_ppm >= 400'000) {
     warnings.push_back(
-        "at a loss of 40 % or more nothing is promised: members count as sick, not silent");
+        "no guarantees apply at 40% packet loss or more, because members then count as unstable "
+        "rather than unresponsive");
   } else if (const double failures = FalseFailuresADay(c); failures > 0.01) {
     warnings.push_back(
-        absl::StrFormat("at this loss, expect about %.2g false failures a day in the whole "
-                        "cluster: raise --tolerance",
+        absl::StrFormat("at this packet loss, expect about %.2g false failures a day in the whole "
+                        "cluster; raise --tolerance",
                         failures));
   }
   if (c.members > o.members_max) {
     warnings.push_back(absl::StrCat("members beyond ", o.members_max,
-                                    " are refused: raise --max-members to ", c.members,
+                                    " are rejected; raise --max-members to ", c.members,
                                     " or more"));
   }
   if (c.members <= 2) {
     warnings.push_back(
-        "with two members, no third one can confirm a failure, so each waits twice the "
-        "tolerance: run three or more");
+        "with two members, no third member can confirm a failure, so detection takes twice the "
+        "tolerance; run three or more");
   }
   return warnings;
 }

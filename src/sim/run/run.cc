@@ -230,8 +230,9 @@ void Runner::DoTo(const Action& action, int member) {
                            ? host.state() == ProcessState::kPaused
                            : has_process && (action.deed != Deed::kPause || host.is_running()));
   if (!is_fit) {
-    result_.void_actions.push_back(absl::StrCat(FormatDuration(action.at), ": n", member,
-                                                " cannot do this now: ", DeedName(action.deed)));
+    result_.void_actions.push_back(absl::StrCat(FormatDuration(action.at), ": '",
+                                                DeedName(action.deed), "' does not apply to n",
+                                                member, " in its current state"));
     return;
   }
   links_.Note(cluster_.now(), action, member);

@@ -31,25 +31,25 @@ void AddFigures(const Plan& plan, const RunResult& result, Report* report) {
   table.rows.push_back({"members", absl::StrCat(plan.members)});
   table.rows.push_back({"tolerance", absl::StrCat(InSeconds(plan.options.tolerance), " s")});
   table.rows.push_back({"loss", absl::StrCat(plan.loss_ppm / 1e4, " %")});
-  table.rows.push_back({"all members knew each other after",
+  table.rows.push_back({"time until all members had joined",
                         result.met ? TimeText(result.meeting) : "not within 2 min"});
   table.rows.push_back({"false failures", Count(result.false_failures)});
   table.rows.push_back(
-      {"failures of members that were disturbed", absl::StrCat(result.disturbed_failures)});
+      {"failures of slow, isolated or restarted members", absl::StrCat(result.disturbed_failures)});
   table.rows.push_back({"suspicions", absl::StrCat(result.suspicions)});
   table.rows.push_back(
       {"bytes per member per second, mean", absl::StrFormat("%.1f", result.bytes_mean)});
   table.rows.push_back({"... p99 of 1-s windows", absl::StrFormat("%.0f", result.bytes_p99)});
   table.rows.push_back(
       {"packets per member per second", absl::StrFormat("%.2f", result.packets_mean)});
-  table.rows.push_back({"all views equal after the last event", TimeText(result.converged)});
-  table.rows.push_back({"broken protocol rules", Count(result.broken_rules)});
+  table.rows.push_back({"convergence time after the last event", TimeText(result.converged)});
+  table.rows.push_back({"protocol invariant violations", Count(result.broken_rules)});
   report->Add(table);
 }
 
 void AddSpreads(const RunResult& result, Report* report) {
   ReportTable table;
-  table.headings = {"at", "member", "event", "first knew", "all knew"};
+  table.headings = {"at", "member", "event", "first detected", "detected by all"};
   for (const Spread& spread : result.spreads) {
     if (table.rows.size() == kRowsMax) break;
     table.rows.push_back({absl::StrFormat("%.2f s", spread.at), absl::StrCat("n", spread.member),
@@ -57,7 +57,8 @@ void AddSpreads(const RunResult& result, Report* report) {
   }
   report->Add(table);
   if (result.spreads.size() > kRowsMax) {
-    report->Paragraph(absl::StrCat("The first ", kRowsMax, " of ", result.spreads.size(), "."));
+    report->Paragraph(absl::StrCat("The table shows the first ", kRowsMax, " of ",
+                                   result.spreads.size(), " events."));
   }
 }
 
@@ -71,7 +72,7 @@ Plot DetectionPlot(const Plan& plan, const RunResult& result) {
   }
   Plot plot("Detection of crashes", {"seconds after the crash", Scale::kLinear, 0},
             {"share of crashes", Scale::kLinear, 0, 1});
-  plot.Add(Series{"first member that knew", Mark::kStep, DistributionOf(std::move(first))});
+  plot.Add(Series{"first member to detect it", Mark::kStep, DistributionOf(std::move(first))});
   plot.Add(Series{"all members", Mark::kStep, DistributionOf(std::move(all))});
   plot.Add(Guide{InSeconds(plan.options.tolerance), "tolerance"});
   return plot;
