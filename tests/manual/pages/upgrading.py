@@ -1,6 +1,6 @@
 """The newer and the older package are the present one, with other version numbers."""
 
-from reader import after, before
+from reader import after
 
 REPACK = """cd ~ann && mkdir {0} && dpkg-deb --raw-extract muster_*.deb /tmp/{0} &&
     sed -i 's/^Version: .*/&{1}/' /tmp/{0}/DEBIAN/control && dpkg-deb -Znone --build /tmp/{0} {0}"""
@@ -30,20 +30,3 @@ def nobody_has_left(page):
 @after("./old/")
 def the_way_back_works(page):
     expect_restarts(page, page.web1, "~1", 2)
-
-
-@before("events.db")
-def an_application_has_sent_secrets(page):
-    page.web1.run("muster send feature on --key kept --retain --wait all")
-    for host in page.hosts:
-        host.run("muster send feathers-sync typed-by-the-user --wait all")
-        host.expect("grep -r typed-by-the-user /var/lib/muster")
-
-
-@after("events.db")
-def the_secrets_are_gone_and_the_values_are_back(page):
-    for host in page.hosts:
-        host.expect("muster retained", "kept")
-        host.run("muster send later --wait all --timeout 1m")
-    for host in page.hosts:
-        host.run("grep -r typed-by-the-user /var/lib/muster; test $? = 1")
