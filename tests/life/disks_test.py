@@ -1,4 +1,4 @@
-"""The data folder on ext4: what a power cut leaves, and a frozen disk (src/manual/operating.md)."""
+"""The data folder on ext4: what a power cut leaves, and a frozen disk (src/manual/files.md)."""
 
 import contextlib
 import json

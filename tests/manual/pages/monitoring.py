@@ -1,4 +1,4 @@
-"""Prometheus reads the agents and raises an alert. The tables have all metrics and alerts."""
+"""Prometheus reads the agents and raises an alert. The table has all alerts."""
 
 import os
 import re
@@ -24,6 +24,7 @@ def the_socket_has_the_page(page):
 def a_host_loses_its_power(page):
     page.web3.power_off()
     page.web1.expect("muster history web-3", "web-3 failed: the host is down")
+    assert page.web1.type("sudo muster members --status failed --expect 0")[0] == 3
 
 
 @after("muster history")
@@ -43,11 +44,3 @@ def finish(page):
     manual = "src/manual/monitoring.md"
     alerts = found(r"alert: (\w+)", "tools/examples/monitoring/alerts.yml")
     assert found(r"\| `(Muster\w+)`", manual) == alerts, alerts
-
-    cells = re.findall(r"(?m)^\| (`.*?) \|", found(r"(?s)## Metrics\n.*", manual)[0])
-    listed = dict(re.findall(r"`(\w+)(?:\{(.*?)\})?`", " ".join(cells)))
-    in_code = set(found(r'"muster_(\w+)"', "src/api/requests/metrics.cc"))
-    assert listed.keys() == in_code, listed.keys() ^ in_code
-    answer = page.web1.run("curl -fsS http://10.0.1.12:7980/metrics")
-    for name, labels in re.findall(r"(?m)^muster_(\w+)(\S*)", answer):
-        assert listed[name] == ",".join(re.findall(r"(\w+)=", labels)), name + labels

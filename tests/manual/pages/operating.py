@@ -1,4 +1,7 @@
-"""Each procedure has its effect, and the tables of files agree with real agents and the code."""
+"""Each procedure has its effect, and the tables of files.md agree with real agents and the code.
+
+Those tables are checked here, because files.md has no commands and so needs no hosts of its own.
+"""
 
 import fnmatch
 import glob
@@ -21,7 +24,7 @@ def read(path):
 
 def table(heading):
     """The first table below a heading: each name in the first column, with the last column."""
-    text = read("src/manual/operating.md").split(f"## {heading}\n")[1]
+    text = read("src/manual/files.md").split(f"## {heading}\n")[1]
     rows = re.search(r"(?m)(^\| `.*\n)+", text).group().splitlines()
     return {name: row.split(" | ")[-1]
             for row in rows for name in re.findall("`(.*?)`", row.split(" | ")[0])}
@@ -61,7 +64,7 @@ def prepare(page):
 
 
 def compare_files(page):
-    host, listed = page.web3, table("The data folder")
+    host, listed = page.web3, table("The data directory")
     host.run(f"systemctl stop muster && yes | head -c 9000 >{FOLDER}/presence.db && "
              "systemctl start muster")
     host.expect(f"cd {FOLDER} && ls servers.jsonl addressed.jsonl presence.db.damaged-1 *.db-wal")
@@ -91,7 +94,7 @@ def compare_files(page):
 @before("muster away")
 def the_tables_of_files_are_right(page):
     compare_files(page)
-    page.web1.run(f"ls -d {' '.join(table('Paths'))}")
+    page.web1.run(f"ls -d {' '.join(table('Installed files'))}")
 
 
 @after("muster away")
@@ -118,7 +121,8 @@ def only_an_absence_ends_as_a_failure(page):
 @after("tar -cz")
 def what_may_be_deleted_does_no_harm(page):
     assert page.web3.run("stat -c %a ~ann/muster-backup.tar.gz") == "600"
-    names = [name for name, may in table("The data folder").items() if not may.startswith("no:")]
+    names = [name for name, may in table("The data directory").items()
+             if not may.startswith("No.")]
     page.web3.run(f"systemctl stop muster && cd {FOLDER} && rm -f {' '.join(names)}")
     assert page.web3.run(f"ls {FOLDER}").split() == ["identity", "identity.bak", "keys"]
     page.web3.run("systemctl start muster")
@@ -192,7 +196,6 @@ def it_has_left(page):
 def a_host_dies(page):
     crash(page.web2)
     page.web1.expect("muster members --status failed", "web-2")
-    assert page.web1.type("sudo muster members --status failed --expect 0")[0] == 3
 
 
 @after("force-leave web-2")
@@ -208,6 +211,12 @@ def the_host_is_in_two_clusters(page):
                   "muster restart --agent /run/muster-batch/agent.sock")
 
 
-@after("muster explain")
-def the_limit_of_traffic_is_right(page):
-    assert re.search(r"limited to +20.0 kB/s", page.output), page.output
+@before("MUSTER_AGENT")
+def the_two_agents_have_started(page):
+    for job in page.jobs:
+        job.expect("listening")
+
+
+@after("MUSTER_AGENT")
+def lists_the_two_agents(page):
+    assert "web-1-127.0.0.1" in page.output and "2 alive" in page.output, page.output
