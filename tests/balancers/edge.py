@@ -8,6 +8,8 @@ import subprocess
 import packages
 import recipes
 import units
+from recipes import BALANCERS
+from recipes import TUTORIAL
 from tests.dns import unpacked
 from tests.dns.client import CONFIG
 from tests.dns.client import Client
@@ -59,37 +61,37 @@ class Edge(Client):
     def enable_feed(self, name):
         self.enable(f"muster-feed@{name}", text=recipes.source("tools/debian/muster-feed@.service"))
 
-    def follow_feed(self, name):
-        self.follow("services", f"{FEEDS}/{name}.conf")
+    def follow_feed(self, name, page=BALANCERS):
+        self.follow(page, f"{FEEDS}/{name}.conf")
         self.enable_feed(name)
 
     def nginx_log(self):
         return read(f"{self.root}/var/log/nginx/error.log")
 
-    # ---- services.md ----
+    # ---- tutorial-nginx.md and load-balancers.md ----
 
     def set_up_nginx(self):
         self.install("nginx")
-        self.type("services", "muster feed nginx --service web --to /etc/")
-        self.follow("services", "/etc/nginx/conf.d/web.conf")
+        self.type(TUTORIAL, "muster feed nginx --service web --to /etc/")
+        self.follow(TUTORIAL, "/etc/nginx/conf.d/web.conf")
         self.enable("nginx", 80)
-        self.follow_feed("web")
-        self.follow("services", "/etc/muster/all.template")
+        self.follow_feed("web", TUTORIAL)
+        self.follow(BALANCERS, "/etc/muster/all.template")
         self.follow_feed("all")
 
     def set_up_haproxy(self):
         self.install("haproxy")
-        self.type("services", "muster feed haproxy --service web --to /etc/")
-        self.follow("services", "/etc/haproxy/haproxy.cfg")
-        self.follow("services", "/etc/default/haproxy")
+        self.type(BALANCERS, "muster feed haproxy --service web --to /etc/")
+        self.follow(BALANCERS, "/etc/haproxy/haproxy.cfg")
+        self.follow(BALANCERS, "/etc/default/haproxy")
         self.enable("haproxy", 8000)
         self.follow_feed("haproxy")
 
     def set_up_traefik(self):
         self._add_program("traefik", [packages.traefik()])
-        self.follow("services", "/etc/muster/traefik.template")
-        self.follow("services", "/etc/traefik/traefik.yml")
-        self.type("services", "mkdir -p /etc/traefik")
+        self.follow(BALANCERS, "/etc/muster/traefik.template")
+        self.follow(BALANCERS, "/etc/traefik/traefik.yml")
+        self.type(BALANCERS, "mkdir -p /etc/traefik")
         self._add_certificate()
         self.follow_feed("traefik")
         self.enable("traefik", 8090, "ExecStart=traefik")
@@ -107,18 +109,18 @@ class Edge(Client):
 
     def set_up_discovery(self, by_feed, interval="2s"):
         """Prometheus scrapes the instances of `web`."""
-        job = recipes.containing("services", "file_sd_configs:")
+        job = recipes.containing(BALANCERS, "file_sd_configs:")
         self.write(PROMETHEUS, "")
-        if by_feed and recipes.has("services", f"{FEEDS}/prometheus.conf"):
+        if by_feed and recipes.has(BALANCERS, f"{FEEDS}/prometheus.conf"):
             self.follow_feed("prometheus")
         elif by_feed:  # the manual of 0.11.0 describes that file in words
-            line = recipes.command("services", "muster feed prometheus")
+            line = recipes.command(BALANCERS, "muster feed prometheus")
             self.write(f"{FEEDS}/prometheus.conf", line.replace("muster feed ", "FEED=").replace(
                 "--to - --once", "--to /etc/prometheus/web.json"))
             self.enable_feed("prometheus")
         else:
             start, end = job.index("    file_sd_configs:"), job.index("    relabel_configs:")
-            job = job[:start] + recipes.containing("services", "http_sd_configs:") + job[end:]
+            job = job[:start] + recipes.containing(BALANCERS, "http_sd_configs:") + job[end:]
         self._start_prometheus(job, interval)
 
     # ---- dns.md ----

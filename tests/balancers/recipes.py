@@ -9,6 +9,9 @@ from tests.manual import blocks
 
 TOP = Path(os.environ.get("TEST_RECIPES") or programs.TOP)
 IS_OWN = TOP == Path(programs.TOP)
+# Older checkouts have both on the page about services.
+TUTORIAL, BALANCERS = (page if (TOP / f"src/manual/{page}.md").exists() else "services"
+                       for page in ("tutorial-nginx", "load-balancers"))
 
 
 def source(path):

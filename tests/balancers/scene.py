@@ -35,7 +35,7 @@ def place(host, flags=SEEDS):
 def has_traefik():
     """The recipes of an older checkout may lack it."""
     return bool(packages.traefik()) and (
-        recipes.IS_OWN or recipes.has("services", "/etc/traefik/traefik.yml"))
+        recipes.IS_OWN or recipes.has(recipes.BALANCERS, "/etc/traefik/traefik.yml"))
 
 
 class Scene:

@@ -56,7 +56,7 @@ class AgentTest(RackTest):
         assert client.dig(*ports).text == "1 1 8080 n2.node.muster.internal.\n"
 
     def test_the_names_of_consul(self):
-        client = Client(self.rack, manual(f"{CONFIG}, in place of Consul"))
+        client = Client(self.rack, manual(f"{CONFIG}, in place of Consul", "from-consul"))
         client.host.start()
         primary, replica = self.rack.start(2)[1:]
         offer(primary, "db:5432", '{"status": "up", "tags": {"role": "primary"}}')

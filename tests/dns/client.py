@@ -47,9 +47,10 @@ int main(int count, char** words) {
 """
 
 
-def manual(title):
-    """The code block of the manual that begins with this comment."""
-    block, = re.findall(rf"^# {re.escape(title)}\n(.*?)^```$", MANUAL, re.MULTILINE | re.DOTALL)
+def manual(title, page="dns"):
+    """The code block on a page of the manual that begins with this comment."""
+    text = read(f"{unpacked.TOP}/src/manual/{page}.md")
+    block, = re.findall(rf"^# {re.escape(title)}\n(.*?)^```$", text, re.MULTILINE | re.DOTALL)
     return block
 
 

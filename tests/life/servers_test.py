@@ -1,4 +1,4 @@
-"""What balancers get while members are missing (src/manual/services.md)."""
+"""What balancers get while members are missing (src/manual/load-balancers.md)."""
 
 import re
 import sys

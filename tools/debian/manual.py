@@ -9,7 +9,8 @@ import shutil
 import sys
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
-# The files of the balancers are taken from the page, because tests/manual runs those.
+# The files of the balancers are taken from these pages, because tests/manual runs those.
+BALANCER_PAGES = ("tutorial-nginx.md", "load-balancers.md")
 BALANCER_FILE = re.compile(
     r"^```\w+ (file|add)=/etc/(\S*(?:nginx|haproxy|feeds/web)\S*)[^\n]*\n(.*?)^```",
     re.MULTILINE | re.DOTALL)
@@ -21,12 +22,17 @@ def main(folder: pathlib.Path) -> None:
     monitoring.mkdir(parents=True)
     for name in ("alerts.yml", "dashboard.json"):
         shutil.copyfile(TOP / "tools/examples/monitoring" / name, monitoring / name)
-    page = (TOP / "src/manual/services.md").read_text(encoding="utf-8")
-    for how, name, text in BALANCER_FILE.findall(page):
-        path = folder / "examples/balancer" / (name if how == "file" else f"{name}.append")
+    for page in BALANCER_PAGES:
+        write_balancer_files(page, folder / "examples/balancer")
+
+
+def write_balancer_files(page: str, folder: pathlib.Path) -> None:
+    markdown = (TOP / "src/manual" / page).read_text(encoding="utf-8")
+    for how, name, text in BALANCER_FILE.findall(markdown):
+        path = folder / (name if how == "file" else f"{name}.append")
         path.parent.mkdir(parents=True, exist_ok=True)
         verb = "Copy this to" if how == "file" else "Append this to"
-        path.write_text(f"# {verb} /etc/{name}. The manual's services.md has all steps.\n{text}",
+        path.write_text(f"# {verb} /etc/{name}. The manual's {page} has all steps.\n{text}",
                         encoding="utf-8")
 
 

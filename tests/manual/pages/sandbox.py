@@ -16,7 +16,7 @@ def finish(page):
     host.run("muster reload")
     for name in CHECKS:
         said = host.expect("muster doctor -o json || true", f"for {name}:80: if it works in a")
-    lines = "\n".join(re.findall(r"\b[A-Z]\w+=[\w@-]*", said)).replace("FOLDER", "/srv/open")
+    lines = "\n".join(re.findall(r"\b[A-Z]\w+=[\w@-]*", said)).replace("=DIR", "=/srv/open")
     host.run("mkdir -p /etc/systemd/system/muster.service.d")
     host.write("/etc/systemd/system/muster.service.d/lifted.conf", f"[Service]\n{lines}\n")
     host.write("/etc/muster/muster.d/greedy.toml", '[[handler]]\nmatch = { type = "query" }\n'
