@@ -1,5 +1,5 @@
-// Compares the written reference of the commands with their table in the code. The rule
-// "documented" of tools/tidy does the same for the options of the agent.
+// Compares the hand-written pages of the manual with the table of commands. tools/reference
+// generates and tests the command reference.
 
 #include <gtest/gtest.h>
 
@@ -48,33 +48,6 @@ Strings CodeIn(const std::string& cell) {
 // "--join" of "--join HOST[:PORT]".
 std::string FlagOf(const std::string& code) {
   return code.starts_with("--") ? code.substr(0, code.find_first_of(" =")) : "";
-}
-
-TEST(ReferenceTest, ThePageOfTheCommandsHasEachCommandAndNoOtherFlag) {
-  GlobalOptions global;
-  const std::vector<CommandDef> commands = CommandDefs();
-  std::set<std::string> missing;
-  for (const CommandDef& command : commands) missing.insert(command.text.name);
-
-  for (const auto& [names, text] : ReadTables("## Commands")) {
-    std::set<std::string> flags;
-    for (const OptionDef& def : GlobalDefs(&global)) flags.insert(def.flag());
-    for (const std::string& code : CodeIn(names)) {
-      const CommandDef* found = nullptr;
-      for (const CommandDef& command : commands) {
-        const std::string name = command.text.name;
-        if (code == name || code.starts_with(name + " ")) found = &command;
-      }
-      ASSERT_NE(found, nullptr) << "there is no command '" << code << "'";
-      missing.erase(found->text.name);
-      for (const OptionDef& def : found->options) flags.insert(def.flag());
-    }
-    for (const std::string& code : CodeIn(names + text)) {
-      const std::string flag = FlagOf(code);
-      EXPECT_TRUE(flag.empty() || flags.count(flag) > 0) << names << " has no " << flag;
-    }
-  }
-  EXPECT_EQ(missing, std::set<std::string>()) << "not in " << kPage;
 }
 
 TEST(ReferenceTest, ThePageHasEachGlobalFlag) {
