@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "src/base/error_codes.h"
+#include "src/base/manual_link.h"
 
 namespace muster {
 namespace {
@@ -62,6 +63,8 @@ Error ReadOlderStartError(std::string_view output) {
   const size_t begin = output.find(kBegin);
   if (begin == std::string_view::npos) return {};
   output.remove_prefix(begin + kBegin.size());
+  // The link to the manual is not a part of the remedy.
+  output = output.substr(0, output.find(std::string(kBetweenParts) + kManualLabel));
   const std::string summary = TakePart("; try: ", &output);
   std::string_view fact = summary;
   std::string what = TakePart(kBetweenParts, &fact);

@@ -4,7 +4,7 @@
 
 namespace muster::agent {
 
-// Prints FormatFailure() on standard error.
+// Prints FormatFailure() and ErrorLinkLine() on standard error.
 void PrintFailure(const absl::Status& status);
 
 }  // namespace muster::agent

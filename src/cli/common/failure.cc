@@ -2,6 +2,7 @@
 
 #include "src/api/schema/json.h"
 #include "src/base/error.h"
+#include "src/base/manual_link.h"
 #include "src/base/secret_text.h"
 #include "src/cli/common/terminal_text.h"
 
@@ -52,7 +53,7 @@ std::string FormatFailure(const Failure& failure) {
   if (!failure.fact.empty()) text += "  " + TerminalSafe(failure.fact) + "\n";
   if (!failure.remedy.empty()) text += "  try: " + TerminalSafe(failure.remedy) + "\n";
   if (!failure.note.empty()) text += "  " + TerminalSafe(failure.note) + "\n";
-  return HideSecrets(text);
+  return HideSecrets(text) + ErrorLinkLine(failure);
 }
 
 std::string FailureJson(const Failure& failure) {

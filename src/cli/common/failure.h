@@ -40,8 +40,8 @@ Failure WithSudo(Failure failure, const Sudo& sudo);
 // For a mistake in the agent's settings. The exit code is kUsage.
 Failure FailureOf(const absl::Status& status);
 
-// "error: WHAT", "  FACT", "  try: REMEDY" and "  NOTE", one line each, escaped for a terminal.
-// Empty parts are left out.
+// "error: WHAT", "  FACT", "  try: REMEDY" and "  NOTE", one line each, escaped for a terminal,
+// and then ErrorLinkLine(). Empty parts are left out.
 std::string FormatFailure(const Failure& failure);
 
 // The same as one line of JSON, without its end: {"error": {"cause", "message", "fact", "hint"}}.

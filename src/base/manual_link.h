@@ -1,0 +1,37 @@
+#pragma once
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+
+#include "src/base/error.h"
+
+// Links from messages to the manual. Everything is inline, so that it adds nothing to the library.
+
+namespace muster {
+
+// Where the package installs the manual.
+inline constexpr char kManualFolder[] = "/usr/share/doc/muster/manual/";
+// Begins the line of an error that holds the link.
+inline constexpr char kManualLabel[] = "manual: ";
+
+// `page` can end with an anchor.
+inline std::string ManualLink(std::string_view page) {
+  return std::string(kManualLabel) + kManualFolder + std::string(page);
+}
+
+// The last line of a printed error: a link to the section of errors.md for its code. It is empty
+// for usage mistakes and general codes, whose sections add nothing to the message.
+inline std::string ErrorLinkLine(const Error& error) {
+  constexpr std::string_view kWithoutLink[] = {
+      "",          "bad_parameter", "bad_setting", "bad_usage", "bad_value",   "busy",
+      "conflict",  "damaged",       "failed",      "forbidden", "interrupted", "not_as_expected",
+      "not_found", "timed_out",     "unavailable"};
+  // The code can come from the network.
+  const bool is_anchor =
+      error.code.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string::npos;
+  if (!is_anchor || std::ranges::count(kWithoutLink, error.code) > 0) return "";
+  return "  " + ManualLink("errors.md#" + error.code) + "\n";
+}
+
+}  // namespace muster
